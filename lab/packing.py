@@ -49,6 +49,7 @@ _UNPACKED_S = 1.0
 """An mtime that never matches the one recorded in a .pyc file."""
 
 _KEPT_BUILDS = 16
+_YAML_LOADER = getattr(yaml, "CSafeLoader", yaml.SafeLoader)
 
 
 class PackingError(Exception):
@@ -89,11 +90,6 @@ class CharmMeta:
     config: Mapping[str, Mapping[str, Any]] = field(default_factory=dict)
     actions: Mapping[str, Mapping[str, Any]] = field(default_factory=dict)
     images: Mapping[str, str] = field(default_factory=dict)
-
-    @property
-    def hooks(self) -> frozenset[str]:
-        """Endpoint and storage names that can prefix a hook name."""
-        return frozenset(self.endpoints) | frozenset(self.storage)
 
     def made_from(self, image: str) -> dict[str, str]:
         """Map every OCI resource to ``image``; return an empty mapping if ``image`` is empty."""
@@ -146,7 +142,7 @@ def _load(path: Path) -> dict[str, Any]:
     if not path.exists():
         return {}
     try:
-        content = yaml.safe_load(path.read_text(encoding="utf-8"))
+        content = yaml.load(path.read_text(encoding="utf-8"), _YAML_LOADER)
     except yaml.YAMLError as e:
         raise PackingError(f"{path} is not valid YAML: {e}") from e
     if content is None:

@@ -218,6 +218,11 @@ def destroy(model_dir: Path) -> None:
             os.close(directory)
 
 
+def is_running(model_dir: Path) -> bool:
+    """Return whether the model's init is alive, without scanning all processes."""
+    return _recorded_pid(model_dir) is not None
+
+
 def leftovers(model_dir: Path) -> list[str]:
     """Return one line for each process, namespace, mount and directory the model still has."""
     model_dir = model_dir.resolve()

@@ -7,7 +7,6 @@ import os
 import socket
 from typing import Any
 
-from lab import sandbox
 from lab.client.errors import LabError
 from lab.client.places import home
 
@@ -18,9 +17,6 @@ class Connection:
     def __init__(self, name: str) -> None:
         self.name = name
         self.dir = home() / name
-
-    def _is_running(self) -> bool:
-        return any(line.startswith("process") for line in sandbox.leftovers(self.dir))
 
     def _is_reachable(self) -> bool:
         try:

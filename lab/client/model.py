@@ -111,7 +111,7 @@ class Model(Kubectl, StatusQueries, Faults):
             deadline = time.monotonic() + START_TIMEOUT_S
             while not self._is_reachable():
                 log = self.dir / "controller.log"
-                if time.monotonic() > deadline or not self._is_running():
+                if time.monotonic() > deadline or not sandbox.is_running(self.dir):
                     text = log.read_text(errors="replace")[-2000:] if log.exists() else ""
                     raise LabError(f"the controller of {self.name} does not start:\n{text}")
                 time.sleep(0.01)

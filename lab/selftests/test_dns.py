@@ -8,8 +8,9 @@ import pytest
 
 from lab.model import Model, ModelError, Settings
 from lab.network import Network
-from lab.selftests.helpers.pods import ENV, eventually, make_pod, shell, started_pods
+from lab.selftests.helpers.pods import ENV, make_pod, shell, started_pods
 from lab.selftests.helpers.sandboxed import sandboxed
+from lab.waiting import wait_until
 
 
 def _addresses(host: str) -> list[str]:
@@ -34,10 +35,10 @@ def test_dns_responses_are_cached_until_expiry() -> None:
     other = "app-1.app-endpoints.m.svc.cluster.local"
     network.set_name(other, "10.1.0.12")
     assert _addresses(other) == ["10.1.0.12"]
-    assert eventually(lambda: _addresses(host) == ["10.1.0.11"])
+    wait_until(lambda: _addresses(host) == ["10.1.0.11"], "cached NXDOMAIN expires")
     network.drop_name(host)
     assert _addresses(host) == ["10.1.0.11"]
-    assert eventually(lambda: _addresses(host) == [])
+    wait_until(lambda: _addresses(host) == [], "cached address expires")
 
 
 @sandboxed

@@ -7,13 +7,11 @@ from collections.abc import Iterator
 
 import pytest
 
-from lab import LabError, Model, sandbox
+from lab import LabError, Model
 from lab.families import CHOICES, family_of, in_family
 from lab.kubernetes.patches import MERGE
-from lab.selftests.helpers.kubernetes_api import ACCOUNT, CALL, RESOURCES, api, label, select
-from lab.selftests.helpers.probe import IDLE_S, PROBE, lab_home, sh
-
-__all__ = ["lab_home"]
+from lab.selftests.helpers.kubernetes_api import ACCOUNT, CALL, api, label, select
+from lab.selftests.helpers.probe import IDLE_S, PROBE, RESOURCES, sh, temporary_model
 
 SERVICE = "probe.families.svc.cluster.local"
 LISTEN = """
@@ -53,18 +51,16 @@ def families(request: pytest.FixtureRequest) -> str:
 @pytest.fixture(scope="module")
 def model(families: str) -> Iterator[Model]:
     """Two units that serve their host name on an open port, over IPv4 and IPv6."""
-    made = Model("families")
-    try:
-        made.deploy(PROBE, units=2, resources=RESOURCES, settings={"ip_families": families})
-        made.wait_idle(IDLE_S)
+    with temporary_model("families") as model:
+        model.deploy(PROBE, units=2, resources=RESOURCES, settings={"ip_families": families})
+        model.wait_idle(IDLE_S)
         for number, unit in enumerate(("probe/0", "probe/1")):
-            made.exec(unit, "one", ["sh", "-c", f"setsid python3 -c '{LISTEN}' >/dev/null 2>&1 &"])
-            sh(made, unit, "open-port 7000")
-            wait_for_reply(made, unit_of(made, unit)["address"], f"probe-{number}")
-        yield made
-    finally:
-        made.destroy()
-    assert sandbox.leftovers(made.dir) == []
+            model.exec(
+                unit, "one", ["sh", "-c", f"setsid python3 -c '{LISTEN}' >/dev/null 2>&1 &"]
+            )
+            sh(model, unit, "open-port 7000")
+            wait_for_reply(model, unit_of(model, unit)["address"], f"probe-{number}")
+        yield model
 
 
 def unit_of(model: Model, unit: str) -> dict:

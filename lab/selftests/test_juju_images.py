@@ -14,26 +14,16 @@ import pytest
 
 from lab import LabError, Model, images, sandbox
 from lab.client import cache
-from lab.selftests.helpers.probe import IDLE_S, PEBBLE, PROBE
-
-
-@pytest.fixture(scope="module", autouse=True)
-def lab_home(tmp_path_factory: pytest.TempPathFactory) -> Iterator[None]:
-    """Keep these models away from the user's."""
-    with pytest.MonkeyPatch.context() as patch:
-        patch.setenv("LAB_HOME", str(tmp_path_factory.mktemp("images")))
-        yield
+from lab.selftests.helpers.probe import IDLE_S, PEBBLE, PROBE, temporary_model
 
 
 @pytest.fixture(scope="module")
 def model() -> Iterator[Model]:
     """A model with one unit whose two workload containers use the same image."""
-    made = Model("images")
-    made.deploy(PROBE, resources={"one-image": "charmed-redis"})
-    made.wait_idle(IDLE_S)
-    yield made
-    made.destroy()
-    assert sandbox.leftovers(made.dir) == []
+    with temporary_model("images") as model:
+        model.deploy(PROBE, resources={"one-image": "charmed-redis"})
+        model.wait_idle(IDLE_S)
+        yield model
 
 
 def sh(model: Model, container: str, command: str) -> str:

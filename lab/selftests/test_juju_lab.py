@@ -13,15 +13,11 @@ from lab.selftests.helpers.probe import (
     agent_of,
     block_at,
     file_of,
-    lab_home,
     on_hooks,
     open_gate,
     python,
     sh,
-    shared,
 )
-
-__all__ = ["lab_home", "shared"]
 
 MAX_EVENT_DELAY_S = 20.0
 """Generous limit for an immediate event, far below the 300 s update-status interval."""

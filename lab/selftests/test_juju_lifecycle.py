@@ -19,18 +19,14 @@ from lab.selftests.helpers.probe import (
     Recorder,
     agent_of,
     block_at,
-    lab_home,
     leader_of,
-    model,
     on_hooks,
     open_gate,
     python,
     sh,
-    shared,
     wait_at_gate,
 )
-
-__all__ = ["lab_home", "model", "shared"]
+from lab.waiting import wait_until
 
 # Pods.
 
@@ -328,23 +324,21 @@ def test_application_removal_waits_for_remote_relation_hooks(model: Model):
     assert {hook.rc for hook in model.hooks()} == {0}
 
 
-def test_full_disk_rejects_writes_until_freed(model: Model):
-    model.deploy(PROBE, settings={"storage_mb": 4})
-    model.wait_idle(IDLE_S)
+def test_full_disk_rejects_writes_until_freed(shared: Model):
     write = ["sh", "-c", "echo x > /srv/data/new"]
-    assert model.fill_disk("probe/0", "data") > 3 << 20
-    assert model.exec("probe/0", "one", write).returncode != 0
-    model.free_disk("probe/0", "data")
-    assert model.exec("probe/0", "one", write).returncode == 0
+    assert shared.fill_disk("probe/0", "data") > 3 << 20
+    assert shared.exec("probe/0", "one", write).returncode != 0
+    shared.free_disk("probe/0", "data")
+    assert shared.exec("probe/0", "one", write).returncode == 0
 
 
-def test_empty_disk_deletes_all_files(model: Model):
-    model.deploy(PROBE)
-    model.wait_idle(IDLE_S)
+def test_empty_disk_deletes_all_files(shared: Model):
     make = "mkdir -p /srv/data/a/b && touch /srv/data/a/b/c /srv/data/.hidden"
-    assert model.exec("probe/0", "one", ["sh", "-c", make]).returncode == 0
-    model.empty_disk("probe/0", "data")
-    assert model.exec("probe/0", "one", ["ls", "-A", "/srv/data"]).stdout.split() == ["lost+found"]
+    assert shared.exec("probe/0", "one", ["sh", "-c", make]).returncode == 0
+    shared.empty_disk("probe/0", "data")
+    assert shared.exec("probe/0", "one", ["ls", "-A", "/srv/data"]).stdout.split() == [
+        "lost+found"
+    ]
 
 
 @pytest.mark.long
@@ -360,10 +354,8 @@ def test_power_failure_keeps_only_synced_data(model: Model):
     assert model.exec("probe/0", "one", read).stdout == "kept\n"
 
 
-def test_partition_affects_process_in_pod_network(model: Model):
-    model.deploy(PROBE, units=2)
-    model.wait_idle(IDLE_S)
-    units = model.status()["applications"]["probe"]["units"]
+def test_partition_affects_process_in_pod_network(shared: Model):
+    units = shared.status()["applications"]["probe"]["units"]
     own, other = (units[f"probe/{n}"]["address"] for n in (0, 1))
     script = (
         "import socket, sys; socket.create_connection((sys.argv[1], 38813), 1).close(); "
@@ -371,7 +363,7 @@ def test_partition_affects_process_in_pod_network(model: Model):
     )
 
     def reach(address: str) -> str:
-        process = model.spawn(
+        process = shared.spawn(
             ["python3", "-c", script, address],
             beside="probe/0",
             stdout=subprocess.PIPE,
@@ -382,21 +374,21 @@ def test_partition_affects_process_in_pod_network(model: Model):
 
     assert reach(own) == own
     assert reach(other) == own
-    model.cut("probe/0")
+    shared.cut("probe/0")
     assert reach(own) == own
     assert reach(other) == ""
-    model.heal("probe/0")
+    recorder = Recorder(shared)
+    shared.heal("probe/0")
     assert reach(other) == own
+    recorder.started("probe/0")
 
 
-def test_container_logs_outlive_their_pods(model: Model):
-    model.deploy(PROBE)
-    model.wait_idle(IDLE_S)
-    log = model.dir / "logs" / "probe-0" / "one.log"
+def test_container_logs_outlive_their_pods(shared: Model):
+    log = shared.dir / "logs" / "probe-0" / "one.log"
     first = log.read_bytes()
     assert first
-    model.kill_pod("probe/0")
-    model.wait_idle(IDLE_S)
+    shared.kill_pod("probe/0")
+    shared.wait_idle(IDLE_S)
     both = log.read_bytes()
     assert both.startswith(first)
     assert len(both) > len(first)
@@ -416,9 +408,7 @@ def test_destroy_cleans_up_after_controller_crash(model: Model):
     assert len(controllers) == 1
     os.kill(controllers[0], signal.SIGKILL)
     # The kernel removes all processes and namespaces; only the files need destroy().
-    deadline = time.monotonic() + 60
-    while len(sandbox.leftovers(model.dir)) > 1 and time.monotonic() < deadline:
-        time.sleep(0.05)
+    wait_until(lambda: len(sandbox.leftovers(model.dir)) <= 1, "all processes exit")
     assert sandbox.leftovers(model.dir) == [f"directory {model.dir.resolve()}"]
     assert spawned.wait(60) == -signal.SIGKILL
     with pytest.raises(LabError, match="does not run"):

@@ -8,13 +8,20 @@ from collections.abc import Iterator
 
 import pytest
 
-from lab import LabError, Model, sandbox
+from lab import LabError, Model
 from lab.kubernetes.patches import MERGE, STRATEGIC, merged
 from lab.selftests.helpers.answering import PORT, serve
-from lab.selftests.helpers.kubernetes_api import ACCOUNT, CALL, RESOURCES, api, label, select
-from lab.selftests.helpers.probe import IDLE_S, PROBE, Recorder, lab_home, python, sh
-
-__all__ = ["lab_home"]
+from lab.selftests.helpers.kubernetes_api import ACCOUNT, CALL, api, label, select
+from lab.selftests.helpers.probe import (
+    IDLE_S,
+    PROBE,
+    RESOURCES,
+    Recorder,
+    python,
+    sh,
+    temporary_model,
+)
+from lab.waiting import wait_until
 
 SERVICE = "probe.kube.svc.cluster.local"
 
@@ -22,36 +29,32 @@ SERVICE = "probe.kube.svc.cluster.local"
 @pytest.fixture(scope="module")
 def kube() -> Iterator[Model]:
     """Three units that serve their host name on an open port."""
-    model = Model("kube")
-    model.destroy()
-    model.deploy(PROBE, units=3, resources=RESOURCES)
-    model.wait_idle(IDLE_S)
-    for number in range(3):
-        unit = f"probe/{number}"
-        serve(model, unit)
-        sh(model, unit, f"open-port {PORT}")
-    yield model
-    model.destroy()
-    assert sandbox.leftovers(model.dir) == []
+    with temporary_model("kube") as model:
+        model.deploy(PROBE, units=3, resources=RESOURCES)
+        model.wait_idle(IDLE_S)
+        for number in range(3):
+            unit = f"probe/{number}"
+            serve(model, unit)
+            sh(model, unit, f"open-port {PORT}")
+        yield model
 
 
-def who_answers(model: Model, host: str = SERVICE) -> str:
-    """Return the pod that a Service routes to, or an empty string if it refuses."""
+def backends(model: Model, host: str = SERVICE) -> set[str]:
+    """Connect to a Service repeatedly; return the pods that replied, with "" for a refusal."""
     script = f"""
 import socket
-try:
-    print(socket.create_connection(("{host}", {PORT}), 60).recv(64).decode())
-except ConnectionRefusedError:
-    print()
+for _ in range(20):
+    try:
+        print(socket.create_connection(("{host}", {PORT}), 60).recv(64).decode())
+    except ConnectionRefusedError:
+        print()
 """
     process = model.spawn(["python3", "-c", script], stdout=-1, text=True)
-    return process.communicate(timeout=120)[0].strip()
+    return set(process.communicate(timeout=120)[0].splitlines())
 
 
-def wait_for_backends(model: Model, host: str, pods: set[str], limit_s: float = 60.0) -> None:
-    deadline = time.monotonic() + limit_s
-    while (found := {who_answers(model, host) for _ in range(6)}) != pods:
-        assert time.monotonic() < deadline, found
+def wait_for_backends(model: Model, host: str, pods: set[str]) -> None:
+    wait_until(lambda: backends(model, host) == pods, f"{host} routes to {pods}")
 
 
 def service_ports(model: Model) -> list[int]:
@@ -170,14 +173,14 @@ def test_terminating_or_unstarted_pod_gets_no_connections(kube: Model):
     kube.config("probe", {"hooks": json.dumps({"stop": "sleep 2", "start": "sleep 2"})})
     kube.wait_idle(IDLE_S)
     kube.kill_pod("probe/0", graceful=True)
-    assert who_answers(kube) == ""
+    assert backends(kube) == {""}
     kube.wait(
         lambda _: (
             kube.objects("pods").get("probe-0", {}).get("status", {}).get("podIP") is not None
         ),
         20,
     )
-    assert who_answers(kube) == ""
+    assert backends(kube) == {""}
     kube.config("probe", {"hooks": "{}"})
     kube.wait_idle(IDLE_S, hold_s=0.5)
     serve(kube, "probe/0")
@@ -290,14 +293,6 @@ def test_application_removal_deletes_its_services(model: Model):
     model.remove_application("probe")
     model.wait(lambda status: "probe" not in status["applications"], 180)
     assert sorted(model.objects("services")) == ["other", "other-endpoints"]
-
-
-@pytest.fixture
-def model() -> Iterator[Model]:
-    made = Model("kube-removed")
-    yield made
-    made.destroy()
-    assert sandbox.leftovers(made.dir) == []
 
 
 @pytest.mark.parametrize("kind", [MERGE, STRATEGIC])

@@ -30,19 +30,20 @@ def imported(path: Path) -> Iterator[str]:
             yield (node.module or "").partition(".")[0]
 
 
-@pytest.mark.parametrize("path", [path for path in CODE if path.suffix == ".py"], ids=name)
-def test_lab_imports_no_other_package_of_the_project(path: Path):
-    project_packages = {
+def test_lab_imports_no_other_project_package():
+    packages = {
         entry.stem
         for folder in (ROOT, ROOT / "src")
         for entry in folder.iterdir()
         if entry.suffix == ".py" or (entry.is_dir() and any(entry.glob("*.py")))
     } | {"src", "trials", "tests"}
-    assert {"charm", "decisions"} <= project_packages
-    assert set(imported(path)) & (project_packages - {"lab"}) == set()
+    assert {"charm", "decisions"} <= packages
+    forbidden = packages - {"lab"}
+    modules = [path for path in CODE if path.suffix == ".py"]
+    assert modules
+    assert [name(path) for path in modules if forbidden & set(imported(path))] == []
 
 
-@pytest.mark.parametrize("path", CODE, ids=name)
-def test_lab_does_not_mention_redis_or_the_trials(path: Path):
-    text = path.read_text().lower()
-    assert [word for word in ("redis", "sentinel", "valkey", "trials") if word in text] == []
+@pytest.mark.parametrize("word", ["redis", "sentinel", "valkey", "trials"])
+def test_lab_does_not_mention_workload_or_trials(word: str):
+    assert [name(path) for path in CODE if word in path.read_text().lower()] == []

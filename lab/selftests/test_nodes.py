@@ -10,10 +10,8 @@ from lab import LabError, Model
 from lab.cli import main as cli
 from lab.kubernetes import budgets
 from lab.kubernetes.errors import InvalidError
-from lab.selftests.helpers.kubernetes_api import RESOURCES, api
-from lab.selftests.helpers.probe import IDLE_S, PROBE, Recorder, lab_home
-
-__all__ = ["lab_home"]
+from lab.selftests.helpers.kubernetes_api import api
+from lab.selftests.helpers.probe import IDLE_S, PROBE, RESOURCES, Recorder, temporary_model
 
 BUDGETS = "=/apis/policy/v1/namespaces/nodes/poddisruptionbudgets"
 NODES = ["node-0", "node-1", "node-2"]
@@ -22,11 +20,10 @@ NODES = ["node-0", "node-1", "node-2"]
 @pytest.fixture(scope="module")
 def kube() -> Iterator[Model]:
     """Three units on three nodes."""
-    made = Model("nodes")
-    made.deploy(PROBE, units=3, resources=RESOURCES, settings={"nodes": 3})
-    made.wait_idle(IDLE_S, hold_s=0.3)
-    yield made
-    made.destroy()
+    with temporary_model("nodes") as model:
+        model.deploy(PROBE, units=3, resources=RESOURCES, settings={"nodes": 3})
+        model.wait_idle(IDLE_S, hold_s=0.3)
+        yield model
 
 
 def pod_nodes(model: Model) -> list[str | None]:

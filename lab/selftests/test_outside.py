@@ -12,22 +12,19 @@ from lab.kubernetes.errors import ApiError
 from lab.kubernetes.objects import Objects
 from lab.kubernetes.patches import MERGE
 from lab.selftests.helpers.answering import PORT, query_hostname, serve
-from lab.selftests.helpers.kubernetes_api import RESOURCES, api, label
-from lab.selftests.helpers.probe import IDLE_S, PROBE, lab_home, model
-
-__all__ = ["lab_home", "model"]
+from lab.selftests.helpers.kubernetes_api import api, label
+from lab.selftests.helpers.probe import IDLE_S, PROBE, RESOURCES, temporary_model
 
 
 @pytest.fixture(scope="module")
 def kube() -> Iterator[Model]:
     """Two trusted units on two nodes, each serving its host name."""
-    made = Model("outside")
-    made.deploy(PROBE, units=2, resources=RESOURCES, settings={"nodes": 2}, trust=True)
-    made.wait_idle(IDLE_S, hold_s=0.3)
-    for unit in ("probe/0", "probe/1"):
-        serve(made, unit)
-    yield made
-    made.destroy()
+    with temporary_model("outside") as model:
+        model.deploy(PROBE, units=2, resources=RESOURCES, settings={"nodes": 2}, trust=True)
+        model.wait_idle(IDLE_S, hold_s=0.3)
+        for unit in ("probe/0", "probe/1"):
+            serve(model, unit)
+        yield model
 
 
 def service(name: str, kind: str, **port: object) -> dict:

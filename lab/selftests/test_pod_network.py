@@ -12,10 +12,8 @@ from lab.network import Network
 from lab.selftests.helpers.pods import (
     DOMAIN,
     ENV,
-    built_tools,
     connects,
     count_datagrams,
-    eventually,
     make_pod,
     send_datagram,
     shell,
@@ -23,8 +21,7 @@ from lab.selftests.helpers.pods import (
     times_out,
 )
 from lab.selftests.helpers.sandboxed import sandboxed
-
-__all__ = ["built_tools"]
+from lab.waiting import wait_until
 
 
 @sandboxed
@@ -54,7 +51,7 @@ def test_dns_updates_can_be_delayed_and_queries_dropped() -> None:
     network.dns_appear_s = network.dns_vanish_s = 2.0
     network.set_name("app-0.x", "10.1.0.11")
     assert network.resolve("app-0.x") is None
-    assert eventually(lambda: network.resolve("app-0.x") == ("10.1.0.11",))
+    wait_until(lambda: network.resolve("app-0.x") == ("10.1.0.11",), "record appears")
     network.drop_name("app-0.x")
     network.dns_appear_s = 0.0
     assert network.resolve("app-0.x") == ("10.1.0.11",)
@@ -63,7 +60,7 @@ def test_dns_updates_can_be_delayed_and_queries_dropped() -> None:
     time.sleep(network.dns_vanish_s)
     assert network.resolve("app-0.x") == ("10.1.0.12",)
     network.drop_name("app-0.x")
-    assert eventually(lambda: network.resolve("app-0.x") is None)
+    wait_until(lambda: network.resolve("app-0.x") is None, "record disappears")
     network.dns_mode = "silent"
     pod = make_pod(network)
     pod.start()
@@ -123,7 +120,7 @@ def test_partition_can_be_one_way() -> None:
 
         send_datagram(second, first.ip)
         send_datagram(first, second.ip)
-        assert eventually(found)
+        wait_until(found, "datagrams arrive")
         time.sleep(0.2)
         return found()
 

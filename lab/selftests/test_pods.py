@@ -22,19 +22,20 @@ from lab.pods.processes import state
 from lab.selftests.helpers.pods import (
     ENV,
     SERVICE,
-    built_tools,
     connects,
-    eventually,
     make_pod,
     network_namespaces,
-    pebble,
     shell,
     started_pods,
     times_out,
 )
 from lab.selftests.helpers.sandboxed import sandboxed
+from lab.waiting import wait_until
 
-__all__ = ["built_tools"]
+
+def pebble(pod: Pod, container: str) -> ops.pebble.Client:
+    return ops.pebble.Client(pod.pebble_socket(container))
+
 
 # Containers.
 
@@ -143,13 +144,13 @@ def test_only_unexpected_container_exit_is_reported() -> None:
     pod.on_death(lambda name, code: deaths.append((name, code)))
     pod.start()
     os.kill(pod.processes("two")[0][0], signal.SIGKILL)
-    assert eventually(lambda: deaths == [("two", -signal.SIGKILL)])
+    wait_until(lambda: deaths == [("two", -signal.SIGKILL)], "exit is reported")
     with pytest.raises((PodError, OSError)):
         pod.run("two", ["true"], env=ENV)
     pod.restart_container("two")
     assert shell(pod, "two", "echo alive") == "alive"
     pod.terminate(5)
-    assert not eventually(lambda: len(deaths) > 1, 0.2)
+    wait_until(lambda: len(deaths) == 1, "no further exit is reported", hold_s=0.2)
 
 
 # Processes.
@@ -178,7 +179,7 @@ def test_timeout_kills_process_group() -> None:
     with pytest.raises(subprocess.TimeoutExpired) as caught:
         pod.run("one", ["sh", "-c", "echo begun; sleep 61 & sleep 62"], env=ENV, timeout_s=3)
     assert caught.value.output == "begun\n"
-    assert eventually(lambda: len(pod.processes("one")) == 1)
+    wait_until(lambda: len(pod.processes("one")) == 1, "child processes exit")
 
 
 @sandboxed
@@ -215,7 +216,7 @@ def test_container_freeze_leaves_pebble_responsive() -> None:
     assert states() - {"Z"} == {"T"}
     assert pebble(pod, "one").get_services()[0].is_running()
     pod.thaw("one")
-    assert eventually(lambda: "T" not in states())
+    wait_until(lambda: "T" not in states(), "processes resume")
     pod.freeze()
     client = ops.pebble.Client(pod.pebble_socket("two"), timeout=0.2)
     with pytest.raises((ops.pebble.ConnectionError, TimeoutError)):
@@ -237,11 +238,10 @@ def test_terminate_stops_services_and_waits_for_agent() -> None:
     pebble(pod, "one").add_layer("base", layer)
     pebble(pod, "one").replan_services()
     stop_ran = threading.Event()
-    running = eventually(lambda: len(pod.processes("one")) > 1)
-    assert running
+    wait_until(lambda: len(pod.processes("one")) > 1, "service starts")
 
     def agent() -> None:
-        assert eventually(lambda: (volume.path / "bye").exists())
+        wait_until(lambda: (volume.path / "bye").exists(), "service handles SIGTERM")
         assert shell(pod, "charm", "echo the stop hook") == "the stop hook"
         stop_ran.set()
 
@@ -316,7 +316,7 @@ def test_pod_churn_leaks_no_resources() -> None:
             list(pool.map(Pod.start, pods))
             assert connects(pods[0], pods[3].ip)
             list(pool.map(Pod.kill, pods))
-    assert eventually(lambda: resources() == before), (before, resources())
+    wait_until(lambda: resources() == before, f"resources return to {before}")
 
 
 @sandboxed

@@ -12,10 +12,15 @@ from lab import LabError, Model
 from lab.model import PROFILES, ModelError, Settings
 from lab.network import Network
 from lab.pods import ContainerSpec, Pod, PodSpec
-from lab.selftests.helpers.probe import IDLE_S, PROBE, Recorder, lab_home, model, on_hooks, sh
+from lab.selftests.helpers.probe import (
+    IDLE_S,
+    PROBE,
+    Recorder,
+    on_hooks,
+    sh,
+)
 from lab.selftests.helpers.sandboxed import sandboxed
-
-__all__ = ["lab_home", "model"]
+from lab.waiting import wait_until
 
 ENV = {"PATH": "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"}
 
@@ -133,9 +138,7 @@ def test_exceeding_memory_limit_kills_whole_container() -> None:
     pebble = {**ENV, "PEBBLE_SOCKET": "/charm/container/pebble.socket"}
     greedy = ["/charm/bin/pebble", "exec", "tail", "/dev/zero"]
     assert pod.run("one", greedy, env=pebble, timeout_s=30).returncode != 0
-    deadline = time.monotonic() + 60
-    while not deaths and time.monotonic() < deadline:
-        time.sleep(0.01)
+    wait_until(lambda: deaths, "container is killed")
     assert deaths == ["one"]
     pod.restart_container("one")
     assert pod.run("one", ["true"], env=ENV).returncode == 0

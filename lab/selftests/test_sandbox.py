@@ -17,14 +17,9 @@ import pytest
 from lab import programs, sandbox
 from lab.network import Network
 from lab.pods import PATH
-from lab.selftests.helpers.pods import (
-    built_tools,
-    eventually,
-    make_pod,
-)
+from lab.selftests.helpers.pods import make_pod
 from lab.selftests.helpers.sandboxed import sandboxed
-
-__all__ = ["built_tools"]
+from lab.waiting import wait_until, wait_until_clear
 
 # Hook tools.
 
@@ -98,7 +93,9 @@ threading.Event().wait()
 def start_idle(model_dir: Path) -> int:
     pid = sandbox.start_controller(model_dir, [sys.executable, "-c", IDLE])
     log = model_dir / "controller.log"
-    assert eventually((model_dir / "up").exists, 60), log.read_text()
+    wait_until_clear(
+        lambda: [] if (model_dir / "up").exists() else [f"pod is not up: {log.read_text()}"]
+    )
     return pid
 
 
@@ -117,7 +114,7 @@ def test_destroy_cleans_up_after_any_crash(tmp_path: Path, victim: str) -> None:
         os.kill(int(children[0]), signal.SIGKILL)
     if victim != "nobody":
         left = [f"directory {model_dir}"]
-        assert eventually(lambda: sandbox.leftovers(model_dir) == left)
+        wait_until(lambda: sandbox.leftovers(model_dir) == left, "all processes exit")
     sandbox.destroy(model_dir)
     assert sandbox.leftovers(model_dir) == []
     sandbox.destroy(model_dir)

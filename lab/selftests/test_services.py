@@ -13,6 +13,7 @@ from lab.network import Network
 from lab.pods import Pod
 from lab.selftests.helpers.pods import ENV, connects, make_pod, shell, started_pods, times_out
 from lab.selftests.helpers.sandboxed import sandboxed
+from lab.waiting import wait_until
 
 SERVICE = "10.152.183.20"
 PORT = 5000
@@ -31,8 +32,8 @@ while True:
 def start_server(pod: Pod) -> subprocess.Popen[bytes]:
     """Start a server on PORT that replies with the pod's name and the client's address."""
     process = pod.popen("one", [os.path.realpath(sys.executable), "-c", ANSWER], env=ENV)
-    while not connects(pod, "127.0.0.1", PORT):
-        assert process.poll() is None
+    wait_until(lambda: connects(pod, "127.0.0.1", PORT), "server listens")
+    assert process.poll() is None
     return process
 
 

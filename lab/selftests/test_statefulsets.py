@@ -8,10 +8,8 @@ from pathlib import Path
 import pytest
 
 from lab import Model
-from lab.selftests.helpers.kubernetes_api import RESOURCES, api
-from lab.selftests.helpers.probe import IDLE_S, PROBE, Recorder, lab_home, model, sh
-
-__all__ = ["lab_home", "model"]
+from lab.selftests.helpers.kubernetes_api import api
+from lab.selftests.helpers.probe import IDLE_S, PROBE, RESOURCES, Recorder, sh
 
 
 def path_of(model: Model) -> str:

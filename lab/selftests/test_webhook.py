@@ -16,7 +16,7 @@ from lab.kubernetes.ca import make_authority
 from lab.kubernetes.objects import Objects
 from lab.kubernetes.patches import MERGE
 from lab.kubernetes.webhook import EXEMPT_LABEL, Webhook
-from lab.selftests.helpers.pods import eventually
+from lab.waiting import wait_until
 
 POD = "/pods/app-0"
 SERVICE = "/services/app"
@@ -85,7 +85,7 @@ def assert_is_dropped(kube: Kubernetes, method: str, path: str, body: object = N
     connection.sock.settimeout(SHORT_TIMEOUT_S)
     with pytest.raises(TimeoutError):
         code_of(connection)
-    assert eventually(lambda: len(kube.api.requests) > offset)
+    wait_until(lambda: len(kube.api.requests) > offset, "request is logged")
     assert kube.api.requests[offset].split()[2] == "499"
     assert everything() == before
 

@@ -3,13 +3,13 @@
 from __future__ import annotations
 
 import json
+import shlex
 
 from lab import Model
 from lab.kubernetes.patches import MERGE
-from lab.selftests.helpers.probe import PROBE, python
+from lab.selftests.helpers.probe import sh
 
 ACCOUNT = "/var/run/secrets/kubernetes.io/serviceaccount"
-RESOURCES = {"one-image": "/", "text": str(PROBE / "config.yaml")}
 CALL = """
 import http.client, json, os, ssl
 account = "{account}"
@@ -46,7 +46,9 @@ def api(
     code = CALL.format(
         account=ACCOUNT, method=method, path=path, body=text, kind=kind, headers=headers or {}
     )
-    status, answer = python(model, unit, code)  # type: ignore[misc]
+    # Use a plain interpreter: importing ops would cost more than the request.
+    command = shlex.join(["python3", "-c", code + "print(json.dumps(result))"])
+    status, answer = json.loads(sh(model, unit, command))
     return status, answer
 
 

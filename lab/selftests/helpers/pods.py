@@ -3,17 +3,10 @@
 from __future__ import annotations
 
 import os
-import time
-from collections.abc import Callable
 from pathlib import Path
 
-import ops
-import pytest
-
-from lab import programs
 from lab.network import Network
 from lab.pods import PATH, ContainerSpec, Mount, Pod, PodSpec
-from lab.timeouts import scaled
 
 ENV = {"PATH": PATH}
 DOMAIN = "app-endpoints.m.svc.cluster.local"
@@ -25,12 +18,6 @@ services:
     command: |
       sh -c 'trap "echo bye > /charm/container/bye; exit 0" TERM; while :; do sleep 0.05; done'
 """
-
-
-@pytest.fixture(scope="module", autouse=True)
-def built_tools() -> None:
-    # Build beforehand: the sandbox has no network access to fetch Go modules.
-    programs.tools_dir()
 
 
 def make_pod(
@@ -90,19 +77,6 @@ def count_datagrams(pod: Pod) -> int:
 
 def send_datagram(pod: Pod, address: str) -> None:
     pod.run("one", ["bash", "-c", f"echo x > /dev/udp/{address}/9"], env=ENV, timeout_s=5)
-
-
-def eventually(claim: Callable[[], bool], limit_s: float = 60.0) -> bool:
-    deadline = time.monotonic() + scaled(limit_s)
-    while time.monotonic() < deadline:
-        if claim():
-            return True
-        time.sleep(0.01)
-    return claim()
-
-
-def pebble(pod: Pod, container: str) -> ops.pebble.Client:
-    return ops.pebble.Client(pod.pebble_socket(container))
 
 
 def network_namespaces() -> set[str]:

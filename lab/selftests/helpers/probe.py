@@ -1,50 +1,27 @@
 """Helpers for driving the probe charm."""
 
 import json
-import os
 from collections.abc import Iterator
+from contextlib import contextmanager
 from pathlib import Path
-
-import pytest
 
 from lab import Model, sandbox
 
 PROBE = Path(__file__).parents[1] / "probe-charm"
 PEBBLE = "/charm/bin/pebble"
 IDLE_S = 180.0
+RESOURCES = {"one-image": "/", "text": str(PROBE / "config.yaml")}
 
 
-@pytest.fixture(scope="session", autouse=True)
-def lab_home(tmp_path_factory: pytest.TempPathFactory) -> Iterator[None]:
-    """Isolate test models from the user's own."""
-    before = os.environ.get("LAB_HOME")
-    os.environ["LAB_HOME"] = str(tmp_path_factory.mktemp("lab"))
-    yield
-    if before is None:
-        del os.environ["LAB_HOME"]
-    else:
-        os.environ["LAB_HOME"] = before
-
-
-@pytest.fixture
-def model(request: pytest.FixtureRequest) -> Iterator[Model]:
-    """An empty model for a single test."""
-    made = Model("t-" + request.node.name.replace("_", "-")[:30].strip("-["))
-    yield made
-    made.destroy()
-    assert sandbox.leftovers(made.dir) == []
-
-
-@pytest.fixture(scope="module")
-def shared() -> Iterator[Model]:
-    """A model with three probe units. Tests must leave it usable for the next test."""
-    made = Model("shared")
-    made.destroy()
-    made.deploy(PROBE, units=3, resources={"one-image": "/", "text": str(PROBE / "config.yaml")})
-    made.wait_idle(IDLE_S)
-    yield made
-    made.destroy()
-    assert sandbox.leftovers(made.dir) == []
+@contextmanager
+def temporary_model(name: str) -> Iterator[Model]:
+    """Yield an empty model, then destroy it and check that it leaked nothing."""
+    model = Model(name)
+    try:
+        yield model
+    finally:
+        model.destroy()
+    assert sandbox.leftovers(model.dir) == []
 
 
 class Recorder:
