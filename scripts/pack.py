@@ -35,20 +35,20 @@ from lab import bases
 ROOT = Path(__file__).parents[1]
 DEFAULT_BASE = "ubuntu@24.04"
 GLIBC = {"ubuntu@22.04": 35, "ubuntu@24.04": 39}
-"""The second number of each base's version of the C library, on which wheels depend."""
-DECLARED = ("metadata.yaml", "config.yaml", "actions.yaml")
-"""What charmcraft puts beside what is primed, as it is."""
+"""Minor version of each base's glibc, which wheels link against."""
+METADATA_FILES = ("metadata.yaml", "config.yaml", "actions.yaml")
+"""Files that charmcraft copies unchanged into the prime directory."""
 
 
 class PackError(Exception):
-    """No charm file was written; the text says why."""
+    """Packing failed, and no charm file was written."""
 
 
 def pack(source: Path, base: str, folder: Path) -> Path:
-    """Write the charm of a project for a base into a folder, and return its file.
+    """Pack the charm in ``source`` for a base into ``folder``, and return the file.
 
     Raises:
-        PackError: for a base that the charm or this machine lacks, or a build that fails.
+        PackError: the base is unsupported, its Python is missing, or the build failed.
     """
     if base not in GLIBC:
         raise PackError(f"there is no base {base}: use {' or '.join(GLIBC)}")
@@ -62,7 +62,7 @@ def pack(source: Path, base: str, folder: Path) -> Path:
         with _building_in(project_dir, python):
             name = _prime(project_dir, work)
         prime = work / "prime"
-        for file in DECLARED:
+        for file in METADATA_FILES:
             shutil.copy(project_dir / file, prime)
         check_c_library(prime, base)
         write_manifest(prime, base)
@@ -73,21 +73,21 @@ def pack(source: Path, base: str, folder: Path) -> Path:
 
 
 def _copy_project(source: Path, target: Path) -> Path:
-    """Leave out hidden folders such as .venv, which each step of the build would copy again."""
+    """Copy the project without hidden folders such as .venv, which every build step would copy."""
     ignore = shutil.ignore_patterns(".*", "__pycache__", "*.charm")
     return shutil.copytree(source, target, symlinks=True, ignore=ignore)
 
 
 @contextmanager
 def _building_in(project_dir: Path, python: Path) -> Iterator[None]:
-    """The builder reads the current folder, and takes python3 and craftctl from PATH."""
+    """Set the working directory, and the PATH on which the builder finds python3 and craftctl."""
     path = f"{python / 'bin'}:{Path(sys.executable).parent}:{os.environ['PATH']}"
     before = Path.cwd()
     os.chdir(project_dir)
     try:
         with (
             mock.patch.dict(os.environ, PATH=path),
-            # It would install Debian packages, which only Python packages without wheels need.
+            # Skip installing Debian packages: only Python packages without wheels need them.
             mock.patch("craft_parts.packages.Repository", DummyRepository),
         ):
             yield
@@ -99,7 +99,7 @@ def _prime(project_dir: Path, work: Path) -> str:
     """Build all parts into ``work/prime``, and return the name of the charm."""
     parts.setup_parts()
     project = PlatformCharm.from_yaml_file(project_dir / "charmcraft.yaml")
-    # Go is that of this machine, not a snap.
+    # Use the host's Go instead of the snap.
     without_snaps = {name: {**part, "build-snaps": []} for name, part in project.parts.items()}
     log = work / "build.log"
     try:
@@ -119,7 +119,7 @@ def _prime(project_dir: Path, work: Path) -> str:
 
 
 def check_c_library(prime: Path, base: str) -> None:
-    """Refuse wheels that would not load on the base: pip chooses them for this machine."""
+    """Reject wheels that need a newer glibc than the base has; pip selects them for the host."""
     for library in prime.rglob("*.so"):
         versions = re.findall(rb"\0GLIBC_2\.(\d+)", library.read_bytes())
         needed = max(map(int, versions), default=0)
@@ -131,7 +131,7 @@ def check_c_library(prime: Path, base: str) -> None:
 
 
 def write_manifest(prime: Path, base: str) -> None:
-    """Run charmcraft's linters, and write the file from which Juju reads the base."""
+    """Run charmcraft's linters and write manifest.yaml, from which Juju reads the base."""
     results = [checker().get_result(prime) for checker in linters.CHECKERS]
     errors = [f"{each.name}: {each.text}" for each in results if each.result == LintResult.ERROR]
     if errors:
@@ -158,9 +158,9 @@ def main() -> None:
     parser = argparse.ArgumentParser(prog="make pack", description=__doc__)
     parser.add_argument("--base", default=DEFAULT_BASE)
     parser.add_argument("--output", type=Path, default=Path(), help="the folder for the file")
-    given = parser.parse_args()
+    args = parser.parse_args()
     try:
-        print(f"Packed {pack(ROOT, given.base, given.output)}")
+        print(f"Packed {pack(ROOT, args.base, args.output)}")
     except (PackError, OSError) as e:
         sys.exit(f"pack: {e}")
 

@@ -19,7 +19,7 @@ LIBRARY = "charms.redis_k8s.v0.redis"
 
 
 class ReleaseError(Exception):
-    """Charmhub lacks something, or has refused; the text says what."""
+    """A charmcraft command failed, or a resource is missing on Charmhub."""
 
 
 def release(files: Sequence[Path], channel: str) -> None:
@@ -39,16 +39,16 @@ def release(files: Sequence[Path], channel: str) -> None:
     for revision in revisions:
         _charmcraft("release", charm, f"--revision={revision}", f"--channel={channel}", *resources)
         print(f"Released revision {revision} of {charm} to {channel}")
-    # It succeeds if Charmhub has this version, and fails if the content differs from that.
+    # publish-lib accepts an already published version unless its content differs.
     print(_charmcraft("publish-lib", LIBRARY), end="")
 
 
-def _upload(*words: str) -> int:
-    return json.loads(_charmcraft(*words, "--format=json"))["revision"]
+def _upload(*args: str) -> int:
+    return json.loads(_charmcraft(*args, "--format=json"))["revision"]
 
 
 def _newest_revision(charm: str, resource: str) -> int:
-    """Charmhub releases no charm without a revision of each resource, though users bring these."""
+    """Return a file resource's latest revision; a release needs one even as a placeholder."""
     found = json.loads(_charmcraft("resource-revisions", charm, resource, "--format=json"))
     if not found:
         raise ReleaseError(
@@ -58,20 +58,20 @@ def _newest_revision(charm: str, resource: str) -> int:
     return max(each["revision"] for each in found)
 
 
-def _charmcraft(*words: str) -> str:
-    done = subprocess.run(["charmcraft", *words], stdout=subprocess.PIPE, text=True, check=False)
+def _charmcraft(*args: str) -> str:
+    done = subprocess.run(["charmcraft", *args], stdout=subprocess.PIPE, text=True, check=False)
     if done.returncode != 0:
-        raise ReleaseError(f"charmcraft {' '.join(words)} failed\n{done.stdout}".strip())
+        raise ReleaseError(f"charmcraft {' '.join(args)} failed\n{done.stdout}".strip())
     return done.stdout
 
 
 def main() -> None:
     parser = argparse.ArgumentParser(prog="make release", description=__doc__)
     parser.add_argument("--channel", required=True)
-    parser.add_argument("files", nargs="+", type=Path, help="what `make pack` has written")
-    given = parser.parse_args()
+    parser.add_argument("files", nargs="+", type=Path, help="charm files from `make pack`")
+    args = parser.parse_args()
     try:
-        release(given.files, given.channel)
+        release(args.files, args.channel)
     except ReleaseError as e:
         sys.exit(f"release: {e}")
 

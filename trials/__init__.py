@@ -1,7 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""What tries a Redis charm in the lab: clients, faults, the demo, and what hooks cost.
+"""Fault injection, benchmarks and a demo of the Redis charm, all run in the lab.
 
-It knows Redis and the names of this charm, and uses the lab; the lab knows nothing of it.
+This package imports the lab, never the reverse: all Redis-specific code belongs here.
 """

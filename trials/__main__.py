@@ -1,7 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""``python -m trials``: the lab's command line, whose ``status`` knows Redis too."""
+"""``python -m trials``: the lab's CLI, with Redis and Sentinel columns in ``status``."""
 
 import sys
 
@@ -10,7 +10,7 @@ from lab.cli import Columns, main
 
 
 def columns(model: Model) -> Columns:
-    """Return the columns of Redis, whose client is imported only for them."""
+    """Return the Redis columns; imported lazily, because only ``status`` needs redis-py."""
     from trials.columns import RedisColumns
 
     return RedisColumns(model)

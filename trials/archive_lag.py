@@ -1,7 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""Finds stalls of continuous backup: the application accepts writes, and none is archived."""
+"""Detects stalls of continuous backup: Redis accepts writes, but none is archived."""
 
 import bisect
 import json
@@ -20,20 +20,20 @@ from trials.cluster import TROUBLE, Cluster, ClusterError
 LIMIT_S = scaled(30.0)
 _PERIOD_S = 2.0
 _OUTAGE_S = 2.0
-"""An application that has acknowledged no write for so long does not accept writes."""
+"""Time without an acknowledged write that counts as an outage."""
 _PROGRESS = "/etc/redis-k8s/archive-progress.json"
 
 
 class Sample(NamedTuple):
-    """Up to when the store had the writes at a time, both on the clock of the clients' records."""
+    """At ``at_s``, writes up to ``archived_s`` were archived; both are monotonic times."""
 
     at_s: float
     archived_s: float | None
-    """None: the leader's pod is down, so no archiver can run."""
+    """None while the leader's pod is down, because no archiver can run then."""
 
 
 class Stall(NamedTuple):
-    """How long a write had waited for the archive by a time."""
+    """An archive lag, and the time at which it was measured."""
 
     length_s: float
     until_s: float
@@ -41,10 +41,10 @@ class Stall(NamedTuple):
 
 @contextmanager
 def sampled(cluster: Cluster) -> Iterator[list[Sample]]:
-    """Sample the source of the lag metric until the block ends.
+    """Sample the leader's archive progress file in the background during the block.
 
     Raises:
-        ClusterError: it could never be read.
+        ClusterError: the file was never readable.
     """
     samples: list[Sample] = []
     ended = threading.Event()

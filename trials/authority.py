@@ -1,7 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""An authority of the lab's own, and the certificates that it signs."""
+"""A certificate authority (CA) for tests."""
 
 from __future__ import annotations
 
@@ -33,19 +33,19 @@ def _host(text: str) -> x509.GeneralName:
 
 @dataclass(frozen=True)
 class Issued:
-    """Three texts in PEM format."""
+    """A certificate, its private key and the CA certificate, in PEM format."""
 
     cert: str
     key: str
     ca: str
 
     def attach(self, model: Model, app: str, folder: Path) -> None:
-        """Give them to an application as its file resources, which rolls its pods."""
+        """Attach the files to an application as resources, which restarts its pods."""
         for resource, path in self.write(folder).items():
             model.attach_resource(app, resource, path)
 
     def write(self, folder: Path) -> dict[str, str]:
-        """Write them and return the paths by resource."""
+        """Write the PEM files and return their paths by resource name."""
         folder.mkdir(parents=True, exist_ok=True)
         texts = {"cert-file": self.cert, "key-file": self.key, "ca-cert-file": self.ca}
         for resource, text in texts.items():
@@ -54,10 +54,10 @@ class Issued:
 
 
 class Authority:
-    """Signs certificates."""
+    """A CA with a freshly generated key."""
 
     def __init__(self, name: str, above: Authority | None = None, days: float = 365):
-        """Make one that has signed itself, or one below another, valid for so many days."""
+        """Create a root CA, or an intermediate CA signed by ``above``."""
         self._key = ec.generate_private_key(ec.SECP256R1())
         self._name = _name(name)
         signer = above or self
@@ -65,17 +65,17 @@ class Authority:
         self.pem = self._certificate.public_bytes(serialization.Encoding.PEM).decode()
 
     def sign_authority(self, other: Authority, days: float = 365) -> str:
-        """Return a second certificate for the name and key of another authority."""
+        """Cross-sign another CA, and return the new certificate in PEM format."""
         certificate = self._sign(other._name, other._key.public_key(), days, [], True)
         return certificate.public_bytes(serialization.Encoding.PEM).decode()
 
     def issue(self, *names: str, days: float = 90, starts: float = -1) -> Issued:
-        """Return a new key and its certificate.
+        """Issue a certificate for a new key.
 
         Args:
-            names: the hosts in it, by name or address.
-            days: until when it is valid, from now.
-            starts: from when, likewise.
+            names: subject alternative names, as host names or IP addresses.
+            days: end of validity, in days from now.
+            starts: start of validity, in days from now.
         """
         key = ec.generate_private_key(ec.SECP256R1())
         certificate = self._sign(
@@ -97,7 +97,7 @@ class Authority:
         public: ec.EllipticCurvePublicKey,
         days: float,
         names: list[str],
-        is_authority: bool,
+        is_ca: bool,
         starts: float = -1,
     ) -> x509.Certificate:
         now = datetime.datetime.now(datetime.timezone.utc)
@@ -109,7 +109,7 @@ class Authority:
             .serial_number(x509.random_serial_number())
             .not_valid_before(now + datetime.timedelta(days=starts))
             .not_valid_after(now + datetime.timedelta(days=days))
-            .add_extension(x509.BasicConstraints(is_authority, None), critical=True)
+            .add_extension(x509.BasicConstraints(is_ca, None), critical=True)
         )
         if names:
             alternatives = x509.SubjectAlternativeName([_host(name) for name in names])

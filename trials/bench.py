@@ -1,12 +1,11 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""What a charm costs: the hooks of a deployment and of a quiet model, for several sizes.
+"""Benchmark the hooks of a charm, during deployment and when idle, at several sizes.
 
-``make bench``, ``make bench CHARM=DIR``, or ``make bench BESIDE=DIR`` for the charm and another
-one in turn, with their ratio and the bars (``beside``). It knows nothing of the charm but that its
-units become active, and that check-service, where there is one, is an action that changes nothing.
-Beside another one, a charm that tells the passwords of Redis and Sentinel also loses pods.
+Run ``make bench``, ``make bench CHARM=DIR``, or ``make bench BESIDE=DIR`` to compare two charms.
+Any charm whose units become active will do; its check-service action, if any, must be read-only. A
+comparison also measures recovery from pod deletion, if the charm has the password actions.
 """
 
 import argparse
@@ -18,6 +17,7 @@ import tempfile
 import time
 from collections import Counter
 from collections.abc import Mapping, Sequence
+from contextlib import suppress
 from dataclasses import asdict, dataclass, field
 from pathlib import Path
 from typing import Any
@@ -25,32 +25,33 @@ from typing import Any
 from lab.client import Model, cache
 from lab.model import HookRecord
 from lab.packing import pack, read_meta
-from trials import comparison, waiting
+from lab.waiting import WaitTimeout, wait_until, wait_until_clear
+from trials import comparison
 from trials.clients import checker, table, topology
 from trials.clients.writer import WriterProcess
+from trials.cluster import ROOT
 
-ROOT = Path(__file__).parents[1]
 SIZES = (1, 3, 5, 9)
 HOLD_S = 3.0
 """How long all units must be active and idle before a deployment counts as done."""
 POLL_S = 0.1
 LIMIT_S = 120.0
-FIELD = {"profile": "field"}
-"""Hook tools, pods and names take the time that they take in the field."""
+FIELD_PROFILE = {"profile": "field"}
+"""Lab settings that add a real cluster's delays to hook tools, pod starts and DNS."""
 LIMIT_PER_UNIT_S = 20.0
 STUCK_S = 12.0
-"""After so long without a hook nothing but update-status is to come."""
-LOOK = "check-service"
-LOGINS = {"get-initial-admin-password", "get-sentinel-password"}
-"""The actions that tell a client how to log in."""
-SENTINEL_LEARNS_S = 12.0
-"""A Sentinel asks the primary for its replicas every 10 s; before that it cannot fail over."""
+"""Idle time after which non-active units are assumed to be waiting for update-status."""
+READ_ONLY_ACTION = "check-service"
+PASSWORD_ACTIONS = {"get-initial-admin-password", "get-sentinel-password"}
+"""The actions that return the Redis and Sentinel passwords."""
+REPLICA_DISCOVERY_S = 12.0
+"""Sentinel discovers replicas every 10 s, and cannot fail over before it has."""
 WRITE_PERIOD_S = 0.05
 
 
 @dataclass
 class Cost:
-    """What some runs of dispatch cost together."""
+    """The total cost of several hook runs."""
 
     hooks: int = 0
     failed: int = 0
@@ -59,7 +60,6 @@ class Cost:
     tools: int = 0
 
     def add(self, record: HookRecord) -> None:
-        """Count one more run."""
         self.hooks += 1
         self.failed += record.rc != 0
         self.cpu_s += record.cpu_s
@@ -69,7 +69,7 @@ class Cost:
 
 @dataclass
 class Costs:
-    """Costs in all, by the name of the hook, and how often each hook tool was called."""
+    """Hook costs in total and by hook name, and call counts by hook tool."""
 
     total: Cost = field(default_factory=Cost)
     by_hook: dict[str, Cost] = field(default_factory=dict)
@@ -77,12 +77,11 @@ class Costs:
 
     @property
     def cpu_per_hook_s(self) -> float:
-        """Processor time of one run; 0 without any."""
+        """Mean CPU time of a hook; 0 if none ran."""
         return self.total.cpu_s / max(1, self.total.hooks)
 
 
 def costs(records: Sequence[HookRecord]) -> Costs:
-    """Return what these runs cost."""
     found = Costs()
     tools: Counter[str] = Counter()
     for record in records:
@@ -94,16 +93,15 @@ def costs(records: Sequence[HookRecord]) -> Costs:
 
 
 @dataclass
-class Comeback:
-    """What followed the deletion of pods.
+class Recovery:
+    """Measurements of the recovery from a pod deletion.
 
     Attributes:
-        no_write_s: the longest time without a write for a client that follows Sentinel; ``None``
-            if it never wrote again.
-        active_s: from the deletion until all units showed the status active, and kept it.
-        idle_s: until they had no hook left either, as ``Run.active_s``.
-        stuck: as in ``Run``.
-        hooks: those from the deletion on.
+        no_write_s: the longest write gap of a Sentinel client; ``None`` if writes never resumed.
+        active_s: time from the deletion until all units stayed active.
+        idle_s: time from the deletion until all units stayed active and idle.
+        stuck: how often the units needed an update-status to make progress.
+        hooks: cost of the hooks since the deletion.
     """
 
     no_write_s: float | None
@@ -115,21 +113,19 @@ class Comeback:
 
 @dataclass
 class Run:
-    """One deployment of one size.
+    """Measurements of one deployment.
 
     Attributes:
-        units: how many.
-        active_s: from the order until all units were active and idle and stayed so, without the
-            time in which they waited for update-status; ``None`` if that never came, and then
-            ``states`` says what they were.
-        stuck: how often they waited for update-status, and got it at once.
-        deploy: the hooks until then.
-        rest: the update-status hooks on the quiet model that come after another one.
-        look: those that come after an action; none where the charm has no such action.
-        states: the units' last statuses.
-        related: as ``rest`` and ``look``, once the application is related to another one.
-        one_pod: after the primary's pod was deleted; ``None`` if that was not tried.
-        all_pods: the same for all pods at once.
+        active_s: time until all units stayed active and idle, excluding waits for update-status;
+            ``None`` on a timeout.
+        stuck: how often the units needed an update-status to make progress.
+        deploy: cost of the deployment's hooks.
+        rest: cost of idle update-status hooks that follow another update-status.
+        look: cost of idle update-status hooks that follow a read-only action.
+        states: the units' final statuses.
+        related: ``rest`` and ``look``, measured again with a related application.
+        one_pod: recovery from deleting the primary's pod, if measured.
+        all_pods: recovery from deleting all pods at once, if measured.
     """
 
     units: int
@@ -140,12 +136,12 @@ class Run:
     look: Costs
     states: dict[str, str]
     related: tuple[Costs, Costs] | None = None
-    one_pod: Comeback | None = None
-    all_pods: Comeback | None = None
+    one_pod: Recovery | None = None
+    all_pods: Recovery | None = None
 
     @property
     def cpu_per_unit_s(self) -> float:
-        """Processor time of the deployment's hooks for each unit."""
+        """CPU time of the deployment's hooks, per unit."""
         return self.deploy.total.cpu_s / self.units
 
 
@@ -158,10 +154,10 @@ def _states(model: Model, app: str) -> dict[str, str]:
 
 
 class Watch:
-    """Tells when a deployment has come to its end, from what the units show.
+    """Detects from the unit statuses when a deployment has finished.
 
     Attributes:
-        stuck: how often nobody had anything to do though not all were active.
+        stuck: how often all units stayed idle although some were not active.
     """
 
     def __init__(self, units: int):
@@ -173,8 +169,8 @@ class Watch:
         self._waited_s = 0.0
         self._done = False
 
-    def see(self, states: Sequence[str], now_s: float) -> str:
-        """Return "done", "stuck" (update-status is to come now) or "" for what is seen now."""
+    def observe(self, states: Sequence[str], now_s: float) -> str:
+        """Record the unit states; return "done", "stuck" (needs an update-status) or ""."""
         active = list(states) == ["active idle"] * self._units
         idle = len(states) == self._units and all(each.endswith(" idle") for each in states)
         self._active_s = (self._active_s or now_s) if active else None
@@ -191,63 +187,66 @@ class Watch:
             return "stuck"
         return ""
 
-    def taken_s(self, start_s: float) -> float | None:
-        """Return how long it took from ``start_s``, without waiting; None if it is not over."""
+    def until_idle_s(self, start_s: float) -> float | None:
+        """Return the time until all units were active and idle, minus time stuck, or None."""
         if self._active_s is None or not self._done:
             return None
         return self._active_s - start_s - self._waited_s
 
     def shown_s(self, start_s: float) -> float | None:
-        """Return the same until all showed the status active, though hooks may have run on."""
+        """Return the time until all units were active, even if still running hooks, or None."""
         if self._shown_s is None or not self._done:
             return None
         return self._shown_s - start_s - self._waited_s
 
 
 def wait_for(model: Model, app: str, units: int, limit_s: float) -> Watch:
-    """Wait until a deployment has come to its end, or its time is over."""
+    """Wait until a deployment has finished or ``limit_s`` has passed."""
     watch = Watch(units)
-    deadline_s = time.monotonic() + limit_s
-    while (now_s := time.monotonic()) < deadline_s:
-        states = _states(model, app)
-        seen = watch.see(list(states.values()), now_s)
-        if seen == "done":
-            break
-        if seen == "stuck":
-            # Juju's own comes within five minutes.
+
+    def is_done() -> bool:
+        now_s, states = time.monotonic(), _states(model, app)
+        progress = watch.observe(list(states.values()), now_s)
+        if progress == "stuck":
+            # Juju would take up to five minutes to fire update-status.
             for name in states:
                 model.update_status(name)
-        time.sleep(POLL_S)
+        return progress == "done"
+
+    with suppress(WaitTimeout):
+        wait_until(is_done, "active, idle units", limit_s, interval_s=POLL_S)
     return watch
 
 
 def update_status(model: Model, unit: str) -> list[HookRecord]:
-    """Let one unit run update-status, and return its record; empty if none came in time."""
+    """Run update-status on a unit and return its record; an empty list on a timeout."""
     before = len(model.hooks())
     model.update_status(unit)
-    deadline_s = time.monotonic() + LIMIT_PER_UNIT_S
-    while time.monotonic() < deadline_s:
-        for record in model.hooks(since=before):
-            if (record.unit, record.name) == (unit, "update-status"):
-                return [record]
-        time.sleep(POLL_S)
-    return []
+
+    def records() -> list[HookRecord]:
+        new = model.hooks(since=before)
+        return [each for each in new if (each.unit, each.name) == (unit, "update-status")][:1]
+
+    try:
+        return wait_until(records, "update-status", LIMIT_PER_UNIT_S, interval_s=POLL_S)
+    except WaitTimeout:
+        return []
 
 
 @dataclass(frozen=True)
-class Related:
-    """Another application, which a charm is related to once it has rested.
+class Partner:
+    """An application to relate to the benchmarked charm after the first idle measurement.
 
     Attributes:
-        charm: packed, or its directory.
-        endpoints: which have the same name on both sides.
+        charm: a packed charm or a source directory.
+        endpoints: endpoint names, which must be the same in both charms.
     """
 
     charm: Path
     endpoints: tuple[str, ...]
 
     def join(self, model: Model, app: str) -> None:
-        """Relate it, and wait until nobody has anything to do."""
+        """Deploy and relate the application, then wait until the model is idle."""
         other = read_meta(self.charm).name
         model.deploy(self.charm, app=other)
         for endpoint in self.endpoints:
@@ -255,26 +254,22 @@ class Related:
         model.wait_idle(LIMIT_S, hold_s=HOLD_S)
 
 
-def rested(model: Model, app: str, rounds: int, looks: bool) -> tuple[Costs, Costs]:
-    """Return what update-status costs, after another one and after an action that looks.
+def measure_idle(model: Model, app: str, rounds: int, has_action: bool) -> tuple[Costs, Costs]:
+    """Return the cost of update-status after another update-status, and after an action.
 
-    Args:
-        model: it is quiet.
-        app: whose units run it, one at a time: nothing else wants the processor.
-        rounds: how often each does.
-        looks: whether there is such an action.
+    The units run one at a time, ``rounds`` times each, so that they do not compete for CPU.
     """
     rest: list[HookRecord] = []
     look: list[HookRecord] = []
     for name in list(_states(model, app)) * rounds:
-        if looks:
-            model.run(name, LOOK)
+        if has_action:
+            model.run(name, READ_ONLY_ACTION)
             look += update_status(model, name)
         rest += update_status(model, name)
     return costs(rest), costs(look)
 
 
-def delete_pods(model: Model, app: str, limit_s: float) -> tuple[Comeback, Comeback]:
+def delete_pods(model: Model, app: str, limit_s: float) -> tuple[Recovery, Recovery]:
     """Delete the primary's pod, then all pods, as kubectl does, while a client writes."""
     access = topology.ask_access(model, app)
     units = model.status()["applications"][app]["units"]
@@ -283,19 +278,19 @@ def delete_pods(model: Model, app: str, limit_s: float) -> tuple[Comeback, Comeb
         writer = WriterProcess(model.spawn, access, key="bench", log=file, period_s=WRITE_PERIOD_S)
         try:
             log = checker.WriteLog(file)
-            time.sleep(SENTINEL_LEARNS_S)
+            time.sleep(REPLICA_DISCOVERY_S)
             host = checker.acknowledged(log.read())[-1].host
             primary = [name for name, unit in units.items() if unit["host"] == host]
-            one_pod = _comeback(model, app, primary, log, limit_s)
-            time.sleep(SENTINEL_LEARNS_S)
-            return one_pod, _comeback(model, app, list(units), log, limit_s)
+            one_pod = _measure_recovery(model, app, primary, log, limit_s)
+            time.sleep(REPLICA_DISCOVERY_S)
+            return one_pod, _measure_recovery(model, app, list(units), log, limit_s)
         finally:
             writer.stop()
 
 
-def _comeback(
+def _measure_recovery(
     model: Model, app: str, deleted: Sequence[str], log: checker.WriteLog, limit_s: float
-) -> Comeback:
+) -> Recovery:
     units, before = len(_states(model, app)), len(model.hooks())
     start_s = time.monotonic()
     for name in deleted:
@@ -305,20 +300,25 @@ def _comeback(
         started = {record.unit for record in model.hooks(since=before) if record.name == "start"}
         return [name for name in deleted if name not in started]
 
-    # Until then a unit may show the status that it had in the pod before.
-    waiting.until(not_started, limit_s, hold_s=0.0)
+    # Before its start hook, a unit may still show the status from its old pod.
+    with suppress(WaitTimeout):
+        wait_until_clear(not_started, limit_s)
     watch = wait_for(model, app, units, limit_s)
     active_s = time.monotonic()
 
     def not_served() -> list[str]:
         return [] if checker.acknowledged(log.read())[-1].start_s > active_s else ["no write"]
 
-    is_served = waiting.until(not_served, limit_s, hold_s=0.0).since_s is not None
+    try:
+        wait_until_clear(not_served, limit_s)
+        is_served = True
+    except WaitTimeout:
+        is_served = False
     gap_s = checker.longest_gap_s(log.read(), start_s, time.monotonic())
-    return Comeback(
+    return Recovery(
         no_write_s=gap_s if is_served else None,
         active_s=watch.shown_s(start_s),
-        idle_s=watch.taken_s(start_s),
+        idle_s=watch.until_idle_s(start_s),
         stuck=watch.stuck,
         hooks=costs(model.hooks(since=before)),
     )
@@ -330,41 +330,42 @@ def measure(
     units: int,
     rounds: int,
     image: str = "",
-    settings: Mapping[str, str] = FIELD,
-    related: Related | None = None,
-    deletes: bool = False,
+    settings: Mapping[str, str] = FIELD_PROFILE,
+    related: Partner | None = None,
+    delete: bool = False,
 ) -> Run:
-    """Deploy a packed charm, let it rest, and return what that cost.
+    """Deploy a charm in a new model, and measure its hooks during deployment and when idle.
 
     Args:
-        charm: a charm that `pack` made, so that installing its packages is no part of it.
-        app: the name of the application.
-        units: how many units.
-        rounds: how many update-status hooks each unit runs at rest.
-        image: what the containers start from; empty for the one that the charm names.
-        settings: of the lab.
-        related: to whom it is related then, to rest once more.
-        deletes: whether it loses pods in the end, if it has the actions ``LOGINS``.
+        charm: already packed, so that installing its packages is not measured.
+        rounds: the number of idle update-status hooks per unit.
+        image: the workload image; empty for the charm's default.
+        settings: lab settings.
+        related: an application to relate for a second idle measurement.
+        delete: also measure pod deletion, if the charm has the ``PASSWORD_ACTIONS``.
     """
     limit_s = LIMIT_S + LIMIT_PER_UNIT_S * units
     model = Model(f"bench-{os.getpid()}-{units}")
     try:
-        # No update-status but those that are asked for.
+        # Disable the periodic update-status.
         model.start({"update_status_s": 86400, **settings})
         meta = read_meta(charm)
         model.deploy(charm, app=app, units=units, resources=meta.made_from(image))
         start_s = time.monotonic()
         watch = wait_for(model, app, units, limit_s)
-        active_s = watch.taken_s(start_s)
+        active_s = watch.until_idle_s(start_s)
         deployed = model.hooks()
-        rounds, looks = rounds if active_s is not None else 0, LOOK in meta.actions
-        rest, look = rested(model, app, rounds, looks)
+        rounds, has_action = (
+            rounds if active_s is not None else 0,
+            READ_ONLY_ACTION in meta.actions,
+        )
+        rest, look = measure_idle(model, app, rounds, has_action)
         again = None
         if related is not None and rounds:
             related.join(model, app)
-            again = rested(model, app, rounds, looks)
+            again = measure_idle(model, app, rounds, has_action)
         one_pod = all_pods = None
-        if deletes and active_s is not None and LOGINS <= meta.actions.keys():
+        if delete and active_s is not None and PASSWORD_ACTIONS <= meta.actions.keys():
             one_pod, all_pods = delete_pods(model, app, limit_s)
         return Run(
             units=units,
@@ -383,12 +384,11 @@ def measure(
 
 
 def growth(runs: Sequence[Run]) -> dict[str, float]:
-    """Return how much more a unit of nine costs than one of three, as factors.
+    """Return the per-unit CPU cost with nine units, relative to three.
 
     Returns:
-        ``deploy`` and ``rest`` (CPU of the hooks of a deployment, and of one update-status);
-        empty when one of the two sizes was not measured. A unit gets two hooks for each of its
-        peers, so the first grows with any charm.
+        Ratios for ``deploy`` and ``rest`` (one idle update-status); empty unless both sizes were
+        measured. ``deploy`` grows for any charm, because a unit runs two hooks per peer.
     """
     by_size = {run.units: run for run in runs}
     if not {3, 9} <= by_size.keys():
@@ -402,9 +402,9 @@ def growth(runs: Sequence[Run]) -> dict[str, float]:
 
 
 def rows_of(run: Run) -> list[tuple[str, float | None]]:
-    """Return the lines of a table about one run."""
+    """Return the table rows of one run, as label and value."""
     deploy, rest, look = run.deploy.total, run.rest.total, run.look.total
-    each, resting, looking = (max(1, cost.hooks) for cost in (deploy, rest, look))
+    each, idle_hooks, action_hooks = (max(1, cost.hooks) for cost in (deploy, rest, look))
     return [
         ("deploy: until active, s", run.active_s),
         ("deploy: hooks", deploy.hooks),
@@ -414,19 +414,19 @@ def rows_of(run: Run) -> list[tuple[str, float | None]]:
         ("deploy: CPU of hooks per unit, s", run.cpu_per_unit_s),
         ("deploy: CPU per hook, ms", run.deploy.cpu_per_hook_s * 1000),
         ("deploy: wall per hook, ms", deploy.wall_s / each * 1000),
-        ("update-status at rest: CPU, ms", run.rest.cpu_per_hook_s * 1000),
-        ("update-status at rest: wall, ms", rest.wall_s / resting * 1000),
-        ("update-status at rest: tool calls", rest.tools / resting),
+        ("update-status when idle: CPU, ms", run.rest.cpu_per_hook_s * 1000),
+        ("update-status when idle: wall, ms", rest.wall_s / idle_hooks * 1000),
+        ("update-status when idle: tool calls", rest.tools / idle_hooks),
         ("update-status after an action: CPU, ms", run.look.cpu_per_hook_s * 1000),
-        ("update-status after an action: wall, ms", look.wall_s / looking * 1000),
-        ("update-status after an action: tool calls", look.tools / looking),
+        ("update-status after an action: wall, ms", look.wall_s / action_hooks * 1000),
+        ("update-status after an action: tool calls", look.tools / action_hooks),
         *(_related_rows(*run.related) if run.related else ()),
     ]
 
 
 def _related_rows(rest: Costs, look: Costs) -> list[tuple[str, float | None]]:
     return [
-        ("related, update-status at rest: CPU, ms", rest.cpu_per_hook_s * 1000),
+        ("related, update-status when idle: CPU, ms", rest.cpu_per_hook_s * 1000),
         ("related, update-status after an action: CPU, ms", look.cpu_per_hook_s * 1000),
     ]
 
@@ -463,7 +463,7 @@ def show(results: dict[str, list[Run]]) -> str:
 
 
 def show_hooks(run: Run) -> str:
-    """Return the table of the hooks of one deployment, the dearest first."""
+    """Return a table of one deployment's hooks, the most expensive first."""
     ordered = sorted(run.deploy.by_hook.items(), key=lambda item: -item[1].cpu_s)
     rows = [
         (
@@ -479,21 +479,21 @@ def show_hooks(run: Run) -> str:
 
 
 def show_tools(run: Run) -> str:
-    """Return the table of the hook tools: in one hook at rest, and in the deployment."""
+    """Return a table of hook tool calls, per idle hook and for the whole deployment."""
     deployed, rest = run.deploy.by_tool, run.rest.by_tool
-    resting = max(1, run.rest.total.hooks)
+    idle_hooks = max(1, run.rest.total.hooks)
     rows = [
-        (name, f"{rest.get(name, 0) / resting:.1f}", str(deployed.get(name, 0)))
+        (name, f"{rest.get(name, 0) / idle_hooks:.1f}", str(deployed.get(name, 0)))
         for name in sorted(
             {*deployed, *rest}, key=lambda n: (-rest.get(n, 0), -deployed.get(n, 0), n)
         )
     ]
-    rows.append(("all", f"{run.rest.total.tools / resting:.1f}", str(run.deploy.total.tools)))
-    return table.render(("hook tool", "calls at rest", "calls in the deployment"), rows)
+    rows.append(("all", f"{run.rest.total.tools / idle_hooks:.1f}", str(run.deploy.total.tools)))
+    return table.render(("hook tool", "calls when idle", "calls in the deployment"), rows)
 
 
 def names_of(charms: Sequence[Path]) -> list[str]:
-    """Return a short name for each charm: its directory's, numbered if they are the same."""
+    """Return each charm's directory name, numbered if the names collide."""
     names = [charm.name for charm in charms]
     if len(set(names)) == len(names):
         return names
@@ -501,30 +501,30 @@ def names_of(charms: Sequence[Path]) -> list[str]:
 
 
 def main() -> int:
-    """Measure; return 0 when all units became active each time and no hook failed."""
+    """Run the benchmark; return 0 if all units always became active and no hook failed."""
     parser = argparse.ArgumentParser(prog="bench", description=__doc__)
     parser.add_argument("--charm", type=Path, nargs="+", default=[ROOT], help="charm directories")
-    parser.add_argument("--image", default="", help="of the containers, see lab/README.md")
-    parser.add_argument("--beside", type=Path, help="another charm, in turn with the first")
-    parser.add_argument("--turns", type=int, default=3, help="deployments of each, with --beside")
-    parser.add_argument("--sizes", type=int, nargs="+", help="units; 1 3 5 9, beside another 3")
-    parser.add_argument("--rounds", type=int, default=3, help="update-status per unit at rest")
+    parser.add_argument("--image", default="", help="workload image; see lab/README.md")
+    parser.add_argument("--beside", type=Path, help="a second charm to compare with")
+    parser.add_argument("--turns", type=int, default=3, help="runs per charm, with --beside")
+    parser.add_argument("--sizes", type=int, nargs="+", help="units (1 3 5 9; 3 with --beside)")
+    parser.add_argument("--rounds", type=int, default=3, help="idle update-status hooks per unit")
     parser.add_argument("--relate", nargs="+", default=[], help="a charm and shared endpoints")
-    parser.add_argument("--set", nargs="+", default=[], metavar="K=V", help="settings of the lab")
-    parser.add_argument("--json", type=Path, default=Path("bench.json"), help="all figures")
+    parser.add_argument("--set", nargs="+", default=[], metavar="K=V", help="lab settings")
+    parser.add_argument("--json", type=Path, default=Path("bench.json"), help="results file")
     options = parser.parse_args()
     paths = [*options.charm, *([options.beside] if options.beside else [])]
     charms = [charm.resolve() for charm in paths]
     if options.beside and len(charms) != 2:
         parser.error("--beside compares one charm with another")
     names = names_of(charms)
-    settings = {**FIELD, **dict(each.split("=", 1) for each in options.set)}
+    settings = {**FIELD_PROFILE, **dict(each.split("=", 1) for each in options.set)}
     sizes = options.sizes or ([3] if options.beside else list(SIZES))
     turns = options.turns if options.beside else 1
-    deletes = options.beside is not None
+    delete = options.beside is not None
     related = None
     if options.relate:
-        related = Related(Path(options.relate[0]).resolve(), tuple(options.relate[1:]))
+        related = Partner(Path(options.relate[0]).resolve(), tuple(options.relate[1:]))
     results: dict[str, list[Run]] = {name: [] for name in names}
     with tempfile.TemporaryDirectory() as folder:
         packed = {}
@@ -533,13 +533,13 @@ def main() -> int:
             pack(charm, packed[name], cache())
         for units in sizes:
             for turn in range(turns):
-                # Each comes first in turn, so that what drifts on the machine meets both alike.
+                # Alternate the order to cancel drift.
                 for name in reversed(names) if turn % 2 else names:
                     print(f"{name}: {units} units ...", file=sys.stderr, flush=True)
                     app = read_meta(packed[name]).name
                     rounds, image = options.rounds, options.image
                     run = measure(
-                        packed[name], app, units, rounds, image, settings, related, deletes
+                        packed[name], app, units, rounds, image, settings, related, delete
                     )
                     results[name].append(run)
     report: dict[str, Any] = {
@@ -562,24 +562,24 @@ def main() -> int:
                     print(show_hooks(run))
                     print(f"\n{name}, {run.units} units: the hook tools")
                     print(show_tools(run))
-    wrong = [
+    failures = [
         f"{name}, {run.units} units: {run.states if run.active_s is None else 'hooks failed'}"
         for name, runs in results.items()
         for run in runs
         if run.active_s is None or run.deploy.total.failed or run.rest.total.failed
     ]
-    wrong += [
-        f"{name}, {run.units} units: did not come back well after a deletion of pods"
+    failures += [
+        f"{name}, {run.units} units: did not recover cleanly from pod deletion"
         for name, runs in results.items()
         for run in runs
-        for back in (run.one_pod, run.all_pods)
-        if back is not None
-        and (None in (back.no_write_s, back.active_s) or back.hooks.total.failed)
+        for recovery in (run.one_pod, run.all_pods)
+        if recovery is not None
+        and (None in (recovery.no_write_s, recovery.active_s) or recovery.hooks.total.failed)
     ]
-    for text in wrong:
-        print(f"WRONG: {text}")
-    print(f"\nAll figures: {options.json}")
-    return 1 if wrong else 0
+    for text in failures:
+        print(f"FAILED: {text}")
+    print(f"\nFull results: {options.json}")
+    return 1 if failures else 0
 
 
 if __name__ == "__main__":

@@ -1,7 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""One handle on the application in a model of the lab: deploy it, look at it, bring it right."""
+"""Deploys, inspects and waits for a Redis application in a lab model."""
 
 from __future__ import annotations
 
@@ -17,48 +17,64 @@ from typing import Any
 
 from lab import LabError, LabTimeout, Model
 from lab.packing import read_meta
+from lab.waiting import WaitTimeout, wait_until_clear
 from trials.authority import Authority
 from trials.clients import topology, wire
-from trials.waiting import HOLD_S, LOOK_EVERY_S, Outcome, ignore, until
 
 ROOT = Path(__file__).parents[1]
 APP = "redis-k8s"
 PORTS = {"redis": wire.REDIS_PORT, "sentinel": wire.SENTINEL_PORT}
 CONTAINERS = tuple(PORTS)
-MOST_UNITS = 8
-"""The clients know the hosts of so many units, also of those that come later."""
+MAX_UNITS = 8
+"""The number of unit hosts that clients are given, including units added later."""
+POLL_S = 0.2
+HOLD_S = 1.5
+"""How long a cluster must stay healthy to count as recovered."""
+# The timeouts are generous, for busy machines; no measurement depends on them.
 FORMING_LIMIT_S = 300.0
 SETTLE_LIMIT_S = 300.0
-CALM_LIMIT_S = 180.0
-"""No figure comes from these: on a busy machine all takes many times longer."""
+IDLE_LIMIT_S = 180.0
 ROLL_LIMIT_S = 300.0
-"""For the pods of all units to be new and ready after a refresh."""
+"""Timeout for all pods to be replaced and ready after a refresh."""
 KILLED = -SIGKILL
 
 
 class ClusterError(RuntimeError):
-    """The application is not, or does not do, what was asked for; the text says why."""
+    """The application did not reach the expected state, or an operation on it failed."""
 
 
-# The clients' own errors are RuntimeErrors.
-TROUBLE = (LabError, RuntimeError, OSError)
+TROUBLE = (LabError, RuntimeError, OSError, WaitTimeout)
+"""Errors that fail a trial without crashing the run. Clients raise ``RuntimeError``."""
+Reporter = Callable[[list[str]], None]
+"""Receives the remaining problems after each poll, to display progress."""
+
+
+@dataclasses.dataclass(frozen=True)
+class Outcome:
+    """The result of waiting for a healthy cluster.
+
+    Attributes:
+        since_s: monotonic time at which it became healthy; ``None`` on a timeout.
+        missing: the last problems seen.
+    """
+
+    since_s: float | None
+    missing: list[str]
 
 
 class Cluster:
-    """One application in one model.
+    """A Redis application in its own lab model.
 
     Args:
-        name: of the model.
-        charm: the charm's directory.
-        settings: of the model.
-        config: of the application.
-        tls: whether everything speaks TLS, with certificates from files.
-        image: what the containers start from; empty for the one that the charm names.
+        name: the model name.
+        settings: lab settings of the model.
+        config: charm config.
+        tls: enable TLS, with certificates from file resources.
+        image: the workload image; empty for the charm's default.
 
     Attributes:
-        model: the model.
-        forming_limit_s: how long to wait for active units, and then until all is right.
-        down_after_s: when the Sentinels notice a silent primary; 0 if the charm does not say.
+        forming_limit_s: timeout for active units, and again for a healthy topology.
+        down_after_s: the ``down-after`` option in seconds; 0 if the charm has none.
     """
 
     def __init__(
@@ -77,36 +93,36 @@ class Cluster:
         self._config = dict(config or {})
         meta = read_meta(charm)
         self._images = meta.made_from(image)
-        noticed = self._config.get("down-after", meta.config.get("down-after", {}).get("default"))
-        self.down_after_s = int(noticed or 0) / 1000
-        self._authority = Authority("the authority of the trials") if tls else None
+        down_after_ms = self._config.get(
+            "down-after", meta.config.get("down-after", {}).get("default")
+        )
+        self.down_after_s = int(down_after_ms or 0) / 1000
+        self._authority = Authority("Trials CA") if tls else None
         self._probe: topology.Probe | None = None
         self._access: wire.Access | None = None
-        self._looking = threading.Lock()
+        self._probe_lock = threading.Lock()
 
     @property
     def access(self) -> wire.Access:
-        """How clients reach the application."""
+        """Connection settings for clients."""
         assert self._access is not None, "nothing is deployed"
         return self._access
 
-    # From nothing to nothing.
+    # Lifecycle
 
     def form(
         self,
         units: int,
         resources: Mapping[str, str] | None = None,
-        tell: Callable[[list[str]], None] = ignore,
+        report: Reporter | None = None,
     ) -> None:
-        """Deploy anew, whatever was there, and wait until all is right.
+        """Recreate the model, deploy the charm, and wait until the cluster is healthy.
 
         Args:
-            units: how many.
-            resources: more of them, by name, as ``Model.deploy`` takes them.
-            tell: is shown what is not right yet.
+            resources: additional resources for ``Model.deploy``.
 
         Raises:
-            ClusterError: that never came.
+            ClusterError: the cluster did not become healthy in time.
         """
         self._clear()
         with TemporaryDirectory() as folder:
@@ -115,15 +131,15 @@ class Cluster:
                 config = {**config, "enable-tls": True}
                 given |= self._authority.issue("redis").write(Path(folder))
             self.deploy(units, config, given)
-        self._form(lambda: self.not_active(units), 0.0, tell)
-        asked = topology.ask_access(self.model, APP)
+        self._wait_until_formed(lambda: self.not_active(units), 0.0, report)
+        access = topology.ask_access(self.model, APP)
         first = f"{APP}-0."
-        hosts = tuple(asked.hosts[0].replace(first, f"{APP}-{n}.", 1) for n in range(MOST_UNITS))
+        hosts = tuple(access.hosts[0].replace(first, f"{APP}-{n}.", 1) for n in range(MAX_UNITS))
         ca = self._authority.pem if self._authority else ""
         name = self._config.get("primary-name") or APP
-        self._access = dataclasses.replace(asked, name=name, hosts=hosts, ca=ca)
+        self._access = dataclasses.replace(access, name=name, hosts=hosts, ca=ca)
         self._probe = topology.Probe(self.model, APP, self._access)
-        self._form(lambda: self.problems(units), HOLD_S, tell)
+        self._wait_until_formed(lambda: self.problems(units), HOLD_S, report)
 
     def deploy(
         self,
@@ -132,7 +148,7 @@ class Cluster:
         resources: Mapping[str, str],
         base: str | None = None,
     ) -> None:
-        """Deploy the charm, and wait for nothing; the arguments are those of ``Model.deploy``."""
+        """Deploy the charm without waiting; see ``Model.deploy``."""
         self.model.deploy(
             self.charm,
             app=APP,
@@ -143,15 +159,15 @@ class Cluster:
             base=base,
         )
 
-    def _form(
-        self, missing: Callable[[], list[str]], hold_s: float, tell: Callable[[list[str]], None]
+    def _wait_until_formed(
+        self, problems: Callable[[], list[str]], hold_s: float, report: Reporter | None
     ) -> None:
-        found = until(missing, self.forming_limit_s, hold_s, tell)
-        if found.since_s is None:
-            raise ClusterError(f"the units did not get right: {'; '.join(found.missing)}")
+        outcome = _wait(problems, self.forming_limit_s, hold_s, report)
+        if outcome.since_s is None:
+            raise ClusterError(f"the cluster did not form: {'; '.join(outcome.missing)}")
 
     def destroy(self) -> None:
-        """End the model; fine when there is none."""
+        """Destroy the model, if it exists."""
         self._clear()
 
     def _clear(self) -> None:
@@ -159,26 +175,26 @@ class Cluster:
         self.model.destroy()
 
     def close(self) -> None:
-        """Look no longer; the model stays."""
+        """Stop the topology probe, and leave the model running."""
         if self._probe is not None:
             self._probe.close()
             self._probe = None
 
     def learn(self, **changes: Any) -> None:
-        """Reach the application in another way from now on, see ``wire.Access``."""
+        """Update fields of the connection settings (``wire.Access``)."""
         self._access = dataclasses.replace(self.access, **changes)
         self.close()
         self._probe = topology.Probe(self.model, APP, self._access)
 
-    # Looking.
+    # Inspection
 
     def units(self) -> dict[str, dict[str, Any]]:
-        """Return the status of the units, by name in the order of their numbers."""
+        """Return each unit's status by name, sorted by unit number."""
         units = self.model.status()["applications"][APP]["units"]
         return {name: units[name] for name in sorted(units, key=_number)}
 
     def alive(self) -> list[str]:
-        """Return the units that stay, in the order of their numbers."""
+        """Return the units that are not being removed, sorted by unit number."""
         return [name for name, unit in self.units().items() if unit["life"] == "alive"]
 
     def leader(self) -> str:
@@ -187,33 +203,32 @@ class Cluster:
         return next((name for name, unit in units.items() if unit["leader"]), next(iter(units)))
 
     def host(self, unit: str) -> str:
-        """Return the host of a unit."""
         return self.units()[unit]["host"]
 
     def views(self) -> dict[str, topology.NodeView]:
-        """Return what Redis and Sentinel of every staying unit say, by unit."""
-        return self._look()[0]
+        """Return the Redis and Sentinel state of each unit that is not being removed."""
+        return self._query()[0]
 
     def primary(self) -> str | None:
-        """Return the unit whose Redis alone says that it is primary, if there is just one."""
+        """Return the primary's unit, or None unless there is exactly one."""
         found = [n for n, v in self.views().items() if v.redis and v.redis.role == "primary"]
         return found[0] if len(found) == 1 else None
 
     def problems(self, units: int) -> list[str]:
-        """Return what is not right with roles, links and Sentinels at this moment."""
-        views, planned, found = self._look()
+        """Return the current problems with the unit count, replication and Sentinel."""
+        views, planned, found = self._query()
         if planned != units:
             found.append(f"{planned} units are planned, not {units}")
         return found + topology.problems(views, planned)
 
-    def _look(self) -> tuple[dict[str, topology.NodeView], int, list[str]]:
+    def _query(self) -> tuple[dict[str, topology.NodeView], int, list[str]]:
         assert self._probe is not None, "nothing is deployed"
-        # Its process answers one question at a time.
-        with self._looking:
-            return self._probe.look()
+        # The probe's subprocess handles one query at a time.
+        with self._probe_lock:
+            return self._probe.query()
 
     def not_active(self, units: int) -> list[str]:
-        """Return the statuses that are not active; every unit, and the application."""
+        """Describe each non-active unit or application status, and a wrong unit count."""
         app = self.model.status()["applications"][APP]
         shown = {name: unit["workload"] for name, unit in app["units"].items()}
         shown[APP] = app["status"]
@@ -227,14 +242,14 @@ class Cluster:
         return found
 
     def rolling(self) -> list[str]:
-        """Return that a refresh is under way, if it is."""
+        """Return a problem message while a rollout is in progress."""
         return ["pods are rolling"] * self.model.status()["applications"][APP]["rolling"]
 
     def broken(self) -> set[str]:
-        """Return the units that are in error, in sentences.
+        """Describe the units in error state.
 
-        A hook that was killed with its pod, or cut off from the controller, which answers all that
-        it asks, is shown as failed too and run again, which is not the charm's failure.
+        Hooks that were killed with their pod or partitioned from the controller are ignored: they
+        also show as failed and are retried, but the charm is not at fault.
         """
         failed = {
             name: unit["agent"]["message"]
@@ -244,38 +259,32 @@ class Cluster:
         if failed:
             last = {record.unit: record for record in self.model.hooks()}
             excused = {n for n, record in last.items() if record.rc == KILLED or record.cut_off}
-            failed = {name: said for name, said in failed.items() if name not in excused}
-        return {f"{name} was in error: {said}" for name, said in failed.items()}
+            failed = {name: message for name, message in failed.items() if name not in excused}
+        return {f"{name} was in error: {message}" for name, message in failed.items()}
 
     def password(self, kind: str) -> str:
-        """Return that of the administrator of ``redis`` or of ``sentinel``."""
+        """Return the admin password of ``redis`` or ``sentinel``."""
         access = self.access
         return str({"redis": access.redis_password, "sentinel": access.sentinel_password}[kind])
 
     def ask(
         self, unit: str, kind: str, *commands: str, user: str = "", password: str = ""
     ) -> list[str]:
-        """Send commands to the Redis or the Sentinel of a unit, as its administrator if not told.
+        """Run commands with redis-cli in a unit's container, and return the output lines.
 
         Args:
-            unit: whose it is.
             kind: ``redis`` or ``sentinel``.
-            commands: one a line.
-            user: who asks.
-            password: of that user, or of the administrator if it is not the one that the
-                application gives.
-
-        Returns:
-            The lines of all replies.
+            user: defaults to the admin user.
+            password: defaults to the admin password.
 
         Raises:
-            ClusterError: it does not answer, or takes no such password.
+            ClusterError: the connection or the authentication failed.
         """
         program = f"exec {wire.CLI} -p {PORTS[kind]}"
         if self.access.ca:
             program += " --tls --cacert $(ls -t /etc/redis-k8s/tls/ca-*.pem | head -n 1)"
             program += " $(find /etc/redis-k8s/tls -name client.pem -printf '--cert %p --key %p')"
-        # By standard input, so that the password is no argument of a process.
+        # Authenticate through stdin, to keep the password out of argv.
         user = user or (self.access.redis_user if kind == "redis" else "default")
         text = "\n".join([f"AUTH {user} {password or self.password(kind)}", *commands]) + "\n"
         done = self.model.exec(unit, kind, ["sh", "-c", program], stdin=text)
@@ -288,72 +297,77 @@ class Cluster:
         """Return ``min-replicas-max-lag`` of the first unit's Redis."""
         return float(self.ask(self.alive()[0], "redis", "CONFIG GET min-replicas-max-lag")[-1])
 
-    # Waiting and acting.
+    # Waiting and operations
 
     def until_right(
         self,
         units: int,
         more: Callable[[], list[str]] = list,
         limit_s: float = SETTLE_LIMIT_S,
-        tell: Callable[[list[str]], None] = ignore,
+        report: Reporter | None = None,
     ) -> Outcome:
-        """Wait until all is right for a while.
+        """Wait until the topology stays healthy and ``more`` reports no further problems."""
+        return _wait(lambda: self.problems(units) + more(), limit_s, HOLD_S, report)
 
-        Args:
-            units: how many there should be.
-            more: tells what else is not right.
-            limit_s: how long to wait.
-            tell: is shown what is not right yet.
-        """
-        return until(lambda: self.problems(units) + more(), limit_s, tell=tell)
+    def until_idle(self) -> list[str]:
+        """Wait until all units are active and idle; on a timeout, describe those that are not."""
+        deadline_s = time.monotonic() + IDLE_LIMIT_S
 
-    def until_calm(self) -> list[str]:
-        """Wait until no unit has anything to do and all are active; return what is not so."""
-        deadline_s = time.monotonic() + CALM_LIMIT_S
-        while True:
-            # A wake-up that a hook has asked for comes seconds later.
+        def problems() -> list[str]:
+            # A wake-up event requested by a hook can arrive seconds later.
             with suppress(LabTimeout):
                 self.model.wait_idle(max(0.1, deadline_s - time.monotonic()), hold_s=0.5)
-            found = [
+            return [
                 f"{name} stays {unit['workload']['current']}, {unit['agent']['current']}: "
                 f"{unit['workload']['message'] or unit['agent']['message']}"
                 for name, unit in self.units().items()
                 if unit["workload"]["current"] != "active" or unit["agent"]["current"] != "idle"
             ]
-            if not found or time.monotonic() > deadline_s:
-                return found
-            time.sleep(LOOK_EVERY_S)
+
+        outcome = _wait(problems, IDLE_LIMIT_S, 0.0, None)
+        return outcome.missing if outcome.since_s is None else []
 
     def restore(self, units: int) -> None:
-        """Bring the application to a number of units, all right and idle.
-
-        Raises:
-            ClusterError: that never came.
-        """
-        there = self.model.status()["applications"][APP]["scale"]
-        if there < units:
-            self.model.add_unit(APP, units - there)
-        elif there > units:
-            self.model.remove_unit(APP, there - units)
+        """Scale to ``units`` and wait until healthy and idle, or raise ``ClusterError``."""
+        scale = self.model.status()["applications"][APP]["scale"]
+        if scale < units:
+            self.model.add_unit(APP, units - scale)
+        elif scale > units:
+            self.model.remove_unit(APP, scale - units)
         outcome = self.until_right(units)
-        found = outcome.missing if outcome.since_s is None else self.until_calm()
+        found = outcome.missing if outcome.since_s is None else self.until_idle()
         if found:
-            raise ClusterError(f"{units} units did not get right: {'; '.join(found)}")
+            raise ClusterError(f"{units} units did not become healthy: {'; '.join(found)}")
 
     def move_primary(self, unit: str) -> None:
-        """Make a unit the primary, and wait until all is right; nothing if it is.
-
-        Raises:
-            ClusterError: it did not become so.
-        """
+        """Switch over to a unit if needed and wait until healthy, or raise ``ClusterError``."""
         if self.primary() == unit:
             return
         result = self.model.run(self.leader(), "switchover", {"unit": unit})
         if result.status != "completed":
-            raise ClusterError(f"{unit} does not become primary: {result.message}")
+            raise ClusterError(f"switchover to {unit} failed: {result.message}")
         self.restore(len(self.alive()))
         if self.primary() != unit:
             raise ClusterError(f"{self.primary()} is primary, not {unit}")
+
+
+def _wait(
+    problems: Callable[[], list[str]], limit_s: float, hold_s: float, report: Reporter | None
+) -> Outcome:
+    """Call ``wait_until_clear`` with progress reports; return a timeout instead of raising it."""
+    last: list[str] = []
+
+    def poll() -> list[str]:
+        found = problems()
+        last[:] = found or last
+        if report:
+            report(found)
+        return found
+
+    try:
+        return Outcome(wait_until_clear(poll, limit_s, hold_s=hold_s), last)
+    except WaitTimeout as e:
+        return Outcome(None, e.problems)
 
 
 def _number(unit: str) -> int:

@@ -1,7 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""What Redis and Sentinel of each unit say, for the table of ``status``."""
+"""Redis and Sentinel columns for the ``status`` table."""
 
 import json
 from collections.abc import Mapping
@@ -14,9 +14,9 @@ OPERATOR = "operator"
 
 
 class RedisColumns:
-    """More about the units of applications that our clients understand.
+    """Adds columns for applications that have ``redis`` and ``sentinel`` containers.
 
-    It logs in as the charm does, by the file that each pod has for that, so no action runs.
+    It reads the charm's credentials from a pod's cluster.json, so that no action has to run.
     """
 
     def __init__(self, model: Model) -> None:
@@ -24,15 +24,15 @@ class RedisColumns:
         self._probes: dict[str, tuple[wire.Access, topology.Probe]] = {}
 
     def of(self, status: Mapping[str, Any]) -> dict[str, dict[str, str]]:
-        """Return columns by unit; nothing of an application that does not answer yet."""
+        """Return the columns by unit, omitting applications that are not up yet."""
         found: dict[str, dict[str, str]] = {}
         for name, app in status["applications"].items():
             if {"redis", "sentinel"} <= set(app["containers"]) and app["units"]:
                 try:
-                    views, _, _ = self._probe(name, app["units"]).look()
+                    views, _, _ = self._probe(name, app["units"]).query()
                     found.update(topology.as_columns(views))
                 except (RuntimeError, LabError):
-                    # Its units are still starting.
+                    # The units are still starting.
                     self._close(name)
         return found
 
@@ -44,16 +44,12 @@ class RedisColumns:
         return self._probes[name][1]
 
     def _access(self, name: str, units: Mapping[str, Any]) -> wire.Access:
-        """Return how the charm reaches its nodes now.
-
-        Raises:
-            RuntimeError: no unit has the file yet.
-        """
+        """Read the charm's current credentials; raise ``RuntimeError`` if no pod has them yet."""
         for unit in units:
             try:
                 known = json.loads(self._read(unit, "/etc/redis-k8s/cluster.json") or "{}")
             except LabError:
-                # It has no pod at the moment.
+                # The unit has no pod at the moment.
                 continue
             if password := known.get("password"):
                 return wire.Access(
@@ -76,6 +72,6 @@ class RedisColumns:
             self._probes.pop(name)[1].close()
 
     def close(self) -> None:
-        """End what asks the Redis."""
+        """Stop all probes."""
         for name in list(self._probes):
             self._close(name)

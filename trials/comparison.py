@@ -1,7 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""Two charms side by side: what each costs in the same run, their ratio, and the bar for it."""
+"""Tables that compare two charms' hook costs, with ratios and targets."""
 
 from __future__ import annotations
 
@@ -14,20 +14,19 @@ from typing import TYPE_CHECKING
 from trials.clients import table
 
 if TYPE_CHECKING:
-    from trials.bench import Comeback, Costs, Run
+    from trials.bench import Costs, Recovery, Run
 
 NO_SLOWER = 1.0
-"""The first charm may take no longer than the other one until it is active, or takes writes."""
+"""Target ratio: the first charm must become active and writable no later than the second."""
 
 
 @dataclass(frozen=True)
 class Line:
-    """One line of the table.
+    """One row of the comparison table.
 
     Attributes:
-        label: what it is about.
-        of: the figure of one run; ``None`` where there is none.
-        ratio: the bar for the ratio of the two charms.
+        of: extracts the value from a run; ``None`` if it was not measured.
+        ratio: the highest ratio between the two charms that meets the target.
     """
 
     label: str
@@ -36,49 +35,53 @@ class Line:
 
 
 def _cpu_ms(found: Costs) -> float | None:
-    return _each(found, found.total.cpu_s * 1000)
+    return _per_hook(found, found.total.cpu_s * 1000)
 
 
 def _wall_ms(found: Costs) -> float | None:
-    return _each(found, found.total.wall_s * 1000)
+    return _per_hook(found, found.total.wall_s * 1000)
 
 
 def _calls(found: Costs) -> float | None:
-    return _each(found, found.total.tools)
+    return _per_hook(found, found.total.tools)
 
 
-def _each(found: Costs, total: float) -> float | None:
-    """Return the part of one hook; None without any."""
+def _per_hook(found: Costs, total: float) -> float | None:
+    """Return the mean per hook; None if no hook ran."""
     return total / found.total.hooks if found.total.hooks else None
 
 
-def _comeback_lines(title: str, of_run: Callable[[Run], Comeback | None]) -> list[Line]:
-    def line(label: str, of: Callable[[Comeback], float | None], bar: float | None = None) -> Line:
-        return Line(f"{title}: {label}", lambda run: (back := of_run(run)) and of(back), bar)
+def _recovery_lines(title: str, of_run: Callable[[Run], Recovery | None]) -> list[Line]:
+    def line(
+        label: str, of: Callable[[Recovery], float | None], target: float | None = None
+    ) -> Line:
+        return Line(
+            f"{title}: {label}", lambda run: (recovery := of_run(run)) and of(recovery), target
+        )
 
     return [
-        line("no write for, s", lambda back: back.no_write_s, NO_SLOWER),
-        line("until active, s", lambda back: back.active_s, NO_SLOWER),
-        line("until active and idle, s", lambda back: back.idle_s, NO_SLOWER),
-        line("CPU of all hooks, s", lambda back: back.hooks.total.cpu_s),
-        line("hooks", lambda back: back.hooks.total.hooks),
-        line("times that update-status had to help", lambda back: back.stuck),
+        line("no write for, s", lambda recovery: recovery.no_write_s, NO_SLOWER),
+        line("until active, s", lambda recovery: recovery.active_s, NO_SLOWER),
+        line("until active and idle, s", lambda recovery: recovery.idle_s, NO_SLOWER),
+        line("CPU of all hooks, s", lambda recovery: recovery.hooks.total.cpu_s),
+        line("hooks", lambda recovery: recovery.hooks.total.hooks),
+        line("waits for update-status", lambda recovery: recovery.stuck),
     ]
 
 
-COMEBACK_LINES = (
-    *_comeback_lines("all pods deleted", lambda run: run.all_pods),
-    *_comeback_lines("the primary's pod deleted", lambda run: run.one_pod),
+RECOVERY_LINES = (
+    *_recovery_lines("all pods deleted", lambda run: run.all_pods),
+    *_recovery_lines("the primary's pod deleted", lambda run: run.one_pod),
 )
 LINES = (
     Line("deploy: until active and idle, s", lambda run: run.active_s, ratio=NO_SLOWER),
     Line("deploy: CPU of all hooks, s", lambda run: run.deploy.total.cpu_s),
     Line("deploy: hooks", lambda run: run.deploy.total.hooks),
     Line("deploy: hook tool calls", lambda run: run.deploy.total.tools),
-    Line("deploy: times that update-status had to help", lambda run: run.stuck),
-    Line("at rest: CPU, ms", lambda run: _cpu_ms(run.rest)),
-    Line("at rest: wall, ms", lambda run: _wall_ms(run.rest)),
-    Line("at rest: hook tool calls", lambda run: _calls(run.rest)),
+    Line("deploy: waits for update-status", lambda run: run.stuck),
+    Line("when idle: CPU, ms", lambda run: _cpu_ms(run.rest)),
+    Line("when idle: wall, ms", lambda run: _wall_ms(run.rest)),
+    Line("when idle: hook tool calls", lambda run: _calls(run.rest)),
     Line("after an action: CPU, ms", lambda run: _cpu_ms(run.look)),
     Line("after an action: wall, ms", lambda run: _wall_ms(run.look)),
     Line("after an action: hook tool calls", lambda run: _calls(run.look)),
@@ -89,35 +92,35 @@ def show(results: Mapping[str, Sequence[Run]]) -> str:
     """Return the tables of two charms, for each size: costs, hooks, and hook tools.
 
     Args:
-        results: the runs by the charm's name, the first charm being the one with the bar.
+        results: the runs by charm name; the targets apply to the first charm.
     """
     (first, ours), (second, theirs) = results.items()
     parts = []
     for units in dict.fromkeys(run.units for run in ours):
         pair = [[run for run in runs if run.units == units] for runs in (ours, theirs)]
         lost_pods = any(run.all_pods for runs in pair for run in runs)
-        lines = (*COMEBACK_LINES, *LINES) if lost_pods else LINES
+        lines = (*RECOVERY_LINES, *LINES) if lost_pods else LINES
         parts.append(
             f"{units} units, {len(pair[0])} turns each: median (lowest to highest)\n"
             + table.render(
-                ("", first, second, "ratio", "bar", ""), [_row(line, *pair) for line in lines]
+                ("", first, second, "ratio", "target", ""), [_row(line, *pair) for line in lines]
             )
         )
-        head = ("hook of the deployment", *_twice(first, second, ("runs", "CPU ms", "calls")))
+        head = ("hook of the deployment", *_headers(first, second, ("runs", "CPU ms", "calls")))
         parts.append(table.render(head, _hooks(*pair)))
-        head = ("hook tool", *_twice(first, second, ("deploy", "at rest", "after an action")))
+        head = ("hook tool", *_headers(first, second, ("deploy", "when idle", "after an action")))
         parts.append(table.render(head, _tools(*pair)))
     return "\n\n".join(parts)
 
 
-def _twice(first: str, second: str, titles: Sequence[str]) -> list[str]:
+def _headers(first: str, second: str, titles: Sequence[str]) -> list[str]:
     return [f"{name}: {title}" for name in (first, second) for title in titles]
 
 
 def _row(line: Line, ours: Sequence[Run], theirs: Sequence[Run]) -> list[str]:
     figures = [[line.of(run) for run in runs] for runs in (ours, theirs)]
-    middles = [_middle(values) for values in figures]
-    mine, other = middles
+    medians = [_median(values) for values in figures]
+    mine, other = medians
     ratio = mine / other if mine is not None and other else None
     verdict = ["", ""]
     if line.ratio is not None:
@@ -126,12 +129,12 @@ def _row(line: Line, ours: Sequence[Run], theirs: Sequence[Run]) -> list[str]:
     return [line.label, *cells, "-" if ratio is None else f"{ratio:.2f}", *verdict]
 
 
-def _met(value: float | None, bar: float) -> str:
-    return "met" if value is not None and value <= bar else "not met"
+def _met(value: float | None, target: float) -> str:
+    return "met" if value is not None and value <= target else "not met"
 
 
-def _middle(values: Sequence[float | None]) -> float | None:
-    """Return the median; None if a run has no such figure, since it may be the worst."""
+def _median(values: Sequence[float | None]) -> float | None:
+    """Return the median; None if any value is missing, since it might be the worst."""
     known = [value for value in values if value is not None]
     return median(known) if known and len(known) == len(values) else None
 
@@ -145,7 +148,7 @@ def _cell(values: Sequence[float | None]) -> str:
 
 
 def _hooks(ours: Sequence[Run], theirs: Sequence[Run]) -> list[list[str]]:
-    """Return the hooks of a deployment, the dearest first: runs, CPU of them all, calls."""
+    """Return rows of runs, total CPU and tool calls per hook, the most expensive first."""
     sums: dict[str, list[float]] = defaultdict(lambda: [0.0] * 6)
     for place, runs in ((0, ours), (3, theirs)):
         for run in runs:
@@ -158,7 +161,7 @@ def _hooks(ours: Sequence[Run], theirs: Sequence[Run]) -> list[list[str]]:
 
 
 def _tools(ours: Sequence[Run], theirs: Sequence[Run]) -> list[list[str]]:
-    """Return how often each tool is called: in a deployment, and in one hook of either kind."""
+    """Return rows of calls per hook tool: in a deployment, when idle, and after an action."""
     sums: dict[str, list[float]] = defaultdict(lambda: [0.0] * 6)
     for place, runs in ((0, ours), (3, theirs)):
         for run in runs:

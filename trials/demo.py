@@ -1,14 +1,11 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""The charm at work, seen live: deployed, disturbed, grown, shrunk, restored, under writes.
+"""A live demo: deploy, kill, scale and restore the application while four clients write.
 
-``make demo``. One client follows Sentinel, one holds on to the address it has, and two know only
-the primary Service: one of them reconnects after an error, one keeps its connection. All number
-their writes, and after every step all that was acknowledged must be there, and every Sentinel
-must be right. In the end somebody deletes all data, and a restore to just before that brings
-back every write. It exits with 1 for lost writes or a cluster that does not recover, never for a
-slow machine.
+Run ``make demo``. After each step, every acknowledged write must be present and the cluster must
+be healthy. The last steps run FLUSHALL, then restore to just before it. The exit code is 1 for
+lost writes or a cluster that does not recover, never for a slow machine.
 """
 
 import argparse
@@ -28,19 +25,17 @@ from lab.packing import read_meta
 from trials import object_store, rewinding
 from trials.clients import chart, checker, table, wire
 from trials.clients.writer import Write
-from trials.cluster import APP, ROOT, TROUBLE, Cluster, ClusterError
-from trials.waiting import HOLD_S, LOOK_EVERY_S
+from trials.cluster import APP, HOLD_S, POLL_S, ROOT, TROUBLE, Cluster, ClusterError
 from trials.writers import TITLES, Writers
 
-GROWN = 5
-"""How many units there are at most."""
-BEFORE_S = 3.0
-"""Writes that nothing disturbs, so that the picture shows what is normal."""
+MAX_UNITS = 5
+BASELINE_S = 3.0
+"""Duration of undisturbed writes at the start, as the chart's baseline."""
 STEP_LIMIT_S = 300.0
 SLOW_STEP_S = 60.0
 """On an idle machine a step takes 20 s at most."""
-SILENT_S = 1.0
-"""A client without a reply for longer is not served. A busy machine causes shorter pauses."""
+OUTAGE_S = 1.0
+"""Write gap that counts as an outage; a busy machine causes shorter pauses."""
 LINE_WIDTH = 120
 GAP_SHOWN_S = 0.25
 LOG_TAIL = 20
@@ -51,7 +46,7 @@ CLIENTS = {
     "hold": "stays with one unit, and asks Sentinel only when that unit takes no writes",
 }
 TIMED = ("follow", "name", "keep")
-"""The clients whose gaps the table has."""
+"""The clients whose write gaps appear in the table."""
 COLUMNS = ("gap: Sentinel", "gap: Service", "gap: pooled", "lost", "deleted", "healthy after")
 CLIENT_NOTES = tuple(f"The {TITLES[client]} {text}." for client, text in CLIENTS.items())
 COLUMN_NOTES = (
@@ -62,13 +57,13 @@ COLUMN_NOTES = (
 
 
 def short(text: str) -> str:
-    """Return a text as one line that a terminal can show."""
+    """Join text into one line, truncated to ``LINE_WIDTH``."""
     line = " ".join(text.splitlines())
     return line if len(line) <= LINE_WIDTH else f"{line[: LINE_WIDTH - 3]}..."
 
 
 def busy_note(load: float, steps: Sequence["Step"]) -> str | None:
-    """Return that the timings mean little; ``load`` is the load average before the demo."""
+    """Return a warning if timings are unreliable; ``load`` is the load average at the start."""
     is_slow = any(step.end_s - step.start_s > SLOW_STEP_S for step in steps)
     if load < (os.cpu_count() or 1) / 2 and not is_slow:
         return None
@@ -76,14 +71,14 @@ def busy_note(load: float, steps: Sequence["Step"]) -> str | None:
 
 
 class Progress:
-    """One line that changes on a terminal; a line now and then in a file."""
+    """A status line, updated in place on a terminal and printed periodically otherwise."""
 
     def __init__(self) -> None:
         self._live = sys.stdout.isatty()
         self._shown_s = 0.0
 
     def update(self, text: str) -> None:
-        """Show what is so at this moment."""
+        """Replace the status line."""
         if self._live:
             width = shutil.get_terminal_size().columns
             print("\r\033[K" + text[: width - 1], end="", flush=True)
@@ -92,25 +87,22 @@ class Progress:
             print(short(text), flush=True)
 
     def say(self, text: str) -> None:
-        """Show a line that stays."""
+        """Print a permanent line."""
         print(("\r\033[K" if self._live else "") + text, flush=True)
 
 
 @dataclass
 class Step:
-    """One step and what came of it.
+    """One step of the demo and its results; times are monotonic.
 
     Attributes:
-        name: what was done.
-        start_s: when, on the monotonic clock.
-        end_s: when it was over.
-        settled_s: seconds until every Sentinel was right and the clients wrote; ``None`` if that
-            never came.
-        gaps_s: by client, the longest time without an acknowledged write.
-        deletes: by a client, its records and what is stored, the numbers that the step deletes.
-        lost: by client, how many acknowledged writes are gone.
-        deleted: by client, those that the step itself has deleted, which are not lost.
-        wrong: what was not as it must be, in sentences.
+        settled_s: seconds until the cluster was healthy and writable; ``None`` on a timeout.
+        gaps_s: the longest write gap, by client.
+        deletes: given a client, its records and its stored numbers, returns the numbers that the
+            step deletes on purpose.
+        lost: the count of lost acknowledged writes, by client.
+        deleted: the count of writes deleted on purpose, by client.
+        failures: a message for each failed check.
     """
 
     name: str
@@ -121,16 +113,16 @@ class Step:
     deletes: Callable[[str, Sequence[Write], Sequence[int]], Collection[int]] = lambda *_: ()
     lost: Counter[str] = field(default_factory=Counter)
     deleted: Counter[str] = field(default_factory=Counter)
-    wrong: list[str] = field(default_factory=list)
+    failures: list[str] = field(default_factory=list)
 
     def cells(self) -> tuple[str, ...]:
-        """Return the texts of its row in the table."""
+        """Return the cells of the step's table row."""
         settled = "never" if self.settled_s is None else f"{self.settled_s:.1f} s"
         gaps = (f"{self.gaps_s.get(client, 0.0):.2f} s" for client in TIMED)
         return *gaps, str(self.lost.total()), str(self.deleted.total()), settled
 
     def summary(self) -> str:
-        """Return what came of it in one line; the table has the gap of each client."""
+        """Return a one-line summary, with the longest gap of any client."""
         *_, lost, _, settled = self.cells()
         health = "never healthy again" if self.settled_s is None else f"healthy after {settled}"
         gap_s = max(self.gaps_s.values(), default=0.0)
@@ -138,17 +130,13 @@ class Step:
 
 
 class Demo:
-    """Runs the steps one after the other on one cluster.
+    """Runs the demo's steps on a deployed cluster.
 
     Args:
-        cluster: formed.
-        folder: for the records of the writers.
-        progress: shows what happens.
+        folder: receives the writers' records.
 
     Attributes:
-        steps: those so far.
-        logs: the records of the clients.
-        started_s: when the first could write, on the monotonic clock.
+        started_s: monotonic time at which the writers started.
     """
 
     def __init__(self, cluster: Cluster, folder: Path, progress: Progress):
@@ -165,62 +153,63 @@ class Demo:
         self.started_s = time.monotonic()
 
     def close(self) -> None:
-        """Stop the writers; one that had ended by itself is the last step's failure."""
-        wrong = self._writers.stop()
+        """Stop the writers; a crashed writer fails the last step."""
+        failures = self._writers.stop()
         if self.steps:
-            self.steps[-1].wrong += wrong
+            self.steps[-1].failures += failures
 
     def run(self) -> None:
-        """Run all steps."""
         self._progress.say("Four clients write all the time; every step checks for lost writes")
         for note in CLIENT_NOTES:
             self._progress.say(f"   {note}")
-        self._watch("normal operation", BEFORE_S)
+        self._watch("normal operation", BASELINE_S)
         with self._step("kill the primary's process") as step:
             self._model.kill_process(self._primary(), "redis", wire.SERVER)
-            self._until_right(step, units=3)
+            self._wait_until_healthy(step, units=3)
         with self._step("kill the primary's pod") as step:
             self._model.kill_pod(self._primary())
-            self._until_right(step, units=3)
+            self._wait_until_healthy(step, units=3)
         with self._step("scale from 3 to 5 units") as step:
-            self._model.add_unit(APP, GROWN - 3)
-            self._until_right(step, units=GROWN)
-        highest = f"{APP}/{GROWN - 1}"
+            self._model.add_unit(APP, MAX_UNITS - 3)
+            self._wait_until_healthy(step, units=MAX_UNITS)
+        highest = f"{APP}/{MAX_UNITS - 1}"
         with self._step(f"make {highest} the primary") as step:
-            self._act(step, self._cluster.leader(), "switchover", {"unit": highest})
-            self._until_right(step, units=5)
+            self._run_action(step, self._cluster.leader(), "switchover", {"unit": highest})
+            self._wait_until_healthy(step, units=5)
             if self._primary() != highest:
-                step.wrong.append(f"{self._primary()} is the primary, not {highest}")
+                step.failures.append(f"{self._primary()} is the primary, not {highest}")
         with self._step("scale back to 3, removing the primary") as step:
             self._model.remove_unit(APP, 2)
-            self._until_right(step, units=3)
-        # What follows needs it; meanwhile the actions run.
+            self._wait_until_healthy(step, units=3)
+        # Relate the store early, so that its hooks run while the actions do.
         with object_store.related(self._model, APP, self._folder):
-            self._run_the_actions()
-            self._lose_all_and_restore()
+            self._run_read_only_actions()
+            self._flush_and_restore()
             self._finish()
 
-    def _run_the_actions(self) -> None:
+    def _run_read_only_actions(self) -> None:
         with self._step("run the actions") as step:
             for unit in self._cluster.units():
-                said = self._act(step, unit, "check-service").get("result")
-                if said != "Service is running":
-                    step.wrong.append(f"check-service on {unit} says {said}")
-            # Their values were used all the time; shown they are not.
-            self._act(step, f"{APP}/0", "get-initial-admin-password")
-            self._act(step, f"{APP}/0", "get-sentinel-password")
-            self._until_right(step, units=3)
+                result = self._run_action(step, unit, "check-service").get("result")
+                if result != "Service is running":
+                    step.failures.append(f"check-service on {unit} returned {result}")
+            # Do not print the passwords; the clients already prove that they work.
+            self._run_action(step, f"{APP}/0", "get-initial-admin-password")
+            self._run_action(step, f"{APP}/0", "get-sentinel-password")
+            self._wait_until_healthy(step, units=3)
 
-    def _lose_all_and_restore(self) -> None:
+    def _flush_and_restore(self) -> None:
         cluster = self._cluster
         with self._step("turn on continuous backup to S3") as step:
             self._model.config(APP, {"continuous-backup": True})
             now = rewinding.moment_at(step.start_s)
-            self._until_right(step, units=3, more=lambda: rewinding.not_recorded(cluster, now))
+            self._wait_until_healthy(
+                step, units=3, more=lambda: rewinding.not_recorded(cluster, now)
+            )
         with self._step("FLUSHALL deletes all data") as step:
             cluster.ask(self._primary(), "redis", "FLUSHALL")
-            self._until_right(step, units=3, more=self._flush_not_listed)
-            # So it is known to the write which of them came before the command.
+            self._wait_until_healthy(step, units=3, more=self._flush_not_listed)
+            # The first surviving number marks exactly which writes preceded FLUSHALL.
             left = self._writers.stored(cluster.access)
             first = {client: left[key][0] for client, key in self._writers.keys.items()}
             step.deletes = lambda client, *_: range(first[client])
@@ -230,7 +219,7 @@ class Demo:
                 client: str, writes: Sequence[Write], stored: Sequence[int]
             ) -> set[int]:
                 if first[client] in stored:
-                    step.wrong.append(f"the {TITLES[client]} has a write from after FLUSHALL")
+                    step.failures.append(f"the {TITLES[client]} has a write from after FLUSHALL")
                 later = [write for write in writes if write.number >= first[client]]
                 return checker.newer_than(later, stored, 0.0)
 
@@ -238,8 +227,8 @@ class Demo:
             leader = cluster.leader()
             moment = rewinding.listed(cluster, "flushes")[0]["restore-to-time"]
             self._progress.say(f"   list-backups shows FLUSHALL: restore restore-to-time={moment}")
-            self._act(step, leader, "restore", {"restore-to-time": moment})
-            self._until_right(
+            self._run_action(step, leader, "restore", {"restore-to-time": moment})
+            self._wait_until_healthy(
                 step, units=3, more=lambda: rewinding.not_restored(cluster, leader, moment)
             )
 
@@ -252,12 +241,12 @@ class Demo:
             raise ClusterError("There should be one primary")
         return primary
 
-    def _act(
+    def _run_action(
         self, step: Step, unit: str, action: str, params: dict[str, str] | None = None
     ) -> dict[str, str]:
         result = self._model.run(unit, action, params)
         if result.status != "completed":
-            step.wrong.append(f"{action} on {unit} failed: {result.message}")
+            step.failures.append(f"{action} on {unit} failed: {result.message}")
         return result.results
 
     @contextmanager
@@ -271,33 +260,35 @@ class Demo:
             self._check(step)
         except TROUBLE as e:
             step.end_s = step.end_s or time.monotonic()
-            step.wrong.append(str(e))
+            step.failures.append(str(e))
             raise
         self._progress.say(f"   {step.summary()}")
-        for text in step.wrong:
-            self._progress.say(short(f"   WRONG: {text}"))
-        # The next step shall not meet what this one left to do.
+        for text in step.failures:
+            self._progress.say(short(f"   FAILED: {text}"))
+        # Let pending hooks finish, so that they do not affect the next step.
         self._model.wait_idle(STEP_LIMIT_S)
 
-    def _until_right(self, step: Step, units: int, more: Callable[[], list[str]] = list) -> None:
+    def _wait_until_healthy(
+        self, step: Step, units: int, more: Callable[[], list[str]] = list
+    ) -> None:
         broken: set[str] = set()
 
-        def all_more() -> list[str]:
+        def other_problems() -> list[str]:
             broken.update(self._cluster.broken())
-            return more() + self._writers.silent(SILENT_S)
+            return more() + self._writers.silent(OUTAGE_S)
 
-        def tell(found: list[str]) -> None:
+        def report(found: list[str]) -> None:
             self._show(
                 step.start_s, found[0] if found else "checking that the cluster stays healthy"
             )
 
         left_s = step.start_s + STEP_LIMIT_S - time.monotonic()
-        outcome = self._cluster.until_right(units, all_more, left_s, tell)
+        outcome = self._cluster.until_right(units, other_problems, left_s, report)
         if outcome.since_s is None:
-            step.wrong += outcome.missing
+            step.failures += outcome.missing
         else:
             step.settled_s = outcome.since_s - step.start_s
-        step.wrong += sorted(broken)
+        step.failures += sorted(broken)
 
     def _show(self, since_s: float, text: str) -> None:
         count = len(checker.acknowledged(self.logs["follow"].read()))
@@ -308,13 +299,13 @@ class Demo:
         start_s = time.monotonic()
         while time.monotonic() < start_s + seconds:
             self._show(start_s, text)
-            time.sleep(LOOK_EVERY_S)
+            time.sleep(POLL_S)
 
     def _check(self, step: Step) -> None:
-        """Read everything back, and put what is newly missing down to this step."""
+        """Read all writes back, and attribute new losses to this step."""
         written = self._writers.written()
         stored = self._writers.stored(self._cluster.access)
-        step.wrong += self._writers.ended()
+        step.failures += self._writers.ended()
         for client, key in self._writers.keys.items():
             writes = written[client]
             missing = set(checker.lost(writes, stored[key])) - self._lost[client]
@@ -325,18 +316,18 @@ class Demo:
             step.deleted[client] = len(own)
             step.gaps_s[client] = checker.longest_gap_s(writes, step.start_s, step.end_s)
             if missing:
-                step.wrong.append(f"{len(missing)} writes of the {TITLES[client]} are lost")
+                step.failures.append(f"{len(missing)} writes of the {TITLES[client]} are lost")
 
     def _finish(self) -> None:
-        """Look once more when the writers have ended: nothing may have gone since its step."""
+        """Run a final check for writes lost since the last step."""
         last = self.steps[-1]
         self._watch("the last writes", HOLD_S)
         self._check(last)
-        last.wrong += self._cluster.not_active(3)
+        last.failures += self._cluster.not_active(3)
 
 
-def picture(demo: Demo) -> str:
-    """Return the SVG of the writes of the client that follows Sentinel."""
+def draw_chart(demo: Demo) -> str:
+    """Return an SVG chart of the Sentinel client's writes."""
     writes = demo.logs["follow"].read()
     start_s, end_s = demo.started_s, time.monotonic()
     acked = checker.acknowledged(writes)
@@ -359,7 +350,7 @@ def picture(demo: Demo) -> str:
                     step.start_s - start_s,
                     step.end_s - start_s,
                     step.cells(),
-                    not step.wrong,
+                    not step.failures,
                 )
                 for step in demo.steps
             ],
@@ -370,50 +361,46 @@ def picture(demo: Demo) -> str:
 
 
 def deploy(cluster: Cluster, name: str, progress: Progress, image: str = "") -> None:
-    """Deploy three units and wait until they serve.
-
-    Raises:
-        ClusterError: they never did; the text has what is not right.
-    """
+    """Deploy three units and wait until they are healthy, or raise ``ClusterError``."""
     start_s = time.monotonic()
     progress.say(f"Deploying 3 units of {name} in the lab, with real Redis and Pebble")
     if image:
         progress.say(f"   made from image {image}")
 
-    def tell(found: list[str]) -> None:
+    def report(found: list[str]) -> None:
         if found:
             progress.update(f"   {time.monotonic() - start_s:5.1f} s  {found[0]}")
 
-    cluster.form(3, tell=tell)
+    cluster.form(3, report=report)
     progress.say(f"   3 units serve after {time.monotonic() - start_s:.1f} s")
     cluster.model.wait_idle(STEP_LIMIT_S)
 
 
 def show(demo: Demo, svg: Path, progress: Progress) -> bool:
-    """Show the table, write the picture, and tell whether all was right."""
-    rows = [(step.name, *step.cells(), "WRONG" if step.wrong else "ok") for step in demo.steps]
+    """Print the results, write the chart, and return whether all steps passed."""
+    rows = [(step.name, *step.cells(), "FAILED" if step.failures else "ok") for step in demo.steps]
     progress.say(table.render(("step", *COLUMNS, "result"), rows))
     print(*COLUMN_NOTES, sep="\n")
-    svg.write_text(picture(demo))
-    wrong = [f"{step.name}: {text}" for step in demo.steps for text in step.wrong]
-    for text in wrong:
-        print(short(f"WRONG: {text}"))
+    svg.write_text(draw_chart(demo))
+    failures = [f"{step.name}: {text}" for step in demo.steps for text in step.failures]
+    for text in failures:
+        print(short(f"FAILED: {text}"))
     acknowledged = sum(len(checker.acknowledged(log.read())) for log in demo.logs.values())
     lost = sum(step.lost.total() for step in demo.steps)
     print(f"Redis acknowledged {acknowledged:,} writes of the four clients, and lost {lost}.")
     deleted = [step.deleted.total() for step in demo.steps if step.deleted.total()]
-    if len(deleted) == 2 and not wrong:
+    if len(deleted) == 2 and not failures:
         print(
             f"FLUSHALL deleted {deleted[0]:,} writes, and the restore brought back all of them: "
             "0 acknowledged writes lost.\n"
             f"It undid the {deleted[1]:,} writes since FLUSHALL, which the old timeline keeps."
         )
     progress.say(f"A picture of the writes over time: {svg}")
-    return not wrong
+    return not failures
 
 
 def run(cluster: Cluster, svg: Path, progress: Progress, load: float) -> bool:
-    """Run the demo on a formed cluster, show its results, and tell whether all was right."""
+    """Run the demo on a deployed cluster, print the results, and return whether it passed."""
     with tempfile.TemporaryDirectory() as folder:
         demo = Demo(cluster, Path(folder), progress)
         complete = False
@@ -421,33 +408,34 @@ def run(cluster: Cluster, svg: Path, progress: Progress, load: float) -> bool:
             demo.run()
             complete = True
         except TROUBLE as e:
-            progress.say(short(f"WRONG, and the demo stops: {e}"))
+            progress.say(short(f"FAILED, stopping the demo: {e}"))
         finally:
             demo.close()
-        is_right = show(demo, svg, progress) and complete
+        passed = show(demo, svg, progress) and complete
         if note := busy_note(load, demo.steps):
             progress.say(note)
-        return is_right
+        return passed
 
 
-def keep_log(model: Model, file: Path) -> None:
-    """Write the model's log to a file and print its last warnings, if it still has one."""
+def save_log(model: Model, file: Path) -> None:
+    """Save the model's log, if available, and print its last warnings."""
     try:
         lines = model.log()
     except LabError as e:
         print(f"There is no log: {e}")
         return
     file.write_text("\n".join(lines) + "\n")
-    loud = [line for line in lines if " WARNING " in line or " ERROR " in line]
-    print(f"The log is in {file}. Its last warnings:", *map(short, loud[-LOG_TAIL:]), sep="\n  ")
+    warnings = [line for line in lines if " WARNING " in line or " ERROR " in line]
+    print(
+        f"The log is in {file}. Its last warnings:", *map(short, warnings[-LOG_TAIL:]), sep="\n  "
+    )
 
 
 def main() -> int:
-    """Run the demo; return 0 when everything was right."""
     parser = argparse.ArgumentParser(prog="demo", description=__doc__)
     parser.add_argument("--charm", type=Path, default=ROOT, help="the charm's directory")
-    parser.add_argument("--image", default="", help="of the containers, see lab/README.md")
-    parser.add_argument("--svg", type=Path, default=Path("demo.svg"), help="the picture")
+    parser.add_argument("--image", default="", help="workload image; see lab/README.md")
+    parser.add_argument("--svg", type=Path, default=Path("demo.svg"), help="chart output file")
     parser.add_argument("--model", default="demo", help="the model's name")
     parser.add_argument("--keep", action="store_true", help="leave the model running")
     options = parser.parse_args()
@@ -457,24 +445,24 @@ def main() -> int:
     charm = options.charm.resolve()
     cluster = Cluster(options.model, charm, image=options.image)
     model = cluster.model
-    right = False
+    passed = False
     try:
         deploy(cluster, read_meta(charm).name, progress, options.image)
-        right = run(cluster, options.svg, progress, load)
+        passed = run(cluster, options.svg, progress, load)
     except TROUBLE as e:
-        print(short(f"WRONG: {e}"))
+        print(short(f"FAILED: {e}"))
     except KeyboardInterrupt:
         return 130
     finally:
-        if not right:
-            keep_log(model, options.svg.with_suffix(".log"))
+        if not passed:
+            save_log(model, options.svg.with_suffix(".log"))
         if options.keep:
             cluster.close()
             print(f"The model {model.name} is kept: .venv/bin/python -m trials --help")
         else:
             cluster.destroy()
-    print(f"{'All right' if right else 'NOT RIGHT'} in {time.monotonic() - start_s:.0f} s")
-    return 0 if right else 1
+    print(f"{'Passed' if passed else 'FAILED'} in {time.monotonic() - start_s:.0f} s")
+    return 0 if passed else 1
 
 
 if __name__ == "__main__":

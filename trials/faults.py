@@ -1,12 +1,11 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""What faults cost and what they lose: a matrix of faults and sizes, and random trouble.
+"""Measure downtime and lost writes for a matrix of faults and cluster sizes, or random faults.
 
-``make faults`` runs every cell ten times; ``make faults ARGS="--fault cut --units 3 --runs 2"``
-one cell twice; ``make nemesis SEED=7`` an hour of random trouble. While something happens,
-clients write and read, and afterwards their histories are judged. Ends with 1 when anything was
-wrong.
+``make chaos-matrix`` runs every cell ten times; ``ARGS="--fault cut --units 3 --runs 2"`` runs one
+cell twice. ``make soak-faults SEED=7`` runs an hour of random faults. Clients write and read
+throughout, and their histories are checked afterwards. Exits with 1 if any trial failed.
 """
 
 import argparse
@@ -30,29 +29,29 @@ from trials.scene import Scene
 from trials.trial import Trial, median_and_worst
 
 SIZES = (1, 2, 3, 5)
-CUT_S = 20.0
-SHORT_CUT_S = (1.0, 3.2)
-"""The range over the runs of a cell: the cut ends before, during or after the failover."""
+PARTITION_S = 20.0
+SHORT_PARTITION_S = (1.0, 3.2)
+"""Range of partition durations, so that runs heal before, during and after the failover."""
 AWAY_S = 8.0
-"""Until a pod that has been killed is back: it was scheduled elsewhere, its image pulled."""
+"""Downtime of a lost pod, simulating rescheduling and an image pull."""
 SLOW_S = 12.0
 SLOW_WRITE_S = 2.5
-"""Longer than Redis lets its file lag, and than the Sentinels wait for an answer."""
+"""Disk write delay; exceeds both Redis' tolerated AOF lag and Sentinel's ``down-after``."""
 BUSY_S = 2.0
-"""From the first run of a cell to the last: how much longer the disk is busy before the kill."""
+"""Range over which the runs vary the time between a hung fsync and the kill."""
 LOAD_KEYS = 20_000
 LOAD_BYTES = 100
 LOAD_S = 20.0
-"""How long a start takes that loads them."""
+"""Time that Redis takes to load its data in the ``slow-load`` fault."""
 ROLL_BYTES = 2_000
-"""Of each of as many keys in a rollout: more in all than a replica loads before it copies them."""
+"""Value size for ``slow-refresh``: in total, too much for a replica to load before syncing."""
 ROLL_LOAD_S = 8.0
-"""How long a new replica takes there to copy them."""
+"""Duration of a full sync in the ``slow-refresh`` fault."""
 FREEZE_S = 12.0
-"""Longer than the Sentinels need to replace the primary."""
+"""Duration of a freeze; long enough for Sentinel to fail over."""
 RUNS = 10
 VOLUME_MB = 1024
-"""In the field's profile of the lab."""
+"""Volume size in the lab's ``field`` profile."""
 
 
 @dataclass(frozen=True)
@@ -60,17 +59,17 @@ class Fault:
     """A row of the matrix.
 
     Attributes:
-        name: as in ``--fault``.
-        act: brings it about, and returns when it is over.
-        sizes: the numbers of units with which it makes sense.
-        prepare: brings the application into the state that the fault needs.
-        after: how many units there are to be in the end.
-        target_s: median and worst write gap that three units are to keep; None: any worst.
-        noticed: nobody but the Sentinels sees it: the target counts from ``down-after`` on.
-        may_lose: lost writes are counted but are not wrong.
-        silent: the network of a primary stops without a word, as when its machine does: the last
-            write that it acknowledged to each client is counted but is not wrong.
-        planned: a change during which no client may get an error reply.
+        name: the value for ``--fault``.
+        act: injects the fault, and returns when it has ended.
+        sizes: the unit counts to which it applies.
+        prepare: establishes its preconditions.
+        after: maps the initial unit count to the expected final one.
+        target_s: targets for the median and, optionally, the worst write gap with three units.
+        needs_detection: Sentinel must detect the fault, so ``down-after`` is added to the targets.
+        may_lose: lost writes are counted, but do not fail the trial.
+        silent: the primary drops off the network, as in a node failure, so each client's last
+            acknowledged write may be lost.
+        planned: a planned change, during which no client may get an error reply.
     """
 
     name: str
@@ -79,247 +78,253 @@ class Fault:
     prepare: Callable[[Cluster], None] = lambda cluster: None
     after: Callable[[int], int] = lambda units: units
     target_s: tuple[float, float | None] | None = None
-    noticed: bool = False
+    needs_detection: bool = False
     may_lose: bool = False
     silent: bool = False
     planned: bool = False
 
 
-def _kill_process(scene: Scene) -> None:
-    unit = scene.the_primary()
-    scene.say(f"kill Redis of {unit}")
-    scene.model.kill_process(unit, "redis", wire.SERVER)
+def _kill_process(injector: Scene) -> None:
+    unit = injector.the_primary()
+    injector.log(f"kill Redis of {unit}")
+    injector.model.kill_process(unit, "redis", wire.SERVER)
 
 
 def _fill(cluster: Cluster, value_bytes: int = LOAD_BYTES) -> None:
-    """Give the application data of which a start can be made to take long."""
+    """Preload keys, so that ``key-load-delay`` can slow down loading."""
     filling.fill(cluster, LOAD_KEYS, value_bytes)
 
 
-def _slow_load(scene: Scene) -> None:
-    unit = scene.the_primary()
-    scene.say(f"kill Redis of {unit}, which needs {LOAD_S:.0f} s to load its data")
-    scene.kill_to_load_slowly(unit, LOAD_S / filling.keys(scene.cluster, unit))
+def _slow_load(injector: Scene) -> None:
+    unit = injector.the_primary()
+    injector.log(f"kill Redis of {unit}, which needs {LOAD_S:.0f} s to load its data")
+    injector.kill_to_load_slowly(unit, LOAD_S / filling.keys(injector.cluster, unit))
 
 
-def _roll_out(scene: Scene) -> None:
-    rollouts.roll_out(scene, scene.cluster.charm, "the same revision")
+def _roll_out(injector: Scene) -> None:
+    rollouts.roll_out(injector, injector.cluster.charm, "the same revision")
 
 
-def _slow_roll_out(scene: Scene) -> None:
-    charm = scene.cluster.charm
-    keys = filling.keys(scene.cluster, scene.the_primary())
+def _slow_roll_out(injector: Scene) -> None:
+    charm = injector.cluster.charm
+    keys = filling.keys(injector.cluster, injector.the_primary())
     with rollouts.slow_to_load(charm, ROLL_LOAD_S / keys) as slow:
-        rollouts.roll_out(scene, slow, f"one whose Redis needs {ROLL_LOAD_S:.0f} s to load")
-    rollouts.roll_out(scene, charm, "the one of before")
+        rollouts.roll_out(injector, slow, f"one whose Redis needs {ROLL_LOAD_S:.0f} s to load")
+    rollouts.roll_out(injector, charm, "the previous revision")
 
 
-def _bad_revision(scene: Scene) -> None:
-    rollouts.stop_early(scene, scene.cluster.charm)
+def _bad_revision(injector: Scene) -> None:
+    rollouts.roll_out_broken(injector, injector.cluster.charm)
 
 
-def _oom(scene: Scene) -> None:
-    unit = scene.the_primary()
-    scene.say(f"the Redis container of {unit} takes too much memory")
-    scene.model.oom(unit, "redis")
+def _oom(injector: Scene) -> None:
+    unit = injector.the_primary()
+    injector.log(f"OOM-kill the Redis container of {unit}")
+    injector.model.oom(unit, "redis")
 
 
-def _kill_pod(scene: Scene) -> None:
-    unit = scene.the_primary()
-    scene.say(f"kill the pod of {unit}")
-    scene.model.kill_pod(unit)
+def _kill_pod(injector: Scene) -> None:
+    unit = injector.the_primary()
+    injector.log(f"kill the pod of {unit}")
+    injector.model.kill_pod(unit)
 
 
-def _lose_pod(scene: Scene) -> None:
-    unit = scene.the_primary()
-    scene.say(f"kill the pod of {unit}, which comes back in {AWAY_S:.0f} s")
-    scene.model.kill_pod(unit, hold_s=AWAY_S)
+def _lose_pod(injector: Scene) -> None:
+    unit = injector.the_primary()
+    injector.log(f"kill the pod of {unit}, which comes back in {AWAY_S:.0f} s")
+    injector.model.kill_pod(unit, hold_s=AWAY_S)
 
 
-def _delete_pod(scene: Scene) -> None:
-    scene.delete_pods(scene.the_primary())
+def _delete_pod(injector: Scene) -> None:
+    injector.delete_pods(injector.the_primary())
 
 
-def _freeze(scene: Scene) -> None:
-    scene.freeze(scene.the_primary(), FREEZE_S)
+def _freeze(injector: Scene) -> None:
+    injector.freeze(injector.the_primary(), FREEZE_S)
 
 
-def _slow_disk(scene: Scene) -> None:
-    scene.slow_disk(scene.the_primary(), SLOW_S, SLOW_WRITE_S)
+def _slow_disk(injector: Scene) -> None:
+    injector.slow_disk(injector.the_primary(), SLOW_S, SLOW_WRITE_S)
 
 
-def _busy_disk(scene: Scene) -> None:
-    # Redis itself would ask the disk once a second, and each run is killed at another moment.
-    scene.kill_on_a_busy_disk(scene.the_primary(), 1.2 + BUSY_S * (scene.number % RUNS) / RUNS)
+def _busy_disk(injector: Scene) -> None:
+    # Wait longer than Redis' one-second fsync interval, and vary the kill time between runs.
+    injector.kill_on_a_busy_disk(
+        injector.the_primary(), 1.2 + BUSY_S * (injector.number % RUNS) / RUNS
+    )
 
 
-def _cut(scene: Scene) -> None:
-    scene.cut(scene.the_primary(), CUT_S)
+def _partition(injector: Scene) -> None:
+    injector.partition(injector.the_primary(), PARTITION_S)
 
 
-def _short_cut(scene: Scene) -> None:
-    shortest_s, longest_s = SHORT_CUT_S
-    share = scene.number % RUNS / (RUNS - 1)
-    scene.cut(scene.the_primary(), shortest_s + share * (longest_s - shortest_s))
+def _partition_briefly(injector: Scene) -> None:
+    shortest_s, longest_s = SHORT_PARTITION_S
+    share = injector.number % RUNS / (RUNS - 1)
+    injector.partition(injector.the_primary(), shortest_s + share * (longest_s - shortest_s))
 
 
-def _cut_in(scene: Scene) -> None:
-    scene.cut(scene.the_primary(), CUT_S, "in")
+def _partition_inbound(injector: Scene) -> None:
+    injector.partition(injector.the_primary(), PARTITION_S, "in")
 
 
-def _cut_out(scene: Scene) -> None:
-    scene.cut(scene.the_primary(), CUT_S, "out")
+def _partition_outbound(injector: Scene) -> None:
+    injector.partition(injector.the_primary(), PARTITION_S, "out")
 
 
-def _cut_pair(scene: Scene) -> None:
-    unit = scene.the_primary()
-    companion = next(name for name in scene.cluster.alive() if name != unit)
-    scene.cut_pair(unit, companion, CUT_S)
+def _partition_pair(injector: Scene) -> None:
+    unit = injector.the_primary()
+    companion = next(name for name in injector.cluster.alive() if name != unit)
+    injector.partition_pair(unit, companion, PARTITION_S)
 
 
-def _all_pods(scene: Scene) -> None:
-    for unit in scene.cluster.alive():
-        scene.say(f"kill the pod of {unit}")
-        scene.model.kill_pod(unit)
+def _kill_all_pods(injector: Scene) -> None:
+    for unit in injector.cluster.alive():
+        injector.log(f"kill the pod of {unit}")
+        injector.model.kill_pod(unit)
 
 
-def _drain(scene: Scene) -> None:
-    scene.delete_pods(*scene.cluster.alive())
+def _drain(injector: Scene) -> None:
+    injector.delete_pods(*injector.cluster.alive())
 
 
-def _switchover(scene: Scene) -> None:
-    leader = scene.cluster.leader()
-    scene.say(f"switchover on {leader}")
-    result = scene.model.run(leader, "switchover")
+def _switchover(injector: Scene) -> None:
+    leader = injector.cluster.leader()
+    injector.log(f"switchover on {leader}")
+    result = injector.model.run(leader, "switchover")
     if result.status != "completed":
-        scene.wrong.append(f"The switchover failed: {result.message}")
+        injector.failures.append(f"The switchover failed: {result.message}")
 
 
-def _remove_primary(scene: Scene) -> None:
-    scene.say(f"remove {scene.the_primary()}")
-    scene.model.remove_unit(APP)
+def _remove_primary(injector: Scene) -> None:
+    injector.log(f"remove {injector.the_primary()}")
+    injector.model.remove_unit(APP)
 
 
-def _remove_several(scene: Scene) -> None:
-    units = len(scene.cluster.alive())
-    count = units - _after_several(units)
-    scene.say(f"remove {count} of {units} units, with {scene.the_primary()}")
-    scene.model.remove_unit(APP, count)
+def _remove_several(injector: Scene) -> None:
+    units = len(injector.cluster.alive())
+    count = units - _largest_minority(units)
+    injector.log(f"remove {count} of {units} units, with {injector.the_primary()}")
+    injector.model.remove_unit(APP, count)
 
 
-def _after_several(units: int) -> int:
-    # A majority goes, with the primary.
+def _largest_minority(units: int) -> int:
+    # Remove a majority, including the primary.
     return (units - 1) // 2
 
 
-def _kill_the_leader_in_a_removal(scene: Scene) -> None:
-    leader = scene.cluster.leader()
-    scene.say(f"remove {scene.the_primary()}")
-    scene.model.remove_unit(APP)
-    # Each run has another moment: the handover is under way, done, being forgotten.
-    time.sleep(0.2 + 0.4 * (scene.number % RUNS))
-    scene.say(f"kill the pod of the leader {leader}")
-    scene.model.kill_pod(leader)
+def _kill_leader_during_removal(injector: Scene) -> None:
+    leader = injector.cluster.leader()
+    injector.log(f"remove {injector.the_primary()}")
+    injector.model.remove_unit(APP)
+    # Vary the kill time between runs: during the handover, after it, or during cleanup.
+    time.sleep(0.2 + 0.4 * (injector.number % RUNS))
+    injector.log(f"kill the pod of the leader {leader}")
+    injector.model.kill_pod(leader)
 
 
-def _add_while_failing_over(scene: Scene) -> None:
-    _lose_pod(scene)
-    # From before the Sentinels notice until after they have decided.
-    time.sleep(0.5 + 0.7 * (scene.number % RUNS))
-    scene.say("add a unit")
-    scene.model.add_unit(APP)
+def _add_while_failing_over(injector: Scene) -> None:
+    _lose_pod(injector)
+    # Vary the delay between runs, from before failure detection until after the failover.
+    time.sleep(0.5 + 0.7 * (injector.number % RUNS))
+    injector.log("add a unit")
+    injector.model.add_unit(APP)
 
 
-def _empty_volume(scene: Scene) -> None:
-    scene.empty(scene.the_primary())
+def _empty_volume(injector: Scene) -> None:
+    injector.wipe_volume(injector.the_primary())
 
 
-def _empty_majority(scene: Scene) -> None:
-    alive = scene.cluster.alive()
-    primary = scene.the_primary()
+def _empty_majority(injector: Scene) -> None:
+    alive = injector.cluster.alive()
+    primary = injector.the_primary()
     others = [unit for unit in alive if unit != primary]
     for unit in [primary, *others[: len(alive) // 2]]:
-        scene.empty(unit)
+        injector.wipe_volume(unit)
 
 
-def _to_zero_and_back(scene: Scene) -> None:
-    units = len(scene.cluster.alive())
-    scene.say("remove every unit")
-    scene.model.remove_unit(APP, units)
-    scene.model.wait(lambda s: not s["applications"][APP]["units"], 60, "the last unit to leave")
-    scene.say(f"add {units} units")
-    scene.model.add_unit(APP, units)
+def _to_zero_and_back(injector: Scene) -> None:
+    units = len(injector.cluster.alive())
+    injector.log("remove every unit")
+    injector.model.remove_unit(APP, units)
+    injector.model.wait(
+        lambda s: not s["applications"][APP]["units"], 60, "the last unit to leave"
+    )
+    injector.log(f"add {units} units")
+    injector.model.add_unit(APP, units)
 
 
-def _highest_is_primary(cluster: Cluster) -> None:
+def _promote_last_unit(cluster: Cluster) -> None:
     cluster.move_primary(cluster.alive()[-1])
 
 
-def _lowest_leads_and_highest_is_primary(cluster: Cluster) -> None:
+def _elect_first_and_promote_last_unit(cluster: Cluster) -> None:
     cluster.model.elect(cluster.alive()[0])
     cluster.move_primary(cluster.alive()[-1])
 
 
-SOME = (2, 3, 5)
-MANY = (3, 5)
-PLANNED_S = (0.6, 1.5)
-POD_S = (1.3, None)
-CUT_OFF_S = (2.3, None)
-"""Clients wait longer for an address that is silent than for one that is gone."""
+REPLICATED_SIZES = (2, 3, 5)
+HA_SIZES = (3, 5)
+PLANNED_TARGET_S = (0.6, 1.5)
+POD_TARGET_S = (1.3, None)
+PARTITION_TARGET_S = (2.3, None)
+"""Gap targets for partitions; clients detect dropped packets later than a deleted pod."""
 FAULTS = {
     fault.name: fault
     for fault in (
-        Fault("switchover", _switchover, SOME, target_s=PLANNED_S, planned=True),
-        Fault("delete-pod", _delete_pod, target_s=PLANNED_S, planned=True),
+        Fault(
+            "switchover", _switchover, REPLICATED_SIZES, target_s=PLANNED_TARGET_S, planned=True
+        ),
+        Fault("delete-pod", _delete_pod, target_s=PLANNED_TARGET_S, planned=True),
         Fault(
             "remove-primary",
             _remove_primary,
-            SOME,
-            prepare=_highest_is_primary,
+            REPLICATED_SIZES,
+            prepare=_promote_last_unit,
             after=lambda units: units - 1,
-            target_s=PLANNED_S,
+            target_s=PLANNED_TARGET_S,
             planned=True,
         ),
         Fault(
             "remove-several",
             _remove_several,
-            MANY,
-            prepare=_highest_is_primary,
-            after=_after_several,
+            HA_SIZES,
+            prepare=_promote_last_unit,
+            after=_largest_minority,
             planned=True,
         ),
-        Fault("refresh", _roll_out, target_s=PLANNED_S, planned=True),
+        Fault("refresh", _roll_out, target_s=PLANNED_TARGET_S, planned=True),
         Fault(
             "slow-refresh",
             _slow_roll_out,
-            SOME,
+            REPLICATED_SIZES,
             prepare=partial(_fill, value_bytes=ROLL_BYTES),
-            target_s=PLANNED_S,
+            target_s=PLANNED_TARGET_S,
             planned=True,
         ),
-        Fault("bad-revision", _bad_revision, MANY, planned=True),
+        Fault("bad-revision", _bad_revision, HA_SIZES, planned=True),
         Fault("to-zero", _to_zero_and_back, (1, 3)),
         Fault("kill-process", _kill_process, target_s=(1.2, None)),
-        Fault("slow-load", _slow_load, SOME, prepare=_fill, target_s=(3.5, None)),
-        Fault("oom", _oom, target_s=POD_S, noticed=True),
-        Fault("kill-pod", _kill_pod, target_s=POD_S, noticed=True, silent=True),
-        Fault("lose-pod", _lose_pod, target_s=POD_S, noticed=True, silent=True),
-        Fault("all-pods", _all_pods, SOME, silent=True),
-        Fault("drain", _drain, SOME, planned=True),
+        Fault("slow-load", _slow_load, REPLICATED_SIZES, prepare=_fill, target_s=(3.5, None)),
+        Fault("oom", _oom, target_s=POD_TARGET_S, needs_detection=True),
+        Fault("kill-pod", _kill_pod, target_s=POD_TARGET_S, needs_detection=True, silent=True),
+        Fault("lose-pod", _lose_pod, target_s=POD_TARGET_S, needs_detection=True, silent=True),
+        Fault("all-pods", _kill_all_pods, REPLICATED_SIZES, silent=True),
+        Fault("drain", _drain, REPLICATED_SIZES, planned=True),
         Fault("freeze", _freeze),
         Fault("slow-disk", _slow_disk),
         Fault("busy-disk", _busy_disk),
-        Fault("cut", _cut, target_s=CUT_OFF_S, noticed=True, silent=True),
-        Fault("short-cut", _short_cut, MANY, silent=True),
-        Fault("cut-in", _cut_in),
-        Fault("cut-out", _cut_out, silent=True),
-        # The client that holds on to its address reaches the side that is to stop.
-        Fault("cut-pair", _cut_pair, (5,), may_lose=True),
+        Fault("cut", _partition, target_s=PARTITION_TARGET_S, needs_detection=True, silent=True),
+        Fault("short-cut", _partition_briefly, HA_SIZES, silent=True),
+        Fault("cut-in", _partition_inbound),
+        Fault("cut-out", _partition_outbound, silent=True),
+        # The "hold" client can still reach the old primary on the minority side.
+        Fault("cut-pair", _partition_pair, (5,), may_lose=True),
         Fault(
             "leader-in-removal",
-            _kill_the_leader_in_a_removal,
-            SOME,
-            prepare=_lowest_leads_and_highest_is_primary,
+            _kill_leader_during_removal,
+            REPLICATED_SIZES,
+            prepare=_elect_first_and_promote_last_unit,
             after=lambda units: units - 1,
             silent=True,
         ),
@@ -329,27 +334,26 @@ FAULTS = {
             after=lambda units: units + 1,
             silent=True,
         ),
-        Fault("empty-volume", _empty_volume, SOME, silent=True),
-        Fault("empty-majority", _empty_majority, MANY, silent=True),
-        Fault("damaged-log", volumes.damaged_log, SOME),
-        Fault("lost-volume", volumes.lost_volume, (1, 3), may_lose=True),
-        Fault("long-command", standstills.long_command, MANY),
-        Fault("still-pod", standstills.still_pod, MANY),
-        Fault("contention", standstills.contention, MANY),
+        Fault("empty-volume", _empty_volume, REPLICATED_SIZES, silent=True),
+        Fault("empty-majority", _empty_majority, HA_SIZES, silent=True),
+        Fault("damaged-log", volumes.corrupt_aof, REPLICATED_SIZES),
+        Fault("lost-volume", volumes.lose_all_volumes, (1, 3), may_lose=True),
+        Fault("long-command", standstills.long_command, HA_SIZES),
+        Fault("still-pod", standstills.freeze_pod, HA_SIZES),
+        Fault("contention", standstills.contention, HA_SIZES),
     )
 }
-"""By name; the planned changes come first."""
+"""All faults by name, planned changes first."""
 
 
 class Results:
-    """The trials so far, in a folder that is made for them.
+    """Collects trial results in a new folder.
 
     Args:
-        folder: where the JSON and whatever trials keep goes.
-        about: what the trials have in common.
-        keep: whether trials that end right keep their logs too.
-        one_name: whether clients write by the name of the Service, too.
-        size_mb: how many megabytes of data there are before each.
+        about: run parameters to include in results.json.
+        keep: also keep the logs of trials that pass.
+        one_name: also run the clients of the primary Service.
+        size_mb: data to preload before each trial.
     """
 
     def __init__(
@@ -369,13 +373,13 @@ class Results:
         folder.mkdir(parents=True)
 
     def add(self, found: Trial) -> None:
-        """Take over a trial: print its figures, and write all so far."""
+        """Record and print a trial, and rewrite results.json."""
         self.trials.append(found)
         print(found.line(), flush=True)
         for text in found.wrong:
-            print(f"    WRONG: {text}", flush=True)
+            print(f"    FAILED: {text}", flush=True)
         if found.kept:
-            print(f"    its logs: {found.kept}", flush=True)
+            print(f"    logs: {found.kept}", flush=True)
         report = {
             **self._about,
             "machine": {"cpus": os.cpu_count(), "python": platform.python_version()},
@@ -386,8 +390,7 @@ class Results:
         target.with_suffix(".new").rename(target)
 
     @property
-    def wrong(self) -> list[Trial]:
-        """The trials in which something was wrong."""
+    def failed(self) -> list[Trial]:
         return [one for one in self.trials if one.wrong]
 
 
@@ -416,12 +419,12 @@ HEAD = (
     "worst",
     "active later s",
     "worst",
-    "wrong",
+    "failed",
 )
 
 
 def summary(trials: Sequence[Trial], down_after_s: float) -> str:
-    """Return the table of all cells, medians and worsts, with the targets for ``down-after``."""
+    """Return a table of median and worst results for each fault and unit count."""
     cells: dict[tuple[str, int], list[Trial]] = defaultdict(list)
     for one in trials:
         cells[one.name, one.units].append(one)
@@ -476,14 +479,14 @@ def _target(
     fault = FAULTS.get(name)
     if units != 3 or fault is None or fault.target_s is None or gap is None or worst is None:
         return ""
-    noticed_s = down_after_s if fault.noticed else 0.0
-    bars = [noticed_s + bar_s for bar_s in fault.target_s if bar_s is not None]
-    kept = all(found <= bar_s for found, bar_s in zip((gap, worst), bars, strict=False))
-    return " / ".join(f"{bar_s:g}" for bar_s in bars) + ("" if kept else " missed")
+    detection_s = down_after_s if fault.needs_detection else 0.0
+    limits = [detection_s + limit_s for limit_s in fault.target_s if limit_s is not None]
+    kept = all(found <= limit_s for found, limit_s in zip((gap, worst), limits, strict=False))
+    return " / ".join(f"{limit_s:g}" for limit_s in limits) + ("" if kept else " missed")
 
 
 def run_once(cluster: Cluster, fault: Fault, units: int, number: int, results: Results) -> None:
-    """Make one trial, on the cluster as it is if the last one left it right, else on a new one."""
+    """Run one trial, redeploying first unless the previous trial passed."""
     folder = results.folder / f"{fault.name}-{units}-{number}".replace(" ", "-")
     try:
         if not results.trials or results.trials[-1].wrong:
@@ -493,7 +496,7 @@ def run_once(cluster: Cluster, fault: Fault, units: int, number: int, results: R
         fault.prepare(cluster)
     except TROUBLE as e:
         LogMarks(cluster.model).keep(folder)
-        wrong = [f"It could not begin: {e}"]
+        wrong = [f"Setup failed: {e}"]
         results.add(Trial(fault.name, number, units, wrong=wrong, kept=str(folder)))
         return
     results.add(
@@ -516,7 +519,7 @@ def run_once(cluster: Cluster, fault: Fault, units: int, number: int, results: R
 def run_matrix(
     cluster: Cluster, names: Sequence[str], sizes: Sequence[int], runs: int, results: Results
 ) -> None:
-    """Make all trials of the cells that make sense."""
+    """Run each fault at each unit count to which it applies."""
     for units in sizes:
         for name in names:
             if units in FAULTS[name].sizes:
@@ -527,14 +530,10 @@ def run_matrix(
 def run_nemesis(
     cluster: Cluster, seconds: float, seed: int, only: int | None, results: Results
 ) -> None:
-    """Make rounds of random trouble for so many seconds; each that has begun is ended.
+    """Run rounds of random faults for ``seconds``, always finishing the current one.
 
     Args:
-        cluster: on which.
-        seconds: for how long.
-        seed: of the plan.
-        only: one round of the plan, which alone is made, with the units that it begins with.
-        results: takes the trials.
+        only: run just the round with this number.
     """
     deadline_s = time.monotonic() + seconds
     for plan in nemesis.rounds(seed):
@@ -558,34 +557,33 @@ def _pairs(pairs: Sequence[str]) -> dict[str, str]:
 
 
 def main() -> int:
-    """Run what was asked for; return 0 when nothing was wrong."""
     parser = argparse.ArgumentParser(prog="faults", description=__doc__)
     parser.add_argument("--fault", nargs="+", choices=list(FAULTS), default=list(FAULTS))
     parser.add_argument("--units", nargs="+", type=int, choices=SIZES, default=list(SIZES))
-    parser.add_argument("--runs", type=int, default=RUNS, help="of each cell")
-    parser.add_argument("--nemesis", type=float, metavar="SECONDS", help="random trouble instead")
-    parser.add_argument("--seed", type=int, help="of the nemesis; a new one when left out")
-    parser.add_argument("--round", type=int, help="of the nemesis: this one alone")
+    parser.add_argument("--runs", type=int, default=RUNS, help="runs per fault and unit count")
+    parser.add_argument("--nemesis", type=float, metavar="SECONDS", help="run random faults")
+    parser.add_argument("--seed", type=int, help="seed for --nemesis; random by default")
+    parser.add_argument("--round", type=int, help="with --nemesis, run only this round")
     parser.add_argument("--charm", type=Path, default=ROOT, help="the charm's directory")
-    parser.add_argument("--image", default="", help="of the containers, see lab/README.md")
+    parser.add_argument("--image", default="", help="workload image; see lab/README.md")
     parser.add_argument("--model", default="faults", help="the model's name")
-    parser.add_argument("--set", nargs="+", default=[], metavar="K=V", help="settings of the lab")
-    parser.add_argument("--config", nargs="+", default=[], metavar="K=V", help="of the charm")
-    parser.add_argument("--tls", action="store_true", help="everything speaks TLS")
-    parser.add_argument("--folder", type=Path, help="for the results")
-    parser.add_argument("--size", type=int, default=0, metavar="MB", help="of data, before each")
+    parser.add_argument("--set", nargs="+", default=[], metavar="K=V", help="lab settings")
+    parser.add_argument("--config", nargs="+", default=[], metavar="K=V", help="charm config")
+    parser.add_argument("--tls", action="store_true", help="enable TLS")
+    parser.add_argument("--folder", type=Path, help="output folder")
+    parser.add_argument("--size", type=int, default=0, metavar="MB", help="data to preload")
     parser.add_argument("--keep", action="store_true", help="keep the logs of every trial")
     parser.add_argument(
         "--one-name",
         action=argparse.BooleanOptionalAction,
         default=True,
-        help="clients of the Service write too",
+        help="also write through the primary Service",
     )
     options = parser.parse_args()
     seed = options.seed
     if seed is None:
         seed = int.from_bytes(os.urandom(3), "big")
-    # The append-only file and its rewrite need room.
+    # Leave disk space for the AOF and its rewrite.
     room = {"storage_mb": str(4 * options.size)} if 4 * options.size > VOLUME_MB else {}
     settings = {"profile": "field", **room, **_pairs(options.set)}
     config = _pairs(options.config)
@@ -612,13 +610,13 @@ def main() -> int:
         cluster.destroy()
     print()
     print(summary(results.trials, cluster.down_after_s))
-    for one in results.wrong:
-        print(f"WRONG: {one.name}, {one.units} units, {one.number}: {'; '.join(one.wrong)}")
+    for one in results.failed:
+        print(f"FAILED: {one.name}, {one.units} units, {one.number}: {'; '.join(one.wrong)}")
         print(f"    {one.kept}")
-    print(f"{len(results.trials)} trials, {len(results.wrong)} wrong: {results.folder}")
+    print(f"{len(results.trials)} trials, {len(results.failed)} failed: {results.folder}")
     if stopped:
         return 130
-    return 1 if results.wrong else 0
+    return 1 if results.failed else 0
 
 
 if __name__ == "__main__":

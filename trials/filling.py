@@ -1,19 +1,19 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""Data that an application has before something is done to it."""
+"""Preloads an application with incompressible data."""
 
 from collections.abc import Iterator
 
+from lab.waiting import wait_until_clear
 from trials.cluster import Cluster, ClusterError
-from trials.waiting import until
 
 VALUE_BYTES = 10_000
-"""Of what ``fill_mb`` writes."""
+"""Size of each value that ``fill_mb`` writes."""
 BATCH_BYTES = 10_000_000
-"""What one script writes: it takes some hundredths of a second."""
+"""Bytes written per script, which blocks Redis for tens of milliseconds."""
 REWRITE_LIMIT_S = 300.0
-# Of bytes that no compression makes fewer, so that copies and files are as large as the data.
+# Random bytes do not compress, so full syncs and files are as large as the data.
 _SCRIPT = (
     "local bytes = {} for n = 1, ARGV[3] do bytes[n] = string.char(math.random(0, 255)) end "
     "local value = table.concat(bytes, '', 9) for n = ARGV[1], ARGV[2] do "
@@ -22,45 +22,45 @@ _SCRIPT = (
 
 
 def scripts(keys: int, value_bytes: int) -> Iterator[str]:
-    """Yield the commands that write so many keys."""
-    at_once = max(1, BATCH_BYTES // value_bytes)
-    for first in range(1, keys + 1, at_once):
-        yield f'EVAL "{_SCRIPT}" 0 {first} {min(first + at_once - 1, keys)} {value_bytes}'
+    """Yield EVAL commands that together write ``keys`` keys."""
+    batch_size = max(1, BATCH_BYTES // value_bytes)
+    for first in range(1, keys + 1, batch_size):
+        yield f'EVAL "{_SCRIPT}" 0 {first} {min(first + batch_size - 1, keys)} {value_bytes}'
 
 
 def fill(cluster: Cluster, keys: int, value_bytes: int) -> None:
-    """Give the application so many keys more, if it has not got them from here before.
+    """Write filler keys, unless an earlier call did, and rewrite every unit's AOF.
 
     Raises:
-        ClusterError: there is not one primary, or it does not take them.
+        ClusterError: there is no single primary, or the writes were not replicated.
     """
     unit = cluster.primary()
     if unit is None:
-        raise ClusterError("There is not one primary")
+        raise ClusterError("There is no single primary")
     if cluster.ask(unit, "redis", f"STRLEN filler-{value_bytes}:{keys}") == [str(value_bytes)]:
         return
     replicas = len(cluster.alive()) - 1
     for script in scripts(keys, value_bytes):
-        # A replica that lags by more than its buffer would have to copy all anew.
-        said = cluster.ask(unit, "redis", script, f"WAIT {replicas} 10000")
-        if said[-1:] != [str(replicas)]:
-            raise ClusterError(f"{unit} was not filled: {said}")
-    # A Redis answers while it loads what a rewrite has left, and rarely while it reads commands.
+        # WAIT after each batch: a replica that overruns its buffer would need a full sync.
+        replies = cluster.ask(unit, "redis", script, f"WAIT {replicas} 10000")
+        if replies[-1:] != [str(replicas)]:
+            raise ClusterError(f"{unit} was not filled: {replies}")
+    # Redis replies while it loads a rewritten AOF, but rarely while it replays commands.
     for each in cluster.alive():
         cluster.ask(each, "redis", "BGREWRITEAOF")
 
     def rewrites() -> list[str]:
-        said = {each: cluster.ask(each, "redis", "INFO persistence") for each in cluster.alive()}
-        busy = [each for each, lines in said.items() if "aof_rewrite_in_progress:1" in lines]
-        return [f"{each} writes its file anew" for each in busy]
+        replies = {
+            each: cluster.ask(each, "redis", "INFO persistence") for each in cluster.alive()
+        }
+        busy = [each for each, lines in replies.items() if "aof_rewrite_in_progress:1" in lines]
+        return [f"{each} is rewriting its AOF" for each in busy]
 
-    found = until(rewrites, REWRITE_LIMIT_S, hold_s=0.0)
-    if found.since_s is None:
-        raise ClusterError("; ".join(found.missing))
+    wait_until_clear(rewrites, REWRITE_LIMIT_S)
 
 
 def fill_mb(cluster: Cluster, size_mb: int) -> None:
-    """Give the application so many megabytes, if it has not got them from here before."""
+    """Preload ``size_mb`` megabytes, unless an earlier call did."""
     if size_mb:
         fill(cluster, size_mb * 1_000_000 // VALUE_BYTES, VALUE_BYTES)
 

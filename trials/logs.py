@@ -1,7 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""What a model and its containers have printed, from some moment on."""
+"""Collects the model and container logs written after a given point."""
 
 import json
 import sys
@@ -16,12 +16,11 @@ from trials.cluster import CONTAINERS
 
 @dataclass(frozen=True)
 class LogMarks:
-    """Where all logs of a model ended at some moment; without values: their beginnings.
+    """Positions in all logs of a model; by default, their beginnings.
 
     Attributes:
-        model: whose.
-        lines: of the debug log.
-        sizes: of what the containers printed, by file.
+        lines: line offset in the debug log.
+        sizes: byte offset in each container log.
     """
 
     model: Model
@@ -30,19 +29,19 @@ class LogMarks:
 
     @classmethod
     def now(cls, model: Model) -> "LogMarks":
-        """Return where they end now."""
+        """Return marks at the current end of each log."""
         _, lines = model.follow_log(sys.maxsize, 0.0)
         return cls(model, lines, {path: path.stat().st_size for path in _container_logs(model)})
 
     def printed(self) -> Iterator[tuple[Path, bytes]]:
-        """Yield the log of each container, and what has come to it since then."""
+        """Yield each container log's path and its output since the mark."""
         for path in _container_logs(self.model):
             with path.open("rb") as file:
                 file.seek(self.sizes.get(path, 0))
                 yield path, file.read()
 
     def keep(self, folder: Path) -> None:
-        """Write what came since then, and how things are, into a folder."""
+        """Save the logs since the marks, and the current status, in a folder."""
         folder.mkdir(parents=True, exist_ok=True)
         for path, data in self.printed():
             (folder / f"{path.parent.name}-{path.name}").write_bytes(data)

@@ -1,7 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""A move from a bare Redis under writes, beside a plain REPLICAOF: ``make move``."""
+"""Benchmark a live migration from a bare Redis against REPLICAOF: ``make bench-migration``."""
 
 import argparse
 import sys
@@ -16,36 +16,36 @@ from trials.cluster import APP
 from trials.sides import Application, Node, SideWriters
 
 PLAIN_PORT = 7000
-LONGEST_STANDSTILL_S = 2.0
-MOST_TIMES_PLAIN = 1.5
+MAX_WRITE_GAP_S = 2.0
+MAX_SYNC_RATIO = 1.5
 
 
-def until_copied(replica: Node, keys: int) -> None:
-    """Wait until a Redis has its link and so many keys."""
+def wait_until_synced(replica: Node, keys: int) -> None:
+    """Wait until a replica's link is up and it has at least ``keys`` keys."""
 
-    def missing() -> list[str]:
+    def problems() -> list[str]:
         info = replica.info()
         has = int(info.get("db0", "keys=0").partition(",")[0].removeprefix("keys="))
         is_done = info.get("master_link_status") == "up" and has >= keys
         return [] if is_done else [f"{replica.host} has {has} of {keys} keys"]
 
-    sides.until(missing)
+    sides.until(problems)
 
 
-def plain_copy_s(model: Model, folder: Path, source: Node, keys: int) -> float:
-    """Return how long a bare Redis with an append-only file takes to copy the source."""
+def plain_sync_s(model: Model, folder: Path, source: Node, keys: int) -> float:
+    """Return how long a full sync from the source takes a bare Redis with AOF."""
     options = ("--appendonly", "yes", "--masterauth", source.password)
     with sides.bare_redis(model, folder, *options, port=PLAIN_PORT) as plain:
         began_s = time.monotonic()
         plain.ask(f"REPLICAOF {source.host} {source.port}")
-        until_copied(plain, keys)
+        wait_until_synced(plain, keys)
         taken_s = time.monotonic() - began_s
         plain.ask("SHUTDOWN NOSAVE FORCE")
     return taken_s
 
 
 def measure(model: Model, folder: Path, size_mb: int, units: int) -> list[tuple[str, str, bool]]:
-    """Move in as docs/how-to/move-in.md says; return each figure, and whether it is good."""
+    """Migrate as in docs/how-to/move-in.md; return rows of (label, value, target met)."""
     app = Application(model, APP).deploy(units)
     app.until_active()
     primary, writers = app.redis(app.primary()), SideWriters(model, folder)
@@ -54,17 +54,17 @@ def measure(model: Model, folder: Path, size_mb: int, units: int) -> list[tuple[
         wanted = source.checksum()
         writers.start("old", source)
         writers.until_served("old")
-        plain_s = plain_copy_s(model, folder / "plain", source, wanted.keys)
+        plain_s = plain_sync_s(model, folder / "plain", source, wanted.keys)
 
-        named_s = time.monotonic()
+        configured_s = time.monotonic()
         app.name_source(sides.secret_of(source))
-        sides.until(lambda: [] if source.info()["sync_full"] != "1" else ["no copy has begun"])
-        checked_s = time.monotonic()
-        until_copied(primary, wanted.keys)
-        copied_s = time.monotonic()
+        sides.until(lambda: [] if source.info()["sync_full"] != "1" else ["no full sync yet"])
+        sync_started_s = time.monotonic()
+        wait_until_synced(primary, wanted.keys)
+        synced_s = time.monotonic()
         app.until_following()
-        following_s = time.monotonic()
-        copies = int(source.info()["sync_full"]) - 1
+        ready_s = time.monotonic()
+        full_syncs = int(source.info()["sync_full"]) - 1
 
         writers.start("new", app.service)
         app.run("promote-to-primary")
@@ -75,21 +75,25 @@ def measure(model: Model, folder: Path, size_mb: int, units: int) -> list[tuple[
     equal = sum(node.checksum() == wanted for node in nodes)
     lost = [each for node in nodes for each in writers.lost(node)]
     turns = writers.turns()
-    still_s = turns[1].first_s - turns[0].last_s
-    times = (copied_s - named_s) / plain_s
+    gap_s = turns[1].first_s - turns[0].last_s
+    ratio = (synced_s - configured_s) / plain_s
     return [
-        ("first copy by a plain REPLICAOF", f"{plain_s:.1f} s", True),
-        ("from the option until the copy begins", f"{checked_s - named_s:.1f} s", True),
-        ("until the primary has the data", f"{copied_s - named_s:.1f} s", True),
-        ("  times the plain copy", f"{times:.2f}", times <= MOST_TIMES_PLAIN),
-        ("until all units have them, at rest", f"{following_s - named_s:.1f} s", True),
-        ("full copies that the source sent", str(copies), copies == 1),
+        ("full sync with a plain REPLICAOF", f"{plain_s:.1f} s", True),
         (
-            "writes stand still at the promotion",
-            f"{still_s:.2f} s",
-            still_s <= LONGEST_STANDSTILL_S,
+            "from replicate-from until the sync starts",
+            f"{sync_started_s - configured_s:.1f} s",
+            True,
         ),
-        ("who acknowledged writes", ", ".join(writers.order()[:4]), len(turns) == 2),
+        ("until the primary has the data", f"{synced_s - configured_s:.1f} s", True),
+        ("  ratio to the plain sync", f"{ratio:.2f}", ratio <= MAX_SYNC_RATIO),
+        ("until all units are in sync and idle", f"{ready_s - configured_s:.1f} s", True),
+        ("full syncs from the source", str(full_syncs), full_syncs == 1),
+        (
+            "write gap at the promotion",
+            f"{gap_s:.2f} s",
+            gap_s <= MAX_WRITE_GAP_S,
+        ),
+        ("writable sides, in order", ", ".join(writers.order()[:4]), len(turns) == 2),
         ("acknowledged writes lost", "; ".join(lost) or "none", not lost),
         (f"units with the checksum of {wanted.keys} keys", f"{equal} of {units}", equal == units),
     ]

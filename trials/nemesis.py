@@ -1,11 +1,10 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""Random trouble, several things at a time, that a seed repeats.
+"""Random, overlapping faults, reproducible from a seed (a nemesis, in Jepsen's terms).
 
-A round is a trial with one to four events at random moments; the plan of all rounds follows from
-the seed alone. Whom an event meets (the primary, the leader, the third unit) follows from how
-things are then.
+A round is a trial with one to four events at random times. The seed determines all rounds, but a
+target such as "primary" or "leader" is resolved to a unit only when its event fires.
 """
 
 import random
@@ -15,22 +14,23 @@ from concurrent.futures import ThreadPoolExecutor
 from dataclasses import dataclass
 
 from lab.client import LabError
+from lab.waiting import WaitTimeout
 from trials.clients import wire
 from trials.cluster import APP
 from trials.scene import Scene, TrialError
 
-FIRST_UNITS = 3
-MOST = 5
-APART_S = 5.0
-"""The longest time from one event of a round to the next."""
+INITIAL_UNITS = 3
+MAX_UNITS = 5
+MAX_DELAY_S = 5.0
+"""Maximum delay between two events of a round."""
 
 PLANNED = ("switchover", "delete-pod", "add", "remove", "elect", "update-status")
 KILLS = ("kill-process", "kill-busy", "kill-sentinel", "kill-pod", "kill-all")
-CUTS = ("cut", "cut-in", "cut-out", "freeze", "empty")
+LOSSY = ("cut", "cut-in", "cut-out", "freeze", "empty")
 _WEIGHTS = {
     **dict.fromkeys(PLANNED, 2),
     **dict.fromkeys(KILLS, 3),
-    **dict.fromkeys(CUTS, 2),
+    **dict.fromkeys(LOSSY, 2),
     "kill-all": 1,
     "kill-busy": 1,
     "empty": 1,
@@ -40,33 +40,26 @@ _WEIGHTS = {
 
 @dataclass(frozen=True)
 class Event:
-    """One thing that happens in a round.
+    """One fault or operation in a round.
 
     Attributes:
-        at_s: when, from the start of the round.
-        verb: what; see ``PLANNED``, ``KILLS`` and ``CUTS``.
+        at_s: offset from the start of the round.
+        verb: one of ``PLANNED``, ``KILLS`` or ``LOSSY``.
         target: ``primary``, ``leader`` or ``any``.
-        pick: which unit is meant by ``any``, modulo their number.
-        lasts_s: for how long a cut or a freeze holds.
+        pick: the unit index for ``any``, modulo the unit count.
+        duration_s: duration of a partition or freeze.
     """
 
     at_s: float
     verb: str
     target: str
     pick: int
-    lasts_s: float
+    duration_s: float
 
 
 @dataclass(frozen=True)
 class Round:
-    """One round.
-
-    Attributes:
-        number: from 1.
-        units: how many there are before.
-        units_after: and after.
-        events: in the order of their moments.
-    """
+    """The events of one trial in time order, and the unit counts before and after them."""
 
     number: int
     units: int
@@ -75,12 +68,12 @@ class Round:
 
     @property
     def may_lose(self) -> bool:
-        """Tell whether acknowledged writes may be lost: not in planned changes and kills."""
-        return any(event.verb in CUTS for event in self.events)
+        """Whether acknowledged writes may be lost; planned changes and kills must lose none."""
+        return any(event.verb in LOSSY for event in self.events)
 
     @property
     def silent(self) -> bool:
-        """Tell whether the network of a primary may stop without a word."""
+        """Whether the primary may drop off the network without closing its connections."""
         return any(event.verb in ("kill-pod", "kill-all") for event in self.events)
 
     def text(self) -> str:
@@ -93,96 +86,96 @@ class Round:
 
 
 def rounds(seed: int) -> Iterator[Round]:
-    """Return the rounds of a seed, without end."""
-    units = FIRST_UNITS
+    """Yield an endless, reproducible sequence of rounds."""
+    units = INITIAL_UNITS
     number = 0
     while True:
         number += 1
-        chance = random.Random(f"{seed}/{number}")
+        rng = random.Random(f"{seed}/{number}")
         after = units
         events: list[Event] = []
         at_s = 0.0
-        for _ in range(chance.randint(1, 4)):
-            at_s += chance.uniform(0.0, APART_S)
+        for _ in range(rng.randint(1, 4)):
+            at_s += rng.uniform(0.0, MAX_DELAY_S)
             done = {event.verb for event in events}
-            verb = chance.choices(*zip(*_allowed(after, done).items(), strict=True))[0]
+            verb = rng.choices(*zip(*_allowed(after, done).items(), strict=True))[0]
             after += {"add": 1, "remove": -1}.get(verb, 0)
-            target = chance.choice(("primary", "primary", "leader", "any"))
-            lasts_s = chance.uniform(1.0, 15.0)
-            events.append(Event(at_s, verb, target, chance.randrange(MOST), lasts_s))
+            target = rng.choice(("primary", "primary", "leader", "any"))
+            duration_s = rng.uniform(1.0, 15.0)
+            events.append(Event(at_s, verb, target, rng.randrange(MAX_UNITS), duration_s))
         yield Round(number, units, after, tuple(events))
         units = after
 
 
 def _allowed(units: int, done: set[str]) -> dict[str, int]:
-    """Return the weights of what may come next, with so many units, after what was done."""
-    refused = set()
+    """Return the weights of the events that may follow those in ``done``."""
+    excluded = set()
     if units <= 1:
-        # Nobody else to have the data, or to be primary.
-        refused |= {"remove", "switchover", "empty"}
-    if units >= MOST:
-        refused.add("add")
+        # These events need a second unit to hold the data or take over.
+        excluded |= {"remove", "switchover", "empty"}
+    if units >= MAX_UNITS:
+        excluded.add("add")
     if done:
-        # The data must be somewhere: an empty volume is trouble enough for a round.
-        refused.add("empty")
+        # Empty a volume only as the first event, so that a copy of the data survives.
+        excluded.add("empty")
     if "empty" in done:
-        refused |= set(_WEIGHTS) - {"switchover", "update-status", "elect", "kill-sentinel"}
-    # Most rounds should have enough units for a failover, so adding one is likely below that.
-    weights = {**_WEIGHTS, "add": 15} if units < FIRST_UNITS else _WEIGHTS
-    return {verb: weight for verb, weight in weights.items() if verb not in refused}
+        excluded |= set(_WEIGHTS) - {"switchover", "update-status", "elect", "kill-sentinel"}
+    # Favour scaling up a small cluster, so that most rounds have enough units for a failover.
+    weights = {**_WEIGHTS, "add": 15} if units < INITIAL_UNITS else _WEIGHTS
+    return {verb: weight for verb, weight in weights.items() if verb not in excluded}
 
 
 def act(plan: Round) -> Callable[[Scene], None]:
-    """Return what brings a round's events about, each in a thread of its own."""
+    """Return a function that injects a round's events, each in its own thread."""
 
-    def run(scene: Scene) -> None:
+    def run(injector: Scene) -> None:
         with ThreadPoolExecutor(len(plan.events)) as pool:
             futures = []
             for event in plan.events:
-                time.sleep(max(0.0, scene.start_s + event.at_s - time.monotonic()))
-                futures.append(pool.submit(_happen, scene, event))
+                time.sleep(max(0.0, injector.start_s + event.at_s - time.monotonic()))
+                futures.append(pool.submit(_try_inject, injector, event))
         for future in futures:
             future.result()
 
     return run
 
 
-def _happen(scene: Scene, event: Event) -> None:
-    alive = scene.cluster.alive()
+def _try_inject(injector: Scene, event: Event) -> None:
+    alive = injector.cluster.alive()
     unit = alive[event.pick % len(alive)]
     if event.target == "leader":
-        unit = scene.cluster.leader()
+        unit = injector.cluster.leader()
     elif event.target == "primary":
-        unit = scene.cluster.primary() or unit
+        unit = injector.cluster.primary() or unit
     try:
-        _do(scene, event, unit)
-    except (LabError, TrialError) as e:
-        # Another event of the round was first: the pod is not up, the unit has left.
-        scene.say(f"{event.verb} {unit} was not possible: {e}")
+        _inject(injector, event, unit)
+    except (LabError, TrialError, WaitTimeout) as e:
+        # An earlier event has taken down the pod or removed the unit.
+        injector.log(f"{event.verb} {unit} was not possible: {e}")
 
 
-def _do(scene: Scene, event: Event, unit: str) -> None:
-    model = scene.model
+def _inject(injector: Scene, event: Event, unit: str) -> None:
+    model = injector.model
     if event.verb in ("cut", "cut-in", "cut-out"):
-        scene.cut(unit, event.lasts_s, event.verb.partition("-")[2] or None)
+        injector.partition(unit, event.duration_s, event.verb.partition("-")[2] or None)
         return
     if event.verb == "freeze":
-        scene.freeze(unit, event.lasts_s)
+        injector.freeze(unit, event.duration_s)
         return
     if event.verb == "delete-pod":
-        scene.delete_pods(unit)
+        injector.delete_pods(unit)
         return
     if event.verb == "empty":
-        scene.empty(unit)
+        injector.wipe_volume(unit)
         return
     if event.verb == "kill-busy":
-        scene.kill_on_a_busy_disk(unit, event.lasts_s / 5)
+        injector.kill_on_a_busy_disk(unit, event.duration_s / 5)
         return
-    scene.say(f"{event.verb} {unit}")
+    injector.log(f"{event.verb} {unit}")
     if event.verb == "switchover":
-        # It may fail: there is nobody fit to take over while others are being killed.
-        result = model.run(scene.cluster.leader(), "switchover", timeout_s=30)
-        scene.say(f"switchover {result.status}: {result.message}")
+        # The action may fail, because concurrent kills can leave no eligible replica.
+        result = model.run(injector.cluster.leader(), "switchover", timeout_s=30)
+        injector.log(f"switchover {result.status}: {result.message}")
     elif event.verb == "add":
         model.add_unit(APP)
     elif event.verb == "remove":
@@ -198,5 +191,5 @@ def _do(scene: Scene, event: Event, unit: str) -> None:
     elif event.verb == "kill-pod":
         model.kill_pod(unit)
     else:
-        for name in scene.cluster.alive():
+        for name in injector.cluster.alive():
             model.kill_pod(name)

@@ -1,7 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""A real S3 server, SeaweedFS, that runs for a trial, and a charm that gives its keys."""
+"""Runs a real S3 server (SeaweedFS), and a charm that publishes its credentials."""
 
 from __future__ import annotations
 
@@ -21,7 +21,7 @@ from trials.authority import Authority
 from trials.servers import ServerError, Spawn
 
 APP = "store"
-"""The application that gives the keys, as s3-integrator does."""
+"""Name of the application that stands in for s3-integrator."""
 CHARM = Path(__file__).parent / "store-charm"
 BUCKET = "backups"
 KEYS = {"access-key": "the-charm", "secret-key": "of-the-charm-alone"}
@@ -40,13 +40,12 @@ _ACTIONS = ["Admin", "Read", "Write", "List", "Tagging"]
 def running(
     folder: Path, spawn: Spawn, host: str, authority: Authority | None = None
 ) -> Iterator[dict[str, Any]]:
-    """Run one until the block ends; yield what the relation ``s3-credentials`` says of it.
+    """Run an S3 server during the block, and yield its ``s3-credentials`` relation data.
 
     Args:
-        folder: for its files.
-        spawn: starts a process where those who store can reach it.
-        host: the address on which it listens there.
-        authority: signs for what it offers by TLS, at another port.
+        spawn: starts a process on a network that the S3 clients can reach.
+        host: the listen address.
+        authority: if set, also serve TLS on ``TLS_PORT`` with a certificate from this CA.
     """
     identities = [
         {
@@ -60,7 +59,7 @@ def running(
     (folder / "data").mkdir()
     program = str(Path(sys.executable).with_name("weed"))
     with ExitStack() as stack:
-        ports = {name: _own_port(stack) for name in _PORTS}
+        ports = {name: _reserve_port(stack) for name in _PORTS}
         command = [
             *("sh", "-c", 'echo $$ >"$0"; exec "$@"', str(folder / _PID_FILE)),
             program,
@@ -75,7 +74,7 @@ def running(
             "-s3.autoCreateBucket=false",
             "-master.volumeSizeLimitMB=64",
             "-master.telemetry=false",
-            # It is alone, and may lead at once.
+            # Shorten the leader election, since there is only one master.
             "-master.heartbeatInterval=50ms",
             "-master.electionTimeout=100ms",
             "-volume.max=200",
@@ -91,28 +90,30 @@ def running(
             ]
         address = f"http://{host}:{ports['s3.port']}"
 
-        def look() -> None:
+        def check_ready() -> None:
             servers.ask(spawn, f"{address}/status")
-            # It has a place for what is written.
+            # The store is writable only once the master can assign a volume.
             servers.ask(spawn, f"http://{host}:{ports['master.port']}/dir/assign")
 
-        server = stack.enter_context(servers.running(spawn, command, folder / "store.log", look))
+        server = stack.enter_context(
+            servers.running(spawn, command, folder / "store.log", check_ready)
+        )
         parts = [
             f"-{part}={host}:{ports[f'{part}.port']}.{ports[f'{part}.port.grpc']}"
             for part in ("master", "filer")
         ]
         shell = [program, "shell", *parts]
-        order = ["sh", "-c", 'echo "s3.bucket.create -name $0" | "$@"', BUCKET, *shell]
-        if spawn(order, stdout=DEVNULL).wait(60):
+        create_bucket = ["sh", "-c", 'echo "s3.bucket.create -name $0" | "$@"', BUCKET, *shell]
+        if spawn(create_bucket, stdout=DEVNULL).wait(60):
             raise ServerError("The store did not create a bucket")
-        # It would take its time to end, and nobody reads what it has.
+        # A graceful shutdown is slow, and the data is discarded anyway.
         stack.callback(server.kill)
         yield {**KEYS, "endpoint": address, "bucket": BUCKET, "path": "redis"}
 
 
 @contextmanager
 def frozen(folder: Path, spawn: Spawn) -> Iterator[None]:
-    """Have the one that runs with that folder answer nothing until the block ends."""
+    """Suspend the S3 server that runs in ``folder`` with SIGSTOP during the block."""
 
     def send(name: str) -> None:
         spawn(["sh", "-c", f'kill -{name} $(cat "$0")', str(folder / _PID_FILE)]).wait()
@@ -124,10 +125,11 @@ def frozen(folder: Path, spawn: Spawn) -> Iterator[None]:
         send("CONT")
 
 
-def _own_port(stack: ExitStack) -> int:
-    """Return a port that no other store of this machine has until the stack ends.
+def _reserve_port(stack: ExitStack) -> int:
+    """Reserve a port on the host until the stack is closed.
 
-    Its parts talk by sockets in /tmp, which are named by the port and are there in all networks.
+    SeaweedFS names its Unix sockets in /tmp by port, so ports must be unique even across network
+    namespaces.
     """
     port = stack.enter_context(socket.create_server(("127.0.0.1", 0))).getsockname()[1]
 
@@ -143,13 +145,10 @@ def _own_port(stack: ExitStack) -> int:
 def related(
     model: Model, app: str, folder: Path, authority: Authority | None = None
 ) -> Iterator[None]:
-    """Run one on a model's network, and relate an application to it; wait for no hook.
+    """Run an S3 server on a model's network and relate ``app`` to it, without waiting for hooks.
 
     Args:
-        model: with the application.
-        app: the name of that.
-        folder: for the files of the store.
-        authority: the application has to go by TLS, and is given this one to trust.
+        authority: if set, publish an HTTPS endpoint and this CA.
     """
     with running(folder, model.spawn, CLIENTS, authority) as info:
         if authority:

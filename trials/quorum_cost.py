@@ -1,10 +1,10 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""What the option ``failover-quorum`` costs: ``make quorum``.
+"""Benchmark the overhead of ``failover-quorum``: ``make bench-quorum``.
 
-Two applications of three units run side by side, one with the option. They take turns at single
-faults and at ``redis-benchmark``, and the other is idle meanwhile.
+Two three-unit applications run side by side, one with the option. Single faults and
+``redis-benchmark`` alternate between them, so that one is always idle.
 """
 
 import argparse
@@ -40,9 +40,9 @@ def compare_throughput(clusters: dict[bool, Cluster]) -> list[tuple[str, ...]]:
 
 
 def main() -> int:
-    """Print the figures; return 0 when no trial was wrong."""
+    """Print the results; return 0 if all trials passed."""
     parser = argparse.ArgumentParser(prog="quorum-cost", description=__doc__)
-    parser.add_argument("--runs", type=int, default=5, help="of each fault")
+    parser.add_argument("--runs", type=int, default=5, help="runs per fault")
     parser.add_argument("--fault", nargs="+", choices=list(faults.FAULTS), default=FAULTS)
     options = parser.parse_args()
     folder = ROOT / "build" / "quorum-cost" / time.strftime("%Y%m%d-%H%M%S")
@@ -65,7 +65,7 @@ def main() -> int:
         )
         rows.append((f"{name}, gap in s", *(f"{median(s):.2f} / {max(s):.2f}" for s in gaps)))
     print(table.render(("", *names.values()), rows))
-    return int(any(each.wrong for each in results.values()))
+    return int(any(each.failed for each in results.values()))
 
 
 if __name__ == "__main__":

@@ -1,7 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""What a trial does with continuous backup: it reads the list, and restores to a time."""
+"""Helpers for point-in-time recovery: list recovery windows and check on a restore."""
 
 import json
 import time
@@ -22,28 +22,28 @@ def listed(cluster: Cluster, result: str) -> list[dict[str, Any]]:
     return json.loads(action.results.get(result, "[]"))
 
 
-def not_recorded(cluster: Cluster, moment: str) -> list[str]:
-    """Say that the store cannot restore a time yet, if so. Such times sort as texts."""
-    if any(each["restorable"] and each["to"] >= moment for each in listed(cluster, "periods")):
+def not_recorded(cluster: Cluster, timestamp: str) -> list[str]:
+    """Return a problem until a recovery window reaches the timestamp, which compares as text."""
+    if any(each["restorable"] and each["to"] >= timestamp for each in listed(cluster, "periods")):
         return []
-    return [f"the store does not have {moment} yet"]
+    return [f"the store does not have {timestamp} yet"]
 
 
 def moment_at(monotonic_s: float) -> str:
-    """Return a time of the clients' records in the form that ``list-backups`` uses."""
+    """Convert a monotonic time to a timestamp in the format of ``list-backups``."""
     seconds, milliseconds = divmod(int((time.time() - time.monotonic() + monotonic_s) * 1e3), 1000)
     return f"{time.strftime('%Y-%m-%dT%H:%M:%S', time.gmtime(seconds))}.{milliseconds:03}Z"
 
 
-def not_restored(cluster: Cluster, leader: str, moment: str) -> list[str]:
-    """Say what the leader shows instead of the end of a restore, if so.
+def not_restored(cluster: Cluster, leader: str, timestamp: str) -> list[str]:
+    """Return the leader's status as a problem until it reports the restore as complete.
 
     Raises:
         ClusterError: the restore has failed.
     """
     shown = cluster.units()[leader]["workload"]["message"]
-    if f"{moment} was not restored" in shown:
+    if f"{timestamp} was not restored" in shown:
         raise ClusterError(shown)
-    if f"{moment} was restored" in shown:
+    if f"{timestamp} was restored" in shown:
         return []
     return [f"{leader}: {shown or 'the restore is not reported yet'}"]

@@ -1,7 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""Rollouts of another revision as faults: one that is as before, slow to load, or broken."""
+"""Refresh faults: roll out an unchanged, a slow-loading or a broken charm revision."""
 
 import shutil
 import tempfile
@@ -10,65 +10,59 @@ from contextlib import AbstractContextManager, contextmanager
 from pathlib import Path
 
 from lab import LabError
+from lab.waiting import wait_until_clear
 from trials.clients import wire
 from trials.cluster import APP, ROLL_LIMIT_S
 from trials.scene import Scene, TrialError
-from trials.waiting import until
 
-LAST_WORDS = "Bad directive or wrong number of arguments"
-SAID_LIMIT_S = 300.0
-"""For a unit to say that its Redis ends at once."""
-STILL_S = 15.0
-"""So long a rollout is to stand still; the kubelet looks every 5 s."""
-_LEFT_OUT = shutil.ignore_patterns(".*", "build", "tests", "selftests", "trials", "__pycache__")
+STARTUP_ERROR = "Bad directive or wrong number of arguments"
+STATUS_LIMIT_S = 300.0
+"""Timeout for a unit to report that its Redis crashes at startup."""
+HALTED_S = 15.0
+"""How long the rollout must stay halted; the kubelet probes every 5 s."""
+_IGNORED = shutil.ignore_patterns(".*", "build", "tests", "selftests", "trials", "__pycache__")
 
 
 @contextmanager
 def changed(charm: Path, file: str, change: Callable[[str], str]) -> Iterator[Path]:
-    """Yield a copy of a charm whose file of that name has another text.
-
-    Raises:
-        TrialError: the change changes nothing.
-    """
+    """Yield a copy of a charm with one file edited; raise ``TrialError`` for a no-op edit."""
     with tempfile.TemporaryDirectory() as folder:
         copy = Path(folder) / "charm"
-        shutil.copytree(charm, copy, ignore=_LEFT_OUT)
+        shutil.copytree(charm, copy, ignore=_IGNORED)
         before = (copy / file).read_text()
         after = change(before)
         if after == before:
-            raise TrialError(f"{file} has not what was to be changed")
+            raise TrialError(f"the edit did not change {file}")
         (copy / file).write_text(after)
         yield copy
 
 
 def slow_to_load(charm: Path, key_s: float) -> AbstractContextManager[Path]:
-    """Yield a copy whose Redis takes so long for each key that it loads or copies."""
+    """Yield a copy of a charm whose Redis takes ``key_s`` to load each key."""
     lines = f"key-load-delay {key_s * 1e6:.0f}\nloading-process-events-interval-bytes 1024\n"
     return changed(charm, "templates/redis.conf.j2", lambda text: text + lines)
 
 
 def broken(charm: Path) -> AbstractContextManager[Path]:
-    """Yield a copy whose Redis ends at once, with LAST_WORDS."""
+    """Yield a copy of a charm whose Redis exits at startup with ``STARTUP_ERROR``."""
     return changed(charm, "templates/redis.conf.j2", lambda text: text + "no-such-directive\n")
 
 
-def stop_early(scene: Scene, charm: Path) -> None:
-    """Refresh to a broken revision, which the first pods are to name and to stop; then go back.
+def roll_out_broken(injector: Scene, charm: Path) -> None:
+    """Refresh to a broken revision, check that the rollout halts, then roll back.
 
-    Kubernetes takes the first pod for ready until its check has failed, so the second may go too.
-
-    Raises:
-        TrialError: their units do not say so, a third pod has been replaced, or those that are
-            left take no writes.
+    Kubernetes considers the first pod ready until its probe fails, so a second pod may be
+    replaced, but no third. The replaced units must report the error, and the primary must stay
+    writable.
     """
-    model, units = scene.model, scene.cluster.units()
+    model, units = injector.model, injector.cluster.units()
     order = sorted(units, key=lambda name: -int(name.rpartition("/")[2]))
 
     def running(name: str) -> list[int]:
         try:
             return model.pids(name, "redis", wire.SERVER)
         except LabError:
-            # There is none.
+            # No Redis process is running.
             return []
 
     pids = {name: running(name) for name in order}
@@ -76,45 +70,37 @@ def stop_early(scene: Scene, charm: Path) -> None:
     def replaced() -> list[str]:
         return [name for name in order if running(name) != pids[name]]
 
-    def unsaid() -> list[str]:
-        now = scene.cluster.units()
-        # A pod that stops keeps its Redis running for a while, and may hand over at the end.
+    def error_not_reported() -> list[str]:
+        now = injector.cluster.units()
+        # A terminating pod keeps its Redis running for a while, and may hand over at the end.
         stopping = [name for name in order if now[name]["workload"]["current"] == "maintenance"]
-        said = {name: now[name]["workload"] for name in {order[0], *replaced(), *stopping}}
+        reported = {name: now[name]["workload"] for name in {order[0], *replaced(), *stopping}}
         return [
-            f"{name} says {status['current']}: {status['message']}"
-            for name, status in said.items()
-            if not (status["current"] == "blocked" and LAST_WORDS in status["message"])
+            f"{name} reports {status['current']}: {status['message']}"
+            for name, status in reported.items()
+            if not (status["current"] == "blocked" and STARTUP_ERROR in status["message"])
         ]
 
-    scene.say("refresh to a revision whose Redis ends at once")
+    injector.log("refresh to a revision whose Redis crashes at startup")
     with broken(charm) as copy:
         model.refresh(APP, copy)
-    found = until(unsaid, SAID_LIMIT_S, hold_s=STILL_S)
-    if found.since_s is None:
-        raise TrialError(found.missing[0])
+    wait_until_clear(error_not_reported, STATUS_LIMIT_S, hold_s=HALTED_S)
     gone = replaced()
     if len(gone) > 2:
         raise TrialError(f"the rollout went on to {', '.join(gone[2:])}")
     others = sorted(set(order) - set(gone))
     shown = model.status()["applications"][APP]["status"]["message"]
     if f"Charm refresh in progress: waiting for {', '.join(others)}" not in shown:
-        raise TrialError(f"the application does not say who has yet to come: {shown}")
-    said = scene.cluster.ask(scene.the_primary(), "redis", "SET rollout stands")
-    if said != ["OK"]:
-        raise TrialError(f"the primary takes no writes: {said}")
-    roll_out(scene, charm, "the revision before")
+        raise TrialError(f"the application status does not list the pending units: {shown}")
+    reported = injector.cluster.ask(injector.the_primary(), "redis", "SET rollout stands")
+    if reported != ["OK"]:
+        raise TrialError(f"the primary takes no writes: {reported}")
+    roll_out(injector, charm, "the previous revision")
 
 
-def roll_out(scene: Scene, charm: Path, what: str) -> None:
-    """Refresh to a revision, and wait until the pods of all units are new and ready.
-
-    Raises:
-        TrialError: they are not after ``ROLL_LIMIT_S``.
-    """
-    scene.say(f"refresh to {what}")
-    scene.model.refresh(APP, charm)
-    found = until(scene.cluster.rolling, ROLL_LIMIT_S, hold_s=0.0)
-    if found.since_s is None:
-        raise TrialError(f"{what} is not rolled out after {ROLL_LIMIT_S:.0f} s")
-    scene.say(f"{what} is rolled out")
+def roll_out(injector: Scene, charm: Path, description: str) -> None:
+    """Refresh to a revision, and wait until all pods are replaced and ready."""
+    injector.log(f"refresh to {description}")
+    injector.model.refresh(APP, charm)
+    wait_until_clear(injector.cluster.rolling, ROLL_LIMIT_S)
+    injector.log(f"{description} is rolled out")

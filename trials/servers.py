@@ -1,12 +1,11 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""Servers that run for a trial, also where only a process of their own can reach them."""
+"""Runs helper servers for tests, including inside a lab model's network."""
 
 from __future__ import annotations
 
 import sys
-import time
 import urllib.parse
 from collections.abc import Callable, Iterator, Sequence
 from contextlib import contextmanager
@@ -16,21 +15,22 @@ from typing import Any
 
 from lab.client import cache
 from lab.images import image
+from lab.waiting import WaitTimeout, wait_until
 
 START_LIMIT_S = 30.0
 Spawn = Callable[..., "Popen[Any]"]
-_ASK = """
+_HTTP_GET = """
 import sys, urllib.request
 print(urllib.request.urlopen(sys.argv[1], timeout=10).read().decode())
 """
 
 
 class NoAnswerError(Exception):
-    """A server gave no answer, or refused the question."""
+    """A server was unreachable or rejected the request."""
 
 
 class ServerError(RuntimeError):
-    """A server did not start; the text has the end of what it printed."""
+    """A server failed to start; the message includes the tail of its log."""
 
 
 def server_of(name: str) -> list[str]:
@@ -53,18 +53,13 @@ def server_of(name: str) -> list[str]:
 
 
 def ask(spawn: Spawn, address: str, **query: str) -> str:
-    """Return what a server answers.
-
-    Args:
-        spawn: starts a process that can reach it.
-        address: without the query.
-        query: what is asked, by key.
+    """Send an HTTP GET from a process started by ``spawn``, and return the body.
 
     Raises:
-        NoAnswerError: it gives no answer.
+        NoAnswerError: the request failed.
     """
     url = f"{address}?{urllib.parse.urlencode(query)}"
-    done = spawn([sys.executable, "-c", _ASK, url], stdout=PIPE, stderr=PIPE, text=True)
+    done = spawn([sys.executable, "-c", _HTTP_GET, url], stdout=PIPE, stderr=PIPE, text=True)
     out, err = done.communicate(timeout=20)
     if done.returncode:
         raise NoAnswerError(err.strip().rpartition("\n")[2])
@@ -73,36 +68,35 @@ def ask(spawn: Spawn, address: str, **query: str) -> str:
 
 @contextmanager
 def running(
-    spawn: Spawn, command: Sequence[str], log: Path, look: Callable[[], object]
+    spawn: Spawn, command: Sequence[str], log: Path, check_ready: Callable[[], object]
 ) -> Iterator[Popen[Any]]:
-    """Run a server, from its first answer until the block ends.
+    """Start a server, wait until it is ready, and stop it after the block.
 
     Args:
-        spawn: starts its process.
-        command: of that.
-        log: the file for what it prints.
-        look: asks it anything, with a ``NoAnswerError`` where it does not answer.
+        log: receives its stdout and stderr.
+        check_ready: raises ``NoAnswerError`` until the server is ready.
 
     Raises:
-        ServerError: it ended, or did not answer in time.
+        ServerError: it exited or did not become ready in time.
     """
     with log.open("w") as file:
         process = spawn(command, stdout=file, stderr=file)
+
+        def is_ready() -> bool:
+            try:
+                check_ready()
+            except NoAnswerError:
+                if process.poll() is not None:
+                    raise
+                return False
+            return True
+
         try:
-            since_s = time.monotonic()
-            while not _answers(look):
-                if process.poll() is not None or time.monotonic() - since_s > START_LIMIT_S:
-                    raise ServerError(f"{command[0]} does not answer: {log.read_text()[-2000:]}")
-                time.sleep(0.5)
+            try:
+                wait_until(is_ready, command[0], START_LIMIT_S, interval_s=0.5)
+            except (NoAnswerError, WaitTimeout) as e:
+                raise ServerError(f"{command[0]} did not start: {log.read_text()[-2000:]}") from e
             yield process
         finally:
             process.terminate()
             process.wait(20)
-
-
-def _answers(look: Callable[[], object]) -> bool:
-    try:
-        look()
-    except NoAnswerError:
-        return False
-    return True

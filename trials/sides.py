@@ -1,7 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""The sides of a move in one model: bare servers, applications, and a writer for each side."""
+"""The source and standby sides of a migration: bare servers, applications and their writers."""
 
 from __future__ import annotations
 
@@ -18,44 +18,44 @@ from typing import Any
 
 from lab import Model
 from lab.network import CLIENTS
-from trials import filling, servers, waiting
+from lab.waiting import WaitTimeout, wait_until_clear
+from trials import filling, servers
 from trials.clients import checker, checksum, topology, wire
 from trials.clients.writer import WriterProcess
-from trials.cluster import ROOT, ClusterError
+from trials.cluster import HOLD_S, POLL_S, ROOT, ClusterError
 
 LIMIT_S = 300.0
-"""A bound for a busy machine."""
+"""Default timeout, generous enough for a busy machine."""
 BARE_PASSWORD = "of-the-old-server"
 
 
-def until(missing: Callable[[], list[str]], hold_s: float = 0.0, limit_s: float = LIMIT_S) -> None:
-    """Wait until nothing is missing.
-
-    Raises:
-        ClusterError: with what was missing at the limit.
-    """
-    outcome = waiting.until(missing, limit_s, hold_s)
-    if outcome.since_s is None:
-        raise ClusterError("; ".join(outcome.missing))
+def until(
+    problems: Callable[[], list[str]], hold_s: float = 0.0, limit_s: float = LIMIT_S
+) -> None:
+    """Call ``wait_until_clear``, and raise ``ClusterError`` on a timeout."""
+    try:
+        wait_until_clear(problems, limit_s, hold_s=hold_s)
+    except WaitTimeout as e:
+        raise ClusterError(str(e)) from e
 
 
 @dataclass(frozen=True)
 class Node:
-    """One Redis or Sentinel, as its administrator reaches it from the network of the clients."""
+    """Admin access to one Redis or Sentinel from the model's client network."""
 
     model: Model = field(repr=False)
     host: str
     password: str = field(repr=False)
     port: int = wire.REDIS_PORT
     tls: bool = False
-    """For ``ask``, which does not check the certificate."""
+    """Whether ``ask`` uses TLS; it does not verify the certificate."""
 
     @property
     def access(self) -> wire.Access:
         return wire.Access("", (self.host,), self.password)
 
     def ask(self, *commands: str, limit_s: float = 10.0) -> list[str]:
-        """Return the lines of all replies; none if it does not answer."""
+        """Run commands with redis-cli and return the output lines; empty if unreachable."""
         where = ["-h", self.host, "-p", str(self.port), *(["--tls", "--insecure"] * self.tls)]
         process = self.model.spawn(
             ["timeout", str(limit_s), "redis-cli", *where],
@@ -68,20 +68,20 @@ class Node:
         return process.communicate("\n".join(commands) + "\n")[0].splitlines()
 
     def info(self) -> dict[str, str]:
-        """Return the fields of ``INFO``; none if it does not answer."""
+        """Return the fields of ``INFO``; empty if the node is unreachable."""
         pairs = (line.partition(":") for line in self.ask("INFO"))
         return {name: text for name, colon, text in pairs if colon}
 
     def fill(self, size_mb: int) -> None:
-        """Give it so many megabytes."""
+        """Preload ``size_mb`` megabytes."""
         for script in filling.scripts(
             size_mb * 1_000_000 // filling.VALUE_BYTES, filling.VALUE_BYTES
         ):
-            if (said := self.ask(script, limit_s=60)) != [""]:
-                raise ClusterError(f"{self.host} was not filled: {said}")
+            if (reply := self.ask(script, limit_s=60)) != [""]:
+                raise ClusterError(f"{self.host} was not filled: {reply}")
 
     def checksum(self) -> checksum.Checksum:
-        """Return that of what ``fill`` writes."""
+        """Return the checksum of the preloaded keys."""
         return checksum.of(self.model.spawn, self.access, "filler-*")
 
 
@@ -93,16 +93,16 @@ def bare_redis(model: Model, folder: Path, *options: str, port: int = 6379) -> I
     command = ["redis-server", "--bind", CLIENTS, "--port", str(port), "--dir", str(folder)]
     command += ["--save", "", "--repl-diskless-sync-delay", "0", "--requirepass", BARE_PASSWORD]
 
-    def look() -> None:
+    def check_ready() -> None:
         if node.ask("PING") != ["PONG"]:
             raise servers.NoAnswerError
 
-    with servers.running(model.spawn, [*command, *options], folder / "log", look):
+    with servers.running(model.spawn, [*command, *options], folder / "log", check_ready):
         yield node
 
 
 def secret_of(bare: Node) -> dict[str, str]:
-    """Return the secret by which an application follows a bare Redis."""
+    """Return the content of a ``replicate-from`` secret for a bare Redis."""
     return {"url": f"redis://:{bare.password}@{bare.host}:{bare.port}/0"}
 
 
@@ -117,11 +117,11 @@ class Application:
     def deploy(
         self, units: int, config: Mapping[str, Any] | None = None, charm: Path = ROOT
     ) -> Application:
-        """Deploy it, and wait for nothing."""
+        """Deploy the application without waiting."""
         self.model.deploy(charm, app=self.name, units=units, config=config)
         return self
 
-    # Looking.
+    # Inspection
 
     def _status(self) -> dict[str, Any]:
         return self.model.status()["applications"][self.name]
@@ -130,14 +130,14 @@ class Application:
         return sorted(self._status()["units"])
 
     def leader(self) -> str:
-        """Return the leader, once there is one."""
+        """Wait for a leader and return it."""
         found: list[str] = []
 
-        def missing() -> list[str]:
+        def problems() -> list[str]:
             found[:] = [name for name, unit in self._status()["units"].items() if unit["leader"]]
             return [] if found else [f"{self.name} has no leader"]
 
-        until(missing)
+        until(problems)
         return found[0]
 
     @cached_property
@@ -147,7 +147,7 @@ class Application:
 
     @property
     def service(self) -> Node:
-        """Its primary Service."""
+        """The primary Service."""
         domain = self.access.hosts[0].split(".", 2)[2]
         return self._redis_at(f"{self.name}.{domain}")
 
@@ -162,16 +162,16 @@ class Application:
         return replace(self.redis(unit), password=password, port=wire.SENTINEL_PORT)
 
     def primary(self) -> str:
-        """Return the unit that its Sentinels name, once all that answer agree."""
+        """Wait until all reachable Sentinels agree on the primary, and return its unit."""
         named: set[str] = set()
 
-        def unclear() -> list[str]:
+        def disagreement() -> list[str]:
             answers = (self.sentinel(u).ask("SENTINEL MASTERS", limit_s=2) for u in self.units())
             named.clear()
             named.update(lines[lines.index("ip") + 1] for lines in answers if "ip" in lines)
             return [] if len(named) == 1 else [f"the Sentinels of {self.name} name {named}"]
 
-        until(unclear)
+        until(disagreement)
         return next(unit for unit in self.units() if self.redis(unit).host in named)
 
     def replicas(self) -> list[str]:
@@ -179,7 +179,7 @@ class Application:
         return [unit for unit in self.units() if unit != primary]
 
     def shows(self, current: str, words: str = "") -> list[str]:
-        """Return the status of the application, unless it is this one."""
+        """Return a problem unless the application status is ``current`` and contains ``words``."""
         status = self._status()["status"]
         if status["current"] == current and words in status["message"]:
             return []
@@ -194,55 +194,53 @@ class Application:
             if (unit["agent"]["current"], unit["workload"]["current"]) != ("idle", "active")
         ]
         if status["rolling"] or len(status["units"]) != status["scale"]:
-            found.append(f"pods of {self.name} come or go")
+            found.append(f"{self.name} is scaling or rolling")
         return found
 
-    # Acting.
+    # Operations
 
     def run(self, action: str, params: Mapping[str, Any] | None = None) -> dict[str, Any]:
-        """Run an action on the leader, and return its results.
-
-        Raises:
-            ClusterError: it failed.
-        """
+        """Run an action on the leader; return its results, or raise ``ClusterError``."""
         result = self.model.run(self.leader(), action, params, timeout_s=LIMIT_S)
         if result.status != "completed":
             raise ClusterError(f"{action} of {self.name} failed: {result.message}")
         return {key: value for key, value in result.results.items() if key != "return-code"}
 
     def name_source(self, content: Mapping[str, str]) -> str:
-        """Set ``replicate-from`` to a new secret, and return that."""
+        """Set ``replicate-from`` to a new secret, and return the secret's ID."""
         secret = self.model.add_secret(content)
         self.model.grant_secret(secret, self.name)
         self.model.config(self.name, {"replicate-from": secret})
         return secret
 
     def until_active(self) -> None:
-        until(lambda: self.not_at_rest() + self.shows("active"), waiting.HOLD_S)
+        until(lambda: self.not_at_rest() + self.shows("active"), HOLD_S)
 
     def until_following(self) -> None:
-        """Wait until it says that it follows, and each unit has its link."""
+        """Wait until the application is an active standby with all replication links up."""
 
-        def missing() -> list[str]:
+        def problems() -> list[str]:
             return self.not_at_rest() + self.shows("active", "follows ") or [
                 f"{unit} has no link"
                 for unit in self.units()
                 if self.redis(unit).info().get("master_link_status") != "up"
             ]
 
-        until(missing, waiting.HOLD_S)
+        until(problems, HOLD_S)
 
     def until_serving(self) -> None:
-        """Wait until it is an ordinary application, with one primary that accepts writes."""
+        """Wait until the application is active and healthy, and its primary accepts writes."""
         self.until_active()
         with topology.Probe(self.model, self.name, self.access) as probe:
             until(probe.problems)
-        until(lambda: [said for said in self.service.ask("SET probe 1") or ["–"] if said != "OK"])
+        until(
+            lambda: [reply for reply in self.service.ask("SET probe 1") or ["–"] if reply != "OK"]
+        )
 
 
 @dataclass(frozen=True)
-class Turn:
-    """A time in which one side alone acknowledged writes, on the monotonic clock."""
+class WritableInterval:
+    """An interval of monotonic time in which only one side acknowledged writes."""
 
     side: str
     first_s: float
@@ -250,7 +248,7 @@ class Turn:
 
 
 class SideWriters:
-    """A client for each side. All try to write all the time, so two sides that accept show."""
+    """One continuous writer per side of a migration, to detect both being writable at once."""
 
     def __init__(self, model: Model, folder: Path):
         self._model = model
@@ -266,7 +264,7 @@ class SideWriters:
         self._logs[side] = checker.WriteLog(log)
 
     def stop(self, *sides: str) -> None:
-        """End the clients of some sides, or of all; their records stay."""
+        """Stop the writers of the given sides (default: all), keeping their records."""
         for side in sides or self._processes:
             self._processes[side].stop()
 
@@ -278,24 +276,24 @@ class SideWriters:
         before, log = len(self.acknowledged(side)), self._logs[side]
         until(lambda: [] if self.acknowledged(side)[before:] else [f"{side}: {log.read()[-1:]}"])
 
-    def turns(self) -> list[Turn]:
-        """Return in order who has acknowledged writes."""
+    def turns(self) -> list[WritableInterval]:
+        """Return the intervals in which each side acknowledged writes, in order."""
         ends = sorted(
             (write.end_s, side)
             for side, log in self._logs.items()
             for write in checker.acknowledged(log.read())
         )
         runs = (list(run) for _, run in itertools.groupby(ends, key=lambda each: each[1]))
-        return [Turn(run[0][1], run[0][0], run[-1][0]) for run in runs]
+        return [WritableInterval(run[0][1], run[0][0], run[-1][0]) for run in runs]
 
     def order(self) -> list[str]:
         return [turn.side for turn in self.turns()]
 
     def lost(self, node: Node, *sides: str) -> list[str]:
-        """Return what some sides, or all, have acknowledged and a Redis lacks."""
+        """Describe the acknowledged writes of ``sides`` (default: all) missing from ``node``."""
         written = {side: self.acknowledged(side) for side in sides or self._logs}
-        # A replica gets a write a moment after it is acknowledged.
-        time.sleep(waiting.LOOK_EVERY_S)
+        # Allow for replication lag.
+        time.sleep(POLL_S)
         found = []
         for side, numbers in written.items():
             stored = set(node.ask(f"LRANGE {side} 0 -1"))

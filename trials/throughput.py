@@ -1,9 +1,9 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""The throughput of the charm's Redis and of a bare one in the same pod: ``make throughput``.
+"""Compare the throughput of the charm's Redis and a bare one: ``make bench-throughput``.
 
-Both keep an append-only file on the same volume, which is flushed once a second.
+Both run in the same pod, with an AOF on the same volume and one fsync per second.
 """
 
 import csv

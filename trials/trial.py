@@ -1,10 +1,9 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""One trial: clients write and read, something is done to the application, and all is judged.
+"""Runs one trial: start clients, inject a fault, wait for recovery, and check the history.
 
-What is done is the caller's, see `faults` and `nemesis`; this module has what a trial records
-(`Trial`) and what counts as wrong.
+The caller supplies the fault; see `faults` and `nemesis`.
 """
 
 import json
@@ -19,53 +18,53 @@ from dataclasses import asdict, dataclass, field
 from pathlib import Path
 
 from lab import LabError
+from lab.waiting import WaitTimeout, wait_until, wait_until_clear
 from trials.clients import checker, history, replies
 from trials.clients.checker import RecordLog, WriteLog
 from trials.clients.reader import Read, ReaderProcess
 from trials.clients.writer import Write
-from trials.cluster import CALM_LIMIT_S, TROUBLE, Cluster
+from trials.cluster import IDLE_LIMIT_S, POLL_S, TROUBLE, Cluster
 from trials.logs import LogMarks
-from trials.scene import Scene, wait, wait_for_writes
-from trials.waiting import LOOK_EVERY_S, until
+from trials.scene import CLIENT_LIMIT_S, Scene, wait_for_writes
 from trials.writers import BY_SENTINEL, Writers, service_host, stop
 
-WARM_S = 1.0
-"""Writes that nothing disturbs, before."""
+WARM_UP_S = 1.0
+"""Duration of undisturbed writes before the fault."""
 GRACE_S = 1.0
-"""What a cut-off primary may take beyond ``min-replicas-max-lag``."""
+"""How long past ``min-replicas-max-lag`` a partitioned primary may accept writes."""
 
 
 @dataclass
 class Trial:
-    """What came of one trial.
+    """The results of one trial, as saved in results.json. `writers` describes the clients.
 
     Attributes:
-        name: of the cell, or of the round.
-        number: which one of its cell.
-        units: how many there were before.
-        gap_s: the longest time without an acknowledged write, of the client that follows.
-        gap_hold_s: the same, of the client that holds on.
-        gap_name_s: the same, of the client of the Service that reconnects; ``None`` without it.
-        gap_keep_s: the same, of the client of the Service that keeps its connection.
-        error_replies: how many the clients of `replies` got, by kind and then by client.
-        failed_retries: their requests that got no reply at both attempts, by client and cause.
-        retry_s: their longest request that succeeded at the second attempt.
-        moves: how often the client that follows Sentinel went on with another host.
-        lost: acknowledged writes that are gone, of that client.
-        lost_hold: the same, of the client that holds on.
-        lost_name: the same, of the client of the Service that reconnects.
-        lost_keep: the same, of the client of the Service that keeps its connection.
-        unreplicated: those among the lost of follow and hold that no replica can have had.
-        lost_inside: the same as ``lost``, of clients in the pod of a primary that was cut off.
-        inside_s: for how long a cut-off primary went on acknowledging; ``None`` without a cut.
-        two_primaries_s: how long two hosts both acknowledged.
-        settled_s: from the end of the disturbance until all was right; ``None``: never.
-        shown_s: from then until every unit and the application showed active; ``None``: never.
-        waited_for: what was the last not to be right.
-        reads: answers that the client of the replicas got.
-        wrong: what was not as it must be, in sentences.
-        kept: the folder with the logs and the history, if they were kept.
-        story: what was done, with the seconds from the start.
+        name: the fault's name.
+        number: the run or round number.
+        units: the unit count before the fault.
+        gap_s: the longest write gap of the ``follow`` client.
+        gap_hold_s: the longest write gap of the ``hold`` client.
+        gap_name_s: the longest write gap of the ``name`` client, if it ran.
+        gap_keep_s: the longest write gap of the ``keep`` client, if it ran.
+        error_replies: error counts of the `replies` clients, by error code and client.
+        failed_retries: counts of requests that failed twice, by client and cause.
+        retry_s: the longest request that succeeded on retry.
+        moves: how often the ``follow`` client changed hosts.
+        lost: lost acknowledged writes of the ``follow`` client.
+        lost_hold: lost acknowledged writes of the ``hold`` client.
+        lost_name: lost acknowledged writes of the ``name`` client.
+        lost_keep: lost acknowledged writes of the ``keep`` client.
+        unreplicated: losses of ``follow`` and ``hold`` that asynchronous replication explains.
+        lost_inside: lost acknowledged writes of clients in a partitioned primary's pod.
+        inside_s: how long a partitioned primary kept acknowledging writes, if there was one.
+        two_primaries_s: how long two hosts both acknowledged writes.
+        settled_s: time from the end of the fault until healthy; ``None`` on a timeout.
+        shown_s: further time until all statuses were active; ``None`` on a timeout.
+        waited_for: the last problems seen before recovery.
+        reads: the number of successful reads from replicas.
+        wrong: a message for each failed check.
+        kept: the folder with the logs and the history, if they were saved.
+        story: the timed log of injected events.
     """
 
     name: str
@@ -96,7 +95,7 @@ class Trial:
     story: list[str] = field(default_factory=list)
 
     def line(self) -> str:
-        """Return the figures in one line."""
+        """Return a one-line summary."""
         settled = "never" if self.settled_s is None else f"{self.settled_s:.1f} s"
         if self.shown_s is not None:
             settled += f", active {self.shown_s:.1f} s later"
@@ -109,12 +108,12 @@ class Trial:
             f"{self.name}, {self.units} units, {self.number}: gap {self.gap_s:.2f} s{name}, "
             f"lost {lost}, two primaries {self.two_primaries_s:.1f} s"
             f"{inside}, settled {settled}, error replies: {error_replies([self])}"
-            f", retry {self.retry_s:.2f} s" + ("" if not self.wrong else "  WRONG")
+            f", retry {self.retry_s:.2f} s" + ("" if not self.wrong else "  FAILED")
         )
 
 
 def error_replies(trials: Sequence[Trial]) -> str:
-    """Return the error replies of all clients in some trials, such as ``12 READONLY``."""
+    """Summarise the trials' error replies by code, such as ``12 READONLY``."""
     total = Counter[str]()
     for trial in trials:
         total.update({kind: sum(by.values()) for kind, by in trial.error_replies.items()})
@@ -122,7 +121,7 @@ def error_replies(trials: Sequence[Trial]) -> str:
 
 
 def median_and_worst(values: Sequence[float | None]) -> tuple[float | None, float | None]:
-    """Return median and maximum; ``None`` is worse than any number, and both without values."""
+    """Return the median and maximum, treating ``None`` as infinity; ``None`` for no values."""
     if not values:
         return None, None
     numbers = sorted(float("inf") if value is None else value for value in values)
@@ -153,12 +152,17 @@ class _Clients:
         for client, log in self.writers.logs.items():
             wait_for_writes(log, f"the writer {client}")
         if len(self._cluster.alive()) > 1:
-            wait(lambda: any(r.error is None for r in self.reads.read()), "the reader")
-        wait(self.replies.are_served, "the clients that count error replies")
-        time.sleep(WARM_S)
+            wait_until(
+                lambda: any(r.error is None for r in self.reads.read()),
+                "the reader",
+                CLIENT_LIMIT_S,
+                interval_s=POLL_S,
+            )
+        wait_until(self.replies.are_served, "the retry clients", CLIENT_LIMIT_S, interval_s=POLL_S)
+        time.sleep(WARM_UP_S)
 
     def stop(self) -> list[str]:
-        """End all; return which had ended by themselves."""
+        """Stop all clients, and describe those that exited unexpectedly."""
         return [*self.writers.stop(), *stop([self._reader, self.replies])]
 
 
@@ -176,41 +180,38 @@ def run(
     keep: bool = False,
     one_name: bool = True,
 ) -> Trial:
-    """Make one trial on a cluster that is right; return what came of it.
+    """Run one trial on a healthy cluster, and return its results.
 
     Args:
-        cluster: with the application, all right.
-        act: disturbs it; returns when the disturbance is over.
-        name: of the trial, for its record.
-        number: the same.
-        units_after: how many units there are to be in the end.
-        folder: for the records and logs; kept only if something was wrong. Its name is in the
-            keys of the clients, so it is used once on a cluster.
-        may_lose: lost writes are counted but are not wrong.
-        silent: the network of a primary stops without a word, so that the last write that it
-            acknowledged to each client may be lost, see `checker.unreplicated`.
-        planned: an error reply or a failed retry is wrong, unless the only unit has to restart.
-        keep: keep the folder also when all was right.
-        one_name: the two clients that know only the name of the Service write too.
+        act: injects the fault, and returns when it has ended.
+        units_after: the expected final unit count.
+        folder: receives records and logs. Its name prefixes the clients' keys, so it must be
+            unique per cluster.
+        may_lose: lost writes are counted, but do not fail the trial.
+        silent: the primary drops off the network, so each client's last acknowledged write may be
+            lost; see `checker.unreplicated`.
+        planned: an error reply or failed retry fails the trial, unless there is only one unit.
+        keep: keep the folder even if the trial passes.
+        one_name: also run the clients of the primary Service.
     """
     folder.mkdir(parents=True)
     trial = Trial(name, number, len(cluster.alive()))
     logs = LogMarks.now(cluster.model)
     clients = _Clients(cluster, folder, one_name)
-    scene = Scene(cluster, number, folder)
+    injector = Scene(cluster, number, folder)
     try:
         try:
             clients.warm_up()
-            _disturb(cluster, clients, scene, trial, act, units_after)
+            _inject_and_recover(cluster, clients, injector, trial, act, units_after)
         finally:
-            for inside in scene.inside:
-                inside.process.stop()
+            for partition in injector.partitions:
+                partition.process.stop()
             trial.wrong += clients.stop()
-        _judge(cluster, clients, scene, trial, may_lose=may_lose, silent=silent)
-        _judge_replies(trial, clients.replies.seen(), planned=planned)
+        _check_history(cluster, clients, injector, trial, may_lose=may_lose, silent=silent)
+        _check_replies(trial, clients.replies.seen(), planned=planned)
     except TROUBLE as e:
         trial.wrong.append(str(e))
-    trial.story = scene.story
+    trial.story = injector.events
     if trial.wrong or keep:
         trial.kept = str(folder)
         logs.keep(folder)
@@ -220,10 +221,10 @@ def run(
     return trial
 
 
-def _disturb(
+def _inject_and_recover(
     cluster: Cluster,
     clients: _Clients,
-    scene: Scene,
+    injector: Scene,
     trial: Trial,
     act: Callable[[Scene], None],
     units_after: int,
@@ -232,8 +233,8 @@ def _disturb(
     ended = threading.Event()
 
     def watch() -> None:
-        # A unit may be in error for a moment only, while the disturbance still lasts.
-        while not ended.wait(LOOK_EVERY_S):
+        # Poll during the fault too, because a unit's error state may be brief.
+        while not ended.wait(POLL_S):
             with suppress(LabError):
                 broken.update(cluster.broken())
 
@@ -241,9 +242,9 @@ def _disturb(
 
     def not_active() -> list[str]:
         nonlocal active_since_s
-        asked_s = time.monotonic()
+        polled_s = time.monotonic()
         found = cluster.not_active(units_after)
-        active_since_s = None if found else active_since_s or asked_s
+        active_since_s = None if found else active_since_s or polled_s
         return found
 
     def not_writing() -> list[str]:
@@ -252,26 +253,27 @@ def _disturb(
 
     watcher = threading.Thread(target=watch, daemon=True)
     watcher.start()
-    scene.start_s = scene.over_s = time.monotonic()
+    injector.start_s = injector.end_s = time.monotonic()
     try:
-        act(scene)
+        act(injector)
         outcome = cluster.until_right(units_after, not_writing)
         trial.waited_for = outcome.missing
         if outcome.since_s is None:
             trial.wrong += outcome.missing
         else:
-            trial.settled_s = max(0.0, outcome.since_s - scene.over_s)
-            until(not_active, CALM_LIMIT_S, hold_s=0.0)
+            trial.settled_s = max(0.0, outcome.since_s - injector.end_s)
+            with suppress(WaitTimeout):
+                wait_until_clear(not_active, IDLE_LIMIT_S)
             if active_since_s is not None:
                 trial.shown_s = max(0.0, active_since_s - outcome.since_s)
-            trial.wrong += cluster.until_calm()
+            trial.wrong += cluster.until_idle()
     finally:
         ended.set()
         watcher.join()
-        trial.wrong += [*scene.wrong, *sorted(broken)]
+        trial.wrong += [*injector.failures, *sorted(broken)]
 
 
-def _judge_replies(trial: Trial, seen: Sequence[replies.Seen], *, planned: bool) -> None:
+def _check_replies(trial: Trial, seen: Sequence[replies.Seen], *, planned: bool) -> None:
     trial.error_replies = replies.count(seen)
     trial.failed_retries = replies.failed_retries(seen)
     trial.retry_s = replies.longest_retry_s(seen)
@@ -283,10 +285,10 @@ def _judge_replies(trial: Trial, seen: Sequence[replies.Seen], *, planned: bool)
             trial.wrong.append(f"{kind} in a planned change: {clients_text}")
 
 
-def _judge(
+def _check_history(
     cluster: Cluster,
     clients: _Clients,
-    scene: Scene,
+    injector: Scene,
     trial: Trial,
     *,
     may_lose: bool,
@@ -294,13 +296,15 @@ def _judge(
 ) -> history.Verdict:
     keys = clients.writers.keys
     written = clients.writers.written()
-    # Those of the Service do not know their host, so they have no part in who was primary when.
+    # Service clients do not know which host replied, so the split-brain check omits them.
     writes = {keys[client]: written[client] for client in BY_SENTINEL}
-    inside = {client.process.key: WriteLog(client.process.log).read() for client in scene.inside}
+    inside = {
+        client.process.key: WriteLog(client.process.log).read() for client in injector.partitions
+    }
 
-    def excuse(key: str, of: Sequence[Write], lost: Sequence[int]) -> int:
-        """Say what must not be lost; return how many of it no replica can have had."""
-        unreplicated = len(checker.unreplicated(of, lost))
+    def check_losses(key: str, records: Sequence[Write], lost: Sequence[int]) -> int:
+        """Record disallowed losses as a failure; return the number of unreplicated writes."""
+        unreplicated = len(checker.unreplicated(records, lost))
         count = len(lost) - (unreplicated if silent else 0)
         if count and not may_lose:
             trial.wrong.append(f"{count} acknowledged writes lost ({key})")
@@ -308,44 +312,48 @@ def _judge(
 
     stored = clients.writers.stored(cluster.access, list(inside))
 
-    def judge_by_service(client: str) -> tuple[float, int]:
-        """Return the longest gap of a client of the Service, and how many writes it has lost."""
-        of = written[client]
-        lost = checker.lost(of, stored[keys[client]])
-        excuse(keys[client], of, lost)
-        end_s = max((write.end_s for write in of), default=0.0)
-        return checker.longest_gap_s(of, scene.start_s, end_s), len(lost)
+    def check_service_client(client: str) -> tuple[float, int]:
+        """Return a Service client's longest write gap and its number of lost writes."""
+        records = written[client]
+        lost = checker.lost(records, stored[keys[client]])
+        check_losses(keys[client], records, lost)
+        end_s = max((write.end_s for write in records), default=0.0)
+        return checker.longest_gap_s(records, injector.start_s, end_s), len(lost)
 
     reads = clients.reads.read()
-    verdict = history.judge(history.History({**writes, **inside}, reads, stored))
+    verdict = history.check(history.History({**writes, **inside}, reads, stored))
     follow, hold = (keys[client] for client in BY_SENTINEL)
     ends_s = [w.end_s for w in writes[follow]]
     trial.gap_s, trial.gap_hold_s = (
-        checker.longest_gap_s(writes[key], scene.start_s, max(ends_s, default=0.0))
+        checker.longest_gap_s(writes[key], injector.start_s, max(ends_s, default=0.0))
         for key in (follow, hold)
     )
     trial.moves = checker.moves(writes[follow])
     if "name" in written:
-        trial.gap_name_s, trial.lost_name = judge_by_service("name")
-        trial.gap_keep_s, trial.lost_keep = judge_by_service("keep")
+        trial.gap_name_s, trial.lost_name = check_service_client("name")
+        trial.gap_keep_s, trial.lost_keep = check_service_client("keep")
     trial.lost, trial.lost_hold = len(verdict.lost[follow]), len(verdict.lost[hold])
     trial.lost_inside = sum(len(verdict.lost[key]) for key in inside)
     trial.two_primaries_s = verdict.two_primaries_s
     trial.reads = sum(read.error is None for read in reads)
     trial.wrong += history.problems(verdict)
-    trial.unreplicated = sum(excuse(key, writes[key], verdict.lost[key]) for key in (follow, hold))
+    trial.unreplicated = sum(
+        check_losses(key, writes[key], verdict.lost[key]) for key in (follow, hold)
+    )
     allowed_s = cluster.max_lag_s() + GRACE_S
     if trial.two_primaries_s > allowed_s:
         pairs = sorted({" and ".join(o.hosts) for o in verdict.overlaps})
         trial.wrong.append(
             f"two primaries acknowledged for {trial.two_primaries_s:.1f} s: {'; '.join(pairs)}"
         )
-    for cut in scene.inside:
+    for partition in injector.partitions:
         length_s = history.acknowledged_after_s(
-            inside[cut.process.key], cut.host, cut.cut_s, cut.healed_s
+            inside[partition.process.key], partition.host, partition.cut_s, partition.healed_s
         )
         trial.inside_s = max(length_s, trial.inside_s or 0.0)
-        # With fewer than three nothing is refused: nobody else becomes primary either.
-        if cut.units >= 3 and length_s > allowed_s:
-            trial.wrong.append(f"{cut.host}, cut off, acknowledged for {length_s:.1f} s")
+        # With fewer than three units there is no write guard, and no failover either.
+        if partition.units >= 3 and length_s > allowed_s:
+            trial.wrong.append(
+                f"partitioned {partition.host} acknowledged writes for {length_s:.1f} s"
+            )
     return verdict

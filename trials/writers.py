@@ -1,10 +1,10 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""The clients that write to a cluster all the time.
+"""The set of clients that write to a cluster continuously.
 
-``follow`` follows Sentinel, and ``hold`` holds on to its address. Two know only the name of the
-primary Service: ``name`` connects anew after any error, ``keep`` keeps its connection.
+``follow`` queries Sentinel after every error, and ``hold`` sticks to its host. Two clients use the
+primary Service: ``name`` reconnects after any error, and ``keep`` keeps its connection.
 """
 
 import dataclasses
@@ -21,29 +21,27 @@ from trials.clients.writer import Mode, Write, WriterProcess
 
 BY_SENTINEL: tuple[Mode, ...] = ("follow", "hold")
 BY_SERVICE: Mapping[str, Mode] = {"name": "stay", "keep": "keep"}
-"""The mode of each client of the Service."""
+"""The writer mode of each Service client."""
 TITLES = {
     "follow": "Sentinel client",
     "hold": "direct client",
     "name": "Service client",
     "keep": "pooled client",
 }
-"""What each client is called in texts for people."""
+"""Display names of the clients."""
 SILENT_S = 0.5
-"""A client that got no acknowledgement for so long is not served."""
+"""Time without an acknowledged write after which a client counts as stalled."""
 
 
 class Writers:
-    """The clients, and their records, by the name of each.
+    """Running writer processes and their records, by client name.
 
     Args:
-        model: on whose network they run.
-        access: the application they write to.
-        folder: for their records, a file of the client's name each.
-        prefix: of their keys, which no two clients of an application may share.
-        period_s: the shortest time from one write to the next.
-        one_name: the clients of the Service write too.
-        replicas: how many must confirm a write of the other two; 0: they send no ``WAIT``.
+        folder: receives one log file per client.
+        prefix: key prefix; must be unique among an application's writers.
+        period_s: the minimum interval between writes.
+        one_name: also run the clients of the primary Service.
+        replicas: the ``WAIT`` count of the ``follow`` and ``hold`` clients; 0 disables it.
     """
 
     def __init__(
@@ -81,36 +79,36 @@ class Writers:
         return {client: list(log.read()) for client, log in self.logs.items()}
 
     def stored(self, access: wire.Access, more: Sequence[str] = ()) -> Mapping[str, Any]:
-        """Return what is stored of these clients and of ``more`` keys, by key.
+        """Read the writers' lists and the ``more`` keys from the primary.
 
-        Ask for the records before: what is written after they were read may be stored as well.
+        Call ``written`` first; otherwise writes made in between would appear lost.
         """
         return checker.stored_numbers(self._model.spawn, access, [*self.keys.values(), *more])
 
     def silent(self, longer_than_s: float = SILENT_S) -> list[str]:
-        """Return which client gets no acknowledgements now, since when, and what instead."""
+        """Describe each stalled client, with the length of its gap and its last error."""
         found = []
         for client, log in self.logs.items():
             writes = log.read()
-            good_s = next((w.end_s for w in reversed(writes) if w.error is None), None)
+            acknowledged_s = next((w.end_s for w in reversed(writes) if w.error is None), None)
             error = (writes[-1].error if writes else None) or "no answer"
-            if good_s is None:
-                found.append(f"the {TITLES[client]} is not served yet: {error}")
-            elif (still_s := time.monotonic() - good_s) > longer_than_s:
-                found.append(f"the {TITLES[client]} cannot write for {still_s:.1f} s: {error}")
+            if acknowledged_s is None:
+                found.append(f"the {TITLES[client]} has not written yet: {error}")
+            elif (gap_s := time.monotonic() - acknowledged_s) > longer_than_s:
+                found.append(f"the {TITLES[client]} cannot write for {gap_s:.1f} s: {error}")
         return found
 
     def ended(self) -> list[str]:
-        """Return which have ended by themselves."""
+        """Describe the writers that exited unexpectedly."""
         return ended(self._processes.values())
 
     def tell(self, **settings: Any) -> None:
-        """Give all other settings for their next connections."""
+        """Send all writers new settings for their next connections."""
         for process in self._processes.values():
             process.tell(**settings)
 
     def stop(self) -> list[str]:
-        """End all; return which had ended by themselves."""
+        """Stop all writers, and describe those that exited unexpectedly."""
         return stop(self._processes.values())
 
 
@@ -128,7 +126,7 @@ def named(
     period_s: float = 0.005,
     client: str = "name",
 ) -> WriterProcess:
-    """Start a client of ``BY_SERVICE``: it knows only the name of the application's Service."""
+    """Start a writer that connects through the primary Service."""
     return WriterProcess(
         model.spawn,
         dataclasses.replace(access, hosts=(service_host(access),)),
@@ -140,20 +138,20 @@ def named(
 
 
 def ended(processes: Collection[ClientProcess]) -> list[str]:
-    """Return which clients have ended by themselves."""
+    """Describe the clients that exited unexpectedly."""
     return [
-        f"The client that fills {process.log.name} ended by itself"
+        f"The client {process.log.name} exited unexpectedly"
         for process in processes
         if not process.running()
     ]
 
 
 def stop(processes: Collection[ClientProcess]) -> list[str]:
-    """End clients; return which had ended by themselves."""
-    wrong = ended(processes)
+    """Stop the clients, and describe those that exited unexpectedly."""
+    failures = ended(processes)
     for process in processes:
         try:
             process.stop()
         except RuntimeError as e:
-            wrong.append(str(e))
-    return wrong
+            failures.append(str(e))
+    return failures

@@ -3,9 +3,9 @@
 
 """Options and fixtures of the tests that run on a Juju controller on Kubernetes.
 
-``make integration`` packs the charms first, as ``make pack`` does. ``--client operator`` acts by
-pytest-operator, which adds options of its own (``--model``, ``--keep-models``, …) and refuses Juju
-4.0. The tests reach the addresses of the pods, and the pods reach servers that the tests start.
+``make integration`` packs the charms first. ``--client operator`` uses pytest-operator, which adds
+its own options (``--model``, ``--keep-models``, …) and does not support Juju 4.0. The test host
+and the pods must be able to reach each other by IP address.
 """
 
 from __future__ import annotations
@@ -31,9 +31,9 @@ IMAGE = "redis-image"
 
 def pytest_addoption(parser: pytest.Parser) -> None:
     group = parser.getgroup("redis-k8s")
-    group.addoption("--charm", help="a packed charm to test, instead of one packed now")
+    group.addoption("--charm", help="a packed charm to test; by default it is packed first")
     group.addoption("--partners", help="a folder with the packed charms of helpers/partners.py")
-    group.addoption("--base", default=pack.DEFAULT_BASE, help="for which charms are packed now")
+    group.addoption("--base", default=pack.DEFAULT_BASE, help="the base to pack the charms for")
     group.addoption(f"--{IMAGE}", help="the image to deploy, instead of the one in metadata.yaml")
     group.addoption("--client", choices=("jubilant", "operator"), default="jubilant")
     group.addoption("--juju", default="juju", help="the program that jubilant calls")
@@ -54,7 +54,7 @@ def charm(request: pytest.FixtureRequest, tmp_path_factory: pytest.TempPathFacto
 def partner_charms(
     request: pytest.FixtureRequest, tmp_path_factory: pytest.TempPathFactory
 ) -> Path:
-    """The folder with the packed charms for the other ends of the relations."""
+    """The folder with the packed partner charms."""
     if given := request.config.getoption("--partners"):
         return Path(given).resolve()
     folder = tmp_path_factory.mktemp("partners")
@@ -63,20 +63,20 @@ def partner_charms(
 
 
 @pytest.fixture(scope="module")
-def authority() -> Authority:
-    """Signs the certificate of the units."""
+def ca() -> Authority:
+    """The CA that signs the units' certificate."""
     return Authority("Integration")
 
 
 @pytest.fixture(scope="module")
-def tls_files(authority: Authority, tmp_path_factory: pytest.TempPathFactory) -> dict[str, str]:
-    """The file resources. pytest-operator can attach none later that it has not deployed with."""
-    return authority.issue(APP).write(tmp_path_factory.mktemp("tls"))
+def tls_files(ca: Authority, tmp_path_factory: pytest.TempPathFactory) -> dict[str, str]:
+    """The TLS file resources; pytest-operator can only attach resources given at deploy time."""
+    return ca.issue(APP).write(tmp_path_factory.mktemp("tls"))
 
 
 @pytest.fixture(scope="module")
 def image(request: pytest.FixtureRequest) -> dict[str, str]:
-    """The resource with the image."""
+    """The OCI image resource."""
     metadata = yaml.safe_load((ROOT / "metadata.yaml").read_text())
     upstream = metadata["resources"][IMAGE]["upstream-source"]
     return {IMAGE: request.config.getoption(f"--{IMAGE}") or upstream}
@@ -84,7 +84,7 @@ def image(request: pytest.FixtureRequest) -> dict[str, str]:
 
 @pytest.fixture(scope="module")
 def engine(request: pytest.FixtureRequest) -> Iterator[Engine]:
-    """A model of its own, or with ``--model`` one that is there, and the client to act on it."""
+    """A Juju client for a new model, or for the existing one named by ``--model``."""
     option = request.config.getoption
     if option("--client") == "operator":
         loop = request.getfixturevalue("event_loop")

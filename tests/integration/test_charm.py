@@ -1,10 +1,9 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""The charm on a real Juju and Kubernetes, such as MicroK8s: one life of one application.
+"""The lifecycle of one application on real Juju and Kubernetes, such as MicroK8s.
 
-The tests run in this order, each from where the one before left the application; the first that
-fails is the last.
+The tests run in order and build on each other, so the run stops at the first failure.
 """
 
 from __future__ import annotations
@@ -23,7 +22,7 @@ import redis
 import yaml
 
 from tests.integration.helpers.deployment import APP, Deployment
-from tests.integration.helpers.partners import AUTHORITY, COUNTER, PARTNER
+from tests.integration.helpers.partners import CA_APP, COUNTER, PARTNER
 from tests.integration.helpers.recorder import recording
 from trials import object_store
 from trials.authority import Authority
@@ -34,19 +33,19 @@ KEY = "integration"
 DIRECT = urllib.request.build_opener(urllib.request.ProxyHandler({}))
 
 
-def test_three_units_form_a_cluster(
+def test_three_units_form_cluster(
     cluster: Deployment, charm: Path, image: dict[str, str], tls_files: dict[str, str]
 ):
     cluster.engine.deploy(charm, APP, image | tls_files, 3)
-    cluster.wait_until_right(3)
+    cluster.wait_until_healthy(3)
 
 
-def test_write_to_the_primary_is_read_from_every_unit(cluster: Deployment):
+def test_write_replicates_to_every_unit(cluster: Deployment):
     cluster.write(KEY, "replicated")
     assert cluster.read_everywhere(KEY) == {"replicated"}
 
 
-def test_a_replica_refuses_writes(cluster: Deployment):
+def test_replica_rejects_writes(cluster: Deployment):
     primary = cluster.primary()
     for unit in cluster.addresses():
         if unit != primary:
@@ -54,14 +53,14 @@ def test_a_replica_refuses_writes(cluster: Deployment):
                 cluster.client(unit).set(KEY, "no")
 
 
-def test_every_unit_tells_the_same_passwords(cluster: Deployment):
+def test_all_units_return_same_passwords(cluster: Deployment):
     for action in ("get-initial-admin-password", "get-sentinel-password"):
-        told = [dict(cluster.run(unit, action)) for unit in cluster.addresses()]
-        assert told.count(told[0]) == 3
+        received = [dict(cluster.run(unit, action)) for unit in cluster.addresses()]
+        assert received.count(received[0]) == 3
 
 
 @pytest.mark.parametrize("port", [wire.REDIS_PORT, wire.SENTINEL_PORT])
-def test_login_without_the_password_is_refused(cluster: Deployment, port: int):
+def test_missing_or_wrong_password_is_rejected(cluster: Deployment, port: int):
     for address in cluster.addresses().values():
         with pytest.raises(redis.AuthenticationError):
             wire.connect(address, port, None).ping()
@@ -69,50 +68,50 @@ def test_login_without_the_password_is_refused(cluster: Deployment, port: int):
             wire.connect(address, port, "wrong").ping()
 
 
-def test_check_service_says_that_redis_runs(cluster: Deployment):
+def test_check_service_reports_running(cluster: Deployment):
     for unit in cluster.addresses():
         assert cluster.run(unit, "check-service")["result"] == "Service is running"
 
 
-def test_a_deleted_pod_comes_back_as_a_replica(cluster: Deployment):
+def test_deleted_primary_pod_rejoins_as_replica(cluster: Deployment):
     cluster.write(KEY, "kept when a pod goes")
     gone = cluster.primary()
     cluster.delete_pod(gone)
     cluster.wait_for_another_primary(gone)
-    cluster.wait_until_right(3)
+    cluster.wait_until_healthy(3)
     assert cluster.primary() != gone
     assert cluster.read_everywhere(KEY) == {"kept when a pod goes"}
 
 
-def test_units_that_come_after_a_failover_follow_the_new_primary(cluster: Deployment):
+def test_units_added_after_failover_replicate_from_new_primary(cluster: Deployment):
     primary = cluster.primary()
     cluster.engine.scale(APP, 5)
-    cluster.wait_until_right(5)
+    cluster.wait_until_healthy(5)
     assert cluster.primary() == primary
     assert cluster.read_everywhere(KEY) == {"kept when a pod goes"}
 
 
-def test_removing_the_unit_of_the_primary_keeps_the_data(cluster: Deployment):
+def test_removing_primary_unit_keeps_data(cluster: Deployment):
     cluster.run(cluster.leader(), "switchover", unit=f"{APP}/4")
     assert cluster.primary() == f"{APP}/4"
     cluster.write(KEY, "kept when the primary's unit goes")
     cluster.engine.scale(APP, 3)
-    cluster.wait_until_right(3)
+    cluster.wait_until_healthy(3)
     assert cluster.read_everywhere(KEY) == {"kept when the primary's unit goes"}
 
 
-def test_a_rotation_gives_other_passwords_and_keeps_the_data(cluster: Deployment):
+def test_rotation_changes_passwords_and_keeps_data(cluster: Deployment):
     before = cluster.access()
     cluster.run(cluster.leader(), "rotate-passwords")
 
-    def missing() -> str:
+    def not_rotated() -> str:
         cluster.forget_passwords()
         now = cluster.access()
         changed = now.redis_password != before.redis_password
         return "" if changed else "the old password is still the one to use"
 
-    cluster.until(missing)
-    cluster.wait_until_right(3)
+    cluster.until(not_rotated)
+    cluster.wait_until_healthy(3)
     assert cluster.read_everywhere(KEY) == {"kept when the primary's unit goes"}
 
     def accepted() -> list[str]:
@@ -139,24 +138,24 @@ def _count(cluster: Deployment) -> int:
 
 
 def _databag(cluster: Deployment, endpoint: str) -> dict[str, Any]:
-    """Return what the application tells the partner, each value decoded."""
+    """Return the application databag as the partner sees it, with JSON values decoded."""
     found = cluster.run(f"{PARTNER}/0", "get-databag", endpoint=endpoint)["databag"]
     return {key: json.loads(value) for key, value in json.loads(found).items()}
 
 
-def test_client_of_redis_writes(cluster: Deployment, partner_charms: Path):
+def test_redis_relation_client_can_write(cluster: Deployment, partner_charms: Path):
     _deploy(cluster, partner_charms, COUNTER)
     cluster.integrate("redis", COUNTER)
     assert _count(cluster) == 1
     assert cluster.client(cluster.primary()).get(f"{COUNTER}:count") == "1"
 
 
-def test_client_of_valkey_client_writes_only_its_prefix(cluster: Deployment, partner_charms: Path):
+def test_valkey_client_is_limited_to_its_key_prefix(cluster: Deployment, partner_charms: Path):
     _deploy(cluster, partner_charms, PARTNER)
     cluster.integrate("valkey-client", PARTNER)
     login = cluster.run(f"{PARTNER}/0", "get-login")
     assert login["endpoints"].startswith(f"{APP}.{cluster.engine.namespace}.svc")
-    # The names of the cluster do not resolve here.
+    # Cluster DNS names do not resolve on the test host.
     primary = cluster.addresses()[cluster.primary()]
     with redis.Redis(primary, username=login["username"], password=login["password"]) as client:
         assert client.set(f"{PARTNER}:{KEY}", "mine")
@@ -176,7 +175,7 @@ def test_backup_to_s3_is_restored(cluster: Deployment, tmp_path: Path):
             cluster.until(lambda: [each["backup-status"] for each in backups()] != ["finished"])
             cluster.write(KEY, "after the backup")
             cluster.run(cluster.leader(), "restore", **{"backup-id": backups()[0]["backup-id"]})
-            cluster.wait_until_right(3)
+            cluster.wait_until_healthy(3)
             assert cluster.read_everywhere(KEY) == {"in the backup"}
 
 
@@ -193,7 +192,7 @@ def test_backups_are_listed_from_azure(cluster: Deployment):
     assert request.authorization.startswith("SharedKey shop:")
 
 
-def test_backups_are_listed_from_google(cluster: Deployment):
+def test_backups_are_listed_from_gcs(cluster: Deployment):
     with recording(cluster.own_address(), "<ListBucketResult></ListBucketResult>") as store:
         key_file = {"gcs_base_url": store.url, "disable_oauth": True}
         key_file |= {"private_key": "", "private_key_id": "1", "client_email": ""}
@@ -205,12 +204,12 @@ def test_backups_are_listed_from_google(cluster: Deployment):
     assert request.path.startswith("/backups?") and "prefix=redis/" in request.path
 
 
-def test_scrape_jobs_lead_to_the_metrics_of_every_unit(cluster: Deployment):
+def test_scrape_jobs_reach_metrics_of_every_unit(cluster: Deployment):
     with cluster.related("metrics-endpoint", PARTNER):
-        told = _databag(cluster, "metrics-endpoint")
-    assert told["alert_rules"]["groups"]
-    assert [job["job_name"] for job in told["scrape_jobs"]] == ["redis", "sentinel"]
-    for job in told["scrape_jobs"]:
+        received = _databag(cluster, "metrics-endpoint")
+    assert received["alert_rules"]["groups"]
+    assert [job["job_name"] for job in received["scrape_jobs"]] == ["redis", "sentinel"]
+    for job in received["scrape_jobs"]:
         (target,) = job["static_configs"][0]["targets"]
         path = f"{job['metrics_path']}?{urlencode(job.get('params', {}), doseq=True)}"
         for address in cluster.addresses().values():
@@ -218,14 +217,14 @@ def test_scrape_jobs_lead_to_the_metrics_of_every_unit(cluster: Deployment):
                 assert b"\nredis_up 1\n" in reply.read()
 
 
-def test_dashboards_arrive_whole(cluster: Deployment):
+def test_dashboards_are_published_unchanged(cluster: Deployment):
     with cluster.related("grafana-dashboard", PARTNER):
         templates = _databag(cluster, "grafana-dashboard")["dashboards"]["templates"]
     arrived = {lzma.decompress(base64.b64decode(each["content"])) for each in templates.values()}
     assert arrived == {path.read_bytes() for path in ROOT.glob("src/grafana_dashboards/*.json")}
 
 
-def test_logs_of_every_unit_arrive(cluster: Deployment):
+def test_logs_of_every_unit_are_forwarded(cluster: Deployment):
     with recording(cluster.own_address()) as loki:
 
         def senders() -> set[str]:
@@ -239,10 +238,10 @@ def test_logs_of_every_unit_arrive(cluster: Deployment):
             cluster.until(lambda: cluster.addresses().keys() - senders())
 
 
-def test_traces_arrive_by_tls(cluster: Deployment, authority: Authority, tmp_path: Path):
+def test_traces_are_sent_over_tls(cluster: Deployment, ca: Authority, tmp_path: Path):
     host = cluster.own_address()
-    with recording(host, tls_files=authority.issue(host).write(tmp_path)) as tempo:
-        cluster.engine.config(PARTNER, {"traces": tempo.url, "authority": authority.pem})
+    with recording(host, tls_files=ca.issue(host).write(tmp_path)) as tempo:
+        cluster.engine.config(PARTNER, {"traces": tempo.url, "authority": ca.pem})
         with (
             cluster.related("receive-ca-cert", PARTNER),
             cluster.related("charm-tracing", PARTNER),
@@ -252,14 +251,14 @@ def test_traces_arrive_by_tls(cluster: Deployment, authority: Authority, tmp_pat
     assert {request.path for request in tempo.requests} == {"/v1/traces"}
 
 
-def test_clients_get_the_authority_of_the_relation(cluster: Deployment, partner_charms: Path):
-    _deploy(cluster, partner_charms, AUTHORITY)
-    with cluster.related("certificates", AUTHORITY):
+def test_clients_receive_ca_of_certificates_relation(cluster: Deployment, partner_charms: Path):
+    _deploy(cluster, partner_charms, CA_APP)
+    with cluster.related("certificates", CA_APP):
         cluster.engine.config(APP, {"enable-tls": True})
-        cluster.until(lambda: cluster.without(tls=True), limit_s=300)
+        cluster.until(lambda: cluster.ports_not_using(tls=True), limit_s=300)
         cluster.wait_for(PARTNER)
         cluster.trust(cluster.run(f"{PARTNER}/0", "get-login")["ca"])
-        cluster.wait_until_right(3)
+        cluster.wait_until_healthy(3)
         assert _count(cluster) == 2
         cluster.switch_tls(False)
 
@@ -269,26 +268,26 @@ def test_every_endpoint_was_integrated(cluster: Deployment):
     assert cluster.integrated == {*metadata["provides"], *metadata["requires"]}
 
 
-def test_a_refresh_keeps_the_data(cluster: Deployment, charm: Path, image: dict[str, str]):
+def test_refresh_keeps_data(cluster: Deployment, charm: Path, image: dict[str, str]):
     cluster.write(KEY, "kept in a refresh")
-    cluster.rolled(lambda: cluster.engine.refresh(APP, charm, image))
+    cluster.roll_out(lambda: cluster.engine.refresh(APP, charm, image))
     assert cluster.read_everywhere(KEY) == {"kept in a refresh"}
     assert _count(cluster) == 3
 
 
-def test_tls_goes_on_and_off(cluster: Deployment, authority: Authority):
-    cluster.trust(authority.pem)
+def test_toggling_tls_keeps_data(cluster: Deployment, ca: Authority):
+    cluster.trust(ca.pem)
     for wanted in (True, False):
         cluster.switch_tls(wanted)
         assert cluster.read_everywhere(KEY) == {"kept in a refresh"}
 
 
 def test_scaling_from_zero_gives_three_serving_units(cluster: Deployment):
-    # Juju 4 gives them new volumes. Without data nobody begins who has not been told so.
+    # Juju 4 gives the new units empty volumes, on which they start only with start-empty.
     cluster.engine.config(APP, {"start-empty": True})
     cluster.engine.scale(APP, 0)
     cluster.wait_for_units(0)
     cluster.engine.scale(APP, 3)
-    cluster.wait_until_right(3)
+    cluster.wait_until_healthy(3)
     cluster.write(KEY, "after nothing")
     assert cluster.read_everywhere(KEY) == {"after nothing"}

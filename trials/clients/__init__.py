@@ -1,8 +1,8 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""Redis clients that try a charm in the lab: they write, read back, and look at the Sentinels.
+"""Redis test clients (writers, readers, a topology probe) and checkers for their records.
 
-Each is a program of its own that runs on the model's network (``python -m trials.clients.writer``)
-and a module for whoever starts it.
+Each client module is both a program that runs on the model's network (``python -m
+trials.clients.writer``) and the API that starts this program.
 """

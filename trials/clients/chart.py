@@ -1,7 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""A picture of writes over time as one SVG file: rates, steps and the gaps in between."""
+"""Draws an SVG chart of the write rate over time, with the demo's steps and the write gaps."""
 
 from collections.abc import Sequence
 from dataclasses import dataclass
@@ -20,14 +20,11 @@ FONT = "ui-sans-serif, system-ui, 'Helvetica Neue', Arial, sans-serif"
 
 @dataclass(frozen=True)
 class Step:
-    """A part of the time axis with a name and the texts of its row in the table below.
+    """A labelled interval on the time axis, and its row in the table below the plot.
 
     Attributes:
-        name: what happened.
-        start_s: when it began, in seconds on the axis.
-        end_s: when it was over.
-        cells: one text for each of the chart's columns.
-        good: false marks the row as wrong.
+        cells: one value per table column.
+        good: false marks the step as failed.
     """
 
     name: str
@@ -39,17 +36,15 @@ class Step:
 
 @dataclass(frozen=True)
 class Chart:
-    """What to draw; all times are seconds from the left edge.
+    """The data to draw; all times are seconds from the left edge.
 
     Attributes:
-        title: the first line.
-        subtitle: the second line.
-        unit: what the vertical axis counts.
-        rates: moments and the rate around each, evenly spaced.
-        gaps: from when to when nothing was acknowledged.
-        columns: the heads of the table's columns.
-        steps: in the order of their start.
-        end_s: the right edge.
+        unit: the label of the vertical axis.
+        rates: evenly spaced (time, rate) points.
+        gaps: (start, end) of each interval without an acknowledged write.
+        columns: the table's column headers.
+        steps: sorted by start time.
+        end_s: the time at the right edge.
         notes: lines below the table.
     """
 
@@ -160,19 +155,19 @@ def _badge(x: float, y: float, number: int, good: bool) -> str:
     )
 
 
-def _scale(most: float, lines: int = 6) -> tuple[float, float]:
-    """Return a round step, and the multiple of it that is at least ``most``."""
+def _scale(maximum: float, lines: int = 6) -> tuple[float, float]:
+    """Return a round tick interval, and its smallest multiple that covers ``maximum``."""
     step = 1.0
     sizes = [1, 2, 5, 10, 15, 20, 30, 50, 60, 100, 200, 500, 1000, 2000, 5000, 10000, 20000]
     for size in sizes:
         step = float(size)
-        if most <= step * lines:
+        if maximum <= step * lines:
             break
-    return step, step * max(1, -(-most // step))
+    return step, step * max(1, -(-maximum // step))
 
 
 def _right_edges(chart: Chart) -> list[float]:
-    """Return where each column ends; each is as wide as its longest text."""
+    """Return the right edge of each column, sized to fit its longest cell."""
     edges: list[float] = []
     edge = WIDTH - RIGHT
     columns = zip(chart.columns, *(step.cells for step in chart.steps), strict=True)

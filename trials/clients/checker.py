@@ -1,10 +1,9 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""What the records of the writers say, against what Redis still has.
+"""Checks the writers' records against the data in Redis.
 
-A write that was acknowledged and is not there is lost. A write without an acknowledgement may be
-there or not: both are right.
+An acknowledged write that is missing is lost. An unacknowledged write may be present or not.
 """
 
 import itertools
@@ -22,31 +21,27 @@ from trials.clients.writer import Write
 CHUNK = 10_000
 T = TypeVar("T")
 
-_HELD_S = 0.1
-"""A restore holds writes for longer than this."""
+_RESTORE_PAUSE_S = 0.1
+"""Minimum time for which a restore pauses writes."""
 
 
 @dataclass(frozen=True)
 class Gap:
-    """A time without an acknowledged write, on the clock of the records."""
+    """An interval without an acknowledged write, in monotonic time."""
 
     start_s: float
     end_s: float
 
     @property
     def length_s(self) -> float:
-        """How long it took."""
         return self.end_s - self.start_s
 
 
 class RecordLog(Generic[T]):
-    """Follows the file that a client fills with its records.
-
-    A look reads on from where the last one ended, so it costs what is new.
+    """Incrementally reads a client's log of JSON lines.
 
     Args:
-        path: the file.
-        make: makes a record of the values in one line.
+        make: builds a record from the fields of one line.
     """
 
     def __init__(self, path: Path, make: Callable[..., T]):
@@ -56,7 +51,7 @@ class RecordLog(Generic[T]):
         self._offset = 0
 
     def read(self) -> list[T]:
-        """Return all records so far, in the order in which they were made."""
+        """Return all records so far, oldest first."""
         with self._path.open("rb") as file:
             file.seek(self._offset)
             data = file.read()
@@ -68,7 +63,7 @@ class RecordLog(Generic[T]):
 
 
 class WriteLog(RecordLog[Write]):
-    """Follows the file that a writer fills."""
+    """Reads a writer's log."""
 
     def __init__(self, path: Path):
         super().__init__(path, Write)
@@ -81,78 +76,70 @@ def acknowledged(writes: Iterable[Write]) -> list[Write]:
 
 def lost(writes: Iterable[Write], stored: Iterable[int]) -> list[int]:
     """Return the numbers that were acknowledged and are not stored, in order."""
-    there = set(stored)
-    return sorted(write.number for write in acknowledged(writes) if write.number not in there)
+    present = set(stored)
+    return sorted(write.number for write in acknowledged(writes) if write.number not in present)
 
 
 def unreplicated(writes: Iterable[Write], lost: Iterable[int]) -> list[int]:
-    """Return those of the lost numbers that no replica can have had, in order.
+    """Return the lost numbers that asynchronous replication explains, in order.
 
-    Redis answers before it replicates. So of a primary whose network stops without a word, the
-    last write that it acknowledged to a client may have had no copy yet: one for each client, and
-    none before it. It shows in the records as the last acknowledgement before an attempt on the
-    same host that had no answer.
+    Redis replies before it replicates. When a primary abruptly drops off the network, each
+    client's last acknowledged write, but no earlier one, may not have reached a replica. In the
+    records, that write is followed by an unanswered attempt on the same host.
 
     Args:
-        writes: the records of one writer, which has one attempt at a time.
-        lost: what `lost` found for it.
+        writes: the records of one sequential writer.
+        lost: the result of `lost` for that writer.
     """
     gone = set(lost)
-    silent = ("TimeoutError", "ConnectionError", "OSError")
+    network_errors = ("TimeoutError", "ConnectionError", "OSError")
     return [
         write.number
         for write, following in itertools.pairwise(writes)
         if write.number in gone
         and following.host == write.host
         and following.error is not None
-        and following.error.partition(":")[0] in silent
+        and following.error.partition(":")[0] in network_errors
     ]
 
 
 def newer_than(writes: Iterable[Write], stored: Iterable[int], backup_s: float) -> set[int]:
-    """Return the numbers that a restore of a backup takes away.
+    """Return the numbers thwhen idleoring a backup is expected to discard.
 
     Args:
         writes: the records of one writer, until after the restore.
-        stored: the numbers that are there then.
-        backup_s: when the backup was asked for.
+        stored: the numbers in Redis after the restore.
+        backup_s: when the backup was requested.
 
     Returns:
-        The first unbroken run of missing writes since then, as far as its last pause: the primary
-        holds writes while it loads, and has to have all that it acknowledges afterwards.
+        The first contiguous run of missing writes since the backup, up to its last pause. The
+        primary pauses writes while it loads, and must keep all that it acknowledges afterwards.
     """
-    there = set(stored)
+    present = set(stored)
     since = [write for write in acknowledged(writes) if write.end_s >= backup_s]
-    since = list(itertools.dropwhile(lambda write: write.number in there, since))
-    run = len(list(itertools.takewhile(lambda write: write.number not in there, since)))
-    while 0 < run < len(since) and since[run].end_s - since[run - 1].end_s < _HELD_S:
+    since = list(itertools.dropwhile(lambda write: write.number in present, since))
+    run = len(list(itertools.takewhile(lambda write: write.number not in present, since)))
+    while 0 < run < len(since) and since[run].end_s - since[run - 1].end_s < _RESTORE_PAUSE_S:
         run -= 1
     return {write.number for write in since[:run]}
 
 
 def never_written(writes: Iterable[Write], stored: Iterable[int]) -> list[int]:
-    """Return the numbers that are stored and were never tried, or are stored twice, in order."""
+    """Return the stored numbers that were never sent or are duplicates, sorted."""
     tried = {write.number for write in writes}
     seen: set[int] = set()
-    wrong = []
+    unexpected = []
     for number in stored:
         if number not in tried or number in seen:
-            wrong.append(number)
+            unexpected.append(number)
         seen.add(number)
-    return sorted(wrong)
+    return sorted(unexpected)
 
 
 def gaps(
     writes: Iterable[Write], since_s: float, until_s: float, at_least_s: float = 0.0
 ) -> list[Gap]:
-    """Return the times without an acknowledgement between two moments, in order.
-
-    Args:
-        writes: the records of one writer.
-        since_s: the first moment; a gap that began before it counts from here.
-        until_s: the last moment; a gap that is still open counts to here.
-        at_least_s: shorter gaps are left out.
-    """
+    """Return one writer's gaps of ``at_least_s`` or more, clipped to the given interval."""
     ends = [w.end_s for w in acknowledged(writes) if since_s <= w.end_s <= until_s]
     edges = [since_s, *sorted(ends), until_s]
     found = [Gap(a, b) for a, b in zip(edges, edges[1:], strict=False)]
@@ -160,23 +147,19 @@ def gaps(
 
 
 def moves(writes: Iterable[Write]) -> int:
-    """Return how often another host acknowledged than the one before."""
+    """Return how often the acknowledging host changed."""
     return sum(a.host != b.host for a, b in itertools.pairwise(acknowledged(writes)))
 
 
 def longest_gap_s(writes: Iterable[Write], since_s: float, until_s: float) -> float:
-    """Return the longest time without an acknowledgement between two moments, in seconds."""
+    """Return the longest time without an acknowledged write in the given interval."""
     return max((gap.length_s for gap in gaps(writes, since_s, until_s)), default=0.0)
 
 
 def per_second(
     writes: Sequence[Write], since_s: float, until_s: float, bucket_s: float
 ) -> list[tuple[float, float]]:
-    """Return acknowledged writes per second over time.
-
-    Returns:
-        For each bucket the moment of its middle, counted from ``since_s``, and the rate in it.
-    """
+    """Return (bucket midpoint relative to ``since_s``, acknowledged writes per second) pairs."""
     count = max(1, round((until_s - since_s) / bucket_s))
     totals = [0] * count
     for write in acknowledged(writes):
@@ -189,15 +172,13 @@ def per_second(
 def stored_numbers(
     spawn: Callable[..., subprocess.Popen], access: wire.Access, keys: Iterable[str]
 ) -> dict[str, list[int]]:
-    """Return what the primary has, by key, in the order in which it was written.
+    """Read the writers' lists from the primary, by key.
 
     Args:
         spawn: starts a process on the model's network.
-        access: the application to read from.
-        keys: the lists of the writers.
 
     Raises:
-        RuntimeError: the Sentinels named no primary, or it did not answer; with the reason.
+        RuntimeError: the primary is unknown or unreachable.
     """
     process = spawn(
         [sys.executable, "-m", "trials.clients.checker"],
@@ -215,7 +196,7 @@ def stored_numbers(
 
 
 def main() -> None:
-    """Print the numbers that the primary has, as JSON, for the settings on standard input."""
+    """Read settings from stdin, and print the writers' lists on the primary as JSON."""
     settings = wire.read_settings()
     access = wire.Access.from_mapping(settings)
     host = wire.Sentinels(access).primary_host()
@@ -223,7 +204,7 @@ def main() -> None:
     found: dict[str, list[int]] = {}
     for key in settings["keys"]:
         numbers: list[int] = []
-        # In chunks, since one long reply would hold up Redis and its Sentinel's PING.
+        # Read in chunks: one large reply would block Redis and delay Sentinel's PING.
         while True:
             chunk: Any = client.lrange(key, len(numbers), len(numbers) + CHUNK - 1)
             if not chunk:

@@ -1,7 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""A checksum of the keys of one Redis, by which two servers of any version can be compared."""
+"""A version-independent checksum of string keys, for comparing two servers."""
 
 import hashlib
 import json
@@ -21,7 +21,7 @@ PAGE = 500
 
 @dataclass(frozen=True)
 class Checksum:
-    """How many keys there are, and a digest of their names and values."""
+    """The number of keys, and a digest of their names and values."""
 
     keys: int
     digest: str
@@ -31,7 +31,7 @@ def of(spawn: Callable[..., subprocess.Popen], access: wire.Access, pattern: str
     """Return the checksum of the strings that match a pattern, on the first host of ``access``.
 
     Raises:
-        RuntimeError: it did not answer.
+        RuntimeError: the server did not reply.
     """
     process = spawn(
         [sys.executable, "-m", "trials.clients.checksum"],
@@ -48,7 +48,7 @@ def of(spawn: Callable[..., subprocess.Popen], access: wire.Access, pattern: str
 
 
 def main() -> None:
-    """Print the checksum as JSON, for the settings on standard input."""
+    """Read settings from stdin, and print the checksum as JSON."""
     settings = wire.read_settings()
     access = wire.Access.from_mapping(settings)
     client: Any = redis.Redis(access.hosts[0], password=access.redis_password, socket_timeout=60)

@@ -11,7 +11,7 @@ from collections.abc import Callable
 from trials.clients.raw import Connection, Reply
 
 Parts = dict[str, str]
-"""A fingerprint for each part of a value, by the name under which a difference is reported."""
+"""Fingerprints of a value's parts, keyed by the name used in difference reports."""
 
 _COUNTERS = ("entries-added", "max-deleted-entry-id")
 _DANGLING = "pending entries of deleted messages"
@@ -30,7 +30,7 @@ def fingerprint(value: Reply) -> str:
 
 
 def printable(name: bytes) -> str:
-    """Return a key or a field as text; different names give different texts."""
+    """Escape a key or field name as text, without collisions."""
     return name.decode("latin-1").encode("unicode_escape").decode()
 
 
@@ -39,7 +39,7 @@ def pairs(reply: list[Reply]) -> dict[bytes, Reply]:
 
 
 def read(connection: Connection, kind: str, key: bytes) -> Parts:
-    """Return the parts of a key of a type other than hash, whose fields expire one by one."""
+    """Return the fingerprints of a key. Not for hashes, whose fields can expire individually."""
     return _READERS.get(kind, _module_type)(connection, key)
 
 
@@ -107,7 +107,7 @@ def _stream(connection: Connection, key: bytes) -> Parts:
 
 
 def _vector_set(connection: Connection, key: bytes) -> Parts:
-    """Leave out the links of the index, which each server draws at random."""
+    """Fingerprint a vector set without its index links, which are random on each server."""
     count = connection.call("VCARD", key)
     members = sorted(connection.call("VRANDMEMBER", key, count)) if count else []
     vectors = connection.pipeline([("VEMB", key, member) for member in members])

@@ -1,15 +1,14 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""A digest of all data of a Redis, by which servers of any version, or two times, are compared.
+"""A digest of all data in Redis, for comparing servers of any version or two points in time.
 
-It has every key of every database with its type, value and absolute expiry time, the expiry times
-of hash fields, the consumer groups of streams, and the function libraries. It needs only read
-commands, so it works on a replica and on a fenced primary. Nothing may write while it is taken.
+It covers every key of every database (type, value, absolute expiry time), hash field expiry,
+stream consumer groups and function libraries. It uses only read commands, so it works on a replica
+or a fenced primary. Writes must be stopped while it is taken.
 
-Keys and fields go on expiring, so two digests are compared as of the moment when the later one
-was finished. What expires after that moment cannot have expired while either was taken, and is
-compared. What expires before it counts as absent, in both.
+Keys and fields keep expiring, so two digests are compared as of the time when the later one
+finished. Items that expire before that time count as absent in both.
 """
 
 from __future__ import annotations
@@ -36,9 +35,9 @@ class Item:
     """A key or a function library.
 
     Attributes:
-        kind: its type, as ``TYPE`` names it, or ``library``.
-        parts: its value. Each field of a hash is a part.
-        expiry_ms: the Unix time at which a part expires, or under ``key`` the whole item.
+        kind: the result of ``TYPE``, or ``library``.
+        parts: fingerprints of the value; a hash has one per field.
+        expiry_ms: Unix expiry time by part; the entry ``key`` applies to the whole item.
     """
 
     kind: str
@@ -51,7 +50,7 @@ class Digest:
     """All data of one server.
 
     Attributes:
-        items: by a name such as ``db0 user:1`` or ``library mylib``.
+        items: keyed by a name such as ``db0 user:1`` or ``library mylib``.
         finished_ms: the server's Unix time when the last item had been read.
     """
 
@@ -63,11 +62,7 @@ class Digest:
 
 
 def take(server: Server) -> Digest:
-    """Return the digest of a server that this process reaches.
-
-    Raises:
-        redis.RedisError: it did not answer, or refused a command.
-    """
+    """Return the digest of a directly reachable server; raise ``redis.RedisError`` on failure."""
     with closing(Connection(server)) as connection:
         reader = _Reader(connection)
         items = dict(reader.libraries())
@@ -78,11 +73,7 @@ def take(server: Server) -> Digest:
 
 
 def take_through(spawn: Callable[..., subprocess.Popen], server: Server) -> Digest:
-    """Return the digest of a server that a process started by ``spawn`` reaches.
-
-    Raises:
-        RuntimeError: it did not answer, or refused a command.
-    """
+    """Take the digest in a subprocess started by ``spawn``; raise ``RuntimeError`` on failure."""
     process = spawn(
         [sys.executable, "-m", __name__],
         stdin=subprocess.PIPE,
@@ -126,7 +117,7 @@ class _Reader:
             item = self._hash(key)
         else:
             item = Item(kind, contents.read(self._connection, kind, key))
-        # This comes last: a key that still exists now also existed while its value was read.
+        # Read the expiry last: a key that still exists also existed while its value was read.
         expiry_ms = self._expiry_ms(key)
         if expiry_ms >= 0:
             item.expiry_ms[_KEY] = expiry_ms
@@ -149,7 +140,7 @@ class _Reader:
     def _expiry_ms(self, key: bytes) -> int:
         if self._has_expiry_times:
             return self._connection.call("PEXPIRETIME", key)
-        # The sum is exact if the server's clock shows the same millisecond before and after.
+        # TIME + PTTL is exact only if both TIME calls return the same millisecond.
         while True:
             before, ttl_ms, after = self._connection.pipeline(
                 [("TIME",), ("PTTL", key), ("TIME",)]
@@ -191,7 +182,7 @@ def differences(original: Digest, copy: Digest, drift_ms: int = 0) -> list[str]:
 
 
 def _as_of(item: Item | None, now_ms: int) -> Item | None:
-    """Return what is left of an item at a time."""
+    """Return an item without its expired parts, or None if it has expired entirely."""
     if item is None:
         return None
     expired = {part for part, expiry_ms in item.expiry_ms.items() if expiry_ms <= now_ms}
@@ -217,7 +208,7 @@ def _differing(original: Item, copy: Item, drift_ms: int) -> Iterator[str]:
 
 
 def main() -> None:
-    """Print the digest as JSON, for the settings on standard input."""
+    """Read settings from stdin, and print the digest as JSON."""
     settings = wire.read_settings()
     server = Server.first_of(wire.Access.from_mapping(settings), settings["port"])
     print(json.dumps(asdict(take(server))))

@@ -1,12 +1,11 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""The history of all clients, judged after the manner of Jepsen: pure, with no clock and no Redis.
+"""A Jepsen-style checker of client histories, as pure functions.
 
-Each client recorded when each operation started and ended, where it was sent and what came of
-it; afterwards the lists were read back. What is reported follows from these records: an
-operation took effect at some moment between its start and its end, and no more is assumed.
-Source: https://jepsen.io/analyses (the method); checks on writes alone are in `checker`.
+Each client records the start, end, host and result of every operation, and the lists are read back
+afterwards. The only assumption is that an operation took effect between its start and end.
+Method: https://jepsen.io/analyses. Checks of a single writer are in `checker`.
 """
 
 from collections import defaultdict
@@ -18,14 +17,16 @@ from trials.clients import checker
 from trials.clients.reader import Read
 from trials.clients.writer import Write
 
-REIGN_GAP_S = 0.5
-"""A host whose acknowledgements are further apart than this may have lost and regained its role
-in between. The role goes away and comes back by two failovers, which take longer than this."""
+MAX_PAUSE_S = 0.5
+"""Longest pause between acknowledgements during which a host must have stayed primary.
+
+Losing and regaining the role needs two failovers, which take longer.
+"""
 
 
 @dataclass(frozen=True)
-class Reign:
-    """A time in which one host was a primary that acknowledges, and that the records prove."""
+class PrimaryInterval:
+    """An interval in which the records prove that a host was a writable primary."""
 
     host: str
     start_s: float
@@ -34,7 +35,7 @@ class Reign:
 
 @dataclass(frozen=True)
 class Overlap:
-    """A time in which two hosts both acknowledged writes."""
+    """An interval in which two hosts both acknowledged writes (split brain)."""
 
     hosts: tuple[str, str]
     start_s: float
@@ -42,19 +43,16 @@ class Overlap:
 
     @property
     def length_s(self) -> float:
-        """How long it took."""
         return self.end_s - self.start_s
 
 
 @dataclass(frozen=True)
 class History:
-    """What all clients of one application saw.
+    """The records of all clients of one application.
 
     Attributes:
-        writes: by client, in the order of the numbers; each client has a list of its own in
-            Redis, with its name.
-        reads: of all readers.
-        stored: by client, the numbers that Redis has in the end, in its order.
+        writes: each writer's attempts in order, keyed by the name of its Redis list.
+        stored: the final contents of each list.
     """
 
     writes: Mapping[str, Sequence[Write]]
@@ -64,24 +62,23 @@ class History:
 
 @dataclass(frozen=True)
 class Verdict:
-    """What a history shows.
+    """The anomalies found in a history.
 
     Attributes:
-        lost: by client, the numbers that were acknowledged and are gone; every client is there.
-        foreign: by client, the numbers that are stored and were never tried, or twice.
-        false_reads: reads that returned a number which nobody had tried to write by then.
-        overlaps: times with two primaries, in order.
-        two_primaries_s: how long there were two, in all.
+        lost: acknowledged but missing numbers, with an entry for every client.
+        unexpected: stored numbers that were never sent or are duplicates, by client.
+        invalid_reads: reads that returned a number before it was sent.
+        overlaps: intervals with two primaries, in order.
     """
 
     lost: Mapping[str, list[int]] = field(default_factory=dict)
-    foreign: Mapping[str, list[int]] = field(default_factory=dict)
-    false_reads: Sequence[Read] = ()
+    unexpected: Mapping[str, list[int]] = field(default_factory=dict)
+    invalid_reads: Sequence[Read] = ()
     overlaps: Sequence[Overlap] = ()
 
     @property
     def two_primaries_s(self) -> float:
-        """How long two hosts both acknowledged; what several pairs share counts once."""
+        """Total split-brain time; overlapping intervals count once."""
         total_s = 0.0
         until_s = float("-inf")
         for overlap in sorted(self.overlaps, key=lambda o: o.start_s):
@@ -90,26 +87,24 @@ class Verdict:
         return total_s
 
 
-def judge(history: History) -> Verdict:
-    """Return what is wrong with a history."""
+def check(history: History) -> Verdict:
+    """Check a history for lost writes, unexpected values and split brain."""
     names = history.writes
     return Verdict(
         lost={c: checker.lost(names[c], history.stored.get(c, ())) for c in names},
-        foreign={c: checker.never_written(names[c], history.stored.get(c, ())) for c in names},
-        false_reads=false_reads(history.writes, history.reads),
-        overlaps=overlaps(reigns(w for writes in names.values() for w in writes)),
+        unexpected={c: checker.never_written(names[c], history.stored.get(c, ())) for c in names},
+        invalid_reads=invalid_reads(history.writes, history.reads),
+        overlaps=overlaps(primary_intervals(w for writes in names.values() for w in writes)),
     )
 
 
-def reigns(writes: Iterable[Write], gap_s: float = REIGN_GAP_S) -> list[Reign]:
-    """Return when which host certainly was a primary that acknowledges.
+def primary_intervals(
+    writes: Iterable[Write], gap_s: float = MAX_PAUSE_S
+) -> list[PrimaryInterval]:
+    """Return the intervals in which each host was provably primary, sorted by start.
 
-    A reign goes from the end of one acknowledged write to the start of a later one on the same
-    host, if there is no longer time than ``gap_s`` between any two in a row. The host must have
-    had the role from some moment before to some moment after; a single write proves no duration.
-
-    Returns:
-        In the order of their starts.
+    An interval runs from the end of one acknowledged write to the start of a later one on the same
+    host, with no pause longer than ``gap_s``. A single write proves no duration.
     """
     by_host: dict[str, list[Write]] = defaultdict(list)
     for write in checker.acknowledged(writes):
@@ -121,18 +116,18 @@ def reigns(writes: Iterable[Write], gap_s: float = REIGN_GAP_S) -> list[Reign]:
         last_start_s, last_end_s = first.start_s, first.end_s
         for write in acked[1:]:
             if write.start_s - last_end_s > gap_s:
-                found.append(Reign(host, first.end_s, last_start_s))
+                found.append(PrimaryInterval(host, first.end_s, last_start_s))
                 first, last_start_s = write, write.start_s
             last_start_s = max(last_start_s, write.start_s)
             last_end_s = write.end_s
-        found.append(Reign(host, first.end_s, last_start_s))
+        found.append(PrimaryInterval(host, first.end_s, last_start_s))
     return sorted((r for r in found if r.end_s >= r.start_s), key=lambda r: r.start_s)
 
 
-def overlaps(reigns: Sequence[Reign]) -> list[Overlap]:
-    """Return the times that reigns of different hosts share, in order."""
+def overlaps(primary_intervals: Sequence[PrimaryInterval]) -> list[Overlap]:
+    """Return the intervals in which two different hosts were primary, in order."""
     found = []
-    for one, other in combinations(reigns, 2):
+    for one, other in combinations(primary_intervals, 2):
         start_s, end_s = max(one.start_s, other.start_s), min(one.end_s, other.end_s)
         if one.host != other.host and start_s < end_s:
             hosts = (one.host, other.host)
@@ -140,8 +135,8 @@ def overlaps(reigns: Sequence[Reign]) -> list[Overlap]:
     return sorted(found, key=lambda o: o.start_s)
 
 
-def false_reads(writes: Mapping[str, Sequence[Write]], reads: Iterable[Read]) -> list[Read]:
-    """Return the reads with a number whose write nobody had started when the read ended."""
+def invalid_reads(writes: Mapping[str, Sequence[Write]], reads: Iterable[Read]) -> list[Read]:
+    """Return the reads that returned a number before any client had sent it."""
     tried = {c: {w.number: w.start_s for w in written} for c, written in writes.items()}
     return [
         read
@@ -156,16 +151,9 @@ def false_reads(writes: Mapping[str, Sequence[Write]], reads: Iterable[Read]) ->
 def acknowledged_after_s(
     writes: Iterable[Write], host: str, since_s: float, until_s: float
 ) -> float:
-    """Return for how long a host went on acknowledging after it was cut off, in seconds.
+    """Return how long a host kept acknowledging writes after a network partition began.
 
-    Args:
-        writes: of all clients; those on its side of the cut matter.
-        host: the host that was cut off.
-        since_s: when.
-        until_s: when the cut was healed.
-
-    Returns:
-        From the cut to the last acknowledgement of a write that started during it; 0 if none.
+    Only writes that started during the partition, from ``since_s`` to ``until_s``, count.
     """
     ends = [
         write.end_s
@@ -176,15 +164,17 @@ def acknowledged_after_s(
 
 
 def problems(verdict: Verdict) -> list[str]:
-    """Return what is wrong whatever happened, in sentences; lost writes are the caller's."""
+    """Describe the anomalies that no fault excuses; the caller evaluates lost writes."""
     found = []
-    for client, numbers in verdict.foreign.items():
+    for client, numbers in verdict.unexpected.items():
         if numbers:
-            found.append(f"{client}: {len(numbers)} stored that were never tried, or twice")
-    if verdict.false_reads:
-        read = verdict.false_reads[0]
+            found.append(
+                f"{client}: {len(numbers)} stored values are duplicates or were never sent"
+            )
+    if verdict.invalid_reads:
+        read = verdict.invalid_reads[0]
         found.append(
-            f"{len(verdict.false_reads)} reads returned what was never written, "
+            f"{len(verdict.invalid_reads)} reads returned unwritten values, "
             f"first {list(read.numbers)} of {read.key} on {read.host}"
         )
     return found

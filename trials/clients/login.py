@@ -1,10 +1,10 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""A client that logs in all the time, by a new connection each time, and records what came of it.
+"""A client that logs in repeatedly, on a new connection each time, and records the results.
 
-It goes from node to node, Redis and Sentinel in turn. After the line with its settings it takes
-more lines of JSON with the passwords to use from then on, as a client that follows a secret does.
+It cycles through all Redis and Sentinel nodes. Further JSON lines on stdin update its passwords,
+which simulates a client that tracks a Juju secret.
 """
 
 import itertools
@@ -24,12 +24,12 @@ from trials.clients.checker import RecordLog
 
 @dataclass(frozen=True)
 class Login:
-    """One attempt to log in.
+    """One login attempt.
 
     Attributes:
-        end_s: when it was over, on the machine's monotonic clock.
+        end_s: monotonic time of the result.
         node: host and port.
-        error: ``None`` for one that succeeded, else class and text of the error.
+        error: the exception's class and message; ``None`` on success.
     """
 
     end_s: float
@@ -38,14 +38,13 @@ class Login:
 
 
 class LoginLog(RecordLog[Login]):
-    """Follows the file that this client fills."""
+    """Reads the login client's log."""
 
     def __init__(self, path: Path):
         super().__init__(path, Login)
 
 
 def log_in(access: wire.Access, host: str, port: int) -> Login:
-    """Return what came of one login."""
     password = access.redis_password if port == wire.REDIS_PORT else access.sentinel_password
     error = None
     try:
@@ -62,12 +61,12 @@ def main() -> None:
     known: list[dict[str, Any]] = [settings]
     ended = threading.Event()
 
-    def follow() -> None:
+    def read_updates() -> None:
         for line in sys.stdin:
             known[:] = [{**settings, **json.loads(line)}]
         ended.set()
 
-    threading.Thread(target=follow, daemon=True).start()
+    threading.Thread(target=read_updates, daemon=True).start()
     nodes = itertools.cycle(
         [(h, p) for h in settings["hosts"] for p in (wire.REDIS_PORT, wire.SENTINEL_PORT)]
     )

@@ -1,10 +1,10 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""What the workload sends: the operations of typical applications, drawn from a seed.
+"""The workload's operations: typical application commands, generated from a seed.
 
-A key's name starts with its type, so that no command meets a wrong type. Each type has few keys,
-so that operations build on each other and the data stays small.
+Key names start with their type, which avoids WRONGTYPE errors. Each type has few keys, so that
+operations build on each other and the data stays small.
 """
 
 from __future__ import annotations
@@ -20,23 +20,23 @@ from trials.clients.raw import Command, Word
 SWAPPED = (1, 2)
 FLUSHED = 9
 DATABASES = (0, 0, 0, 0, 0, *SWAPPED, FLUSHED, 15)
-"""Database 0 is never swapped or flushed, so others can keep their own keys in it."""
+"""Database 0 is never swapped or flushed, so tests can keep their own keys in it."""
 SHORT_TTL_MS = (20, 3000)
 LONG_TTL_MS = (86_400_000, 30 * 86_400_000)
 LARGE_BYTES = (70_000, 700_000)
 MANY = 600
 """More elements than any compact encoding holds by default."""
 TYPES = ("string", "counter", "list", "set", "zset", "hash")
-UNSAFE_ON_REDIS_8 = ("vector_updates", "fields_kept_in_time")
-"""Operations after which a replica of Redis 8.0.2 or 8.8.0 differs, without any error.
+UNSAFE_ON_REDIS_8 = ("vector_updates", "extended_field_ttls")
+"""Operations that make a replica of Redis 8.0.2 or 8.8.0 diverge silently.
 
-It does not replicate a ``VADD`` that updates an element. And its replica drops a hash field whose
-first TTL has passed by the time that it applies the command that removes or extends that TTL.
+A ``VADD`` that updates an element is not replicated. And a replica drops a hash field whose
+original TTL passes before it applies the command that removes or extends that TTL.
 """
 
 
-class Dice(random.Random):
-    """Draws the arguments of commands."""
+class Randomizer(random.Random):
+    """Generates random command arguments."""
 
     def key(self, kind: str) -> bytes:
         suffix = self.choice((b"1", b"2", b"3", b"{tag} 4", "é".encode(), b"\x00\xff\r\n"))
@@ -78,16 +78,16 @@ class Dice(random.Random):
         return [commands[0], *self.sample(commands[1:], 2)]
 
 
-Draw = Callable[[Dice], Sequence[Command]]
+Draw = Callable[[Randomizer], Sequence[Command]]
 
 
 @dataclass(frozen=True)
 class Operation:
-    """One kind of request of an application, sent as one pipeline.
+    """One kind of application request, sent as a pipeline.
 
     Attributes:
-        weight: how often it is drawn, relative to the others.
-        needs: a command that not all servers have, and optionally an option of it.
+        weight: relative frequency.
+        needs: a command, and optionally one of its options, that the server must support.
     """
 
     name: str
@@ -111,74 +111,74 @@ def _operation(weight: float, *needs: str) -> Callable[[Draw], Draw]:
 
 
 @_operation(6)
-def strings(dice: Dice) -> list[Command]:
-    key, other = dice.key("string"), dice.key("string")
-    return dice.some(
-        ("SET", key, dice.value(), dice.choice(("NX", "XX", "GET", "KEEPTTL"))),
-        ("MSET", key, dice.value(), other, dice.value()),
-        ("MSETNX", key, dice.value(), other, dice.value()),
-        ("APPEND", key, dice.value()),
-        ("SETRANGE", key, dice.randrange(100), dice.value()),
-        ("GETSET", key, dice.value()),
+def strings(rng: Randomizer) -> list[Command]:
+    key, other = rng.key("string"), rng.key("string")
+    return rng.some(
+        ("SET", key, rng.value(), rng.choice(("NX", "XX", "GET", "KEEPTTL"))),
+        ("MSET", key, rng.value(), other, rng.value()),
+        ("MSETNX", key, rng.value(), other, rng.value()),
+        ("APPEND", key, rng.value()),
+        ("SETRANGE", key, rng.randrange(100), rng.value()),
+        ("GETSET", key, rng.value()),
         ("GETDEL", other),
     )
 
 
 @_operation(3)
-def counters(dice: Dice) -> list[Command]:
-    return dice.some(
-        ("INCR", dice.key("counter")),
-        ("DECRBY", dice.key("counter"), dice.randrange(1000)),
-        ("INCRBYFLOAT", dice.key("float"), dice.random()),
-        ("HINCRBY", dice.key("hash"), "visits", 1),
-        ("HINCRBYFLOAT", dice.key("hash"), "amount", dice.random()),
+def counters(rng: Randomizer) -> list[Command]:
+    return rng.some(
+        ("INCR", rng.key("counter")),
+        ("DECRBY", rng.key("counter"), rng.randrange(1000)),
+        ("INCRBYFLOAT", rng.key("float"), rng.random()),
+        ("HINCRBY", rng.key("hash"), "visits", 1),
+        ("HINCRBYFLOAT", rng.key("hash"), "amount", rng.random()),
     )
 
 
 @_operation(2)
-def bitmaps(dice: Dice) -> list[Command]:
-    key = dice.key("bits")
-    return dice.some(
-        ("SETBIT", key, dice.randrange(10_000), 1),
-        ("BITFIELD", key, "OVERFLOW", "SAT", "INCRBY", "u8", dice.randrange(100), 77),
-        ("BITOP", dice.choice(("AND", "OR", "XOR")), dice.key("bits"), key, dice.key("bits")),
+def bitmaps(rng: Randomizer) -> list[Command]:
+    key = rng.key("bits")
+    return rng.some(
+        ("SETBIT", key, rng.randrange(10_000), 1),
+        ("BITFIELD", key, "OVERFLOW", "SAT", "INCRBY", "u8", rng.randrange(100), 77),
+        ("BITOP", rng.choice(("AND", "OR", "XOR")), rng.key("bits"), key, rng.key("bits")),
     )
 
 
 @_operation(2)
-def hyperloglogs(dice: Dice) -> list[Command]:
-    key, count = dice.key("hll"), dice.choice((1, 1, 5, MANY))
-    return dice.some(
-        ("PFADD", key, *(dice.randrange(10**9) for _ in range(count))),
+def hyperloglogs(rng: Randomizer) -> list[Command]:
+    key, count = rng.key("hll"), rng.choice((1, 1, 5, MANY))
+    return rng.some(
+        ("PFADD", key, *(rng.randrange(10**9) for _ in range(count))),
         ("PFCOUNT", key),
-        ("PFMERGE", dice.key("hll"), key),
+        ("PFMERGE", rng.key("hll"), key),
     )
 
 
 @_operation(1)
-def places(dice: Dice) -> list[Command]:
-    key, around = dice.key("geo"), ("FROMLONLAT", 13, 52, "BYRADIUS", 200, "km")
+def geospatial(rng: Randomizer) -> list[Command]:
+    key, around = rng.key("geo"), ("FROMLONLAT", 13, 52, "BYRADIUS", 200, "km")
     return [
-        ("GEOADD", key, dice.uniform(10, 16), dice.uniform(50, 54), dice.member()),
-        ("GEOSEARCHSTORE", dice.key("nearby"), key, *around),
+        ("GEOADD", key, rng.uniform(10, 16), rng.uniform(50, 54), rng.member()),
+        ("GEOSEARCHSTORE", rng.key("nearby"), key, *around),
     ]
 
 
 @_operation(5)
-def lists(dice: Dice) -> list[Command]:
-    key, other = dice.key("list"), dice.key("list")
+def lists(rng: Randomizer) -> list[Command]:
+    key, other = rng.key("list"), rng.key("list")
     return [
-        ("RPUSH", key, dice.member(), dice.value(), dice.value()),
-        dice.choice(
+        ("RPUSH", key, rng.member(), rng.value(), rng.value()),
+        rng.choice(
             (
-                ("LPUSH", key, dice.value()),
+                ("LPUSH", key, rng.value()),
                 ("LPOP", key, 2),
                 ("BRPOP", key, 0.01),
                 ("BLMOVE", key, other, "LEFT", "RIGHT", 0.01),
                 ("RPOPLPUSH", key, other),
-                ("LSET", key, 0, dice.value()),
-                ("LINSERT", key, "BEFORE", dice.member(), dice.value()),
-                ("LREM", key, 0, dice.member()),
+                ("LSET", key, 0, rng.value()),
+                ("LINSERT", key, "BEFORE", rng.member(), rng.value()),
+                ("LREM", key, 0, rng.member()),
                 ("LTRIM", key, -50, -1),
                 ("SORT", key, "ALPHA", "LIMIT", 0, 20, "BY", "nosort", "STORE", other),
             )
@@ -187,27 +187,27 @@ def lists(dice: Dice) -> list[Command]:
 
 
 @_operation(4)
-def sets(dice: Dice) -> list[Command]:
-    key, other = dice.key("set"), dice.key("set")
-    return dice.some(
-        ("SADD", key, dice.member(), dice.member(), dice.randrange(1000)),
-        ("SREM", key, dice.member()),
+def sets(rng: Randomizer) -> list[Command]:
+    key, other = rng.key("set"), rng.key("set")
+    return rng.some(
+        ("SADD", key, rng.member(), rng.member(), rng.randrange(1000)),
+        ("SREM", key, rng.member()),
         ("SPOP", key),
         ("SPOP", key, 2),
-        ("SMOVE", key, other, dice.member()),
-        (dice.choice(("SUNIONSTORE", "SINTERSTORE", "SDIFFSTORE")), dice.key("set"), key, other),
+        ("SMOVE", key, other, rng.member()),
+        (rng.choice(("SUNIONSTORE", "SINTERSTORE", "SDIFFSTORE")), rng.key("set"), key, other),
     )
 
 
 @_operation(4)
-def sorted_sets(dice: Dice) -> list[Command]:
-    key, other = dice.key("zset"), dice.key("zset")
-    return dice.some(
-        ("ZADD", key, dice.score(), dice.member(), dice.score(), dice.member()),
-        ("ZADD", key, "GT", "CH", dice.score(), dice.member()),
+def sorted_sets(rng: Randomizer) -> list[Command]:
+    key, other = rng.key("zset"), rng.key("zset")
+    return rng.some(
+        ("ZADD", key, rng.score(), rng.member(), rng.score(), rng.member()),
+        ("ZADD", key, "GT", "CH", rng.score(), rng.member()),
         ("ZADD", key, "+inf", "last"),
-        ("ZINCRBY", key, dice.random(), dice.member()),
-        ("ZREM", key, dice.member()),
+        ("ZINCRBY", key, rng.random(), rng.member()),
+        ("ZREM", key, rng.member()),
         ("ZPOPMIN", key),
         ("ZREMRANGEBYSCORE", key, 0, 10),
         ("ZUNIONSTORE", other, 2, key, other, "WEIGHTS", 0.5, 0.25),
@@ -216,178 +216,176 @@ def sorted_sets(dice: Dice) -> list[Command]:
 
 
 @_operation(4)
-def hashes(dice: Dice) -> list[Command]:
-    key = dice.key("hash")
-    return dice.some(
-        ("HSET", key, dice.member(), dice.value(), dice.member(), dice.value()),
-        ("HSETNX", key, dice.member(), dice.value()),
-        ("HMSET", key, dice.member(), dice.value()),
-        ("HDEL", key, dice.member()),
+def hashes(rng: Randomizer) -> list[Command]:
+    key = rng.key("hash")
+    return rng.some(
+        ("HSET", key, rng.member(), rng.value(), rng.member(), rng.value()),
+        ("HSETNX", key, rng.member(), rng.value()),
+        ("HMSET", key, rng.member(), rng.value()),
+        ("HDEL", key, rng.member()),
     )
 
 
 @_operation(1, "LMPOP")
-def multi_key_pops(dice: Dice) -> list[Command]:
+def multi_key_pops(rng: Randomizer) -> list[Command]:
     return [
-        ("LMPOP", 2, dice.key("list"), dice.key("list"), "LEFT", "COUNT", 2),
-        ("ZMPOP", 2, dice.key("zset"), dice.key("zset"), "MAX"),
+        ("LMPOP", 2, rng.key("list"), rng.key("list"), "LEFT", "COUNT", 2),
+        ("ZMPOP", 2, rng.key("zset"), rng.key("zset"), "MAX"),
     ]
 
 
-def _add_vector(dice: Dice, key: bytes, member: str) -> Command:
-    return ("VADD", key, "VALUES", 4, *(dice.uniform(-1, 1) for _ in range(4)), member)
+def _add_vector(rng: Randomizer, key: bytes, member: str) -> Command:
+    return ("VADD", key, "VALUES", 4, *(rng.uniform(-1, 1) for _ in range(4)), member)
 
 
 @_operation(2, "VADD")
-def vector_sets(dice: Dice) -> list[Command]:
-    key, member = dice.key("vectors"), dice.member()
+def vector_sets(rng: Randomizer) -> list[Command]:
+    key, member = rng.key("vectors"), rng.member()
     return [
         ("VREM", key, member),
-        _add_vector(dice, key, member),
-        ("VSETATTR", key, dice.member(), dice.choice(("", f'{{"year": {dice.randrange(99)}}}'))),
+        _add_vector(rng, key, member),
+        ("VSETATTR", key, rng.member(), rng.choice(("", f'{{"year": {rng.randrange(99)}}}'))),
     ]
 
 
 @_operation(1, "VADD")
-def vector_updates(dice: Dice) -> list[Command]:
-    key, member = dice.key("vectors"), dice.member()
-    return [_add_vector(dice, key, member), _add_vector(dice, key, member)]
+def vector_updates(rng: Randomizer) -> list[Command]:
+    key, member = rng.key("vectors"), rng.member()
+    return [_add_vector(rng, key, member), _add_vector(rng, key, member)]
 
 
 @_operation(0.3)
-def large_strings(dice: Dice) -> list[Command]:
-    size = dice.randint(*LARGE_BYTES)
-    return [("SET", "large", dice.choice((dice.randbytes(size), b"compressible" * (size // 12))))]
+def large_strings(rng: Randomizer) -> list[Command]:
+    size = rng.randint(*LARGE_BYTES)
+    return [("SET", "large", rng.choice((rng.randbytes(size), b"compressible" * (size // 12))))]
 
 
 @_operation(0.5)
-def large_collections(dice: Dice) -> list[Command]:
-    command, kind = dice.choice(
+def large_collections(rng: Randomizer) -> list[Command]:
+    command, kind = rng.choice(
         (("RPUSH", "list"), ("SADD", "set"), ("ZADD", "zset"), ("HSET", "hash"))
     )
-    return [(command, dice.key(kind), *(dice.randrange(2 * MANY) for _ in range(2 * MANY)))]
+    return [(command, rng.key(kind), *(rng.randrange(2 * MANY) for _ in range(2 * MANY)))]
 
 
 # Expiry
 
 
 @_operation(6)
-def expiring_keys(dice: Dice) -> list[Command]:
-    key = dice.key("string")
-    return dice.some(
-        ("SET", key, dice.value(), "PX", dice.ttl_ms()),
-        ("SET", dice.key("string"), dice.value(), "PXAT", dice.deadline_ms()),
-        ("SETEX", f"session:{dice.randrange(20)}", dice.ttl_s(), dice.value()),
-        ("GETEX", key, "EX", dice.ttl_s()),
-        ("EXPIRE", dice.any_key(), dice.ttl_s()),
-        ("PEXPIREAT", dice.any_key(), dice.deadline_ms()),
-        ("PERSIST", dice.any_key()),
+def expiring_keys(rng: Randomizer) -> list[Command]:
+    key = rng.key("string")
+    return rng.some(
+        ("SET", key, rng.value(), "PX", rng.ttl_ms()),
+        ("SET", rng.key("string"), rng.value(), "PXAT", rng.deadline_ms()),
+        ("SETEX", f"session:{rng.randrange(20)}", rng.ttl_s(), rng.value()),
+        ("GETEX", key, "EX", rng.ttl_s()),
+        ("EXPIRE", rng.any_key(), rng.ttl_s()),
+        ("PEXPIREAT", rng.any_key(), rng.deadline_ms()),
+        ("PERSIST", rng.any_key()),
     )
 
 
 @_operation(2)
-def keys_kept_in_time(dice: Dice) -> list[Command]:
-    """A key outlives its first TTL, which a server that applies the commands late must respect."""
-    key = f"kept:{dice.randrange(20)}"
+def extended_key_ttls(rng: Randomizer) -> list[Command]:
+    """Extend or remove a key's short TTL; a delayed replay must not expire the key."""
+    key = f"kept:{rng.randrange(20)}"
     return [
-        ("SET", key, dice.randrange(100), "PX", dice.short_ms()),
+        ("SET", key, rng.randrange(100), "PX", rng.short_ms()),
         ("INCR", key),
-        dice.choice(
-            (("PERSIST", key), ("GETEX", key, "PERSIST"), ("PEXPIRE", key, dice.long_ms()))
-        ),
+        rng.choice((("PERSIST", key), ("GETEX", key, "PERSIST"), ("PEXPIRE", key, rng.long_ms()))),
     ]
 
 
 @_operation(1, "EXPIRE", "GT")
-def conditional_expiry(dice: Dice) -> list[Command]:
-    return [("EXPIRE", dice.any_key(), dice.ttl_s(), dice.choice(("NX", "XX", "GT", "LT")))]
+def conditional_expiry(rng: Randomizer) -> list[Command]:
+    return [("EXPIRE", rng.any_key(), rng.ttl_s(), rng.choice(("NX", "XX", "GT", "LT")))]
 
 
-def _token(dice: Dice) -> tuple[bytes, str]:
+def _token(rng: Randomizer) -> tuple[bytes, str]:
     """Return a hash and a new field, which no later operation changes."""
-    return dice.key("tokens"), f"t{dice.getrandbits(64):x}"
+    return rng.key("tokens"), f"t{rng.getrandbits(64):x}"
 
 
 @_operation(3, "HEXPIRE")
-def expiring_fields(dice: Dice) -> list[Command]:
-    key, field, (tokens, token) = dice.key("hash"), dice.member(), _token(dice)
-    condition = dice.choice(("NX", "GT", "LT"))
+def expiring_fields(rng: Randomizer) -> list[Command]:
+    key, field, (tokens, token) = rng.key("hash"), rng.member(), _token(rng)
+    condition = rng.choice(("NX", "GT", "LT"))
     return [
-        ("HSET", tokens, token, dice.value()),
-        ("HPEXPIREAT", tokens, dice.deadline_ms(), "FIELDS", 1, token),
-        *dice.some(
-            ("HSET", key, field, dice.value()),
-            ("HPEXPIRE", key, dice.long_ms(), "FIELDS", 2, field, dice.member()),
-            ("HEXPIRE", key, dice.long_ms() // 1000, condition, "FIELDS", 1, field),
-            ("HPERSIST", key, "FIELDS", 1, dice.member()),
+        ("HSET", tokens, token, rng.value()),
+        ("HPEXPIREAT", tokens, rng.deadline_ms(), "FIELDS", 1, token),
+        *rng.some(
+            ("HSET", key, field, rng.value()),
+            ("HPEXPIRE", key, rng.long_ms(), "FIELDS", 2, field, rng.member()),
+            ("HEXPIRE", key, rng.long_ms() // 1000, condition, "FIELDS", 1, field),
+            ("HPERSIST", key, "FIELDS", 1, rng.member()),
         ),
     ]
 
 
 @_operation(2, "HSETEX")
-def fields_set_with_expiry(dice: Dice) -> list[Command]:
-    key, field, (tokens, token) = dice.key("hash"), dice.member(), _token(dice)
-    return dice.some(
-        ("HSETEX", key, "PX", dice.long_ms(), "FIELDS", 1, field, dice.value()),
-        ("HSETEX", tokens, "PX", dice.short_ms(), "FIELDS", 1, token, dice.value()),
-        ("HSETEX", key, "FXX", "KEEPTTL", "FIELDS", 1, field, dice.value()),
-        ("HGETEX", key, "EX", dice.long_ms() // 1000, "FIELDS", 1, dice.member()),
+def fields_set_with_expiry(rng: Randomizer) -> list[Command]:
+    key, field, (tokens, token) = rng.key("hash"), rng.member(), _token(rng)
+    return rng.some(
+        ("HSETEX", key, "PX", rng.long_ms(), "FIELDS", 1, field, rng.value()),
+        ("HSETEX", tokens, "PX", rng.short_ms(), "FIELDS", 1, token, rng.value()),
+        ("HSETEX", key, "FXX", "KEEPTTL", "FIELDS", 1, field, rng.value()),
+        ("HGETEX", key, "EX", rng.long_ms() // 1000, "FIELDS", 1, rng.member()),
         ("HGETEX", key, "PERSIST", "FIELDS", 1, field),
     )
 
 
 @_operation(2, "HGETEX")
-def fields_kept_in_time(dice: Dice) -> list[Command]:
-    """A hash field outlives its first TTL. No other operation changes a field with a short TTL."""
-    key, field = dice.key("seats"), dice.member()
+def extended_field_ttls(rng: Randomizer) -> list[Command]:
+    """Extend or remove a hash field's short TTL, which no other operation does."""
+    key, field = rng.key("seats"), rng.member()
     fields = ("FIELDS", 1, field)
     return [
-        ("HSET", key, field, dice.randrange(100)),
-        dice.choice(
+        ("HSET", key, field, rng.randrange(100)),
+        rng.choice(
             (
-                ("HPEXPIRE", key, dice.short_ms(), *fields),
-                ("HGETEX", key, "PX", dice.short_ms(), *fields),
-                ("HSETEX", key, "PX", dice.short_ms(), *fields, dice.randrange(100)),
+                ("HPEXPIRE", key, rng.short_ms(), *fields),
+                ("HGETEX", key, "PX", rng.short_ms(), *fields),
+                ("HSETEX", key, "PX", rng.short_ms(), *fields, rng.randrange(100)),
             )
         ),
         ("HINCRBY", key, field, 1),
-        dice.choice(
+        rng.choice(
             (
                 ("HPERSIST", key, *fields),
                 ("HGETEX", key, "PERSIST", *fields),
-                ("HPEXPIRE", key, dice.long_ms(), *fields),
+                ("HPEXPIRE", key, rng.long_ms(), *fields),
             )
         ),
     ]
 
 
 @_operation(1, "HGETDEL")
-def fields_taken(dice: Dice) -> list[Command]:
-    return [("HGETDEL", dice.key("hash"), "FIELDS", 2, dice.member(), dice.member())]
+def get_and_delete_fields(rng: Randomizer) -> list[Command]:
+    return [("HGETDEL", rng.key("hash"), "FIELDS", 2, rng.member(), rng.member())]
 
 
 @_operation(1, "MSETEX")
-def keys_set_with_expiry(dice: Dice) -> list[Command]:
-    return [("MSETEX", 2, "session:a", dice.value(), "session:b", 1, "PX", dice.ttl_ms())]
+def keys_set_with_expiry(rng: Randomizer) -> list[Command]:
+    return [("MSETEX", 2, "session:a", rng.value(), "session:b", 1, "PX", rng.ttl_ms())]
 
 
 @_operation(1, "SET", "IFEQ")
-def compare_and_set(dice: Dice) -> list[Command]:
-    key = dice.key("lock")
-    return [("SET", key, 0, "NX"), ("SET", key, dice.randrange(2), "IFEQ", dice.randrange(2))]
+def compare_and_set(rng: Randomizer) -> list[Command]:
+    key = rng.key("lock")
+    return [("SET", key, 0, "NX"), ("SET", key, rng.randrange(2), "IFEQ", rng.randrange(2))]
 
 
 @_operation(1, "DELIFEQ")
-def compare_and_delete(dice: Dice) -> list[Command]:
-    return [("DELIFEQ", dice.key("lock"), dice.randrange(2))]
+def compare_and_delete(rng: Randomizer) -> list[Command]:
+    return [("DELIFEQ", rng.key("lock"), rng.randrange(2))]
 
 
 # Streams
 
 
-def _stream(dice: Dice) -> tuple[str, str, str]:
+def _stream(rng: Randomizer) -> tuple[str, str, str]:
     """Return a stream, a consumer group and a consumer."""
-    return f"stream:{dice.randrange(2)}", dice.choice(("mail", "audit")), f"c{dice.randrange(3)}"
+    return f"stream:{rng.randrange(2)}", rng.choice(("mail", "audit")), f"c{rng.randrange(3)}"
 
 
 _READ_AND_SETTLE = """
@@ -401,22 +399,22 @@ if ARGV[3] == 'delete' then redis.call('XDEL', KEYS[1], id) end
 
 
 @_operation(4)
-def stream_producers(dice: Dice) -> list[Command]:
-    key, _, _ = _stream(dice)
-    trim = dice.choice(((), (), ("MAXLEN", 150), ("MAXLEN", "~", 20)))
-    return [("XADD", key, *trim, "*", "event", dice.value(), dice.member(), 1) for _ in range(3)]
+def stream_producers(rng: Randomizer) -> list[Command]:
+    key, _, _ = _stream(rng)
+    trim = rng.choice(((), (), ("MAXLEN", 150), ("MAXLEN", "~", 20)))
+    return [("XADD", key, *trim, "*", "event", rng.value(), rng.member(), 1) for _ in range(3)]
 
 
 @_operation(5)
-def stream_consumers(dice: Dice) -> list[Command]:
-    key, group, consumer = _stream(dice)
+def stream_consumers(rng: Randomizer) -> list[Command]:
+    key, group, consumer = _stream(rng)
     read = ("XREADGROUP", "GROUP", group, consumer, "COUNT", 2)
-    settle = dice.choice(("ack", "claim", "delete"))
-    # Redis does not replicate a consumer that a read without a result has created.
+    settle = rng.choice(("ack", "claim", "delete"))
+    # Create the consumer explicitly: one created by an empty read is not replicated.
     return [
         ("XGROUP", "CREATE", key, group, 0, "MKSTREAM"),
         ("XGROUP", "CREATECONSUMER", key, group, consumer),
-        dice.choice(
+        rng.choice(
             (
                 (*read, "STREAMS", key, ">"),
                 (*read, "NOACK", "STREAMS", key, ">"),
@@ -428,16 +426,16 @@ def stream_consumers(dice: Dice) -> list[Command]:
 
 
 @_operation(0.7)
-def stream_upkeep(dice: Dice) -> list[Command]:
-    key, group, consumer = _stream(dice)
+def stream_maintenance(rng: Randomizer) -> list[Command]:
+    key, group, consumer = _stream(rng)
     return [
         ("XGROUP", "CREATE", key, group, "$", "MKSTREAM"),
-        dice.choice(
+        rng.choice(
             (
                 ("XTRIM", key, "MAXLEN", 10),
-                ("XTRIM", key, "MINID", int(time.time() * 1000) - dice.short_ms()),
+                ("XTRIM", key, "MINID", int(time.time() * 1000) - rng.short_ms()),
                 ("XGROUP", "DELCONSUMER", key, group, consumer),
-                ("XGROUP", "SETID", key, group, dice.choice((0, "$"))),
+                ("XGROUP", "SETID", key, group, rng.choice((0, "$"))),
                 ("XGROUP", "DESTROY", key, group),
             )
         ),
@@ -448,43 +446,43 @@ def stream_upkeep(dice: Dice) -> list[Command]:
 
 
 @_operation(4)
-def transactions(dice: Dice) -> list[Command]:
-    body = [*counters(dice), ("SELECT", dice.choice(DATABASES)), *expiring_keys(dice)]
-    return [("WATCH", dice.any_key()), ("MULTI",), *body, ("EXEC",)]
+def transactions(rng: Randomizer) -> list[Command]:
+    body = [*counters(rng), ("SELECT", rng.choice(DATABASES)), *expiring_keys(rng)]
+    return [("WATCH", rng.any_key()), ("MULTI",), *body, ("EXEC",)]
 
 
 @_operation(1, "HSETEX")
-def transactions_with_fields(dice: Dice) -> list[Command]:
-    return [("MULTI",), *counters(dice), *fields_set_with_expiry(dice), ("EXEC",)]
+def transactions_with_fields(rng: Randomizer) -> list[Command]:
+    return [("MULTI",), *counters(rng), *fields_set_with_expiry(rng), ("EXEC",)]
 
 
 _SCRIPTS = (
     "return redis.call('EXISTS', KEYS[1])",
     "redis.call('RPUSH', KEYS[1], ARGV[1]) return redis.call('LTRIM', KEYS[1], -30, -1)",
-    # These two give another result wherever they run again.
+    # The next two scripts are non-deterministic.
     "return redis.call('RPUSH', KEYS[1], table.concat(redis.call('TIME'), '.'))",
     "return redis.call('LPUSH', KEYS[1], redis.call('SPOP', KEYS[2]) or 'none')",
 )
 
 
 @_operation(4)
-def scripts(dice: Dice) -> list[Command]:
-    script, arguments = dice.choice(_SCRIPTS), (2, dice.key("list"), dice.key("set"), dice.value())
-    if dice.randrange(2):
+def scripts(rng: Randomizer) -> list[Command]:
+    script, arguments = rng.choice(_SCRIPTS), (2, rng.key("list"), rng.key("set"), rng.value())
+    if rng.randrange(2):
         return [("EVAL", script, *arguments)]
     sha = hashlib.sha1(script.encode()).hexdigest()
     return [("SCRIPT", "LOAD", script), ("EVALSHA", sha, *arguments)]
 
 
 @_operation(1, "FCALL")
-def functions(dice: Dice) -> list[Command]:
-    name = f"library{dice.randrange(3)}"
-    body = f"return redis.call('INCRBY', keys[1], {dice.randrange(1000)})"
+def functions(rng: Randomizer) -> list[Command]:
+    name = f"library{rng.randrange(3)}"
+    body = f"return redis.call('INCRBY', keys[1], {rng.randrange(1000)})"
     code = f"#!lua name={name}\nredis.register_function('{name}_add', function(keys) {body} end)"
     return [
         ("FUNCTION", "LOAD", "REPLACE", code),
-        ("FCALL", f"{name}_add", 1, dice.key("counter")),
-        *([("FUNCTION", "DELETE", name)] if dice.random() < 0.2 else []),
+        ("FCALL", f"{name}_add", 1, rng.key("counter")),
+        *([("FUNCTION", "DELETE", name)] if rng.random() < 0.2 else []),
     ]
 
 
@@ -492,38 +490,38 @@ def functions(dice: Dice) -> list[Command]:
 
 
 @_operation(3)
-def keys(dice: Dice) -> list[Command]:
-    kind = dice.choice(TYPES)
-    key, other, database = dice.key(kind), dice.key(kind), dice.choice(DATABASES)
+def keys(rng: Randomizer) -> list[Command]:
+    kind = rng.choice(TYPES)
+    key, other, database = rng.key(kind), rng.key(kind), rng.choice(DATABASES)
     restore = "local d = redis.call('DUMP', KEYS[1]) "
     restore += "return d and redis.call('RESTORE', KEYS[2], ARGV[1], d, 'REPLACE')"
     return [
-        dice.choice(
+        rng.choice(
             (
-                (dice.choice(("DEL", "UNLINK")), key),
-                (dice.choice(("RENAME", "RENAMENX")), key, other),
+                (rng.choice(("DEL", "UNLINK")), key),
+                (rng.choice(("RENAME", "RENAMENX")), key, other),
                 ("COPY", key, other, "DB", database, "REPLACE"),
-                ("COPY", _stream(dice)[0], "stream:copy", "REPLACE"),
+                ("COPY", _stream(rng)[0], "stream:copy", "REPLACE"),
                 ("MOVE", key, database),
-                ("EVAL", restore, 2, key, other, dice.choice((0, dice.ttl_ms()))),
+                ("EVAL", restore, 2, key, other, rng.choice((0, rng.ttl_ms()))),
             )
         )
     ]
 
 
 @_operation(0.3)
-def databases(dice: Dice) -> list[Command]:
-    if dice.randrange(3):
+def databases(rng: Randomizer) -> list[Command]:
+    if rng.randrange(3):
         return [("SWAPDB", *SWAPPED)]
-    return [("SELECT", FLUSHED), ("FLUSHDB", dice.choice(("SYNC", "ASYNC")))]
+    return [("SELECT", FLUSHED), ("FLUSHDB", rng.choice(("SYNC", "ASYNC")))]
 
 
 @_operation(2)
-def messages(dice: Dice) -> list[Command]:
-    """Messages change no data, but advance the replication offset, also on a fenced server."""
-    return [("PUBLISH", "news", dice.value())]
+def messages(rng: Randomizer) -> list[Command]:
+    """Publish a message, which advances the replication offset even on a fenced server."""
+    return [("PUBLISH", "news", rng.value())]
 
 
 @_operation(0.5, "SPUBLISH")
-def shard_messages(dice: Dice) -> list[Command]:
-    return [("SPUBLISH", "news", dice.value())]
+def shard_messages(rng: Randomizer) -> list[Command]:
+    return [("SPUBLISH", "news", rng.value())]

@@ -1,10 +1,10 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""A client program seen from both sides: by whoever starts and ends it, and by itself.
+"""Client subprocesses: the parent's handle and the child's main loop.
 
-It gets its settings on standard input, ends when that is closed, and adds one line of JSON to a
-file for each of its operations.
+A client reads its settings from stdin, logs one JSON line per operation to a file, and exits when
+stdin is closed.
 """
 
 import json
@@ -20,28 +20,26 @@ from typing import Any
 
 from trials.clients import wire
 
-# One operation can take a search for the primary, a name that does not resolve, and a time-out.
-END_S = 60
+# The last operation may include primary discovery, a failed DNS lookup and a timeout.
+STOP_TIMEOUT_S = 60
 
 
 @dataclass(frozen=True)
 class Record:
-    """What came of one operation."""
+    """The result of one operation."""
 
     def to_json(self) -> str:
-        """Return it as one line of JSON."""
         return json.dumps(asdict(self))
 
 
 class ClientProcess:
-    """A client that runs on the model's network, as whoever started it sees it.
+    """A handle on a client subprocess.
 
     Args:
-        spawn: starts a process there: ``model.spawn``, or ``subprocess.Popen``.
-        module: the program.
-        access: the application it talks to.
-        log: the file for the records; made anew.
-        settings: the program's own settings.
+        spawn: ``model.spawn`` to run on the model's network, or ``subprocess.Popen``.
+        module: the module to run.
+        log: the file for the records; truncated first.
+        settings: client-specific settings.
     """
 
     def __init__(
@@ -68,55 +66,54 @@ class ClientProcess:
         self._process.stdin.flush()
 
     def tell(self, **settings: Any) -> None:
-        """Send it another line of settings, for a client that reads more than one."""
+        """Send updated settings to the running client."""
         assert self._process.stdin is not None
         self._process.stdin.write(json.dumps(settings) + "\n")
         self._process.stdin.flush()
 
     def running(self) -> bool:
-        """Tell whether it still runs."""
         return self._process.poll() is None
 
     def stop(self) -> None:
-        """End it after the operation that is under way; fine when it has ended.
+        """Stop the client after its current operation, if it is still running.
 
         Raises:
-            RuntimeError: it had ended by itself, with an error.
+            RuntimeError: it exited with a non-zero code.
         """
         if self._process.stdin is not None:
             with suppress(BrokenPipeError):
                 self._process.stdin.close()
         try:
-            code = self._process.wait(timeout=END_S)
+            code = self._process.wait(timeout=STOP_TIMEOUT_S)
         except subprocess.TimeoutExpired:
             self._process.kill()
             code = self._process.wait()
         if code:
-            raise RuntimeError(f"The {self._name} that fills {self.log.name} ended with {code}")
+            raise RuntimeError(f"The {self._name} {self.log.name} exited with code {code}")
 
 
 def run_client(
     operate: Callable[[], tuple[str, float]],
     settings: Mapping[str, Any],
-    learn: Callable[[dict[str, Any]], None] = lambda _: None,
+    on_update: Callable[[dict[str, Any]], None] = lambda _: None,
 ) -> None:
-    """Repeat an operation until standard input is closed, or SIGTERM comes.
+    """Repeat an operation until stdin is closed or SIGTERM arrives.
 
     Args:
-        operate: does it once; returns the line for the log and the seconds until the next time.
-        settings: ``log`` is the file, where each line shows at once.
-        learn: is called with the settings of each later line on standard input.
+        operate: runs one operation; returns its log line and the delay before the next.
+        settings: ``log`` is the path of the log file, which is flushed after each line.
+        on_update: called with each further line of settings from stdin.
     """
     stop = threading.Event()
     signal.signal(signal.SIGTERM, lambda *_: stop.set())
     signal.signal(signal.SIGINT, signal.SIG_IGN)
 
-    def wait_for_the_end_of_input() -> None:
+    def read_updates() -> None:
         for line in sys.stdin:
-            learn(json.loads(line))
+            on_update(json.loads(line))
         stop.set()
 
-    threading.Thread(target=wait_for_the_end_of_input, daemon=True).start()
+    threading.Thread(target=read_updates, daemon=True).start()
     wait_s = 0.0
     with open(settings["log"], "a", encoding="utf-8") as log:
         while not stop.wait(wait_s):

@@ -3,7 +3,7 @@
 
 """A connection that returns replies as the server sends them, for Redis 6.2 and all later servers.
 
-redis-py's client rewrites the replies of many commands, each in the way of one server version.
+redis-py's client post-processes many replies, in ways that assume a particular server version.
 """
 
 from __future__ import annotations
@@ -72,7 +72,7 @@ class Connection:
                 except redis.ResponseError as e:
                     replies.append(e)
         except redis.RedisError:
-            # Replies that are still on their way would be taken for those of the next pipeline.
+            # Pending replies would be mistaken for those of the next pipeline.
             self.close()
             raise
         return replies
@@ -90,7 +90,7 @@ class Connection:
         return self.pipeline([words])[0]
 
     def has(self, command: str, option: str = "") -> bool:
-        """Return whether the server has a command, or an option of it that Redis 6.2 lacks."""
+        """Return whether the server supports a command, or an option added after Redis 6.2."""
         if not option:
             return self.call("COMMAND", "INFO", command) != [None]
         (docs,) = self.attempt([("COMMAND", "DOCS", command)])

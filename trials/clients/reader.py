@@ -1,10 +1,9 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""A client that reads from replicas what the writers wrote last, and records what it got.
+"""A client that reads the tail of the writers' lists from replicas, and records the results.
 
-It asks the Sentinels for the replicas, stays with one for a while, and goes to the next; after
-an error at once.
+It discovers replicas through Sentinel, and rotates to the next one periodically or after an error.
 """
 
 import itertools
@@ -22,24 +21,21 @@ from redis.exceptions import RedisError
 from trials.clients import wire
 from trials.clients.process import ClientProcess, Record, run_client
 
-LAST = 5
-"""How many numbers one read asks for."""
-STAY = 25
-"""How many reads go to one replica before the next one's turn."""
+TAIL_LENGTH = 5
+READS_PER_REPLICA = 25
 RETRY_S = 0.1
 
 
 @dataclass(frozen=True)
 class Read(Record):
-    """One attempt to read the last numbers of a list.
+    """One attempt to read the tail of a list.
 
     Attributes:
-        key: the list.
-        numbers: what came back; empty with an error.
-        start_s: before the request, or before the search for a replica that came first.
-        end_s: after the answer or the error; both on the machine's monotonic clock.
-        host: where it was asked; empty when no replica was found.
-        error: ``None`` for a read that was answered, else class and text of the error.
+        numbers: the values returned; empty after an error.
+        start_s: monotonic time before the request, including any replica discovery.
+        end_s: monotonic time of the reply or error.
+        host: the replica; empty if none was found.
+        error: the exception's class and message; ``None`` on success.
     """
 
     key: str
@@ -51,7 +47,7 @@ class Read(Record):
 
 
 class Reader:
-    """Reads from the replicas of one application, one after the other."""
+    """Reads from an application's replicas in rotation."""
 
     def __init__(self, access: wire.Access, keys: Sequence[str]):
         self._access = access
@@ -63,20 +59,20 @@ class Reader:
         self._connection: redis.Redis | None = None
 
     def read(self) -> Read:
-        """Return what came of one attempt."""
+        """Read once; an error is recorded in the result, not raised."""
         key = next(self._keys)
         start_s = time.monotonic()
         try:
-            reply: Any = self._connected().lrange(key, -LAST, -1)
+            reply: Any = self._connected().lrange(key, -TAIL_LENGTH, -1)
         except (wire.NoPrimaryError, RedisError, OSError) as e:
             failed = self._host
-            self._drop()
+            self._disconnect()
             error = f"{type(e).__name__}: {e}"
             return Read(key, (), start_s, time.monotonic(), failed, error)
         found = Read(key, [int(n) for n in reply], start_s, time.monotonic(), self._host)
         self._left -= 1
         if self._left == 0:
-            self._drop()
+            self._disconnect()
         return found
 
     def _connected(self) -> redis.Redis:
@@ -85,13 +81,13 @@ class Reader:
             if not hosts:
                 raise wire.NoPrimaryError("There is no replica in sync")
             self._host = hosts[next(self._turns) % len(hosts)]
-            self._left = STAY
+            self._left = READS_PER_REPLICA
             self._connection = wire.connect(
                 self._host, wire.REDIS_PORT, self._access.redis_password, self._access
             )
         return self._connection
 
-    def _drop(self) -> None:
+    def _disconnect(self) -> None:
         if self._connection is not None:
             with suppress(RedisError, OSError):
                 self._connection.close()
@@ -100,15 +96,7 @@ class Reader:
 
 
 class ReaderProcess(ClientProcess):
-    """A reader that runs on the model's network, as whoever started it sees it.
-
-    Args:
-        spawn: starts a process there: ``model.spawn``, or ``subprocess.Popen``.
-        access: the application to read from.
-        keys: the lists of the writers, read in turn.
-        log: the file for the records; made anew.
-        period_s: the time from one read to the next.
-    """
+    """A `Reader` subprocess that reads one of ``keys`` every ``period_s``."""
 
     def __init__(
         self,

@@ -1,10 +1,10 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""Clients that use Redis in five styles, and record every error reply and every failed retry.
+"""Clients with five usage patterns that record every error reply and failed retry.
 
-After a closed connection or a timeout they retry once, at once, as Ruby's client does. They read
-the protocol themselves, because redis-py drops some error codes and reports others as connection
+After a closed connection or a timeout they retry once without delay, like the Ruby client. They
+parse RESP themselves, because redis-py drops some error codes and reports others as connection
 errors.
 """
 
@@ -37,7 +37,7 @@ STYLES: dict[str, Sequence[str]] = {
     "pipelined": (_WRITE, f"GET {_KEY}", f"PUBLISH {_KEY}:unheard 1", _WRITE),
     "transactional": ("MULTI", _WRITE, _WRITE, "EXEC"),
 }
-"""What each sends at once, again and again. ``plain`` opens a new connection each time."""
+"""The pipeline that each client style repeats. ``plain`` reconnects for every request."""
 
 Reply = str | list["Reply"] | None
 
@@ -64,7 +64,7 @@ class _RefusedError(Exception):
 
 
 class _Connection:
-    """Raises ``OSError`` if there is no reply."""
+    """A minimal RESP connection; raises ``OSError`` if there is no reply."""
 
     def __init__(self, host: str, port: int, access: wire.Access):
         is_tls = access.ca and not (access.either and not wire.speaks_tls(host, port))
@@ -84,7 +84,7 @@ class _Connection:
         self._stream.close()
         self._socket.close()
 
-    def ask(self, *commands: Sequence[str]) -> list[Reply]:
+    def send(self, *commands: Sequence[str]) -> list[Reply]:
         """Send a pipeline and return its replies; raises _RefusedError."""
         text = "".join(
             f"*{len(words)}\r\n" + "".join(f"${len(w.encode())}\r\n{w}\r\n" for w in words)
@@ -94,7 +94,7 @@ class _Connection:
         try:
             return [self._read() for _ in commands]
         finally:
-            # They count even if the connection is closed before the last reply.
+            # Report error replies even if the connection closed before the last reply.
             if self._errors:
                 raise _RefusedError(*self._errors)
 
@@ -121,19 +121,19 @@ def _logged_in(host: str, port: int, access: wire.Access) -> Iterator[_Connectio
         user, password = access.sentinel_user, access.sentinel_password
     with closing(_Connection(host, port, access)) as connection:
         if password is not None:
-            connection.ask(("AUTH", user, password))
+            connection.send(("AUTH", user, password))
         yield connection
 
 
 def _by_sentinel(access: wire.Access) -> Callable[[], str]:
-    """Return a function that asks for the primary as redis-py does, each time another Sentinel."""
+    """Return a function that discovers the primary like redis-py, rotating through Sentinels."""
     hosts = deque(access.hosts)
 
     def find() -> str:
         for _ in access.hosts:
             hosts.rotate()
             with suppress(OSError), _logged_in(hosts[0], wire.SENTINEL_PORT, access) as sentinel:
-                (reply,) = sentinel.ask(("SENTINEL", "MASTER", access.name))
+                (reply,) = sentinel.send(("SENTINEL", "MASTER", access.name))
                 return wire.pairs(reply)["ip"]
         raise ConnectionError("no Sentinel answers")
 
@@ -141,7 +141,7 @@ def _by_sentinel(access: wire.Access) -> Callable[[], str]:
 
 
 class _Client:
-    """Sends the commands of one style again and again, to the host that ``find`` returns."""
+    """Repeats the commands of one style against the host that ``find`` returns."""
 
     def __init__(self, access: wire.Access, name: str, style: str, find: Callable[[], str]):
         self._access = access
@@ -168,7 +168,7 @@ class _Client:
         self._disconnect()
 
     def _request(self) -> float:
-        """Return the duration of both attempts; 0 if the first succeeds."""
+        """Send a request with one retry; return the total duration if retried, else 0."""
         start_s = time.monotonic()
         with suppress(OSError):
             self._attempt()
@@ -181,7 +181,7 @@ class _Client:
             if self._connection is None:
                 login = _logged_in(self._find(), wire.REDIS_PORT, self._access)
                 self._connection = self._cleanup.enter_context(login)
-            self._connection.ask(*(command.split() for command in STYLES[self._style]))
+            self._connection.send(*(command.split() for command in STYLES[self._style]))
         except (OSError, _RefusedError):
             self._disconnect()
             raise
@@ -195,7 +195,7 @@ class _Client:
 
 @contextmanager
 def running(access: wire.Access, service: str, record: Callable[[Seen], None]) -> Iterator[None]:
-    """Run a client of each style by Sentinel, and by the Service unless its name is empty."""
+    """Run a client of each style through Sentinel, and through ``service`` if it is set."""
     ended = threading.Event()
     with ExitStack() as threads:
         for style in STYLES:
@@ -218,7 +218,7 @@ def count(seen: Sequence[Seen]) -> dict[str, dict[str, int]]:
 
 
 def served(seen: Sequence[Seen]) -> set[str]:
-    """Return the clients that have had a success."""
+    """Return the clients with at least one successful request."""
     return {each.client for each in seen if not each.kind and not each.retry_error}
 
 
@@ -228,12 +228,12 @@ def failed_retries(seen: Sequence[Seen]) -> dict[str, int]:
 
 
 def longest_retry_s(seen: Sequence[Seen]) -> float:
-    """Return the longest request that needed its retry, apart from blocking commands."""
+    """Return the longest duration of a retried request, excluding blocking commands."""
     return max((each.retry_s for each in seen if not each.client.endswith("blocked")), default=0.0)
 
 
 class RepliesProcess(ClientProcess):
-    """These clients as a process on the model's network; the arguments are as for `running`."""
+    """Runs the clients of `running` in a subprocess on the model's network."""
 
     def __init__(
         self, spawn: Callable[..., subprocess.Popen], access: wire.Access, service: str, log: Path
@@ -247,12 +247,12 @@ class RepliesProcess(ClientProcess):
         return [Seen(**each) for line in lines for each in json.loads(line)]
 
     def are_served(self) -> bool:
-        """Return whether every client has had a success."""
+        """Return whether every client has completed a request."""
         return len(served(self.seen())) == self._clients
 
 
 def main() -> None:
-    """Run the clients with the settings on standard input, until that is closed."""
+    """Read settings from stdin, and run the clients until stdin is closed."""
     settings = wire.read_settings()
     records = queue.SimpleQueue[Seen]()
 

@@ -1,18 +1,13 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""Tables of plain text."""
+"""Plain-text tables."""
 
 from collections.abc import Sequence
 
 
 def render(head: Sequence[str], rows: Sequence[Sequence[str]]) -> str:
-    """Return a table: the first column to the left, all others to the right.
-
-    Args:
-        head: a title for each column.
-        rows: as many cells each.
-    """
+    """Return a table with the first column left-aligned and the others right-aligned."""
     widths = [max(len(row[i]) for row in [head, *rows]) for i in range(len(head))]
 
     def line(row: Sequence[str]) -> str:

@@ -1,9 +1,9 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""Who is primary, who follows, and what every Sentinel knows: asked of all of them at once.
+"""Queries all Redis and Sentinel nodes concurrently, and checks the topology they report.
 
-The questions are asked on the model's network, by a process that lives as long as the `Probe`.
+A `Probe` runs the queries in a subprocess on the model's network.
 """
 
 import json
@@ -21,17 +21,15 @@ from redis.exceptions import RedisError, ResponseError
 from trials.clients import wire
 
 _USABLE = "OK"
-# Right after a switch a Sentinel has no connection yet: a client may go on, but it is not right.
-_NOT_RIGHT = (*wire.DOWN_FLAGS, "disconnected")
+# Sentinel reports "disconnected" just after a failover: usable for clients, but not yet healthy.
+_UNHEALTHY_FLAGS = (*wire.DOWN_FLAGS, "disconnected")
 
 
 class Lab(Protocol):
-    """What is needed of a model."""
+    """The subset of ``lab.Model`` that a probe uses."""
 
     @property
-    def name(self) -> str:
-        """The name of the model."""
-        ...
+    def name(self) -> str: ...
 
     def status(self) -> dict[str, Any]:
         """Everything that `lab status` shows."""
@@ -48,12 +46,12 @@ class Lab(Protocol):
 
 @dataclass(frozen=True)
 class RedisView:
-    """What one Redis says of itself. ``None`` instead of it: no answer.
+    """The replication state that one Redis reports.
 
     Attributes:
         role: ``primary`` or ``replica``.
-        primary_host: whom a replica follows; ``None`` on a primary.
-        link_up: the replica is connected and in sync; ``None`` on a primary.
+        primary_host: a replica's primary; ``None`` on a primary.
+        link_up: whether a replica is connected and in sync; ``None`` on a primary.
     """
 
     role: str
@@ -63,17 +61,15 @@ class RedisView:
 
 @dataclass(frozen=True)
 class SentinelView:
-    """What one Sentinel knows. ``None`` instead of it: no answer, or it watches nothing.
+    """The topology that one Sentinel reports.
 
     Attributes:
-        primary_host: whom it takes for the primary.
-        quorum: how many Sentinels must agree that the primary is down.
-        replicas: how many replicas it knows.
-        others: how many other Sentinels it knows.
-        epoch: of its configuration; the highest wins.
-        flags: of the primary, as Sentinel has them.
-        down: the replicas and Sentinels that it takes for down, or is not connected to.
-        checked: the answer to ``SENTINEL CKQUORUM``: ``OK``, or what is missing.
+        replicas: the number of known replicas.
+        others: the number of other known Sentinels.
+        epoch: the configuration epoch.
+        flags: the primary's flags.
+        down: the replicas and Sentinels flagged as down or disconnected.
+        checked: ``OK``, or the error from ``SENTINEL CKQUORUM``.
     """
 
     primary_host: str
@@ -87,13 +83,12 @@ class SentinelView:
 
     @property
     def failing_over(self) -> bool:
-        """Tell whether a failover is under way."""
         return "failover_in_progress" in self.flags
 
 
 @dataclass(frozen=True)
 class NodeView:
-    """One unit: its Redis and its Sentinel, with the reasons where there is no answer."""
+    """A unit's Redis and Sentinel state; a view is ``None`` if its query failed."""
 
     host: str
     redis: RedisView | None = None
@@ -103,24 +98,20 @@ class NodeView:
 
 
 def problems(views: Mapping[str, NodeView], planned: int) -> list[str]:
-    """Return what is not right with a topology, in sentences; empty when all is.
+    """Return the problems of a topology; an empty list if it is healthy.
 
-    Right is: every unit answers; exactly one Redis is primary and the others are in sync with it;
-    every Sentinel knows exactly the other planned units, the quorum, the same primary, that one,
-    with nobody down and no failover under way, and could fail over (``CKQUORUM``).
-
-    Args:
-        views: what each unit says, by its name.
-        planned: how many units there should be.
+    Healthy means that every unit replies, there is one primary, and all replicas are in sync.
+    Every Sentinel reports that primary, the planned number of peers, the expected quorum, no node
+    down and no failover in progress, and passes ``CKQUORUM``.
     """
     found = []
     if len(views) != planned:
-        found.append(f"{len(views)} of {planned} units are there")
+        found.append(f"{len(views)} of {planned} units exist")
     primaries = [unit for unit, v in views.items() if v.redis and v.redis.role == "primary"]
     if not primaries:
         found.append("no Redis is the primary")
     elif len(primaries) > 1:
-        found.append(f"{len(primaries)} Redis say they are the primary" + _names(primaries))
+        found.append(f"{len(primaries)} nodes claim to be primary" + _names(primaries))
     primary_host = views[primaries[0]].host if len(primaries) == 1 else None
     for unit, view in sorted(views.items()):
         found += [f"{unit}: {text}" for text in _redis_problems(view, primary_host)]
@@ -134,12 +125,12 @@ def _names(units: Sequence[str]) -> str:
 
 def _redis_problems(view: NodeView, primary_host: str | None) -> list[str]:
     if view.redis is None:
-        return [f"Redis gives no answer: {view.redis_error}"]
+        return [f"Redis is unreachable: {view.redis_error}"]
     if view.redis.role == "primary":
         return []
     found = []
     if primary_host and view.redis.primary_host != primary_host:
-        found.append(f"Redis follows {view.redis.primary_host}")
+        found.append(f"Redis replicates from {view.redis.primary_host}")
     if not view.redis.link_up:
         found.append("Redis is not in sync")
     return found
@@ -148,7 +139,7 @@ def _redis_problems(view: NodeView, primary_host: str | None) -> list[str]:
 def _sentinel_problems(view: NodeView, primary_host: str | None, planned: int) -> list[str]:
     sentinel = view.sentinel
     if sentinel is None:
-        return [f"Sentinel gives no answer: {view.sentinel_error}"]
+        return [f"Sentinel is unreachable: {view.sentinel_error}"]
     found = []
     if primary_host and sentinel.primary_host != primary_host:
         found.append(f"its Sentinel names {sentinel.primary_host} as the primary")
@@ -160,22 +151,20 @@ def _sentinel_problems(view: NodeView, primary_host: str | None, planned: int) -
         found.append(f"its Sentinel has quorum {sentinel.quorum}, not {planned // 2 + 1}")
     if sentinel.failing_over:
         found.append("its Sentinel is failing over")
-    if any(flag in sentinel.flags for flag in _NOT_RIGHT):
-        found.append(f"its Sentinel takes the primary for down ({sentinel.flags})")
+    if any(flag in sentinel.flags for flag in _UNHEALTHY_FLAGS):
+        found.append(f"its Sentinel reports the primary as down ({sentinel.flags})")
     if sentinel.down:
-        found.append("its Sentinel takes for down" + _names(sentinel.down))
+        found.append("its Sentinel reports as down" + _names(sentinel.down))
     if sentinel.checked != _USABLE:
-        found.append(f"its Sentinel says {sentinel.checked}")
+        found.append(f"its Sentinel replies {sentinel.checked}")
     return found
 
 
 class Probe:
-    """Looks at all units of one application; a context manager that ends its process.
+    """Queries all units of an application from a subprocess, which starts on first use.
 
     Args:
-        model: where the application runs.
-        app: its name; the Sentinels know the primary by it.
-        access: the passwords; asked of the application's actions when absent.
+        access: the credentials; by default they are fetched with the charm's actions.
     """
 
     def __init__(self, model: Lab, app: str, access: wire.Access | None = None):
@@ -185,15 +174,13 @@ class Probe:
         self._process: subprocess.Popen | None = None
 
     def __enter__(self) -> "Probe":
-        """Return itself; the process starts with the first look."""
         return self
 
     def __exit__(self, *_: object) -> None:
-        """End the process."""
         self.close()
 
     def close(self) -> None:
-        """End the process; fine when there is none."""
+        """Stop the subprocess, if any."""
         process, self._process = self._process, None
         if process is None:
             return
@@ -204,11 +191,11 @@ class Probe:
                 with suppress(BrokenPipeError):
                     pipe.close()
 
-    def look(self) -> tuple[dict[str, NodeView], int, list[str]]:
-        """Return what every unit says, how many units are planned, and what Juju is still at.
+    def query(self) -> tuple[dict[str, NodeView], int, list[str]]:
+        """Return the views by unit, the planned unit count, and a message per departing unit.
 
         Raises:
-            RuntimeError: the process ended, or the application is not there.
+            RuntimeError: the subprocess exited, or the application does not exist.
         """
         application = self._model.status()["applications"].get(self._app)
         if application is None:
@@ -216,15 +203,15 @@ class Probe:
         units = application["units"]
         leaving = sorted(name for name, unit in units.items() if unit["life"] != "alive")
         hosts = {name: unit["host"] for name, unit in units.items() if unit["life"] == "alive"}
-        views = self._ask(hosts)
+        views = self._query(hosts)
         return views, application["scale"], [f"{name} is still leaving" for name in leaving]
 
     def problems(self) -> list[str]:
-        """Return what is not right now; see `problems` of this module."""
-        views, planned, found = self.look()
+        """Return the current topology problems, including departing units."""
+        views, planned, found = self.query()
         return found + problems(views, planned)
 
-    def _ask(self, hosts: Mapping[str, str]) -> dict[str, NodeView]:
+    def _query(self, hosts: Mapping[str, str]) -> dict[str, NodeView]:
         if self._process is None or self._process.poll() is not None:
             self._process = self._model.spawn(
                 [sys.executable, "-m", "trials.clients.topology"],
@@ -238,7 +225,7 @@ class Probe:
         assert self._process.stdout is not None
         line = self._process.stdout.readline()
         if not line:
-            raise RuntimeError(f"The probe of {self._app} ended by itself")
+            raise RuntimeError(f"The probe of {self._app} exited unexpectedly")
         return {unit: _from_json(view) for unit, view in json.loads(line).items()}
 
     def _send(self, line: str) -> None:
@@ -247,7 +234,7 @@ class Probe:
             self._process.stdin.write(line + "\n")
             self._process.stdin.flush()
         except BrokenPipeError as e:
-            raise RuntimeError(f"The probe of {self._app} ended by itself") from e
+            raise RuntimeError(f"The probe of {self._app} exited unexpectedly") from e
 
 
 def _from_json(view: dict[str, Any]) -> NodeView:
@@ -264,7 +251,7 @@ def _from_json(view: dict[str, Any]) -> NodeView:
 
 
 def ask_access(model: Lab, app: str) -> wire.Access:
-    """Return how to reach an application, with the passwords that its actions tell.
+    """Return an application's hosts, and its credentials from the charm's actions.
 
     Raises:
         RuntimeError: the application has no unit, or an action failed.
@@ -282,7 +269,7 @@ def ask_access(model: Lab, app: str) -> wire.Access:
         hosts=tuple(alive[name]["host"] for name in sorted(alive, key=_number)),
         redis_password=redis["redis-password"],
         sentinel_password=sentinel["sentinel-password"],
-        # The charm on Charmhub has one administrator and returns no name.
+        # The previous charm has a single admin user and returns no username.
         redis_user=redis.get("username", "default"),
     )
 
@@ -299,23 +286,14 @@ def _results(model: Lab, unit: str, action: str, key: str) -> dict[str, str]:
 
 
 def columns(model: Lab, app: str) -> dict[str, dict[str, str]]:
-    """Return what a table shows of every unit, by unit.
-
-    Returns:
-        For each unit: ``role`` and ``link`` of its Redis, and of its Sentinel ``primary`` (a
-        unit, if it is one), ``quorum``, ``replicas`` and ``sentinels`` (the others it knows);
-        ``-`` where there is no answer.
-
-    Raises:
-        RuntimeError: the application has no unit, or does not tell its passwords.
-    """
+    """Query an application once, and return its status columns by unit."""
     with Probe(model, app) as probe:
-        views, _, _ = probe.look()
+        views, _, _ = probe.query()
     return as_columns(views)
 
 
 def as_columns(views: Mapping[str, NodeView]) -> dict[str, dict[str, str]]:
-    """Return the texts of `columns` for what was seen."""
+    """Format the views as status columns by unit, with ``-`` for unreachable nodes."""
     units = {view.host: unit for unit, view in views.items()}
     table = {}
     for unit, view in views.items():
@@ -336,45 +314,38 @@ def as_columns(views: Mapping[str, NodeView]) -> dict[str, dict[str, str]]:
     return table
 
 
-def settled(model: Lab, app: str) -> list[str]:
-    """Return what is not right with the application's topology; empty when all is.
-
-    Raises:
-        RuntimeError: the application has no unit, or does not tell its passwords.
-    """
+def find_problems(model: Lab, app: str) -> list[str]:
+    """Query an application once, and return its topology problems."""
     with Probe(model, app) as probe:
         return probe.problems()
 
 
 class Reader:
-    """Asks the nodes of one application directly; the program of a `Probe`.
-
-    For whoever reaches them already: tests of a real deployment use it with the pods' addresses.
-    """
+    """Queries an application's nodes directly, from a process that can reach them."""
 
     def __init__(self, access: wire.Access):
         self._access = access
         self._pool = ThreadPoolExecutor(32)
 
-    def look(
+    def query(
         self, hosts: Mapping[str, str], addresses: Mapping[str, str] | None = None
     ) -> dict[str, NodeView]:
-        """Return what every unit says.
+        """Return the Redis and Sentinel state of every unit.
 
         Args:
-            hosts: by unit, the name that the Sentinels know.
-            addresses: by unit, where to connect to, if that is not the name.
+            hosts: each unit's host name as known to Sentinel.
+            addresses: each unit's address, to connect to instead of its host name.
         """
         at = addresses or hosts
-        asked = {
+        futures = {
             unit: (
-                self._pool.submit(_answer, self._redis, at[unit]),
-                self._pool.submit(_answer, self._sentinel, at[unit]),
+                self._pool.submit(_try_query, self._redis, at[unit]),
+                self._pool.submit(_try_query, self._sentinel, at[unit]),
             )
             for unit in hosts
         }
         seen = {}
-        for unit, (redis_answer, sentinel_answer) in asked.items():
+        for unit, (redis_answer, sentinel_answer) in futures.items():
             redis_view, redis_error = redis_answer.result()
             sentinel_view, sentinel_error = sentinel_answer.result()
             seen[unit] = NodeView(
@@ -403,7 +374,7 @@ class Reader:
                 peer["name"]
                 for command in ("REPLICAS", "SENTINELS")
                 for peer in map(wire.pairs, sentinel.execute_command("SENTINEL", command, name))
-                if any(flag in peer["flags"] for flag in _NOT_RIGHT)
+                if any(flag in peer["flags"] for flag in _UNHEALTHY_FLAGS)
             ]
             try:
                 sentinel.execute_command("SENTINEL", "CKQUORUM", name)
@@ -422,19 +393,19 @@ class Reader:
         )
 
 
-def _answer(ask: Callable[[str], Any], host: str) -> tuple[Any, str]:
-    # IndexError and the like are for a reply that is none of Sentinel's: a bug, and seen as one.
+def _try_query(query: Callable[[str], Any], host: str) -> tuple[Any, str]:
+    # Parsing errors such as IndexError indicate a bug, so they propagate.
     try:
-        return ask(host), ""
+        return query(host), ""
     except (RedisError, OSError) as e:
         return None, str(e) or type(e).__name__
 
 
 def main() -> None:
-    """Answer on standard output, one JSON object a line, for each line of hosts on input."""
+    """For each JSON line of hosts on stdin, print their views as a JSON line."""
     reader = Reader(wire.Access.from_mapping(wire.read_settings()))
     for line in sys.stdin:
-        views = reader.look(json.loads(line))
+        views = reader.query(json.loads(line))
         print(json.dumps({unit: asdict(view) for unit, view in views.items()}), flush=True)
 
 

@@ -1,10 +1,9 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""What the client programs share: their settings, and connections that never retry by themselves.
+"""Settings and non-retrying connections shared by the client programs.
 
-A program reads its settings as one line of JSON on its standard input, so that the passwords are
-in no argument list and no environment.
+Settings arrive as a JSON line on stdin, which keeps passwords out of argv and the environment.
 """
 
 import json
@@ -24,31 +23,29 @@ REDIS_PORT = 6379
 SENTINEL_PORT = 26379
 SOCKET_TIMEOUT_S = 0.5
 SERVER = "-server "
-"""In the command line of each Redis and each Sentinel, whatever its program is called."""
+"""Matches the command line of any Redis, Valkey or Sentinel process."""
 CLI = "$(command -v redis-cli || command -v valkey-cli)"
-"""For a shell in a container: its command-line client."""
+"""Shell expression for the path of a container's redis-cli or valkey-cli."""
 DOWN_FLAGS = ("s_down", "o_down")
-"""Flags of a node that a Sentinel takes for down."""
+"""Flags with which Sentinel marks a node as down."""
 
 
 class NoPrimaryError(Exception):
-    """No Sentinel could say who is primary; the text has what each said."""
+    """No Sentinel reported a usable primary; the message has each one's reason."""
 
 
 @dataclass(frozen=True)
 class Access:
-    """How clients reach one Redis application.
+    """Connection settings for one Redis application.
 
     Attributes:
-        name: what the Sentinels call the primary: the name of the application.
-        hosts: where the Sentinels are; those that do not exist (yet) are allowed.
-        redis_password: of the administrator on Redis; ``None`` logs in without one.
-        sentinel_password: of the user ``default`` on Sentinel; ``None`` likewise.
-        ca: certificates of the authorities to trust, in PEM format, for TLS; empty: plain text.
-        certificate: the path of a file with the client's certificate and key; empty: none.
-        either: TLS where the node speaks it, else plain text; for the time of a change.
-        redis_user: who logs in to Redis; its administrator by default.
-        sentinel_user: who logs in to Sentinel.
+        name: Sentinel's master name.
+        hosts: the Sentinel hosts; may include hosts that do not exist yet.
+        redis_password: ``None`` skips authentication with Redis.
+        sentinel_password: ``None`` skips authentication with Sentinel.
+        ca: trusted CA certificates in PEM format; empty disables TLS.
+        certificate: path of a file with the client certificate and key, if any.
+        either: detect TLS or plain text per node, for use while TLS is being switched.
     """
 
     name: str
@@ -62,12 +59,12 @@ class Access:
     sentinel_user: str = "default"
 
     def to_json(self, **more: Any) -> str:
-        """Return the line that a client program reads, with the program's own settings."""
+        """Serialise the settings, plus ``more``, as the line that a client reads from stdin."""
         return json.dumps({**asdict(self), **more})
 
     @classmethod
     def from_mapping(cls, settings: Mapping[str, Any]) -> "Access":
-        """Return the access that ``to_json`` wrote; other keys are left alone."""
+        """Build the settings from parsed ``to_json`` output, ignoring extra keys."""
         return cls(
             name=settings["name"],
             hosts=tuple(settings["hosts"]),
@@ -82,24 +79,19 @@ class Access:
 
 
 def read_settings() -> dict[str, Any]:
-    """Return the settings on standard input.
-
-    Raises:
-        SystemExit: there is no line, or it is no JSON object.
-    """
+    """Read one line of settings from stdin; exit unless it is a JSON object."""
     line = sys.stdin.readline()
     try:
         settings = json.loads(line)
     except ValueError as e:
         raise SystemExit("One line of JSON with the settings is expected on standard input") from e
     if not isinstance(settings, dict):
-        raise SystemExit("The settings are a JSON object")
+        raise SystemExit("The settings must be a JSON object")
     return settings
 
 
 def _options(password: str | None) -> dict[str, Any]:
-    # redis-py tries a failed command again by itself unless told not to: the measured gaps would
-    # be its own, and a write could happen twice.
+    # Disable redis-py's retries: they would distort the measured gaps and could duplicate writes.
     return {
         "password": password,
         "socket_timeout": SOCKET_TIMEOUT_S,
@@ -112,7 +104,7 @@ def _options(password: str | None) -> dict[str, Any]:
 
 
 class _TlsConnection(redis.SSLConnection):
-    """Does not read the authorities of the system for each connection, which costs a gap."""
+    """A TLS connection that skips loading the system CAs, which would inflate write gaps."""
 
     def _wrap_socket_with_ssl(self, sock: socket.socket) -> ssl.SSLSocket:
         context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
@@ -126,17 +118,13 @@ class _TlsConnection(redis.SSLConnection):
 def connect(
     host: str, port: int, password: str | None, access: "Access | None" = None
 ) -> redis.Redis:
-    """Return a client with one connection to a Redis or a Sentinel.
+    """Return a single-connection client for Redis or Sentinel.
 
-    Args:
-        host: its name.
-        port: its port.
-        password: of the administrator.
-        access: says who that is, whether to use TLS, and whom to trust. The name in
-            the certificate is not compared, since one of files may be the same for all units.
+    ``access`` supplies the user name and TLS settings. The host name is not verified, because all
+    units may share one certificate from file resources.
 
     Raises:
-        redis.RedisError: nobody answered there in time, or the password was refused.
+        redis.RedisError: the connection or the authentication failed.
     """
     options = {"host": host, "port": port, **_options(password)}
     if access and password is not None:
@@ -144,17 +132,17 @@ def connect(
     if access and access.ca and not (access.either and not speaks_tls(host, port)):
         options |= {"connection_class": _TlsConnection, "ssl_ca_data": access.ca}
         options["ssl_certfile"] = access.certificate or None
-    # Its pool would replace a broken connection by a new one to the same address, unseen.
+    # A pooled client would silently reconnect to the same address.
     return redis.Redis(
         connection_pool=redis.ConnectionPool(**options), single_connection_client=True
     )
 
 
 def speaks_tls(host: str, port: int) -> bool:
-    """Tell whether a node answers plain text by hanging up.
+    """Return whether a node requires TLS, detected by sending a plain-text PING.
 
     Raises:
-        OSError: nobody answered.
+        OSError: the node is unreachable.
     """
     with socket.create_connection((host, port), SOCKET_TIMEOUT_S) as probe:
         probe.sendall(b"PING\r\n")
@@ -170,10 +158,10 @@ def pairs(reply: Any) -> dict[str, str]:
 
 
 class Sentinels:
-    """Asks the Sentinels of one application, one after the other, who is primary.
+    """Discovers an application's primary and replicas through its Sentinels.
 
-    The one that answered is asked first the next time, and one that did not is asked last, so
-    that a dead host costs its time-out once.
+    Responsive Sentinels move to the front of the list and unresponsive ones to the back, so that a
+    dead host causes only one timeout.
     Source: https://redis.io/docs/latest/develop/reference/sentinel-clients/
     """
 
@@ -182,16 +170,16 @@ class Sentinels:
         self._hosts = list(access.hosts)
 
     def primary_host(self) -> str:
-        """Return the host that the first Sentinel with an opinion names.
+        """Return the primary's host from the first Sentinel that reports it as up.
 
         Raises:
-            NoPrimaryError: no Sentinel answered, or those that did take the primary for down.
+            NoPrimaryError: every Sentinel is unreachable or reports the primary as down.
         """
         reasons = []
         for host in tuple(self._hosts):
             self._hosts.remove(host)
             try:
-                primary = self._ask(host)
+                primary = self._query_primary(host)
             except (RedisError, OSError) as e:
                 reasons.append(f"{host}: {e}")
                 self._hosts.append(host)
@@ -204,7 +192,7 @@ class Sentinels:
         raise NoPrimaryError(f"No Sentinel names a primary ({'; '.join(reasons)})")
 
     def replica_hosts(self) -> list[str]:
-        """Return the replicas that clients may read from, as the first Sentinel that answers says.
+        """Return the healthy replicas according to the first reachable Sentinel.
 
         Raises:
             NoPrimaryError: no Sentinel answered.
@@ -229,6 +217,6 @@ class Sentinels:
             ]
         raise NoPrimaryError(f"No Sentinel names the replicas ({'; '.join(reasons)})")
 
-    def _ask(self, host: str) -> dict[str, str]:
+    def _query_primary(self, host: str) -> dict[str, str]:
         with connect(host, SENTINEL_PORT, self._access.sentinel_password, self._access) as client:
             return pairs(client.execute_command("SENTINEL", "MASTER", self._access.name))

@@ -1,7 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""A client that sends the seeded operations of ``operations.py``, as far as its server has them.
+"""A client that sends those seeded operations of ``operations.py`` that its server supports.
 
 The same seed gives the same commands for the same server version, except for absolute times.
 It keeps no model of the data: compare two servers, or two times, with ``digest.py``.
@@ -22,14 +22,14 @@ from pathlib import Path
 import redis
 
 from trials.clients import wire
-from trials.clients.operations import DATABASES, OPERATIONS, Dice
+from trials.clients.operations import DATABASES, OPERATIONS, Randomizer
 from trials.clients.process import ClientProcess, Record, run_client
 from trials.clients.raw import Connection, Reply, Server
 
 PERIOD_S = 0.003
 TIMEOUT_S = 1.0
 _REFUSALS = ("NOREPLICAS", "read only replica")
-# Errors that depend on the data, which applications get too.
+# Data-dependent errors, which real applications also get.
 _HARMLESS = ("BUSYGROUP", "no such key", "source and destination objects are the same")
 
 
@@ -55,36 +55,32 @@ class Workload:
     """Sends operations to one address, and reconnects after a failure.
 
     Args:
-        server: must answer now, because it is asked which commands it has.
+        server: must be up, because the constructor queries its supported commands.
         seed: determines all operations.
         without: the names of operations to leave out.
 
     Attributes:
-        outcomes: how many operations have ended in each way.
+        outcomes: the number of operations by outcome.
     """
 
     def __init__(self, server: Server, seed: int, without: Collection[str] = ()):
-        with closing(Connection(server)) as asked:
-            known = [each for each in OPERATIONS if not each.needs or asked.has(*each.needs)]
+        with closing(Connection(server)) as connection:
+            known = [each for each in OPERATIONS if not each.needs or connection.has(*each.needs)]
         self.operations = [each for each in known if each.name not in without]
         self.outcomes = Counter[Outcome]()
         self._connection = Connection(server, TIMEOUT_S)
-        self._dice = Dice(seed)
+        self._dice = Randomizer(seed)
 
     def close(self) -> None:
         self._connection.close()
 
     def send(self) -> Sent:
-        """Send the next operation.
-
-        Raises:
-            WorkloadError: with the server's error.
-        """
+        """Send the next operation; raise ``WorkloadError`` on an unexpected error reply."""
         weights = [each.weight for each in self.operations]
         (operation,) = self._dice.choices(self.operations, weights)
         commands = [("SELECT", self._dice.choice(DATABASES)), *operation.draw(self._dice)]
         try:
-            outcome = _judge(operation.name, self._connection.attempt(commands))
+            outcome = _classify(operation.name, self._connection.attempt(commands))
         except (redis.ConnectionError, redis.TimeoutError):
             outcome = Outcome.UNANSWERED
         self.outcomes[outcome] += 1
@@ -92,7 +88,7 @@ class Workload:
 
     @contextmanager
     def running(self, period_s: float = PERIOD_S) -> Iterator[None]:
-        """Send operations from a thread until the block ends; raises what ``send`` has raised."""
+        """Send operations from a thread during the block, then re-raise any error."""
         ended = threading.Event()
         errors: list[Exception] = []
 
@@ -114,7 +110,7 @@ class Workload:
                 raise errors[0]
 
 
-def _judge(operation: str, replies: Sequence[Reply]) -> Outcome:
+def _classify(operation: str, replies: Sequence[Reply]) -> Outcome:
     errors = list(_errors(replies))
     if any(words in error for error in errors for words in _REFUSALS):
         return Outcome.REFUSED
@@ -150,13 +146,13 @@ class WorkloadProcess(ClientProcess):
 
     @property
     def outcomes(self) -> Counter[Outcome]:
-        """How many operations have ended in each way so far."""
+        """The number of operations so far, by outcome."""
         *lines, _unfinished = self.log.read_text().split("\n")
         return Counter(Outcome(json.loads(line)["outcome"]) for line in lines)
 
 
 def main() -> None:
-    """Run the workload with the settings on standard input, until that is closed."""
+    """Read settings from stdin, and run the workload until stdin is closed."""
     settings = wire.read_settings()
     server = Server.first_of(wire.Access.from_mapping(settings), settings["port"])
     workload = Workload(server, settings["seed"])

@@ -1,16 +1,14 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""A client that writes the numbers 1, 2, 3, ... to a list and records what came of each.
+"""A client that appends 1, 2, 3, ... to a list and records the result of each write.
 
-``follow`` does as the documents of Sentinel say: after any error it asks the Sentinels for the
-primary, and connects there. ``hold`` is the client that does not listen: it stays with the
-address it has, connects to it again when the connection breaks, and asks the Sentinels only when
-that address does not answer or refuses to write since it is a replica. ``stay`` knows one address
-and asks nobody: a client in the primary's own pod, which a cut leaves alone with it, or one of
-the primary Service that connects anew after any error. ``keep`` knows one address too, and keeps
-its connection as redis-py does by default: after an error reply such as READONLY it stays on it,
-and it connects anew only when that is closed or times out.
+Its mode determines how it handles errors:
+
+- ``follow`` rediscovers the primary after any error, as Sentinel's client spec requires.
+- ``hold`` reconnects to the same host, until that is unreachable or replies READONLY.
+- ``stay`` reconnects to a fixed address after any error: the primary Service, or its own pod.
+- ``keep`` also has a fixed address, but keeps its connection after error replies, like redis-py.
 
 With ``replicas``, a write counts as acknowledged only when ``WAIT`` has returned that many.
 Source: https://redis.io/docs/latest/develop/reference/sentinel-clients/
@@ -32,22 +30,21 @@ from trials.clients.process import ClientProcess, Record, run_client
 
 RETRY_S = 0.05
 WAIT_MS = 300
-"""Shorter than the timeout of the connection."""
+"""The ``WAIT`` timeout; must be shorter than the socket timeout."""
 Mode = Literal["follow", "hold", "stay", "keep"]
-_OF_ONE_ADDRESS: tuple[Mode, ...] = ("stay", "keep")
+_FIXED_ADDRESS_MODES: tuple[Mode, ...] = ("stay", "keep")
 
 
 @dataclass(frozen=True)
 class Write(Record):
-    """One attempt to write.
+    """One write attempt.
 
     Attributes:
-        number: what was written; a number is tried once, so that one without an answer stays
-            recognisable.
-        start_s: before the request, or before the search for a primary that came first.
-        end_s: after the answer or the error; both on the machine's monotonic clock.
-        host: where it was sent; empty when no primary was found.
-        error: ``None`` for a write that was acknowledged, else class and text of the error.
+        number: the value; never retried, so that an unanswered write stays identifiable.
+        start_s: monotonic time before the request, including any primary discovery.
+        end_s: monotonic time of the reply or error.
+        host: the target; empty if no primary was found.
+        error: the exception's class and message; ``None`` if acknowledged.
     """
 
     number: int
@@ -58,16 +55,14 @@ class Write(Record):
 
 
 class Writer:
-    """Writes numbers to the primary of one application, one after the other.
+    """Appends numbers to the list ``key`` on an application's primary, one at a time.
 
     Args:
-        access: the application; ``stay`` and ``keep`` write to the first host of it.
-        key: the list that takes the numbers.
-        mode: see above.
-        address: where that first host is; the host's own name when empty.
+        mode: ``stay`` and ``keep`` always write to the first host of ``access``.
+        address: an IP address to use instead of that host's name.
 
     Attributes:
-        replicas: how many must confirm a write; 0: it sends no ``WAIT``.
+        replicas: how many replicas must confirm a write; 0 disables ``WAIT``.
     """
 
     def __init__(self, access: wire.Access, key: str, mode: Mode, address: str = ""):
@@ -77,17 +72,17 @@ class Writer:
         self._mode = mode
         self._address = address
         self._sentinels = wire.Sentinels(access)
-        self._host = access.hosts[0] if mode in _OF_ONE_ADDRESS else ""
+        self._host = access.hosts[0] if mode in _FIXED_ADDRESS_MODES else ""
         self._connection: redis.Redis | None = None
 
     def write(self, number: int) -> Write:
-        """Return what came of one attempt; the record has the error, if there was one."""
+        """Write once; an error is recorded in the result, not raised."""
         start_s = time.monotonic()
         try:
             confirming = self._send(number)
         except (wire.NoPrimaryError, RedisError, OSError) as e:
             failed = self._host
-            self._drop(e)
+            self._handle_error(e)
             error = f"{type(e).__name__}: {e}"
             return Write(number, start_s, time.monotonic(), failed, error)
         error = f"Unconfirmed: WAIT returned {confirming}" if confirming < self.replicas else None
@@ -98,14 +93,14 @@ class Writer:
         if not self.replicas:
             self._connected().rpush(self._key, number)
             return 0
-        # WAIT is about the writes of its own connection.
+        # WAIT covers only writes made on the same connection.
         batch = self._connected().pipeline(transaction=False)
         batch.rpush(self._key, number)
         batch.wait(self.replicas, WAIT_MS)
         return int(batch.execute()[-1])
 
-    def learn(self, access: wire.Access) -> None:
-        """Use these passwords from the next connection on."""
+    def reconfigure(self, access: wire.Access) -> None:
+        """Use new credentials from the next connection on."""
         self._access = access
         self._sentinels = wire.Sentinels(access)
 
@@ -122,7 +117,7 @@ class Writer:
         )
         return self._connection
 
-    def _drop(self, error: Exception) -> None:
+    def _handle_error(self, error: Exception) -> None:
         if self._mode == "keep" and isinstance(error, ResponseError):
             return
         connected = self._connection is not None
@@ -130,26 +125,19 @@ class Writer:
             with suppress(RedisError, OSError):
                 self._connection.close()
             self._connection = None
-        if self._mode in _OF_ONE_ADDRESS:
+        if self._mode in _FIXED_ADDRESS_MODES:
             return
-        # Whoever holds on comes back to the address unless it could not be reached at all or is
-        # a replica now.
+        # A "hold" client keeps its host unless that is unreachable or has become a replica.
         if self._mode == "follow" or not connected or isinstance(error, ReadOnlyError):
             self._host = ""
 
 
 class WriterProcess(ClientProcess):
-    """A writer that runs on the model's network, as whoever started it sees it.
+    """A `Writer` subprocess.
 
     Args:
-        spawn: starts a process there: ``model.spawn``, or ``subprocess.Popen``.
-        access: the application to write to.
-        key: the list that takes the numbers; a key for each writer.
-        log: the file for the records; made anew.
-        mode: ``follow``, ``hold``, ``stay`` or ``keep``.
-        address: as for `Writer`.
-        period_s: the shortest time from one write to the next.
-        replicas: as for `Writer`; `tell` changes it.
+        key: the list to append to; must be unique per writer.
+        period_s: the minimum interval between writes.
     """
 
     def __init__(
@@ -186,12 +174,12 @@ def main() -> None:
         wait_s = RETRY_S if result.error else max(0.0, settings["period_s"] - took_s)
         return result.to_json(), wait_s
 
-    def learn(more: dict[str, Any]) -> None:
+    def reconfigure(more: dict[str, Any]) -> None:
         settings.update(more)
-        writer.learn(wire.Access.from_mapping(settings))
+        writer.reconfigure(wire.Access.from_mapping(settings))
         writer.replicas = settings["replicas"]
 
-    run_client(write, settings, learn)
+    run_client(write, settings, reconfigure)
 
 
 if __name__ == "__main__":

@@ -6,7 +6,7 @@
 import json
 import subprocess
 import time
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import Iterator, Sequence
 from dataclasses import replace
 from pathlib import Path
 from types import SimpleNamespace
@@ -15,7 +15,7 @@ from typing import Any
 import pytest
 import redis
 
-from lab.timeouts import scaled
+from lab.waiting import wait_until
 from trials.clients import checker, topology, wire
 from trials.clients.checker import Gap, WriteLog
 from trials.clients.topology import NodeView, RedisView, SentinelView
@@ -24,13 +24,7 @@ from trials.clients.writer import Write, Writer, WriterProcess
 APP = "redis-k8s"
 PASSWORD = "a-password"
 SENTINEL_PASSWORD = "another-password"
-
-
-def wait_for(holds: Callable[[], object], timeout_s: float = 120) -> None:
-    deadline = time.monotonic() + scaled(timeout_s)
-    while not holds():
-        assert time.monotonic() < deadline, f"{holds} never held"
-        time.sleep(0.05)
+LIMIT_S = 120.0
 
 
 def is_primary_known(access: wire.Access) -> bool:
@@ -40,7 +34,7 @@ def is_primary_known(access: wire.Access) -> bool:
         return False
 
 
-def answers(host: str) -> bool:
+def is_sentinel_up(host: str) -> bool:
     try:
         return bool(wire.connect(host, wire.SENTINEL_PORT, SENTINEL_PASSWORD).ping())
     except redis.ConnectionError:
@@ -86,8 +80,8 @@ class Cluster:
             f"sentinel down-after-milliseconds {APP} {self._down_after_ms}\n"
         )
         self._start("sentinel", host, ["redis-sentinel", str(conf)])
-        # A Sentinel knows the replicas from the primary's INFO, which it asks for every 10 s.
-        wait_for(lambda: answers(host))
+        # Speed up replica discovery: by default Sentinel polls the primary's INFO every 10 s.
+        wait_until(lambda: is_sentinel_up(host), "Sentinel to start", LIMIT_S)
         sentinel = wire.connect(host, wire.SENTINEL_PORT, SENTINEL_PASSWORD)
         sentinel.execute_command("SENTINEL", "DEBUG", "INFO-PERIOD", "1000")
 
@@ -109,7 +103,7 @@ class Cluster:
     def client(self, host: str) -> redis.Redis:
         return wire.connect(host, wire.REDIS_PORT, PASSWORD)
 
-    # What topology.Lab asks of a model.
+    # The topology.Lab protocol
     def status(self) -> dict[str, Any]:
         units = {
             unit: {"host": host, "address": host, "life": "alive"}
@@ -130,7 +124,7 @@ class Cluster:
 
 @pytest.fixture
 def cluster(tmp_path: Path, request: pytest.FixtureRequest) -> Iterator[Cluster]:
-    """Its Sentinels detect a failure only in a test that is marked for that."""
+    """A loopback cluster whose Sentinels detect failures only in ``real_timing`` tests."""
     detects = request.node.get_closest_marker("real_timing") is not None
     cluster = Cluster(tmp_path, down_after_ms=1000 if detects else 600_000)
     try:
@@ -142,7 +136,7 @@ def cluster(tmp_path: Path, request: pytest.FixtureRequest) -> Iterator[Cluster]
 @pytest.fixture
 def settled_cluster(cluster: Cluster) -> Iterator[Cluster]:
     with topology.Probe(cluster, APP) as probe:
-        wait_for(lambda: not probe.problems())
+        wait_until(lambda: not probe.problems(), "a healthy topology", LIMIT_S)
     yield cluster
 
 
@@ -152,23 +146,27 @@ def access(cluster: Cluster) -> wire.Access:
 
 
 @pytest.mark.real_timing
-def test_a_failover_is_followed_and_nothing_is_lost(
+def test_writer_follows_failover_without_loss(
     settled_cluster: Cluster, access: wire.Access, tmp_path: Path
 ):
     cluster = settled_cluster
     log = WriteLog(tmp_path / "writes")
     writer = WriterProcess(cluster.spawn, access, key="w", log=tmp_path / "writes")
     try:
-        wait_for(lambda: len(checker.acknowledged(log.read())) > 50)
+        wait_until(lambda: len(checker.acknowledged(log.read())) > 50, "writes", LIMIT_S)
         killed_s = time.monotonic()
         cluster.kill("redis", "127.0.73.1")
-        wait_for(lambda: checker.acknowledged(log.read())[-1].host not in ("", "127.0.73.1"))
+        wait_until(
+            lambda: checker.acknowledged(log.read())[-1].host not in ("", "127.0.73.1"),
+            "writes to the new primary",
+            LIMIT_S,
+        )
         back_s = time.monotonic()
     finally:
         writer.stop()
     writes = log.read()
-    # On a busy machine the Sentinels may take the new primary for down as well, for a while.
-    wait_for(lambda: is_primary_known(access))
+    # On a busy machine, Sentinel may briefly report the new primary as down too.
+    wait_until(lambda: is_primary_known(access), "a known primary", LIMIT_S)
     stored = checker.stored_numbers(cluster.spawn, access, ["w"])["w"]
     assert checker.lost(writes, stored) == []
     assert checker.never_written(writes, stored) == []
@@ -179,7 +177,7 @@ def test_a_failover_is_followed_and_nothing_is_lost(
 def test_lost_write_is_detected(settled_cluster: Cluster, access: wire.Access, tmp_path: Path):
     log = WriteLog(tmp_path / "writes")
     writer = WriterProcess(settled_cluster.spawn, access, key="w", log=tmp_path / "writes")
-    wait_for(lambda: len(checker.acknowledged(log.read())) > 20)
+    wait_until(lambda: len(checker.acknowledged(log.read())) > 20, "writes", LIMIT_S)
     writer.stop()
     settled_cluster.client("127.0.73.1").lrem("w", 1, "7")
     stored = checker.stored_numbers(settled_cluster.spawn, access, ["w"])["w"]
@@ -187,63 +185,75 @@ def test_lost_write_is_detected(settled_cluster: Cluster, access: wire.Access, t
 
 
 @pytest.mark.parametrize(("mode", "stays"), [("follow", False), ("hold", True)])
-def test_client_without_sentinel_stays_with_an_old_primary_that_takes_writes(
+def test_only_hold_mode_stays_on_writable_old_primary(
     settled_cluster: Cluster, access: wire.Access, tmp_path: Path, mode: Any, stays: bool
 ):
-    # A second primary: the Sentinels name another node while the old one goes on.
+    # A forced failover promotes a replica while the old primary still accepts writes.
     cluster = settled_cluster
     log = WriteLog(tmp_path / "writes")
     writer = WriterProcess(cluster.spawn, access, key="w", log=tmp_path / "writes", mode=mode)
     try:
-        wait_for(lambda: len(checker.acknowledged(log.read())) > 20)
+        wait_until(lambda: len(checker.acknowledged(log.read())) > 20, "writes", LIMIT_S)
         sentinel = wire.connect("127.0.73.2", wire.SENTINEL_PORT, SENTINEL_PASSWORD)
         sentinel.execute_command("SENTINEL", "FAILOVER", APP)
         others = [wire.Sentinels(replace(access, hosts=(h,))) for h in cluster.hosts.values()]
-        wait_for(lambda: all(o.primary_host() != "127.0.73.1" for o in others))
+        wait_until(
+            lambda: all(o.primary_host() != "127.0.73.1" for o in others), "the failover", LIMIT_S
+        )
         cluster.client("127.0.73.1").client_kill_filter(_type="normal")
-        wait_for(lambda: log.read()[-1].error is None)
-        wait_for(lambda: any(write.error for write in log.read()))
+        wait_until(lambda: log.read()[-1].error is None, "a successful write", LIMIT_S)
+        wait_until(lambda: any(write.error for write in log.read()), "a failed write", LIMIT_S)
         first = len(log.read())
-        wait_for(lambda: len(log.read()) > first + 20)
+        wait_until(lambda: len(log.read()) > first + 20, "more writes", LIMIT_S)
         held = [write.host == "127.0.73.1" for write in log.read()[first : first + 10]]
         assert all(held) if stays else not any(held)
-        # It gives in when its address says that it is a replica.
+        # The writer moves on once its host replies READONLY.
         cluster.client("127.0.73.1").replicaof(others[0].primary_host(), wire.REDIS_PORT)
-        wait_for(lambda: checker.acknowledged(log.read())[-1].host != "127.0.73.1")
+        wait_until(
+            lambda: checker.acknowledged(log.read())[-1].host != "127.0.73.1",
+            "writes to the new primary",
+            LIMIT_S,
+        )
     finally:
         writer.stop()
 
 
-def test_a_client_keeps_its_connection_through_error_replies_until_it_is_closed(
-    cluster: Cluster, access: wire.Access
-):
+def test_keep_mode_reuses_connection_after_error_replies(cluster: Cluster, access: wire.Access):
     host = "127.0.73.2"
-    wait_for(lambda: topology.Reader(access).look({"replica": host})["replica"].redis)
+    wait_until(
+        lambda: topology.Reader(access).query({"replica": host})["replica"].redis,
+        "the replica to start",
+        LIMIT_S,
+    )
     replica = cluster.client(host)
     writer = Writer(replace(access, hosts=(host,)), "w", "keep")
 
-    def connections_after_a_refusal() -> list[str]:
-        wait_for(lambda: (writer.write(1).error or "").startswith("ReadOnlyError"))
+    def connections_after_error() -> list[str]:
+        wait_until(
+            lambda: (writer.write(1).error or "").startswith("ReadOnlyError"),
+            "a READONLY reply",
+            LIMIT_S,
+        )
         return [each["id"] for each in replica.client_list() if each["cmd"] == "rpush"]
 
-    (first,) = connections_after_a_refusal()
-    assert connections_after_a_refusal() == [first]
+    (first,) = connections_after_error()
+    assert connections_after_error() == [first]
     replica.client_kill_filter(_id=first)
-    (second,) = connections_after_a_refusal()
+    (second,) = connections_after_error()
     assert second != first
 
 
-def test_a_writer_waits_out_the_time_without_any_sentinel(cluster: Cluster, tmp_path: Path):
-    nobody = wire.Access(APP, ("127.0.73.9",))
+def test_writer_survives_unreachable_sentinels(cluster: Cluster, tmp_path: Path):
+    unreachable = wire.Access(APP, ("127.0.73.9",))
     log = WriteLog(tmp_path / "writes")
-    writer = WriterProcess(cluster.spawn, nobody, key="w", log=tmp_path / "writes")
-    wait_for(lambda: len(log.read()) > 3)
+    writer = WriterProcess(cluster.spawn, unreachable, key="w", log=tmp_path / "writes")
+    wait_until(lambda: len(log.read()) > 3, "write attempts", LIMIT_S)
     assert writer.running()
     writer.stop()
     assert all((write.error or "").startswith("NoPrimaryError") for write in log.read())
 
 
-def test_a_writer_that_could_not_start_says_so(cluster: Cluster, tmp_path: Path):
+def test_stop_raises_if_writer_crashed(cluster: Cluster, tmp_path: Path):
     access = wire.Access(APP, ())
     writer = WriterProcess(cluster.spawn, access, key="w", log=tmp_path / "w", mode="follow")
     writer.stop()
@@ -253,12 +263,12 @@ def test_a_writer_that_could_not_start_says_so(cluster: Cluster, tmp_path: Path)
         key="w",
         log=tmp_path / "w",
     )
-    wait_for(lambda: not broken.running())
-    with pytest.raises(RuntimeError, match="ended with 3"):
+    wait_until(lambda: not broken.running(), "the writer to exit", LIMIT_S)
+    with pytest.raises(RuntimeError, match="exited with code 3"):
         broken.stop()
 
 
-def test_no_password_is_in_an_argument_list_or_an_environment(
+def test_passwords_stay_out_of_argv_environment_and_logs(
     settled_cluster: Cluster, access: wire.Access, tmp_path: Path
 ):
     started: list[subprocess.Popen] = []
@@ -269,7 +279,7 @@ def test_no_password_is_in_an_argument_list_or_an_environment(
 
     writer = WriterProcess(spawn, access, key="w", log=tmp_path / "writes")
     log = WriteLog(tmp_path / "writes")
-    wait_for(log.read)
+    wait_until(log.read, "a write attempt", LIMIT_S)
     process = Path("/proc", str(started[0].pid))
     seen = process.joinpath("cmdline").read_bytes() + process.joinpath("environ").read_bytes()
     writer.stop()
@@ -279,12 +289,12 @@ def test_no_password_is_in_an_argument_list_or_an_environment(
     assert PASSWORD not in (tmp_path / "writes").read_text()
 
 
-def test_reading_back_says_why_it_can_not(cluster: Cluster):
+def test_failed_read_back_reports_cause(cluster: Cluster):
     with pytest.raises(RuntimeError, match="No Sentinel names a primary"):
         checker.stored_numbers(cluster.spawn, wire.Access(APP, ("127.0.73.9",)), ["w"])
 
 
-def test_the_columns_of_a_settled_topology(settled_cluster: Cluster):
+def test_columns_show_healthy_topology(settled_cluster: Cluster):
     columns = topology.columns(settled_cluster, APP)
     sentinel = {"primary": f"{APP}/0", "quorum": "2", "replicas": "2", "sentinels": "2"}
     assert columns == {
@@ -292,82 +302,86 @@ def test_the_columns_of_a_settled_topology(settled_cluster: Cluster):
         f"{APP}/1": {"role": "replica", "link": "up", **sentinel},
         f"{APP}/2": {"role": "replica", "link": "up", **sentinel},
     }
-    assert topology.settled(settled_cluster, APP) == []
+    assert topology.find_problems(settled_cluster, APP) == []
 
 
-def test_a_dead_redis_and_a_dead_sentinel_show(settled_cluster: Cluster):
+def test_dead_redis_and_sentinel_are_reported(settled_cluster: Cluster):
     settled_cluster.kill("redis", "127.0.73.3")
     settled_cluster.kill("sentinel", "127.0.73.2")
-    found = topology.settled(settled_cluster, APP)
-    assert any(text.startswith(f"{APP}/2: Redis gives no answer") for text in found)
-    assert any(text.startswith(f"{APP}/1: Sentinel gives no answer") for text in found)
+    found = topology.find_problems(settled_cluster, APP)
+    assert any(text.startswith(f"{APP}/2: Redis is unreachable") for text in found)
+    assert any(text.startswith(f"{APP}/1: Sentinel is unreachable") for text in found)
     columns = topology.columns(settled_cluster, APP)
     assert (columns[f"{APP}/2"]["role"], columns[f"{APP}/1"]["quorum"]) == ("-", "-")
 
 
 @pytest.mark.real_timing
-def test_stale_sentinel_entry_and_wrong_quorum_are_reported(settled_cluster: Cluster):
-    # As after a scale-down that nobody told the Sentinels about.
+def test_stale_sentinel_entries_are_reported(settled_cluster: Cluster):
+    # Simulate a scale-down without SENTINEL RESET.
     settled_cluster.kill("redis", "127.0.73.3")
     settled_cluster.kill("sentinel", "127.0.73.3")
     del settled_cluster.hosts[f"{APP}/2"]
     settled_cluster.scale = 2
     with topology.Probe(settled_cluster, APP) as probe:
-        wait_for(lambda: any("takes for down" in text for text in probe.problems()))
+        wait_until(
+            lambda: any("reports as down" in text for text in probe.problems()),
+            "failure detection",
+            LIMIT_S,
+        )
         found = probe.problems()
     assert f"{APP}/0: its Sentinel knows 2 of 1 other Sentinels" in found
     assert f"{APP}/0: its Sentinel knows 2 of 1 replicas" in found
 
 
-def test_a_wrong_password_is_no_answer(cluster: Cluster, access: wire.Access):
+def test_wrong_password_yields_error_instead_of_view(cluster: Cluster, access: wire.Access):
     wrong = replace(access, redis_password="wrong", sentinel_password="wrong")
     with topology.Probe(cluster, APP, wrong) as probe:
-        views, _, _ = probe.look()
+        views, _, _ = probe.query()
     assert all(view.redis is None and view.sentinel is None for view in views.values())
     assert "password" in views[f"{APP}/0"].redis_error
 
 
 SENTINEL = SentinelView("h0", quorum=2, replicas=2, others=2, epoch=1, flags="master")
-RIGHT = {
+HEALTHY = {
     "a/0": NodeView("h0", RedisView("primary"), SENTINEL),
     "a/1": NodeView("h1", RedisView("replica", "h0", True), SENTINEL),
     "a/2": NodeView("h2", RedisView("replica", "h0", True), SENTINEL),
 }
 
 
-def test_the_right_topology_has_no_problem():
-    assert topology.problems(RIGHT, 3) == []
+def test_healthy_topology_has_no_problems():
+    assert topology.problems(HEALTHY, 3) == []
 
 
 @pytest.mark.parametrize(
     ("unit", "change", "text"),
     [
-        ("a/1", {"redis": RedisView("primary")}, "2 Redis say they are the primary: a/0, a/1"),
-        ("a/1", {"redis": RedisView("replica", "h2", True)}, "a/1: Redis follows h2"),
+        ("a/1", {"redis": RedisView("primary")}, "2 nodes claim to be primary: a/0, a/1"),
+        ("a/1", {"redis": RedisView("replica", "h2", True)}, "a/1: Redis replicates from h2"),
         ("a/1", {"redis": RedisView("replica", "h0", False)}, "a/1: Redis is not in sync"),
         ("a/0", {"redis": RedisView("replica", "h1", True)}, "no Redis is the primary"),
         ("a/1", {"sentinel": replace(SENTINEL, primary_host="h1")}, "names h1 as the primary"),
         ("a/1", {"sentinel": replace(SENTINEL, others=3)}, "knows 3 of 2 other Sentinels"),
         ("a/1", {"sentinel": replace(SENTINEL, replicas=1)}, "knows 1 of 2 replicas"),
         ("a/1", {"sentinel": replace(SENTINEL, quorum=3)}, "has quorum 3, not 2"),
-        ("a/1", {"sentinel": replace(SENTINEL, flags="master,s_down")}, "primary for down"),
+        ("a/1", {"sentinel": replace(SENTINEL, flags="master,s_down")}, "primary as down"),
         (
             "a/1",
             {"sentinel": replace(SENTINEL, flags="master,failover_in_progress")},
             "is failing over",
         ),
-        ("a/1", {"sentinel": replace(SENTINEL, down=("h2:6379",))}, "takes for down: h2:6379"),
-        ("a/1", {"sentinel": replace(SENTINEL, checked="NOQUORUM 1")}, "says NOQUORUM 1"),
+        ("a/1", {"sentinel": replace(SENTINEL, down=("h2:6379",))}, "reports as down: h2:6379"),
+        ("a/1", {"sentinel": replace(SENTINEL, checked="NOQUORUM 1")}, "replies NOQUORUM 1"),
     ],
 )
-def test_each_defect_of_a_topology_is_one_problem(unit: str, change: dict[str, Any], text: str):
-    found = topology.problems({**RIGHT, unit: replace(RIGHT[unit], **change)}, 3)
+def test_topology_defect_is_reported(unit: str, change: dict[str, Any], text: str):
+    found = topology.problems({**HEALTHY, unit: replace(HEALTHY[unit], **change)}, 3)
     assert any(text in problem for problem in found), found
 
 
-def test_a_missing_unit_is_a_problem():
-    assert "2 of 3 units are there" in topology.problems(
-        {unit: view for unit, view in RIGHT.items() if unit != "a/2"}, 3
+def test_missing_unit_is_reported():
+    assert "2 of 3 units exist" in topology.problems(
+        {unit: view for unit, view in HEALTHY.items() if unit != "a/2"}, 3
     )
 
 
@@ -375,36 +389,36 @@ def acknowledgements(*ends_s: float) -> list[Write]:
     return [Write(i + 1, end - 0.001, end, "h0") for i, end in enumerate(ends_s)]
 
 
-def test_gaps_count_from_the_first_and_to_the_last_moment():
+def test_gaps_are_clipped_to_interval():
     writes = acknowledgements(0.5, 1.0, 1.1, 3.1)
     assert checker.gaps(writes, 1.0, 4.0, at_least_s=0.5) == [Gap(1.1, 3.1), Gap(3.1, 4.0)]
     assert checker.longest_gap_s(writes, 1.0, 4.0) == 2.0
     assert checker.longest_gap_s([], 1.0, 4.0) == 3.0
 
 
-def test_an_error_does_not_end_a_gap():
+def test_failed_write_does_not_end_gap():
     failed = Write(9, 1.4, 1.5, "h0", "TimeoutError: Timeout")
     assert checker.longest_gap_s([*acknowledgements(1.0, 2.0), failed], 1.0, 2.0) == 1.0
 
 
-def test_a_number_that_was_never_tried_or_came_twice_is_found():
+def test_unsent_and_duplicate_numbers_are_detected():
     writes = acknowledgements(1.0, 2.0)
     assert checker.never_written(writes, [1, 2, 2, 5]) == [2, 5]
     assert checker.never_written(writes, [1, 2]) == []
 
 
 @pytest.mark.parametrize("stored", [[1, 2, 5, 6, 7], [2, 6, 7], [1, 2, 5, 7]])
-def test_a_restore_takes_away_only_what_came_between_the_backup_and_its_pause(stored):
+def test_newer_than_returns_only_writes_between_backup_and_restore(stored):
     writes = acknowledgements(0.9, 1.01, 1.02, 1.03, 2.0, 2.01, 2.02)
     assert checker.newer_than(writes, stored, 1.0) == {3, 4}
 
 
-def test_the_rate_is_counted_in_buckets():
+def test_write_rate_is_computed_per_bucket():
     rates = checker.per_second(acknowledgements(0.1, 0.2, 1.1), 0.0, 2.0, 1.0)
     assert rates == [(0.5, 2.0), (1.5, 1.0)]
 
 
-def test_a_half_written_record_is_read_when_it_is_whole(tmp_path: Path):
+def test_partial_log_line_is_read_once_complete(tmp_path: Path):
     log = WriteLog(tmp_path / "writes")
     line = Write(1, 0.0, 1.0, "h0").to_json()
     (tmp_path / "writes").write_text(f"{line}\n{line[:9]}")

@@ -1,7 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""What Redis adds to the lab's table of statuses."""
+"""The Redis columns of the lab's status table."""
 
 import json
 from collections.abc import Mapping
@@ -41,7 +41,7 @@ def status(*containers: str) -> dict[str, Any]:
 
 
 class Probe:
-    """Stands in for the probe of a running application; ``open`` has those not closed."""
+    """A fake topology probe; ``open`` lists the instances that are not closed yet."""
 
     open: list["Probe"] = []
 
@@ -49,7 +49,7 @@ class Probe:
         self.access = access
         Probe.open.append(self)
 
-    def look(self) -> tuple[dict[str, NodeView], int, list[str]]:
+    def query(self) -> tuple[dict[str, NodeView], int, list[str]]:
         return {"a/0": NodeView("a-0", RedisView("primary"))}, 1, []
 
     def close(self) -> None:
@@ -60,16 +60,16 @@ class Probe:
 def probe(monkeypatch: pytest.MonkeyPatch) -> type[Probe]:
     monkeypatch.setattr(Probe, "open", [])
     monkeypatch.setattr(columns.topology, "Probe", Probe)
-    tell(monkeypatch, "a-password")
+    fake_pod_files(monkeypatch, "a-password")
     return Probe
 
 
-def tell(
-    monkeypatch: pytest.MonkeyPatch, password: str, authorities: str = "", returncode: int = 0
+def fake_pod_files(
+    monkeypatch: pytest.MonkeyPatch, password: str, ca: str = "", returncode: int = 0
 ) -> None:
-    """Have the files in the pods say how to reach Redis."""
-    known = {"password": password, "authorities": "/ca.pem" if authorities else ""}
-    files = {"/etc/redis-k8s/cluster.json": json.dumps(known), "/ca.pem": authorities}
+    """Fake the pods' cluster.json and CA file."""
+    known = {"password": password, "authorities": "/ca.pem" if ca else ""}
+    files = {"/etc/redis-k8s/cluster.json": json.dumps(known), "/ca.pem": ca}
 
     def read(_model: Model, _unit: str, _container: str, command: list[str]) -> SimpleNamespace:
         text = "" if returncode else files[command[1]]
@@ -78,7 +78,7 @@ def tell(
     monkeypatch.setattr(Model, "exec", read)
 
 
-def test_the_roles_stand_in_the_table_and_the_probe_is_closed(
+def test_status_shows_roles_and_closes_probe(
     monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
 ):
     monkeypatch.setattr(Model, "status", lambda self: status("redis", "sentinel"))
@@ -88,7 +88,7 @@ def test_the_roles_stand_in_the_table_and_the_probe_is_closed(
     assert Probe.open == []
 
 
-def test_the_lab_alone_shows_no_roles(
+def test_plain_lab_status_shows_no_roles(
     monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
 ):
     monkeypatch.setattr(Model, "status", lambda self: status("redis", "sentinel"))
@@ -103,19 +103,19 @@ def test_other_applications_are_not_probed(containers: tuple[str, ...]):
     assert found == {} and Probe.open == []
 
 
-def test_application_without_its_files_gets_no_columns(monkeypatch: pytest.MonkeyPatch):
-    tell(monkeypatch, "", returncode=2)
+def test_application_without_cluster_file_gets_no_columns(monkeypatch: pytest.MonkeyPatch):
+    fake_pod_files(monkeypatch, "", returncode=2)
     assert RedisColumns(Model("m")).of(status("redis", "sentinel")) == {}
     assert Probe.open == []
 
 
-def test_another_password_and_tls_are_followed(monkeypatch: pytest.MonkeyPatch):
+def test_probe_is_replaced_when_credentials_change(monkeypatch: pytest.MonkeyPatch):
     shown = RedisColumns(Model("m"))
     for _ in range(2):
         assert shown.of(status("redis", "sentinel"))["a/0"]["role"] == "primary"
     (first,) = Probe.open
     assert (first.access.redis_password, first.access.ca) == ("a-password", "")
-    tell(monkeypatch, "another", "-----BEGIN\nEND-----\n")
+    fake_pod_files(monkeypatch, "another", "-----BEGIN\nEND-----\n")
     shown.of(status("redis", "sentinel"))
     (second,) = Probe.open
     assert second.access.sentinel_password == "another"

@@ -15,11 +15,13 @@ from dataclasses import replace
 import pytest
 import redis
 
+from lab.waiting import wait_until
 from trials import servers
 from trials.clients import digest, operations
 from trials.clients.raw import Connection, Server
 from trials.clients.workload import Outcome, Workload, WorkloadError, WorkloadProcess
 
+LIMIT_S = 120.0
 LATER_MS = 4102444800000
 LIBRARY = "#!lua name=lib\nredis.register_function('f', function() return {} end)"
 COMMON = f"""
@@ -56,24 +58,20 @@ def run(server: Server, script: str) -> None:
         connection.pipeline([tuple(words) for is_end, words in groups if not is_end])
 
 
-def ask(server: Server, *words):
+def call(server: Server, *words):
     with contextlib.closing(Connection(server)) as connection:
         return connection.call(*words)
 
 
-def until(holds: Callable[[], object]) -> None:
-    deadline = time.monotonic() + 120
-    while True:
-        with contextlib.suppress(redis.ConnectionError):
-            if holds():
-                return
-        assert time.monotonic() < deadline
-        time.sleep(0.02)
+def try_call(server: Server, *words):
+    """Return a command's reply, or None while the server is starting or loading."""
+    with contextlib.suppress(redis.ConnectionError):
+        return call(server, *words)
 
 
 @pytest.fixture(scope="module")
 def start(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Start]:
-    """Return a function that gives an empty server of an image; the tests share the processes."""
+    """A factory of empty servers by image name; the processes are shared between tests."""
     running: dict[tuple[str, ...], Server] = {}
     processes: list[subprocess.Popen] = []
 
@@ -86,7 +84,7 @@ def start(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Start]:
             command += ["--requirepass", "secret", "--masterauth", "secret", *options]
             command += ["--repl-diskless-sync-delay", "0", "--logfile", "log"]
             processes.append(subprocess.Popen(command))
-            until(lambda: ask(server, "PING"))
+            wait_until(lambda: try_call(server, "PING"), "the server to start", LIMIT_S)
             running[(name, *options)] = server
         server = running[(name, *options)]
         run(server, "REPLICAOF NO ONE; CONFIG SET min-replicas-to-write 0; FLUSHALL")
@@ -139,7 +137,7 @@ def start(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Start]:
         (f'FUNCTION LOAD REPLACE "{LIBRARY.format(2)}"', "library lib: different code"),
     ],
 )
-def test_each_kind_of_difference_is_named(start: Start, change: str, reported: str):
+def test_each_kind_of_difference_is_reported(start: Start, change: str, reported: str):
     server = start("redis-8.0")
     run(server, COMMON + "SELECT 0" + NEWER)
     before = digest.take(server)
@@ -149,21 +147,21 @@ def test_each_kind_of_difference_is_named(start: Start, change: str, reported: s
 
 
 @pytest.mark.parametrize("name", [pytest.param("redis-6.2", marks=pytest.mark.long), "redis-7.0"])
-def test_neither_version_nor_encoding_is_a_difference(start: Start, name: str):
+def test_digest_ignores_version_and_encoding(start: Start, name: str):
     limits = ("hash-max-listpack-entries", "zset-max-listpack-entries", "hll-sparse-max-bytes")
     limits += ("set-max-listpack-entries",)
     old = start(name)
     new = start("valkey-9", *(word for limit in limits for word in (f"--{limit}", "0")))
     for server in (old, new):
         run(server, COMMON)
-    assert ask(old, "OBJECT", "ENCODING", "zset") != ask(new, "OBJECT", "ENCODING", "zset")
-    assert ask(old, "STRLEN", "hll") != ask(new, "STRLEN", "hll")
+    assert call(old, "OBJECT", "ENCODING", "zset") != call(new, "OBJECT", "ENCODING", "zset")
+    assert call(old, "STRLEN", "hll") != call(new, "STRLEN", "hll")
     taken = digest.take_through(subprocess.Popen, old)
     assert len(taken.items) == 9
     assert digest.differences(taken, digest.take(new)) == []
 
 
-def test_what_expires_between_two_digests_is_no_difference_unless_it_was_kept(start: Start):
+def test_expired_keys_are_ignored_unless_persisted(start: Start):
     server = start("redis-8.0")
     run(server, "MSET gone a kept a; HSET hash gone 1 kept 1; HSET emptied gone 1")
     run(server, f"PEXPIREAT gone {LATER_MS}; PEXPIREAT kept {LATER_MS}")
@@ -179,7 +177,7 @@ def test_what_expires_between_two_digests_is_no_difference_unless_it_was_kept(st
     ]
 
 
-def test_drift_excuses_only_expiry_times_that_are_that_close(start: Start):
+def test_expiry_times_may_differ_only_within_drift(start: Start):
     server = start("redis-7.0")
     run(server, f"SET near a PXAT {LATER_MS}; COPY near far; COPY near kept")
     before = digest.take(server)
@@ -198,18 +196,18 @@ def test_drift_excuses_only_expiry_times_that_are_that_close(start: Start):
         *("redis-7.0", "redis-8.0", "valkey-8.1", "valkey-9"),
     ],
 )
-def test_a_server_accepts_the_workload_and_its_own_replica_ends_equal(start: Start, name: str):
-    """So a difference elsewhere is not one that Redis' own replication would have too."""
+def test_native_replica_matches_primary_after_workload(start: Start, name: str):
+    """A control: differences found by other tests are not caused by Redis' own replication."""
     primary, replica = start(name), start(name, "--replica-priority", "0")
     run(replica, f"REPLICAOF {primary.host} {primary.port}")
-    until(lambda: ask(replica, "ROLE")[3] == b"connected")
+    wait_until(lambda: b"connected" in (try_call(replica, "ROLE") or ()), "the full sync", LIMIT_S)
     started_ms = time.monotonic() * 1000
     without = operations.UNSAFE_ON_REDIS_8 if name == "redis-8.0" else ()
     with contextlib.closing(Workload(primary, seed=1, without=without)) as workload:
         sent = [workload.send() for _ in range(1500)]
     assert {each.operation for each in sent} == {each.name for each in workload.operations}
     run(primary, "SET last 1")
-    until(lambda: ask(replica, "GET", "last"))
+    wait_until(lambda: try_call(replica, "GET", "last"), "the last write", LIMIT_S)
     drift_ms = int(time.monotonic() * 1000 - started_ms) if name == "redis-6.2" else 0
     original = digest.take(primary)
     assert digest.differences(original, digest.take(replica), drift_ms) == []
@@ -218,24 +216,24 @@ def test_a_server_accepts_the_workload_and_its_own_replica_ends_equal(start: Sta
     assert {item.kind for item in original.items.values()} >= kinds
 
 
-def test_every_operation_is_sent_to_some_server(start: Start):
+def test_every_operation_is_supported_by_some_server(start: Start):
     used = set()
     for name in ("redis-8.0", "valkey-9"):
         used |= set(Workload(start(name), seed=1).operations)
     assert used == set(operations.OPERATIONS)
 
 
-def test_a_seed_determines_the_commands(monkeypatch: pytest.MonkeyPatch):
+def test_seed_determines_commands(monkeypatch: pytest.MonkeyPatch):
     monkeypatch.setattr(time, "time", lambda: 1e9)
 
     def drawn(seed: int) -> list:
-        dice = operations.Dice(seed)
-        return [each.draw(dice) for each in operations.OPERATIONS]
+        rng = operations.Randomizer(seed)
+        return [each.draw(rng) for each in operations.OPERATIONS]
 
     assert drawn(1) == drawn(1) != drawn(2)
 
 
-def test_an_unexpected_error_ends_the_workload(start: Start):
+def test_workload_raises_on_unexpected_error(start: Start):
     server = start("redis-7.0")
     with contextlib.closing(Workload(server, seed=1)) as workload:
         run(server, "RPUSH counter:1 a; RPUSH counter:2 a; RPUSH counter:3 a")
@@ -244,13 +242,13 @@ def test_an_unexpected_error_ends_the_workload(start: Start):
                 workload.send()
 
 
-def test_as_a_process_it_records_that_a_fenced_server_refuses_it(start: Start, tmp_path):
+def test_workload_process_records_writes_refused_by_fenced_server(start: Start, tmp_path):
     server = start("redis-7.0")
     process = WorkloadProcess(subprocess.Popen, server, seed=1, log=tmp_path / "log")
     try:
-        until(lambda: process.outcomes[Outcome.DONE] > 20)
+        wait_until(lambda: process.outcomes[Outcome.DONE] > 20, "accepted writes", LIMIT_S)
         assert process.outcomes[Outcome.REFUSED] == 0
         run(server, "CONFIG SET min-replicas-to-write 9")
-        until(lambda: process.outcomes[Outcome.REFUSED] > 20)
+        wait_until(lambda: process.outcomes[Outcome.REFUSED] > 20, "refused writes", LIMIT_S)
     finally:
         process.stop()

@@ -1,13 +1,13 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""The judge of a restore to a time, with plain values."""
+"""The checks of point-in-time restores and archive lag, on synthetic records."""
 
 import pytest
 
 from trials.archive_lag import Sample, longest_stall
 from trials.clients.writer import Write
-from trials.points_in_time import Verdict, judge
+from trials.points_in_time import Verdict, check
 
 WRITES = [Write(number, number, number, "host") for number in range(1, 10)]
 ALL = list(range(1, 10))
@@ -24,8 +24,8 @@ ALL = list(range(1, 10))
         (ALL, [1, 2, 3, 4, 5, 5], Verdict(0, 1, 0.0)),
     ],
 )
-def test_only_writes_within_a_second_may_be_on_the_wrong_side(survivors, restored, verdict):
-    assert judge(WRITES, survivors, restored, 5.5) == verdict
+def test_restore_check_tolerates_one_second_around_target(survivors, restored, verdict):
+    assert check(WRITES, survivors, restored, 5.5) == verdict
 
 
 @pytest.mark.parametrize(
@@ -38,7 +38,7 @@ def test_only_writes_within_a_second_may_be_on_the_wrong_side(survivors, restore
         pytest.param([0, 5, 5, 58], [*range(5), *range(45, 61)], 2, id="no writes"),
     ],
 )
-def test_lag_counts_only_with_writes_and_a_leader(archived_s, served_s, length_s):
+def test_lag_counts_only_while_redis_and_leader_are_up(archived_s, served_s, length_s):
     samples = [Sample(20 * number, each) for number, each in enumerate(archived_s)]
     writes = [Write(each, each, each, "host") for each in served_s]
 

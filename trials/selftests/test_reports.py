@@ -1,7 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""What the demo and the benchmark make of their figures, with plain values."""
+"""The tables and charts of the demo, the fault matrix and the hook benchmark."""
 
 from collections import Counter
 from collections.abc import Sequence
@@ -34,21 +34,21 @@ def texts(svg: str) -> list[str]:
     return [element.text or "" for element in ElementTree.fromstring(svg).iter(f"{SVG}text")]
 
 
-def test_the_picture_is_xml_with_all_texts_in_it():
+def test_chart_is_valid_xml_with_all_labels():
     shown = texts(chart.draw(CHART))
     assert {"Writes & gaps", "kill the primary's <pod>", "0.60 s", "lost", "grow"} <= set(shown)
 
 
-def test_the_picture_marks_gaps_and_wrong_steps():
+def test_chart_highlights_gaps_and_failed_steps():
     root = ElementTree.fromstring(chart.draw(CHART))
     gaps = [r for r in root.iter(f"{SVG}rect") if r.get("fill") == chart.BAD]
-    wrong = [c for c in root.iter(f"{SVG}circle") if c.get("fill") == chart.BAD]
+    failed = [c for c in root.iter(f"{SVG}circle") if c.get("fill") == chart.BAD]
     assert len(gaps) == len(CHART.gaps)
-    # On the axis and in the table.
-    assert len(wrong) == 2
+    # The failed step has one badge on the axis and one in the table.
+    assert len(failed) == 2
 
 
-def test_everything_stays_inside_the_picture():
+def test_chart_labels_stay_within_bounds():
     root = ElementTree.fromstring(chart.draw(CHART))
     height = float(root.get("height", "0"))
     for element in root.iter(f"{SVG}text"):
@@ -56,12 +56,12 @@ def test_everything_stays_inside_the_picture():
         assert 0 <= float(element.get("y", "-1")) <= height
 
 
-def test_picture_is_drawn_without_any_write():
+def test_chart_renders_without_writes():
     empty = chart.Chart("t", "s", "u", rates=[], gaps=[], columns=(), steps=[], end_s=0.0)
     assert "t" in texts(chart.draw(empty))
 
 
-def test_a_table_is_aligned():
+def test_table_columns_are_aligned():
     text = table.render(("step", "gap"), [("kill", "1 s"), ("a longer one", "10.5 s")])
     assert text.splitlines() == [
         "step             gap",
@@ -71,7 +71,7 @@ def test_a_table_is_aligned():
     ]
 
 
-def test_a_step_that_never_settled_says_so():
+def test_unrecovered_step_is_reported_as_never_healthy():
     gaps_s = {"follow": 0.615, "hold": 7.0, "name": 0.9, "keep": 2.6}
     step = demo.Step("kill", 1.0, gaps_s=gaps_s, lost=Counter(follow=2, keep=1))
     assert step.cells() == ("0.61 s", "0.90 s", "2.60 s", "3", "0", "never")
@@ -82,21 +82,21 @@ def test_a_step_that_never_settled_says_so():
     ("found", "lines"),
     [([], []), (["app/0 is waiting", "app/1 is waiting", "app is waiting"], ["app/0 is waiting"])],
 )
-def test_deployment_shows_one_status_at_a_time_and_no_empty_line(found, lines):
+def test_deploy_progress_shows_only_first_problem(found, lines):
     cluster, progress = Mock(), Mock()
-    cluster.form.side_effect = lambda units, tell: tell(found)
+    cluster.form.side_effect = lambda units, report: report(found)
     demo.deploy(cluster, "app", progress)
     shown = [call.args[0].partition(" s  ")[2] for call in progress.update.call_args_list]
     assert shown == lines
 
 
-def test_writes_deleted_by_a_step_do_not_count_as_lost():
+def test_deliberately_deleted_writes_do_not_count_as_lost():
     deleted = Counter(follow=700, hold=5)
     step = demo.Step("FLUSHALL", 1.0, settled_s=2.0, lost=Counter(hold=1), deleted=deleted)
     assert step.cells()[3:] == ("1", "705", "2.0 s")
 
 
-def test_the_clients_of_the_service_stand_side_by_side_in_the_matrix():
+def test_matrix_reports_both_service_clients():
     trials = [
         Trial("freeze", number, 3, gap_name_s=name_s, gap_keep_s=keep_s, lost_keep=1)
         for number, (name_s, keep_s) in enumerate([(0.9, 2.6), (0.7, 3.3), (0.8, 2.8)])
@@ -109,7 +109,7 @@ def test_the_clients_of_the_service_stand_side_by_side_in_the_matrix():
     assert "0.80 0.90 2.80 3.30 none 0 0 0 3" in line_of(text, "freeze")
 
 
-def test_the_matrix_adds_up_error_replies_by_kind():
+def test_matrix_sums_error_replies_by_kind():
     first = {
         "LOADING": {"Service plain": 1},
         "READONLY": {"Service plain": 2, "Service blocked": 3},
@@ -142,7 +142,7 @@ def run(
     )
 
 
-def test_costs_are_added_up_by_hook_and_by_tool():
+def test_costs_are_summed_by_hook_and_tool():
     found = bench.costs([record("start", 0.5), record("start", 1.0, rc=1), record("stop", 2.0)])
     assert (found.total.hooks, found.total.failed, found.total.cpu_s) == (3, 1, 3.5)
     assert found.total.tools == 9
@@ -150,32 +150,32 @@ def test_costs_are_added_up_by_hook_and_by_tool():
     assert found.by_tool == {"config-get": 6, "status-set": 3}
 
 
-def test_growth_is_counted_for_each_unit():
+def test_growth_is_computed_per_unit():
     runs = [run(3, [1.0] * 6, 0.2), run(9, [1.0] * 27, 0.3)]
     assert bench.growth(runs) == pytest.approx({"deploy": 1.5, "rest": 1.5})
     assert bench.growth(runs[:1]) == {}
 
 
-def test_two_charms_stand_side_by_side():
+def test_table_of_two_charms_shows_ratio():
     text = bench.show({"ours": [run(3, [1.0], 0.2)], "theirs": [run(3, [2.0], 0.2)]})
     assert "ours / theirs" in text.splitlines()[0]
     line = next(line for line in text.splitlines() if "CPU of all hooks" in line)
     assert line.split()[-3:] == ["1", "2", "0.50"]
 
 
-def test_a_deployment_that_never_came_up_shows():
+def test_timed_out_deployment_is_reported_as_never_active():
     nothing = bench.costs([])
     never = bench.Run(3, None, 0, nothing, nothing, nothing, {"a/0": "blocked idle"})
     assert "never" in bench.show({"ours": [never]})
 
 
 def line_of(text: str, label: str) -> str:
-    """Return a line of a table, with one space between its words."""
+    """Return the table row that starts with ``label``, with whitespace collapsed."""
     line = next(line for line in text.splitlines() if line.startswith(label))
     return " ".join(line.split())
 
 
-def test_comparison_shows_medians_their_ratio_and_the_limit():
+def test_comparison_shows_medians_ratio_and_target():
     ours = [run(3, [cpu], 0.2, active_s) for cpu, active_s in ((1, 5), (2, 6), (9, 7))]
     theirs = [run(3, [cpu], 0.4, active_s) for cpu, active_s in ((4, 8), (4, 8), (4, 9))]
     text = comparison.show({"ours": ours, "theirs": theirs})
@@ -183,32 +183,32 @@ def test_comparison_shows_medians_their_ratio_and_the_limit():
     shown = line_of(text, "deploy: CPU of all hooks")
     assert shown.endswith("s 2 (1 to 9) 4 0.50")
     assert line_of(text, "deploy: until active").endswith("0.75 <= 1.00 met")
-    assert line_of(text, "at rest: CPU").endswith("ms 200 400 0.50")
+    assert line_of(text, "when idle: CPU").endswith("ms 200 400 0.50")
     assert line_of(text, "after an action: CPU").endswith("ms 400 800 0.50")
-    # By hook and by tool.
+    # The per-hook and per-tool tables.
     assert line_of(text, "start").split()[1:] == ["1.0", "4000.0", "3.0", "1.0", "4000.0", "3.0"]
     assert line_of(text, "config-get").split()[1:] == ["2.0"] * 6
 
 
-def test_comparison_has_limits_for_deleted_pods():
+def test_comparison_has_targets_for_pod_deletion():
     ours, theirs = run(3, [1.0], 0.2), run(3, [1.0], 0.2)
     assert "deleted" not in comparison.show({"ours": [ours], "theirs": [theirs]})
     hooks = bench.costs([record("start", 0.5)])
-    ours.one_pod, theirs.one_pod = (bench.Comeback(1.0, s, s, 0, hooks) for s in (30.0, 20.0))
-    ours.all_pods, theirs.all_pods = (bench.Comeback(s, 9.0, 9.0, 0, hooks) for s in (5.0, 10.0))
+    ours.one_pod, theirs.one_pod = (bench.Recovery(1.0, s, s, 0, hooks) for s in (30.0, 20.0))
+    ours.all_pods, theirs.all_pods = (bench.Recovery(s, 9.0, 9.0, 0, hooks) for s in (5.0, 10.0))
     text = comparison.show({"ours": [ours], "theirs": [theirs]})
     assert line_of(text, "all pods deleted: no write").endswith("5 10 0.50 <= 1.00 met")
     assert line_of(text, "the primary's pod deleted: until").endswith("1.50 <= 1.00 not met")
 
 
-def test_charm_that_came_up_in_two_runs_of_three_meets_no_limit():
+def test_one_timed_out_run_misses_target():
     ours = [run(3, [1.0], 0.2, active_s) for active_s in (1.0, None, 1.0)]
     text = comparison.show({"ours": ours, "theirs": [run(3, [1.0], 0.2, 9.0)] * 3})
     assert "none in 1 of 3" in line_of(text, "deploy: until active")
     assert line_of(text, "deploy: until active").endswith("- <= 1.00 not met")
 
 
-def test_a_charm_without_the_action_has_no_figures_after_it():
+def test_charm_without_check_service_has_no_after_action_costs():
     bare = run(3, [1.0], 0.2)
     bare.look = bench.costs([])
     assert "none in 1 of 1" in line_of(
@@ -216,32 +216,32 @@ def test_a_charm_without_the_action_has_no_figures_after_it():
     )
 
 
-def test_a_deployment_is_over_when_its_units_have_been_active_for_a_while():
+def test_deployment_is_done_once_units_stay_active_and_idle():
     watch = bench.Watch(2)
-    assert watch.see(["active idle"], 1.0) == ""
-    assert watch.see(["active idle", "active executing"], 2.0) == ""
-    assert watch.see(["active idle"] * 2, 3.0) == ""
-    assert watch.taken_s(1.0) is None
-    assert watch.see(["active idle"] * 2, 3.0 + bench.HOLD_S) == "done"
-    assert (watch.taken_s(1.0), watch.stuck) == (2.0, 0)
+    assert watch.observe(["active idle"], 1.0) == ""
+    assert watch.observe(["active idle", "active executing"], 2.0) == ""
+    assert watch.observe(["active idle"] * 2, 3.0) == ""
+    assert watch.until_idle_s(1.0) is None
+    assert watch.observe(["active idle"] * 2, 3.0 + bench.HOLD_S) == "done"
+    assert (watch.until_idle_s(1.0), watch.stuck) == (2.0, 0)
     assert watch.shown_s(1.0) == 1.0
 
 
-def test_waiting_for_update_status_is_counted_and_its_time_is_not():
+def test_wait_for_update_status_is_excluded_from_deploy_time():
     watch = bench.Watch(1)
-    assert watch.see(["waiting executing"], 10.0) == ""
-    assert watch.see(["waiting idle"], 11.0) == ""
+    assert watch.observe(["waiting executing"], 10.0) == ""
+    assert watch.observe(["waiting idle"], 11.0) == ""
     late_s = 11.0 + bench.STUCK_S
-    assert watch.see(["waiting idle"], late_s - 1) == ""
-    assert watch.see(["waiting idle"], late_s) == "stuck"
-    assert watch.see(["waiting executing"], late_s) == ""
-    assert watch.see(["active idle"], late_s + 1) == ""
-    assert watch.see(["active idle"], late_s + 1 + bench.HOLD_S) == "done"
-    assert (watch.taken_s(10.0), watch.stuck) == (2.0, 1)
+    assert watch.observe(["waiting idle"], late_s - 1) == ""
+    assert watch.observe(["waiting idle"], late_s) == "stuck"
+    assert watch.observe(["waiting executing"], late_s) == ""
+    assert watch.observe(["active idle"], late_s + 1) == ""
+    assert watch.observe(["active idle"], late_s + 1 + bench.HOLD_S) == "done"
+    assert (watch.until_idle_s(10.0), watch.stuck) == (2.0, 1)
 
 
-def test_charms_of_the_same_directory_name_are_told_apart():
-    # Two revisions of one charm, say.
+def test_charms_with_same_directory_name_get_distinct_labels():
+    # For example, two revisions of one charm.
     names = bench.names_of([Path("old/charm"), Path("new/charm")])
     assert len(set(names)) == 2
 
@@ -257,7 +257,7 @@ def test_charms_of_the_same_directory_name_are_told_apart():
         ("freeze", 9.0, 3.0, ""),
     ],
 )
-def test_limit_of_a_failover_grows_with_down_after(
+def test_failover_target_includes_down_after(
     fault: str, gap_s: float, down_after_s: float, target: str
 ):
     found = faults.summary([Trial(fault, 1, 3, gap_s=gap_s, settled_s=1.0)], down_after_s)
@@ -266,12 +266,12 @@ def test_limit_of_a_failover_grows_with_down_after(
     assert cells[5] == (target or "-")
 
 
-def test_the_demo_says_when_the_machine_is_too_busy_for_its_timings():
+def test_demo_warns_about_busy_machine():
     quick, slow = demo.Step("kill", 0.0, 5.0), demo.Step("scale", 0.0, 90.0)
     assert demo.busy_note(0.1, [quick]) is None
     assert demo.busy_note(0.1, [quick, slow]) and demo.busy_note(1000.0, [quick])
 
 
-def test_the_demo_prints_a_long_error_as_one_short_line():
+def test_demo_truncates_long_error_to_one_line():
     line = demo.short("no answer\n" * 140)
     assert len(line) == demo.LINE_WIDTH and line.startswith("no answer no answer")

@@ -1,7 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""What a trial's logs say of where its time went."""
+"""The timeline built from a trial's logs."""
 
 from pathlib import Path
 
@@ -23,7 +23,7 @@ SENTINEL = """\
 """  # noqa: E501
 
 
-def test_moments_of_all_containers_are_in_the_order_of_time(tmp_path: Path):
+def test_events_of_all_containers_are_sorted_by_time(tmp_path: Path):
     (tmp_path / "app-0-redis.log").write_text(REDIS)
     (tmp_path / "app-1-sentinel.log").write_text(SENTINEL)
     assert timeline.rows(tmp_path) == [

@@ -2,4 +2,4 @@ options:
   info:
     type: string
     default: "{}"
-    description: What it publishes, in JSON.
+    description: The S3 connection info to publish, in JSON.

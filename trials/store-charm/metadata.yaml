@@ -1,6 +1,6 @@
 name: store
-summary: Who gives the keys of an object store, for tests.
-description: Publishes its option by the library that integrators use.
+summary: A stand-in for s3-integrator, for tests.
+description: Publishes its info option with the library that integrators use.
 provides:
   s3-credentials:
     interface: s3

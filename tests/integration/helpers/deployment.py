@@ -1,13 +1,12 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""A deployed application as its tests see it: by the pods' addresses, from outside."""
+"""Test access to a deployed application, through Juju and the pods' IP addresses."""
 
 from __future__ import annotations
 
 import socket
 import subprocess
-import time
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from contextlib import contextmanager
 from dataclasses import replace
@@ -15,26 +14,26 @@ from typing import Any
 
 import redis
 
+from lab.waiting import wait_until_clear
 from tests.integration.helpers.engines import Engine
 from trials.clients import topology, wire
 
 APP = "redis-k8s"
 SETTLE_S = 120.0
 IDLE_S = 15 * 60.0
-LOOK_EVERY_S = 1.0
+POLL_S = 1.0
 HOLD_S = 5.0
-"""How long all must be right: what was asked for begins within this time."""
+"""How long units must stay active and idle; a requested change starts within this time."""
 
 
 class Deployment:
-    """Looks at, and acts on, the application in the model of the test.
+    """The application under test.
 
     Args:
-        engine: the client of Juju.
-        kubectl: the command of Kubernetes, with the words that it always needs.
+        kubectl: the kubectl command with its fixed arguments.
 
     Attributes:
-        integrated: the endpoints that have had a relation.
+        integrated: the endpoints that have been related so far.
     """
 
     def __init__(self, engine: Engine, kubectl: Sequence[str]):
@@ -48,7 +47,6 @@ class Deployment:
         return {name: unit.address for name, unit in self.engine.units(APP).items()}
 
     def leader(self) -> str:
-        """Return the unit that leads the application."""
         return next(name for name, unit in self.engine.units(APP).items() if unit.leader)
 
     def run(self, unit: str, action: str, /, **params: Any) -> Mapping[str, Any]:
@@ -56,9 +54,9 @@ class Deployment:
         return self.engine.run(unit, action, params)
 
     def delete_pod(self, unit: str) -> None:
-        """Delete the pod of a unit, and wait until it has gone."""
-        words = ["-n", self.engine.namespace, "delete", "pod", unit.replace("/", "-")]
-        subprocess.run([*self._kubectl, *words], check=True, timeout=SETTLE_S)
+        """Delete a unit's pod and wait for it to terminate."""
+        args = ["-n", self.engine.namespace, "delete", "pod", unit.replace("/", "-")]
+        subprocess.run([*self._kubectl, *args], check=True, timeout=SETTLE_S)
 
     def own_address(self) -> str:
         """Return the address at which the pods reach this machine."""
@@ -69,14 +67,14 @@ class Deployment:
     # Relations
 
     def integrate(self, endpoint: str, app: str) -> None:
-        """Relate an endpoint to that of the same name of an application, and wait for both."""
+        """Relate an endpoint to the same-named endpoint of ``app``; wait until both are idle."""
         self.engine.integrate(f"{APP}:{endpoint}", f"{app}:{endpoint}")
         self.integrated.add(endpoint)
         self.wait_for(app)
 
     @contextmanager
     def related(self, endpoint: str, app: str) -> Iterator[None]:
-        """Keep a relation for a block; after a failure it stays, to be looked at."""
+        """Keep a relation during the block; after a failure it is left for debugging."""
         self.integrate(endpoint, app)
         yield
         self.engine.remove_relation(f"{APP}:{endpoint}", f"{app}:{endpoint}")
@@ -85,7 +83,7 @@ class Deployment:
     # Redis
 
     def access(self) -> wire.Access:
-        """Return the passwords, asked for once."""
+        """Return the credentials, cached after the first call."""
         if self._access is None:
             unit = min(self.addresses())
             admin = self.run(unit, "get-initial-admin-password")["redis-password"]
@@ -94,21 +92,21 @@ class Deployment:
         return self._access
 
     def forget_passwords(self) -> None:
-        """Ask for the passwords anew, the next time that they are needed."""
+        """Clear the cached credentials."""
         self._access = None
 
-    def trust(self, authority: str) -> None:
-        """Trust the authority of certificates (PEM), where a node speaks TLS."""
-        self._access = replace(self.access(), ca=authority, either=True)
+    def trust(self, ca: str) -> None:
+        """Trust a CA certificate (PEM) for the nodes that use TLS."""
+        self._access = replace(self.access(), ca=ca, either=True)
 
     def switch_tls(self, wanted: bool) -> None:
-        """Turn TLS on or off, and wait until all ports follow."""
+        """Turn TLS on or off, and wait until all ports have switched."""
         self.engine.config(APP, {"enable-tls": wanted})
-        self.until(lambda: self.without(tls=wanted), limit_s=300)
-        self.wait_until_right(len(self.addresses()))
+        self.until(lambda: self.ports_not_using(tls=wanted), limit_s=300)
+        self.wait_until_healthy(len(self.addresses()))
 
-    def without(self, *, tls: bool) -> list[str]:
-        """Return which ports do not speak TLS, or plain text, though they should."""
+    def ports_not_using(self, *, tls: bool) -> list[str]:
+        """Return the ports whose TLS mode differs from ``tls``."""
         found = []
         for unit, address in self.addresses().items():
             for port in (wire.REDIS_PORT, wire.SENTINEL_PORT):
@@ -120,13 +118,12 @@ class Deployment:
         return found
 
     def client(self, unit: str) -> redis.Redis:
-        """Return a client of the Redis of one unit."""
         access = self.access()
         address = self.addresses()[unit]
         return wire.connect(address, wire.REDIS_PORT, access.redis_password, access)
 
     def write(self, key: str, value: str) -> None:
-        """Write what a replica has acknowledged too, so that no later step may lose it."""
+        """Set a key and wait for a replica to acknowledge it, so that it survives a failover."""
         client: Any = self.client(self.primary())
         client.set(key, value)
         assert client.wait(1, 5000) >= 1
@@ -135,19 +132,19 @@ class Deployment:
         """Return the values of a key on all units."""
         return {self.client(unit).get(key) for unit in self.addresses()}
 
-    def look(self) -> dict[str, topology.NodeView]:
-        """Return what every unit says, with pods' names for hosts.
+    def query(self) -> dict[str, topology.NodeView]:
+        """Return each unit's view of the topology, with host names shortened to pod names.
 
-        The Sentinels use full names, whose end depends on the Kubernetes cluster.
+        Sentinels report FQDNs, whose domain depends on the Kubernetes cluster.
         """
         addresses = self.addresses()
         hosts = {unit: unit.replace("/", "-") for unit in addresses}
-        seen = topology.Reader(self.access()).look(hosts, addresses)
+        seen = topology.Reader(self.access()).query(hosts, addresses)
         return {unit: _with_short_names(view) for unit, view in seen.items()}
 
     def primaries(self) -> list[str]:
         """Return the units whose Redis is a primary: none in the middle of a failover."""
-        views = self.look()
+        views = self.query()
         return [unit for unit, v in views.items() if v.redis and v.redis.role == "primary"]
 
     def primary(self) -> str:
@@ -159,57 +156,56 @@ class Deployment:
     # Waiting
 
     def until(
-        self, missing: Callable[[], object], limit_s: float = SETTLE_S, hold_s: float = 0.0
+        self, problems: Callable[[], object], limit_s: float = SETTLE_S, hold_s: float = 0.0
     ) -> None:
-        """Wait until nothing is missing, for ``hold_s`` without a break; else the test fails."""
-        deadline_s = time.monotonic() + limit_s
-        since_s = None
-        while True:
-            found, now_s = missing(), time.monotonic()
-            since_s = None if found else now_s if since_s is None else since_s
-            if since_s is not None and now_s - since_s >= hold_s:
-                return
-            assert now_s < deadline_s, found or "it was right for moments only"
-            self.engine.sleep(LOOK_EVERY_S)
+        """Wait until ``problems`` has returned a false value for ``hold_s``."""
 
-    def rolled(self, act: Callable[[], object]) -> None:
-        """Do what rolls the pods, and wait until each is another one and all is right again."""
+        def poll() -> list[str]:
+            # The engine sleeps between polls, to keep its controller connection alive.
+            self.engine.sleep(POLL_S)
+            found = problems()
+            return [str(found)] if found else []
+
+        wait_until_clear(poll, limit_s, hold_s=hold_s, interval_s=0.0)
+
+    def roll_out(self, act: Callable[[], object]) -> None:
+        """Trigger a rollout, and wait until all pods are replaced and the cluster is healthy."""
         before = self.addresses()
         act()
         self.until(lambda: sorted(before.items() & self.addresses().items()), IDLE_S)
-        self.wait_until_right(len(before))
+        self.wait_until_healthy(len(before))
 
     def wait_for_another_primary(self, former: str) -> None:
-        """Wait until one unit is the primary, and not the former one."""
+        """Wait until exactly one unit other than ``former`` is the primary."""
 
-        def missing() -> str:
+        def problems() -> str:
             found = self.primaries()
-            right = len(found) == 1 and found != [former]
-            return "" if right else f"The primary is {found}, it was {former}"
+            has_moved = len(found) == 1 and found != [former]
+            return "" if has_moved else f"The primary is {found}, it was {former}"
 
-        self.until(missing)
+        self.until(problems)
 
     def wait_for_units(self, units: int) -> None:
-        """Wait for so many units, all active and idle."""
+        """Wait for the given number of active, idle units."""
         self.until(lambda: self._not_idle(APP, units), IDLE_S, HOLD_S)
 
     def wait_for(self, app: str) -> None:
-        """Wait until the one unit of another application, and all of this, are active and idle."""
+        """Wait until the single unit of ``app`` and all Redis units are active and idle."""
         units = len(self.addresses())
         self.until(lambda: self._not_idle(app, 1) + self._not_idle(APP, units), IDLE_S, HOLD_S)
 
     def _not_idle(self, app: str, units: int) -> list[str]:
         found = self.engine.units(app)
-        wrong = [f"{n}: {u}" for n, u in found.items() if not _is_right(u.workload, u.agent)]
-        return wrong + ([] if len(found) == units else [f"{app} has {len(found)} units"])
+        busy = [f"{n}: {u}" for n, u in found.items() if not _is_active_idle(u.workload, u.agent)]
+        return busy + ([] if len(found) == units else [f"{app} has {len(found)} units"])
 
-    def wait_until_right(self, units: int) -> None:
-        """Wait for active, idle units, each of whose Sentinels knows exactly the others."""
+    def wait_until_healthy(self, units: int) -> None:
+        """Wait for active, idle units and a healthy Redis and Sentinel topology."""
         self.wait_for_units(units)
-        self.until(lambda: "\n".join(topology.problems(self.look(), units)))
+        self.until(lambda: "\n".join(topology.problems(self.query(), units)))
 
 
-def _is_right(workload: str, agent: str) -> bool:
+def _is_active_idle(workload: str, agent: str) -> bool:
     return (workload, agent) == ("active", "idle")
 
 

@@ -1,9 +1,9 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""The two clients by which the tests act on Juju: one set of tests runs with either.
+"""Adapters for two Juju clients, so that the same tests run with either.
 
-pytest-operator speaks to Juju 3.6 alone, jubilant, which calls the program ``juju``, to 4.0 too.
+pytest-operator supports only Juju 3.6. jubilant wraps the ``juju`` CLI and also supports 4.0.
 """
 
 from __future__ import annotations
@@ -23,7 +23,7 @@ T = TypeVar("T")
 
 @dataclass(frozen=True)
 class Unit:
-    """What Juju says of a unit; ``address`` is its pod's, empty without one."""
+    """A unit's Juju status; ``address`` is empty while it has no pod."""
 
     workload: str
     message: str
@@ -33,35 +33,27 @@ class Unit:
 
 
 class Engine(Protocol):
-    """A model on a real Juju, through one of its clients."""
+    """The operations on a Juju model that the tests need."""
 
     @property
     def namespace(self) -> str:
-        """Where the pods are."""
+        """The model's Kubernetes namespace."""
         ...
 
-    def deploy(self, charm: Path, app: str, resources: Mapping[str, str], units: int) -> None:
-        """Deploy a packed charm."""
-        ...
+    def deploy(self, charm: Path, app: str, resources: Mapping[str, str], units: int) -> None: ...
 
-    def refresh(self, app: str, charm: Path, resources: Mapping[str, str]) -> None:
-        """Refresh an application to a packed charm."""
-        ...
+    def refresh(self, app: str, charm: Path, resources: Mapping[str, str]) -> None: ...
 
-    def scale(self, app: str, units: int) -> None:
-        """Change how many units there are."""
-        ...
+    def scale(self, app: str, units: int) -> None: ...
 
-    def config(self, app: str, values: Mapping[str, Any]) -> None:
-        """Set options."""
-        ...
+    def config(self, app: str, values: Mapping[str, Any]) -> None: ...
 
     def integrate(self, first: str, second: str) -> None:
         """Relate two endpoints, each as ``APP:ENDPOINT``."""
         ...
 
     def remove_relation(self, first: str, second: str) -> None:
-        """Begin to end the relation of two endpoints."""
+        """Request removal of a relation, without waiting."""
         ...
 
     def units(self, app: str) -> dict[str, Unit]:
@@ -69,55 +61,44 @@ class Engine(Protocol):
         ...
 
     def run(self, unit: str, action: str, params: Mapping[str, Any]) -> Mapping[str, Any]:
-        """Return the results of an action.
-
-        Raises:
-            AssertionError: it failed.
-        """
+        """Run an action and return its results; raise ``AssertionError`` if it fails."""
         ...
 
     def sleep(self, seconds: float) -> None:
-        """Wait, and let the client do what keeps its connection."""
+        """Sleep while keeping the controller connection alive."""
         ...
 
 
 class JubilantEngine:
-    """By the program ``juju``, or one that takes the same words."""
+    """Drives Juju through the ``juju`` CLI or a compatible program."""
 
     def __init__(self, juju: jubilant.Juju):
         self._juju = juju
 
     @property
     def namespace(self) -> str:
-        """Where the pods are: the name of the model, without that of a controller."""
+        """The model name without its controller prefix."""
         return str(self._juju.model).rpartition(":")[2]
 
     def deploy(self, charm: Path, app: str, resources: Mapping[str, str], units: int) -> None:
-        """Deploy a packed charm."""
         self._juju.deploy(charm, app, resources=dict(resources), num_units=units)
 
     def refresh(self, app: str, charm: Path, resources: Mapping[str, str]) -> None:
-        """Refresh an application to a packed charm."""
         self._juju.refresh(app, path=charm, resources=dict(resources))
 
     def scale(self, app: str, units: int) -> None:
-        """Change how many units there are."""
         self._juju.cli("scale-application", app, str(units))
 
     def config(self, app: str, values: Mapping[str, Any]) -> None:
-        """Set options."""
         self._juju.config(app, dict(values))
 
     def integrate(self, first: str, second: str) -> None:
-        """Relate two endpoints, each as ``APP:ENDPOINT``."""
         self._juju.integrate(first, second)
 
     def remove_relation(self, first: str, second: str) -> None:
-        """Begin to end the relation of two endpoints."""
         self._juju.remove_relation(first, second)
 
     def units(self, app: str) -> dict[str, Unit]:
-        """Return the units by name."""
         return {
             name: Unit(
                 unit.workload_status.current,
@@ -130,19 +111,17 @@ class JubilantEngine:
         }
 
     def run(self, unit: str, action: str, params: Mapping[str, Any]) -> Mapping[str, Any]:
-        """Return the results of an action."""
         try:
             return self._juju.run(unit, action, dict(params)).results
         except jubilant.TaskError as e:
             raise AssertionError(f"{action} on {unit}: {e.task.message}") from e
 
     def sleep(self, seconds: float) -> None:
-        """Wait."""
         time.sleep(seconds)
 
 
 class OperatorEngine:
-    """By pytest-operator, whose client runs on an event loop."""
+    """Drives Juju through pytest-operator's asynchronous client."""
 
     def __init__(self, ops_test: OpsTest, loop: asyncio.AbstractEventLoop):
         assert ops_test.model is not None
@@ -154,39 +133,31 @@ class OperatorEngine:
 
     @property
     def namespace(self) -> str:
-        """Where the pods are."""
         return str(self._model.name)
 
     def deploy(self, charm: Path, app: str, resources: Mapping[str, str], units: int) -> None:
-        """Deploy a packed charm."""
         more: Any = {"resources": dict(resources), "num_units": units}
         self._wait(self._model.deploy(charm, application_name=app, **more))
 
     def refresh(self, app: str, charm: Path, resources: Mapping[str, str]) -> None:
-        """Refresh an application to a packed charm."""
         found = self._model.applications[app]
         self._wait(found.refresh(path=charm, resources=dict(resources)))
 
     def scale(self, app: str, units: int) -> None:
-        """Change how many units there are."""
         self._wait(self._model.applications[app].scale(units))
 
     def config(self, app: str, values: Mapping[str, Any]) -> None:
-        """Set options."""
         texts = {name: _option(value) for name, value in values.items()}
         self._wait(self._model.applications[app].set_config(texts))
 
     def integrate(self, first: str, second: str) -> None:
-        """Relate two endpoints, each as ``APP:ENDPOINT``."""
         self._wait(self._model.integrate(first, second))
 
     def remove_relation(self, first: str, second: str) -> None:
-        """Begin to end the relation of two endpoints."""
         app = self._model.applications[first.partition(":")[0]]
         self._wait(app.remove_relation(first, second))
 
     def units(self, app: str) -> dict[str, Unit]:
-        """Return the units by name."""
         status: Any = self._wait(self._model.get_status())
         return {
             name: Unit(
@@ -200,18 +171,16 @@ class OperatorEngine:
         }
 
     def run(self, unit: str, action: str, params: Mapping[str, Any]) -> Mapping[str, Any]:
-        """Return the results of an action."""
 
-        async def ask() -> Any:
+        async def run_and_wait() -> Any:
             started = await self._model.units[unit].run_action(action, **params)
             return await started.wait()
 
-        done = self._wait(ask())
+        done = self._wait(run_and_wait())
         assert done.status == "completed", f"{action} on {unit}: {done.message}"
         return done.results
 
     def sleep(self, seconds: float) -> None:
-        """Wait, and let the client answer its controller."""
         self._wait(asyncio.sleep(seconds))
 
 

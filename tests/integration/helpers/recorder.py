@@ -1,7 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""A web server that keeps what pods send to it: logs, traces, requests to a store."""
+"""An HTTP server that records requests from pods: logs, traces and object store calls."""
 
 from __future__ import annotations
 
@@ -17,7 +17,7 @@ from urllib.parse import unquote
 @dataclass(frozen=True)
 class Request:
     path: str
-    """With the query."""
+    """The path, including the query string."""
     authorization: str
     body: bytes
 

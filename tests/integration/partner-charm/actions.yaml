@@ -6,5 +6,5 @@ get-databag:
   required: [endpoint]
   additionalProperties: false
 get-login:
-  description: Return the answer by valkey-client; nothing while there is none.
+  description: Return the credentials received over valkey-client, if any.
   additionalProperties: false

@@ -6,12 +6,12 @@ options:
   logs:
     type: string
     default: ""
-    description: Where logs are taken.
+    description: The Loki push URL.
   traces:
     type: string
     default: ""
-    description: Where traces are taken.
+    description: The URL of the OTLP trace receiver.
   authority:
     type: string
     default: ""
-    description: Who has signed the certificate of that, in PEM format.
+    description: The CA certificate of the trace receiver, in PEM format.

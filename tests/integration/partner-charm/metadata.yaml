@@ -1,6 +1,6 @@
 name: partner
 summary: The other end of relations, for the integration tests.
-description: Its endpoints have the names of those that they meet. The servers that it names are the test's own.
+description: Its endpoints are named like those of redis-k8s. It publishes the URLs of servers that the tests run.
 requires:
   valkey-client:
     interface: valkey_client

@@ -2,7 +2,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""An example charm that uses Redis by the relation ``redis``."""
+"""An example charm that uses Redis through the ``redis`` relation."""
 
 import ops
 import redis

@@ -2,7 +2,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""A charm that gives the keys of a store, as s3-integrator does."""
+"""A stand-in for s3-integrator."""
 
 import json
 
@@ -11,7 +11,7 @@ from object_storage import S3Provider
 
 
 class Store(ops.CharmBase):
-    """Publishes its option."""
+    """Publishes the ``info`` option as S3 connection info."""
 
     def __init__(self, framework: ops.Framework):
         super().__init__(framework)

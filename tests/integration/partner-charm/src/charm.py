@@ -2,7 +2,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""A charm that speaks as a client, an integrator of stores and a collector do."""
+"""A charm that acts as a client, an object store integrator and a telemetry collector."""
 
 import json
 
@@ -22,7 +22,7 @@ STORES = {
 
 
 class Partner(ops.CharmBase):
-    """Publishes its options, and shows what it was told."""
+    """Publishes its config to relations, and returns received relation data from actions."""
 
     def __init__(self, framework: ops.Framework):
         super().__init__(framework)
