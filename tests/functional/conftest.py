@@ -10,6 +10,7 @@ import pytest
 
 import constants as c
 from tests.fakes import Cluster
+from tests.functional.helpers import agent_binary
 from tests.functional.helpers.addresses import BLOCK, HOSTS
 from tests.functional.helpers.real_cluster import (
     PRODUCTION,
@@ -17,7 +18,6 @@ from tests.functional.helpers.real_cluster import (
     REPLY_S,
     RealCluster,
     Timeouts,
-    pod_agent,
 )
 from tests.functional.helpers.source import Bare
 from tests.timing import has_production_timeouts
@@ -53,7 +53,7 @@ def pytest_runtest_makereport(
 def _pod_agent() -> Iterator[None]:
     """Have the charm bring the pod agent of this tree."""
     with pytest.MonkeyPatch.context() as patch:
-        patch.setattr(agent, "_AGENT", pod_agent())
+        patch.setattr(agent, "_AGENT", agent_binary.path())
         yield
 
 

@@ -24,22 +24,24 @@ import ops
 from ops import pebble
 
 from lab.programs import tools_dir
+from tests.functional.helpers import agent_binary
 
 ROOT_ID, USER_ID, OTHER_ID = 0, 1234, 1235
 TOOLS = ("sh", "cat", "chown", "ls", "ln", "mkdir", "mv", "rm", "wc", "awk", "sleep")
 """What the tests call; the charm needs none of it."""
 DEBIAN = ("redis-server", "redis-cli", "redis-check-aof", "redis-check-rdb", *TOOLS)
-_ENTER = """
+_ENTER = f"""
 set -e
 ip link set lo up
 root=$1
 shift
 for entry in lib lib32 lib64; do
-    [ ! -e "/$entry" ] || { mkdir -p "$root/$entry"; mount --rbind "/$entry" "$root/$entry"; }
+    [ ! -e "/$entry" ] || {{ mkdir -p "$root/$entry"; mount --rbind "/$entry" "$root/$entry"; }}
 done
 mount --rbind /usr/lib "$root/usr/lib"
 mount -t proc proc "$root/proc"
 mount --rbind /dev "$root/dev"
+{agent_binary.output_mounts()}
 exec $ROOT_BY chroot "$root" /bin/env -i PATH=/usr/local/bin:/usr/bin:/bin "$@"
 """
 
@@ -127,7 +129,7 @@ def container(
             namespaces += ["--map-root-user", "--map-auto"]
         log = (root / "log").open("wb")
         process = subprocess.Popen(
-            ["unshare", *namespaces, "sh", "-c", _ENTER, "sh", str(root),
+            ["unshare", *namespaces, "sh", "-c", _ENTER, "sh", str(root), *agent_binary.GO_ENV,
              "/bin/env", "PEBBLE=/var/lib/pebble/default", "PEBBLE_SOCKET=/charm/socket",
              "/charm/pebble", "run", "--create-dirs", "--hold", "--verbose"],
             stdin=subprocess.DEVNULL, stdout=log, stderr=log,

@@ -12,7 +12,6 @@ at ``127.0.0.1``, as ``cluster.json`` says; and Pebble's ``notify`` writes into 
 from __future__ import annotations
 
 import contextlib
-import functools
 import itertools
 import json
 import os
@@ -39,9 +38,9 @@ from core.pod import Image
 from core.state import ClusterState
 from decisions.redis_config import FAILOVER_TIMEOUT_MS, pause_ms
 from errors import RedisClientError, RefusedError
-from lab.programs import program
 from lab.timeouts import scaled
 from sentinel import Sentinel
+from tests.functional.helpers import agent_binary
 from tests.unit.support.states import CREDENTIALS
 from workload import pod_files
 from workload.redis_node import RedisNode, ask, connect
@@ -58,7 +57,7 @@ REPLY_S = scaled(10.0)
 ONCE = Retry(NoBackoff(), 0)
 """For clients: by default redis-py tries a refused password again, for up to 20 seconds."""
 
-_ENTER = """
+_ENTER = f"""
 set -e
 root=$1 node=$2 path=$3 tools=$4 agent=$5
 shift 5
@@ -78,7 +77,9 @@ done
 mount --bind "$node/etc" "$root/etc/redis-k8s"
 mount --bind "$node/charm" "$root/charm"
 mount --bind "$node/data" "$root/var/lib/redis"
-mount --bind "$agent" "$root/opt/redis-k8s"
+: >"$root{c.AGENT}"
+mount --bind "$agent" "$root{c.AGENT}"
+{agent_binary.output_mounts()}
 [ ! -d "$node/ssl" ] || cp -a "$node/ssl" "$root/etc/"
 [ ! -d "$node/run" ] || cp -a "$node/run" "$root/var/"
 PATH="$PATH:/usr/sbin:/sbin"
@@ -102,12 +103,6 @@ PRODUCTION = Timeouts(DOWN_AFTER_MS, {})
 RELAXED = Timeouts(600_000, {"answer": scaled(3), "offsets": scaled(5), "sync": scaled(5)})
 """No Sentinel reports a node as down, so a stall of the machine causes no failover."""
 _GENERATIONS = itertools.count(1)
-
-
-@functools.cache
-def pod_agent() -> Path:
-    """Return the pod agent of this tree, built if need be."""
-    return program(ROOT / "agent", "pod-agent")
 
 
 def patiently(condition: Callable[[], bool], what: str, within_s: float = PATIENCE_S) -> None:
@@ -255,12 +250,13 @@ class Node:
         """
         namespaces = ["--mount"] if os.geteuid() == 0 else ["--mount", "--map-root-user"]
         path = "/charm/shims:/usr/local/bin:/usr/bin:/bin"
-        agent = str(pod_agent().parent)
+        agent = str(agent_binary.path())
         network = ["--net", *through] if through else []
         with (self.directory / f"{log}.log").open("ab") as output:
             return subprocess.Popen(
                 ["unshare", *namespaces, *network, "sh", "-c", _ENTER, "sh",
-                 str(self.directory / "root"), str(self.directory), path, tools, agent, *argv],
+                 str(self.directory / "root"), str(self.directory), path, tools, agent,
+                 *agent_binary.GO_ENV, *argv],
                 stdin=subprocess.DEVNULL, stdout=output, stderr=output, start_new_session=True,
             )  # fmt: skip
 
