@@ -24,7 +24,7 @@ from tests.timing import has_production_timeouts
 from workload import agent
 
 CLUSTERS = pytest.StashKey[list[RealCluster]]()
-"""Those that a test uses."""
+"""The clusters that a test uses."""
 FAILED = pytest.StashKey[bool]()
 LOG_TAIL_BYTES = 4000
 PRODUCTION_REPLY_S = c.SOCKET_TIMEOUT_S
@@ -34,7 +34,7 @@ PRODUCTION_REPLY_S = c.SOCKET_TIMEOUT_S
 def pytest_runtest_makereport(
     item: pytest.Item,
 ) -> Generator[None, pytest.TestReport, pytest.TestReport]:
-    """Show the logs of the nodes beside a failure."""
+    """Attach the node logs to the report of a failed test."""
     report = yield
     if report.failed:
         item.stash[FAILED] = True
@@ -51,7 +51,7 @@ def pytest_runtest_makereport(
 
 @pytest.fixture(scope="session", autouse=True)
 def _pod_agent() -> Iterator[None]:
-    """Have the charm bring the pod agent of this tree."""
+    """Make the charm install the pod agent under test."""
     with pytest.MonkeyPatch.context() as patch:
         patch.setattr(agent, "_AGENT", agent_binary.path())
         yield
@@ -76,7 +76,7 @@ def timeouts(request: pytest.FixtureRequest, monkeypatch: pytest.MonkeyPatch) ->
 
 @pytest.fixture(scope="module")
 def _shared() -> Iterator[list[RealCluster]]:
-    """Keep the cluster that a test has left for the next, since forming one takes seconds."""
+    """Hold the cluster between tests, because forming one takes seconds."""
     kept: list[RealCluster] = []
     yield kept
     for cluster in kept:
@@ -90,9 +90,9 @@ def real_cluster(
     request: pytest.FixtureRequest,
     tmp_path_factory: pytest.TempPathFactory,
 ) -> Iterator[RealCluster]:
-    """Yield three real nodes at rest, without keys and with empty logs.
+    """Yield a settled cluster of three nodes, with no keys and empty logs.
 
-    The tests of a file share them. After a failure the next test gets new ones.
+    The tests of a file share it. It is replaced after a failed test.
     """
     cluster = _shared.pop() if _shared else None
     if cluster is not None and cluster.timeouts is not timeouts:
@@ -119,7 +119,7 @@ def real_cluster(
 def cluster(
     request: pytest.FixtureRequest, monkeypatch: pytest.MonkeyPatch
 ) -> Cluster | RealCluster:
-    """Return three nodes at rest: once of the fake, once of the real thing."""
+    """Return a settled cluster of three nodes; the test runs on a fake and on a real one."""
     if request.param == "fake":
         return Cluster(HOSTS).form().install(monkeypatch)
     return request.getfixturevalue("real_cluster")
@@ -129,11 +129,8 @@ def cluster(
 def make_cluster(
     _shared: list[RealCluster], tmp_path: Path, timeouts: Timeouts, request: pytest.FixtureRequest
 ) -> Iterator[Callable[..., RealCluster]]:
-    """Return a maker of a real cluster of its own, of which nothing runs yet.
-
-    It uses other addresses than the shared one, so a test may have both.
-    """
-    # Sentinels that an earlier test has left would find this cluster through a Redis at OUTSIDER.
+    """Yield a factory of unstarted clusters that belong to this test alone."""
+    # Sentinels of the shared cluster would discover this one through a Redis at OUTSIDER.
     while _shared:
         _shared.pop().close()
     made: list[RealCluster] = []
@@ -153,7 +150,7 @@ def make_cluster(
 
 @pytest.fixture
 def make_bare(tmp_path: Path) -> Iterator[Callable[..., Bare]]:
-    """Return a maker of servers for a source; the first has the address of ``SOURCE``."""
+    """Yield a factory of source servers. The first listens at the address of ``SOURCE``."""
     made: list[Bare] = []
 
     def make(*options: str, image: str = "") -> Bare:

@@ -1,7 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""Compares what a line of the option ``users`` means to the charm and to a real server."""
+"""The charm and a real server interpret the ACL lines of the ``users`` option alike."""
 
 from __future__ import annotations
 
@@ -38,7 +38,7 @@ ORDINARY = (
     f"on >{FIRST} ~a:* +get (~b:* +set) clearselectors (%R~b:* +@read)",
     f"on >{FIRST} ~* +@all resetpass >{SECOND}",
 )
-"""The charm accepts each of these."""
+"""ACL lines that the charm must accept."""
 WORDS = (
     f"""
     on off reset nopass resetpass clearselectors >{FIRST} >{SECOND} <{FIRST} #{acl.digest(SECOND)}
@@ -57,7 +57,7 @@ PROBES = """
     PSUBSCRIBE news.*, PSUBSCRIBE news.*.eu, PSUBSCRIBE redis*, PSUBSCRIBE __key*__:*
 """
 FOR_LIBRARIES = "PING, INFO, ROLE, SELECT 0, SELECT 1, CLIENT SETNAME x"
-"""A user has these unless its rules deny them."""
+"""Commands that client libraries need. The charm allows them unless a rule denies them."""
 WITH_ALL_KEYS = "KEYS *, RANDOMKEY, FLUSHDB, CLIENT LIST"
 
 
@@ -88,8 +88,8 @@ def passwords_of(user: str) -> set[str]:
     return found
 
 
-def give_to_server(server: redis.Redis, words: str) -> bool:
-    """Have the server read a line, and return whether it accepts it."""
+def apply_on_server(server: redis.Redis, words: str) -> bool:
+    """Apply an ACL line directly on the server, and return whether it is accepted."""
     ask(server, "ACL DELUSER", OURS, THEIRS)
     try:
         ask(server, "ACL SETUSER", THEIRS, *words.split())
@@ -99,7 +99,7 @@ def give_to_server(server: redis.Redis, words: str) -> bool:
 
 
 def compare(server: redis.Redis, words: str) -> None:
-    """Give a line that the server has read to the charm. Raises RulesError if that refuses it."""
+    """Apply the line through the charm and compare both users. Raises RulesError if refused."""
     users = operator_users.parse({"acl": f"user {OURS} {words}"})
     rules = replace(CREDENTIALS, operator_users=users).acl(c.REDIS)
     node_users.set_users(HOST, c.REDIS, [rule for rule in rules if rule.name == OURS], ACCESS)
@@ -115,10 +115,10 @@ def compare(server: redis.Redis, words: str) -> None:
 
 
 @pytest.mark.parametrize("words", ORDINARY)
-def test_an_ordinary_line_means_what_it_means_to_the_server(server: redis.Redis, words: str):
-    assert give_to_server(server, words)
+def test_common_acl_line_grants_same_access_as_on_server(server: redis.Redis, words: str):
+    assert apply_on_server(server, words)
     compare(server, words)
-    # And so does the same user in the server's own words.
+    # Repeat with the normalised line from ACL LIST.
     (listed,) = (each for each in ask(server, "ACL LIST") if each.split()[1] == THEIRS)
     compare(server, listed.removeprefix(f"user {THEIRS} "))
 
@@ -134,41 +134,41 @@ def test_an_ordinary_line_means_what_it_means_to_the_server(server: redis.Redis,
         "~* +select|1 +@connection",
     ],
 )
-def test_a_line_that_names_databases_gets_no_others(server: redis.Redis, rules: str):
+def test_acl_line_with_select_rules_allows_only_those_databases(server: redis.Redis, rules: str):
     words, probes = f"on >{FIRST} {rules}", "SELECT 0, SELECT 1, SELECT 2"
-    assert give_to_server(server, words)
+    assert apply_on_server(server, words)
     compare(server, words)
     assert allowed(server, OURS, probes) == allowed(server, THEIRS, probes)
 
 
-def is_true(server: redis.Redis, why: str, words: str) -> bool:
-    """Whether the server confirms the reason of a refusal."""
+def is_refusal_justified(server: redis.Redis, reason: str, words: str) -> bool:
+    """Return whether the server's behaviour confirms the charm's reason for refusing a line."""
     logins = passwords_of(THEIRS)
-    if why == messages.WHY_NOT_ON:
+    if reason == messages.WHY_NOT_ON:
         return not logins and "on" not in words.split()
-    if why == messages.WHY_OFF_AND_ON:
+    if reason == messages.WHY_OFF_AND_ON:
         return {"on", "off"} <= {*words.split()}
-    if why == messages.WHY_NO_PASSWORD:
+    if reason == messages.WHY_NO_PASSWORD:
         return not logins or "any other" in logins
-    if why == messages.WHY_NO_COMMAND:
+    if reason == messages.WHY_NO_COMMAND:
         return not allowed(server, THEIRS, f"{PROBES}, {FOR_LIBRARIES}, {WITH_ALL_KEYS}")
-    rule = why.split()[0]
-    if why == messages.WHY_NEEDS_ALL_KEYS.format(rule=rule):
+    rule = reason.split()[0]
+    if reason == messages.WHY_NEEDS_ALL_KEYS.format(rule=rule):
         ask(server, "ACL SETUSER", THEIRS, "clearselectors", "+@all")
         return not allowed(server, THEIRS, "GETSET c x" if rule == "+flushdb" else "GET c")
     return False
 
 
-def test_a_random_line_means_the_same_or_is_refused_for_a_true_reason(server: redis.Redis):
-    chance, compared = random.Random(50), 0
+def test_random_acl_line_matches_server_or_is_refused_with_valid_reason(server: redis.Redis):
+    rng, compared = random.Random(50), 0
     for _ in range(250):
-        start = ["on", f">{FIRST}"] if chance.random() < 0.8 else []
-        words = " ".join([*start, *chance.choices(WORDS, k=chance.randint(1, 9))])
-        if not give_to_server(server, words):
+        start = ["on", f">{FIRST}"] if rng.random() < 0.8 else []
+        words = " ".join([*start, *rng.choices(WORDS, k=rng.randint(1, 9))])
+        if not apply_on_server(server, words):
             continue
         try:
             compare(server, words)
             compared += 1
         except rights.RulesError as e:
-            assert is_true(server, str(e.__cause__), words), (words, str(e))
+            assert is_refusal_justified(server, str(e.__cause__), words), (words, str(e))
     assert compared > 120

@@ -1,7 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""What the adapters promise, on real Redis and Sentinel and on the fake that unit tests use."""
+"""Contract tests of the adapters, run on real Redis and Sentinel and on the unit tests' fake."""
 
 from __future__ import annotations
 
@@ -30,7 +30,7 @@ from workload.redis_node import RedisNode, ask_all, connect
 AnyCluster = Cluster | RealCluster
 
 
-def move(cluster: AnyCluster, target: str) -> None:
+def move_primary(cluster: AnyCluster, target: str) -> None:
     cluster.hand_over(cluster.primary, target)
     cluster.eventually(lambda: cluster.named == {target}, "all Sentinels name the target")
 
@@ -46,15 +46,15 @@ def make_eligible(cluster: AnyCluster, target: str | None) -> None:
         views = [cluster.sentinel(h).view() for h in cluster.hosts]
         return all({r.host: r.priority for r in v.replicas} == wanted for v in views)
 
-    cluster.eventually(is_seen, "the Sentinels know who is eligible")
+    cluster.eventually(is_seen, "the Sentinels see the priorities")
 
 
-# One Redis
+# Redis adapter
 
 
 def test_primary_reports_its_role_and_its_synced_replicas(cluster: AnyCluster):
     if isinstance(cluster, RealCluster):
-        # This machine's disk may have been slow before.
+        # Discard latency events caused by a slow disk on the test machine.
         cluster.nodes[cluster.primary].client().latency_reset()
     view = cluster.redis(cluster.primary).view(["min-replicas-to-write"])
     assert (view.role, view.primary_host, view.link_up) == ("primary", None, False)
@@ -65,7 +65,7 @@ def test_primary_reports_its_role_and_its_synced_replicas(cluster: AnyCluster):
     assert view.version == "7.0.15" or isinstance(cluster, RealCluster)
 
 
-def test_primary_without_a_write_guard_still_counts_its_replicas(cluster: AnyCluster):
+def test_primary_without_write_guard_still_counts_its_replicas(cluster: AnyCluster):
     cluster.leave_settings()
     cluster.redis(cluster.primary).set({"min-replicas-to-write": "0"})
     assert cluster.redis(cluster.primary).view().connected_replicas == 2
@@ -78,20 +78,20 @@ def test_replica_reports_its_primary(cluster: AnyCluster):
     assert view.settings == {}
 
 
-def test_synced_replica_reaches_the_offset_of_its_primary(cluster: AnyCluster):
+def test_synced_replica_reaches_offset_of_its_primary(cluster: AnyCluster):
     before = cluster.redis(cluster.primary).view().offset_bytes
     cluster.write(cluster.primary, "one-more")
     assert cluster.redis(cluster.primary).view().offset_bytes > before
 
-    def is_level() -> bool:
+    def offsets_match() -> bool:
         views = [cluster.redis(h).view() for h in (cluster.primary, cluster.replicas[0])]
         return views[0].offset_bytes == views[1].offset_bytes
 
-    cluster.eventually(is_level, "the offsets are equal")
+    cluster.eventually(offsets_match, "the offsets are equal")
     assert "one-more" in cluster.keys(cluster.replicas[0])
 
 
-def test_offsets_are_comparable_only_after_a_sync_with_the_primary(real_cluster: RealCluster):
+def test_offsets_are_comparable_only_after_sync_with_primary(real_cluster: RealCluster):
     replica, other = real_cluster.replicas
     histories = {real_cluster.redis(host).view().history for host in real_cluster.hosts}
     assert len(histories) == 1 and "" not in histories
@@ -99,28 +99,28 @@ def test_offsets_are_comparable_only_after_a_sync_with_the_primary(real_cluster:
     with node.client() as client:
         client.config_set("masterauth", "wrong")
     node.client().replicaof(real_cluster.primary, REDIS_PORT)
-    assert node.redis.view().history in histories, "it has what it had"
-    # In one step: the pod agent would demote a second primary, and close this connection.
+    assert node.redis.view().history in histories, "the replication ID must be kept"
+    # Use a transaction, or the pod agent would demote this primary and close the connection.
     with node.client().pipeline() as both:
         both.replicaof("NO", "ONE").replicaof(real_cluster.primary, REDIS_PORT).execute()
-    assert node.redis.view().history not in histories, "it may have taken writes of its own"
+    assert node.redis.view().history not in histories, "a promotion must change the replication ID"
     assert real_cluster.redis(other).view().history in histories
 
 
-def test_a_replica_whose_primary_is_gone_shows_that_its_link_is_down(cluster: AnyCluster):
+def test_replica_reports_link_down_when_primary_dies(cluster: AnyCluster):
     replica = cluster.replicas[0]
     cluster.kill(cluster.primary, "redis")
     cluster.eventually(lambda: not cluster.redis(replica).view().link_up, "the link is down")
 
 
-def test_a_replica_shows_that_it_failed_to_rewrite_its_file(real_cluster: RealCluster):
+def test_replica_reports_failed_aof_rewrite(real_cluster: RealCluster):
     node = real_cluster.nodes[real_cluster.replicas[0]]
     real_cluster.write(real_cluster.primary, "copied")
-    patiently(lambda: "copied" in real_cluster.keys(node.host), "there is something to write")
+    patiently(lambda: "copied" in real_cluster.keys(node.host), "the data is replicated")
     with node.client() as client:
         pid = client.info()["process_id"]
 
-        def end_the_writer() -> bool:
+        def kill_rewrite_child() -> bool:
             children = Path(f"/proc/{pid}/task/{pid}/children").read_text().split()
             for child in children:
                 os.kill(int(child), signal.SIGKILL)
@@ -129,12 +129,12 @@ def test_a_replica_shows_that_it_failed_to_rewrite_its_file(real_cluster: RealCl
         client.config_set("rdb-key-save-delay", 60_000_000)
         client.config_set("appendonly", "no")
         client.config_set("appendonly", "yes")
-        patiently(end_the_writer, "it writes the file")
-        patiently(lambda: node.redis.view().rewrite_failed, "it has noticed")
+        patiently(kill_rewrite_child, "an AOF rewrite starts")
+        patiently(lambda: node.redis.view().rewrite_failed, "the rewrite has failed")
         assert node.redis.view().rewrites_log
         client.config_set("rdb-key-save-delay", 0)
-        end_the_writer()
-        patiently(lambda: node.redis.view().is_logged, "it has tried again")
+        kill_rewrite_child()
+        patiently(lambda: node.redis.view().is_logged, "the retried rewrite succeeds")
     assert not node.redis.view().rewrite_failed
 
 
@@ -149,7 +149,7 @@ def test_changed_redis_setting_is_reported(cluster: AnyCluster):
 @pytest.mark.parametrize(
     ("name", "value"), [("replica-priority", "high"), ("no-such-setting", "1")]
 )
-def test_a_setting_that_redis_does_not_take_is_refused(cluster: AnyCluster, name, value):
+def test_invalid_redis_setting_is_refused(cluster: AnyCluster, name, value):
     with pytest.raises(RefusedError, match=cluster.primary):
         cluster.redis(cluster.primary).set({name: value})
 
@@ -178,7 +178,7 @@ def test_each_option_is_accepted_and_read_back_unchanged(cluster: AnyCluster):
         assert view.settings.keys() == wanted(state).keys()
 
 
-def test_writes_to_a_replica_are_refused(cluster: AnyCluster):
+def test_writes_to_replica_are_refused(cluster: AnyCluster):
     with pytest.raises(redis.ReadOnlyError):
         cluster.write(cluster.replicas[0], "stray")
 
@@ -194,10 +194,10 @@ def test_primary_reports_that_its_write_guard_refuses_writes(cluster: AnyCluster
     assert not cluster.redis(primary).view(["min-replicas-to-write"]).refuses_writes
 
 
-# Nodes that do not answer
+# Errors and unreachable nodes
 
 
-def test_a_wrong_password_is_refused(cluster: AnyCluster):
+def test_wrong_password_is_refused(cluster: AnyCluster):
     host = cluster.primary
     with pytest.raises(RefusedError, match=f"{host}:6379 refused") as caught:
         RedisNode(host, Access(cluster.app, "wrong-pw")).view()
@@ -207,14 +207,14 @@ def test_a_wrong_password_is_refused(cluster: AnyCluster):
         Sentinel(host, Access(cluster.app, "wrong-pw")).view()
 
 
-def test_a_missing_right_is_a_refused_login(real_cluster: RealCluster):
+def test_missing_permission_is_reported_as_login_error(real_cluster: RealCluster):
     replication = Access(real_cluster.app, CREDENTIALS["replication"], user=REPLICATION_USER)
     with pytest.raises(RefusedError) as caught:
         RedisNode(real_cluster.primary, replication).view()
     assert caught.value.refusal is ErrorKind.LOGIN
 
 
-def test_error_reply_of_a_node_is_kept(real_cluster: RealCluster):
+def test_refused_error_includes_server_reply(real_cluster: RealCluster):
     host = real_cluster.primary
     node = real_cluster.nodes[host].client()
     with pytest.raises(RefusedError) as wrong:
@@ -222,7 +222,7 @@ def test_error_reply_of_a_node_is_kept(real_cluster: RealCluster):
     assert wrong.value.reply.startswith("WRONGPASS invalid username-password pair")
     node.config_set("maxclients", 1)
     try:
-        # Whenever the connection is closed, the reply comes before.
+        # Repeat to show that the error reply is never lost to the closing connection.
         for _ in range(20):
             with pytest.raises(RefusedError) as full:
                 real_cluster.redis(host).view()
@@ -232,7 +232,7 @@ def test_error_reply_of_a_node_is_kept(real_cluster: RealCluster):
         node.config_set("maxclients", 10000)
 
 
-def test_a_redis_that_runs_a_script_says_so(real_cluster: RealCluster):
+def test_redis_running_script_reports_busy(real_cluster: RealCluster):
     host = real_cluster.replicas[0]
     node = real_cluster.nodes[host].client()
     node.config_set("busy-reply-threshold", 50)
@@ -259,14 +259,14 @@ def is_busy(node: redis.Redis) -> bool:
         return True
 
 
-def test_a_node_that_is_not_there_is_unreachable(cluster: AnyCluster):
+def test_absent_node_is_unreachable(cluster: AnyCluster):
     with pytest.raises(UnreachableError, match=f"{UNUSED_HOST}:6379"):
         cluster.redis(UNUSED_HOST).view()
     with pytest.raises(UnreachableError, match=f"{UNUSED_HOST}:26379"):
         cluster.sentinel(UNUSED_HOST).view()
 
 
-def test_a_process_that_ended_is_unreachable(cluster: AnyCluster):
+def test_killed_node_is_unreachable(cluster: AnyCluster):
     host = cluster.replicas[0]
     cluster.kill(host)
     with pytest.raises(UnreachableError, match=host):
@@ -275,13 +275,13 @@ def test_a_process_that_ended_is_unreachable(cluster: AnyCluster):
         cluster.sentinel(host).view()
 
 
-def test_a_name_that_does_not_resolve_is_unreachable(cluster: AnyCluster):
+def test_name_that_does_not_resolve_is_unreachable(cluster: AnyCluster):
     with pytest.raises(UnreachableError, match="redis-k8s-9.invalid"):
         cluster.redis("redis-k8s-9.invalid").view()
 
 
 @pytest.mark.real_timing
-def test_a_frozen_node_is_unreachable_and_does_not_hold_up_the_others(cluster: AnyCluster):
+def test_frozen_node_is_unreachable_and_does_not_block_others(cluster: AnyCluster):
     frozen = cluster.replicas[0]
     cluster.freeze(frozen)
     answers = ask_all(cluster.hosts, lambda host: cluster.redis(host).view())
@@ -291,7 +291,7 @@ def test_a_frozen_node_is_unreachable_and_does_not_hold_up_the_others(cluster: A
     assert not any(isinstance(answer, RedisClientError) for answer in others)
 
 
-# One Sentinel
+# Sentinel adapter
 
 
 def test_sentinel_reports_its_whole_state(cluster: AnyCluster):
@@ -316,109 +316,111 @@ def test_sentinel_reports_its_whole_state(cluster: AnyCluster):
     ("name", "value"), [("down-after-milliseconds", "2500"), ("info-period", "900")]
 )
 def test_changed_sentinel_option_is_reported(cluster: AnyCluster, name, value):
-    watcher = cluster.sentinel(cluster.hosts[0])
-    before = watcher.view().options[name]
-    watcher.set_option(name, value)
-    assert watcher.view().options[name] == value
-    watcher.set_option(name, before)
+    sentinel = cluster.sentinel(cluster.hosts[0])
+    before = sentinel.view().options[name]
+    sentinel.set_option(name, value)
+    assert sentinel.view().options[name] == value
+    sentinel.set_option(name, before)
 
 
 def test_changed_quorum_is_reported(cluster: AnyCluster):
-    watcher = cluster.sentinel(cluster.hosts[0])
-    watcher.set_option("quorum", "3")
-    assert watcher.view().quorum == 3
+    sentinel = cluster.sentinel(cluster.hosts[0])
+    sentinel.set_option("quorum", "3")
+    assert sentinel.view().quorum == 3
 
 
 @pytest.mark.parametrize(("name", "value"), [("quorum", "0"), ("no-such-option", "1")])
-def test_an_option_that_sentinel_does_not_take_is_refused(cluster: AnyCluster, name, value):
+def test_invalid_sentinel_option_is_refused(cluster: AnyCluster, name, value):
     with pytest.raises(RefusedError, match=cluster.hosts[0]):
         cluster.sentinel(cluster.hosts[0]).set_option(name, value)
 
 
-def test_a_quorum_out_of_reach_is_no_majority(cluster: AnyCluster):
-    watcher = cluster.sentinel(cluster.hosts[0])
-    watcher.set_option("quorum", "4")
-    assert not watcher.view().has_majority
+def test_unreachable_quorum_is_reported_as_no_majority(cluster: AnyCluster):
+    sentinel = cluster.sentinel(cluster.hosts[0])
+    sentinel.set_option("quorum", "4")
+    assert not sentinel.view().has_majority
 
 
 @pytest.mark.real_timing
-def test_a_sentinel_sees_that_a_replica_went_down(cluster: AnyCluster):
-    replica, watcher = cluster.replicas[0], cluster.sentinel(cluster.primary)
+def test_sentinel_sees_that_replica_went_down(cluster: AnyCluster):
+    replica, sentinel = cluster.replicas[0], cluster.sentinel(cluster.primary)
     cluster.kill(replica, "redis")
 
     def is_seen() -> bool:
-        return [r.host for r in watcher.view().replicas if r.down] == [replica]
+        return [r.host for r in sentinel.view().replicas if r.down] == [replica]
 
-    cluster.eventually(is_seen, "the Sentinel thinks the replica down")
+    cluster.eventually(is_seen, "Sentinel reports the replica down")
 
 
 @pytest.mark.real_timing
-def test_without_a_majority_nothing_fails_over_and_the_time_is_counted(cluster: AnyCluster):
+def test_sentinel_without_majority_reports_downtime_and_does_not_fail_over(cluster: AnyCluster):
     primary, (left, gone) = cluster.primary, cluster.replicas
     cluster.kill(gone)
     cluster.kill(primary)
-    watcher = cluster.sentinel(left)
-    cluster.eventually(lambda: watcher.view().primary_down_ms > 1000, "the primary is down")
-    view = watcher.view()
+    sentinel = cluster.sentinel(left)
+    cluster.eventually(lambda: sentinel.view().primary_down_ms > 1000, "the primary is down")
+    view = sentinel.view()
     assert (view.primary_host, view.has_majority) == (primary, False)
     assert not cluster.redis(left).view().is_primary
 
 
 @pytest.mark.real_timing
-def test_a_forced_failover_needs_no_majority(cluster: AnyCluster):
+def test_forced_failover_needs_no_majority(cluster: AnyCluster):
     primary, (left, gone) = cluster.primary, cluster.replicas
     cluster.kill(gone)
     cluster.kill(primary)
-    watcher = cluster.sentinel(left)
-    cluster.eventually(lambda: watcher.view().primary_down_ms > 0, "the primary is down")
+    sentinel = cluster.sentinel(left)
+    cluster.eventually(lambda: sentinel.view().primary_down_ms > 0, "the primary is down")
 
     def force() -> bool:
-        """Refused for as long as it tries by itself, by what others said of the one before."""
-        watcher.force_failover()
+        """Sentinel refuses while its own attempt, triggered by stale down reports, is running."""
+        sentinel.force_failover()
         return True
 
-    cluster.eventually(force, "it fails over")
+    cluster.eventually(force, "the failover starts")
     cluster.eventually(lambda: cluster.redis(left).view().is_primary, "the replica is promoted")
-    cluster.eventually(lambda: watcher.view().primary_host == left, "its Sentinel names it")
+    cluster.eventually(
+        lambda: sentinel.view().primary_host == left, "Sentinel reports the new primary"
+    )
 
 
-def test_a_failover_with_nobody_to_promote_is_refused(cluster: AnyCluster):
+def test_failover_without_eligible_replica_is_refused(cluster: AnyCluster):
     make_eligible(cluster, None)
     with pytest.raises(RefusedError, match="NOGOODSLAVE"):
         cluster.sentinel(cluster.hosts[0]).force_failover()
 
 
 @pytest.mark.real_timing
-def test_a_dead_primary_is_replaced_and_comes_back_as_a_replica(cluster: AnyCluster):
+def test_dead_primary_is_replaced_and_comes_back_as_replica(cluster: AnyCluster):
     old = cluster.primary
     cluster.write(old, "before-the-crash")
     cluster.eventually(
         lambda: all("before-the-crash" in cluster.keys(h) for h in cluster.hosts),
-        "it is replicated",
+        "the data is replicated",
     )
     cluster.kill(old, "redis")
-    cluster.eventually(lambda: old not in cluster.named, "all Sentinels name another")
+    cluster.eventually(lambda: old not in cluster.named, "a new primary is reported")
     cluster.start(old)
     cluster.settle()
     assert not cluster.redis(old).view().is_primary
     assert "before-the-crash" in cluster.keys(old)
 
 
-def test_a_departed_node_is_remembered_until_it_is_forgotten(cluster: AnyCluster):
+def test_sentinel_remembers_departed_node_until_reset(cluster: AnyCluster):
     cluster.add_stranger(OUTSIDER)
-    watcher = cluster.sentinel(cluster.primary)
+    sentinel = cluster.sentinel(cluster.primary)
 
-    def knows_it() -> bool:
-        view = watcher.view()
+    def is_known() -> bool:
+        view = sentinel.view()
         return OUTSIDER in view.others and OUTSIDER in {r.host for r in view.replicas}
 
-    cluster.eventually(knows_it, "the fourth node is known")
+    cluster.eventually(is_known, "the fourth node is known")
     cluster.remove_stranger(OUTSIDER)
     with pytest.raises(UnreachableError):
         cluster.redis(OUTSIDER).view()
-    assert knows_it()
-    watcher.reset(replicas=2, others=2, budget_s=PATIENCE_S)
-    view = watcher.view()
+    assert is_known()
+    sentinel.reset(replicas=2, others=2, budget_s=PATIENCE_S)
+    view = sentinel.view()
     assert view.others == set(cluster.hosts) - {cluster.primary}
     assert {r.host for r in view.replicas} == set(cluster.replicas)
 
@@ -431,29 +433,29 @@ def test_sentinel_reset_reports_nodes_that_are_not_rediscovered(cluster: AnyClus
 # Handover
 
 
-def test_a_handover_under_a_writer_loses_nothing(cluster: AnyCluster):
+def test_handover_loses_no_writes(cluster: AnyCluster):
     source, target = cluster.primary, cluster.replicas[0]
     with cluster.writer() as writer:
-        move(cluster, target)
+        move_primary(cluster, target)
         writer.go_on()
     assert cluster.primary == target
     assert not cluster.redis(source).view().is_primary
     assert writer.lost() == set()
 
 
-def test_two_handovers_in_a_row_lose_nothing(cluster: AnyCluster):
+def test_consecutive_handovers_lose_no_writes(cluster: AnyCluster):
     first = cluster.primary
     with cluster.writer() as writer:
-        move(cluster, cluster.replicas[0])
+        move_primary(cluster, cluster.replicas[0])
         cluster.settle()
-        move(cluster, first)
+        move_primary(cluster, first)
         writer.go_on()
     assert writer.lost() == set()
 
 
-def test_cluster_settles_after_a_handover(cluster: AnyCluster):
+def test_cluster_settles_after_handover(cluster: AnyCluster):
     target = cluster.replicas[-1]
-    move(cluster, target)
+    move_primary(cluster, target)
     cluster.settle()
     assert cluster.primary == target
 
@@ -464,7 +466,7 @@ def is_writable(cluster: AnyCluster, host: str) -> bool:
     return True
 
 
-def test_a_handover_with_nobody_eligible_leaves_all_as_it_was(cluster: AnyCluster):
+def test_handover_without_eligible_replica_changes_nothing(cluster: AnyCluster):
     source, target = cluster.primary, cluster.replicas[0]
     make_eligible(cluster, None)
     with pytest.raises(RefusedError, match="no replica can take over"):
@@ -472,42 +474,42 @@ def test_a_handover_with_nobody_eligible_leaves_all_as_it_was(cluster: AnyCluste
     assert is_writable(cluster, source)
     assert cluster.primary == source
     make_eligible(cluster, target)
-    move(cluster, target)
+    move_primary(cluster, target)
 
 
-def test_a_handover_from_a_node_that_is_not_primary_is_refused(cluster: AnyCluster):
+def test_handover_from_node_that_is_not_primary_is_refused(cluster: AnyCluster):
     source, target = cluster.replicas
     with pytest.raises(RefusedError, match="no replica can take over"):
         cluster.hand_over(source, target)
     assert is_writable(cluster, cluster.primary)
 
 
-def test_a_handover_during_a_failover_is_refused_and_does_not_disturb_it(cluster: AnyCluster):
+def test_handover_during_failover_is_refused_and_does_not_disturb_it(cluster: AnyCluster):
     source, target = cluster.primary, cluster.replicas[0]
     make_eligible(cluster, target)
     with cluster.writer() as writer:
         cluster.sentinel(target).force_failover()
         with pytest.raises(RefusedError):
             cluster.hand_over(source, target)
-        cluster.eventually(lambda: cluster.named == {target}, "the failover went on")
+        cluster.eventually(lambda: cluster.named == {target}, "the failover completes")
         writer.go_on()
 
 
-def test_holder_of_the_handover_lock_is_reported_until_the_handover_ends(
+def test_handover_lock_is_reported_while_held(
     real_cluster: RealCluster,
 ):
     node = real_cluster.nodes[real_cluster.primary]
     assert node.redis.view().handover_claims == 0
     with claim(node):
         assert node.redis.view().handover_claims == 1
-    patiently(lambda: node.redis.view().handover_claims == 0, "it has ended")
+    patiently(lambda: node.redis.view().handover_claims == 0, "the lock is released")
 
 
-def test_a_redis_whose_pod_is_stopping_is_reported_so(real_cluster: RealCluster):
+def test_redis_view_reports_stopping_pod(real_cluster: RealCluster):
     node = real_cluster.nodes[real_cluster.primary]
     assert not node.redis.view().is_stopping
     with connect(node.host, REDIS_PORT, real_cluster.access) as client, client.pubsub() as stay:
         stay.subscribe(STAY_CHANNEL)
-        patiently(lambda: node.redis.view().is_stopping, "the subscription shows")
+        patiently(lambda: node.redis.view().is_stopping, "the stop is reported")
         assert node.redis.view().handover_claims == 0
-    patiently(lambda: not node.redis.view().is_stopping, "it has ended")
+    patiently(lambda: not node.redis.view().is_stopping, "the stop is cleared")

@@ -26,7 +26,7 @@ def node(make_cluster: Apart) -> Node:
     return start_alone(make_cluster(1))
 
 
-def test_a_slow_command_is_logged_without_its_arguments(node: Node):
+def test_slow_command_is_logged_without_its_arguments(node: Node):
     client = node.client(timeout_s=PATIENCE_S)
     client.client_setname('a"name=x')
     client.eval(SPIN, 0, 50, SECRET)
@@ -38,9 +38,9 @@ def test_a_slow_command_is_logged_without_its_arguments(node: Node):
     assert SECRET not in node.log("redis")
 
 
-def test_many_slow_commands_are_limited_but_hide_no_stall(node: Node):
+def test_slow_command_logging_is_rate_limited_except_for_stalls(node: Node):
     client = node.client(timeout_s=PATIENCE_S)
-    # In one transaction, or the agent's own requests could use up its lines first.
+    # Use one transaction, or the agent's own requests could exhaust the rate limit first.
     with client.pipeline() as batch:
         batch.config_set("slowlog-log-slower-than", 0)
         for _ in range(100):
@@ -82,9 +82,9 @@ def test_denials_are_logged_without_passwords_and_keys(node: Node):
     assert len([each for each in admin.acl_log(128) if each["username"] == "shop"]) == 3
 
 
-def test_a_denied_login_to_sentinel_is_logged(node: Node):
+def test_denied_login_to_sentinel_is_logged(node: Node):
     node.kill("sentinel")
     node.start_sentinel(c.AGENT, "run-sentinel")
     with pytest.raises(redis.AuthenticationError):
         node.client(c.SENTINEL_PORT).auth(SECRET, "default")
-    patiently(lambda: "access denied reason=auth" in node.log("sentinel"), "it is logged")
+    patiently(lambda: "access denied reason=auth" in node.log("sentinel"), "the denial is logged")

@@ -1,7 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""What keeps clients from taking all connections of Redis or Sentinel."""
+"""The pod agent keeps clients from exhausting the connections of Redis and Sentinel."""
 
 from __future__ import annotations
 
@@ -17,16 +17,16 @@ import redis
 import constants as c
 from tests.functional.helpers.real_cluster import CREDENTIALS, Node, RealCluster, patiently
 
-MOST = 100
-"""How many connections clients may have here."""
-CROWD = 1500
-"""How many clients there are: more than Redis accepts."""
+CLIENT_LIMIT = 100
+"""The client connection limit in these tests."""
+FLOOD_SIZE = 1500
+"""The number of flooding clients, which exceeds maxclients."""
 
 
 @pytest.fixture
-def few(real_cluster: RealCluster) -> Iterator[RealCluster]:
-    """Return nodes whose clients may have few connections."""
-    setting = {"maxclients": str(MOST + c.CLIENTS_ROOM)}
+def limited_cluster(real_cluster: RealCluster) -> Iterator[RealCluster]:
+    """Yield the cluster with a low client connection limit."""
+    setting = {"maxclients": str(CLIENT_LIMIT + c.CLIENTS_ROOM)}
     before = {host: node.config for host, node in real_cluster.nodes.items()}
     for node in real_cluster.nodes.values():
         node.config = replace(node.config, settings=tuple(setting.items()))
@@ -39,8 +39,8 @@ def few(real_cluster: RealCluster) -> Iterator[RealCluster]:
         node.redis.set({"maxclients": "10000"})
 
 
-async def _hold_on(host: str, port: int) -> None:
-    """Be a client that wants a connection, and keeps it whatever Redis says."""
+async def _hold_connection(host: str, port: int) -> None:
+    """Hold a connection open, and reconnect whenever the server closes it."""
     user = "default" if port == c.REDIS_PORT else "sentinel-default"
     login = f"AUTH default {CREDENTIALS[user]}\r\n".encode()
     while True:
@@ -56,18 +56,18 @@ async def _hold_on(host: str, port: int) -> None:
 
 
 @contextlib.contextmanager
-def crowd(host: str, port: int = c.REDIS_PORT) -> Iterator[None]:
+def connection_flood(host: str, port: int = c.REDIS_PORT) -> Iterator[None]:
     loop = asyncio.new_event_loop()
 
-    async def come() -> None:
-        await asyncio.gather(*(_hold_on(host, port) for _ in range(CROWD)))
+    async def connect_all() -> None:
+        await asyncio.gather(*(_hold_connection(host, port) for _ in range(FLOOD_SIZE)))
 
     def run() -> None:
         with contextlib.suppress(asyncio.CancelledError):
             loop.run_until_complete(task)
         loop.close()
 
-    task = loop.create_task(come())
+    task = loop.create_task(connect_all())
     thread = threading.Thread(target=run)
     thread.start()
     try:
@@ -82,37 +82,43 @@ def connections(node: Node) -> int:
         return int(client.info("clients")["connected_clients"])
 
 
-def test_restarted_primary_takes_writes_although_clients_fill_its_connections(few: RealCluster):
-    node = few.nodes[few.primary]
+def test_restarted_primary_accepts_writes_during_connection_flood(limited_cluster: RealCluster):
+    node = limited_cluster.nodes[limited_cluster.primary]
     with node.client() as first:
         number = first.client_id()
-        with crowd(node.host):
-            patiently(lambda: connections(node) > 2 * MOST, "the crowd is there")
-            patiently(lambda: connections(node) < 2 * MOST, "the newest are closed")
+        with connection_flood(node.host):
+            patiently(lambda: connections(node) > 2 * CLIENT_LIMIT, "the flood has connected")
+            patiently(lambda: connections(node) < 2 * CLIENT_LIMIT, "excess clients are closed")
             assert first.client_id() == number
             node.kill("redis")
             node.start_redis()
-            with few.writer() as writer:
+            with limited_cluster.writer() as writer:
                 writer.go_on()
 
 
-def test_clients_cannot_take_all_connections_of_a_sentinel(make_cluster):
+def test_clients_cannot_exhaust_sentinel_connections(make_cluster):
     (node,) = make_cluster(1).nodes.values()
     base = node.inside(c.SENTINEL_BASE)
     usual = f"maxclients {10000 + c.CLIENTS_ROOM}"
-    base.write_text(base.read_text().replace(usual, f"maxclients {MOST + c.CLIENTS_ROOM}"))
+    base.write_text(base.read_text().replace(usual, f"maxclients {CLIENT_LIMIT + c.CLIENTS_ROOM}"))
     node.start_sentinel(c.AGENT, "run-sentinel")
     patiently(lambda: node.sentinel.view() is not None, "Sentinel answers the charm")
     with node.client(c.SENTINEL_PORT) as first:
         number = first.client_id()
-        with crowd(node.host, c.SENTINEL_PORT):
-            patiently(lambda: first.info()["total_connections_received"] > CROWD, "all have come")
-            patiently(lambda: first.info()["connected_clients"] < 2 * MOST, "the newest go")
-            patiently(lambda: node.sentinel.view() is not None, "the charm gets in")
+        with connection_flood(node.host, c.SENTINEL_PORT):
+            patiently(
+                lambda: first.info()["total_connections_received"] > FLOOD_SIZE,
+                "the flood has connected",
+            )
+            patiently(
+                lambda: first.info()["connected_clients"] < 2 * CLIENT_LIMIT,
+                "excess clients are closed",
+            )
+            patiently(lambda: node.sentinel.view() is not None, "the charm can connect")
             assert first.client_id() == number
 
 
-def test_a_replica_closes_connections_that_write_and_keeps_those_that_read(
+def test_replica_disconnects_writers_and_keeps_readers(
     real_cluster: RealCluster,
 ):
     node = real_cluster.nodes[real_cluster.replicas[0]]

@@ -1,7 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""The configuration files and the exporter's start, with real Redis and Sentinel."""
+"""Configuration files, system users and the process environment of Redis and Sentinel."""
 
 from __future__ import annotations
 
@@ -18,7 +18,7 @@ from tests.functional.helpers.pod_agent import LOOK_UPS
 from tests.functional.helpers.real_cluster import CREDENTIALS, ONCE, RealCluster, patiently
 
 
-def test_redis_can_rewrite_its_configuration_and_the_charms_file_stays(real_cluster: RealCluster):
+def test_config_rewrite_leaves_charm_config_file_unchanged(real_cluster: RealCluster):
     node = real_cluster.nodes[real_cluster.replicas[0]]
     before = node.inside(c.REDIS_CONF).read_text()
     node.client().config_set("maxmemory-samples", 7)
@@ -33,7 +33,7 @@ def client(
     return redis.Redis(host, port, username=user, password=password, retry=ONCE)
 
 
-def test_login_without_a_password_is_refused(real_cluster: RealCluster):
+def test_login_without_password_is_refused(real_cluster: RealCluster):
     for port in (c.REDIS_PORT, c.SENTINEL_PORT):
         with pytest.raises(redis.AuthenticationError):
             client(real_cluster.hosts[0], port).execute_command("PING")
@@ -57,20 +57,20 @@ def test_system_users_cannot_access_data_or_settings(
         client(real_cluster.primary, c.REDIS_PORT, user, password).execute_command(*command)
 
 
-def test_a_sentinel_may_not_command_another(real_cluster: RealCluster):
+def test_sentinel_peer_user_cannot_run_admin_commands(real_cluster: RealCluster):
     peer = client(real_cluster.hosts[0], c.SENTINEL_PORT, c.PEERS_USER, CREDENTIALS["peers"])
     with pytest.raises(NoPermissionError):
         peer.execute_command("SENTINEL", "RESET", "redis-k8s")
 
 
 @pytest.mark.real_timing
-def test_users_have_all_the_rights_that_a_failover_takes(real_cluster: RealCluster):
+def test_failover_causes_no_acl_denials(real_cluster: RealCluster):
     for node in real_cluster.nodes.values():
         for port in (c.REDIS_PORT, c.SENTINEL_PORT):
             node.client(port).acl_log_reset()
     old = real_cluster.primary
     real_cluster.kill(old, "redis")
-    patiently(lambda: old not in real_cluster.named, "all name another")
+    patiently(lambda: old not in real_cluster.named, "a new primary is reported")
     real_cluster.settle()
     denied = [
         (node.host, port, entry)
@@ -81,20 +81,20 @@ def test_users_have_all_the_rights_that_a_failover_takes(real_cluster: RealClust
     assert denied == []
 
 
-def test_redis_does_not_use_the_dns_search_domains_of_the_node(real_cluster: RealCluster):
+def test_redis_does_not_use_dns_search_domains_of_node(real_cluster: RealCluster):
     node = real_cluster.nodes[real_cluster.replicas[0]]
     node.kill("redis")
-    # Redis writes over its own environment.
-    noting = 'env >/charm/environment\nPATH="${PATH#*:}" exec redis-server "$@"'
-    node.script("charm/shims/redis-server", f"#!/bin/sh\n{noting}\n")
+    # Capture the environment in a shim, because Redis overwrites /proc/PID/environ.
+    shim = 'env >/charm/environment\nPATH="${PATH#*:}" exec redis-server "$@"'
+    node.script("charm/shims/redis-server", f"#!/bin/sh\n{shim}\n")
     node.start_redis()
-    patiently(lambda: node.redis.view().link_up, "it runs")
+    patiently(lambda: node.redis.view().link_up, "Redis is running")
     assert set(LOOK_UPS) <= set(node.inside("/charm/environment").read_text().splitlines())
     node.inside("/charm/shims/redis-server").unlink()
 
 
-def test_no_password_is_among_the_arguments_of_a_program(real_cluster: RealCluster):
-    # Other tests may run beside this one, with the same passwords.
+def test_command_lines_contain_no_passwords(real_cluster: RealCluster):
+    # Check only this cluster's processes: concurrent tests use the same passwords.
     nodes = real_cluster.nodes.values()
     sessions = {os.getsid(node.pid(name)) for node in nodes for name in ("redis", "sentinel")}
     found = []

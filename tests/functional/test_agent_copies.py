@@ -1,7 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""A replica that copies its primary at once, and leaves what it has itself on the volume."""
+"""A starting replica may skip loading its local data and do a full sync instead."""
 
 from __future__ import annotations
 
@@ -27,10 +27,10 @@ LOADED = "DB loaded from"
 
 @pytest.fixture
 def node(real_cluster: RealCluster) -> Iterator[Node]:
-    """Yield a replica that has had data, whose Redis is gone, and whose data count as many."""
+    """Yield a killed replica whose dataset on the volume counts as large."""
     real_cluster.write(real_cluster.primary, "precious")
     node = real_cluster.nodes[real_cluster.replicas[0]]
-    patiently(lambda: "precious" in real_cluster.keys(node.host), "it is replicated")
+    patiently(lambda: "precious" in real_cluster.keys(node.host), "the data is replicated")
     node.kill("redis")
     forget_log(node)
     node.set(largeBytes=1, source=0.5)
@@ -38,48 +38,48 @@ def node(real_cluster: RealCluster) -> Iterator[Node]:
     node.kill("redis")
 
 
-def test_replica_with_a_large_dataset_syncs_without_loading_its_own_file(
+def test_replica_with_large_dataset_syncs_without_loading_its_own_file(
     real_cluster: RealCluster, node: Node
 ):
     real_cluster.write(real_cluster.primary, "later")
     node.start_redis()
     says(node, f"replica, by full sync without loading local data primary={real_cluster.primary}")
-    patiently(lambda: node.redis.view().priority == c.ELIGIBLE, "it may take over")
+    patiently(lambda: node.redis.view().priority == c.ELIGIBLE, "the replica is eligible")
     assert LOADED not in node.log("redis")
     assert real_cluster.keys(node.host) == real_cluster.keys(real_cluster.primary)
     assert node.redis.view().is_logged
     with node.client() as client:
         assert client.config_get("replica-serve-stale-data")["replica-serve-stale-data"] == "yes"
-    # What it has copied is on its volume now.
+    # The synced data must now be on the replica's volume.
     real_cluster.nodes[real_cluster.primary].freeze("redis")
     try:
         node.kill("redis")
         node.start_redis()
         patiently(
-            lambda: {"precious", "later"} <= real_cluster.keys(node.host), "it has loaded them"
+            lambda: {"precious", "later"} <= real_cluster.keys(node.host), "the data is loaded"
         )
     finally:
         real_cluster.nodes[real_cluster.primary].thaw()
 
 
-def test_replica_that_crashed_on_its_data_does_a_full_sync(real_cluster: RealCluster):
-    """Whatever Redis said: here nobody can read that."""
+def test_replica_that_crashed_on_its_data_does_full_sync(real_cluster: RealCluster):
+    """The agent must not depend on the error text in the Redis log."""
     primary, node = real_cluster.primary_node, real_cluster.nodes[real_cluster.replicas[0]]
     real_cluster.write(primary.host, "precious")
-    patiently(lambda: "precious" in real_cluster.keys(node.host), "it is replicated")
+    patiently(lambda: "precious" in real_cluster.keys(node.host), "the data is replicated")
     node.kill("redis")
     (part,) = node.inside(f"{c.STORAGE_DIR}/appendonlydir").glob("*.incr.aof")
     part.write_bytes(b"*1\r\n$3\r\nSXT\r\n")
     node.start_redis()
-    patiently(lambda: node.redis.view().priority == c.ELIGIBLE, "it may take over")
+    patiently(lambda: node.redis.view().priority == c.ELIGIBLE, "the replica is eligible")
     assert real_cluster.keys(node.host) == real_cluster.keys(primary.host)
     assert node.redis.view().is_logged
 
 
-def test_completed_sync_counts_although_the_primary_is_gone(real_cluster: RealCluster):
+def test_completed_full_sync_is_kept_when_primary_dies(real_cluster: RealCluster):
     primary, node = real_cluster.primary_node, real_cluster.nodes[real_cluster.replicas[0]]
     fill(primary)
-    patiently(lambda: len(real_cluster.keys(node.host)) == KEYS, "it is replicated")
+    patiently(lambda: len(real_cluster.keys(node.host)) == KEYS, "the data is replicated")
     slow_to_load(node)
     node.kill("redis")
     forget_log(node)
@@ -93,31 +93,31 @@ def test_completed_sync_counts_although_the_primary_is_gone(real_cluster: RealCl
             real_cluster.redis(host).set({"replica-priority": str(c.NOT_ELIGIBLE)})
     primary.kill("redis")
     soon_loaded(node)
-    patiently(lambda: node.redis.view().is_logged, "what it has copied is on its volume")
+    patiently(lambda: node.redis.view().is_logged, "the synced data is persisted")
     assert "later" in real_cluster.keys(node.host)
     assert "; restarting" not in node.log("redis")
 
 
-def without_copy(node: Node) -> None:
-    """Start a Redis that its primary does not let copy anything."""
+def start_with_sync_blocked(node: Node) -> None:
+    """Start a replica with a wrong replication password, so that its full sync cannot begin."""
     conf = node.inside(c.REDIS_CONF)
     conf.write_text(conf.read_text().replace(CREDENTIALS["replication"], "wrong"))
     node.start_redis()
     says(node, "by full sync without loading local data")
-    patiently(lambda: answers(node), "it runs")
+    patiently(lambda: answers(node), "Redis is running")
 
 
-def has_loaded(real_cluster: RealCluster, node: Node) -> None:
-    """See that it comes back with the data of its volume."""
-    patiently(lambda: "precious" in real_cluster.keys(node.host), "it has loaded its own data")
+def wait_for_local_data(real_cluster: RealCluster, node: Node) -> None:
+    """Wait until the node serves the data from its own volume."""
+    patiently(lambda: "precious" in real_cluster.keys(node.host), "the data is loaded")
 
 
-def test_replica_gives_no_wrong_answer_before_its_sync_completes(node: Node):
-    without_copy(node)
+def test_replica_refuses_reads_until_full_sync_completes(node: Node):
+    start_with_sync_blocked(node)
     with node.client() as client, pytest.raises(MasterDownError):
         client.get("precious")
-    # As long as there is a primary it waits for it. Without one it would restart at its second
-    # check, since the time limit is over.
+    # The replica keeps waiting while a primary exists. Otherwise the expired timeout would
+    # restart it at the second check.
     node.apply(source=0)
     node.until_checked()
     node.until_checked()
@@ -126,23 +126,23 @@ def test_replica_gives_no_wrong_answer_before_its_sync_completes(node: Node):
 
 
 def test_replica_loads_its_own_file_if_no_primary_is_left(real_cluster: RealCluster, node: Node):
-    without_copy(node)
+    start_with_sync_blocked(node)
     real_cluster.leave_settings()
     for host in real_cluster.hosts:
         if host not in (real_cluster.primary, node.host):
             real_cluster.redis(host).set({"replica-priority": str(c.NOT_ELIGIBLE)})
     real_cluster.nodes[real_cluster.primary].kill("redis")
     says(node, "finds no primary to sync from")
-    has_loaded(real_cluster, node)
+    wait_for_local_data(real_cluster, node)
 
 
 def test_manually_promoted_replica_loads_its_own_file(real_cluster: RealCluster, node: Node):
-    without_copy(node)
+    start_with_sync_blocked(node)
     with node.client() as client:
         client.replicaof("NO", "ONE")
     says(node, "was promoted")
     real_cluster.nodes[real_cluster.primary].freeze("redis")
     try:
-        has_loaded(real_cluster, node)
+        wait_for_local_data(real_cluster, node)
     finally:
         real_cluster.nodes[real_cluster.primary].thaw()

@@ -1,7 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""A standby never loses its data to a source that has less, nor hides a command that failed."""
+"""A standby keeps its data if the source loses writes, and reports commands that fail."""
 
 from __future__ import annotations
 
@@ -41,7 +41,7 @@ from tests.functional.helpers.source import (
 MakeBare = Callable[..., Bare]
 
 
-def standby(make_cluster: Apart, source: Bare, secret=SOURCE) -> tuple[RealCluster, Node]:
+def start_standby(make_cluster: Apart, source: Bare, secret=SOURCE) -> tuple[RealCluster, Node]:
     cluster = make_cluster(1)
     node = start_alone(cluster)
     tell(cluster, 1, secret)
@@ -50,50 +50,48 @@ def standby(make_cluster: Apart, source: Bare, secret=SOURCE) -> tuple[RealClust
     return cluster, node
 
 
-def is_refused(node: Node) -> None:
+def assert_source_refused(node: Node) -> None:
     until_report(node, lambda found: found.is_emptied and not found.may_pass)
-    patiently(lambda: not node.redis.view().follows_source, "it has stopped asking for data")
+    patiently(lambda: not node.redis.view().follows_source, "replication has stopped")
     assert not accepts_writes(node.client())
 
 
 # The source returns with less data
 
 
-def test_an_old_dump_with_as_many_keys_is_copied_only_when_confirmed(
-    make_cluster: Apart, bare: Bare
-):
-    cluster, node = standby(make_cluster, bare)
+def test_source_restarted_from_old_dump_needs_confirmation(make_cluster: Apart, bare: Bare):
+    cluster, node = start_standby(make_cluster, bare)
     bare.client.save()
     bare.client.set("first", "newer")
-    patiently(lambda: node.client().get("first") == "newer", "it has the write")
+    patiently(lambda: node.client().get("first") == "newer", "the write is replicated")
     bare.close()
     bare.start()
-    is_refused(node)
+    assert_source_refused(node)
 
-    # Neither more writes there nor a restart here ends the refusal.
+    # Neither new writes on the source nor a restart of the standby ends the refusal.
     bare.client.mset({f"new-{number}": "x" * 1000 for number in range(100)})
     node.kill("redis")
     node.start_redis()
-    patiently(lambda: node.log("redis").count("source: cannot replicate") >= 2, "it looks again")
-    is_refused(node)
+    patiently(
+        lambda: node.log("redis").count("source: cannot replicate") >= 2, "the source is rechecked"
+    )
+    assert_source_refused(node)
     assert node.client().get("first") == "newer"
     assert bare.client.info()["sync_full"] == 0
 
     tell(cluster, 3, confirmed=report(node).run_id)
-    patiently(lambda: node.client().get("first") == "1", "it is copied")
+    patiently(lambda: node.client().get("first") == "1", "the full sync runs")
 
 
-def test_a_source_that_has_saved_before_its_restart_needs_no_operator(
-    make_cluster: Apart, bare: Bare
-):
-    cluster, _ = standby(make_cluster, bare)
+def test_source_restarted_after_save_needs_no_confirmation(make_cluster: Apart, bare: Bare):
+    cluster, _ = start_standby(make_cluster, bare)
     bare.client.shutdown(save=True)
     bare.close()
     bare.start()
     has_all(cluster, bare, "second")
 
 
-def test_a_confirmation_does_not_cover_what_the_same_process_loses_later(
+def test_confirmation_does_not_cover_later_data_loss_of_same_source(
     make_cluster: Apart, make_bare: MakeBare
 ):
     source, empty = make_bare(), make_bare()
@@ -104,38 +102,40 @@ def test_a_confirmation_does_not_cover_what_the_same_process_loses_later(
     has_all(cluster, source, "precious")
     until_report(node, lambda found: found.in_sync_s)
     source.replicate(empty)
-    is_refused(node)
+    assert_source_refused(node)
     source.client.replicaof("NO", "ONE")
     assert "not in sync with the source" in promote(node, "force").skipped
     assert cluster.keys(node.host) == {"precious"}
 
 
 @pytest.mark.parametrize("misses_a_write", [False, True], ids=["in-sync", "stale"])
-def test_a_failover_needs_the_operator_only_if_it_loses_a_write_that_the_standby_has(
+def test_source_failover_needs_confirmation_only_if_it_loses_replicated_write(
     make_cluster: Apart, make_bare: MakeBare, misses_a_write: bool
 ):
     old, new = make_bare(), make_bare()
     new.replicate(old)
     with contextlib.closing(Balancer(old)) as address:
-        cluster, node = standby(make_cluster, old, address.SOURCE)
+        cluster, node = start_standby(make_cluster, old, address.SOURCE)
         patiently(lambda: new.client.exists("first"), "the replica has the write")
         new.client.replicaof("NO", "ONE")
-        # As until Sentinel demotes it, the old primary sends what the new one never gets.
+        # Until Sentinel demotes it, the old primary streams data that the new one never gets.
         if misses_a_write:
             has_all(cluster, old, "late")
         old.client.publish("__sentinel__:hello", "text")
         offset = old.client.info()["master_repl_offset"]
-        patiently(lambda: node.client().info()["master_repl_offset"] >= offset, "it is ahead")
+        patiently(
+            lambda: node.client().info()["master_repl_offset"] >= offset, "the standby is ahead"
+        )
         address.servers = (new,)
         if misses_a_write:
-            is_refused(node)
+            assert_source_refused(node)
             assert cluster.keys(node.host) == {"first", "late"}
         else:
             has_all(cluster, new, "second")
             assert "may lack writes" not in node.log("redis")
 
 
-def test_a_failover_by_sentinel_needs_no_operator(
+def test_sentinel_failover_of_source_needs_no_confirmation(
     make_cluster: Apart, make_bare: MakeBare, tmp_path: Path
 ):
     old, new = make_bare(), make_bare()
@@ -143,17 +143,21 @@ def test_a_failover_by_sentinel_needs_no_operator(
     sentinels = (f"{OUTSIDER}:{c.SENTINEL_PORT}",)
     secret = replace(SOURCE, address="", sentinels=sentinels, primary_name="old")
     with sentinel_of(old, tmp_path) as sentinel:
-        cluster, node = standby(make_cluster, old, secret)
-        patiently(lambda: sentinel.execute_command("SENTINEL", "FAILOVER", "old"), "it starts")
+        cluster, node = start_standby(make_cluster, old, secret)
+        patiently(
+            lambda: sentinel.execute_command("SENTINEL", "FAILOVER", "old"), "the failover starts"
+        )
         patiently(lambda: new.client.info()["role"] == "master", "the replica is promoted")
         has_all(cluster, new, "second")
         new.allow(*TO_REPLICATE, "+config")
-        patiently(lambda: sentinel.sentinel_master("old")["flags"] == "master", "it has ended")
+        patiently(
+            lambda: sentinel.sentinel_master("old")["flags"] == "master", "the failover ends"
+        )
         assert promote(node) == Promotion(2, Hold.GUARDED, skipped="", serves=True)
         assert (old.guard, new.guard) == ("0", str(c.START_GUARD))
 
 
-def test_a_failover_needs_no_operator_after_a_long_time_without_a_sender(
+def test_source_failover_needs_no_confirmation_after_long_link_outage(
     make_cluster: Apart, make_bare: MakeBare
 ):
     old, new, third = servers = [make_bare() for _ in range(3)]
@@ -165,27 +169,31 @@ def test_a_failover_needs_no_operator_after_a_long_time_without_a_sender(
         each.client.execute_command("ACL", "SETUSER", c.FOLLOWER_USER, *rules)
         each.client.config_set("min-replicas-to-write", 1)
     with contextlib.closing(Balancer(old)) as address:
-        cluster, node = standby(make_cluster, old, secret)
+        cluster, node = start_standby(make_cluster, old, secret)
         node.set(linkDown=1)
         old.close()
         new.client.replicaof("NO", "ONE")
         address.servers = (new,)
-        patiently(lambda: node.log("redis").count("there is no link") >= 2, "it gives up twice")
+        patiently(
+            lambda: node.log("redis").count("there is no link") >= 2, "the link times out twice"
+        )
         third.replicate(new)
         patiently(lambda: accepts_writes(new.client), "the source accepts writes")
         has_all(cluster, new, "second")
 
 
-def test_a_replica_that_lags_replaces_nothing(make_cluster: Apart, make_bare: MakeBare):
+def test_standby_does_not_sync_from_lagging_source_replica(
+    make_cluster: Apart, make_bare: MakeBare
+):
     primary, slow = make_bare(), make_bare()
     slow.replicate(primary)
     with contextlib.closing(Balancer(primary)) as address:
-        cluster, node = standby(make_cluster, primary, address.SOURCE)
+        cluster, node = start_standby(make_cluster, primary, address.SOURCE)
         patiently(lambda: slow.client.exists("first"), "the replica has the write")
         slow.client.client_pause(600_000, all=False)
         has_all(cluster, primary, "precious")
-        has_it_s = time.time()
-        until_report(node, lambda found: found.in_sync_s > has_it_s)
+        replicated_s = time.time()
+        until_report(node, lambda found: found.in_sync_s > replicated_s)
         # After a restart, Redis has neither the replication ID nor the offset.
         node.stop().wait()
         address.servers = (slow,)
@@ -196,7 +204,7 @@ def test_a_replica_that_lags_replaces_nothing(make_cluster: Apart, make_bare: Ma
         has_all(cluster, primary, "second")
 
 
-def test_the_volume_of_a_standby_of_210abee_keeps_its_term_and_its_history(
+def test_standby_volume_from_revision_210abee_keeps_term_and_history(
     make_cluster: Apart, bare: Bare
 ):
     golden = ROOT / "tests/golden/210abee/standby"
@@ -208,7 +216,7 @@ def test_the_volume_of_a_standby_of_210abee_keeps_its_term_and_its_history(
     for name in ("term", "source.json"):
         shutil.copy(golden / name, node.inside(c.STORAGE_DIR))
     assert (report(node).link, report(node).in_sync_s) == (Link.UP, stored["inSync"])
-    # Only the stored history tells that the confirmed first sync is over.
+    # Only the stored replication history shows that the confirmed first sync has happened.
     wanted = tell(cluster, 1, confirmed=str(bare.client.info()["run_id"]))
     node.start_redis()
     found = until_report(node, lambda found: found.id == wanted and found.is_emptied)
@@ -220,11 +228,11 @@ def test_the_volume_of_a_standby_of_210abee_keeps_its_term_and_its_history(
 
 
 @pytest.mark.parametrize("in_transaction", [False, True], ids=["plain", "transaction"])
-def test_a_write_to_a_database_that_the_standby_lacks_changes_no_other(
+def test_write_to_database_missing_on_standby_changes_no_other_database(
     make_cluster: Apart, bare: Bare, in_transaction: bool
 ):
     bare.allow(*TO_REPLICATE, "+config")
-    cluster, node = standby(make_cluster, bare)
+    cluster, node = start_standby(make_cluster, bare)
     with redis.Redis(OUTSIDER, db=20) as high, high.pipeline(in_transaction) as batch:
         batch.set("first", "of another tenant").set("second", 1).execute()
     found = until_report(node, lambda found: found.failure and "databases to 21" in found.problem)
@@ -233,7 +241,7 @@ def test_a_write_to_a_database_that_the_standby_lacks_changes_no_other(
     assert "a replicated command has failed" in promote(node)
     assert bare.guard == "0"
 
-    # Without its cause, the failure stays until the operator begins a new term.
+    # The failure is still reported after its cause is gone, until the operator starts a new term.
     with redis.Redis(OUTSIDER, db=20) as high:
         high.flushdb()
     assert until_report(node, lambda found: not found.problem).failure
@@ -243,7 +251,7 @@ def test_a_write_to_a_database_that_the_standby_lacks_changes_no_other(
     assert promote(node) == Promotion(4, Hold.GUARDED, skipped="", serves=True)
 
 
-def test_a_full_sync_that_continues_in_a_database_that_the_standby_lacks_is_refused(
+def test_full_sync_is_refused_if_stream_selects_missing_database(
     make_cluster: Apart, make_bare: MakeBare
 ):
     replica, primary = make_bare("--databases", "300"), make_bare("--databases", "300")
@@ -258,7 +266,7 @@ def test_a_full_sync_that_continues_in_a_database_that_the_standby_lacks_is_refu
     assert not until_report(node, lambda found: "databases to 201" in found.problem).may_pass
 
 
-def test_a_command_that_the_image_lacks_is_reported_by_each_unit_and_after_a_restart(
+def test_unknown_replicated_command_is_reported_by_all_units_and_after_restart(
     make_cluster: Apart, make_bare: MakeBare
 ):
     source = make_bare(image="valkey-9")
@@ -286,11 +294,13 @@ def test_a_command_that_the_image_lacks_is_reported_by_each_unit_and_after_a_res
     source.close()
     first.kill("redis")
     first.start_redis(image("valkey-8.1", cache()).root)
-    patiently(lambda: first.client().info()["unexpected_error_replies"] == 0, "it has restarted")
+    patiently(
+        lambda: first.client().info()["unexpected_error_replies"] == 0, "Redis has restarted"
+    )
     assert until_report(first, lambda found: found.id and "not answer" in found.problem).failure
 
 
-def test_a_source_with_a_newer_format_and_modules_names_the_image(
+def test_check_recommends_image_for_source_with_newer_format_and_modules(
     make_cluster: Apart, make_bare: MakeBare
 ):
     make_bare(image="redis-8.0")
@@ -301,7 +311,7 @@ def test_a_source_with_a_newer_format_and_modules_names_the_image(
     assert "use the image redis:8.0 or a later one" in problem
 
 
-def test_a_source_that_cannot_write_an_older_format_names_the_image(
+def test_check_recommends_image_if_source_cannot_write_older_format(
     make_cluster: Apart, make_bare: MakeBare
 ):
     make_bare(image="valkey-9").client.execute_command(*"HSETEX cart EX 600 FIELDS 1 a 1".split())

@@ -25,7 +25,9 @@ def no_error_replies(cluster: RealCluster) -> Iterator[None]:
     )
     seen: list[replies.Seen] = []
     with cluster.writer() as writer, replies.running(access, "", seen.append):
-        patiently(lambda: len(replies.served(seen)) == len(replies.STYLES), "all are served")
+        patiently(
+            lambda: len(replies.served(seen)) == len(replies.STYLES), "all clients are served"
+        )
         yield
         writer.go_on()
     assert replies.count(seen) == {}
@@ -42,7 +44,7 @@ def test_handover_fails_no_client_that_retries_once(real_cluster: RealCluster, c
     assert asks_for(real_cluster.primary_node) == 1
 
 
-def test_new_primary_does_not_refuse_writes_while_the_old_one_is_its_only_replica(
+def test_new_primary_does_not_refuse_writes_while_old_one_is_its_only_replica(
     real_cluster: RealCluster,
 ):
     old, (target, gone) = real_cluster.primary_node, real_cluster.replicas
@@ -55,7 +57,7 @@ def test_new_primary_does_not_refuse_writes_while_the_old_one_is_its_only_replic
     }
 
 
-def test_unplanned_demotion_closes_a_blocked_client_even_above_maxmemory(
+def test_unplanned_demotion_closes_blocked_client_even_above_maxmemory(
     real_cluster: RealCluster,
 ):
     old, target = real_cluster.primary_node, real_cluster.replicas[0]
@@ -63,11 +65,13 @@ def test_unplanned_demotion_closes_a_blocked_client_even_above_maxmemory(
     with old.client() as client:
         blocked = client.connection_pool.get_connection()
         blocked.send_command("BLPOP", "empty", 0)
-        patiently(lambda: client.info("clients")["blocked_clients"] == 1, "it is blocked")
+        patiently(lambda: client.info("clients")["blocked_clients"] == 1, "the client is blocked")
         client.config_set("maxmemory-policy", "noeviction", "maxmemory", 1)
         try:
             real_cluster.sentinel(target).force_failover()
-            patiently(lambda: "the primary has changed" in old.log("sentinel"), "it is replaced")
+            patiently(
+                lambda: "the primary has changed" in old.log("sentinel"), "the primary is replaced"
+            )
             assert "cannot be demoted" not in old.log("sentinel")
             with pytest.raises(redis.ConnectionError):
                 blocked.read_response()

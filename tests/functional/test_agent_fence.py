@@ -1,7 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""A promotion fences the primary of the source in a way that holds, or says that it has not."""
+"""A promotion reliably fences the source's primary, or reports that it could not."""
 
 from __future__ import annotations
 
@@ -37,7 +37,7 @@ from tests.functional.helpers.source import (
 )
 
 MakeBare = Callable[..., Bare]
-TO_PROBE = ("+del", f"~{c.PROBE_KEY}")
+PROBE_RULES = ("+del", f"~{c.PROBE_KEY}")
 FENCED = str(c.START_GUARD)
 
 
@@ -61,8 +61,8 @@ def promoted(hold: Hold) -> Promotion:
     return Promotion(2, hold, skipped="", serves=True)
 
 
-def until_watched(cluster: RealCluster, node: Node, secret: Source = SOURCE) -> bool:
-    """Have the promoted application watch its former source; return whether that is writable."""
+def is_old_source_writable(cluster: RealCluster, node: Node, secret: Source = SOURCE) -> bool:
+    """Start monitoring the former source, and return whether it accepts writes."""
     wanted = tell(cluster, 2, secret)
     found = until_report(node, lambda found: found.id == wanted)
     assert not found.problem
@@ -87,42 +87,44 @@ def repeating(act: Callable[[], object]) -> Iterator[None]:
         thread.join()
 
 
-# Which fence
+# Choice of the fencing method
 
 
-def test_a_guard_is_verified_logged_and_watched(cluster: RealCluster, node: Node, bare: Bare):
-    bare.client.config_set("min-replicas-max-lag", 0)  # That turns any guard off.
-    follow(cluster, bare, "+config", *TO_PROBE)
+def test_write_guard_fence_is_verified_logged_and_monitored(
+    cluster: RealCluster, node: Node, bare: Bare
+):
+    bare.client.config_set("min-replicas-max-lag", 0)  # Disables the write guard.
+    follow(cluster, bare, "+config", *PROBE_RULES)
     with counting(bare.client) as last:
         assert promote(node) == promoted(Hold.GUARDED)
     assert int(node.client().get("count")) == last[0]
     assert re.findall(r"promotion: (\w+)", node.log("promote")) == [
         *("started", "found", "the", "fenced", "applied", "verified", "the", "finished")
     ]
-    assert not until_watched(cluster, node)
+    assert not is_old_source_writable(cluster, node)
 
     bare.close()
     bare.start()
-    bare.allow(*TO_REPLICATE, *TO_PROBE)
+    bare.allow(*TO_REPLICATE, *PROBE_RULES)
     until_report(node, lambda found: found.accepts_writes)
     assert bare.client.dbsize() == 0
     bare.close()
     until_report(node, lambda found: not found.accepts_writes and not found.problem)
 
 
-def test_a_source_without_sentinels_is_paused(cluster: RealCluster, node: Node, bare: Bare):
-    follow(cluster, bare, "+client|pause", *TO_PROBE)
+def test_source_without_sentinels_is_paused(cluster: RealCluster, node: Node, bare: Bare):
+    follow(cluster, bare, "+client|pause", *PROBE_RULES)
     assert promote(node) == promoted(Hold.PAUSED)
     with redis.Redis(OUTSIDER, socket_timeout=1, retry=ONCE) as client:
         with pytest.raises(redis.TimeoutError):
             client.set("late", 1)
-    assert not until_watched(cluster, node)
+    assert not is_old_source_writable(cluster, node)
     bare.client.client_unpause()
     until_report(node, lambda found: found.accepts_writes)
 
 
 @pytest.mark.parametrize("is_promoted", [False, True], ids=["failed", "promoted"])
-def test_a_pause_lasts_only_if_the_promotion_takes_place(
+def test_source_pause_is_extended_only_if_promotion_succeeds(
     cluster: RealCluster, node: Node, make_bare: MakeBare, is_promoted: bool
 ):
     source = make_bare("--slowlog-log-slower-than", "0", "--slowlog-max-len", "100000")
@@ -130,12 +132,12 @@ def test_a_pause_lasts_only_if_the_promotion_takes_place(
     if is_promoted:
         assert promote(node) == promoted(Hold.PAUSED)
     else:
-        # The standby is ready only after this rewrite, and by then it applies nothing.
+        # Stall the promotion with an AOF rewrite, and pause the standby so that it falls behind.
         own = node.client()
         own.config_set("rdb-key-save-delay", 600_000_000)
-        patiently(own.bgrewriteaof, "it rewrites its append-only file")
+        patiently(own.bgrewriteaof, "an AOF rewrite starts")
         process = node.spawn(c.AGENT, "promote", log="promote")
-        patiently(lambda: "found the primary" in node.log("promote"), "it has begun")
+        patiently(lambda: "found the primary" in node.log("promote"), "the promotion starts")
         own.client_pause(600_000, all=False)
         source.client.set("last", 1)
         for name, value in (
@@ -151,12 +153,14 @@ def test_a_pause_lasts_only_if_the_promotion_takes_place(
     assert re.findall(rb"PAUSE (\d+) WRITE", sent) == [b"30000", b"86400000"][: 1 + is_promoted]
 
 
-def test_a_reader_of_a_guarded_source_is_no_writer(cluster: RealCluster, node: Node, bare: Bare):
+def test_read_on_fenced_source_is_not_reported_as_write(
+    cluster: RealCluster, node: Node, bare: Bare
+):
     follow(cluster, bare, "+config")
     bare.client.pfadd("visitors", "a")
     assert promote(node) == promoted(Hold.GUARDED)
-    assert not until_watched(cluster, node)
-    bare.client.pfcount("visitors")  # It stores its result, which Redis counts as a change.
+    assert not is_old_source_writable(cluster, node)
+    bare.client.pfcount("visitors")  # Caches its result, which counts as a change.
 
     def probes() -> int:
         return bare.client.info("commandstats")["cmdstat_del"]["rejected_calls"]
@@ -166,7 +170,7 @@ def test_a_reader_of_a_guarded_source_is_no_writer(cluster: RealCluster, node: N
     assert "it accepts writes" not in node.log("redis")
 
 
-def test_a_source_with_a_sentinel_is_never_paused(
+def test_source_with_sentinel_is_never_paused(
     cluster: RealCluster, node: Node, bare: Bare, tmp_path: Path
 ):
     with sentinel_of(bare, tmp_path), counting(bare.client):
@@ -177,31 +181,31 @@ def test_a_source_with_a_sentinel_is_never_paused(
     assert "cmdstat_client|pause" not in bare.client.info("commandstats")
 
 
-def test_a_source_that_cannot_be_fenced_must_be_quiet_and_is_watched_for_writes(
+def test_unfenceable_source_must_be_idle_and_is_monitored_for_writes(
     cluster: RealCluster, node: Node, bare: Bare
 ):
     follow(cluster, bare)
-    # Each save resets the number of changes.
+    # Each SAVE resets rdb_changes_since_last_save.
     with repeating(lambda: bare.client.pipeline(False).incr("count").save().execute()):
         assert "still receives writes" in promote(node, quiet_s=PATIENCE_S)
-    # Neither reads, messages nor expiry are writes.
+    # Reads, PUBLISH and key expiry do not count as writes.
     for number in range(20):
         bare.client.set(f"expires-{number}", 1, px=100 * number + 1)
     with repeating(lambda: bare.client.pipeline(False).get("first").publish("a", "b").execute()):
         result = promote(node)
     assert result == promoted(Hold.QUIET) and result.checked_s > 0
-    assert not until_watched(cluster, node)
+    assert not is_old_source_writable(cluster, node)
     bare.client.set("late", 1)
     until_report(node, lambda found: found.accepts_writes)
 
 
-def test_a_write_while_the_last_byte_is_awaited_fails_the_promotion(
+def test_source_write_during_final_catch_up_fails_promotion(
     cluster: RealCluster, node: Node, bare: Bare
 ):
     follow(cluster, bare)
     node.set(quiet=3)
     process = node.spawn(c.AGENT, "promote", log="promote")
-    patiently(lambda: "is in sync" in node.log("promote"), "it waits for a quiet source")
+    patiently(lambda: "is in sync" in node.log("promote"), "the quiet period starts")
     node.client().client_pause(60_000, all=False)
     bare.client.publish("a", "byte that the standby lacks")
     patiently(lambda: "fenced the source" in node.log("promote"), "the source was quiet")
@@ -210,15 +214,15 @@ def test_a_write_while_the_last_byte_is_awaited_fails_the_promotion(
     assert process.wait(PATIENCE_S) and "still receives writes" in node.log("promote")
 
 
-def test_a_guard_that_somebody_lifts_fails_the_promotion(
+def test_forced_promotion_reports_externally_lifted_fence(
     cluster: RealCluster, node: Node, bare: Bare
 ):
     follow(cluster, bare, "+config")
-    patiently(lambda: not node.client().info()["aof_rewrite_in_progress"], "it is ready")
+    patiently(lambda: not node.client().info()["aof_rewrite_in_progress"], "the AOF rewrite ends")
     node.client().client_pause(60_000, all=False)
     bare.client.set("last", 1)
     process = node.spawn(c.AGENT, "promote", "force", log="promote")
-    patiently(lambda: bare.guard == FENCED, "it is fenced")
+    patiently(lambda: bare.guard == FENCED, "the source is fenced")
     bare.client.config_set("min-replicas-to-write", 0)
     node.client().client_unpause()
     assert process.wait(PATIENCE_S) == 0
@@ -227,7 +231,7 @@ def test_a_guard_that_somebody_lifts_fails_the_promotion(
 
 @pytest.mark.long
 @pytest.mark.parametrize("has_sentinel", [False, True])
-def test_scripts_on_redis_6_are_stopped_or_fail_the_promotion(
+def test_scripts_on_redis_6_are_stopped_or_fail_promotion(
     cluster: RealCluster, node: Node, make_bare: MakeBare, tmp_path: Path, has_sentinel: bool
 ):
     source, last = make_bare(image="redis-6.2"), [0]
@@ -248,7 +252,7 @@ def test_scripts_on_redis_6_are_stopped_or_fail_the_promotion(
     assert int(node.client().get("count")) == last[0]
 
 
-def test_a_forced_promotion_keeps_a_fence_that_leaks(
+def test_forced_promotion_keeps_partial_fence(
     cluster: RealCluster, node: Node, make_bare: MakeBare
 ):
     source = make_bare(image="redis-6.2")
@@ -258,18 +262,18 @@ def test_a_forced_promotion_keeps_a_fence_that_leaks(
     assert source.guard == FENCED
 
 
-# Which server
+# Choice of the server to fence
 
 
-def test_behind_a_balanced_address_only_the_primary_is_fenced(
+def test_only_primary_is_fenced_behind_load_balancer(
     cluster: RealCluster, node: Node, make_bare: MakeBare
 ):
     primary, *replicas = servers = [make_bare() for _ in range(3)]
     for replica in replicas:
         replica.replicate(primary)
-        replica.allow(*TO_REPLICATE, "+config", *TO_PROBE)
+        replica.allow(*TO_REPLICATE, "+config", *PROBE_RULES)
     with contextlib.closing(Balancer(*servers)) as address, counting(primary.client) as last:
-        follow(cluster, primary, "+config", *TO_PROBE, secret=address.SOURCE)
+        follow(cluster, primary, "+config", *PROBE_RULES, secret=address.SOURCE)
         for term in (1, 3, 5):
             tell(cluster, term, address.SOURCE, str(primary.client.info()["run_id"]))
             primary.client.config_set("min-replicas-to-write", 0)
@@ -279,7 +283,7 @@ def test_behind_a_balanced_address_only_the_primary_is_fenced(
             assert int(node.client().get("count")) == last[0]
 
 
-def test_an_address_of_replicas_is_replicated_but_not_promoted_from(
+def test_replica_only_address_allows_replication_but_not_promotion(
     cluster: RealCluster, node: Node, make_bare: MakeBare
 ):
     replica, primary = make_bare(), make_bare()
@@ -294,7 +298,7 @@ def test_an_address_of_replicas_is_replicated_but_not_promoted_from(
     assert "only replicas" in until_report(node, lambda found: found.id == wanted).problem
 
 
-def test_sentinels_that_refuse_are_no_evidence_of_a_silent_source(
+def test_sentinel_error_is_reported_while_monitoring_old_source(
     cluster: RealCluster, node: Node, bare: Bare, tmp_path: Path
 ):
     sentinels = (f"{OUTSIDER}:{c.SENTINEL_PORT}",)
@@ -305,11 +309,11 @@ def test_sentinels_that_refuse_are_no_evidence_of_a_silent_source(
         assert "No such master" in until_report(node, lambda found: found.id == wanted).problem
 
 
-# A source of this charm
+# Sources deployed with this charm
 
 
 @pytest.fixture
-def main(tmp_path: Path) -> Iterator[Node]:
+def charm_source(tmp_path: Path) -> Iterator[Node]:
     """The only unit of another application."""
     other = RealCluster(tmp_path / "main", [OUTSIDER])
     try:
@@ -318,37 +322,37 @@ def main(tmp_path: Path) -> Iterator[Node]:
         other.close()
 
 
-def test_a_source_of_this_charm_is_not_fenced_by_its_password(
-    cluster: RealCluster, node: Node, main: Node
+def test_charm_source_is_not_fenced_with_admin_password(
+    cluster: RealCluster, node: Node, charm_source: Node
 ):
-    tell(cluster, 1, Source(SOURCE.address, password=main.state.credentials["default"]))
+    tell(cluster, 1, Source(SOURCE.address, password=charm_source.state.credentials["default"]))
     found = until_report(node, lambda found: found.in_sync_s)
     assert "get-follower-credentials" in found.warning
-    with counting(main.client()):
+    with counting(charm_source.client()):
         assert "get-follower-credentials" in promote(node, quiet_s=PATIENCE_S)
-    assert accepts_writes(main.client())
+    assert accepts_writes(charm_source.client())
 
 
-def test_an_interrupted_promotion_from_a_single_unit_is_completed_by_the_next(
-    cluster: RealCluster, node: Node, main: Node
+def test_interrupted_promotion_from_single_unit_source_can_be_retried(
+    cluster: RealCluster, node: Node, charm_source: Node
 ):
     secret = Source(SOURCE.address, user=c.FOLLOWER_USER, password="login")
     rules = ("on", ">login", *acl.FOLLOWER_RIGHTS.split())
-    main.client().execute_command("ACL", "SETUSER", secret.user, *rules)
+    charm_source.client().execute_command("ACL", "SETUSER", secret.user, *rules)
     tell(cluster, 1, secret)
     until_report(node, lambda found: found.in_sync_s)
-    main.client().set("last", 1)
+    charm_source.client().set("last", 1)
     login = redis.Redis(OUTSIDER, username=secret.user, password="login", protocol=2)
-    with login.pubsub() as asked:
-        asked.subscribe(c.YIELD_CHANNEL)
-        patiently(lambda: not accepts_writes(main.client()), "the source is read-only")
-    # The pod of the action dies, and with it the link.
+    with login.pubsub() as subscription:
+        subscription.subscribe(c.YIELD_CHANNEL)
+        patiently(lambda: not accepts_writes(charm_source.client()), "the source is read-only")
+    # Kill the pod that runs the promotion, which also breaks the replication link.
     node.kill("redis")
     node.start_redis()
-    patiently(lambda: node.client().info().get("master_link_status") == "up", "it has a link")
+    patiently(lambda: node.client().info().get("master_link_status") == "up", "the link is up")
     until_report(node, lambda found: found.link is Link.UP)
     assert promote(node) == promoted(Hold.YIELDED)
     assert "last" in cluster.keys(node.host)
-    assert not until_watched(cluster, node, secret)
-    assert promote(main, "force").serves
+    assert not is_old_source_writable(cluster, node, secret)
+    assert promote(charm_source, "force").serves
     until_report(node, lambda found: found.accepts_writes)

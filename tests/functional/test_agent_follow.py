@@ -1,7 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""The pod agent checks a source, follows it, and promotes the follower."""
+"""The pod agent checks a source, replicates from it, and promotes the standby."""
 
 from __future__ import annotations
 
@@ -32,31 +32,31 @@ from tests.functional.helpers.source import (
 from trials.authority import Authority
 
 
-def test_a_check_names_each_cause_and_copies_nothing(make_cluster: Apart, bare: Bare):
+def test_source_check_reports_each_problem_without_syncing(make_cluster: Apart, bare: Bare):
     cluster = make_cluster(1)
     node = start_alone(cluster)
     node.client().set("own", 1)
 
-    def refuses(words: str, source: Source = SOURCE) -> SourceReport:
+    def expect_problem(words: str, source: Source = SOURCE) -> SourceReport:
         wanted = tell(cluster, 0, source)
         return until_report(node, lambda found: found.id == wanted and words in found.problem)
 
     silent = replace(SOURCE, address=f"{UNUSED_HOST}:{c.REDIS_PORT}")
-    assert refuses("does not answer", silent).may_pass
-    assert not refuses("authentication failed", replace(SOURCE, password="x")).may_pass
-    refuses("the TLS handshake failed", replace(SOURCE, tls=True))
+    assert expect_problem("does not answer", silent).may_pass
+    assert not expect_problem("authentication failed", replace(SOURCE, password="x")).may_pass
+    expect_problem("the TLS handshake failed", replace(SOURCE, tls=True))
     own = Source(f"{node.host}:{c.REDIS_PORT}", password=node.state.credentials["default"])
-    refuses("this application itself", own)
+    expect_problem("this application itself", own)
     bare.allow("+ping")
-    refuses("needs the ACL rules +psync +replconf +ping +info")
+    expect_problem("needs the ACL rules +psync +replconf +ping +info")
     bare.allow("+ping", "+info", "+replconf")
-    refuses("migrate an RDB file with the restore action")
+    expect_problem("migrate an RDB file with the restore action")
     bare.allow(*TO_REPLICATE)
     with redis.Redis(OUTSIDER, c.REDIS_PORT, db=20) as high:
         high.setrange("large", 20 << 20, "x")
-        refuses("raise the option databases to 21")
+        expect_problem("raise the option databases to 21")
         node.client().config_set("maxmemory", 10 << 20)
-        refuses("Redis is limited to 10")
+        expect_problem("Redis is limited to 10")
         high.flushall()
     until_report(node, lambda found: not found.problem)
     assert bare.client.info()["sync_full"] == 0
@@ -66,7 +66,7 @@ def test_a_check_names_each_cause_and_copies_nothing(make_cluster: Apart, bare: 
 
 
 @pytest.mark.real_timing
-def test_three_units_follow_through_a_handover_and_are_promoted_without_a_loss(
+def test_three_unit_standby_survives_handover_and_is_promoted_without_loss(
     make_cluster: Apart, bare: Bare
 ):
     cluster = make_cluster()
@@ -75,8 +75,10 @@ def test_three_units_follow_through_a_handover_and_are_promoted_without_a_loss(
     tell(cluster, 1)
     has_all(cluster, bare, "first")
     assert not any(accepts_writes(node.client()) for node in cluster.nodes.values())
-    assert bare.client.info()["slave0"]["port"] > 2**16, "no Sentinel of the source monitors it"
-    # The hello of a Sentinel of the source that has the same name for its primary.
+    assert bare.client.info()["slave0"]["port"] > 2**16, (
+        "the source's Sentinels must not find the standby"
+    )
+    # A hello message from a source Sentinel that uses the same master name.
     hello = f"{HOSTS[0]},26379,{'a' * 40},99,{cluster.app},{OUTSIDER},6379,99"
     bare.client.publish("__sentinel__:hello", hello)
     bare.client.client_kill_filter(_type="replica")
@@ -88,8 +90,8 @@ def test_three_units_follow_through_a_handover_and_are_promoted_without_a_loss(
     def is_reported_down(node: Node) -> bool:
         return node.client(c.SENTINEL_PORT).sentinel_master(cluster.app)["is_sdown"]
 
-    patiently(lambda: all(map(is_reported_down, cluster.nodes.values())), "it counts as down")
-    patiently(cluster.is_at_rest, "the charm sees nothing wrong")
+    patiently(lambda: all(map(is_reported_down, cluster.nodes.values())), "the primary is sdown")
+    patiently(cluster.is_at_rest, "the cluster is settled")
     cluster.hand_over(first.host, second.host)
     has_all(cluster, bare, "third")
     assert not any(accepts_writes(node.client()) for node in cluster.nodes.values())
@@ -101,17 +103,20 @@ def test_three_units_follow_through_a_handover_and_are_promoted_without_a_loss(
     assert int(second.client().get("count")) == last[0] > 0
     assert not accepts_writes(bare.client)
     assert accepts_writes(second.client())
-    # The charm has not learnt of it, and its files still say to follow.
+    # The promotion must survive a restart although cluster.json still describes a standby.
     for node in cluster.nodes.values():
-        patiently(lambda n=node: n.inside(f"{c.STORAGE_DIR}/term").read_text() == "2\n", "stored")
+        patiently(
+            lambda n=node: n.inside(f"{c.STORAGE_DIR}/term").read_text() == "2\n",
+            "the term is stored",
+        )
     cluster.close()
     for host in cluster.hosts:
         cluster.start(host)
-    patiently(lambda: accepts_writes(second.client()), "it serves after a restart")
+    patiently(lambda: accepts_writes(second.client()), "the restarted primary accepts writes")
     assert bare.client.info()["connected_slaves"] == 0
 
 
-def test_without_its_source_a_follower_is_promoted_only_by_force(make_cluster: Apart, bare: Bare):
+def test_promotion_needs_force_if_source_is_down(make_cluster: Apart, bare: Bare):
     cluster = make_cluster(1)
     node = start_alone(cluster)
     bare.client.config_set("repl-diskless-sync", "no")
@@ -132,33 +137,33 @@ def test_without_its_source_a_follower_is_promoted_only_by_force(make_cluster: A
 
 
 @pytest.mark.real_timing
-def test_a_source_of_this_charm_yields_only_to_its_follower_and_for_good(make_cluster: Apart):
+def test_charm_source_is_fenced_permanently_and_only_by_its_standby(make_cluster: Apart):
     cluster = make_cluster()
     cluster.form()
     first = cluster.nodes[cluster.primary]
     rules = ("on", ">login", "+subscribe", f"&{c.YIELD_CHANNEL}")
     first.client().execute_command("ACL", "SETUSER", c.FOLLOWER_USER, *rules)
-    follower = redis.Redis(first.host, username=c.FOLLOWER_USER, password="login", protocol=2)
-    with first.client().pubsub() as stranger, cluster.writer() as writer:
-        stranger.subscribe(c.YIELD_CHANNEL)
+    standby = redis.Redis(first.host, username=c.FOLLOWER_USER, password="login", protocol=2)
+    with first.client().pubsub() as other_client, cluster.writer() as writer:
+        other_client.subscribe(c.YIELD_CHANNEL)
         writer.go_on(500)
-        with follower.pubsub() as asked:
-            asked.subscribe(c.YIELD_CHANNEL)
-            replies = [asked.get_message(timeout=PATIENCE_S)["type"] for _ in range(2)]
+        with standby.pubsub() as subscription:
+            subscription.subscribe(c.YIELD_CHANNEL)
+            replies = [subscription.get_message(timeout=PATIENCE_S)["type"] for _ in range(2)]
             assert replies == ["subscribe", "message"]
         assert not accepts_writes(first.client())
     cluster.kill(first.host)
     others = set(cluster.hosts) - {first.host}
-    patiently(lambda: cluster.named_by_others(first.host) <= others, "another is the primary")
+    patiently(lambda: cluster.named_by_others(first.host) <= others, "a new primary is reported")
     cluster.start(first.host)
-    patiently(cluster.is_at_rest, "all are in sync")
+    patiently(cluster.is_at_rest, "the replicas are in sync")
     assert not any(accepts_writes(node.client()) for node in cluster.nodes.values())
     assert promote(first, "force").serves
     assert accepts_writes(cluster.nodes[cluster.primary].client())
     assert writer.lost() == set()
 
 
-def test_a_source_with_tls_and_an_authority_of_its_own(make_cluster: Apart, tmp_path: Path):
+def test_standby_replicates_from_tls_source_with_private_ca(make_cluster: Apart, tmp_path: Path):
     authority = Authority("theirs")
     paths = authority.issue("another.name").write(tmp_path / "tls")
     options = ["--tls-port", "6390", "--tls-cert-file", paths["cert-file"]]

@@ -1,7 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""The append-only file and the disk."""
+"""The AOF with slow, failing and full disks, and with corrupt files."""
 
 from __future__ import annotations
 
@@ -33,14 +33,14 @@ from tests.functional.helpers.real_cluster import (
 from trials.authority import Authority
 from workload import agent_reports
 
-NOT_KEPT = "cannot be fsynced"
+FSYNC_FAILED = "cannot be fsynced"
 
 
 @contextlib.contextmanager
 def injected(
     pid: int, calls: str, effect: str, *options: str, log: Path = Path(os.devnull)
 ) -> Iterator[None]:
-    """Have strace change how some system calls of a process end."""
+    """Inject a delay or an error into a process's system calls with strace."""
     argv = ["strace", "-f", "-q", "-o", str(log), "-p", str(pid), "-e", f"trace={calls}"]
     tracer = subprocess.Popen([*argv, "-e", f"inject={calls}:{effect}", *options])
 
@@ -49,21 +49,21 @@ def injected(
         return all(f"TracerPid:\t{tracer.pid}\n" in each.read_text() for each in threads)
 
     try:
-        patiently(has_all_threads, "strace is there")
+        patiently(has_all_threads, "strace is attached")
         yield
     finally:
-        # Asked to end, strace waits for each thread by itself, and for good if one was killed.
+        # On SIGTERM strace waits for each thread, and hangs if one of them was killed.
         tracer.kill()
         tracer.wait()
 
 
-def disk(node: Node, effect: str, agent: bool = False) -> AbstractContextManager[None]:
-    """Change how each wait for the disk ends, for a Redis or for the pod agent beside it."""
+def faulty_fsync(node: Node, effect: str, agent: bool = False) -> AbstractContextManager[None]:
+    """Inject a fault into each fsync of Redis, or of its pod agent."""
     return injected(node.agent_pid if agent else node.pid("redis"), "fsync,fdatasync", effect)
 
 
 def full_volume(node: Node) -> AbstractContextManager[None]:
-    """Let each write of a Redis to its append-only file fail."""
+    """Make each AOF write of Redis fail with ENOSPC."""
     pid = node.pid("redis")
     files = [os.readlink(each) for each in Path(f"/proc/{pid}/fd").iterdir() if each.is_file()]
     (log,) = [path for path in files if path.endswith(".incr.aof")]
@@ -71,16 +71,16 @@ def full_volume(node: Node) -> AbstractContextManager[None]:
 
 
 def until_flushed(node: Node) -> None:
-    """Return when the pod agent has flushed the append-only file, or has reported a failure."""
+    """Wait until the pod agent has fsynced the AOF or reported a failure."""
     log = node.directory / "strace.log"
     with injected(node.agent_pid, "fsync,fdatasync", "delay_enter=1", "-y", log=log):
         patiently(
-            lambda: ".incr.aof>) = 0" in log.read_text() or NOT_KEPT in node.log("redis"),
+            lambda: ".incr.aof>) = 0" in log.read_text() or FSYNC_FAILED in node.log("redis"),
             "the agent flushes the file",
         )
 
 
-def refusal(client: redis.Redis) -> str:
+def write_error(client: redis.Redis) -> str:
     """Try a write, and return the first word of the error; empty if it is acknowledged."""
     try:
         client.incr("count")
@@ -91,9 +91,9 @@ def refusal(client: redis.Redis) -> str:
 
 @contextlib.contextmanager
 def full_and_guarded(primary: Node) -> Iterator[None]:
-    """Keep the volume of a primary full; enter when its pod agent has raised the write guard."""
+    """Keep the primary's volume full. The block starts once the agent has fenced the primary."""
     with full_volume(primary), primary.client() as client:
-        patiently(lambda: refusal(client) == "MISCONF", "Redis takes no more writes")
+        patiently(lambda: write_error(client) == "MISCONF", "writes are refused")
         patiently(lambda: asks_for(primary) == int(c.START_GUARD), "the write guard is raised")
         yield
 
@@ -107,7 +107,7 @@ def switch_to_tls(node: Node) -> redis.Redis:
     folder = f"{c.CONFIG_DIR}/served"
     paths = Authority("ca").issue(node.host).write(node.inside(folder))
     settings = {f"tls-{name}": f"{folder}/{Path(path).name}" for name, path in paths.items()}
-    # Sentinel would stay with plain text, and start a failover.
+    # Sentinel would keep connecting without TLS, and start a failover.
     node.kill("sentinel")
     with node.client() as plain:
         plain.config_set("port", 0, "tls-auth-clients", "no", *chain(*settings.items()))
@@ -123,37 +123,37 @@ def switch_to_tls(node: Node) -> redis.Redis:
 
 
 def unwritten_bytes_during_slow_fsyncs(node: Node, client: redis.Redis) -> int:
-    """Write through two fsyncs of Redis; return the most acknowledged bytes not in its file."""
-    most, pending = 0, ""
+    """Write during two slow fsyncs; return the peak of acknowledged bytes not yet in the AOF."""
+    peak, pending = 0, ""
     deadline = time.monotonic() + PATIENCE_S
-    # Each iteration of the event loop waits, so that it has a write.
+    # Slow the event loop, so that every iteration handles a write.
     slow_loop = ("-e", "inject=/^epoll_p?wait:delay_enter=10000")
     options = ("-e", "trace=fdatasync,/^epoll_p?wait", *slow_loop)
     with injected(node.pid("redis"), "fdatasync", "delay_enter=500000", *options):
         while pending.count("10") < 2:
             assert time.monotonic() < deadline, "Redis does not fsync"
             info, _ = client.pipeline(False).info("persistence").incr("count").execute()
-            most = max(most, info["aof_buffer_length"])
+            peak = max(peak, info["aof_buffer_length"])
             pending += str(info["aof_pending_bio_fsync"])
-    return most
+    return peak
 
 
 def damage_of(node: Node):
     return agent_reports.damage(node.inside(c.DAMAGED).read_text())
 
 
-def test_writes_acknowledged_while_the_disk_is_busy_survive_a_crash(make_cluster: Apart):
+def test_writes_acknowledged_while_disk_is_busy_survive_crash(make_cluster: Apart):
     node = start_alone(make_cluster(1))
     client = node.client()
     acknowledged = 0
-    with disk(node, "delay_enter=5000000"):
-        # Redis would have begun to wait for the disk after one second, and go on for two more.
+    with faulty_fsync(node, "delay_enter=5000000"):
+        # With everysec, Redis would start an fsync after 1 s and postpone writes for 2 s more.
         end = time.monotonic() + 2
         while time.monotonic() < end:
             acknowledged = client.incr("count")
         node.kill("redis")
     node.start_redis()
-    patiently(lambda: node.redis.view().is_primary, "it is primary again")
+    patiently(lambda: node.redis.view().is_primary, "the node is primary again")
     assert client.get("count") == str(acknowledged)
 
 
@@ -180,7 +180,7 @@ def test_waitaof_confirms_and_no_write_is_postponed(make_cluster: Apart, name: s
 
 
 def test_everysec_postpones_acknowledged_writes(make_cluster: Apart):
-    """This is why the agent does not simply leave the fsync to Redis."""
+    """Shows why the agent schedules fsyncs itself instead of using appendfsync everysec."""
     node = start_alone(make_cluster(1))
     client = node.client()
     os.kill(node.agent_pid, signal.SIGSTOP)
@@ -188,97 +188,97 @@ def test_everysec_postpones_acknowledged_writes(make_cluster: Apart):
     assert unwritten_bytes_during_slow_fsyncs(node, client) > 0
 
 
-def test_a_failed_fsync_request_does_not_leave_everysec(make_cluster: Apart):
+def test_appendfsync_is_reset_after_failed_fsync_request(make_cluster: Apart):
     node = start_alone(make_cluster(1))
     client = node.client()
-    # As if Redis had run the agent's first command, and refused the second.
+    # Imitate Redis accepting the switch to everysec and refusing the switch back.
     client.execute_command("ACL SETUSER", c.OPERATOR_USER, "-config|set")
     patiently(lambda: "appendfsync cannot be reset" in node.log("redis"), "the request fails")
     client.config_set("appendfsync", "everysec")
     client.execute_command("ACL SETUSER", c.OPERATOR_USER, "+config|set")
-    patiently(lambda: fsync_policy(client) == "no", "Redis writes before it replies")
+    patiently(lambda: fsync_policy(client) == "no", "appendfsync is reset")
 
 
-def test_a_failed_fsync_that_only_redis_sees_is_reported(make_cluster: Apart):
+def test_failed_fsync_that_only_redis_sees_is_reported(make_cluster: Apart):
     node = start_alone(make_cluster(1))
     client = node.client()
-    with disk(node, "error=EIO"):
-        patiently(lambda: refusal(client) == "MISCONF", "Redis takes no more writes")
-        patiently(lambda: NOT_KEPT in node.log("redis"), "the agent reports the failure")
+    with faulty_fsync(node, "error=EIO"):
+        patiently(lambda: write_error(client) == "MISCONF", "writes are refused")
+        patiently(lambda: FSYNC_FAILED in node.log("redis"), "the agent reports the failure")
 
 
-def test_writes_are_refused_if_the_aof_cannot_be_written(make_cluster: Apart):
+def test_writes_are_refused_if_aof_cannot_be_written(make_cluster: Apart):
     node = start_alone(make_cluster(1))
     client = node.client()
-    with disk(node, "error=EIO"), disk(node, "error=EIO", agent=True):
-        patiently(lambda: refusal(client) == "MISCONF", "Redis takes no more writes")
-        patiently(lambda: NOT_KEPT in node.log("redis"), "the agent reports the failure")
+    with faulty_fsync(node, "error=EIO"), faulty_fsync(node, "error=EIO", agent=True):
+        patiently(lambda: write_error(client) == "MISCONF", "writes are refused")
+        patiently(lambda: FSYNC_FAILED in node.log("redis"), "the agent reports the failure")
 
 
-def test_a_primary_whose_volume_was_full_waits_for_the_sentinels(real_cluster: RealCluster):
-    """They count its errors as silence, so they may be replacing it when it has space again."""
+def test_primary_whose_volume_was_full_waits_for_sentinels(real_cluster: RealCluster):
+    """Sentinels treat MISCONF replies as downtime, so a failover may already be running."""
     primary = real_cluster.primary_node
     client = primary.client()
     with full_and_guarded(primary):
         for node in real_cluster.nodes.values():
             node.kill("sentinel")
-    patiently(client.ping, "Redis writes its file again")
-    assert refusal(client) == "NOREPLICAS"
+    patiently(client.ping, "the AOF is writable again")
+    assert write_error(client) == "NOREPLICAS"
     real_cluster.start_sentinels()
-    patiently(lambda: not refusal(client), "it takes writes when the Sentinels have an answer")
+    patiently(lambda: not write_error(client), "writes are accepted again")
 
 
-def test_a_volume_that_recovers_during_a_handover_leaves_the_guard_raised(
+def test_volume_that_recovers_during_handover_leaves_guard_raised(
     real_cluster: RealCluster,
 ):
-    """The handover relies on the guard where its pause ends early."""
+    """A handover relies on the write guard if its CLIENT PAUSE ends early."""
     primary = real_cluster.primary_node
     client = primary.client()
     with claim(primary):
         with full_and_guarded(primary):
             pass
-        patiently(client.ping, "Redis writes its file again")
+        patiently(client.ping, "the AOF is writable again")
         # Without the handover, the first check after these replies would lift the guard.
         primary.until_checked()
         until_heard(real_cluster, real_cluster.hosts)
         primary.until_checked()
-        assert refusal(client) == "NOREPLICAS"
-    patiently(lambda: not refusal(client), "it takes writes after the handover")
+        assert write_error(client) == "NOREPLICAS"
+    patiently(lambda: not write_error(client), "writes are accepted again")
 
 
-def test_a_primary_whose_volume_is_full_takes_writes_without_persistence(
+def test_disabling_persistence_unfences_primary_with_full_volume(
     real_cluster: RealCluster,
 ):
-    """Redis then goes on reporting the last failure of its file in INFO."""
+    """INFO keeps reporting the last AOF write error after the AOF is disabled."""
     primary = real_cluster.primary_node
     client = primary.client()
     with full_and_guarded(primary):
         primary.set(persistence="none")
-        patiently(lambda: not refusal(client), "it takes writes")
+        patiently(lambda: not write_error(client), "the primary accepts writes")
 
 
-def test_a_single_unit_takes_writes_as_soon_as_its_volume_has_space(make_cluster: Apart):
+def test_single_unit_accepts_writes_as_soon_as_its_volume_has_space(make_cluster: Apart):
     node = start_alone(make_cluster(1))
     client = node.client()
     with full_volume(node):
-        patiently(lambda: refusal(client) == "MISCONF", "Redis takes no more writes")
+        patiently(lambda: write_error(client) == "MISCONF", "writes are refused")
         node.kill("sentinel")
         node.until_checked()
-    patiently(client.ping, "Redis writes its file again")
-    assert refusal(client) == ""
+    patiently(client.ping, "the AOF is writable again")
+    assert write_error(client) == ""
 
 
-def test_aof_stays_complete_through_a_rewrite(make_cluster: Apart):
+def test_aof_stays_complete_through_rewrite(make_cluster: Apart):
     cluster = make_cluster(1)
     (node,) = cluster.nodes.values()
     client = start_alone(cluster).client()
     for _ in range(3):
         client.incr("count")
         client.bgrewriteaof()
-        patiently(lambda: not client.info()["aof_rewrite_in_progress"], "it is rewritten")
+        patiently(lambda: not client.info()["aof_rewrite_in_progress"], "the AOF rewrite ends")
         until_flushed(node)
-    patiently(lambda: fsync_policy(client) == "no", "Redis writes before it replies")
-    assert NOT_KEPT not in node.log("redis")
+    patiently(lambda: fsync_policy(client) == "no", "appendfsync is reset")
+    assert FSYNC_FAILED not in node.log("redis")
 
 
 @pytest.mark.parametrize(
@@ -290,7 +290,7 @@ def test_aof_stays_complete_through_a_rewrite(make_cluster: Apart):
     ],
     ids=["short base", "checksum of the base", "end"],
 )
-def test_the_file_that_redis_refuses_is_named(make_cluster: Apart, part, damage):
+def test_damage_report_names_corrupt_aof_file(make_cluster: Apart, part, damage):
     node = start_alone(make_cluster(1))
     node.client().set("key", "value")
     node.kill("redis")
@@ -304,10 +304,10 @@ def test_the_file_that_redis_refuses_is_named(make_cluster: Apart, part, damage)
 
 
 @pytest.mark.parametrize("has_snapshot", [False, True])
-def test_lost_manifest_is_reported_as_damage_and_the_files_stay(
+def test_lost_manifest_is_reported_as_damage_and_files_stay(
     make_cluster: Apart, has_snapshot: bool
 ):
-    """Redis would start empty, or with an old snapshot, and overwrite the parts."""
+    """Without a manifest Redis would start empty, or from an old RDB, and overwrite the AOF."""
     node = start_alone(make_cluster(1))
     if has_snapshot:
         node.client().save()
@@ -322,12 +322,12 @@ def test_lost_manifest_is_reported_as_damage_and_the_files_stay(
     node.kill("redis")
     manifest.write_bytes(listed)
     node.start_redis()
-    patiently(lambda: node.redis.view().is_primary, "it is primary again")
+    patiently(lambda: node.redis.view().is_primary, "the node is primary again")
     assert node.client().get("key") == "value"
 
 
 @pytest.mark.parametrize("name", [b"SXT", b"\x01ET", b"S\xffT"])
-def test_a_damaged_command_is_found_by_its_name(make_cluster: Apart, name: bytes):
+def test_corrupt_command_name_is_located_in_aof(make_cluster: Apart, name: bytes):
     node = start_alone(make_cluster(1))
     node.client().incr("before")
     node.client().set("key", "value")

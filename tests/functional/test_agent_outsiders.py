@@ -1,7 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""A Redis that is no unit replicates from the primary, or is made its primary by hand."""
+"""An external Redis replicates from the primary, or a unit is pointed at it with REPLICAOF."""
 
 from __future__ import annotations
 
@@ -28,137 +28,143 @@ from workload.redis_node import BACKUP_PORT
 
 
 @pytest.fixture
-def outside(tmp_path: Path) -> Iterator[redis.Redis]:
+def external(tmp_path: Path) -> Iterator[redis.Redis]:
     """A Redis with the default settings."""
     words = ["--bind", OUTSIDER, "--bind-source-addr", OUTSIDER, "--protected-mode", "no"]
     words += ["--dir", str(tmp_path), "--save", "", "--repl-diskless-sync-delay", "0"]
     server = subprocess.Popen(["redis-server", *words], stdout=subprocess.DEVNULL)
     client = redis.Redis(OUTSIDER, c.REDIS_PORT, decode_responses=True, retry=ONCE)
-    patiently(client.ping, "it answers")
+    patiently(client.ping, "the server responds")
     yield client
     server.kill()
     server.wait()
 
 
-def attach(outside: redis.Redis, cluster: RealCluster, priority: int = 100) -> None:
-    """Have it replicate from the primary as the administrator, until all Sentinels know it."""
-    outside.config_set("masterauth", CREDENTIALS["default"], "replica-priority", priority)
-    outside.replicaof(cluster.primary, c.REDIS_PORT)
+def attach(external: redis.Redis, cluster: RealCluster, priority: int = 100) -> None:
+    """Attach the external Redis as a replica, and wait until all Sentinels have discovered it."""
+    external.config_set("masterauth", CREDENTIALS["default"], "replica-priority", priority)
+    external.replicaof(cluster.primary, c.REDIS_PORT)
 
     def is_known(host: str) -> bool:
         replicas = cluster.sentinel(host).view().replicas
         return any(each.host == OUTSIDER and each.link_up for each in replicas)
 
-    patiently(lambda: all(map(is_known, cluster.hosts)), "all Sentinels know it")
+    patiently(lambda: all(map(is_known, cluster.hosts)), "the Sentinels discover the replica")
 
 
-def promoted(cluster: RealCluster) -> bool:
+def was_external_promoted(cluster: RealCluster) -> bool:
     logs = "".join(node.log("sentinel") for node in cluster.nodes.values())
     return f"+promoted-slave slave {OUTSIDER}" in logs
 
 
-def takes_writes(node: Node) -> bool:
+def accepts_writes(node: Node) -> bool:
     with contextlib.suppress(redis.ResponseError):
         return bool(node.client().set("probe", 1))
     return False
 
 
 @pytest.mark.real_timing
-def test_units_take_over_although_an_outside_replica_has_all_data(
-    real_cluster: RealCluster, outside: redis.Redis
+def test_failover_prefers_units_to_synced_external_replica(
+    real_cluster: RealCluster, external: redis.Redis
 ):
     first = real_cluster.nodes[real_cluster.primary]
-    attach(outside, real_cluster)
+    attach(external, real_cluster)
     says(first, f"these replicas are not units addresses={OUTSIDER}:{c.REDIS_PORT}")
     assert first.redis.view().replicas == {OUTSIDER, *real_cluster.replicas}
     with real_cluster.writer() as writer:
         target = real_cluster.replicas[0]
         real_cluster.hand_over(first.host, target)
-        patiently(lambda: real_cluster.named == {target}, "all name the new primary")
+        patiently(lambda: real_cluster.named == {target}, "a new primary is reported")
         for host in real_cluster.replicas:
             patiently(
                 lambda h=host: real_cluster.redis(h).view().priority == c.ELIGIBLE,
-                "it is eligible",
+                "the replica is eligible",
             )
-        attach(outside, real_cluster)
+        attach(external, real_cluster)
         writer.go_on()
     assert writer.lost() == set()
     real_cluster.kill(target)
     others = set(real_cluster.hosts) - {target}
     patiently(lambda: real_cluster.named_by_others(target) <= others, "a unit has taken over")
-    assert not promoted(real_cluster)
+    assert not was_external_promoted(real_cluster)
 
 
-def test_an_outside_replica_does_not_satisfy_the_write_guard(
-    real_cluster: RealCluster, outside: redis.Redis
+def test_external_replica_does_not_satisfy_write_guard(
+    real_cluster: RealCluster, external: redis.Redis
 ):
     primary = real_cluster.primary_node
-    attach(outside, real_cluster)
+    attach(external, real_cluster)
     for host in real_cluster.replicas:
         real_cluster.nodes[host].freeze("redis")
-    patiently(lambda: not takes_writes(primary), "it refuses writes")
+    patiently(lambda: not accepts_writes(primary), "writes are refused")
     says(primary, "external replicas do not count")
     says(primary, "units=0 required=1")
-    patiently(lambda: outside.info()["master_link_status"] == "up", "the outsider is in sync")
-    assert not takes_writes(primary)
+    patiently(
+        lambda: external.info()["master_link_status"] == "up", "the external replica is in sync"
+    )
+    assert not accepts_writes(primary)
     real_cluster.thaw(real_cluster.replicas[0])
-    patiently(lambda: takes_writes(primary), "one unit is enough")
+    patiently(lambda: accepts_writes(primary), "writes are accepted again")
 
 
 @pytest.mark.parametrize("copies", [True, False], ids=["copied", "refused"])
-def test_replicaof_on_the_primary_is_undone_and_reported(
-    real_cluster: RealCluster, outside: redis.Redis, copies: bool
+def test_replicaof_on_primary_is_undone_and_reported(
+    real_cluster: RealCluster, external: redis.Redis, copies: bool
 ):
     primary = real_cluster.primary_node
     forget_log(primary)
     primary.client().delete("theirs")
     primary.client().set("ours", 1)
-    outside.set("theirs", 1)
+    external.set("theirs", 1)
     if copies:
         password = CREDENTIALS[c.REPLICATION_USER]
-        outside.execute_command("ACL SETUSER", c.REPLICATION_USER, "on", f">{password}", "+@all")
+        external.execute_command("ACL SETUSER", c.REPLICATION_USER, "on", f">{password}", "+@all")
     real_cluster.leave_settings()
     primary.client().replicaof(OUTSIDER, c.REDIS_PORT)
     if copies:
-        patiently(lambda: primary.redis.view().link_up, "it has the other data")
+        patiently(lambda: primary.redis.view().link_up, "the external data is synced")
     primary.write_files()
     says(
         primary,
         f"REPLICAOF was run on the primary, and is undone address={OUTSIDER}:{c.REDIS_PORT}",
     )
-    patiently(lambda: takes_writes(primary) and NOTICE in primary.notices, "it serves again")
+    patiently(
+        lambda: accepts_writes(primary) and NOTICE in primary.notices, "writes are accepted again"
+    )
     report = json.loads(primary.inside(c.REPLICAOF_REPORT).read_text())
     assert (report["address"], report["copied"]) == (f"{OUTSIDER}:{c.REDIS_PORT}", copies)
     assert real_cluster.keys(primary.host) & {"ours", "theirs"} == {"theirs" if copies else "ours"}
 
 
-def test_replicaof_to_the_port_of_restores_is_not_taken_for_a_restore(real_cluster: RealCluster):
+def test_replicaof_to_restore_port_is_not_mistaken_for_restore(real_cluster: RealCluster):
     primary = real_cluster.primary_node
     primary.client().replicaof(OUTSIDER, BACKUP_PORT)
     says(primary, f"and is undone address={OUTSIDER}:{BACKUP_PORT}")
-    patiently(lambda: takes_writes(primary), "it serves again")
+    patiently(lambda: accepts_writes(primary), "writes are accepted again")
 
 
-def test_replica_pointed_at_an_outside_server_returns_to_the_primary(
-    real_cluster: RealCluster, outside: redis.Redis
+def test_replica_pointed_at_external_server_returns_to_primary(
+    real_cluster: RealCluster, external: redis.Redis
 ):
     node = real_cluster.nodes[real_cluster.replicas[0]]
     node.client().replicaof(OUTSIDER, c.REDIS_PORT)
     primary = real_cluster.primary
     says(node, f"from the primary again followed={OUTSIDER}:{c.REDIS_PORT} primary={primary}")
-    patiently(lambda: node.redis.view().link_up, "it is in sync")
+    patiently(lambda: node.redis.view().link_up, "the replica is in sync")
 
 
 @pytest.mark.real_timing
-def test_the_promotion_of_an_outside_replica_is_undone(make_cluster: Apart, outside: redis.Redis):
+def test_promotion_of_external_replica_is_undone(make_cluster: Apart, external: redis.Redis):
     """With one unit, Sentinel has no other replica to choose."""
     cluster = make_cluster(1)
     node = start_alone(cluster)
     node.client().set("kept", 1)
-    attach(outside, cluster)
+    attach(external, cluster)
     node.freeze("redis")
-    patiently(lambda: cluster.named == {OUTSIDER}, "Sentinel promotes it")
+    patiently(lambda: cluster.named == {OUTSIDER}, "the external replica is promoted")
     node.thaw()
     says(node, f"the Sentinels have promoted {OUTSIDER}")
-    patiently(lambda: cluster.named == {node.host} and takes_writes(node), "the unit is back")
+    patiently(
+        lambda: cluster.named == {node.host} and accepts_writes(node), "the unit is primary again"
+    )
     assert node.client().get("kept") == "1"

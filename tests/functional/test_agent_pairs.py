@@ -1,7 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""The differential test: a standby ends equal to its source, or refuses it with the cause.
+"""Differential test: a standby either matches its source or refuses it with a reason.
 
 ``PAIRS_SEED`` chooses the workload and the faults; see docs/contribute/run-the-faults.md.
 """
@@ -24,19 +24,19 @@ from trials.clients.operations import UNSAFE_ON_REDIS_8
 SEED = int(os.environ.get("PAIRS_SEED") or 1)
 FAULTS_PER_PAIR = int(os.environ.get("PAIRS_FAULTS") or 4)
 
-COPIES = ("redis-7.0", "redis-7.2", "redis-8.0", "redis-8.8", "valkey-8.1", "valkey-9")
+STANDBY_IMAGES = ("redis-7.0", "redis-7.2", "redis-8.0", "redis-8.8", "valkey-8.1", "valkey-9")
 UPGRADES = {
-    "redis-6.2": COPIES,
-    "redis-7.0": COPIES,
-    "redis-7.2": COPIES[1:],
+    "redis-6.2": STANDBY_IMAGES,
+    "redis-7.0": STANDBY_IMAGES,
+    "redis-7.2": STANDBY_IMAGES[1:],
     "redis-8.0": ("redis-8.0", "redis-8.8"),
     "redis-8.8": ("redis-8.8",),
     "valkey-8.1": ("valkey-8.1", "valkey-9"),
     "valkey-9": ("valkey-9",),
 }
-"""The copies that must end equal to each source. The others may refuse it."""
+"""For each source image, the standby images that must match it. Others may refuse it."""
 DEFECTS = dict.fromkeys(("redis-8.0", "redis-8.8"), UNSAFE_ON_REDIS_8)
-"""By server: the operations that it does not replicate correctly."""
+"""The operations that each server fails to replicate correctly."""
 CAUSES = r"image|module|^\w+: ERR "
 """A refusal names what the standby lacks, or the replicated command that has failed."""
 
@@ -50,7 +50,7 @@ HARMLESS: tuple[Fault, ...] = (
     Pair.source_failed_over,
 )
 RESTARTS: tuple[Fault, ...] = (Pair.source_restarted, Pair.source_away)
-"""Harmless too, but Redis 6.2 forgets its replication ID, so that nothing shows it."""
+"""Lossless faults. Redis 6.2 forgets its replication ID, so the standby cannot verify that."""
 LOSSY: tuple[Fault, ...] = (
     Pair.source_crashed,
     Pair.both_crashed,
@@ -60,7 +60,7 @@ FAULTS = (*HARMLESS, *RESTARTS, *LOSSY)
 
 
 def migrate(pair: Pair, source: str, faults: Sequence[Fault]) -> None:
-    """Replicate, compare before each fault, which may cause a full sync, and promote."""
+    """Replicate, inject the faults, and promote. Compare first, as a full sync hides errors."""
     pair.follow()
     for fault in faults:
         with pair.workload.running():
@@ -72,16 +72,18 @@ def migrate(pair: Pair, source: str, faults: Sequence[Fault]) -> None:
     pair.promote()
 
 
-def test_a_short_run_ends_equal(make_cluster: Apart, tmp_path: Path):
+def test_standby_matches_source_after_crash_and_link_loss(make_cluster: Apart, tmp_path: Path):
     pair = Pair(make_cluster(1), tmp_path, "redis-7.0", "redis-7.0")
     with pair.started(SEED):
         migrate(pair, "redis-7.0", (Pair.source_crashed, Pair.link_killed))
 
 
 @pytest.mark.long
-@pytest.mark.parametrize("copy", COPIES, ids="to-{}".format)
+@pytest.mark.parametrize("copy", STANDBY_IMAGES, ids="to-{}".format)
 @pytest.mark.parametrize("source", UPGRADES, ids="from-{}".format)
-def test_a_pair_ends_equal_or_refused(make_cluster: Apart, tmp_path: Path, source: str, copy: str):
+def test_standby_matches_or_refuses_source_for_each_image_pair(
+    make_cluster: Apart, tmp_path: Path, source: str, copy: str
+):
     dice = random.Random(f"{SEED} {source} {copy}")
     faults = dice.sample(FAULTS, min(FAULTS_PER_PAIR, len(FAULTS)))
     print(f"\nPAIRS_SEED={SEED}: {source} to {copy}")
@@ -95,13 +97,13 @@ def test_a_pair_ends_equal_or_refused(make_cluster: Apart, tmp_path: Path, sourc
             assert copy not in UPGRADES[source]
             assert re.search(CAUSES, str(refusal))
             if pair.is_following:
-                assert isinstance(promote(pair.node), str), "it is promoted without force"
+                assert isinstance(promote(pair.node), str), "the promotion succeeded without force"
 
 
 @pytest.mark.long
 @pytest.mark.xfail(raises=UnequalError, strict=True, reason="a defect of Redis 8")
 @pytest.mark.parametrize(("name", "defect"), [(n, each) for n in DEFECTS for each in DEFECTS[n]])
-def test_redis_8_ends_equal_with_all_operations(
+def test_redis_8_standby_matches_source_with_all_operations(
     make_cluster: Apart, tmp_path: Path, name: str, defect: str
 ):
     pair = Pair(make_cluster(1), tmp_path, name, name)

@@ -1,7 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""Redis without persistence, and the way there and back, with real Redis and Sentinel."""
+"""Running without persistence, and turning persistence off and on."""
 
 from __future__ import annotations
 
@@ -20,32 +20,34 @@ from tests.functional.helpers.pod_agent import (
 from tests.functional.helpers.real_cluster import Node, patiently
 
 
-def begin_again(node: Node) -> None:
+def restart_redis(node: Node) -> None:
     node.kill("redis")
     forget_log(node)
     node.start_redis()
 
 
-def test_a_primary_that_comes_back_empty_does_not_wipe_its_replicas(make_cluster: Apart):
+def test_primary_that_comes_back_empty_does_not_wipe_its_replicas(make_cluster: Apart):
     cluster = make_cluster(3)
     persist(cluster, "none")
     cluster.form()
     old = cluster.nodes[cluster.primary]
     cluster.write(old.host, "kept")
-    patiently(lambda: all("kept" in cluster.keys(h) for h in cluster.replicas), "all have it")
-    # As by a hook that looked just before the first start.
+    patiently(
+        lambda: all("kept" in cluster.keys(h) for h in cluster.replicas), "the data is replicated"
+    )
+    # Imitate a hook that grants the permit based on state from before the first start.
     old.inside(c.EMPTY_PRIMARY_PERMIT).touch()
     patiently(lambda: not old.inside(c.EMPTY_PRIMARY_PERMIT).exists(), "the permit is withdrawn")
     assert not list(old.inside(c.STORAGE_DIR).glob("appendonlydir/*"))
-    begin_again(old)
+    restart_redis(old)
     says(old, "guarded start: replica")
-    patiently(lambda: old.redis.view().link_up, "it has copied that one")
+    patiently(lambda: old.redis.view().link_up, "the replica is in sync")
     assert old.host != cluster.primary
     for host in cluster.nodes:
         assert "kept" in cluster.keys(host)
 
 
-def test_a_former_replica_whose_redis_dies_does_not_come_back_with_its_first_copy(
+def test_promoted_replica_does_not_reload_stale_sync_file_after_crash(
     make_cluster: Apart,
 ):
     cluster = make_cluster(3)
@@ -53,13 +55,15 @@ def test_a_former_replica_whose_redis_dies_does_not_come_back_with_its_first_cop
     cluster.form()
     node = cluster.nodes[cluster.replicas[0]]
     cluster.hand_over(cluster.primary, node.host)
-    patiently(cluster.is_at_rest, "it has taken over")
+    patiently(cluster.is_at_rest, "the handover has settled")
     cluster.write(node.host, "kept")
-    patiently(lambda: all("kept" in cluster.keys(h) for h in cluster.hosts), "all have it")
+    patiently(
+        lambda: all("kept" in cluster.keys(h) for h in cluster.hosts), "the data is replicated"
+    )
     forget_log(node)
     os.kill(node.pid("redis"), signal.SIGKILL)
     says(node, "Ready to accept connections")
-    patiently(cluster.is_at_rest, "all are at rest")
+    patiently(cluster.is_at_rest, "the cluster is settled")
     assert all("kept" in cluster.keys(host) for host in cluster.hosts)
 
 
@@ -73,27 +77,27 @@ def test_stale_files_are_not_loaded_after_running_without_persistence(make_clust
 
     cluster.write(node.host, "before")
     persist(cluster, "none")
-    patiently(lambda: is_logged(False), "it keeps no file any more")
+    patiently(lambda: is_logged(False), "the AOF is disabled")
     cluster.write(node.host, "without")
-    begin_again(node)
+    restart_redis(node)
     says(node, "alone, and without persistence")
-    patiently(lambda: serves(node), "it serves")
+    patiently(lambda: serves(node), "the primary accepts writes")
     assert cluster.keys(node.host) == set()
     cluster.write(node.host, "first")
     persist(cluster, "fast")
-    patiently(lambda: is_logged(True), "it keeps a file again")
+    patiently(lambda: is_logged(True), "the AOF is enabled")
     cluster.write(node.host, "second")
-    begin_again(node)
-    patiently(lambda: cluster.keys(node.host) == {"first", "second"}, "all is there")
+    restart_redis(node)
+    patiently(lambda: cluster.keys(node.host) == {"first", "second"}, "the data is loaded")
 
 
-def test_data_on_the_volume_are_loaded_before_persistence_is_turned_off(make_cluster: Apart):
-    """The option has changed while nothing ran."""
+def test_data_on_volume_are_loaded_before_persistence_is_turned_off(make_cluster: Apart):
+    """The persistence option changes while Redis is down."""
     cluster = make_cluster(1)
     node = start_alone(cluster)
     cluster.write(node.host, "before")
     node.kill("redis")
     persist(cluster, "none")
     node.start_redis()
-    patiently(lambda: cluster.keys(node.host) == {"before"}, "it is loaded")
-    patiently(lambda: not node.redis.view().has_log, "and then the file is given up")
+    patiently(lambda: cluster.keys(node.host) == {"before"}, "the data is loaded")
+    patiently(lambda: not node.redis.view().has_log, "the AOF is disabled")

@@ -1,7 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""The pod agent tries modules and settings on a helper Redis; real modules on a real one."""
+"""The pod agent validates modules and settings on a helper Redis."""
 
 from __future__ import annotations
 
@@ -28,14 +28,14 @@ Start = Callable[..., Node]
 
 @pytest.fixture
 def node(make_cluster: Apart) -> Node:
-    """A pod with the files of two modules, in which nothing runs."""
+    """Return an unstarted node that has the files of two modules."""
     (found,) = make_cluster(1).nodes.values()
     return with_module_files(found)
 
 
 @pytest.fixture
 def start(make_cluster: Apart) -> Start:
-    """Start a single unit that loads some modules."""
+    """Return a function that starts a single unit with the given modules."""
 
     def started(*modules: str) -> Node:
         cluster = make_cluster(1)
@@ -56,7 +56,7 @@ def with_module_files(node: Node) -> Node:
     return node
 
 
-def ask(node: Node, command: str, question: str, tools: str = "") -> str:
+def run_agent(node: Node, command: str, question: str, tools: str = "") -> str:
     path = f"{c.CONFIG_DIR}/question"
     node.inside(path).write_text(question)
     (node.directory / "answer.log").unlink(missing_ok=True)
@@ -65,23 +65,25 @@ def ask(node: Node, command: str, question: str, tools: str = "") -> str:
     return node.log("answer").strip()
 
 
-def lines(text: str) -> list[Setting]:
-    return [Setting(name, value) for name, value in redis_conf.request("", text).lines]
+def parse_settings(text: str) -> list[Setting]:
+    return [Setting(name, value) for name, value in redis_conf.request("", text).parse_settings]
 
 
 def check(
     node: Node, settings: Sequence[Setting], modules: Sequence[str] = (), tools: str = ""
 ) -> preflight.Verdict:
     question = preflight.settings_question(modules, settings)
-    return preflight.verdict(ask(node, "check-settings", question, tools), settings)
+    return preflight.verdict(run_agent(node, "check-settings", question, tools), settings)
 
 
-def why_not_off(node: Node, before: Sequence[str], after: Sequence[str]) -> str:
-    return ask(node, "check-modules-off", preflight.modules_question(node.host, before, after))
+def unload_blocker(node: Node, before: Sequence[str], after: Sequence[str]) -> str:
+    return run_agent(
+        node, "check-modules-off", preflight.modules_question(node.host, before, after)
+    )
 
 
 @pytest.mark.parametrize("name", ["redis-7.0", "redis-8.0", "valkey-9"])
-def test_the_server_says_which_value_it_takes_and_whether_it_must_restart(node: Node, name: str):
+def test_check_normalises_values_and_detects_settings_that_need_restart(node: Node, name: str):
     text = """
         tcp-backlog 128
         proto-max-bulk-len 1GB
@@ -92,7 +94,7 @@ def test_the_server_says_which_value_it_takes_and_whether_it_must_restart(node: 
         proc-title-template "{title} \\"a b\\""
     """
     removed = [Setting("hz", "50", is_removed=True), Setting("gone", "1", is_removed=True)]
-    verdict = check(node, [*lines(text), *removed], tools=image(name, cache()).root)
+    verdict = check(node, [*parse_settings(text), *removed], tools=image(name, cache()).root)
     assert verdict == preflight.Verdict(
         (
             Setting("tcp-backlog", "128", is_live=False),
@@ -107,42 +109,42 @@ def test_the_server_says_which_value_it_takes_and_whether_it_must_restart(node: 
     )
 
 
-def test_all_wrong_settings_are_named_with_the_words_of_the_server(node: Node):
-    assert check(node, lines("hz 20 port 1\nhertz 5\nactiverehashing maybe")).faults == (
+def test_check_reports_server_error_for_each_invalid_setting(node: Node):
+    assert check(node, parse_settings("hz 20 port 1\nhertz 5\nactiverehashing maybe")).faults == (
         "hz: argument couldn't be parsed into an integer",
         "hertz: the server has no such setting",
         "activerehashing: argument must be 'yes' or 'no'",
     )
-    (fault,) = check(node, lines("io-threads 0")).faults
+    (fault,) = check(node, parse_settings("io-threads 0")).faults
     assert fault.startswith("io-threads: argument must be between 1 and")
 
 
-def test_a_line_end_in_a_value_adds_no_directive(node: Node):
+def test_newline_in_value_injects_no_directive(node: Node):
     title = Setting("proc-title-template", 'a"\nhz 77\n')
     verdict = check(node, [title, Setting("hz", "", is_removed=True)])
     assert [each.value for each in verdict.settings] == [title.value, "10"]
 
 
-def test_what_the_charm_leaves_of_the_shipped_file_is_taken(node: Node):
+def test_stock_redis_conf_is_accepted_without_charm_owned_settings(node: Node):
     def is_free(line: str) -> bool:
         try:
-            return bool(lines(line))
+            return bool(parse_settings(line))
         except redis_conf.OptionError:
             return False
 
     shipped = Path(image("redis-7.0", cache()).root, "etc/redis/redis.conf").read_text()
     with pytest.raises(redis_conf.OptionError, match="remove bind, protected-mode, port, daemon"):
-        lines(shipped)
-    rest = lines("\n".join(filter(is_free, shipped.splitlines())))
+        parse_settings(shipped)
+    rest = parse_settings("\n".join(filter(is_free, shipped.splitlines())))
     assert len(check(node, rest).settings) == len(rest) > 30
 
 
-def test_a_file_that_is_no_module_is_named(node: Node):
+def test_invalid_module_file_is_reported(node: Node):
     node.inside(SEARCH).write_text("no program")
     assert "redisearch.so failed to load" in check(node, [], [SEARCH]).module_fault
 
 
-def test_a_module_can_go_once_it_has_no_keys(start: Start):
+def test_module_can_be_disabled_once_it_has_no_keys(start: Start):
     node = start(SEARCH, AUXILIARY)
     assert node.redis.view(asks_modules=True).modules == {"search", "auxiliary"}
     both = [SEARCH, AUXILIARY]
@@ -150,25 +152,25 @@ def test_a_module_can_go_once_it_has_no_keys(start: Start):
         client.execute_command("SELECT", 3)
         client.mset({f"plain:{number}": "x" for number in range(5000)})
         client.execute_command("FT.SUGADD", "words", "hello", 1)
-        reason = why_not_off(node, both, [AUXILIARY])
+        reason = unload_blocker(node, both, [AUXILIARY])
         assert reason == "database 3 has keys of its type trietype0: delete them"
-        assert why_not_off(node, both, both) == ""
+        assert unload_blocker(node, both, both) == ""
         client.delete("words")
-    assert why_not_off(node, both, [AUXILIARY]) == ""
-    assert "even without keys" in why_not_off(node, both, [SEARCH])
+    assert unload_blocker(node, both, [AUXILIARY]) == ""
+    assert "even without keys" in unload_blocker(node, both, [SEARCH])
 
 
-def test_a_related_application_may_use_the_commands_of_a_module(start: Start):
+def test_related_application_may_use_commands_of_module(start: Start):
     with start(SEARCH).client() as client:
         client.execute_command("ACL", "SETUSER", "app", "on", ">pw", *acl.ON_REDIS.split())
         client.execute_command("AUTH", "app", "pw")
         assert client.execute_command("FT.SUGADD", "words", "hello", 1) == 1
 
 
-def test_a_helper_lists_the_commands_that_redis_will_have(start: Start):
+def test_helper_redis_lists_same_commands_as_running_redis(start: Start):
     node = start(SEARCH, AUXILIARY)
-    question = preflight.commands_question([SEARCH, AUXILIARY], lines("hz 20"))
-    listed = preflight.server(ask(node, "list-commands", question))
+    question = preflight.commands_question([SEARCH, AUXILIARY], parse_settings("hz 20"))
+    listed = preflight.server(run_agent(node, "list-commands", question))
     running = node_users.known_commands(node.host, ACCESS)
     assert (listed.known, {*listed.modules}) == (running.known, {*running.modules})
     assert {each.name: "ft.search" in each.commands for each in listed.modules} == {
@@ -178,13 +180,13 @@ def test_a_helper_lists_the_commands_that_redis_will_have(start: Start):
 
 
 @pytest.mark.parametrize(("name", "module"), [("redis-8.0", "vectorset"), ("valkey-9", "lua")])
-def test_a_helper_lists_the_modules_that_are_built_in(node: Node, name: str, module: str):
+def test_helper_redis_lists_built_in_modules(node: Node, name: str, module: str):
     question, tools = preflight.commands_question([], []), image(name, cache()).root
-    listed = preflight.server(ask(node, "list-commands", question, tools))
+    listed = preflight.server(run_agent(node, "list-commands", question, tools))
     assert [each.name for each in listed.modules] == [module] and "waitaof" in listed.known
 
 
-def test_data_of_a_module_are_restored_and_loaded_only_with_it(start: Start):
+def test_module_data_is_restored_and_loads_only_with_module(start: Start):
     node = start(SEARCH, AUXILIARY)
     conf = node.inside(c.REDIS_CONF)
     with_modules = conf.read_text()
@@ -198,17 +200,17 @@ def test_data_of_a_module_are_restored_and_loaded_only_with_it(start: Start):
     code, log = restored(node)
     assert (code, words()) == (0, 1), log
 
-    # Without the module the files look damaged, until it is turned on again.
-    patiently(lambda: node.redis.view().is_logged, "its file has the backup")
+    # The AOF is reported as damaged until the module is enabled again.
+    patiently(lambda: node.redis.view().is_logged, "the restored data is persisted")
     node.kill("redis")
     conf.write_text(with_modules.replace(f"loadmodule {SEARCH}\n", ""))
     node.start_redis()
-    patiently(node.inside(c.DAMAGED).exists, "it cannot load its file")
+    patiently(node.inside(c.DAMAGED).exists, "the damage is reported")
     conf.write_text(with_modules)
-    patiently(lambda: words() == 1, "it has its data again")
+    patiently(lambda: words() == 1, "the data is loaded")
 
 
-def test_a_backup_with_data_of_another_module_is_refused(start: Start):
+def test_backup_with_data_of_unloaded_module_is_refused(start: Start):
     node = start()
     node.client().set("kept", "yes")
     write = f"""

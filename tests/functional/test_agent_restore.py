@@ -1,7 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""A backup that Redis loads and serves in place of its data; and what ends before that."""
+"""The agent's restore command replaces the dataset, or fails and keeps the old one."""
 
 from __future__ import annotations
 
@@ -41,8 +41,8 @@ IPV4, IPV6 = "192.0.2.1", "2001:db8::1"
 
 
 @pytest.fixture
-def alone(make_cluster: Apart) -> Node:
-    """Return a Redis that has data and no replica, with a backup from before the last write."""
+def single(make_cluster: Apart) -> Node:
+    """Return a single node that holds only the key ``later``, and has an earlier backup."""
     cluster = make_cluster(1)
     node = start_alone(cluster)
     fill(node)
@@ -53,7 +53,7 @@ def alone(make_cluster: Apart) -> Node:
 
 
 def write_until_restored(client: redis.Redis) -> list[str]:
-    """Return the first writes that the primary has acknowledged with the backup."""
+    """Write as soon as the restored data is served, and return the first 20 replies."""
     acknowledged: list[str] = []
     script = "if redis.call('EXISTS', 'filler:0') == 1 then return redis.call('INCR', 'count') end"
 
@@ -62,12 +62,12 @@ def write_until_restored(client: redis.Redis) -> list[str]:
             acknowledged.append(str(count))
         return len(acknowledged) >= 20
 
-    patiently(writes, "it takes writes again")
+    patiently(writes, "writes are accepted again")
     return acknowledged
 
 
 @pytest.mark.parametrize("beside_primary", [True, False])
-def test_primary_serves_the_restored_data_to_its_existing_clients(real_cluster, beside_primary):
+def test_primary_serves_restored_data_to_its_existing_clients(real_cluster, beside_primary):
     primary = real_cluster.nodes[real_cluster.primary]
     node = primary if beside_primary else real_cluster.nodes[real_cluster.replicas[0]]
     client = primary.client()
@@ -75,7 +75,8 @@ def test_primary_serves_the_restored_data_to_its_existing_clients(real_cluster, 
     fill(primary)
     wanted = real_cluster.keys(primary.host)
     patiently(
-        lambda: all(real_cluster.keys(h) == wanted for h in real_cluster.hosts), "it is replicated"
+        lambda: all(real_cluster.keys(h) == wanted for h in real_cluster.hosts),
+        "the data is replicated",
     )
     keep(node)
     client.flushall()
@@ -88,11 +89,13 @@ def test_primary_serves_the_restored_data_to_its_existing_clients(real_cluster, 
         written = pool.submit(write_until_restored, primary.client())
         assert restored(node) == (0, "")
         assert client.publish("news", "restored") == 1
-    patiently(real_cluster.is_at_rest, "all are as before")
+    patiently(real_cluster.is_at_rest, "the cluster is settled")
     assert real_cluster.primary == primary.host
     assert [(each.client_id(), each.acl_list()) for each in clients] == before
     assert written.result() == [str(number) for number in range(1, 21)]
-    patiently(lambda: all(each.get("count") == "20" for each in clients), "all have each write")
+    patiently(
+        lambda: all(each.get("count") == "20" for each in clients), "all writes are replicated"
+    )
     assert all(real_cluster.keys(host) == {*wanted, "count"} for host in real_cluster.hosts)
     assert (left(node), client.function_list()) == (set(), [])
 
@@ -100,7 +103,7 @@ def test_primary_serves_the_restored_data_to_its_existing_clients(real_cluster, 
 @pytest.mark.parametrize(
     "addresses", [(IPV6, IPV4), (IPV4, IPV6), (IPV6,)], ids=["ipv6-first", "ipv4-first", "ipv6"]
 )
-def test_a_restore_listens_on_each_address_of_its_pod(
+def test_restore_listens_on_each_address_of_its_pod(
     make_cluster: Apart, addresses: tuple[str, ...]
 ):
     (node,) = make_cluster(1).nodes.values()
@@ -121,115 +124,121 @@ def test_a_restore_listens_on_each_address_of_its_pod(
         os.killpg(process.pid, signal.SIGKILL)
 
 
-def test_only_the_primary_gets_the_backup(alone: Node):
+def test_only_primary_gets_backup(single: Node):
     answers = []
 
-    def comes_first(command):
+    def connect_first(command):
         if command.words.startswith("REPLICAOF") and not answers:
-            stranger = socket.create_connection((alone.host, BACKUP_PORT))
-            stranger.sendall(b"*2\r\n$4\r\nAUTH\r\n$2\r\nno\r\n*1\r\n$5\r\nPSYNC\r\n")
-            answers.append(stranger.makefile("rb"))
+            other_client = socket.create_connection((single.host, BACKUP_PORT))
+            other_client.sendall(b"*2\r\n$4\r\nAUTH\r\n$2\r\nno\r\n*1\r\n$5\r\nPSYNC\r\n")
+            answers.append(other_client.makefile("rb"))
 
-    with proxy_for(alone, [alone.host], comes_first):
-        assert restored(alone) == (0, "")
+    with proxy_for(single, [single.host], connect_first):
+        assert restored(single) == (0, "")
     assert answers[0].read() == b"+OK\r\n"
 
 
-def test_a_redis_whose_memory_is_full_is_restored(alone: Node):
-    client = alone.client()
+def test_redis_whose_memory_is_full_is_restored(single: Node):
+    client = single.client()
     client.set("large", "x" * 20_000_000)
     client.config_set("maxmemory", 10_000_000, "maxmemory-policy", "noeviction")
-    assert restored(alone) == (0, "")
+    assert restored(single) == (0, "")
     assert (client.dbsize(), client.info("memory")["maxmemory"]) == (KEYS, 10_000_000)
 
 
-def test_single_unit_persists_the_restored_data(alone: Node):
-    assert restored(alone) == (0, "")
-    assert alone.client().dbsize() == KEYS
-    assert left(alone) == set()
-    # Once more: that it has loaded one before is no hindrance.
-    alone.client().flushall()
-    assert restored(alone) == (0, "")
-    assert alone.client().dbsize() == KEYS
-    alone.client().set("after", "1")
-    alone.kill("redis")
-    alone.start_redis()
-    patiently(lambda: alone.client().dbsize() == KEYS + 1, "it has both in its file")
+def test_single_unit_persists_restored_data(single: Node):
+    assert restored(single) == (0, "")
+    assert single.client().dbsize() == KEYS
+    assert left(single) == set()
+    # A second restore must work too.
+    single.client().flushall()
+    assert restored(single) == (0, "")
+    assert single.client().dbsize() == KEYS
+    single.client().set("after", "1")
+    single.kill("redis")
+    single.start_redis()
+    patiently(lambda: single.client().dbsize() == KEYS + 1, "the AOF is loaded")
 
 
-def test_only_the_rewrite_after_a_restore_is_uncompressed(alone: Node):
-    client, text = alone.client(), "compressible " * 1000
-    fill(alone)
+def test_only_rewrite_after_restore_is_uncompressed(single: Node):
+    client, text = single.client(), "compressible " * 1000
+    fill(single)
     client.set("text", text)
-    keep(alone)
-    slow(alone)
-    process = restoring(alone)
-    loads(alone)
-    patiently(lambda: client.config_get("rdbcompression")["rdbcompression"] == "no", "it is off")
+    keep(single)
+    slow(single)
+    process = restoring(single)
+    loads(single)
+    patiently(
+        lambda: client.config_get("rdbcompression")["rdbcompression"] == "no", "compression is off"
+    )
     client.config_set("key-load-delay", 0)
 
     assert process.wait(timeout=PATIENCE_S) == 0
-    (base,) = alone.inside(c.STORAGE_DIR).glob("appendonlydir/*.base.rdb")
+    (base,) = single.inside(c.STORAGE_DIR).glob("appendonlydir/*.base.rdb")
     assert text.encode() in base.read_bytes()
     assert client.config_get("rdbcompression") == {"rdbcompression": "yes"}
 
 
 @pytest.mark.parametrize("with_agent", [True, False])
-def test_single_unit_killed_during_a_restore_returns_with_its_old_data(
-    alone: Node, with_agent: bool
+def test_single_unit_killed_during_restore_returns_with_its_old_data(
+    single: Node, with_agent: bool
 ):
-    slow(alone)
-    process = restoring(alone)
-    loads(alone)
-    assert can_restore(alone) == (1, "another restore is in progress\n")
+    slow(single)
+    process = restoring(single)
+    loads(single)
+    assert can_restore(single) == (1, "another restore is in progress\n")
     if with_agent:
-        alone.kill("redis")
-        alone.start_redis()
+        single.kill("redis")
+        single.start_redis()
     else:
-        os.kill(alone.pid("redis"), signal.SIGKILL)
+        os.kill(single.pid("redis"), signal.SIGKILL)
     assert process.wait(timeout=PATIENCE_S) == 1
-    assert alone.client().keys() == ["later"]
-    assert (left(alone), alone.client().function_list()) == (set(), [])
-    assert not alone.inside(c.DAMAGED).exists()
+    assert single.client().keys() == ["later"]
+    assert (left(single), single.client().function_list()) == (set(), [])
+    assert not single.inside(c.DAMAGED).exists()
 
 
-def test_primary_that_cannot_persist_the_backup_returns_to_its_old_data(alone: Node):
-    client, server = alone.client(), alone.pid("redis")
+def test_primary_that_cannot_persist_backup_returns_to_its_old_data(single: Node):
+    client, server = single.client(), single.pid("redis")
     client.config_set("rdb-key-save-delay", 10000)
-    process = restoring(alone)
-    patiently(lambda: client.info()["aof_rewrite_in_progress"], "it writes the file")
+    process = restoring(single)
+    patiently(lambda: client.info()["aof_rewrite_in_progress"], "an AOF rewrite starts")
 
-    def fails() -> bool:
+    def kill_rewrite_and_poll() -> bool:
         with contextlib.suppress(OSError):
             for child in Path(f"/proc/{server}/task/{server}/children").read_text().split():
                 os.kill(int(child), signal.SIGKILL)
         return process.poll() == 1
 
-    patiently(fails, "the restore fails, as each attempt at the file does")
-    assert alone.client().keys() == ["later"]
+    patiently(kill_rewrite_and_poll, "the restore fails")
+    assert single.client().keys() == ["later"]
 
 
-def test_primary_keeps_its_data_if_the_backup_is_truncated(alone: Node):
-    client = alone.client()
+def test_primary_keeps_its_data_if_backup_is_truncated(single: Node):
+    client = single.client()
     connection = client.client_id()
     client.function_load(
         "#!lua name=redis_k8s_restore\nredis.register_function('f', function() end)"
     )
-    with socket.create_server((alone.host, BACKUP_PORT)) as port:
-        client.replicaof(alone.host, BACKUP_PORT)
+    with socket.create_server((single.host, BACKUP_PORT)) as port:
+        client.replicaof(single.host, BACKUP_PORT)
         with port.accept()[0] as source:
-            while b"PSYNC" not in (asked := source.recv(4096)):
-                source.sendall(b"+OK\r\n" * asked.count(b"*"))
+            while b"PSYNC" not in (request := source.recv(4096)):
+                source.sendall(b"+OK\r\n" * request.count(b"*"))
             source.sendall(b"+FULLRESYNC " + b"a" * 40 + b" 1\r\n$100\r\nREDIS")
-            patiently(lambda: client.info()["master_sync_in_progress"], "it copies")
+            patiently(lambda: client.info()["master_sync_in_progress"], "the full sync runs")
             with pytest.raises(RefusedError) as refused:
-                alone.redis.view()
-            assert refused.value.refusal is ErrorKind.LOADING, "the charm leaves it alone"
-            patiently(lambda: client.set("after", 1), "it takes writes again")
+                single.redis.view()
+            assert refused.value.refusal is ErrorKind.LOADING, (
+                "the charm must treat the node as loading"
+            )
+            patiently(lambda: client.set("after", 1), "writes are accepted again")
     assert (client.client_id(), sorted(client.keys())) == (connection, ["after", "later"])
 
 
-def test_nothing_is_restored_while_a_silent_replica_could_be_promoted(real_cluster: RealCluster):
+def test_restore_is_refused_while_unresponsive_replica_could_be_promoted(
+    real_cluster: RealCluster,
+):
     node, silent = real_cluster.nodes[real_cluster.primary], real_cluster.replicas[0]
     keep(node)
     real_cluster.write(node.host, "later")
@@ -239,19 +248,19 @@ def test_nothing_is_restored_while_a_silent_replica_could_be_promoted(real_clust
     assert "does not answer as a replica" in said
     assert "later" in real_cluster.keys(node.host)
     real_cluster.thaw(silent)
-    patiently(real_cluster.is_at_rest, "all are as before")
+    patiently(real_cluster.is_at_rest, "the cluster is settled")
 
 
-def test_invalid_backup_is_refused_and_the_data_are_untouched(alone: Node):
-    backup = alone.directory / "etc" / BACKUP
+def test_invalid_backup_is_refused_and_data_is_untouched(single: Node):
+    backup = single.directory / "etc" / BACKUP
     whole = backup.read_bytes()
-    run = alone.client().info("server")["run_id"]
+    run = single.client().info("server")["run_id"]
 
     def reason(content: bytes, code: int = 1, **known: int | str) -> str:
         backup.write_bytes(content)
-        process = restoring(alone, **known)  # type: ignore[arg-type]
+        process = restoring(single, **known)  # type: ignore[arg-type]
         assert process.wait(timeout=PATIENCE_S) == code
-        return alone.log("restore")
+        return single.log("restore")
 
     assert "has changed since it was made" in reason(whole, digest="0" * 64)
     assert "has changed since it was made" in reason(whole, size=len(whole) + 1)
@@ -265,85 +274,85 @@ def test_invalid_backup_is_refused_and_the_data_are_untouched(alone: Node):
     head, key, end = b"REDIS0009\xfe", b"\x00\x01k\x01v", b"\xff" + bytes(8)
     assert "raise the option databases to 32" in reason(head + b"\x1f" + key + end)
     assert "cannot load it: RDB has duplicated key" in reason(head + b"\x00" + 2 * key + end)
-    alone.client().config_set("maxmemory", "1mb")
+    single.client().config_set("maxmemory", "1mb")
     assert "of memory, and Redis is limited to 1" in reason(whole, NO_ROOM_EXIT_CODE)
-    assert left(alone) == set()
-    assert alone.client().info("server")["run_id"] == run
-    assert alone.client().keys() == ["later"]
+    assert left(single) == set()
+    assert single.client().info("server")["run_id"] == run
+    assert single.client().keys() == ["later"]
 
 
-def test_a_trial_load_stays_within_the_memory_of_its_container(alone: Node):
-    # It does not say how much memory it takes: 40,000 empty values, with keys of two bytes.
+def test_trial_load_stays_within_memory_of_its_container(single: Node):
+    # An RDB file without a used-mem field: 40,000 empty values with two-byte keys.
     keys = b"".join(b"\x00\x02" + n.to_bytes(2, "big") + b"\x00" for n in range(40_000))
-    (alone.directory / "etc" / BACKUP).write_bytes(
+    (single.directory / "etc" / BACKUP).write_bytes(
         b"REDIS0009\xfe\x00" + keys + b"\xff" + bytes(8)
     )
-    # The root of a node is its own.
+    # This creates a fake cgroup file inside the node's chroot.
     limit = "mkdir -p /sys/fs/cgroup && echo 1000000 >/sys/fs/cgroup/memory.max"
-    assert restoring(alone, before=limit).wait(timeout=PATIENCE_S) == NO_ROOM_EXIT_CODE
-    assert "85% of the container's limit" in alone.log("restore")
-    assert alone.client().keys() == ["later"]
+    assert restoring(single, before=limit).wait(timeout=PATIENCE_S) == NO_ROOM_EXIT_CODE
+    assert "85% of the container's limit" in single.log("restore")
+    assert single.client().keys() == ["later"]
 
 
-def test_file_that_crashes_redis_leaves_the_old_data_without_memory_for_a_trial_load(alone: Node):
+def test_old_data_survives_rdb_that_crashes_redis_when_trial_load_is_skipped(single: Node):
     head = b"REDIS0009\xfa\x08used-mem\x06900000\xfe\x00"
     twice = head + 2 * b"\x00\x01k\x01v" + b"\xff" + bytes(8)
-    (alone.directory / "etc" / BACKUP).write_bytes(twice)
+    (single.directory / "etc" / BACKUP).write_bytes(twice)
     limit = "mkdir -p /sys/fs/cgroup && echo 1000000 >/sys/fs/cgroup/memory.max"
-    assert restoring(alone, before=limit).wait(timeout=PATIENCE_S) == 1
-    assert "RDB has duplicated key" in alone.log("redis")
-    assert alone.client().keys() == ["later"]
+    assert restoring(single, before=limit).wait(timeout=PATIENCE_S) == 1
+    assert "RDB has duplicated key" in single.log("redis")
+    assert single.client().keys() == ["later"]
 
 
-def test_a_dry_run_verifies_the_backup_and_changes_nothing(alone: Node):
-    backup = alone.directory / "etc" / BACKUP
-    history = alone.client().info("replication")["master_replid"]
+def test_dry_run_verifies_backup_and_changes_nothing(single: Node):
+    backup = single.directory / "etc" / BACKUP
+    history = single.client().info("replication")["master_replid"]
 
-    assert restoring(alone, is_dry_run=True).wait(timeout=PATIENCE_S) == 0
+    assert restoring(single, is_dry_run=True).wait(timeout=PATIENCE_S) == 0
 
-    result = RestoreResult.decode(alone.log("restore"))
+    result = RestoreResult.decode(single.log("restore"))
     assert (result.keys, result.bytes) == (KEYS, backup.stat().st_size)
     backup.write_bytes(b"REDIS0009\xfe\x00" + 2 * b"\x00\x01k\x01v" + b"\xff" + bytes(8))
-    assert restoring(alone, is_dry_run=True).wait(timeout=PATIENCE_S) == 1
-    assert alone.client().keys() == ["later"]
-    assert alone.client().info("replication")["master_replid"] == history
-    assert not [*alone.inside(c.STORAGE_DIR).glob("restore-*")]
+    assert restoring(single, is_dry_run=True).wait(timeout=PATIENCE_S) == 1
+    assert single.client().keys() == ["later"]
+    assert single.client().info("replication")["master_replid"] == history
+    assert not [*single.inside(c.STORAGE_DIR).glob("restore-*")]
 
 
-def test_unrestorable_backup_is_detected_from_its_header(alone: Node):
-    backup = alone.directory / "etc" / BACKUP
+def test_unrestorable_backup_is_detected_from_its_header(single: Node):
+    backup = single.directory / "etc" / BACKUP
     whole = backup.read_bytes()
-    assert can_restore(alone) == (0, "")
-    assert "are needed" in can_restore(alone, size=10**15)[1]
-    alone.client().config_set("maxmemory", "1mb")
-    assert "of memory, and Redis is limited to 1" in can_restore(alone)[1]
+    assert can_restore(single) == (0, "")
+    assert "are needed" in can_restore(single, size=10**15)[1]
+    single.client().config_set("maxmemory", "1mb")
+    assert "of memory, and Redis is limited to 1" in can_restore(single)[1]
     backup.write_bytes(b"nothing of the kind")
-    assert can_restore(alone) == (1, "it is not an RDB file\n")
+    assert can_restore(single) == (1, "it is not an RDB file\n")
     backup.write_bytes(whole.replace(b"REDIS00", b"REDIS09", 1))
-    assert "cannot read the data of" in can_restore(alone)[1]
+    assert "cannot read the data of" in can_restore(single)[1]
 
 
-def test_encrypted_backup_is_restored_only_with_its_key(alone: Node):
-    backup = alone.directory / "etc" / BACKUP
+def test_encrypted_backup_is_restored_only_with_its_key(single: Node):
+    backup = single.directory / "etc" / BACKUP
     plain = backup.read_bytes()
-    fill(alone)
-    keep(alone, keys=f"{KEY}\n{OTHER_KEY}")
-    assert '"encrypted":true' in alone.log("dump")
+    fill(single)
+    keep(single, keys=f"{KEY}\n{OTHER_KEY}")
+    assert '"encrypted":true' in single.log("dump")
     assert backup.read_bytes().startswith(b"age-encryption.org/v1\n-> X25519 ")
-    alone.client().flushall()
+    single.client().flushall()
     for keys, reason in (
         ("", "it is encrypted: set the option backup-key\n"),
         (OTHER_KEY, "the backup-key secret does not decrypt it: "),
         (KEY[:-1], "the backup-key secret has an invalid key\n"),
     ):
-        code, said = can_restore(alone, keys)
+        code, said = can_restore(single, keys)
         assert (code, said[: len(reason)]) == (1, reason)
-        assert restoring(alone, keys=keys).wait(timeout=PATIENCE_S) == 1
-        assert alone.log("restore") == said
-    assert alone.client().keys() == []
-    assert can_restore(alone, f"{OTHER_KEY}\n{KEY}") == (0, "")
-    assert restoring(alone, keys=f"{OTHER_KEY}\n{KEY}").wait(timeout=PATIENCE_S) == 0
-    patiently(lambda: len(alone.client().keys()) >= KEYS, "the backup serves")
-    # One that is not encrypted needs no key, and minds none.
+        assert restoring(single, keys=keys).wait(timeout=PATIENCE_S) == 1
+        assert single.log("restore") == said
+    assert single.client().keys() == []
+    assert can_restore(single, f"{OTHER_KEY}\n{KEY}") == (0, "")
+    assert restoring(single, keys=f"{OTHER_KEY}\n{KEY}").wait(timeout=PATIENCE_S) == 0
+    patiently(lambda: len(single.client().keys()) >= KEYS, "the backup is restored")
+    # An unencrypted backup is restored even if a key is set.
     backup.write_bytes(plain)
-    assert restoring(alone, keys=KEY).wait(timeout=PATIENCE_S) == 0
+    assert restoring(single, keys=KEY).wait(timeout=PATIENCE_S) == 0

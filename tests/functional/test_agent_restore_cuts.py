@@ -1,7 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""A restore on three nodes, under a writer, with a pod that is killed at each step."""
+"""Restores under write load, interrupted by killing a pod at each step."""
 
 import json
 import os
@@ -20,7 +20,7 @@ pytestmark = pytest.mark.long
 
 
 class Restore:
-    """A replica's pod is about to restore the key ``backup`` in place of the key ``old``."""
+    """A restore, run on a replica's pod, that replaces the key ``old`` with the key ``backup``."""
 
     def __init__(self, cluster):
         cluster.form()
@@ -28,7 +28,7 @@ class Restore:
         self.primary, self.own, self.other = cluster.nodes.values()
         fill(self.primary)
         cluster.write(self.primary.host, "backup")
-        patiently(lambda: "backup" in cluster.keys(self.own.host), "it is replicated")
+        patiently(lambda: "backup" in cluster.keys(self.own.host), "the data is replicated")
         keep(self.own)
         self.primary.client().rename("backup", "old")
 
@@ -41,23 +41,27 @@ class Restore:
         for name in victims:
             getattr(self, name).kill("redis")
 
-    def ends_with(self, serves, writer):
+    def assert_outcome(self, serves, writer):
         cluster = self.cluster
         for node in cluster.nodes.values():
             node.start_redis()
         code = self.process.wait(timeout=PATIENCE_S)
         assert code in (-signal.SIGKILL, int(serves == "old")), self.own.log("restore")
-        patiently(lambda: not left(self.own), "the outcome is known")
-        patiently(cluster.is_at_rest, "all are at rest")
+        patiently(lambda: not left(self.own), "the restore has finished")
+        patiently(cluster.is_at_rest, "the cluster is settled")
         writer.go_on()
         writer.stop()
         found = cluster.keys(cluster.primary)
-        patiently(lambda: all(cluster.keys(h) == found for h in cluster.hosts), "all have it")
+        patiently(
+            lambda: all(cluster.keys(h) == found for h in cluster.hosts), "the data is replicated"
+        )
         assert found & {"old", "backup"} == {serves}
         assert serves == "backup" or writer.lost() == set()
-        noted = json.loads(self.own.inside(c.RESTORE_STATE).read_text())["phase"]
-        assert noted != "loading" and (noted == "restored") == (serves == "backup")
-        patiently(lambda: not self.primary.client().function_list(), "the mark is gone")
+        phase = json.loads(self.own.inside(c.RESTORE_STATE).read_text())["phase"]
+        assert phase != "loading" and (phase == "restored") == (serves == "backup")
+        patiently(
+            lambda: not self.primary.client().function_list(), "the restore marker is removed"
+        )
 
 
 @pytest.fixture
@@ -80,71 +84,73 @@ def restore(make_cluster):
         "REPLICAOF",
     ],
 )
-def test_all_nodes_keep_the_old_data_if_the_restore_is_killed_before_a_command(
-    restore, words, victim
-):
+def test_all_nodes_keep_old_data_if_restore_is_killed_before_command(restore, words, victim):
     restore, writer = restore
-    first, is_cut = threading.Lock(), threading.Event()
+    first, is_interrupted = threading.Lock(), threading.Event()
 
-    def cuts(command):
+    def interrupt(command):
         if not (command.words.startswith(words) and first.acquire(blocking=False)):
             return None
         restore.kill([victim])
-        is_cut.set()
+        is_interrupted.set()
         return ""
 
-    with proxy_for(restore.own, restore.cluster.hosts, cuts):
+    with proxy_for(restore.own, restore.cluster.hosts, interrupt):
         restore.begin()
-        assert is_cut.wait(PATIENCE_S), restore.own.log("restore")
-    restore.ends_with("old", writer)
+        assert is_interrupted.wait(PATIENCE_S), restore.own.log("restore")
+    restore.assert_outcome("old", writer)
 
 
 @pytest.mark.parametrize(
     ("victims", "serves"),
     [("own", "backup"), ("other", "backup"), ("primary", "old"), ("own primary other", "old")],
 )
-def test_pod_is_killed_while_the_primary_loads_and_counts_as_down(restore, victims, serves):
+def test_restore_is_atomic_if_pod_dies_while_loading_primary_is_sdown(restore, victims, serves):
     restore, writer = restore
     slow(restore.primary)
     restore.begin()
     loads(restore.primary)
-    patiently(lambda: restore.other.sentinel.view().primary_down_ms > 2000, "it counts as down")
+    patiently(lambda: restore.other.sentinel.view().primary_down_ms > 2000, "the primary is sdown")
     restore.kill(victims.split())
     if serves == "backup":
         soon_loaded(restore.primary)
-    restore.ends_with(serves, writer)
+    restore.assert_outcome(serves, writer)
     assert restore.cluster.primary == restore.primary.host
 
 
-def test_primary_keeps_the_old_data_if_killed_before_the_backup_is_persisted(restore):
+def test_primary_keeps_old_data_if_killed_before_backup_is_persisted(restore):
     restore, writer = restore
     client = restore.primary.client()
     client.config_set("rdb-key-save-delay", 10000)
     restore.begin()
-    patiently(lambda: client.exists("backup") and client.role()[0] == "master", "it is loaded")
-    # With the process that writes the file.
+    patiently(
+        lambda: client.exists("backup") and client.role()[0] == "master", "the data is loaded"
+    )
+    # Kill the process group, which includes the AOF rewrite child.
     os.killpg(restore.primary.pid("redis"), signal.SIGKILL)
-    restore.ends_with("old", writer)
+    restore.assert_outcome("old", writer)
 
 
 @pytest.mark.parametrize("victims", ["primary", "own primary other"])
-def test_all_nodes_have_the_backup_if_killed_after_the_first_write(restore, victims):
+def test_all_nodes_have_backup_if_killed_after_first_write(restore, victims):
     restore, writer = restore
     client = restore.primary.client()
     for replica in (restore.own, restore.other):
         slow(replica)
     restore.begin()
-    patiently(lambda: client.exists("backup") and client.set("after", 1), "it takes a write")
+    patiently(
+        lambda: client.exists("backup") and client.set("after", 1), "the primary accepts writes"
+    )
     restore.kill(victims.split())
     if victims == "primary":
         for replica in (restore.own, restore.other):
             soon_loaded(replica)
-    restore.ends_with("backup", writer)
+    restore.assert_outcome("backup", writer)
     assert "after" in restore.cluster.keys(restore.cluster.primary)
 
 
 @pytest.mark.parametrize(("victim", "serves"), [("own", "backup"), ("primary", "old")])
-def test_interrupted_restore_without_persistence(make_cluster, victim, serves):
+def test_interrupted_restore_is_atomic_without_persistence(make_cluster, victim, serves):
     cluster = make_cluster(3)
     persist(cluster, "none")
     restore = Restore(cluster)
@@ -156,17 +162,19 @@ def test_interrupted_restore_without_persistence(make_cluster, victim, serves):
         if victim == "own":
             soon_loaded(restore.primary)
         else:
-            # The last resort of the charm.
+            # The charm runs this command as a last resort when no replica is eligible.
             assert restore.own.run(c.AGENT, "allow-promotion", restore.other.host) == 0
-        restore.ends_with(serves, writer)
+        restore.assert_outcome(serves, writer)
 
 
-def test_primary_of_two_nodes_goes_on_if_the_restoring_pod_is_killed(make_cluster):
+def test_primary_of_two_nodes_recovers_if_restoring_pod_is_killed(make_cluster):
     cluster = make_cluster(2)
     cluster.form()
     primary, own = cluster.nodes.values()
     fill(primary)
-    patiently(lambda: cluster.keys(own.host) == cluster.keys(primary.host), "it is replicated")
+    patiently(
+        lambda: cluster.keys(own.host) == cluster.keys(primary.host), "the data is replicated"
+    )
     keep(own)
     slow(primary)
     process = restoring(own)
@@ -174,21 +182,21 @@ def test_primary_of_two_nodes_goes_on_if_the_restoring_pod_is_killed(make_cluste
     process.kill()
     own.kill()
     soon_loaded(primary)
-    patiently(lambda: primary.client().set("after", 1), "it takes writes")
+    patiently(lambda: primary.client().set("after", 1), "the primary accepts writes")
 
 
 def test_interrupted_restore_does_not_count_as_finished_if_its_marker_is_lost(restore):
     restore, writer = restore
-    is_cut = threading.Event()
+    is_interrupted = threading.Event()
 
-    def cuts(command):
+    def interrupt(command):
         if command.words.startswith("CLIENT PAUSE"):
             restore.kill(["own"])
-            is_cut.set()
+            is_interrupted.set()
             return ""
 
-    with proxy_for(restore.own, restore.cluster.hosts, cuts):
+    with proxy_for(restore.own, restore.cluster.hosts, interrupt):
         restore.begin()
-        assert is_cut.wait(PATIENCE_S), restore.own.log("restore")
-    patiently(lambda: restore.primary.client().function_flush(), "a client removes the mark")
-    restore.ends_with("old", writer)
+        assert is_interrupted.wait(PATIENCE_S), restore.own.log("restore")
+    patiently(lambda: restore.primary.client().function_flush(), "a client removes the marker")
+    restore.assert_outcome("old", writer)

@@ -1,7 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""A file that an operator has put into the store is restored whole, or refused by its name."""
+"""A file uploaded by an operator is restored completely, or refused with its type named."""
 
 from __future__ import annotations
 
@@ -57,8 +57,8 @@ def backup(node: Node) -> Path:
     return node.inside(f"{c.CONFIG_DIR}/{BACKUP}")
 
 
-def refusal(node: Node, content: bytes) -> str:
-    """Return why a file is not restored; the old data have to stay."""
+def restore_error(node: Node, content: bytes) -> str:
+    """Assert that restoring ``content`` fails and keeps the old data; return the error."""
     backup(node).write_bytes(content)
     code, said = restored(node)
     assert (code, node.client().keys(), left(node)) == (1, ["old"], set()), said
@@ -87,8 +87,8 @@ def zipped(content: bytes) -> bytes:
     return packed.getvalue()
 
 
-def test_a_gzipped_dump_is_restored(node: Node, dump: bytes):
-    # Of two members, as parallel compressors write it.
+def test_gzipped_dump_is_restored(node: Node, dump: bytes):
+    # Two gzip members, as parallel compressors produce.
     assert_restored(node, gzip.compress(dump[:1000]) + gzip.compress(dump[1000:]))
 
 
@@ -104,14 +104,14 @@ def test_output_of_redis_cli_rdb_is_restored_despite_its_eof_marker(node: Node):
     assert_restored(node, printed)
 
 
-def test_file_with_trailing_bytes_after_the_rdb_data_is_refused(node: Node, dump: bytes):
-    assert APPEND_ONLY in refusal(node, dump + COMMANDS)
-    assert APPEND_ONLY in refusal(node, dump + b"#TS:1700000000\r\n" + COMMANDS)
-    assert APPEND_ONLY in refusal(node, gzip.compress(dump + COMMANDS))
+def test_file_with_trailing_bytes_after_rdb_data_is_refused(node: Node, dump: bytes):
+    assert APPEND_ONLY in restore_error(node, dump + COMMANDS)
+    assert APPEND_ONLY in restore_error(node, dump + b"#TS:1700000000\r\n" + COMMANDS)
+    assert APPEND_ONLY in restore_error(node, gzip.compress(dump + COMMANDS))
     # Without a checksum, as with rdbchecksum no.
-    assert APPEND_ONLY in refusal(node, dump[:-8] + bytes(8) + COMMANDS)
+    assert APPEND_ONLY in restore_error(node, dump[:-8] + bytes(8) + COMMANDS)
     for rest in (b"?", dump, b"a" * 40 + COMMANDS):
-        said = refusal(node, dump + rest)
+        said = restore_error(node, dump + rest)
         assert f"{len(rest)} bytes follow the end of the data, at byte {len(dump)}" in said
 
 
@@ -128,21 +128,21 @@ def test_file_of_another_type_is_identified_from_its_header(node: Node, dump: by
         (bz2.compress(dump), "it is compressed with bzip2"),
         (lzma.compress(dump), "it is compressed with xz"),
     ):
-        said = refusal(node, content)
+        said = restore_error(node, content)
         assert said.startswith(name)
         assert can_restore(node) == (1, said)
 
 
-def test_a_damaged_gzip_file_is_refused(node: Node, dump: bytes):
+def test_damaged_gzip_file_is_refused(node: Node, dump: bytes):
     packed = gzip.compress(dump)
     for content in (packed[:5], packed[:-100], packed[:-8] + bytes(8), packed + b"?" * 20):
-        assert refusal(node, content).startswith("it is damaged or incomplete: ")
+        assert restore_error(node, content).startswith("it is damaged or incomplete: ")
 
 
-def test_free_space_is_checked_against_the_uncompressed_size(node: Node, dump: bytes):
+def test_free_space_is_checked_against_uncompressed_size(node: Node, dump: bytes):
     packed = gzip.compress(dump + bytes(100 << 20), compresslevel=1)
     backup(node).write_bytes(packed)
-    # The mounts of a process are its own.
+    # The mount is private to the agent's mount namespace.
     small_volume = f"mount -t tmpfs -o size=80m tmpfs {c.STORAGE_DIR}"
     assert restoring(node, before=small_volume).wait(timeout=PATIENCE_S) == NO_ROOM_EXIT_CODE
     cause = "79 MiB free, which is enough for 7 MiB of data; unpacked, it is larger"

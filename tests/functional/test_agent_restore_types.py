@@ -1,7 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""Every type of data that the server of an image has is saved and restored."""
+"""Every data type of each image's server survives a backup and restore."""
 
 from __future__ import annotations
 
@@ -33,7 +33,7 @@ def test_each_type_of_data_is_saved_and_restored(make_cluster: Apart, name: str)
     node.set(server="valkey-server" if name.startswith("valkey") else "redis-server")
     tools = str(image(name, cache()).root)
     client = start_alone(cluster, tools).client()
-    # The reply of COMMAND LIST is no description of commands.
+    # redis-py would parse the reply of COMMAND LIST like that of COMMAND.
     client.set_response_callback("COMMAND", lambda reply: reply)
     reads = write_each_type(client)
     assert any("HEXPIRETIME" in each for each in reads) == (name in WITH_EXPIRING_FIELDS)
@@ -49,9 +49,9 @@ def test_each_type_of_data_is_saved_and_restored(make_cluster: Apart, name: str)
     assert data() == before
     node.kill("redis")
     node.start_redis(tools)
-    patiently(lambda: data() == before, "it has them in its file")
+    patiently(lambda: data() == before, "the AOF is loaded")
 
-    # What the checker prints differs between the servers.
+    # Test corrupt files on each image, because the output of the RDB checker differs.
     backup = node.directory / "etc" / BACKUP
     whole = backup.read_bytes()
     for content, cause in (

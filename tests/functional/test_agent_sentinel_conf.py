@@ -1,7 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""What a Sentinel starts with, whatever became of its file."""
+"""The pod agent starts Sentinel safely from an intact, damaged or missing sentinel.conf."""
 
 from __future__ import annotations
 
@@ -28,14 +28,14 @@ ID = "0123456789abcdef0123456789abcdef01234567"
 OTHER_ID = ID[::-1]
 OTHER = OTHER_ID.encode()
 PRIMARY, REPLICA = "127.0.0.251", "127.0.0.252"
-OWN = f"""sentinel myid {ID}
+SAVED_STATE = f"""sentinel myid {ID}
 sentinel config-epoch {APP} 7
 sentinel leader-epoch {APP} 7
 sentinel current-epoch 9
 sentinel known-replica {APP} {REPLICA} 6379
 sentinel known-sentinel {APP} {REPLICA} 26379 {OTHER_ID}
 """
-OPEN = "user default on nopass sanitize-payload ~* &* +@all\n"
+NOPASS_USER = "user default on nopass sanitize-payload ~* &* +@all\n"
 DAMAGES: dict[str, Callable[[bytes], bytes]] = {
     "gone": lambda _: b"",
     "a directory": lambda _: b"",
@@ -56,7 +56,7 @@ def node(make_cluster: Callable[..., RealCluster]) -> Node:
     (node,) = make_cluster(1).nodes.values()
     node.write_sentinel_conf(PRIMARY)
     conf = node.inside(c.SENTINEL_CONF)
-    conf.write_text(conf.read_text() + OPEN + OWN)
+    conf.write_text(conf.read_text() + NOPASS_USER + SAVED_STATE)
     return node
 
 
@@ -67,7 +67,7 @@ def start(node: Node) -> None:
         redis.Redis(node.host, c.SENTINEL_PORT, retry=ONCE).ping()
 
 
-def test_sentinel_keeps_its_state_and_has_the_users_of_the_charm(node: Node):
+def test_sentinel_keeps_its_state_and_has_users_of_charm(node: Node):
     start(node)
     view = node.sentinel.view()
     assert (view.primary_host, view.config_epoch) == (PRIMARY, 7)
@@ -81,10 +81,14 @@ def test_sentinel_keeps_its_state_and_has_the_users_of_the_charm(node: Node):
 
 @pytest.mark.parametrize(
     ("saved", "initialised", "down_after_ms"),
-    [(OWN, True, c.START_DOWN_AFTER_MS), ("", False, c.START_DOWN_AFTER_MS), ("", True, 2000)],
+    [
+        (SAVED_STATE, True, c.START_DOWN_AFTER_MS),
+        ("", False, c.START_DOWN_AFTER_MS),
+        ("", True, 2000),
+    ],
     ids=["restarted", "of a new application", "on an empty volume"],
 )
-def test_how_long_a_starting_sentinel_waits_for_the_primary(
+def test_initial_down_after_depends_on_saved_sentinel_state(
     node: Node, saved: str, initialised: bool, down_after_ms: int
 ):
     node.config = replace(node.config, down_after_ms=2000)
@@ -97,7 +101,7 @@ def test_how_long_a_starting_sentinel_waits_for_the_primary(
 
 
 @pytest.mark.parametrize("damage", DAMAGES)
-def test_sentinel_requires_a_password_even_if_its_file_is_damaged(node: Node, damage: str):
+def test_sentinel_requires_password_even_if_its_file_is_damaged(node: Node, damage: str):
     conf = node.inside(c.SENTINEL_CONF)
     conf.write_bytes(DAMAGES[damage](conf.read_bytes()))
     if damage in ("gone", "a directory"):
@@ -109,7 +113,7 @@ def test_sentinel_requires_a_password_even_if_its_file_is_damaged(node: Node, da
     assert ACCESS.password not in node.log("sentinel")
 
 
-def test_a_line_that_sentinel_refuses_is_dropped_and_the_rest_stays(node: Node):
+def test_only_line_rejected_by_sentinel_is_dropped(node: Node):
     conf = node.inside(c.SENTINEL_CONF)
     same_id = f"sentinel known-sentinel {APP} {PRIMARY} 26379 {OTHER_ID}\n"
     conf.write_text(conf.read_text() + same_id)
@@ -120,7 +124,7 @@ def test_a_line_that_sentinel_refuses_is_dropped_and_the_rest_stays(node: Node):
     assert (view.primary_host, view.config_epoch, view.others) == (PRIMARY, 7, {REPLICA})
 
 
-def test_the_second_failed_start_in_a_row_is_reported_with_its_cause(node: Node):
+def test_second_failed_start_in_row_is_reported_with_its_cause(node: Node):
     conf = node.inside(c.SENTINEL_CONF)
     refused = conf.read_text() + f"sentinel known-sentinel {APP} {PRIMARY} 26379 {OTHER_ID}\n"
     reports = []
@@ -132,27 +136,27 @@ def test_the_second_failed_start_in_a_row_is_reported_with_its_cause(node: Node)
     assert reports[1].startswith("exit status 1: Duplicate runid")
 
 
-def test_stopping_sentinel_waits_for_its_redis_also_after_a_password_change(make_cluster):
+def test_stopping_sentinel_waits_for_its_redis_also_after_password_change(make_cluster):
     node = start_alone(make_cluster(1))
     node.kill("sentinel")
     node.set(password="that-of-its-start")
     process = node.spawn(c.AGENT, "run-sentinel", log="sentinel")
     patiently(lambda: node.sentinel.view() is not None, "Sentinel answers the charm")
     node.write_files()
-    # From now on only the agent of Sentinel counts subscribers.
+    # Pause the Redis agent's checks, so that only Sentinel's agent sends PUBSUB NUMSUB.
     node.apply(tend=0)
 
-    def questions() -> int:
+    def numsub_calls() -> int:
         return node.client().info("commandstats")["cmdstat_pubsub|numsub"]["calls"]
 
     with node.client().pubsub() as stopping:
         stopping.subscribe(c.STAY_CHANNEL)
         assert stopping.get_message(timeout=PATIENCE_S)
         process.terminate()
-        before = questions()
+        before = numsub_calls()
         patiently(
-            lambda: questions() >= before + 3 or process.poll() is not None,
-            "it asks again and again whether Redis is stopping",
+            lambda: numsub_calls() >= before + 3 or process.poll() is not None,
+            "the agent keeps polling Redis",
         )
         assert process.poll() is None
     assert process.wait(timeout=PATIENCE_S) == 0

@@ -22,23 +22,23 @@ from tests.functional.helpers.proxy import Command, proxy_for
 from tests.functional.helpers.real_cluster import PATIENCE_S, RealCluster, patiently
 
 FROZEN_S = 62
-"""Longer than the handover lock counts."""
+"""Longer than the lifetime of the handover lock."""
 
 
-def test_abort_after_a_long_pause_leaves_the_write_guard_to_the_agent_beside_redis(
+def test_abort_after_long_pause_leaves_unfencing_to_local_agent(
     real_cluster: RealCluster,
 ):
-    """The Sentinels may be failing over by then, since a paused Redis may not answer them."""
+    """A paused Redis may not answer the Sentinels, so a failover may have started."""
     node, target = real_cluster.primary_node, real_cluster.replicas[0]
     long_pause_s = pause_ms(node.state) / 1000
 
-    def refuses_late(command: Command) -> str | None:
+    def refuse_late(command: Command) -> str | None:
         if not command.words.startswith("SENTINEL FAILOVER"):
             return None
         time.sleep(long_pause_s)
         return "-NOGOODSLAVE No suitable replica to promote"
 
-    with proxy_for(node, real_cluster.hosts, refuses_late) as proxy:
+    with proxy_for(node, real_cluster.hosts, refuse_late) as proxy:
         node.set(answer=PATIENCE_S)
         assert hand_over(node, target) == 1
         sent = [each.words for each in proxy.commands if each.host == node.host]
@@ -46,24 +46,24 @@ def test_abort_after_a_long_pause_leaves_the_write_guard_to_the_agent_beside_red
         each for each in sent[: sent.index("CLIENT UNPAUSE")] if "SET min-replicas-to" in each
     ]
     assert guards[-1] == f"CONFIG SET min-replicas-to-write {c.START_GUARD}"
-    patiently(lambda: asks_for(node) == 1, "the write guard is as before")
+    patiently(lambda: asks_for(node) == 1, "the write guard is restored")
     real_cluster.write(node.host, "taken again")
 
 
-def test_abort_after_a_long_pause_restores_the_write_guard_if_the_other_of_two_units_is_lost(
+def test_abort_after_long_pause_unfences_primary_if_its_only_peer_is_lost(
     make_cluster: Apart,
 ):
-    """The agent beside Redis could not lower it without a majority of the Sentinels."""
+    """The local agent could not lower the write guard without a Sentinel majority."""
     cluster = make_cluster(2)
     cluster.form()
     node, target = cluster.nodes.values()
     patiently(lambda: asks_for(node) == 0, "two units have no write guard")
 
-    def loses_the_target(command: Command) -> None:
+    def kill_target(command: Command) -> None:
         if command.words.startswith("CLIENT PAUSE"):
             target.kill()
 
-    with proxy_for(node, cluster.hosts, loses_the_target):
+    with proxy_for(node, cluster.hosts, kill_target):
         node.set(offsets=pause_ms(node.state) / 1000)
         assert hand_over(node) == 1
     assert "did not catch up" in node.log("hand-over")
@@ -71,10 +71,10 @@ def test_abort_after_a_long_pause_restores_the_write_guard_if_the_other_of_two_u
 
 
 @pytest.mark.real_timing
-def test_abort_acknowledges_no_write_if_the_sentinels_of_two_units_have_failed_over(
+def test_abort_acknowledges_no_write_if_sentinels_of_two_units_have_failed_over(
     make_cluster: Apart,
 ):
-    """The primary stalls in the pause, and continues before its agent kills it."""
+    """The primary stalls during the pause, and resumes before its agent kills it."""
     cluster = make_cluster(2)
     cluster.form()
     node, target = cluster.nodes.values()
@@ -82,7 +82,7 @@ def test_abort_acknowledges_no_write_if_the_sentinels_of_two_units_have_failed_o
     waiting = node.client(timeout_s=PATIENCE_S).connection_pool.get_connection()
     has_stalled = threading.Event()
 
-    def stalls(command: Command) -> None:
+    def stall_primary(command: Command) -> None:
         if command.words.endswith(f"to-write {c.START_GUARD}") and not has_stalled.is_set():
             has_stalled.set()
             waiting.send_command("SET", "sent in the pause", 1)
@@ -90,31 +90,31 @@ def test_abort_acknowledges_no_write_if_the_sentinels_of_two_units_have_failed_o
             patiently(lambda: cluster.named == {target.host}, "the Sentinels fail over")
             node.thaw()
 
-    with proxy_for(node, cluster.hosts, stalls):
+    with proxy_for(node, cluster.hosts, stall_primary):
         node.apply(answer=PATIENCE_S)
         assert hand_over(node) == 1
     with pytest.raises(redis.RedisError, match="NOREPLICAS|closed"):
         waiting.read_response()
-    patiently(lambda: node.redis.view().link_up, "the old primary follows")
+    patiently(lambda: node.redis.view().link_up, "the node is demoted")
     cluster.write(target.host, "taken again")
 
 
-def test_old_primary_stays_ineligible_if_it_is_demoted_during_a_check_by_its_agent(
+def test_old_primary_stays_ineligible_if_it_is_demoted_during_check_by_its_agent(
     real_cluster: RealCluster,
 ):
-    """That agent has seen a primary, and the demotion releases the handover lock."""
+    """The check has seen a primary, and then finds the handover lock released by the demotion."""
     node, target = real_cluster.primary_node, real_cluster.nodes[real_cluster.replicas[0]]
     is_checking, is_demoted = threading.Event(), threading.Event()
 
-    def delays_the_check(command: Command) -> None:
+    def delay_check(command: Command) -> None:
         if command.words.startswith("SENTINEL SENTINELS"):
             is_checking.set()
             is_demoted.wait(PATIENCE_S)
 
-    # It cannot catch up with the new primary.
+    # Keep the old primary from syncing with the new one.
     node.client().config_set("masterauth", "wrong")
     target.set(sync=0)
-    with proxy_for(node, real_cluster.hosts, delays_the_check) as proxy:
+    with proxy_for(node, real_cluster.hosts, delay_check) as proxy:
         node.set(answer=PATIENCE_S)
         assert is_checking.wait(PATIENCE_S)
         process = target.spawn(c.AGENT, "hand-over", node.host, target.host, log="hand-over")
@@ -125,23 +125,23 @@ def test_old_primary_stays_ineligible_if_it_is_demoted_during_a_check_by_its_age
     assert f"CONFIG SET replica-priority {c.ELIGIBLE}" not in proxy.words(node.host)
 
 
-def test_no_replica_becomes_eligible_once_the_next_handover_has_begun(real_cluster: RealCluster):
+def test_no_replica_becomes_eligible_once_next_handover_has_begun(real_cluster: RealCluster):
     """The new primary's pod may stop while clients are still redirected to it."""
     node, target = real_cluster.primary_node, real_cluster.nodes[real_cluster.replicas[0]]
     with contextlib.ExitStack() as next_handover:
 
-        def begins_the_next(command: Command) -> None:
+        def begin_next_handover(command: Command) -> None:
             if command.words == "MULTI" and command.host == node.host:
                 next_handover.enter_context(claim(target))
 
-        with proxy_for(node, real_cluster.hosts, begins_the_next):
+        with proxy_for(node, real_cluster.hosts, begin_next_handover):
             node.set(sync=1)
             assert hand_over(node, target.host) == 0
         assert node.redis.view().priority == c.NOT_ELIGIBLE
-    patiently(lambda: node.redis.view().priority == c.ELIGIBLE, "its own agent makes it eligible")
+    patiently(lambda: node.redis.view().priority == c.ELIGIBLE, "the replica is eligible")
 
 
-def test_old_primary_is_ineligible_and_the_other_replica_eligible_before_the_demotion(
+def test_old_primary_is_ineligible_and_other_replica_eligible_before_demotion(
     real_cluster: RealCluster,
 ):
     """The old primary lacks the latest writes, so it must not win if the new one dies."""
@@ -151,24 +151,26 @@ def test_old_primary_is_ineligible_and_the_other_replica_eligible_before_the_dem
     def priority(host: str) -> str:
         return real_cluster.nodes[host].client().config_get("replica-priority")["replica-priority"]
 
-    def delays_the_demotion(command: Command) -> None:
+    def delay_demotion(command: Command) -> None:
         if command.words == "MULTI" and command.host == node.host:
             with contextlib.suppress(AssertionError):
-                patiently(lambda: priority(other) == "1", "it is eligible", within_s=scaled(5))
+                patiently(
+                    lambda: priority(other) == "1", "the replica is eligible", within_s=scaled(5)
+                )
             priorities.extend([priority(node.host), priority(other)])
 
     real_cluster.leave_settings()
-    with proxy_for(node, real_cluster.hosts, delays_the_demotion):
+    with proxy_for(node, real_cluster.hosts, delay_demotion):
         node.set(answer=PATIENCE_S)
         assert hand_over(node, target) == 0
     assert priorities == ["0", "1"]
     assert priority(node.host) == "1"
 
 
-def test_agent_of_a_replica_ends_a_pause_that_the_agent_of_the_primary_leaves(
+def test_replica_agent_ends_abandoned_pause_on_primary(
     real_cluster: RealCluster,
 ):
-    """The agent of an earlier revision does not know that pause."""
+    """The primary may run an older agent that does not recognise the handover's pause."""
     node = real_cluster.primary_node
     node.apply(tend=0)
     with node.client() as client:
@@ -180,12 +182,14 @@ def test_agent_of_a_replica_ends_a_pause_that_the_agent_of_the_primary_leaves(
 
 
 @pytest.mark.long
-def test_pod_that_freezes_after_the_promotion_acknowledges_no_write(real_cluster: RealCluster):
+def test_pod_that_freezes_after_promotion_acknowledges_no_write(real_cluster: RealCluster):
     node, target = real_cluster.primary_node, real_cluster.replicas[0]
     with node.client(timeout_s=PATIENCE_S) as client:
         waiting = client.connection_pool.get_connection()
         process = node.spawn(c.AGENT, "hand-over", node.host, target, log="hand-over")
-        patiently(lambda: "a replica is promoted" in node.log("hand-over"), "the promotion")
+        patiently(
+            lambda: "a replica is promoted" in node.log("hand-over"), "a replica is promoted"
+        )
         groups = [process.pid, *node.agent_groups]
         try:
             for group in groups:

@@ -31,7 +31,7 @@ from tests.functional.helpers.real_cluster import (
 )
 
 
-def test_the_first_primary_starts_empty_by_permit_and_the_permit_is_used_up(make_cluster: Apart):
+def test_first_primary_starts_empty_and_consumes_permit(make_cluster: Apart):
     cluster = make_cluster(3)
     cluster.form()
     first = cluster.nodes[cluster.hosts[0]]
@@ -40,21 +40,21 @@ def test_the_first_primary_starts_empty_by_permit_and_the_permit_is_used_up(make
     assert not first.inside(c.EMPTY_PRIMARY_PERMIT).exists()
 
 
-def test_without_a_permit_no_empty_node_becomes_primary(make_cluster: Apart):
+def test_without_permit_no_empty_node_becomes_primary(make_cluster: Apart):
     cluster = make_cluster(1)
     (node,) = cluster.nodes.values()
     cluster.start_sentinels()
     node.start_redis()
     says(node, "waiting: this node is empty and must not be primary")
-    # A few turns later it still waits.
+    # The agent must still be waiting after several more polls.
     with proxy_for(node, cluster.hosts, sentinels_only=True) as proxy:
-        patiently(lambda: len(proxy.commands) > 12, "it asks again and again")
+        patiently(lambda: len(proxy.commands) > 12, "the agent keeps polling")
     assert not answers(node)
     node.inside(c.EMPTY_PRIMARY_PERMIT).touch()
-    patiently(lambda: node.redis.view().is_primary, "the permit is seen")
+    patiently(lambda: node.redis.view().is_primary, "the node starts as primary")
 
 
-def test_start_waits_for_a_majority_of_sentinels(make_cluster: Apart):
+def test_start_waits_for_majority_of_sentinels(make_cluster: Apart):
     cluster = make_cluster(3)
     first, second, _ = cluster.nodes.values()
     first.write_sentinel_conf(first.host)
@@ -67,7 +67,7 @@ def test_start_waits_for_a_majority_of_sentinels(make_cluster: Apart):
     says(second, f"replica primary={first.host}")
 
 
-def test_waiting_start_rereads_the_list_of_peers(make_cluster: Apart):
+def test_waiting_start_rereads_list_of_peers(make_cluster: Apart):
     cluster = make_cluster(3)
     first = next(iter(cluster.nodes.values()))
     first.write_sentinel_conf(first.host, planned=(first.host,))
@@ -75,25 +75,25 @@ def test_waiting_start_rereads_the_list_of_peers(make_cluster: Apart):
     first.start_redis()
     says(first, "waiting: no majority")
     first.inside(c.EMPTY_PRIMARY_PERMIT).touch()
-    # Without a majority the permit alone is enough, and the first unit must not wait for others.
-    patiently(lambda: first.redis.view().is_primary, "the permit is seen")
+    # The permit works without a majority, because the first unit must not wait for its peers.
+    patiently(lambda: first.redis.view().is_primary, "the node starts as primary")
     first.kill("redis")
     forget_log(first)
     first.start_redis()
     says(first, "waiting: no majority")
     assert not answers(first)
     first.write_files(planned=(first.host,))
-    patiently(lambda: first.redis.view().is_primary, "the smaller application is seen")
+    patiently(lambda: first.redis.view().is_primary, "the node starts as primary")
 
 
-def test_partial_reply_of_a_starting_sentinel_names_no_primary(real_cluster: RealCluster):
+def test_partial_reply_of_starting_sentinel_names_no_primary(real_cluster: RealCluster):
     node = real_cluster.nodes[real_cluster.replicas[0]]
     node.kill("redis")
     forget_log(node)
     is_up = False
 
     def rule(command: Command) -> str | None:
-        # The port opens after the first of three questions.
+        # Drop one of the three queries, as when Sentinel starts listening between them.
         return None if is_up or "REPLICAS" not in command.words else ""
 
     with proxy_for(node, real_cluster.hosts, rule, sentinels_only=True):
@@ -109,44 +109,44 @@ def test_partial_reply_of_a_starting_sentinel_names_no_primary(real_cluster: Rea
     ("named", "becomes"),
     [(0, "primary, named by a majority, with its data"), (1, "replica primary=")],
 )
-def test_remaining_unit_trusts_the_newer_sentinel_of_a_departing_unit(
+def test_remaining_unit_trusts_newer_sentinel_of_departing_unit(
     make_cluster: Apart, named: int, becomes: str
 ):
-    """Its own Sentinel has been down, and is all that is planned, so a majority."""
-    stays, leaves = make_cluster(2).nodes.values()
-    stays.write_sentinel_conf(stays.host, planned=(stays.host,))
-    stays.start_sentinel()
-    stays.write_files(planned=(stays.host,), leaving=frozenset({leaves.host}))
-    stays.inside(c.EMPTY_PRIMARY_PERMIT).touch()
-    stays.start_redis()
-    patiently(lambda: stays.redis.view().is_primary, "it was primary once")
-    stays.kill("redis")
-    forget_log(stays)
-    stays.kill("sentinel")
-    stays.write_sentinel_conf((stays, leaves)[named].host, planned=(stays.host,))
-    stays.start_sentinel()
-    leaves.write_sentinel_conf(leaves.host, planned=(leaves.host,))
-    conf = leaves.inside(c.SENTINEL_CONF)
-    conf.write_text(f"{conf.read_text()}\nsentinel config-epoch {leaves.state.app} 1\n")
-    leaves.start_sentinel()
-    patiently(lambda: leaves.sentinel.view().config_epoch == 1, "it knows of a later failover")
-    stays.start_redis()
-    says(stays, "waiting: a Sentinel knows of a later failover")
-    assert not answers(stays)
-    leaves.kill("sentinel")
-    says(stays, becomes)
+    """The remaining unit's Sentinel is out of date, but is a majority of the planned units."""
+    remaining, departing = make_cluster(2).nodes.values()
+    remaining.write_sentinel_conf(remaining.host, planned=(remaining.host,))
+    remaining.start_sentinel()
+    remaining.write_files(planned=(remaining.host,), leaving=frozenset({departing.host}))
+    remaining.inside(c.EMPTY_PRIMARY_PERMIT).touch()
+    remaining.start_redis()
+    patiently(lambda: remaining.redis.view().is_primary, "the node starts as primary")
+    remaining.kill("redis")
+    forget_log(remaining)
+    remaining.kill("sentinel")
+    remaining.write_sentinel_conf((remaining, departing)[named].host, planned=(remaining.host,))
+    remaining.start_sentinel()
+    departing.write_sentinel_conf(departing.host, planned=(departing.host,))
+    conf = departing.inside(c.SENTINEL_CONF)
+    conf.write_text(f"{conf.read_text()}\nsentinel config-epoch {departing.state.app} 1\n")
+    departing.start_sentinel()
+    patiently(lambda: departing.sentinel.view().config_epoch == 1, "Sentinel has the newer epoch")
+    remaining.start_redis()
+    says(remaining, "waiting: a Sentinel knows of a later failover")
+    assert not answers(remaining)
+    departing.kill("sentinel")
+    says(remaining, becomes)
 
 
-def test_a_named_primary_with_data_comes_back_as_primary(real_cluster: RealCluster):
+def test_restarted_primary_with_data_keeps_its_role(real_cluster: RealCluster):
     node = real_cluster.primary_node
     real_cluster.write(node.host, "kept")
     node.kill("redis")
-    left = [node.inside(f"{c.STORAGE_DIR}/{d}temp-1.rdb") for d in ("", "appendonlydir/")]
-    for file in left:
+    temp_files = [node.inside(f"{c.STORAGE_DIR}/{d}temp-1.rdb") for d in ("", "appendonlydir/")]
+    for file in temp_files:
         file.write_text("what it was about to write")
     node.start_redis()
-    patiently(lambda: node.redis.view().is_primary, "it is primary again")
-    assert not any(file.exists() for file in left)
+    patiently(lambda: node.redis.view().is_primary, "the node is primary again")
+    assert not any(file.exists() for file in temp_files)
     assert "named by a majority, with its data" in started_as(node)
     assert "kept" in real_cluster.keys(node.host)
     assert real_cluster.primary == node.host
@@ -155,16 +155,18 @@ def test_a_named_primary_with_data_comes_back_as_primary(real_cluster: RealClust
 
 
 @pytest.mark.parametrize("size", [1, 3])
-def test_rdb_file_without_an_aof_counts_as_data(make_cluster: Apart, size: int):
-    """Redis passes it over where it is to write an append-only file."""
+def test_rdb_file_without_aof_counts_as_data(make_cluster: Apart, size: int):
+    """Redis ignores dump.rdb when appendonly is enabled."""
     cluster = make_cluster(size)
     cluster.start_sentinels()
     node = cluster.nodes[cluster.hosts[0]]
     node.inside(c.EMPTY_PRIMARY_PERMIT).touch()
     for each in cluster.nodes.values():
         each.start_redis()
-    patiently(lambda: node.redis.view().connected_replicas == size - 1, "all are there")
-    patiently(lambda: serves(node), "it takes writes")
+    patiently(
+        lambda: node.redis.view().connected_replicas == size - 1, "the replicas are connected"
+    )
+    patiently(lambda: serves(node), "the primary accepts writes")
     cluster.write(node.host, "restored")
     node.client().save()
     snapshot = node.inside(f"{c.STORAGE_DIR}/dump.rdb").read_bytes()
@@ -181,56 +183,59 @@ def test_rdb_file_without_an_aof_counts_as_data(make_cluster: Apart, size: int):
         cluster.write(node.host, "later")
         return True
 
-    patiently(is_written, "it serves")
+    patiently(is_written, "the primary accepts writes")
     wanted = {"appendonly": "yes", "replica-priority": str(c.ELIGIBLE)}
     for each in cluster.nodes.values():
-        patiently(lambda each=each: each.redis.view(wanted).settings == wanted, "it is fit")
+        patiently(
+            lambda each=each: each.redis.view(wanted).settings == wanted,
+            "the node is persistent and eligible",
+        )
     for each in cluster.nodes.values():
         each.kill("redis")
-    # It is in the append-only file now, with what came later.
+    # The AOF must now hold both the snapshot's data and the later write.
     node.inside(f"{c.STORAGE_DIR}/dump.rdb").unlink(missing_ok=True)
     for host in cluster.nodes:
         cluster.start(host)
-    patiently(lambda: cluster.keys(node.host) == {"restored", "later"}, "all is there")
+    patiently(lambda: cluster.keys(node.host) == {"restored", "later"}, "the data is loaded")
 
 
-def test_restarted_primary_takes_no_write_before_most_sentinels_reach_it(
+def test_restarted_primary_accepts_no_write_before_most_sentinels_reach_it(
     real_cluster: RealCluster,
 ):
-    """Those that do not may count its silence to the end, and fail over from it."""
+    """Sentinels that have not reached the primary yet may still start a failover."""
     node = real_cluster.nodes[real_cluster.primary]
     sentinels = [real_cluster.sentinel(host) for host in real_cluster.hosts]
     before = [sentinel.view().options for sentinel in sentinels]
-    deaf = {"ping-period": "60000", "down-after-milliseconds": "60000"}
+    slow_pings = {"ping-period": "60000", "down-after-milliseconds": "60000"}
     for sentinel in sentinels:
-        for name, value in deaf.items():
+        for name, value in slow_pings.items():
             sentinel.set_option(name, value)
     node.kill("redis")
     node.start_redis()
-    patiently(lambda: node.redis.view().is_primary, "it is primary again")
-    patiently(lambda: node.redis.view().connected_replicas == 2, "its replicas are back")
+    patiently(lambda: node.redis.view().is_primary, "the node is primary again")
+    patiently(lambda: node.redis.view().connected_replicas == 2, "the replicas are connected")
     with pytest.raises(redis.ResponseError, match="NOREPLICAS"):
         real_cluster.write(node.host, "early")
     for sentinel, options in zip(sentinels, before, strict=True):
-        for name in deaf:
+        for name in slow_pings:
             sentinel.set_option(name, options[name])
     patiently(
         lambda: (
             node.redis.view(["min-replicas-to-write"]).settings["min-replicas-to-write"] == "1"
         ),
-        "it is heard",
+        "the fence is lifted",
     )
     real_cluster.write(node.host, "late")
 
 
 @pytest.mark.real_timing
-def test_restarted_primary_takes_no_write_while_a_sentinel_reports_it_down(
+def test_restarted_primary_accepts_no_write_while_sentinel_reports_it_down(
     real_cluster: RealCluster,
 ):
-    """That one remembers for a while that the others agreed, and they will vote for it."""
+    """That Sentinel caches its peers' down reports for a while, and could win an election."""
     node = real_cluster.nodes[real_cluster.primary]
     locked_out = real_cluster.sentinel(real_cluster.replicas[0])
-    # With nobody to promote, it comes back at once and not by a failover.
+    # With no eligible replica, the primary restarts without a failover.
     real_cluster.leave_settings()
     for host in real_cluster.replicas:
         real_cluster.redis(host).set({"replica-priority": "0"})
@@ -240,14 +245,14 @@ def test_restarted_primary_takes_no_write_while_a_sentinel_reports_it_down(
             for h in real_cluster.hosts
             for r in real_cluster.sentinel(h).view().replicas
         ),
-        "all Sentinels know",
+        "the Sentinels see the priorities",
     )
     locked_out.set_option("auth-pass", "wrong")
-    patiently(lambda: locked_out.view().primary_down_ms > 0, "it takes it for down")
+    patiently(lambda: locked_out.view().primary_down_ms > 0, "the primary is sdown")
     node.kill("redis")
     node.start_redis()
-    patiently(lambda: node.redis.view().is_primary, "it is primary again")
-    patiently(lambda: node.redis.view().connected_replicas == 2, "its replicas are back")
+    patiently(lambda: node.redis.view().is_primary, "the node is primary again")
+    patiently(lambda: node.redis.view().connected_replicas == 2, "the replicas are connected")
     others = [host for host in real_cluster.hosts if host != locked_out.host]
     until_heard(real_cluster, others)
     node.until_checked()
@@ -256,46 +261,46 @@ def test_restarted_primary_takes_no_write_while_a_sentinel_reports_it_down(
 
     locked_out.set_option("auth-pass", node.state.credentials["sentinel"])
     fence = ["min-replicas-to-write"]
-    patiently(lambda: node.redis.view(fence).settings[fence[0]] == "1", "it is heard by all")
+    patiently(lambda: node.redis.view(fence).settings[fence[0]] == "1", "the fence is lifted")
     real_cluster.write(node.host, "late")
 
 
-def test_a_named_but_empty_node_has_a_peer_promoted_and_follows_it(real_cluster: RealCluster):
+def test_wiped_primary_triggers_failover_and_becomes_replica(real_cluster: RealCluster):
     node = real_cluster.primary_node
     real_cluster.write(node.host, "precious")
     patiently(
         lambda: all("precious" in real_cluster.keys(h) for h in real_cluster.replicas),
-        "it is replicated",
+        "the data is replicated",
     )
     node.kill("redis")
     node.wipe()
     forget_log(node)
     node.start_redis()
-    patiently(lambda: not node.redis.view().is_primary, "it runs")
+    patiently(lambda: not node.redis.view().is_primary, "Redis is running")
     says(node, "was asked to fail over")
     assert "guarded start: primary" not in node.log("redis")
-    patiently(lambda: node.redis.view().link_up, "it is in sync")
+    patiently(lambda: node.redis.view().link_up, "the replica is in sync")
     assert "precious" in real_cluster.keys(node.host)
-    patiently(lambda: node.host not in real_cluster.named, "another is primary")
+    patiently(lambda: node.host not in real_cluster.named, "a new primary is reported")
     assert "precious" in real_cluster.keys(real_cluster.primary)
 
 
 @pytest.mark.parametrize(
     ("setting", "reason"),
     [
-        # It would take no write before it has loaded all, and a replica has copied them.
+        # Writes would be refused until the primary has loaded the data and a replica has synced.
         ({"largeBytes": 1}, "which has a large dataset to load and sync"),
         ({"continuousBackup": True}, "a gap in continuous backup"),
     ],
 )
-def test_killed_primary_with_much_data_or_continuous_backup_is_replaced_by_a_synced_replica(
+def test_killed_primary_fails_over_with_large_dataset_or_continuous_backup(
     real_cluster: RealCluster, setting: dict[str, object], reason: str
 ):
     node = real_cluster.primary_node
     real_cluster.write(node.host, "much")
     patiently(
         lambda: all("much" in real_cluster.keys(h) for h in real_cluster.replicas),
-        "it is replicated",
+        "the data is replicated",
     )
     node.kill("redis")
     forget_log(node)
@@ -303,11 +308,11 @@ def test_killed_primary_with_much_data_or_continuous_backup_is_replaced_by_a_syn
     try:
         node.start_redis()
         says(node, reason)
-        patiently(lambda: not node.redis.view().is_primary, "it runs")
+        patiently(lambda: not node.redis.view().is_primary, "Redis is running")
     finally:
         node.write_files()
     assert "guarded start: primary" not in node.log("redis")
-    patiently(lambda: node.host not in real_cluster.named, "all name another")
+    patiently(lambda: node.host not in real_cluster.named, "a new primary is reported")
     assert "much" in real_cluster.keys(real_cluster.primary)
 
 
@@ -318,7 +323,7 @@ def test_primary_that_crashes_at_start_is_replaced_before_down_after_expires(
     real_cluster.write(node.host, "precious")
     patiently(
         lambda: all("precious" in real_cluster.keys(h) for h in real_cluster.replicas),
-        "it is replicated",
+        "the data is replicated",
     )
     node.kill("redis")
     forget_log(node)
@@ -326,23 +331,23 @@ def test_primary_that_crashes_at_start_is_replaced_before_down_after_expires(
     try:
         node.start_redis()
         says(node, "whose Redis exited before it was ready")
-        patiently(lambda: node.host not in real_cluster.named, "another is primary")
+        patiently(lambda: node.host not in real_cluster.named, "a new primary is reported")
     finally:
-        # What it runs now may still have that for its server.
+        # The running agent may still use /bin/false as its server.
         node.kill("redis")
         node.write_files()
     assert "precious" in real_cluster.keys(real_cluster.primary)
 
 
-def test_a_sentinel_without_its_state_is_not_asked_to_fail_over(real_cluster: RealCluster):
-    """What it numbers from 0 the others take back, with all that was written meanwhile."""
+def test_sentinel_without_its_state_is_not_asked_to_fail_over(real_cluster: RealCluster):
+    """Its epoch restarts at 0, so the other Sentinels would revert its failover and lose writes."""
     real_cluster.sentinel(real_cluster.replicas[0]).force_failover()
     real_cluster.settle()
     node = real_cluster.nodes[real_cluster.primary]
     first, second = sorted(real_cluster.replicas)
-    # However long the machine takes here, they do not tell the first one of the latest failover.
+    # Suppress hello messages, so that the reset Sentinel does not learn the current epoch.
     for host in (node.host, second):
-        greets_every(real_cluster.nodes[host], 600000)
+        set_hello_period(real_cluster.nodes[host], 600000)
     try:
         node.kill("redis")
         node.wipe()
@@ -354,21 +359,20 @@ def test_a_sentinel_without_its_state_is_not_asked_to_fail_over(real_cluster: Re
         says(node, f"was asked to fail over sentinel={second} answer=OK")
     finally:
         for host in (node.host, second):
-            greets_every(real_cluster.nodes[host], 2000)
-    patiently(lambda: node.redis.view().link_up, "it is in sync")
+            set_hello_period(real_cluster.nodes[host], 2000)
+    patiently(lambda: node.redis.view().link_up, "the replica is in sync")
     assert f"fail over sentinel={first} " not in node.log("redis")
 
 
-def greets_every(node: Node, period_ms: int) -> None:
-    """Say how often a Sentinel tells the others what it knows."""
+def set_hello_period(node: Node, period_ms: int) -> None:
     with node.client(c.SENTINEL_PORT) as sentinel:
         sentinel.execute_command("SENTINEL", "DEBUG", "publish-period", period_ms)
 
 
-def test_restarted_primary_takes_writes_if_no_replica_can_replace_it(
+def test_restarted_primary_accepts_writes_if_no_replica_can_replace_it(
     real_cluster: RealCluster,
 ):
-    """As when all pods start anew: with much data the others copy for long."""
+    """When all pods restart with a large dataset, the replicas take long to sync."""
     node, others = (
         real_cluster.nodes[real_cluster.primary],
         [real_cluster.nodes[host] for host in real_cluster.replicas],
@@ -383,7 +387,7 @@ def test_restarted_primary_takes_writes_if_no_replica_can_replace_it(
             return True
         return False
 
-    patiently(writes, "it takes writes")
+    patiently(writes, "the primary accepts writes")
     assert asks_for(node) == 0
     for each in others:
         each.start_redis()
@@ -392,33 +396,36 @@ def test_restarted_primary_takes_writes_if_no_replica_can_replace_it(
     assert all("alone" in real_cluster.keys(each.host) for each in others)
 
 
-def test_replica_is_not_eligible_until_it_has_synced_with_the_restarted_primary(
+def test_replica_is_not_eligible_until_it_has_synced_with_restarted_primary(
     real_cluster: RealCluster,
 ):
-    """Its offset counts on from the process before, so Sentinel would prefer it."""
+    """Its offset dates from before the restart and is higher, so Sentinel would prefer it."""
     node = real_cluster.primary_node
     prompt, late = real_cluster.replicas
-    # Their own agents would make both ineligible after 2 s without a link.
+    # The replicas' agents would make both ineligible after 2 s without a link.
     for host in (prompt, late):
         real_cluster.nodes[host].apply(tend=0)
     real_cluster.redis(late).set({"masterauth": "wrong"})
     try:
         node.kill("redis")
         node.start_redis()
-        patiently(lambda: real_cluster.write(node.host, "after") is None, "a write is taken")
+        patiently(
+            lambda: real_cluster.write(node.host, "after") is None, "the primary accepts writes"
+        )
         assert real_cluster.redis(late).view().priority == c.NOT_ELIGIBLE
         assert real_cluster.redis(prompt).view().priority == c.ELIGIBLE
     finally:
         real_cluster.redis(late).set({"masterauth": CREDENTIALS["replication"]})
     real_cluster.nodes[late].write_files()
     patiently(
-        lambda: real_cluster.redis(late).view().priority == c.ELIGIBLE, "it is eligible again"
+        lambda: real_cluster.redis(late).view().priority == c.ELIGIBLE,
+        "the replica is eligible again",
     )
     assert "after" in real_cluster.keys(late)
 
 
 @pytest.mark.real_timing
-def test_primary_reported_down_returns_at_once_if_no_replica_can_replace_it(
+def test_primary_reported_down_returns_immediately_if_no_replica_can_replace_it(
     real_cluster: RealCluster,
 ):
     node = real_cluster.nodes[real_cluster.primary]
@@ -426,65 +433,65 @@ def test_primary_reported_down_returns_at_once_if_no_replica_can_replace_it(
     for host in real_cluster.replicas:
         real_cluster.redis(host).set({"replica-priority": "0"})
 
-    def is_missed() -> bool:
+    def is_reported_down() -> bool:
         views = [real_cluster.sentinel(host).view() for host in real_cluster.hosts]
-        nobody = all(r.priority == 0 for view in views for r in view.replicas)
-        return nobody and all(view.primary_down_ms for view in views)
+        none_eligible = all(r.priority == 0 for view in views for r in view.replicas)
+        return none_eligible and all(view.primary_down_ms for view in views)
 
     node.kill("redis")
-    patiently(is_missed, "all Sentinels miss it, and none has anybody to promote")
+    patiently(is_reported_down, "the primary is sdown and no replica is eligible")
     node.set(noticed=10**6)
     try:
         node.start_redis()
-        patiently(lambda: node.redis.view().is_primary, "it is primary again")
+        patiently(lambda: node.redis.view().is_primary, "the node is primary again")
     finally:
         node.write_files()
     assert "named by a majority, with its data" in started_as(node)
 
 
 @pytest.mark.real_timing
-def test_replaced_primary_returns_as_a_replica_and_drops_its_extra_writes(
+def test_replaced_primary_returns_as_replica(
     real_cluster: RealCluster,
 ):
     node = real_cluster.nodes[real_cluster.primary]
     node.kill("redis")
-    patiently(lambda: node.host not in real_cluster.named, "another is primary")
+    patiently(lambda: node.host not in real_cluster.named, "a new primary is reported")
     node.start_redis()
-    patiently(lambda: node.redis.view().link_up, "it is in sync")
+    patiently(lambda: node.redis.view().link_up, "the replica is in sync")
     assert started_as(node) == f"replica primary={real_cluster.primary}"
 
 
 @pytest.mark.real_timing
-def test_start_waits_for_a_running_failover_to_end(real_cluster: RealCluster):
+def test_start_waits_for_running_failover_to_end(real_cluster: RealCluster):
     node, (target, other) = real_cluster.nodes[real_cluster.primary], real_cluster.replicas
     real_cluster.leave_settings()
     real_cluster.redis(other).set({"replica-priority": "0"})
-    watcher = real_cluster.sentinel(other)
+    sentinel = real_cluster.sentinel(other)
 
     def only_the_target_is_eligible() -> bool:
-        known = {r.host: r.priority for r in watcher.view().replicas}
+        known = {r.host: r.priority for r in sentinel.view().replicas}
         return known == {target: c.ELIGIBLE, other: c.NOT_ELIGIBLE}
 
-    patiently(only_the_target_is_eligible, "its Sentinel knows who is eligible")
-    # The failover cannot end while its target is frozen, and is not given up.
-    watcher.set_option("failover-timeout", str(round(PATIENCE_S * 1000)))
+    patiently(only_the_target_is_eligible, "Sentinel sees the priority")
+    # Keep the failover running: its target is frozen and its timeout is long.
+    sentinel.set_option("failover-timeout", str(round(PATIENCE_S * 1000)))
     real_cluster.nodes[target].freeze("redis")
-    watcher.force_failover()
+    sentinel.force_failover()
     node.kill("redis")
     forget_log(node)
     node.start_redis()
     says(node, "waiting: ")
     assert not answers(node)
     real_cluster.nodes[target].thaw()
-    patiently(lambda: not node.redis.view().is_primary, "it follows the new primary")
+    patiently(lambda: not node.redis.view().is_primary, "the old primary is a replica")
     assert started_as(node) == f"replica primary={target}"
 
 
-def kill_until_noticed(real_cluster: RealCluster, node: Node) -> None:
+def kill_and_wait_for_sdown(real_cluster: RealCluster, node: Node) -> None:
     node.kill("redis")
     patiently(
         lambda: all(real_cluster.sentinel(h).view().primary_down_ms for h in real_cluster.hosts),
-        "it is noticed",
+        "the primary is sdown",
     )
     forget_log(node)
 
@@ -495,14 +502,14 @@ def test_primary_reported_down_waits_until_no_failover_can_start(
 ):
     node = real_cluster.nodes[real_cluster.primary]
     node.set(noticed=5)
-    # All notice, and never are they enough to fail over.
+    # With an unreachable quorum, the Sentinels report sdown but never fail over.
     for host in real_cluster.hosts:
         real_cluster.sentinel(host).set_option("quorum", "4")
-    kill_until_noticed(real_cluster, node)
+    kill_and_wait_for_sdown(real_cluster, node)
     node.start_redis()
     says(node, "waiting: the Sentinels have noticed the absence of this node")
     assert not answers(node)
-    patiently(lambda: node.redis.view().is_primary, "when none has come for long it goes on")
+    patiently(lambda: node.redis.view().is_primary, "the node is primary again")
 
 
 @pytest.mark.real_timing
@@ -515,13 +522,13 @@ def test_primary_reported_down_resumes_if_no_replica_can_be_promoted(
     for host in real_cluster.replicas:
         real_cluster.redis(host).set({"replica-priority": "0"})
 
-    def nobody_is_eligible() -> bool:
+    def no_replica_is_eligible() -> bool:
         views = [real_cluster.sentinel(h).view() for h in real_cluster.hosts]
         return not any(r.priority for v in views for r in v.replicas)
 
-    patiently(nobody_is_eligible, "the Sentinels know that nobody is eligible")
-    kill_until_noticed(real_cluster, node)
+    patiently(no_replica_is_eligible, "the Sentinels see no eligible replica")
+    kill_and_wait_for_sdown(real_cluster, node)
     node.start_redis()
-    # At once, or after the failover that finds nobody; that one lasts a tenth of a second.
-    patiently(lambda: node.redis.view().is_primary, "with nobody to promote it goes on")
+    # The primary starts at once, or after a failover attempt that aborts within 0.1 s.
+    patiently(lambda: node.redis.view().is_primary, "the node is primary again")
     assert "waiting: the Sentinels have noticed" not in node.log("redis")

@@ -1,7 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""Data of another version, under the Redis 7.0 of this machine and under two of Valkey."""
+"""The pod agent refuses data and primaries of a newer Redis or Valkey version."""
 
 from __future__ import annotations
 
@@ -22,8 +22,8 @@ BASE = base64.b64decode(
     "UkVESVMwMDEy+glyZWRpcy12ZXIFOC4wLjL6CnJlZGlzLWJpdHPAQPoFY3RpbWXCiJAka/oIdXNlZC1tZW3COEAL"
     "APoIYW9mLWJhc2XAAf4A+wEAAAhwcmVjaW91cwFi/6ERrhn5gH4l"
 )
-"""What Redis 8.0.2 has written for one key, "precious"."""
-LOG = {
+"""An RDB file written by Redis 8.0.2, with the single key "precious"."""
+AOF_FILES = {
     "appendonly.aof.2.base.rdb": BASE,
     "appendonly.aof.2.incr.aof": b"",
     "appendonly.aof.manifest": b"file appendonly.aof.2.base.rdb seq 2 type b\n"
@@ -31,8 +31,8 @@ LOG = {
 }
 
 
-def put(node: Node, files: dict[str, bytes]) -> dict[Path, bytes]:
-    """Replace the data of a node that is down; return them by where they are."""
+def replace_data(node: Node, files: dict[str, bytes]) -> dict[Path, bytes]:
+    """Replace the data files of a stopped node, and return their contents by path."""
     node.wipe()
     directory = node.inside(c.STORAGE_DIR)
     found = {
@@ -45,89 +45,91 @@ def put(node: Node, files: dict[str, bytes]) -> dict[Path, bytes]:
     return found
 
 
-def said(node: Node) -> str:
-    """Return what the charm is told, but for the version of this machine."""
+def version_report(node: Node) -> str:
+    """Return the agent's report of unreadable data, without the local server's version."""
     note = node.inside(c.UNREAD)
     if not note.exists():
         return ""
     return "{source} {format} {theirs}".format_map(json.loads(note.read_text()))
 
 
-@pytest.mark.parametrize("files", [LOG, {c.SNAPSHOT: BASE}], ids=["log", "snapshot"])
-def test_data_that_this_server_does_not_read_are_refused_untouched(
+@pytest.mark.parametrize("files", [AOF_FILES, {c.SNAPSHOT: BASE}], ids=["log", "snapshot"])
+def test_unreadable_data_is_refused_and_left_unchanged(
     make_cluster: Apart, files: dict[str, bytes]
 ):
     (node,) = make_cluster(1).nodes.values()
     node.write_sentinel_conf(node.host)
     node.start_sentinel()
-    there = put(node, files)
+    written = replace_data(node, files)
     node.start_redis()
-    patiently(lambda: said(node) == "volume REDIS0012 Redis 8.0.2", "it is refused")
-    patiently(lambda: NOTICE in node.notices, "the charm hears")
+    patiently(
+        lambda: version_report(node) == "volume REDIS0012 Redis 8.0.2", "the data is refused"
+    )
+    patiently(lambda: NOTICE in node.notices, "the charm is notified")
     assert not answers(node)
-    assert {path: path.read_bytes() for path in there} == there
+    assert {path: path.read_bytes() for path in written} == written
     assert "Can't handle RDB format" not in node.log("redis")
 
 
-def test_replica_sets_unreadable_data_aside_and_syncs_from_a_compatible_primary(
+def test_replica_sets_unreadable_data_aside_and_syncs_from_compatible_primary(
     real_cluster: RealCluster,
 ):
     node = real_cluster.nodes[real_cluster.replicas[0]]
     real_cluster.write(real_cluster.primary, "kept")
     node.kill("redis")
-    put(node, LOG)
+    replace_data(node, AOF_FILES)
     node.start_redis()
-    patiently(lambda: node.redis.view().link_up, "it is in sync")
+    patiently(lambda: node.redis.view().link_up, "the replica is in sync")
     assert "kept" in real_cluster.keys(node.host)
     assert real_cluster.keys(node.host) == real_cluster.keys(real_cluster.primary)
     aside = node.inside(f"{c.STORAGE_DIR}/other-version/appendonlydir")
-    assert {path.name: path.read_bytes() for path in aside.iterdir()} == LOG
+    assert {path.name: path.read_bytes() for path in aside.iterdir()} == AOF_FILES
     assert not node.inside(c.UNREAD).exists()
 
 
-def test_a_replica_does_not_follow_a_primary_that_it_cannot_read(real_cluster: RealCluster):
-    """It would try for ever, and lose what it has in memory each time."""
+def test_replica_does_not_sync_from_primary_with_newer_rdb_format(real_cluster: RealCluster):
+    """The replica would retry the full sync forever, flushing its dataset each time."""
     node = real_cluster.nodes[real_cluster.replicas[0]]
     node.kill("redis")
     forget_log(node)
     is_newer = True
 
-    def newer(command: Command, answer: bytes) -> bytes:
-        # What a Redis 8.0 says in these two answers; the one of this machine says the rest.
+    def imitate_redis_8(command: Command, answer: bytes) -> bytes:
+        # Replace two replies with those of Redis 8.0.
         if is_newer and command.words == "FUNCTION DUMP":
             return b"$10\r\n\x0c\0\x96\xedh\x80\xf5U<\x93\r\n"
         if is_newer and command.words == "INFO server":
             return b"$19\r\nredis_version:8.0.2\r\n"
         return answer
 
-    with proxy_for(node, real_cluster.hosts, edit=newer):
+    with proxy_for(node, real_cluster.hosts, edit=imitate_redis_8):
         node.start_redis()
         patiently(
-            lambda: said(node) == f"{real_cluster.primary} REDIS0012 Redis 8.0.2",
-            "it is not followed",
+            lambda: version_report(node) == f"{real_cluster.primary} REDIS0012 Redis 8.0.2",
+            "the primary is refused",
         )
         assert not answers(node)
         is_newer = False
     says(node, f"replica primary={real_cluster.primary}")
-    patiently(lambda: node.redis.view().link_up, "it follows as soon as it can")
+    patiently(lambda: node.redis.view().link_up, "the replica is in sync")
     assert not node.inside(c.UNREAD).exists()
 
 
-def test_valkey_8_follows_no_valkey_9_though_it_could_read_its_own_files(make_cluster: Apart):
-    """That would send it data that it reads, and then commands that it does not know."""
+def test_valkey_8_does_not_replicate_from_valkey_9(make_cluster: Apart):
+    """Valkey 9 would send a readable RDB file, followed by commands that Valkey 8 lacks."""
     cluster = make_cluster(2)
     old, new = cluster.nodes.values()
     cluster.start_sentinels(new.host)
     new.inside(c.EMPTY_PRIMARY_PERMIT).touch()
     base = b"REDIS0011\xfa\nvalkey-ver\x058.1.1\xff" + bytes(8)
-    there = put(old, {**LOG, "appendonly.aof.2.base.rdb": base})
+    written = replace_data(old, {**AOF_FILES, "appendonly.aof.2.base.rdb": base})
     for node, name in ((new, "valkey-9"), (old, "valkey-8.1")):
         node.set(server="valkey-server")
         node.start_redis(image(name, cache()).root)
         if node is new:
-            patiently(lambda: new.redis.view().is_primary, "the newer one serves")
+            patiently(lambda: new.redis.view().is_primary, "Valkey 9 is primary")
     refused = f"{new.host} VALKEY080 Valkey 9."
-    patiently(lambda: old.inside(c.UNREAD).exists(), "the older one has decided")
-    assert said(old).startswith(refused)
+    patiently(lambda: old.inside(c.UNREAD).exists(), "Valkey 8 refuses")
+    assert version_report(old).startswith(refused)
     assert not answers(old)
-    assert {path: path.read_bytes() for path in there} == there
+    assert {path: path.read_bytes() for path in written} == written

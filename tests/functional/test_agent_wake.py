@@ -1,7 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""Notices to the charm, and the names of the peers."""
+"""Pebble notices that wake the charm, and peer entries in /etc/hosts."""
 
 from __future__ import annotations
 
@@ -24,20 +24,20 @@ def test_notice_requested_for_this_pod_is_sent_when_it_is_healthy(real_cluster: 
         def took_s(units: int) -> float:
             began_s, before = time.monotonic(), len(node.notices)
             assert node.run(c.AGENT, "wake-later", "here", str(units)) == 0
-            patiently(lambda: len(node.notices) > before, "the charm is told")
+            patiently(lambda: len(node.notices) > before, "the charm is notified")
             return time.monotonic() - began_s
 
-        # One unit too many is planned: it has not come yet.
+        # With a planned unit missing, the notice is delayed.
         assert took_s(len(real_cluster.nodes) + 1) > 6
         assert took_s(len(real_cluster.nodes)) < 6
         assert len(node.notices) == notices + 2
 
 
-def test_scheduled_notice_survives_a_restart_of_the_service(make_cluster: Apart):
+def test_scheduled_notice_survives_restart_of_service(make_cluster: Apart):
     (node,) = make_cluster(1).nodes.values()
     alarm = node.inside(c.ALARM)
     with waking(node):
-        # Writing to a named pipe waits for the reader, which has acted when it reads again.
+        # Opening the pipe blocks until the service reads; a second read proves a full cycle.
         for _ in range(2):
             os.mkfifo(alarm)
             with alarm.open("w") as pipe:
@@ -46,10 +46,10 @@ def test_scheduled_notice_survives_a_restart_of_the_service(make_cluster: Apart)
     assert node.notices == []
     alarm.write_text(str(int(time.time())))
     with waking(node):
-        patiently(lambda: node.notices == [NOTICE], "the charm is told")
+        patiently(lambda: node.notices == [NOTICE], "the charm is notified")
 
 
-def test_no_request_is_dropped_while_the_service_is_restarted(make_cluster: Apart):
+def test_no_request_is_dropped_while_service_is_restarted(make_cluster: Apart):
     (node,) = make_cluster(1).nodes.values()
     with waking(node):
         pass
@@ -58,21 +58,21 @@ def test_no_request_is_dropped_while_the_service_is_restarted(make_cluster: Apar
     assert node.run(c.AGENT, "wake-later", "later") == 1
 
 
-def test_a_sentinel_that_started_again_wakes_the_charm(real_cluster: RealCluster):
-    """It has forgotten its periods over that, and nobody else need have noticed."""
+def test_restarted_sentinel_notifies_charm(real_cluster: RealCluster):
+    """A restart resets the SENTINEL DEBUG periods, and may trigger no other event."""
     node = real_cluster.nodes[real_cluster.replicas[0]]
     node.kill("sentinel")
     before = len(node.notices)
     node.start_sentinel(c.AGENT, "run-sentinel")
-    patiently(lambda: node.sentinel.view() is not None, "it answers")
-    # The charm started it, and goes on with it.
+    patiently(lambda: node.sentinel.view() is not None, "the server responds")
+    # The first start needs no notice, because the charm itself performs it.
     assert len(node.notices) == before
     node.kill("sentinel")
     node.start_sentinel(c.AGENT, "run-sentinel")
-    patiently(lambda: len(node.notices) > before, "the charm is told")
+    patiently(lambda: len(node.notices) > before, "the charm is notified")
 
 
-def test_addresses_are_kept_while_the_dns_says_nothing_and_dropped_with_their_unit(
+def test_hosts_entries_survive_dns_outage_and_are_dropped_with_their_unit(
     make_cluster: Apart,
 ):
     cluster = make_cluster(2)
@@ -91,8 +91,8 @@ def test_addresses_are_kept_while_the_dns_says_nothing_and_dropped_with_their_un
         return lambda: [line for line in hosts.read_text().splitlines() if line] == list(lines)
 
     try:
-        # Its Sentinel does not answer, and may still look the unit up.
-        patiently(has(others, left, kept), "only its own address is not kept")
+        # While Sentinel is unreachable, the agent assumes that it still needs the departed unit.
+        patiently(has(others, left, kept), "only the pod's own entry is dropped")
         node.write_sentinel_conf(node.host)
         node.start_sentinel()
         patiently(has(others, kept), "a unit that Sentinel does not know is dropped")

@@ -1,7 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""Each alert rule fires for what it is for, alone, and none in normal life: by promtool."""
+"""promtool tests: each fault fires exactly its alert, and normal operation fires none."""
 
 from __future__ import annotations
 
@@ -16,14 +16,14 @@ import yaml
 from tests import prometheus
 
 MINUTES = 90
-"""For how long there are samples, one a minute."""
+"""The length of each series, at one sample per minute."""
 UNITS = ("0", "1", "2")
 DAY_S = 24 * 3600
 PAGE = Path(__file__).parents[2] / "docs/how-to/diagnose.md"
 
 
 def series(name: str, unit: str, **labels: str) -> str:
-    """Return the name of a series as a scrape of a unit makes it."""
+    """Return a series name with the labels that a scrape of the unit adds."""
     kind = "sentinel" if "sentinel" in name else labels.pop("kind", "redis")
     topology = {
         "juju_model": "demo",
@@ -41,7 +41,7 @@ def role(unit: str, name: str) -> str:
     return series("redis_instance_info", unit, role=name)
 
 
-def names_primary(unit: str, host: str) -> str:
+def master_status(unit: str, host: str) -> str:
     return series("redis_sentinel_master_status", unit, master_address=host, master_status="ok")
 
 
@@ -50,7 +50,7 @@ def steady(value: float = 0) -> str:
 
 
 def normal(units: Sequence[str] = UNITS) -> dict[str, str]:
-    """Return the samples of units of which nothing is wrong."""
+    """Return the samples of healthy units."""
     found = {series("redis_planned_units", ""): steady(len(units))}
     found[series("redis_last_backup_failed", "")] = steady()
     found[series("redis_continuous_backup_lag_seconds", "0")] = steady(9)
@@ -61,21 +61,21 @@ def normal(units: Sequence[str] = UNITS) -> dict[str, str]:
     found[series("redis_last_restore_test_passed", "")] = steady(1)
     found[series("redis_next_restore_test_timestamp_seconds", "")] = steady()
     for unit in units:
-        leads = unit == "0"
+        is_primary = unit == "0"
         found |= {
             series("up", unit): steady(1),
             series("redis_up", unit): steady(1),
-            # The other job has that, too.
+            # The Sentinel scrape job exports these two metrics as well.
             series("redis_up", unit, kind="sentinel"): steady(1),
             series("redis_instance_info", unit, kind="sentinel", role=""): steady(1),
-            role(unit, "master" if leads else "slave"): steady(1),
-            series("redis_connected_slaves", unit): steady(len(units) - 1 if leads else 0),
+            role(unit, "master" if is_primary else "slave"): steady(1),
+            series("redis_connected_slaves", unit): steady(len(units) - 1 if is_primary else 0),
             series("redis_connected_clients", unit): steady(30),
             series("redis_certificate_expiry_timestamp_seconds", unit): steady(DAY_S * 30),
             series("redis_rejected_connections_total", unit): steady(),
             series("redis_evicted_keys_total", unit): steady(),
             series("redis_memory_used_bytes", unit): steady(80),
-            series("redis_memory_max_bytes", unit): steady(0 if leads else 100),
+            series("redis_memory_max_bytes", unit): steady(0 if is_primary else 100),
             series("redis_errors_total", unit, err="ERR"): f"0+1x{MINUTES}",
             series("redis_errors_total", unit, err="WRONGPASS"): f"0+1x{MINUTES}",
             series("redis_volume_size_bytes", unit): steady(1000),
@@ -86,10 +86,10 @@ def normal(units: Sequence[str] = UNITS) -> dict[str, str]:
             series("redis_loading_dump_file", unit): steady(),
             series("redis_writes_held", unit): steady(),
             series("redis_failover_waiting", unit): steady(),
-            series("redis_replica_resyncs_full", unit): steady(2 if leads else 0),
+            series("redis_replica_resyncs_full", unit): steady(2 if is_primary else 0),
             series("redis_latest_fork_seconds", unit): steady(0.01),
             series("redis_uptime_in_seconds", unit): f"5+60x{MINUTES}",
-            # The exporter reckons it from the uptime, so it is now and then a second off.
+            # The exporter derives the start time from the uptime, so it jitters by a second.
             series("redis_start_time_seconds", unit): " ".join(["1000 1001"] * (MINUTES // 2)),
             series("redis_sentinel_tilt", unit): steady(),
             series("redis_sentinel_master_ckquorum_status", unit): steady(1),
@@ -97,9 +97,9 @@ def normal(units: Sequence[str] = UNITS) -> dict[str, str]:
             series("redis_sentinel_master_sentinels", unit): steady(3),
             series("redis_sentinel_master_ok_slaves", unit): steady(2),
             series("redis_sentinel_master_slaves", unit): steady(2),
-            names_primary(unit, "h0:6379"): steady(1),
+            master_status(unit, "h0:6379"): steady(1),
         }
-        if leads:
+        if is_primary:
             for ip in ("h1", "h2"):
                 found[series("redis_connected_slave_lag_seconds", unit, slave_ip=ip)] = steady(1)
         else:
@@ -108,12 +108,12 @@ def normal(units: Sequence[str] = UNITS) -> dict[str, str]:
 
 
 def after(first: str, then: str, minutes: int = 30) -> str:
-    """Return samples that change at a time."""
+    """Return samples that change from ``first`` to ``then`` after ``minutes``."""
     return f"{first}x{minutes - 1} {then}x{MINUTES - minutes}"
 
 
 def ended(first: str = "1", minutes: int = 30) -> str:
-    """Return samples that end: a gap alone would count for five minutes."""
+    """Return samples that end with a stale marker, to avoid the five-minute lookback."""
     return f"{first}x{minutes - 1} stale"
 
 
@@ -121,20 +121,20 @@ def on_all(name: str, samples: str) -> dict[str, str]:
     return {series(name, unit): samples for unit in UNITS}
 
 
-HOLDS = {
+WRITES_HELD = {
     **on_all("redis_writes_held", after("0", "1")),
     **on_all("redis_sentinel_master_ckquorum_status", after("1", "0")),
     series("redis_errors_total", "0", err="NOREPLICAS"): after("0", "0+1"),
 }
-FOLLOWS = {
-    **HOLDS,
+STANDBY = {
+    **WRITES_HELD,
     **on_all("redis_source_link_up", after("_", "1")),
     **on_all("redis_source_lag_seconds", after("_", "1")),
     role("0", "master"): ended(),
     role("0", "slave"): after("_", "1"),
     series("redis_master_link_up", "0"): after("_", "1"),
 }
-GROWS = after("0", "0+1")
+RISING = after("0", "0+1")
 FAULTS: dict[str, Mapping[str, str]] = {
     "RedisDown": {
         series("redis_up", "1"): after("1", "0"),
@@ -142,7 +142,7 @@ FAULTS: dict[str, Mapping[str, str]] = {
         role("1", "slave"): ended(),
     },
     "RedisNoPrimary": {role("0", "master"): ended(), role("0", "slave"): after("_", "1")},
-    # One that comes back is a primary again; as long as ever, so nobody has become one.
+    # A former primary returns, which must not count as a promotion for RedisPrimaryMoved.
     "RedisTwoPrimaries": {
         role("1", "master"): steady(1),
         role("1", "slave"): ended("1", 1),
@@ -151,17 +151,17 @@ FAULTS: dict[str, Mapping[str, str]] = {
     "RedisReplicaLinkDown": {series("redis_master_link_up", "1"): after("1", "0")},
     "RedisReplicasMissing": {series("redis_connected_slaves", "0"): after("2", "1")},
     "RedisCertificateExpires": {
-        # The tests begin in 1970.
+        # promtool's clock starts at the Unix epoch.
         series("redis_certificate_expiry_timestamp_seconds", "1"): steady(DAY_S * 6)
     },
     "RedisReplicaLag": {
         series("redis_connected_slave_lag_seconds", "0", slave_ip="h1"): after("1", "9")
     },
-    "RedisRefusesWrites": {series("redis_errors_total", "0", err="NOREPLICAS"): GROWS},
+    "RedisRefusesWrites": {series("redis_errors_total", "0", err="NOREPLICAS"): RISING},
     "RedisCannotPersist": {series("redis_aof_last_write_status", "1"): after("1", "0")},
     "RedisRestarts": {series("redis_uptime_in_seconds", "1"): after("5+60", "60-1")},
     "RedisLoadsForLong": {series("redis_loading_dump_file", "1"): after("0", "1")},
-    "RedisFullCopies": {series("redis_replica_resyncs_full", "0"): GROWS},
+    "RedisFullCopies": {series("redis_replica_resyncs_full", "0"): RISING},
     "RedisPrimaryMoved": {
         role("0", "master"): ended("1", 57),
         role("0", "slave"): after("_", "1", 58),
@@ -169,9 +169,9 @@ FAULTS: dict[str, Mapping[str, str]] = {
         role("1", "master"): after("_", "1", 58),
     },
     "RedisMemoryNearlyFull": {series("redis_memory_used_bytes", "1"): after("80", "95")},
-    "RedisEvictsKeys": {series("redis_evicted_keys_total", "0"): GROWS},
+    "RedisEvictsKeys": {series("redis_evicted_keys_total", "0"): RISING},
     "RedisConnectionsNearlyFull": {
-        series("redis_rejected_connections_total", "0"): GROWS,
+        series("redis_rejected_connections_total", "0"): RISING,
     },
     "RedisForkSlow": {series("redis_latest_fork_seconds", "0"): after("0.01", "2")},
     "RedisAccessDenied": {series("redis_errors_total", "1", err="NOPERM"): after("0", "0+9")},
@@ -181,7 +181,7 @@ FAULTS: dict[str, Mapping[str, str]] = {
     "RedisContinuousBackupBehind": {
         series("redis_continuous_backup_lag_seconds", "0"): after("9", "9+60")
     },
-    # The leader changes with it.
+    # The gap coincides with a leader change, so the counter moves to another unit.
     "RedisContinuousBackupGap": {
         series("redis_continuous_backup_gaps_total", "0"): ended("2"),
         series("redis_continuous_backup_gaps_total", "1"): after("_", "3"),
@@ -189,28 +189,28 @@ FAULTS: dict[str, Mapping[str, str]] = {
     "RedisBackupOverdue": {series("redis_next_backup_timestamp_seconds", ""): steady(-60)},
     "RedisRestoreTestFailed": {series("redis_last_restore_test_passed", ""): after("1", "0")},
     "RedisSourceLinkDown": {
-        **FOLLOWS,
+        **STANDBY,
         **on_all("redis_source_link_up", after("_", "0")),
         **on_all("redis_source_lag_seconds", after("_", "0+60")),
         series("redis_master_link_up", "0"): after("_", "0"),
     },
-    "RedisSourceLag": {**FOLLOWS, **on_all("redis_source_lag_seconds", after("_", "20"))},
-    "RedisWritesHeld": HOLDS,
-    "RedisSourceDiverged": {**FOLLOWS, **on_all("redis_source_diverged", after("_", "1"))},
+    "RedisSourceLag": {**STANDBY, **on_all("redis_source_lag_seconds", after("_", "20"))},
+    "RedisWritesHeld": WRITES_HELD,
+    "RedisSourceDiverged": {**STANDBY, **on_all("redis_source_diverged", after("_", "1"))},
     "RedisSourceAcceptsWrites": {series("redis_source_accepts_writes", "0"): after("0", "1")},
     "SentinelDown": {series("redis_up", "2", kind="sentinel"): after("1", "0")},
     "SentinelNoQuorum": {series("redis_sentinel_master_ckquorum_status", "2"): after("1", "0")},
     "SentinelMissesNodes": {series("redis_sentinel_master_ok_slaves", "2"): after("2", "1")},
     "SentinelsDisagree": {
-        names_primary("2", "h0:6379"): ended(),
-        names_primary("2", "h1:6379"): after("_", "1"),
+        master_status("2", "h0:6379"): ended(),
+        master_status("2", "h1:6379"): after("_", "1"),
     },
     "RedisFailoverWaiting": {series("redis_failover_waiting", "2"): after("0", "1")},
     "SentinelTilt": {series("redis_sentinel_tilt", "2"): after("0", "1")},
     "HostDown": {series("up", "2"): after("1", "0")},
     "HostMetricsMissing": dict.fromkeys((series("up", unit) for unit in UNITS), ended()),
 }
-"""By alert: what of normal life changes after half an hour."""
+"""For each alert, the series that differ from normal operation after 30 minutes."""
 OTHER_FAULTS: dict[str, tuple[str, Mapping[str, str]]] = {
     "a rewrite that fails": (
         "RedisCannotPersist",
@@ -218,7 +218,7 @@ OTHER_FAULTS: dict[str, tuple[str, Mapping[str, str]]] = {
     ),
     "a replica of a follower without its link": (
         "RedisReplicaLinkDown",
-        {**FOLLOWS, series("redis_master_link_up", "1"): after("1", "0")},
+        {**STANDBY, series("redis_master_link_up", "1"): after("1", "0")},
     ),
     "an overdue restore test": (
         "RedisRestoreTestFailed",
@@ -270,11 +270,11 @@ def firing(folder: Path, samples: Mapping[str, str], minute: int, wanted: list[s
     return prometheus.promtool("test", "rules", path)
 
 
-def test_promtool_finds_nothing_wrong_with_the_files():
+def test_rule_files_are_valid():
     assert prometheus.promtool("check", "rules", *prometheus.files()) == ""
 
 
-def test_every_rule_has_a_fault_here():
+def test_every_rule_has_test_case():
     assert set(FAULTS) == set(prometheus.rules())
 
 
@@ -283,26 +283,26 @@ def test_no_alert_fires_in_normal_operation(tmp_path: Path):
         assert firing(tmp_path, normal(), minute, []) == ""
 
 
-def test_no_alert_fires_on_a_healthy_follower(tmp_path: Path):
+def test_no_alert_fires_on_healthy_standby(tmp_path: Path):
     for minute in (32, 60):
-        assert firing(tmp_path, {**normal(), **FOLLOWS}, minute, []) == ""
+        assert firing(tmp_path, {**normal(), **STANDBY}, minute, []) == ""
 
 
-def test_nothing_fires_at_the_first_start(tmp_path: Path):
-    # There are no samples of before, so nobody has become primary.
+def test_nothing_fires_at_first_start(tmp_path: Path):
+    # A primary without earlier samples must not count as a promotion.
     fresh = {name: f"_x9 {values}" for name, values in normal().items()}
     for minute in (16, 30):
         assert firing(tmp_path, fresh, minute, []) == ""
 
 
-def test_nothing_fires_when_each_of_nine_units_takes_a_copy_in_a_refresh(tmp_path: Path):
+def test_no_alert_fires_for_full_syncs_during_refresh_of_nine_units(tmp_path: Path):
     samples = normal([str(number) for number in range(9)])
-    copies = {series("redis_replica_resyncs_full", "0"): f"2x29 3+1x7 10x{MINUTES - 39}"}
-    assert firing(tmp_path, {**samples, **copies}, 60, []) == ""
+    full_syncs = {series("redis_replica_resyncs_full", "0"): f"2x29 3+1x7 10x{MINUTES - 39}"}
+    assert firing(tmp_path, {**samples, **full_syncs}, 60, []) == ""
 
 
 @pytest.mark.parametrize("alert", FAULTS)
-def test_an_alert_fires_for_its_fault_and_no_other_does(alert: str, tmp_path: Path):
+def test_fault_fires_only_its_alert(alert: str, tmp_path: Path):
     samples = {**normal(), **FAULTS[alert]}
     assert firing(tmp_path, samples, 28, []) == ""
     minute = 58 if alert == "RedisPrimaryMoved" else 60
@@ -310,22 +310,22 @@ def test_an_alert_fires_for_its_fault_and_no_other_does(alert: str, tmp_path: Pa
 
 
 @pytest.mark.parametrize("fault", OTHER_FAULTS)
-def test_an_alert_fires_for_another_fault_of_its_kind(fault: str, tmp_path: Path):
+def test_alert_fires_for_alternative_cause(fault: str, tmp_path: Path):
     alert, changes = OTHER_FAULTS[fault]
     assert firing(tmp_path, {**normal(), **changes}, 60, [alert]) == ""
 
 
 @pytest.mark.parametrize("alert", prometheus.rules())
-def test_an_alert_says_what_is_wrong_and_what_to_do(alert: str):
+def test_alert_has_severity_annotations_and_valid_runbook_link(alert: str):
     rule = prometheus.rules()[alert]
     assert rule["labels"]["severity"] in ("info", "warning", "critical")
-    notes = rule["annotations"]
-    assert set(notes) == {"summary", "description", "runbook"}
+    annotations_ = rule["annotations"]
+    assert set(annotations_) == {"summary", "description", "runbook"}
     anchors = {
         re.sub(r"[^\w -]", "", line.lstrip("# ").lower()).replace(" ", "-")
         for line in PAGE.read_text().splitlines()
         if line.startswith("#")
     }
-    page, _, anchor = notes["runbook"].partition("#")
+    page, _, anchor = annotations_["runbook"].partition("#")
     assert page == "docs/how-to/diagnose.md"
     assert anchor in anchors

@@ -1,7 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""The archiver and the pod agent record a real Redis into a store that is slow, or changes."""
+"""The archiver and the pod agent stream a real Redis to a fake object store."""
 
 from __future__ import annotations
 
@@ -32,8 +32,8 @@ from workload import backup_process
 MIB = 1 << 20
 
 
-class Running:
-    """An archiver in threads of the test, beside a Redis with a backlog of 1 MiB."""
+class RunningArchiver:
+    """An in-process archiver for a Redis with a replication backlog of 1 MiB."""
 
     def __init__(self, node: Node, server: FakeStore):
         self.node, self.server, self.client = node, server, node.client(timeout_s=60)
@@ -44,7 +44,7 @@ class Running:
         self.archiver = archiver.Archiver(Request(Work.BASE, settings, ORIGIN), self.agent)
         self.thread = threading.Thread(target=self.archiver.run, daemon=True)
 
-    def __enter__(self) -> Running:
+    def __enter__(self) -> RunningArchiver:
         self.thread.start()
         return self
 
@@ -56,16 +56,16 @@ class Running:
         request = self.archiver.request
         settings = replace(request.store, info={**request.store.info, **info})
         backup_process.ARCHIVER.send(replace(request, store=settings).encode())
-        patiently(lambda: self.archiver.request.store == settings, "it has the settings")
+        patiently(lambda: self.archiver.request.store == settings, "the settings are applied")
 
     def catch_up(self) -> None:
-        """Return when the store has all writes so far."""
+        """Wait until all writes so far are archived."""
         self.client.set("mark", 1)
         now_ms = time.time() * 1000
         patiently(lambda: self.agent.progress.until_ms > now_ms, "the store has the writes")
 
     def segments(self) -> list[Segment]:
-        """Return all that are stored. There is one timeline, and no byte of it is missing."""
+        """Return the stored segments, asserting that they form one timeline without gaps."""
         store = process.open_store(self.archiver.request)
         (timeline,) = archive.read_timelines(store)
         found = archive.segments(store, timeline, timeline.first_ms, int(time.time() * 1000))
@@ -81,11 +81,11 @@ def server(tmp_path: Path, monkeypatch) -> Iterator[FakeStore]:
 
 
 @pytest.fixture
-def running(make_cluster: Apart, server: FakeStore) -> Iterator[Running]:
+def running(make_cluster: Apart, server: FakeStore) -> Iterator[RunningArchiver]:
     cluster = make_cluster(1)
     (node,) = cluster.nodes.values()
     node.set(continuousBackup=True)
-    with Running(start_alone(cluster), server) as made:
+    with RunningArchiver(start_alone(cluster), server) as made:
         made.catch_up()
         yield made
 
@@ -99,21 +99,21 @@ def trio(make_cluster: Apart) -> RealCluster:
     return cluster
 
 
-def test_failover_with_a_stale_replica_leaves_no_gap(trio: RealCluster, server: FakeStore):
+def test_failover_with_stale_replica_leaves_no_gap(trio: RealCluster, server: FakeStore):
     old, new, stale = trio.nodes.values()
     stale.client().config_set("masterauth", "wrong")
     stale.client().client_kill_filter(_type="master")
-    with Running(old, server) as before:
+    with RunningArchiver(old, server) as before:
         before.catch_up()
     trio.hand_over(old.host, new.host)
     old.kill()
     stale.client().config_set("masterauth", CREDENTIALS["replication"])
     patiently(lambda: stale.redis.view().link_up, "the stale replica is in sync")
-    patiently(lambda: asks_for(new) == 1 and serves(new), "it meets the write guard")
+    patiently(lambda: asks_for(new) == 1 and serves(new), "the write guard is satisfied")
     ends = [each.client().info()["second_repl_offset"] for each in (stale, new)]
     assert 0 < ends[0] < before.segments()[-1].last < ends[1]
 
-    with Running(new, server) as after:
+    with RunningArchiver(new, server) as after:
         after.catch_up()
 
         assert len({each.history for each in after.segments()}) == 2
@@ -123,10 +123,10 @@ def test_failover_with_a_stale_replica_leaves_no_gap(trio: RealCluster, server: 
 def test_primary_is_polled_while_no_replica_is_reachable(trio: RealCluster, server: FakeStore):
     primary, *replicas = trio.nodes.values()
     for node in replicas:
-        # Its link to the primary stays.
+        # Close the replica's port; its replication link stays up.
         node.client().config_set("port", 0)
 
-    with Running(primary, server) as running:
+    with RunningArchiver(primary, server) as running:
         running.catch_up()
         running.catch_up()
 
@@ -134,22 +134,26 @@ def test_primary_is_polled_while_no_replica_is_reachable(trio: RealCluster, serv
         assert asks_for(primary) == 1
 
 
-def test_stall_is_reported_with_its_cause_and_ends_by_itself(running: Running, monkeypatch):
+def test_stall_is_reported_with_its_cause_and_ends_by_itself(
+    running: RunningArchiver, monkeypatch
+):
     monkeypatch.setattr(archiver, "_PATIENCE_S", 0.0)
     report = backup_process.archiver_report
 
     running.node.kill("redis")
     killed_ms = time.time() * 1000
-    patiently(lambda: "is unreachable or restarting" in report().problem, "it names the cause")
-    assert running.agent.progress.until_ms <= killed_ms + 1, "the lag of the alert grows"
+    patiently(lambda: "is unreachable or restarting" in report().problem, "the cause is reported")
+    assert running.agent.progress.until_ms <= killed_ms + 1, (
+        "progress must stop, so that the alert fires"
+    )
 
     running.node.start_redis()
     patiently(lambda: running.agent.progress.gaps == 1, "a new timeline starts")
-    patiently(lambda: report().lacks_base_s and not report().problem, "it asks for a base backup")
+    patiently(lambda: report().lacks_base_s and not report().problem, "a base backup is requested")
 
 
-def test_value_far_larger_than_the_backlog_is_archived_and_replayed_in_less_memory(
-    running: Running,
+def test_huge_value_is_archived_and_replayed_in_bounded_memory(
+    running: RunningArchiver,
 ):
     client, value = running.client, os.urandom(100 * MIB)
     recording = Recording(running.node, process.open_store(running.archiver.request))
@@ -173,8 +177,8 @@ def test_value_far_larger_than_the_backlog_is_archived_and_replayed_in_less_memo
 
 
 @pytest.mark.long
-def test_twenty_megabytes_a_second_leave_no_gap_with_a_distant_store(running: Running):
-    """The figure of docs/explanation/continuous-backup.md."""
+def test_twenty_megabytes_second_leave_no_gap_with_distant_store(running: RunningArchiver):
+    """Verifies the throughput stated in docs/explanation/continuous-backup.md."""
     running.server.intercept = lambda _: time.sleep(0.3)
     running.client.config_set("auto-aof-rewrite-percentage", 0)
     value, begun_s = random.Random(1).randbytes(10**6), time.monotonic()
@@ -188,15 +192,18 @@ def test_twenty_megabytes_a_second_leave_no_gap_with_a_distant_store(running: Ru
     assert len(running.segments()) > 40
 
 
-def test_new_credentials_keep_the_buffer(running: Running):
-    def refuses_old_keys(asked):
+def test_buffered_writes_survive_credential_change(running: RunningArchiver):
+    def refuse_old_keys(asked):
         is_old = "Credential=who/" in asked.headers["Authorization"]
         return refusal(403, "InvalidAccessKeyId") if is_old else None
 
-    running.server.intercept = refuses_old_keys
+    running.server.intercept = refuse_old_keys
     for _ in range(8):
         running.client.set("page", os.urandom(MIB))
-    patiently(lambda: "InvalidAccessKeyId" in backup_process.archiver_report().problem, "it fails")
+    patiently(
+        lambda: "InvalidAccessKeyId" in backup_process.archiver_report().problem,
+        "an error is reported",
+    )
 
     running.change(**{"access-key": "another"})
     running.catch_up()
@@ -205,7 +212,7 @@ def test_new_credentials_keep_the_buffer(running: Running):
     assert backup_process.archiver_report().problem == ""
 
 
-def test_a_new_key_encrypts_the_next_segments_of_the_same_timeline(running: Running):
+def test_new_key_encrypts_next_segments_of_same_timeline(running: RunningArchiver):
     running.archiver.request = replace(running.archiver.request, keys=KEY)
     for _ in range(2):
         running.catch_up()
@@ -215,10 +222,10 @@ def test_a_new_key_encrypts_the_next_segments_of_the_same_timeline(running: Runn
     assert first.startswith(b"\x1f\x8b") and last.startswith(b"age-encryption.org/")
 
 
-def test_another_store_gets_no_part_of_the_stream(running: Running):
+def test_archiver_stops_without_writing_when_store_path_changes(running: RunningArchiver):
     running.change(path="elsewhere")
     running.client.set("later", 1)
 
-    patiently(lambda: not running.thread.is_alive(), "it has stopped")
+    patiently(lambda: not running.thread.is_alive(), "the archiver stops")
 
     assert not any(key.startswith("elsewhere") for key in running.server.objects)

@@ -1,7 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""The store against servers on loopback: a fake that fails on demand, and SeaweedFS."""
+"""The object store client, tested against a fault-injecting fake and SeaweedFS."""
 
 from __future__ import annotations
 
@@ -28,7 +28,7 @@ NAME = "2026-07-20T12:30:00Z"
 BLOCKS = [bytes([number]) * 1_000_000 for number in range(12)]
 ACCESS_KEY, SECRET_KEY = "the-access-key", "dGhlLXNlY3JldA=="
 HOST = f"{BLOCK}.42"
-AUTHORITY = Authority("of the store")
+CA = Authority("of the store")
 all_kinds = pytest.mark.parametrize("kind", ["s3", "azure", "gcs"])
 
 
@@ -59,7 +59,7 @@ def store_at(server, kind="s3", retry_s=0.0, proxies=None, **changes) -> Store:
     return Store(kind, info, proxies or {}, retry_s)
 
 
-def failure(call, *arguments) -> str:
+def error_of(call, *arguments) -> str:
     with pytest.raises(StoreError) as raised:
         call(*arguments)
     return str(raised.value)
@@ -69,7 +69,7 @@ def failure(call, *arguments) -> str:
 
 
 def use_self_signed(server, folder) -> str:
-    """Give a server what ``openssl req -x509`` makes, which is marked as an authority."""
+    """Serve a self-signed certificate from ``openssl req -x509``, which sets CA:TRUE."""
     words = "req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=store"
     words += " -keyout key -out cert -addext subjectAltName=IP:127.0.0.1"
     subprocess.run(["openssl", *words.split()], cwd=folder, check=True, capture_output=True)
@@ -82,7 +82,7 @@ def use_issued(server, folder, issued) -> None:
     server.use_tls(files["cert-file"], files["key-file"])
 
 
-def test_a_self_signed_certificate_in_the_chain_is_trusted(fake, tmp_path):
+def test_self_signed_certificate_in_chain_is_trusted(fake, tmp_path):
     certificate = use_self_signed(fake, tmp_path)
     store = store_at(fake, tls_ca_chain=json.dumps([certificate]))
     store.write(NAME, iter(BLOCKS))
@@ -97,8 +97,8 @@ def test_ca_files_that_openssl_accepts_are_trusted(fake, tmp_path, kind):
 
 
 @pytest.mark.parametrize("given", ["cert", "ca"])
-def test_a_chain_without_its_root_is_trusted(fake, tmp_path, given):
-    issued = Authority("intermediate", above=AUTHORITY).issue("127.0.0.1")
+def test_chain_without_its_root_is_trusted(fake, tmp_path, given):
+    issued = Authority("intermediate", above=CA).issue("127.0.0.1")
     use_issued(fake, tmp_path, issued)
     assert store_at(fake, tls_ca_chain=getattr(issued, given)).names() == []
 
@@ -108,46 +108,46 @@ def test_a_chain_without_its_root_is_trusted(fake, tmp_path, given):
     ("issued", "causes"),
     [
         (Authority("another").issue("127.0.0.1"), ["local issuer", "UnknownIssuer"]),
-        (AUTHORITY.issue("127.0.0.2"), ["mismatch", "NotValidForName"]),
-        (AUTHORITY.issue("127.0.0.1", days=-1, starts=-2), ["expired", "Expired"]),
+        (CA.issue("127.0.0.2"), ["mismatch", "NotValidForName"]),
+        (CA.issue("127.0.0.1", days=-1, starts=-2), ["expired", "Expired"]),
     ],
     ids=["issuer", "name", "expired"],
 )
-def test_a_wrong_certificate_fails_at_once_with_its_cause(fake, tmp_path, kind, issued, causes):
+def test_wrong_certificate_fails_immediately_with_its_cause(fake, tmp_path, kind, issued, causes):
     use_issued(fake, tmp_path, issued)
-    text = failure(store_at(fake, kind, retry_s=60, tls_ca_chain=AUTHORITY.pem).names)
+    text = error_of(store_at(fake, kind, retry_s=60, tls_ca_chain=CA.pem).names)
     assert text.startswith(f"{fake.endpoint}: its certificate is not accepted: ")
     assert any(cause in text for cause in causes), text
     assert fake.connections == 1
 
 
-def test_a_store_without_tls_is_told_from_a_wrong_certificate(fake):
+def test_plain_http_store_is_distinguished_from_bad_certificate(fake):
     store = store_at(fake, endpoint=fake.endpoint.removeprefix("http://"))
-    assert failure(store.names).endswith("it does not use TLS; start endpoint with http://")
+    assert error_of(store.names).endswith("it does not use TLS; start endpoint with http://")
 
 
-# Causes
-
-
-@all_kinds
-def test_a_closed_port_is_named(closed, kind):
-    assert failure(store_at(closed, kind).names) == f"{closed.endpoint}: Connection refused"
+# Error messages
 
 
 @all_kinds
-def test_a_store_that_stays_silent_is_named(closed, kind, monkeypatch):
+def test_closed_port_is_reported(closed, kind):
+    assert error_of(store_at(closed, kind).names) == f"{closed.endpoint}: Connection refused"
+
+
+@all_kinds
+def test_unresponsive_store_is_reported_as_timeout(closed, kind, monkeypatch):
     monkeypatch.setattr(transport, "SILENCE_S", 0.2)
     closed.server_activate()
-    assert failure(store_at(closed, kind).names).startswith(f"{closed.endpoint}: timed out")
+    assert error_of(store_at(closed, kind).names).startswith(f"{closed.endpoint}: timed out")
 
 
-def test_an_unknown_name_is_named_with_the_style_that_made_it(closed, monkeypatch):
+def test_dns_error_reports_host_and_uri_style(closed, monkeypatch):
     def resolve(*_):
         raise socket.gaierror(socket.EAI_NONAME, "Name or service not known")
 
     monkeypatch.setattr(socket, "getaddrinfo", resolve)
     store = store_at(closed, endpoint="store.invalid", s3_uri_style="host")
-    assert failure(store.names) == (
+    assert error_of(store.names) == (
         "https://backups.store.invalid (s3-uri-style=host): "
         "the host name does not resolve: Name or service not known"
     )
@@ -157,12 +157,14 @@ def test_an_unknown_name_is_named_with_the_style_that_made_it(closed, monkeypatc
 @pytest.mark.parametrize(
     ("status", "code"), [(403, "AccessDenied"), (507, "StorageFull"), (404, "NoSuchBucket")]
 )
-def test_refusal_fails_at_once_with_the_message_of_the_store(fake, kind, status, code):
+def test_refusal_fails_immediately_with_message_of_store(fake, kind, status, code):
     fake.intercept = lambda _: refusal(status, code, "Not for <you>,\n  not today.")
     store = store_at(fake, kind, retry_s=60)
     calls = [store.read, store.size, store.delete, lambda name: store.write(name, b"")]
     for call in calls:
-        assert failure(call, NAME).startswith(f"{fake.endpoint}: {code}: Not for <you>, not today")
+        assert error_of(call, NAME).startswith(
+            f"{fake.endpoint}: {code}: Not for <you>, not today"
+        )
     assert len(fake.asked) == len(calls)
 
 
@@ -197,34 +199,34 @@ NO_REGION = "(no region is set, so us-east-1 was used)"
         ),
     ],
 )
-def test_a_failure_names_what_to_change(fake, region, reply, end):
+def test_error_message_suggests_fix(fake, region, reply, end):
     fake.intercept = lambda _: reply
-    assert failure(store_at(fake, region=region).names).endswith(end)
+    assert error_of(store_at(fake, region=region).names).endswith(end)
     assert len(fake.asked) == 1
 
 
 @pytest.mark.parametrize("has_tls", [False, True])
-def test_a_quota_is_named_though_the_store_does_not_read_the_part(fake, tmp_path, has_tls):
+def test_quota_error_is_reported_although_request_body_is_unread(fake, tmp_path, has_tls):
     chain = use_self_signed(fake, tmp_path) if has_tls else ""
     full = refusal(403, "QuotaExceeded", "The bucket has 5 MB")
     fake.intercept = lambda asked: full if asked.query.get("partNumber") == "2" else None
-    text = failure(store_at(fake, tls_ca_chain=chain).write, NAME, iter(BLOCKS))
+    text = error_of(store_at(fake, tls_ca_chain=chain).write, NAME, iter(BLOCKS))
     assert text == f"{fake.endpoint}: QuotaExceeded: The bucket has 5 MB"
     assert (fake.objects, fake.uploads) == ({}, {})
 
 
-def test_an_upload_that_fails_after_the_status_200_is_no_success(fake):
+def test_error_body_with_status_200_fails_upload(fake):
     def intercept(asked):
         is_completion = asked.method == "POST" and "uploadId" in asked.query
         return refusal(200, "InternalError", "Disk lost") if is_completion else None
 
     fake.intercept = intercept
-    assert failure(store_at(fake).write, NAME, iter(BLOCKS)).endswith("InternalError: Disk lost")
+    assert error_of(store_at(fake).write, NAME, iter(BLOCKS)).endswith("InternalError: Disk lost")
     assert (fake.objects, fake.uploads) == ({}, {})
 
 
 @pytest.mark.parametrize("was_completed", [True, False])
-def test_a_repeated_completion_counts_only_if_the_object_is_whole(fake, was_completed):
+def test_retried_multipart_completion_succeeds_only_if_object_is_complete(fake, was_completed):
     """MinIO forgets an upload when it is complete."""
 
     def intercept(asked):
@@ -244,10 +246,10 @@ def test_a_repeated_completion_counts_only_if_the_object_is_whole(fake, was_comp
         store.write(NAME, iter(BLOCKS))
         assert store.read(NAME) == b"".join(BLOCKS)
     else:
-        assert "NoSuchUpload" in failure(store.write, NAME, iter(BLOCKS))
+        assert "NoSuchUpload" in error_of(store.write, NAME, iter(BLOCKS))
 
 
-def test_error_of_the_uploaded_stream_is_raised_and_leaves_no_object(fake):
+def test_error_of_uploaded_stream_is_raised_and_leaves_no_object(fake):
     def blocks():
         yield from BLOCKS
         raise OSError("of the content")
@@ -261,26 +263,26 @@ def test_error_of_the_uploaded_stream_is_raised_and_leaves_no_object(fake):
 
 
 @all_kinds
-def test_later_requests_get_one_try_once_the_retry_time_is_used_up(fake, kind):
+def test_requests_are_not_retried_once_retry_budget_is_spent(fake, kind):
     fake.intercept = lambda _: refusal(503, "SlowDown", "Reduce your rate")
     store, begun_s = store_at(fake, kind, retry_s=0.5), time.monotonic()
-    assert failure(store.names) == f"{fake.endpoint}: SlowDown: Reduce your rate"
+    assert error_of(store.names) == f"{fake.endpoint}: SlowDown: Reduce your rate"
     assert time.monotonic() - begun_s >= 0.5
     fake.asked.clear()
-    failure(store.delete, NAME)
+    error_of(store.delete, NAME)
     assert len(fake.asked) == 1
 
 
 @pytest.mark.parametrize("kind", ["azure", "gcs"])
-def test_obstore_repeats_a_stream_for_the_same_time(fake, kind):
+def test_obstore_retries_streamed_upload_for_retry_budget(fake, kind):
     fake.intercept = lambda _: refusal(503, "ServerBusy", "Try later")
     store, begun_s = store_at(fake, kind, retry_s=0.5), time.monotonic()
-    assert failure(store.write, NAME, iter([b""])) == f"{fake.endpoint}: ServerBusy: Try later"
+    assert error_of(store.write, NAME, iter([b""])) == f"{fake.endpoint}: ServerBusy: Try later"
     assert time.monotonic() - begun_s >= 0.5
     assert {asked.path for asked in fake.asked} == {f"/{BUCKET}/redis/{NAME}"}
 
 
-def test_a_store_that_is_away_for_five_seconds_is_waited_for(closed):
+def test_requests_survive_five_second_outage(closed):
     closed.objects[f"redis/{NAME}"] = b"x"
     stores = [store_at(closed, kind, retry_s=60) for kind in ("s3", "azure", "gcs")]
     with ThreadPoolExecutor(len(stores)) as pool:
@@ -291,7 +293,7 @@ def test_a_store_that_is_away_for_five_seconds_is_waited_for(closed):
 
 
 @pytest.mark.parametrize("reply", [HANG_UP, Reply(429), refusal(400, "RequestTimeout")])
-def test_each_request_of_an_upload_and_a_download_is_repeated(fake, reply):
+def test_each_upload_and_download_request_is_retried(fake, reply):
     seen = set()
 
     def fail_once(asked):
@@ -307,11 +309,11 @@ def test_each_request_of_an_upload_and_a_download_is_repeated(fake, reply):
     assert len(fake.asked) == 2 * len(seen)
 
 
-# Stores that differ, and buckets that are shared
+# Store variants and shared buckets
 
 
 @pytest.mark.parametrize("size", [0, 1, PART_BYTES, 2 * PART_BYTES + 1])
-def test_a_store_with_object_lock_and_without_bulk_delete_works(fake, size):
+def test_store_with_object_lock_and_without_bulk_delete_works(fake, size):
     store = store_at(fake)
     store.write(NAME, iter([bytes(size)]))
     assert (store.size(NAME), b"".join(store.stream(NAME))) == (size, bytes(size))
@@ -320,7 +322,7 @@ def test_a_store_with_object_lock_and_without_bulk_delete_works(fake, size):
 
 
 @all_kinds
-def test_an_object_is_read_and_a_missing_one_is_told_apart(fake, kind):
+def test_read_returns_object_or_raises_missing_error(fake, kind):
     fake.objects[f"redis/{NAME}"] = b"content"
     store = store_at(fake, kind)
     assert (store.read(NAME), [*store.stream(NAME)]) == (b"content", [b"content"])
@@ -338,7 +340,7 @@ def test_listing_does_not_descend_into_subfolders(fake, kind):
 
 @pytest.mark.parametrize("encodes_keys", [True, False])
 @pytest.mark.parametrize("path", ["", "redis/"])
-def test_unusual_keys_do_not_break_a_listing(fake, path, encodes_keys):
+def test_unusual_keys_do_not_break_listing(fake, path, encodes_keys):
     plain = [NAME, "a b+c%20&<é>", "&#x1;", ".", ".."]
     odd = ["/a", "a//b", "../c", "\x01", "\x02", "\x03/d", "line\nend"]
     fake.objects = {path + name: b"x" for name in plain + odd}
@@ -347,9 +349,9 @@ def test_unusual_keys_do_not_break_a_listing(fake, path, encodes_keys):
 
 
 @pytest.mark.parametrize("kind", ["azure", "gcs"])
-def test_a_key_that_obstore_cannot_list_is_named(fake, kind):
+def test_key_that_obstore_cannot_list_is_reported(fake, kind):
     fake.objects["redis//a"] = b"x"
-    text = failure(store_at(fake, kind).names)
+    text = error_of(store_at(fake, kind).names)
     assert "redis//" in text
     assert text.endswith("rename it, or choose another path")
 
@@ -357,7 +359,7 @@ def test_a_key_that_obstore_cannot_list_is_named(fake, kind):
 # Proxies
 
 
-def test_a_proxy_gets_its_login_and_the_bucket_in_the_host(fake):
+def test_proxy_receives_credentials_and_virtual_hosted_bucket(fake):
     proxies = {"http": fake.endpoint.replace("//", "//me:p%40ss@")}
     store = store_at(fake, proxies=proxies, endpoint="http://store.invalid", s3_uri_style="host")
     store.write(NAME, b"x")
@@ -366,16 +368,16 @@ def test_a_proxy_gets_its_login_and_the_bucket_in_the_host(fake):
     assert asked.headers["Proxy-Authorization"] == f"Basic {base64.b64encode(b'me:p@ss').decode()}"
 
 
-def test_a_proxy_that_refuses_is_named_without_its_login(fake):
+def test_proxy_error_is_reported_without_credentials(fake):
     fake.intercept = lambda _: Reply(407)
     proxies = {"https": fake.endpoint.replace("//", "//me:secret@")}
-    assert failure(store_at(fake, "s3", 60, proxies, endpoint="store.invalid").names) == (
+    assert error_of(store_at(fake, "s3", 60, proxies, endpoint="store.invalid").names) == (
         f"https://store.invalid by the proxy 127.0.0.1:{fake.server_port}: "
         "Tunnel connection failed: 407 Proxy Authentication Required"
     )
 
 
-def test_tls_goes_through_the_tunnel_of_a_proxy(fake, tmp_path):
+def test_tls_goes_through_tunnel_of_proxy(fake, tmp_path):
     def copy(source, target):
         with contextlib.suppress(OSError):
             while block := source.recv(1 << 16):
@@ -389,13 +391,11 @@ def test_tls_goes_through_the_tunnel_of_a_proxy(fake, tmp_path):
             copy(server, client)
 
     heads = []
-    use_issued(fake, tmp_path, AUTHORITY.issue("store.invalid"))
+    use_issued(fake, tmp_path, CA.issue("store.invalid"))
     with socket.create_server(("127.0.0.1", 0)) as proxy:
         threading.Thread(target=tunnel, daemon=True).start()
         proxies = {"https": f"127.0.0.1:{proxy.getsockname()[1]}"}
-        store = store_at(
-            fake, "s3", 0, proxies, endpoint="store.invalid", tls_ca_chain=AUTHORITY.pem
-        )
+        store = store_at(fake, "s3", 0, proxies, endpoint="store.invalid", tls_ca_chain=CA.pem)
         assert store.names() == []
     assert heads[0].startswith(b"CONNECT store.invalid:443 ")
 
@@ -404,24 +404,24 @@ def test_tls_goes_through_the_tunnel_of_a_proxy(fake, tmp_path):
 
 
 @pytest.fixture(scope="module")
-def real_cluster(tmp_path_factory):
+def real_store(tmp_path_factory):
     with object_store.running(tmp_path_factory.mktemp("store"), subprocess.Popen, HOST) as info:
         yield info
 
 
 @pytest.mark.parametrize("path", ["", "plain/below", "a b/é+%41#?*~[x]&="])
-def test_keys_are_those_that_obstore_wrote_in_the_first_release(real_cluster, path):
+def test_object_keys_are_compatible_with_first_release(real_store, path):
     released = S3Store(
-        real_cluster["bucket"],
+        real_store["bucket"],
         prefix=path or None,
-        endpoint=real_cluster["endpoint"],
-        access_key_id=real_cluster["access-key"],
-        secret_access_key=real_cluster["secret-key"],
+        endpoint=real_store["endpoint"],
+        access_key_id=real_store["access-key"],
+        secret_access_key=real_store["secret-key"],
         client_options={"allow_http": True},
     )
     released.put(NAME, b"old")
     released.put("empty", b"")
-    store = Store("s3", {**real_cluster, "path": path}, {})
+    store = Store("s3", {**real_store, "path": path}, {})
     assert (store.names(), store.read(NAME), store.size("empty")) == ([NAME, "empty"], b"old", 0)
     store.write("new", iter(BLOCKS))
     assert bytes(released.get("new").bytes()) == b"".join(BLOCKS)
@@ -430,20 +430,20 @@ def test_keys_are_those_that_obstore_wrote_in_the_first_release(real_cluster, pa
     assert store.names() == []
 
 
-def test_an_object_is_read_in_parts_with_the_keys_of_a_reader(real_cluster):
-    Store("s3", real_cluster, {}).write(NAME, iter(BLOCKS))
-    reader = Store("s3", real_cluster | object_store.READ_KEYS, {})
+def test_read_only_credentials_can_stream_but_not_delete(real_store):
+    Store("s3", real_store, {}).write(NAME, iter(BLOCKS))
+    reader = Store("s3", real_store | object_store.READ_KEYS, {})
     assert b"".join(reader.stream(NAME)) == b"".join(BLOCKS)
     assert (
-        failure(reader.delete, NAME) == f"{real_cluster['endpoint']}: AccessDenied: Access Denied"
+        error_of(reader.delete, NAME) == f"{real_store['endpoint']}: AccessDenied: Access Denied"
     )
 
 
-def test_settings_as_typed_reach_the_same_objects(real_cluster):
-    typed = {name: f" {value}\r\n" for name, value in real_cluster.items()}
+def test_untidy_settings_are_normalised(real_store):
+    typed = {name: f" {value}\r\n" for name, value in real_store.items()}
     typed |= {"bucket": "s3://backups/", "path": "/as//typed/\n", "s3-uri-style": "Host"}
     Store("s3", typed, {}).write(NAME, b"x")
-    assert Store("s3", {**real_cluster, "path": "as/typed"}, {}).names() == [NAME]
+    assert Store("s3", {**real_store, "path": "as/typed"}, {}).names() == [NAME]
 
 
 @pytest.mark.parametrize(
@@ -454,8 +454,8 @@ def test_settings_as_typed_reach_the_same_objects(real_cluster):
         ("bucket", "NoSuchBucket: The specified bucket does not exist"),
     ],
 )
-def test_a_real_store_names_the_wrong_setting(real_cluster, setting, cause):
-    store = Store("s3", {**real_cluster, setting: "another"}, {})
-    for text in (failure(store.names), failure(store.write, NAME, iter(BLOCKS))):
-        assert text.startswith(f"{real_cluster['endpoint']}: {cause}")
+def test_real_store_names_wrong_setting(real_store, setting, cause):
+    store = Store("s3", {**real_store, setting: "another"}, {})
+    for text in (error_of(store.names), error_of(store.write, NAME, iter(BLOCKS))):
+        assert text.startswith(f"{real_store['endpoint']}: {cause}")
         assert f"check {setting}" in text

@@ -1,7 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""Backups in a real store; the pod agent that copies Redis has tests of its own."""
+"""Backup jobs against a real object store, with a fake pod agent."""
 
 from __future__ import annotations
 
@@ -51,36 +51,36 @@ NAME = "2026-07-20T12:30:00Z"
 OLDER = "2026-07-19T12:30:00Z"
 LATER = "2026-07-21T12:30:00Z"
 DATA = [bytes([number]) * 300_000 for number in range(256)]
-ABOUT = Origin("redis-k8s", "prod", "redis-k8s/0", deployment="prod/1")
-OTHER_UNIT = replace(ABOUT, unit="redis-k8s/1")
-OTHER_APP = replace(ABOUT, deployment="prod/2")
+ORIGIN = Origin("redis-k8s", "prod", "redis-k8s/0", deployment="prod/1")
+OTHER_UNIT = replace(ORIGIN, unit="redis-k8s/1")
+OTHER_APP = replace(ORIGIN, deployment="prod/2")
 
 
 HOST = f"{BLOCK}.41"
-AUTHORITY = Authority("who signs for the store alone")
+CA = Authority("who signs for the store alone")
 
 
 @pytest.fixture(scope="module")
 def info(tmp_path_factory: pytest.TempPathFactory) -> Iterator[dict[str, Any]]:
     folder = tmp_path_factory.mktemp("store")
-    with object_store.running(folder, subprocess.Popen, HOST, AUTHORITY) as found:
+    with object_store.running(folder, subprocess.Popen, HOST, CA) as found:
         yield found
 
 
 @pytest.fixture
 def store(info: dict[str, Any], request: pytest.FixtureRequest) -> Store:
-    """Return a part of the store where nothing is yet."""
+    """Return a store with an empty path for this test."""
     return Store("s3", {**info, "path": f"/{request.node.name}/"}, {})
 
 
 @pytest.fixture(autouse=True)
 def _job_folder(tmp_path, monkeypatch):
-    """Any backup that takes long reports its progress there."""
+    """Redirect the progress reports of slow backups to a temporary folder."""
     monkeypatch.setattr(backup_process, "FOLDER", tmp_path)
 
 
-class Agent:
-    """In place of the pod agent: sends some blocks, and fails for a reason, if there is one."""
+class FakeAgent:
+    """A fake pod agent that sends ``blocks``, and then fails if ``reason`` is set."""
 
     def __init__(self, blocks: Iterable[bytes], reason: str = "", keys: int = 5):
         self._blocks, self._reason, self._keys = blocks, reason, keys
@@ -104,8 +104,8 @@ class Agent:
     def note_backup(self, name: str) -> None: ...
 
 
-def request_at(name: str, work: Work, origin: Origin = ABOUT, **more: Any) -> Request:
-    """The store comes as an argument of its own."""
+def request_at(name: str, work: Work, origin: Origin = ORIGIN, **more: Any) -> Request:
+    """Return a request with empty store settings; the job gets its store separately."""
     return Request(work, StoreSettings("s3", {}, {}), origin, began_s=time_of(name), **more)
 
 
@@ -118,12 +118,12 @@ def test_backup_is_listed_with_all_its_details(store: Store):
     assert archive.listed(store) == []
     assert sum(map(len, DATA)) > 4 * PART_BYTES
     for name in (OLDER, NAME):
-        create(store, Agent(DATA), name, ABOUT)
+        create(store, FakeAgent(DATA), name, ORIGIN)
     assert archive.listed(store) == [NAME, OLDER]
     assert b"".join(store.stream(NAME)) == b"".join(DATA)
     assert archive.read_manifests(store, [NAME]) == [
         Manifest(
-            **asdict(ABOUT),
+            **asdict(ORIGIN),
             backup_id=NAME,
             made_by="create-backup",
             bytes=sum(map(len, DATA)),
@@ -134,32 +134,32 @@ def test_backup_is_listed_with_all_its_details(store: Store):
 
 
 def test_backup_that_fails_at_its_end_leaves_no_object(store: Store):
-    agent = Agent(DATA, "the RDB file is corrupt")
+    agent = FakeAgent(DATA, "the RDB file is corrupt")
     with pytest.raises(JobError, match="^the RDB file is corrupt$"):
-        create(store, agent, NAME, ABOUT)
+        create(store, agent, NAME, ORIGIN)
     assert store.names() == []
 
 
-def test_object_without_a_manifest_is_not_listed(store: Store):
+def test_object_without_manifest_is_not_listed(store: Store):
     store.write(NAME, b"a backup whose process was killed")
     assert archive.listed(store) == []
 
 
-@pytest.mark.parametrize("about", [ABOUT, OTHER_UNIT], ids=["same", "other"])
-def test_next_backup_removes_only_the_leftovers_of_a_killed_one(store, monkeypatch, about):
+@pytest.mark.parametrize("about", [ORIGIN, OTHER_UNIT], ids=["same", "other"])
+def test_next_backup_removes_only_leftovers_of_killed_one(store, monkeypatch, about):
     write = store.write
 
-    def dies(name, *more):
+    def die_before_manifest(name, *more):
         if name.endswith(MANIFEST):
             raise SystemExit
         write(name, *more)
 
     with monkeypatch.context() as patch, pytest.raises(SystemExit):
-        patch.setattr(store, "write", dies)
-        create(store, Agent([b"x"]), NAME, ABOUT)
+        patch.setattr(store, "write", die_before_manifest)
+        create(store, FakeAgent([b"x"]), NAME, ORIGIN)
     assert NAME in store.names()
     store.write(OLDER, b"of charmed Valkey, which writes no manifest")
-    create(store, Agent([b"x"]), LATER, about)
+    create(store, FakeAgent([b"x"]), LATER, about)
     assert set(store.names()) == {OLDER, LATER, f"{LATER}.json"}
 
 
@@ -173,51 +173,51 @@ Store("s3", json.loads(sys.argv[1]), {}).write(sys.argv[2], blocks())
 """
 
 
-def test_the_next_backup_aborts_the_upload_of_a_killed_one_and_no_other(info):
-    secure = {"endpoint": f"https://{HOST}:{object_store.TLS_PORT}", "tls-ca-chain": AUTHORITY.pem}
-    where = {**info, **secure, "path": "killed/on the way"}
-    store = Store("s3", where, {"https": "http://127.0.0.1:1", "no": f"localhost, {HOST}"})
+def test_next_backup_aborts_only_upload_of_killed_backup(info):
+    secure = {"endpoint": f"https://{HOST}:{object_store.TLS_PORT}", "tls-ca-chain": CA.pem}
+    settings = {**info, **secure, "path": "killed/on the way"}
+    store = Store("s3", settings, {"https": "http://127.0.0.1:1", "no": f"localhost, {HOST}"})
 
     def uploads() -> list[str]:
         query = {"prefix": "killed", "uploads": ""}
         host = {"host": info["endpoint"].removeprefix("http://")}
-        asked = signature.Request("GET", f"/{info['bucket']}", query, host)
+        request = signature.Request("GET", f"/{info['bucket']}", query, host)
         keys, now = (info["access-key"], info["secret-key"]), datetime.now(timezone.utc)
         opener = build_opener(ProxyHandler({}))
-        opener.addheaders = [*signature.signed_headers(asked, *keys, "us-east-1", now).items()]
-        with opener.open(info["endpoint"] + asked.target) as answer:
+        opener.addheaders = [*signature.signed_headers(request, *keys, "us-east-1", now).items()]
+        with opener.open(info["endpoint"] + request.target) as answer:
             return sorted(re.findall("way/(.*?)</Key>", answer.read().decode()))
 
-    store.write(f"{NAME}.redis-k8s-1{snapshot.UNFINISHED}", json.dumps(asdict(ABOUT)).encode())
+    store.write(f"{NAME}.redis-k8s-1{snapshot.UNFINISHED}", json.dumps(asdict(ORIGIN)).encode())
     for name in (NAME, f"{NAME}.other"):
-        command = [sys.executable, "-c", KILLED, json.dumps(where), name]
+        command = [sys.executable, "-c", KILLED, json.dumps(settings), name]
         subprocess.run(command, cwd=Path(worker.__file__).parents[1], check=True)
     assert uploads() == [NAME, f"{NAME}.other"]
-    create(store, Agent([b"x"]), LATER, ABOUT)
+    create(store, FakeAgent([b"x"]), LATER, ORIGIN)
     assert uploads() == [f"{NAME}.other"]
     assert set(store.names()) == {LATER, f"{LATER}.json"}
 
 
-def test_a_backup_never_replaces_another(store):
-    create(store, Agent([b"first"]), NAME, ABOUT)
+def test_backup_never_replaces_another(store):
+    create(store, FakeAgent([b"first"]), NAME, ORIGIN)
     with pytest.raises(JobError, match="in the same second"):
-        create(store, Agent([b"second"]), NAME, ABOUT)
+        create(store, FakeAgent([b"second"]), NAME, ORIGIN)
     assert store.read(NAME) == b"first"
 
 
-def test_a_unit_that_begins_in_the_same_second_leaves_the_first_one_alone(store):
+def test_concurrent_backup_in_same_second_fails_without_harming_first(store):
     def blocks() -> Iterator[bytes]:
         with pytest.raises(JobError, match="in the same second"):
-            pool.submit(create, store, Agent([b"second"]), NAME, OTHER_UNIT).result()
+            pool.submit(create, store, FakeAgent([b"second"]), NAME, OTHER_UNIT).result()
         yield b"first"
 
     with ThreadPoolExecutor() as pool:
-        create(store, Agent(blocks()), NAME, ABOUT)
+        create(store, FakeAgent(blocks()), NAME, ORIGIN)
     assert (store.read(NAME), set(store.names())) == (b"first", {NAME, f"{NAME}.json"})
 
 
-def scheduled(
-    store: Store, name: str, agent: Any, about=ABOUT, due: str = "", number=1, days=None
+def run_scheduled(
+    store: Store, name: str, agent: Any, about=ORIGIN, due: str = "", number=1, days=None
 ) -> Report:
     retention = Retention(number, days)
     request = request_at(
@@ -229,48 +229,48 @@ def scheduled(
     return reporter.report
 
 
-def test_an_application_that_is_deployed_again_deletes_no_backup_of_the_lost_one(store):
-    scheduled(store, OLDER, Agent([b"x"]))
-    scheduled(store, NAME, Agent([b"x"]), OTHER_APP)
+def test_redeployed_application_keeps_backups_of_previous_deployment(store):
+    run_scheduled(store, OLDER, FakeAgent([b"x"]))
+    run_scheduled(store, NAME, FakeAgent([b"x"]), OTHER_APP)
     assert archive.listed(store) == [NAME, OLDER]
 
 
-def test_empty_backups_do_not_displace_the_last_one_with_data(store):
-    scheduled(store, OLDER, Agent([b"x"]))
+def test_empty_backups_do_not_displace_last_one_with_data(store):
+    run_scheduled(store, OLDER, FakeAgent([b"x"]))
     for name in (NAME, LATER):
-        scheduled(store, name, Agent([b"x"], keys=0))
+        run_scheduled(store, name, FakeAgent([b"x"], keys=0))
     assert archive.listed(store) == [LATER, OLDER]
 
 
-def test_a_backup_that_fails_makes_room_for_the_next(store):
+def test_failed_backup_still_applies_retention(store):
     for name in (OLDER, NAME):
-        scheduled(store, name, Agent([b"x"]), number=2)
+        run_scheduled(store, name, FakeAgent([b"x"]), number=2)
     killed = "2026-07-20T13:00:00Z"
-    store.write(f"{killed}.redis-k8s-0{snapshot.UNFINISHED}", json.dumps(asdict(ABOUT)).encode())
+    store.write(f"{killed}.redis-k8s-0{snapshot.UNFINISHED}", json.dumps(asdict(ORIGIN)).encode())
     store.write(killed, b"x")
     with pytest.raises(JobError, match="full"):
-        scheduled(store, LATER, Agent([b"x"], "full"))
+        run_scheduled(store, LATER, FakeAgent([b"x"], "full"))
     assert set(store.names()) == {NAME, f"{NAME}.json"}
 
 
 @pytest.mark.parametrize("content", [b"", b'{"bytes": 1', b"7", b"{}", b"\xff"], ids=range(5))
-def test_a_damaged_manifest_is_named_and_stops_no_other_backup(store, content):
+def test_damaged_manifest_is_reported_and_stops_no_other_backup(store, content):
     store.write(OLDER, b"x")
     store.write(f"{OLDER}.json", content)
-    scheduled(store, NAME, Agent([b"x"]), due=OLDER)
+    run_scheduled(store, NAME, FakeAgent([b"x"]), due=OLDER)
     assert archive.listed(store) == [NAME, OLDER]
     with pytest.raises(JobError, match=f"^{OLDER}.json is corrupt"):
-        restore(store, Restoring([]), OLDER, LATER)
+        restore(store, RestoringAgent([]), OLDER, LATER)
 
 
-def test_the_backups_of_this_application_are_known_by_their_manifests(store: Store):
+def test_own_backups_are_identified_by_manifest(store: Store):
     def found(since_s: int) -> list[str]:
-        return [each.backup_id for each in archive.own_backups(store, ABOUT, since_s)]
+        return [each.backup_id for each in archive.own_backups(store, ORIGIN, since_s)]
 
     for name in (OLDER, NAME):
-        create(store, Agent([b"x"]), name, ABOUT)
+        create(store, FakeAgent([b"x"]), name, ORIGIN)
     other = OTHER_APP
-    create(store, Agent([b"x"]), "2026-07-21T12:30:00Z", other)
+    create(store, FakeAgent([b"x"]), "2026-07-21T12:30:00Z", other)
     for by_hand in ("dump.rdb", "dump.rdb.json"):
         store.write(by_hand, b"put there by hand")
     assert found(0) == [NAME, OLDER]
@@ -281,26 +281,26 @@ def test_the_backups_of_this_application_are_known_by_their_manifests(store: Sto
 def test_backups_past_their_retention_are_deleted(store: Store):
     by_hand, *names, skipped, last = (f"2026-07-{day:02}T02:03:04Z" for day in range(1, 10))
     store.write("dump.rdb", b"put there by hand")
-    create(store, Agent([b"x"]), by_hand, ABOUT)
+    create(store, FakeAgent([b"x"]), by_hand, ORIGIN)
     for name in names:
-        assert scheduled(store, name, Agent([b"x"]), number=3).stored == name
-    # One is there since it was due, so nothing is made.
-    found = scheduled(store, skipped, Agent([b"other"]), due=names[-1])
+        assert run_scheduled(store, name, FakeAgent([b"x"]), number=3).stored == name
+    # A backup has been made since the due time, so the run is skipped.
+    found = run_scheduled(store, skipped, FakeAgent([b"other"]), due=names[-1])
     assert (found.stored, found.stored_bytes) == (names[-1], 1)
     assert archive.listed(store) == [*names[:-4:-1], by_hand]
-    scheduled(store, last, Agent([b"x"]), number=None, days=1)
+    run_scheduled(store, last, FakeAgent([b"x"]), number=None, days=1)
     assert set(store.names()) == {
         "dump.rdb",
         *(f"{n}{e}" for n in (by_hand, last) for e in ("", ".json")),
     }
 
 
-def test_store_with_a_private_ca_is_trusted_through_that_ca(info: dict[str, Any]):
+def test_store_with_private_ca_is_trusted_through_that_ca(info: dict[str, Any]):
     address = f"https://{HOST}:{object_store.TLS_PORT}"
     secure = {**info, "endpoint": address, "path": "secure"}
-    chain = [AUTHORITY.pem]
-    coded = [base64.b64encode(AUTHORITY.pem.encode()).decode()]
-    for given in (json.dumps(chain), json.dumps(coded), AUTHORITY.pem):
+    chain = [CA.pem]
+    coded = [base64.b64encode(CA.pem.encode()).decode()]
+    for given in (json.dumps(chain), json.dumps(coded), CA.pem):
         store = Store("s3", {**secure, "tls-ca-chain": given}, {})
         store.write(NAME, b"content")
         assert store.read(NAME) == b"content"
@@ -309,36 +309,36 @@ def test_store_with_a_private_ca_is_trusted_through_that_ca(info: dict[str, Any]
 
 
 def test_proxy_is_used_except_for_no_proxy_hosts(info: dict[str, Any], store: Store):
-    nobody = {"http": "http://127.0.0.1:1"}
+    dead_proxy = {"http": "http://127.0.0.1:1"}
     store.write(NAME, b"content")
-    where = {**info, "path": store.path}
+    settings = {**info, "path": store.path}
     with pytest.raises(StoreError):
-        Store("s3", where, nobody, retry_s=0).read(NAME)
-    assert Store("s3", where, {**nobody, "no": HOST}).read(NAME) == b"content"
+        Store("s3", settings, dead_proxy, retry_s=0).read(NAME)
+    assert Store("s3", settings, {**dead_proxy, "no": HOST}).read(NAME) == b"content"
 
 
-def test_backups_are_listed_by_a_separate_process(info: dict[str, Any], store: Store):
-    create(store, Agent([b"x"]), NAME, ABOUT)
-    where = {**info, "path": store.path}
-    (manifest,) = ask_for_list(where)
+def test_backups_are_listed_by_separate_process(info: dict[str, Any], store: Store):
+    create(store, FakeAgent([b"x"]), NAME, ORIGIN)
+    settings = {**info, "path": store.path}
+    (manifest,) = list_in_subprocess(settings)
     assert (manifest.backup_id, manifest.application, manifest.keys) == (NAME, "redis-k8s", 5)
     with pytest.raises(JobError, match="SignatureDoesNotMatch"):
-        ask_for_list({**where, "secret-key": "another"})
+        list_in_subprocess({**settings, "secret-key": "another"})
 
 
-def test_a_list_names_a_closed_port_before_the_action_gives_up(info: dict[str, Any]):
+def test_listing_reports_closed_port_before_action_times_out(info: dict[str, Any]):
     with socket.socket() as closed, pytest.raises(JobError, match="Connection refused$"):
         closed.bind((HOST, 0))
-        ask_for_list({**info, "endpoint": f"http://{HOST}:{closed.getsockname()[1]}"})
+        list_in_subprocess({**info, "endpoint": f"http://{HOST}:{closed.getsockname()[1]}"})
 
 
-def ask_for_list(info: dict[str, Any]) -> list[Manifest]:
-    request = Request(Work.LIST, StoreSettings("s3", info, {}), ABOUT)
+def list_in_subprocess(info: dict[str, Any]) -> list[Manifest]:
+    request = Request(Work.LIST, StoreSettings("s3", info, {}), ORIGIN)
     printed, _ = backup_process.JOB.ask(request.encode(), 60)
     return [Manifest.decode(each) for each in json.loads(printed.splitlines()[0])]
 
 
-def test_a_backup_that_is_cancelled_ends_and_nothing_stays(store: Store):
+def test_cancelled_backup_leaves_no_objects(store: Store):
     def blocks() -> Iterator[bytes]:
         yield from DATA
         os.kill(os.getpid(), signal.SIGTERM)
@@ -349,14 +349,14 @@ def test_a_backup_that_is_cancelled_ends_and_nothing_stays(store: Store):
     before = signal.signal(signal.SIGTERM, worker.cancel)
     try:
         with pytest.raises(CancelledError, match="^it was cancelled$"):
-            create(store, Agent(blocks()), NAME, ABOUT)
+            create(store, FakeAgent(blocks()), NAME, ORIGIN)
     finally:
         signal.signal(signal.SIGTERM, before)
     assert store.names() == []
 
 
-class Restoring(Agent):
-    """Notes what it is to restore."""
+class RestoringAgent(FakeAgent):
+    """A fake pod agent that records the data it is given to restore."""
 
     def check_restorable(self, *_: object) -> None: ...
 
@@ -379,37 +379,39 @@ def restore(store: Store, agent: Any, name: str, saved_as: str, saves: bool = Tr
     return reporter.report
 
 
-def test_the_backup_of_another_application_is_restored_with_a_warning(store):
-    create(store, Agent([b"x"]), OLDER, Origin("shop", "test", "shop/0", deployment="test/4"))
-    create(store, Agent([b"x"]), NAME, OTHER_UNIT)
+def test_backup_of_another_application_is_restored_with_warning(store):
+    create(store, FakeAgent([b"x"]), OLDER, Origin("shop", "test", "shop/0", deployment="test/4"))
+    create(store, FakeAgent([b"x"]), NAME, OTHER_UNIT)
     store.write("dump.rdb", b"put there by hand")
     names = (OLDER, NAME, "dump.rdb")
-    warnings = [restore(store, Restoring([]), name, LATER, saves=False).warning for name in names]
+    warnings = [
+        restore(store, RestoringAgent([]), name, LATER, saves=False).warning for name in names
+    ]
     assert warnings == ["the backup is from another application: shop in model test", "", ""]
 
 
-def test_a_missing_backup_and_a_missing_bucket_are_told_apart(info, store):
+def test_missing_backup_is_distinguished_from_missing_bucket(info, store):
     with pytest.raises(JobError, match="no such backup"):
-        restore(store, Restoring([b"x"]), OLDER, NAME)
+        restore(store, RestoringAgent([b"x"]), OLDER, NAME)
     assert store.names() == []
     with pytest.raises(StoreError, match="NoSuchBucket"):
-        restore(Store("s3", {**info, "bucket": "missing"}, {}), Restoring([]), OLDER, NAME)
+        restore(Store("s3", {**info, "bucket": "missing"}, {}), RestoringAgent([]), OLDER, NAME)
 
 
 def test_read_only_credentials_restore_if_no_data_need_saving(info, store):
     store.write(OLDER, b"content")
     reading = Store("s3", {**info, **object_store.READ_KEYS, "path": store.path}, {})
-    agent = Restoring([b"what is there"])
+    agent = RestoringAgent([b"what is there"])
     with pytest.raises(StoreError, match="AccessDenied"):
         restore(reading, agent, OLDER, NAME)
     restore(reading, agent, OLDER, NAME, saves=False)
     assert agent.restored == (7, "", b"content")
 
 
-def test_restore_saves_the_current_data_and_streams_the_backup_to_the_agent(store: Store):
-    create(store, Agent(DATA), OLDER, ABOUT)
+def test_restore_saves_current_data_and_streams_backup_to_agent(store: Store):
+    create(store, FakeAgent(DATA), OLDER, ORIGIN)
     store.write("dump.rdb", b"put there by hand")
-    agent = Restoring([b"what is there"])
+    agent = RestoringAgent([b"what is there"])
     whole = b"".join(DATA)
     restore(store, agent, OLDER, NAME)
     assert agent.restored == (len(whole), hashlib.sha256(whole).hexdigest(), whole)
@@ -419,8 +421,8 @@ def test_restore_saves_the_current_data_and_streams_the_backup_to_the_agent(stor
     assert archive.listed(store) == [LATER, NAME, OLDER]
 
 
-class Unreliable(BaseHTTPRequestHandler):
-    """Passes requests on to the store, but for each tenth; also as a proxy."""
+class FlakyProxy(BaseHTTPRequestHandler):
+    """A forward or reverse proxy for the store that fails every tenth request."""
 
     protocol_version = "HTTP/1.1"
     store = ""
@@ -433,7 +435,7 @@ class Unreliable(BaseHTTPRequestHandler):
             self._answer(503, b"", [("Content-Length", "0")])
             return
         passed = HTTPConnection(self.store)
-        # With the host that was signed.
+        # Keep the Host header, which is part of the signature.
         passed.request(
             self.command, re.sub("^http://[^/]*", "", self.path), body, dict(self.headers)
         )
@@ -459,32 +461,32 @@ class Unreliable(BaseHTTPRequestHandler):
 def test_backup_completes_although_every_tenth_request_fails(
     info: dict[str, Any], store: Store, monkeypatch: pytest.MonkeyPatch
 ):
-    monkeypatch.setattr(Unreliable, "store", info["endpoint"].partition("//")[2])
-    with ThreadingHTTPServer((HOST, 0), Unreliable) as server:
+    monkeypatch.setattr(FlakyProxy, "store", info["endpoint"].partition("//")[2])
+    with ThreadingHTTPServer((HOST, 0), FlakyProxy) as server:
         threading.Thread(target=server.serve_forever, daemon=True).start()
         address = f"http://{HOST}:{server.server_port}"
-        through = Store("s3", {**info, "path": store.path, "endpoint": address}, {})
-        create(through, Agent(DATA), NAME, ABOUT)
-        assert next(Unreliable.count) > 15
-        assert b"".join(through.stream(NAME)) == b"".join(DATA)
-        assert next(Unreliable.count) > 35
+        proxied = Store("s3", {**info, "path": store.path, "endpoint": address}, {})
+        create(proxied, FakeAgent(DATA), NAME, ORIGIN)
+        assert next(FlakyProxy.count) > 15
+        assert b"".join(proxied.stream(NAME)) == b"".join(DATA)
+        assert next(FlakyProxy.count) > 35
         server.shutdown()
     assert archive.listed(store) == [NAME]
 
 
-def test_proxy_reaches_a_store_whose_name_does_not_resolve_locally(info, store, monkeypatch):
-    monkeypatch.setattr(Unreliable, "store", info["endpoint"].partition("//")[2])
-    where = {**info, "path": store.path, "endpoint": "http://store.invalid"}
-    with ThreadingHTTPServer((HOST, 0), Unreliable) as server:
+def test_proxy_reaches_store_whose_name_does_not_resolve_locally(info, store, monkeypatch):
+    monkeypatch.setattr(FlakyProxy, "store", info["endpoint"].partition("//")[2])
+    settings = {**info, "path": store.path, "endpoint": "http://store.invalid"}
+    with ThreadingHTTPServer((HOST, 0), FlakyProxy) as server:
         threading.Thread(target=server.serve_forever, daemon=True).start()
-        through = Store("s3", where, {"http": f"http://{HOST}:{server.server_port}"})
-        create(through, Agent([b"x"]), NAME, ABOUT)
+        proxied = Store("s3", settings, {"http": f"http://{HOST}:{server.server_port}"})
+        create(proxied, FakeAgent([b"x"]), NAME, ORIGIN)
         server.shutdown()
     assert archive.listed(store) == [NAME]
 
 
-class Slow(Unreliable):
-    """Takes a tenth of a second for each manifest: a thousand in turn outlast the action."""
+class SlowProxy(FlakyProxy):
+    """Delays each GET by 0.1 s, so that reading 1000 manifests serially would time out."""
 
     count = itertools.repeat(1)
 
@@ -493,27 +495,27 @@ class Slow(Unreliable):
         super().do_GET()
 
 
-class Crowded(ThreadingHTTPServer):
+class LargeBacklogServer(ThreadingHTTPServer):
     request_queue_size = 128
 
 
 @pytest.mark.long
-def test_a_slow_store_lists_a_thousand_backups_with_their_details(info, store, monkeypatch):
+def test_slow_store_lists_thousand_backups_with_their_details(info, store, monkeypatch):
     names = [name_at(time_of(NAME) - hour * 3600) for hour in range(1000)]
     files = [name + ending for name in names for ending in ("", ".json")]
     with ThreadPoolExecutor(8) as pool:
         list(pool.map(lambda file: store.write(file, b'{"keys": 3}'), files))
-    monkeypatch.setattr(Slow, "store", info["endpoint"].partition("//")[2])
-    with Crowded((HOST, 0), Slow) as server:
+    monkeypatch.setattr(SlowProxy, "store", info["endpoint"].partition("//")[2])
+    with LargeBacklogServer((HOST, 0), SlowProxy) as server:
         threading.Thread(target=server.serve_forever, daemon=True).start()
         address = f"http://{HOST}:{server.server_port}"
-        found = ask_for_list({**info, "path": store.path, "endpoint": address})
+        found = list_in_subprocess({**info, "path": store.path, "endpoint": address})
         server.shutdown()
     assert [(each.backup_id, each.keys) for each in found] == [(name, 3) for name in names]
 
 
-class Full(Unreliable):
-    """Has room for one part of a file; or is gone after that."""
+class FullStoreProxy(FlakyProxy):
+    """Accepts the first part of an upload, then reports a full quota or drops the connection."""
 
     vanishes = False
 
@@ -532,16 +534,16 @@ class Full(Unreliable):
     [(False, "QuotaExceeded$"), pytest.param(True, ".", marks=pytest.mark.long)],
     ids=["full", "gone"],
 )
-def test_a_store_that_fails_in_the_middle_is_named(info, store, monkeypatch, vanishes, reason):
-    monkeypatch.setattr(Full, "store", info["endpoint"].partition("//")[2])
-    monkeypatch.setattr(Full, "vanishes", vanishes)
-    with ThreadingHTTPServer((HOST, 0), Full) as server:
+def test_store_failure_during_upload_is_reported(info, store, monkeypatch, vanishes, reason):
+    monkeypatch.setattr(FullStoreProxy, "store", info["endpoint"].partition("//")[2])
+    monkeypatch.setattr(FullStoreProxy, "vanishes", vanishes)
+    with ThreadingHTTPServer((HOST, 0), FullStoreProxy) as server:
         threading.Thread(target=server.serve_forever, daemon=True).start()
         address = f"http://{HOST}:{server.server_port}"
-        through = Store("s3", {**info, "path": store.path, "endpoint": address}, {}, 1)
+        proxied = Store("s3", {**info, "path": store.path, "endpoint": address}, {}, 1)
         with pytest.raises(StoreError, match=f"^{address}: {reason}"):
-            create(through, Agent(DATA), NAME, ABOUT)
+            create(proxied, FakeAgent(DATA), NAME, ORIGIN)
         server.shutdown()
     assert archive.listed(store) == []
-    create(store, Agent([b"x"]), LATER, ABOUT)
+    create(store, FakeAgent([b"x"]), LATER, ORIGIN)
     assert set(store.names()) == {LATER, f"{LATER}.json"}

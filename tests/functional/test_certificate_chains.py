@@ -22,14 +22,14 @@ from tests.functional.helpers import ca_files
 from tests.functional.helpers.ca_files import EXPIRED, OTHER, ROOT
 from trials.authority import Authority
 
-BELOW = Authority("below", ROOT)
-LAST = Authority("last", BELOW)
-OUTSIDER = Authority("stranger")
-BY_ROOT, BY_LAST = ROOT.issue("redis"), LAST.issue("redis")
+INTERMEDIATE = Authority("below", ROOT)
+ISSUER = Authority("last", INTERMEDIATE)
+UNRELATED = Authority("stranger")
+BY_ROOT, BY_ISSUER = ROOT.issue("redis"), ISSUER.issue("redis")
 
 
 def is_trusted(cert: str, ca: str, folder: Path, purpose: str = "sslserver") -> bool:
-    """Ask OpenSSL, which is shown what comes with a certificate as a client is."""
+    """Return whether OpenSSL verifies ``cert``, using its bundled chain as intermediates."""
     (folder / "cert.pem").write_text(cert)
     (folder / "ca.pem").write_text(ca)
     files = ["-CAfile", "ca.pem", "-untrusted", "cert.pem", "cert.pem"]
@@ -41,17 +41,22 @@ def is_trusted(cert: str, ca: str, folder: Path, purpose: str = "sslserver") -> 
     ("cert", "key", "ca", "problem"),
     [
         (BY_ROOT.cert, BY_ROOT.key, ROOT.pem, None),
-        (BY_ROOT.cert, BY_ROOT.key, OUTSIDER.pem + ROOT.pem, None),
-        (BY_ROOT.cert, BY_ROOT.key, OUTSIDER.pem, "is not signed by"),
-        (BY_LAST.cert, BY_LAST.key, LAST.pem, "add the certificate of CN=below"),
-        (BY_LAST.cert, BY_LAST.key, BELOW.pem + LAST.pem, "add the certificate of CN=root"),
-        (BY_LAST.cert, BY_LAST.key, ROOT.pem + BELOW.pem + LAST.pem, None),
-        (BY_LAST.cert + LAST.pem + BELOW.pem, BY_LAST.key, ROOT.pem, None),
-        (BY_LAST.cert + LAST.pem, BY_LAST.key, ROOT.pem, "is not signed by"),
+        (BY_ROOT.cert, BY_ROOT.key, UNRELATED.pem + ROOT.pem, None),
+        (BY_ROOT.cert, BY_ROOT.key, UNRELATED.pem, "is not signed by"),
+        (BY_ISSUER.cert, BY_ISSUER.key, ISSUER.pem, "add the certificate of CN=below"),
         (
-            BY_LAST.cert + LAST.pem + BELOW.pem + ROOT.pem,
-            BY_LAST.key,
-            LAST.pem,
+            BY_ISSUER.cert,
+            BY_ISSUER.key,
+            INTERMEDIATE.pem + ISSUER.pem,
+            "add the certificate of CN=root",
+        ),
+        (BY_ISSUER.cert, BY_ISSUER.key, ROOT.pem + INTERMEDIATE.pem + ISSUER.pem, None),
+        (BY_ISSUER.cert + ISSUER.pem + INTERMEDIATE.pem, BY_ISSUER.key, ROOT.pem, None),
+        (BY_ISSUER.cert + ISSUER.pem, BY_ISSUER.key, ROOT.pem, "is not signed by"),
+        (
+            BY_ISSUER.cert + ISSUER.pem + INTERMEDIATE.pem + ROOT.pem,
+            BY_ISSUER.key,
+            ISSUER.pem,
             "add the certificate of CN=root",
         ),
     ],
@@ -67,7 +72,7 @@ def is_trusted(cert: str, ca: str, folder: Path, purpose: str = "sslserver") -> 
         "the root in the certificate alone",
     ],
 )
-def test_chain_that_the_charm_accepts_is_trusted_by_openssl(
+def test_chain_that_charm_accepts_is_trusted_by_openssl(
     cert: str, key: str, ca: str, problem: str | None, tmp_path: Path
 ):
     assert is_trusted(cert, ca, tmp_path) == (problem is None)
@@ -79,7 +84,7 @@ def test_chain_that_the_charm_accepts_is_trusted_by_openssl(
 
 
 def from_file(ca: str) -> str:
-    """Return what the units trust with this ``ca-cert-file``."""
+    """Return the CAs that the units trust when ``ca`` is attached as ``ca-cert-file``."""
     files = dict(zip(FILES, (BY_ROOT.cert, BY_ROOT.key, ca), strict=True))
     model = mock.Mock()
     model.resources.fetch = lambda name: mock.Mock(read_bytes=files[name].encode)
@@ -109,7 +114,7 @@ def test_system_bundle_admits_no_clients_of_other_cas(name: str):
 
 
 @pytest.mark.parametrize("setting", ["-addreject clientAuth", "-addtrust serverAuth"])
-def test_ca_that_the_file_distrusts_admits_no_client(setting: str, tmp_path: Path):
+def test_ca_that_file_distrusts_admits_no_client(setting: str, tmp_path: Path):
     ca = ca_files.converted(ROOT.pem, *setting.split()) + OTHER.pem
     assert not is_trusted(BY_ROOT.cert, ca, tmp_path, "sslclient")
     assert client_authorities({"tls-ca": ca}) == OTHER.pem
@@ -123,16 +128,14 @@ def test_ca_that_the_file_distrusts_admits_no_client(setting: str, tmp_path: Pat
         ("-addtrust clientAuth", True),
     ],
 )
-def test_trust_settings_in_the_ca_file_apply_to_clients(
-    setting: str, admits: bool, tmp_path: Path
-):
+def test_trust_settings_in_ca_file_apply_to_clients(setting: str, admits: bool, tmp_path: Path):
     ca = ROOT.pem + ca_files.converted(OTHER.pem, *setting.split())
     client = OTHER.issue("client").cert
     assert is_trusted(client, ca, tmp_path, "sslclient") is admits
     assert is_trusted(client, from_file(ca), tmp_path, "sslclient") is admits
 
 
-def test_root_that_is_trusted_only_for_servers_still_verifies_the_units():
+def test_root_that_is_trusted_only_for_servers_still_verifies_units():
     assert from_file(ca_files.converted(ROOT.pem, "-addtrust", "serverAuth")) == ROOT.pem
 
 
@@ -140,13 +143,17 @@ def test_root_that_is_trusted_only_for_servers_still_verifies_the_units():
     ("issuer", "ca", "problem"),
     [
         (EXPIRED, ROOT.pem + EXPIRED.pem, "ca-cert-file expired on .*: CN=expired"),
-        (BELOW, ROOT.pem + ROOT.sign_authority(BELOW, -0.5), "expired on .*: CN=below"),
+        (
+            INTERMEDIATE,
+            ROOT.pem + ROOT.sign_authority(INTERMEDIATE, -0.5),
+            "expired on .*: CN=below",
+        ),
         (ROOT, OTHER.pem, "add the certificate of CN=root"),
         (ROOT, ROOT.pem + OTHER.pem[:93] + OTHER.pem[158:], "certificate number 2 is damaged"),
     ],
     ids=["expired root", "expired intermediate", "another root", "a line is missing"],
 )
-def test_refusal_names_the_certificate(issuer: Authority, ca: str, problem: str, tmp_path: Path):
+def test_refusal_names_certificate(issuer: Authority, ca: str, problem: str, tmp_path: Path):
     issued = issuer.issue("redis")
     assert not is_trusted(issued.cert, ca, tmp_path)
     with pytest.raises(MaterialError, match=problem):

@@ -1,7 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""What a user with chosen rights may do on the real server of each image."""
+"""Custom ACL rules, on the real server of each image."""
 
 from __future__ import annotations
 
@@ -21,7 +21,7 @@ from workload import node_users
 from workload.redis_node import RedisNode, ask, connect
 
 USER, PASSWORD = "chosen", "a-long-password"
-OF_THE_CHARM = (
+RESERVED_COMMANDS = (
     *client_commands.REDIS_DENIED,
     *("ACL SETUSER operator off", "ACL LIST", "CONFIG GET masterauth", "CONFIG SET port 1"),
     *("REPLICAOF NO ONE", "PSYNC ? -1", "MODULE LIST", "FUNCTION FLUSH", "MONITOR"),
@@ -41,8 +41,8 @@ def credentials_with(rules: str) -> acl.Credentials:
     return replace(CREDENTIALS, operator_users=(user,))
 
 
-def give(server: redis.Redis, rules: str) -> Callable[[str], bool]:
-    """Create the user; return whether it may run a command."""
+def create_user(server: redis.Redis, rules: str) -> Callable[[str], bool]:
+    """Create the user, and return a predicate for whether it may run a command."""
     node_users.set_users(HOST, c.REDIS, credentials_with(rules).acl(c.REDIS)[-1:], ACCESS)
     return lambda command: ask(server, "ACL DRYRUN", USER, *command.split()) == "OK"
 
@@ -55,10 +55,10 @@ def give(server: redis.Redis, rules: str) -> Callable[[str], bool]:
         "+get (allkeys allchannels allcommands)",
     ],
 )
-def test_no_rule_reaches_what_is_the_charms(server: redis.Redis, rules: str):
-    may = give(server, rules)
-    assert may("SET a b")
-    assert [command for command in OF_THE_CHARM if may(command)] == []
+def test_custom_rules_never_grant_reserved_commands(server: redis.Redis, rules: str):
+    is_allowed = create_user(server, rules)
+    assert is_allowed("SET a b")
+    assert [command for command in RESERVED_COMMANDS if is_allowed(command)] == []
 
 
 @pytest.mark.parametrize(
@@ -80,29 +80,31 @@ def test_no_rule_reaches_what_is_the_charms(server: redis.Redis, rules: str):
         ("~* +get +json.get (~a +set -@json)", "GET a", "SET b c"),
     ],
 )
-def test_a_user_may_do_what_was_chosen(server: redis.Redis, rules: str, allowed: str, denied: str):
-    may = give(server, rules)
-    assert [command for command in allowed.split(", ") if not may(command)] == []
-    assert [command for command in denied.split(", ") if may(command)] == []
+def test_custom_rules_allow_and_deny_expected_commands(
+    server: redis.Redis, rules: str, allowed: str, denied: str
+):
+    is_allowed = create_user(server, rules)
+    assert [command for command in allowed.split(", ") if not is_allowed(command)] == []
+    assert [command for command in denied.split(", ") if is_allowed(command)] == []
     with connect(HOST, c.REDIS_PORT, Access("redis-k8s", PASSWORD, USER)) as client:
         assert client.ping()
 
 
-def test_a_user_with_all_channels_gets_keyspace_notifications_by_pattern(server: redis.Redis):
-    give(server, "~* &* +@all")
+def test_user_with_all_channels_gets_keyspace_notifications_by_pattern(server: redis.Redis):
+    create_user(server, "~* &* +@all")
     ask(server, "CONFIG SET", "notify-keyspace-events", "E$")
     with connect(HOST, c.REDIS_PORT, Access("redis-k8s", PASSWORD, USER)) as client:
         with client.pubsub() as listener:
             listener.psubscribe("__keyevent@0__:*")
             assert listener.get_message(timeout=PATIENCE_S)
-            # The charm sets the user again, as for another password.
-            give(server, "~* &* +@all")
+            # The subscription must survive reapplying the user, as in a password change.
+            create_user(server, "~* &* +@all")
             client.set("watched", "x")
             message = listener.get_message(timeout=PATIENCE_S)
     assert message and (message["channel"], message["data"]) == ("__keyevent@0__:set", "watched")
 
 
-def test_a_request_with_a_prefix_cannot_listen_to_other_channels(server: redis.Redis):
+def test_user_with_prefix_cannot_subscribe_to_other_channels(server: redis.Redis):
     user = rights.of_request(USER, "a:*", rights.parse("allchannels +@all", "a:"), version=1)
     ask(server, "ACL SETUSER", USER, "reset", *user.rights[c.REDIS].split())
     assert ask(server, "ACL DRYRUN", USER, "PSUBSCRIBE", "a:*") == "OK"
@@ -112,13 +114,13 @@ def test_a_request_with_a_prefix_cannot_listen_to_other_channels(server: redis.R
     assert ask(server, "ACL DRYRUN", USER, "PSUBSCRIBE", "__s*") != "OK"
 
 
-def test_a_follower_may_replicate_and_ask_for_the_writes_and_no_more(server: redis.Redis):
+def test_standby_user_may_only_replicate_and_request_fencing(server: redis.Redis):
     credentials = replace(CREDENTIALS, follower_password=PASSWORD)
     rule = credentials.acl_file()[-1]
     assert rule == credentials.acl(c.REDIS)[-1]
     node_users.set_users(HOST, c.REDIS, [rule], ACCESS)
     needed = ["PSYNC ? -1", "REPLCONF ACK 1", "PING", "INFO", f"SUBSCRIBE {c.YIELD_CHANNEL}"]
-    others = ["GET a", "SET a b", "SUBSCRIBE news", "CLIENT PAUSE 1", *OF_THE_CHARM]
+    others = ["GET a", "SET a b", "SUBSCRIBE news", "CLIENT PAUSE 1", *RESERVED_COMMANDS]
     allowed = {
         command
         for command in (*needed, *others)
@@ -127,20 +129,20 @@ def test_a_follower_may_replicate_and_ask_for_the_writes_and_no_more(server: red
     assert allowed == set(needed)
 
 
-def test_the_server_says_which_commands_it_knows(server: redis.Redis):
+def test_known_commands_match_server_version(server: redis.Redis):
     known = node_users.known_commands(HOST, ACCESS).known
     assert commands.EVERYWHERE - known == set()
     assert "+gett" in rights.unknown_to(known, "+get (+gett)")
     is_new = not RedisNode(HOST, ACCESS).view().version.startswith("7.0")
     assert ("waitaof" in known) == is_new
     if is_new:
-        assert give(server, "-@connection +waitaof")("WAITAOF 0 0 0")
+        assert create_user(server, "-@connection +waitaof")("WAITAOF 0 0 0")
 
 
 @pytest.mark.parametrize(
     ("rules", "may_get"), [("~* +get +json.get (+@json)", True), ("~* +@all -json.del", False)]
 )
-def test_a_server_without_a_module_takes_the_rules_of_the_file(
+def test_acl_file_rules_load_on_server_without_module(
     server: redis.Redis, rules: str, may_get: bool
 ):
     rule = credentials_with(rules).acl_file()[-1]

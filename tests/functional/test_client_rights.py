@@ -1,7 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""What a client may do on a real Redis and a real Sentinel, and what it can not disturb."""
+"""The ACL of relation users, on real Redis and Sentinel."""
 
 from __future__ import annotations
 
@@ -34,7 +34,7 @@ USER, PASSWORD = "relation-1", "client-pw"
 
 @pytest.fixture
 def user(real_cluster: RealCluster) -> Iterator[str]:
-    """A user as a relation brings it, on every node."""
+    """Create a relation user on every node."""
     clients = [n.client(port) for n in real_cluster.nodes.values() for port in (6379, 26379)]
     for client in clients:
         kind = c.REDIS if client.get_connection_kwargs()["port"] == 6379 else c.SENTINEL
@@ -57,8 +57,8 @@ def login(host: str, port: int = c.REDIS_PORT) -> redis.Redis:
     )
 
 
-def lets_in(host: str) -> bool:
-    """Whether a Redis answers somebody without a password."""
+def allows_anonymous(host: str) -> bool:
+    """Return whether Redis accepts commands without a password."""
     with redis.Redis(host, socket_timeout=PATIENCE_S, retry=ONCE) as node:
         try:
             return bool(node.execute_command("ROLE"))
@@ -78,7 +78,7 @@ def test_client_may_run_every_harmless_redis_command(real_cluster: RealCluster, 
         assert dry_run(node, command) != "OK", command
 
 
-def test_client_may_ask_sentinel_for_the_topology(real_cluster: RealCluster, user: str):
+def test_client_may_ask_sentinel_for_topology(real_cluster: RealCluster, user: str):
     node = real_cluster.nodes[real_cluster.primary].client(c.SENTINEL_PORT)
     for command in commands.SENTINEL_ALLOWED:
         assert dry_run(node, command) == "OK", command
@@ -87,13 +87,13 @@ def test_client_may_ask_sentinel_for_the_topology(real_cluster: RealCluster, use
     client = login(real_cluster.primary, c.SENTINEL_PORT)
     named: Any = client.execute_command("SENTINEL GET-MASTER-ADDR-BY-NAME", APP)
     assert named[0] == real_cluster.primary
-    # Nothing of this has a password in it.
-    told = str(client.execute_command("SENTINEL MASTERS"))
-    told += str(client.execute_command("SENTINEL REPLICAS", APP))
-    assert not any(CREDENTIALS[name] in told for name in CREDENTIALS.passwords)
+    # The replies must contain no password.
+    replies = str(client.execute_command("SENTINEL MASTERS"))
+    replies += str(client.execute_command("SENTINEL REPLICAS", APP))
+    assert not any(CREDENTIALS[name] in replies for name in CREDENTIALS.passwords)
 
 
-def test_script_has_no_more_rights_than_its_caller(real_cluster: RealCluster, user: str):
+def test_script_has_no_more_permissions_than_its_caller(real_cluster: RealCluster, user: str):
     client = login(real_cluster.primary)
     assert client.eval("return redis.call('set', KEYS[1], 'x')", 1, "key") == "OK"
     for inner in (
@@ -115,8 +115,8 @@ def test_commands_of_existing_clients_work(real_cluster: RealCluster, user: str)
     listener = client.pubsub()
     listener.psubscribe("news.*")
     listener.subscribe("plain")
-    heard: list[Any] = [listener.get_message(timeout=PATIENCE_S) for _ in range(2)]
-    assert {each["type"] for each in heard} == {"psubscribe", "subscribe"}
+    confirmations: list[Any] = [listener.get_message(timeout=PATIENCE_S) for _ in range(2)]
+    assert {each["type"] for each in confirmations} == {"psubscribe", "subscribe"}
     assert client.publish("news.today", "x") == 1
     message: Any = listener.get_message(timeout=PATIENCE_S)
     assert message["data"] == "x"
@@ -131,7 +131,7 @@ def test_commands_of_existing_clients_work(real_cluster: RealCluster, user: str)
 def test_caches_and_job_queues_work(real_cluster: RealCluster, user: str):
     client = login(real_cluster.primary)
     client.client_setname("worker")
-    # A worker of rq looks for its own address so.
+    # An rq worker finds its own address with CLIENT LIST.
     assert "worker" in [each["name"] for each in client.client_list()]
     client.execute_command("SELECT", 5)
     client.mset({"cache:a": 1, "cache:b": 2})
@@ -141,11 +141,11 @@ def test_caches_and_job_queues_work(real_cluster: RealCluster, user: str):
     assert client.flushdb() and not client.keys("*")
 
 
-def test_a_client_cannot_block_a_handover(real_cluster: RealCluster, user: str):
+def test_client_cannot_block_handover(real_cluster: RealCluster, user: str):
     primary = real_cluster.primary
     client = login(primary)
     hidden = client.pubsub()
-    # The one way in which a client hears that channel.
+    # A pattern is the only way for a client to subscribe to the handover channel.
     hidden.psubscribe("*")
     hidden.psubscribe(c.HANDOVER_CHANNEL)
     with pytest.raises(NoPermissionError):
@@ -156,7 +156,7 @@ def test_a_client_cannot_block_a_handover(real_cluster: RealCluster, user: str):
     hidden.close()
 
 
-def test_client_with_access_to_all_channels_cannot_block_a_handover(
+def test_client_with_access_to_all_channels_cannot_block_handover(
     real_cluster: RealCluster, user: str
 ):
     primary = real_cluster.primary
@@ -169,7 +169,7 @@ def test_client_with_access_to_all_channels_cannot_block_a_handover(
         listener.get_message(timeout=PATIENCE_S)
     assert real_cluster.nodes[primary].client().pubsub_numsub(c.HANDOVER_CHANNEL)[0][1] == 3
     assert real_cluster.redis(primary).view().handover_claims == 0
-    # The pod agent counts in the same way.
+    # The pod agent must ignore these subscribers too.
     node = real_cluster.nodes[primary]
     with claim(node):
         assert real_cluster.redis(primary).view().handover_claims == 1
@@ -192,16 +192,16 @@ def test_removed_user_is_disconnected_from_every_node(real_cluster: RealCluster,
                 connection.read_response()
             with pytest.raises(redis.AuthenticationError):
                 login(host, port).ping()
-    patiently(real_cluster.is_at_rest, "it is at rest")
+    patiently(real_cluster.is_at_rest, "the cluster is settled")
 
 
-def as_anybody(host: str, password: str | None = None) -> redis.Redis:
+def default_client(host: str, password: str | None = None) -> redis.Redis:
     return redis.Redis(
         host, c.REDIS_PORT, password=password, socket_timeout=PATIENCE_S, retry=ONCE
     )
 
 
-def test_default_user_opens_with_limited_rights_and_closing_it_disconnects_its_clients(
+def test_anonymous_access_is_restricted_and_disabling_it_disconnects_clients(
     real_cluster: RealCluster,
 ):
     host = real_cluster.primary
@@ -209,17 +209,17 @@ def test_default_user_opens_with_limited_rights_and_closing_it_disconnects_its_c
         CREDENTIALS, {}, (), AnonymousAccess(acl.ON_REDIS, 0)
     )
     entries = {entry.name: entry for entry in opened.acl(c.REDIS)}
-    (door,) = [e for e in CREDENTIALS.acl(c.REDIS) if e.name == "default"]
+    (protected_default,) = [e for e in CREDENTIALS.acl(c.REDIS) if e.name == "default"]
     with pytest.raises(redis.AuthenticationError):
-        as_anybody(host).ping()
-    assert not lets_in(host) and not lets_in("127.0.0.9")
+        default_client(host).ping()
+    assert not allows_anonymous(host) and not allows_anonymous("127.0.0.9")
     node_users.set_users(host, c.REDIS, [entries["admin"]], ACCESS)
     node_users.set_users(host, c.REDIS, [entries["default"]], ACCESS)
     assert node_users.read(host, c.REDIS, ACCESS).accepted["default"] == {NO_PASSWORD}
-    assert lets_in(host)
-    inside = as_anybody(host)
+    assert allows_anonymous(host)
+    inside = default_client(host)
     assert inside.set("key", "value") and inside.get("key") == b"value"
-    assert as_anybody(host, "whatever").ping()
+    assert default_client(host, "whatever").ping()
     for command in ("CONFIG GET masterauth", "ACL LIST", "FLUSHALL", "FUNCTION FLUSH"):
         with pytest.raises(NoPermissionError):
             inside.execute_command(command)
@@ -233,16 +233,16 @@ def test_default_user_opens_with_limited_rights_and_closing_it_disconnects_its_c
     )
     assert admin.execute_command("ACL LIST")
     connection = inside.connection_pool.get_connection()
-    node_users.set_users(host, c.REDIS, [door], ACCESS, disconnect=True)
-    # Whoever is in with no password must not be there when the rights come back.
+    node_users.set_users(host, c.REDIS, [protected_default], ACCESS, disconnect=True)
+    # Anonymous clients must be disconnected before the default user regains full access.
     with pytest.raises(redis.ConnectionError):
         connection.send_command("ACL", "LIST")
         connection.read_response()
     with pytest.raises(redis.AuthenticationError):
-        as_anybody(host).ping()
+        default_client(host).ping()
     with pytest.raises(redis.AuthenticationError):
-        as_anybody(host, "whatever").ping()
-    assert as_anybody(host, CREDENTIALS["default"]).execute_command("ACL LIST")
+        default_client(host, "whatever").ping()
+    assert default_client(host, CREDENTIALS["default"]).execute_command("ACL LIST")
     assert admin.ping()
     node_users.remove_user(host, c.REDIS, "admin", ACCESS)
 

@@ -1,7 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""No setting that ``redis-conf`` accepts voids a guarantee, on the server of each image."""
+"""No setting that ``redis-conf`` accepts breaks a guarantee, on the server of each image."""
 
 from __future__ import annotations
 
@@ -39,7 +39,7 @@ def test_every_setting_is_refused_or_reviewed(image: str):
         defaults = flat(ask(server, "CONFIG GET", "*"))
     free = {name for name in defaults if is_accepted(f"{name} another-value")}
     assert sorted(name for name in free if not REVIEWED.fullmatch(name)) == []
-    # What the charm puts in the place of a refused value is the server's own default.
+    # A guarded setting is accepted with the server's default value.
     guarded = [n for n in defaults.keys() - free if is_accepted(f'{n} "{defaults[n]}"')]
     assert sorted(guarded) == [
         *["aof-load-corrupt-tail-max-size"] * (image == "redis-8.8"),
@@ -53,7 +53,7 @@ def test_every_setting_is_refused_or_reviewed(image: str):
 
 
 @pytest.mark.parametrize("value", ["no", "yes"])
-def test_the_accepted_value_fsyncs_each_write_during_a_snapshot(value: str):
+def test_no_appendfsync_on_rewrite_is_accepted_only_if_writes_stay_durable(value: str):
     durable = ("--appendonly", "yes", "--appendfsync", "always", "--rdb-key-save-delay", "1000000")
     with running("redis-8.0", *durable, "--no-appendfsync-on-rewrite", value) as server:
         server.mset({f"key:{number}": "x" for number in range(600)})
@@ -64,7 +64,7 @@ def test_the_accepted_value_fsyncs_each_write_during_a_snapshot(value: str):
 
 
 @pytest.mark.parametrize("value", ["yes", "no"])
-def test_the_accepted_value_keeps_all_keys_on_a_replica(value: str):
+def test_replica_ignore_maxmemory_is_accepted_only_if_replica_keeps_all_keys(value: str):
     memory = ("--maxmemory", "3mb", "--maxmemory-policy", "allkeys-random")
     setting = ("--replica-ignore-maxmemory", value)
     with (
@@ -72,7 +72,9 @@ def test_the_accepted_value_keeps_all_keys_on_a_replica(value: str):
         running("redis-7.0", *memory, *setting, host=f"{BLOCK}.62") as replica,
     ):
         ask(replica, "REPLICAOF", HOST, c.REDIS_PORT)
-        patiently(lambda: ask(replica, "INFO")["master_link_status"] == "up", "it is in sync")
+        patiently(
+            lambda: ask(replica, "INFO")["master_link_status"] == "up", "the replica is in sync"
+        )
         for number in range(50):
             primary.set(f"key:{number}", "x" * 100_000)
         patiently(lambda: ask(primary, "WAIT", 1, 100) == 1, "the replica has all writes")

@@ -1,7 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""The servers of other images, as the charm sees them."""
+"""Version detection and ACLs on the server of each supported image."""
 
 from __future__ import annotations
 
@@ -45,7 +45,7 @@ VERSIONS = {
     ],
 )
 def name(request: pytest.FixtureRequest) -> Iterator[str]:
-    """An image whose server answers at ``HOST``, and writes nothing."""
+    """Run an image's server at ``HOST`` without persistence, and yield the image's name."""
     program, _ = VERSIONS[request.param]
     root = Path(image(request.param, cache()).root)
     command = [] if os.geteuid() == 0 else ["unshare", "--map-root-user"]
@@ -53,23 +53,23 @@ def name(request: pytest.FixtureRequest) -> Iterator[str]:
     command += ["--user", c.OPERATOR_USER, "on", ">pw", "~*", "&*", "+@all"]
     with subprocess.Popen(command, stdout=subprocess.DEVNULL, env=ENV) as process:
         try:
-            patiently(lambda: NODE.view().is_primary, "it answers")
+            patiently(lambda: NODE.view().is_primary, "the server responds")
             yield request.param
         finally:
             process.terminate()
 
 
-def test_juju_is_told_which_server_it_is(name: str):
+def test_view_reports_server_version(name: str):
     assert NODE.view().version.startswith(VERSIONS[name][1])
 
 
-def test_image_has_no_ca_bundle_like_the_official_ones(name: str):
+def test_image_has_no_ca_bundle_like_official_ones(name: str):
     root = Path(image(name, cache()).root)
     assert [*root.glob("etc/ssl/**/*.pem"), *root.glob("etc/ssl/certs/*")] == []
 
 
-def test_sentinels_login_may_do_what_the_sentinel_of_each_image_does(name: str):
-    """Where it may not, each failover of Valkey 9 ends in ``-failover-abort-slave-timeout``."""
+def test_sentinel_user_may_run_failover_commands(name: str):
+    """Without these commands, a Valkey 9 failover ends in ``-failover-abort-slave-timeout``."""
     state = ClusterState(app="redis-k8s", host=HOST, planned=(HOST,), credentials=CREDENTIALS)
     files = {file.path: file.text for file in pod_files.redis_files(state, IMAGE)}
     users = [line.split() for line in files[c.USERS_ACL].splitlines()]
@@ -77,30 +77,32 @@ def test_sentinels_login_may_do_what_the_sentinel_of_each_image_does(name: str):
     with connect(HOST, c.REDIS_PORT, ACCESS) as client:
         client.execute_command("ACL", "SETUSER", c.SENTINEL_USER, *rights)
         for command in ("REPLICAOF NO ONE", "FAILOVER", "CONFIG REWRITE", "INFO", "SCRIPT KILL"):
-            said = client.execute_command("ACL", "DRYRUN", c.SENTINEL_USER, *command.split())
-            assert said in ("OK", b"OK"), (command, said)
+            reply = client.execute_command("ACL", "DRYRUN", c.SENTINEL_USER, *command.split())
+            assert reply in ("OK", b"OK"), (command, reply)
 
 
-def may(kind: str, user: str, command: str) -> bool:
+def is_allowed(kind: str, user: str, command: str) -> bool:
     with connect(HOST, c.NODE_PORTS[kind], ACCESS) as client:
-        said = client.execute_command("ACL", "DRYRUN", user, *command.split())
-        return said in ("OK", b"OK")
+        reply = client.execute_command("ACL", "DRYRUN", user, *command.split())
+        return reply in ("OK", b"OK")
 
 
-def test_a_client_may_do_the_same_on_the_redis_of_each_image(name: str):
+def test_client_acl_on_redis_is_same_for_each_image(name: str):
     with connect(HOST, c.REDIS_PORT, ACCESS) as client:
         client.execute_command("ACL", "SETUSER", "relation-1", *acl.ON_REDIS.split())
-    wrong = [each for each in commands.REDIS_ALLOWED if not may(c.REDIS, "relation-1", each)]
-    wrong += [each for each in commands.REDIS_DENIED if may(c.REDIS, "relation-1", each)]
+    wrong = [
+        each for each in commands.REDIS_ALLOWED if not is_allowed(c.REDIS, "relation-1", each)
+    ]
+    wrong += [each for each in commands.REDIS_DENIED if is_allowed(c.REDIS, "relation-1", each)]
     assert wrong == []
 
 
-def test_a_client_may_do_the_same_on_the_sentinel_of_each_image(name: str):
+def test_client_acl_on_sentinel_is_same_for_each_image(name: str):
     root = Path(image(name, cache()).root)
     program, _ = VERSIONS[name]
     conf = f"bind {HOST}\nuser {c.OPERATOR_USER} on >pw ~* &* +@all\n"
     conf += f"user relation-1 on >pw {acl.ON_SENTINEL}\n"
-    # Sentinel writes its file, and the image is everybody's.
+    # Sentinel rewrites its configuration, so use a tmpfs to keep the shared image unchanged.
     script = f"mount -t tmpfs tmpfs {root}/tmp && cat >{root}/tmp/sentinel.conf && exec "
     script += f"chroot {root} {program} /tmp/sentinel.conf --sentinel"
     namespaces = ["--mount"] if os.geteuid() == 0 else ["--mount", "--map-root-user"]
@@ -112,10 +114,10 @@ def test_a_client_may_do_the_same_on_the_sentinel_of_each_image(name: str):
         process.stdin.write(conf)
         process.stdin.close()
         try:
-            patiently(lambda: may(c.SENTINEL, "relation-1", "PING"), "it answers")
+            patiently(lambda: is_allowed(c.SENTINEL, "relation-1", "PING"), "the server responds")
             allowed, denied = commands.SENTINEL_ALLOWED, commands.SENTINEL_DENIED
-            wrong = [each for each in allowed if not may(c.SENTINEL, "relation-1", each)]
-            wrong += [each for each in denied if may(c.SENTINEL, "relation-1", each)]
+            wrong = [each for each in allowed if not is_allowed(c.SENTINEL, "relation-1", each)]
+            wrong += [each for each in denied if is_allowed(c.SENTINEL, "relation-1", each)]
         finally:
             process.terminate()
     assert wrong == []

@@ -1,7 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""Which commands of modules a client may use, on real servers.
+"""ACLs for module commands, on real servers.
 
 The only real module that Debian packages is RediSearch 1.2. For the others a small module
 registers their names, versions, commands and categories, which is all that an ACL sees.
@@ -29,7 +29,7 @@ from workload import node_users
 from workload.redis_node import ask, connect
 
 PASSWORD = "a-long-password"
-TENANT, WHOLE = "relation-1-a", "relation-2"
+TENANT, ALL_KEYS_USER = "relation-1-a", "relation-2"
 DROP = "write slow dangerous"
 SEARCH = {
     **{"FT.SEARCH": "read", "FT.SUGADD": "write", "FT.CURSOR": "read", "FT.CREATE": "fast"},
@@ -41,15 +41,15 @@ MODULES = {
     "ReJSON 80000": {"json.get": "read", "json.mget": "read"},
     "unheard-of 1": {"new.get": "read", "new.wipe": "write"},
 }
-"""As in ``redis:8``, and one more."""
+"""Stubs of two modules of the ``redis:8`` image, and of one unknown module."""
 ALL = {name.lower() for commands in MODULES.values() for name in commands}
-FOR_A_PREFIX = {"ft.search", "ft.sugadd", "json.get"}
+TENANT_COMMANDS = {"ft.search", "ft.sugadd", "json.get"}
 Start = Callable[..., AbstractContextManager[redis.Redis]]
 
 
 @pytest.fixture(scope="module")
 def start(tmp_path_factory: pytest.TempPathFactory) -> Start:
-    """Start the server of an image with modules, by name and version."""
+    """Return a function that runs an image's server with stub modules."""
     folder = tmp_path_factory.mktemp("modules")
     source = Path(__file__).parent / "helpers/commands_module.c"
     files = [folder / f"{number}.so" for number in range(len(MODULES))]
@@ -68,8 +68,11 @@ def start(tmp_path_factory: pytest.TempPathFactory) -> Start:
 
 
 def with_users(**chosen: str) -> acl.Credentials:
-    """Return a tenant, a user with all keys, and users of the operator, as the secret has them."""
-    related = [rights.of_request(TENANT, "shop:*", "", 1), rights.of_request(WHOLE, "*", "", 1)]
+    """Return credentials with a tenant, an all-keys user and the given custom users."""
+    related = [
+        rights.of_request(TENANT, "shop:*", "", 1),
+        rights.of_request(ALL_KEYS_USER, "*", "", 1),
+    ]
     found = password_rotation.with_relation_users(
         CREDENTIALS, dict.fromkeys(related, PASSWORD), gone=()
     )
@@ -87,7 +90,7 @@ def may_run(server: redis.Redis, user: str, names: set[str] = ALL) -> set[str]:
     return {name for name in names if ask(server, "ACL DRYRUN", user, *name.split()) == "OK"}
 
 
-def file_of(credentials: acl.Credentials, server: Server | None) -> str:
+def render_acl_file(credentials: acl.Credentials, server: Server | None) -> str:
     return "".join(
         f"user {rule.name} on {' '.join(f'#{each}' for each in rule.digests)} {rule.rights}\n"
         for rule in module_rights.acl_file(credentials, True, server)
@@ -95,16 +98,16 @@ def file_of(credentials: acl.Credentials, server: Server | None) -> str:
     )
 
 
-class TestWithTheModulesOfRedis8:
+class TestRedis8Modules:
     @pytest.fixture(scope="class", params=["redis-8.0", "valkey-9"])
     def server(self, request: pytest.FixtureRequest, start: Start) -> Iterator[redis.Redis]:
         with start(request.param) as client:
             yield client
 
-    def test_relations_get_what_their_keys_permit(self, server: redis.Redis):
+    def test_relation_users_get_module_commands_by_key_access(self, server: redis.Redis):
         create(with_users())
-        assert may_run(server, TENANT) == FOR_A_PREFIX
-        assert may_run(server, WHOLE) == ALL - {"ft.config"}
+        assert may_run(server, TENANT) == TENANT_COMMANDS
+        assert may_run(server, ALL_KEYS_USER) == ALL - {"ft.config"}
 
     @pytest.mark.parametrize(
         ("rules", "expected"),
@@ -113,34 +116,34 @@ class TestWithTheModulesOfRedis8:
             ("~* +@all -@dangerous", ALL - {"ft.config", "ft.dropindex"}),
             ("~* +@all -@admin -ft.dropindex", ALL - {"ft.config", "ft._list", "ft.dropindex"}),
             ("~* +ft._list", {"ft._list"}),
-            ("~a:* +@all", FOR_A_PREFIX),
+            ("~a:* +@all", TENANT_COMMANDS),
             ("~a:* +@write", {"ft.sugadd"}),
-            ("~* +get (~a:* +@all)", FOR_A_PREFIX),
-            ("%W~* +@all", FOR_A_PREFIX),
-            ("%R~* %W~a:* +@all", FOR_A_PREFIX | {"ft._list", "ft.cursor", "json.mget"}),
+            ("~* +get (~a:* +@all)", TENANT_COMMANDS),
+            ("%W~* +@all", TENANT_COMMANDS),
+            ("%R~* %W~a:* +@all", TENANT_COMMANDS | {"ft._list", "ft.cursor", "json.mget"}),
             # The secret may have such rules from an earlier revision.
             ("~a:* +ft.create +json.mget +json.get", {"json.get"}),
-            ("~a:* +@all +new.get", FOR_A_PREFIX | {"new.get"}),
+            ("~a:* +@all +new.get", TENANT_COMMANDS | {"new.get"}),
         ],
     )
-    def test_chosen_rules_get_what_their_keys_permit(
+    def test_custom_users_get_module_commands_by_key_access(
         self, server: redis.Redis, rules: str, expected: set[str]
     ):
         create(with_users(chosen=rules))
         assert may_run(server, "chosen") == expected
 
-    def test_a_tenant_keeps_the_commands_that_are_built_in(self, server: redis.Redis):
+    def test_tenant_keeps_built_in_commands(self, server: redis.Redis):
         create(with_users())
         known = node_users.known_commands(HOST, ACCESS).known
         command = "VCARD" if "vcard" in known else "GET"
         assert ask(server, "ACL DRYRUN", TENANT, command, "shop:a") == "OK"
 
-    def test_an_application_cannot_vouch_for_a_command(self, server: redis.Redis):
+    def test_relation_cannot_request_unreviewed_module_command(self, server: redis.Redis):
         user = rights.of_request(TENANT, "shop:*", rights.parse("+new.wipe", "shop:"), 1)
         create(password_rotation.with_relation_users(CREDENTIALS, {user: PASSWORD}, gone=()))
         assert may_run(server, TENANT) == set()
 
-    def test_clients_without_a_password_stay_without_one(self, server: redis.Redis):
+    def test_anonymous_user_gets_module_commands_and_stays_passwordless(self, server: redis.Redis):
         create(replace(CREDENTIALS, anonymous=acl.AnonymousAccess(acl.ON_REDIS, since=1)))
         assert may_run(server, "default") == ALL - {"ft.config"}
         assert node_users.read(HOST, c.REDIS, ACCESS).accepted["default"] == {acl.NO_PASSWORD}
@@ -155,7 +158,7 @@ class TestWithTheModulesOfRedis8:
         ("another 80000", set()),
     ],
 )
-def test_a_command_is_open_only_in_versions_that_check_keys(
+def test_tenant_gets_command_only_in_module_versions_that_check_keys(
     start: Start, module: str, for_a_prefix: set[str]
 ):
     with start("valkey-8.1", {module: {"FT.SEARCH": "read", "FT.CREATE": "write"}}) as server:
@@ -164,7 +167,7 @@ def test_a_command_is_open_only_in_versions_that_check_keys(
 
 
 @pytest.mark.parametrize("image", ["redis-7.0", "redis-8.0"])
-def test_subcommands_are_open_one_by_one(start: Start, image: str):
+def test_subcommands_are_granted_individually(start: Start, image: str):
     modules = {
         "search 80000": {"FT.CURSOR": "", "|READ": "read", "|GC": "read"},
         "unheard-of 1": {"new": "", "|get": "read", "|wipe": "write"},
@@ -180,43 +183,43 @@ def test_subcommands_are_open_one_by_one(start: Start, image: str):
 
 
 @pytest.mark.parametrize("image", IMAGES)
-def test_users_have_their_rights_from_the_start_of_redis(start: Start, image: str):
+def test_acl_file_grants_module_commands_at_startup(start: Start, image: str):
     credentials = with_users(chosen="~a:* +@all -json.get")
     with start(image):
         known = node_users.known_commands(HOST, ACCESS)
-    with start(image, users=file_of(credentials, known)) as server:
-        assert may_run(server, TENANT) == FOR_A_PREFIX
-        assert may_run(server, "chosen") == FOR_A_PREFIX - {"json.get"}
-        assert may_run(server, WHOLE) >= {"ft._list", "ft.dropindex"}
+    with start(image, users=render_acl_file(credentials, known)) as server:
+        assert may_run(server, TENANT) == TENANT_COMMANDS
+        assert may_run(server, "chosen") == TENANT_COMMANDS - {"json.get"}
+        assert may_run(server, ALL_KEYS_USER) >= {"ft._list", "ft.dropindex"}
         logins = node_users.read(HOST, c.REDIS, ACCESS)
     wanted = password_rotation.expected(credentials, c.REDIS).accepted
-    assert logins.fitted == {TENANT, WHOLE, "chosen"}
+    assert logins.fitted == {TENANT, ALL_KEYS_USER, "chosen"}
     assert all(logins.accepted[user] == wanted[user] for user in logins.fitted)
 
 
-def test_a_replica_without_data_takes_users(start: Start):
+def test_users_can_be_set_on_unsynced_replica(start: Start):
     with start("redis-8.0") as server:
         ask(server, "CONFIG SET", "replica-serve-stale-data", "no")
-        # Nothing listens there.
+        # Nothing listens on this port, so the replica never syncs.
         ask(server, "REPLICAOF", HOST, c.SENTINEL_PORT)
         create(with_users())
-        assert may_run(server, TENANT) == FOR_A_PREFIX
+        assert may_run(server, TENANT) == TENANT_COMMANDS
 
 
-def test_a_file_for_unknown_modules_opens_none_of_their_commands(start: Start):
+def test_acl_file_grants_no_module_commands_if_modules_are_unknown(start: Start):
     credentials = with_users(chosen="~* +get (~a:* +@all)")
-    with start("redis-8.0", users=file_of(credentials, None)) as server:
+    with start("redis-8.0", users=render_acl_file(credentials, None)) as server:
         assert may_run(server, TENANT) == may_run(server, "chosen") == set()
-        assert ask(server, "ACL DRYRUN", WHOLE, "GET", "a") == "OK"
+        assert ask(server, "ACL DRYRUN", ALL_KEYS_USER, "GET", "a") == "OK"
         assert node_users.read(HOST, c.REDIS, ACCESS).fitted == set()
 
 
-def test_a_tenant_cannot_delete_the_documents_of_others_with_redisearch():
+def test_tenant_cannot_delete_documents_of_others_with_redisearch():
     module = "/usr/local/lib/redis/modules/redisearch.so"
     with running("redis-modules", "--loadmodule", module):
         create(with_users())
         with (
-            connect(HOST, c.REDIS_PORT, Access("redis-k8s", PASSWORD, WHOLE)) as owner,
+            connect(HOST, c.REDIS_PORT, Access("redis-k8s", PASSWORD, ALL_KEYS_USER)) as owner,
             connect(HOST, c.REDIS_PORT, Access("redis-k8s", PASSWORD, TENANT)) as tenant,
         ):
             ask(owner, "HSET", "forum:1", "title", "theirs")
@@ -227,7 +230,7 @@ def test_a_tenant_cannot_delete_the_documents_of_others_with_redisearch():
                     ask(tenant, *command.split())
             assert ask(tenant, "FT.SUGADD", "shop:words", "hello", 1) == 1
             assert ask(owner, "HGET", "forum:1", "title") == "theirs"
-        # Redis 7.0 derives the words of this list from the user's commands.
+        # Redis 7.0 regenerates the rules in ACL LIST; the charm must still recognise them.
         assert TENANT in node_users.read(HOST, c.REDIS, ACCESS).fitted
 
 
@@ -237,11 +240,11 @@ KEYLESS = """
     readonly readwrite reset role scan script select slowlog subscribe time unsubscribe unwatch
     wait waitaof xgroup xinfo
 """
-"""Commands, or some of their subcommands, without keys. They show at most names of other keys."""
+"""Reviewed commands that declare no keys. At most they reveal the names of other users' keys."""
 
 
 @pytest.mark.parametrize("image", IMAGES)
-def test_no_command_of_the_server_is_open_to_a_tenant_without_a_review(image: str):
+def test_every_keyless_command_allowed_to_tenant_is_reviewed(image: str):
     """A new server may bring a command that uses keys without declaring them."""
     with running(image) as server:
         create(with_users())

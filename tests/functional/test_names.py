@@ -1,7 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""What stands in /etc/hosts, by what a name server says."""
+"""The pod agent keeps the peers' entries in /etc/hosts in step with DNS."""
 
 from __future__ import annotations
 
@@ -27,22 +27,22 @@ from tests.functional.helpers.real_cluster import PATIENCE_S, Node, RealCluster,
 DOMAIN = "redis-k8s-endpoints.demo.svc.cluster.local"
 OWN, ONE, TWO = (f"redis-k8s-{number}.{DOMAIN}" for number in range(3))
 MARK = "# redis-k8s"
-NOWHERE = {ONE: "239.255.0.1", TWO: "239.255.0.2"}
-OF_KUBERNETES = f"127.0.0.1\tlocalhost\n10.1.0.10\t{OWN}\tredis-k8s-0"
+UNREACHABLE = {ONE: "239.255.0.1", TWO: "239.255.0.2"}
+KUBELET_ENTRIES = f"127.0.0.1\tlocalhost\n10.1.0.10\t{OWN}\tredis-k8s-0"
 RESOLV_CONF = (
     f"search demo.svc.cluster.local svc.cluster.local cluster.local {nameserver.NODE_DOMAIN}\n"
     f"nameserver {nameserver.ADDRESS}\noptions ndots:5\n"
 )
-FOLLOWED_S = scaled(5.0)
-"""How soon a changed address is followed while another name gets no answer."""
-DENIALS = 3
-"""How often in a row a name must be denied before its line leads nowhere."""
-DENIED_S = 5.0
-"""For how long a server may go on denying a name that has come back; as the cluster's DNS does."""
+UPDATE_TIMEOUT_S = scaled(5.0)
+"""The time within which an address change must reach /etc/hosts."""
+NXDOMAIN_LIMIT = 3
+"""The number of consecutive NXDOMAIN replies after which a peer gets an unreachable address."""
+NEGATIVE_TTL_S = 5.0
+"""How long the cluster DNS may cache NXDOMAIN for a name that exists again."""
 
 
-class Keeper:
-    """The service of one node, the names that it can ask for, and the file that it writes."""
+class HostSync:
+    """The keep-names service of one node, with its fake DNS zone and its /etc/hosts."""
 
     def __init__(self, node: Node):
         self._node = node
@@ -53,14 +53,14 @@ class Keeper:
         node.set(local=nameserver.ADDRESS)
         self._pid = 0
 
-    def start(self, before: str = OF_KUBERNETES, prepare: str = "") -> None:
-        """Start it.
+    def start(self, before: str = KUBELET_ENTRIES, prepare: str = "") -> None:
+        """Start the service and the DNS server.
 
         Args:
-            before: what the file has.
-            prepare: shell commands to run it by, in the node's root.
+            before: the initial content of /etc/hosts.
+            prepare: a shell prefix for the agent's command line, run in the node's chroot.
         """
-        self.say()
+        self.write_zone()
         (self._node.directory / "charm/hosts").write_text(before + "\n")
         (self._node.directory / "charm/resolv.conf").write_text(RESOLV_CONF)
         self._process = self._node.spawn(
@@ -71,9 +71,9 @@ class Keeper:
             log="names",
             through=[sys.executable, nameserver.__file__, str(self._zone)],
         )
-        told = self._zone.with_suffix(".pid")
-        patiently(lambda: told.exists() and told.read_text() != "", "it is started")
-        self._pid = int(told.read_text())
+        pid_file = self._zone.with_suffix(".pid")
+        patiently(lambda: pid_file.exists() and pid_file.read_text() != "", "the service starts")
+        self._pid = int(pid_file.read_text())
 
     def stop(self) -> None:
         with contextlib.suppress(ProcessLookupError):
@@ -81,38 +81,38 @@ class Keeper:
         self._process.wait()
 
     def terminate(self) -> None:
-        """Tell it to end, as Pebble does when the pod is deleted."""
+        """Send SIGTERM, as Pebble does when the pod is deleted."""
         os.kill(self._pid, signal.SIGTERM)
 
     @property
-    def has_ended(self) -> bool:
+    def has_exited(self) -> bool:
         return self._process.poll() is not None
 
     def let_redis_stay(self, stays: bool) -> None:
-        """Have the Redis of the pod say, or no longer say, that it stays for others."""
+        """Set whether the stub Redis reports that it is delaying the pod's shutdown."""
         if stays:
             self.names["stays"] = []
         else:
             del self.names["stays"]
-        self.say()
+        self.write_zone()
 
-    def say(self) -> None:
-        """Let the name server answer by ``names`` from now on."""
+    def write_zone(self) -> None:
+        """Publish ``names`` to the DNS server."""
         fresh = self._zone.with_suffix(".new")
         fresh.write_text(json.dumps(self.names))
         fresh.replace(self._zone)
 
     def change(self, **changes: list[str] | str | None) -> None:
-        """Change what is said of ``own``, ``one``, ``two`` and, as ``node``, of all others."""
+        """Change the DNS records of ``own``, ``one``, ``two`` or ``node`` (the search domain)."""
         hosts = {"own": OWN, "one": ONE, "two": TWO, "node": "*"}
         for key, answer in changes.items():
             self.names.pop(hosts[key], None)
             if answer is not None:
                 self.names[hosts[key]] = answer
-        self.say()
+        self.write_zone()
 
-    def said(self, log: str) -> str:
-        """Return what a file of that name has, which ``prepare`` has made in /charm."""
+    def read_output(self, log: str) -> str:
+        """Return the content of a file that a ``prepare`` command wrote in /charm."""
         path = self._node.directory / "charm" / log
         return path.read_text() if path.exists() else ""
 
@@ -124,218 +124,218 @@ class Keeper:
     def lines(self) -> list[str]:
         return [line for line in self.file.read_text().splitlines() if line]
 
-    def kept(self) -> dict[str, str]:
-        """Return the address of each host that it keeps."""
+    def entries(self) -> dict[str, str]:
+        """Return the entries of /etc/hosts that the agent manages."""
         ours = [line.split() for line in self.lines if MARK in line]
         return {words[1]: words[0] for words in ours}
 
-    def until(self, within_s: float = PATIENCE_S, /, **wanted: str) -> None:
-        """Wait until these are the addresses of ``one`` and ``two``."""
+    def wait_for(self, timeout_s: float = PATIENCE_S, /, **wanted: str) -> None:
+        """Wait until /etc/hosts has the given addresses for the peers ``one`` and ``two``."""
         hosts = {"one": ONE, "two": TWO}
         expected = {hosts[key]: address for key, address in wanted.items()}
         patiently(
-            lambda: {host: self.kept().get(host) for host in expected} == expected,
+            lambda: {host: self.entries().get(host) for host in expected} == expected,
             f"{expected} is kept",
-            within_s,
+            timeout_s,
         )
 
     def stays(self, for_s: float, /, **wanted: str) -> None:
-        """Fail when these addresses change within some seconds."""
-        self.until(**wanted)
-        before = self.kept()
+        """Wait for the given addresses, and assert that they do not change for ``for_s``."""
+        self.wait_for(**wanted)
+        before = self.entries()
         end_s = time.monotonic() + for_s
         while time.monotonic() < end_s:
-            assert self.kept() == before
+            assert self.entries() == before
             time.sleep(0.1)
 
 
 @pytest.fixture
-def keeper(make_cluster: Callable[..., RealCluster]) -> Iterator[Keeper]:
-    """Return the service of a node of three, not yet started."""
+def hostsync(make_cluster: Callable[..., RealCluster]) -> Iterator[HostSync]:
+    """Yield the unstarted keep-names service of one node out of three."""
     (node,) = make_cluster(1).nodes.values()
-    keeper = Keeper(node)
-    yield keeper
-    keeper.stop()
+    hostsync = HostSync(node)
+    yield hostsync
+    hostsync.stop()
 
 
-def test_missing_name_does_not_block_other_names(keeper: Keeper):
-    """It is not asked below the node's domain, where nobody answers."""
-    keeper.change(one=["10.1.0.11"], two=None, node="silent")
-    keeper.start()
-    keeper.until(one="10.1.0.11")
-    keeper.change(one=["10.1.0.21"])
-    keeper.until(FOLLOWED_S, one="10.1.0.21")
+def test_missing_name_does_not_block_other_names(hostsync: HostSync):
+    """A missing name is not retried in the node's search domain, where lookups time out."""
+    hostsync.change(one=["10.1.0.11"], two=None, node="silent")
+    hostsync.start()
+    hostsync.wait_for(one="10.1.0.11")
+    hostsync.change(one=["10.1.0.21"])
+    hostsync.wait_for(UPDATE_TIMEOUT_S, one="10.1.0.21")
 
 
-def test_unanswered_lookup_does_not_block_other_names(keeper: Keeper):
-    keeper.change(one=["10.1.0.11"], two=["10.1.0.12"])
-    keeper.start()
-    keeper.until(one="10.1.0.11", two="10.1.0.12")
-    keeper.change(one=["10.1.0.21"], two="silent")
-    keeper.until(FOLLOWED_S, one="10.1.0.21", two="10.1.0.12")
+def test_unanswered_lookup_does_not_block_other_names(hostsync: HostSync):
+    hostsync.change(one=["10.1.0.11"], two=["10.1.0.12"])
+    hostsync.start()
+    hostsync.wait_for(one="10.1.0.11", two="10.1.0.12")
+    hostsync.change(one=["10.1.0.21"], two="silent")
+    hostsync.wait_for(UPDATE_TIMEOUT_S, one="10.1.0.21", two="10.1.0.12")
 
 
-def test_match_in_the_search_domain_of_the_node_is_ignored(keeper: Keeper):
-    keeper.change(one=["10.1.0.11"], two=None, node=["10.9.9.9"])
-    keeper.start()
-    keeper.stays(3, one="10.1.0.11", two=NOWHERE[TWO])
+def test_match_in_search_domain_of_node_is_ignored(hostsync: HostSync):
+    hostsync.change(one=["10.1.0.11"], two=None, node=["10.9.9.9"])
+    hostsync.start()
+    hostsync.stays(3, one="10.1.0.11", two=UNREACHABLE[TWO])
 
 
-def test_new_peer_gets_an_unreachable_address_until_its_name_resolves(keeper: Keeper):
-    keeper.start()
-    keeper.until(one=NOWHERE[ONE], two=NOWHERE[TWO])
-    keeper.change(two=["10.1.0.12"])
-    keeper.until(FOLLOWED_S, one=NOWHERE[ONE], two="10.1.0.12")
+def test_new_peer_gets_unreachable_address_until_its_name_resolves(hostsync: HostSync):
+    hostsync.start()
+    hostsync.wait_for(one=UNREACHABLE[ONE], two=UNREACHABLE[TWO])
+    hostsync.change(two=["10.1.0.12"])
+    hostsync.wait_for(UPDATE_TIMEOUT_S, one=UNREACHABLE[ONE], two="10.1.0.12")
 
 
-def test_removed_name_gets_an_unreachable_address_after_some_seconds(keeper: Keeper):
-    keeper.change(one=["10.1.0.11"], two=["10.1.0.12"])
-    keeper.start()
-    keeper.until(one="10.1.0.11", two="10.1.0.12")
+def test_removed_name_gets_unreachable_address_after_some_seconds(hostsync: HostSync):
+    hostsync.change(one=["10.1.0.11"], two=["10.1.0.12"])
+    hostsync.start()
+    hostsync.wait_for(one="10.1.0.11", two="10.1.0.12")
     begun_s = time.monotonic()
-    keeper.change(one=None)
-    keeper.until(one=NOWHERE[ONE], two="10.1.0.12")
-    # It is asked for once a second, the first time at any moment of it.
-    assert time.monotonic() - begun_s >= DENIALS - 1
-    keeper.change(one=["10.1.0.21"])
-    keeper.until(FOLLOWED_S, one="10.1.0.21", two="10.1.0.12")
+    hostsync.change(one=None)
+    hostsync.wait_for(one=UNREACHABLE[ONE], two="10.1.0.12")
+    # Lookups are 1 s apart, and the first may happen immediately.
+    assert time.monotonic() - begun_s >= NXDOMAIN_LIMIT - 1
+    hostsync.change(one=["10.1.0.21"])
+    hostsync.wait_for(UPDATE_TIMEOUT_S, one="10.1.0.21", two="10.1.0.12")
 
 
 @pytest.mark.real_timing
-def test_new_name_keeps_its_address_through_brief_negative_answers(keeper: Keeper):
-    """One of several name servers repeats what it said when another has named it already."""
-    keeper.change(one=None, two=["10.1.0.12"])
-    keeper.start()
-    keeper.until(one=NOWHERE[ONE], two="10.1.0.12")
-    keeper.change(one=["10.1.0.11"])
-    keeper.until(one="10.1.0.11", two="10.1.0.12")
-    keeper.change(one=None)
-    keeper.stays(DENIED_S - 0.5, one="10.1.0.11", two="10.1.0.12")
-    keeper.change(one=["10.1.0.11"])
-    keeper.stays(3, one="10.1.0.11", two="10.1.0.12")
+def test_new_name_keeps_its_address_through_brief_negative_answers(hostsync: HostSync):
+    """One DNS replica may serve a cached NXDOMAIN after another has resolved the name."""
+    hostsync.change(one=None, two=["10.1.0.12"])
+    hostsync.start()
+    hostsync.wait_for(one=UNREACHABLE[ONE], two="10.1.0.12")
+    hostsync.change(one=["10.1.0.11"])
+    hostsync.wait_for(one="10.1.0.11", two="10.1.0.12")
+    hostsync.change(one=None)
+    hostsync.stays(NEGATIVE_TTL_S - 0.5, one="10.1.0.11", two="10.1.0.12")
+    hostsync.change(one=["10.1.0.11"])
+    hostsync.stays(3, one="10.1.0.11", two="10.1.0.12")
 
 
-def test_own_address_is_never_given_to_a_peer(keeper: Keeper):
-    """It had one before, and the name server still says so."""
-    keeper.change(one=["10.1.0.10"], two=["10.1.0.12"])
-    keeper.start()
-    keeper.stays(3, one=NOWHERE[ONE], two="10.1.0.12")
-    keeper.change(one=["10.1.0.11"])
-    keeper.until(FOLLOWED_S, one="10.1.0.11")
+def test_own_address_is_never_given_to_peer(hostsync: HostSync):
+    """A stale DNS record of a peer may hold the address that this pod has now."""
+    hostsync.change(one=["10.1.0.10"], two=["10.1.0.12"])
+    hostsync.start()
+    hostsync.stays(3, one=UNREACHABLE[ONE], two="10.1.0.12")
+    hostsync.change(one=["10.1.0.11"])
+    hostsync.wait_for(UPDATE_TIMEOUT_S, one="10.1.0.11")
 
 
 @pytest.mark.parametrize("own", [("fd00::10", "10.1.0.10"), ("10.1.0.10", "fd00::10")])
-def test_both_addresses_of_a_dual_stack_pod_are_its_own(keeper: Keeper, own: tuple[str, str]):
-    keeper.change(one=[own[0]], two=["fd00::12"])
-    keeper.start(before="\n".join(f"{address}\t{OWN}" for address in own))
-    keeper.stays(1.5, one=NOWHERE[ONE], two="fd00::12")
+def test_both_addresses_of_dual_stack_pod_are_its_own(hostsync: HostSync, own: tuple[str, str]):
+    hostsync.change(one=[own[0]], two=["fd00::12"])
+    hostsync.start(before="\n".join(f"{address}\t{OWN}" for address in own))
+    hostsync.stays(1.5, one=UNREACHABLE[ONE], two="fd00::12")
 
 
 @pytest.mark.long
-def test_reused_address_belongs_to_its_latest_owner(keeper: Keeper):
-    keeper.change(one=["10.1.0.11"], two=["10.1.0.12"])
-    keeper.start()
-    keeper.until(one="10.1.0.11", two="10.1.0.12")
-    keeper.change(two=["10.1.0.11"])
-    keeper.stays(4, one=NOWHERE[ONE], two="10.1.0.11")
-    keeper.change(one=None)
-    keeper.stays(2, one=NOWHERE[ONE], two="10.1.0.11")
-    keeper.change(one=["10.1.0.13"])
-    keeper.until(FOLLOWED_S, one="10.1.0.13", two="10.1.0.11")
-    # It is given back, and there is nothing to say of who had it meanwhile.
-    keeper.change(one=["10.1.0.11"], two="silent")
-    keeper.until(FOLLOWED_S, one="10.1.0.11", two=NOWHERE[TWO])
+def test_reused_address_belongs_to_its_latest_owner(hostsync: HostSync):
+    hostsync.change(one=["10.1.0.11"], two=["10.1.0.12"])
+    hostsync.start()
+    hostsync.wait_for(one="10.1.0.11", two="10.1.0.12")
+    hostsync.change(two=["10.1.0.11"])
+    hostsync.stays(4, one=UNREACHABLE[ONE], two="10.1.0.11")
+    hostsync.change(one=None)
+    hostsync.stays(2, one=UNREACHABLE[ONE], two="10.1.0.11")
+    hostsync.change(one=["10.1.0.13"])
+    hostsync.wait_for(UPDATE_TIMEOUT_S, one="10.1.0.13", two="10.1.0.11")
+    # The address returns to its first owner while lookups of the second time out.
+    hostsync.change(one=["10.1.0.11"], two="silent")
+    hostsync.wait_for(UPDATE_TIMEOUT_S, one="10.1.0.11", two=UNREACHABLE[TWO])
 
 
 @pytest.mark.long
 @pytest.mark.parametrize("trouble", ["silent", "failing"])
-def test_last_addresses_stay_while_the_name_server_fails(keeper: Keeper, trouble: str):
-    keeper.change(one=["10.1.0.11"], two=["10.1.0.12"])
-    keeper.start()
-    keeper.until(one="10.1.0.11", two="10.1.0.12")
-    keeper.change(own=trouble, one=trouble, two=trouble)
-    keeper.stays(10, one="10.1.0.11", two="10.1.0.12")
-    # Kubernetes writes the file anew when a container of the pod starts.
-    keeper.file.write_text(OF_KUBERNETES + "\n")
-    keeper.until(one="10.1.0.11", two="10.1.0.12")
+def test_last_addresses_stay_while_name_server_fails(hostsync: HostSync, trouble: str):
+    hostsync.change(one=["10.1.0.11"], two=["10.1.0.12"])
+    hostsync.start()
+    hostsync.wait_for(one="10.1.0.11", two="10.1.0.12")
+    hostsync.change(own=trouble, one=trouble, two=trouble)
+    hostsync.stays(10, one="10.1.0.11", two="10.1.0.12")
+    # Kubernetes rewrites /etc/hosts whenever a container of the pod starts.
+    hostsync.file.write_text(KUBELET_ENTRIES + "\n")
+    hostsync.wait_for(one="10.1.0.11", two="10.1.0.12")
 
 
-def test_name_without_a_hosts_entry_is_looked_up_in_the_cluster_only(keeper: Keeper):
-    """With the environment that the pod agent gives to Redis and Sentinel."""
-    keeper.change(node="silent")
-    look = f"env {' '.join(shlex.quote(each) for each in LOOK_UPS)} timeout 3 getent ahosts"
-    keeper.start(prepare=f"{look} {ONE} >/charm/looked; echo $? >>/charm/looked; exec")
-    patiently(lambda: keeper.said("looked") != "", "the name is looked up")
-    assert keeper.said("looked") == "2\n"
+def test_name_without_hosts_entry_is_looked_up_in_cluster_only(hostsync: HostSync):
+    """Uses the resolver environment that the pod agent sets for Redis and Sentinel."""
+    hostsync.change(node="silent")
+    lookup = f"env {' '.join(shlex.quote(each) for each in LOOK_UPS)} timeout 3 getent ahosts"
+    hostsync.start(prepare=f"{lookup} {ONE} >/charm/looked; echo $? >>/charm/looked; exec")
+    patiently(lambda: hostsync.read_output("looked") != "", "the name is looked up")
+    assert hostsync.read_output("looked") == "2\n"
 
 
-def test_connection_to_the_unreachable_address_is_refused_at_once():
-    """Not by the network, which may have those addresses or lose the packets: by the kernel."""
-    for address in NOWHERE.values():
+def test_connection_to_unreachable_address_is_refused_immediately():
+    """The kernel itself must refuse, because a network could route or drop the packets."""
+    for address in UNREACHABLE.values():
         with socket.socket() as client:
             client.setblocking(False)
             with pytest.raises(OSError, match="unreachable"):
                 client.connect((address, c.REDIS_PORT))
 
 
-def test_foreign_hosts_entries_come_first_and_stay(keeper: Keeper):
+def test_foreign_hosts_entries_come_first_and_stay(hostsync: HostSync):
     gone = f"10.9.9.9 redis-k8s-7.{DOMAIN} {MARK}"
-    keeper.change(one=["10.1.0.11"])
-    keeper.start(before=f"{gone}\n{OF_KUBERNETES}\n# of a user\n")
-    keeper.until(one="10.1.0.11", two=NOWHERE[TWO])
-    # No Sentinel answers, so the one that left may still be looked up.
-    assert keeper.lines == [
-        *OF_KUBERNETES.splitlines(),
+    hostsync.change(one=["10.1.0.11"])
+    hostsync.start(before=f"{gone}\n{KUBELET_ENTRIES}\n# of a user\n")
+    hostsync.wait_for(one="10.1.0.11", two=UNREACHABLE[TWO])
+    # While Sentinel is unreachable, the departed unit's entry is kept.
+    assert hostsync.lines == [
+        *KUBELET_ENTRIES.splitlines(),
         "# of a user",
         f"10.1.0.11 {ONE} {MARK}",
-        f"{NOWHERE[TWO]} {TWO} {MARK}",
+        f"{UNREACHABLE[TWO]} {TWO} {MARK}",
         gone,
     ]
 
 
-def test_no_hosts_entry_is_lost_on_a_full_disk(keeper: Keeper):
-    """A file that was emptied first may find no room any more."""
+def test_no_hosts_entry_is_lost_on_full_disk(hostsync: HostSync):
+    """Truncating /etc/hosts before writing it would lose its entries on a full disk."""
     refused = "-e trace=write -P /etc/hosts -e inject=write:error=ENOSPC"
-    keeper.change(one=["10.1.0.11"])
-    keeper.start(prepare=f"exec strace -f -q -o /charm/refused {refused}")
+    hostsync.change(one=["10.1.0.11"])
+    hostsync.start(prepare=f"exec strace -f -q -o /charm/refused {refused}")
 
     for times in range(1, 4):
         tried = f"it tries {times} times"
-        patiently(lambda n=times: keeper.said("refused").count("ENOSPC") >= n, tried)
-        assert keeper.lines == OF_KUBERNETES.splitlines()
+        patiently(lambda n=times: hostsync.read_output("refused").count("ENOSPC") >= n, tried)
+        assert hostsync.lines == KUBELET_ENTRIES.splitlines()
 
 
-def test_on_a_full_disk_addresses_are_still_followed(keeper: Keeper):
-    """Whatever becomes free at any moment is gone the next."""
-    keeper.change(one=["10.1.0.11"], two=["10.1.0.12"])
-    keeper.start(
+def test_addresses_are_updated_on_full_disk(hostsync: HostSync):
+    """A background process immediately fills any space that is freed."""
+    hostsync.change(one=["10.1.0.11"], two=["10.1.0.12"])
+    hostsync.start(
         prepare="mount -t tmpfs -o size=8k full /tmp; cp /etc/hosts /tmp/hosts; "
         "mount --bind /tmp/hosts /etc/hosts; "
         'perl -e \'open F, ">>", "/tmp/all"; for (;;) { syswrite F, "x" x 4096 }\' & exec'
     )
-    keeper.until(one="10.1.0.11", two="10.1.0.12")
+    hostsync.wait_for(one="10.1.0.11", two="10.1.0.12")
     for number in range(8):
-        keeper.change(one=[f"10.1.1.{number}"])
-        keeper.until(one=f"10.1.1.{number}")
-        assert keeper.lines[:2] == OF_KUBERNETES.splitlines()
+        hostsync.change(one=[f"10.1.1.{number}"])
+        hostsync.wait_for(one=f"10.1.1.{number}")
+        assert hostsync.lines[:2] == KUBELET_ENTRIES.splitlines()
 
 
-def test_service_exits_soon_when_the_pod_is_stopped(keeper: Keeper):
-    keeper.start()
-    keeper.until(one=NOWHERE[ONE])
-    keeper.terminate()
-    patiently(lambda: keeper.has_ended, "it has ended", scaled(10.0))
+def test_service_exits_soon_when_pod_is_stopped(hostsync: HostSync):
+    hostsync.start()
+    hostsync.wait_for(one=UNREACHABLE[ONE])
+    hostsync.terminate()
+    patiently(lambda: hostsync.has_exited, "the service exits", scaled(10.0))
 
 
-def test_names_are_kept_up_while_the_redis_of_a_stopping_pod_runs(keeper: Keeper):
-    """The pod that it stays for comes with another address."""
-    keeper.change(one=["10.1.0.11"])
-    keeper.start()
-    keeper.until(one="10.1.0.11")
-    keeper.let_redis_stay(True)
-    keeper.terminate()
-    keeper.change(one=["10.1.0.21"])
-    keeper.until(FOLLOWED_S, one="10.1.0.21")
-    assert not keeper.has_ended
-    keeper.let_redis_stay(False)
-    patiently(lambda: keeper.has_ended, "it has ended", scaled(10.0))
+def test_addresses_are_updated_while_stopping_pod_waits_for_peers(hostsync: HostSync):
+    """The peer that a stopping pod waits for comes back with a new address."""
+    hostsync.change(one=["10.1.0.11"])
+    hostsync.start()
+    hostsync.wait_for(one="10.1.0.11")
+    hostsync.let_redis_stay(True)
+    hostsync.terminate()
+    hostsync.change(one=["10.1.0.21"])
+    hostsync.wait_for(UPDATE_TIMEOUT_S, one="10.1.0.21")
+    assert not hostsync.has_exited
+    hostsync.let_redis_stay(False)
+    patiently(lambda: hostsync.has_exited, "the service exits", scaled(10.0))

@@ -28,14 +28,14 @@ from lab.packing import pack
 from scripts.pack import GLIBC
 
 ROOT = Path(__file__).parents[2]
-MOST_FILES = 350
+MAX_FILES = 350
 PATH = "src:venv:venv/packages.zip"
-"""As in dispatch."""
+"""The PYTHONPATH that the dispatch script sets."""
 MODULES = sorted(
     ".".join(path.relative_to(ROOT / "src").with_suffix("").parts).removesuffix(".__init__")
     for path in (ROOT / "src").rglob("*.py")
 )
-_EACH = """
+_IMPORT_EACH = """
 import os, sys
 # Most of them need these, which need none of them.
 import ops, redis, tenacity
@@ -47,8 +47,8 @@ for name in sys.argv[1:]:
     if os.waitpid(child, 0)[1]:
         print(name)
 """
-"""Prints the names of the modules that cannot be the first to be imported."""
-_CERTIFIES = """
+"""A script that imports each module in a fresh fork, and prints those that fail."""
+_SIGN_CERTIFICATE = """
 from datetime import timedelta
 from charmlibs.interfaces import tls_certificates as tls
 key, days = tls.PrivateKey.generate(), timedelta(days=1)
@@ -60,7 +60,7 @@ print(names.generate_csr(key).sign(authority, key, days).matches_private_key(key
 
 @pytest.fixture(scope="module")
 def checkout(tmp_path_factory: pytest.TempPathFactory) -> Path:
-    """What git has of this tree, with the changes of the files that it knows."""
+    """Return a copy of the files that git tracks, including uncommitted changes."""
     target = tmp_path_factory.mktemp("checkout")
     named = subprocess.check_output(["git", "ls-files", "--cached", "-z"], cwd=ROOT, text=True)
     for name in filter(None, named.split("\0")):
@@ -71,7 +71,7 @@ def checkout(tmp_path_factory: pytest.TempPathFactory) -> Path:
 
 
 class Packed:
-    """What `make pack` makes of a checkout for a base; ``charm`` is what ``file`` holds."""
+    """The result of `make pack` for a base: the archive ``file``, unpacked in ``charm``."""
 
     def __init__(self, base: str, checkout: Path, work: Path):
         self.base = base
@@ -81,12 +81,12 @@ class Packed:
         pack(self.file, self.charm, cache())
 
     def run(self, *argv: str, **env: str) -> subprocess.CompletedProcess[str]:
-        """Run a command in the charm's directory, where python3 is that of the base."""
+        """Run a command in the charm's directory, with the base's python3 on the PATH."""
         path = f"{self.python / 'bin'}:/usr/bin:/bin"
         return subprocess.run(
             argv,
             cwd=self.charm,
-            # What is packed stays as it is.
+            # Keep Python from writing bytecode into the packed charm.
             env={"PATH": path, "PYTHONDONTWRITEBYTECODE": "1", **env},
             capture_output=True,
             text=True,
@@ -108,17 +108,17 @@ def packed(
     return Packed(request.param, checkout, tmp_path_factory.mktemp("packed"))
 
 
-def test_the_linters_of_charmcraft_find_no_fault(packed: Packed):
+def test_charmcraft_linters_pass(packed: Packed):
     results = {check.name: check.get_result(packed.charm) for check in _checkers()}
     bad = {LintResult.ERROR, LintResult.WARNING, LintResult.FATAL, LintResult.UNKNOWN}
     assert {name: r.text for name, r in results.items() if r.result in bad} == {}
-    said = {name: result.result for name, result in results.items()}
-    assert said["language"] == "python" and said["framework"] == "operator"
+    outcomes = {name: result.result for name, result in results.items()}
+    assert outcomes["language"] == "python" and outcomes["framework"] == "operator"
     for name in ("metadata", "entrypoint", "ops-main-call", "juju-config", "juju-actions"):
-        assert said[name] == LintResult.OK, name
+        assert outcomes[name] == LintResult.OK, name
 
 
-def test_the_file_has_what_charmcraft_adds_to_the_parts(packed: Packed, checkout: Path):
+def test_archive_has_manifest_metadata_and_primed_files(packed: Packed, checkout: Path):
     architecture = DebianArchitecture.from_host().value
     assert packed.file.name == f"redis-k8s_{packed.base}-{architecture}.charm"
     (base,) = yaml.safe_load((packed.charm / "manifest.yaml").read_text())["bases"]
@@ -136,16 +136,16 @@ def _checkers() -> list[linters.BaseChecker]:
     return [checker() for checker in linters.CHECKERS]
 
 
-def test_every_file_of_the_charm_is_primed(packed: Packed, checkout: Path):
+def test_every_file_of_charm_is_primed(packed: Packed, checkout: Path):
     for name in ("src", "templates"):
         files = {p.relative_to(checkout) for p in (checkout / name).rglob("*") if p.is_file()}
         assert [path for path in sorted(files) if not (packed.charm / path).exists()] == []
-    # lib has the library for the charms of applications; this charm imports nothing of it.
+    # lib/ holds the library for client charms; this charm does not import it.
     left_out = {"lab", "lib", "trials", "tests", "docs", "scripts", ".git"}
     assert left_out.isdisjoint(path.name for path in packed.charm.iterdir())
 
 
-def test_the_version_follows_the_source(packed: Packed, checkout: Path, tmp_path: Path):
+def test_version_changes_with_source(packed: Packed, checkout: Path, tmp_path: Path):
     def version(name: str) -> str:
         pack(tmp_path / "source", tmp_path / name, cache())
         return (tmp_path / name / "version").read_text()
@@ -158,15 +158,15 @@ def test_the_version_follows_the_source(packed: Packed, checkout: Path, tmp_path
     assert version("second") != first
 
 
-def test_the_pod_agent_is_one_static_program(packed: Packed):
+def test_pod_agent_is_statically_linked(packed: Packed):
     program = packed.charm / "bin/pod-agent"
     assert program.stat().st_mode & 0o111
-    assert b"/ld-linux" not in program.read_bytes(), "it needs a library of the image"
+    assert b"/ld-linux" not in program.read_bytes(), "the binary is dynamically linked"
     assert "run-redis" in packed.run(str(program), "--help").stdout
 
 
-def test_each_module_of_the_pod_agent_has_its_licence(packed: Packed):
-    # Go lists the modules in the program.
+def test_each_module_of_pod_agent_has_its_licence(packed: Packed):
+    # Go embeds the list of modules in the binary.
     program = (packed.charm / "bin/pod-agent").read_bytes()
     modules = {name.decode() for name in re.findall(rb"\ndep\t(\S+)\tv", program)}
     text = (packed.charm / "pod-agent-licenses.txt").read_text()
@@ -176,58 +176,58 @@ def test_each_module_of_the_pod_agent_has_its_licence(packed: Packed):
     assert [name for name in sorted(modules) if "copyright" not in licences[name].lower()] == []
 
 
-def test_every_module_is_imported_on_the_base_by_itself(packed: Packed):
-    done = packed.run("python3", "-c", _EACH, *MODULES, PYTHONPATH=PATH)
+def test_every_module_imports_independently_on_base(packed: Packed):
+    done = packed.run("python3", "-c", _IMPORT_EACH, *MODULES, PYTHONPATH=PATH)
     assert (done.returncode, done.stdout) == (0, ""), done.stderr
 
 
-def test_certificates_are_made_and_read_by_the_packed_cryptography(packed: Packed):
-    """Its Python is in the archive, and its machine code beside it."""
-    done = packed.run("python3", "-c", _CERTIFIES, PYTHONPATH=PATH)
+def test_packed_cryptography_signs_certificates(packed: Packed):
+    """The package is split: Python code in the zip archive, native extensions outside it."""
+    done = packed.run("python3", "-c", _SIGN_CERTIFICATE, PYTHONPATH=PATH)
     assert (done.stdout, done.stderr) == ("True\n", "")
 
 
-def test_dispatch_starts_the_charm(packed: Packed):
-    # Outside Juju it is ops that says what it misses.
+def test_dispatch_starts_charm(packed: Packed):
+    # Outside Juju, ops fails on the missing hook environment.
     done = packed.run("./dispatch", JUJU_DISPATCH_PATH="hooks/config-changed")
     assert done.returncode == 1 and "venv/ops/" in done.stderr, done.stderr
 
 
-def test_the_charm_carries_what_a_hook_needs(packed: Packed):
+def test_charm_contains_no_unneeded_files(packed: Packed):
     # Juju writes each file to the disk whenever a pod starts.
     files = [path for path in packed.charm.rglob("*") if not path.is_dir()]
-    assert len(files) <= MOST_FILES
+    assert len(files) <= MAX_FILES
     assert [path for path in files if path.suffix == ".pyi"] == []
     assert not (packed.charm / "hooks").exists()
     assert {"pip", "setuptools", "ops_tracing"}.isdisjoint(os.listdir(packed.charm / "venv"))
 
 
-def test_yaml_finds_its_compiled_part(packed: Packed):
-    # Without it, PyYAML silently takes its slow parser.
+def test_pyyaml_loads_its_c_extension(packed: Packed):
+    # Without the extension, PyYAML silently falls back to its slow parser.
     done = packed.run("python3", "-c", "from yaml import CSafeLoader", PYTHONPATH=PATH)
     assert done.returncode == 0, done.stderr
 
 
-def test_a_new_pod_compiles_nothing_of_the_charm(packed: Packed):
-    # Juju gives each file the time of its unpacking.
+def test_packed_bytecode_is_used_regardless_of_mtime(packed: Packed):
+    # Juju resets each file's mtime when it unpacks the charm.
     for path in packed.charm.rglob("*.py"):
         os.utime(path, (1, 1))
     done = packed.run("python3", "-v", "-c", f"import {', '.join(MODULES)}", PYTHONPATH=PATH)
     assert done.returncode == 0, done.stderr[-2000:]
-    # Python names the file that it takes the code from; a source without quotes.
+    # python -v prints the origin of each code object: bytecode quoted, source unquoted.
     origins = re.findall(rf"# code object from '?{packed.charm}/([^'\n]+)", done.stderr)
     assert len(origins) >= len(MODULES)
     assert [name for name in origins if not name.endswith(".pyc")] == []
 
 
-def test_a_traceback_shows_the_source_of_the_charm(packed: Packed):
+def test_traceback_shows_source_of_charm(packed: Packed):
     done = packed.run(
         "python3", "-c", "from model import peers; peers.ordinal('a/b')", PYTHONPATH=PATH
     )
     assert "return int(" in done.stderr
 
 
-def test_the_charm_starts_without_the_packages_that_few_hooks_need(packed: Packed):
+def test_importing_charm_skips_rarely_needed_packages(packed: Packed):
     done = packed.run("python3", "-c", "import charm, sys; print(*sys.modules)", PYTHONPATH=PATH)
     imported = set(done.stdout.split())
     assert "ops" in imported, done.stderr
@@ -241,7 +241,7 @@ def test_tracing_works_with_its_packages_and_ops_runs_without_them(packed: Packe
         assert (done.stdout.strip(), done.stderr) == (is_traced, "")
 
 
-def test_a_hook_on_another_python_says_what_to_do(packed: Packed, tmp_path: Path):
+def test_hook_on_wrong_python_sets_blocked_status_with_fix(packed: Packed, tmp_path: Path):
     tool = tmp_path / "status-set"
     tool.write_text(f'#!/bin/sh\necho "$@" >{tmp_path}/status\n')
     tool.chmod(0o755)
@@ -264,9 +264,9 @@ def test_a_hook_on_another_python_says_what_to_do(packed: Packed, tmp_path: Path
 
 @pytest.mark.long
 @pytest.mark.parametrize("base", sorted(GLIBC))
-def test_every_requirement_has_a_wheel_for_the_base(base: str, tmp_path: Path):
+def test_every_requirement_has_wheel_for_base(base: str, tmp_path: Path):
     version = bases.PYTHONS[base]
-    # pip itself takes the markers for those of the Python that it runs on.
+    # pip would evaluate the markers for its own Python version.
     wanted = _requirements({"python_version": version, "python_full_version": f"{version}.0"})
     platforms = [f"--platform=manylinux_2_{n}_x86_64" for n in range(GLIBC[base], 16, -1)]
     options = ["--dry-run", "--no-deps", "--only-binary=:all:", f"--target={tmp_path}"]
@@ -281,7 +281,7 @@ def test_every_requirement_has_a_wheel_for_the_base(base: str, tmp_path: Path):
 
 
 def _requirements(environment: Mapping[str, str]) -> list[str]:
-    """Return the lines of requirements.txt that hold for an environment, without markers."""
+    """Return the requirements that apply to an environment, without their markers."""
     lines = (ROOT / "requirements.txt").read_text().splitlines()
     found = [Requirement(line) for line in lines if line and not line.startswith("#")]
     return [

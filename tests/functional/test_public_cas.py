@@ -38,7 +38,7 @@ def serve(bare: Bare, issued: Issued, folder: Path) -> None:
     bare.client.config_set(*files, "tls-auth-clients", "no", "tls-port", 6390)
 
 
-def test_source_with_a_public_certificate_must_name_its_host(make_cluster: Apart, tmp_path: Path):
+def test_source_with_public_certificate_must_name_its_host(make_cluster: Apart, tmp_path: Path):
     cluster = make_cluster(1)
     (node,) = cluster.nodes.values()
     public = node.directory / Path(c.PUBLIC_CAS).relative_to("/etc")
@@ -76,7 +76,7 @@ def test_source_with_a_public_certificate_must_name_its_host(make_cluster: Apart
         has_all(cluster, bare, "copied")
 
 
-def test_pebble_forwards_logs_only_to_the_host_that_a_public_certificate_names(
+def test_log_forwarding_verifies_host_name_of_public_certificate(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ):
     files = ROOT.issue("127.0.0.1").write(tmp_path)
@@ -88,28 +88,28 @@ def test_pebble_forwards_logs_only_to_the_host_that_a_public_certificate_names(
     argv = [sys.executable, receiver.__file__, "", "3100", files["cert-file"], files["key-file"]]
     talker = {"override": "replace", "command": "sh -c 'while echo hello; do sleep 0.02; done'"}
     received = tmp_path / "received"
-    with container(layer={"services": {"talker": talker}}) as there, received.open("w") as output:
-        agent.PodAgent(there.ops).install()
-        assert there.as_user(f"cat {c.PUBLIC_CAS}") == ROOT.pem
-        workload = Workload(there.ops)
+    with container(layer={"services": {"talker": talker}}) as pod, received.open("w") as output:
+        agent.PodAgent(pod.ops).install()
+        assert pod.as_user(f"cat {c.PUBLIC_CAS}") == ROOT.pem
+        workload = Workload(pod.ops)
         workload.add_layer(pod_files.log_layer(at_rest(), SendLogs(c.REDIS, targets)))
-        with there.spawn(argv, stdout=output) as server:
+        with pod.spawn(argv, stdout=output) as server:
             try:
                 workload.start("talker")
                 patiently(lambda: "/named" in received.read_text(), "logs arrive")
-                log = there.path("log")
+                log = pod.path("log")
                 patiently(lambda: "not 127.0.0.2" in log.read_text(), "Pebble refuses the name")
             finally:
                 server.terminate()
     assert "/other" not in received.read_text()
 
 
-def test_agent_is_installed_although_the_trust_store_is_not_writable(
+def test_agent_is_installed_although_trust_store_is_not_writable(
     caplog: pytest.LogCaptureFixture,
 ):
-    with container() as there:
-        there.path("/etc/ssl").touch()
-        pod_agent = agent.PodAgent(there.ops)
+    with container() as pod:
+        pod.path("/etc/ssl").touch()
+        pod_agent = agent.PodAgent(pod.ops)
         pod_agent.install()
         assert pod_agent.is_installed()
     assert "Cannot add the public CAs" in caplog.text

@@ -1,7 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""`make release` with the real charmcraft, a fake Charmhub and a script in the place of skopeo."""
+"""`make release` with the real charmcraft, a fake Charmhub and a stub skopeo."""
 
 import os
 import sys
@@ -21,7 +21,7 @@ echo '{"Digest": "sha256:0", "Architecture": "amd64"}'
 
 
 @pytest.mark.long
-def test_both_bases_and_the_library_are_released(tmp_path: Path, monkeypatch: pytest.MonkeyPatch):
+def test_both_bases_and_library_are_released(tmp_path: Path, monkeypatch: pytest.MonkeyPatch):
     monkeypatch.chdir(ROOT)
     own = get_lib_info(full_name="charms.redis_k8s.v0.redis")
     names = {"charm-name": "redis-k8s", "library-name": "redis", "library-id": own.lib_id}

@@ -29,7 +29,7 @@ from workload.backup_agent import Replay, RestoreOrder
 
 
 class Application:
-    """A Redis whose store has a base backup with one key, and three segments with one each."""
+    """A Redis with a stored base backup of one key, and three segments that each add a key."""
 
     def __init__(self, node: Node, server: FakeStore):
         self.node, self.server = node, server
@@ -63,7 +63,7 @@ class Application:
         return result.reason
 
     def slow_dry_run(self) -> RestoreOrder:
-        """Return an order whose helper Redis needs half an hour to load the base backup."""
+        """Return a dry-run request whose base backup takes half an hour to load."""
         replay = Replay("one", 1, f"{self.agent.redis_conf()}\nkey-load-delay 2000000000")
         return RestoreOrder("slow", 1, self.store.size(self.base), "", replay, is_dry_run=True)
 
@@ -87,7 +87,7 @@ def flipped(content: bytes, at: int) -> bytes:
     return bytes(changed)
 
 
-def test_newest_own_data_passes_and_the_result_is_stored(app: Application):
+def test_restore_test_verifies_newest_own_backup_and_stores_result(app: Application):
     app.back_up(origin=replace(ORIGIN, application="other", deployment="prod/2"))
     for to_time, target, keys in (("", app.base, 1), ("latest", app.end, 4)):
         result = app.test(to_time=to_time)
@@ -97,7 +97,7 @@ def test_newest_own_data_passes_and_the_result_is_stored(app: Application):
 
 
 @pytest.mark.parametrize("keys", ["", KEY], ids=["plain", "encrypted"])
-def test_damage_to_the_newest_backup_is_named(app: Application, keys: str):
+def test_damage_to_newest_backup_is_reported(app: Application, keys: str):
     name = app.back_up(keys=keys)
     whole = app.store.read(name)
     for content, damage in (
@@ -113,7 +113,7 @@ def test_damage_to_the_newest_backup_is_named(app: Application, keys: str):
     assert f"backup {name}: the store has no such backup" in app.test(keys=keys).text
 
 
-def test_damage_to_a_segment_is_named(app: Application):
+def test_damage_to_segment_is_reported(app: Application):
     path = app.recording.segments[1].path
     whole = app.store.read(path)
     for content, cause in ((whole[:-9], "unexpected EOF"), (flipped(whole, -6), "checksum")):
@@ -125,7 +125,7 @@ def test_damage_to_a_segment_is_named(app: Application):
     assert app.reason(to_time="latest").endswith("-* is missing")
 
 
-def test_wrong_key_and_write_only_credentials_are_named(app: Application):
+def test_wrong_key_and_write_only_credentials_are_reported(app: Application):
     app.back_up(keys=KEY)
     assert "the backup-key secret does not decrypt it" in app.reason(keys=OTHER_KEY)
     denied = refusal(403, "AccessDenied")
@@ -138,7 +138,7 @@ def test_wrong_key_and_write_only_credentials_are_named(app: Application):
     assert archive.read_restore_tests(app.store)[0].reason == reason
 
 
-def test_lack_of_current_data_or_of_room_skips_the_test(app: Application):
+def test_restore_test_is_skipped_without_current_backup_or_resources(app: Application):
     skipped = Outcome.SKIPPED
     assert "has no backup" in app.reason(skipped, origin=replace(ORIGIN, deployment="prod/2"))
     assert "reaches the present" in app.reason(skipped, to_time="latest", began_s=time.time() + 60)
@@ -148,7 +148,7 @@ def test_lack_of_current_data_or_of_room_skips_the_test(app: Application):
         assert "MiB of memory" in app.reason(skipped, to_time="latest")
 
 
-def test_dry_run_stops_when_the_node_runs_short_of_memory(app: Application):
+def test_dry_run_stops_when_node_runs_short_of_memory(app: Application):
     meminfo, text = f"{c.CONFIG_DIR}/meminfo", "MemTotal: 1024000 kB\nMemAvailable: {} kB\n"
     app.node.inside(meminfo).write_text(text.format(512000))
     app.agent.before = f"mount --bind {meminfo} /proc/meminfo"
@@ -169,7 +169,7 @@ def test_dry_run_stops_when_the_node_runs_short_of_memory(app: Application):
     ],
     ids=["cgroup-v2", "cgroup-v1"],
 )
-def test_dry_run_stops_when_other_processes_fill_the_container(
+def test_dry_run_stops_when_other_processes_fill_container(
     app: Application, limit_file: str, stat_file: str, text: str
 ):
     folder = f"{c.CONFIG_DIR}/cgroup"
@@ -187,7 +187,7 @@ def test_dry_run_stops_when_other_processes_fill_the_container(
             exchange.result()
 
 
-def test_abandoned_dry_run_gives_way_to_a_real_restore(app: Application):
+def test_abandoned_dry_run_does_not_block_real_restore(app: Application):
     with app.agent.restore("", app.slow_dry_run()) as exchange:
         exchange.send([app.store.read(app.base)])
         exchange.reader().close()

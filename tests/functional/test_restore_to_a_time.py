@@ -1,7 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""The worker and the pod agent play a stored stream back, and a real Redis serves the result."""
+"""Point-in-time recovery with the worker, the pod agent and a real Redis."""
 
 from __future__ import annotations
 
@@ -67,7 +67,7 @@ def store(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[Store]:
 
 @pytest.fixture
 def recording(make_cluster: Apart, store: Store) -> Recording:
-    """Return three segments with a key each, of a Redis that has only the key ``present`` now."""
+    """Return a timeline of three one-key segments. Redis now holds only the key ``present``."""
     node = start_alone(make_cluster(1))
     node.client().set("base", 1)
     made = Recording(node, store)
@@ -84,8 +84,8 @@ def leftovers(node: Node) -> list[str]:
     return [name for name in names if name != "restore-state"]
 
 
-def refusal(recording: Recording, moment: str = "latest", **more) -> str:
-    """Return why a restore fails, which has touched nothing."""
+def restore_error(recording: Recording, moment: str = "latest", **more) -> str:
+    """Assert that the restore fails and changes nothing, and return its error."""
     with pytest.raises(AdapterError) as failed:
         recording.restore(moment, **more)
     assert recording.node.client().keys() == ["present"]
@@ -94,7 +94,7 @@ def refusal(recording: Recording, moment: str = "latest", **more) -> str:
 
 
 @pytest.mark.parametrize("name", IMAGES)
-def test_a_time_has_what_redis_had_then(make_cluster: Apart, store: Store, name: str):
+def test_restore_reproduces_dataset_at_target_time(make_cluster: Apart, store: Store, name: str):
     cluster = make_cluster(1)
     (node,) = cluster.nodes.values()
     node.set(server="valkey-server" if name.startswith("valkey") else "redis-server")
@@ -104,7 +104,7 @@ def test_a_time_has_what_redis_had_then(make_cluster: Apart, store: Store, name:
     client.set("extended:base", 1, px=600_000)
     recording = Recording(node, store, tools)
 
-    # By the time of the restore, the first expiry of these has passed.
+    # The original TTLs of these keys expire before the restore.
     expiry_s = time.time() + scaled(2)
     with client.pipeline() as batch:
         batch.set("extended", 1, pxat=int(expiry_s * 1000)).incr("extended")
@@ -120,7 +120,7 @@ def test_a_time_has_what_redis_had_then(make_cluster: Apart, store: Store, name:
     client.eval("redis.call('INCR', 'a') redis.call('INCR', 'b')", 0)
     before = data()
     client.eval("redis.call('INCR', 'a') redis.call('INCR', 'b')", 0)
-    # No recorder marks such a place.
+    # A restore point inside a transaction, which the real archiver never produces.
     within_script = recording.mark(before=b"*1\r\n$4\r\nEXEC\r\n")
     client.flushall()
     client.set("after", 1)
@@ -138,7 +138,7 @@ def test_a_time_has_what_redis_had_then(make_cluster: Apart, store: Store, name:
 @pytest.mark.parametrize(
     "name", ["redis-8.0", *(each for each in IMAGES if "redis-8.0" not in str(each))]
 )
-def test_a_real_workload_is_restored_after_its_expiries_have_passed(
+def test_real_workload_is_restored_after_its_expiries_have_passed(
     make_cluster: Apart, store: Store, name: str
 ):
     cluster = make_cluster(1)
@@ -167,14 +167,14 @@ def test_a_real_workload_is_restored_after_its_expiries_have_passed(
         assert digest.differences(moments[moment], digest.take(server)) == []
 
 
-def test_a_key_that_has_expired_in_the_full_backup_lives_on_if_it_was_extended(
+def test_key_expired_in_base_backup_survives_if_ttl_was_removed_later(
     make_cluster: Apart, store: Store
 ):
     node = start_alone(make_cluster(1))
     client = node.client()
-    # The stream has selected another database before the backup, and does not say so again.
+    # The stream selects database 3 before the base backup, and does not repeat the SELECT.
     Recording(node, store)
-    time.sleep(1)  # Backups are named by the second.
+    time.sleep(1)  # Backup names have a resolution of one second.
     client.execute_command("SELECT", 3)
     expiry_s = time.time() + scaled(6)
     client.set("session", 1, pxat=int(expiry_s * 1000))
@@ -189,7 +189,7 @@ def test_a_key_that_has_expired_in_the_full_backup_lives_on_if_it_was_extended(
     assert client.get("session") == "2"
 
 
-def test_the_writes_after_a_slow_flush_are_restored(make_cluster: Apart, store: Store):
+def test_writes_after_slow_flush_are_restored(make_cluster: Apart, store: Store):
     """Redis 8 frees flushed keys in a thread. Meanwhile it reads the stream, but runs nothing."""
     tools = str(image("redis-8.0", cache()).root)
     node = start_alone(make_cluster(1), tools)
@@ -210,7 +210,7 @@ def changed(old: bytes, new: bytes) -> Callable[[bytes], bytes]:
     return lambda stored: gzip.compress(gzip.decompress(stored).replace(old, new, 1))
 
 
-def test_a_missing_damaged_or_foreign_segment_is_named(recording: Recording):
+def test_missing_damaged_or_foreign_segment_is_reported(recording: Recording):
     store, history = recording.store, recording.base.history.encode()
     first, second, third = recording.segments
     other_history = lambda stored: gzip.compress(  # noqa: E731
@@ -227,29 +227,29 @@ def test_a_missing_damaged_or_foreign_segment_is_named(recording: Recording):
     ):
         whole = store.read(segment.path)
         store.write(segment.path, change(whole))
-        assert refusal(recording).startswith(f"segment {segment.path}: {reason}")
+        assert restore_error(recording).startswith(f"segment {segment.path}: {reason}")
         store.write(segment.path, whole)
 
     store.delete(second.path)
     offsets = f"{second.first:016d}-{second.last:016d}"
-    assert refusal(recording) == f"segment continuous/one/*/{offsets}-* is missing"
+    assert restore_error(recording) == f"segment continuous/one/*/{offsets}-* is missing"
     store.write(recording.timeline.path, b"{")
-    assert "continuous/one.json is corrupt" in refusal(recording)
+    assert "continuous/one.json is corrupt" in restore_error(recording)
     store.write(recording.timeline.path, recording.timeline.encode().encode())
     store.write(recording.base.name, store.read(recording.base.name)[:-1])
-    assert refusal(recording, text_of(first.until_ms)).startswith("its base backup: ")
+    assert restore_error(recording, text_of(first.until_ms)).startswith("its base backup: ")
 
 
-def test_a_command_that_fails_in_the_playback_fails_the_restore_unless_allowed(recording):
+def test_failed_replayed_command_fails_restore_unless_allowed(recording):
     segment, store = recording.segments[1], recording.store
     whole = store.read(segment.path)
     store.write(segment.path, changed(b"$3\r\nSET\r\n", b"$3\r\nNEW\r\n")(whole))
-    assert refusal(recording) == (
+    assert restore_error(recording) == (
         "a helper Redis cannot apply the writes: unknown command 'NEW'. "
         "If the command failed on the primary too, restore with allow-failed-commands=true"
     )
     store.write(segment.path, changed(b"$3\r\nSET\r\n", b"$3\r\nGET\r\n")(whole))
-    assert "wrong number of arguments for 'get'" in refusal(recording)
+    assert "wrong number of arguments for 'get'" in restore_error(recording)
 
     warning = recording.restore("latest", allows_failed_commands=True).warning
 
@@ -257,7 +257,7 @@ def test_a_command_that_fails_in_the_playback_fails_the_restore_unless_allowed(r
     assert set(recording.node.client().keys()) == {"base", "key:0", "key:2"}
 
 
-def test_writes_to_a_missing_database_are_never_replayed_into_another(recording: Recording):
+def test_writes_to_missing_database_are_never_replayed_into_another(recording: Recording):
     with recording.node.client() as client:
         client.execute_command("SELECT", 9)
         client.set("present", "of another database")
@@ -266,38 +266,38 @@ def test_writes_to_a_missing_database_are_never_replayed_into_another(recording:
     with recording.node.inside(c.REDIS_CONF).open("a") as conf:
         conf.write("databases 4\n")
 
-    assert "raise the option databases" in refusal(recording, allows_failed_commands=True)
+    assert "raise the option databases" in restore_error(recording, allows_failed_commands=True)
 
 
-def test_a_dry_run_replays_the_writes_and_changes_nothing(recording: Recording):
+def test_dry_run_replays_writes_and_changes_nothing(recording: Recording):
     report = recording.restore("latest", is_dry_run=True)
 
     assert (report.keys, report.data_bytes > 0) == (4, True)
     assert recording.node.client().keys() == ["present"]
 
 
-def test_the_playback_leaves_redis_its_memory_and_its_volume(make_cluster: Apart, store: Store):
+def test_replay_respects_memory_and_volume_limits(make_cluster: Apart, store: Store):
     node = start_alone(make_cluster(1))
     recording = Recording(node, store)
     node.client().config_set("rdbcompression", "no")
     with node.inside(c.REDIS_CONF).open("a") as conf:
         conf.write("rdbcompression no\n")
-    # A short stream, and large data.
+    # SETRANGE creates a large dataset from a short stream.
     for number in range(30):
         node.client().setrange(f"large:{number}", 2_000_000, "x")
     moment = recording.mark()
     node.client().flushall()
     node.client().set("present", 1)
     recording.cut()
-    # Less than the data alone, whatever Redis has given back of its own memory by now.
+    # The limit is below the dataset's size, so it is exceeded however much Redis has freed.
     limit = 50_000_000
     recording.agent.before = f"mkdir -p /sys/fs/cgroup && echo {limit} >/sys/fs/cgroup/memory.max"
-    assert re.search(r"more than \d+ MiB of memory", refusal(recording, moment))
+    assert re.search(r"more than \d+ MiB of memory", restore_error(recording, moment))
     recording.agent.before = f"mount -t tmpfs -o size=150m tmpfs {c.STORAGE_DIR}"
-    assert refusal(recording, moment).startswith("the volume has ")
+    assert restore_error(recording, moment).startswith("the volume has ")
 
 
-def test_a_killed_playback_leaves_the_old_data_and_no_helper(
+def test_killed_replay_leaves_old_data_and_no_helper_process(
     recording: Recording, monkeypatch: pytest.MonkeyPatch
 ):
     node, pipe = recording.node, f"{c.CONFIG_DIR}/pipe"
@@ -310,21 +310,21 @@ def test_a_killed_playback_leaves_the_old_data_and_no_helper(
     with node.inside(pipe).open("wb", buffering=0) as given:
         given.write(line.encode() + base)
         patiently(socket.exists, "the helper runs")
-        # The path of a socket has 107 bytes at most.
+        # Use a relative path, because a socket path is limited to 107 bytes.
         monkeypatch.chdir(socket.parent)
         helper = redis.Redis(unix_socket_path=socket.name, retry=None)
-        patiently(lambda: helper.info()["master_link_status"] == "up", "it waits for segments")
+        patiently(lambda: helper.info()["master_link_status"] == "up", "the helper is in sync")
         assert helper.info()["tcp_port"] == 0
         status = Path(f"/proc/{helper.info()['process_id']}/cmdline")
         process.send_signal(signal.SIGKILL)
         process.wait()
-    patiently(lambda: not (status.exists() and status.read_bytes()), "the helper has ended")
-    patiently(lambda: leftovers(node) == [], "its files are gone")
+    patiently(lambda: not (status.exists() and status.read_bytes()), "the helper exits")
+    patiently(lambda: leftovers(node) == [], "the temporary files are removed")
     assert node.client().keys() == ["present"]
 
 
 @pytest.mark.long
-def test_the_commands_of_a_module_are_played_back(make_cluster: Apart, store: Store):
+def test_module_commands_are_replayed(make_cluster: Apart, store: Store):
     cluster = make_cluster(1)
     (node,) = cluster.nodes.values()
     module = f"{c.CONFIG_DIR}/search.so"

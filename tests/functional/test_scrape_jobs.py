@@ -33,7 +33,7 @@ Pod = tuple[Container, ClusterState]
 
 @pytest.fixture(scope="module", params=[HOST, "*.db.test"], ids=["issued", "from-files"])
 def pod(request: pytest.FixtureRequest) -> Iterator[Pod]:
-    """Redis, Sentinel and the exporter with TLS."""
+    """Yield a container that runs Redis, Sentinel and the exporter with TLS."""
     issued = Authority("ca").issue(request.param)
     names = ("cert", "key", "ca")
     material = certificate_checks.check(
@@ -43,8 +43,8 @@ def pod(request: pytest.FixtureRequest) -> Iterator[Pod]:
     state = replace(at_rest(1), host=HOST, planned=(HOST,), tls=tls)
     served = ServedCertificate(material.name, digest(tls_rollout.bundle(state)))
     state = replace(state, tls=replace(tls, redis=served, sentinel=served))
-    with container() as there:
-        workload, agent = Workload(there.ops), PodAgent(there.ops)
+    with container() as sandbox:
+        workload, agent = Workload(sandbox.ops), PodAgent(sandbox.ops)
         agent.install()
         image = agent.image()
         agent.own_storage(image.user, image.group)
@@ -54,17 +54,17 @@ def pod(request: pytest.FixtureRequest) -> Iterator[Pod]:
         workload.add_layer(pod_files.sentinel_layer(state, image))
         conf = pod_files.sentinel_conf(state, HOST)
         agent.write_sentinel_conf(conf, pod_files.owner_mark(state))
-        there.as_user(f"redis-server {c.REDIS_CONF} --daemonize yes >/dev/null")
+        sandbox.as_user(f"redis-server {c.REDIS_CONF} --daemonize yes >/dev/null")
         workload.start(c.SENTINEL)
         workload.start(c.EXPORTER_SERVICE)
-        yield there, state
+        yield sandbox, state
 
 
 @pytest.mark.parametrize(
     "recipe", ["prometheus", pytest.param("prometheus-2.53", marks=pytest.mark.long)]
 )
 def test_redis_and_sentinel_are_scraped_over_tls(pod: Pod, recipe: str, tmp_path: Path):
-    there, state = pod
+    sandbox, state = pod
     takes_ca = recipe == "prometheus-2.53"
     if not takes_ca:
         state = replace(state, metrics=MetricsView(rejected_by=frozenset({RELATION.id})))
@@ -75,8 +75,8 @@ def test_redis_and_sentinel_are_scraped_over_tls(pod: Pod, recipe: str, tmp_path
     config = collector.config(bags, tmp_path, interval_s=3)
     if takes_ca:
         for job in config["scrape_configs"]:
-            # As opentelemetry-collector-k8s does by default.
+            # opentelemetry-collector-k8s verifies certificates by default.
             job["tls_config"]["insecure_skip_verify"] = False
-    with prometheus.running(tmp_path, there.spawn, collector.PORT, config, [], recipe) as server:
+    with prometheus.running(tmp_path, sandbox.spawn, collector.PORT, config, [], recipe) as server:
         patiently(lambda: not collector.not_up(server, 1), "both jobs are up")
         assert server.query('redis_sentinel_masters{kind="sentinel"} == 1')

@@ -1,7 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""What each user may do on a real Redis and on a real Sentinel, and what not."""
+"""The ACLs of the system users, on real Redis and Sentinel."""
 
 from __future__ import annotations
 
@@ -26,7 +26,7 @@ ON_REDIS = {
     "CONFIG REWRITE": {"sentinel"},
     f"SUBSCRIBE {HELLO}": {"sentinel"},
     f"PUBLISH {HELLO} x": {"sentinel"},
-    # Secrets: passwords, what others ask, and the data.
+    # Commands that expose passwords, other clients' commands, or data.
     "CONFIG GET masterauth": set(),
     "CONFIG SET masterauth x": set(),
     "ACL LIST": set(),
@@ -54,7 +54,7 @@ ON_REDIS = {
     "FLUSHALL": set(),
     "SHUTDOWN": set(),
 }
-"""By command: who may give it beside ``default`` and ``operator``, who may all."""
+"""The users that may run each command, besides the unrestricted ``default`` and ``operator``."""
 ON_SENTINEL = {
     "PING": {"peers", "exporter"},
     "INFO": {"exporter"},
@@ -77,12 +77,12 @@ ON_SENTINEL = {
     "SUBSCRIBE +switch-master": set(),
     "SHUTDOWN": set(),
 }
-ALL = {c.OPERATOR_USER, "default"}
-OF_REDIS = {*ALL, c.REPLICATION_USER, c.SENTINEL_USER, c.EXPORTER_USER}
+ADMINS = {c.OPERATOR_USER, "default"}
+REDIS_USERS = {*ADMINS, c.REPLICATION_USER, c.SENTINEL_USER, c.EXPORTER_USER}
 
 
 def allowed(node: redis.Redis, users: set[str], command: str) -> set[str]:
-    """Return who may give a command, by the node's own check, which does nothing else."""
+    """Return the users that may run a command, according to ACL DRYRUN."""
     return {u for u in users if node.execute_command("ACL DRYRUN", u, *command.split()) == "OK"}
 
 
@@ -91,8 +91,8 @@ def test_redis_command_is_allowed_only_for_users_that_need_it(
     real_cluster: RealCluster, command: str
 ):
     node = real_cluster.nodes[real_cluster.hosts[0]].client()
-    assert {line.split()[1] for line in node.acl_list()} == OF_REDIS
-    assert allowed(node, OF_REDIS, command) == ALL | ON_REDIS[command]
+    assert {line.split()[1] for line in node.acl_list()} == REDIS_USERS
+    assert allowed(node, REDIS_USERS, command) == ADMINS | ON_REDIS[command]
 
 
 @pytest.mark.parametrize("command", ON_SENTINEL)
@@ -100,9 +100,9 @@ def test_sentinel_command_is_allowed_only_for_users_that_need_it(
     real_cluster: RealCluster, command: str
 ):
     node = real_cluster.nodes[real_cluster.hosts[0]].client(c.SENTINEL_PORT)
-    users = {*ALL, c.PEERS_USER, c.EXPORTER_USER}
+    users = {*ADMINS, c.PEERS_USER, c.EXPORTER_USER}
     assert {line.split()[1] for line in node.acl_list()} == users
-    assert allowed(node, users, command) == ALL | ON_SENTINEL[command]
+    assert allowed(node, users, command) == ADMINS | ON_SENTINEL[command]
 
 
 @pytest.mark.parametrize(

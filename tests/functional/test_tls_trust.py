@@ -1,7 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""Whom the charm's own clients trust when a real Redis speaks TLS."""
+"""Certificate verification by the charm's clients, against a real Redis with TLS."""
 
 from __future__ import annotations
 
@@ -35,7 +35,7 @@ def authority() -> Authority:
 
 @contextlib.contextmanager
 def serving(issued: Issued, folder: Path, port: int, *addresses: str) -> Iterator[None]:
-    """Run a Redis that speaks TLS alone, whose default user may do all."""
+    """Run a TLS-only Redis with an unrestricted default user."""
     files = issued.write(folder)
     conf = folder / "redis.conf"
     lines = (
@@ -59,25 +59,25 @@ def serving(issued: Issued, folder: Path, port: int, *addresses: str) -> Iterato
 
 @pytest.fixture(scope="module")
 def tls_redis(authority: Authority, tmp_path_factory: pytest.TempPathFactory) -> Iterator[None]:
-    """One of another pod: this end of a connection to it has another address."""
+    """Run a TLS Redis that counts as remote, because its address differs from the client's."""
     folder = tmp_path_factory.mktemp("tls")
     with serving(authority.issue("redis"), folder, c.REDIS_PORT, HOST):
         yield
 
 
-def node(authorities: str, names_hosts: bool = False, host: str = HOST) -> RedisNode:
-    """Return the node, spoken to with trust in these authorities."""
-    transport = Transport(Mode.TLS, authorities, names_hosts)
+def node(trusted_cas: str, names_hosts: bool = False, host: str = HOST) -> RedisNode:
+    """Return an adapter that trusts only the given CAs."""
+    transport = Transport(Mode.TLS, trusted_cas, names_hosts)
     return RedisNode(host, Access("redis-k8s", "pw", transport=transport))
 
 
-def test_only_the_authorities_of_the_application_are_trusted(
+def test_only_application_cas_are_trusted(
     tls_redis: None,
     authority: Authority,
     tmp_path: Path,
 ):
-    patiently(lambda: node(authority.pem).view().is_primary, "it answers")
-    # The authorities of the system are not those of the application.
+    patiently(lambda: node(authority.pem).view().is_primary, "the server responds")
+    # A CA in the system trust store must not be trusted.
     system = tmp_path / "system.pem"
     system.write_text(authority.pem)
     charm = tmp_path / "src/charm.py"
@@ -85,7 +85,7 @@ def test_only_the_authorities_of_the_application_are_trusted(
     charm.write_text(
         f"#!{sys.executable}\nimport sys\nsys.path += {sys.path}\n"
         "from tests.functional.test_tls_trust import Authority, node\n"
-        # Another process has another block of addresses.
+        # Pass the host, because the subprocess reserves a different address block.
         f"node(Authority('another').pem, host={HOST!r}).view()\n"
     )
     charm.chmod(0o755)
@@ -94,15 +94,15 @@ def test_only_the_authorities_of_the_application_are_trusted(
     assert b"CERTIFICATE_VERIFY_FAILED" in done.stderr.splitlines()[-1]
 
 
-def test_the_name_in_the_certificate_counts_where_it_was_issued_for_the_host(
+def test_host_name_is_verified_if_certificate_was_issued_for_hosts(
     tls_redis: None, authority: Authority
 ):
-    patiently(lambda: node(authority.pem).view().is_primary, "it answers")
+    patiently(lambda: node(authority.pem).view().is_primary, "the server responds")
     with pytest.raises(UnreachableError, match="CERTIFICATE_VERIFY_FAILED"):
         node(authority.pem, names_hosts=True).view()
 
 
-def test_a_node_of_the_own_pod_answers_after_its_certificate_has_expired(
+def test_expired_certificate_is_accepted_only_from_local_node(
     authority: Authority, tmp_path: Path
 ):
     own = "127.0.0.1"
@@ -117,12 +117,12 @@ def test_a_node_of_the_own_pod_answers_after_its_certificate_has_expired(
 
     expired = authority.issue(own, HOST, days=-0.5)
     with serving(expired, tmp_path, port, own, HOST):
-        patiently(lambda: answers(own), "it answers")
+        patiently(lambda: answers(own), "the server responds")
         with pytest.raises(UnreachableError, match="certificate has expired"):
             answers(HOST)
 
 
-def test_required_certificates_keep_out_resumed_sessions_but_never_the_charm(
+def test_requiring_client_certificates_rejects_resumed_sessions_but_not_charm(
     authority: Authority, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ):
     host, internal = f"{BLOCK}.17", internal_certificate("seal")
@@ -153,7 +153,7 @@ def test_required_certificates_keep_out_resumed_sessions_but_never_the_charm(
             return connection.session, connection.session_reused
 
     with serving(expired, tmp_path, c.REDIS_PORT, host):
-        patiently(lambda: RedisNode(host, access).view().is_primary, "it answers")
+        patiently(lambda: RedisNode(host, access).view().is_primary, "the server responds")
         serve(ClientAuth.PRESENTS)
         session, _ = ping(None)
         session, is_resumed = ping(session)

@@ -1,7 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""A real Vault signs the request of a unit, however long its names are."""
+"""A real Vault signs a unit's CSR, even with long application and model names."""
 
 from __future__ import annotations
 

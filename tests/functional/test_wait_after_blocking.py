@@ -55,7 +55,9 @@ class Servers:
         """Run ``work``, push once it is blocked, and return its result."""
         with ThreadPoolExecutor() as pool:
             result = pool.submit(work)
-            patiently(lambda: ask(self.primary, "INFO")["blocked_clients"] == 1, "it is blocked")
+            patiently(
+                lambda: ask(self.primary, "INFO")["blocked_clients"] == 1, "the client is blocked"
+            )
             ask(self.primary, *push.split())
             return result.result()
 
@@ -69,14 +71,16 @@ def servers(request: pytest.FixtureRequest) -> Iterator[Servers]:
         running(request.param, *options, host=f"{BLOCK}.62") as replica,
     ):
         ask(replica, "REPLICAOF", HOST, c.REDIS_PORT)
-        patiently(lambda: ask(replica, "INFO")["master_link_status"] == "up", "it is in sync")
+        patiently(
+            lambda: ask(replica, "INFO")["master_link_status"] == "up", "the replica is in sync"
+        )
         primary.xgroup_create("stream", "workers", mkstream=True)
         primary.xgroup_createconsumer("stream", "workers", "one")
         yield Servers(primary, ask(replica, "INFO")["process_id"], request.param != "redis-7.0")
 
 
 @pytest.mark.parametrize("pop", PUSHES)
-def test_a_blocked_pop_is_confirmed_falsely_unless_a_set_follows(servers: Servers, pop: str):
+def test_blocked_pop_is_confirmed_falsely_unless_set_follows(servers: Servers, pop: str):
     def confirmations(timeout_ms: int) -> set[int]:
         counts = {ask(worker, "WAIT", 1, timeout_ms)}
         if servers.has_waitaof:
@@ -96,7 +100,7 @@ def test_a_blocked_pop_is_confirmed_falsely_unless_a_set_follows(servers: Server
         patiently(lambda: confirmations(100) == {1}, "the replica has the pop")
 
 
-def test_the_example_of_the_guide_raises_without_a_replica(servers: Servers):
+def test_documented_example_raises_without_replica(servers: Servers):
     (code,) = re.findall(r"```python\n(def take.*?)```", GUIDE.read_text(), re.DOTALL)
     names: dict[str, Any] = {"redis": redis}
     exec(code, names)

@@ -1,7 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""The loopback addresses of this run of the tests."""
+"""Loopback addresses reserved for this test process."""
 
 from __future__ import annotations
 
@@ -10,7 +10,7 @@ import socket
 import constants as c
 
 
-def _own_addresses() -> tuple[socket.socket, str]:
+def _reserve_block() -> tuple[socket.socket, str]:
     """Return a block of loopback addresses that no other run of these tests uses.
 
     The block is held by a bound socket, so the kernel frees it when this process ends.
@@ -26,7 +26,7 @@ def _own_addresses() -> tuple[socket.socket, str]:
     raise RuntimeError("all blocks of loopback addresses are in use")
 
 
-_HOLDER, BLOCK = _own_addresses()
+_HOLDER, BLOCK = _reserve_block()
 HOSTS = tuple(f"{BLOCK}.{number}" for number in (11, 12, 13))
 OUTSIDER = f"{BLOCK}.14"
 UNUSED_HOST = f"{BLOCK}.19"

@@ -1,5 +1,5 @@
-// A module that writes data of its own into every snapshot, also without keys. It declares the little that it needs of
-// redismodule.h, which Debian does not package.
+// A module that writes auxiliary data into every RDB file, even without keys. It declares the parts of
+// redismodule.h that it needs, because Debian does not package that header.
 
 #define AFTER_THE_KEYS 2
 

@@ -1,7 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""CA files as people have them. ``openssl verify`` accepts each for a certificate of ``ROOT``."""
+"""Realistic CA files. ``openssl verify`` accepts a certificate issued by ``ROOT`` with each."""
 
 from __future__ import annotations
 

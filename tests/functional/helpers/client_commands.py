@@ -1,7 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""What a client may ask of Redis and of Sentinel, by command, and what not."""
+"""The Redis and Sentinel commands that a client's ACL must allow or deny."""
 
 import constants as c
 
@@ -72,7 +72,7 @@ REDIS_WITH_ALL_KEYS = (
     "CLIENT LIST TYPE normal",
     "RANDOMKEY",
 )
-"""With a prefix these are denied."""
+"""Denied to a user that is restricted to a key prefix."""
 REDIS_DENIED = (
     "FLUSHALL",
     "SWAPDB 0 1",

@@ -1,6 +1,6 @@
-// A module whose commands only reply OK and declare no keys. Its arguments are its name, its version, and then a command and its
-// ACL categories in turn. A command without categories has subcommands, which follow it as |NAME.
-// It declares the little that it needs of redismodule.h, which Debian does not package.
+// A module whose commands reply OK and declare no keys. Arguments: NAME VERSION [COMMAND ACL_CATEGORIES]...
+// A command without categories is a container; its subcommands follow as |NAME.
+// It declares the parts of redismodule.h that it needs, because Debian does not package that header.
 
 static int (*reply)(void *context, const char *text);
 

@@ -1,9 +1,9 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""A container with a real Pebble and a root that is made of chosen programs, users and layers.
+"""A container with a real Pebble and a root filesystem built from given programs and layers.
 
-It has processes, mounts and users of its own; its files lie in a directory of this machine.
+It runs in its own namespaces, chrooted into a temporary directory.
 """
 
 from __future__ import annotations
@@ -28,7 +28,7 @@ from tests.functional.helpers import agent_binary
 
 ROOT_ID, USER_ID, OTHER_ID = 0, 1234, 1235
 TOOLS = ("sh", "cat", "chown", "ls", "ln", "mkdir", "mv", "rm", "wc", "awk", "sleep")
-"""What the tests call; the charm needs none of it."""
+"""Programs that only the tests need in the container."""
 DEBIAN = ("redis-server", "redis-cli", "redis-check-aof", "redis-check-rdb", *TOOLS)
 _ENTER = f"""
 set -e
@@ -47,11 +47,11 @@ exec $ROOT_BY chroot "$root" /bin/env -i PATH=/usr/local/bin:/usr/bin:/bin "$@"
 
 
 class Container:
-    """One container while its Pebble runs.
+    """A running container.
 
     Attributes:
-        root: where its files lie.
-        ops: the container as a charm has it.
+        root: the host path of its root filesystem.
+        ops: the ``ops.Container`` through which a charm accesses it.
     """
 
     def __init__(self, root: Path, process: subprocess.Popen[bytes], user: str):
@@ -62,7 +62,7 @@ class Container:
         self.ops = ops.Container("redis", MagicMock(), client)
 
     def as_user(self, script: str, user: str | None = None) -> str:
-        """Run a shell script as the user that runs Redis, or another; return its output."""
+        """Run a shell script, by default as the Redis user, and return its output."""
         who = user or self.user
         words = ["sh", "-c", script]
         process = self.ops.exec(words, user=who, group=who, working_dir="/", timeout=30)
@@ -72,7 +72,7 @@ class Container:
         return self.ops.exec(["sh", "-c", script], working_dir="/", timeout=30).wait_output()[0]
 
     def spawn(self, argv: list[str], **options: Any) -> subprocess.Popen[Any]:
-        """Start a program of this machine in the container's network namespace."""
+        """Start a host program in the container's network namespace."""
         user = ["--user", "--preserve-credentials"] if os.geteuid() else []
         enter = ["nsenter", f"--target={self._process.pid}", *user, "--net"]
         return subprocess.Popen([*enter, *argv], **options)
@@ -92,11 +92,11 @@ def container(
     """Start a container.
 
     Args:
-        programs: of this machine, that its image has in /usr/bin.
-        user: the name of a user and a group of the image.
-        links: more programs, by their path in the image: another name of one of this machine.
-        layer: the image's layer.
-        may_chown: root may give files to others; as with a volume that squashes root, it may not.
+        programs: host programs to copy into /usr/bin.
+        user: the name of the image's Redis user and group.
+        links: more host programs to copy, keyed by their path in the image.
+        layer: the Pebble layer that the image ships.
+        may_chown: False drops CAP_CHOWN, to imitate a volume with root_squash.
     """
     with tempfile.TemporaryDirectory(prefix="pebble-") as directory:
         root = Path(directory)
@@ -149,7 +149,7 @@ def container(
                     time.sleep(0.05)
             yield made
         finally:
-            # The first process of the namespace is gone only when all others in there are.
+            # PID 1 of a namespace exits only after all other processes in it.
             children = Path(f"/proc/{process.pid}/task/{process.pid}/children").read_text()
             for pid in children.split() or [process.pid]:
                 os.kill(int(pid), signal.SIGKILL)

@@ -1,13 +1,13 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""A value of every type that a server has."""
+"""Sample values of every Redis data type."""
 
 import redis
 
 LATER = 4102444800
 MANY = range(1000)
-"""So many elements get another encoding than a few."""
+"""Enough elements to make Redis switch from the compact encoding."""
 PAIRS = " ".join(f"{number} m{number}" for number in MANY)
 WORDS = " ".join(f"m{number}" for number in MANY)
 COMMON = [
@@ -32,7 +32,7 @@ COMMON = [
     ("XGROUP CREATE stream workers 0", "XLEN stream"),
     ("XREADGROUP GROUP workers first STREAMS stream >", "XPENDING stream workers"),
 ]
-"""A command that writes, and one that reads what it has written."""
+"""Pairs of a write command and the command that reads the value back."""
 BY_COMMAND = {
     "HEXPIREAT": [
         (f"HEXPIREAT hash {LATER} FIELDS 1 a", "HEXPIRETIME hash FIELDS 1 a"),
@@ -40,12 +40,12 @@ BY_COMMAND = {
     ],
     "VADD": [("VADD vectors VALUES 2 1 0 east", "VEMB vectors east")],
 }
-"""The same for types that only a server with that command has."""
+"""Write and read pairs for optional types, keyed by the command that the server must support."""
 LIBRARY = "#!lua name=kept\nredis.register_function('answer', function() return 42 end)"
 
 
 def write_each_type(client: redis.Redis) -> list[str]:
-    """Return the commands that read what was written."""
+    """Write a value of each supported type, and return the commands that read them back."""
     known = {name.upper() for name in client.execute_command("COMMAND", "LIST")}
     cases = COMMON + [case for name in BY_COMMAND if name in known for case in BY_COMMAND[name]]
     for write, _ in cases:

@@ -1,7 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""The requests of Charmhub's API that a release makes, on a loopback port."""
+"""A fake of the Charmhub API endpoints that a release uses."""
 
 import base64
 import json
@@ -19,7 +19,7 @@ RESOURCE = {
 
 
 class FakeCharmhub(HTTPServer):
-    """Numbers uploads from 1, and has revision 1 of each file resource."""
+    """A server that numbers uploads from 1 and holds revision 1 of each file resource."""
 
     def __init__(self, library: dict):
         super().__init__(("127.0.0.1", 0), _Handler)
@@ -29,7 +29,7 @@ class FakeCharmhub(HTTPServer):
         threading.Thread(target=self.serve_forever, daemon=True).start()
 
     def environment(self) -> dict[str, str]:
-        """Return the variables with which charmcraft talks to this server only."""
+        """Return the environment variables that point charmcraft at this server."""
         address = f"127.0.0.1:{self.server_port}"
         names = ("STORE_API", "UPLOAD", "REGISTRY", "STORE_SSO")
         return {

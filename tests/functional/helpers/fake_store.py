@@ -1,10 +1,10 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""A small object store on loopback, for what a real one does not do on demand.
+"""A fake object store on loopback, for injecting errors.
 
-It keeps objects as S3 does, with any key, and checks no signature. For Azure and Google it lists,
-and gives the replies that a test orders.
+It implements S3 objects with arbitrary keys and checks no signatures. For Azure and GCS it
+supports listing and the replies that a test injects.
 """
 
 from __future__ import annotations
@@ -52,7 +52,7 @@ def refusal(status: int, code: str, message: str = "", more: str = "") -> Reply:
 
 
 class FakeStore(ThreadingHTTPServer):
-    """Has Object Lock, so it demands a checksum; and it has no bulk delete."""
+    """An S3 server that requires checksums, as with Object Lock, and has no bulk delete."""
 
     def __init__(self) -> None:
         super().__init__(("127.0.0.1", 0), _Handler, bind_and_activate=False)
@@ -64,7 +64,7 @@ class FakeStore(ThreadingHTTPServer):
         self.connections = 0
         self.encodes_keys = True
         self.intercept: Callable[[Asked], Reply | None] = lambda _: None
-        """May reply in place of the store; the body of the request is then left unread."""
+        """A hook that may override the reply. The request body is then left unread."""
         self._tls: ssl.SSLContext | None = None
 
     def use_tls(self, certificate: Path | str, key: Path | str) -> None:
@@ -74,7 +74,7 @@ class FakeStore(ThreadingHTTPServer):
 
     @contextlib.contextmanager
     def listening(self) -> Iterator[FakeStore]:
-        """Until then its port refuses connections."""
+        """Serve requests within the block. Before it, the port refuses connections."""
         self.server_activate()
         threading.Thread(target=self.serve_forever, args=[0.01], daemon=True).start()
         try:
@@ -132,7 +132,7 @@ class FakeStore(ThreadingHTTPServer):
         return Reply(200, _xml("CompleteMultipartUploadResult", ""))
 
     def _level(self, query: dict[str, str]) -> list[tuple[str, bool]]:
-        """Return the keys and the folders at a prefix, each with whether it is a folder."""
+        """Return (name, is_folder) for each entry directly below the prefix."""
         prefix, found = query.get("prefix", ""), set()
         for key in self.objects:
             if key.startswith(prefix):

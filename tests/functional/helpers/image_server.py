@@ -1,7 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""The bare server of one of the lab's images, with only the charm's own user."""
+"""Runs the server of a lab image without the pod agent."""
 
 from __future__ import annotations
 
@@ -37,14 +37,14 @@ ALL_IMAGES = (
 def running(
     name: str, *arguments: str, users: str = "", files: Sequence[Path] = (), host: str = HOST
 ) -> Iterator[redis.Redis]:
-    """Run a server with these lines in its ACL file. It finds ``files`` in its ``/tmp``."""
+    """Run a server with ``users`` added to its ACL file and ``files`` copied to its /tmp."""
     root = image(name, cache()).root
     program = "valkey-server" if name.startswith("valkey") else "redis-server"
     with tempfile.TemporaryDirectory() as folder:
         for file in files:
             shutil.copy(file, folder)
         Path(folder, "users.acl").write_text(f"user {c.OPERATOR_USER} on >pw ~* &* +@all\n{users}")
-        # Other tests use the image at the same time, so only this server sees the mount.
+        # The mount is private because other tests use the image concurrently.
         command = ["unshare", "--mount", *([] if os.geteuid() == 0 else ["--map-root-user"])]
         command += ["sh", "-c", 'mount --bind "$0" "$1/tmp" && exec chroot "$@"', folder, root]
         # Without /proc, a server from conda-forge does not find its libraries.
@@ -53,7 +53,7 @@ def running(
         command += ["--aclfile", "/tmp/users.acl", *arguments]
         with subprocess.Popen(command, stdout=subprocess.DEVNULL) as process:
             try:
-                patiently(lambda: RedisNode(host, ACCESS).view().is_primary, "it answers")
+                patiently(lambda: RedisNode(host, ACCESS).view().is_primary, "the server responds")
                 with connect(host, c.REDIS_PORT, ACCESS) as client:
                     yield client
             finally:

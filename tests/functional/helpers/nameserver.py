@@ -1,13 +1,14 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""A network of its own with a name server, and a program on it; both end together.
+"""Runs a command next to a fake DNS server and a stub Redis.
 
-Run it by ``unshare --net``. Its arguments are a file and the program's words. The file is read
-for each question; it has, in JSON, by name: a list of addresses, or what else becomes of it:
-``silent``, ``failing``. There is no such name as one that is not in it; ``*`` stands for those
-below ``node.example``. And ``stays`` is there while the Redis of the pod, of which it answers one
-question alone, stays though the pod is stopped.
+Usage: ``unshare --net python nameserver.py ZONE COMMAND...``
+
+ZONE is a JSON file that is reread for each query. It maps a name to a list of addresses, to
+``silent`` (no reply) or to ``failing`` (SERVFAIL). Other names get NXDOMAIN. The key ``*`` matches
+all names below ``node.example``. While the key ``stays`` exists, the stub Redis reports that it is
+delaying the shutdown of its pod.
 """
 
 from __future__ import annotations
@@ -55,7 +56,7 @@ def _serve(server: socket.socket, zone: Path) -> None:
 
 
 def _answer_as_redis(server: socket.socket, zone: Path) -> None:
-    """Answer who has subscribed to the channel of a pod that stays."""
+    """Act as a Redis that only answers PUBSUB NUMSUB for the stay channel."""
     while True:
         client, _ = server.accept()
         with client:
@@ -69,7 +70,7 @@ def _answer_as_redis(server: socket.socket, zone: Path) -> None:
 
 
 def main(zone: Path, argv: list[str]) -> None:
-    """Serve names for as long as the program runs, whose process is told in ``ZONE.pid``."""
+    """Serve DNS until the command exits. Its PID is written to ``ZONE.pid``."""
     subprocess.run(["ip", "link", "set", "lo", "up"], check=True)
     server = socket.socket(socket.AF_INET, socket.SOCK_DGRAM)
     server.bind((ADDRESS, 53))

@@ -1,7 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""A source under the workload and its standby: the faults and checks of the differential test."""
+"""A source under load and its standby, with the faults and checks of the differential test."""
 
 from __future__ import annotations
 
@@ -32,17 +32,17 @@ SOURCE = Source(address=f"{OUTSIDER}:{c.REDIS_PORT}", password=PASSWORD)
 REPLICA_PORT = 6390
 BACKLOG_BYTES = 1 << 20
 OPERATIONS = 300
-"""How many the workload sends between two faults."""
+"""The number of operations that the workload sends between two faults."""
 MARKS = "marks"
 """A list in database 0 that only grows, unless the data is replaced by older data."""
 
 
 class RefusedError(Exception):
-    """The pod agent has refused to go on, for a cause that only the operator can remove."""
+    """The pod agent refuses the source for a reason that only the operator can fix."""
 
 
 class UnequalError(AssertionError):
-    """The standby differs from its source, and the pod agent has not said so."""
+    """The standby differs from its source, and the pod agent has not reported it."""
 
 
 class ImageServer:
@@ -66,7 +66,7 @@ class ImageServer:
         self.process.wait()
 
     def shut_down(self) -> None:
-        """Stop it as a service manager does, so that it saves its data."""
+        """Stop the server with SIGTERM, so that it saves its data."""
         self.process.terminate()
         assert self.process.wait(PATIENCE_S) == 0
 
@@ -91,28 +91,28 @@ def info(server: Server) -> dict[str, str]:
         return connection.info("default")
 
 
-def lasting_cause(found: SourceReport) -> str:
-    """Return what blocks the application, unless a confirmation of the source would end that."""
+def permanent_problem(found: SourceReport) -> str:
+    """Return the reported problem, unless it is transient or needs only a confirmation."""
     return found.failure or ("" if found.may_pass or found.is_emptied else found.problem)
 
 
 class Pair:
-    """A bare source of one image, and a standby of one unit with the server of another.
+    """A standalone source and a single-unit standby, each running the server of a given image.
 
-    Its methods raise ``RefusedError`` when the standby refuses the source for good.
+    Methods raise ``RefusedError`` when the standby refuses the source permanently.
     """
 
-    def __init__(self, cluster: RealCluster, folder: Path, source: str, copy: str):
+    def __init__(self, cluster: RealCluster, folder: Path, source: str, standby: str):
         self._cluster, self._folder = cluster, folder
-        self._source_image, self._tools = source, image(copy, cache()).root
+        self._source_image, self._tools = source, image(standby, cache()).root
         self._started_s = time.monotonic()
         self._term = 1
         self.is_following = False
         self._marks: list[bytes] = []
         self._servers: list[ImageServer] = []
         (self.node,) = cluster.nodes.values()
-        self.copy = Server(self.node.host, self.node.state.credentials["default"])
-        self._server_name = f"{copy.partition('-')[0]}-server"
+        self.standby = Server(self.node.host, self.node.state.credentials["default"])
+        self._server_name = f"{standby.partition('-')[0]}-server"
         self.node.set(server=self._server_name)
 
     @contextlib.contextmanager
@@ -134,23 +134,23 @@ class Pair:
         self._servers.append(ImageServer(self._source_image, folder, port))
         return self._servers[-1]
 
-    # The operator's part
+    # Operator actions
 
-    def _tell(self, term: int, confirmed: str = "") -> str:
+    def _set_term(self, term: int, confirmed: str = "") -> str:
         source_id = tell(self._cluster, term, SOURCE, confirmed)
         self.node.set(server=self._server_name)
         return source_id
 
     def follow(self) -> None:
-        """Have the source checked, and replicate from it under writes, as the charm does."""
-        source_id = self._tell(0)
+        """Check the source and start replicating under load, as the charm does."""
+        source_id = self._set_term(0)
         checked = until_report(
             self.node, lambda found: found.id == source_id and not found.may_pass
         )
         if checked.problem:
             raise RefusedError(checked.problem)
         with self.workload.running():
-            self._tell(self._term, checked.run_id)
+            self._set_term(self._term, checked.run_id)
             self.is_following = True
             assert self.catches_up(), "an empty standby needs no confirmation"
 
@@ -158,12 +158,12 @@ class Pair:
         """Agree to replace the standby's data, as ``follow replace-data=true`` does."""
         self._term += 2
         self._marks.clear()
-        self._tell(self._term, report(self.node).run_id)
+        self._set_term(self._term, report(self.node).run_id)
         until_report(self.node, lambda found: found.term == self._term)
         assert self.catches_up(), "the standby refuses a source that the operator has confirmed"
 
     def promote(self) -> None:
-        """Promote under writes, which go on afterwards; the result must be ``lost: nothing``."""
+        """Promote the standby while writes continue, and assert that none is lost."""
         with self.workload.running():
             self.work()
             result = promote(self.node)
@@ -172,7 +172,7 @@ class Pair:
             assert result.serves and result.hold.stops_all_writes and not result.skipped, result
             # A paused source makes each operation wait for its timeout.
             self._until_more(Outcome.REFUSED, 100, or_unanswered=2)
-        assert call(self.copy, "ROLE")[0] == b"master"
+        assert call(self.standby, "ROLE")[0] == b"master"
         if differences := self.differences():
             raise UnequalError(f"after {result}: {differences}")
 
@@ -183,18 +183,18 @@ class Pair:
         self._until_more(Outcome.DONE, OPERATIONS)
 
     def _until_more(self, outcome: Outcome, count: int, or_unanswered: float = float("inf")):
-        before = self.workload.outcomes.copy()
+        before = self.workload.outcomes.standby()
 
         def has_more() -> bool:
-            more = self.workload.outcomes.copy() - before
+            more = self.workload.outcomes.standby() - before
             return more[outcome] >= count or more[Outcome.UNANSWERED] >= or_unanswered
 
         patiently(has_more, f"{count} more operations are {outcome.value}")
 
     def catches_up(self) -> bool:
-        """Wait until the standby has a new write; False: it keeps its data instead.
+        """Write a marker and wait; return True if it is replicated, False if the standby refuses.
 
-        In both cases it must still have every mark that it had before.
+        In both cases the standby must keep all earlier markers.
         """
         mark = str(time.monotonic_ns()).encode()
         self.source.call("RPUSH", MARKS, mark)
@@ -203,8 +203,8 @@ class Pair:
 
         def is_decided() -> bool:
             found = report(self.node)
-            held[:] = call(self.copy, "LRANGE", MARKS, 0, -1)
-            if cause := lasting_cause(found):
+            held[:] = call(self.standby, "LRANGE", MARKS, 0, -1)
+            if cause := permanent_problem(found):
                 raise RefusedError(cause)
             return mark in held or (found.is_emptied and found.run_id == run_id)
 
@@ -217,35 +217,39 @@ class Pair:
         return mark in held
 
     def differences(self) -> list[str]:
-        # Redis 6.2 replicates a TTL as a duration, and no lag is longer than this test.
+        # Redis 6.2 replicates relative TTLs, which drift by at most the duration of this test.
         elapsed_ms = int((time.monotonic() - self._started_s) * 1000)
         drift_ms = elapsed_ms if self._source_image == "redis-6.2" else 0
         return digest.differences(
-            digest.take(self.source.address), digest.take(self.copy), drift_ms
+            digest.take(self.source.address), digest.take(self.standby), drift_ms
         )
 
     def check_equal(self) -> None:
-        """With the workload stopped, the standby equals the source, or its report says why not."""
+        """Assert that the standby equals the idle source, or raise the refusal that it reports."""
         assert self.catches_up(), f"the standby refuses an unchanged source: {report(self.node)}"
         if differences := self.differences():
             with contextlib.suppress(AssertionError):
-                patiently(lambda: bool(lasting_cause(report(self.node))), "it is reported", 20)
+                patiently(
+                    lambda: bool(permanent_problem(report(self.node))),
+                    "the mismatch is reported",
+                    20,
+                )
             found = report(self.node)
-            if cause := lasting_cause(found):
+            if cause := permanent_problem(found):
                 raise RefusedError(cause)
             raise UnequalError(f"with {found}: {differences}")
 
     def suffer(self, fault: Callable[[Pair], None]) -> bool:
-        """Apply a fault under writes; return whether the standby went on without the operator."""
+        """Inject a fault under load; return whether the standby recovered without the operator."""
         with self.workload.running():
             fault(self)
             self.work()
             if self.catches_up():
                 return True
-            kept = digest.take(self.copy)
+            kept = digest.take(self.standby)
             self.work()
             assert not self.catches_up(), "more writes at the source have ended the refusal"
-            assert digest.differences(kept, digest.take(self.copy)) == []
+            assert digest.differences(kept, digest.take(self.standby)) == []
             self.confirm()
             return False
 
@@ -258,18 +262,18 @@ class Pair:
         """The link breaks, and the source takes more writes than its backlog holds."""
         before = int(self.source.info("sync_full"))
         burst = [("SET", "burst", bytes(BACKLOG_BYTES // 64))] * 256
-        with self._copy_frozen(), contextlib.closing(Connection(self.source.address)) as source:
+        with self._standby_frozen(), contextlib.closing(Connection(self.source.address)) as source:
             source.pipeline([("CLIENT", "KILL", "TYPE", "replica"), *burst, ("DEL", "burst")])
         if self.catches_up():
             assert int(self.source.info("sync_full")) > before
 
     def copy_lags(self) -> None:
-        """The standby applies commands after short TTLs in them have passed."""
-        with self._copy_frozen():
+        """Freeze the standby, so that it applies commands after their short TTLs have expired."""
+        with self._standby_frozen():
             self.work()
 
     @contextlib.contextmanager
-    def _copy_frozen(self) -> Iterator[None]:
+    def _standby_frozen(self) -> Iterator[None]:
         pid = self.node.pid("redis")
         os.kill(pid, signal.SIGSTOP)
         try:
@@ -278,7 +282,7 @@ class Pair:
             os.kill(pid, signal.SIGCONT)
 
     def copy_killed(self) -> None:
-        with self._copy_down():
+        with self._standby_down():
             self.work()
 
     def copy_restarted(self) -> None:
@@ -286,12 +290,12 @@ class Pair:
         self.node.start_redis(self._tools)
 
     @contextlib.contextmanager
-    def _copy_down(self) -> Iterator[None]:
+    def _standby_down(self) -> Iterator[None]:
         def is_persisted() -> bool:
-            found = info(self.copy)
+            found = info(self.standby)
             return found["aof_rewrite_in_progress"] == found["aof_rewrite_scheduled"] == "0"
 
-        # Until the rewrite that follows a full sync is done, the volume has the data from before.
+        # The volume holds the old data until the AOF rewrite after a full sync ends.
         patiently(is_persisted, "the standby has written its append-only file")
         self.node.kill("redis")
         yield
@@ -302,10 +306,10 @@ class Pair:
         self.source.start()
 
     def source_away(self) -> None:
-        """The source is down for so long that the standby's Redis takes the primary role."""
+        """Stop the source until the standby's Redis gives up the link and becomes a primary."""
         self.node.set(linkDown=0.5)
         self.source.shut_down()
-        patiently(lambda: info(self.copy)["role"] == "master", "the standby gives up the link")
+        patiently(lambda: info(self.standby)["role"] == "master", "the standby gives up the link")
         self.node.set(linkDown=60)
         self.source.start()
 
@@ -317,7 +321,7 @@ class Pair:
 
     def both_crashed(self) -> None:
         self._outdate_dump()
-        with self._copy_down():
+        with self._standby_down():
             self.source.kill()
             self.source.start()
             self.work()

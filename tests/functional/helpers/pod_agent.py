@@ -1,7 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""What the tests of the pod agent share."""
+"""Helpers shared by the pod agent tests."""
 
 from __future__ import annotations
 
@@ -30,13 +30,13 @@ from workload.redis_node import connect
 NOTICE = f"notify {c.NOTICE_KEY}"
 Apart = Callable[..., RealCluster]
 LOOK_UPS = ("LOCALDOMAIN=.", "RES_OPTIONS=ndots:1 timeout:1 attempts:1")
-"""How Redis and Sentinel look names up."""
+"""The resolver environment that the pod agent sets for Redis and Sentinel."""
 KEYS = 4000
-"""How many ``fill`` writes."""
+"""The number of keys that ``fill`` writes."""
 
 
 def started_as(node: Node) -> str:
-    """Return what the latest guarded start has said so far."""
+    """Return the last message that the guarded start has logged."""
     return node.log("redis").rsplit("guarded start: ", 1)[-1].splitlines()[0]
 
 
@@ -47,17 +47,17 @@ def says(node: Node, text: str) -> None:
 def forget_log(node: Node) -> None:
     path = node.directory / "redis.log"
     if path.exists():
-        # Whoever writes to it goes on at its end.
+        # Writers append, so they continue at the new end.
         os.truncate(path, 0)
 
 
 def start_alone(cluster: RealCluster, tools: str = "") -> Node:
-    """Start the only node of an application as its primary; ``tools``: see ``Node.spawn``."""
+    """Start a single-node cluster and return its primary. For ``tools``, see ``Node.spawn``."""
     (node,) = cluster.nodes.values()
     cluster.start_sentinels()
     node.inside(c.EMPTY_PRIMARY_PERMIT).touch()
     node.start_redis(tools)
-    patiently(lambda: serves(node), "it takes writes")
+    patiently(lambda: serves(node), "the primary accepts writes")
     return node
 
 
@@ -74,7 +74,7 @@ def left_alone(real_cluster: RealCluster) -> Node:
 
 
 def until_heard(cluster: RealCluster, hosts: Iterable[str]) -> None:
-    """Return when the Sentinels of some hosts have had a new reply of the primary."""
+    """Wait until the Sentinels on ``hosts`` have received a new PING reply from the primary."""
     begun_s = time.monotonic()
 
     def has_heard(host: str) -> bool:
@@ -88,13 +88,13 @@ def until_heard(cluster: RealCluster, hosts: Iterable[str]) -> None:
 
 
 def until_alone(primary: Node) -> None:
-    """Return when a primary and its pod agent have seen that no replica is left."""
+    """Wait until a primary and its pod agent have noticed that no replica is connected."""
     patiently(lambda: primary.redis.view().connected_replicas == 0, "no replica is left")
     primary.until_checked()
 
 
 def hand_over(node: Node, *target: str) -> int:
-    """Order a handover from a node, as the charm does; return the exit code."""
+    """Run the agent's hand-over command, as the charm does, and return the exit code."""
     (node.directory / "hand-over.log").unlink(missing_ok=True)
     process = node.spawn(c.AGENT, "hand-over", node.host, *target, log="hand-over")
     return process.wait(timeout=PATIENCE_S)
@@ -102,7 +102,7 @@ def hand_over(node: Node, *target: str) -> int:
 
 @contextlib.contextmanager
 def claim(node: Node) -> Iterator[None]:
-    """Hold the handover lock, as whoever moves the role of that primary."""
+    """Hold the handover lock of a primary, as a concurrent handover would."""
     with connect(node.host, c.REDIS_PORT, ACCESS) as client, client.pubsub() as held:
         held.subscribe(c.HANDOVER_CHANNEL)
         assert held.get_message(timeout=PATIENCE_S)
@@ -110,7 +110,7 @@ def claim(node: Node) -> Iterator[None]:
 
 
 def has_reader(pipe: Path) -> bool:
-    """Whether somebody has opened a named pipe, which is later than it exists."""
+    """Return whether a process has opened the named pipe for reading."""
     try:
         os.close(os.open(pipe, os.O_WRONLY | os.O_NONBLOCK))
     except OSError:
@@ -120,10 +120,13 @@ def has_reader(pipe: Path) -> bool:
 
 @contextlib.contextmanager
 def waking(node: Node) -> Iterator[subprocess.Popen[bytes]]:
-    """Run the service that sends the charm notices."""
+    """Run the service that sends Pebble notices to the charm."""
     process = node.spawn(c.AGENT, "wake-charm", log="wake")
     try:
-        patiently(lambda: has_reader(node.inside(f"{c.CONFIG_DIR}/requests")), "it listens")
+        patiently(
+            lambda: has_reader(node.inside(f"{c.CONFIG_DIR}/requests")),
+            "the service reads its pipe",
+        )
         yield process
     finally:
         os.killpg(process.pid, signal.SIGKILL)
@@ -142,13 +145,13 @@ def answers(node: Node) -> bool:
 
 
 def serves(node: Node) -> bool:
-    """Whether its Redis is a primary that takes writes."""
+    """Return whether the node is a primary that accepts writes."""
     view = node.redis.view(["min-replicas-to-write"])
     return view.is_primary and not view.refuses_writes
 
 
 def asks_for(node: Node) -> int:
-    """Return how many replicas a primary must see to take a write."""
+    """Return the node's min-replicas-to-write."""
     return node.redis.view(["min-replicas-to-write"]).write_guard
 
 
@@ -160,17 +163,17 @@ def fill(node: Node) -> None:
 
 
 def slow_to_load(node: Node) -> None:
-    """Have the Redis of a node need 20 s for its data, from its next start on."""
+    """Make the node's Redis take 20 s to load its data on later starts."""
     with node.client() as client:
         client.bgrewriteaof()
-        patiently(lambda: has_rewritten(client.info("persistence")), "all is in its base file")
+        patiently(lambda: has_rewritten(client.info("persistence")), "the AOF is rewritten")
     conf = node.inside(c.REDIS_CONF)
     slow = "key-load-delay 5000\nloading-process-events-interval-bytes 1024\n"
     conf.write_text(conf.read_text() + slow)
 
 
 def soon_loaded(node: Node) -> None:
-    """Let the rest of the data take no longer than usual, and what is copied later too."""
+    """Remove the load delay, for the current load and for later full syncs."""
     with node.client() as client:
         client.config_set("key-load-delay", 0)
 
@@ -181,18 +184,18 @@ def has_rewritten(info: dict[str, Any]) -> bool:
 
 
 def end(node: Node) -> int:
-    """Stop the service of Redis as Pebble does; return its exit code."""
+    """Stop the Redis service as Pebble does, and return its exit code."""
     return node.stop().wait(timeout=PATIENCE_S)
 
 
-def persist(cluster: RealCluster, how: str) -> None:
-    """Have the charm's files say what is on the volumes."""
+def persist(cluster: RealCluster, mode: str) -> None:
+    """Set the persistence option in the configuration files of all nodes."""
     for node in cluster.nodes.values():
-        node.config = replace(node.config, persistence=how)
+        node.config = replace(node.config, persistence=mode)
         node.write_files()
 
 
 def peak_memory_bytes(pid: int) -> int:
-    """Return the most resident memory that a process has had; 0 once it has exited."""
+    """Return the peak resident memory of a process, or 0 once it has exited."""
     lines = Path(f"/proc/{pid}/status").read_text().splitlines()
     return sum(int(line.split()[1]) << 10 for line in lines if line.startswith("VmHWM:"))

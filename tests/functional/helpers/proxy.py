@@ -1,7 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""A proxy between a pod agent and the servers: it notes, delays and answers commands."""
+"""A proxy between a pod agent and the servers that records, delays or answers commands."""
 
 from __future__ import annotations
 
@@ -15,8 +15,8 @@ from typing import NamedTuple
 import constants as c
 from tests.functional.helpers.real_cluster import Node
 
-SHIFT = 10000
-"""What the proxy adds to the number of a port."""
+PORT_OFFSET = 10000
+"""The offset from a server's port to its proxy port."""
 
 
 class Command(NamedTuple):
@@ -26,15 +26,15 @@ class Command(NamedTuple):
 
 
 Rule = Callable[[Command], str | None]
-"""Returns the answer in place of the server's, such as ``+OK``; None: the server is asked.
+"""Returns a reply such as ``+OK``, or None to forward the command to the server.
 
-It may take its time. An empty text closes the connection."""
+A rule may block. An empty reply closes the connection."""
 Edit = Callable[[Command, bytes], bytes]
-"""Returns what becomes of an answer of the server."""
+"""Rewrites a reply of the server."""
 
 
 class Proxy:
-    """Stands at each host, at other ports."""
+    """Listens on each host at the Redis and Sentinel ports plus ``PORT_OFFSET``."""
 
     def __init__(self, hosts: Iterable[str], rule: Rule, edit: Edit):
         self.commands: list[Command] = []
@@ -43,18 +43,18 @@ class Proxy:
         self._listeners = []
         for host in hosts:
             for port in (c.REDIS_PORT, c.SENTINEL_PORT):
-                listener = socket.create_server((host, port + SHIFT), backlog=128)
+                listener = socket.create_server((host, port + PORT_OFFSET), backlog=128)
                 self._listeners.append(listener)
                 threading.Thread(target=self._accept, args=(listener, host, port)).start()
 
     def close(self) -> None:
         for listener in self._listeners:
-            # Closing alone wakes nobody who waits for a connection.
+            # close() alone does not interrupt a blocked accept().
             listener.shutdown(socket.SHUT_RDWR)
             listener.close()
 
     def words(self, host: str | None = None, port: int = c.REDIS_PORT) -> list[str]:
-        """Return the commands for the nodes of one kind, or for one of them."""
+        """Return the commands sent to ``port``, on one host or on all."""
         found = [each for each in self.commands if each.port == port]
         return [each.words for each in found if host in (None, each.host)]
 
@@ -68,11 +68,11 @@ class Proxy:
 
     def _serve(self, client: socket.socket, host: str, port: int) -> None:
         with contextlib.suppress(OSError, EOFError), contextlib.ExitStack() as open_:
-            questions = open_.enter_context(client).makefile("rb")
-            server, answers = None, None
+            requests = open_.enter_context(client).makefile("rb")
+            server, replies = None, None
             while True:
-                words, text = _command(questions)
-                # The rest of the first is a password.
+                words, text = _read_command(requests)
+                # Drop the arguments of HELLO, which include the password.
                 words = words[:1] if words[0].upper() == "HELLO" else words
                 command = Command(host, port, " ".join(words))
                 self.commands.append(command)
@@ -82,34 +82,34 @@ class Proxy:
                 if answer is not None:
                     client.sendall(answer.encode() + b"\r\n")
                     continue
-                if server is None or answers is None:
+                if server is None or replies is None:
                     server = open_.enter_context(socket.create_connection((host, port)))
-                    answers = server.makefile("rb")
-                # Whom to follow is told by the port of the proxy.
+                    replies = server.makefile("rb")
+                # REPLICAOF must name the real port, not the proxy's.
                 server.sendall(text.replace(b"$5\r\n16379", b"$4\r\n6379"))
-                client.sendall(self.edit(command, _reply(answers)))
+                client.sendall(self.edit(command, _read_value(replies)))
 
 
-def _line(stream: BufferedReader) -> bytes:
+def _read_line(stream: BufferedReader) -> bytes:
     line = stream.readline()
     if not line.endswith(b"\r\n"):
         raise EOFError
     return line
 
 
-def _reply(stream: BufferedReader) -> bytes:
-    """Read one answer whole."""
-    line = _line(stream)
+def _read_value(stream: BufferedReader) -> bytes:
+    """Read one complete RESP value."""
+    line = _read_line(stream)
     size = int(line[1:]) if line[:1] in b"$*" else -1
     if line[:1] == b"$" and size >= 0:
         return line + stream.read(size + 2)
     if line[:1] == b"*" and size > 0:
-        return line + b"".join(_reply(stream) for _ in range(size))
+        return line + b"".join(_read_value(stream) for _ in range(size))
     return line
 
 
-def _command(stream: BufferedReader) -> tuple[list[str], bytes]:
-    text = _reply(stream)
+def _read_command(stream: BufferedReader) -> tuple[list[str], bytes]:
+    text = _read_value(stream)
     return [word.decode(errors="replace") for word in text.split(b"\r\n")[2::2]], text
 
 
@@ -121,19 +121,18 @@ def proxy_for(
     edit: Edit = lambda _, answer: answer,
     sentinels_only: bool = False,
 ) -> Iterator[Proxy]:
-    """Have the pod agent of a node ask all servers by a proxy.
+    """Route the requests of a node's pod agent through a proxy.
 
     Args:
-        node: whose agent.
-        hosts: of the servers.
-        rule: what the proxy answers by itself.
-        edit: what it changes in an answer.
-        sentinels_only: Redis is asked directly, and so is the primary that this node follows.
+        hosts: the hosts of the servers to proxy.
+        rule: intercepts commands.
+        edit: rewrites replies.
+        sentinels_only: leave the Redis port unproxied, which replication also uses.
     """
     proxy = Proxy(hosts, rule, edit)
-    ports = {"sentinelPort": c.SENTINEL_PORT + SHIFT}
+    ports = {"sentinelPort": c.SENTINEL_PORT + PORT_OFFSET}
     if not sentinels_only:
-        ports["redisPort"] = c.REDIS_PORT + SHIFT
+        ports["redisPort"] = c.REDIS_PORT + PORT_OFFSET
     node.set(**ports)
     try:
         yield proxy

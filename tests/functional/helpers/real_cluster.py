@@ -3,10 +3,10 @@
 
 """Real Redis and Sentinel processes, each node on its own loopback address.
 
-A node sees the fixed paths of the workload containers (``/etc/redis-k8s``, ``/var/lib/redis``,
-``/charm/bin/pebble``) in a mount namespace of its own, so the pod agent runs as it is and nothing
-is written to the host. Two things differ from a pod: the servers listen at the node's address, not
-at ``127.0.0.1``, as ``cluster.json`` says; and Pebble's ``notify`` writes into a file.
+Each node has a mount namespace with the fixed paths of the workload containers
+(``/etc/redis-k8s``, ``/var/lib/redis``, ``/charm/bin/pebble``), so the pod agent runs unmodified.
+Two things differ from a pod: the local servers are at the node's address instead of ``127.0.0.1``,
+and ``pebble notify`` appends to a file.
 """
 
 from __future__ import annotations
@@ -51,11 +51,11 @@ IMAGE = Image(server="redis-server", user="redis", group="redis")
 ROOT = Path(__file__).parents[3]
 DOWN_AFTER_MS = Config().down_after_ms
 PATIENCE_S = scaled(120.0)
-"""How long a busy machine may take for what normally takes seconds."""
+"""A generous timeout for operations that take seconds on an idle machine."""
 REPLY_S = scaled(10.0)
-"""How long a test waits for a reply of a server that is not stopped."""
+"""The socket timeout for replies from a running server."""
 ONCE = Retry(NoBackoff(), 0)
-"""For clients: by default redis-py tries a refused password again, for up to 20 seconds."""
+"""Disables retries. By default redis-py retries a refused password for up to 20 seconds."""
 
 _ENTER = f"""
 set -e
@@ -92,7 +92,7 @@ echo "$@" >>/charm/notices
 
 @dataclass(frozen=True)
 class Timeouts:
-    """How soon the servers and the pod agents of a cluster give up on each other."""
+    """The failure detection timeouts of a cluster's Sentinels and pod agents."""
 
     down_after_ms: int
     limits_s: Mapping[str, float]
@@ -128,8 +128,8 @@ def until_it_listens(address: str, port: int) -> None:
     patiently(listens, f"{address}:{port} takes connections")
 
 
-def _is_dead(process: Path) -> bool:
-    """Whether a process has ended and waits for its parent."""
+def _has_exited(process: Path) -> bool:
+    """Return whether the process of a /proc directory is a zombie or gone."""
     with contextlib.suppress(OSError):
         return ") Z " in (process / "stat").read_text()
     return True
@@ -168,7 +168,7 @@ class Node:
         path.chmod(0o755)
 
     def write_files(self, **changes: object) -> None:
-        """Write what the charm would write; the addresses to listen on are the node's own."""
+        """Write the charm's configuration files, with the servers bound to the node's address."""
         cluster_state = replace(self.state, **changes)  # type: ignore[arg-type]
         files = (
             *pod_files.sentinel_files(cluster_state, IMAGE),
@@ -176,18 +176,18 @@ class Node:
         )
         for file in {file.path: file for file in files}.values():
             path = self.inside(file.path)
-            text = self._bound(file.text)
+            text = self._bind_to_host(file.text)
             if file.path == c.CLUSTER_JSON:
                 limits = {name: round(s * 10**9) for name, s in self._limits_s.items()}
                 text = json.dumps({**json.loads(text), "local": self.host, "limits": limits})
-            # As Pebble does, in one moment.
+            # Replace the file atomically, as Pebble does.
             fresh = path.with_name(f".{path.name}")
             fresh.write_text(text)
             fresh.chmod(file.mode)
             fresh.replace(path)
 
     def set(self, **values: object) -> None:
-        """Let the pod agent read other values, until the files are written anew.
+        """Override values in cluster.json until the next ``write_files``.
 
         Args:
             values: fields of ``Cluster`` or ``Limits`` of the pod agent; times in seconds.
@@ -195,7 +195,7 @@ class Node:
         path = self.inside(c.CLUSTER_JSON)
         cluster = json.loads(path.read_text())
         for name, value in values.items():
-            # A switch that is off is left out of the file.
+            # Booleans that are false are omitted from the file.
             if name in cluster or isinstance(value, bool):
                 cluster[name] = value
             else:
@@ -207,27 +207,27 @@ class Node:
         fresh.replace(path)
 
     def apply(self, **values: object) -> None:
-        """As ``set``; return when the agent of a running Redis has read the values."""
+        """Override values in cluster.json, and wait until the running agent has read them."""
         generation = next(_GENERATIONS)
         self.set(**values, generation=generation)
         line = f"new limits apply generation={generation}\n"
         patiently(lambda: line in self.log("redis"), f"the agent of {self.host} reads its file")
 
     def until_checked(self) -> None:
-        """Return when the pod agent has begun and ended a check of its Redis since this call."""
+        """Wait until the pod agent has started and finished a new check of its Redis."""
         self.apply()
         self.apply()
 
     def write_sentinel_conf(self, primary: str, **changes: object) -> None:
         cluster_state = replace(self.state, **changes)  # type: ignore[arg-type]
         conf = pod_files.sentinel_conf(cluster_state, primary)
-        self.inside(conf.path).write_text(self._bound(conf.text))
+        self.inside(conf.path).write_text(self._bind_to_host(conf.text))
 
-    def _bound(self, text: str) -> str:
+    def _bind_to_host(self, text: str) -> str:
         return text.replace("bind * -::*", f"bind {self.host}")
 
     def inside(self, path: str) -> Path:
-        """Return where a path of the workload containers lies outside."""
+        """Translate a container path to the host path."""
         for prefix, name in (
             (c.CONFIG_DIR, "etc"),
             (c.STORAGE_DIR, "data"),
@@ -240,13 +240,12 @@ class Node:
     def spawn(
         self, *argv: str, log: str, through: Sequence[str] = (), tools: str = ""
     ) -> subprocess.Popen[bytes]:
-        """Start a program with the node's files; its output goes to a log of that name.
+        """Start a command in the node's chroot.
 
         Args:
-            argv: the program.
-            log: what its log is called.
-            through: words of a program on the host that starts the rest in a network of its own.
-            tools: the root of an image whose programs it finds, in place of the machine's.
+            log: the name of the log that receives its output.
+            through: a wrapper command on the host; if given, both run in a new network namespace.
+            tools: the root of an image whose programs replace the host's.
         """
         namespaces = ["--mount"] if os.geteuid() == 0 else ["--mount", "--map-root-user"]
         path = "/charm/shims:/usr/local/bin:/usr/bin:/bin"
@@ -261,15 +260,15 @@ class Node:
             )  # fmt: skip
 
     def run(self, *argv: str) -> int:
-        """Run a program with the node's files to its end; return its exit code."""
+        """Run a command in the node's chroot, and return its exit code."""
         return self.spawn(*argv, log="run").wait(timeout=PATIENCE_S)
 
     def start_redis(self, tools: str = "") -> None:
-        """Start Redis as its Pebble service does: through the guarded start; see ``spawn``."""
+        """Start Redis through the pod agent, as its Pebble service does."""
         self._start("redis", c.AGENT, "run-redis", tools=tools)
 
     def start_sentinel(self, *argv: str) -> None:
-        """Start Sentinel, by default from its file as it is; return when it can be asked."""
+        """Start Sentinel, by default without the pod agent, and wait until it listens."""
         self._start("sentinel", *(argv or ("redis-server", c.SENTINEL_CONF, "--sentinel")))
         until_it_listens(self.host, c.SENTINEL_PORT)
 
@@ -282,7 +281,7 @@ class Node:
         return process is not None and process.poll() is None
 
     def pid(self, name: str) -> int:
-        """Return the process of the server that runs under that name."""
+        """Return the PID of the "redis" or "sentinel" server."""
         pid = self._processes[name].pid
         # Any thread of the pod agent may have started the server; Sentinel has other children.
         for children in Path(f"/proc/{pid}/task").glob("*/children"):
@@ -293,7 +292,7 @@ class Node:
         return pid
 
     def handles(self, event: str) -> bool:
-        """Whether the pod agent runs for an event of Sentinel."""
+        """Return whether Sentinel is running the pod agent as its script for ``event``."""
         pid = self.pid("sentinel")
         for child in Path(f"/proc/{pid}/task/{pid}/children").read_text().split():
             with contextlib.suppress(OSError):
@@ -303,11 +302,11 @@ class Node:
 
     @property
     def agent_pid(self) -> int:
-        """The pod agent that has started Redis."""
+        """The PID of the pod agent that supervises Redis."""
         return self._processes["redis"].pid
 
     def wipe(self) -> None:
-        """Empty Redis' part of the volume."""
+        """Delete the Redis data on the volume, keeping Sentinel's state."""
         for path in self.inside(c.STORAGE_DIR).iterdir():
             if path.name == "appendonlydir":
                 shutil.rmtree(path)
@@ -315,25 +314,27 @@ class Node:
                 path.unlink()
 
     def stop(self) -> subprocess.Popen[bytes]:
-        """Tell the service of Redis to end, as Pebble does; return its process."""
+        """Send SIGTERM to the Redis service, as Pebble does, and return its process."""
         process = self._processes["redis"]
         os.killpg(process.pid, signal.SIGTERM)
         return process
 
     def kill(self, *names: str) -> None:
-        """End processes at once, as a crash would, and wait until they are gone."""
+        """Kill the named services, or all, and wait until they have exited."""
         for name in names or tuple(self._processes):
             if name not in self._processes:
                 continue
             with contextlib.suppress(OSError):
                 server = Path(f"/proc/{self.pid(name)}")
-                # The scripts of Sentinel too.
+                # Kill the whole group, which includes Sentinel's scripts.
                 os.killpg(self._processes[name].pid, signal.SIGKILL)
-                patiently(lambda at=server: not at.exists() or _is_dead(at), "the server is gone")
+                patiently(
+                    lambda at=server: not at.exists() or _has_exited(at), "the server has exited"
+                )
             self._processes.pop(name).wait()
 
     def freeze(self, *names: str) -> None:
-        """Stop processes where they stand: connections stay open, nothing answers."""
+        """Send SIGSTOP to the servers: connections stay open but get no replies."""
         self._signal(signal.SIGSTOP, names)
 
     @property
@@ -354,7 +355,7 @@ class Node:
         return path.read_text() if path.exists() else ""
 
     def forget(self) -> None:
-        """Empty the logs, and drop the notices to the charm."""
+        """Clear the logs and the recorded Pebble notices."""
         for path in self.directory.glob("*.log"):
             # Writers append, so they continue at the new end.
             os.truncate(path, 0)
@@ -374,7 +375,7 @@ class Node:
         return Sentinel(self.host, ACCESS)
 
     def client(self, port: int = c.REDIS_PORT, timeout_s: float = REPLY_S) -> redis.Redis:
-        """Return a client as an application has one, without the charm's adapters."""
+        """Return a plain redis-py client that logs in as the default user."""
         password = (
             CREDENTIALS["default"] if port == c.REDIS_PORT else CREDENTIALS["sentinel-default"]
         )
@@ -389,7 +390,7 @@ class Node:
 
 
 class RealCluster:
-    """Nodes that form one application; the same words as ``fakes.Cluster``."""
+    """The nodes of one application, with the same interface as ``fakes.Cluster``."""
 
     app = APP
     access = ACCESS
@@ -405,7 +406,7 @@ class RealCluster:
     # Processes
 
     def form(self) -> None:
-        """Start all as on the first day, the first host as the first primary."""
+        """Bootstrap the cluster with the first host as primary."""
         self.start_sentinels()
         first = self.nodes[self.hosts[0]]
         first.inside(c.EMPTY_PRIMARY_PERMIT).touch()
@@ -422,13 +423,13 @@ class RealCluster:
             self.quicken(node)
 
     def quicken(self, node: Node) -> None:
-        """Give a Sentinel the charm's periods. With relaxed timeouts, also disable TILT mode."""
+        """Apply the charm's SENTINEL DEBUG periods. With relaxed timeouts, also disable TILT."""
 
         def is_set() -> bool:
             for name, value in SENTINEL_PERIODS_MS.items():
                 node.sentinel.set_option(name, value)
             if self.timeouts is RELAXED:
-                # Otherwise a stall of 2 s keeps it from executing a handover.
+                # Otherwise a 2 s stall triggers TILT mode, which blocks handovers.
                 with connect(node.host, c.SENTINEL_PORT, ACCESS) as client:
                     ask(client, "SENTINEL", "DEBUG", "tilt-trigger", str(self.down_after_ms))
             return True
@@ -436,7 +437,7 @@ class RealCluster:
         patiently(is_set, f"Sentinel of {node.host} answers")
 
     def start(self, host: str) -> None:
-        """Start what of a node does not run."""
+        """Start the node's Sentinel and Redis unless they are running."""
         node = self.nodes[host]
         if not node.runs("sentinel"):
             node.start_sentinel()
@@ -453,7 +454,7 @@ class RealCluster:
         self.nodes[host].thaw()
 
     def add_stranger(self, host: str) -> None:
-        """Add a replica with its Sentinel that is not among the hosts of the application."""
+        """Add a replica and a Sentinel on a host that is not part of the application."""
         node = Node(self._directory / host, host, self.hosts, self.timeouts)
         primary = self.primary
         node.write_sentinel_conf(primary)
@@ -468,7 +469,7 @@ class RealCluster:
             node.kill()
 
     def leave_settings(self) -> None:
-        """Have the pod agents leave the settings as a test sets them, until all is settled."""
+        """Stop the pod agents from reverting a test's Redis settings, until ``settle``."""
         for node in self.nodes.values():
             node.set(tend=0)
         for node in self.nodes.values():
@@ -476,19 +477,19 @@ class RealCluster:
                 node.apply()
 
     def hurry(self) -> None:
-        """Have the Sentinels give up sooner what cannot be done, until all is settled again."""
+        """Make the Sentinels abort a stuck failover after 2 s, until ``settle``."""
         for host in self.hosts:
             self.sentinel(host).set_option("failover-timeout", "2000")
 
     def hand_over(self, source: str, target: str) -> None:
-        """Have the pod agent of a node move the primary role; raises RefusedError."""
+        """Run a handover on the pod agent of ``source``. Raises RefusedError if it fails."""
         node = self.nodes[source]
         (node.directory / "hand-over.log").unlink(missing_ok=True)
         process = node.spawn(c.AGENT, "hand-over", source, target, log="hand-over")
         if process.wait(timeout=PATIENCE_S):
             raise RefusedError(node.log("hand-over"))
 
-    # What it is
+    # State
 
     def redis(self, host: str) -> RedisNode:
         return RedisNode(host, self.access)
@@ -498,16 +499,16 @@ class RealCluster:
 
     @property
     def named(self) -> set[str | None]:
-        """The hosts that the Sentinels name as primary: one when they agree."""
+        """The hosts that the Sentinels report as primary; a single host if they agree."""
         return {self.sentinel(h).view().primary_host for h in self.hosts}
 
     def named_by_others(self, host: str) -> set[str | None]:
-        """Return whom the Sentinels but that of one host name."""
+        """Return the primaries reported by all Sentinels except the one on ``host``."""
         return {self.sentinel(h).view().primary_host for h in self.hosts if h != host}
 
     @property
     def primary(self) -> str:
-        """The host that all Sentinels name. They learn of a failover one after the other."""
+        """The primary's host. Waits until all Sentinels agree on it."""
         named: set[str | None] = set()
 
         def agree() -> bool:
@@ -531,11 +532,11 @@ class RealCluster:
         return {str(key) for key in self.nodes[host].client().keys()}
 
     def write(self, host: str, key: str) -> None:
-        """Write a key; raises redis.RedisError when the node does not take it."""
+        """Write a key. Raises redis.RedisError if the node refuses."""
         self.nodes[host].client().set(key, "1")
 
     def write_at_once(self, host: str, key: str) -> None:
-        """Write a key; a pause that a handover has left behind fails it, and is not sat out."""
+        """Write a key with a short timeout, so that a leftover CLIENT PAUSE fails the write."""
         node = self.nodes[host]
         node.client(timeout_s=pause_ms(node.state) / 1000 / 3).set(key, "1")
 
@@ -543,7 +544,7 @@ class RealCluster:
         patiently(condition, what)
 
     def is_at_rest(self) -> bool:
-        """Whether all run, agree, are linked and eligible, and know each other exactly."""
+        """Return whether all replicas are in sync and eligible, and all Sentinels agree."""
         views = {h: self.sentinel(h).view() for h in self.hosts}
         primaries = {v.primary_host for v in views.values()}
         if len(primaries) != 1:
@@ -567,7 +568,7 @@ class RealCluster:
         )
 
     def settle(self) -> None:
-        """Bring all to rest again, whatever a test has left behind."""
+        """Undo a test's faults and settings, and wait until the cluster is healthy."""
         for host in list(self.nodes):
             if host not in self.hosts:
                 self.remove_stranger(host)
@@ -585,9 +586,9 @@ class RealCluster:
                 node = self.redis(host)
                 state = node.view()
                 if node.view(["min-replicas-to-write"]).write_guard > 2:
-                    return False  # The pod agent has not let it take writes yet.
+                    return False  # The pod agent still fences this node.
                 if state.is_primary or state.link_up:
-                    # A charm would take back what a handover that was cut short has left.
+                    # Revert the settings that an interrupted handover leaves behind.
                     node.set({"replica-priority": str(ELIGIBLE), "min-replicas-to-write": "1"})
                 else:
                     node.set({"masterauth": CREDENTIALS["replication"]})
@@ -600,25 +601,25 @@ class RealCluster:
                 if view.options["info-period"] != SENTINEL_PERIODS_MS["info-period"]:
                     self.quicken(self.nodes[host])
                     return False
-                strangers = ({r.host for r in view.replicas} | view.others) - set(self.hosts)
-                if strangers and not view.failing_over:
+                external = ({r.host for r in view.replicas} | view.others) - set(self.hosts)
+                if external and not view.failing_over:
                     sentinel.reset(2, 2, PATIENCE_S)
             return self.is_at_rest()
 
-        patiently(repair, "all nodes are at rest")
+        patiently(repair, "the cluster is settled")
 
     def reset(self) -> None:
-        """Bring all to rest, without the keys, the log lines and the notices of earlier tests."""
+        """Settle the cluster, and clear the keys, logs and notices of earlier tests."""
         self.settle()
         with self.nodes[self.primary].client() as client:
-            patiently(client.flushall, "the primary takes writes")
+            patiently(client.flushall, "the primary accepts writes")
             replicas = len(self.hosts) - 1
             patiently(lambda: client.wait(replicas, 100) >= replicas, "the replicas are empty")
         for node in self.nodes.values():
             node.forget()
 
     def _renew_sentinel(self, host: str) -> None:
-        """Give a Sentinel its scripts back: REMOVE takes them, and only the file gives them."""
+        """Rewrite sentinel.conf if SENTINEL REMOVE has dropped its script settings."""
         node = self.nodes[host]
         if c.AGENT not in node.inside(c.SENTINEL_CONF).read_text():
             primary = next(h for h in self.hosts if self.redis(h).view().is_primary)
@@ -629,7 +630,7 @@ class RealCluster:
 
     @contextlib.contextmanager
     def writer(self) -> Iterator[Writer]:
-        """Write without pause, in the background, to whoever the Sentinels name."""
+        """Write continuously, in a thread, to the primary that Sentinel reports."""
         writer = Writer(self)
         writer.start()
         try:
@@ -639,11 +640,11 @@ class RealCluster:
 
 
 class Writer:
-    """Numbers its writes and remembers those that were acknowledged."""
+    """A background client that writes numbered keys and records the acknowledged ones."""
 
     def __init__(self, cluster: RealCluster):
         self._cluster = cluster
-        self._ended = threading.Event()
+        self._stopped = threading.Event()
         self._thread = threading.Thread(target=self._run, daemon=True)
         self._prefix = f"w{time.monotonic_ns()}"
         self.acknowledged: set[str] = set()
@@ -653,38 +654,41 @@ class Writer:
         self.go_on()
 
     def stop(self) -> None:
-        self._ended.set()
+        self._stopped.set()
         self._thread.join()
 
     def go_on(self, count: int = 20) -> None:
-        """Return when so many more writes were acknowledged."""
-        aim = len(self.acknowledged) + count
-        patiently(lambda: len(self.acknowledged) >= aim, "the writer goes on")
+        """Wait until ``count`` more writes are acknowledged."""
+        target_count = len(self.acknowledged) + count
+        patiently(lambda: len(self.acknowledged) >= target_count, "more writes are acknowledged")
 
     def lost(self) -> set[str]:
-        """Return the acknowledged writes that the present primary does not have."""
+        """Return the acknowledged writes that the current primary lacks."""
         return self.acknowledged - self._cluster.keys(self._cluster.primary)
 
     def _run(self) -> None:
         number = 0
         client: redis.Redis | None = None
-        while not self._ended.is_set():
+        while not self._stopped.is_set():
             number += 1
             key = f"{self._prefix}-{number}"
             try:
-                client = client or self._find()
+                client = client or self._connect_to_primary()
                 client.set(key, "1")
                 self.acknowledged.add(key)
-                # Without a pause it would keep a whole processor from everybody else.
-                self._ended.wait(0.001)
+                # Without a pause the loop would use a whole core.
+                self._stopped.wait(0.001)
             except redis.RedisError:
                 client = None
-                self._ended.wait(0.02)
+                self._stopped.wait(0.02)
 
-    def _find(self) -> redis.Redis:
+    def _connect_to_primary(self) -> redis.Redis:
         for node in list(self._cluster.nodes.values()):
-            with contextlib.suppress(redis.RedisError), node.client(c.SENTINEL_PORT, 0.5) as asked:
-                answer: Any = asked.execute_command(
+            with (
+                contextlib.suppress(redis.RedisError),
+                node.client(c.SENTINEL_PORT, 0.5) as sentinel,
+            ):
+                answer: Any = sentinel.execute_command(
                     "SENTINEL", "GET-MASTER-ADDR-BY-NAME", self._cluster.app
                 )
                 return self._cluster.nodes[answer[0]].client(timeout_s=0.5)

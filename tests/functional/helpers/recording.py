@@ -1,7 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""The stream of a real Redis in a store, cut where a test says, and restores from it."""
+"""Archives the replication stream of a real Redis in test-defined segments, and restores it."""
 
 from __future__ import annotations
 
@@ -41,10 +41,10 @@ class NodeAgent(BackupAgent):
         self._node, self._tools = node, tools
         self._processes: list[subprocess.Popen[bytes]] = []
         self.before = "true"
-        """A shell command that runs first, with the root of the agent."""
+        """A shell command to run in the node's chroot before the agent."""
         self.progress = ArchiveProgress(0)
         self.peak_bytes = 0
-        """The most memory that a command was seen to have used."""
+        """The highest memory use observed for any agent command."""
 
     @contextlib.contextmanager
     def exchange(self, command: str, environment: Mapping[str, str]) -> Iterator[Exchange]:
@@ -91,7 +91,7 @@ class NodeAgent(BackupAgent):
 
 
 class Recording:
-    """A timeline that begins with a full backup of a node. Its clock is the test's."""
+    """A timeline that starts with a base backup of a node and uses a simulated clock."""
 
     def __init__(self, node: Node, store: Store, tools: str = ""):
         self.node, self.store, self.agent = node, store, NodeAgent(node, tools)
@@ -111,10 +111,10 @@ class Recording:
         return {"history": self.base.history, "offset": offset, "time-ms": self._now_ms}
 
     def mark(self, before: bytes = b"") -> str:
-        """Return a time that has all writes so far, or those before the last such bytes."""
+        """Return a restore time after all writes, or at the last occurrence of ``before``."""
         offset = self.node.client().info("replication")["master_repl_offset"]
         if before:
-            # They need not be at the end: Sentinel's messages are in the stream too.
+            # Search for the bytes, because Sentinel's hello messages may follow them.
             first = self._from["offset"]
             offset = first + self._stream(first, offset).rindex(before)
         self._now_ms += 100
@@ -149,7 +149,7 @@ class Recording:
             return replies.read(last - first)
 
     def restore(self, moment: str, **more: object) -> Report:
-        """Raises AdapterError."""
+        """Restore to a point in time. Raises AdapterError on failure."""
         request = replace(self._request(Work.RESTORE), to_time=moment, saves=False, **more)
         reporter, handler = Reporter(request), signal.getsignal(signal.SIGTERM)
         try:

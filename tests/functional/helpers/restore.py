@@ -20,14 +20,14 @@ OTHER_KEY = "AGE-SECRET-KEY-1NXDYPTLNELC56GD0HAJTSVWJQAXVYJXS7C6RHQFS3HMXXFE06SJ
 
 
 def keep(node: Node, tools: str = "", keys: str = "") -> None:
-    """Have the pod agent copy all data, where ``restoring`` finds them."""
+    """Dump the dataset to the file that ``restoring`` reads."""
     command = f"BACKUP_KEYS='{keys}' {c.AGENT} dump >{c.CONFIG_DIR}/{BACKUP}"
     process = node.spawn("sh", "-c", command, log="dump", tools=tools)
     assert process.wait(timeout=PATIENCE_S) == 0, node.log("dump")
 
 
 def order(size: int, digest: str = "", **more: object) -> str:
-    """Return the line that a restore reads first."""
+    """Return the header line of the restore command's input."""
     return f"{encode(RestoreOrder('name', 1, size, digest, **more))}\n"
 
 
@@ -40,41 +40,41 @@ def restoring(
     before: str = "true",
     **more: object,
 ) -> subprocess.Popen[bytes]:
-    """Have the pod agent of a node restore what ``keep`` has left, after a shell command."""
-    backup, given = (node.directory / "etc" / BACKUP).read_bytes(), f"{c.CONFIG_DIR}/given"
+    """Start restoring the file written by ``keep``. ``before`` is a shell command."""
+    backup, stdin = (node.directory / "etc" / BACKUP).read_bytes(), f"{c.CONFIG_DIR}/given"
     (node.directory / "restore.log").unlink(missing_ok=True)
     line = order(size or len(backup), digest or hashlib.sha256(backup).hexdigest(), **more)
-    node.inside(given).unlink(missing_ok=True)
-    node.inside(given).write_bytes(line.encode() + backup)
-    script = f"export BACKUP_KEYS='{keys}'; {before} && exec {c.AGENT} restore <{given}"
+    node.inside(stdin).unlink(missing_ok=True)
+    node.inside(stdin).write_bytes(line.encode() + backup)
+    script = f"export BACKUP_KEYS='{keys}'; {before} && exec {c.AGENT} restore <{stdin}"
     return node.spawn("sh", "-c", script, log="restore", tools=tools)
 
 
 def restored(node: Node) -> tuple[int, str]:
-    """Return the exit code of a restore, and what it has printed apart from its result."""
+    """Run a restore, and return its exit code and its output without the result line."""
     code = restoring(node).wait(timeout=PATIENCE_S)
     return code, _RESULT.sub("", node.log("restore"))
 
 
 def left(node: Node) -> set[str]:
-    """Return what is on the volume that is only there during a restore."""
+    """Return the temporary restore files that exist on the volume."""
     names = {path.name for path in node.inside(c.STORAGE_DIR).iterdir()}
     return {name for name in names if name in ("restore-mark", "restore-incoming")}
 
 
 def slow(node: Node) -> None:
-    """Have its Redis need 20 s for the backup."""
+    """Make the node's Redis take 20 s to load the backup."""
     node.client().config_set("key-load-delay", 5000, "loading-process-events-interval-bytes", 1024)
 
 
 def loads(node: Node) -> None:
-    patiently(lambda: node.client().info("persistence")["loading"], "it loads the backup")
+    patiently(lambda: node.client().info("persistence")["loading"], "Redis is loading the backup")
 
 
 def can_restore(node: Node, keys: str = "", size: int = 1) -> tuple[int, str]:
-    """Have the pod agent look at the beginning of what ``keep`` has left."""
+    """Run can-restore on the first megabyte of the backup; return the exit code and output."""
     (node.directory / "can.log").unlink(missing_ok=True)
-    given = f"{{ printf '{order(size)}'; head -c 1000000 {c.CONFIG_DIR}/{BACKUP}; }}"
-    command = f"{given} | BACKUP_KEYS='{keys}' {c.AGENT} can-restore"
+    stdin = f"{{ printf '{order(size)}'; head -c 1000000 {c.CONFIG_DIR}/{BACKUP}; }}"
+    command = f"{stdin} | BACKUP_KEYS='{keys}' {c.AGENT} can-restore"
     code = node.spawn("sh", "-c", command, log="can").wait(timeout=PATIENCE_S)
     return code, _RESULT.sub("", node.log("can"))

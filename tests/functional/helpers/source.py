@@ -1,7 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""A source for the pod agent to replicate from, and the charm's part in that."""
+"""Source servers for standby tests, and helpers that play the charm's role."""
 
 from __future__ import annotations
 
@@ -31,7 +31,7 @@ TO_REPLICATE = ("+psync", "+replconf", "+ping", "+info")
 
 
 class Bare:
-    """A Redis of somebody else, which saves only when it is told to."""
+    """A Redis outside the application, without automatic snapshots."""
 
     def __init__(self, folder: Path, *options: str, port: int = c.REDIS_PORT, image: str = ""):
         folder.mkdir(exist_ok=True)
@@ -58,10 +58,12 @@ class Bare:
         self.client.execute_command("ACL", "SETUSER", SOURCE.user, *rules)
 
     def replicate(self, primary: Bare) -> None:
-        """Become a replica, and return when that is in sync."""
+        """Replicate from ``primary``, and wait until the link is up."""
         self.client.config_set("replica-announce-ip", OUTSIDER)
         self.client.replicaof(OUTSIDER, primary.port)
-        patiently(lambda: self.client.info()["master_link_status"] == "up", "it is in sync")
+        patiently(
+            lambda: self.client.info()["master_link_status"] == "up", "the replica is in sync"
+        )
 
     @property
     def guard(self) -> str:
@@ -69,7 +71,7 @@ class Bare:
 
 
 class Balancer:
-    """An address in front of some servers, as a Service is: each connection gets one by chance."""
+    """A TCP load balancer that sends each connection to a random server, like a Service."""
 
     PORT = 7000
     SOURCE = replace(SOURCE, address=f"{OUTSIDER}:{PORT}")
@@ -104,9 +106,9 @@ class Balancer:
 
 
 def tell(cluster: RealCluster, term: int, source: Source = SOURCE, confirmed: str = "") -> str:
-    """Do what the charm does in a term; return the source's ID.
+    """Configure the nodes for a standby term, as the charm does, and return the source's ID.
 
-    With 0 the source is checked, in an odd term replicated, and in an even one watched for writes.
+    Term 0 checks the source, an odd term replicates it, and an even term monitors it for writes.
     """
     order = Order(term - 1 + term % 2, "secret:1", confirmed, is_ready=True) if term else None
     view = FollowingView(term, order, "secret:1", source)
@@ -123,19 +125,19 @@ def report(node: Node) -> SourceReport:
     return agent_reports.source(path.read_text()) if path.exists() else SourceReport("", 0)
 
 
-def until_report(node: Node, holds: Callable[[SourceReport], object]) -> SourceReport:
+def until_report(node: Node, predicate: Callable[[SourceReport], object]) -> SourceReport:
     try:
-        patiently(lambda: bool(holds(report(node))), "the report is as expected")
+        patiently(lambda: bool(predicate(report(node))), "the report is as expected")
     except AssertionError as e:
         raise AssertionError(report(node)) from e
     return report(node)
 
 
 def promote(node: Node, *force: str, quiet_s: float = 1) -> Promotion | str:
-    """Return the result, or the log with the cause of a refusal.
+    """Run the promote command, and return its result, or its log if it fails.
 
-    A test that expects writes to be noticed passes a long ``quiet_s``, since its writer may stall.
-    The first write ends that time.
+    A test that expects writes to be detected passes a long ``quiet_s``, as its writer may stall.
+    The first write ends the quiet period.
     """
     (node.directory / "promote.log").unlink(missing_ok=True)
     node.set(quiet=quiet_s)
@@ -158,7 +160,7 @@ def has_all(cluster: RealCluster, bare: Bare, key: str) -> None:
 
 @contextlib.contextmanager
 def counting(client: redis.Redis) -> Iterator[list[int]]:
-    """Count up until the block ends; the list has the last number that was acknowledged."""
+    """Increment a counter in the background; the yielded list holds the last acknowledged value."""
     last, ended = [0], threading.Event()
 
     def count() -> None:
@@ -177,7 +179,7 @@ def counting(client: redis.Redis) -> Iterator[list[int]]:
 
 @contextlib.contextmanager
 def sentinel_of(primary: Bare, folder: Path) -> Iterator[redis.Redis]:
-    """Run the only Sentinel of a source. It fails over when it is told to."""
+    """Run a single Sentinel for a source. With quorum 2, it fails over only on request."""
     conf = folder / "sentinel.conf"
     lines = [f"bind {OUTSIDER}", f"dir {folder}", "protected-mode no"]
     lines += [f"sentinel monitor old {OUTSIDER} {primary.port} 2", ""]

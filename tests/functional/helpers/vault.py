@@ -47,7 +47,7 @@ class Vault:
         return json.loads(self.run("write", "-format=json", path, *pairs))["data"]
 
     def become_intermediate(self) -> str:
-        """Import a CA without its root, as the charm does; return the root."""
+        """Set up an intermediate CA without its root, as vault-k8s does, and return the root."""
         for mount in ("parent", "pki"):
             self.run("secrets", "enable", f"-path={mount}", "-max-lease-ttl=400d", "pki")
         root = self.write("parent/root/generate/internal", common_name="root", ttl="365d")
@@ -57,7 +57,7 @@ class Vault:
         return root["certificate"]
 
     def set_role(self, allow_ip_sans: bool = False) -> None:
-        """Apply the charm's defaults, and the two options of ``docs/how-to/use-tls.md``."""
+        """Apply the defaults of vault-k8s, and the two options in ``docs/how-to/use-tls.md``."""
         self.write(
             "pki/roles/charm",
             allowed_domains="svc.cluster.local",
