@@ -15,11 +15,11 @@ from tests.functional.helpers.addresses import BLOCK, HOSTS
 from tests.functional.helpers.real_cluster import (
     PRODUCTION,
     RELAXED,
-    REPLY_S,
+    REPLY_TIMEOUT_S,
     RealCluster,
     Timeouts,
 )
-from tests.functional.helpers.source import Bare
+from tests.functional.helpers.source import SourceServer
 from tests.timing import has_production_timeouts
 from workload import agent
 
@@ -61,7 +61,7 @@ def _pod_agent() -> Iterator[None]:
 def _relaxed_socket_timeout() -> Iterator[None]:
     """Relax the socket timeout of the charm's clients, also in module-scoped fixtures."""
     with pytest.MonkeyPatch.context() as patch:
-        patch.setattr(c, "SOCKET_TIMEOUT_S", REPLY_S)
+        patch.setattr(c, "SOCKET_TIMEOUT_S", REPLY_TIMEOUT_S)
         yield
 
 
@@ -130,7 +130,7 @@ def make_cluster(
     _shared: list[RealCluster], tmp_path: Path, timeouts: Timeouts, request: pytest.FixtureRequest
 ) -> Iterator[Callable[..., RealCluster]]:
     """Yield a factory of unstarted clusters that belong to this test alone."""
-    # Sentinels of the shared cluster would discover this one through a Redis at OUTSIDER.
+    # Sentinels of the shared cluster would discover this one through a Redis at EXTERNAL_HOST.
     while _shared:
         _shared.pop().close()
     made: list[RealCluster] = []
@@ -149,13 +149,13 @@ def make_cluster(
 
 
 @pytest.fixture
-def make_bare(tmp_path: Path) -> Iterator[Callable[..., Bare]]:
+def make_source(tmp_path: Path) -> Iterator[Callable[..., SourceServer]]:
     """Yield a factory of source servers. The first listens at the address of ``SOURCE``."""
-    made: list[Bare] = []
+    made: list[SourceServer] = []
 
-    def make(*options: str, image: str = "") -> Bare:
+    def make(*options: str, image: str = "") -> SourceServer:
         port = 7000 + len(made) if made else 6379
-        made.append(Bare(tmp_path / f"source-{port}", *options, port=port, image=image))
+        made.append(SourceServer(tmp_path / f"source-{port}", *options, port=port, image=image))
         return made[-1]
 
     yield make
@@ -164,5 +164,5 @@ def make_bare(tmp_path: Path) -> Iterator[Callable[..., Bare]]:
 
 
 @pytest.fixture
-def bare(make_bare: Callable[..., Bare]) -> Bare:
-    return make_bare("--databases", "32")
+def source_server(make_source: Callable[..., SourceServer]) -> SourceServer:
+    return make_source("--databases", "32")

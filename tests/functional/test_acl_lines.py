@@ -16,7 +16,7 @@ import constants as c
 import messages
 from core import acl, operator_users, rights
 from tests.functional.helpers.image_server import ACCESS, HOST, IMAGES, running
-from tests.functional.helpers.real_cluster import CREDENTIALS, ONCE, PATIENCE_S
+from tests.functional.helpers.real_cluster import CREDENTIALS, NO_RETRY, TIMEOUT_S
 from workload import node_users
 from workload.redis_node import ask
 
@@ -78,7 +78,7 @@ def allowed(server: redis.Redis, user: str, commands: str) -> set[str]:
 def passwords_of(user: str) -> set[str]:
     """Return the passwords with which a user can log in."""
     found = set()
-    with redis.Redis(HOST, socket_timeout=PATIENCE_S, retry=ONCE, protocol=2) as client:
+    with redis.Redis(HOST, socket_timeout=TIMEOUT_S, retry=NO_RETRY, protocol=2) as client:
         for password in (FIRST, SECOND, "any other"):
             try:
                 client.auth(password, user)

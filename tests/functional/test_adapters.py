@@ -21,10 +21,10 @@ from decisions.redis_config import FAILOVER_TIMEOUT_MS, due, wanted
 from errors import ErrorKind, RedisClientError, RefusedError, UnreachableError
 from sentinel import Sentinel
 from tests.fakes import Cluster
-from tests.functional.helpers.addresses import OUTSIDER, UNUSED_HOST
+from tests.functional.helpers.addresses import EXTERNAL_HOST, UNUSED_HOST
 from tests.functional.helpers.charm_options import DEFAULTS
-from tests.functional.helpers.pod_agent import claim
-from tests.functional.helpers.real_cluster import CREDENTIALS, PATIENCE_S, RealCluster, patiently
+from tests.functional.helpers.pod_agent import handover_lock
+from tests.functional.helpers.real_cluster import CREDENTIALS, TIMEOUT_S, RealCluster, wait_until
 from workload.redis_node import RedisNode, ask_all, connect
 
 AnyCluster = Cluster | RealCluster
@@ -55,7 +55,7 @@ def make_eligible(cluster: AnyCluster, target: str | None) -> None:
 def test_primary_reports_its_role_and_its_synced_replicas(cluster: AnyCluster):
     if isinstance(cluster, RealCluster):
         # Discard latency events caused by a slow disk on the test machine.
-        cluster.nodes[cluster.primary].client().latency_reset()
+        cluster.primary_node.client().latency_reset()
     view = cluster.redis(cluster.primary).view(["min-replicas-to-write"])
     assert (view.role, view.primary_host, view.link_up) == ("primary", None, False)
     assert view.connected_replicas == 2
@@ -116,7 +116,7 @@ def test_replica_reports_link_down_when_primary_dies(cluster: AnyCluster):
 def test_replica_reports_failed_aof_rewrite(real_cluster: RealCluster):
     node = real_cluster.nodes[real_cluster.replicas[0]]
     real_cluster.write(real_cluster.primary, "copied")
-    patiently(lambda: "copied" in real_cluster.keys(node.host), "the data is replicated")
+    wait_until(lambda: "copied" in real_cluster.keys(node.host), "the data is replicated")
     with node.client() as client:
         pid = client.info()["process_id"]
 
@@ -129,12 +129,12 @@ def test_replica_reports_failed_aof_rewrite(real_cluster: RealCluster):
         client.config_set("rdb-key-save-delay", 60_000_000)
         client.config_set("appendonly", "no")
         client.config_set("appendonly", "yes")
-        patiently(kill_rewrite_child, "an AOF rewrite starts")
-        patiently(lambda: node.redis.view().rewrite_failed, "the rewrite has failed")
+        wait_until(kill_rewrite_child, "an AOF rewrite starts")
+        wait_until(lambda: node.redis.view().rewrite_failed, "the rewrite has failed")
         assert node.redis.view().rewrites_log
         client.config_set("rdb-key-save-delay", 0)
         kill_rewrite_child()
-        patiently(lambda: node.redis.view().is_logged, "the retried rewrite succeeds")
+        wait_until(lambda: node.redis.view().is_logged, "the retried rewrite succeeds")
     assert not node.redis.view().rewrite_failed
 
 
@@ -239,7 +239,7 @@ def test_redis_running_script_reports_busy(real_cluster: RealCluster):
     try:
         script = real_cluster.nodes[host].client().connection_pool.get_connection()
         script.send_command("EVAL", "while true do end", 0)
-        patiently(lambda: is_busy(node), "the script runs")
+        wait_until(lambda: is_busy(node), "the script runs")
         with pytest.raises(RefusedError) as busy:
             real_cluster.redis(host).view()
         assert busy.value.refusal is ErrorKind.OTHER
@@ -248,7 +248,7 @@ def test_redis_running_script_reports_busy(real_cluster: RealCluster):
         )
     finally:
         node.script_kill()
-        patiently(lambda: not is_busy(node), "the script has ended")
+        wait_until(lambda: not is_busy(node), "the script has ended")
         node.config_set("busy-reply-threshold", 5000)
 
 
@@ -407,19 +407,19 @@ def test_dead_primary_is_replaced_and_comes_back_as_replica(cluster: AnyCluster)
 
 
 def test_sentinel_remembers_departed_node_until_reset(cluster: AnyCluster):
-    cluster.add_stranger(OUTSIDER)
+    cluster.add_stranger(EXTERNAL_HOST)
     sentinel = cluster.sentinel(cluster.primary)
 
     def is_known() -> bool:
         view = sentinel.view()
-        return OUTSIDER in view.others and OUTSIDER in {r.host for r in view.replicas}
+        return EXTERNAL_HOST in view.others and EXTERNAL_HOST in {r.host for r in view.replicas}
 
     cluster.eventually(is_known, "the fourth node is known")
-    cluster.remove_stranger(OUTSIDER)
+    cluster.remove_stranger(EXTERNAL_HOST)
     with pytest.raises(UnreachableError):
-        cluster.redis(OUTSIDER).view()
+        cluster.redis(EXTERNAL_HOST).view()
     assert is_known()
-    sentinel.reset(replicas=2, others=2, budget_s=PATIENCE_S)
+    sentinel.reset(replicas=2, others=2, budget_s=TIMEOUT_S)
     view = sentinel.view()
     assert view.others == set(cluster.hosts) - {cluster.primary}
     assert {r.host for r in view.replicas} == set(cluster.replicas)
@@ -461,7 +461,7 @@ def test_cluster_settles_after_handover(cluster: AnyCluster):
 
 
 def is_writable(cluster: AnyCluster, host: str) -> bool:
-    write = cluster.write_at_once if isinstance(cluster, RealCluster) else cluster.write
+    write = cluster.write_unpaused if isinstance(cluster, RealCluster) else cluster.write
     write(host, "is-writable")
     return True
 
@@ -498,18 +498,18 @@ def test_handover_during_failover_is_refused_and_does_not_disturb_it(cluster: An
 def test_handover_lock_is_reported_while_held(
     real_cluster: RealCluster,
 ):
-    node = real_cluster.nodes[real_cluster.primary]
+    node = real_cluster.primary_node
     assert node.redis.view().handover_claims == 0
-    with claim(node):
+    with handover_lock(node):
         assert node.redis.view().handover_claims == 1
-    patiently(lambda: node.redis.view().handover_claims == 0, "the lock is released")
+    wait_until(lambda: node.redis.view().handover_claims == 0, "the lock is released")
 
 
 def test_redis_view_reports_stopping_pod(real_cluster: RealCluster):
-    node = real_cluster.nodes[real_cluster.primary]
+    node = real_cluster.primary_node
     assert not node.redis.view().is_stopping
     with connect(node.host, REDIS_PORT, real_cluster.access) as client, client.pubsub() as stay:
         stay.subscribe(STAY_CHANNEL)
-        patiently(lambda: node.redis.view().is_stopping, "the stop is reported")
+        wait_until(lambda: node.redis.view().is_stopping, "the stop is reported")
         assert node.redis.view().handover_claims == 0
-    patiently(lambda: not node.redis.view().is_stopping, "the stop is cleared")
+    wait_until(lambda: not node.redis.view().is_stopping, "the stop is cleared")

@@ -11,8 +11,8 @@ import pytest
 import redis
 
 import constants as c
-from tests.functional.helpers.pod_agent import Apart, says, start_alone
-from tests.functional.helpers.real_cluster import PATIENCE_S, Node, patiently
+from tests.functional.helpers.pod_agent import ClusterFactory, start_single, wait_for_log
+from tests.functional.helpers.real_cluster import TIMEOUT_S, Node, wait_until
 
 SECRET = "not-for-the-log"
 SPIN = (
@@ -22,16 +22,16 @@ SPIN = (
 
 
 @pytest.fixture
-def node(make_cluster: Apart) -> Node:
-    return start_alone(make_cluster(1))
+def node(make_cluster: ClusterFactory) -> Node:
+    return start_single(make_cluster(1))
 
 
 def test_slow_command_is_logged_without_its_arguments(node: Node):
-    client = node.client(timeout_s=PATIENCE_S)
+    client = node.client(timeout_s=TIMEOUT_S)
     client.client_setname('a"name=x')
     client.eval(SPIN, 0, 50, SECRET)
 
-    says(node, "command=eval")
+    wait_for_log(node, "command=eval")
     line = r"WARN slow command duration=[\d.]+m?s command=eval user=default client=\S+ name="
     line += re.escape(r'"a\"name=x"')
     assert re.search(line, node.log("redis"))
@@ -39,19 +39,19 @@ def test_slow_command_is_logged_without_its_arguments(node: Node):
 
 
 def test_slow_command_logging_is_rate_limited_except_for_stalls(node: Node):
-    client = node.client(timeout_s=PATIENCE_S)
+    client = node.client(timeout_s=TIMEOUT_S)
     # Use one transaction, or the agent's own requests could exhaust the rate limit first.
     with client.pipeline() as batch:
         batch.config_set("slowlog-log-slower-than", 0)
         for _ in range(100):
             batch.get("key")
         batch.config_set("slowlog-log-slower-than", 10_000).execute()
-    says(node, "command=get")
+    wait_for_log(node, "command=get")
     client.config_set("slowlog-log-slower-than", 0)
     client.eval_ro(SPIN, 0, 1000)
     client.config_set("slowlog-log-slower-than", 10_000)
 
-    says(node, "command=eval_ro")
+    wait_for_log(node, "command=eval_ro")
     assert node.log("redis").count("command=get") <= 20
     assert "command=slowlog" not in node.log("redis")
 
@@ -77,7 +77,7 @@ def test_denials_are_logged_without_passwords_and_keys(node: Node):
         "reason=key count=1 command=get user=shop client=",
         "reason=command count=1 command=set user=shop client=",
     ):
-        says(node, f"WARN access denied {text}")
+        wait_for_log(node, f"WARN access denied {text}")
     assert SECRET not in node.log("redis")
     assert len([each for each in admin.acl_log(128) if each["username"] == "shop"]) == 3
 
@@ -87,4 +87,4 @@ def test_denied_login_to_sentinel_is_logged(node: Node):
     node.start_sentinel(c.AGENT, "run-sentinel")
     with pytest.raises(redis.AuthenticationError):
         node.client(c.SENTINEL_PORT).auth(SECRET, "default")
-    patiently(lambda: "access denied reason=auth" in node.log("sentinel"), "the denial is logged")
+    wait_until(lambda: "access denied reason=auth" in node.log("sentinel"), "the denial is logged")

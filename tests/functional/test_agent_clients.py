@@ -15,7 +15,7 @@ import pytest
 import redis
 
 import constants as c
-from tests.functional.helpers.real_cluster import CREDENTIALS, Node, RealCluster, patiently
+from tests.functional.helpers.real_cluster import CREDENTIALS, Node, RealCluster, wait_until
 
 CLIENT_LIMIT = 100
 """The client connection limit in these tests."""
@@ -83,12 +83,12 @@ def connections(node: Node) -> int:
 
 
 def test_restarted_primary_accepts_writes_during_connection_flood(limited_cluster: RealCluster):
-    node = limited_cluster.nodes[limited_cluster.primary]
+    node = limited_cluster.primary_node
     with node.client() as first:
         number = first.client_id()
         with connection_flood(node.host):
-            patiently(lambda: connections(node) > 2 * CLIENT_LIMIT, "the flood has connected")
-            patiently(lambda: connections(node) < 2 * CLIENT_LIMIT, "excess clients are closed")
+            wait_until(lambda: connections(node) > 2 * CLIENT_LIMIT, "the flood has connected")
+            wait_until(lambda: connections(node) < 2 * CLIENT_LIMIT, "excess clients are closed")
             assert first.client_id() == number
             node.kill("redis")
             node.start_redis()
@@ -98,23 +98,23 @@ def test_restarted_primary_accepts_writes_during_connection_flood(limited_cluste
 
 def test_clients_cannot_exhaust_sentinel_connections(make_cluster):
     (node,) = make_cluster(1).nodes.values()
-    base = node.inside(c.SENTINEL_BASE)
+    base = node.host_path(c.SENTINEL_BASE)
     usual = f"maxclients {10000 + c.CLIENTS_ROOM}"
     base.write_text(base.read_text().replace(usual, f"maxclients {CLIENT_LIMIT + c.CLIENTS_ROOM}"))
     node.start_sentinel(c.AGENT, "run-sentinel")
-    patiently(lambda: node.sentinel.view() is not None, "Sentinel answers the charm")
+    wait_until(lambda: node.sentinel.view() is not None, "Sentinel answers the charm")
     with node.client(c.SENTINEL_PORT) as first:
         number = first.client_id()
         with connection_flood(node.host, c.SENTINEL_PORT):
-            patiently(
+            wait_until(
                 lambda: first.info()["total_connections_received"] > FLOOD_SIZE,
                 "the flood has connected",
             )
-            patiently(
+            wait_until(
                 lambda: first.info()["connected_clients"] < 2 * CLIENT_LIMIT,
                 "excess clients are closed",
             )
-            patiently(lambda: node.sentinel.view() is not None, "the charm can connect")
+            wait_until(lambda: node.sentinel.view() is not None, "the charm can connect")
             assert first.client_id() == number
 
 
@@ -134,7 +134,7 @@ def test_replica_disconnects_writers_and_keeps_readers(
                 writer_id = str(writer.client_id())
                 with pytest.raises(redis.ResponseError, match="read only"):
                     write(writer)
-                patiently(
+                wait_until(
                     lambda closed=writer_id: all(e["id"] != closed for e in reader.client_list()),
                     f"the connection with the {name} is closed",
                 )

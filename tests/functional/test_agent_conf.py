@@ -14,23 +14,23 @@ import redis
 from redis.exceptions import NoPermissionError
 
 import constants as c
-from tests.functional.helpers.pod_agent import LOOK_UPS
-from tests.functional.helpers.real_cluster import CREDENTIALS, ONCE, RealCluster, patiently
+from tests.functional.helpers.pod_agent import RESOLVER_ENV
+from tests.functional.helpers.real_cluster import CREDENTIALS, NO_RETRY, RealCluster, wait_until
 
 
 def test_config_rewrite_leaves_charm_config_file_unchanged(real_cluster: RealCluster):
     node = real_cluster.nodes[real_cluster.replicas[0]]
-    before = node.inside(c.REDIS_CONF).read_text()
+    before = node.host_path(c.REDIS_CONF).read_text()
     node.client().config_set("maxmemory-samples", 7)
     node.client().config_rewrite()
-    assert "maxmemory-samples 7" in node.inside(f"{c.LIVE_DIR}/redis.conf").read_text()
-    assert node.inside(c.REDIS_CONF).read_text() == before
+    assert "maxmemory-samples 7" in node.host_path(f"{c.LIVE_DIR}/redis.conf").read_text()
+    assert node.host_path(c.REDIS_CONF).read_text() == before
 
 
 def client(
     host: str, port: int, user: str | None = None, password: str | None = None
 ) -> redis.Redis:
-    return redis.Redis(host, port, username=user, password=password, retry=ONCE)
+    return redis.Redis(host, port, username=user, password=password, retry=NO_RETRY)
 
 
 def test_login_without_password_is_refused(real_cluster: RealCluster):
@@ -70,7 +70,7 @@ def test_failover_causes_no_acl_denials(real_cluster: RealCluster):
             node.client(port).acl_log_reset()
     old = real_cluster.primary
     real_cluster.kill(old, "redis")
-    patiently(lambda: old not in real_cluster.named, "a new primary is reported")
+    wait_until(lambda: old not in real_cluster.named, "a new primary is reported")
     real_cluster.settle()
     denied = [
         (node.host, port, entry)
@@ -88,9 +88,9 @@ def test_redis_does_not_use_dns_search_domains_of_node(real_cluster: RealCluster
     shim = 'env >/charm/environment\nPATH="${PATH#*:}" exec redis-server "$@"'
     node.script("charm/shims/redis-server", f"#!/bin/sh\n{shim}\n")
     node.start_redis()
-    patiently(lambda: node.redis.view().link_up, "Redis is running")
-    assert set(LOOK_UPS) <= set(node.inside("/charm/environment").read_text().splitlines())
-    node.inside("/charm/shims/redis-server").unlink()
+    wait_until(lambda: node.redis.view().link_up, "Redis is running")
+    assert set(RESOLVER_ENV) <= set(node.host_path("/charm/environment").read_text().splitlines())
+    node.host_path("/charm/shims/redis-server").unlink()
 
 
 def test_command_lines_contain_no_passwords(real_cluster: RealCluster):

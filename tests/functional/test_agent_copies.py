@@ -13,14 +13,14 @@ from redis.exceptions import MasterDownError
 import constants as c
 from tests.functional.helpers.pod_agent import (
     KEYS,
-    answers,
+    clear_log,
+    delay_next_load,
     fill,
-    forget_log,
-    says,
-    slow_to_load,
-    soon_loaded,
+    is_reachable,
+    remove_load_delay,
+    wait_for_log,
 )
-from tests.functional.helpers.real_cluster import CREDENTIALS, Node, RealCluster, patiently
+from tests.functional.helpers.real_cluster import CREDENTIALS, Node, RealCluster, wait_until
 
 LOADED = "DB loaded from"
 
@@ -30,9 +30,9 @@ def node(real_cluster: RealCluster) -> Iterator[Node]:
     """Yield a killed replica whose dataset on the volume counts as large."""
     real_cluster.write(real_cluster.primary, "precious")
     node = real_cluster.nodes[real_cluster.replicas[0]]
-    patiently(lambda: "precious" in real_cluster.keys(node.host), "the data is replicated")
+    wait_until(lambda: "precious" in real_cluster.keys(node.host), "the data is replicated")
     node.kill("redis")
-    forget_log(node)
+    clear_log(node)
     node.set(largeBytes=1, source=0.5)
     yield node
     node.kill("redis")
@@ -43,35 +43,37 @@ def test_replica_with_large_dataset_syncs_without_loading_its_own_file(
 ):
     real_cluster.write(real_cluster.primary, "later")
     node.start_redis()
-    says(node, f"replica, by full sync without loading local data primary={real_cluster.primary}")
-    patiently(lambda: node.redis.view().priority == c.ELIGIBLE, "the replica is eligible")
+    wait_for_log(
+        node, f"replica, by full sync without loading local data primary={real_cluster.primary}"
+    )
+    wait_until(lambda: node.redis.view().priority == c.ELIGIBLE, "the replica is eligible")
     assert LOADED not in node.log("redis")
     assert real_cluster.keys(node.host) == real_cluster.keys(real_cluster.primary)
     assert node.redis.view().is_logged
     with node.client() as client:
         assert client.config_get("replica-serve-stale-data")["replica-serve-stale-data"] == "yes"
     # The synced data must now be on the replica's volume.
-    real_cluster.nodes[real_cluster.primary].freeze("redis")
+    real_cluster.primary_node.freeze("redis")
     try:
         node.kill("redis")
         node.start_redis()
-        patiently(
+        wait_until(
             lambda: {"precious", "later"} <= real_cluster.keys(node.host), "the data is loaded"
         )
     finally:
-        real_cluster.nodes[real_cluster.primary].thaw()
+        real_cluster.primary_node.thaw()
 
 
 def test_replica_that_crashed_on_its_data_does_full_sync(real_cluster: RealCluster):
     """The agent must not depend on the error text in the Redis log."""
     primary, node = real_cluster.primary_node, real_cluster.nodes[real_cluster.replicas[0]]
     real_cluster.write(primary.host, "precious")
-    patiently(lambda: "precious" in real_cluster.keys(node.host), "the data is replicated")
+    wait_until(lambda: "precious" in real_cluster.keys(node.host), "the data is replicated")
     node.kill("redis")
-    (part,) = node.inside(f"{c.STORAGE_DIR}/appendonlydir").glob("*.incr.aof")
+    (part,) = node.host_path(f"{c.STORAGE_DIR}/appendonlydir").glob("*.incr.aof")
     part.write_bytes(b"*1\r\n$3\r\nSXT\r\n")
     node.start_redis()
-    patiently(lambda: node.redis.view().priority == c.ELIGIBLE, "the replica is eligible")
+    wait_until(lambda: node.redis.view().priority == c.ELIGIBLE, "the replica is eligible")
     assert real_cluster.keys(node.host) == real_cluster.keys(primary.host)
     assert node.redis.view().is_logged
 
@@ -79,37 +81,37 @@ def test_replica_that_crashed_on_its_data_does_full_sync(real_cluster: RealClust
 def test_completed_full_sync_is_kept_when_primary_dies(real_cluster: RealCluster):
     primary, node = real_cluster.primary_node, real_cluster.nodes[real_cluster.replicas[0]]
     fill(primary)
-    patiently(lambda: len(real_cluster.keys(node.host)) == KEYS, "the data is replicated")
-    slow_to_load(node)
+    wait_until(lambda: len(real_cluster.keys(node.host)) == KEYS, "the data is replicated")
+    delay_next_load(node)
     node.kill("redis")
-    forget_log(node)
+    clear_log(node)
     real_cluster.write(primary.host, "later")
     node.set(largeBytes=1, source=0.5)
     node.start_redis()
-    says(node, "Loading DB in memory")
+    wait_for_log(node, "Loading DB in memory")
     real_cluster.leave_settings()
     for host in real_cluster.replicas:
         if host != node.host:
             real_cluster.redis(host).set({"replica-priority": str(c.NOT_ELIGIBLE)})
     primary.kill("redis")
-    soon_loaded(node)
-    patiently(lambda: node.redis.view().is_logged, "the synced data is persisted")
+    remove_load_delay(node)
+    wait_until(lambda: node.redis.view().is_logged, "the synced data is persisted")
     assert "later" in real_cluster.keys(node.host)
     assert "; restarting" not in node.log("redis")
 
 
 def start_with_sync_blocked(node: Node) -> None:
     """Start a replica with a wrong replication password, so that its full sync cannot begin."""
-    conf = node.inside(c.REDIS_CONF)
+    conf = node.host_path(c.REDIS_CONF)
     conf.write_text(conf.read_text().replace(CREDENTIALS["replication"], "wrong"))
     node.start_redis()
-    says(node, "by full sync without loading local data")
-    patiently(lambda: answers(node), "Redis is running")
+    wait_for_log(node, "by full sync without loading local data")
+    wait_until(lambda: is_reachable(node), "Redis is running")
 
 
 def wait_for_local_data(real_cluster: RealCluster, node: Node) -> None:
     """Wait until the node serves the data from its own volume."""
-    patiently(lambda: "precious" in real_cluster.keys(node.host), "the data is loaded")
+    wait_until(lambda: "precious" in real_cluster.keys(node.host), "the data is loaded")
 
 
 def test_replica_refuses_reads_until_full_sync_completes(node: Node):
@@ -119,8 +121,8 @@ def test_replica_refuses_reads_until_full_sync_completes(node: Node):
     # The replica keeps waiting while a primary exists. Otherwise the expired timeout would
     # restart it at the second check.
     node.apply(source=0)
-    node.until_checked()
-    node.until_checked()
+    node.wait_for_check()
+    node.wait_for_check()
     view = node.redis.view()
     assert (view.has_log, view.has_keys, view.priority) == (False, False, c.NOT_ELIGIBLE)
 
@@ -131,8 +133,8 @@ def test_replica_loads_its_own_file_if_no_primary_is_left(real_cluster: RealClus
     for host in real_cluster.hosts:
         if host not in (real_cluster.primary, node.host):
             real_cluster.redis(host).set({"replica-priority": str(c.NOT_ELIGIBLE)})
-    real_cluster.nodes[real_cluster.primary].kill("redis")
-    says(node, "finds no primary to sync from")
+    real_cluster.primary_node.kill("redis")
+    wait_for_log(node, "finds no primary to sync from")
     wait_for_local_data(real_cluster, node)
 
 
@@ -140,9 +142,9 @@ def test_manually_promoted_replica_loads_its_own_file(real_cluster: RealCluster,
     start_with_sync_blocked(node)
     with node.client() as client:
         client.replicaof("NO", "ONE")
-    says(node, "was promoted")
-    real_cluster.nodes[real_cluster.primary].freeze("redis")
+    wait_for_log(node, "was promoted")
+    real_cluster.primary_node.freeze("redis")
     try:
         wait_for_local_data(real_cluster, node)
     finally:
-        real_cluster.nodes[real_cluster.primary].thaw()
+        real_cluster.primary_node.thaw()

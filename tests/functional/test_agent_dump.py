@@ -15,8 +15,8 @@ from typing import Any
 import pytest
 
 import constants as c
-from tests.functional.helpers.pod_agent import KEYS, Apart, fill, start_alone
-from tests.functional.helpers.real_cluster import PATIENCE_S, Node, RealCluster, patiently
+from tests.functional.helpers.pod_agent import KEYS, ClusterFactory, fill, start_single
+from tests.functional.helpers.real_cluster import TIMEOUT_S, Node, RealCluster, wait_until
 
 DUMP_FILE = "copy.rdb"
 PART_BYTES = 4_000_000
@@ -31,9 +31,9 @@ def run_dump(node: Node) -> tuple[int, str]:
 
 
 def dump_report(node: Node) -> dict[str, Any]:
-    code, said = run_dump(node)
-    assert code == 0, said
-    return json.loads(said)
+    code, output = run_dump(node)
+    assert code == 0, output
+    return json.loads(output)
 
 
 def check_rdb(path: Path) -> str:
@@ -48,7 +48,7 @@ def full_sync_count(real_cluster: RealCluster, host: str) -> int:
 def test_dump_is_taken_from_replica_on_every_unit(real_cluster: RealCluster):
     node = real_cluster.primary_node
     fill(node)
-    patiently(
+    wait_until(
         lambda: all(
             real_cluster.keys(h) == real_cluster.keys(node.host) for h in real_cluster.hosts
         ),
@@ -61,19 +61,21 @@ def test_dump_is_taken_from_replica_on_every_unit(real_cluster: RealCluster):
         assert (report["host"] == each.host) == (each is not node)
         assert report["keys"] == len(real_cluster.keys(node.host)) >= KEYS
         assert report["server"].startswith("Redis ")
-        assert f"{report['keys']} keys read" in check_rdb(each.inside(c.STORAGE_DIR) / DUMP_FILE)
+        assert f"{report['keys']} keys read" in check_rdb(
+            each.host_path(c.STORAGE_DIR) / DUMP_FILE
+        )
     assert full_sync_count(real_cluster, node.host) == before
 
 
-def test_single_unit_is_dumped_and_its_sentinel_discovers_no_replica(make_cluster: Apart):
+def test_single_unit_is_dumped_and_its_sentinel_discovers_no_replica(make_cluster: ClusterFactory):
     cluster = make_cluster(1)
-    node = start_alone(cluster)
+    node = start_single(cluster)
     with node.client() as client:
         # Slow the dump, so that it spans Sentinel's INFO poll, which runs once a second.
         client.config_set("rdb-key-save-delay", 500)
         fill(node)
         process = node.spawn("sh", "-c", f"{c.AGENT} dump >/dev/null", log="run")
-        patiently(lambda: "slave0" in client.info("replication"), "the full sync runs")
+        wait_until(lambda: "slave0" in client.info("replication"), "the full sync runs")
         while process.poll() is None:
             assert node.sentinel.view().replicas == ()
     assert process.returncode == 0, node.log("run")
@@ -85,51 +87,51 @@ def measure(node: Node) -> dict[str, int]:
     return json.loads(node.log("run").splitlines()[-1])
 
 
-def test_dump_reports_data_size_and_progress(make_cluster: Apart):
-    node = start_alone(make_cluster(1))
+def test_dump_reports_data_size_and_progress(make_cluster: ClusterFactory):
+    node = start_single(make_cluster(1))
     fill(node)
     assert measure(node)["bytes"] > 100 * KEYS
     node.client().config_set("rdb-key-save-delay", 2000)
     process = node.spawn("sh", "-c", f"exec {c.AGENT} dump >/dev/null", log="dump")
-    patiently(lambda: 0 < measure(node)["percent"] < 100, "the dump is in progress")
+    wait_until(lambda: 0 < measure(node)["percent"] < 100, "the dump is in progress")
     process.kill()
     process.wait()
 
 
-def test_dump_progress_rises_steadily_with_few_large_values(make_cluster: Apart):
+def test_dump_progress_rises_steadily_with_few_large_values(make_cluster: ClusterFactory):
     """Redis itself updates its progress only every 1024 keys."""
-    node = start_alone(make_cluster(1))
+    node = start_single(make_cluster(1))
     for number in range(20):
         node.client().set(f"large:{number}", os.urandom(PART_BYTES // 2))
     reader = f"head -c {PART_BYTES} >/dev/null; echo taken; read go <{c.CONFIG_DIR}/go"
-    os.mkfifo(node.inside(f"{c.CONFIG_DIR}/go"))
+    os.mkfifo(node.host_path(f"{c.CONFIG_DIR}/go"))
     # Leave the last parts unread, because Redis reports progress only while it is writing.
     script = f"{c.AGENT} dump | for part in 1 2 3; do {reader}; done"
     process = node.spawn("sh", "-c", script, log="dump")
     percents = []
     for part in (1, 2, 3):
-        patiently(lambda part=part: node.log("dump").count("taken") == part, "a part is read")
+        wait_until(lambda part=part: node.log("dump").count("taken") == part, "a part is read")
         percents.append(measure(node)["percent"])
-        node.inside(f"{c.CONFIG_DIR}/go").write_text("\n")
-    process.wait(timeout=PATIENCE_S)
+        node.host_path(f"{c.CONFIG_DIR}/go").write_text("\n")
+    process.wait(timeout=TIMEOUT_S)
     assert percents == pytest.approx([10, 20, 30], abs=5)
 
 
-def test_dump_aborted_by_redis_is_not_blamed_on_store(make_cluster: Apart):
-    node = start_alone(make_cluster(1))
+def test_dump_aborted_by_redis_is_not_blamed_on_store(make_cluster: ClusterFactory):
+    node = start_single(make_cluster(1))
     fill(node)
     node.client().config_set("rdb-key-save-delay", 10000)
     process = node.spawn("sh", "-c", f"exec {c.AGENT} dump >/dev/null", log="dump")
-    patiently(lambda: 0 < measure(node)["percent"] < 100, "the dump is in progress")
+    wait_until(lambda: 0 < measure(node)["percent"] < 100, "the dump is in progress")
     server = node.pid("redis")
     (child,) = Path(f"/proc/{server}/task/{server}/children").read_text().split()
     os.kill(int(child), signal.SIGKILL)
-    assert process.wait(timeout=PATIENCE_S) == 1
+    assert process.wait(timeout=TIMEOUT_S) == 1
     assert "did not send a complete RDB file; see its log" in node.log("dump")
 
 
-def test_stalled_store_is_reported_in_error(make_cluster: Apart):
-    node = start_alone(make_cluster(1))
+def test_stalled_store_is_reported_in_error(make_cluster: ClusterFactory):
+    node = start_single(make_cluster(1))
     node.set(tend=0)
     for number in range(20):
         node.client().set(f"large:{number}", os.urandom(PART_BYTES // 2))
@@ -141,7 +143,7 @@ def test_stalled_store_is_reported_in_error(make_cluster: Apart):
 def test_only_one_dump_runs_at_time(real_cluster: RealCluster):
     node = real_cluster.primary_node
     fill(node)
-    patiently(
+    wait_until(
         lambda: all(
             real_cluster.keys(h) == real_cluster.keys(node.host) for h in real_cluster.hosts
         ),
@@ -154,7 +156,7 @@ def test_only_one_dump_runs_at_time(real_cluster: RealCluster):
         client.config_set(SYNC_DELAY, 3600)
     process = node.spawn("sh", "-c", f"{c.AGENT} dump >/dev/null", log="slow")
     try:
-        patiently(
+        wait_until(
             lambda: any("slave0" in each.info("replication") for each in slow), "the dump starts"
         )
         for each in real_cluster.nodes.values():
@@ -162,7 +164,7 @@ def test_only_one_dump_runs_at_time(real_cluster: RealCluster):
     finally:
         for client in slow:
             client.config_set(SYNC_DELAY, usual)
-    assert process.wait(timeout=PATIENCE_S) == 0, node.log("slow")
+    assert process.wait(timeout=TIMEOUT_S) == 0, node.log("slow")
     dump_report(node)
 
 
@@ -173,18 +175,18 @@ def test_dump_fails_if_rdb_checker_of_image_rejects_it(real_cluster: RealCluster
     try:
         assert run_dump(node) == (1, f"the RDB file is corrupt: Bad bytes {ended}\n")
     finally:
-        node.inside("/charm/shims/redis-check-rdb").unlink()
+        node.host_path("/charm/shims/redis-check-rdb").unlink()
 
 
-def test_dump_fails_if_no_redis_has_data(make_cluster: Apart):
+def test_dump_fails_if_no_redis_has_data(make_cluster: ClusterFactory):
     cluster = make_cluster(1)
-    code, said = run_dump(*cluster.nodes.values())
+    code, output = run_dump(*cluster.nodes.values())
     assert code == 1
-    assert said.startswith("no Redis has the data now")
-    assert said.endswith("connection refused\n")
+    assert output.startswith("no Redis has the data now")
+    assert output.endswith("connection refused\n")
 
 
-def test_primary_is_not_dumped_while_its_replica_catches_up(make_cluster: Apart):
+def test_primary_is_not_dumped_while_its_replica_catches_up(make_cluster: ClusterFactory):
     cluster = make_cluster(2)
     cluster.form()
     primary, replica = cluster.nodes.values()

@@ -13,8 +13,8 @@ import redis
 
 import constants as c
 from decisions.redis_config import max_lag_s
-from tests.functional.helpers.pod_agent import asks_for, end, hand_over
-from tests.functional.helpers.real_cluster import CREDENTIALS, RealCluster, patiently
+from tests.functional.helpers.pod_agent import hand_over, stop_redis, write_guard
+from tests.functional.helpers.real_cluster import CREDENTIALS, RealCluster, wait_until
 from trials.clients import replies, wire
 
 
@@ -25,7 +25,7 @@ def no_error_replies(cluster: RealCluster) -> Iterator[None]:
     )
     seen: list[replies.Seen] = []
     with cluster.writer() as writer, replies.running(access, "", seen.append):
-        patiently(
+        wait_until(
             lambda: len(replies.served(seen)) == len(replies.STYLES), "all clients are served"
         )
         yield
@@ -39,16 +39,16 @@ def no_error_replies(cluster: RealCluster) -> Iterator[None]:
 def test_handover_fails_no_client_that_retries_once(real_cluster: RealCluster, change: str):
     old = real_cluster.primary_node
     with no_error_replies(real_cluster):
-        assert (hand_over(old) if change == "switchover" else end(old)) == 0
+        assert (hand_over(old) if change == "switchover" else stop_redis(old)) == 0
     assert real_cluster.primary != old.host
-    assert asks_for(real_cluster.primary_node) == 1
+    assert write_guard(real_cluster.primary_node) == 1
 
 
 def test_new_primary_does_not_refuse_writes_while_old_one_is_its_only_replica(
     real_cluster: RealCluster,
 ):
     old, (target, gone) = real_cluster.primary_node, real_cluster.replicas
-    real_cluster.hurry()
+    real_cluster.shorten_failover_timeout()
     real_cluster.kill(gone, "redis")
     with no_error_replies(real_cluster):
         assert hand_over(old, target) == 0
@@ -65,11 +65,11 @@ def test_unplanned_demotion_closes_blocked_client_even_above_maxmemory(
     with old.client() as client:
         blocked = client.connection_pool.get_connection()
         blocked.send_command("BLPOP", "empty", 0)
-        patiently(lambda: client.info("clients")["blocked_clients"] == 1, "the client is blocked")
+        wait_until(lambda: client.info("clients")["blocked_clients"] == 1, "the client is blocked")
         client.config_set("maxmemory-policy", "noeviction", "maxmemory", 1)
         try:
             real_cluster.sentinel(target).force_failover()
-            patiently(
+            wait_until(
                 lambda: "the primary has changed" in old.log("sentinel"), "the primary is replaced"
             )
             assert "cannot be demoted" not in old.log("sentinel")

@@ -15,31 +15,38 @@ import redis
 import constants as c
 from core.following import Hold, Link, Promotion, SourceReport
 from core.source import Source
-from tests.functional.helpers.addresses import HOSTS, OUTSIDER, UNUSED_HOST
-from tests.functional.helpers.pod_agent import Apart, peak_memory_bytes, says, start_alone
-from tests.functional.helpers.real_cluster import PATIENCE_S, Node, patiently
+from tests.functional.helpers.addresses import EXTERNAL_HOST, HOSTS, UNUSED_HOST
+from tests.functional.helpers.pod_agent import (
+    ClusterFactory,
+    peak_memory_bytes,
+    start_single,
+    wait_for_log,
+)
+from tests.functional.helpers.real_cluster import TIMEOUT_S, Node, wait_until
 from tests.functional.helpers.source import (
+    REPLICATION_RULES,
     SOURCE,
-    TO_REPLICATE,
-    Bare,
+    SourceServer,
     accepts_writes,
-    counting,
-    has_all,
+    assert_replicates,
+    counter_writer,
     promote,
-    tell,
-    until_report,
+    set_term,
+    wait_for_report,
 )
 from trials.authority import Authority
 
 
-def test_source_check_reports_each_problem_without_syncing(make_cluster: Apart, bare: Bare):
+def test_source_check_reports_each_problem_without_syncing(
+    make_cluster: ClusterFactory, source_server: SourceServer
+):
     cluster = make_cluster(1)
-    node = start_alone(cluster)
+    node = start_single(cluster)
     node.client().set("own", 1)
 
     def expect_problem(words: str, source: Source = SOURCE) -> SourceReport:
-        wanted = tell(cluster, 0, source)
-        return until_report(node, lambda found: found.id == wanted and words in found.problem)
+        wanted = set_term(cluster, 0, source)
+        return wait_for_report(node, lambda found: found.id == wanted and words in found.problem)
 
     silent = replace(SOURCE, address=f"{UNUSED_HOST}:{c.REDIS_PORT}")
     assert expect_problem("does not answer", silent).may_pass
@@ -47,19 +54,19 @@ def test_source_check_reports_each_problem_without_syncing(make_cluster: Apart, 
     expect_problem("the TLS handshake failed", replace(SOURCE, tls=True))
     own = Source(f"{node.host}:{c.REDIS_PORT}", password=node.state.credentials["default"])
     expect_problem("this application itself", own)
-    bare.allow("+ping")
+    source_server.allow("+ping")
     expect_problem("needs the ACL rules +psync +replconf +ping +info")
-    bare.allow("+ping", "+info", "+replconf")
+    source_server.allow("+ping", "+info", "+replconf")
     expect_problem("migrate an RDB file with the restore action")
-    bare.allow(*TO_REPLICATE)
-    with redis.Redis(OUTSIDER, c.REDIS_PORT, db=20) as high:
+    source_server.allow(*REPLICATION_RULES)
+    with redis.Redis(EXTERNAL_HOST, c.REDIS_PORT, db=20) as high:
         high.setrange("large", 20 << 20, "x")
         expect_problem("raise the option databases to 21")
         node.client().config_set("maxmemory", 10 << 20)
         expect_problem("Redis is limited to 10")
         high.flushall()
-    until_report(node, lambda found: not found.problem)
-    assert bare.client.info()["sync_full"] == 0
+    wait_for_report(node, lambda found: not found.problem)
+    assert source_server.client.info()["sync_full"] == 0
     assert cluster.keys(node.host) == {"own"}
     assert accepts_writes(node.client())
     assert SOURCE.password not in node.log("redis")
@@ -67,67 +74,72 @@ def test_source_check_reports_each_problem_without_syncing(make_cluster: Apart, 
 
 @pytest.mark.real_timing
 def test_three_unit_standby_survives_handover_and_is_promoted_without_loss(
-    make_cluster: Apart, bare: Bare
+    make_cluster: ClusterFactory, source_server: SourceServer
 ):
     cluster = make_cluster()
     cluster.form()
     first, second, third = cluster.nodes.values()
-    tell(cluster, 1)
-    has_all(cluster, bare, "first")
+    set_term(cluster, 1)
+    assert_replicates(cluster, source_server, "first")
     assert not any(accepts_writes(node.client()) for node in cluster.nodes.values())
-    assert bare.client.info()["slave0"]["port"] > 2**16, (
+    assert source_server.client.info()["slave0"]["port"] > 2**16, (
         "the source's Sentinels must not find the standby"
     )
     # A hello message from a source Sentinel that uses the same master name.
-    hello = f"{HOSTS[0]},26379,{'a' * 40},99,{cluster.app},{OUTSIDER},6379,99"
-    bare.client.publish("__sentinel__:hello", hello)
-    bare.client.client_kill_filter(_type="replica")
-    has_all(cluster, bare, "second")
-    assert (bare.client.info()["sync_full"], bare.client.info()["sync_partial_ok"]) == (1, 1)
+    hello = f"{HOSTS[0]},26379,{'a' * 40},99,{cluster.app},{EXTERNAL_HOST},6379,99"
+    source_server.client.publish("__sentinel__:hello", hello)
+    source_server.client.client_kill_filter(_type="replica")
+    assert_replicates(cluster, source_server, "second")
+    assert (
+        source_server.client.info()["sync_full"],
+        source_server.client.info()["sync_partial_ok"],
+    ) == (1, 1)
     assert cluster.named == {first.host}
     assert first.sentinel.view().others == {second.host, third.host}
 
     def is_reported_down(node: Node) -> bool:
         return node.client(c.SENTINEL_PORT).sentinel_master(cluster.app)["is_sdown"]
 
-    patiently(lambda: all(map(is_reported_down, cluster.nodes.values())), "the primary is sdown")
-    patiently(cluster.is_at_rest, "the cluster is settled")
+    wait_until(lambda: all(map(is_reported_down, cluster.nodes.values())), "the primary is sdown")
+    wait_until(cluster.is_at_rest, "the cluster is settled")
     cluster.hand_over(first.host, second.host)
-    has_all(cluster, bare, "third")
+    assert_replicates(cluster, source_server, "third")
     assert not any(accepts_writes(node.client()) for node in cluster.nodes.values())
 
-    with counting(bare.client) as last:
-        assert "still receives writes" in promote(third, quiet_s=PATIENCE_S)
-        bare.allow(*TO_REPLICATE, "+config")
+    with counter_writer(source_server.client) as last:
+        assert "still receives writes" in promote(third, quiet_s=TIMEOUT_S)
+        source_server.allow(*REPLICATION_RULES, "+config")
         assert promote(third) == Promotion(2, Hold.GUARDED, skipped="", serves=True)
     assert int(second.client().get("count")) == last[0] > 0
-    assert not accepts_writes(bare.client)
+    assert not accepts_writes(source_server.client)
     assert accepts_writes(second.client())
     # The promotion must survive a restart although cluster.json still describes a standby.
     for node in cluster.nodes.values():
-        patiently(
-            lambda n=node: n.inside(f"{c.STORAGE_DIR}/term").read_text() == "2\n",
+        wait_until(
+            lambda n=node: n.host_path(f"{c.STORAGE_DIR}/term").read_text() == "2\n",
             "the term is stored",
         )
     cluster.close()
     for host in cluster.hosts:
         cluster.start(host)
-    patiently(lambda: accepts_writes(second.client()), "the restarted primary accepts writes")
-    assert bare.client.info()["connected_slaves"] == 0
+    wait_until(lambda: accepts_writes(second.client()), "the restarted primary accepts writes")
+    assert source_server.client.info()["connected_slaves"] == 0
 
 
-def test_promotion_needs_force_if_source_is_down(make_cluster: Apart, bare: Bare):
+def test_promotion_needs_force_if_source_is_down(
+    make_cluster: ClusterFactory, source_server: SourceServer
+):
     cluster = make_cluster(1)
-    node = start_alone(cluster)
-    bare.client.config_set("repl-diskless-sync", "no")
-    tell(cluster, 1)
-    has_all(cluster, bare, "last")
+    node = start_single(cluster)
+    source_server.client.config_set("repl-diskless-sync", "no")
+    set_term(cluster, 1)
+    assert_replicates(cluster, source_server, "last")
     node.set(linkDown=0.5)
-    bare.close()
-    says(node, "there is no link")
+    source_server.close()
+    wait_for_log(node, "there is no link")
     assert not node.redis.view().follows_source
     assert not accepts_writes(node.client())
-    until_report(node, lambda found: found.link is Link.DOWN and found.may_pass)
+    wait_for_report(node, lambda found: found.link is Link.DOWN and found.may_pass)
     assert "the source cannot be queried" in promote(node)
     forced = promote(node, "force")
     assert (forced.term, forced.hold, forced.serves) == (2, Hold.NONE, True)
@@ -137,10 +149,10 @@ def test_promotion_needs_force_if_source_is_down(make_cluster: Apart, bare: Bare
 
 
 @pytest.mark.real_timing
-def test_charm_source_is_fenced_permanently_and_only_by_its_standby(make_cluster: Apart):
+def test_charm_source_is_fenced_permanently_and_only_by_its_standby(make_cluster: ClusterFactory):
     cluster = make_cluster()
     cluster.form()
-    first = cluster.nodes[cluster.primary]
+    first = cluster.primary_node
     rules = ("on", ">login", "+subscribe", f"&{c.YIELD_CHANNEL}")
     first.client().execute_command("ACL", "SETUSER", c.FOLLOWER_USER, *rules)
     standby = redis.Redis(first.host, username=c.FOLLOWER_USER, password="login", protocol=2)
@@ -149,47 +161,53 @@ def test_charm_source_is_fenced_permanently_and_only_by_its_standby(make_cluster
         writer.go_on(500)
         with standby.pubsub() as subscription:
             subscription.subscribe(c.YIELD_CHANNEL)
-            replies = [subscription.get_message(timeout=PATIENCE_S)["type"] for _ in range(2)]
+            replies = [subscription.get_message(timeout=TIMEOUT_S)["type"] for _ in range(2)]
             assert replies == ["subscribe", "message"]
         assert not accepts_writes(first.client())
     cluster.kill(first.host)
     others = set(cluster.hosts) - {first.host}
-    patiently(lambda: cluster.named_by_others(first.host) <= others, "a new primary is reported")
+    wait_until(
+        lambda: cluster.primaries_seen_by_others(first.host) <= others, "a new primary is reported"
+    )
     cluster.start(first.host)
-    patiently(cluster.is_at_rest, "the replicas are in sync")
+    wait_until(cluster.is_at_rest, "the replicas are in sync")
     assert not any(accepts_writes(node.client()) for node in cluster.nodes.values())
     assert promote(first, "force").serves
-    assert accepts_writes(cluster.nodes[cluster.primary].client())
+    assert accepts_writes(cluster.primary_node.client())
     assert writer.lost() == set()
 
 
-def test_standby_replicates_from_tls_source_with_private_ca(make_cluster: Apart, tmp_path: Path):
+def test_standby_replicates_from_tls_source_with_private_ca(
+    make_cluster: ClusterFactory, tmp_path: Path
+):
     authority = Authority("theirs")
     paths = authority.issue("another.name").write(tmp_path / "tls")
     options = ["--tls-port", "6390", "--tls-cert-file", paths["cert-file"]]
     options += ["--tls-key-file", paths["key-file"], "--tls-ca-cert-file", paths["ca-cert-file"]]
     own = authority.issue("follower")
-    source = replace(SOURCE, address=f"{OUTSIDER}:6390", tls=True, cert=own.cert, key=own.key)
+    source = replace(SOURCE, address=f"{EXTERNAL_HOST}:6390", tls=True, cert=own.cert, key=own.key)
     cluster = make_cluster(1)
-    node = start_alone(cluster)
-    with contextlib.closing(Bare(tmp_path, *options)) as bare:
-        tell(cluster, 0, replace(source, authorities=Authority("wrong").pem))
-        until_report(node, lambda found: "unknown authority" in found.problem)
-        tell(cluster, 1, replace(source, authorities=authority.pem))
-        has_all(cluster, bare, "secret")
+    node = start_single(cluster)
+    with contextlib.closing(SourceServer(tmp_path, *options)) as source_server:
+        set_term(cluster, 0, replace(source, authorities=Authority("wrong").pem))
+        wait_for_report(node, lambda found: "unknown authority" in found.problem)
+        set_term(cluster, 1, replace(source, authorities=authority.pem))
+        assert_replicates(cluster, source_server, "secret")
 
 
-def test_large_value_is_relayed_in_fixed_memory(make_cluster: Apart, bare: Bare):
+def test_large_value_is_relayed_in_fixed_memory(
+    make_cluster: ClusterFactory, source_server: SourceServer
+):
     cluster, size = make_cluster(1), 100 << 20
-    node = start_alone(cluster)
-    bare.client.set("first", 1)
-    tell(cluster, 1)
-    patiently(lambda: node.client().exists("first"), "the full sync is done")
-    full_syncs = bare.client.info()["sync_full"]
+    node = start_single(cluster)
+    source_server.client.set("first", 1)
+    set_term(cluster, 1)
+    wait_until(lambda: node.client().exists("first"), "the full sync is done")
+    full_syncs = source_server.client.info()["sync_full"]
 
-    bare.client.set("large", bytes(size))
-    patiently(lambda: node.client().strlen("large") == size, "the standby has the value")
+    source_server.client.set("large", bytes(size))
+    wait_until(lambda: node.client().strlen("large") == size, "the standby has the value")
 
     print(f"peak memory: {peak_memory_bytes(node.agent_pid) >> 20} MiB")
-    assert bare.client.info()["sync_full"] == full_syncs
+    assert source_server.client.info()["sync_full"] == full_syncs
     assert 0 < peak_memory_bytes(node.agent_pid) < size / 2

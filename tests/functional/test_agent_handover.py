@@ -23,21 +23,21 @@ from constants import SENTINEL_PERIODS_MS
 from decisions.redis_config import max_lag_s, pause_ms
 from errors import RefusedError
 from tests.functional.helpers.pod_agent import (
-    asks_for,
-    claim,
-    end,
     hand_over,
-    until_alone,
+    handover_lock,
+    stop_redis,
+    wait_for_no_replicas,
+    write_guard,
 )
 from tests.functional.helpers.proxy import Command, proxy_for
 from tests.functional.helpers.real_cluster import (
     ACCESS,
     CREDENTIALS,
     DOWN_AFTER_MS,
-    PATIENCE_S,
+    TIMEOUT_S,
     Node,
     RealCluster,
-    patiently,
+    wait_until,
 )
 from workload.redis_node import ask, connect
 
@@ -50,7 +50,7 @@ def max_lag(node: Node) -> list[str]:
 
 def wait_for_new_primary(real_cluster: RealCluster, *left: str) -> str:
     """Wait until all Sentinels agree on a primary other than the given hosts, and return it."""
-    patiently(
+    wait_until(
         lambda: len(real_cluster.named) == 1 and not real_cluster.named & {*left},
         "a new primary is reported",
     )
@@ -64,14 +64,14 @@ def seen_as_stopping(nodes: Iterable[Node]) -> Iterator[None]:
         for node in nodes:
             listener = stack.enter_context(node.client().pubsub())
             listener.subscribe(c.STAY_CHANNEL)
-            assert listener.get_message(timeout=PATIENCE_S)
+            assert listener.get_message(timeout=TIMEOUT_S)
         yield
 
 
 def test_stopping_primary_hands_over_without_losing_writes(real_cluster: RealCluster):
-    node = real_cluster.nodes[real_cluster.primary]
+    node = real_cluster.primary_node
     with real_cluster.writer() as writer:
-        assert end(node) == 0
+        assert stop_redis(node) == 0
         # The remaining replica must be eligible already, in case the new primary dies next.
         views = [
             real_cluster.redis(host).view() for host in real_cluster.hosts if host != node.host
@@ -84,12 +84,12 @@ def test_stopping_primary_hands_over_without_losing_writes(real_cluster: RealClu
 
 def test_slow_handover_loses_no_writes(real_cluster: RealCluster):
     """The agent stalls for longer than down-after while there are two primaries."""
-    node = real_cluster.nodes[real_cluster.primary]
+    node = real_cluster.primary_node
     node.config = replace(node.config, down_after_ms=DOWN_AFTER_MS)
     node.write_files()
     # Keep the lock and the interrupted request from timing out during the stall.
-    node.set(claim=PATIENCE_S, answer=PATIENCE_S)
-    guard = asks_for(node)
+    node.set(claim=TIMEOUT_S, answer=TIMEOUT_S)
+    guard = write_guard(node)
     is_requested, refused = threading.Event(), []
     processes: list[subprocess.Popen[bytes]] = []
 
@@ -111,19 +111,19 @@ def test_slow_handover_loses_no_writes(real_cluster: RealCluster):
     try:
         with proxy_for(node, real_cluster.hosts, stall), real_cluster.writer() as writer:
             processes.append(node.spawn(c.AGENT, "hand-over", node.host, log="hand-over"))
-            assert processes[0].wait(timeout=PATIENCE_S) == 0, node.log("hand-over")
+            assert processes[0].wait(timeout=TIMEOUT_S) == 0, node.log("hand-over")
             wait_for_new_primary(real_cluster, node.host)
             writer.go_on()
     finally:
         node.config = replace(node.config, down_after_ms=real_cluster.down_after_ms)
     assert refused == [None, redis.TimeoutError]
     assert writer.lost() == set()
-    assert asks_for(node) == guard
+    assert write_guard(node) == guard
 
 
 def test_aborted_handover_lowers_write_guard_again(real_cluster: RealCluster):
-    node = real_cluster.nodes[real_cluster.primary]
-    guard = asks_for(node)
+    node = real_cluster.primary_node
+    guard = write_guard(node)
 
     def refuse_failover(command: Command) -> str | None:
         is_failover = "SENTINEL FAILOVER" in command.words
@@ -133,8 +133,8 @@ def test_aborted_handover_lowers_write_guard_again(real_cluster: RealCluster):
         assert hand_over(node) == 1
     assert f"CONFIG SET min-replicas-to-write {c.START_GUARD}" in proxy.words(node.host)
     assert "NOGOODSLAVE No suitable replica" in node.log("hand-over").splitlines()[-1]
-    assert {asks_for(each) for each in real_cluster.nodes.values()} == {guard}
-    real_cluster.write_at_once(node.host, "taken at once")
+    assert {write_guard(each) for each in real_cluster.nodes.values()} == {guard}
+    real_cluster.write_unpaused(node.host, "taken at once")
     # Both replicas must be eligible again, in case the primary stops next.
     assert {real_cluster.redis(host).view().priority for host in real_cluster.replicas} == {
         c.ELIGIBLE
@@ -147,7 +147,7 @@ def test_remaining_replica_takes_over_if_another_pod_stops_too(
     real_cluster: RealCluster, goes: str
 ):
     """A node drain stops pods about a second apart."""
-    node = real_cluster.nodes[real_cluster.primary]
+    node = real_cluster.primary_node
     first, last = sorted(real_cluster.replicas)
     away, left = (last, first) if goes == "executor" else (first, last)
     stop = real_cluster.freeze if goes == "target without a word" else real_cluster.kill
@@ -162,7 +162,7 @@ def test_remaining_replica_takes_over_if_another_pod_stops_too(
 
     with proxy_for(node, real_cluster.hosts, intercept), real_cluster.writer() as writer:
         begun = time.monotonic()
-        assert end(node) == 0
+        assert stop_redis(node) == 0
         assert time.monotonic() - begun < c.PEBBLE_KILL_DELAY_S
         assert real_cluster.redis(left).view().is_primary, node.log("redis")
     assert writer.acknowledged <= real_cluster.keys(left)
@@ -170,28 +170,28 @@ def test_remaining_replica_takes_over_if_another_pod_stops_too(
 
 def test_handover_waits_for_replica_that_is_about_to_be_eligible(real_cluster: RealCluster):
     """After a full sync, a replica is ineligible until its AOF rewrite ends."""
-    node = real_cluster.nodes[real_cluster.primary]
+    node = real_cluster.primary_node
     real_cluster.leave_settings()
     for host in real_cluster.replicas:
         real_cluster.redis(host).set({"replica-priority": str(c.NOT_ELIGIBLE)})
     process = node.stop()
-    patiently(lambda: "waiting for the others" in node.log("redis"), "the agent waits for peers")
+    wait_until(lambda: "waiting for the others" in node.log("redis"), "the agent waits for peers")
     for host in real_cluster.replicas:
         real_cluster.redis(host).set({"replica-priority": str(c.ELIGIBLE)})
-    assert process.wait(timeout=PATIENCE_S) == 0
+    assert process.wait(timeout=TIMEOUT_S) == 0
     wait_for_new_primary(real_cluster, node.host)
     assert FAILOVER_REQUESTED in node.log("redis")
 
 
 def test_handover_backs_off_if_lock_is_claimed_concurrently(real_cluster: RealCluster):
-    node = real_cluster.nodes[real_cluster.primary]
-    node.set(answer=PATIENCE_S)
+    node = real_cluster.primary_node
+    node.set(answer=TIMEOUT_S)
     is_claiming, may_claim, has_claimed = (threading.Event() for _ in range(3))
 
     def intercept(command: Command) -> str | None:
         if command.words.lower() == f"subscribe {c.HANDOVER_CHANNEL}":
             is_claiming.set()
-            assert may_claim.wait(PATIENCE_S)
+            assert may_claim.wait(TIMEOUT_S)
         return None
 
     def record_claim(command: Command, answer: bytes) -> bytes:
@@ -201,15 +201,15 @@ def test_handover_backs_off_if_lock_is_claimed_concurrently(real_cluster: RealCl
 
     with proxy_for(node, real_cluster.hosts, intercept, record_claim):
         process = node.stop()
-        assert is_claiming.wait(PATIENCE_S)
-        with claim(node):
+        assert is_claiming.wait(TIMEOUT_S)
+        with handover_lock(node):
             may_claim.set()
-            assert has_claimed.wait(PATIENCE_S)
+            assert has_claimed.wait(TIMEOUT_S)
             # An agent that had taken the lock would hold it until the end of the handover.
-            patiently(lambda: node.redis.view().handover_claims == 1, "the agent backs off")
+            wait_until(lambda: node.redis.view().handover_claims == 1, "the agent backs off")
             assert FAILOVER_REQUESTED not in node.log("redis")
             node.client().replicaof(real_cluster.replicas[0], c.REDIS_PORT)
-            assert process.wait(timeout=PATIENCE_S) == 0
+            assert process.wait(timeout=TIMEOUT_S) == 0
     assert FAILOVER_REQUESTED not in node.log("redis")
 
 
@@ -223,14 +223,14 @@ def test_timed_out_lock_request_does_not_adopt_foreign_lock(
         if command.words.lower() != f"subscribe {c.HANDOVER_CHANNEL}":
             return None
         is_claiming.set()
-        has_ended.wait(PATIENCE_S)
+        has_ended.wait(TIMEOUT_S)
         return ""
 
     with proxy_for(node, real_cluster.hosts, drop_claim):
         process = node.spawn(c.AGENT, "hand-over", node.host, log="hand-over")
-        assert is_claiming.wait(PATIENCE_S)
-        with claim(node):
-            code = process.wait(timeout=PATIENCE_S)
+        assert is_claiming.wait(TIMEOUT_S)
+        with handover_lock(node):
+            code = process.wait(timeout=TIMEOUT_S)
         has_ended.set()
 
     assert code == 1
@@ -241,7 +241,7 @@ def test_timed_out_lock_request_does_not_adopt_foreign_lock(
 def test_handover_uses_no_sentinel_that_has_lost_its_state(real_cluster: RealCluster):
     real_cluster.sentinel(real_cluster.replicas[0]).force_failover()
     real_cluster.settle()
-    node = real_cluster.nodes[real_cluster.primary]
+    node = real_cluster.primary_node
     first, last = sorted(real_cluster.replicas)
 
     def reset_epoch(command: Command, answer: bytes) -> bytes:
@@ -259,19 +259,19 @@ def test_handover_uses_no_sentinel_that_has_lost_its_state(real_cluster: RealClu
 
 def test_stopping_replica_starts_no_handover(real_cluster: RealCluster):
     node = real_cluster.nodes[real_cluster.replicas[0]]
-    assert end(node) == 0
+    assert stop_redis(node) == 0
     assert real_cluster.primary != node.host
     assert "handover:" not in node.log("redis")
 
 
 def test_primary_does_not_raise_its_guard_for_replicas_that_stop(real_cluster: RealCluster):
     """The last stopping replica lowers the write guard, and stays connected briefly afterwards."""
-    primary = real_cluster.nodes[real_cluster.primary]
+    primary = real_cluster.primary_node
     with seen_as_stopping(real_cluster.nodes[host] for host in real_cluster.replicas):
         primary.client().config_set("min-replicas-to-write", 0)
-        primary.until_checked()
-        assert asks_for(primary) == 0
-    patiently(lambda: asks_for(primary) == 1, "the write guard is raised")
+        primary.wait_for_check()
+        assert write_guard(primary) == 0
+    wait_until(lambda: write_guard(primary) == 1, "the write guard is raised")
 
 
 def test_primary_accepts_writes_after_its_last_replica_stops(real_cluster: RealCluster):
@@ -281,14 +281,14 @@ def test_primary_accepts_writes_after_its_last_replica_stops(real_cluster: RealC
     with real_cluster.writer() as writer:
         broken.kill("redis")
         last.set(stay=0)
-        assert end(last) == 0
-        until_alone(primary)
+        assert stop_redis(last) == 0
+        wait_for_no_replicas(primary)
         writer.go_on()
-        assert asks_for(primary) == 0, last.log("redis")
+        assert write_guard(primary) == 0, last.log("redis")
         broken.start_redis()
-        patiently(lambda: broken.redis.view().priority == c.ELIGIBLE, "the replica is eligible")
+        wait_until(lambda: broken.redis.view().priority == c.ELIGIBLE, "the replica is eligible")
         # The write guard is raised before the replica becomes eligible.
-        assert asks_for(primary) == 1
+        assert write_guard(primary) == 1
     assert writer.lost() == set()
 
 
@@ -298,12 +298,12 @@ def test_primary_accepts_writes_after_all_replicas_stop_together(real_cluster: R
     replicas = [real_cluster.nodes[host] for host in real_cluster.replicas]
     with real_cluster.writer() as writer:
         for process in [replica.stop() for replica in replicas]:
-            assert process.wait(timeout=PATIENCE_S) == 0
+            assert process.wait(timeout=TIMEOUT_S) == 0
         for replica in replicas:
             replica.kill()
-        until_alone(primary)
+        wait_for_no_replicas(primary)
         writer.go_on()
-        assert asks_for(primary) == 0, replicas[0].log("redis")
+        assert write_guard(primary) == 0, replicas[0].log("redis")
         # An sdown event from the only remaining Sentinel must not fence the primary.
         assert primary.run(c.AGENT, "+sdown", f"slave {replicas[0].host}:6379") == 0
         writer.go_on()
@@ -312,27 +312,29 @@ def test_primary_accepts_writes_after_all_replicas_stop_together(real_cluster: R
 def test_stopping_primary_serves_until_stopped_replica_is_back(real_cluster: RealCluster):
     primary = real_cluster.primary_node
     # Keep the primary waiting even on a slow machine.
-    primary.set(stay=PATIENCE_S, stayAsPrimary=PATIENCE_S)
+    primary.set(stay=TIMEOUT_S, stayAsPrimary=TIMEOUT_S)
     replicas = [real_cluster.nodes[host] for host in real_cluster.replicas]
     with real_cluster.writer() as writer:
         with seen_as_stopping(replicas):
             processes = [replica.stop() for replica in replicas]
             process = primary.stop()
             for each in processes:
-                assert each.wait(timeout=PATIENCE_S) == 0
-        until_alone(primary)
+                assert each.wait(timeout=TIMEOUT_S) == 0
+        wait_for_no_replicas(primary)
         writer.go_on()
         assert primary.redis.view().is_primary
         replicas[0].start_redis()
         # Eligibility comes later than link-up, because the AOF is rewritten first.
-        patiently(
+        wait_until(
             lambda: replicas[0].redis.view().priority == c.ELIGIBLE, "the replica is eligible"
         )
         # Expire the primary's wait while the second replica is still down.
         primary.set(stayAsPrimary=0)
-        patiently(lambda: replicas[0].redis.view().is_primary, "the restarted replica is promoted")
+        wait_until(
+            lambda: replicas[0].redis.view().is_primary, "the restarted replica is promoted"
+        )
         writer.go_on()
-    assert process.wait(timeout=PATIENCE_S) == 0
+    assert process.wait(timeout=TIMEOUT_S) == 0
     assert wait_for_new_primary(real_cluster, primary.host) == replicas[0].host
     assert writer.lost() == set()
 
@@ -346,17 +348,17 @@ def pubsub_ids(node: Node) -> set[int]:
 @pytest.mark.parametrize("by", ["agent", "sentinel"])
 def test_planned_failover_closes_client_connections(real_cluster: RealCluster, by: str):
     """Pub/sub clients would otherwise stay on the old primary without noticing the change."""
-    node, target = real_cluster.nodes[real_cluster.primary], real_cluster.replicas[0]
+    node, target = real_cluster.primary_node, real_cluster.replicas[0]
     with node.client() as publisher, node.client().pubsub() as subscriber:
         subscriber.subscribe("news")
-        assert subscriber.get_message(timeout=PATIENCE_S)
+        assert subscriber.get_message(timeout=TIMEOUT_S)
         before = {publisher.client_id(), *pubsub_ids(node)}
         if by == "agent":
             assert hand_over(node) == 0
         else:
             real_cluster.sentinel(target).force_failover()
-        patiently(lambda: not node.redis.view().is_primary, "the node is demoted")
-        patiently(
+        wait_until(lambda: not node.redis.view().is_primary, "the node is demoted")
+        wait_until(
             lambda: not before & {publisher.client_id(), *pubsub_ids(node)},
             "the clients are disconnected",
         )
@@ -376,12 +378,12 @@ def test_last_stopping_replica_lowers_write_guard_despite_unresponsive_peer(
         seen = {each["ip"]: each for each in sentinel.sentinel_slaves(real_cluster.app)}
         return seen[silent.host]["slave-priority"] == 0
 
-    patiently(is_seen_ineligible, "Sentinel sees the priority")
+    wait_until(is_seen_ineligible, "Sentinel sees the priority")
     silent.kill("redis")
     with socket.create_server((silent.host, c.REDIS_PORT)):
         last.set(stay=0)
-        assert end(last) == 0
-    assert asks_for(primary) == 0, last.log("redis")
+        assert stop_redis(last) == 0
+    assert write_guard(primary) == 0, last.log("redis")
 
 
 def test_write_guard_stays_while_replica_could_still_be_promoted(
@@ -392,13 +394,13 @@ def test_write_guard_stays_while_replica_could_still_be_promoted(
     last, frozen = (real_cluster.nodes[host] for host in real_cluster.replicas)
     frozen.freeze("redis")
     last.set(stay=0)
-    assert end(last) == 0
-    assert asks_for(primary) == 1
+    assert stop_redis(last) == 0
+    assert write_guard(primary) == 1
 
 
 def test_stopping_primary_keeps_its_role_if_no_replica_is_in_sync(real_cluster: RealCluster):
-    node = real_cluster.nodes[real_cluster.primary]
-    real_cluster.hurry()
+    node = real_cluster.primary_node
+    real_cluster.shorten_failover_timeout()
     for host in real_cluster.replicas:
         real_cluster.kill(host, "redis")
     assert hand_over(node) == 1
@@ -406,22 +408,22 @@ def test_stopping_primary_keeps_its_role_if_no_replica_is_in_sync(real_cluster: 
     for host in real_cluster.replicas:
         assert f"{host} does not answer (connection refused)" in node.log("hand-over")
     node.set(stayAsPrimary=0)
-    assert end(node) == 0
+    assert stop_redis(node) == 0
     assert "still the primary" in node.log("redis")
 
 
 def test_primary_that_refuses_writes_does_not_delay_its_stop(real_cluster: RealCluster):
     node = real_cluster.primary_node
-    node.set(stay=2 * PATIENCE_S, stayAsPrimary=2 * PATIENCE_S)
+    node.set(stay=2 * TIMEOUT_S, stayAsPrimary=2 * TIMEOUT_S)
     # Frozen replicas look like a network partition, so the write guard stays raised.
     for host in real_cluster.replicas:
         real_cluster.nodes[host].freeze("redis")
-    assert end(node) == 0
+    assert stop_redis(node) == 0
     assert "still the primary" in node.log("redis")
 
 
 def test_handover_aborts_if_target_pod_starts_stopping(real_cluster: RealCluster):
-    source = real_cluster.nodes[real_cluster.primary]
+    source = real_cluster.primary_node
     target, other = (real_cluster.nodes[host] for host in real_cluster.replicas)
     stopping = target.client().pubsub()
 
@@ -429,31 +431,31 @@ def test_handover_aborts_if_target_pod_starts_stopping(real_cluster: RealCluster
         is_chosen = (command.host, command.words) == (other.host, "CONFIG SET replica-priority 0")
         if is_chosen and not stopping.subscribed:
             stopping.subscribe(c.STAY_CHANNEL)
-            assert stopping.get_message(timeout=PATIENCE_S)
+            assert stopping.get_message(timeout=TIMEOUT_S)
 
     with stopping, proxy_for(source, real_cluster.hosts, stop_chosen_target):
-        source.set(answer=PATIENCE_S)
+        source.set(answer=TIMEOUT_S)
         assert hand_over(source, target.host) == 1
     assert f"the pod of {target.host} is stopping" in source.log("hand-over")
     assert real_cluster.primary == source.host
 
 
 def test_stopping_primary_waits_for_concurrent_handover(real_cluster: RealCluster):
-    node = real_cluster.nodes[real_cluster.primary]
-    with claim(node):
+    node = real_cluster.primary_node
+    with handover_lock(node):
         assert hand_over(node) == 1
         process = node.stop()
         node.client().replicaof(real_cluster.replicas[0], c.REDIS_PORT)
-        assert process.wait(timeout=PATIENCE_S) == 0
+        assert process.wait(timeout=TIMEOUT_S) == 0
     assert FAILOVER_REQUESTED not in node.log("redis")
 
 
 def test_expired_handover_lock_is_ignored(real_cluster: RealCluster):
-    node = real_cluster.nodes[real_cluster.primary]
+    node = real_cluster.primary_node
     node.set(claim=1)
-    with claim(node):
+    with handover_lock(node):
         client = node.client()
-        patiently(
+        wait_until(
             lambda: all(int(each["age"]) > 1 for each in client.client_list("pubsub")),
             "the lock has expired",
         )
@@ -461,7 +463,7 @@ def test_expired_handover_lock_is_ignored(real_cluster: RealCluster):
 
 
 def test_clients_are_not_paused_for_replica_that_is_gone(real_cluster: RealCluster):
-    node, (target, gone) = real_cluster.nodes[real_cluster.primary], real_cluster.replicas
+    node, (target, gone) = real_cluster.primary_node, real_cluster.replicas
     real_cluster.kill(gone, "redis")
     real_cluster.leave_settings()
     with proxy_for(node, real_cluster.hosts) as proxy, real_cluster.writer() as writer:
@@ -481,13 +483,13 @@ def test_stale_replica_that_becomes_eligible_during_pause_is_not_promoted(
     real_cluster: RealCluster,
 ):
     """Sentinel could prefer a just-started replica that lacks writes which the target has."""
-    node = real_cluster.nodes[real_cluster.primary]
+    node = real_cluster.primary_node
     lagging, target = sorted(real_cluster.replicas)
     # Break the replica's link permanently, so that it misses all later writes.
     late = real_cluster.nodes[lagging].client()
     late.config_set("masterauth", "wrong")
     late.client_kill_filter(_type="master")
-    patiently(lambda: not real_cluster.redis(lagging).view().link_up, "the link is down")
+    wait_until(lambda: not real_cluster.redis(lagging).view().link_up, "the link is down")
     sentinel = real_cluster.sentinel(target)
     sentinel.set_option("info-period", "100")
     is_done = False
@@ -500,7 +502,7 @@ def test_stale_replica_that_becomes_eligible_during_pause_is_not_promoted(
         if "CLIENT PAUSE" in command.words and not is_done:
             is_done = True
             late.config_set("replica-priority", 1)
-            patiently(is_known, "Sentinel sees the priority")
+            wait_until(is_known, "Sentinel sees the priority")
         return None
 
     real_cluster.leave_settings()
@@ -510,7 +512,7 @@ def test_stale_replica_that_becomes_eligible_during_pause_is_not_promoted(
             proxy_for(node, real_cluster.hosts, make_eligible_in_pause),
             real_cluster.writer() as writer,
         ):
-            node.set(answer=PATIENCE_S)
+            node.set(answer=TIMEOUT_S)
             assert hand_over(node) == 1
             writer.go_on()
         assert is_done
@@ -525,7 +527,7 @@ def test_stale_replica_that_becomes_eligible_during_pause_is_not_promoted(
 @pytest.mark.long
 def test_target_with_unknown_offset_does_not_count_as_caught_up(real_cluster: RealCluster):
     """Two failed offset queries must not compare as equal offsets."""
-    node = real_cluster.nodes[real_cluster.primary]
+    node = real_cluster.primary_node
     is_paused = False
 
     def silent(command: Command) -> str | None:
@@ -545,7 +547,7 @@ def test_target_with_unknown_offset_does_not_count_as_caught_up(real_cluster: Re
 def test_replica_that_disconnects_on_replicaof_is_made_eligible_again(
     real_cluster: RealCluster,
 ):
-    node = real_cluster.nodes[real_cluster.primary]
+    node = real_cluster.primary_node
     dropped: list[Command] = []
 
     def disconnect_once(command: Command) -> str | None:
@@ -575,7 +577,7 @@ def test_planned_handover_causes_no_full_sync(real_cluster: RealCluster):
 
     The demotion is delayed by more than the ping period, so that a PING would be due.
     """
-    node = real_cluster.nodes[real_cluster.primary]
+    node = real_cluster.primary_node
     before = full_sync_count(real_cluster)
 
     def stall(command: Command) -> str | None:
@@ -593,7 +595,7 @@ def test_planned_handover_causes_no_full_sync(real_cluster: RealCluster):
 
 
 def test_handover_sends_its_commands_in_order(real_cluster: RealCluster):
-    node = real_cluster.nodes[real_cluster.primary]
+    node = real_cluster.primary_node
     target, other = sorted(real_cluster.replicas)
     names = {node.host: "old", target: "new", other: "other"}
     real_cluster.leave_settings()
@@ -640,7 +642,7 @@ def test_handover_sends_its_commands_in_order(real_cluster: RealCluster):
 def test_handover_to_named_target_makes_other_replica_eligible_again(
     real_cluster: RealCluster,
 ):
-    node, (target, other) = real_cluster.nodes[real_cluster.primary], real_cluster.replicas
+    node, (target, other) = real_cluster.primary_node, real_cluster.replicas
     real_cluster.leave_settings()
     assert hand_over(node, target) == 0
     assert real_cluster.redis(other).view().priority == c.ELIGIBLE
@@ -651,7 +653,7 @@ def test_replica_becomes_eligible_although_sentinel_sees_promotion_late(
     real_cluster: RealCluster,
 ):
     """The other replica follows the new primary only when the leading Sentinel reconfigures it."""
-    node = real_cluster.nodes[real_cluster.primary]
+    node = real_cluster.primary_node
     _, other = sorted(real_cluster.replicas)
     executor = real_cluster.nodes[other]
     thaw = threading.Timer(1.3, executor.thaw)
@@ -698,7 +700,7 @@ def test_concurrent_handovers_move_primary_once_and_lose_no_writes(real_cluster:
 @pytest.mark.parametrize("at", ["CLIENT PAUSE", "SENTINEL FAILOVER", "MULTI", "EXEC"])
 def test_agent_crash_during_handover_leaves_writable_primary(real_cluster: RealCluster, at: str):
     """The agent dies in the pause, after SENTINEL FAILOVER, or around the demotion."""
-    node = real_cluster.nodes[real_cluster.primary]
+    node = real_cluster.primary_node
     processes: list[subprocess.Popen[bytes]] = []
 
     def kill_agent(command: Command) -> str | None:
@@ -710,8 +712,8 @@ def test_agent_crash_during_handover_leaves_writable_primary(real_cluster: RealC
 
     with proxy_for(node, real_cluster.hosts, kill_agent), real_cluster.writer() as writer:
         processes.append(node.spawn(c.AGENT, "hand-over", node.host, log="hand-over"))
-        assert processes[0].wait(timeout=PATIENCE_S) != 0
-        patiently(
+        assert processes[0].wait(timeout=TIMEOUT_S) != 0
+        wait_until(
             lambda: (
                 len(real_cluster.named) == 1
                 and real_cluster.redis(real_cluster.primary).view().is_primary
@@ -721,13 +723,13 @@ def test_agent_crash_during_handover_leaves_writable_primary(real_cluster: RealC
         writer.go_on()
     assert writer.lost() == set()
     for each in real_cluster.nodes.values():
-        patiently(lambda n=each: asks_for(n) == 1, "the write guard is restored")
-        patiently(lambda n=each: "0" not in max_lag(n), "the write guard is on")
+        wait_until(lambda n=each: write_guard(n) == 1, "the write guard is restored")
+        wait_until(lambda n=each: "0" not in max_lag(n), "the write guard is on")
 
 
 def test_pod_lost_during_handover_loses_lock(real_cluster: RealCluster):
     """A lost pod's connections stay open, and a pod that was only frozen resumes later."""
-    node = real_cluster.nodes[real_cluster.primary]
+    node = real_cluster.primary_node
     node.set(claim=3600)
     processes: list[subprocess.Popen[bytes]] = []
     frozen = threading.Event()
@@ -740,12 +742,12 @@ def test_pod_lost_during_handover_loses_lock(real_cluster: RealCluster):
     with proxy_for(node, real_cluster.hosts, freeze_agent), real_cluster.writer() as writer:
         processes.append(node.spawn(c.AGENT, "hand-over", node.host, log="hand-over"))
         try:
-            assert frozen.wait(PATIENCE_S)
-            patiently(lambda: node.redis.view().handover_claims == 0, "the lock is free")
+            assert frozen.wait(TIMEOUT_S)
+            wait_until(lambda: node.redis.view().handover_claims == 0, "the lock is free")
             writer.go_on()
         finally:
             processes[0].send_signal(signal.SIGCONT)
-        processes[0].wait(timeout=PATIENCE_S)
+        processes[0].wait(timeout=TIMEOUT_S)
         writer.go_on()
     assert writer.lost() == set()
 
@@ -756,8 +758,9 @@ def test_new_primary_that_dies_immediately_is_replaced(real_cluster: RealCluster
     real_cluster.hand_over(source, target)
     before = {host: len(real_cluster.nodes[host].log("sentinel")) for host in real_cluster.hosts}
     real_cluster.kill(target)
-    patiently(
-        lambda: target not in real_cluster.named_by_others(target), "a new primary is reported"
+    wait_until(
+        lambda: target not in real_cluster.primaries_seen_by_others(target),
+        "a new primary is reported",
     )
     for host, length in before.items():
         assert (
@@ -767,14 +770,14 @@ def test_new_primary_that_dies_immediately_is_replaced(real_cluster: RealCluster
 
 
 def test_replica_that_has_just_started_is_not_chosen(real_cluster: RealCluster):
-    primary = real_cluster.nodes[real_cluster.primary]
+    primary = real_cluster.primary_node
     new, older = (real_cluster.nodes[host] for host in real_cluster.replicas)
-    patiently(lambda: older.redis.view().uptime_s >= 20, "a replica has been up for 20 s")
+    wait_until(lambda: older.redis.view().uptime_s >= 20, "a replica has been up for 20 s")
     new.kill("redis")
     real_cluster.settle()
     primary.set(ready=older.redis.view().uptime_s)
     assert hand_over(primary) == 0
-    patiently(lambda: real_cluster.primary == older.host, "the older replica is primary")
+    wait_until(lambda: real_cluster.primary == older.host, "the older replica is primary")
 
 
 def test_handover_with_unknown_outcome_fails_without_retry_or_rollback(real_cluster: RealCluster):
@@ -809,12 +812,12 @@ def tilted(real_cluster: RealCluster, *nodes: Node) -> Iterator[None]:
                 ask(client, "SENTINEL", "DEBUG", *settings)
 
     debug(trigger_ms=1, period_ms=real_cluster.down_after_ms)
-    patiently(lambda: all(node.sentinel.view().in_tilt for node in nodes), "TILT begins")
+    wait_until(lambda: all(node.sentinel.view().in_tilt for node in nodes), "TILT begins")
     yield
     debug(trigger_ms=real_cluster.down_after_ms, period_ms=1)
-    patiently(lambda: not any(node.sentinel.view().in_tilt for node in nodes), "TILT ends")
+    wait_until(lambda: not any(node.sentinel.view().in_tilt for node in nodes), "TILT ends")
     for node in nodes:
-        real_cluster.quicken(node)
+        real_cluster.tune_sentinel(node)
 
 
 @pytest.mark.parametrize("change", ["switchover", "stop"])
@@ -824,7 +827,7 @@ def test_handover_avoids_sentinel_in_tilt_mode(real_cluster: RealCluster, change
     first, last = (real_cluster.nodes[host] for host in real_cluster.replicas)
     target, log = (last, "hand-over") if change == "switchover" else (first, "redis")
     with tilted(real_cluster, last), real_cluster.writer() as writer:
-        assert (hand_over(node, last.host) if change == "switchover" else end(node)) == 0
+        assert (hand_over(node, last.host) if change == "switchover" else stop_redis(node)) == 0
         writer.go_on()
     assert f"{FAILOVER_REQUESTED} sentinel={first.host} target={target.host} " in node.log(log)
     assert wait_for_new_primary(real_cluster, node.host) == target.host
@@ -846,9 +849,9 @@ def test_only_stopping_pod_hands_over_while_all_sentinels_are_in_tilt_mode(
             assert [each for each in proxy.commands if each.words.startswith(changes)] == []
 
             process = node.stop()
-            patiently(lambda: FAILOVER_REQUESTED in node.log("redis"), "a failover is requested")
+            wait_until(lambda: FAILOVER_REQUESTED in node.log("redis"), "a failover is requested")
             assert "the only usable Sentinel is in TILT mode" in node.log("redis")
-        assert process.wait(timeout=PATIENCE_S) == 0
+        assert process.wait(timeout=TIMEOUT_S) == 0
         assert wait_for_new_primary(real_cluster, node.host) == first.host
         writer.go_on()
     assert writer.lost() == set()

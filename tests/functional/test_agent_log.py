@@ -22,13 +22,19 @@ import redis
 import constants as c
 from lab.client import cache
 from lab.images import image
-from tests.functional.helpers.pod_agent import Apart, asks_for, claim, start_alone, until_heard
+from tests.functional.helpers.pod_agent import (
+    ClusterFactory,
+    handover_lock,
+    start_single,
+    wait_for_sentinel_pings,
+    write_guard,
+)
 from tests.functional.helpers.real_cluster import (
     CREDENTIALS,
-    PATIENCE_S,
+    TIMEOUT_S,
     Node,
     RealCluster,
-    patiently,
+    wait_until,
 )
 from trials.authority import Authority
 from workload import agent_reports
@@ -49,7 +55,7 @@ def injected(
         return all(f"TracerPid:\t{tracer.pid}\n" in each.read_text() for each in threads)
 
     try:
-        patiently(has_all_threads, "strace is attached")
+        wait_until(has_all_threads, "strace is attached")
         yield
     finally:
         # On SIGTERM strace waits for each thread, and hangs if one of them was killed.
@@ -70,11 +76,11 @@ def full_volume(node: Node) -> AbstractContextManager[None]:
     return injected(pid, "write", "error=ENOSPC", "-P", log)
 
 
-def until_flushed(node: Node) -> None:
+def wait_for_fsync(node: Node) -> None:
     """Wait until the pod agent has fsynced the AOF or reported a failure."""
     log = node.directory / "strace.log"
     with injected(node.agent_pid, "fsync,fdatasync", "delay_enter=1", "-y", log=log):
-        patiently(
+        wait_until(
             lambda: ".incr.aof>) = 0" in log.read_text() or FSYNC_FAILED in node.log("redis"),
             "the agent flushes the file",
         )
@@ -93,8 +99,8 @@ def write_error(client: redis.Redis) -> str:
 def full_and_guarded(primary: Node) -> Iterator[None]:
     """Keep the primary's volume full. The block starts once the agent has fenced the primary."""
     with full_volume(primary), primary.client() as client:
-        patiently(lambda: write_error(client) == "MISCONF", "writes are refused")
-        patiently(lambda: asks_for(primary) == int(c.START_GUARD), "the write guard is raised")
+        wait_until(lambda: write_error(client) == "MISCONF", "writes are refused")
+        wait_until(lambda: write_guard(primary) == int(c.START_GUARD), "the write guard is raised")
         yield
 
 
@@ -105,7 +111,7 @@ def fsync_policy(client: redis.Redis) -> str:
 def switch_to_tls(node: Node) -> redis.Redis:
     """Turn TLS on for a running Redis and its agent, and return a client."""
     folder = f"{c.CONFIG_DIR}/served"
-    paths = Authority("ca").issue(node.host).write(node.inside(folder))
+    paths = Authority("ca").issue(node.host).write(node.host_path(folder))
     settings = {f"tls-{name}": f"{folder}/{Path(path).name}" for name, path in paths.items()}
     # Sentinel would keep connecting without TLS, and start a failover.
     node.kill("sentinel")
@@ -118,14 +124,14 @@ def switch_to_tls(node: Node) -> redis.Redis:
         password=CREDENTIALS["default"],
         ssl=True,
         ssl_cert_reqs="none",
-        socket_timeout=PATIENCE_S,
+        socket_timeout=TIMEOUT_S,
     )
 
 
 def unwritten_bytes_during_slow_fsyncs(node: Node, client: redis.Redis) -> int:
     """Write during two slow fsyncs; return the peak of acknowledged bytes not yet in the AOF."""
     peak, pending = 0, ""
-    deadline = time.monotonic() + PATIENCE_S
+    deadline = time.monotonic() + TIMEOUT_S
     # Slow the event loop, so that every iteration handles a write.
     slow_loop = ("-e", "inject=/^epoll_p?wait:delay_enter=10000")
     options = ("-e", "trace=fdatasync,/^epoll_p?wait", *slow_loop)
@@ -139,11 +145,11 @@ def unwritten_bytes_during_slow_fsyncs(node: Node, client: redis.Redis) -> int:
 
 
 def damage_of(node: Node):
-    return agent_reports.damage(node.inside(c.DAMAGED).read_text())
+    return agent_reports.damage(node.host_path(c.DAMAGED).read_text())
 
 
-def test_writes_acknowledged_while_disk_is_busy_survive_crash(make_cluster: Apart):
-    node = start_alone(make_cluster(1))
+def test_writes_acknowledged_while_disk_is_busy_survive_crash(make_cluster: ClusterFactory):
+    node = start_single(make_cluster(1))
     client = node.client()
     acknowledged = 0
     with faulty_fsync(node, "delay_enter=5000000"):
@@ -153,7 +159,7 @@ def test_writes_acknowledged_while_disk_is_busy_survive_crash(make_cluster: Apar
             acknowledged = client.incr("count")
         node.kill("redis")
     node.start_redis()
-    patiently(lambda: node.redis.view().is_primary, "the node is primary again")
+    wait_until(lambda: node.redis.view().is_primary, "the node is primary again")
     assert client.get("count") == str(acknowledged)
 
 
@@ -168,51 +174,53 @@ def test_writes_acknowledged_while_disk_is_busy_survive_crash(make_cluster: Apar
         ),
     ],
 )
-def test_waitaof_confirms_and_no_write_is_postponed(make_cluster: Apart, name: str, tls: bool):
+def test_waitaof_confirms_and_no_write_is_postponed(
+    make_cluster: ClusterFactory, name: str, tls: bool
+):
     cluster = make_cluster(1)
     (node,) = cluster.nodes.values()
     node.set(server="valkey-server" if name.startswith("valkey") else "redis-server")
-    start_alone(cluster, image(name, cache()).root)
-    client = switch_to_tls(node) if tls else node.client(timeout_s=PATIENCE_S)
+    start_single(cluster, image(name, cache()).root)
+    client = switch_to_tls(node) if tls else node.client(timeout_s=TIMEOUT_S)
     assert unwritten_bytes_during_slow_fsyncs(node, client) == 0
     if name != "redis-7.0":
         assert client.waitaof(1, 0, 0) == [1, 0]
 
 
-def test_everysec_postpones_acknowledged_writes(make_cluster: Apart):
+def test_everysec_postpones_acknowledged_writes(make_cluster: ClusterFactory):
     """Shows why the agent schedules fsyncs itself instead of using appendfsync everysec."""
-    node = start_alone(make_cluster(1))
+    node = start_single(make_cluster(1))
     client = node.client()
     os.kill(node.agent_pid, signal.SIGSTOP)
     client.config_set("appendfsync", "everysec")
     assert unwritten_bytes_during_slow_fsyncs(node, client) > 0
 
 
-def test_appendfsync_is_reset_after_failed_fsync_request(make_cluster: Apart):
-    node = start_alone(make_cluster(1))
+def test_appendfsync_is_reset_after_failed_fsync_request(make_cluster: ClusterFactory):
+    node = start_single(make_cluster(1))
     client = node.client()
     # Imitate Redis accepting the switch to everysec and refusing the switch back.
     client.execute_command("ACL SETUSER", c.OPERATOR_USER, "-config|set")
-    patiently(lambda: "appendfsync cannot be reset" in node.log("redis"), "the request fails")
+    wait_until(lambda: "appendfsync cannot be reset" in node.log("redis"), "the request fails")
     client.config_set("appendfsync", "everysec")
     client.execute_command("ACL SETUSER", c.OPERATOR_USER, "+config|set")
-    patiently(lambda: fsync_policy(client) == "no", "appendfsync is reset")
+    wait_until(lambda: fsync_policy(client) == "no", "appendfsync is reset")
 
 
-def test_failed_fsync_that_only_redis_sees_is_reported(make_cluster: Apart):
-    node = start_alone(make_cluster(1))
+def test_failed_fsync_that_only_redis_sees_is_reported(make_cluster: ClusterFactory):
+    node = start_single(make_cluster(1))
     client = node.client()
     with faulty_fsync(node, "error=EIO"):
-        patiently(lambda: write_error(client) == "MISCONF", "writes are refused")
-        patiently(lambda: FSYNC_FAILED in node.log("redis"), "the agent reports the failure")
+        wait_until(lambda: write_error(client) == "MISCONF", "writes are refused")
+        wait_until(lambda: FSYNC_FAILED in node.log("redis"), "the agent reports the failure")
 
 
-def test_writes_are_refused_if_aof_cannot_be_written(make_cluster: Apart):
-    node = start_alone(make_cluster(1))
+def test_writes_are_refused_if_aof_cannot_be_written(make_cluster: ClusterFactory):
+    node = start_single(make_cluster(1))
     client = node.client()
     with faulty_fsync(node, "error=EIO"), faulty_fsync(node, "error=EIO", agent=True):
-        patiently(lambda: write_error(client) == "MISCONF", "writes are refused")
-        patiently(lambda: FSYNC_FAILED in node.log("redis"), "the agent reports the failure")
+        wait_until(lambda: write_error(client) == "MISCONF", "writes are refused")
+        wait_until(lambda: FSYNC_FAILED in node.log("redis"), "the agent reports the failure")
 
 
 def test_primary_whose_volume_was_full_waits_for_sentinels(real_cluster: RealCluster):
@@ -222,10 +230,10 @@ def test_primary_whose_volume_was_full_waits_for_sentinels(real_cluster: RealClu
     with full_and_guarded(primary):
         for node in real_cluster.nodes.values():
             node.kill("sentinel")
-    patiently(client.ping, "the AOF is writable again")
+    wait_until(client.ping, "the AOF is writable again")
     assert write_error(client) == "NOREPLICAS"
     real_cluster.start_sentinels()
-    patiently(lambda: not write_error(client), "writes are accepted again")
+    wait_until(lambda: not write_error(client), "writes are accepted again")
 
 
 def test_volume_that_recovers_during_handover_leaves_guard_raised(
@@ -234,16 +242,16 @@ def test_volume_that_recovers_during_handover_leaves_guard_raised(
     """A handover relies on the write guard if its CLIENT PAUSE ends early."""
     primary = real_cluster.primary_node
     client = primary.client()
-    with claim(primary):
+    with handover_lock(primary):
         with full_and_guarded(primary):
             pass
-        patiently(client.ping, "the AOF is writable again")
+        wait_until(client.ping, "the AOF is writable again")
         # Without the handover, the first check after these replies would lift the guard.
-        primary.until_checked()
-        until_heard(real_cluster, real_cluster.hosts)
-        primary.until_checked()
+        primary.wait_for_check()
+        wait_for_sentinel_pings(real_cluster, real_cluster.hosts)
+        primary.wait_for_check()
         assert write_error(client) == "NOREPLICAS"
-    patiently(lambda: not write_error(client), "writes are accepted again")
+    wait_until(lambda: not write_error(client), "writes are accepted again")
 
 
 def test_disabling_persistence_unfences_primary_with_full_volume(
@@ -254,30 +262,30 @@ def test_disabling_persistence_unfences_primary_with_full_volume(
     client = primary.client()
     with full_and_guarded(primary):
         primary.set(persistence="none")
-        patiently(lambda: not write_error(client), "the primary accepts writes")
+        wait_until(lambda: not write_error(client), "the primary accepts writes")
 
 
-def test_single_unit_accepts_writes_as_soon_as_its_volume_has_space(make_cluster: Apart):
-    node = start_alone(make_cluster(1))
+def test_single_unit_accepts_writes_as_soon_as_its_volume_has_space(make_cluster: ClusterFactory):
+    node = start_single(make_cluster(1))
     client = node.client()
     with full_volume(node):
-        patiently(lambda: write_error(client) == "MISCONF", "writes are refused")
+        wait_until(lambda: write_error(client) == "MISCONF", "writes are refused")
         node.kill("sentinel")
-        node.until_checked()
-    patiently(client.ping, "the AOF is writable again")
+        node.wait_for_check()
+    wait_until(client.ping, "the AOF is writable again")
     assert write_error(client) == ""
 
 
-def test_aof_stays_complete_through_rewrite(make_cluster: Apart):
+def test_aof_stays_complete_through_rewrite(make_cluster: ClusterFactory):
     cluster = make_cluster(1)
     (node,) = cluster.nodes.values()
-    client = start_alone(cluster).client()
+    client = start_single(cluster).client()
     for _ in range(3):
         client.incr("count")
         client.bgrewriteaof()
-        patiently(lambda: not client.info()["aof_rewrite_in_progress"], "the AOF rewrite ends")
-        until_flushed(node)
-    patiently(lambda: fsync_policy(client) == "no", "appendfsync is reset")
+        wait_until(lambda: not client.info()["aof_rewrite_in_progress"], "the AOF rewrite ends")
+        wait_for_fsync(node)
+    wait_until(lambda: fsync_policy(client) == "no", "appendfsync is reset")
     assert FSYNC_FAILED not in node.log("redis")
 
 
@@ -290,14 +298,14 @@ def test_aof_stays_complete_through_rewrite(make_cluster: Apart):
     ],
     ids=["short base", "checksum of the base", "end"],
 )
-def test_damage_report_names_corrupt_aof_file(make_cluster: Apart, part, damage):
-    node = start_alone(make_cluster(1))
+def test_damage_report_names_corrupt_aof_file(make_cluster: ClusterFactory, part, damage):
+    node = start_single(make_cluster(1))
     node.client().set("key", "value")
     node.kill("redis")
-    (path,) = node.inside(f"{c.STORAGE_DIR}/appendonlydir").glob(part)
+    (path,) = node.host_path(f"{c.STORAGE_DIR}/appendonlydir").glob(part)
     path.write_bytes(damage(path.read_bytes()))
     node.start_redis()
-    patiently(node.inside(c.DAMAGED).exists, "the damage is reported")
+    wait_until(node.host_path(c.DAMAGED).exists, "the damage is reported")
     damaged, total, name = astuple(damage_of(node))[:3]
     assert name == path.name
     assert damaged == (512 if part == "*.incr.aof" else total)
@@ -305,37 +313,37 @@ def test_damage_report_names_corrupt_aof_file(make_cluster: Apart, part, damage)
 
 @pytest.mark.parametrize("has_snapshot", [False, True])
 def test_lost_manifest_is_reported_as_damage_and_files_stay(
-    make_cluster: Apart, has_snapshot: bool
+    make_cluster: ClusterFactory, has_snapshot: bool
 ):
     """Without a manifest Redis would start empty, or from an old RDB, and overwrite the AOF."""
-    node = start_alone(make_cluster(1))
+    node = start_single(make_cluster(1))
     if has_snapshot:
         node.client().save()
     node.client().set("key", "value")
     node.kill("redis")
-    (manifest,) = node.inside(f"{c.STORAGE_DIR}/appendonlydir").glob("*.manifest")
+    (manifest,) = node.host_path(f"{c.STORAGE_DIR}/appendonlydir").glob("*.manifest")
     listed = manifest.read_bytes()
     manifest.unlink()
     node.start_redis()
-    patiently(node.inside(c.DAMAGED).exists, "the damage is reported")
+    wait_until(node.host_path(c.DAMAGED).exists, "the damage is reported")
     assert damage_of(node).file == manifest.name
     node.kill("redis")
     manifest.write_bytes(listed)
     node.start_redis()
-    patiently(lambda: node.redis.view().is_primary, "the node is primary again")
+    wait_until(lambda: node.redis.view().is_primary, "the node is primary again")
     assert node.client().get("key") == "value"
 
 
 @pytest.mark.parametrize("name", [b"SXT", b"\x01ET", b"S\xffT"])
-def test_corrupt_command_name_is_located_in_aof(make_cluster: Apart, name: bytes):
-    node = start_alone(make_cluster(1))
+def test_corrupt_command_name_is_located_in_aof(make_cluster: ClusterFactory, name: bytes):
+    node = start_single(make_cluster(1))
     node.client().incr("before")
     node.client().set("key", "value")
     node.kill("redis")
-    (path,) = node.inside(f"{c.STORAGE_DIR}/appendonlydir").glob("*.incr.aof")
+    (path,) = node.host_path(f"{c.STORAGE_DIR}/appendonlydir").glob("*.incr.aof")
     content = path.read_bytes()
     path.write_bytes(content.replace(b"SET", name))
     node.start_redis()
-    patiently(node.inside(c.DAMAGED).exists, "the damage is reported")
+    wait_until(node.host_path(c.DAMAGED).exists, "the damage is reported")
     damaged = damage_of(node).bytes
     assert damaged == len(content) - content.rindex(b"*3")

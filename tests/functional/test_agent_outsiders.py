@@ -15,26 +15,39 @@ import pytest
 import redis
 
 import constants as c
-from tests.functional.helpers.addresses import OUTSIDER
+from tests.functional.helpers.addresses import EXTERNAL_HOST
 from tests.functional.helpers.pod_agent import (
     NOTICE,
-    Apart,
-    forget_log,
-    says,
-    start_alone,
+    ClusterFactory,
+    clear_log,
+    start_single,
+    wait_for_log,
 )
-from tests.functional.helpers.real_cluster import CREDENTIALS, ONCE, Node, RealCluster, patiently
+from tests.functional.helpers.real_cluster import (
+    CREDENTIALS,
+    NO_RETRY,
+    Node,
+    RealCluster,
+    wait_until,
+)
 from workload.redis_node import BACKUP_PORT
 
 
 @pytest.fixture
 def external(tmp_path: Path) -> Iterator[redis.Redis]:
     """A Redis with the default settings."""
-    words = ["--bind", OUTSIDER, "--bind-source-addr", OUTSIDER, "--protected-mode", "no"]
+    words = [
+        "--bind",
+        EXTERNAL_HOST,
+        "--bind-source-addr",
+        EXTERNAL_HOST,
+        "--protected-mode",
+        "no",
+    ]
     words += ["--dir", str(tmp_path), "--save", "", "--repl-diskless-sync-delay", "0"]
     server = subprocess.Popen(["redis-server", *words], stdout=subprocess.DEVNULL)
-    client = redis.Redis(OUTSIDER, c.REDIS_PORT, decode_responses=True, retry=ONCE)
-    patiently(client.ping, "the server responds")
+    client = redis.Redis(EXTERNAL_HOST, c.REDIS_PORT, decode_responses=True, retry=NO_RETRY)
+    wait_until(client.ping, "the server responds")
     yield client
     server.kill()
     server.wait()
@@ -47,14 +60,14 @@ def attach(external: redis.Redis, cluster: RealCluster, priority: int = 100) -> 
 
     def is_known(host: str) -> bool:
         replicas = cluster.sentinel(host).view().replicas
-        return any(each.host == OUTSIDER and each.link_up for each in replicas)
+        return any(each.host == EXTERNAL_HOST and each.link_up for each in replicas)
 
-    patiently(lambda: all(map(is_known, cluster.hosts)), "the Sentinels discover the replica")
+    wait_until(lambda: all(map(is_known, cluster.hosts)), "the Sentinels discover the replica")
 
 
 def was_external_promoted(cluster: RealCluster) -> bool:
     logs = "".join(node.log("sentinel") for node in cluster.nodes.values())
-    return f"+promoted-slave slave {OUTSIDER}" in logs
+    return f"+promoted-slave slave {EXTERNAL_HOST}" in logs
 
 
 def accepts_writes(node: Node) -> bool:
@@ -67,16 +80,16 @@ def accepts_writes(node: Node) -> bool:
 def test_failover_prefers_units_to_synced_external_replica(
     real_cluster: RealCluster, external: redis.Redis
 ):
-    first = real_cluster.nodes[real_cluster.primary]
+    first = real_cluster.primary_node
     attach(external, real_cluster)
-    says(first, f"these replicas are not units addresses={OUTSIDER}:{c.REDIS_PORT}")
-    assert first.redis.view().replicas == {OUTSIDER, *real_cluster.replicas}
+    wait_for_log(first, f"these replicas are not units addresses={EXTERNAL_HOST}:{c.REDIS_PORT}")
+    assert first.redis.view().replicas == {EXTERNAL_HOST, *real_cluster.replicas}
     with real_cluster.writer() as writer:
         target = real_cluster.replicas[0]
         real_cluster.hand_over(first.host, target)
-        patiently(lambda: real_cluster.named == {target}, "a new primary is reported")
+        wait_until(lambda: real_cluster.named == {target}, "a new primary is reported")
         for host in real_cluster.replicas:
-            patiently(
+            wait_until(
                 lambda h=host: real_cluster.redis(h).view().priority == c.ELIGIBLE,
                 "the replica is eligible",
             )
@@ -85,7 +98,9 @@ def test_failover_prefers_units_to_synced_external_replica(
     assert writer.lost() == set()
     real_cluster.kill(target)
     others = set(real_cluster.hosts) - {target}
-    patiently(lambda: real_cluster.named_by_others(target) <= others, "a unit has taken over")
+    wait_until(
+        lambda: real_cluster.primaries_seen_by_others(target) <= others, "a unit has taken over"
+    )
     assert not was_external_promoted(real_cluster)
 
 
@@ -96,15 +111,15 @@ def test_external_replica_does_not_satisfy_write_guard(
     attach(external, real_cluster)
     for host in real_cluster.replicas:
         real_cluster.nodes[host].freeze("redis")
-    patiently(lambda: not accepts_writes(primary), "writes are refused")
-    says(primary, "external replicas do not count")
-    says(primary, "units=0 required=1")
-    patiently(
+    wait_until(lambda: not accepts_writes(primary), "writes are refused")
+    wait_for_log(primary, "external replicas do not count")
+    wait_for_log(primary, "units=0 required=1")
+    wait_until(
         lambda: external.info()["master_link_status"] == "up", "the external replica is in sync"
     )
     assert not accepts_writes(primary)
     real_cluster.thaw(real_cluster.replicas[0])
-    patiently(lambda: accepts_writes(primary), "writes are accepted again")
+    wait_until(lambda: accepts_writes(primary), "writes are accepted again")
 
 
 @pytest.mark.parametrize("copies", [True, False], ids=["copied", "refused"])
@@ -112,7 +127,7 @@ def test_replicaof_on_primary_is_undone_and_reported(
     real_cluster: RealCluster, external: redis.Redis, copies: bool
 ):
     primary = real_cluster.primary_node
-    forget_log(primary)
+    clear_log(primary)
     primary.client().delete("theirs")
     primary.client().set("ours", 1)
     external.set("theirs", 1)
@@ -120,51 +135,55 @@ def test_replicaof_on_primary_is_undone_and_reported(
         password = CREDENTIALS[c.REPLICATION_USER]
         external.execute_command("ACL SETUSER", c.REPLICATION_USER, "on", f">{password}", "+@all")
     real_cluster.leave_settings()
-    primary.client().replicaof(OUTSIDER, c.REDIS_PORT)
+    primary.client().replicaof(EXTERNAL_HOST, c.REDIS_PORT)
     if copies:
-        patiently(lambda: primary.redis.view().link_up, "the external data is synced")
+        wait_until(lambda: primary.redis.view().link_up, "the external data is synced")
     primary.write_files()
-    says(
+    wait_for_log(
         primary,
-        f"REPLICAOF was run on the primary, and is undone address={OUTSIDER}:{c.REDIS_PORT}",
+        f"REPLICAOF was run on the primary, and is undone address={EXTERNAL_HOST}:{c.REDIS_PORT}",
     )
-    patiently(
+    wait_until(
         lambda: accepts_writes(primary) and NOTICE in primary.notices, "writes are accepted again"
     )
-    report = json.loads(primary.inside(c.REPLICAOF_REPORT).read_text())
-    assert (report["address"], report["copied"]) == (f"{OUTSIDER}:{c.REDIS_PORT}", copies)
+    report = json.loads(primary.host_path(c.REPLICAOF_REPORT).read_text())
+    assert (report["address"], report["copied"]) == (f"{EXTERNAL_HOST}:{c.REDIS_PORT}", copies)
     assert real_cluster.keys(primary.host) & {"ours", "theirs"} == {"theirs" if copies else "ours"}
 
 
 def test_replicaof_to_restore_port_is_not_mistaken_for_restore(real_cluster: RealCluster):
     primary = real_cluster.primary_node
-    primary.client().replicaof(OUTSIDER, BACKUP_PORT)
-    says(primary, f"and is undone address={OUTSIDER}:{BACKUP_PORT}")
-    patiently(lambda: accepts_writes(primary), "writes are accepted again")
+    primary.client().replicaof(EXTERNAL_HOST, BACKUP_PORT)
+    wait_for_log(primary, f"and is undone address={EXTERNAL_HOST}:{BACKUP_PORT}")
+    wait_until(lambda: accepts_writes(primary), "writes are accepted again")
 
 
 def test_replica_pointed_at_external_server_returns_to_primary(
     real_cluster: RealCluster, external: redis.Redis
 ):
     node = real_cluster.nodes[real_cluster.replicas[0]]
-    node.client().replicaof(OUTSIDER, c.REDIS_PORT)
+    node.client().replicaof(EXTERNAL_HOST, c.REDIS_PORT)
     primary = real_cluster.primary
-    says(node, f"from the primary again followed={OUTSIDER}:{c.REDIS_PORT} primary={primary}")
-    patiently(lambda: node.redis.view().link_up, "the replica is in sync")
+    wait_for_log(
+        node, f"from the primary again followed={EXTERNAL_HOST}:{c.REDIS_PORT} primary={primary}"
+    )
+    wait_until(lambda: node.redis.view().link_up, "the replica is in sync")
 
 
 @pytest.mark.real_timing
-def test_promotion_of_external_replica_is_undone(make_cluster: Apart, external: redis.Redis):
+def test_promotion_of_external_replica_is_undone(
+    make_cluster: ClusterFactory, external: redis.Redis
+):
     """With one unit, Sentinel has no other replica to choose."""
     cluster = make_cluster(1)
-    node = start_alone(cluster)
+    node = start_single(cluster)
     node.client().set("kept", 1)
     attach(external, cluster)
     node.freeze("redis")
-    patiently(lambda: cluster.named == {OUTSIDER}, "the external replica is promoted")
+    wait_until(lambda: cluster.named == {EXTERNAL_HOST}, "the external replica is promoted")
     node.thaw()
-    says(node, f"the Sentinels have promoted {OUTSIDER}")
-    patiently(
+    wait_for_log(node, f"the Sentinels have promoted {EXTERNAL_HOST}")
+    wait_until(
         lambda: cluster.named == {node.host} and accepts_writes(node), "the unit is primary again"
     )
     assert node.client().get("kept") == "1"

@@ -17,7 +17,7 @@ from pathlib import Path
 import pytest
 
 from tests.functional.helpers.pair import Pair, RefusedError, UnequalError
-from tests.functional.helpers.pod_agent import Apart
+from tests.functional.helpers.pod_agent import ClusterFactory
 from tests.functional.helpers.source import promote
 from trials.clients.operations import UNSAFE_ON_REDIS_8
 
@@ -42,19 +42,19 @@ CAUSES = r"image|module|^\w+: ERR "
 
 Fault = Callable[[Pair], None]
 HARMLESS: tuple[Fault, ...] = (
-    Pair.link_killed,
-    Pair.backlog_overrun,
-    Pair.copy_lags,
-    Pair.copy_killed,
-    Pair.copy_restarted,
-    Pair.source_failed_over,
+    Pair.kill_link,
+    Pair.overrun_backlog,
+    Pair.lag_standby,
+    Pair.kill_standby,
+    Pair.restart_standby,
+    Pair.fail_over_source,
 )
-RESTARTS: tuple[Fault, ...] = (Pair.source_restarted, Pair.source_away)
+RESTARTS: tuple[Fault, ...] = (Pair.restart_source, Pair.stop_source_for_long)
 """Lossless faults. Redis 6.2 forgets its replication ID, so the standby cannot verify that."""
 LOSSY: tuple[Fault, ...] = (
-    Pair.source_crashed,
-    Pair.both_crashed,
-    Pair.source_failed_over_with_loss,
+    Pair.crash_source,
+    Pair.crash_both,
+    Pair.fail_over_source_with_loss,
 )
 FAULTS = (*HARMLESS, *RESTARTS, *LOSSY)
 
@@ -68,27 +68,29 @@ def migrate(pair: Pair, source: str, faults: Sequence[Fault]) -> None:
         pair.check_equal()
         print("fault:", fault.__name__)
         needs_operator = fault in LOSSY or (fault in RESTARTS and source == "redis-6.2")
-        assert pair.suffer(fault) != needs_operator, fault.__name__
+        assert pair.inject(fault) != needs_operator, fault.__name__
     pair.promote()
 
 
-def test_standby_matches_source_after_crash_and_link_loss(make_cluster: Apart, tmp_path: Path):
+def test_standby_matches_source_after_crash_and_link_loss(
+    make_cluster: ClusterFactory, tmp_path: Path
+):
     pair = Pair(make_cluster(1), tmp_path, "redis-7.0", "redis-7.0")
     with pair.started(SEED):
-        migrate(pair, "redis-7.0", (Pair.source_crashed, Pair.link_killed))
+        migrate(pair, "redis-7.0", (Pair.crash_source, Pair.kill_link))
 
 
 @pytest.mark.long
 @pytest.mark.parametrize("copy", STANDBY_IMAGES, ids="to-{}".format)
 @pytest.mark.parametrize("source", UPGRADES, ids="from-{}".format)
 def test_standby_matches_or_refuses_source_for_each_image_pair(
-    make_cluster: Apart, tmp_path: Path, source: str, copy: str
+    make_cluster: ClusterFactory, tmp_path: Path, source: str, copy: str
 ):
-    dice = random.Random(f"{SEED} {source} {copy}")
-    faults = dice.sample(FAULTS, min(FAULTS_PER_PAIR, len(FAULTS)))
+    rng = random.Random(f"{SEED} {source} {copy}")
+    faults = rng.sample(FAULTS, min(FAULTS_PER_PAIR, len(FAULTS)))
     print(f"\nPAIRS_SEED={SEED}: {source} to {copy}")
     pair = Pair(make_cluster(1), tmp_path, source, copy)
-    with pair.started(dice.getrandbits(32), DEFECTS.get(source, ())):
+    with pair.started(rng.getrandbits(32), DEFECTS.get(source, ())):
         try:
             migrate(pair, source, faults)
             print("equal")
@@ -104,11 +106,11 @@ def test_standby_matches_or_refuses_source_for_each_image_pair(
 @pytest.mark.xfail(raises=UnequalError, strict=True, reason="a defect of Redis 8")
 @pytest.mark.parametrize(("name", "defect"), [(n, each) for n in DEFECTS for each in DEFECTS[n]])
 def test_redis_8_standby_matches_source_with_all_operations(
-    make_cluster: Apart, tmp_path: Path, name: str, defect: str
+    make_cluster: ClusterFactory, tmp_path: Path, name: str, defect: str
 ):
     pair = Pair(make_cluster(1), tmp_path, name, name)
     with pair.started(SEED, set(DEFECTS[name]) - {defect}):
         pair.follow()
         for _ in range(3):
-            assert pair.suffer(Pair.copy_lags)
+            assert pair.inject(Pair.lag_standby)
         pair.promote()

@@ -17,9 +17,9 @@ from core import acl, redis_conf
 from core.server_setup import Setting
 from lab.client import cache
 from lab.images import image
-from tests.functional.helpers.pod_agent import Apart, start_alone
-from tests.functional.helpers.real_cluster import ACCESS, PATIENCE_S, Node, patiently
-from tests.functional.helpers.restore import BACKUP, keep, restored
+from tests.functional.helpers.pod_agent import ClusterFactory, start_single
+from tests.functional.helpers.real_cluster import ACCESS, TIMEOUT_S, Node, wait_until
+from tests.functional.helpers.restore import BACKUP, run_restore, take_backup
 from workload import node_users, preflight
 
 SEARCH, AUXILIARY = f"{c.CONFIG_DIR}/redisearch.so", f"{c.CONFIG_DIR}/auxiliary.so"
@@ -27,41 +27,43 @@ Start = Callable[..., Node]
 
 
 @pytest.fixture
-def node(make_cluster: Apart) -> Node:
+def node(make_cluster: ClusterFactory) -> Node:
     """Return an unstarted node that has the files of two modules."""
     (found,) = make_cluster(1).nodes.values()
     return with_module_files(found)
 
 
 @pytest.fixture
-def start(make_cluster: Apart) -> Start:
+def start(make_cluster: ClusterFactory) -> Start:
     """Return a function that starts a single unit with the given modules."""
 
     def started(*modules: str) -> Node:
         cluster = make_cluster(1)
         (found,) = cluster.nodes.values()
-        with with_module_files(found).inside(c.REDIS_CONF).open("a") as conf:
+        with with_module_files(found).host_path(c.REDIS_CONF).open("a") as conf:
             conf.writelines(f"loadmodule {path}\n" for path in modules)
-        return start_alone(cluster)
+        return start_single(cluster)
 
     return started
 
 
 def with_module_files(node: Node) -> Node:
     root = Path(image("redis-modules", cache()).root)
-    shutil.copy(root / "usr/local/lib/redis/modules/redisearch.so", node.inside(SEARCH))
+    shutil.copy(root / "usr/local/lib/redis/modules/redisearch.so", node.host_path(SEARCH))
     source = Path(__file__).parent / "helpers/auxiliary_module.c"
     compiler = ["gcc", "-shared", "-fPIC", "-nostdlib", "-fno-stack-protector"]
-    subprocess.run([*compiler, "-o", node.inside(AUXILIARY), source], check=True)
+    subprocess.run([*compiler, "-o", node.host_path(AUXILIARY), source], check=True)
     return node
 
 
-def run_agent(node: Node, command: str, question: str, tools: str = "") -> str:
+def run_agent(node: Node, command: str, question: str, image_root: str = "") -> str:
     path = f"{c.CONFIG_DIR}/question"
-    node.inside(path).write_text(question)
+    node.host_path(path).write_text(question)
     (node.directory / "answer.log").unlink(missing_ok=True)
-    process = node.spawn("sh", "-c", f"{c.AGENT} {command} <{path}", log="answer", tools=tools)
-    assert process.wait(timeout=PATIENCE_S) == 0, node.log("answer")
+    process = node.spawn(
+        "sh", "-c", f"{c.AGENT} {command} <{path}", log="answer", image_root=image_root
+    )
+    assert process.wait(timeout=TIMEOUT_S) == 0, node.log("answer")
     return node.log("answer").strip()
 
 
@@ -70,10 +72,10 @@ def parse_settings(text: str) -> list[Setting]:
 
 
 def check(
-    node: Node, settings: Sequence[Setting], modules: Sequence[str] = (), tools: str = ""
+    node: Node, settings: Sequence[Setting], modules: Sequence[str] = (), image_root: str = ""
 ) -> preflight.Verdict:
     question = preflight.settings_question(modules, settings)
-    return preflight.verdict(run_agent(node, "check-settings", question, tools), settings)
+    return preflight.verdict(run_agent(node, "check-settings", question, image_root), settings)
 
 
 def unload_blocker(node: Node, before: Sequence[str], after: Sequence[str]) -> str:
@@ -94,7 +96,7 @@ def test_check_normalises_values_and_detects_settings_that_need_restart(node: No
         proc-title-template "{title} \\"a b\\""
     """
     removed = [Setting("hz", "50", is_removed=True), Setting("gone", "1", is_removed=True)]
-    verdict = check(node, [*parse_settings(text), *removed], tools=image(name, cache()).root)
+    verdict = check(node, [*parse_settings(text), *removed], image_root=image(name, cache()).root)
     assert verdict == preflight.Verdict(
         (
             Setting("tcp-backlog", "128", is_live=False),
@@ -140,7 +142,7 @@ def test_stock_redis_conf_is_accepted_without_charm_owned_settings(node: Node):
 
 
 def test_invalid_module_file_is_reported(node: Node):
-    node.inside(SEARCH).write_text("no program")
+    node.host_path(SEARCH).write_text("no program")
     assert "redisearch.so failed to load" in check(node, [], [SEARCH]).module_fault
 
 
@@ -181,33 +183,33 @@ def test_helper_redis_lists_same_commands_as_running_redis(start: Start):
 
 @pytest.mark.parametrize(("name", "module"), [("redis-8.0", "vectorset"), ("valkey-9", "lua")])
 def test_helper_redis_lists_built_in_modules(node: Node, name: str, module: str):
-    question, tools = preflight.commands_question([], []), image(name, cache()).root
-    listed = preflight.server(run_agent(node, "list-commands", question, tools))
+    question, image_root = preflight.commands_question([], []), image(name, cache()).root
+    listed = preflight.server(run_agent(node, "list-commands", question, image_root))
     assert [each.name for each in listed.modules] == [module] and "waitaof" in listed.known
 
 
 def test_module_data_is_restored_and_loads_only_with_module(start: Start):
     node = start(SEARCH, AUXILIARY)
-    conf = node.inside(c.REDIS_CONF)
+    conf = node.host_path(c.REDIS_CONF)
     with_modules = conf.read_text()
 
     def words() -> int:
         return node.client().execute_command("FT.SUGLEN", "words")
 
     node.client().execute_command("FT.SUGADD", "words", "hello", 1)
-    keep(node)
+    take_backup(node)
     node.client().flushall()
-    code, log = restored(node)
+    code, log = run_restore(node)
     assert (code, words()) == (0, 1), log
 
     # The AOF is reported as damaged until the module is enabled again.
-    patiently(lambda: node.redis.view().is_logged, "the restored data is persisted")
+    wait_until(lambda: node.redis.view().is_logged, "the restored data is persisted")
     node.kill("redis")
     conf.write_text(with_modules.replace(f"loadmodule {SEARCH}\n", ""))
     node.start_redis()
-    patiently(node.inside(c.DAMAGED).exists, "the damage is reported")
+    wait_until(node.host_path(c.DAMAGED).exists, "the damage is reported")
     conf.write_text(with_modules)
-    patiently(lambda: words() == 1, "the data is loaded")
+    wait_until(lambda: words() == 1, "the data is loaded")
 
 
 def test_backup_with_data_of_unloaded_module_is_refused(start: Start):
@@ -220,6 +222,6 @@ def test_backup_with_data_of_unloaded_module_is_refused(start: Start):
         redis-cli -s {c.LIVE_DIR}/s SHUTDOWN SAVE && wait
     """
     assert node.run("sh", "-c", write) == 0, node.log("run")
-    code, log = restored(node)
+    code, log = run_restore(node)
     assert code == 1 and "no matching module type 'trietype0'" in log
     assert node.client().exists("kept")

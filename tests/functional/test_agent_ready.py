@@ -10,13 +10,19 @@ import subprocess
 import pytest
 
 import constants as c
-from tests.functional.helpers.pod_agent import claim, end, forget_log, serves, until_alone
+from tests.functional.helpers.pod_agent import (
+    clear_log,
+    handover_lock,
+    is_writable_primary,
+    stop_redis,
+    wait_for_no_replicas,
+)
 from tests.functional.helpers.real_cluster import (
     CREDENTIALS,
-    PATIENCE_S,
+    TIMEOUT_S,
     Node,
     RealCluster,
-    patiently,
+    wait_until,
 )
 
 WAITING_FOR_PEERS = "waiting for the others to have the data"
@@ -28,10 +34,10 @@ def is_ready(node: Node) -> bool:
 
 def begin_delayed_stop(node: Node) -> subprocess.Popen[bytes]:
     """Send SIGTERM, and return the agent's process once it is waiting for its peers."""
-    forget_log(node)
-    node.set(stay=2 * PATIENCE_S, stayAsPrimary=2 * PATIENCE_S)
+    clear_log(node)
+    node.set(stay=2 * TIMEOUT_S, stayAsPrimary=2 * TIMEOUT_S)
     process = node.stop()
-    patiently(lambda: WAITING_FOR_PEERS in node.log("redis"), "the agent waits for peers")
+    wait_until(lambda: WAITING_FOR_PEERS in node.log("redis"), "the agent waits for peers")
     assert process.poll() is None
     return process
 
@@ -42,11 +48,11 @@ def test_unit_is_ready_once_it_has_data(real_cluster: RealCluster):
 
 def test_down_or_loading_redis_is_not_ready(real_cluster: RealCluster):
     node = real_cluster.nodes[real_cluster.replicas[0]]
-    conf_file = node.inside(c.REDIS_CONF)
-    real_cluster.nodes[real_cluster.primary].client().eval(
+    conf_file = node.host_path(c.REDIS_CONF)
+    real_cluster.primary_node.client().eval(
         "for n = 1, 2000 do redis.call('SET', 'filler:' .. n, n) end", 0
     )
-    patiently(lambda: "filler:2000" in real_cluster.keys(node.host), "the data is replicated")
+    wait_until(lambda: "filler:2000" in real_cluster.keys(node.host), "the data is replicated")
     node.kill("redis")
     assert not is_ready(node)
     text = conf_file.read_text()
@@ -56,12 +62,12 @@ def test_down_or_loading_redis_is_not_ready(real_cluster: RealCluster):
     try:
         real_cluster.start(node.host)
         loading_client = node.client()
-        patiently(lambda: loading_client.info("persistence")["loading"] == 1, "Redis is loading")
+        wait_until(lambda: loading_client.info("persistence")["loading"] == 1, "Redis is loading")
         assert not is_ready(node)
         loading_client.config_set("key-load-delay", 0)
     finally:
         conf_file.write_text(text)
-    patiently(lambda: is_ready(node), "the node is ready")
+    wait_until(lambda: is_ready(node), "the node is ready")
 
 
 def test_replica_keeps_its_readiness_when_it_loses_its_primary(real_cluster: RealCluster):
@@ -71,24 +77,24 @@ def test_replica_keeps_its_readiness_when_it_loses_its_primary(real_cluster: Rea
         client = node.client()
         client.config_set("masterauth", "wrong")
         client.client_kill_filter(_type="master")
-        patiently(lambda: not node.redis.view().link_up, "the link is down")  # noqa: B023
+        wait_until(lambda: not node.redis.view().link_up, "the link is down")  # noqa: B023
     try:
         assert is_ready(first)
         # A restarted replica is not ready until its first sync.
         second.kill("redis")
-        conf = second.inside(c.REDIS_CONF)
+        conf = second.host_path(c.REDIS_CONF)
         text = conf.read_text()
         conf.write_text(text.replace(CREDENTIALS["replication"], "wrong"))
         try:
             real_cluster.start(second.host)
-            patiently(lambda: not second.redis.view().is_primary, "the node is a replica")
+            wait_until(lambda: not second.redis.view().is_primary, "the node is a replica")
             assert not is_ready(second)
         finally:
             conf.write_text(text)
     finally:
         for node in (first, second):
             node.client().config_set("masterauth", CREDENTIALS["replication"])
-    patiently(lambda: is_ready(first) and is_ready(second), "the replicas are in sync")
+    wait_until(lambda: is_ready(first) and is_ready(second), "the replicas are in sync")
 
 
 def test_stopping_pod_waits_until_others_have_data(real_cluster: RealCluster):
@@ -97,7 +103,7 @@ def test_stopping_pod_waits_until_others_have_data(real_cluster: RealCluster):
     process = begin_delayed_stop(stopped)
     assert stopped.redis.view().link_up
     real_cluster.start(restarting.host)
-    assert process.wait(timeout=PATIENCE_S) == 0
+    assert process.wait(timeout=TIMEOUT_S) == 0
     assert is_ready(restarting)
 
 
@@ -111,20 +117,20 @@ def test_stopping_primary_hands_over_to_replica_that_it_waited_for(
     first.kill("redis")
     if reason == "accepts writes":
         last.set(stay=0)
-        assert end(last) == 0
-        until_alone(node)
+        assert stop_redis(last) == 0
+        wait_for_no_replicas(node)
     else:
         # Pause the agent's checks, or it would lower the write guard for two dead replicas.
         node.apply(persistence="none", tend=0)
         last.kill("redis")
-        patiently(lambda: not serves(node), "writes are refused")
+        wait_until(lambda: not is_writable_primary(node), "writes are refused")
     process = begin_delayed_stop(node)
     with pytest.raises(subprocess.TimeoutExpired):
         process.wait(timeout=3)
-    assert serves(node) == (reason == "accepts writes")
+    assert is_writable_primary(node) == (reason == "accepts writes")
     for host in real_cluster.replicas:
         real_cluster.start(host)
-    assert process.wait(timeout=PATIENCE_S) == 0
+    assert process.wait(timeout=TIMEOUT_S) == 0
     assert any(
         real_cluster.redis(host).view().is_primary
         for host in real_cluster.hosts
@@ -136,7 +142,7 @@ def test_stopping_pod_waits_no_longer_than_its_limit(real_cluster: RealCluster):
     stopped, away = (real_cluster.nodes[host] for host in real_cluster.replicas)
     stopped.set(stay=0.5)
     away.kill("redis")
-    assert end(stopped) == 0
+    assert stop_redis(stopped) == 0
     assert "not all other units have the data" in stopped.log("redis")
 
 
@@ -144,8 +150,8 @@ def test_departing_unit_does_not_wait_for_other_pods(real_cluster: RealCluster):
     leaving, away = (real_cluster.nodes[host] for host in real_cluster.replicas)
     away.kill("redis")
     leaving.write_files(planned=tuple(host for host in real_cluster.hosts if host != leaving.host))
-    forget_log(leaving)
-    assert end(leaving) == 0
+    clear_log(leaving)
+    assert stop_redis(leaving) == 0
     assert WAITING_FOR_PEERS not in leaving.log("redis")
 
 
@@ -155,9 +161,9 @@ def test_waiting_pod_does_not_hold_handover_lock(real_cluster: RealCluster):
     restarting.kill("redis")
     process = begin_delayed_stop(stopped)
     held = stopped.client()
-    patiently(lambda: held.pubsub_numsub(c.STAY_CHANNEL)[0][1] == 1, "the stop is announced")
-    with claim(stopped):
+    wait_until(lambda: held.pubsub_numsub(c.STAY_CHANNEL)[0][1] == 1, "the stop is announced")
+    with handover_lock(stopped):
         assert stopped.redis.view().handover_claims == 1
     assert stopped.redis.view().handover_claims == 0
     real_cluster.start(restarting.host)
-    assert process.wait(timeout=PATIENCE_S) == 0
+    assert process.wait(timeout=TIMEOUT_S) == 0

@@ -11,10 +11,16 @@ import threading
 import pytest
 
 import constants as c
-from tests.functional.helpers.pod_agent import fill, persist, soon_loaded
+from tests.functional.helpers.pod_agent import fill, remove_load_delay, set_persistence
 from tests.functional.helpers.proxy import proxy_for
-from tests.functional.helpers.real_cluster import PATIENCE_S, patiently
-from tests.functional.helpers.restore import keep, left, loads, restoring, slow
+from tests.functional.helpers.real_cluster import TIMEOUT_S, wait_until
+from tests.functional.helpers.restore import (
+    delay_load,
+    restore_leftovers,
+    start_restore,
+    take_backup,
+    wait_for_loading,
+)
 
 pytestmark = pytest.mark.long
 
@@ -28,12 +34,12 @@ class Restore:
         self.primary, self.own, self.other = cluster.nodes.values()
         fill(self.primary)
         cluster.write(self.primary.host, "backup")
-        patiently(lambda: "backup" in cluster.keys(self.own.host), "the data is replicated")
-        keep(self.own)
+        wait_until(lambda: "backup" in cluster.keys(self.own.host), "the data is replicated")
+        take_backup(self.own)
         self.primary.client().rename("backup", "old")
 
     def begin(self):
-        self.process = restoring(self.own)
+        self.process = start_restore(self.own)
 
     def kill(self, victims):
         if "own" in victims:
@@ -45,21 +51,21 @@ class Restore:
         cluster = self.cluster
         for node in cluster.nodes.values():
             node.start_redis()
-        code = self.process.wait(timeout=PATIENCE_S)
+        code = self.process.wait(timeout=TIMEOUT_S)
         assert code in (-signal.SIGKILL, int(serves == "old")), self.own.log("restore")
-        patiently(lambda: not left(self.own), "the restore has finished")
-        patiently(cluster.is_at_rest, "the cluster is settled")
+        wait_until(lambda: not restore_leftovers(self.own), "the restore has finished")
+        wait_until(cluster.is_at_rest, "the cluster is settled")
         writer.go_on()
         writer.stop()
         found = cluster.keys(cluster.primary)
-        patiently(
+        wait_until(
             lambda: all(cluster.keys(h) == found for h in cluster.hosts), "the data is replicated"
         )
         assert found & {"old", "backup"} == {serves}
         assert serves == "backup" or writer.lost() == set()
-        phase = json.loads(self.own.inside(c.RESTORE_STATE).read_text())["phase"]
+        phase = json.loads(self.own.host_path(c.RESTORE_STATE).read_text())["phase"]
         assert phase != "loading" and (phase == "restored") == (serves == "backup")
-        patiently(
+        wait_until(
             lambda: not self.primary.client().function_list(), "the restore marker is removed"
         )
 
@@ -97,7 +103,7 @@ def test_all_nodes_keep_old_data_if_restore_is_killed_before_command(restore, wo
 
     with proxy_for(restore.own, restore.cluster.hosts, interrupt):
         restore.begin()
-        assert is_interrupted.wait(PATIENCE_S), restore.own.log("restore")
+        assert is_interrupted.wait(TIMEOUT_S), restore.own.log("restore")
     restore.assert_outcome("old", writer)
 
 
@@ -107,13 +113,15 @@ def test_all_nodes_keep_old_data_if_restore_is_killed_before_command(restore, wo
 )
 def test_restore_is_atomic_if_pod_dies_while_loading_primary_is_sdown(restore, victims, serves):
     restore, writer = restore
-    slow(restore.primary)
+    delay_load(restore.primary)
     restore.begin()
-    loads(restore.primary)
-    patiently(lambda: restore.other.sentinel.view().primary_down_ms > 2000, "the primary is sdown")
+    wait_for_loading(restore.primary)
+    wait_until(
+        lambda: restore.other.sentinel.view().primary_down_ms > 2000, "the primary is sdown"
+    )
     restore.kill(victims.split())
     if serves == "backup":
-        soon_loaded(restore.primary)
+        remove_load_delay(restore.primary)
     restore.assert_outcome(serves, writer)
     assert restore.cluster.primary == restore.primary.host
 
@@ -123,7 +131,7 @@ def test_primary_keeps_old_data_if_killed_before_backup_is_persisted(restore):
     client = restore.primary.client()
     client.config_set("rdb-key-save-delay", 10000)
     restore.begin()
-    patiently(
+    wait_until(
         lambda: client.exists("backup") and client.role()[0] == "master", "the data is loaded"
     )
     # Kill the process group, which includes the AOF rewrite child.
@@ -136,15 +144,15 @@ def test_all_nodes_have_backup_if_killed_after_first_write(restore, victims):
     restore, writer = restore
     client = restore.primary.client()
     for replica in (restore.own, restore.other):
-        slow(replica)
+        delay_load(replica)
     restore.begin()
-    patiently(
+    wait_until(
         lambda: client.exists("backup") and client.set("after", 1), "the primary accepts writes"
     )
     restore.kill(victims.split())
     if victims == "primary":
         for replica in (restore.own, restore.other):
-            soon_loaded(replica)
+            remove_load_delay(replica)
     restore.assert_outcome("backup", writer)
     assert "after" in restore.cluster.keys(restore.cluster.primary)
 
@@ -152,15 +160,15 @@ def test_all_nodes_have_backup_if_killed_after_first_write(restore, victims):
 @pytest.mark.parametrize(("victim", "serves"), [("own", "backup"), ("primary", "old")])
 def test_interrupted_restore_is_atomic_without_persistence(make_cluster, victim, serves):
     cluster = make_cluster(3)
-    persist(cluster, "none")
+    set_persistence(cluster, "none")
     restore = Restore(cluster)
-    slow(restore.primary)
+    delay_load(restore.primary)
     with cluster.writer() as writer:
         restore.begin()
-        loads(restore.primary)
+        wait_for_loading(restore.primary)
         restore.kill([victim])
         if victim == "own":
-            soon_loaded(restore.primary)
+            remove_load_delay(restore.primary)
         else:
             # The charm runs this command as a last resort when no replica is eligible.
             assert restore.own.run(c.AGENT, "allow-promotion", restore.other.host) == 0
@@ -172,17 +180,17 @@ def test_primary_of_two_nodes_recovers_if_restoring_pod_is_killed(make_cluster):
     cluster.form()
     primary, own = cluster.nodes.values()
     fill(primary)
-    patiently(
+    wait_until(
         lambda: cluster.keys(own.host) == cluster.keys(primary.host), "the data is replicated"
     )
-    keep(own)
-    slow(primary)
-    process = restoring(own)
-    loads(primary)
+    take_backup(own)
+    delay_load(primary)
+    process = start_restore(own)
+    wait_for_loading(primary)
     process.kill()
     own.kill()
-    soon_loaded(primary)
-    patiently(lambda: primary.client().set("after", 1), "the primary accepts writes")
+    remove_load_delay(primary)
+    wait_until(lambda: primary.client().set("after", 1), "the primary accepts writes")
 
 
 def test_interrupted_restore_does_not_count_as_finished_if_its_marker_is_lost(restore):
@@ -197,6 +205,6 @@ def test_interrupted_restore_does_not_count_as_finished_if_its_marker_is_lost(re
 
     with proxy_for(restore.own, restore.cluster.hosts, interrupt):
         restore.begin()
-        assert is_interrupted.wait(PATIENCE_S), restore.own.log("restore")
-    patiently(lambda: restore.primary.client().function_flush(), "a client removes the marker")
+        assert is_interrupted.wait(TIMEOUT_S), restore.own.log("restore")
+    wait_until(lambda: restore.primary.client().function_flush(), "a client removes the marker")
     restore.assert_outcome("old", writer)

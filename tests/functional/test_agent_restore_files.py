@@ -20,9 +20,16 @@ import pytest
 
 import constants as c
 from tests.functional.helpers.addresses import BLOCK
-from tests.functional.helpers.pod_agent import KEYS, fill, start_alone
-from tests.functional.helpers.real_cluster import PATIENCE_S, Node, RealCluster
-from tests.functional.helpers.restore import BACKUP, can_restore, keep, left, restored, restoring
+from tests.functional.helpers.pod_agent import KEYS, fill, start_single
+from tests.functional.helpers.real_cluster import TIMEOUT_S, Node, RealCluster
+from tests.functional.helpers.restore import (
+    BACKUP,
+    can_restore,
+    restore_leftovers,
+    run_restore,
+    start_restore,
+    take_backup,
+)
 from tests.unit.support.states import CREDENTIALS
 from workload.agent_commands import NO_ROOM_EXIT_CODE
 
@@ -34,7 +41,7 @@ APPEND_ONLY = "it is an append-only file"
 def node(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Node]:
     cluster = RealCluster(tmp_path_factory.mktemp("files"), [f"{BLOCK}.21"])
     try:
-        yield start_alone(cluster)
+        yield start_single(cluster)
     finally:
         cluster.close()
 
@@ -43,7 +50,7 @@ def node(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Node]:
 def dump(node: Node) -> bytes:
     """Return an RDB file with ``KEYS`` keys."""
     fill(node)
-    keep(node)
+    take_backup(node)
     return backup(node).read_bytes()
 
 
@@ -54,21 +61,21 @@ def _old_data(node: Node, dump: bytes) -> None:
 
 
 def backup(node: Node) -> Path:
-    return node.inside(f"{c.CONFIG_DIR}/{BACKUP}")
+    return node.host_path(f"{c.CONFIG_DIR}/{BACKUP}")
 
 
 def restore_error(node: Node, content: bytes) -> str:
     """Assert that restoring ``content`` fails and keeps the old data; return the error."""
     backup(node).write_bytes(content)
-    code, said = restored(node)
-    assert (code, node.client().keys(), left(node)) == (1, ["old"], set()), said
-    return said
+    code, output = run_restore(node)
+    assert (code, node.client().keys(), restore_leftovers(node)) == (1, ["old"], set()), output
+    return output
 
 
 def assert_restored(node: Node, content: bytes) -> None:
     backup(node).write_bytes(content)
     assert can_restore(node) == (0, "")
-    assert restored(node) == (0, "")
+    assert run_restore(node) == (0, "")
     assert (node.client().dbsize(), node.client().exists("old")) == (KEYS, 0)
 
 
@@ -111,12 +118,14 @@ def test_file_with_trailing_bytes_after_rdb_data_is_refused(node: Node, dump: by
     # Without a checksum, as with rdbchecksum no.
     assert APPEND_ONLY in restore_error(node, dump[:-8] + bytes(8) + COMMANDS)
     for rest in (b"?", dump, b"a" * 40 + COMMANDS):
-        said = restore_error(node, dump + rest)
-        assert f"{len(rest)} bytes follow the end of the data, at byte {len(dump)}" in said
+        output = restore_error(node, dump + rest)
+        assert f"{len(rest)} bytes follow the end of the data, at byte {len(dump)}" in output
 
 
 def test_file_of_another_type_is_identified_from_its_header(node: Node, dump: bytes):
-    manifest = node.inside(f"{c.STORAGE_DIR}/appendonlydir/appendonly.aof.manifest").read_bytes()
+    manifest = node.host_path(
+        f"{c.STORAGE_DIR}/appendonlydir/appendonly.aof.manifest"
+    ).read_bytes()
     for content, name in (
         (COMMANDS, APPEND_ONLY),
         (manifest, "it is the manifest of an append-only file"),
@@ -128,9 +137,9 @@ def test_file_of_another_type_is_identified_from_its_header(node: Node, dump: by
         (bz2.compress(dump), "it is compressed with bzip2"),
         (lzma.compress(dump), "it is compressed with xz"),
     ):
-        said = restore_error(node, content)
-        assert said.startswith(name)
-        assert can_restore(node) == (1, said)
+        output = restore_error(node, content)
+        assert output.startswith(name)
+        assert can_restore(node) == (1, output)
 
 
 def test_damaged_gzip_file_is_refused(node: Node, dump: bytes):
@@ -144,6 +153,6 @@ def test_free_space_is_checked_against_uncompressed_size(node: Node, dump: bytes
     backup(node).write_bytes(packed)
     # The mount is private to the agent's mount namespace.
     small_volume = f"mount -t tmpfs -o size=80m tmpfs {c.STORAGE_DIR}"
-    assert restoring(node, before=small_volume).wait(timeout=PATIENCE_S) == NO_ROOM_EXIT_CODE
+    assert start_restore(node, before=small_volume).wait(timeout=TIMEOUT_S) == NO_ROOM_EXIT_CODE
     cause = "79 MiB free, which is enough for 7 MiB of data; unpacked, it is larger"
     assert cause in node.log("restore")

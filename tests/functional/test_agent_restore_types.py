@@ -10,9 +10,9 @@ import pytest
 from lab.client import cache
 from lab.images import image
 from tests.functional.helpers.data_types import write_each_type
-from tests.functional.helpers.pod_agent import Apart, start_alone
-from tests.functional.helpers.real_cluster import PATIENCE_S, patiently
-from tests.functional.helpers.restore import BACKUP, keep, restoring
+from tests.functional.helpers.pod_agent import ClusterFactory, start_single
+from tests.functional.helpers.real_cluster import TIMEOUT_S, wait_until
+from tests.functional.helpers.restore import BACKUP, start_restore, take_backup
 
 IMAGES = [
     "redis-7.0",
@@ -27,12 +27,12 @@ WITH_EXPIRING_FIELDS = {"redis-8.0", "redis-8.8", "valkey-9"}
 
 
 @pytest.mark.parametrize("name", IMAGES)
-def test_each_type_of_data_is_saved_and_restored(make_cluster: Apart, name: str):
+def test_each_type_of_data_is_saved_and_restored(make_cluster: ClusterFactory, name: str):
     cluster = make_cluster(1)
     (node,) = cluster.nodes.values()
     node.set(server="valkey-server" if name.startswith("valkey") else "redis-server")
-    tools = str(image(name, cache()).root)
-    client = start_alone(cluster, tools).client()
+    image_root = str(image(name, cache()).root)
+    client = start_single(cluster, image_root).client()
     # redis-py would parse the reply of COMMAND LIST like that of COMMAND.
     client.set_response_callback("COMMAND", lambda reply: reply)
     reads = write_each_type(client)
@@ -42,22 +42,24 @@ def test_each_type_of_data_is_saved_and_restored(make_cluster: Apart, name: str)
         return {each: client.execute_command(*each.split()) for each in reads}
 
     before = data()
-    keep(node, tools)
+    take_backup(node, image_root)
     client.flushall()
     client.function_flush()
-    assert restoring(node, tools=tools).wait(timeout=PATIENCE_S) == 0, node.log("restore")
+    assert start_restore(node, image_root=image_root).wait(timeout=TIMEOUT_S) == 0, node.log(
+        "restore"
+    )
     assert data() == before
     node.kill("redis")
-    node.start_redis(tools)
-    patiently(lambda: data() == before, "the AOF is loaded")
+    node.start_redis(image_root)
+    wait_until(lambda: data() == before, "the AOF is loaded")
 
     # Test corrupt files on each image, because the output of the RDB checker differs.
     backup = node.directory / "etc" / BACKUP
-    whole = backup.read_bytes()
+    intact = backup.read_bytes()
     for content, cause in (
-        (whole + b"?", f"1 bytes follow the end of the data, at byte {len(whole)}"),
-        (whole[:-4], "it is damaged: Unexpected EOF reading RDB file"),
+        (intact + b"?", f"1 bytes follow the end of the data, at byte {len(intact)}"),
+        (intact[:-4], "it is damaged: Unexpected EOF reading RDB file"),
     ):
         backup.write_bytes(content)
-        assert restoring(node, tools=tools).wait(timeout=PATIENCE_S) == 1
+        assert start_restore(node, image_root=image_root).wait(timeout=TIMEOUT_S) == 1
         assert cause in node.log("restore")

@@ -16,18 +16,18 @@ from errors import RefusedError
 from tests.functional.helpers.addresses import UNUSED_HOST
 from tests.functional.helpers.pod_agent import (
     NOTICE,
-    Apart,
-    asks_for,
+    ClusterFactory,
     hand_over,
-    waking,
+    notice_service,
+    write_guard,
 )
 from tests.functional.helpers.proxy import proxy_for
 from tests.functional.helpers.real_cluster import (
     DOWN_AFTER_MS,
-    PATIENCE_S,
+    TIMEOUT_S,
     Node,
     RealCluster,
-    patiently,
+    wait_until,
 )
 
 MAX_LOST_WRITES = 100
@@ -39,22 +39,22 @@ def run_switch_script(node: Node, old: str, new: str) -> int:
 
 
 def test_old_primary_is_demoted_by_sentinel_of_its_pod(real_cluster: RealCluster):
-    old, target = real_cluster.nodes[real_cluster.primary], real_cluster.replicas[0]
+    old, target = real_cluster.primary_node, real_cluster.replicas[0]
     real_cluster.leave_settings()
     real_cluster.redis(real_cluster.replicas[1]).set({"replica-priority": "0"})
     with proxy_for(old, real_cluster.hosts) as proxy:
         real_cluster.sentinel(target).force_failover()
         # The agent must send REPLICAOF; Sentinel would do so only seconds later.
-        patiently(
+        wait_until(
             lambda: any("REPLICAOF" in each for each in proxy.words(old.host)),
             "the node is demoted",
         )
-    patiently(lambda: not old.redis.view().is_primary, "the node is demoted")
-    patiently(
+    wait_until(lambda: not old.redis.view().is_primary, "the node is demoted")
+    wait_until(
         lambda: len(real_cluster.named) == 1 and real_cluster.primary != old.host,
         "a new primary is reported",
     )
-    patiently(
+    wait_until(
         lambda: all(node.notices for node in real_cluster.nodes.values()), "all units are notified"
     )
 
@@ -63,25 +63,25 @@ def test_old_primary_is_ineligible_until_synced_with_new_primary(
     real_cluster: RealCluster,
 ):
     """The old primary's offset includes writes that no other node received."""
-    old, target = real_cluster.nodes[real_cluster.primary], real_cluster.replicas[0]
+    old, target = real_cluster.primary_node, real_cluster.replicas[0]
     real_cluster.leave_settings()
     real_cluster.redis(real_cluster.replicas[1]).set({"replica-priority": "0"})
     real_cluster.sentinel(target).force_failover()
-    patiently(lambda: not old.redis.view().is_primary, "the node is demoted")
-    patiently(lambda: old.redis.view().priority == 0, "the node is ineligible")
+    wait_until(lambda: not old.redis.view().is_primary, "the node is demoted")
+    wait_until(lambda: old.redis.view().priority == 0, "the node is ineligible")
 
 
 def test_replica_that_already_follows_new_primary_stays_eligible(real_cluster: RealCluster):
-    old, (target, other) = real_cluster.nodes[real_cluster.primary], real_cluster.replicas
+    old, (target, other) = real_cluster.primary_node, real_cluster.replicas
     real_cluster.leave_settings()
     real_cluster.redis(other).set({"replica-priority": "0"})
     known = real_cluster.sentinel(target)
-    patiently(
+    wait_until(
         lambda: {r.host: r.priority for r in known.view().replicas}[other] == 0,
         "Sentinel sees the priority",
     )
     assert hand_over(old, target) == 0
-    patiently(lambda: real_cluster.named == {target}, "all Sentinels name the target")
+    wait_until(lambda: real_cluster.named == {target}, "all Sentinels name the target")
     assert old.redis.view().priority == c.ELIGIBLE
 
 
@@ -95,34 +95,36 @@ def test_sentinels_with_fresh_state_replace_dead_primary(real_cluster: RealClust
         node.write_sentinel_conf(old, initialised=True)
         if host != old:
             real_cluster.start(host)
-    patiently(lambda: old not in real_cluster.named_by_others(old), "a new primary is reported")
+    wait_until(
+        lambda: old not in real_cluster.primaries_seen_by_others(old), "a new primary is reported"
+    )
 
 
 def test_failover_unpauses_old_primary(real_cluster: RealCluster):
-    old, target = real_cluster.nodes[real_cluster.primary], real_cluster.replicas[0]
+    old, target = real_cluster.primary_node, real_cluster.replicas[0]
     real_cluster.leave_settings()
     real_cluster.redis(real_cluster.replicas[1]).set({"replica-priority": "0"})
     old.client().execute_command("CLIENT", "PAUSE", 600000, "WRITE")
     real_cluster.sentinel(target).force_failover()
-    patiently(lambda: not old.redis.view().is_primary, "the node is demoted")
+    wait_until(lambda: not old.redis.view().is_primary, "the node is demoted")
 
     def is_answered() -> bool:
         with pytest.raises(redis.ReadOnlyError):
             old.client().set("k", "v")
         return True
 
-    patiently(is_answered, "writes are no longer paused")
+    wait_until(is_answered, "writes are no longer paused")
 
 
 def test_switch_event_about_other_nodes_leaves_local_redis_unchanged(real_cluster: RealCluster):
-    node = real_cluster.nodes[real_cluster.primary]
+    node = real_cluster.primary_node
     assert run_switch_script(node, real_cluster.replicas[0], real_cluster.replicas[1]) == 0
     assert node.redis.view().is_primary
     assert NOTICE in node.notices
 
 
 def test_outdated_switch_event_demotes_no_node(real_cluster: RealCluster):
-    node = real_cluster.nodes[real_cluster.primary]
+    node = real_cluster.primary_node
     # The event is stale: the local Sentinel still reports this node as primary.
     assert run_switch_script(node, node.host, real_cluster.replicas[0]) == 0
     assert node.redis.view().is_primary
@@ -133,27 +135,29 @@ def test_stalled_primary_accepts_no_write_while_it_is_replaced(
     real_cluster: RealCluster,
 ):
     """Replicas are reconfigured after the promotion, and satisfy the write guard until then."""
-    old = real_cluster.nodes[real_cluster.primary]
+    old = real_cluster.primary_node
     # Otherwise the agent kills the frozen Redis a second after the election.
-    old.apply(answer=PATIENCE_S)
+    old.apply(answer=TIMEOUT_S)
     with real_cluster.writer() as writer:
         old.freeze("redis")
         # An election can fail, so wait for one that has a winner.
-        patiently(
-            lambda: any(node.handles("+elected-leader") for node in real_cluster.nodes.values()),
+        wait_until(
+            lambda: any(
+                node.is_handling("+elected-leader") for node in real_cluster.nodes.values()
+            ),
             "a Sentinel is elected",
         )
         # Give the leader's pod agent time to send its fence to the frozen primary.
         time.sleep(0.2)
         old.thaw()
-        patiently(lambda: real_cluster.named.isdisjoint({old.host}), "a new primary is reported")
+        wait_until(lambda: real_cluster.named.isdisjoint({old.host}), "a new primary is reported")
         writer.go_on()
     # A few writes can slip in as Redis resumes. Without the fence, hundreds are lost.
     assert len(writer.lost()) <= MAX_LOST_WRITES
-    patiently(lambda: asks_for(old) == 1, "the write guard is restored")
+    wait_until(lambda: write_guard(old) == 1, "the write guard is restored")
 
 
-def test_switch_script_succeeds_if_redis_is_down(make_cluster: Apart):
+def test_switch_script_succeeds_if_redis_is_down(make_cluster: ClusterFactory):
     # Exit code 1 would make Sentinel repeat the call 30 s later.
     (node,) = make_cluster(1).nodes.values()
     assert run_switch_script(node, node.host, UNUSED_HOST) == 0
@@ -173,32 +177,34 @@ def test_switch_script_succeeds_if_redis_is_down(make_cluster: Apart):
         ("+vote-for-leader", False),
     ],
 )
-def test_charm_is_notified_of_relevant_sentinel_events(make_cluster: Apart, event, is_told):
+def test_charm_is_notified_of_relevant_sentinel_events(
+    make_cluster: ClusterFactory, event, is_told
+):
     (node,) = make_cluster(1).nodes.values()
     assert node.run(c.AGENT, event, f"master redis-k8s {UNUSED_HOST} 6379") == 0
     assert node.notices == ([NOTICE] if is_told else [])
 
 
-def test_burst_of_events_notifies_charm_once(make_cluster: Apart):
+def test_burst_of_events_notifies_charm_once(make_cluster: ClusterFactory):
     (node,) = make_cluster(1).nodes.values()
-    with waking(node) as notifier:
+    with notice_service(node) as notifier:
         # Freeze the service, so that it receives all events at once.
         notifier.send_signal(signal.SIGSTOP)
         for event in ("+sdown", "+sdown", "-sdown", "-odown"):
             assert node.run(c.AGENT, event, f"slave {UNUSED_HOST}:6379") == 0
         notifier.send_signal(signal.SIGCONT)
-        patiently(lambda: node.notices == [NOTICE], "the charm is notified")
+        wait_until(lambda: node.notices == [NOTICE], "the charm is notified")
         # The next notice is delayed by 1 s, so any duplicate for the burst would precede it.
         begun_s = time.monotonic()
         assert node.run(c.AGENT, "+odown", f"slave {UNUSED_HOST}:6379") == 0
-        patiently(lambda: len(node.notices) > 1, "the charm is notified twice")
+        wait_until(lambda: len(node.notices) > 1, "the charm is notified twice")
         assert time.monotonic() - begun_s >= 1
         assert node.notices == [NOTICE, NOTICE]
 
 
 def test_failover_start_time_is_not_reused_for_next_failover(real_cluster: RealCluster):
     node = real_cluster.primary_node
-    record = node.inside(c.FAILOVER)
+    record = node.host_path(c.FAILOVER)
     for event in ("+try-failover", "+promoted-slave"):
         assert node.run(c.AGENT, event, "of a test") == 0
     record.unlink()
@@ -211,13 +217,13 @@ def test_failover_start_time_is_not_reused_for_next_failover(real_cluster: RealC
 
 @pytest.mark.real_timing
 def test_failover_duration_is_recorded_by_leading_sentinel(real_cluster: RealCluster):
-    old = real_cluster.nodes[real_cluster.primary]
-    records = [node.inside(c.FAILOVER) for node in real_cluster.nodes.values()]
+    old = real_cluster.primary_node
+    records = [node.host_path(c.FAILOVER) for node in real_cluster.nodes.values()]
     for record in records:
         record.unlink(missing_ok=True)
     began_s = time.time()
     old.kill("redis")
-    patiently(
+    wait_until(
         lambda: any(record.exists() and record.read_text() for record in records),
         "the duration is recorded",
     )
@@ -232,16 +238,16 @@ def test_failover_duration_is_recorded_by_leading_sentinel(real_cluster: RealClu
 def test_primary_without_replicas_stops_writes_when_it_loses_majority(
     real_cluster: RealCluster,
 ):
-    node = real_cluster.nodes[real_cluster.primary]
+    node = real_cluster.primary_node
     for host in real_cluster.replicas:
         real_cluster.kill(host, "redis")
-    patiently(lambda: asks_for(node) == 0, "the write guard is lowered")
+    wait_until(lambda: write_guard(node) == 0, "the write guard is lowered")
     assert node.run(c.AGENT, "+sdown", f"slave {UNUSED_HOST}:6379") == 0
     real_cluster.write(node.host, "is-writable")
     for host in real_cluster.replicas:
         real_cluster.kill(host, "sentinel")
-    patiently(lambda: not node.sentinel.view().has_majority, "Sentinel loses its majority")
-    patiently(lambda: refuses_writes(real_cluster, node), "writes are refused")
+    wait_until(lambda: not node.sentinel.view().has_majority, "Sentinel loses its majority")
+    wait_until(lambda: refuses_writes(real_cluster, node), "writes are refused")
 
 
 @pytest.mark.real_timing
@@ -250,23 +256,23 @@ def test_primary_stays_fenced_after_partition_until_sentinel_majority_returns(
 ):
     """The Sentinels may be promoting one replica while the other reconnects to the old primary."""
     node, others = (
-        real_cluster.nodes[real_cluster.primary],
+        real_cluster.primary_node,
         [real_cluster.nodes[host] for host in real_cluster.replicas],
     )
     for other in others:
         other.kill("sentinel")
         other.freeze("redis")
-    patiently(lambda: asks_for(node) == int(c.START_GUARD), "the primary is fenced")
+    wait_until(lambda: write_guard(node) == int(c.START_GUARD), "the primary is fenced")
     for other in others:
         other.thaw()
     with node.client() as client:
-        patiently(
+        wait_until(
             lambda: client.info("replication")["min_slaves_good_slaves"] == 2,
             "the replicas are in sync",
         )
     assert refuses_writes(real_cluster, node)
     real_cluster.start(others[0].host)
-    patiently(lambda: not refuses_writes(real_cluster, node), "writes are accepted again")
+    wait_until(lambda: not refuses_writes(real_cluster, node), "writes are accepted again")
 
 
 @pytest.mark.real_timing
@@ -275,7 +281,7 @@ def test_silent_replicas_are_disconnected_even_without_failover(
 ):
     """A link stuck in TCP retransmission would count as in sync without carrying writes."""
     node, others = (
-        real_cluster.nodes[real_cluster.primary],
+        real_cluster.primary_node,
         [real_cluster.nodes[host] for host in real_cluster.replicas],
     )
     with node.client() as client:
@@ -284,22 +290,22 @@ def test_silent_replicas_are_disconnected_even_without_failover(
         client.config_set("repl-timeout", 3600)
         for other in others:
             other.freeze("redis")
-        patiently(lambda: client.info("replication")["connected_slaves"] == 0, "links are closed")
+        wait_until(lambda: client.info("replication")["connected_slaves"] == 0, "links are closed")
         client.config_set("repl-timeout", usual)
         assert refuses_writes(real_cluster, node)
         full_syncs = client.info("stats")["sync_full"]
         for other in others:
             other.thaw()
-        patiently(lambda: not refuses_writes(real_cluster, node), "writes are accepted again")
+        wait_until(lambda: not refuses_writes(real_cluster, node), "writes are accepted again")
         assert client.info("stats")["sync_full"] == full_syncs
 
 
 @pytest.mark.real_timing
 def test_primary_stays_writable_if_only_other_sentinels_are_lost(real_cluster: RealCluster):
-    node = real_cluster.nodes[real_cluster.primary]
+    node = real_cluster.primary_node
     for host in real_cluster.replicas:
         real_cluster.kill(host, "sentinel")
-    patiently(lambda: not node.sentinel.view().has_majority, "Sentinel loses its majority")
+    wait_until(lambda: not node.sentinel.view().has_majority, "Sentinel loses its majority")
     assert node.run(c.AGENT, "+sdown", f"sentinel {UNUSED_HOST}:26379") == 0
     assert not refuses_writes(real_cluster, node)
 
@@ -307,19 +313,19 @@ def test_primary_stays_writable_if_only_other_sentinels_are_lost(real_cluster: R
 @pytest.mark.real_timing
 def test_primary_lowers_write_guard_if_all_replicas_crash(real_cluster: RealCluster):
     node, replicas = (
-        real_cluster.nodes[real_cluster.primary],
+        real_cluster.primary_node,
         [real_cluster.nodes[host] for host in real_cluster.replicas],
     )
     with real_cluster.writer() as writer:
         for replica in replicas:
             replica.kill("redis")
-        patiently(lambda: asks_for(node) == 0, "the write guard is lowered")
+        wait_until(lambda: write_guard(node) == 0, "the write guard is lowered")
         writer.go_on()
         replicas[0].start_redis()
-        patiently(
+        wait_until(
             lambda: replicas[0].redis.view().priority == c.ELIGIBLE, "the replica is eligible"
         )
-        assert asks_for(node) == 1
+        assert write_guard(node) == 1
     assert writer.lost() == set()
 
 
@@ -336,8 +342,8 @@ def test_charm_is_notified_of_failover_after_crash(real_cluster: RealCluster):
     old = real_cluster.primary
     witness = real_cluster.nodes[real_cluster.replicas[0]]
     real_cluster.kill(old, "redis")
-    patiently(lambda: old not in real_cluster.named, "a new primary is reported")
-    patiently(lambda: NOTICE in witness.notices, "the charm is notified")
+    wait_until(lambda: old not in real_cluster.named, "a new primary is reported")
+    wait_until(lambda: NOTICE in witness.notices, "the charm is notified")
 
 
 @pytest.mark.real_timing
@@ -358,11 +364,11 @@ def test_replicas_whose_info_is_half_second_late_can_be_promoted(real_cluster: R
     def is_chosen_with_late_info() -> bool:
         """Return False only if a stall of the machine made the request later than intended."""
         node.thaw()
-        patiently(lambda: 700 <= info_age_ms() < 1000, "the next INFO is due")
+        wait_until(lambda: 700 <= info_age_ms() < 1000, "the next INFO is due")
         node.freeze("redis")
         if not 700 <= info_age_ms() < 1000:
             return False
-        patiently(lambda: info_age_ms() >= 1500, "the INFO is late")
+        wait_until(lambda: info_age_ms() >= 1500, "the INFO is late")
         try:
             node.sentinel.force_failover()
         except RefusedError as error:
@@ -370,10 +376,10 @@ def test_replicas_whose_info_is_half_second_late_can_be_promoted(real_cluster: R
             return False
         return True
 
-    patiently(
+    wait_until(
         lambda: sentinel.sentinel_master(real_cluster.app)["is_sdown"], "the primary is sdown"
     )
-    patiently(is_chosen_with_late_info, "Sentinel accepts the failover")
+    wait_until(is_chosen_with_late_info, "Sentinel accepts the failover")
     node.thaw()
-    patiently(lambda: node.sentinel.view().primary_host == survivor, "the replica is promoted")
+    wait_until(lambda: node.sentinel.view().primary_host == survivor, "the replica is promoted")
     node.sentinel.set_quorum(2)

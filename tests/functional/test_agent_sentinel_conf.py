@@ -12,16 +12,16 @@ import pytest
 import redis
 
 import constants as c
-from tests.functional.helpers.pod_agent import start_alone
+from tests.functional.helpers.pod_agent import start_single
 from tests.functional.helpers.real_cluster import (
     ACCESS,
     APP,
     CREDENTIALS,
-    ONCE,
-    PATIENCE_S,
+    NO_RETRY,
+    TIMEOUT_S,
     Node,
     RealCluster,
-    patiently,
+    wait_until,
 )
 
 ID = "0123456789abcdef0123456789abcdef01234567"
@@ -55,16 +55,16 @@ DAMAGES: dict[str, Callable[[bytes], bytes]] = {
 def node(make_cluster: Callable[..., RealCluster]) -> Node:
     (node,) = make_cluster(1).nodes.values()
     node.write_sentinel_conf(PRIMARY)
-    conf = node.inside(c.SENTINEL_CONF)
+    conf = node.host_path(c.SENTINEL_CONF)
     conf.write_text(conf.read_text() + NOPASS_USER + SAVED_STATE)
     return node
 
 
 def start(node: Node) -> None:
     node.start_sentinel(c.AGENT, "run-sentinel")
-    patiently(lambda: node.sentinel.view() is not None, "Sentinel answers the charm")
+    wait_until(lambda: node.sentinel.view() is not None, "Sentinel answers the charm")
     with pytest.raises(redis.AuthenticationError):
-        redis.Redis(node.host, c.SENTINEL_PORT, retry=ONCE).ping()
+        redis.Redis(node.host, c.SENTINEL_PORT, retry=NO_RETRY).ping()
 
 
 def test_sentinel_keeps_its_state_and_has_users_of_charm(node: Node):
@@ -74,7 +74,7 @@ def test_sentinel_keeps_its_state_and_has_users_of_charm(node: Node):
     assert [each.host for each in view.replicas] == [REPLICA]
     assert view.others == {REPLICA}
     assert node.client(c.SENTINEL_PORT).execute_command("SENTINEL", "MYID") == ID
-    kept = node.inside(c.SENTINEL_CONF).read_text()
+    kept = node.host_path(c.SENTINEL_CONF).read_text()
     assert "nopass" not in kept
     assert f"sentinel auth-pass {APP} {CREDENTIALS['sentinel']}" in kept
 
@@ -94,7 +94,7 @@ def test_initial_down_after_depends_on_saved_sentinel_state(
     node.config = replace(node.config, down_after_ms=2000)
     node.write_files()
     node.write_sentinel_conf(PRIMARY, initialised=initialised)
-    conf = node.inside(c.SENTINEL_CONF)
+    conf = node.host_path(c.SENTINEL_CONF)
     conf.write_text(conf.read_text() + saved)
     start(node)
     assert node.sentinel.view().options["down-after-milliseconds"] == str(down_after_ms)
@@ -102,7 +102,7 @@ def test_initial_down_after_depends_on_saved_sentinel_state(
 
 @pytest.mark.parametrize("damage", DAMAGES)
 def test_sentinel_requires_password_even_if_its_file_is_damaged(node: Node, damage: str):
-    conf = node.inside(c.SENTINEL_CONF)
+    conf = node.host_path(c.SENTINEL_CONF)
     conf.write_bytes(DAMAGES[damage](conf.read_bytes()))
     if damage in ("gone", "a directory"):
         conf.unlink()
@@ -114,7 +114,7 @@ def test_sentinel_requires_password_even_if_its_file_is_damaged(node: Node, dama
 
 
 def test_only_line_rejected_by_sentinel_is_dropped(node: Node):
-    conf = node.inside(c.SENTINEL_CONF)
+    conf = node.host_path(c.SENTINEL_CONF)
     same_id = f"sentinel known-sentinel {APP} {PRIMARY} 26379 {OTHER_ID}\n"
     conf.write_text(conf.read_text() + same_id)
     assert node.run(c.AGENT, "run-sentinel") == 1
@@ -125,23 +125,23 @@ def test_only_line_rejected_by_sentinel_is_dropped(node: Node):
 
 
 def test_second_failed_start_in_row_is_reported_with_its_cause(node: Node):
-    conf = node.inside(c.SENTINEL_CONF)
+    conf = node.host_path(c.SENTINEL_CONF)
     refused = conf.read_text() + f"sentinel known-sentinel {APP} {PRIMARY} 26379 {OTHER_ID}\n"
     reports = []
     for _ in range(2):
         conf.write_text(refused)
         assert node.run(c.AGENT, "run-sentinel") == 1
-        reports.append(node.inside(c.SENTINEL_ENDED).read_text())
+        reports.append(node.host_path(c.SENTINEL_ENDED).read_text())
     assert reports[0] == ""
     assert reports[1].startswith("exit status 1: Duplicate runid")
 
 
 def test_stopping_sentinel_waits_for_its_redis_also_after_password_change(make_cluster):
-    node = start_alone(make_cluster(1))
+    node = start_single(make_cluster(1))
     node.kill("sentinel")
     node.set(password="that-of-its-start")
     process = node.spawn(c.AGENT, "run-sentinel", log="sentinel")
-    patiently(lambda: node.sentinel.view() is not None, "Sentinel answers the charm")
+    wait_until(lambda: node.sentinel.view() is not None, "Sentinel answers the charm")
     node.write_files()
     # Pause the Redis agent's checks, so that only Sentinel's agent sends PUBSUB NUMSUB.
     node.apply(tend=0)
@@ -151,12 +151,12 @@ def test_stopping_sentinel_waits_for_its_redis_also_after_password_change(make_c
 
     with node.client().pubsub() as stopping:
         stopping.subscribe(c.STAY_CHANNEL)
-        assert stopping.get_message(timeout=PATIENCE_S)
+        assert stopping.get_message(timeout=TIMEOUT_S)
         process.terminate()
         before = numsub_calls()
-        patiently(
+        wait_until(
             lambda: numsub_calls() >= before + 3 or process.poll() is not None,
             "the agent keeps polling Redis",
         )
         assert process.poll() is None
-    assert process.wait(timeout=PATIENCE_S) == 0
+    assert process.wait(timeout=TIMEOUT_S) == 0

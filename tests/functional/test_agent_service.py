@@ -28,10 +28,10 @@ from tests.functional.helpers.addresses import BLOCK
 from tests.functional.helpers.pod_agent import NOTICE
 from tests.functional.helpers.real_cluster import (
     ACCESS,
-    PATIENCE_S,
+    TIMEOUT_S,
     Node,
-    patiently,
-    until_it_listens,
+    wait_for_port,
+    wait_until,
 )
 from workload import agent_reports
 from workload.redis_node import connect
@@ -93,7 +93,7 @@ class Server:
         """Start a Sentinel that monitors the first pod, and the agent's keep-service loop."""
         self.node.write_sentinel_conf(HOSTS[0])
         self._spawn("redis-server", c.SENTINEL_CONF, "--sentinel", log="sentinel")
-        until_it_listens(ADDRESSES[HOSTS[0]], c.SENTINEL_PORT)
+        wait_for_port(ADDRESSES[HOSTS[0]], c.SENTINEL_PORT)
         env = f"KUBERNETES_SERVICE_HOST={ADDRESS} KUBERNETES_SERVICE_PORT={self.api.port}"
         self._spawn("env", *env.split(), c.AGENT, "keep-service", log="service")
 
@@ -110,7 +110,7 @@ class Server:
 
     def stop_agent(self) -> int:
         self._processes[-1].terminate()
-        return self._processes[-1].wait(timeout=PATIENCE_S)
+        return self._processes[-1].wait(timeout=TIMEOUT_S)
 
     def set_primary(self, number: int) -> None:
         with connect(ADDRESSES[HOSTS[0]], c.SENTINEL_PORT, ACCESS) as client:
@@ -119,15 +119,15 @@ class Server:
 
     @property
     def report(self) -> dict:
-        path = self.node.inside(c.SERVICE_REPORT)
+        path = self.node.host_path(c.SERVICE_REPORT)
         return json.loads(path.read_text()) if path.exists() else {}
 
     def wait_for_route(self, number: int) -> None:
         wanted = {"leadsTo": HOSTS[number], "error": "", "forbidden": False}
-        patiently(lambda: self.report == wanted, f"it leads to pod {number}")
+        wait_until(lambda: self.report == wanted, f"it leads to pod {number}")
 
     def wait_for_error(self) -> dict:
-        patiently(lambda: bool(self.report.get("error")), "an error is reported")
+        wait_until(lambda: bool(self.report.get("error")), "an error is reported")
         return self.report
 
     def expose(self, kind: str, **fields: Any) -> None:
@@ -149,7 +149,7 @@ class Server:
                 report and self.wanted and report.id == self.wanted.id and predicate(report)
             )
 
-        patiently(is_reported, "the report on external Services is as expected")
+        wait_until(is_reported, "the report on external Services is as expected")
         assert found[0]
         return found[0]
 
@@ -198,7 +198,7 @@ def test_old_primary_keeps_its_label_until_new_one_has_it(server: Server):
     # The webhook delays only the first label of a pod, here that of the new primary.
     server.model_operator = "slow"
     server.set_primary(1)
-    patiently(lambda: server.roles[0] == "replica", "the old primary is relabelled")
+    wait_until(lambda: server.roles[0] == "replica", "the old primary is relabelled")
     assert server.roles[1] == "primary"
 
 
@@ -206,7 +206,7 @@ def test_primary_pod_is_labelled_once_it_exists(server: Server):
     server.start()
     server.wait_for_route(0)
     server.set_primary(2)
-    patiently(lambda: server.roles[0] == "replica", "the old primary gets no more clients")
+    wait_until(lambda: server.roles[0] == "replica", "the old primary gets no more clients")
     server.pod(2, APP)
     server.wait_for_route(2)
     assert server.objects.get("pods", f"{APP}-2")["metadata"]["labels"]["role"] == "primary"
@@ -217,8 +217,8 @@ def test_removed_role_label_is_restored(server: Server):
     server.wait_for_route(0)
     changes = [each for each in server.api.requests if each.startswith("PATCH")]
     del server.objects.of_kind("pods")[f"{APP}-0"]["metadata"]["labels"]["role"]
-    patiently(lambda: server.roles[0] == "primary", "the label is back")
-    patiently(lambda: "services" in server.api.requests[-1], "the reconciliation ends")
+    wait_until(lambda: server.roles[0] == "primary", "the label is back")
+    wait_until(lambda: "services" in server.api.requests[-1], "the reconciliation ends")
     assert sum(each.startswith("PATCH") for each in server.api.requests) == len(changes) + 1
 
 
@@ -234,7 +234,7 @@ def test_slow_webhook_is_waited_for_and_then_skipped(server: Server):
 def test_role_services_are_created_with_trust(server: Server):
     server.trusted = True
     server.start()
-    patiently(lambda: len(server.objects.of_kind("services")) == 3, "two Services are created")
+    wait_until(lambda: len(server.objects.of_kind("services")) == 3, "two Services are created")
     made = server.objects.get("services", f"{APP}-replicas")
     assert made["metadata"]["ownerReferences"] == [OWNER]
     assert made["spec"]["ports"][0]["port"] == 6379
@@ -253,10 +253,10 @@ def test_only_replicas_service_requires_ready_pods(server: Server):
     server.trusted = True
     # In the second round the Services exist without the flag, as in an earlier revision.
     for _ in range(2):
-        server.node.inside(c.SERVICE_REPORT).unlink(missing_ok=True)
+        server.node.host_path(c.SERVICE_REPORT).unlink(missing_ok=True)
         server.start()
         server.wait_for_route(0)
-        patiently(lambda: flags() == wanted, "all Services are updated")
+        wait_until(lambda: flags() == wanted, "all Services are updated")
         server.stop()
         assert flags() == wanted
         for each in server.objects.of_kind("services").values():
@@ -271,11 +271,11 @@ def test_forbidden_request_is_logged_once_and_retried(server: Server):
     found = server.wait_for_error()
     assert found["forbidden"] and "403" in found["error"] and found["leadsTo"] == HOSTS[0]
     before = len(server.api.requests)
-    patiently(lambda: len(server.api.requests) > before + 1, "the request is retried")
+    wait_until(lambda: len(server.api.requests) > before + 1, "the request is retried")
     assert server.node.log("service").count("cannot be routed") == 1
     server.trusted = False
     server.wait_for_route(1)
-    patiently(lambda: server.node.notices == [NOTICE, NOTICE], "the charm is notified twice")
+    wait_until(lambda: server.node.notices == [NOTICE, NOTICE], "the charm is notified twice")
 
 
 def test_rejected_token_is_not_logged(server: Server):
@@ -321,7 +321,7 @@ def test_load_balancers_are_created_reported_updated_and_deleted(server: Server)
     server.set_ingress(REPLICAS, hostname="lb.example.com")
     found = server.wait_for_external(lambda report: not report.pending)
     assert (found.primary, found.replicas) == (("[2001:db8::1]:6379",), ("lb.example.com:6379",))
-    patiently(lambda: NOTICE in server.node.notices, "the charm is notified")
+    wait_until(lambda: NOTICE in server.node.notices, "the charm is notified")
 
     live = server.objects.of_kind("services")[PRIMARY]
     live["metadata"]["annotations"]["cloud.example.com/id"] = "7"
@@ -380,7 +380,7 @@ def create_orphan_service(server: Server, name: str, **metadata: Any) -> None:
 def test_service_of_earlier_application_is_reported_and_closed_on_request(server: Server):
     create_orphan_service(server, PRIMARY, annotations=MARK)
     server.start()
-    patiently(lambda: NOTICE in server.node.notices, "the charm is notified")
+    wait_until(lambda: NOTICE in server.node.notices, "the charm is notified")
     assert agent_reports.service(json.dumps(server.report)).has_external
     assert server.objects.get("services", PRIMARY)["spec"]["type"] == "LoadBalancer"
     server.expose("")
@@ -413,16 +413,16 @@ def test_orphans_are_adopted_only_by_new_statefulset(server: Server):
     # The old StatefulSet is being deleted, and still owns the pods.
     make_statefulset()["metadata"] |= {"uid": OWNER["uid"], "deletionTimestamp": "2026-01-01"}
     server.start()
-    patiently(lambda: requests("/poddisruptionbudgets") >= 2, "the agent has listed orphans")
+    wait_until(lambda: requests("/poddisruptionbudgets") >= 2, "the agent has listed orphans")
     before = requests("/statefulsets")
-    patiently(lambda: requests("/statefulsets") >= before + 2, "the reconciliation ends")
+    wait_until(lambda: requests("/statefulsets") >= before + 2, "the reconciliation ends")
     assert not any(owners().values())
 
     server.stop()
     uid = make_statefulset()["metadata"]["uid"]
     server.start()
     wanted = {APP: [], REPLICAS: [], "mine": []} | {name: [uid] for name in own}
-    patiently(lambda: owners() == wanted, "only the charm's objects are adopted")
+    wait_until(lambda: owners() == wanted, "only the charm's objects are adopted")
 
 
 def test_node_ports_are_reported_and_closed_even_after_trust_is_gone(server: Server):
@@ -483,13 +483,13 @@ def test_failover_does_not_wait_for_external_service(
     def admit(_: Webhook, new: dict, *__: object, **___: object) -> None:
         if new["metadata"]["name"] == PRIMARY:
             is_blocked.set()
-            may_continue.wait(PATIENCE_S)
+            may_continue.wait(TIMEOUT_S)
 
     monkeypatch.setattr(Webhook, "admit", admit)
     server.trusted = True
     server.expose("LoadBalancer")
     server.start()
-    assert is_blocked.wait(PATIENCE_S)
+    assert is_blocked.wait(TIMEOUT_S)
     server.set_primary(1)
     server.wait_for_route(1)
     assert PRIMARY not in server.objects.of_kind("services")

@@ -17,9 +17,14 @@ import redis
 import constants as c
 from decisions.redis_config import pause_ms
 from lab.timeouts import scaled
-from tests.functional.helpers.pod_agent import Apart, asks_for, claim, hand_over
+from tests.functional.helpers.pod_agent import (
+    ClusterFactory,
+    hand_over,
+    handover_lock,
+    write_guard,
+)
 from tests.functional.helpers.proxy import Command, proxy_for
-from tests.functional.helpers.real_cluster import PATIENCE_S, RealCluster, patiently
+from tests.functional.helpers.real_cluster import TIMEOUT_S, RealCluster, wait_until
 
 FROZEN_S = 62
 """Longer than the lifetime of the handover lock."""
@@ -39,25 +44,25 @@ def test_abort_after_long_pause_leaves_unfencing_to_local_agent(
         return "-NOGOODSLAVE No suitable replica to promote"
 
     with proxy_for(node, real_cluster.hosts, refuse_late) as proxy:
-        node.set(answer=PATIENCE_S)
+        node.set(answer=TIMEOUT_S)
         assert hand_over(node, target) == 1
         sent = [each.words for each in proxy.commands if each.host == node.host]
     guards = [
         each for each in sent[: sent.index("CLIENT UNPAUSE")] if "SET min-replicas-to" in each
     ]
     assert guards[-1] == f"CONFIG SET min-replicas-to-write {c.START_GUARD}"
-    patiently(lambda: asks_for(node) == 1, "the write guard is restored")
+    wait_until(lambda: write_guard(node) == 1, "the write guard is restored")
     real_cluster.write(node.host, "taken again")
 
 
 def test_abort_after_long_pause_unfences_primary_if_its_only_peer_is_lost(
-    make_cluster: Apart,
+    make_cluster: ClusterFactory,
 ):
     """The local agent could not lower the write guard without a Sentinel majority."""
     cluster = make_cluster(2)
     cluster.form()
     node, target = cluster.nodes.values()
-    patiently(lambda: asks_for(node) == 0, "two units have no write guard")
+    wait_until(lambda: write_guard(node) == 0, "two units have no write guard")
 
     def kill_target(command: Command) -> None:
         if command.words.startswith("CLIENT PAUSE"):
@@ -67,19 +72,19 @@ def test_abort_after_long_pause_unfences_primary_if_its_only_peer_is_lost(
         node.set(offsets=pause_ms(node.state) / 1000)
         assert hand_over(node) == 1
     assert "did not catch up" in node.log("hand-over")
-    cluster.write_at_once(node.host, "taken again")
+    cluster.write_unpaused(node.host, "taken again")
 
 
 @pytest.mark.real_timing
 def test_abort_acknowledges_no_write_if_sentinels_of_two_units_have_failed_over(
-    make_cluster: Apart,
+    make_cluster: ClusterFactory,
 ):
     """The primary stalls during the pause, and resumes before its agent kills it."""
     cluster = make_cluster(2)
     cluster.form()
     node, target = cluster.nodes.values()
-    patiently(lambda: asks_for(node) == 0, "two units have no write guard")
-    waiting = node.client(timeout_s=PATIENCE_S).connection_pool.get_connection()
+    wait_until(lambda: write_guard(node) == 0, "two units have no write guard")
+    waiting = node.client(timeout_s=TIMEOUT_S).connection_pool.get_connection()
     has_stalled = threading.Event()
 
     def stall_primary(command: Command) -> None:
@@ -87,15 +92,15 @@ def test_abort_acknowledges_no_write_if_sentinels_of_two_units_have_failed_over(
             has_stalled.set()
             waiting.send_command("SET", "sent in the pause", 1)
             node.freeze("redis")
-            patiently(lambda: cluster.named == {target.host}, "the Sentinels fail over")
+            wait_until(lambda: cluster.named == {target.host}, "the Sentinels fail over")
             node.thaw()
 
     with proxy_for(node, cluster.hosts, stall_primary):
-        node.apply(answer=PATIENCE_S)
+        node.apply(answer=TIMEOUT_S)
         assert hand_over(node) == 1
     with pytest.raises(redis.RedisError, match="NOREPLICAS|closed"):
         waiting.read_response()
-    patiently(lambda: node.redis.view().link_up, "the node is demoted")
+    wait_until(lambda: node.redis.view().link_up, "the node is demoted")
     cluster.write(target.host, "taken again")
 
 
@@ -109,18 +114,18 @@ def test_old_primary_stays_ineligible_if_it_is_demoted_during_check_by_its_agent
     def delay_check(command: Command) -> None:
         if command.words.startswith("SENTINEL SENTINELS"):
             is_checking.set()
-            is_demoted.wait(PATIENCE_S)
+            is_demoted.wait(TIMEOUT_S)
 
     # Keep the old primary from syncing with the new one.
     node.client().config_set("masterauth", "wrong")
     target.set(sync=0)
     with proxy_for(node, real_cluster.hosts, delay_check) as proxy:
-        node.set(answer=PATIENCE_S)
-        assert is_checking.wait(PATIENCE_S)
+        node.set(answer=TIMEOUT_S)
+        assert is_checking.wait(TIMEOUT_S)
         process = target.spawn(c.AGENT, "hand-over", node.host, target.host, log="hand-over")
-        code = process.wait(timeout=PATIENCE_S)
+        code = process.wait(timeout=TIMEOUT_S)
         is_demoted.set()
-        node.until_checked()
+        node.wait_for_check()
     assert code == 0
     assert f"CONFIG SET replica-priority {c.ELIGIBLE}" not in proxy.words(node.host)
 
@@ -132,13 +137,13 @@ def test_no_replica_becomes_eligible_once_next_handover_has_begun(real_cluster: 
 
         def begin_next_handover(command: Command) -> None:
             if command.words == "MULTI" and command.host == node.host:
-                next_handover.enter_context(claim(target))
+                next_handover.enter_context(handover_lock(target))
 
         with proxy_for(node, real_cluster.hosts, begin_next_handover):
             node.set(sync=1)
             assert hand_over(node, target.host) == 0
         assert node.redis.view().priority == c.NOT_ELIGIBLE
-    patiently(lambda: node.redis.view().priority == c.ELIGIBLE, "the replica is eligible")
+    wait_until(lambda: node.redis.view().priority == c.ELIGIBLE, "the replica is eligible")
 
 
 def test_old_primary_is_ineligible_and_other_replica_eligible_before_demotion(
@@ -154,14 +159,14 @@ def test_old_primary_is_ineligible_and_other_replica_eligible_before_demotion(
     def delay_demotion(command: Command) -> None:
         if command.words == "MULTI" and command.host == node.host:
             with contextlib.suppress(AssertionError):
-                patiently(
-                    lambda: priority(other) == "1", "the replica is eligible", within_s=scaled(5)
+                wait_until(
+                    lambda: priority(other) == "1", "the replica is eligible", timeout_s=scaled(5)
                 )
             priorities.extend([priority(node.host), priority(other)])
 
     real_cluster.leave_settings()
     with proxy_for(node, real_cluster.hosts, delay_demotion):
-        node.set(answer=PATIENCE_S)
+        node.set(answer=TIMEOUT_S)
         assert hand_over(node, target) == 0
     assert priorities == ["0", "1"]
     assert priority(node.host) == "1"
@@ -175,19 +180,19 @@ def test_replica_agent_ends_abandoned_pause_on_primary(
     node.apply(tend=0)
     with node.client() as client:
         client.config_set(c.MAX_LAG_SETTING, 0, "min-replicas-to-write", c.START_GUARD)
-        client.client_pause(int(2000 * PATIENCE_S), all=False)
+        client.client_pause(int(2000 * TIMEOUT_S), all=False)
         with pytest.raises(redis.ResponseError, match="NOREPLICAS"):
-            node.client(timeout_s=PATIENCE_S).set("waits for the end of the pause", 1)
+            node.client(timeout_s=TIMEOUT_S).set("waits for the end of the pause", 1)
         client.config_set("min-replicas-to-write", 1)
 
 
 @pytest.mark.long
 def test_pod_that_freezes_after_promotion_acknowledges_no_write(real_cluster: RealCluster):
     node, target = real_cluster.primary_node, real_cluster.replicas[0]
-    with node.client(timeout_s=PATIENCE_S) as client:
+    with node.client(timeout_s=TIMEOUT_S) as client:
         waiting = client.connection_pool.get_connection()
         process = node.spawn(c.AGENT, "hand-over", node.host, target, log="hand-over")
-        patiently(
+        wait_until(
             lambda: "a replica is promoted" in node.log("hand-over"), "a replica is promoted"
         )
         groups = [process.pid, *node.agent_groups]
@@ -204,5 +209,5 @@ def test_pod_that_freezes_after_promotion_acknowledges_no_write(real_cluster: Re
                 os.killpg(group, signal.SIGCONT)
         with pytest.raises(redis.RedisError):
             waiting.read_response()
-    process.wait(timeout=PATIENCE_S)
+    process.wait(timeout=TIMEOUT_S)
     assert real_cluster.primary == target

@@ -12,84 +12,84 @@ import redis
 
 import constants as c
 from tests.functional.helpers.pod_agent import (
-    Apart,
-    answers,
-    asks_for,
-    forget_log,
-    says,
-    serves,
-    started_as,
-    until_heard,
+    ClusterFactory,
+    clear_log,
+    is_reachable,
+    is_writable_primary,
+    last_start_message,
+    wait_for_log,
+    wait_for_sentinel_pings,
+    write_guard,
 )
 from tests.functional.helpers.proxy import Command, proxy_for
 from tests.functional.helpers.real_cluster import (
     CREDENTIALS,
-    PATIENCE_S,
+    TIMEOUT_S,
     Node,
     RealCluster,
-    patiently,
+    wait_until,
 )
 
 
-def test_first_primary_starts_empty_and_consumes_permit(make_cluster: Apart):
+def test_first_primary_starts_empty_and_consumes_permit(make_cluster: ClusterFactory):
     cluster = make_cluster(3)
     cluster.form()
     first = cluster.nodes[cluster.hosts[0]]
     assert cluster.primary == first.host
     assert "primary, the first in this application" in first.log("redis")
-    assert not first.inside(c.EMPTY_PRIMARY_PERMIT).exists()
+    assert not first.host_path(c.EMPTY_PRIMARY_PERMIT).exists()
 
 
-def test_without_permit_no_empty_node_becomes_primary(make_cluster: Apart):
+def test_without_permit_no_empty_node_becomes_primary(make_cluster: ClusterFactory):
     cluster = make_cluster(1)
     (node,) = cluster.nodes.values()
     cluster.start_sentinels()
     node.start_redis()
-    says(node, "waiting: this node is empty and must not be primary")
+    wait_for_log(node, "waiting: this node is empty and must not be primary")
     # The agent must still be waiting after several more polls.
     with proxy_for(node, cluster.hosts, sentinels_only=True) as proxy:
-        patiently(lambda: len(proxy.commands) > 12, "the agent keeps polling")
-    assert not answers(node)
-    node.inside(c.EMPTY_PRIMARY_PERMIT).touch()
-    patiently(lambda: node.redis.view().is_primary, "the node starts as primary")
+        wait_until(lambda: len(proxy.commands) > 12, "the agent keeps polling")
+    assert not is_reachable(node)
+    node.host_path(c.EMPTY_PRIMARY_PERMIT).touch()
+    wait_until(lambda: node.redis.view().is_primary, "the node starts as primary")
 
 
-def test_start_waits_for_majority_of_sentinels(make_cluster: Apart):
+def test_start_waits_for_majority_of_sentinels(make_cluster: ClusterFactory):
     cluster = make_cluster(3)
     first, second, _ = cluster.nodes.values()
     first.write_sentinel_conf(first.host)
     first.start_sentinel()
-    first.inside(c.EMPTY_PRIMARY_PERMIT).touch()
+    first.host_path(c.EMPTY_PRIMARY_PERMIT).touch()
     second.start_redis()
-    says(second, "waiting: no majority of the Sentinels names a primary")
-    assert not answers(second)
+    wait_for_log(second, "waiting: no majority of the Sentinels names a primary")
+    assert not is_reachable(second)
     cluster.start_sentinels()
-    says(second, f"replica primary={first.host}")
+    wait_for_log(second, f"replica primary={first.host}")
 
 
-def test_waiting_start_rereads_list_of_peers(make_cluster: Apart):
+def test_waiting_start_rereads_list_of_peers(make_cluster: ClusterFactory):
     cluster = make_cluster(3)
     first = next(iter(cluster.nodes.values()))
     first.write_sentinel_conf(first.host, planned=(first.host,))
     first.start_sentinel()
     first.start_redis()
-    says(first, "waiting: no majority")
-    first.inside(c.EMPTY_PRIMARY_PERMIT).touch()
+    wait_for_log(first, "waiting: no majority")
+    first.host_path(c.EMPTY_PRIMARY_PERMIT).touch()
     # The permit works without a majority, because the first unit must not wait for its peers.
-    patiently(lambda: first.redis.view().is_primary, "the node starts as primary")
+    wait_until(lambda: first.redis.view().is_primary, "the node starts as primary")
     first.kill("redis")
-    forget_log(first)
+    clear_log(first)
     first.start_redis()
-    says(first, "waiting: no majority")
-    assert not answers(first)
+    wait_for_log(first, "waiting: no majority")
+    assert not is_reachable(first)
     first.write_files(planned=(first.host,))
-    patiently(lambda: first.redis.view().is_primary, "the node starts as primary")
+    wait_until(lambda: first.redis.view().is_primary, "the node starts as primary")
 
 
 def test_partial_reply_of_starting_sentinel_names_no_primary(real_cluster: RealCluster):
     node = real_cluster.nodes[real_cluster.replicas[0]]
     node.kill("redis")
-    forget_log(node)
+    clear_log(node)
     is_up = False
 
     def rule(command: Command) -> str | None:
@@ -98,11 +98,11 @@ def test_partial_reply_of_starting_sentinel_names_no_primary(real_cluster: RealC
 
     with proxy_for(node, real_cluster.hosts, rule, sentinels_only=True):
         node.start_redis()
-        says(node, "guarded start: ")
-        assert started_as(node).startswith("waiting: no majority of the Sentinels")
-        assert not answers(node)
+        wait_for_log(node, "guarded start: ")
+        assert last_start_message(node).startswith("waiting: no majority of the Sentinels")
+        assert not is_reachable(node)
         is_up = True
-        says(node, f"replica primary={real_cluster.primary}")
+        wait_for_log(node, f"replica primary={real_cluster.primary}")
 
 
 @pytest.mark.parametrize(
@@ -110,44 +110,44 @@ def test_partial_reply_of_starting_sentinel_names_no_primary(real_cluster: RealC
     [(0, "primary, named by a majority, with its data"), (1, "replica primary=")],
 )
 def test_remaining_unit_trusts_newer_sentinel_of_departing_unit(
-    make_cluster: Apart, named: int, becomes: str
+    make_cluster: ClusterFactory, named: int, becomes: str
 ):
     """The remaining unit's Sentinel is out of date, but is a majority of the planned units."""
     remaining, departing = make_cluster(2).nodes.values()
     remaining.write_sentinel_conf(remaining.host, planned=(remaining.host,))
     remaining.start_sentinel()
     remaining.write_files(planned=(remaining.host,), leaving=frozenset({departing.host}))
-    remaining.inside(c.EMPTY_PRIMARY_PERMIT).touch()
+    remaining.host_path(c.EMPTY_PRIMARY_PERMIT).touch()
     remaining.start_redis()
-    patiently(lambda: remaining.redis.view().is_primary, "the node starts as primary")
+    wait_until(lambda: remaining.redis.view().is_primary, "the node starts as primary")
     remaining.kill("redis")
-    forget_log(remaining)
+    clear_log(remaining)
     remaining.kill("sentinel")
     remaining.write_sentinel_conf((remaining, departing)[named].host, planned=(remaining.host,))
     remaining.start_sentinel()
     departing.write_sentinel_conf(departing.host, planned=(departing.host,))
-    conf = departing.inside(c.SENTINEL_CONF)
+    conf = departing.host_path(c.SENTINEL_CONF)
     conf.write_text(f"{conf.read_text()}\nsentinel config-epoch {departing.state.app} 1\n")
     departing.start_sentinel()
-    patiently(lambda: departing.sentinel.view().config_epoch == 1, "Sentinel has the newer epoch")
+    wait_until(lambda: departing.sentinel.view().config_epoch == 1, "Sentinel has the newer epoch")
     remaining.start_redis()
-    says(remaining, "waiting: a Sentinel knows of a later failover")
-    assert not answers(remaining)
+    wait_for_log(remaining, "waiting: a Sentinel knows of a later failover")
+    assert not is_reachable(remaining)
     departing.kill("sentinel")
-    says(remaining, becomes)
+    wait_for_log(remaining, becomes)
 
 
 def test_restarted_primary_with_data_keeps_its_role(real_cluster: RealCluster):
     node = real_cluster.primary_node
     real_cluster.write(node.host, "kept")
     node.kill("redis")
-    temp_files = [node.inside(f"{c.STORAGE_DIR}/{d}temp-1.rdb") for d in ("", "appendonlydir/")]
+    temp_files = [node.host_path(f"{c.STORAGE_DIR}/{d}temp-1.rdb") for d in ("", "appendonlydir/")]
     for file in temp_files:
         file.write_text("what it was about to write")
     node.start_redis()
-    patiently(lambda: node.redis.view().is_primary, "the node is primary again")
+    wait_until(lambda: node.redis.view().is_primary, "the node is primary again")
     assert not any(file.exists() for file in temp_files)
-    assert "named by a majority, with its data" in started_as(node)
+    assert "named by a majority, with its data" in last_start_message(node)
     assert "kept" in real_cluster.keys(node.host)
     assert real_cluster.primary == node.host
     # A restarted primary may be promoted again later.
@@ -155,55 +155,55 @@ def test_restarted_primary_with_data_keeps_its_role(real_cluster: RealCluster):
 
 
 @pytest.mark.parametrize("size", [1, 3])
-def test_rdb_file_without_aof_counts_as_data(make_cluster: Apart, size: int):
+def test_rdb_file_without_aof_counts_as_data(make_cluster: ClusterFactory, size: int):
     """Redis ignores dump.rdb when appendonly is enabled."""
     cluster = make_cluster(size)
     cluster.start_sentinels()
     node = cluster.nodes[cluster.hosts[0]]
-    node.inside(c.EMPTY_PRIMARY_PERMIT).touch()
+    node.host_path(c.EMPTY_PRIMARY_PERMIT).touch()
     for each in cluster.nodes.values():
         each.start_redis()
-    patiently(
+    wait_until(
         lambda: node.redis.view().connected_replicas == size - 1, "the replicas are connected"
     )
-    patiently(lambda: serves(node), "the primary accepts writes")
+    wait_until(lambda: is_writable_primary(node), "the primary accepts writes")
     cluster.write(node.host, "restored")
     node.client().save()
-    snapshot = node.inside(f"{c.STORAGE_DIR}/dump.rdb").read_bytes()
+    snapshot = node.host_path(f"{c.STORAGE_DIR}/dump.rdb").read_bytes()
     for each in cluster.nodes.values():
         each.kill("redis")
         each.wipe()
     for each in list(cluster.nodes.values())[:2]:
-        each.inside(f"{c.STORAGE_DIR}/dump.rdb").write_bytes(snapshot)
+        each.host_path(f"{c.STORAGE_DIR}/dump.rdb").write_bytes(snapshot)
     for host in cluster.nodes:
         cluster.start(host)
-    patiently(lambda: cluster.keys(node.host) == {"restored"}, "the snapshot is loaded")
+    wait_until(lambda: cluster.keys(node.host) == {"restored"}, "the snapshot is loaded")
 
     def is_written() -> bool:
         cluster.write(node.host, "later")
         return True
 
-    patiently(is_written, "the primary accepts writes")
+    wait_until(is_written, "the primary accepts writes")
     wanted = {"appendonly": "yes", "replica-priority": str(c.ELIGIBLE)}
     for each in cluster.nodes.values():
-        patiently(
+        wait_until(
             lambda each=each: each.redis.view(wanted).settings == wanted,
             "the node is persistent and eligible",
         )
     for each in cluster.nodes.values():
         each.kill("redis")
     # The AOF must now hold both the snapshot's data and the later write.
-    node.inside(f"{c.STORAGE_DIR}/dump.rdb").unlink(missing_ok=True)
+    node.host_path(f"{c.STORAGE_DIR}/dump.rdb").unlink(missing_ok=True)
     for host in cluster.nodes:
         cluster.start(host)
-    patiently(lambda: cluster.keys(node.host) == {"restored", "later"}, "the data is loaded")
+    wait_until(lambda: cluster.keys(node.host) == {"restored", "later"}, "the data is loaded")
 
 
 def test_restarted_primary_accepts_no_write_before_most_sentinels_reach_it(
     real_cluster: RealCluster,
 ):
     """Sentinels that have not reached the primary yet may still start a failover."""
-    node = real_cluster.nodes[real_cluster.primary]
+    node = real_cluster.primary_node
     sentinels = [real_cluster.sentinel(host) for host in real_cluster.hosts]
     before = [sentinel.view().options for sentinel in sentinels]
     slow_pings = {"ping-period": "60000", "down-after-milliseconds": "60000"}
@@ -212,14 +212,14 @@ def test_restarted_primary_accepts_no_write_before_most_sentinels_reach_it(
             sentinel.set_option(name, value)
     node.kill("redis")
     node.start_redis()
-    patiently(lambda: node.redis.view().is_primary, "the node is primary again")
-    patiently(lambda: node.redis.view().connected_replicas == 2, "the replicas are connected")
+    wait_until(lambda: node.redis.view().is_primary, "the node is primary again")
+    wait_until(lambda: node.redis.view().connected_replicas == 2, "the replicas are connected")
     with pytest.raises(redis.ResponseError, match="NOREPLICAS"):
         real_cluster.write(node.host, "early")
     for sentinel, options in zip(sentinels, before, strict=True):
         for name in slow_pings:
             sentinel.set_option(name, options[name])
-    patiently(
+    wait_until(
         lambda: (
             node.redis.view(["min-replicas-to-write"]).settings["min-replicas-to-write"] == "1"
         ),
@@ -233,13 +233,13 @@ def test_restarted_primary_accepts_no_write_while_sentinel_reports_it_down(
     real_cluster: RealCluster,
 ):
     """That Sentinel caches its peers' down reports for a while, and could win an election."""
-    node = real_cluster.nodes[real_cluster.primary]
+    node = real_cluster.primary_node
     locked_out = real_cluster.sentinel(real_cluster.replicas[0])
     # With no eligible replica, the primary restarts without a failover.
     real_cluster.leave_settings()
     for host in real_cluster.replicas:
         real_cluster.redis(host).set({"replica-priority": "0"})
-    patiently(
+    wait_until(
         lambda: all(
             r.priority == 0
             for h in real_cluster.hosts
@@ -248,40 +248,40 @@ def test_restarted_primary_accepts_no_write_while_sentinel_reports_it_down(
         "the Sentinels see the priorities",
     )
     locked_out.set_option("auth-pass", "wrong")
-    patiently(lambda: locked_out.view().primary_down_ms > 0, "the primary is sdown")
+    wait_until(lambda: locked_out.view().primary_down_ms > 0, "the primary is sdown")
     node.kill("redis")
     node.start_redis()
-    patiently(lambda: node.redis.view().is_primary, "the node is primary again")
-    patiently(lambda: node.redis.view().connected_replicas == 2, "the replicas are connected")
+    wait_until(lambda: node.redis.view().is_primary, "the node is primary again")
+    wait_until(lambda: node.redis.view().connected_replicas == 2, "the replicas are connected")
     others = [host for host in real_cluster.hosts if host != locked_out.host]
-    until_heard(real_cluster, others)
-    node.until_checked()
+    wait_for_sentinel_pings(real_cluster, others)
+    node.wait_for_check()
     with pytest.raises(redis.ResponseError, match="NOREPLICAS"):
         real_cluster.write(node.host, "early")
 
     locked_out.set_option("auth-pass", node.state.credentials["sentinel"])
     fence = ["min-replicas-to-write"]
-    patiently(lambda: node.redis.view(fence).settings[fence[0]] == "1", "the fence is lifted")
+    wait_until(lambda: node.redis.view(fence).settings[fence[0]] == "1", "the fence is lifted")
     real_cluster.write(node.host, "late")
 
 
 def test_wiped_primary_triggers_failover_and_becomes_replica(real_cluster: RealCluster):
     node = real_cluster.primary_node
     real_cluster.write(node.host, "precious")
-    patiently(
+    wait_until(
         lambda: all("precious" in real_cluster.keys(h) for h in real_cluster.replicas),
         "the data is replicated",
     )
     node.kill("redis")
     node.wipe()
-    forget_log(node)
+    clear_log(node)
     node.start_redis()
-    patiently(lambda: not node.redis.view().is_primary, "Redis is running")
-    says(node, "was asked to fail over")
+    wait_until(lambda: not node.redis.view().is_primary, "Redis is running")
+    wait_for_log(node, "was asked to fail over")
     assert "guarded start: primary" not in node.log("redis")
-    patiently(lambda: node.redis.view().link_up, "the replica is in sync")
+    wait_until(lambda: node.redis.view().link_up, "the replica is in sync")
     assert "precious" in real_cluster.keys(node.host)
-    patiently(lambda: node.host not in real_cluster.named, "a new primary is reported")
+    wait_until(lambda: node.host not in real_cluster.named, "a new primary is reported")
     assert "precious" in real_cluster.keys(real_cluster.primary)
 
 
@@ -298,21 +298,21 @@ def test_killed_primary_fails_over_with_large_dataset_or_continuous_backup(
 ):
     node = real_cluster.primary_node
     real_cluster.write(node.host, "much")
-    patiently(
+    wait_until(
         lambda: all("much" in real_cluster.keys(h) for h in real_cluster.replicas),
         "the data is replicated",
     )
     node.kill("redis")
-    forget_log(node)
+    clear_log(node)
     node.set(**setting)
     try:
         node.start_redis()
-        says(node, reason)
-        patiently(lambda: not node.redis.view().is_primary, "Redis is running")
+        wait_for_log(node, reason)
+        wait_until(lambda: not node.redis.view().is_primary, "Redis is running")
     finally:
         node.write_files()
     assert "guarded start: primary" not in node.log("redis")
-    patiently(lambda: node.host not in real_cluster.named, "a new primary is reported")
+    wait_until(lambda: node.host not in real_cluster.named, "a new primary is reported")
     assert "much" in real_cluster.keys(real_cluster.primary)
 
 
@@ -321,17 +321,17 @@ def test_primary_that_crashes_at_start_is_replaced_before_down_after_expires(
 ):
     node = real_cluster.primary_node
     real_cluster.write(node.host, "precious")
-    patiently(
+    wait_until(
         lambda: all("precious" in real_cluster.keys(h) for h in real_cluster.replicas),
         "the data is replicated",
     )
     node.kill("redis")
-    forget_log(node)
+    clear_log(node)
     node.set(server="/bin/false")
     try:
         node.start_redis()
-        says(node, "whose Redis exited before it was ready")
-        patiently(lambda: node.host not in real_cluster.named, "a new primary is reported")
+        wait_for_log(node, "whose Redis exited before it was ready")
+        wait_until(lambda: node.host not in real_cluster.named, "a new primary is reported")
     finally:
         # The running agent may still use /bin/false as its server.
         node.kill("redis")
@@ -343,7 +343,7 @@ def test_sentinel_without_its_state_is_not_asked_to_fail_over(real_cluster: Real
     """Its epoch restarts at 0, so the other Sentinels would revert its failover and lose writes."""
     real_cluster.sentinel(real_cluster.replicas[0]).force_failover()
     real_cluster.settle()
-    node = real_cluster.nodes[real_cluster.primary]
+    node = real_cluster.primary_node
     first, second = sorted(real_cluster.replicas)
     # Suppress hello messages, so that the reset Sentinel does not learn the current epoch.
     for host in (node.host, second):
@@ -351,16 +351,16 @@ def test_sentinel_without_its_state_is_not_asked_to_fail_over(real_cluster: Real
     try:
         node.kill("redis")
         node.wipe()
-        forget_log(node)
+        clear_log(node)
         real_cluster.kill(first, "sentinel")
         real_cluster.nodes[first].write_sentinel_conf(node.host, initialised=True)
         real_cluster.nodes[first].start_sentinel()
         node.start_redis()
-        says(node, f"was asked to fail over sentinel={second} answer=OK")
+        wait_for_log(node, f"was asked to fail over sentinel={second} answer=OK")
     finally:
         for host in (node.host, second):
             set_hello_period(real_cluster.nodes[host], 2000)
-    patiently(lambda: node.redis.view().link_up, "the replica is in sync")
+    wait_until(lambda: node.redis.view().link_up, "the replica is in sync")
     assert f"fail over sentinel={first} " not in node.log("redis")
 
 
@@ -374,7 +374,7 @@ def test_restarted_primary_accepts_writes_if_no_replica_can_replace_it(
 ):
     """When all pods restart with a large dataset, the replicas take long to sync."""
     node, others = (
-        real_cluster.nodes[real_cluster.primary],
+        real_cluster.primary_node,
         [real_cluster.nodes[host] for host in real_cluster.replicas],
     )
     for each in (node, *others):
@@ -387,12 +387,12 @@ def test_restarted_primary_accepts_writes_if_no_replica_can_replace_it(
             return True
         return False
 
-    patiently(writes, "the primary accepts writes")
-    assert asks_for(node) == 0
+    wait_until(writes, "the primary accepts writes")
+    assert write_guard(node) == 0
     for each in others:
         each.start_redis()
     real_cluster.settle()
-    assert real_cluster.primary == node.host and asks_for(node) == 1
+    assert real_cluster.primary == node.host and write_guard(node) == 1
     assert all("alone" in real_cluster.keys(each.host) for each in others)
 
 
@@ -409,7 +409,7 @@ def test_replica_is_not_eligible_until_it_has_synced_with_restarted_primary(
     try:
         node.kill("redis")
         node.start_redis()
-        patiently(
+        wait_until(
             lambda: real_cluster.write(node.host, "after") is None, "the primary accepts writes"
         )
         assert real_cluster.redis(late).view().priority == c.NOT_ELIGIBLE
@@ -417,7 +417,7 @@ def test_replica_is_not_eligible_until_it_has_synced_with_restarted_primary(
     finally:
         real_cluster.redis(late).set({"masterauth": CREDENTIALS["replication"]})
     real_cluster.nodes[late].write_files()
-    patiently(
+    wait_until(
         lambda: real_cluster.redis(late).view().priority == c.ELIGIBLE,
         "the replica is eligible again",
     )
@@ -428,7 +428,7 @@ def test_replica_is_not_eligible_until_it_has_synced_with_restarted_primary(
 def test_primary_reported_down_returns_immediately_if_no_replica_can_replace_it(
     real_cluster: RealCluster,
 ):
-    node = real_cluster.nodes[real_cluster.primary]
+    node = real_cluster.primary_node
     real_cluster.leave_settings()
     for host in real_cluster.replicas:
         real_cluster.redis(host).set({"replica-priority": "0"})
@@ -439,31 +439,31 @@ def test_primary_reported_down_returns_immediately_if_no_replica_can_replace_it(
         return none_eligible and all(view.primary_down_ms for view in views)
 
     node.kill("redis")
-    patiently(is_reported_down, "the primary is sdown and no replica is eligible")
+    wait_until(is_reported_down, "the primary is sdown and no replica is eligible")
     node.set(noticed=10**6)
     try:
         node.start_redis()
-        patiently(lambda: node.redis.view().is_primary, "the node is primary again")
+        wait_until(lambda: node.redis.view().is_primary, "the node is primary again")
     finally:
         node.write_files()
-    assert "named by a majority, with its data" in started_as(node)
+    assert "named by a majority, with its data" in last_start_message(node)
 
 
 @pytest.mark.real_timing
 def test_replaced_primary_returns_as_replica(
     real_cluster: RealCluster,
 ):
-    node = real_cluster.nodes[real_cluster.primary]
+    node = real_cluster.primary_node
     node.kill("redis")
-    patiently(lambda: node.host not in real_cluster.named, "a new primary is reported")
+    wait_until(lambda: node.host not in real_cluster.named, "a new primary is reported")
     node.start_redis()
-    patiently(lambda: node.redis.view().link_up, "the replica is in sync")
-    assert started_as(node) == f"replica primary={real_cluster.primary}"
+    wait_until(lambda: node.redis.view().link_up, "the replica is in sync")
+    assert last_start_message(node) == f"replica primary={real_cluster.primary}"
 
 
 @pytest.mark.real_timing
 def test_start_waits_for_running_failover_to_end(real_cluster: RealCluster):
-    node, (target, other) = real_cluster.nodes[real_cluster.primary], real_cluster.replicas
+    node, (target, other) = real_cluster.primary_node, real_cluster.replicas
     real_cluster.leave_settings()
     real_cluster.redis(other).set({"replica-priority": "0"})
     sentinel = real_cluster.sentinel(other)
@@ -472,52 +472,52 @@ def test_start_waits_for_running_failover_to_end(real_cluster: RealCluster):
         known = {r.host: r.priority for r in sentinel.view().replicas}
         return known == {target: c.ELIGIBLE, other: c.NOT_ELIGIBLE}
 
-    patiently(only_the_target_is_eligible, "Sentinel sees the priority")
+    wait_until(only_the_target_is_eligible, "Sentinel sees the priority")
     # Keep the failover running: its target is frozen and its timeout is long.
-    sentinel.set_option("failover-timeout", str(round(PATIENCE_S * 1000)))
+    sentinel.set_option("failover-timeout", str(round(TIMEOUT_S * 1000)))
     real_cluster.nodes[target].freeze("redis")
     sentinel.force_failover()
     node.kill("redis")
-    forget_log(node)
+    clear_log(node)
     node.start_redis()
-    says(node, "waiting: ")
-    assert not answers(node)
+    wait_for_log(node, "waiting: ")
+    assert not is_reachable(node)
     real_cluster.nodes[target].thaw()
-    patiently(lambda: not node.redis.view().is_primary, "the old primary is a replica")
-    assert started_as(node) == f"replica primary={target}"
+    wait_until(lambda: not node.redis.view().is_primary, "the old primary is a replica")
+    assert last_start_message(node) == f"replica primary={target}"
 
 
 def kill_and_wait_for_sdown(real_cluster: RealCluster, node: Node) -> None:
     node.kill("redis")
-    patiently(
+    wait_until(
         lambda: all(real_cluster.sentinel(h).view().primary_down_ms for h in real_cluster.hosts),
         "the primary is sdown",
     )
-    forget_log(node)
+    clear_log(node)
 
 
 @pytest.mark.real_timing
 def test_primary_reported_down_waits_until_no_failover_can_start(
     real_cluster: RealCluster,
 ):
-    node = real_cluster.nodes[real_cluster.primary]
+    node = real_cluster.primary_node
     node.set(noticed=5)
     # With an unreachable quorum, the Sentinels report sdown but never fail over.
     for host in real_cluster.hosts:
         real_cluster.sentinel(host).set_option("quorum", "4")
     kill_and_wait_for_sdown(real_cluster, node)
     node.start_redis()
-    says(node, "waiting: the Sentinels have noticed the absence of this node")
-    assert not answers(node)
-    patiently(lambda: node.redis.view().is_primary, "the node is primary again")
+    wait_for_log(node, "waiting: the Sentinels have noticed the absence of this node")
+    assert not is_reachable(node)
+    wait_until(lambda: node.redis.view().is_primary, "the node is primary again")
 
 
 @pytest.mark.real_timing
 def test_primary_reported_down_resumes_if_no_replica_can_be_promoted(
     real_cluster: RealCluster,
 ):
-    node = real_cluster.nodes[real_cluster.primary]
-    real_cluster.hurry()
+    node = real_cluster.primary_node
+    real_cluster.shorten_failover_timeout()
     real_cluster.leave_settings()
     for host in real_cluster.replicas:
         real_cluster.redis(host).set({"replica-priority": "0"})
@@ -526,9 +526,9 @@ def test_primary_reported_down_resumes_if_no_replica_can_be_promoted(
         views = [real_cluster.sentinel(h).view() for h in real_cluster.hosts]
         return not any(r.priority for v in views for r in v.replicas)
 
-    patiently(no_replica_is_eligible, "the Sentinels see no eligible replica")
+    wait_until(no_replica_is_eligible, "the Sentinels see no eligible replica")
     kill_and_wait_for_sdown(real_cluster, node)
     node.start_redis()
     # The primary starts at once, or after a failover attempt that aborts within 0.1 s.
-    patiently(lambda: node.redis.view().is_primary, "the node is primary again")
+    wait_until(lambda: node.redis.view().is_primary, "the node is primary again")
     assert "waiting: the Sentinels have noticed" not in node.log("redis")

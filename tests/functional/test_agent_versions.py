@@ -14,9 +14,15 @@ import pytest
 import constants as c
 from lab.client import cache
 from lab.images import image
-from tests.functional.helpers.pod_agent import NOTICE, Apart, answers, forget_log, says
+from tests.functional.helpers.pod_agent import (
+    NOTICE,
+    ClusterFactory,
+    clear_log,
+    is_reachable,
+    wait_for_log,
+)
 from tests.functional.helpers.proxy import Command, proxy_for
-from tests.functional.helpers.real_cluster import Node, RealCluster, patiently
+from tests.functional.helpers.real_cluster import Node, RealCluster, wait_until
 
 BASE = base64.b64decode(
     "UkVESVMwMDEy+glyZWRpcy12ZXIFOC4wLjL6CnJlZGlzLWJpdHPAQPoFY3RpbWXCiJAka/oIdXNlZC1tZW3COEAL"
@@ -34,7 +40,7 @@ AOF_FILES = {
 def replace_data(node: Node, files: dict[str, bytes]) -> dict[Path, bytes]:
     """Replace the data files of a stopped node, and return their contents by path."""
     node.wipe()
-    directory = node.inside(c.STORAGE_DIR)
+    directory = node.host_path(c.STORAGE_DIR)
     found = {
         directory / (name if name == c.SNAPSHOT else f"appendonlydir/{name}"): text
         for name, text in files.items()
@@ -47,7 +53,7 @@ def replace_data(node: Node, files: dict[str, bytes]) -> dict[Path, bytes]:
 
 def version_report(node: Node) -> str:
     """Return the agent's report of unreadable data, without the local server's version."""
-    note = node.inside(c.UNREAD)
+    note = node.host_path(c.UNREAD)
     if not note.exists():
         return ""
     return "{source} {format} {theirs}".format_map(json.loads(note.read_text()))
@@ -55,18 +61,18 @@ def version_report(node: Node) -> str:
 
 @pytest.mark.parametrize("files", [AOF_FILES, {c.SNAPSHOT: BASE}], ids=["log", "snapshot"])
 def test_unreadable_data_is_refused_and_left_unchanged(
-    make_cluster: Apart, files: dict[str, bytes]
+    make_cluster: ClusterFactory, files: dict[str, bytes]
 ):
     (node,) = make_cluster(1).nodes.values()
     node.write_sentinel_conf(node.host)
     node.start_sentinel()
     written = replace_data(node, files)
     node.start_redis()
-    patiently(
+    wait_until(
         lambda: version_report(node) == "volume REDIS0012 Redis 8.0.2", "the data is refused"
     )
-    patiently(lambda: NOTICE in node.notices, "the charm is notified")
-    assert not answers(node)
+    wait_until(lambda: NOTICE in node.notices, "the charm is notified")
+    assert not is_reachable(node)
     assert {path: path.read_bytes() for path in written} == written
     assert "Can't handle RDB format" not in node.log("redis")
 
@@ -79,19 +85,19 @@ def test_replica_sets_unreadable_data_aside_and_syncs_from_compatible_primary(
     node.kill("redis")
     replace_data(node, AOF_FILES)
     node.start_redis()
-    patiently(lambda: node.redis.view().link_up, "the replica is in sync")
+    wait_until(lambda: node.redis.view().link_up, "the replica is in sync")
     assert "kept" in real_cluster.keys(node.host)
     assert real_cluster.keys(node.host) == real_cluster.keys(real_cluster.primary)
-    aside = node.inside(f"{c.STORAGE_DIR}/other-version/appendonlydir")
+    aside = node.host_path(f"{c.STORAGE_DIR}/other-version/appendonlydir")
     assert {path.name: path.read_bytes() for path in aside.iterdir()} == AOF_FILES
-    assert not node.inside(c.UNREAD).exists()
+    assert not node.host_path(c.UNREAD).exists()
 
 
 def test_replica_does_not_sync_from_primary_with_newer_rdb_format(real_cluster: RealCluster):
     """The replica would retry the full sync forever, flushing its dataset each time."""
     node = real_cluster.nodes[real_cluster.replicas[0]]
     node.kill("redis")
-    forget_log(node)
+    clear_log(node)
     is_newer = True
 
     def imitate_redis_8(command: Command, answer: bytes) -> bytes:
@@ -104,32 +110,32 @@ def test_replica_does_not_sync_from_primary_with_newer_rdb_format(real_cluster: 
 
     with proxy_for(node, real_cluster.hosts, edit=imitate_redis_8):
         node.start_redis()
-        patiently(
+        wait_until(
             lambda: version_report(node) == f"{real_cluster.primary} REDIS0012 Redis 8.0.2",
             "the primary is refused",
         )
-        assert not answers(node)
+        assert not is_reachable(node)
         is_newer = False
-    says(node, f"replica primary={real_cluster.primary}")
-    patiently(lambda: node.redis.view().link_up, "the replica is in sync")
-    assert not node.inside(c.UNREAD).exists()
+    wait_for_log(node, f"replica primary={real_cluster.primary}")
+    wait_until(lambda: node.redis.view().link_up, "the replica is in sync")
+    assert not node.host_path(c.UNREAD).exists()
 
 
-def test_valkey_8_does_not_replicate_from_valkey_9(make_cluster: Apart):
+def test_valkey_8_does_not_replicate_from_valkey_9(make_cluster: ClusterFactory):
     """Valkey 9 would send a readable RDB file, followed by commands that Valkey 8 lacks."""
     cluster = make_cluster(2)
     old, new = cluster.nodes.values()
     cluster.start_sentinels(new.host)
-    new.inside(c.EMPTY_PRIMARY_PERMIT).touch()
+    new.host_path(c.EMPTY_PRIMARY_PERMIT).touch()
     base = b"REDIS0011\xfa\nvalkey-ver\x058.1.1\xff" + bytes(8)
     written = replace_data(old, {**AOF_FILES, "appendonly.aof.2.base.rdb": base})
     for node, name in ((new, "valkey-9"), (old, "valkey-8.1")):
         node.set(server="valkey-server")
         node.start_redis(image(name, cache()).root)
         if node is new:
-            patiently(lambda: new.redis.view().is_primary, "Valkey 9 is primary")
+            wait_until(lambda: new.redis.view().is_primary, "Valkey 9 is primary")
     refused = f"{new.host} VALKEY080 Valkey 9."
-    patiently(lambda: old.inside(c.UNREAD).exists(), "Valkey 8 refuses")
+    wait_until(lambda: old.host_path(c.UNREAD).exists(), "Valkey 8 refuses")
     assert version_report(old).startswith(refused)
-    assert not answers(old)
+    assert not is_reachable(old)
     assert {path: path.read_bytes() for path in written} == written

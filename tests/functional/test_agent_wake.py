@@ -12,19 +12,19 @@ from collections.abc import Callable
 from pathlib import Path
 
 import constants as c
-from tests.functional.helpers.pod_agent import NOTICE, Apart, waking
-from tests.functional.helpers.real_cluster import RealCluster, patiently
+from tests.functional.helpers.pod_agent import NOTICE, ClusterFactory, notice_service
+from tests.functional.helpers.real_cluster import RealCluster, wait_until
 
 
 def test_notice_requested_for_this_pod_is_sent_when_it_is_healthy(real_cluster: RealCluster):
     node = next(iter(real_cluster.nodes.values()))
-    with waking(node):
+    with notice_service(node):
         notices = len(node.notices)
 
         def took_s(units: int) -> float:
             began_s, before = time.monotonic(), len(node.notices)
             assert node.run(c.AGENT, "wake-later", "here", str(units)) == 0
-            patiently(lambda: len(node.notices) > before, "the charm is notified")
+            wait_until(lambda: len(node.notices) > before, "the charm is notified")
             return time.monotonic() - began_s
 
         # With a planned unit missing, the notice is delayed.
@@ -33,10 +33,10 @@ def test_notice_requested_for_this_pod_is_sent_when_it_is_healthy(real_cluster: 
         assert len(node.notices) == notices + 2
 
 
-def test_scheduled_notice_survives_restart_of_service(make_cluster: Apart):
+def test_scheduled_notice_survives_restart_of_service(make_cluster: ClusterFactory):
     (node,) = make_cluster(1).nodes.values()
-    alarm = node.inside(c.ALARM)
-    with waking(node):
+    alarm = node.host_path(c.ALARM)
+    with notice_service(node):
         # Opening the pipe blocks until the service reads; a second read proves a full cycle.
         for _ in range(2):
             os.mkfifo(alarm)
@@ -45,13 +45,13 @@ def test_scheduled_notice_survives_restart_of_service(make_cluster: Apart):
                 pipe.write(str(int(time.time()) + 3600))
     assert node.notices == []
     alarm.write_text(str(int(time.time())))
-    with waking(node):
-        patiently(lambda: node.notices == [NOTICE], "the charm is notified")
+    with notice_service(node):
+        wait_until(lambda: node.notices == [NOTICE], "the charm is notified")
 
 
-def test_no_request_is_dropped_while_service_is_restarted(make_cluster: Apart):
+def test_no_request_is_dropped_while_service_is_restarted(make_cluster: ClusterFactory):
     (node,) = make_cluster(1).nodes.values()
-    with waking(node):
+    with notice_service(node):
         pass
     assert node.run(c.AGENT, "+failover-end", f"master redis-k8s {node.host} 6379") == 0
     assert node.notices == [NOTICE]
@@ -64,16 +64,16 @@ def test_restarted_sentinel_notifies_charm(real_cluster: RealCluster):
     node.kill("sentinel")
     before = len(node.notices)
     node.start_sentinel(c.AGENT, "run-sentinel")
-    patiently(lambda: node.sentinel.view() is not None, "the server responds")
+    wait_until(lambda: node.sentinel.view() is not None, "the server responds")
     # The first start needs no notice, because the charm itself performs it.
     assert len(node.notices) == before
     node.kill("sentinel")
     node.start_sentinel(c.AGENT, "run-sentinel")
-    patiently(lambda: len(node.notices) > before, "the charm is notified")
+    wait_until(lambda: len(node.notices) > before, "the charm is notified")
 
 
 def test_hosts_entries_survive_dns_outage_and_are_dropped_with_their_unit(
-    make_cluster: Apart,
+    make_cluster: ClusterFactory,
 ):
     cluster = make_cluster(2)
     node = next(iter(cluster.nodes.values()))
@@ -92,10 +92,10 @@ def test_hosts_entries_survive_dns_outage_and_are_dropped_with_their_unit(
 
     try:
         # While Sentinel is unreachable, the agent assumes that it still needs the departed unit.
-        patiently(has(others, left, kept), "only the pod's own entry is dropped")
+        wait_until(has(others, left, kept), "only the pod's own entry is dropped")
         node.write_sentinel_conf(node.host)
         node.start_sentinel()
-        patiently(has(others, kept), "a unit that Sentinel does not know is dropped")
+        wait_until(has(others, kept), "a unit that Sentinel does not know is dropped")
     finally:
         os.killpg(process.pid, signal.SIGKILL)
         process.wait()

@@ -17,17 +17,22 @@ import constants as c
 from tests.functional.helpers.pod_agent import (
     KEYS,
     NOTICE,
-    Apart,
-    asks_for,
+    ClusterFactory,
+    clear_log,
+    delay_next_load,
     fill,
-    forget_log,
     is_up,
-    says,
-    slow_to_load,
-    soon_loaded,
-    start_alone,
+    remove_load_delay,
+    start_single,
+    wait_for_log,
+    write_guard,
 )
-from tests.functional.helpers.real_cluster import PATIENCE_S, REPLY_S, RealCluster, patiently
+from tests.functional.helpers.real_cluster import (
+    REPLY_TIMEOUT_S,
+    TIMEOUT_S,
+    RealCluster,
+    wait_until,
+)
 
 
 def test_replica_is_eligible_only_after_it_was_in_sync(real_cluster: RealCluster):
@@ -36,14 +41,14 @@ def test_replica_is_eligible_only_after_it_was_in_sync(real_cluster: RealCluster
     primary.freeze("redis")
     node.kill("redis")
     node.start_redis()
-    patiently(lambda: is_up(node), "Redis is running")
+    wait_until(lambda: is_up(node), "Redis is running")
     # The replica cannot sync while the primary is frozen.
     view = node.redis.view()
     assert (view.link_up, view.priority) == (False, 0)
     primary.thaw()
-    patiently(lambda: node.redis.view().link_up, "the replica is in sync")
-    patiently(lambda: node.redis.view().priority == c.ELIGIBLE, "the replica is eligible")
-    patiently(lambda: NOTICE in node.notices, "the charm is notified")
+    wait_until(lambda: node.redis.view().link_up, "the replica is in sync")
+    wait_until(lambda: node.redis.view().priority == c.ELIGIBLE, "the replica is eligible")
+    wait_until(lambda: NOTICE in node.notices, "the charm is notified")
 
 
 def test_replica_is_eligible_only_after_full_sync_is_persisted(
@@ -59,8 +64,8 @@ def test_replica_is_eligible_only_after_full_sync_is_persisted(
     try:
         # This changes the replication ID, so the agent's demotion causes a full sync.
         node.client().replicaof("NO", "ONE")
-        patiently(lambda: node.redis.view().priority == c.NOT_ELIGIBLE, "the node is demoted")
-        patiently(lambda: node.redis.view().priority == c.ELIGIBLE, "the replica is eligible")
+        wait_until(lambda: node.redis.view().priority == c.NOT_ELIGIBLE, "the node is demoted")
+        wait_until(lambda: node.redis.view().priority == c.ELIGIBLE, "the replica is eligible")
         assert node.redis.view().is_logged
     finally:
         for each in (primary, node):
@@ -71,57 +76,57 @@ def test_primary_does_not_wait_for_replicas_that_are_not_in_sync(real_cluster: R
     """This happens when replicas are ahead of a new primary and need a long full sync."""
     primary = real_cluster.primary_node
     replicas = [real_cluster.nodes[host] for host in real_cluster.replicas]
-    assert asks_for(primary) == 1
+    assert write_guard(primary) == 1
     for node in replicas:
         with node.client() as client:
             client.config_set("masterauth", "wrong")
             client.client_kill_filter(_type="master")
-    patiently(lambda: asks_for(primary) == 0, "the write guard is lowered")
+    wait_until(lambda: write_guard(primary) == 0, "the write guard is lowered")
     assert {node.redis.view().priority for node in replicas} == {c.NOT_ELIGIBLE}
 
 
 def test_charm_is_notified_when_primary_starts_serving(real_cluster: RealCluster):
-    node = real_cluster.nodes[real_cluster.primary]
+    node = real_cluster.primary_node
     node.kill("redis")
     node.start_redis()
-    patiently(lambda: NOTICE in node.notices, "the charm is notified")
+    wait_until(lambda: NOTICE in node.notices, "the charm is notified")
 
 
 def test_replica_replaces_slowly_loading_primary(real_cluster: RealCluster):
-    old = real_cluster.nodes[real_cluster.primary]
-    forget_log(old)
+    old = real_cluster.primary_node
+    clear_log(old)
     fill(old)
     with old.client() as client:
         client.set("last", "acknowledged")
-        patiently(lambda: client.wait(2, 100) == 2, "the data is replicated")
-    slow_to_load(old)
+        wait_until(lambda: client.wait(2, 100) == 2, "the data is replicated")
+    delay_next_load(old)
     old.kill("redis")
     old.start_redis()
-    patiently(
-        lambda: real_cluster.named_by_others(old.host).isdisjoint({old.host}),
+    wait_until(
+        lambda: real_cluster.primaries_seen_by_others(old.host).isdisjoint({old.host}),
         "a new primary is reported",
     )
     assert "it takes long to load" in old.log("redis")
     # The old primary stops loading, because a full sync will replace its data anyway.
-    says(old, "another node is primary")
+    wait_for_log(old, "another node is primary")
     assert "DB loaded from" not in old.log("redis")
-    patiently(lambda: len(real_cluster.named) == 1, "the Sentinels agree")
-    new = real_cluster.nodes[real_cluster.primary]
+    wait_until(lambda: len(real_cluster.named) == 1, "the Sentinels agree")
+    new = real_cluster.primary_node
     assert new.host != old.host
     with new.client() as client:
         assert client.get("last") == "acknowledged"
         assert client.dbsize() > KEYS
-    says(old, f"replica, by full sync without loading local data primary={new.host}")
-    patiently(lambda: soon_loaded(old) is None, "the full sync runs")
-    patiently(lambda: old.redis.view().link_up, "the replica is in sync")
+    wait_for_log(old, f"replica, by full sync without loading local data primary={new.host}")
+    wait_until(lambda: remove_load_delay(old) is None, "the full sync runs")
+    wait_until(lambda: old.redis.view().link_up, "the replica is in sync")
 
 
 def test_quickly_loading_primary_keeps_its_role(real_cluster: RealCluster):
     old = real_cluster.primary_node
-    forget_log(old)
+    clear_log(old)
     old.kill("redis")
     old.start_redis()
-    patiently(lambda: NOTICE in old.notices, "the charm is notified")
+    wait_until(lambda: NOTICE in old.notices, "the charm is notified")
     assert real_cluster.primary == old.host
     assert "it takes long to load" not in old.log("redis")
 
@@ -129,21 +134,21 @@ def test_quickly_loading_primary_keeps_its_role(real_cluster: RealCluster):
 def test_slowly_loading_primary_keeps_its_role_if_no_replica_can_take_over(
     real_cluster: RealCluster,
 ):
-    old = real_cluster.nodes[real_cluster.primary]
+    old = real_cluster.primary_node
     fill(old)
-    slow_to_load(old)
+    delay_next_load(old)
     real_cluster.leave_settings()
     for host in real_cluster.replicas:
         real_cluster.redis(host).set({"replica-priority": str(c.NOT_ELIGIBLE)})
-    patiently(lambda: all_ineligible(real_cluster), "the Sentinels see the priorities")
-    forget_log(old)
+    wait_until(lambda: all_ineligible(real_cluster), "the Sentinels see the priorities")
+    clear_log(old)
     old.kill("redis")
     old.start_redis()
-    patiently(lambda: "NOGOODSLAVE" in old.log("redis"), "a failover is attempted")
-    soon_loaded(old)
+    wait_until(lambda: "NOGOODSLAVE" in old.log("redis"), "a failover is attempted")
+    remove_load_delay(old)
     # Wait for the role rather than a notice, because Sentinel events send notices too.
-    patiently(
-        lambda: old.redis.view().is_primary and asks_for(old) <= 1, "the primary accepts writes"
+    wait_until(
+        lambda: old.redis.view().is_primary and write_guard(old) <= 1, "the primary accepts writes"
     )
     assert real_cluster.primary == old.host
     assert old.redis.view().is_primary
@@ -163,34 +168,34 @@ def test_backlog_leaves_room_within_maxmemory(real_cluster: RealCluster):
     try:
         for each in clients:
             each.config_set("maxmemory", 16 << 20)
-        patiently(lambda: backlogs() == {2 << 20}, "each backlog is 1/8 of maxmemory")
+        wait_until(lambda: backlogs() == {2 << 20}, "each backlog is 1/8 of maxmemory")
         with real_cluster.primary_node.client() as primary:
             assert all(primary.set("page", "x" * 100_000) for _ in range(300))
             primary.delete("page")
     finally:
         for each in clients:
             each.config_set("maxmemory", 0)
-    patiently(lambda: min(backlogs()) >= 64 << 20, "the backlog size is restored")
+    wait_until(lambda: min(backlogs()) >= 64 << 20, "the backlog size is restored")
 
 
 def test_returning_replica_resumes_with_partial_sync(real_cluster: RealCluster):
     """The replica misses 3 MB, which would overflow the default backlog of 1 MB."""
     away, primary = (
         real_cluster.nodes[real_cluster.replicas[0]],
-        real_cluster.nodes[real_cluster.primary],
+        real_cluster.primary_node,
     )
     with primary.client() as client:
         before = client.info("stats")
         away.freeze("redis")
         client.client_kill_filter(_type="replica")
         # Writes are refused until the other replica has reconnected.
-        patiently(lambda: bool(client.set("meanwhile", "x")), "writes are accepted again")
+        wait_until(lambda: bool(client.set("meanwhile", "x")), "writes are accepted again")
         for number in range(30):
             client.set(f"meanwhile:{number}", "x" * 100_000)
         away.thaw()
         # Check the data, because the replica's link status may predate the freeze.
         with away.client() as replica:
-            patiently(lambda: replica.get("meanwhile:29") is not None, "the replica is in sync")
+            wait_until(lambda: replica.get("meanwhile:29") is not None, "the replica is in sync")
         after = client.info("stats")
     assert after["sync_full"] == before["sync_full"]
     assert after["sync_partial_ok"] >= before["sync_partial_ok"] + 2
@@ -198,38 +203,40 @@ def test_returning_replica_resumes_with_partial_sync(real_cluster: RealCluster):
 
 def test_settings_left_by_interrupted_handover_are_reverted(real_cluster: RealCluster):
     primary, replica = (
-        real_cluster.nodes[real_cluster.primary],
+        real_cluster.primary_node,
         real_cluster.nodes[real_cluster.replicas[0]],
     )
     replica.redis.set({"replica-priority": "0"})
     primary.redis.set({"min-replicas-to-write": c.START_GUARD, c.PING_SETTING: "1000000000"})
-    patiently(lambda: replica.redis.view().priority == c.ELIGIBLE, "the replica is eligible again")
-    patiently(lambda: asks_for(primary) == 1, "writes are accepted again")
+    wait_until(
+        lambda: replica.redis.view().priority == c.ELIGIBLE, "the replica is eligible again"
+    )
+    wait_until(lambda: write_guard(primary) == 1, "writes are accepted again")
     usual = {c.PING_SETTING: c.PING_S}
-    patiently(lambda: primary.redis.view(usual).settings == usual, "the ping period is restored")
+    wait_until(lambda: primary.redis.view(usual).settings == usual, "the ping period is restored")
 
 
 def test_departing_unit_is_not_promoted_and_guard_follows_unit_count(
     real_cluster: RealCluster,
 ):
     primary, departing = (
-        real_cluster.nodes[real_cluster.primary],
+        real_cluster.primary_node,
         real_cluster.nodes[real_cluster.replicas[0]],
     )
     stay = tuple(host for host in real_cluster.hosts if host != departing.host)
     for node in real_cluster.nodes.values():
         node.write_files(planned=stay, leaving=frozenset({departing.host}))
-    patiently(lambda: departing.redis.view().link_up, "the replica is in sync")
-    patiently(lambda: asks_for(primary) == 0, "the write guard is lowered")
-    patiently(lambda: departing.redis.view().priority == c.NOT_ELIGIBLE, "the node is ineligible")
+    wait_until(lambda: departing.redis.view().link_up, "the replica is in sync")
+    wait_until(lambda: write_guard(primary) == 0, "the write guard is lowered")
+    wait_until(lambda: departing.redis.view().priority == c.NOT_ELIGIBLE, "the node is ineligible")
 
 
 def test_second_primary_follows_one_that_sentinels_name(real_cluster: RealCluster):
     node = real_cluster.nodes[real_cluster.replicas[0]]
-    forget_log(node)
+    clear_log(node)
     node.client().replicaof("NO", "ONE")
-    says(node, f"this Redis replicates from it primary={real_cluster.primary}")
-    patiently(
+    wait_for_log(node, f"this Redis replicates from it primary={real_cluster.primary}")
+    wait_until(
         lambda: node.redis.view().primary_host == real_cluster.primary, "the node is demoted"
     )
 
@@ -240,29 +247,29 @@ def test_fenced_stale_primary_is_demoted_by_its_agent(
     """A freeze leaves this state. Sentinel would demote the node only after 8 s."""
     node = real_cluster.primary_node
     second = real_cluster.nodes[real_cluster.replicas[0]]
-    forget_log(second)
+    clear_log(second)
     with second.client().pipeline() as both:
         both.config_set("min-replicas-to-write", c.FAILOVER_GUARD)
         both.replicaof("NO", "ONE")
         both.execute()
-    says(second, f"this Redis replicates from it primary={node.host}")
-    patiently(lambda: asks_for(second) == 1, "the write guard is restored")
+    wait_for_log(second, f"this Redis replicates from it primary={node.host}")
+    wait_until(lambda: write_guard(second) == 1, "the write guard is restored")
 
 
 @pytest.mark.real_timing
 def test_primary_that_is_replaced_during_script_is_killed(real_cluster: RealCluster):
     """A busy Redis cannot be demoted, and would acknowledge writes once the script ends."""
-    old = real_cluster.nodes[real_cluster.primary]
+    old = real_cluster.primary_node
     # The agent waits this long for the crash report, which names the command.
-    old.apply(answer=REPLY_S)
-    client = old.client(timeout_s=PATIENCE_S)
+    old.apply(answer=REPLY_TIMEOUT_S)
+    client = old.client(timeout_s=TIMEOUT_S)
     client.config_set("busy-reply-threshold", 500)
     with pytest.raises(redis.ConnectionError):
         client.eval("redis.call('set', 'in the script', 1) while true do end", 0)
-    says(old, "this Redis is stalled, and is killed")
+    wait_for_log(old, "this Redis is stalled, and is killed")
     assert 'cause="a command" command=eval user=' in old.log("redis")
     assert "while true" not in old.log("redis")
-    patiently(lambda: old.redis.view().link_up, "the old primary is a replica")
+    wait_until(lambda: old.redis.view().link_up, "the old primary is a replica")
     assert "in the script" not in real_cluster.keys(old.host)
 
 
@@ -270,11 +277,11 @@ def test_primary_that_is_replaced_during_script_is_killed(real_cluster: RealClus
 @pytest.mark.real_timing
 def test_script_that_ends_just_before_kill_is_logged(real_cluster: RealCluster):
     """The agent is frozen while it awaits a reply, and resumes after the script has ended."""
-    old = real_cluster.nodes[real_cluster.primary]
+    old = real_cluster.primary_node
     script = "local t = redis.call('time')[1] repeat until redis.call('time')[1] - t > 7"
-    forget_log(old)
+    clear_log(old)
     agent = old.agent_pid
-    with old.client(timeout_s=PATIENCE_S) as client, ThreadPoolExecutor(1) as pool:
+    with old.client(timeout_s=TIMEOUT_S) as client, ThreadPoolExecutor(1) as pool:
         client.config_set("busy-reply-threshold", 60_000)
         running = pool.submit(client.eval, script, 0)
         time.sleep(1.5)
@@ -286,24 +293,24 @@ def test_script_that_ends_just_before_kill_is_logged(real_cluster: RealCluster):
         finally:
             client.connection_pool.disconnect()
             os.kill(agent, signal.SIGCONT)
-    says(old, "command=eval")
-    patiently(lambda: old.redis.view().link_up, "the old primary is a replica")
+    wait_for_log(old, "command=eval")
+    wait_until(lambda: old.redis.view().link_up, "the old primary is a replica")
     print(*(line for line in old.log("redis").splitlines() if "command=eval" in line))
 
 
 @pytest.mark.real_timing
 def test_stalled_primary_acknowledges_no_write_once_it_is_replaced(real_cluster: RealCluster):
-    old = real_cluster.nodes[real_cluster.primary]
-    client = old.client(timeout_s=PATIENCE_S)
+    old = real_cluster.primary_node
+    client = old.client(timeout_s=TIMEOUT_S)
     client.ping()
     old.freeze("redis")
     with pytest.raises(redis.ConnectionError):
         client.set("queued", 1)
-    patiently(lambda: old.redis.view().link_up, "the old primary is a replica")
+    wait_until(lambda: old.redis.view().link_up, "the old primary is a replica")
 
 
 def test_long_script_on_replica_is_not_killed(real_cluster: RealCluster):
-    client = real_cluster.nodes[real_cluster.replicas[0]].client(timeout_s=PATIENCE_S)
+    client = real_cluster.nodes[real_cluster.replicas[0]].client(timeout_s=TIMEOUT_S)
     client.config_set("busy-reply-threshold", 50)
     waits = "local began = redis.call('time')[1] while redis.call('time')[1] - began < 2 do end"
     assert client.eval(f"{waits} return 'done'", 0) == "done"
@@ -315,7 +322,7 @@ def test_demoted_primary_is_not_restarted_during_slow_full_sync(real_cluster: Re
     fill(primary)
     second = real_cluster.nodes[real_cluster.replicas[0]]
     before = second.pid("redis")
-    forget_log(second)
+    clear_log(second)
     with second.client().pipeline(transaction=False) as batch:
         batch.config_set("key-load-delay", 500)
         batch.config_set("loading-process-events-interval-bytes", 1024)
@@ -325,22 +332,22 @@ def test_demoted_primary_is_not_restarted_during_slow_full_sync(real_cluster: Re
         batch.set("astray", 1)
         batch.config_set("min-replicas-to-write", c.FAILOVER_GUARD)
         batch.execute()
-    says(second, "MASTER <-> REPLICA sync: Finished with success")
-    soon_loaded(second)
+    wait_for_log(second, "MASTER <-> REPLICA sync: Finished with success")
+    remove_load_delay(second)
     assert "would take long to load" not in second.log("redis")
     assert second.pid("redis") == before
 
 
 def test_stop_waits_for_initial_aof_rewrite(
-    make_cluster: Apart,
+    make_cluster: ClusterFactory,
 ):
-    node = start_alone(make_cluster(1))
+    node = start_single(make_cluster(1))
     fill(node)
     with node.client().pipeline(transaction=False) as batch:
         batch.config_set("rdb-key-save-delay", 1000)
         batch.config_set("appendonly", "no")
         batch.config_set("appendonly", "yes")
         batch.execute()
-    assert node.stop().wait(timeout=PATIENCE_S) == 0
+    assert node.stop().wait(timeout=TIMEOUT_S) == 0
     assert "Writing initial AOF, can't exit" in node.log("redis")
     assert "ready to exit" in node.log("redis")

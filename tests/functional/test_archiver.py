@@ -22,9 +22,14 @@ from backups.request import Request, StoreSettings
 from core.backups import Work
 from core.moments import text_of
 from core.timelines import Segment
-from tests.functional.helpers.fake_store import BUCKET, FakeStore, refusal
-from tests.functional.helpers.pod_agent import Apart, asks_for, serves, start_alone
-from tests.functional.helpers.real_cluster import CREDENTIALS, Node, RealCluster, patiently
+from tests.functional.helpers.fake_store import BUCKET, FakeStore, error_reply
+from tests.functional.helpers.pod_agent import (
+    ClusterFactory,
+    is_writable_primary,
+    start_single,
+    write_guard,
+)
+from tests.functional.helpers.real_cluster import CREDENTIALS, Node, RealCluster, wait_until
 from tests.functional.helpers.recording import ORIGIN, NodeAgent, Recording
 from tests.functional.helpers.restore import KEY
 from workload import backup_process
@@ -56,13 +61,13 @@ class RunningArchiver:
         request = self.archiver.request
         settings = replace(request.store, info={**request.store.info, **info})
         backup_process.ARCHIVER.send(replace(request, store=settings).encode())
-        patiently(lambda: self.archiver.request.store == settings, "the settings are applied")
+        wait_until(lambda: self.archiver.request.store == settings, "the settings are applied")
 
     def catch_up(self) -> None:
         """Wait until all writes so far are archived."""
         self.client.set("mark", 1)
         now_ms = time.time() * 1000
-        patiently(lambda: self.agent.progress.until_ms > now_ms, "the store has the writes")
+        wait_until(lambda: self.agent.progress.until_ms > now_ms, "the store has the writes")
 
     def segments(self) -> list[Segment]:
         """Return the stored segments, asserting that they form one timeline without gaps."""
@@ -81,17 +86,17 @@ def server(tmp_path: Path, monkeypatch) -> Iterator[FakeStore]:
 
 
 @pytest.fixture
-def running(make_cluster: Apart, server: FakeStore) -> Iterator[RunningArchiver]:
+def running(make_cluster: ClusterFactory, server: FakeStore) -> Iterator[RunningArchiver]:
     cluster = make_cluster(1)
     (node,) = cluster.nodes.values()
     node.set(continuousBackup=True)
-    with RunningArchiver(start_alone(cluster), server) as made:
+    with RunningArchiver(start_single(cluster), server) as made:
         made.catch_up()
         yield made
 
 
 @pytest.fixture
-def trio(make_cluster: Apart) -> RealCluster:
+def trio(make_cluster: ClusterFactory) -> RealCluster:
     cluster = make_cluster(3)
     for node in cluster.nodes.values():
         node.config = replace(node.config, continuous_backup=True)
@@ -108,8 +113,10 @@ def test_failover_with_stale_replica_leaves_no_gap(trio: RealCluster, server: Fa
     trio.hand_over(old.host, new.host)
     old.kill()
     stale.client().config_set("masterauth", CREDENTIALS["replication"])
-    patiently(lambda: stale.redis.view().link_up, "the stale replica is in sync")
-    patiently(lambda: asks_for(new) == 1 and serves(new), "the write guard is satisfied")
+    wait_until(lambda: stale.redis.view().link_up, "the stale replica is in sync")
+    wait_until(
+        lambda: write_guard(new) == 1 and is_writable_primary(new), "the write guard is satisfied"
+    )
     ends = [each.client().info()["second_repl_offset"] for each in (stale, new)]
     assert 0 < ends[0] < before.segments()[-1].last < ends[1]
 
@@ -131,7 +138,7 @@ def test_primary_is_polled_while_no_replica_is_reachable(trio: RealCluster, serv
         running.catch_up()
 
         assert len(running.segments()) > 1
-        assert asks_for(primary) == 1
+        assert write_guard(primary) == 1
 
 
 def test_stall_is_reported_with_its_cause_and_ends_by_itself(
@@ -142,14 +149,16 @@ def test_stall_is_reported_with_its_cause_and_ends_by_itself(
 
     running.node.kill("redis")
     killed_ms = time.time() * 1000
-    patiently(lambda: "is unreachable or restarting" in report().problem, "the cause is reported")
+    wait_until(lambda: "is unreachable or restarting" in report().problem, "the cause is reported")
     assert running.agent.progress.until_ms <= killed_ms + 1, (
         "progress must stop, so that the alert fires"
     )
 
     running.node.start_redis()
-    patiently(lambda: running.agent.progress.gaps == 1, "a new timeline starts")
-    patiently(lambda: report().lacks_base_s and not report().problem, "a base backup is requested")
+    wait_until(lambda: running.agent.progress.gaps == 1, "a new timeline starts")
+    wait_until(
+        lambda: report().lacks_base_s and not report().problem, "a base backup is requested"
+    )
 
 
 def test_huge_value_is_archived_and_replayed_in_bounded_memory(
@@ -193,14 +202,14 @@ def test_twenty_megabytes_second_leave_no_gap_with_distant_store(running: Runnin
 
 
 def test_buffered_writes_survive_credential_change(running: RunningArchiver):
-    def refuse_old_keys(asked):
-        is_old = "Credential=who/" in asked.headers["Authorization"]
-        return refusal(403, "InvalidAccessKeyId") if is_old else None
+    def refuse_old_keys(request):
+        is_old = "Credential=who/" in request.headers["Authorization"]
+        return error_reply(403, "InvalidAccessKeyId") if is_old else None
 
     running.server.intercept = refuse_old_keys
     for _ in range(8):
         running.client.set("page", os.urandom(MIB))
-    patiently(
+    wait_until(
         lambda: "InvalidAccessKeyId" in backup_process.archiver_report().problem,
         "an error is reported",
     )
@@ -226,6 +235,6 @@ def test_archiver_stops_without_writing_when_store_path_changes(running: Running
     running.change(path="elsewhere")
     running.client.set("later", 1)
 
-    patiently(lambda: not running.thread.is_alive(), "the archiver stops")
+    wait_until(lambda: not running.thread.is_alive(), "the archiver stops")
 
     assert not any(key.startswith("elsewhere") for key in running.server.objects)

@@ -20,7 +20,7 @@ from obstore.store import S3Store
 from backups.store import PART_BYTES, MissingError, Store, StoreError, transport
 from tests.functional.helpers import ca_files
 from tests.functional.helpers.addresses import BLOCK
-from tests.functional.helpers.fake_store import BUCKET, HANG_UP, FakeStore, Reply, refusal
+from tests.functional.helpers.fake_store import BUCKET, HANG_UP, FakeStore, Reply, error_reply
 from trials import object_store
 from trials.authority import Authority
 
@@ -158,14 +158,14 @@ def test_dns_error_reports_host_and_uri_style(closed, monkeypatch):
     ("status", "code"), [(403, "AccessDenied"), (507, "StorageFull"), (404, "NoSuchBucket")]
 )
 def test_refusal_fails_immediately_with_message_of_store(fake, kind, status, code):
-    fake.intercept = lambda _: refusal(status, code, "Not for <you>,\n  not today.")
+    fake.intercept = lambda _: error_reply(status, code, "Not for <you>,\n  not today.")
     store = store_at(fake, kind, retry_s=60)
     calls = [store.read, store.size, store.delete, lambda name: store.write(name, b"")]
     for call in calls:
         assert error_of(call, NAME).startswith(
             f"{fake.endpoint}: {code}: Not for <you>, not today"
         )
-    assert len(fake.asked) == len(calls)
+    assert len(fake.requests) == len(calls)
 
 
 OTHER_REGION = "<Region>eu-west-1</Region>"
@@ -177,7 +177,7 @@ NO_REGION = "(no region is set, so us-east-1 was used)"
     [
         (
             "",
-            refusal(400, "AuthorizationHeaderMalformed", "wrong region", OTHER_REGION),
+            error_reply(400, "AuthorizationHeaderMalformed", "wrong region", OTHER_REGION),
             f"wrong region; set region=eu-west-1 {NO_REGION}",
         ),
         (
@@ -185,10 +185,18 @@ NO_REGION = "(no region is set, so us-east-1 was used)"
             Reply(301, headers={"x-amz-bucket-region": "eu-west-1", "Location": "/there"}),
             "HTTP 301; set region=eu-west-1",
         ),
-        ("", refusal(400, "InvalidRegion"), f"InvalidRegion; check region {NO_REGION}"),
-        ("", refusal(403, "SignatureDoesNotMatch"), f"check secret-key and region {NO_REGION}"),
-        ("", refusal(403, "RequestTimeTooSkewed"), "clock of the Kubernetes node or of the store"),
-        ("", refusal(403, "Denied", f"{ACCESS_KEY}, {SECRET_KEY}"), "Denied: ***, ***"),
+        ("", error_reply(400, "InvalidRegion"), f"InvalidRegion; check region {NO_REGION}"),
+        (
+            "",
+            error_reply(403, "SignatureDoesNotMatch"),
+            f"check secret-key and region {NO_REGION}",
+        ),
+        (
+            "",
+            error_reply(403, "RequestTimeTooSkewed"),
+            "clock of the Kubernetes node or of the store",
+        ),
+        ("", error_reply(403, "Denied", f"{ACCESS_KEY}, {SECRET_KEY}"), "Denied: ***, ***"),
         ("", Reply(502, "<html><h1>Bad Gateway</h1></html>"), "HTTP 502: Bad Gateway"),
         ("", Reply(404, "page not found"), "HTTP 404: page not found; check endpoint"),
         ("", Reply(200, "<html>Console</html>"), "not an S3 ListBucketResult; check endpoint"),
@@ -202,23 +210,23 @@ NO_REGION = "(no region is set, so us-east-1 was used)"
 def test_error_message_suggests_fix(fake, region, reply, end):
     fake.intercept = lambda _: reply
     assert error_of(store_at(fake, region=region).names).endswith(end)
-    assert len(fake.asked) == 1
+    assert len(fake.requests) == 1
 
 
 @pytest.mark.parametrize("has_tls", [False, True])
 def test_quota_error_is_reported_although_request_body_is_unread(fake, tmp_path, has_tls):
     chain = use_self_signed(fake, tmp_path) if has_tls else ""
-    full = refusal(403, "QuotaExceeded", "The bucket has 5 MB")
-    fake.intercept = lambda asked: full if asked.query.get("partNumber") == "2" else None
+    full = error_reply(403, "QuotaExceeded", "The bucket has 5 MB")
+    fake.intercept = lambda request: full if request.query.get("partNumber") == "2" else None
     text = error_of(store_at(fake, tls_ca_chain=chain).write, NAME, iter(BLOCKS))
     assert text == f"{fake.endpoint}: QuotaExceeded: The bucket has 5 MB"
     assert (fake.objects, fake.uploads) == ({}, {})
 
 
 def test_error_body_with_status_200_fails_upload(fake):
-    def intercept(asked):
-        is_completion = asked.method == "POST" and "uploadId" in asked.query
-        return refusal(200, "InternalError", "Disk lost") if is_completion else None
+    def intercept(request):
+        is_completion = request.method == "POST" and "uploadId" in request.query
+        return error_reply(200, "InternalError", "Disk lost") if is_completion else None
 
     fake.intercept = intercept
     assert error_of(store_at(fake).write, NAME, iter(BLOCKS)).endswith("InternalError: Disk lost")
@@ -229,15 +237,15 @@ def test_error_body_with_status_200_fails_upload(fake):
 def test_retried_multipart_completion_succeeds_only_if_object_is_complete(fake, was_completed):
     """MinIO forgets an upload when it is complete."""
 
-    def intercept(asked):
-        if asked.method != "POST" or "uploadId" not in asked.query:
+    def intercept(request):
+        if request.method != "POST" or "uploadId" not in request.query:
             return None
         if not fake.uploads:
-            return refusal(404, "NoSuchUpload")
-        fake.reply(asked, b"")
+            return error_reply(404, "NoSuchUpload")
+        fake.reply(request, b"")
         if not was_completed:
             fake.objects.clear()
-            fake.intercept = lambda _: refusal(404, "NoSuchUpload")
+            fake.intercept = lambda _: error_reply(404, "NoSuchUpload")
         return HANG_UP
 
     fake.intercept = intercept
@@ -264,22 +272,22 @@ def test_error_of_uploaded_stream_is_raised_and_leaves_no_object(fake):
 
 @all_kinds
 def test_requests_are_not_retried_once_retry_budget_is_spent(fake, kind):
-    fake.intercept = lambda _: refusal(503, "SlowDown", "Reduce your rate")
+    fake.intercept = lambda _: error_reply(503, "SlowDown", "Reduce your rate")
     store, begun_s = store_at(fake, kind, retry_s=0.5), time.monotonic()
     assert error_of(store.names) == f"{fake.endpoint}: SlowDown: Reduce your rate"
     assert time.monotonic() - begun_s >= 0.5
-    fake.asked.clear()
+    fake.requests.clear()
     error_of(store.delete, NAME)
-    assert len(fake.asked) == 1
+    assert len(fake.requests) == 1
 
 
 @pytest.mark.parametrize("kind", ["azure", "gcs"])
 def test_obstore_retries_streamed_upload_for_retry_budget(fake, kind):
-    fake.intercept = lambda _: refusal(503, "ServerBusy", "Try later")
+    fake.intercept = lambda _: error_reply(503, "ServerBusy", "Try later")
     store, begun_s = store_at(fake, kind, retry_s=0.5), time.monotonic()
     assert error_of(store.write, NAME, iter([b""])) == f"{fake.endpoint}: ServerBusy: Try later"
     assert time.monotonic() - begun_s >= 0.5
-    assert {asked.path for asked in fake.asked} == {f"/{BUCKET}/redis/{NAME}"}
+    assert {request.path for request in fake.requests} == {f"/{BUCKET}/redis/{NAME}"}
 
 
 def test_requests_survive_five_second_outage(closed):
@@ -292,21 +300,21 @@ def test_requests_survive_five_second_outage(closed):
             assert [each.result() for each in lists] == [[NAME]] * len(stores)
 
 
-@pytest.mark.parametrize("reply", [HANG_UP, Reply(429), refusal(400, "RequestTimeout")])
+@pytest.mark.parametrize("reply", [HANG_UP, Reply(429), error_reply(400, "RequestTimeout")])
 def test_each_upload_and_download_request_is_retried(fake, reply):
     seen = set()
 
-    def fail_once(asked):
-        request = (asked.method, str(asked.query), asked.headers["Range"])
-        is_new = request not in seen
-        seen.add(request)
+    def fail_once(request):
+        key = (request.method, str(request.query), request.headers["Range"])
+        is_new = key not in seen
+        seen.add(key)
         return reply if is_new else None
 
     fake.intercept = fail_once
     store = store_at(fake, retry_s=60)
     store.write(NAME, iter(BLOCKS))
     assert b"".join(store.stream(NAME)) == b"".join(BLOCKS)
-    assert len(fake.asked) == 2 * len(seen)
+    assert len(fake.requests) == 2 * len(seen)
 
 
 # Store variants and shared buckets
@@ -363,9 +371,11 @@ def test_proxy_receives_credentials_and_virtual_hosted_bucket(fake):
     proxies = {"http": fake.endpoint.replace("//", "//me:p%40ss@")}
     store = store_at(fake, proxies=proxies, endpoint="http://store.invalid", s3_uri_style="host")
     store.write(NAME, b"x")
-    (asked,) = fake.asked
-    assert (asked.headers["Host"], asked.path) == ("backups.store.invalid", f"/redis/{NAME}")
-    assert asked.headers["Proxy-Authorization"] == f"Basic {base64.b64encode(b'me:p@ss').decode()}"
+    (request,) = fake.requests
+    assert (request.headers["Host"], request.path) == ("backups.store.invalid", f"/redis/{NAME}")
+    assert (
+        request.headers["Proxy-Authorization"] == f"Basic {base64.b64encode(b'me:p@ss').decode()}"
+    )
 
 
 def test_proxy_error_is_reported_without_credentials(fake):

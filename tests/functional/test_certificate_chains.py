@@ -115,7 +115,7 @@ def test_system_bundle_admits_no_clients_of_other_cas(name: str):
 
 @pytest.mark.parametrize("setting", ["-addreject clientAuth", "-addtrust serverAuth"])
 def test_ca_that_file_distrusts_admits_no_client(setting: str, tmp_path: Path):
-    ca = ca_files.converted(ROOT.pem, *setting.split()) + OTHER.pem
+    ca = ca_files.openssl_x509(ROOT.pem, *setting.split()) + OTHER.pem
     assert not is_trusted(BY_ROOT.cert, ca, tmp_path, "sslclient")
     assert client_authorities({"tls-ca": ca}) == OTHER.pem
 
@@ -129,14 +129,14 @@ def test_ca_that_file_distrusts_admits_no_client(setting: str, tmp_path: Path):
     ],
 )
 def test_trust_settings_in_ca_file_apply_to_clients(setting: str, admits: bool, tmp_path: Path):
-    ca = ROOT.pem + ca_files.converted(OTHER.pem, *setting.split())
+    ca = ROOT.pem + ca_files.openssl_x509(OTHER.pem, *setting.split())
     client = OTHER.issue("client").cert
     assert is_trusted(client, ca, tmp_path, "sslclient") is admits
     assert is_trusted(client, from_file(ca), tmp_path, "sslclient") is admits
 
 
 def test_root_that_is_trusted_only_for_servers_still_verifies_units():
-    assert from_file(ca_files.converted(ROOT.pem, "-addtrust", "serverAuth")) == ROOT.pem
+    assert from_file(ca_files.openssl_x509(ROOT.pem, "-addtrust", "serverAuth")) == ROOT.pem
 
 
 @pytest.mark.parametrize(

@@ -16,7 +16,7 @@ from core import acl, commands, rights
 from core.access import Access
 from tests.functional.helpers import client_commands
 from tests.functional.helpers.image_server import ACCESS, HOST, IMAGES, running
-from tests.functional.helpers.real_cluster import CREDENTIALS, PATIENCE_S
+from tests.functional.helpers.real_cluster import CREDENTIALS, TIMEOUT_S
 from workload import node_users
 from workload.redis_node import RedisNode, ask, connect
 
@@ -96,11 +96,11 @@ def test_user_with_all_channels_gets_keyspace_notifications_by_pattern(server: r
     with connect(HOST, c.REDIS_PORT, Access("redis-k8s", PASSWORD, USER)) as client:
         with client.pubsub() as listener:
             listener.psubscribe("__keyevent@0__:*")
-            assert listener.get_message(timeout=PATIENCE_S)
+            assert listener.get_message(timeout=TIMEOUT_S)
             # The subscription must survive reapplying the user, as in a password change.
             create_user(server, "~* &* +@all")
             client.set("watched", "x")
-            message = listener.get_message(timeout=PATIENCE_S)
+            message = listener.get_message(timeout=TIMEOUT_S)
     assert message and (message["channel"], message["data"]) == ("__keyevent@0__:set", "watched")
 
 

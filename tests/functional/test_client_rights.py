@@ -17,15 +17,15 @@ from core import acl
 from core.acl import NO_PASSWORD, AnonymousAccess, User
 from decisions import password_rotation
 from tests.functional.helpers import client_commands as commands
-from tests.functional.helpers.pod_agent import claim, hand_over
+from tests.functional.helpers.pod_agent import hand_over, handover_lock
 from tests.functional.helpers.real_cluster import (
     ACCESS,
     APP,
     CREDENTIALS,
-    ONCE,
-    PATIENCE_S,
+    NO_RETRY,
+    TIMEOUT_S,
     RealCluster,
-    patiently,
+    wait_until,
 )
 from workload import node_users
 
@@ -52,14 +52,14 @@ def login(host: str, port: int = c.REDIS_PORT) -> redis.Redis:
         username=USER,
         password=PASSWORD,
         decode_responses=True,
-        socket_timeout=PATIENCE_S,
-        retry=ONCE,
+        socket_timeout=TIMEOUT_S,
+        retry=NO_RETRY,
     )
 
 
 def allows_anonymous(host: str) -> bool:
     """Return whether Redis accepts commands without a password."""
-    with redis.Redis(host, socket_timeout=PATIENCE_S, retry=ONCE) as node:
+    with redis.Redis(host, socket_timeout=TIMEOUT_S, retry=NO_RETRY) as node:
         try:
             return bool(node.execute_command("ROLE"))
         except redis.RedisError:
@@ -71,7 +71,7 @@ def dry_run(node: redis.Redis, command: str) -> str:
 
 
 def test_client_may_run_every_harmless_redis_command(real_cluster: RealCluster, user: str):
-    node = real_cluster.nodes[real_cluster.primary].client()
+    node = real_cluster.primary_node.client()
     for command in (*commands.REDIS_ALLOWED, *commands.REDIS_WITH_ALL_KEYS):
         assert dry_run(node, command) == "OK", command
     for command in commands.REDIS_DENIED:
@@ -79,7 +79,7 @@ def test_client_may_run_every_harmless_redis_command(real_cluster: RealCluster, 
 
 
 def test_client_may_ask_sentinel_for_topology(real_cluster: RealCluster, user: str):
-    node = real_cluster.nodes[real_cluster.primary].client(c.SENTINEL_PORT)
+    node = real_cluster.primary_node.client(c.SENTINEL_PORT)
     for command in commands.SENTINEL_ALLOWED:
         assert dry_run(node, command) == "OK", command
     for command in commands.SENTINEL_DENIED:
@@ -115,10 +115,10 @@ def test_commands_of_existing_clients_work(real_cluster: RealCluster, user: str)
     listener = client.pubsub()
     listener.psubscribe("news.*")
     listener.subscribe("plain")
-    confirmations: list[Any] = [listener.get_message(timeout=PATIENCE_S) for _ in range(2)]
+    confirmations: list[Any] = [listener.get_message(timeout=TIMEOUT_S) for _ in range(2)]
     assert {each["type"] for each in confirmations} == {"psubscribe", "subscribe"}
     assert client.publish("news.today", "x") == 1
-    message: Any = listener.get_message(timeout=PATIENCE_S)
+    message: Any = listener.get_message(timeout=TIMEOUT_S)
     assert message["data"] == "x"
     listener.close()
     client.execute_command("SELECT", 5)
@@ -151,7 +151,7 @@ def test_client_cannot_block_handover(real_cluster: RealCluster, user: str):
     with pytest.raises(NoPermissionError):
         client.execute_command("SUBSCRIBE", c.HANDOVER_CHANNEL)
     assert real_cluster.redis(primary).view().handover_claims == 0
-    with claim(real_cluster.nodes[primary]):
+    with handover_lock(real_cluster.nodes[primary]):
         assert real_cluster.redis(primary).view().handover_claims == 1
     hidden.close()
 
@@ -166,12 +166,12 @@ def test_client_with_access_to_all_channels_cannot_block_handover(
     listeners = [login(primary).pubsub() for _ in range(3)]
     for listener in listeners:
         listener.subscribe(c.HANDOVER_CHANNEL)
-        listener.get_message(timeout=PATIENCE_S)
+        listener.get_message(timeout=TIMEOUT_S)
     assert real_cluster.nodes[primary].client().pubsub_numsub(c.HANDOVER_CHANNEL)[0][1] == 3
     assert real_cluster.redis(primary).view().handover_claims == 0
     # The pod agent must ignore these subscribers too.
     node = real_cluster.nodes[primary]
-    with claim(node):
+    with handover_lock(node):
         assert real_cluster.redis(primary).view().handover_claims == 1
         assert hand_over(node) == 1
         assert "another handover" in node.log("hand-over")
@@ -192,12 +192,12 @@ def test_removed_user_is_disconnected_from_every_node(real_cluster: RealCluster,
                 connection.read_response()
             with pytest.raises(redis.AuthenticationError):
                 login(host, port).ping()
-    patiently(real_cluster.is_at_rest, "the cluster is settled")
+    wait_until(real_cluster.is_at_rest, "the cluster is settled")
 
 
 def default_client(host: str, password: str | None = None) -> redis.Redis:
     return redis.Redis(
-        host, c.REDIS_PORT, password=password, socket_timeout=PATIENCE_S, retry=ONCE
+        host, c.REDIS_PORT, password=password, socket_timeout=TIMEOUT_S, retry=NO_RETRY
     )
 
 
@@ -228,8 +228,8 @@ def test_anonymous_access_is_restricted_and_disabling_it_disconnects_clients(
         c.REDIS_PORT,
         username="admin",
         password=CREDENTIALS["default"],
-        socket_timeout=PATIENCE_S,
-        retry=ONCE,
+        socket_timeout=TIMEOUT_S,
+        retry=NO_RETRY,
     )
     assert admin.execute_command("ACL LIST")
     connection = inside.connection_pool.get_connection()
@@ -261,4 +261,4 @@ def test_user_applied_to_other_nodes_matches_their_acl_files(
         wanted = password_rotation.expected(credentials, kind).accepted
         assert node_users.read(host, kind, ACCESS).accepted == wanted
         node_users.remove_user(host, kind, USER, ACCESS)
-    assert USER not in real_cluster.nodes[host].inside(c.SENTINEL_CONF).read_text()
+    assert USER not in real_cluster.nodes[host].host_path(c.SENTINEL_CONF).read_text()

@@ -14,7 +14,7 @@ import constants as c
 from core import redis_conf
 from tests.functional.helpers.addresses import BLOCK
 from tests.functional.helpers.image_server import ALL_IMAGES, HOST, running
-from tests.functional.helpers.real_cluster import patiently
+from tests.functional.helpers.real_cluster import wait_until
 from workload.redis_node import ask, flat
 
 REVIEWED = re.compile(
@@ -72,11 +72,11 @@ def test_replica_ignore_maxmemory_is_accepted_only_if_replica_keeps_all_keys(val
         running("redis-7.0", *memory, *setting, host=f"{BLOCK}.62") as replica,
     ):
         ask(replica, "REPLICAOF", HOST, c.REDIS_PORT)
-        patiently(
+        wait_until(
             lambda: ask(replica, "INFO")["master_link_status"] == "up", "the replica is in sync"
         )
         for number in range(50):
             primary.set(f"key:{number}", "x" * 100_000)
-        patiently(lambda: ask(primary, "WAIT", 1, 100) == 1, "the replica has all writes")
+        wait_until(lambda: ask(primary, "WAIT", 1, 100) == 1, "the replica has all writes")
         has_all = replica.dbsize() == primary.dbsize()
     assert has_all == is_accepted(f"replica-ignore-maxmemory {value}")

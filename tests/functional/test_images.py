@@ -20,7 +20,7 @@ from lab.client import cache
 from lab.images import image
 from tests.functional.helpers import client_commands as commands
 from tests.functional.helpers.addresses import BLOCK
-from tests.functional.helpers.real_cluster import CREDENTIALS, IMAGE, patiently
+from tests.functional.helpers.real_cluster import CREDENTIALS, IMAGE, wait_until
 from workload import pod_files
 from workload.redis_node import RedisNode, connect
 
@@ -53,7 +53,7 @@ def name(request: pytest.FixtureRequest) -> Iterator[str]:
     command += ["--user", c.OPERATOR_USER, "on", ">pw", "~*", "&*", "+@all"]
     with subprocess.Popen(command, stdout=subprocess.DEVNULL, env=ENV) as process:
         try:
-            patiently(lambda: NODE.view().is_primary, "the server responds")
+            wait_until(lambda: NODE.view().is_primary, "the server responds")
             yield request.param
         finally:
             process.terminate()
@@ -114,7 +114,7 @@ def test_client_acl_on_sentinel_is_same_for_each_image(name: str):
         process.stdin.write(conf)
         process.stdin.close()
         try:
-            patiently(lambda: is_allowed(c.SENTINEL, "relation-1", "PING"), "the server responds")
+            wait_until(lambda: is_allowed(c.SENTINEL, "relation-1", "PING"), "the server responds")
             allowed, denied = commands.SENTINEL_ALLOWED, commands.SENTINEL_DENIED
             wrong = [each for each in allowed if not is_allowed(c.SENTINEL, "relation-1", each)]
             wrong += [each for each in denied if is_allowed(c.SENTINEL, "relation-1", each)]

@@ -21,8 +21,8 @@ import pytest
 import constants as c
 from lab.timeouts import scaled
 from tests.functional.helpers import nameserver
-from tests.functional.helpers.pod_agent import LOOK_UPS
-from tests.functional.helpers.real_cluster import PATIENCE_S, Node, RealCluster, patiently
+from tests.functional.helpers.pod_agent import RESOLVER_ENV
+from tests.functional.helpers.real_cluster import TIMEOUT_S, Node, RealCluster, wait_until
 
 DOMAIN = "redis-k8s-endpoints.demo.svc.cluster.local"
 OWN, ONE, TWO = (f"redis-k8s-{number}.{DOMAIN}" for number in range(3))
@@ -72,7 +72,7 @@ class HostSync:
             through=[sys.executable, nameserver.__file__, str(self._zone)],
         )
         pid_file = self._zone.with_suffix(".pid")
-        patiently(lambda: pid_file.exists() and pid_file.read_text() != "", "the service starts")
+        wait_until(lambda: pid_file.exists() and pid_file.read_text() != "", "the service starts")
         self._pid = int(pid_file.read_text())
 
     def stop(self) -> None:
@@ -129,11 +129,11 @@ class HostSync:
         ours = [line.split() for line in self.lines if MARK in line]
         return {words[1]: words[0] for words in ours}
 
-    def wait_for(self, timeout_s: float = PATIENCE_S, /, **wanted: str) -> None:
+    def wait_for(self, timeout_s: float = TIMEOUT_S, /, **wanted: str) -> None:
         """Wait until /etc/hosts has the given addresses for the peers ``one`` and ``two``."""
         hosts = {"one": ONE, "two": TWO}
         expected = {hosts[key]: address for key, address in wanted.items()}
-        patiently(
+        wait_until(
             lambda: {host: self.entries().get(host) for host in expected} == expected,
             f"{expected} is kept",
             timeout_s,
@@ -263,9 +263,9 @@ def test_last_addresses_stay_while_name_server_fails(hostsync: HostSync, trouble
 def test_name_without_hosts_entry_is_looked_up_in_cluster_only(hostsync: HostSync):
     """Uses the resolver environment that the pod agent sets for Redis and Sentinel."""
     hostsync.change(node="silent")
-    lookup = f"env {' '.join(shlex.quote(each) for each in LOOK_UPS)} timeout 3 getent ahosts"
+    lookup = f"env {' '.join(shlex.quote(each) for each in RESOLVER_ENV)} timeout 3 getent ahosts"
     hostsync.start(prepare=f"{lookup} {ONE} >/charm/looked; echo $? >>/charm/looked; exec")
-    patiently(lambda: hostsync.read_output("looked") != "", "the name is looked up")
+    wait_until(lambda: hostsync.read_output("looked") != "", "the name is looked up")
     assert hostsync.read_output("looked") == "2\n"
 
 
@@ -301,7 +301,7 @@ def test_no_hosts_entry_is_lost_on_full_disk(hostsync: HostSync):
 
     for times in range(1, 4):
         tried = f"it tries {times} times"
-        patiently(lambda n=times: hostsync.read_output("refused").count("ENOSPC") >= n, tried)
+        wait_until(lambda n=times: hostsync.read_output("refused").count("ENOSPC") >= n, tried)
         assert hostsync.lines == KUBELET_ENTRIES.splitlines()
 
 
@@ -324,7 +324,7 @@ def test_service_exits_soon_when_pod_is_stopped(hostsync: HostSync):
     hostsync.start()
     hostsync.wait_for(one=UNREACHABLE[ONE])
     hostsync.terminate()
-    patiently(lambda: hostsync.has_exited, "the service exits", scaled(10.0))
+    wait_until(lambda: hostsync.has_exited, "the service exits", scaled(10.0))
 
 
 def test_addresses_are_updated_while_stopping_pod_waits_for_peers(hostsync: HostSync):
@@ -338,4 +338,4 @@ def test_addresses_are_updated_while_stopping_pod_waits_for_peers(hostsync: Host
     hostsync.wait_for(UPDATE_TIMEOUT_S, one="10.1.0.21")
     assert not hostsync.has_exited
     hostsync.let_redis_stay(False)
-    patiently(lambda: hostsync.has_exited, "the service exits", scaled(10.0))
+    wait_until(lambda: hostsync.has_exited, "the service exits", scaled(10.0))

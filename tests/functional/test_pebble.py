@@ -24,7 +24,7 @@ from tests.functional.helpers.container import (
     container,
 )
 from tests.functional.helpers.pod_agent import has_reader
-from tests.functional.helpers.real_cluster import patiently
+from tests.functional.helpers.real_cluster import wait_until
 from tests.unit.support.states import CREDENTIALS, H0, at_rest
 from workload import pod_files
 from workload.agent import PodAgent
@@ -139,13 +139,13 @@ def test_only_services_for_hosts_labels_and_notices_run_as_root(configured: Cont
 def test_redis_user_sends_notices_through_root(configured: Container):
     configured.as_root("mkdir -p /charm/bin; ln -sf /charm/pebble /charm/bin/pebble")
     configured.ops.start(c.WAKE_SERVICE)
-    patiently(
+    wait_until(
         lambda: has_reader(configured.path(c.CONFIG_DIR) / "requests"),
         "the service reads its pipe",
     )
     configured.as_user(f"{c.AGENT} +reboot ''")
     # Query only root's own notices, as older Juju versions do.
-    patiently(
+    wait_until(
         lambda: c.NOTICE_KEY in [each.key for each in configured.ops.get_notices()],
         "the notice is recorded",
     )
@@ -266,7 +266,7 @@ def test_image_services_never_run_and_are_overridden():
         workload.add_layer(pod_files.redis_layer(STATE, detected))
         for service in ("redis", "wake"):
             workload.start(service)
-        patiently(lambda: {"redis", "wake"} <= active(pod), "the charm's services run")
+        wait_until(lambda: {"redis", "wake"} <= active(pod), "the charm's services run")
         assert "agent" not in active(pod)
         assert pod.ops.get_plan().services["redis"].command == f"{c.AGENT} run-redis"
         assert workload.view(None).foreign == frozenset()
@@ -285,7 +285,7 @@ def test_exporter_serves_metrics_without_acl_denials():
         workload.add_layer(pod_files.redis_layer(state, detected))
         pod.as_user(f"redis-server {c.REDIS_CONF} --daemonize yes >/dev/null")
         workload.start(c.EXPORTER_SERVICE)
-        patiently(lambda: "AUTH" in pod.as_user("redis-cli ping || :"), "Redis answers")
+        wait_until(lambda: "AUTH" in pod.as_user("redis-cli ping || :"), "Redis answers")
 
         def scrape(path: str = "/metrics") -> list[str]:
             script = (
@@ -294,7 +294,7 @@ def test_exporter_serves_metrics_without_acl_denials():
             )
             return pod.as_user(f'bash -c "{script}" 2>/dev/null || :').splitlines()
 
-        patiently(lambda: "redis_up 1" in scrape(), "the exporter reaches Redis")
+        wait_until(lambda: "redis_up 1" in scrape(), "the exporter reaches Redis")
         lines = scrape()
         names = {re.split("[{ ]", line)[0] for line in lines if line.startswith("redis_")}
         assert 'redis_exporter_last_scrape_error{err=""} 0' in lines
@@ -307,9 +307,9 @@ def test_exporter_serves_metrics_without_acl_denials():
             "redis_instance_info",
             "redis_slowlog_length",
         } <= names
-        said = (pod.root / "log").read_text().splitlines()
-        said = "\n".join(line for line in said if "redis_exporter]" in line)
-        assert not re.search("config|slowlog|noperm|permission", said, re.IGNORECASE), said
+        output = (pod.root / "log").read_text().splitlines()
+        output = "\n".join(line for line in output if "redis_exporter]" in line)
+        assert not re.search("config|slowlog|noperm|permission", output, re.IGNORECASE), output
         pod.path("/ask").write_text(f"AUTH {CREDENTIALS['default']}\nACL LOG\n")
         log = pod.as_root("redis-cli </ask").splitlines()
         denied = {log[n + 1] for n, word in enumerate(log) if word == "object"}
@@ -331,7 +331,7 @@ def test_exporter_serves_metrics_without_acl_denials():
         pod.as_root("redis-cli </ask")
         assert "redis_up 0" in scrape()
         workload.write(pod_files.redis_files(state, detected), detected.user, detected.group)
-        patiently(lambda: "redis_up 1" in scrape(), "the exporter reaches Redis again")
+        wait_until(lambda: "redis_up 1" in scrape(), "the exporter reaches Redis again")
 
 
 def test_report_with_invalid_utf8_is_readable():

@@ -12,11 +12,17 @@ import pytest
 
 import constants as c
 from decisions.logs_and_dashboards import SendLogs
-from tests.functional.helpers.addresses import OUTSIDER
+from tests.functional.helpers.addresses import EXTERNAL_HOST
 from tests.functional.helpers.container import container
-from tests.functional.helpers.pod_agent import Apart, start_alone
-from tests.functional.helpers.real_cluster import patiently
-from tests.functional.helpers.source import SOURCE, Bare, has_all, tell, until_report
+from tests.functional.helpers.pod_agent import ClusterFactory, start_single
+from tests.functional.helpers.real_cluster import wait_until
+from tests.functional.helpers.source import (
+    SOURCE,
+    SourceServer,
+    assert_replicates,
+    set_term,
+    wait_for_report,
+)
 from tests.lab.observability.helpers import receiver
 from tests.unit.support.states import at_rest
 from trials.authority import Authority, Issued
@@ -33,12 +39,14 @@ def with_chain(issued: Issued) -> Issued:
     return replace(issued, cert=issued.cert + issued.ca)
 
 
-def serve(bare: Bare, issued: Issued, folder: Path) -> None:
+def serve(source_server: SourceServer, issued: Issued, folder: Path) -> None:
     files = [word for key, path in issued.write(folder).items() for word in (f"tls-{key}", path)]
-    bare.client.config_set(*files, "tls-auth-clients", "no", "tls-port", 6390)
+    source_server.client.config_set(*files, "tls-auth-clients", "no", "tls-port", 6390)
 
 
-def test_source_with_public_certificate_must_name_its_host(make_cluster: Apart, tmp_path: Path):
+def test_source_with_public_certificate_must_name_its_host(
+    make_cluster: ClusterFactory, tmp_path: Path
+):
     cluster = make_cluster(1)
     (node,) = cluster.nodes.values()
     public = node.directory / Path(c.PUBLIC_CAS).relative_to("/etc")
@@ -46,34 +54,36 @@ def test_source_with_public_certificate_must_name_its_host(make_cluster: Apart, 
     public.write_text(ROOT.pem)
     # A CA in the trust store of a custom image is still private.
     public.with_name("company.pem").write_text(PRIVATE.pem)
-    start_alone(cluster)
-    source = replace(SOURCE, address=f"{OUTSIDER}:6390", tls=True)
+    start_single(cluster)
+    source = replace(SOURCE, address=f"{EXTERNAL_HOST}:6390", tls=True)
 
     def problem(tls_ca: str) -> str:
-        wanted = tell(cluster, 0, replace(source, authorities=tls_ca))
-        return until_report(node, lambda report: report.id == wanted).problem
+        wanted = set_term(cluster, 0, replace(source, authorities=tls_ca))
+        return wait_for_report(node, lambda report: report.id == wanted).problem
 
-    mismatch = f"cannot validate certificate for {OUTSIDER}"
-    with contextlib.closing(Bare(tmp_path)) as bare:
-        serve(bare, with_chain(OTHER_HOST), tmp_path / "other")
-        bare.client.config_resetstat()
+    mismatch = f"cannot validate certificate for {EXTERNAL_HOST}"
+    with contextlib.closing(SourceServer(tmp_path)) as source_server:
+        serve(source_server, with_chain(OTHER_HOST), tmp_path / "other")
+        source_server.client.config_resetstat()
         cross_signed = Authority("retired root").sign_authority(ROOT)
         for tls_ca in ("", ROOT.pem, PRIVATE.pem + ROOT.pem, cross_signed):
             assert mismatch in problem(tls_ca)
-        serve(bare, OTHER_HOST, tmp_path / "without-chain")
+        serve(source_server, OTHER_HOST, tmp_path / "without-chain")
         assert mismatch in problem(INTERMEDIATE.pem)
-        assert not {"cmdstat_auth", "cmdstat_hello"} & set(bare.client.info("commandstats"))
+        assert not {"cmdstat_auth", "cmdstat_hello"} & set(
+            source_server.client.info("commandstats")
+        )
         assert problem(OTHER_HOST.cert) == ""
         assert problem(ROOT.pem + INTERMEDIATE.pem + OTHER_HOST.cert) == ""
 
-        serve(bare, PRIVATE.issue("other.test"), tmp_path / "private")
+        serve(source_server, PRIVATE.issue("other.test"), tmp_path / "private")
         assert problem(ROOT.pem + PRIVATE.pem) == ""
 
-        serve(bare, with_chain(INTERMEDIATE.issue(OUTSIDER)), tmp_path / "named")
+        serve(source_server, with_chain(INTERMEDIATE.issue(EXTERNAL_HOST)), tmp_path / "named")
         assert "unknown authority" in problem(PRIVATE.pem)
         assert problem(ROOT.pem) == ""
-        tell(cluster, 1, source)
-        has_all(cluster, bare, "copied")
+        set_term(cluster, 1, source)
+        assert_replicates(cluster, source_server, "copied")
 
 
 def test_log_forwarding_verifies_host_name_of_public_certificate(
@@ -96,9 +106,9 @@ def test_log_forwarding_verifies_host_name_of_public_certificate(
         with pod.spawn(argv, stdout=output) as server:
             try:
                 workload.start("talker")
-                patiently(lambda: "/named" in received.read_text(), "logs arrive")
+                wait_until(lambda: "/named" in received.read_text(), "logs arrive")
                 log = pod.path("log")
-                patiently(lambda: "not 127.0.0.2" in log.read_text(), "Pebble refuses the name")
+                wait_until(lambda: "not 127.0.0.2" in log.read_text(), "Pebble refuses the name")
             finally:
                 server.terminate()
     assert "/other" not in received.read_text()

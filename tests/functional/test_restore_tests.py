@@ -19,11 +19,11 @@ from backups.request import Request, StoreSettings
 from core.backups import Work
 from core.restore_tests import Outcome, RestoreTest
 from errors import NoRoomError
-from tests.functional.helpers.fake_store import BUCKET, FakeStore, refusal
-from tests.functional.helpers.pod_agent import Apart, start_alone
-from tests.functional.helpers.real_cluster import Node, patiently
+from tests.functional.helpers.fake_store import BUCKET, FakeStore, error_reply
+from tests.functional.helpers.pod_agent import ClusterFactory, start_single
+from tests.functional.helpers.real_cluster import Node, wait_until
 from tests.functional.helpers.recording import ORIGIN, Recording
-from tests.functional.helpers.restore import KEY, OTHER_KEY, left
+from tests.functional.helpers.restore import KEY, OTHER_KEY, restore_leftovers
 from workload import backup_process
 from workload.backup_agent import Replay, RestoreOrder
 
@@ -54,7 +54,7 @@ class Application:
 
     def test(self, **changes) -> RestoreTest:
         result = tester.run(replace(self.request, **changes), self.agent)
-        assert (self.node.client().dbsize(), left(self.node)) == (5, set())
+        assert (self.node.client().dbsize(), restore_leftovers(self.node)) == (5, set())
         return result
 
     def reason(self, outcome: Outcome = Outcome.FAILED, **changes) -> str:
@@ -68,15 +68,15 @@ class Application:
         return RestoreOrder("slow", 1, self.store.size(self.base), "", replay, is_dry_run=True)
 
     def await_helper(self) -> None:
-        patiently(self.node.inside(f"{c.LIVE_DIR}/playback").exists, "the helper runs")
+        wait_until(self.node.host_path(f"{c.LIVE_DIR}/playback").exists, "the helper runs")
 
 
 @pytest.fixture
-def app(make_cluster: Apart, tmp_path: Path, monkeypatch) -> Iterator[Application]:
+def app(make_cluster: ClusterFactory, tmp_path: Path, monkeypatch) -> Iterator[Application]:
     monkeypatch.setattr(backup_process, "FOLDER", tmp_path / "job")
     monkeypatch.setattr(tester, "ARCHIVE_WAIT_S", 0)
     with FakeStore() as server, server.listening():
-        made = Application(start_alone(make_cluster(1)), server)
+        made = Application(start_single(make_cluster(1)), server)
         yield made
         made.agent.kill()
 
@@ -99,11 +99,11 @@ def test_restore_test_verifies_newest_own_backup_and_stores_result(app: Applicat
 @pytest.mark.parametrize("keys", ["", KEY], ids=["plain", "encrypted"])
 def test_damage_to_newest_backup_is_reported(app: Application, keys: str):
     name = app.back_up(keys=keys)
-    whole = app.store.read(name)
+    intact = app.store.read(name)
     for content, damage in (
-        (whole[:-1], "truncated"),
+        (intact[:-1], "truncated"),
         (b"", "truncated"),
-        *((flipped(whole, at), "corrupt") for at in (0, 40, -20)),
+        *((flipped(intact, at), "corrupt") for at in (0, 40, -20)),
     ):
         app.store.write(name, content)
         assert app.reason(keys=keys).startswith(f"object {name} is {damage}: ")
@@ -115,8 +115,8 @@ def test_damage_to_newest_backup_is_reported(app: Application, keys: str):
 
 def test_damage_to_segment_is_reported(app: Application):
     path = app.recording.segments[1].path
-    whole = app.store.read(path)
-    for content, cause in ((whole[:-9], "unexpected EOF"), (flipped(whole, -6), "checksum")):
+    intact = app.store.read(path)
+    for content, cause in ((intact[:-9], "unexpected EOF"), (flipped(intact, -6), "checksum")):
         app.store.write(path, content)
         reason = app.reason(to_time="latest")
         assert reason.startswith(f"segment {path}: it is damaged")
@@ -128,7 +128,7 @@ def test_damage_to_segment_is_reported(app: Application):
 def test_wrong_key_and_write_only_credentials_are_reported(app: Application):
     app.back_up(keys=KEY)
     assert "the backup-key secret does not decrypt it" in app.reason(keys=OTHER_KEY)
-    denied = refusal(403, "AccessDenied")
+    denied = error_reply(403, "AccessDenied")
     app.server.intercept = lambda r: denied if r.method == "GET" and not r.query else None
     for to_time in ("", "latest"):
         reason = app.reason(keys=KEY, to_time=to_time)
@@ -150,15 +150,15 @@ def test_restore_test_is_skipped_without_current_backup_or_resources(app: Applic
 
 def test_dry_run_stops_when_node_runs_short_of_memory(app: Application):
     meminfo, text = f"{c.CONFIG_DIR}/meminfo", "MemTotal: 1024000 kB\nMemAvailable: {} kB\n"
-    app.node.inside(meminfo).write_text(text.format(512000))
+    app.node.host_path(meminfo).write_text(text.format(512000))
     app.agent.before = f"mount --bind {meminfo} /proc/meminfo"
     with app.agent.restore("", app.slow_dry_run()) as exchange:
         exchange.send([app.store.read(app.base)])
         app.await_helper()
-        app.node.inside(meminfo).write_text(text.format(51200))
+        app.node.host_path(meminfo).write_text(text.format(51200))
         with pytest.raises(NoRoomError, match="the node has 50 MiB of memory available"):
             exchange.result()
-    assert left(app.node) == set()
+    assert restore_leftovers(app.node) == set()
 
 
 @pytest.mark.parametrize(
@@ -173,7 +173,7 @@ def test_dry_run_stops_when_other_processes_fill_container(
     app: Application, limit_file: str, stat_file: str, text: str
 ):
     folder = f"{c.CONFIG_DIR}/cgroup"
-    cgroup = app.node.inside(folder)
+    cgroup = app.node.host_path(folder)
     (cgroup / "memory").mkdir(parents=True)
     (cgroup / limit_file).write_text(str(1000 << 20))
     (cgroup / stat_file).write_text(text.format(10 << 20))
@@ -182,7 +182,7 @@ def test_dry_run_stops_when_other_processes_fill_container(
         exchange.send([app.store.read(app.base)])
         app.await_helper()
         (cgroup / stat_file).write_text(text.format(950 << 20))
-        patiently(lambda: not left(app.node), "the dry run has removed its files")
+        wait_until(lambda: not restore_leftovers(app.node), "the dry run has removed its files")
         with pytest.raises(NoRoomError, match="uses 950 MiB of memory, and is limited to 1000"):
             exchange.result()
 

@@ -28,10 +28,10 @@ from lab.images import image
 from lab.timeouts import scaled
 from tests.functional.helpers.data_types import write_each_type
 from tests.functional.helpers.fake_store import BUCKET, FakeStore
-from tests.functional.helpers.pod_agent import Apart, start_alone
-from tests.functional.helpers.real_cluster import CREDENTIALS, Node, patiently
+from tests.functional.helpers.pod_agent import ClusterFactory, start_single
+from tests.functional.helpers.real_cluster import CREDENTIALS, Node, wait_until
 from tests.functional.helpers.recording import Recording
-from tests.functional.helpers.restore import order
+from tests.functional.helpers.restore import restore_header
 from trials.clients import digest
 from trials.clients.operations import SHORT_TTL_MS
 from trials.clients.raw import Server
@@ -66,9 +66,9 @@ def store(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[Store]:
 
 
 @pytest.fixture
-def recording(make_cluster: Apart, store: Store) -> Recording:
+def recording(make_cluster: ClusterFactory, store: Store) -> Recording:
     """Return a timeline of three one-key segments. Redis now holds only the key ``present``."""
-    node = start_alone(make_cluster(1))
+    node = start_single(make_cluster(1))
     node.client().set("base", 1)
     made = Recording(node, store)
     for number in range(3):
@@ -80,7 +80,7 @@ def recording(make_cluster: Apart, store: Store) -> Recording:
 
 
 def leftovers(node: Node) -> list[str]:
-    names = [path.name for path in node.inside(c.STORAGE_DIR).glob("restore-*")]
+    names = [path.name for path in node.host_path(c.STORAGE_DIR).glob("restore-*")]
     return [name for name in names if name != "restore-state"]
 
 
@@ -94,15 +94,17 @@ def restore_error(recording: Recording, moment: str = "latest", **more) -> str:
 
 
 @pytest.mark.parametrize("name", IMAGES)
-def test_restore_reproduces_dataset_at_target_time(make_cluster: Apart, store: Store, name: str):
+def test_restore_reproduces_dataset_at_target_time(
+    make_cluster: ClusterFactory, store: Store, name: str
+):
     cluster = make_cluster(1)
     (node,) = cluster.nodes.values()
     node.set(server="valkey-server" if name.startswith("valkey") else "redis-server")
-    tools = str(image(name, cache()).root)
-    client = start_alone(cluster, tools).client()
+    image_root = str(image(name, cache()).root)
+    client = start_single(cluster, image_root).client()
     client.set_response_callback("COMMAND", lambda reply: reply)
     client.set("extended:base", 1, px=600_000)
-    recording = Recording(node, store, tools)
+    recording = Recording(node, store, image_root)
 
     # The original TTLs of these keys expire before the restore.
     expiry_s = time.time() + scaled(2)
@@ -125,7 +127,7 @@ def test_restore_reproduces_dataset_at_target_time(make_cluster: Apart, store: S
     client.flushall()
     client.set("after", 1)
     end = recording.cut()
-    patiently(lambda: time.time() > expiry_s, "the first expiry has passed")
+    wait_until(lambda: time.time() > expiry_s, "the first expiry has passed")
 
     recording.restore(within_script)
     assert data() == before
@@ -139,38 +141,38 @@ def test_restore_reproduces_dataset_at_target_time(make_cluster: Apart, store: S
     "name", ["redis-8.0", *(each for each in IMAGES if "redis-8.0" not in str(each))]
 )
 def test_real_workload_is_restored_after_its_expiries_have_passed(
-    make_cluster: Apart, store: Store, name: str
+    make_cluster: ClusterFactory, store: Store, name: str
 ):
     cluster = make_cluster(1)
     (node,) = cluster.nodes.values()
     node.set(server="valkey-server" if name.startswith("valkey") else "redis-server")
-    tools = str(image(name, cache()).root)
-    start_alone(cluster, tools)
-    server, dice = Server(node.host, CREDENTIALS["default"]), random.Random(f"{SEED} {name}")
+    image_root = str(image(name, cache()).root)
+    start_single(cluster, image_root)
+    server, rng = Server(node.host, CREDENTIALS["default"]), random.Random(f"{SEED} {name}")
     # Redis 8 does not replicate the update of a vector.
     without = ("vector_updates",) if name.startswith("redis-8") else ()
     moments = {}
-    with contextlib.closing(Workload(server, dice.getrandbits(32), without)) as workload:
+    with contextlib.closing(Workload(server, rng.getrandbits(32), without)) as workload:
         for _ in range(300):
             workload.send()
-        recording = Recording(node, store, tools)
+        recording = Recording(node, store, image_root)
         for _ in range(3):
-            for _ in range(dice.randrange(100, 400)):
+            for _ in range(rng.randrange(100, 400)):
                 workload.send()
             found = digest.take(server)
             moments[recording.cut()] = found
     expiry_s = time.time() + SHORT_TTL_MS[1] / 1000
-    patiently(lambda: time.time() > expiry_s, "the short expiries have passed")
+    wait_until(lambda: time.time() > expiry_s, "the short expiries have passed")
 
-    for moment in dice.sample(sorted(moments), len(moments)):
+    for moment in rng.sample(sorted(moments), len(moments)):
         recording.restore(moment)
         assert digest.differences(moments[moment], digest.take(server)) == []
 
 
 def test_key_expired_in_base_backup_survives_if_ttl_was_removed_later(
-    make_cluster: Apart, store: Store
+    make_cluster: ClusterFactory, store: Store
 ):
-    node = start_alone(make_cluster(1))
+    node = start_single(make_cluster(1))
     client = node.client()
     # The stream selects database 3 before the base backup, and does not repeat the SELECT.
     Recording(node, store)
@@ -182,21 +184,21 @@ def test_key_expired_in_base_backup_survives_if_ttl_was_removed_later(
     assert client.persist("session")
     client.incr("session")
     recording.cut()
-    patiently(lambda: time.time() > expiry_s, "the first expiry has passed")
+    wait_until(lambda: time.time() > expiry_s, "the first expiry has passed")
     client.flushall()
     recording.restore("latest")
     assert client.info("keyspace").keys() == {"db3"}
     assert client.get("session") == "2"
 
 
-def test_writes_after_slow_flush_are_restored(make_cluster: Apart, store: Store):
+def test_writes_after_slow_flush_are_restored(make_cluster: ClusterFactory, store: Store):
     """Redis 8 frees flushed keys in a thread. Meanwhile it reads the stream, but runs nothing."""
-    tools = str(image("redis-8.0", cache()).root)
-    node = start_alone(make_cluster(1), tools)
+    image_root = str(image("redis-8.0", cache()).root)
+    node = start_single(make_cluster(1), image_root)
     client = node.client()
     for batch in range(10):
         client.eval("for i = 1, 50000 do redis.call('SET', ARGV[1] .. ':' .. i, i) end", 0, batch)
-    recording = Recording(node, store, tools)
+    recording = Recording(node, store, image_root)
     client.execute_command("FLUSHALL", "SYNC")
     client.set("after", 1)
     recording.cut()
@@ -225,10 +227,10 @@ def test_missing_damaged_or_foreign_segment_is_reported(recording: Recording):
         (second, other_history, "it does not continue the segment before it"),
         (first, other_history, "it does not continue the base backup"),
     ):
-        whole = store.read(segment.path)
-        store.write(segment.path, change(whole))
+        intact = store.read(segment.path)
+        store.write(segment.path, change(intact))
         assert restore_error(recording).startswith(f"segment {segment.path}: {reason}")
-        store.write(segment.path, whole)
+        store.write(segment.path, intact)
 
     store.delete(second.path)
     offsets = f"{second.first:016d}-{second.last:016d}"
@@ -242,13 +244,13 @@ def test_missing_damaged_or_foreign_segment_is_reported(recording: Recording):
 
 def test_failed_replayed_command_fails_restore_unless_allowed(recording):
     segment, store = recording.segments[1], recording.store
-    whole = store.read(segment.path)
-    store.write(segment.path, changed(b"$3\r\nSET\r\n", b"$3\r\nNEW\r\n")(whole))
+    intact = store.read(segment.path)
+    store.write(segment.path, changed(b"$3\r\nSET\r\n", b"$3\r\nNEW\r\n")(intact))
     assert restore_error(recording) == (
         "a helper Redis cannot apply the writes: unknown command 'NEW'. "
         "If the command failed on the primary too, restore with allow-failed-commands=true"
     )
-    store.write(segment.path, changed(b"$3\r\nSET\r\n", b"$3\r\nGET\r\n")(whole))
+    store.write(segment.path, changed(b"$3\r\nSET\r\n", b"$3\r\nGET\r\n")(intact))
     assert "wrong number of arguments for 'get'" in restore_error(recording)
 
     warning = recording.restore("latest", allows_failed_commands=True).warning
@@ -263,7 +265,7 @@ def test_writes_to_missing_database_are_never_replayed_into_another(recording: R
         client.set("present", "of another database")
         client.execute_command("SELECT", 0)
     recording.cut()
-    with recording.node.inside(c.REDIS_CONF).open("a") as conf:
+    with recording.node.host_path(c.REDIS_CONF).open("a") as conf:
         conf.write("databases 4\n")
 
     assert "raise the option databases" in restore_error(recording, allows_failed_commands=True)
@@ -276,11 +278,11 @@ def test_dry_run_replays_writes_and_changes_nothing(recording: Recording):
     assert recording.node.client().keys() == ["present"]
 
 
-def test_replay_respects_memory_and_volume_limits(make_cluster: Apart, store: Store):
-    node = start_alone(make_cluster(1))
+def test_replay_respects_memory_and_volume_limits(make_cluster: ClusterFactory, store: Store):
+    node = start_single(make_cluster(1))
     recording = Recording(node, store)
     node.client().config_set("rdbcompression", "no")
-    with node.inside(c.REDIS_CONF).open("a") as conf:
+    with node.host_path(c.REDIS_CONF).open("a") as conf:
         conf.write("rdbcompression no\n")
     # SETRANGE creates a large dataset from a short stream.
     for number in range(30):
@@ -301,38 +303,38 @@ def test_killed_replay_leaves_old_data_and_no_helper_process(
     recording: Recording, monkeypatch: pytest.MonkeyPatch
 ):
     node, pipe = recording.node, f"{c.CONFIG_DIR}/pipe"
-    os.mkfifo(node.inside(pipe))
+    os.mkfifo(node.host_path(pipe))
     base = recording.store.read(recording.base.name)
-    line = order(len(base), point=Replay("one", 1, recording.agent.redis_conf()))
+    line = restore_header(len(base), point=Replay("one", 1, recording.agent.redis_conf()))
     command = f"exec {c.AGENT} restore <{pipe}"
     process = node.spawn("sh", "-c", command, log="restore")
-    socket = node.inside(f"{c.LIVE_DIR}/playback")
-    with node.inside(pipe).open("wb", buffering=0) as given:
+    socket = node.host_path(f"{c.LIVE_DIR}/playback")
+    with node.host_path(pipe).open("wb", buffering=0) as given:
         given.write(line.encode() + base)
-        patiently(socket.exists, "the helper runs")
+        wait_until(socket.exists, "the helper runs")
         # Use a relative path, because a socket path is limited to 107 bytes.
         monkeypatch.chdir(socket.parent)
         helper = redis.Redis(unix_socket_path=socket.name, retry=None)
-        patiently(lambda: helper.info()["master_link_status"] == "up", "the helper is in sync")
+        wait_until(lambda: helper.info()["master_link_status"] == "up", "the helper is in sync")
         assert helper.info()["tcp_port"] == 0
         status = Path(f"/proc/{helper.info()['process_id']}/cmdline")
         process.send_signal(signal.SIGKILL)
         process.wait()
-    patiently(lambda: not (status.exists() and status.read_bytes()), "the helper exits")
-    patiently(lambda: leftovers(node) == [], "the temporary files are removed")
+    wait_until(lambda: not (status.exists() and status.read_bytes()), "the helper exits")
+    wait_until(lambda: leftovers(node) == [], "the temporary files are removed")
     assert node.client().keys() == ["present"]
 
 
 @pytest.mark.long
-def test_module_commands_are_replayed(make_cluster: Apart, store: Store):
+def test_module_commands_are_replayed(make_cluster: ClusterFactory, store: Store):
     cluster = make_cluster(1)
     (node,) = cluster.nodes.values()
     module = f"{c.CONFIG_DIR}/search.so"
     root = Path(image("redis-modules", cache()).root)
-    shutil.copy(root / "usr/local/lib/redis/modules/redisearch.so", node.inside(module))
-    with node.inside(c.REDIS_CONF).open("a") as conf:
+    shutil.copy(root / "usr/local/lib/redis/modules/redisearch.so", node.host_path(module))
+    with node.host_path(c.REDIS_CONF).open("a") as conf:
         conf.write(f"loadmodule {module}\n")
-    client = start_alone(cluster).client()
+    client = start_single(cluster).client()
     client.execute_command("FT.SUGADD", "words", "hello", 1)
     recording = Recording(node, store)
     client.execute_command("FT.SUGADD", "words", "help", 1)

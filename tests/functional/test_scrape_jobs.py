@@ -18,7 +18,7 @@ from decisions import metrics, tls_rollout
 from model import certificate_checks
 from tests import prometheus
 from tests.functional.helpers.container import Container, container
-from tests.functional.helpers.real_cluster import patiently
+from tests.functional.helpers.real_cluster import wait_until
 from tests.lab.observability.helpers import collector
 from tests.unit.support.states import at_rest
 from trials.authority import Authority
@@ -78,5 +78,5 @@ def test_redis_and_sentinel_are_scraped_over_tls(pod: Pod, recipe: str, tmp_path
             # opentelemetry-collector-k8s verifies certificates by default.
             job["tls_config"]["insecure_skip_verify"] = False
     with prometheus.running(tmp_path, sandbox.spawn, collector.PORT, config, [], recipe) as server:
-        patiently(lambda: not collector.not_up(server, 1), "both jobs are up")
+        wait_until(lambda: not collector.not_up(server, 1), "both jobs are up")
         assert server.query('redis_sentinel_masters{kind="sentinel"} == 1')

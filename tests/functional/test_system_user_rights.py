@@ -10,7 +10,7 @@ import redis
 from redis.exceptions import NoPermissionError
 
 import constants as c
-from tests.functional.helpers.real_cluster import APP, CREDENTIALS, PATIENCE_S, RealCluster
+from tests.functional.helpers.real_cluster import APP, CREDENTIALS, TIMEOUT_S, RealCluster
 
 HELLO = "__sentinel__:hello"
 ON_REDIS = {
@@ -114,7 +114,7 @@ def test_exporter_password_gives_access_to_no_secret(real_cluster: RealCluster, 
         real_cluster.primary,
         username=c.EXPORTER_USER,
         password=CREDENTIALS["exporter"],
-        socket_timeout=PATIENCE_S,
+        socket_timeout=TIMEOUT_S,
     )
     secrets = (CREDENTIALS["replication"], CREDENTIALS["default"], CREDENTIALS["operator"])
     assert not any(secret in str(node.execute_command("INFO")) for secret in secrets)

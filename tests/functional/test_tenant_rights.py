@@ -21,10 +21,10 @@ from tests.functional.helpers.real_cluster import (
     ACCESS,
     APP,
     CREDENTIALS,
-    ONCE,
-    PATIENCE_S,
+    NO_RETRY,
+    TIMEOUT_S,
     RealCluster,
-    patiently,
+    wait_until,
 )
 from workload import node_users
 
@@ -53,7 +53,7 @@ def users(real_cluster: RealCluster) -> Iterator[None]:
         for kind in (c.REDIS, c.SENTINEL):
             for name in names:
                 node_users.remove_user(host, kind, name, ACCESS)
-    patiently(real_cluster.is_at_rest, "the cluster is settled")
+    wait_until(real_cluster.is_at_rest, "the cluster is settled")
 
 
 def login(host: str, user: str = USER, port: int = c.REDIS_PORT) -> redis.Redis:
@@ -63,8 +63,8 @@ def login(host: str, user: str = USER, port: int = c.REDIS_PORT) -> redis.Redis:
         username=user,
         password=PASSWORD,
         decode_responses=True,
-        socket_timeout=PATIENCE_S,
-        retry=ONCE,
+        socket_timeout=TIMEOUT_S,
+        retry=NO_RETRY,
     )
 
 
@@ -80,7 +80,7 @@ def with_prefix(command: str) -> str:
 def test_tenant_may_run_every_harmless_command_on_its_own_keys(
     real_cluster: RealCluster, users: None
 ):
-    node = real_cluster.nodes[real_cluster.primary].client()
+    node = real_cluster.primary_node.client()
     foreign = ("SUBSCRIBE redis", "SUBSCRIBE redis-k8", "SUBSCRIBE __key", "PUBLISH redis:")
     for command in commands.REDIS_ALLOWED:
         if not command.startswith((*foreign, "PSUBSCRIBE")):
@@ -91,7 +91,7 @@ def test_tenant_may_run_every_harmless_command_on_its_own_keys(
 
 
 def test_tenant_cannot_access_keys_and_channels_of_others(real_cluster: RealCluster, users: None):
-    node = real_cluster.nodes[real_cluster.primary].client()
+    node = real_cluster.primary_node.client()
     for command in (
         *("GET forum:a", "SET forum:a x", "DEL forum:a", "GET a", "EVAL x 1 forum:a"),
         *("SORT forum:a", "SORT shop:a STORE forum:b"),
@@ -119,9 +119,9 @@ def test_tenant_cannot_access_keys_and_channels_of_others(real_cluster: RealClus
     listener.psubscribe("shop:*")
     other_listener.subscribe("forum:news")
     for each in (listener, other_listener):
-        each.get_message(timeout=PATIENCE_S)
+        each.get_message(timeout=TIMEOUT_S)
     assert shop.publish("shop:news", "x") == 1
-    message: Any = listener.get_message(timeout=PATIENCE_S)
+    message: Any = listener.get_message(timeout=TIMEOUT_S)
     assert (message["channel"], message["data"]) == ("shop:news", "x")
     assert other_listener.get_message(timeout=0.2) is None
     listener.close()
@@ -130,7 +130,7 @@ def test_tenant_cannot_access_keys_and_channels_of_others(real_cluster: RealClus
 
 @pytest.mark.parametrize("user", OVERLAPPING)
 def test_no_prefix_grants_internal_channel(real_cluster: RealCluster, users: None, user: str):
-    node = real_cluster.nodes[real_cluster.primary].client()
+    node = real_cluster.primary_node.client()
     for channel in (c.HANDOVER_CHANNEL, "__sentinel__:hello"):
         for command in ("SUBSCRIBE", "SSUBSCRIBE", "PSUBSCRIBE"):
             assert dry_run(node, f"{command} {channel}", user) != "OK", command
@@ -143,7 +143,7 @@ def test_no_prefix_grants_internal_channel(real_cluster: RealCluster, users: Non
 
 
 def test_tenant_may_ask_sentinel_for_topology(real_cluster: RealCluster, users: None):
-    node = real_cluster.nodes[real_cluster.primary].client(c.SENTINEL_PORT)
+    node = real_cluster.primary_node.client(c.SENTINEL_PORT)
     for command in commands.SENTINEL_ALLOWED:
         assert dry_run(node, command) == "OK", command
     for command in commands.SENTINEL_DENIED:
@@ -156,7 +156,7 @@ def test_tenant_may_ask_sentinel_for_topology(real_cluster: RealCluster, users: 
 def test_tenant_is_limited_to_its_prefix_and_disconnected_on_removal(
     real_cluster: RealCluster, users: None
 ):
-    listed: Any = real_cluster.nodes[real_cluster.primary].client().execute_command("ACL LIST")
+    listed: Any = real_cluster.primary_node.client().execute_command("ACL LIST")
     (rule,) = [r for r in listed if r.split()[1] == USER]
     words = rule.split()
     assert "~shop:*" in words and "&shop:*" in words and "&*" not in words and "~*" not in words

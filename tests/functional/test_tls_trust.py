@@ -21,7 +21,7 @@ from core.access import Access, ClientAuth, Mode, ServedCertificate, Transport
 from errors import UnreachableError
 from model.client_certificates import internal_certificate
 from tests.functional.helpers.addresses import BLOCK
-from tests.functional.helpers.real_cluster import ROOT, patiently
+from tests.functional.helpers.real_cluster import ROOT, wait_until
 from trials.authority import Authority, Issued
 from workload.redis_node import RedisNode, connect, serve_certificate, served_certificate
 
@@ -76,7 +76,7 @@ def test_only_application_cas_are_trusted(
     authority: Authority,
     tmp_path: Path,
 ):
-    patiently(lambda: node(authority.pem).view().is_primary, "the server responds")
+    wait_until(lambda: node(authority.pem).view().is_primary, "the server responds")
     # A CA in the system trust store must not be trusted.
     system = tmp_path / "system.pem"
     system.write_text(authority.pem)
@@ -97,7 +97,7 @@ def test_only_application_cas_are_trusted(
 def test_host_name_is_verified_if_certificate_was_issued_for_hosts(
     tls_redis: None, authority: Authority
 ):
-    patiently(lambda: node(authority.pem).view().is_primary, "the server responds")
+    wait_until(lambda: node(authority.pem).view().is_primary, "the server responds")
     with pytest.raises(UnreachableError, match="CERTIFICATE_VERIFY_FAILED"):
         node(authority.pem, names_hosts=True).view()
 
@@ -117,7 +117,7 @@ def test_expired_certificate_is_accepted_only_from_local_node(
 
     expired = authority.issue(own, HOST, days=-0.5)
     with serving(expired, tmp_path, port, own, HOST):
-        patiently(lambda: answers(own), "the server responds")
+        wait_until(lambda: answers(own), "the server responds")
         with pytest.raises(UnreachableError, match="certificate has expired"):
             answers(HOST)
 
@@ -153,7 +153,7 @@ def test_requiring_client_certificates_rejects_resumed_sessions_but_not_charm(
             return connection.session, connection.session_reused
 
     with serving(expired, tmp_path, c.REDIS_PORT, host):
-        patiently(lambda: RedisNode(host, access).view().is_primary, "the server responds")
+        wait_until(lambda: RedisNode(host, access).view().is_primary, "the server responds")
         serve(ClientAuth.PRESENTS)
         session, _ = ping(None)
         session, is_resumed = ping(session)

@@ -21,7 +21,7 @@ import redis
 import constants as c
 from tests.functional.helpers.addresses import BLOCK
 from tests.functional.helpers.image_server import ACCESS, ALL_IMAGES, HOST, running
-from tests.functional.helpers.real_cluster import patiently
+from tests.functional.helpers.real_cluster import wait_until
 from workload.redis_node import ask, connect
 
 GUIDE = Path(__file__).parents[2] / "docs/how-to/confirm-writes.md"
@@ -55,7 +55,7 @@ class Servers:
         """Run ``work``, push once it is blocked, and return its result."""
         with ThreadPoolExecutor() as pool:
             result = pool.submit(work)
-            patiently(
+            wait_until(
                 lambda: ask(self.primary, "INFO")["blocked_clients"] == 1, "the client is blocked"
             )
             ask(self.primary, *push.split())
@@ -71,7 +71,7 @@ def servers(request: pytest.FixtureRequest) -> Iterator[Servers]:
         running(request.param, *options, host=f"{BLOCK}.62") as replica,
     ):
         ask(replica, "REPLICAOF", HOST, c.REDIS_PORT)
-        patiently(
+        wait_until(
             lambda: ask(replica, "INFO")["master_link_status"] == "up", "the replica is in sync"
         )
         primary.xgroup_create("stream", "workers", mkstream=True)
@@ -89,15 +89,15 @@ def test_blocked_pop_is_confirmed_falsely_unless_set_follows(servers: Servers, p
 
     with connect(HOST, c.REDIS_PORT, ACCESS) as worker:
         worker.set("earlier", "")
-        patiently(lambda: confirmations(100) == {1}, "the replica has all writes")
+        wait_until(lambda: confirmations(100) == {1}, "the replica has all writes")
         # Redis 7.0 would otherwise wait for the acknowledgement of its own last request.
-        patiently(servers.is_acknowledged, "the replica has acknowledged the whole stream")
+        wait_until(servers.is_acknowledged, "the replica has acknowledged the whole stream")
         with servers.frozen_replica():
             assert servers.unblock(lambda: ask(worker, *pop.split()), PUSHES[pop])
             assert confirmations(50) == {1}
             worker.set("jobs:confirm", "")
             assert confirmations(50) == {0}
-        patiently(lambda: confirmations(100) == {1}, "the replica has the pop")
+        wait_until(lambda: confirmations(100) == {1}, "the replica has the pop")
 
 
 def test_documented_example_raises_without_replica(servers: Servers):

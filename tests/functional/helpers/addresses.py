@@ -28,5 +28,5 @@ def _reserve_block() -> tuple[socket.socket, str]:
 
 _HOLDER, BLOCK = _reserve_block()
 HOSTS = tuple(f"{BLOCK}.{number}" for number in (11, 12, 13))
-OUTSIDER = f"{BLOCK}.14"
+EXTERNAL_HOST = f"{BLOCK}.14"
 UNUSED_HOST = f"{BLOCK}.19"

@@ -17,7 +17,7 @@ EXPIRED = Authority("expired", days=-0.5)
 SYSTEM = Path("/etc/ssl/certs/ca-certificates.crt")
 
 
-def converted(pem: str, *options: str) -> str:
+def openssl_x509(pem: str, *options: str) -> str:
     return subprocess.check_output(["openssl", "x509", *options], input=pem, text=True)
 
 
@@ -28,8 +28,8 @@ SMALL: dict[str, Callable[[], str]] = {
     "an old cross-signature": lambda: EXPIRED.sign_authority(ROOT, days=-0.5) + ROOT.pem,
     "an unrelated intermediate": lambda: Authority("below", OTHER).pem + ROOT.pem,
     "Windows": lambda: f"\ufeff{ROOT.pem}# Autorité\n{OTHER.pem}".replace("\n", "\r\n"),
-    "long comments": lambda: "# a comment\n" * 6000 + converted(ROOT.pem, "-text"),
-    "trust settings": lambda: converted(
+    "long comments": lambda: "# a comment\n" * 6000 + openssl_x509(ROOT.pem, "-text"),
+    "trust settings": lambda: openssl_x509(
         ROOT.pem, "-addtrust", "serverAuth", "-addtrust", "clientAuth", "-setalias", "ours"
     ),
     "the old label": lambda: ROOT.pem.replace(" CERTIFICATE", " X509 CERTIFICATE"),

@@ -28,7 +28,7 @@ _MODIFIED = "Thu, 01 Jan 2026 00:00:00 GMT"
 
 
 @dataclass(frozen=True)
-class Asked:
+class HttpRequest:
     method: str
     path: str
     query: dict[str, str]
@@ -46,7 +46,7 @@ HANG_UP = Reply(0)
 """Closes the connection without a response."""
 
 
-def refusal(status: int, code: str, message: str = "", more: str = "") -> Reply:
+def error_reply(status: int, code: str, message: str = "", more: str = "") -> Reply:
     body = f"<Error><Code>{code}</Code><Message>{escape(message)}</Message>{more}</Error>"
     return Reply(status, body)
 
@@ -60,10 +60,10 @@ class FakeStore(ThreadingHTTPServer):
         self.endpoint = f"http://127.0.0.1:{self.server_port}"
         self.objects: dict[str, bytes] = {}
         self.uploads: dict[str, dict[int, bytes]] = {}
-        self.asked: list[Asked] = []
+        self.requests: list[HttpRequest] = []
         self.connections = 0
         self.encodes_keys = True
-        self.intercept: Callable[[Asked], Reply | None] = lambda _: None
+        self.intercept: Callable[[HttpRequest], Reply | None] = lambda _: None
         """A hook that may override the reply. The request body is then left unread."""
         self._tls: ssl.SSLContext | None = None
 
@@ -89,44 +89,44 @@ class FakeStore(ThreadingHTTPServer):
             connection = self._tls.wrap_socket(connection, server_side=True)
         return connection, client
 
-    def reply(self, asked: Asked, body: bytes) -> Reply:
-        path = asked.path.removeprefix(f"/{BUCKET}")
-        key, query = path[1:], asked.query
+    def reply(self, request: HttpRequest, body: bytes) -> Reply:
+        path = request.path.removeprefix(f"/{BUCKET}")
+        key, query = path[1:], request.query
         if "delete" in query:
-            return refusal(400, "NotImplemented")
+            return error_reply(400, "NotImplemented")
         if not key:
             return self._list_blobs(query) if "restype" in query else self._list(query)
         checksum = base64.b64encode(hashlib.md5(body).digest()).decode()
-        if asked.method == "PUT" and asked.headers["Content-MD5"] != checksum:
-            return refusal(400, "InvalidRequest", "Content-MD5 is required with Object Lock")
+        if request.method == "PUT" and request.headers["Content-MD5"] != checksum:
+            return error_reply(400, "InvalidRequest", "Content-MD5 is required with Object Lock")
         if "uploads" in query or "uploadId" in query:
-            return self._upload(asked, key, body)
-        if asked.method == "PUT":
+            return self._upload(request, key, body)
+        if request.method == "PUT":
             self.objects[key] = body
             return Reply()
-        if asked.method == "DELETE":
+        if request.method == "DELETE":
             self.objects.pop(key, None)
             return Reply(204)
         if key not in self.objects:
-            return refusal(404, "NoSuchKey")
+            return error_reply(404, "NoSuchKey")
         content, headers = self.objects[key], {"ETag": "1", "Last-Modified": _MODIFIED}
-        if "Range" not in asked.headers:
+        if "Range" not in request.headers:
             return Reply(200, content, headers)
-        first, last = map(int, asked.headers["Range"].removeprefix("bytes=").split("-"))
+        first, last = map(int, request.headers["Range"].removeprefix("bytes=").split("-"))
         if first >= len(content):
-            return refusal(416, "InvalidRange")
+            return error_reply(416, "InvalidRange")
         headers["Content-Range"] = f"bytes {first}-{last}/{len(content)}"
         return Reply(206, content[first : last + 1], headers)
 
-    def _upload(self, asked: Asked, key: str, body: bytes) -> Reply:
-        if "uploads" in asked.query:
+    def _upload(self, request: HttpRequest, key: str, body: bytes) -> Reply:
+        if "uploads" in request.query:
             self.uploads[key] = {}
             return Reply(200, _xml("InitiateMultipartUploadResult", _xml("UploadId", "1")))
-        if asked.method == "PUT":
-            self.uploads[key][int(asked.query["partNumber"])] = body
+        if request.method == "PUT":
+            self.uploads[key][int(request.query["partNumber"])] = body
             return Reply(200, headers={"ETag": "1"})
         parts = self.uploads.pop(key)
-        if asked.method == "DELETE":
+        if request.method == "DELETE":
             return Reply(204)
         self.objects[key] = b"".join(parts[number] for number in sorted(parts))
         return Reply(200, _xml("CompleteMultipartUploadResult", ""))
@@ -175,12 +175,12 @@ class _Handler(BaseHTTPRequestHandler):
     def do_GET(self) -> None:
         url = urlsplit(self.path)
         query = dict(parse_qsl(url.query, keep_blank_values=True))
-        asked = Asked(self.command, unquote(url.path), query, self.headers)
-        self.server.asked.append(asked)
-        reply = self.server.intercept(asked)
+        request = HttpRequest(self.command, unquote(url.path), query, self.headers)
+        self.server.requests.append(request)
+        reply = self.server.intercept(request)
         if reply is None:
             body = self.rfile.read(int(self.headers.get("Content-Length", 0)))
-            reply = self.server.reply(asked, body)
+            reply = self.server.reply(request, body)
         if reply is HANG_UP:
             return
         content = reply.body.encode() if isinstance(reply.body, str) else reply.body

@@ -21,7 +21,7 @@ from core.access import Access
 from lab.client import cache
 from lab.images import image
 from tests.functional.helpers.addresses import BLOCK
-from tests.functional.helpers.real_cluster import patiently
+from tests.functional.helpers.real_cluster import wait_until
 from workload.redis_node import RedisNode, connect
 
 HOST = f"{BLOCK}.61"
@@ -53,7 +53,9 @@ def running(
         command += ["--aclfile", "/tmp/users.acl", *arguments]
         with subprocess.Popen(command, stdout=subprocess.DEVNULL) as process:
             try:
-                patiently(lambda: RedisNode(host, ACCESS).view().is_primary, "the server responds")
+                wait_until(
+                    lambda: RedisNode(host, ACCESS).view().is_primary, "the server responds"
+                )
                 with connect(host, c.REDIS_PORT, ACCESS) as client:
                     yield client
             finally:

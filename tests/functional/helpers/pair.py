@@ -18,17 +18,17 @@ from core.following import SourceReport
 from core.source import Source
 from lab.client import cache
 from lab.images import image
-from tests.functional.helpers.addresses import OUTSIDER
-from tests.functional.helpers.pod_agent import start_alone
-from tests.functional.helpers.real_cluster import PATIENCE_S, RealCluster, patiently
-from tests.functional.helpers.source import promote, report, tell, until_report
+from tests.functional.helpers.addresses import EXTERNAL_HOST
+from tests.functional.helpers.pod_agent import start_single
+from tests.functional.helpers.real_cluster import TIMEOUT_S, RealCluster, wait_until
+from tests.functional.helpers.source import promote, read_report, set_term, wait_for_report
 from trials.clients import digest
 from trials.clients.raw import Connection, Server
 from trials.clients.workload import Outcome, Workload
 from trials.servers import server_of
 
 PASSWORD = "of-the-source"
-SOURCE = Source(address=f"{OUTSIDER}:{c.REDIS_PORT}", password=PASSWORD)
+SOURCE = Source(address=f"{EXTERNAL_HOST}:{c.REDIS_PORT}", password=PASSWORD)
 REPLICA_PORT = 6390
 BACKLOG_BYTES = 1 << 20
 OPERATIONS = 300
@@ -50,16 +50,16 @@ class ImageServer:
 
     def __init__(self, name: str, folder: Path, port: int = c.REDIS_PORT):
         folder.mkdir()
-        self._command = [*server_of(name), "--bind", OUTSIDER, "--dir", str(folder)]
+        self._command = [*server_of(name), "--bind", EXTERNAL_HOST, "--dir", str(folder)]
         self._command += ["--requirepass", PASSWORD, "--masterauth", PASSWORD, "--logfile", "log"]
         self._command += ["--repl-diskless-sync-delay", "0"]
         self._command += ["--repl-backlog-size", str(BACKLOG_BYTES)]
-        self.address = Server(OUTSIDER, PASSWORD, port)
+        self.address = Server(EXTERNAL_HOST, PASSWORD, port)
         self.start()
 
     def start(self) -> None:
         self.process = subprocess.Popen([*self._command, "--port", str(self.address.port)])
-        patiently(lambda: self.call("PING"), "the source answers")
+        wait_until(lambda: self.call("PING"), "the source answers")
 
     def kill(self) -> None:
         self.process.kill()
@@ -68,11 +68,11 @@ class ImageServer:
     def shut_down(self) -> None:
         """Stop the server with SIGTERM, so that it saves its data."""
         self.process.terminate()
-        assert self.process.wait(PATIENCE_S) == 0
+        assert self.process.wait(TIMEOUT_S) == 0
 
     def move_to(self, port: int) -> None:
         self.call("CONFIG", "SET", "port", port)
-        self.address = Server(OUTSIDER, PASSWORD, port)
+        self.address = Server(EXTERNAL_HOST, PASSWORD, port)
 
     def call(self, *words):
         return call(self.address, *words)
@@ -104,7 +104,7 @@ class Pair:
 
     def __init__(self, cluster: RealCluster, folder: Path, source: str, standby: str):
         self._cluster, self._folder = cluster, folder
-        self._source_image, self._tools = source, image(standby, cache()).root
+        self._source_image, self._image_root = source, image(standby, cache()).root
         self._started_s = time.monotonic()
         self._term = 1
         self.is_following = False
@@ -120,7 +120,7 @@ class Pair:
         """Start both sides, with data in the source and no replication yet."""
         try:
             self.source = self._new_server(c.REDIS_PORT)
-            start_alone(self._cluster, self._tools)
+            start_single(self._cluster, self._image_root)
             with contextlib.closing(Workload(self.source.address, seed, without)) as self.workload:
                 for _ in range(OPERATIONS):
                     self.workload.send()
@@ -137,14 +137,14 @@ class Pair:
     # Operator actions
 
     def _set_term(self, term: int, confirmed: str = "") -> str:
-        source_id = tell(self._cluster, term, SOURCE, confirmed)
+        source_id = set_term(self._cluster, term, SOURCE, confirmed)
         self.node.set(server=self._server_name)
         return source_id
 
     def follow(self) -> None:
         """Check the source and start replicating under load, as the charm does."""
         source_id = self._set_term(0)
-        checked = until_report(
+        checked = wait_for_report(
             self.node, lambda found: found.id == source_id and not found.may_pass
         )
         if checked.problem:
@@ -158,8 +158,8 @@ class Pair:
         """Agree to replace the standby's data, as ``follow replace-data=true`` does."""
         self._term += 2
         self._marks.clear()
-        self._set_term(self._term, report(self.node).run_id)
-        until_report(self.node, lambda found: found.term == self._term)
+        self._set_term(self._term, read_report(self.node).run_id)
+        wait_for_report(self.node, lambda found: found.term == self._term)
         assert self.catches_up(), "the standby refuses a source that the operator has confirmed"
 
     def promote(self) -> None:
@@ -171,7 +171,7 @@ class Pair:
                 raise RefusedError(result)
             assert result.serves and result.hold.stops_all_writes and not result.skipped, result
             # A paused source makes each operation wait for its timeout.
-            self._until_more(Outcome.REFUSED, 100, or_unanswered=2)
+            self._wait_for_operations(Outcome.REFUSED, 100, or_unanswered=2)
         assert call(self.standby, "ROLE")[0] == b"master"
         if differences := self.differences():
             raise UnequalError(f"after {result}: {differences}")
@@ -180,16 +180,18 @@ class Pair:
 
     def work(self) -> None:
         """Wait until the running workload has made more changes."""
-        self._until_more(Outcome.DONE, OPERATIONS)
+        self._wait_for_operations(Outcome.DONE, OPERATIONS)
 
-    def _until_more(self, outcome: Outcome, count: int, or_unanswered: float = float("inf")):
+    def _wait_for_operations(
+        self, outcome: Outcome, count: int, or_unanswered: float = float("inf")
+    ):
         before = self.workload.outcomes.standby()
 
         def has_more() -> bool:
             more = self.workload.outcomes.standby() - before
             return more[outcome] >= count or more[Outcome.UNANSWERED] >= or_unanswered
 
-        patiently(has_more, f"{count} more operations are {outcome.value}")
+        wait_until(has_more, f"{count} more operations are {outcome.value}")
 
     def catches_up(self) -> bool:
         """Write a marker and wait; return True if it is replicated, False if the standby refuses.
@@ -202,16 +204,16 @@ class Pair:
         held: list[bytes] = []
 
         def is_decided() -> bool:
-            found = report(self.node)
+            found = read_report(self.node)
             held[:] = call(self.standby, "LRANGE", MARKS, 0, -1)
             if cause := permanent_problem(found):
                 raise RefusedError(cause)
             return mark in held or (found.is_emptied and found.run_id == run_id)
 
         try:
-            patiently(is_decided, "the standby catches up or refuses")
+            wait_until(is_decided, "the standby catches up or refuses")
         except AssertionError as e:
-            raise AssertionError(f"{e}: {report(self.node)}") from e
+            raise AssertionError(f"{e}: {read_report(self.node)}") from e
         assert set(self._marks) <= set(held), "the standby's data was replaced by older data"
         self._marks = held
         return mark in held
@@ -226,20 +228,22 @@ class Pair:
 
     def check_equal(self) -> None:
         """Assert that the standby equals the idle source, or raise the refusal that it reports."""
-        assert self.catches_up(), f"the standby refuses an unchanged source: {report(self.node)}"
+        assert self.catches_up(), (
+            f"the standby refuses an unchanged source: {read_report(self.node)}"
+        )
         if differences := self.differences():
             with contextlib.suppress(AssertionError):
-                patiently(
-                    lambda: bool(permanent_problem(report(self.node))),
+                wait_until(
+                    lambda: bool(permanent_problem(read_report(self.node))),
                     "the mismatch is reported",
                     20,
                 )
-            found = report(self.node)
+            found = read_report(self.node)
             if cause := permanent_problem(found):
                 raise RefusedError(cause)
             raise UnequalError(f"with {found}: {differences}")
 
-    def suffer(self, fault: Callable[[Pair], None]) -> bool:
+    def inject(self, fault: Callable[[Pair], None]) -> bool:
         """Inject a fault under load; return whether the standby recovered without the operator."""
         with self.workload.running():
             fault(self)
@@ -255,10 +259,10 @@ class Pair:
 
     # Faults
 
-    def link_killed(self) -> None:
+    def kill_link(self) -> None:
         assert self.source.call("CLIENT", "KILL", "TYPE", "replica") == 1
 
-    def backlog_overrun(self) -> None:
+    def overrun_backlog(self) -> None:
         """The link breaks, and the source takes more writes than its backlog holds."""
         before = int(self.source.info("sync_full"))
         burst = [("SET", "burst", bytes(BACKLOG_BYTES // 64))] * 256
@@ -267,7 +271,7 @@ class Pair:
         if self.catches_up():
             assert int(self.source.info("sync_full")) > before
 
-    def copy_lags(self) -> None:
+    def lag_standby(self) -> None:
         """Freeze the standby, so that it applies commands after their short TTLs have expired."""
         with self._standby_frozen():
             self.work()
@@ -281,13 +285,13 @@ class Pair:
         finally:
             os.kill(pid, signal.SIGCONT)
 
-    def copy_killed(self) -> None:
+    def kill_standby(self) -> None:
         with self._standby_down():
             self.work()
 
-    def copy_restarted(self) -> None:
-        self.node.stop().wait(PATIENCE_S)
-        self.node.start_redis(self._tools)
+    def restart_standby(self) -> None:
+        self.node.stop().wait(TIMEOUT_S)
+        self.node.start_redis(self._image_root)
 
     @contextlib.contextmanager
     def _standby_down(self) -> Iterator[None]:
@@ -296,30 +300,30 @@ class Pair:
             return found["aof_rewrite_in_progress"] == found["aof_rewrite_scheduled"] == "0"
 
         # The volume holds the old data until the AOF rewrite after a full sync ends.
-        patiently(is_persisted, "the standby has written its append-only file")
+        wait_until(is_persisted, "the standby has written its append-only file")
         self.node.kill("redis")
         yield
-        self.node.start_redis(self._tools)
+        self.node.start_redis(self._image_root)
 
-    def source_restarted(self) -> None:
+    def restart_source(self) -> None:
         self.source.shut_down()
         self.source.start()
 
-    def source_away(self) -> None:
+    def stop_source_for_long(self) -> None:
         """Stop the source until the standby's Redis gives up the link and becomes a primary."""
         self.node.set(linkDown=0.5)
         self.source.shut_down()
-        patiently(lambda: info(self.standby)["role"] == "master", "the standby gives up the link")
+        wait_until(lambda: info(self.standby)["role"] == "master", "the standby gives up the link")
         self.node.set(linkDown=60)
         self.source.start()
 
-    def source_crashed(self) -> None:
+    def crash_source(self) -> None:
         """The source loads a dump that lacks writes which the standby has."""
         self._outdate_dump()
         self.source.kill()
         self.source.start()
 
-    def both_crashed(self) -> None:
+    def crash_both(self) -> None:
         self._outdate_dump()
         with self._standby_down():
             self.source.kill()
@@ -327,21 +331,21 @@ class Pair:
             self.work()
 
     def _outdate_dump(self) -> None:
-        patiently(lambda: self.source.call("SAVE"), "the source saves")
+        wait_until(lambda: self.source.call("SAVE"), "the source saves")
         self.work()
         self.catches_up()
 
-    def source_failed_over(self) -> None:
+    def fail_over_source(self) -> None:
         """A replica that has every write takes over the source's address."""
         replica = self._new_replica()
-        self.source.call("CLIENT", "PAUSE", int(PATIENCE_S * 1000), "WRITE")
-        patiently(
+        self.source.call("CLIENT", "PAUSE", int(TIMEOUT_S * 1000), "WRITE")
+        wait_until(
             lambda: replica.info("master_repl_offset") == self.source.info("master_repl_offset"),
             "the source's replica has every write",
         )
         self._replace_source(replica)
 
-    def source_failed_over_with_loss(self) -> None:
+    def fail_over_source_with_loss(self) -> None:
         """A replica that lacks writes which the standby has takes over the source's address."""
         replica = self._new_replica()
         replica.call("REPLICAOF", "NO", "ONE")
@@ -351,8 +355,8 @@ class Pair:
 
     def _new_replica(self) -> ImageServer:
         replica = self._new_server(REPLICA_PORT)
-        replica.call("REPLICAOF", OUTSIDER, c.REDIS_PORT)
-        patiently(lambda: replica.info("master_link_status") == "up", "the source has a replica")
+        replica.call("REPLICAOF", EXTERNAL_HOST, c.REDIS_PORT)
+        wait_until(lambda: replica.info("master_link_status") == "up", "the source has a replica")
         self.work()
         return replica
 

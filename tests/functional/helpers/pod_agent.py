@@ -19,45 +19,45 @@ from typing import Any
 import constants as c
 from tests.functional.helpers.real_cluster import (
     ACCESS,
-    PATIENCE_S,
     RELAXED,
+    TIMEOUT_S,
     Node,
     RealCluster,
-    patiently,
+    wait_until,
 )
 from workload.redis_node import connect
 
 NOTICE = f"notify {c.NOTICE_KEY}"
-Apart = Callable[..., RealCluster]
-LOOK_UPS = ("LOCALDOMAIN=.", "RES_OPTIONS=ndots:1 timeout:1 attempts:1")
+ClusterFactory = Callable[..., RealCluster]
+RESOLVER_ENV = ("LOCALDOMAIN=.", "RES_OPTIONS=ndots:1 timeout:1 attempts:1")
 """The resolver environment that the pod agent sets for Redis and Sentinel."""
 KEYS = 4000
 """The number of keys that ``fill`` writes."""
 
 
-def started_as(node: Node) -> str:
+def last_start_message(node: Node) -> str:
     """Return the last message that the guarded start has logged."""
     return node.log("redis").rsplit("guarded start: ", 1)[-1].splitlines()[0]
 
 
-def says(node: Node, text: str) -> None:
-    patiently(lambda: text in node.log("redis"), f"the guarded start says: {text}")
+def wait_for_log(node: Node, text: str) -> None:
+    wait_until(lambda: text in node.log("redis"), f"the guarded start says: {text}")
 
 
-def forget_log(node: Node) -> None:
+def clear_log(node: Node) -> None:
     path = node.directory / "redis.log"
     if path.exists():
         # Writers append, so they continue at the new end.
         os.truncate(path, 0)
 
 
-def start_alone(cluster: RealCluster, tools: str = "") -> Node:
-    """Start a single-node cluster and return its primary. For ``tools``, see ``Node.spawn``."""
+def start_single(cluster: RealCluster, image_root: str = "") -> Node:
+    """Start a single-node cluster and return its primary. For ``image_root``, see ``Node.spawn``."""
     (node,) = cluster.nodes.values()
     cluster.start_sentinels()
-    node.inside(c.EMPTY_PRIMARY_PERMIT).touch()
-    node.start_redis(tools)
-    patiently(lambda: serves(node), "the primary accepts writes")
+    node.host_path(c.EMPTY_PRIMARY_PERMIT).touch()
+    node.start_redis(image_root)
+    wait_until(lambda: is_writable_primary(node), "the primary accepts writes")
     return node
 
 
@@ -70,10 +70,10 @@ def left_alone(real_cluster: RealCluster) -> Node:
         real_cluster.sentinel(host).set_option(
             "down-after-milliseconds", str(RELAXED.down_after_ms)
         )
-    return real_cluster.nodes[real_cluster.primary]
+    return real_cluster.primary_node
 
 
-def until_heard(cluster: RealCluster, hosts: Iterable[str]) -> None:
+def wait_for_sentinel_pings(cluster: RealCluster, hosts: Iterable[str]) -> None:
     """Wait until the Sentinels on ``hosts`` have received a new PING reply from the primary."""
     begun_s = time.monotonic()
 
@@ -84,28 +84,28 @@ def until_heard(cluster: RealCluster, hosts: Iterable[str]) -> None:
         return state["last-ok-ping-reply"] < waited_ms and state["flags"] == "master"
 
     for host in hosts:
-        patiently(lambda h=host: has_heard(h), f"the Sentinel of {host} hears the primary")
+        wait_until(lambda h=host: has_heard(h), f"the Sentinel of {host} hears the primary")
 
 
-def until_alone(primary: Node) -> None:
+def wait_for_no_replicas(primary: Node) -> None:
     """Wait until a primary and its pod agent have noticed that no replica is connected."""
-    patiently(lambda: primary.redis.view().connected_replicas == 0, "no replica is left")
-    primary.until_checked()
+    wait_until(lambda: primary.redis.view().connected_replicas == 0, "no replica is left")
+    primary.wait_for_check()
 
 
 def hand_over(node: Node, *target: str) -> int:
     """Run the agent's hand-over command, as the charm does, and return the exit code."""
     (node.directory / "hand-over.log").unlink(missing_ok=True)
     process = node.spawn(c.AGENT, "hand-over", node.host, *target, log="hand-over")
-    return process.wait(timeout=PATIENCE_S)
+    return process.wait(timeout=TIMEOUT_S)
 
 
 @contextlib.contextmanager
-def claim(node: Node) -> Iterator[None]:
+def handover_lock(node: Node) -> Iterator[None]:
     """Hold the handover lock of a primary, as a concurrent handover would."""
     with connect(node.host, c.REDIS_PORT, ACCESS) as client, client.pubsub() as held:
         held.subscribe(c.HANDOVER_CHANNEL)
-        assert held.get_message(timeout=PATIENCE_S)
+        assert held.get_message(timeout=TIMEOUT_S)
         yield
 
 
@@ -119,12 +119,12 @@ def has_reader(pipe: Path) -> bool:
 
 
 @contextlib.contextmanager
-def waking(node: Node) -> Iterator[subprocess.Popen[bytes]]:
+def notice_service(node: Node) -> Iterator[subprocess.Popen[bytes]]:
     """Run the service that sends Pebble notices to the charm."""
     process = node.spawn(c.AGENT, "wake-charm", log="wake")
     try:
-        patiently(
-            lambda: has_reader(node.inside(f"{c.CONFIG_DIR}/requests")),
+        wait_until(
+            lambda: has_reader(node.host_path(f"{c.CONFIG_DIR}/requests")),
             "the service reads its pipe",
         )
         yield process
@@ -137,20 +137,20 @@ def is_up(node: Node) -> bool:
     return node.redis.view() is not None
 
 
-def answers(node: Node) -> bool:
+def is_reachable(node: Node) -> bool:
     try:
         return is_up(node)
     except Exception:
         return False
 
 
-def serves(node: Node) -> bool:
+def is_writable_primary(node: Node) -> bool:
     """Return whether the node is a primary that accepts writes."""
     view = node.redis.view(["min-replicas-to-write"])
     return view.is_primary and not view.refuses_writes
 
 
-def asks_for(node: Node) -> int:
+def write_guard(node: Node) -> int:
     """Return the node's min-replicas-to-write."""
     return node.redis.view(["min-replicas-to-write"]).write_guard
 
@@ -162,17 +162,17 @@ def fill(node: Node) -> None:
         batch.execute()
 
 
-def slow_to_load(node: Node) -> None:
+def delay_next_load(node: Node) -> None:
     """Make the node's Redis take 20 s to load its data on later starts."""
     with node.client() as client:
         client.bgrewriteaof()
-        patiently(lambda: has_rewritten(client.info("persistence")), "the AOF is rewritten")
-    conf = node.inside(c.REDIS_CONF)
+        wait_until(lambda: has_rewritten(client.info("persistence")), "the AOF is rewritten")
+    conf = node.host_path(c.REDIS_CONF)
     slow = "key-load-delay 5000\nloading-process-events-interval-bytes 1024\n"
     conf.write_text(conf.read_text() + slow)
 
 
-def soon_loaded(node: Node) -> None:
+def remove_load_delay(node: Node) -> None:
     """Remove the load delay, for the current load and for later full syncs."""
     with node.client() as client:
         client.config_set("key-load-delay", 0)
@@ -183,12 +183,12 @@ def has_rewritten(info: dict[str, Any]) -> bool:
     return not under_way and info["aof_base_size"] > 50 * KEYS
 
 
-def end(node: Node) -> int:
+def stop_redis(node: Node) -> int:
     """Stop the Redis service as Pebble does, and return its exit code."""
-    return node.stop().wait(timeout=PATIENCE_S)
+    return node.stop().wait(timeout=TIMEOUT_S)
 
 
-def persist(cluster: RealCluster, mode: str) -> None:
+def set_persistence(cluster: RealCluster, mode: str) -> None:
     """Set the persistence option in the configuration files of all nodes."""
     for node in cluster.nodes.values():
         node.config = replace(node.config, persistence=mode)

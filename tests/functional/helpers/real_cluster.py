@@ -50,11 +50,11 @@ ACCESS = Access(APP, CREDENTIALS["operator"])
 IMAGE = Image(server="redis-server", user="redis", group="redis")
 ROOT = Path(__file__).parents[3]
 DOWN_AFTER_MS = Config().down_after_ms
-PATIENCE_S = scaled(120.0)
+TIMEOUT_S = scaled(120.0)
 """A generous timeout for operations that take seconds on an idle machine."""
-REPLY_S = scaled(10.0)
+REPLY_TIMEOUT_S = scaled(10.0)
 """The socket timeout for replies from a running server."""
-ONCE = Retry(NoBackoff(), 0)
+NO_RETRY = Retry(NoBackoff(), 0)
 """Disables retries. By default redis-py retries a refused password for up to 20 seconds."""
 
 _ENTER = f"""
@@ -105,9 +105,9 @@ RELAXED = Timeouts(600_000, {"answer": scaled(3), "offsets": scaled(5), "sync": 
 _GENERATIONS = itertools.count(1)
 
 
-def patiently(condition: Callable[[], bool], what: str, within_s: float = PATIENCE_S) -> None:
+def wait_until(condition: Callable[[], bool], what: str, timeout_s: float = TIMEOUT_S) -> None:
     """Return when a condition holds; a node that does not answer counts as not yet."""
-    deadline = time.monotonic() + within_s
+    deadline = time.monotonic() + timeout_s
     while True:
         error: Exception | None = None
         try:
@@ -116,16 +116,16 @@ def patiently(condition: Callable[[], bool], what: str, within_s: float = PATIEN
         except (RedisClientError, redis.RedisError) as e:
             error = e
         if time.monotonic() > deadline:
-            raise AssertionError(f"not within {within_s} s: {what} ({error})") from error
+            raise AssertionError(f"not within {timeout_s} s: {what} ({error})") from error
         time.sleep(0.05)
 
 
-def until_it_listens(address: str, port: int) -> None:
+def wait_for_port(address: str, port: int) -> None:
     def listens() -> bool:
         with socket.socket() as probe:
             return probe.connect_ex((address, port)) == 0
 
-    patiently(listens, f"{address}:{port} takes connections")
+    wait_until(listens, f"{address}:{port} takes connections")
 
 
 def _has_exited(process: Path) -> bool:
@@ -175,7 +175,7 @@ class Node:
             *pod_files.redis_files(cluster_state, IMAGE),
         )
         for file in {file.path: file for file in files}.values():
-            path = self.inside(file.path)
+            path = self.host_path(file.path)
             text = self._bind_to_host(file.text)
             if file.path == c.CLUSTER_JSON:
                 limits = {name: round(s * 10**9) for name, s in self._limits_s.items()}
@@ -192,7 +192,7 @@ class Node:
         Args:
             values: fields of ``Cluster`` or ``Limits`` of the pod agent; times in seconds.
         """
-        path = self.inside(c.CLUSTER_JSON)
+        path = self.host_path(c.CLUSTER_JSON)
         cluster = json.loads(path.read_text())
         for name, value in values.items():
             # Booleans that are false are omitted from the file.
@@ -211,9 +211,9 @@ class Node:
         generation = next(_GENERATIONS)
         self.set(**values, generation=generation)
         line = f"new limits apply generation={generation}\n"
-        patiently(lambda: line in self.log("redis"), f"the agent of {self.host} reads its file")
+        wait_until(lambda: line in self.log("redis"), f"the agent of {self.host} reads its file")
 
-    def until_checked(self) -> None:
+    def wait_for_check(self) -> None:
         """Wait until the pod agent has started and finished a new check of its Redis."""
         self.apply()
         self.apply()
@@ -221,12 +221,12 @@ class Node:
     def write_sentinel_conf(self, primary: str, **changes: object) -> None:
         cluster_state = replace(self.state, **changes)  # type: ignore[arg-type]
         conf = pod_files.sentinel_conf(cluster_state, primary)
-        self.inside(conf.path).write_text(self._bind_to_host(conf.text))
+        self.host_path(conf.path).write_text(self._bind_to_host(conf.text))
 
     def _bind_to_host(self, text: str) -> str:
         return text.replace("bind * -::*", f"bind {self.host}")
 
-    def inside(self, path: str) -> Path:
+    def host_path(self, path: str) -> Path:
         """Translate a container path to the host path."""
         for prefix, name in (
             (c.CONFIG_DIR, "etc"),
@@ -238,14 +238,14 @@ class Node:
         raise ValueError(path)
 
     def spawn(
-        self, *argv: str, log: str, through: Sequence[str] = (), tools: str = ""
+        self, *argv: str, log: str, through: Sequence[str] = (), image_root: str = ""
     ) -> subprocess.Popen[bytes]:
         """Start a command in the node's chroot.
 
         Args:
             log: the name of the log that receives its output.
             through: a wrapper command on the host; if given, both run in a new network namespace.
-            tools: the root of an image whose programs replace the host's.
+            image_root: the root of an image whose programs replace the host's.
         """
         namespaces = ["--mount"] if os.geteuid() == 0 else ["--mount", "--map-root-user"]
         path = "/charm/shims:/usr/local/bin:/usr/bin:/bin"
@@ -254,29 +254,29 @@ class Node:
         with (self.directory / f"{log}.log").open("ab") as output:
             return subprocess.Popen(
                 ["unshare", *namespaces, *network, "sh", "-c", _ENTER, "sh",
-                 str(self.directory / "root"), str(self.directory), path, tools, agent,
+                 str(self.directory / "root"), str(self.directory), path, image_root, agent,
                  *agent_binary.GO_ENV, *argv],
                 stdin=subprocess.DEVNULL, stdout=output, stderr=output, start_new_session=True,
             )  # fmt: skip
 
     def run(self, *argv: str) -> int:
         """Run a command in the node's chroot, and return its exit code."""
-        return self.spawn(*argv, log="run").wait(timeout=PATIENCE_S)
+        return self.spawn(*argv, log="run").wait(timeout=TIMEOUT_S)
 
-    def start_redis(self, tools: str = "") -> None:
+    def start_redis(self, image_root: str = "") -> None:
         """Start Redis through the pod agent, as its Pebble service does."""
-        self._start("redis", c.AGENT, "run-redis", tools=tools)
+        self._start("redis", c.AGENT, "run-redis", image_root=image_root)
 
     def start_sentinel(self, *argv: str) -> None:
         """Start Sentinel, by default without the pod agent, and wait until it listens."""
         self._start("sentinel", *(argv or ("redis-server", c.SENTINEL_CONF, "--sentinel")))
-        until_it_listens(self.host, c.SENTINEL_PORT)
+        wait_for_port(self.host, c.SENTINEL_PORT)
 
-    def _start(self, name: str, *argv: str, tools: str = "") -> None:
-        if not self.runs(name):
-            self._processes[name] = self.spawn(*argv, log=name, tools=tools)
+    def _start(self, name: str, *argv: str, image_root: str = "") -> None:
+        if not self.is_running(name):
+            self._processes[name] = self.spawn(*argv, log=name, image_root=image_root)
 
-    def runs(self, name: str) -> bool:
+    def is_running(self, name: str) -> bool:
         process = self._processes.get(name)
         return process is not None and process.poll() is None
 
@@ -291,7 +291,7 @@ class Node:
                         return int(child)
         return pid
 
-    def handles(self, event: str) -> bool:
+    def is_handling(self, event: str) -> bool:
         """Return whether Sentinel is running the pod agent as its script for ``event``."""
         pid = self.pid("sentinel")
         for child in Path(f"/proc/{pid}/task/{pid}/children").read_text().split():
@@ -307,7 +307,7 @@ class Node:
 
     def wipe(self) -> None:
         """Delete the Redis data on the volume, keeping Sentinel's state."""
-        for path in self.inside(c.STORAGE_DIR).iterdir():
+        for path in self.host_path(c.STORAGE_DIR).iterdir():
             if path.name == "appendonlydir":
                 shutil.rmtree(path)
             elif path.is_file():
@@ -328,7 +328,7 @@ class Node:
                 server = Path(f"/proc/{self.pid(name)}")
                 # Kill the whole group, which includes Sentinel's scripts.
                 os.killpg(self._processes[name].pid, signal.SIGKILL)
-                patiently(
+                wait_until(
                     lambda at=server: not at.exists() or _has_exited(at), "the server has exited"
                 )
             self._processes.pop(name).wait()
@@ -354,7 +354,7 @@ class Node:
         path = self.directory / f"{name}.log"
         return path.read_text() if path.exists() else ""
 
-    def forget(self) -> None:
+    def clear_logs(self) -> None:
         """Clear the logs and the recorded Pebble notices."""
         for path in self.directory.glob("*.log"):
             # Writers append, so they continue at the new end.
@@ -374,7 +374,7 @@ class Node:
     def sentinel(self) -> Sentinel:
         return Sentinel(self.host, ACCESS)
 
-    def client(self, port: int = c.REDIS_PORT, timeout_s: float = REPLY_S) -> redis.Redis:
+    def client(self, port: int = c.REDIS_PORT, timeout_s: float = REPLY_TIMEOUT_S) -> redis.Redis:
         """Return a plain redis-py client that logs in as the default user."""
         password = (
             CREDENTIALS["default"] if port == c.REDIS_PORT else CREDENTIALS["sentinel-default"]
@@ -385,7 +385,7 @@ class Node:
             password=password,
             decode_responses=True,
             socket_timeout=timeout_s,
-            retry=ONCE,
+            retry=NO_RETRY,
         )
 
 
@@ -409,20 +409,20 @@ class RealCluster:
         """Bootstrap the cluster with the first host as primary."""
         self.start_sentinels()
         first = self.nodes[self.hosts[0]]
-        first.inside(c.EMPTY_PRIMARY_PERMIT).touch()
+        first.host_path(c.EMPTY_PRIMARY_PERMIT).touch()
         for node in self.nodes.values():
             node.start_redis()
         self.settle()
 
     def start_sentinels(self, primary: str | None = None) -> None:
         for node in self.nodes.values():
-            if not node.inside(c.SENTINEL_CONF).exists():
+            if not node.host_path(c.SENTINEL_CONF).exists():
                 node.write_sentinel_conf(primary or self.hosts[0])
             node.start_sentinel()
         for node in self.nodes.values():
-            self.quicken(node)
+            self.tune_sentinel(node)
 
-    def quicken(self, node: Node) -> None:
+    def tune_sentinel(self, node: Node) -> None:
         """Apply the charm's SENTINEL DEBUG periods. With relaxed timeouts, also disable TILT."""
 
         def is_set() -> bool:
@@ -434,14 +434,14 @@ class RealCluster:
                     ask(client, "SENTINEL", "DEBUG", "tilt-trigger", str(self.down_after_ms))
             return True
 
-        patiently(is_set, f"Sentinel of {node.host} answers")
+        wait_until(is_set, f"Sentinel of {node.host} answers")
 
     def start(self, host: str) -> None:
         """Start the node's Sentinel and Redis unless they are running."""
         node = self.nodes[host]
-        if not node.runs("sentinel"):
+        if not node.is_running("sentinel"):
             node.start_sentinel()
-            self.quicken(node)
+            self.tune_sentinel(node)
         node.start_redis()
 
     def kill(self, host: str, *names: str) -> None:
@@ -473,10 +473,10 @@ class RealCluster:
         for node in self.nodes.values():
             node.set(tend=0)
         for node in self.nodes.values():
-            if node.runs("redis"):
+            if node.is_running("redis"):
                 node.apply()
 
-    def hurry(self) -> None:
+    def shorten_failover_timeout(self) -> None:
         """Make the Sentinels abort a stuck failover after 2 s, until ``settle``."""
         for host in self.hosts:
             self.sentinel(host).set_option("failover-timeout", "2000")
@@ -486,7 +486,7 @@ class RealCluster:
         node = self.nodes[source]
         (node.directory / "hand-over.log").unlink(missing_ok=True)
         process = node.spawn(c.AGENT, "hand-over", source, target, log="hand-over")
-        if process.wait(timeout=PATIENCE_S):
+        if process.wait(timeout=TIMEOUT_S):
             raise RefusedError(node.log("hand-over"))
 
     # State
@@ -502,7 +502,7 @@ class RealCluster:
         """The hosts that the Sentinels report as primary; a single host if they agree."""
         return {self.sentinel(h).view().primary_host for h in self.hosts}
 
-    def named_by_others(self, host: str) -> set[str | None]:
+    def primaries_seen_by_others(self, host: str) -> set[str | None]:
         """Return the primaries reported by all Sentinels except the one on ``host``."""
         return {self.sentinel(h).view().primary_host for h in self.hosts if h != host}
 
@@ -516,7 +516,7 @@ class RealCluster:
             named = self.named
             return len(named) == 1
 
-        patiently(agree, "all Sentinels name the same primary")
+        wait_until(agree, "all Sentinels name the same primary")
         return str(named.pop())
 
     @property
@@ -535,13 +535,13 @@ class RealCluster:
         """Write a key. Raises redis.RedisError if the node refuses."""
         self.nodes[host].client().set(key, "1")
 
-    def write_at_once(self, host: str, key: str) -> None:
+    def write_unpaused(self, host: str, key: str) -> None:
         """Write a key with a short timeout, so that a leftover CLIENT PAUSE fails the write."""
         node = self.nodes[host]
         node.client(timeout_s=pause_ms(node.state) / 1000 / 3).set(key, "1")
 
     def eventually(self, condition: Callable[[], bool], what: str) -> None:
-        patiently(condition, what)
+        wait_until(condition, what)
 
     def is_at_rest(self) -> bool:
         """Return whether all replicas are in sync and eligible, and all Sentinels agree."""
@@ -599,29 +599,29 @@ class RealCluster:
                 if view.options["down-after-milliseconds"] != str(self.down_after_ms):
                     sentinel.set_option("down-after-milliseconds", str(self.down_after_ms))
                 if view.options["info-period"] != SENTINEL_PERIODS_MS["info-period"]:
-                    self.quicken(self.nodes[host])
+                    self.tune_sentinel(self.nodes[host])
                     return False
                 external = ({r.host for r in view.replicas} | view.others) - set(self.hosts)
                 if external and not view.failing_over:
-                    sentinel.reset(2, 2, PATIENCE_S)
+                    sentinel.reset(2, 2, TIMEOUT_S)
             return self.is_at_rest()
 
-        patiently(repair, "the cluster is settled")
+        wait_until(repair, "the cluster is settled")
 
     def reset(self) -> None:
         """Settle the cluster, and clear the keys, logs and notices of earlier tests."""
         self.settle()
         with self.nodes[self.primary].client() as client:
-            patiently(client.flushall, "the primary accepts writes")
+            wait_until(client.flushall, "the primary accepts writes")
             replicas = len(self.hosts) - 1
-            patiently(lambda: client.wait(replicas, 100) >= replicas, "the replicas are empty")
+            wait_until(lambda: client.wait(replicas, 100) >= replicas, "the replicas are empty")
         for node in self.nodes.values():
-            node.forget()
+            node.clear_logs()
 
     def _renew_sentinel(self, host: str) -> None:
         """Rewrite sentinel.conf if SENTINEL REMOVE has dropped its script settings."""
         node = self.nodes[host]
-        if c.AGENT not in node.inside(c.SENTINEL_CONF).read_text():
+        if c.AGENT not in node.host_path(c.SENTINEL_CONF).read_text():
             primary = next(h for h in self.hosts if self.redis(h).view().is_primary)
             node.kill("sentinel")
             node.write_sentinel_conf(primary)
@@ -660,7 +660,7 @@ class Writer:
     def go_on(self, count: int = 20) -> None:
         """Wait until ``count`` more writes are acknowledged."""
         target_count = len(self.acknowledged) + count
-        patiently(lambda: len(self.acknowledged) >= target_count, "more writes are acknowledged")
+        wait_until(lambda: len(self.acknowledged) >= target_count, "more writes are acknowledged")
 
     def lost(self) -> set[str]:
         """Return the acknowledged writes that the current primary lacks."""

@@ -26,7 +26,7 @@ from core.backups import Report, Work
 from core.moments import text_of
 from core.timelines import Segment, Timeline
 from tests.functional.helpers.pod_agent import peak_memory_bytes
-from tests.functional.helpers.real_cluster import CREDENTIALS, PATIENCE_S, Node
+from tests.functional.helpers.real_cluster import CREDENTIALS, TIMEOUT_S, Node
 from workload.agent_commands import Exchange, exchange_error
 from workload.backup_agent import ArchiveProgress, BackupAgent, Measurement
 
@@ -36,9 +36,9 @@ ORIGIN = Origin("redis-k8s", "prod", "redis-k8s/0", deployment="prod/1")
 class NodeAgent(BackupAgent):
     """Runs the real pod agent of a node, without Pebble."""
 
-    def __init__(self, node: Node, tools: str = ""):
+    def __init__(self, node: Node, image_root: str = ""):
         super().__init__(self)
-        self._node, self._tools = node, tools
+        self._node, self._image_root = node, image_root
         self._processes: list[subprocess.Popen[bytes]] = []
         self.before = "true"
         """A shell command to run in the node's chroot before the agent."""
@@ -51,16 +51,16 @@ class NodeAgent(BackupAgent):
         node, log = self._node, f"{command}-{time.monotonic_ns()}"
         exports = " ".join(f"{name}={shlex.quote(text)}" for name, text in environment.items())
         with socket.create_server(("127.0.0.1", 0)) as server:
-            server.settimeout(PATIENCE_S)
+            server.settimeout(TIMEOUT_S)
             words = f"{c.AGENT} {command} {server.getsockname()[1]}"
             script = f"export {exports}; {self.before} && exec {words} >/dev/null"
-            process = node.spawn("sh", "-c", script, log=log, tools=self._tools)
+            process = node.spawn("sh", "-c", script, log=log, image_root=self._image_root)
             self._processes.append(process)
             connection = server.accept()[0]
         threading.Thread(target=self._watch_memory, args=[process.pid], daemon=True).start()
 
         def wait() -> str:
-            if process.wait(timeout=PATIENCE_S):
+            if process.wait(timeout=TIMEOUT_S):
                 raise exchange_error(process.returncode, node.log(log))
             return node.log(log)
 
@@ -82,7 +82,7 @@ class NodeAgent(BackupAgent):
         return Measurement(0, 0)
 
     def redis_conf(self) -> str:
-        return self._node.inside(c.REDIS_CONF).read_text()
+        return self._node.host_path(c.REDIS_CONF).read_text()
 
     def publish(self, progress: ArchiveProgress) -> None:
         self.progress = progress
@@ -93,8 +93,8 @@ class NodeAgent(BackupAgent):
 class Recording:
     """A timeline that starts with a base backup of a node and uses a simulated clock."""
 
-    def __init__(self, node: Node, store: Store, tools: str = ""):
-        self.node, self.store, self.agent = node, store, NodeAgent(node, tools)
+    def __init__(self, node: Node, store: Store, image_root: str = ""):
+        self.node, self.store, self.agent = node, store, NodeAgent(node, image_root)
         self.segments: list[Segment] = []
         request = self._request(Work.BACKUP)
         snapshot.create(Job(request, store, self.agent, Reporter(request)))
@@ -137,7 +137,7 @@ class Recording:
         return moment
 
     def _stream(self, first: int, last: int) -> bytes:
-        with socket.create_connection((self.node.host, c.REDIS_PORT), PATIENCE_S) as link:
+        with socket.create_connection((self.node.host, c.REDIS_PORT), TIMEOUT_S) as link:
             replies = link.makefile("rb")
             for command in (
                 f"AUTH {c.REPLICATION_USER} {CREDENTIALS[c.REPLICATION_USER]}",

@@ -10,7 +10,7 @@ import re
 import subprocess
 
 import constants as c
-from tests.functional.helpers.real_cluster import PATIENCE_S, Node, patiently
+from tests.functional.helpers.real_cluster import TIMEOUT_S, Node, wait_until
 from workload.backup_agent import RestoreOrder, encode
 
 _RESULT = re.compile(r"^\{.*\}\n\Z", re.MULTILINE)
@@ -19,62 +19,64 @@ KEY = "AGE-SECRET-KEY-13WRYN8R0Z9GSEZS3NUJZSYA858RLZC2HV7N6W3U628LJ82V80VMQ4KFPK
 OTHER_KEY = "AGE-SECRET-KEY-1NXDYPTLNELC56GD0HAJTSVWJQAXVYJXS7C6RHQFS3HMXXFE06SJQJJ8NP5"
 
 
-def keep(node: Node, tools: str = "", keys: str = "") -> None:
-    """Dump the dataset to the file that ``restoring`` reads."""
+def take_backup(node: Node, image_root: str = "", keys: str = "") -> None:
+    """Dump the dataset to the file that ``start_restore`` reads."""
     command = f"BACKUP_KEYS='{keys}' {c.AGENT} dump >{c.CONFIG_DIR}/{BACKUP}"
-    process = node.spawn("sh", "-c", command, log="dump", tools=tools)
-    assert process.wait(timeout=PATIENCE_S) == 0, node.log("dump")
+    process = node.spawn("sh", "-c", command, log="dump", image_root=image_root)
+    assert process.wait(timeout=TIMEOUT_S) == 0, node.log("dump")
 
 
-def order(size: int, digest: str = "", **more: object) -> str:
+def restore_header(size: int, digest: str = "", **more: object) -> str:
     """Return the header line of the restore command's input."""
     return f"{encode(RestoreOrder('name', 1, size, digest, **more))}\n"
 
 
-def restoring(
+def start_restore(
     node: Node,
     size: int | None = None,
     digest: str = "",
-    tools: str = "",
+    image_root: str = "",
     keys: str = "",
     before: str = "true",
     **more: object,
 ) -> subprocess.Popen[bytes]:
-    """Start restoring the file written by ``keep``. ``before`` is a shell command."""
+    """Start restoring the file written by ``take_backup``. ``before`` is a shell command."""
     backup, stdin = (node.directory / "etc" / BACKUP).read_bytes(), f"{c.CONFIG_DIR}/given"
     (node.directory / "restore.log").unlink(missing_ok=True)
-    line = order(size or len(backup), digest or hashlib.sha256(backup).hexdigest(), **more)
-    node.inside(stdin).unlink(missing_ok=True)
-    node.inside(stdin).write_bytes(line.encode() + backup)
+    line = restore_header(
+        size or len(backup), digest or hashlib.sha256(backup).hexdigest(), **more
+    )
+    node.host_path(stdin).unlink(missing_ok=True)
+    node.host_path(stdin).write_bytes(line.encode() + backup)
     script = f"export BACKUP_KEYS='{keys}'; {before} && exec {c.AGENT} restore <{stdin}"
-    return node.spawn("sh", "-c", script, log="restore", tools=tools)
+    return node.spawn("sh", "-c", script, log="restore", image_root=image_root)
 
 
-def restored(node: Node) -> tuple[int, str]:
+def run_restore(node: Node) -> tuple[int, str]:
     """Run a restore, and return its exit code and its output without the result line."""
-    code = restoring(node).wait(timeout=PATIENCE_S)
+    code = start_restore(node).wait(timeout=TIMEOUT_S)
     return code, _RESULT.sub("", node.log("restore"))
 
 
-def left(node: Node) -> set[str]:
+def restore_leftovers(node: Node) -> set[str]:
     """Return the temporary restore files that exist on the volume."""
-    names = {path.name for path in node.inside(c.STORAGE_DIR).iterdir()}
+    names = {path.name for path in node.host_path(c.STORAGE_DIR).iterdir()}
     return {name for name in names if name in ("restore-mark", "restore-incoming")}
 
 
-def slow(node: Node) -> None:
+def delay_load(node: Node) -> None:
     """Make the node's Redis take 20 s to load the backup."""
     node.client().config_set("key-load-delay", 5000, "loading-process-events-interval-bytes", 1024)
 
 
-def loads(node: Node) -> None:
-    patiently(lambda: node.client().info("persistence")["loading"], "Redis is loading the backup")
+def wait_for_loading(node: Node) -> None:
+    wait_until(lambda: node.client().info("persistence")["loading"], "Redis is loading the backup")
 
 
 def can_restore(node: Node, keys: str = "", size: int = 1) -> tuple[int, str]:
     """Run can-restore on the first megabyte of the backup; return the exit code and output."""
     (node.directory / "can.log").unlink(missing_ok=True)
-    stdin = f"{{ printf '{order(size)}'; head -c 1000000 {c.CONFIG_DIR}/{BACKUP}; }}"
+    stdin = f"{{ printf '{restore_header(size)}'; head -c 1000000 {c.CONFIG_DIR}/{BACKUP}; }}"
     command = f"{stdin} | BACKUP_KEYS='{keys}' {c.AGENT} can-restore"
-    code = node.spawn("sh", "-c", command, log="can").wait(timeout=PATIENCE_S)
+    code = node.spawn("sh", "-c", command, log="can").wait(timeout=TIMEOUT_S)
     return code, _RESULT.sub("", node.log("can"))

@@ -21,33 +21,39 @@ import constants as c
 from core.following import FollowingView, Order, Promotion, SourceReport
 from core.source import Source
 from decisions.following import agent_source
-from tests.functional.helpers.addresses import OUTSIDER
-from tests.functional.helpers.real_cluster import ONCE, PATIENCE_S, Node, RealCluster, patiently
+from tests.functional.helpers.addresses import EXTERNAL_HOST
+from tests.functional.helpers.real_cluster import (
+    NO_RETRY,
+    TIMEOUT_S,
+    Node,
+    RealCluster,
+    wait_until,
+)
 from trials.servers import server_of
 from workload import agent_reports
 
-SOURCE = Source(address=f"{OUTSIDER}:{c.REDIS_PORT}", user="mover", password="a pass#word")
-TO_REPLICATE = ("+psync", "+replconf", "+ping", "+info")
+SOURCE = Source(address=f"{EXTERNAL_HOST}:{c.REDIS_PORT}", user="mover", password="a pass#word")
+REPLICATION_RULES = ("+psync", "+replconf", "+ping", "+info")
 
 
-class Bare:
+class SourceServer:
     """A Redis outside the application, without automatic snapshots."""
 
     def __init__(self, folder: Path, *options: str, port: int = c.REDIS_PORT, image: str = ""):
         folder.mkdir(exist_ok=True)
         self.port = port
         self._command = [*(server_of(image) if image else ["redis-server"]), "--port", str(port)]
-        self._command += ["--bind", OUTSIDER, "--protected-mode", "no", "--dir", str(folder)]
+        self._command += ["--bind", EXTERNAL_HOST, "--protected-mode", "no", "--dir", str(folder)]
         self._command += ["--save", "", "--repl-diskless-sync-delay", "0", *options]
         self.client = redis.Redis(
-            OUTSIDER, port, decode_responses=True, retry=ONCE, socket_timeout=PATIENCE_S
+            EXTERNAL_HOST, port, decode_responses=True, retry=NO_RETRY, socket_timeout=TIMEOUT_S
         )
         self.start()
 
     def start(self) -> None:
         self._process = subprocess.Popen(self._command, stdout=subprocess.DEVNULL)
-        patiently(self.client.ping, "the source answers")
-        self.allow(*TO_REPLICATE)
+        wait_until(self.client.ping, "the source answers")
+        self.allow(*REPLICATION_RULES)
 
     def close(self) -> None:
         self._process.kill()
@@ -57,11 +63,11 @@ class Bare:
         rules = ("reset", "on", f">{SOURCE.password}", *rights)
         self.client.execute_command("ACL", "SETUSER", SOURCE.user, *rules)
 
-    def replicate(self, primary: Bare) -> None:
+    def replicate(self, primary: SourceServer) -> None:
         """Replicate from ``primary``, and wait until the link is up."""
-        self.client.config_set("replica-announce-ip", OUTSIDER)
-        self.client.replicaof(OUTSIDER, primary.port)
-        patiently(
+        self.client.config_set("replica-announce-ip", EXTERNAL_HOST)
+        self.client.replicaof(EXTERNAL_HOST, primary.port)
+        wait_until(
             lambda: self.client.info()["master_link_status"] == "up", "the replica is in sync"
         )
 
@@ -74,12 +80,12 @@ class Balancer:
     """A TCP load balancer that sends each connection to a random server, like a Service."""
 
     PORT = 7000
-    SOURCE = replace(SOURCE, address=f"{OUTSIDER}:{PORT}")
+    SOURCE = replace(SOURCE, address=f"{EXTERNAL_HOST}:{PORT}")
 
-    def __init__(self, *servers: Bare):
+    def __init__(self, *servers: SourceServer):
         self.servers = servers
         self._random = random.Random(1)
-        self._listener = socket.create_server((OUTSIDER, self.PORT), backlog=128)
+        self._listener = socket.create_server((EXTERNAL_HOST, self.PORT), backlog=128)
         threading.Thread(target=self._accept, daemon=True).start()
 
     def close(self) -> None:
@@ -96,7 +102,7 @@ class Balancer:
     @staticmethod
     def _serve(client: socket.socket, port: int) -> None:
         with contextlib.suppress(OSError), client:
-            with socket.create_connection((OUTSIDER, port)) as server:
+            with socket.create_connection((EXTERNAL_HOST, port)) as server:
                 other = {client: server, server: client}
                 while True:
                     for ready in select.select(other, [], [])[0]:
@@ -105,7 +111,7 @@ class Balancer:
                         other[ready].sendall(data)
 
 
-def tell(cluster: RealCluster, term: int, source: Source = SOURCE, confirmed: str = "") -> str:
+def set_term(cluster: RealCluster, term: int, source: Source = SOURCE, confirmed: str = "") -> str:
     """Configure the nodes for a standby term, as the charm does, and return the source's ID.
 
     Term 0 checks the source, an odd term replicates it, and an even term monitors it for writes.
@@ -120,17 +126,17 @@ def tell(cluster: RealCluster, term: int, source: Source = SOURCE, confirmed: st
     return agent_source(state).id
 
 
-def report(node: Node) -> SourceReport:
-    path = node.inside(c.SOURCE_REPORT)
+def read_report(node: Node) -> SourceReport:
+    path = node.host_path(c.SOURCE_REPORT)
     return agent_reports.source(path.read_text()) if path.exists() else SourceReport("", 0)
 
 
-def until_report(node: Node, predicate: Callable[[SourceReport], object]) -> SourceReport:
+def wait_for_report(node: Node, predicate: Callable[[SourceReport], object]) -> SourceReport:
     try:
-        patiently(lambda: bool(predicate(report(node))), "the report is as expected")
+        wait_until(lambda: bool(predicate(read_report(node))), "the report is as expected")
     except AssertionError as e:
-        raise AssertionError(report(node)) from e
-    return report(node)
+        raise AssertionError(read_report(node)) from e
+    return read_report(node)
 
 
 def promote(node: Node, *force: str, quiet_s: float = 1) -> Promotion | str:
@@ -141,7 +147,7 @@ def promote(node: Node, *force: str, quiet_s: float = 1) -> Promotion | str:
     """
     (node.directory / "promote.log").unlink(missing_ok=True)
     node.set(quiet=quiet_s)
-    code = node.spawn(c.AGENT, "promote", *force, log="promote").wait(timeout=PATIENCE_S)
+    code = node.spawn(c.AGENT, "promote", *force, log="promote").wait(timeout=TIMEOUT_S)
     return node.log("promote") if code else agent_reports.promotion(node.log("promote"))
 
 
@@ -153,13 +159,13 @@ def accepts_writes(client: redis.Redis) -> bool:
         return False
 
 
-def has_all(cluster: RealCluster, bare: Bare, key: str) -> None:
-    bare.client.set(key, 1)
-    patiently(lambda: all(key in cluster.keys(h) for h in cluster.hosts), f"all have {key}")
+def assert_replicates(cluster: RealCluster, source_server: SourceServer, key: str) -> None:
+    source_server.client.set(key, 1)
+    wait_until(lambda: all(key in cluster.keys(h) for h in cluster.hosts), f"all have {key}")
 
 
 @contextlib.contextmanager
-def counting(client: redis.Redis) -> Iterator[list[int]]:
+def counter_writer(client: redis.Redis) -> Iterator[list[int]]:
     """Increment a counter in the background; the yielded list holds the last acknowledged value."""
     last, ended = [0], threading.Event()
 
@@ -178,17 +184,19 @@ def counting(client: redis.Redis) -> Iterator[list[int]]:
 
 
 @contextlib.contextmanager
-def sentinel_of(primary: Bare, folder: Path) -> Iterator[redis.Redis]:
+def source_sentinel(primary: SourceServer, folder: Path) -> Iterator[redis.Redis]:
     """Run a single Sentinel for a source. With quorum 2, it fails over only on request."""
     conf = folder / "sentinel.conf"
-    lines = [f"bind {OUTSIDER}", f"dir {folder}", "protected-mode no"]
-    lines += [f"sentinel monitor old {OUTSIDER} {primary.port} 2", ""]
+    lines = [f"bind {EXTERNAL_HOST}", f"dir {folder}", "protected-mode no"]
+    lines += [f"sentinel monitor old {EXTERNAL_HOST} {primary.port} 2", ""]
     conf.write_text("\n".join(lines))
     command = ["redis-server", str(conf), "--sentinel"]
     with subprocess.Popen(command, stdout=subprocess.DEVNULL) as process:
         try:
             hello = "__sentinel__:hello"
-            patiently(lambda: primary.client.pubsub_numsub(hello)[0][1], "Sentinel is connected")
-            yield redis.Redis(OUTSIDER, c.SENTINEL_PORT, decode_responses=True, retry=ONCE)
+            wait_until(lambda: primary.client.pubsub_numsub(hello)[0][1], "Sentinel is connected")
+            yield redis.Redis(
+                EXTERNAL_HOST, c.SENTINEL_PORT, decode_responses=True, retry=NO_RETRY
+            )
         finally:
             process.kill()

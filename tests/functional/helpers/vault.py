@@ -12,7 +12,7 @@ from collections.abc import Callable, Iterator
 from dataclasses import dataclass
 from pathlib import Path
 
-from tests.functional.helpers.real_cluster import ROOT, patiently
+from tests.functional.helpers.real_cluster import ROOT, wait_until
 
 PREFIX = ROOT / ".cache/vault"
 PROGRAM = PREFIX / "bin/vault"
@@ -82,7 +82,7 @@ def running(folder: Path, host: str, spawn: Spawn = subprocess.Popen) -> Iterato
         vault.start("server", "-dev", *options, stdout=out, stderr=out) as server,
     ):
         try:
-            patiently(lambda: "Root Token" in log.read_text(), "Vault is unsealed")
+            wait_until(lambda: "Root Token" in log.read_text(), "Vault is unsealed")
             yield vault
         finally:
             server.terminate()
