@@ -81,7 +81,7 @@ def test_failover_causes_no_acl_denials(real_cluster: RealCluster):
     assert denied == []
 
 
-def test_redis_does_not_use_dns_search_domains_of_node(real_cluster: RealCluster):
+def test_redis_does_not_use_dns_search_domains(real_cluster: RealCluster):
     node = real_cluster.nodes[real_cluster.replicas[0]]
     node.kill("redis")
     # Capture the environment in a shim, because Redis overwrites /proc/PID/environ.

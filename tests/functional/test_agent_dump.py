@@ -140,7 +140,7 @@ def test_stalled_store_is_reported_in_error(make_cluster: ClusterFactory):
     assert node.log("run").startswith("the store is too slow: it accepted nothing for ")
 
 
-def test_only_one_dump_runs_at_time(real_cluster: RealCluster):
+def test_concurrent_dump_is_refused(real_cluster: RealCluster):
     node = real_cluster.primary_node
     fill(node)
     wait_until(
@@ -168,7 +168,7 @@ def test_only_one_dump_runs_at_time(real_cluster: RealCluster):
     dump_report(node)
 
 
-def test_dump_fails_if_rdb_checker_of_image_rejects_it(real_cluster: RealCluster):
+def test_dump_fails_if_rdb_check_fails(real_cluster: RealCluster):
     node = real_cluster.primary_node
     node.script("charm/shims/redis-check-rdb", "#!/bin/sh\necho Bad bytes\nexit 1\n")
     ended = "(the checker exited with exit status 1)"

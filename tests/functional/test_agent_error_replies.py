@@ -36,7 +36,9 @@ def no_error_replies(cluster: RealCluster) -> Iterator[None]:
 
 
 @pytest.mark.parametrize("change", ["switchover", "stop"])
-def test_handover_fails_no_client_that_retries_once(real_cluster: RealCluster, change: str):
+def test_clients_that_retry_once_see_no_error_during_handover(
+    real_cluster: RealCluster, change: str
+):
     old = real_cluster.primary_node
     with no_error_replies(real_cluster):
         assert (hand_over(old) if change == "switchover" else stop_redis(old)) == 0

@@ -180,18 +180,18 @@ def test_charm_source_is_fenced_permanently_and_only_by_its_standby(make_cluster
 def test_standby_replicates_from_tls_source_with_private_ca(
     make_cluster: ClusterFactory, tmp_path: Path
 ):
-    authority = Authority("theirs")
-    paths = authority.issue("another.name").write(tmp_path / "tls")
+    ca = Authority("theirs")
+    paths = ca.issue("another.name").write(tmp_path / "tls")
     options = ["--tls-port", "6390", "--tls-cert-file", paths["cert-file"]]
     options += ["--tls-key-file", paths["key-file"], "--tls-ca-cert-file", paths["ca-cert-file"]]
-    own = authority.issue("follower")
+    own = ca.issue("follower")
     source = replace(SOURCE, address=f"{EXTERNAL_HOST}:6390", tls=True, cert=own.cert, key=own.key)
     cluster = make_cluster(1)
     node = start_single(cluster)
     with contextlib.closing(SourceServer(tmp_path, *options)) as source_server:
         set_term(cluster, 0, replace(source, authorities=Authority("wrong").pem))
         wait_for_report(node, lambda found: "unknown authority" in found.problem)
-        set_term(cluster, 1, replace(source, authorities=authority.pem))
+        set_term(cluster, 1, replace(source, authorities=ca.pem))
         assert_replicates(cluster, source_server, "secret")
 
 

@@ -48,10 +48,10 @@ def max_lag(node: Node) -> list[str]:
     return list(node.redis.view([c.MAX_LAG_SETTING]).settings.values())
 
 
-def wait_for_new_primary(real_cluster: RealCluster, *left: str) -> str:
+def wait_for_new_primary(real_cluster: RealCluster, *previous: str) -> str:
     """Wait until all Sentinels agree on a primary other than the given hosts, and return it."""
     wait_until(
-        lambda: len(real_cluster.named) == 1 and not real_cluster.named & {*left},
+        lambda: len(real_cluster.named) == 1 and not real_cluster.named & {*previous},
         "a new primary is reported",
     )
     return real_cluster.primary
@@ -142,15 +142,15 @@ def test_aborted_handover_lowers_write_guard_again(real_cluster: RealCluster):
 
 
 @pytest.mark.long
-@pytest.mark.parametrize("goes", ["target", "executor", "target without a word"])
+@pytest.mark.parametrize("victim", ["target", "executor", "frozen target"])
 def test_remaining_replica_takes_over_if_another_pod_stops_too(
-    real_cluster: RealCluster, goes: str
+    real_cluster: RealCluster, victim: str
 ):
     """A node drain stops pods about a second apart."""
     node = real_cluster.primary_node
     first, last = sorted(real_cluster.replicas)
-    away, left = (last, first) if goes == "executor" else (first, last)
-    stop = real_cluster.freeze if goes == "target without a word" else real_cluster.kill
+    away, left = (last, first) if victim == "executor" else (first, last)
+    stop = real_cluster.freeze if victim == "frozen target" else real_cluster.kill
     is_chosen = threading.Event()
 
     def intercept(command: Command) -> str | None:
@@ -238,7 +238,7 @@ def test_timed_out_lock_request_does_not_adopt_foreign_lock(
     assert real_cluster.primary == node.host
 
 
-def test_handover_uses_no_sentinel_that_has_lost_its_state(real_cluster: RealCluster):
+def test_handover_skips_sentinel_with_stale_epoch(real_cluster: RealCluster):
     real_cluster.sentinel(real_cluster.replicas[0]).force_failover()
     real_cluster.settle()
     node = real_cluster.primary_node

@@ -122,21 +122,21 @@ def test_external_replica_does_not_satisfy_write_guard(
     wait_until(lambda: accepts_writes(primary), "writes are accepted again")
 
 
-@pytest.mark.parametrize("copies", [True, False], ids=["copied", "refused"])
+@pytest.mark.parametrize("can_sync", [True, False], ids=["copied", "refused"])
 def test_replicaof_on_primary_is_undone_and_reported(
-    real_cluster: RealCluster, external: redis.Redis, copies: bool
+    real_cluster: RealCluster, external: redis.Redis, can_sync: bool
 ):
     primary = real_cluster.primary_node
     clear_log(primary)
     primary.client().delete("theirs")
     primary.client().set("ours", 1)
     external.set("theirs", 1)
-    if copies:
+    if can_sync:
         password = CREDENTIALS[c.REPLICATION_USER]
         external.execute_command("ACL SETUSER", c.REPLICATION_USER, "on", f">{password}", "+@all")
     real_cluster.leave_settings()
     primary.client().replicaof(EXTERNAL_HOST, c.REDIS_PORT)
-    if copies:
+    if can_sync:
         wait_until(lambda: primary.redis.view().link_up, "the external data is synced")
     primary.write_files()
     wait_for_log(
@@ -147,8 +147,10 @@ def test_replicaof_on_primary_is_undone_and_reported(
         lambda: accepts_writes(primary) and NOTICE in primary.notices, "writes are accepted again"
     )
     report = json.loads(primary.host_path(c.REPLICAOF_REPORT).read_text())
-    assert (report["address"], report["copied"]) == (f"{EXTERNAL_HOST}:{c.REDIS_PORT}", copies)
-    assert real_cluster.keys(primary.host) & {"ours", "theirs"} == {"theirs" if copies else "ours"}
+    assert (report["address"], report["copied"]) == (f"{EXTERNAL_HOST}:{c.REDIS_PORT}", can_sync)
+    assert real_cluster.keys(primary.host) & {"ours", "theirs"} == {
+        "theirs" if can_sync else "ours"
+    }
 
 
 def test_replicaof_to_restore_port_is_not_mistaken_for_restore(real_cluster: RealCluster):

@@ -81,22 +81,22 @@ def test_standby_matches_source_after_crash_and_link_loss(
 
 
 @pytest.mark.long
-@pytest.mark.parametrize("copy", STANDBY_IMAGES, ids="to-{}".format)
+@pytest.mark.parametrize("standby", STANDBY_IMAGES, ids="to-{}".format)
 @pytest.mark.parametrize("source", UPGRADES, ids="from-{}".format)
 def test_standby_matches_or_refuses_source_for_each_image_pair(
-    make_cluster: ClusterFactory, tmp_path: Path, source: str, copy: str
+    make_cluster: ClusterFactory, tmp_path: Path, source: str, standby: str
 ):
-    rng = random.Random(f"{SEED} {source} {copy}")
+    rng = random.Random(f"{SEED} {source} {standby}")
     faults = rng.sample(FAULTS, min(FAULTS_PER_PAIR, len(FAULTS)))
-    print(f"\nPAIRS_SEED={SEED}: {source} to {copy}")
-    pair = Pair(make_cluster(1), tmp_path, source, copy)
+    print(f"\nPAIRS_SEED={SEED}: {source} to {standby}")
+    pair = Pair(make_cluster(1), tmp_path, source, standby)
     with pair.started(rng.getrandbits(32), DEFECTS.get(source, ())):
         try:
             migrate(pair, source, faults)
             print("equal")
         except RefusedError as refusal:
             print("refused:", refusal)
-            assert copy not in UPGRADES[source]
+            assert standby not in UPGRADES[source]
             assert re.search(CAUSES, str(refusal))
             if pair.is_following:
                 assert isinstance(promote(pair.node), str), "the promotion succeeded without force"

@@ -95,7 +95,7 @@ def test_stale_files_are_not_loaded_after_running_without_persistence(
     wait_until(lambda: cluster.keys(node.host) == {"first", "second"}, "the data is loaded")
 
 
-def test_data_on_volume_are_loaded_before_persistence_is_turned_off(make_cluster: ClusterFactory):
+def test_existing_aof_is_loaded_before_persistence_is_disabled(make_cluster: ClusterFactory):
     """The persistence option changes while Redis is down."""
     cluster = make_cluster(1)
     node = start_single(cluster)

@@ -162,7 +162,7 @@ def test_module_can_be_disabled_once_it_has_no_keys(start: Start):
     assert "even without keys" in unload_blocker(node, both, [SEARCH])
 
 
-def test_related_application_may_use_commands_of_module(start: Start):
+def test_relation_user_may_run_module_commands(start: Start):
     with start(SEARCH).client() as client:
         client.execute_command("ACL", "SETUSER", "app", "on", ">pw", *acl.ON_REDIS.split())
         client.execute_command("AUTH", "app", "pw")

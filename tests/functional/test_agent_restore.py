@@ -66,10 +66,10 @@ def write_until_restored(client: redis.Redis) -> list[str]:
     return acknowledged
 
 
-@pytest.mark.parametrize("beside_primary", [True, False])
-def test_primary_serves_restored_data_to_its_existing_clients(real_cluster, beside_primary):
+@pytest.mark.parametrize("on_primary", [True, False])
+def test_primary_serves_restored_data_to_its_existing_clients(real_cluster, on_primary):
     primary = real_cluster.primary_node
-    node = primary if beside_primary else real_cluster.nodes[real_cluster.replicas[0]]
+    node = primary if on_primary else real_cluster.nodes[real_cluster.replicas[0]]
     client = primary.client()
     client.flushall()
     fill(primary)

@@ -31,29 +31,29 @@ class Restore:
     def __init__(self, cluster):
         cluster.form()
         self.cluster = cluster
-        self.primary, self.own, self.other = cluster.nodes.values()
+        self.primary, self.restorer, self.other = cluster.nodes.values()
         fill(self.primary)
         cluster.write(self.primary.host, "backup")
-        wait_until(lambda: "backup" in cluster.keys(self.own.host), "the data is replicated")
-        take_backup(self.own)
+        wait_until(lambda: "backup" in cluster.keys(self.restorer.host), "the data is replicated")
+        take_backup(self.restorer)
         self.primary.client().rename("backup", "old")
 
     def begin(self):
-        self.process = start_restore(self.own)
+        self.process = start_restore(self.restorer)
 
     def kill(self, victims):
-        if "own" in victims:
+        if "restorer" in victims:
             self.process.kill()
         for name in victims:
             getattr(self, name).kill("redis")
 
-    def assert_outcome(self, serves, writer):
+    def assert_outcome(self, expected, writer):
         cluster = self.cluster
         for node in cluster.nodes.values():
             node.start_redis()
         code = self.process.wait(timeout=TIMEOUT_S)
-        assert code in (-signal.SIGKILL, int(serves == "old")), self.own.log("restore")
-        wait_until(lambda: not restore_leftovers(self.own), "the restore has finished")
+        assert code in (-signal.SIGKILL, int(expected == "old")), self.restorer.log("restore")
+        wait_until(lambda: not restore_leftovers(self.restorer), "the restore has finished")
         wait_until(cluster.is_at_rest, "the cluster is settled")
         writer.go_on()
         writer.stop()
@@ -61,10 +61,10 @@ class Restore:
         wait_until(
             lambda: all(cluster.keys(h) == found for h in cluster.hosts), "the data is replicated"
         )
-        assert found & {"old", "backup"} == {serves}
-        assert serves == "backup" or writer.lost() == set()
-        phase = json.loads(self.own.host_path(c.RESTORE_STATE).read_text())["phase"]
-        assert phase != "loading" and (phase == "restored") == (serves == "backup")
+        assert found & {"old", "backup"} == {expected}
+        assert expected == "backup" or writer.lost() == set()
+        phase = json.loads(self.restorer.host_path(c.RESTORE_STATE).read_text())["phase"]
+        assert phase != "loading" and (phase == "restored") == (expected == "backup")
         wait_until(
             lambda: not self.primary.client().function_list(), "the restore marker is removed"
         )
@@ -77,7 +77,7 @@ def restore(make_cluster):
         yield made, writer
 
 
-@pytest.mark.parametrize("victim", ["own", "primary"])
+@pytest.mark.parametrize("victim", ["restorer", "primary"])
 @pytest.mark.parametrize(
     "words",
     [
@@ -101,17 +101,22 @@ def test_all_nodes_keep_old_data_if_restore_is_killed_before_command(restore, wo
         is_interrupted.set()
         return ""
 
-    with proxy_for(restore.own, restore.cluster.hosts, interrupt):
+    with proxy_for(restore.restorer, restore.cluster.hosts, interrupt):
         restore.begin()
-        assert is_interrupted.wait(TIMEOUT_S), restore.own.log("restore")
+        assert is_interrupted.wait(TIMEOUT_S), restore.restorer.log("restore")
     restore.assert_outcome("old", writer)
 
 
 @pytest.mark.parametrize(
-    ("victims", "serves"),
-    [("own", "backup"), ("other", "backup"), ("primary", "old"), ("own primary other", "old")],
+    ("victims", "expected"),
+    [
+        ("restorer", "backup"),
+        ("other", "backup"),
+        ("primary", "old"),
+        ("restorer primary other", "old"),
+    ],
 )
-def test_restore_is_atomic_if_pod_dies_while_loading_primary_is_sdown(restore, victims, serves):
+def test_restore_is_atomic_if_pod_dies_while_loading_primary_is_sdown(restore, victims, expected):
     restore, writer = restore
     delay_load(restore.primary)
     restore.begin()
@@ -120,9 +125,9 @@ def test_restore_is_atomic_if_pod_dies_while_loading_primary_is_sdown(restore, v
         lambda: restore.other.sentinel.view().primary_down_ms > 2000, "the primary is sdown"
     )
     restore.kill(victims.split())
-    if serves == "backup":
+    if expected == "backup":
         remove_load_delay(restore.primary)
-    restore.assert_outcome(serves, writer)
+    restore.assert_outcome(expected, writer)
     assert restore.cluster.primary == restore.primary.host
 
 
@@ -139,11 +144,11 @@ def test_primary_keeps_old_data_if_killed_before_backup_is_persisted(restore):
     restore.assert_outcome("old", writer)
 
 
-@pytest.mark.parametrize("victims", ["primary", "own primary other"])
+@pytest.mark.parametrize("victims", ["primary", "restorer primary other"])
 def test_all_nodes_have_backup_if_killed_after_first_write(restore, victims):
     restore, writer = restore
     client = restore.primary.client()
-    for replica in (restore.own, restore.other):
+    for replica in (restore.restorer, restore.other):
         delay_load(replica)
     restore.begin()
     wait_until(
@@ -151,14 +156,14 @@ def test_all_nodes_have_backup_if_killed_after_first_write(restore, victims):
     )
     restore.kill(victims.split())
     if victims == "primary":
-        for replica in (restore.own, restore.other):
+        for replica in (restore.restorer, restore.other):
             remove_load_delay(replica)
     restore.assert_outcome("backup", writer)
     assert "after" in restore.cluster.keys(restore.cluster.primary)
 
 
-@pytest.mark.parametrize(("victim", "serves"), [("own", "backup"), ("primary", "old")])
-def test_interrupted_restore_is_atomic_without_persistence(make_cluster, victim, serves):
+@pytest.mark.parametrize(("victim", "expected"), [("restorer", "backup"), ("primary", "old")])
+def test_interrupted_restore_is_atomic_without_persistence(make_cluster, victim, expected):
     cluster = make_cluster(3)
     set_persistence(cluster, "none")
     restore = Restore(cluster)
@@ -167,28 +172,28 @@ def test_interrupted_restore_is_atomic_without_persistence(make_cluster, victim,
         restore.begin()
         wait_for_loading(restore.primary)
         restore.kill([victim])
-        if victim == "own":
+        if victim == "restorer":
             remove_load_delay(restore.primary)
         else:
             # The charm runs this command as a last resort when no replica is eligible.
-            assert restore.own.run(c.AGENT, "allow-promotion", restore.other.host) == 0
-        restore.assert_outcome(serves, writer)
+            assert restore.restorer.run(c.AGENT, "allow-promotion", restore.other.host) == 0
+        restore.assert_outcome(expected, writer)
 
 
 def test_primary_of_two_nodes_recovers_if_restoring_pod_is_killed(make_cluster):
     cluster = make_cluster(2)
     cluster.form()
-    primary, own = cluster.nodes.values()
+    primary, restorer = cluster.nodes.values()
     fill(primary)
     wait_until(
-        lambda: cluster.keys(own.host) == cluster.keys(primary.host), "the data is replicated"
+        lambda: cluster.keys(restorer.host) == cluster.keys(primary.host), "the data is replicated"
     )
-    take_backup(own)
+    take_backup(restorer)
     delay_load(primary)
-    process = start_restore(own)
+    process = start_restore(restorer)
     wait_for_loading(primary)
     process.kill()
-    own.kill()
+    restorer.kill()
     remove_load_delay(primary)
     wait_until(lambda: primary.client().set("after", 1), "the primary accepts writes")
 
@@ -199,12 +204,12 @@ def test_interrupted_restore_does_not_count_as_finished_if_its_marker_is_lost(re
 
     def interrupt(command):
         if command.words.startswith("CLIENT PAUSE"):
-            restore.kill(["own"])
+            restore.kill(["restorer"])
             is_interrupted.set()
             return ""
 
-    with proxy_for(restore.own, restore.cluster.hosts, interrupt):
+    with proxy_for(restore.restorer, restore.cluster.hosts, interrupt):
         restore.begin()
-        assert is_interrupted.wait(TIMEOUT_S), restore.own.log("restore")
+        assert is_interrupted.wait(TIMEOUT_S), restore.restorer.log("restore")
     wait_until(lambda: restore.primary.client().function_flush(), "a client removes the marker")
     restore.assert_outcome("old", writer)

@@ -38,7 +38,7 @@ def run_switch_script(node: Node, old: str, new: str) -> int:
     return node.run(*argv)
 
 
-def test_old_primary_is_demoted_by_sentinel_of_its_pod(real_cluster: RealCluster):
+def test_old_primary_is_demoted_by_local_sentinel_script(real_cluster: RealCluster):
     old, target = real_cluster.primary_node, real_cluster.replicas[0]
     real_cluster.leave_settings()
     real_cluster.redis(real_cluster.replicas[1]).set({"replica-priority": "0"})
@@ -165,7 +165,7 @@ def test_switch_script_succeeds_if_redis_is_down(make_cluster: ClusterFactory):
 
 
 @pytest.mark.parametrize(
-    ("event", "is_told"),
+    ("event", "is_notified"),
     [
         ("+sdown", True),
         ("-sdown", True),
@@ -178,11 +178,11 @@ def test_switch_script_succeeds_if_redis_is_down(make_cluster: ClusterFactory):
     ],
 )
 def test_charm_is_notified_of_relevant_sentinel_events(
-    make_cluster: ClusterFactory, event, is_told
+    make_cluster: ClusterFactory, event, is_notified
 ):
     (node,) = make_cluster(1).nodes.values()
     assert node.run(c.AGENT, event, f"master redis-k8s {UNUSED_HOST} 6379") == 0
-    assert node.notices == ([NOTICE] if is_told else [])
+    assert node.notices == ([NOTICE] if is_notified else [])
 
 
 def test_burst_of_events_notifies_charm_once(make_cluster: ClusterFactory):
@@ -347,7 +347,7 @@ def test_charm_is_notified_of_failover_after_crash(real_cluster: RealCluster):
 
 
 @pytest.mark.real_timing
-def test_replicas_whose_info_is_half_second_late_can_be_promoted(real_cluster: RealCluster):
+def test_replica_with_info_500_ms_late_can_be_promoted(real_cluster: RealCluster):
     """Sentinel ignores a replica whose INFO is older than five times ping-period."""
     old, survivor = real_cluster.primary, real_cluster.replicas[0]
     # An unreachable quorum prevents an automatic failover.

@@ -37,17 +37,17 @@ sentinel known-sentinel {APP} {REPLICA} 26379 {OTHER_ID}
 """
 NOPASS_USER = "user default on nopass sanitize-payload ~* &* +@all\n"
 DAMAGES: dict[str, Callable[[bytes], bytes]] = {
-    "gone": lambda _: b"",
+    "missing": lambda _: b"",
     "a directory": lambda _: b"",
     "empty": lambda _: b"",
     "zeroed": lambda text: bytes(len(text)),
     "binary": lambda text: bytes(range(256)) * (len(text) // 256 + 1),
-    "cut before the users": lambda text: text[: text.index(b"user ")],
-    "cut in the line of the primary": lambda text: text[: text.index(PRIMARY.encode()) + 4],
-    "cut in a number": lambda text: text[: text.index(b"-epoch redis-k8s 7") + 14],
+    "truncated before the users": lambda text: text[: text.index(b"user ")],
+    "truncated in the line of the primary": lambda text: text[: text.index(PRIMARY.encode()) + 4],
+    "truncated in a number": lambda text: text[: text.index(b"-epoch redis-k8s 7") + 14],
     "of another application": lambda text: text.replace(APP.encode(), b"another"),
-    "twice": lambda text: text + text,
-    "a port that cannot be": lambda text: text.replace(b" 26379 " + OTHER, b" 86379 " + OTHER),
+    "duplicated": lambda text: text + text,
+    "invalid port": lambda text: text.replace(b" 26379 " + OTHER, b" 86379 " + OTHER),
 }
 
 
@@ -67,7 +67,7 @@ def start(node: Node) -> None:
         redis.Redis(node.host, c.SENTINEL_PORT, retry=NO_RETRY).ping()
 
 
-def test_sentinel_keeps_its_state_and_has_users_of_charm(node: Node):
+def test_sentinel_keeps_saved_state_but_resets_acl_users(node: Node):
     start(node)
     view = node.sentinel.view()
     assert (view.primary_host, view.config_epoch) == (PRIMARY, 7)
@@ -104,7 +104,7 @@ def test_initial_down_after_depends_on_saved_sentinel_state(
 def test_sentinel_requires_password_even_if_its_file_is_damaged(node: Node, damage: str):
     conf = node.host_path(c.SENTINEL_CONF)
     conf.write_bytes(DAMAGES[damage](conf.read_bytes()))
-    if damage in ("gone", "a directory"):
+    if damage in ("missing", "a directory"):
         conf.unlink()
     if damage == "a directory":
         conf.mkdir()
@@ -124,7 +124,7 @@ def test_only_line_rejected_by_sentinel_is_dropped(node: Node):
     assert (view.primary_host, view.config_epoch, view.others) == (PRIMARY, 7, {REPLICA})
 
 
-def test_second_failed_start_in_row_is_reported_with_its_cause(node: Node):
+def test_second_consecutive_start_failure_is_reported_with_cause(node: Node):
     conf = node.host_path(c.SENTINEL_CONF)
     refused = conf.read_text() + f"sentinel known-sentinel {APP} {PRIMARY} 26379 {OTHER_ID}\n"
     reports = []
@@ -136,7 +136,7 @@ def test_second_failed_start_in_row_is_reported_with_its_cause(node: Node):
     assert reports[1].startswith("exit status 1: Duplicate runid")
 
 
-def test_stopping_sentinel_waits_for_its_redis_also_after_password_change(make_cluster):
+def test_stopping_sentinel_waits_for_redis_even_after_password_change(make_cluster):
     node = start_single(make_cluster(1))
     node.kill("sentinel")
     node.set(password="that-of-its-start")

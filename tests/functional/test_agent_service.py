@@ -124,7 +124,7 @@ class Server:
 
     def wait_for_route(self, number: int) -> None:
         wanted = {"leadsTo": HOSTS[number], "error": "", "forbidden": False}
-        wait_until(lambda: self.report == wanted, f"it leads to pod {number}")
+        wait_until(lambda: self.report == wanted, f"the Service routes to pod {number}")
 
     def wait_for_error(self) -> dict:
         wait_until(lambda: bool(self.report.get("error")), "an error is reported")

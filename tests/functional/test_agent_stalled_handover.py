@@ -16,7 +16,6 @@ import redis
 
 import constants as c
 from decisions.redis_config import pause_ms
-from lab.timeouts import scaled
 from tests.functional.helpers.pod_agent import (
     ClusterFactory,
     hand_over,
@@ -159,9 +158,7 @@ def test_old_primary_is_ineligible_and_other_replica_eligible_before_demotion(
     def delay_demotion(command: Command) -> None:
         if command.words == "MULTI" and command.host == node.host:
             with contextlib.suppress(AssertionError):
-                wait_until(
-                    lambda: priority(other) == "1", "the replica is eligible", timeout_s=scaled(5)
-                )
+                wait_until(lambda: priority(other) == "1", "the replica is eligible", timeout_s=5)
             priorities.extend([priority(node.host), priority(other)])
 
     real_cluster.leave_settings()

@@ -86,7 +86,7 @@ def test_waiting_start_rereads_list_of_peers(make_cluster: ClusterFactory):
     wait_until(lambda: first.redis.view().is_primary, "the node starts as primary")
 
 
-def test_partial_reply_of_starting_sentinel_names_no_primary(real_cluster: RealCluster):
+def test_partial_reply_of_starting_sentinel_is_ignored(real_cluster: RealCluster):
     node = real_cluster.nodes[real_cluster.replicas[0]]
     node.kill("redis")
     clear_log(node)
@@ -143,7 +143,7 @@ def test_restarted_primary_with_data_keeps_its_role(real_cluster: RealCluster):
     node.kill("redis")
     temp_files = [node.host_path(f"{c.STORAGE_DIR}/{d}temp-1.rdb") for d in ("", "appendonlydir/")]
     for file in temp_files:
-        file.write_text("what it was about to write")
+        file.write_text("partial file")
     node.start_redis()
     wait_until(lambda: node.redis.view().is_primary, "the node is primary again")
     assert not any(file.exists() for file in temp_files)
@@ -340,7 +340,7 @@ def test_primary_that_crashes_at_start_is_replaced_before_down_after_expires(
 
 
 def test_sentinel_without_its_state_is_not_asked_to_fail_over(real_cluster: RealCluster):
-    """Its epoch restarts at 0, so the other Sentinels would revert its failover and lose writes."""
+    """Its epoch restarts at 0, so its peers would revert its failover and lose writes."""
     real_cluster.sentinel(real_cluster.replicas[0]).force_failover()
     real_cluster.settle()
     node = real_cluster.primary_node

@@ -59,7 +59,7 @@ def version_report(node: Node) -> str:
     return "{source} {format} {theirs}".format_map(json.loads(note.read_text()))
 
 
-@pytest.mark.parametrize("files", [AOF_FILES, {c.SNAPSHOT: BASE}], ids=["log", "snapshot"])
+@pytest.mark.parametrize("files", [AOF_FILES, {c.SNAPSHOT: BASE}], ids=["aof", "rdb"])
 def test_unreadable_data_is_refused_and_left_unchanged(
     make_cluster: ClusterFactory, files: dict[str, bytes]
 ):

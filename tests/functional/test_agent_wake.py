@@ -16,7 +16,7 @@ from tests.functional.helpers.pod_agent import NOTICE, ClusterFactory, notice_se
 from tests.functional.helpers.real_cluster import RealCluster, wait_until
 
 
-def test_notice_requested_for_this_pod_is_sent_when_it_is_healthy(real_cluster: RealCluster):
+def test_requested_notice_is_delayed_while_planned_unit_is_missing(real_cluster: RealCluster):
     node = next(iter(real_cluster.nodes.values()))
     with notice_service(node):
         notices = len(node.notices)

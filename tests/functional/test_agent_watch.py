@@ -231,7 +231,7 @@ def test_departing_unit_is_not_promoted_and_guard_follows_unit_count(
     wait_until(lambda: departing.redis.view().priority == c.NOT_ELIGIBLE, "the node is ineligible")
 
 
-def test_second_primary_follows_one_that_sentinels_name(real_cluster: RealCluster):
+def test_rogue_primary_is_demoted_to_replica_of_elected_primary(real_cluster: RealCluster):
     node = real_cluster.nodes[real_cluster.replicas[0]]
     clear_log(node)
     node.client().replicaof("NO", "ONE")

@@ -216,7 +216,7 @@ OTHER_FAULTS: dict[str, tuple[str, Mapping[str, str]]] = {
         "RedisCannotPersist",
         {series("redis_aof_last_bgrewrite_status", "1"): after("1", "0")},
     ),
-    "a replica of a follower without its link": (
+    "a replica of a standby without its link": (
         "RedisReplicaLinkDown",
         {**STANDBY, series("redis_master_link_up", "1"): after("1", "0")},
     ),
@@ -232,7 +232,7 @@ OTHER_FAULTS: dict[str, tuple[str, Mapping[str, str]]] = {
         "RedisReplicasMissing",
         {series("redis_connected_slave_lag_seconds", "0", slave_port="65537"): after("_", "0")},
     ),
-    "a follower in place of a replica": (
+    "a standby in place of a replica": (
         "RedisReplicasMissing",
         {series("redis_connected_slave_lag_seconds", "0", slave_port="70044"): after("_", "0")},
     ),
@@ -316,16 +316,16 @@ def test_alert_fires_for_alternative_cause(fault: str, tmp_path: Path):
 
 
 @pytest.mark.parametrize("alert", prometheus.rules())
-def test_alert_has_severity_annotations_and_valid_runbook_link(alert: str):
+def test_alert_has_severity_fieldsand_valid_runbook_link(alert: str):
     rule = prometheus.rules()[alert]
     assert rule["labels"]["severity"] in ("info", "warning", "critical")
-    annotations_ = rule["annotations"]
-    assert set(annotations_) == {"summary", "description", "runbook"}
+    fields = rule["annotations"]
+    assert set(fields) == {"summary", "description", "runbook"}
     anchors = {
         re.sub(r"[^\w -]", "", line.lstrip("# ").lower()).replace(" ", "-")
         for line in PAGE.read_text().splitlines()
         if line.startswith("#")
     }
-    page, _, anchor = annotations_["runbook"].partition("#")
+    page, _, anchor = fields["runbook"].partition("#")
     assert page == "docs/how-to/diagnose.md"
     assert anchor in anchors

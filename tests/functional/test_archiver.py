@@ -186,7 +186,7 @@ def test_huge_value_is_archived_and_replayed_in_bounded_memory(
 
 
 @pytest.mark.long
-def test_twenty_megabytes_second_leave_no_gap_with_distant_store(running: RunningArchiver):
+def test_archiver_sustains_20_mb_per_second_with_high_latency_store(running: RunningArchiver):
     """Verifies the throughput stated in docs/explanation/continuous-backup.md."""
     running.server.intercept = lambda _: time.sleep(0.3)
     running.client.config_set("auto-aof-rewrite-percentage", 0)

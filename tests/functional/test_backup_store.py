@@ -387,7 +387,7 @@ def test_proxy_error_is_reported_without_credentials(fake):
     )
 
 
-def test_tls_goes_through_tunnel_of_proxy(fake, tmp_path):
+def test_tls_is_tunnelled_through_proxy(fake, tmp_path):
     def copy(source, target):
         with contextlib.suppress(OSError):
             while block := source.recv(1 << 16):
@@ -464,7 +464,7 @@ def test_untidy_settings_are_normalised(real_store):
         ("bucket", "NoSuchBucket: The specified bucket does not exist"),
     ],
 )
-def test_real_store_names_wrong_setting(real_store, setting, cause):
+def test_real_store_error_identifies_wrong_setting(real_store, setting, cause):
     store = Store("s3", {**real_store, setting: "another"}, {})
     for text in (error_of(store.names), error_of(store.write, NAME, iter(BLOCKS))):
         assert text.startswith(f"{real_store['endpoint']}: {cause}")

@@ -18,7 +18,7 @@ import subprocess
 import sys
 import threading
 import time
-from collections.abc import Callable, Iterable, Iterator
+from collections.abc import Iterable, Iterator
 from concurrent.futures import ThreadPoolExecutor
 from dataclasses import asdict, replace
 from datetime import datetime, timezone
@@ -46,7 +46,6 @@ from trials.authority import Authority
 from workload import backup_process
 from workload.backup_agent import Measurement, RestoreOrder
 
-Open = Callable[..., Store]
 NAME = "2026-07-20T12:30:00Z"
 OLDER = "2026-07-19T12:30:00Z"
 LATER = "2026-07-21T12:30:00Z"
@@ -57,7 +56,7 @@ OTHER_APP = replace(ORIGIN, deployment="prod/2")
 
 
 HOST = f"{BLOCK}.41"
-CA = Authority("who signs for the store alone")
+CA = Authority("store CA")
 
 
 @pytest.fixture(scope="module")
@@ -133,7 +132,7 @@ def test_backup_is_listed_with_all_its_details(store: Store):
     ]
 
 
-def test_backup_that_fails_at_its_end_leaves_no_object(store: Store):
+def test_late_backup_failure_leaves_no_object(store: Store):
     agent = FakeAgent(DATA, "the RDB file is corrupt")
     with pytest.raises(JobError, match="^the RDB file is corrupt$"):
         create(store, agent, NAME, ORIGIN)
@@ -398,10 +397,10 @@ def test_missing_backup_is_distinguished_from_missing_bucket(info, store):
         restore(Store("s3", {**info, "bucket": "missing"}, {}), RestoringAgent([]), OLDER, NAME)
 
 
-def test_read_only_credentials_restore_if_no_data_need_saving(info, store):
+def test_read_only_credentials_can_restore_without_safety_backup(info, store):
     store.write(OLDER, b"content")
     reading = Store("s3", {**info, **object_store.READ_KEYS, "path": store.path}, {})
-    agent = RestoringAgent([b"what is there"])
+    agent = RestoringAgent([b"current data"])
     with pytest.raises(StoreError, match="AccessDenied"):
         restore(reading, agent, OLDER, NAME)
     restore(reading, agent, OLDER, NAME, saves=False)
@@ -411,13 +410,13 @@ def test_read_only_credentials_restore_if_no_data_need_saving(info, store):
 def test_restore_saves_current_data_and_streams_backup_to_agent(store: Store):
     create(store, FakeAgent(DATA), OLDER, ORIGIN)
     store.write("dump.rdb", b"put there by hand")
-    agent = RestoringAgent([b"what is there"])
+    agent = RestoringAgent([b"current data"])
     whole = b"".join(DATA)
     restore(store, agent, OLDER, NAME)
     assert agent.restored == (len(whole), hashlib.sha256(whole).hexdigest(), whole)
     restore(store, agent, "dump.rdb", LATER)
     assert agent.restored == (17, "", b"put there by hand")
-    assert store.read(NAME) == b"what is there"
+    assert store.read(NAME) == b"current data"
     assert archive.listed(store) == [LATER, NAME, OLDER]
 
 

@@ -62,11 +62,11 @@ def is_trusted(cert: str, ca: str, folder: Path, purpose: str = "sslserver") -> 
     ],
     ids=[
         "signed by the root",
-        "among others",
-        "by a stranger",
-        "one above is missing",
+        "root in a bundle",
+        "unrelated CA",
+        "an intermediate is missing",
         "the root is missing",
-        "all above",
+        "complete chain",
         "the chain in the certificate",
         "a gap",
         "the root in the certificate alone",
@@ -153,7 +153,9 @@ def test_root_that_is_trusted_only_for_servers_still_verifies_units():
     ],
     ids=["expired root", "expired intermediate", "another root", "a line is missing"],
 )
-def test_refusal_names_certificate(issuer: Authority, ca: str, problem: str, tmp_path: Path):
+def test_chain_error_identifies_faulty_certificate(
+    issuer: Authority, ca: str, problem: str, tmp_path: Path
+):
     issued = issuer.issue("redis")
     assert not is_trusted(issued.cert, ca, tmp_path)
     with pytest.raises(MaterialError, match=problem):

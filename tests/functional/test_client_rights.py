@@ -106,7 +106,7 @@ def test_script_has_no_more_permissions_than_its_caller(real_cluster: RealCluste
     assert client.get("key") == "x"
 
 
-def test_commands_of_existing_clients_work(real_cluster: RealCluster, user: str):
+def test_common_client_commands_work(real_cluster: RealCluster, user: str):
     client = login(real_cluster.primary)
     with client.pipeline(transaction=True) as pipe:
         pipe.set("a", 1)

@@ -19,10 +19,9 @@ from pathlib import Path
 import pytest
 
 import constants as c
-from lab.timeouts import scaled
 from tests.functional.helpers import nameserver
 from tests.functional.helpers.pod_agent import RESOLVER_ENV
-from tests.functional.helpers.real_cluster import TIMEOUT_S, Node, RealCluster, wait_until
+from tests.functional.helpers.real_cluster import WAIT_S, Node, RealCluster, wait_until
 
 DOMAIN = "redis-k8s-endpoints.demo.svc.cluster.local"
 OWN, ONE, TWO = (f"redis-k8s-{number}.{DOMAIN}" for number in range(3))
@@ -33,7 +32,7 @@ RESOLV_CONF = (
     f"search demo.svc.cluster.local svc.cluster.local cluster.local {nameserver.NODE_DOMAIN}\n"
     f"nameserver {nameserver.ADDRESS}\noptions ndots:5\n"
 )
-UPDATE_TIMEOUT_S = scaled(5.0)
+UPDATE_TIMEOUT_S = 5.0
 """The time within which an address change must reach /etc/hosts."""
 NXDOMAIN_LIMIT = 3
 """The number of consecutive NXDOMAIN replies after which a peer gets an unreachable address."""
@@ -129,17 +128,17 @@ class HostSync:
         ours = [line.split() for line in self.lines if MARK in line]
         return {words[1]: words[0] for words in ours}
 
-    def wait_for(self, timeout_s: float = TIMEOUT_S, /, **wanted: str) -> None:
+    def wait_for(self, timeout_s: float = WAIT_S, /, **wanted: str) -> None:
         """Wait until /etc/hosts has the given addresses for the peers ``one`` and ``two``."""
         hosts = {"one": ONE, "two": TWO}
         expected = {hosts[key]: address for key, address in wanted.items()}
         wait_until(
             lambda: {host: self.entries().get(host) for host in expected} == expected,
-            f"{expected} is kept",
+            f"/etc/hosts has {expected}",
             timeout_s,
         )
 
-    def stays(self, for_s: float, /, **wanted: str) -> None:
+    def assert_stable(self, for_s: float, /, **wanted: str) -> None:
         """Wait for the given addresses, and assert that they do not change for ``for_s``."""
         self.wait_for(**wanted)
         before = self.entries()
@@ -175,10 +174,10 @@ def test_unanswered_lookup_does_not_block_other_names(hostsync: HostSync):
     hostsync.wait_for(UPDATE_TIMEOUT_S, one="10.1.0.21", two="10.1.0.12")
 
 
-def test_match_in_search_domain_of_node_is_ignored(hostsync: HostSync):
+def test_match_in_node_search_domain_is_ignored(hostsync: HostSync):
     hostsync.change(one=["10.1.0.11"], two=None, node=["10.9.9.9"])
     hostsync.start()
-    hostsync.stays(3, one="10.1.0.11", two=UNREACHABLE[TWO])
+    hostsync.assert_stable(3, one="10.1.0.11", two=UNREACHABLE[TWO])
 
 
 def test_new_peer_gets_unreachable_address_until_its_name_resolves(hostsync: HostSync):
@@ -210,25 +209,25 @@ def test_new_name_keeps_its_address_through_brief_negative_answers(hostsync: Hos
     hostsync.change(one=["10.1.0.11"])
     hostsync.wait_for(one="10.1.0.11", two="10.1.0.12")
     hostsync.change(one=None)
-    hostsync.stays(NEGATIVE_TTL_S - 0.5, one="10.1.0.11", two="10.1.0.12")
+    hostsync.assert_stable(NEGATIVE_TTL_S - 0.5, one="10.1.0.11", two="10.1.0.12")
     hostsync.change(one=["10.1.0.11"])
-    hostsync.stays(3, one="10.1.0.11", two="10.1.0.12")
+    hostsync.assert_stable(3, one="10.1.0.11", two="10.1.0.12")
 
 
 def test_own_address_is_never_given_to_peer(hostsync: HostSync):
     """A stale DNS record of a peer may hold the address that this pod has now."""
     hostsync.change(one=["10.1.0.10"], two=["10.1.0.12"])
     hostsync.start()
-    hostsync.stays(3, one=UNREACHABLE[ONE], two="10.1.0.12")
+    hostsync.assert_stable(3, one=UNREACHABLE[ONE], two="10.1.0.12")
     hostsync.change(one=["10.1.0.11"])
     hostsync.wait_for(UPDATE_TIMEOUT_S, one="10.1.0.11")
 
 
 @pytest.mark.parametrize("own", [("fd00::10", "10.1.0.10"), ("10.1.0.10", "fd00::10")])
-def test_both_addresses_of_dual_stack_pod_are_its_own(hostsync: HostSync, own: tuple[str, str]):
+def test_dual_stack_pod_recognises_both_own_addresses(hostsync: HostSync, own: tuple[str, str]):
     hostsync.change(one=[own[0]], two=["fd00::12"])
     hostsync.start(before="\n".join(f"{address}\t{OWN}" for address in own))
-    hostsync.stays(1.5, one=UNREACHABLE[ONE], two="fd00::12")
+    hostsync.assert_stable(1.5, one=UNREACHABLE[ONE], two="fd00::12")
 
 
 @pytest.mark.long
@@ -237,9 +236,9 @@ def test_reused_address_belongs_to_its_latest_owner(hostsync: HostSync):
     hostsync.start()
     hostsync.wait_for(one="10.1.0.11", two="10.1.0.12")
     hostsync.change(two=["10.1.0.11"])
-    hostsync.stays(4, one=UNREACHABLE[ONE], two="10.1.0.11")
+    hostsync.assert_stable(4, one=UNREACHABLE[ONE], two="10.1.0.11")
     hostsync.change(one=None)
-    hostsync.stays(2, one=UNREACHABLE[ONE], two="10.1.0.11")
+    hostsync.assert_stable(2, one=UNREACHABLE[ONE], two="10.1.0.11")
     hostsync.change(one=["10.1.0.13"])
     hostsync.wait_for(UPDATE_TIMEOUT_S, one="10.1.0.13", two="10.1.0.11")
     # The address returns to its first owner while lookups of the second time out.
@@ -248,13 +247,13 @@ def test_reused_address_belongs_to_its_latest_owner(hostsync: HostSync):
 
 
 @pytest.mark.long
-@pytest.mark.parametrize("trouble", ["silent", "failing"])
-def test_last_addresses_stay_while_name_server_fails(hostsync: HostSync, trouble: str):
+@pytest.mark.parametrize("fault", ["silent", "failing"])
+def test_last_addresses_stay_while_name_server_fails(hostsync: HostSync, fault: str):
     hostsync.change(one=["10.1.0.11"], two=["10.1.0.12"])
     hostsync.start()
     hostsync.wait_for(one="10.1.0.11", two="10.1.0.12")
-    hostsync.change(own=trouble, one=trouble, two=trouble)
-    hostsync.stays(10, one="10.1.0.11", two="10.1.0.12")
+    hostsync.change(own=fault, one=fault, two=fault)
+    hostsync.assert_stable(10, one="10.1.0.11", two="10.1.0.12")
     # Kubernetes rewrites /etc/hosts whenever a container of the pod starts.
     hostsync.file.write_text(KUBELET_ENTRIES + "\n")
     hostsync.wait_for(one="10.1.0.11", two="10.1.0.12")
@@ -300,7 +299,7 @@ def test_no_hosts_entry_is_lost_on_full_disk(hostsync: HostSync):
     hostsync.start(prepare=f"exec strace -f -q -o /charm/refused {refused}")
 
     for times in range(1, 4):
-        tried = f"it tries {times} times"
+        tried = f"{times} writes have failed"
         wait_until(lambda n=times: hostsync.read_output("refused").count("ENOSPC") >= n, tried)
         assert hostsync.lines == KUBELET_ENTRIES.splitlines()
 
@@ -324,7 +323,7 @@ def test_service_exits_soon_when_pod_is_stopped(hostsync: HostSync):
     hostsync.start()
     hostsync.wait_for(one=UNREACHABLE[ONE])
     hostsync.terminate()
-    wait_until(lambda: hostsync.has_exited, "the service exits", scaled(10.0))
+    wait_until(lambda: hostsync.has_exited, "the service exits", 10.0)
 
 
 def test_addresses_are_updated_while_stopping_pod_waits_for_peers(hostsync: HostSync):
@@ -338,4 +337,4 @@ def test_addresses_are_updated_while_stopping_pod_waits_for_peers(hostsync: Host
     hostsync.wait_for(UPDATE_TIMEOUT_S, one="10.1.0.21")
     assert not hostsync.has_exited
     hostsync.let_redis_stay(False)
-    wait_until(lambda: hostsync.has_exited, "the service exits", scaled(10.0))
+    wait_until(lambda: hostsync.has_exited, "the service exits", 10.0)

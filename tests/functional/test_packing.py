@@ -37,7 +37,7 @@ MODULES = sorted(
 )
 _IMPORT_EACH = """
 import os, sys
-# Most of them need these, which need none of them.
+# Preload the slow third-party packages, which import no charm module.
 import ops, redis, tenacity
 for name in sys.argv[1:]:
     child = os.fork()
@@ -136,7 +136,7 @@ def _checkers() -> list[linters.BaseChecker]:
     return [checker() for checker in linters.CHECKERS]
 
 
-def test_every_file_of_charm_is_primed(packed: Packed, checkout: Path):
+def test_every_charm_file_is_primed(packed: Packed, checkout: Path):
     for name in ("src", "templates"):
         files = {p.relative_to(checkout) for p in (checkout / name).rglob("*") if p.is_file()}
         assert [path for path in sorted(files) if not (packed.charm / path).exists()] == []
@@ -165,7 +165,7 @@ def test_pod_agent_is_statically_linked(packed: Packed):
     assert "run-redis" in packed.run(str(program), "--help").stdout
 
 
-def test_each_module_of_pod_agent_has_its_licence(packed: Packed):
+def test_licence_file_covers_every_go_module(packed: Packed):
     # Go embeds the list of modules in the binary.
     program = (packed.charm / "bin/pod-agent").read_bytes()
     modules = {name.decode() for name in re.findall(rb"\ndep\t(\S+)\tv", program)}
@@ -220,7 +220,7 @@ def test_packed_bytecode_is_used_regardless_of_mtime(packed: Packed):
     assert [name for name in origins if not name.endswith(".pyc")] == []
 
 
-def test_traceback_shows_source_of_charm(packed: Packed):
+def test_traceback_shows_charm_source(packed: Packed):
     done = packed.run(
         "python3", "-c", "from model import peers; peers.ordinal('a/b')", PYTHONPATH=PATH
     )

@@ -30,7 +30,7 @@ from workload import pod_files
 from workload.agent import PodAgent
 from workload.container import Workload
 
-SECRET = "what only root may read"
+SECRET = "root-only secret"
 MATERIAL = Material("cert", "key", "ca", name="c0ffee", expires=0.0, names_hosts=False)
 STATE = dataclasses.replace(
     at_rest(), tls=TlsView(wanted=True, active=True, material=MATERIAL, redis=PLAIN)
@@ -95,7 +95,7 @@ def configured(shared: Container) -> Container:
     return shared
 
 
-def test_files_of_charm_belong_to_root_and_redis_user_reads_them(configured: Container):
+def test_charm_files_are_root_owned_and_readable_by_redis_user(configured: Container):
     for path in (configured.path(c.CONFIG_DIR), *configured.path(c.CONFIG_DIR).rglob("*")):
         inside = f"/{path.relative_to(configured.root)}"
         stat = path.stat()

@@ -44,7 +44,7 @@ def serve(source_server: SourceServer, issued: Issued, folder: Path) -> None:
     source_server.client.config_set(*files, "tls-auth-clients", "no", "tls-port", 6390)
 
 
-def test_source_with_public_certificate_must_name_its_host(
+def test_public_certificate_of_source_must_match_host_name(
     make_cluster: ClusterFactory, tmp_path: Path
 ):
     cluster = make_cluster(1)

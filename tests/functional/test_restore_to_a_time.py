@@ -140,7 +140,7 @@ def test_restore_reproduces_dataset_at_target_time(
 @pytest.mark.parametrize(
     "name", ["redis-8.0", *(each for each in IMAGES if "redis-8.0" not in str(each))]
 )
-def test_real_workload_is_restored_after_its_expiries_have_passed(
+def test_random_workload_is_restored_after_its_ttls_expire(
     make_cluster: ClusterFactory, store: Store, name: str
 ):
     cluster = make_cluster(1)

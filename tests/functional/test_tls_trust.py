@@ -29,7 +29,7 @@ HOST = f"{BLOCK}.16"
 
 
 @pytest.fixture(scope="module")
-def authority() -> Authority:
+def ca() -> Authority:
     return Authority("of the application")
 
 
@@ -58,10 +58,10 @@ def serving(issued: Issued, folder: Path, port: int, *addresses: str) -> Iterato
 
 
 @pytest.fixture(scope="module")
-def tls_redis(authority: Authority, tmp_path_factory: pytest.TempPathFactory) -> Iterator[None]:
+def tls_redis(ca: Authority, tmp_path_factory: pytest.TempPathFactory) -> Iterator[None]:
     """Run a TLS Redis that counts as remote, because its address differs from the client's."""
     folder = tmp_path_factory.mktemp("tls")
-    with serving(authority.issue("redis"), folder, c.REDIS_PORT, HOST):
+    with serving(ca.issue("redis"), folder, c.REDIS_PORT, HOST):
         yield
 
 
@@ -73,13 +73,13 @@ def node(trusted_cas: str, names_hosts: bool = False, host: str = HOST) -> Redis
 
 def test_only_application_cas_are_trusted(
     tls_redis: None,
-    authority: Authority,
+    ca: Authority,
     tmp_path: Path,
 ):
-    wait_until(lambda: node(authority.pem).view().is_primary, "the server responds")
+    wait_until(lambda: node(ca.pem).view().is_primary, "the server responds")
     # A CA in the system trust store must not be trusted.
     system = tmp_path / "system.pem"
-    system.write_text(authority.pem)
+    system.write_text(ca.pem)
     charm = tmp_path / "src/charm.py"
     charm.parent.mkdir()
     charm.write_text(
@@ -94,28 +94,24 @@ def test_only_application_cas_are_trusted(
     assert b"CERTIFICATE_VERIFY_FAILED" in done.stderr.splitlines()[-1]
 
 
-def test_host_name_is_verified_if_certificate_was_issued_for_hosts(
-    tls_redis: None, authority: Authority
-):
-    wait_until(lambda: node(authority.pem).view().is_primary, "the server responds")
+def test_host_name_is_verified_if_certificate_was_issued_for_hosts(tls_redis: None, ca: Authority):
+    wait_until(lambda: node(ca.pem).view().is_primary, "the server responds")
     with pytest.raises(UnreachableError, match="CERTIFICATE_VERIFY_FAILED"):
-        node(authority.pem, names_hosts=True).view()
+        node(ca.pem, names_hosts=True).view()
 
 
-def test_expired_certificate_is_accepted_only_from_local_node(
-    authority: Authority, tmp_path: Path
-):
+def test_expired_certificate_is_accepted_only_from_local_node(ca: Authority, tmp_path: Path):
     own = "127.0.0.1"
     with socket.socket() as free:
         free.bind((own, 0))
         port = free.getsockname()[1]
-    access = Access("redis-k8s", "pw", transport=Transport(Mode.TLS, authority.pem, True, own))
+    access = Access("redis-k8s", "pw", transport=Transport(Mode.TLS, ca.pem, True, own))
 
     def answers(host: str) -> bool:
         with connect(host, port, access) as client:
             return bool(client.ping())
 
-    expired = authority.issue(own, HOST, days=-0.5)
+    expired = ca.issue(own, HOST, days=-0.5)
     with serving(expired, tmp_path, port, own, HOST):
         wait_until(lambda: answers(own), "the server responds")
         with pytest.raises(UnreachableError, match="certificate has expired"):
@@ -123,16 +119,16 @@ def test_expired_certificate_is_accepted_only_from_local_node(
 
 
 def test_requiring_client_certificates_rejects_resumed_sessions_but_not_charm(
-    authority: Authority, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+    ca: Authority, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ):
     host, internal = f"{BLOCK}.17", internal_certificate("seal")
     monkeypatch.setattr(c, "TLS_DIR", str(tmp_path))
     monkeypatch.setattr(c, "CLIENT_CERT", str(tmp_path / "client.pem"))
-    expired = authority.issue(host, days=-0.5)
+    expired = ca.issue(host, days=-0.5)
     (tmp_path / "unit").mkdir()
     (tmp_path / "unit/cert.pem").write_text(expired.cert)
     (tmp_path / "unit/key.pem").write_text(expired.key)
-    (tmp_path / "ca-all.pem").write_text(authority.pem + internal.cert)
+    (tmp_path / "ca-all.pem").write_text(ca.pem + internal.cert)
     (tmp_path / "client.pem").write_text(internal.pem)
     transport = Transport(Mode.TLS, Authority("next").pem, True, host, internal)
     access = Access("redis-k8s", "pw", transport=transport)

@@ -14,7 +14,6 @@ import shutil
 import signal
 import subprocess
 import tempfile
-import time
 from collections.abc import Iterable, Iterator
 from pathlib import Path
 from typing import Any
@@ -24,6 +23,7 @@ import ops
 from ops import pebble
 
 from lab.programs import tools_dir
+from lab.waiting import wait_until
 from tests.functional.helpers import agent_binary
 
 ROOT_ID, USER_ID, OTHER_ID = 0, 1234, 1235
@@ -42,7 +42,7 @@ mount --rbind /usr/lib "$root/usr/lib"
 mount -t proc proc "$root/proc"
 mount --rbind /dev "$root/dev"
 {agent_binary.output_mounts()}
-exec $ROOT_BY chroot "$root" /bin/env -i PATH=/usr/local/bin:/usr/bin:/bin "$@"
+exec $DROP_CAPS chroot "$root" /bin/env -i PATH=/usr/local/bin:/usr/bin:/bin "$@"
 """
 
 
@@ -134,19 +134,19 @@ def container(
              "/charm/pebble", "run", "--create-dirs", "--hold", "--verbose"],
             stdin=subprocess.DEVNULL, stdout=log, stderr=log,
             start_new_session=True,
-            env={**os.environ, "ROOT_BY": "" if may_chown else "setpriv --bounding-set=-chown"},
+            env={**os.environ, "DROP_CAPS": "" if may_chown else "setpriv --bounding-set=-chown"},
         )  # fmt: skip
         made = Container(root, process, user)
+
+        def is_up() -> bool:
+            assert process.poll() is None, (root / "log").read_text()
+            try:
+                return bool(made.ops.pebble.get_system_info())
+            except pebble.ConnectionError:
+                return False
+
         try:
-            deadline = time.monotonic() + 120
-            while True:
-                try:
-                    made.ops.pebble.get_system_info()
-                    break
-                except pebble.ConnectionError:
-                    assert process.poll() is None, (root / "log").read_text()
-                    assert time.monotonic() < deadline, "Pebble does not answer"
-                    time.sleep(0.05)
+            wait_until(is_up, "Pebble responds", 120)
             yield made
         finally:
             # PID 1 of a namespace exits only after all other processes in it.

@@ -185,10 +185,10 @@ class Pair:
     def _wait_for_operations(
         self, outcome: Outcome, count: int, or_unanswered: float = float("inf")
     ):
-        before = self.workload.outcomes.standby()
+        before = self.workload.outcomes.copy()
 
         def has_more() -> bool:
-            more = self.workload.outcomes.standby() - before
+            more = self.workload.outcomes.copy() - before
             return more[outcome] >= count or more[Outcome.UNANSWERED] >= or_unanswered
 
         wait_until(has_more, f"{count} more operations are {outcome.value}")

@@ -19,7 +19,6 @@ from typing import Any
 import constants as c
 from tests.functional.helpers.real_cluster import (
     ACCESS,
-    RELAXED,
     TIMEOUT_S,
     Node,
     RealCluster,
@@ -41,7 +40,7 @@ def last_start_message(node: Node) -> str:
 
 
 def wait_for_log(node: Node, text: str) -> None:
-    wait_until(lambda: text in node.log("redis"), f"the guarded start says: {text}")
+    wait_until(lambda: text in node.log("redis"), f"the log contains: {text}")
 
 
 def clear_log(node: Node) -> None:
@@ -52,7 +51,7 @@ def clear_log(node: Node) -> None:
 
 
 def start_single(cluster: RealCluster, image_root: str = "") -> Node:
-    """Start a single-node cluster and return its primary. For ``image_root``, see ``Node.spawn``."""
+    """Start a single-node cluster, and return its node once it accepts writes."""
     (node,) = cluster.nodes.values()
     cluster.start_sentinels()
     node.host_path(c.EMPTY_PRIMARY_PERMIT).touch()
@@ -61,30 +60,18 @@ def start_single(cluster: RealCluster, image_root: str = "") -> Node:
     return node
 
 
-def left_alone(real_cluster: RealCluster) -> Node:
-    """Return the primary, which no Sentinel misses until ``settle``, however slow the machine.
-
-    Only tests with production timeouts need this; for all others it is so from the start.
-    """
-    for host in real_cluster.hosts:
-        real_cluster.sentinel(host).set_option(
-            "down-after-milliseconds", str(RELAXED.down_after_ms)
-        )
-    return real_cluster.primary_node
-
-
 def wait_for_sentinel_pings(cluster: RealCluster, hosts: Iterable[str]) -> None:
     """Wait until the Sentinels on ``hosts`` have received a new PING reply from the primary."""
     begun_s = time.monotonic()
 
-    def has_heard(host: str) -> bool:
+    def has_new_reply(host: str) -> bool:
         waited_ms = (time.monotonic() - begun_s) * 1000
         with cluster.nodes[host].client(c.SENTINEL_PORT) as sentinel:
             state = sentinel.sentinel_master(cluster.app)
         return state["last-ok-ping-reply"] < waited_ms and state["flags"] == "master"
 
     for host in hosts:
-        wait_until(lambda h=host: has_heard(h), f"the Sentinel of {host} hears the primary")
+        wait_until(lambda h=host: has_new_reply(h), f"the Sentinel of {host} reaches the primary")
 
 
 def wait_for_no_replicas(primary: Node) -> None:

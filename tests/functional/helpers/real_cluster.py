@@ -39,6 +39,7 @@ from core.state import ClusterState
 from decisions.redis_config import FAILOVER_TIMEOUT_MS, pause_ms
 from errors import RedisClientError, RefusedError
 from lab.timeouts import scaled
+from lab.waiting import wait_until_clear
 from sentinel import Sentinel
 from tests.functional.helpers import agent_binary
 from tests.unit.support.states import CREDENTIALS
@@ -50,7 +51,9 @@ ACCESS = Access(APP, CREDENTIALS["operator"])
 IMAGE = Image(server="redis-server", user="redis", group="redis")
 ROOT = Path(__file__).parents[3]
 DOWN_AFTER_MS = Config().down_after_ms
-TIMEOUT_S = scaled(120.0)
+WAIT_S = 120.0
+"""The default limit of ``wait_until``, before scaling."""
+TIMEOUT_S = scaled(WAIT_S)
 """A generous timeout for operations that take seconds on an idle machine."""
 REPLY_TIMEOUT_S = scaled(10.0)
 """The socket timeout for replies from a running server."""
@@ -105,19 +108,18 @@ RELAXED = Timeouts(600_000, {"answer": scaled(3), "offsets": scaled(5), "sync": 
 _GENERATIONS = itertools.count(1)
 
 
-def wait_until(condition: Callable[[], bool], what: str, timeout_s: float = TIMEOUT_S) -> None:
-    """Return when a condition holds; a node that does not answer counts as not yet."""
-    deadline = time.monotonic() + timeout_s
-    while True:
-        error: Exception | None = None
+def wait_until(
+    condition: Callable[[], object], description: str, timeout_s: float = WAIT_S
+) -> None:
+    """Wait like ``lab.waiting.wait_until``, but treat a Redis error as an unmet condition."""
+
+    def problems() -> list[str]:
         try:
-            if condition():
-                return
+            return [] if condition() else [f"still waiting: {description}"]
         except (RedisClientError, redis.RedisError) as e:
-            error = e
-        if time.monotonic() > deadline:
-            raise AssertionError(f"not within {timeout_s} s: {what} ({error})") from error
-        time.sleep(0.05)
+            return [f"still waiting: {description} ({e!r})"]
+
+    wait_until_clear(problems, timeout_s, interval_s=0.05)
 
 
 def wait_for_port(address: str, port: int) -> None:
@@ -125,7 +127,7 @@ def wait_for_port(address: str, port: int) -> None:
         with socket.socket() as probe:
             return probe.connect_ex((address, port)) == 0
 
-    wait_until(listens, f"{address}:{port} takes connections")
+    wait_until(listens, f"{address}:{port} accepts connections")
 
 
 def _has_exited(process: Path) -> bool:
@@ -394,7 +396,6 @@ class RealCluster:
 
     app = APP
     access = ACCESS
-    watcher_password = CREDENTIALS["sentinel"]
 
     def __init__(self, directory: Path, hosts: Iterable[str], timeouts: Timeouts = RELAXED):
         self._directory = directory
@@ -540,8 +541,8 @@ class RealCluster:
         node = self.nodes[host]
         node.client(timeout_s=pause_ms(node.state) / 1000 / 3).set(key, "1")
 
-    def eventually(self, condition: Callable[[], bool], what: str) -> None:
-        wait_until(condition, what)
+    def eventually(self, condition: Callable[[], bool], description: str) -> None:
+        wait_until(condition, description)
 
     def is_at_rest(self) -> bool:
         """Return whether all replicas are in sync and eligible, and all Sentinels agree."""

@@ -161,12 +161,12 @@ def accepts_writes(client: redis.Redis) -> bool:
 
 def assert_replicates(cluster: RealCluster, source_server: SourceServer, key: str) -> None:
     source_server.client.set(key, 1)
-    wait_until(lambda: all(key in cluster.keys(h) for h in cluster.hosts), f"all have {key}")
+    wait_until(lambda: all(key in cluster.keys(h) for h in cluster.hosts), f"all nodes have {key}")
 
 
 @contextlib.contextmanager
 def counter_writer(client: redis.Redis) -> Iterator[list[int]]:
-    """Increment a counter in the background; the yielded list holds the last acknowledged value."""
+    """Increment a counter in a thread. The yielded list holds the last acknowledged value."""
     last, ended = [0], threading.Event()
 
     def count() -> None:
