@@ -68,7 +68,7 @@ def run_agent(node: Node, command: str, question: str, image_root: str = "") -> 
 
 
 def parse_settings(text: str) -> list[Setting]:
-    return [Setting(name, value) for name, value in redis_conf.request("", text).parse_settings]
+    return [Setting(name, value) for name, value in redis_conf.request("", text).lines]
 
 
 def check(
