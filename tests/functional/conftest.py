@@ -12,10 +12,12 @@ import constants as c
 from tests.fakes import Cluster
 from tests.functional.helpers import agent_binary
 from tests.functional.helpers.addresses import BLOCK, HOSTS
+from tests.functional.helpers.pod_agent import start_single
 from tests.functional.helpers.real_cluster import (
     PRODUCTION,
     RELAXED,
     REPLY_TIMEOUT_S,
+    Node,
     RealCluster,
     Timeouts,
 )
@@ -113,6 +115,16 @@ def real_cluster(
         cluster.close()
     else:
         _shared.append(cluster)
+
+
+@pytest.fixture(scope="module")
+def shared_node(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Node]:
+    """Yield a single running node that the tests of a file share without a reset."""
+    cluster = RealCluster(tmp_path_factory.mktemp("single"), [f"{BLOCK}.20"])
+    try:
+        yield start_single(cluster)
+    finally:
+        cluster.close()
 
 
 @pytest.fixture(params=["fake", "real"])

@@ -78,7 +78,9 @@ def allowed(server: redis.Redis, user: str, commands: str) -> set[str]:
 def passwords_of(user: str) -> set[str]:
     """Return the passwords with which a user can log in."""
     found = set()
-    with redis.Redis(HOST, socket_timeout=TIMEOUT_S, retry=NO_RETRY, protocol=2) as client:
+    with redis.Redis(
+        HOST, socket_timeout=TIMEOUT_S, retry=NO_RETRY, protocol=2, driver_info=None
+    ) as client:
         for password in (FIRST, SECOND, "any other"):
             try:
                 client.auth(password, user)

@@ -13,15 +13,13 @@ import os
 import subprocess
 import tarfile
 import zipfile
-from collections.abc import Iterator
 from pathlib import Path
 
 import pytest
 
 import constants as c
-from tests.functional.helpers.addresses import BLOCK
-from tests.functional.helpers.pod_agent import KEYS, fill, start_single
-from tests.functional.helpers.real_cluster import TIMEOUT_S, Node, RealCluster
+from tests.functional.helpers.pod_agent import KEYS, fill
+from tests.functional.helpers.real_cluster import TIMEOUT_S, Node
 from tests.functional.helpers.restore import (
     BACKUP,
     can_restore,
@@ -38,12 +36,8 @@ APPEND_ONLY = "it is an append-only file"
 
 
 @pytest.fixture(scope="module")
-def node(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Node]:
-    cluster = RealCluster(tmp_path_factory.mktemp("files"), [f"{BLOCK}.21"])
-    try:
-        yield start_single(cluster)
-    finally:
-        cluster.close()
+def node(shared_node: Node) -> Node:
+    return shared_node
 
 
 @pytest.fixture(scope="module")

@@ -5,19 +5,20 @@
 
 from __future__ import annotations
 
+import json
 import re
 from collections.abc import Mapping, Sequence
 from pathlib import Path
 from typing import Any
 
 import pytest
-import yaml
 
 from tests import prometheus
 
 MINUTES = 90
 """The length of each series, at one sample per minute."""
 UNITS = ("0", "1", "2")
+RULES = prometheus.rules()
 DAY_S = 24 * 3600
 PAGE = Path(__file__).parents[2] / "docs/how-to/diagnose.md"
 
@@ -247,8 +248,10 @@ OTHER_FAULTS: dict[str, tuple[str, Mapping[str, str]]] = {
 }
 
 
-def firing(folder: Path, samples: Mapping[str, str], minute: int, wanted: list[str]) -> str:
-    """Return what promtool says of alerts that are to fire at a minute; empty: it is so."""
+def assert_firing(
+    folder: Path, samples: Mapping[str, str], by_minute: Mapping[int, list[str]]
+) -> None:
+    """Assert that exactly the given alerts fire at each of the given minutes."""
     test = {
         "interval": "1m",
         "input_series": [{"series": name, "values": v} for name, v in samples.items()],
@@ -256,18 +259,19 @@ def firing(folder: Path, samples: Mapping[str, str], minute: int, wanted: list[s
             {
                 "expr": 'count by (alertname) (ALERTS{alertstate="firing"})',
                 "eval_time": f"{minute}m",
-                "exp_samples": [{"labels": f'{{alertname="{n}"}}', "value": 1} for n in wanted],
+                "exp_samples": [{"labels": f'{{alertname="{n}"}}', "value": 1} for n in alerts],
             }
+            for minute, alerts in by_minute.items()
         ],
     }
-    whole: dict[str, Any] = {
+    document: dict[str, Any] = {
         "rule_files": [str(each) for each in prometheus.files()],
         "evaluation_interval": "1m",
         "tests": [test],
     }
-    path = folder / f"test-{minute}.yaml"
-    path.write_text(yaml.safe_dump(whole))
-    return prometheus.promtool("test", "rules", path)
+    path = folder / "test.json"
+    path.write_text(json.dumps(document))
+    assert prometheus.promtool("test", "rules", path) == ""
 
 
 def test_rule_files_are_valid():
@@ -275,49 +279,45 @@ def test_rule_files_are_valid():
 
 
 def test_every_rule_has_test_case():
-    assert set(FAULTS) == set(prometheus.rules())
+    assert set(FAULTS) == set(RULES)
 
 
 def test_no_alert_fires_in_normal_operation(tmp_path: Path):
-    for minute in (1, 6, 30, 60, MINUTES - 1):
-        assert firing(tmp_path, normal(), minute, []) == ""
+    assert_firing(tmp_path, normal(), {minute: [] for minute in (1, 6, 30, 60, MINUTES - 1)})
 
 
 def test_no_alert_fires_on_healthy_standby(tmp_path: Path):
-    for minute in (32, 60):
-        assert firing(tmp_path, {**normal(), **STANDBY}, minute, []) == ""
+    assert_firing(tmp_path, {**normal(), **STANDBY}, {minute: [] for minute in (32, 60)})
 
 
 def test_nothing_fires_at_first_start(tmp_path: Path):
     # A primary without earlier samples must not count as a promotion.
     fresh = {name: f"_x9 {values}" for name, values in normal().items()}
-    for minute in (16, 30):
-        assert firing(tmp_path, fresh, minute, []) == ""
+    assert_firing(tmp_path, fresh, {minute: [] for minute in (16, 30)})
 
 
 def test_no_alert_fires_for_full_syncs_during_refresh_of_nine_units(tmp_path: Path):
     samples = normal([str(number) for number in range(9)])
     full_syncs = {series("redis_replica_resyncs_full", "0"): f"2x29 3+1x7 10x{MINUTES - 39}"}
-    assert firing(tmp_path, {**samples, **full_syncs}, 60, []) == ""
+    assert_firing(tmp_path, {**samples, **full_syncs}, {60: []})
 
 
 @pytest.mark.parametrize("alert", FAULTS)
 def test_fault_fires_only_its_alert(alert: str, tmp_path: Path):
     samples = {**normal(), **FAULTS[alert]}
-    assert firing(tmp_path, samples, 28, []) == ""
     minute = 58 if alert == "RedisPrimaryMoved" else 60
-    assert firing(tmp_path, samples, minute, [alert]) == ""
+    assert_firing(tmp_path, samples, {28: [], minute: [alert]})
 
 
 @pytest.mark.parametrize("fault", OTHER_FAULTS)
 def test_alert_fires_for_alternative_cause(fault: str, tmp_path: Path):
     alert, changes = OTHER_FAULTS[fault]
-    assert firing(tmp_path, {**normal(), **changes}, 60, [alert]) == ""
+    assert_firing(tmp_path, {**normal(), **changes}, {60: [alert]})
 
 
-@pytest.mark.parametrize("alert", prometheus.rules())
+@pytest.mark.parametrize("alert", RULES)
 def test_alert_has_severity_fieldsand_valid_runbook_link(alert: str):
-    rule = prometheus.rules()[alert]
+    rule = RULES[alert]
     assert rule["labels"]["severity"] in ("info", "warning", "critical")
     fields = rule["annotations"]
     assert set(fields) == {"summary", "description", "runbook"}

@@ -10,7 +10,7 @@ import redis
 from redis.exceptions import NoPermissionError
 
 import constants as c
-from tests.functional.helpers.real_cluster import APP, CREDENTIALS, TIMEOUT_S, RealCluster
+from tests.functional.helpers.real_cluster import APP, CREDENTIALS, TIMEOUT_S, Node
 
 HELLO = "__sentinel__:hello"
 ON_REDIS = {
@@ -81,42 +81,38 @@ ADMINS = {c.OPERATOR_USER, "default"}
 REDIS_USERS = {*ADMINS, c.REPLICATION_USER, c.SENTINEL_USER, c.EXPORTER_USER}
 
 
-def allowed(node: redis.Redis, users: set[str], command: str) -> set[str]:
+def allowed(client: redis.Redis, users: set[str], command: str) -> set[str]:
     """Return the users that may run a command, according to ACL DRYRUN."""
-    return {u for u in users if node.execute_command("ACL DRYRUN", u, *command.split()) == "OK"}
+    return {u for u in users if client.execute_command("ACL DRYRUN", u, *command.split()) == "OK"}
 
 
 @pytest.mark.parametrize("command", ON_REDIS)
-def test_redis_command_is_allowed_only_for_users_that_need_it(
-    real_cluster: RealCluster, command: str
-):
-    node = real_cluster.nodes[real_cluster.hosts[0]].client()
-    assert {line.split()[1] for line in node.acl_list()} == REDIS_USERS
-    assert allowed(node, REDIS_USERS, command) == ADMINS | ON_REDIS[command]
+def test_redis_command_is_allowed_only_for_users_that_need_it(shared_node: Node, command: str):
+    client = shared_node.client()
+    assert {line.split()[1] for line in client.acl_list()} == REDIS_USERS
+    assert allowed(client, REDIS_USERS, command) == ADMINS | ON_REDIS[command]
 
 
 @pytest.mark.parametrize("command", ON_SENTINEL)
-def test_sentinel_command_is_allowed_only_for_users_that_need_it(
-    real_cluster: RealCluster, command: str
-):
-    node = real_cluster.nodes[real_cluster.hosts[0]].client(c.SENTINEL_PORT)
+def test_sentinel_command_is_allowed_only_for_users_that_need_it(shared_node: Node, command: str):
+    client = shared_node.client(c.SENTINEL_PORT)
     users = {*ADMINS, c.PEERS_USER, c.EXPORTER_USER}
-    assert {line.split()[1] for line in node.acl_list()} == users
-    assert allowed(node, users, command) == ADMINS | ON_SENTINEL[command]
+    assert {line.split()[1] for line in client.acl_list()} == users
+    assert allowed(client, users, command) == ADMINS | ON_SENTINEL[command]
 
 
 @pytest.mark.parametrize(
     "command",
     ["CONFIG GET masterauth", "SLOWLOG GET", "ACL LIST", "MONITOR", "GET k", "PSYNC ? -1"],
 )
-def test_exporter_password_gives_access_to_no_secret(real_cluster: RealCluster, command: str):
-    node = redis.Redis(
-        real_cluster.primary,
+def test_exporter_password_gives_access_to_no_secret(shared_node: Node, command: str):
+    client = redis.Redis(
+        shared_node.host,
         username=c.EXPORTER_USER,
         password=CREDENTIALS["exporter"],
         socket_timeout=TIMEOUT_S,
     )
     secrets = (CREDENTIALS["replication"], CREDENTIALS["default"], CREDENTIALS["operator"])
-    assert not any(secret in str(node.execute_command("INFO")) for secret in secrets)
+    assert not any(secret in str(client.execute_command("INFO")) for secret in secrets)
     with pytest.raises(NoPermissionError):
-        node.execute_command(*command.split())
+        client.execute_command(*command.split())

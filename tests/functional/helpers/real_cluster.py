@@ -74,9 +74,11 @@ for entry in dev proc bin sbin lib lib32 lib64 usr; do
 done
 cd "$root"
 mkdir -p etc/redis-k8s opt/redis-k8s charm tmp var/lib/redis
+files=
 for entry in passwd group hosts nsswitch.conf resolv.conf ld.so.cache alternatives; do
-    [ ! -e "/etc/$entry" ] || cp -a "/etc/$entry" "$root/etc/"
+    [ ! -e "/etc/$entry" ] || files="$files /etc/$entry"
 done
+cp -a $files "$root/etc/"
 mount --bind "$node/etc" "$root/etc/redis-k8s"
 mount --bind "$node/charm" "$root/charm"
 mount --bind "$node/data" "$root/var/lib/redis"
@@ -109,7 +111,10 @@ _GENERATIONS = itertools.count(1)
 
 
 def wait_until(
-    condition: Callable[[], object], description: str, timeout_s: float = WAIT_S
+    condition: Callable[[], object],
+    description: str,
+    timeout_s: float = WAIT_S,
+    interval_s: float = 0.05,
 ) -> None:
     """Wait like ``lab.waiting.wait_until``, but treat a Redis error as an unmet condition."""
 
@@ -119,7 +124,7 @@ def wait_until(
         except (RedisClientError, redis.RedisError) as e:
             return [f"still waiting: {description} ({e!r})"]
 
-    wait_until_clear(problems, timeout_s, interval_s=0.05)
+    wait_until_clear(problems, timeout_s, interval_s=interval_s)
 
 
 def wait_for_port(address: str, port: int) -> None:
@@ -388,6 +393,8 @@ class Node:
             decode_responses=True,
             socket_timeout=timeout_s,
             retry=NO_RETRY,
+            # Otherwise redis-py reads its package metadata for each new client, which is slow.
+            driver_info=None,
         )
 
 
@@ -585,8 +592,8 @@ class RealCluster:
                 sentinel = self.sentinel(host)
                 view = sentinel.view()
                 node = self.redis(host)
-                state = node.view()
-                if node.view(["min-replicas-to-write"]).write_guard > 2:
+                state = node.view(["min-replicas-to-write"])
+                if state.write_guard > 2:
                     return False  # The pod agent still fences this node.
                 if state.is_primary or state.link_up:
                     # Revert the settings that an interrupted handover leaves behind.
@@ -607,7 +614,8 @@ class RealCluster:
                     sentinel.reset(2, 2, TIMEOUT_S)
             return self.is_at_rest()
 
-        wait_until(repair, "the cluster is settled")
+        # Each poll opens about 20 connections, so faster polling would use a whole core.
+        wait_until(repair, "the cluster is settled", interval_s=0.3)
 
     def reset(self) -> None:
         """Settle the cluster, and clear the keys, logs and notices of earlier tests."""
