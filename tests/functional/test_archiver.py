@@ -203,8 +203,8 @@ def test_archiver_sustains_20_mb_per_second_with_high_latency_store(running: Run
 
 def test_buffered_writes_survive_credential_change(running: RunningArchiver):
     def refuse_old_keys(request):
-        is_old = "Credential=who/" in request.headers["Authorization"]
-        return error_reply(403, "InvalidAccessKeyId") if is_old else None
+        has_old_key = "Credential=who/" in request.headers["Authorization"]
+        return error_reply(403, "InvalidAccessKeyId") if has_old_key else None
 
     running.server.intercept = refuse_old_keys
     for _ in range(8):

@@ -270,27 +270,27 @@ def test_own_backups_are_identified_by_manifest(store: Store):
         create(store, FakeAgent([b"x"]), name, ORIGIN)
     other = OTHER_APP
     create(store, FakeAgent([b"x"]), "2026-07-21T12:30:00Z", other)
-    for by_hand in ("dump.rdb", "dump.rdb.json"):
-        store.write(by_hand, b"put there by hand")
+    for manual in ("dump.rdb", "dump.rdb.json"):
+        store.write(manual, b"put there by hand")
     assert found(0) == [NAME, OLDER]
     assert found(time_of(NAME)) == [NAME]
     assert found(time_of(NAME) + 1) == []
 
 
 def test_backups_past_their_retention_are_deleted(store: Store):
-    by_hand, *names, skipped, last = (f"2026-07-{day:02}T02:03:04Z" for day in range(1, 10))
+    manual, *names, skipped, last = (f"2026-07-{day:02}T02:03:04Z" for day in range(1, 10))
     store.write("dump.rdb", b"put there by hand")
-    create(store, FakeAgent([b"x"]), by_hand, ORIGIN)
+    create(store, FakeAgent([b"x"]), manual, ORIGIN)
     for name in names:
         assert run_scheduled(store, name, FakeAgent([b"x"]), number=3).stored == name
     # A backup has been made since the due time, so the run is skipped.
     found = run_scheduled(store, skipped, FakeAgent([b"other"]), due=names[-1])
     assert (found.stored, found.stored_bytes) == (names[-1], 1)
-    assert archive.listed(store) == [*names[:-4:-1], by_hand]
+    assert archive.listed(store) == [*names[:-4:-1], manual]
     run_scheduled(store, last, FakeAgent([b"x"]), number=None, days=1)
     assert set(store.names()) == {
         "dump.rdb",
-        *(f"{n}{e}" for n in (by_hand, last) for e in ("", ".json")),
+        *(f"{n}{e}" for n in (manual, last) for e in ("", ".json")),
     }
 
 

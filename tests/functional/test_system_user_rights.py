@@ -13,7 +13,7 @@ import constants as c
 from tests.functional.helpers.real_cluster import APP, CREDENTIALS, TIMEOUT_S, Node
 
 HELLO = "__sentinel__:hello"
-ON_REDIS = {
+REDIS_COMMANDS = {
     "PING": {"replication", "sentinel", "exporter"},
     "INFO": {"sentinel", "exporter"},
     "DBSIZE": {"exporter"},
@@ -55,7 +55,7 @@ ON_REDIS = {
     "SHUTDOWN": set(),
 }
 """The users that may run each command, besides the unrestricted ``default`` and ``operator``."""
-ON_SENTINEL = {
+SENTINEL_COMMANDS = {
     "PING": {"peers", "exporter"},
     "INFO": {"exporter"},
     "SENTINEL MASTERS": {"exporter"},
@@ -86,19 +86,19 @@ def allowed(client: redis.Redis, users: set[str], command: str) -> set[str]:
     return {u for u in users if client.execute_command("ACL DRYRUN", u, *command.split()) == "OK"}
 
 
-@pytest.mark.parametrize("command", ON_REDIS)
+@pytest.mark.parametrize("command", REDIS_COMMANDS)
 def test_redis_command_is_allowed_only_for_users_that_need_it(shared_node: Node, command: str):
     client = shared_node.client()
     assert {line.split()[1] for line in client.acl_list()} == REDIS_USERS
-    assert allowed(client, REDIS_USERS, command) == ADMINS | ON_REDIS[command]
+    assert allowed(client, REDIS_USERS, command) == ADMINS | REDIS_COMMANDS[command]
 
 
-@pytest.mark.parametrize("command", ON_SENTINEL)
+@pytest.mark.parametrize("command", SENTINEL_COMMANDS)
 def test_sentinel_command_is_allowed_only_for_users_that_need_it(shared_node: Node, command: str):
     client = shared_node.client(c.SENTINEL_PORT)
     users = {*ADMINS, c.PEERS_USER, c.EXPORTER_USER}
     assert {line.split()[1] for line in client.acl_list()} == users
-    assert allowed(client, users, command) == ADMINS | ON_SENTINEL[command]
+    assert allowed(client, users, command) == ADMINS | SENTINEL_COMMANDS[command]
 
 
 @pytest.mark.parametrize(

@@ -166,8 +166,8 @@ def remove_load_delay(node: Node) -> None:
 
 
 def has_rewritten(info: dict[str, Any]) -> bool:
-    under_way = info["aof_rewrite_in_progress"] or info["aof_rewrite_scheduled"]
-    return not under_way and info["aof_base_size"] > 50 * KEYS
+    in_progress = info["aof_rewrite_in_progress"] or info["aof_rewrite_scheduled"]
+    return not in_progress and info["aof_base_size"] > 50 * KEYS
 
 
 def stop_redis(node: Node) -> int:
