@@ -75,7 +75,9 @@ class Proxy:
                 # Drop the arguments of HELLO, which include the password.
                 words = words[:1] if words[0].upper() == "HELLO" else words
                 command = Command(host, port, " ".join(words))
-                self.commands.append(command)
+                # The agent's fsync loop runs independently of the behaviour under test.
+                if not command.words.startswith("CONFIG SET appendfsync "):
+                    self.commands.append(command)
                 answer = self.rule(command)
                 if answer == "":
                     return
