@@ -1,4 +1,4 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""Makes `clients` below it a part of the tests: the charm has a package of that name."""
+"""A package, so that ``tests/lab/clients`` does not shadow the charm's ``clients`` package."""

@@ -1,7 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""Clusters for the tests of the whole charm."""
+"""Cluster fixtures for the tests that run the whole charm in the lab."""
 
 from __future__ import annotations
 
@@ -18,7 +18,7 @@ from tests.timing import has_production_timeouts, needs_real_timing
 
 @pytest.hookimpl(tryfirst=True)
 def pytest_runtest_setup(item: pytest.Item) -> None:
-    """Relax the timeouts of new clusters, unless a test that may share them needs real ones."""
+    """Relax down-after, unless a test that shares the cluster needs production timeouts."""
     sharing = [
         each
         for each in item.session.items
@@ -31,18 +31,18 @@ def pytest_runtest_setup(item: pytest.Item) -> None:
 def pytest_runtest_makereport(
     item: pytest.Item, call: pytest.CallInfo[None]
 ) -> Generator[None, pytest.TestReport, pytest.TestReport]:
-    """Put the logs of the cluster beside the assertion that failed."""
+    """Attach the statuses and logs of all running clusters to the report of a failed test."""
     report = yield
     if report.failed:
         item.stash[FAILED] = True
-        for cluster in Cluster.living:
-            report.sections.append(("what the cluster says", cluster.evidence()))
+        for cluster in Cluster.running:
+            report.sections.append(("cluster diagnostics", cluster.diagnostics()))
     return report
 
 
 @pytest.fixture(scope="session", autouse=True)
 def lab_home(tmp_path_factory: pytest.TempPathFactory) -> Iterator[None]:
-    """Keep these models away from the user's."""
+    """Keep test models out of the user's ``LAB_HOME``."""
     with pytest.MonkeyPatch.context() as patch:
         patch.setenv("LAB_HOME", str(tmp_path_factory.mktemp("charm")))
         patch.delenv("LAB_MODEL_DIR", raising=False)
@@ -51,30 +51,32 @@ def lab_home(tmp_path_factory: pytest.TempPathFactory) -> Iterator[None]:
 
 @pytest.fixture(scope="module")
 def shared(tmp_path_factory: pytest.TempPathFactory, request: pytest.FixtureRequest):
-    """The cluster of this module, made when the first test wants it."""
+    """The module's cluster, deployed on first use with its ``CONFIG`` and ``SETTINGS``."""
     name = request.module.__name__.rsplit("test_", 1)[1].replace("_", "-")
     settings = getattr(request.module, "SETTINGS", {})
     config = getattr(request.module, "CONFIG", {})
-    found = SharedCluster(lambda: Cluster(name, tmp_path_factory.mktemp(name), config, **settings))
-    yield found
-    found.drop()
+    cluster = SharedCluster(
+        lambda: Cluster(name, tmp_path_factory.mktemp(name), config, **settings)
+    )
+    yield cluster
+    cluster.drop()
 
 
 @pytest.fixture
 def pair(shared: SharedCluster, request: pytest.FixtureRequest) -> Iterator[Cluster]:
-    """Two units: half the hooks of three, for whatever needs no failover."""
+    """The shared cluster with two units: half the hooks of three, but no automatic failover."""
     yield from healthy_cluster(shared, request, 2)
 
 
 @pytest.fixture
 def trio(shared: SharedCluster, request: pytest.FixtureRequest) -> Iterator[Cluster]:
-    """Three units, so that a majority is left when one is lost."""
+    """The shared cluster with three units, which keeps a majority when one fails."""
     yield from healthy_cluster(shared, request, 3)
 
 
 @pytest.fixture
 def pair_or_trio(request: pytest.FixtureRequest) -> Cluster:
-    """The units that the test names, for what else it uses."""
+    """The ``pair`` fixture if the test requests it, otherwise ``trio``; for other fixtures."""
     return request.getfixturevalue("pair" if "pair" in request.fixturenames else "trio")
 
 
@@ -82,15 +84,15 @@ def pair_or_trio(request: pytest.FixtureRequest) -> Cluster:
 def make_cluster(
     tmp_path_factory: pytest.TempPathFactory, request: pytest.FixtureRequest
 ) -> Iterator[Callable[..., Cluster]]:
-    """Make clusters of this test's own."""
-    made: list[Cluster] = []
+    """A factory for clusters that are destroyed after the test."""
+    clusters: list[Cluster] = []
 
     def make(units: int, **settings: Any) -> Cluster:
-        name = f"own-{os.getpid()}-{len(made)}"
-        made.append(Cluster(name, tmp_path_factory.mktemp("own"), **settings))
-        made[-1].form(units)
-        return made[-1]
+        name = f"own-{os.getpid()}-{len(clusters)}"
+        clusters.append(Cluster(name, tmp_path_factory.mktemp("own"), **settings))
+        clusters[-1].form(units)
+        return clusters[-1]
 
     yield make
-    for cluster in made:
+    for cluster in clusters:
         cluster.destroy()

@@ -18,11 +18,11 @@ from trials.clients import checker, wire
 from trials.cluster import ClusterError
 
 
-def test_check_service_reports_the_state_and_changes_nothing(pair: Cluster):
+def test_check_service_reports_state_and_changes_nothing(pair: Cluster):
     model, primary = pair.model, pair.primary()
 
     def state() -> tuple[object, ...]:
-        statuses = {unit: shown["workload"] for unit, shown in pair.units().items()}
+        statuses = {unit: reported["workload"] for unit, reported in pair.units().items()}
         return statuses, model.databags(APP), pair.views()
 
     before = state()
@@ -45,11 +45,11 @@ def test_check_service_reports_the_state_and_changes_nothing(pair: Cluster):
             "sentinel-others": "1",
         }
         assert {name: results[name] for name in expected} == expected
-    # A Sentinel may have missed an answer just now.
-    pair.until(lambda: [] if state() == before else ["all is not as it was"], limit_s=60)
+    # Poll, because a Sentinel may briefly report a missed reply.
+    pair.until(lambda: [] if state() == before else ["the state has changed"], limit_s=60)
 
 
-def test_status_shows_all_units_on_each_of_them(pair: Cluster):
+def test_status_action_lists_all_units_from_any_unit(pair: Cluster):
     pair.settle()
     primary = pair.primary()
     for unit in pair.units():
@@ -65,7 +65,7 @@ def test_status_shows_all_units_on_each_of_them(pair: Cluster):
         assert len(results["table"].splitlines()) == len(rows) + 1
 
 
-def test_check_service_reports_a_frozen_redis(pair: Cluster):
+def test_check_service_reports_frozen_redis(pair: Cluster):
     unit = pair.replicas()[0]
     pair.model.freeze(unit, "redis", wire.SERVER)
     try:
@@ -78,7 +78,7 @@ def test_check_service_reports_a_frozen_redis(pair: Cluster):
 
 
 @pytest.mark.long
-def test_check_service_reports_a_frozen_sentinel(trio: Cluster):
+def test_check_service_reports_frozen_sentinel(trio: Cluster):
     unit = trio.replicas()[0]
     trio.model.freeze(unit, "sentinel", wire.SERVER)
     try:
@@ -96,25 +96,27 @@ def test_check_service_reports_a_frozen_sentinel(trio: Cluster):
         ("sentinel", "get-sentinel-password", "sentinel-password"),
     ],
 )
-def test_the_passwords_log_in_everywhere(pair: Cluster, kind: str, action: str, key: str):
+def test_admin_passwords_work_on_all_units(pair: Cluster, kind: str, action: str, key: str):
     given = {pair.model.run(unit, action).results[key] for unit in pair.units()}
     assert len(given) == 1
     text = f"AUTH default {given.pop()}\nPING\n"
     for unit in pair.units():
-        said = pair.model.exec(unit, kind, cli(kind), stdin=text).stdout
-        assert said.split() == ["OK", "PONG"]
+        output = pair.model.exec(unit, kind, cli(kind), stdin=text).stdout
+        assert output.split() == ["OK", "PONG"]
 
 
-def test_switchover_moves_the_primary_to_a_unit(pair: Cluster):
+def test_switchover_promotes_requested_unit(pair: Cluster):
     target = pair.replicas()[-1]
     result = pair.model.run(pair.leader(), "switchover", {"unit": target})
     assert (result.status, result.results["primary"]) == ("completed", target)
     assert pair.primary() == target
-    pair.until(lambda: [] if pair.recorded_primary() == target else ["the record is old"])
+    pair.until(
+        lambda: [] if pair.recorded_primary() == target else ["the recorded primary is unchanged"]
+    )
 
 
 @pytest.mark.long
-def test_switchover_chooses_a_replica_by_itself(pair: Cluster):
+def test_switchover_without_unit_picks_replica(pair: Cluster):
     before = pair.primary()
     result = pair.model.run(pair.leader(), "switchover")
     assert result.status == "completed", result
@@ -122,7 +124,7 @@ def test_switchover_chooses_a_replica_by_itself(pair: Cluster):
 
 
 @pytest.mark.long
-def test_switchover_to_the_primary_changes_nothing(pair: Cluster):
+def test_switchover_to_current_primary_is_noop(pair: Cluster):
     primary = pair.primary()
     epochs = [v.sentinel and v.sentinel.epoch for v in pair.views().values()]
     result = pair.model.run(pair.leader(), "switchover", {"unit": primary})
@@ -131,7 +133,7 @@ def test_switchover_to_the_primary_changes_nothing(pair: Cluster):
 
 
 @pytest.mark.long
-def test_switchover_runs_only_on_the_leader(pair: Cluster):
+def test_switchover_runs_only_on_leader(pair: Cluster):
     primary, leader = pair.primary(), pair.leader()
     other = next(unit for unit in pair.units() if unit != leader)
     result = pair.model.run(other, "switchover")
@@ -149,7 +151,7 @@ def test_switchover_runs_only_on_the_leader(pair: Cluster):
         ),
     ],
 )
-def test_switchover_refuses_an_unknown_unit(pair: Cluster, unit: str):
+def test_switchover_refuses_unknown_unit(pair: Cluster, unit: str):
     primary = pair.primary()
     result = pair.model.run(pair.leader(), "switchover", {"unit": unit})
     assert result.status == "failed"
@@ -157,12 +159,12 @@ def test_switchover_refuses_an_unknown_unit(pair: Cluster, unit: str):
     assert pair.primary() == primary
 
 
-def test_the_rotation_of_an_unknown_user_is_refused(pair: Cluster):
+def test_rotate_passwords_rejects_unknown_user(pair: Cluster):
     result = pair.model.run(pair.leader(), "rotate-passwords", {"user": "nobody"})
     assert (result.status, "Unknown user nobody" in result.message) == ("failed", True)
 
 
-def test_a_parameter_that_no_action_knows_is_refused(pair: Cluster):
+def test_unknown_action_parameter_is_rejected(pair: Cluster):
     primary = pair.primary()
     with pytest.raises(LabError, match='"units" is not allowed'):
         pair.model.run(pair.leader(), "switchover", {"units": primary})
@@ -170,7 +172,7 @@ def test_a_parameter_that_no_action_knows_is_refused(pair: Cluster):
 
 
 @pytest.mark.long
-def test_switchover_to_an_ineligible_unit_changes_nothing(trio: Cluster):
+def test_switchover_to_ineligible_unit_changes_nothing(trio: Cluster):
     primary, target = trio.primary(), trio.replicas()[0]
     trio.model.freeze(target, "redis", wire.SERVER)
     try:
@@ -183,7 +185,7 @@ def test_switchover_to_an_ineligible_unit_changes_nothing(trio: Cluster):
 
 
 def down_after(cluster: Cluster) -> set[int]:
-    """Return the values that the Sentinels have."""
+    """Return the distinct down-after-milliseconds values of the Sentinels."""
     found = set()
     for unit in cluster.units():
         lines = cluster.ask(unit, "sentinel", f"SENTINEL MASTER {APP}")
@@ -191,8 +193,8 @@ def down_after(cluster: Cluster) -> set[int]:
     return found
 
 
-def runs(cluster: Cluster) -> list[str]:
-    """Return what changes when a process starts anew, of every Redis and Sentinel."""
+def run_ids(cluster: Cluster) -> list[str]:
+    """Return the run_id of every Redis and Sentinel, to detect restarts."""
     return [
         line
         for unit in cluster.units()
@@ -203,38 +205,37 @@ def runs(cluster: Cluster) -> list[str]:
 
 
 @pytest.mark.long
-def test_down_after_reaches_every_sentinel_without_a_restart(trio: Cluster):
-    before = runs(trio)
+def test_down_after_reaches_every_sentinel_without_restart(trio: Cluster):
+    before = run_ids(trio)
     default = trio.model.config(APP)["down-after"]
     assert down_after(trio) == {default}
     for value in (default + 1000, default):
         trio.model.config(APP, {"down-after": value})
         trio.until(lambda: [f"{ms} ms" for ms in down_after(trio) ^ {value}])  # noqa: B023
     assert len(before) == 6
-    assert runs(trio) == before
+    assert run_ids(trio) == before
 
 
 @pytest.mark.long
-def test_invalid_down_after_is_refused_and_the_current_value_stays(pair: Cluster):
+def test_invalid_down_after_blocks_and_keeps_current_value(pair: Cluster):
     low, high = DOWN_AFTER_LIMITS_MS
-    before = (runs(pair), down_after(pair), pair.recorded_primary())
+    before = (run_ids(pair), down_after(pair), pair.recorded_primary())
     for value in (low - 1, high + 1):
         pair.model.config(APP, {"down-after": value})
-        words = f'down-after cannot be "{value}": set it to a number from {low} to {high}'
+        text = f'down-after cannot be "{value}": set it to a number from {low} to {high}'
         for unit in pair.units():
-            pair.until(lambda: pair.shows(unit, "blocked", words))  # noqa: B023
-        assert (runs(pair), down_after(pair), pair.recorded_primary()) == before
+            pair.wait_for_status(unit, "blocked", text)
+        assert (run_ids(pair), down_after(pair), pair.recorded_primary()) == before
         pair.until(pair.not_served)
     pair.model.config(APP, {"down-after": None})
 
 
-def settings(cluster: Cluster, unit: str, names: Iterable[str]) -> dict[str, str]:
-    """Return settings of a Redis as it shows them."""
+def config_get(cluster: Cluster, unit: str, names: Iterable[str]) -> dict[str, str]:
     lines = cluster.ask(unit, "redis", *(f"CONFIG GET {name}" for name in names))
     return dict(zip(lines[::2], lines[1::2], strict=True))
 
 
-def test_options_of_redis_reach_all_units_and_outlive_a_start(pair: Cluster):
+def test_redis_options_apply_to_all_units_and_survive_restart(pair: Cluster):
     wanted = {
         "maxmemory": "64M",
         "maxmemory-policy": "allkeys-lru",
@@ -243,7 +244,7 @@ def test_options_of_redis_reach_all_units_and_outlive_a_start(pair: Cluster):
         "client-output-buffer-limit-pubsub": "64M 16M 30",
         "timeout": 3600,
     }
-    shown = {
+    reported = {
         "maxmemory": "67108864",
         "maxmemory-policy": "allkeys-lru",
         "maxclients": "6000",
@@ -251,49 +252,49 @@ def test_options_of_redis_reach_all_units_and_outlive_a_start(pair: Cluster):
         "timeout": "3600",
     }
 
-    def missing() -> list[str]:
-        found = {unit: settings(pair, unit, shown) for unit in pair.alive()}
-        return [f"{unit}: {each}" for unit, each in found.items() if each != shown]
+    def problems() -> list[str]:
+        found = {unit: config_get(pair, unit, reported) for unit in pair.alive()}
+        return [f"{unit}: {each}" for unit, each in found.items() if each != reported]
 
-    before = runs(pair)
+    before = run_ids(pair)
     pair.model.config(APP, wanted)
-    pair.until(missing)
-    assert runs(pair) == before
+    pair.until(problems)
+    assert run_ids(pair) == before
     limits = "client-output-buffer-limit"
     for unit in pair.alive():
-        assert settings(pair, unit, [limits])[limits].endswith(" pubsub 67108864 16777216 30")
+        assert config_get(pair, unit, [limits])[limits].endswith(" pubsub 67108864 16777216 30")
     pair.kill_server(pair.replicas()[0], "redis")
     pair.settle()
-    assert missing() == []
-    # In the place of a wrong value the last good one stays, in a new pod too.
+    assert problems() == []
+    # With an invalid option the last valid value stays in effect, even in a new pod.
     pair.model.config(APP, {"maxmemory": "2X", "maxmemory-policy": "lru"})
-    pair.until(lambda: pair.shows(APP, "blocked", 'maxmemory cannot be "2X": set it to '))
-    assert missing() == []
+    pair.wait_for_status(APP, "blocked", 'maxmemory cannot be "2X": set it to ')
+    assert problems() == []
     replica = pair.replicas()[0]
     with pair.restarting("redis", replica):
         pair.model.kill_pod(replica)
     pair.until(lambda: pair.problems(2))
-    pair.until(missing)
+    pair.until(problems)
     pair.model.config(APP, dict.fromkeys(wanted))
-    pair.until(lambda: [] if missing() else ["the options are still set"])
+    pair.until(lambda: [] if problems() else ["the options are still set"])
 
 
 @pytest.mark.long
-def test_a_cache_keeps_its_data_when_its_primary_comes_back_without_any(trio: Cluster):
-    def logged(wanted: int) -> list[str]:
+def test_cache_keeps_data_when_primary_restarts_empty(trio: Cluster):
+    def aof_mismatch(wanted: int) -> list[str]:
         state = f"aof_enabled:{wanted}"
         found = {unit: trio.ask(unit, "redis", "INFO persistence") for unit in trio.alive()}
         return [f"{unit} is not {state}" for unit, lines in found.items() if state not in lines]
 
     trio.model.config(APP, {"persistence": "none"})
-    trio.until(lambda: logged(0))
+    trio.until(lambda: aof_mismatch(0))
     trio.model.config(APP, {"persistence": "nothing"})
-    trio.until(lambda: trio.shows(APP, "blocked", 'persistence cannot be "nothing"'))
+    trio.wait_for_status(APP, "blocked", 'persistence cannot be "nothing"')
     trio.model.wait_idle(60)
-    assert logged(0) == []
+    assert aof_mismatch(0) == []
     trio.model.config(APP, {"persistence": "None"})
     trio.settle()
-    assert logged(0) == []
+    assert aof_mismatch(0) == []
     old = trio.primary()
     assert trio.ask(old, "redis", "SET kept yes", "WAIT 2 5000") == ["OK", "2"]
     trio.model.kill_process(old, "redis", wire.SERVER)
@@ -303,34 +304,32 @@ def test_a_cache_keeps_its_data_when_its_primary_comes_back_without_any(trio: Cl
         "yes"
     }
     trio.model.config(APP, {"persistence": None})
-    trio.until(lambda: logged(1))
+    trio.until(lambda: aof_mismatch(1))
 
 
 @pytest.mark.long
 def test_databases_are_added_while_clients_write(trio: Cluster):
-    """The last one here, since there is no way back."""
+    """Must run last on the shared cluster: the number of databases cannot be reduced."""
 
-    def few() -> list[str]:
+    def not_applied() -> list[str]:
         try:
-            found = {unit: settings(trio, unit, ["databases"]) for unit in trio.alive()}
+            found = {unit: config_get(trio, unit, ["databases"]) for unit in trio.alive()}
         except ClusterError as e:
             return [str(e)]
         return [f"{unit}: {each}" for unit, each in found.items() if each["databases"] != "32"]
 
-    began_s = time.monotonic()
+    started_s = time.monotonic()
     trio.model.config(APP, {"databases": 32})
-    trio.until(lambda: trio.shows(APP, "maintenance", "to apply databases: waiting for"))
-    trio.until(few)
+    trio.wait_for_status(APP, "maintenance", "to apply databases: waiting for")
+    trio.until(not_applied)
     trio.settle()
     ended_s = time.monotonic()
-    gap_s = checker.longest_gap_s(trio.logs["follow"].read(), began_s, ended_s)
-    print(f"32 databases after {ended_s - began_s:.0f} s, gap {gap_s:.2f} s")
+    gap_s = checker.longest_gap_s(trio.logs["follow"].read(), started_s, ended_s)
+    print(f"32 databases after {ended_s - started_s:.0f} s, gap {gap_s:.2f} s")
     written = trio.ask(trio.primary(), "redis", "SELECT 31", "SET last one", "WAIT 2 5000")
     assert written == ["OK", "OK", "2"]
     for unit in trio.alive():
         assert trio.ask(unit, "redis", "SELECT 31", "GET last") == ["OK", "one"]
     trio.model.config(APP, {"databases": 16})
-    trio.until(
-        lambda: trio.shows(APP, "blocked", 'databases cannot be "16": set it to 32 or more')
-    )
+    trio.wait_for_status(APP, "blocked", 'databases cannot be "16": set it to 32 or more')
     trio.model.config(APP, {"databases": 32})

@@ -1,7 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""Backups to a real S3 server, under clients that write."""
+"""Backup and restore with a real S3 server, under client writes."""
 
 from __future__ import annotations
 
@@ -16,254 +16,256 @@ import pytest
 
 from constants import RESTORE_STATE
 from core.backups import name_at
+from lab.waiting import wait_until_clear
 from tests.functional.helpers.restore import KEY, OTHER_KEY
-from tests.lab.helpers.backups import done, listed, lost_of_backup
-from tests.lab.helpers.damage import SHORT_BASE, sh
+from tests.lab.helpers.backups import backup_ids, run_action, writes_missing_from_backup
+from tests.lab.helpers.damage import TRUNCATE_BASE, sh
 from tests.lab.helpers.lab_cluster import APP, LIMIT_S, Cluster
-from tests.lab.security.helpers.authority import go_to_tls
+from tests.lab.security.helpers.authority import enable_tls_with_provider
 from tests.lab.security.helpers.tls_cluster import TlsCluster
 from trials import cluster as trials_cluster
 from trials import object_store, rewinding
 from trials.authority import Authority
 from trials.filling import fill_mb
-from trials.waiting import until
 
 
 @pytest.fixture(scope="module")
 def cluster(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Cluster]:
-    """Yield three units with a store behind TLS, whose authority only the relation names."""
+    """Three units and an object store with TLS, whose CA is known only from the relation."""
     folder = tmp_path_factory.mktemp("backups")
-    made = Cluster("backups", folder)
+    cluster = Cluster("backups", folder)
     try:
-        made.form(3)
-        with object_store.related(made.model, APP, folder, Authority("of the store")):
-            made.model.wait_idle(60, hold_s=1.0)
-            yield made
+        cluster.form(3)
+        with object_store.related(cluster.model, APP, folder, Authority("store CA")):
+            cluster.model.wait_idle(60, hold_s=1.0)
+            yield cluster
     finally:
-        made.destroy()
+        cluster.destroy()
 
 
-def logged(cluster: Cluster, *words: str) -> list[str]:
-    """Return the lines of Juju's log that have all of some words."""
-    return [line for line in cluster.model.log() if all(each in line for each in words)]
+def log_lines(cluster: Cluster, *args: str) -> list[str]:
+    """Return the lines of the Juju log that contain all the given strings."""
+    return [line for line in cluster.model.log() if all(each in line for each in args)]
 
 
 @pytest.mark.long
-def test_a_backup_is_made_on_any_unit(cluster: Cluster):
+def test_create_backup_works_on_any_unit(cluster: Cluster):
     primary, replicas = cluster.primary(), cluster.replicas()
     names = []
     for unit in (primary, replicas[0]):
-        results = done(cluster, unit, "create-backup")
+        results = run_action(cluster, unit, "create-backup")
         assert results["backup-status"] == "finished"
         names.append(results["backup-id"])
-    found = json.loads(done(cluster, replicas[1], "list-backups", output="json")["backups"])
+    found = json.loads(run_action(cluster, replicas[1], "list-backups", output="json")["backups"])
     assert [each["backup-id"] for each in found] == names[::-1]
     cluster.settle()
 
 
 @pytest.mark.long
-def test_wrong_keys_fail_the_action_and_are_shown(cluster: Cluster):
-    right = cluster.model.config(object_store.APP)["info"]
+def test_wrong_s3_credentials_fail_backup_and_show_in_status(cluster: Cluster):
+    valid = cluster.model.config(object_store.APP)["info"]
     unit = cluster.replicas()[0]
     cluster.model.config(
-        object_store.APP, {"info": json.dumps({**json.loads(right), "secret-key": "no"})}
+        object_store.APP, {"info": json.dumps({**json.loads(valid), "secret-key": "no"})}
     )
     cluster.model.wait_idle(60, hold_s=0.5)
     result = cluster.model.run(unit, "create-backup")
     assert result.status == "failed"
     assert "SignatureDoesNotMatch" in result.message
-    cluster.until(lambda: cluster.shows(unit, "active", "SignatureDoesNotMatch"))
+    cluster.wait_for_status(unit, "active", "SignatureDoesNotMatch")
     cluster.tick(unit)
-    assert len(logged(cluster, "WARNING", result.message)) == 1
-    cluster.model.config(object_store.APP, {"info": right})
+    assert len(log_lines(cluster, "WARNING", result.message)) == 1
+    cluster.model.config(object_store.APP, {"info": valid})
     cluster.model.wait_idle(60, hold_s=0.5)
-    done(cluster, unit, "create-backup")
+    run_action(cluster, unit, "create-backup")
     cluster.settle()
 
 
 @pytest.mark.long
-def test_a_backup_that_is_cancelled_is_not_listed(cluster: Cluster):
+def test_cancelled_backup_is_not_listed(cluster: Cluster):
     unit = cluster.replicas()[0]
     cluster.ask(cluster.primary(), "redis", *(f"SET slow:{number} 1" for number in range(30)))
     cluster.ask(unit, "redis", "CONFIG SET rdb-key-save-delay 1000000")
-    results = done(cluster, unit, "create-backup")
+    results = run_action(cluster, unit, "create-backup")
     assert results["backup-status"] == "running"
-    done(cluster, unit, "cancel-backup")
+    run_action(cluster, unit, "cancel-backup")
     cluster.ask(unit, "redis", "CONFIG SET rdb-key-save-delay 0")
-    cluster.until(lambda: cluster.shows(unit, "active", "it was cancelled"))
+    cluster.wait_for_status(unit, "active", "it was cancelled")
     busy = "rdb_bgsave_in_progress:1"
     cluster.until(lambda: [busy] * (busy in cluster.ask(unit, "redis", "INFO persistence")))
-    assert results["backup-id"] not in listed(cluster)
+    assert results["backup-id"] not in backup_ids(cluster)
 
 
 @pytest.mark.long
-def test_a_killed_backup_is_logged_without_any_event(cluster: Cluster):
+def test_killed_backup_is_reported_without_juju_event(cluster: Cluster):
     unit = cluster.replicas()[0]
     cluster.ask(cluster.primary(), "redis", *(f"SET slow:{number} 1" for number in range(30)))
     cluster.ask(unit, "redis", "CONFIG SET rdb-key-save-delay 1000000")
-    name = done(cluster, unit, "create-backup")["backup-id"]
-    cluster.model.exec(unit, "charm", ["sh", "-c", f"kill -KILL $(cat {lock_of(unit)})"])
+    name = run_action(cluster, unit, "create-backup")["backup-id"]
+    cluster.model.exec(unit, "charm", ["sh", "-c", f"kill -KILL $(cat {job_lock_path(unit)})"])
     cluster.ask(unit, "redis", "CONFIG SET rdb-key-save-delay 0")
-    cluster.until(lambda: cluster.shows(unit, "active", "its process was killed"))
-    assert len(logged(cluster, "WARNING", f"Backup {name} failed")) == 1
+    cluster.wait_for_status(unit, "active", "its process was killed")
+    assert len(log_lines(cluster, "WARNING", f"Backup {name} failed")) == 1
     busy = "rdb_bgsave_in_progress:1"
     cluster.until(lambda: [busy] * (busy in cluster.ask(unit, "redis", "INFO persistence")))
 
 
-def lock_of(unit: str) -> str:
+def job_lock_path(unit: str) -> str:
     return f"/var/lib/juju/agents/unit-{unit.replace('/', '-')}/charm/job/job.lock"
 
 
 @pytest.mark.long
 @pytest.mark.timeout(600)
-def test_the_schedule_needs_no_event_of_juju(cluster: Cluster):
-    def next_minute() -> None:
+def test_scheduled_backup_runs_without_juju_event(cluster: Cluster):
+    def wait_for_next_backup() -> None:
         due = name_at(time.time() + 60)[:16]
-        cluster.until(lambda: [] if logged(cluster, due, "finished:") else [due], limit_s=150)
+        cluster.until(lambda: [] if log_lines(cluster, due, "finished:") else [due], limit_s=150)
 
     cluster.model.config(APP, {"backup-schedule": "* * * * *"})
     cluster.model.wait_idle(60, hold_s=1.0)
     cluster.model.kill_process(cluster.leader(), "redis", "wake-charm")
-    next_minute()
+    wait_for_next_backup()
     lost = cluster.leader()
     cluster.model.kill_pod(lost, graceful=True)
     cluster.model.elect(next(unit for unit in cluster.units() if unit != lost))
     cluster.settle()
-    next_minute()
+    wait_for_next_backup()
     cluster.model.config(APP, {"backup-schedule": ""})
     cluster.settle()
 
 
 @pytest.mark.long
-def test_last_seven_of_a_month_of_nightly_backups_are_kept(cluster: Cluster):
-    by_hand = done(cluster, cluster.leader(), "create-backup")["backup-id"]
+def test_retention_keeps_last_seven_nightly_backups(cluster: Cluster):
+    manual = run_action(cluster, cluster.leader(), "create-backup")["backup-id"]
     cluster.model.config(APP, {"backup-schedule": "0 2 * * *", "backup-retention": "7, 30d"})
     cluster.model.wait_idle(60, hold_s=1.0)
-    today, began_s = datetime.now(timezone.utc), time.monotonic()
+    today, started_s = datetime.now(timezone.utc), time.monotonic()
 
-    def nights(until: int) -> list[str]:
-        """Return what is not as it should be after so many nights."""
+    def retention_problems(until: int) -> list[str]:
+        """Return a problem unless exactly the last seven nightly backups exist."""
         days = [f"{today + timedelta(days=day):%Y-%m-%d}" for day in range(until, 0, -1)]
-        found = listed(cluster)
-        made = [name[:10] for name in found[: found.index(by_hand)]]
-        return [] if made == days[:7] else [f"there are backups of {made}"]
+        found = backup_ids(cluster)
+        created = [name[:10] for name in found[: found.index(manual)]]
+        return [] if created == days[:7] else [f"there are backups of {created}"]
 
     for night in range(1, 31):
-        pass_night(cluster, night)
-        # Each listing shows all nights since the one before.
+        run_nightly_backup(cluster, night)
+        # Checking every sixth night is enough, because each listing covers seven.
         if night % 6 == 0:
-            assert nights(night) == []
-    print(f"a month took {time.monotonic() - began_s:.0f} s")
+            assert retention_problems(night) == []
+    print(f"a month took {time.monotonic() - started_s:.0f} s")
     for night in (31, 32, 33):
-        # What was lost with the pod is made up for by the next leader.
+        # The next leader must redo the backup that the pod kill interrupts.
         lost = cluster.leader()
         cluster.model.settings({"days_ahead": night})
         cluster.tick(lost)
         cluster.model.kill_pod(lost)
         cluster.model.elect(next(unit for unit in cluster.units() if unit != lost))
-        cluster.until(lambda until=night: nights(until), tick=True)
+        cluster.until(lambda until=night: retention_problems(until), tick=True)
         cluster.settle()
     cluster.tick(cluster.leader())
-    cluster.until(lambda: nights(33), hold_s=3.0)
+    cluster.until(lambda: retention_problems(33), hold_s=3.0)
     cluster.model.config(APP, {"backup-schedule": "", "backup-retention": ""})
     cluster.model.settings({"days_ahead": 0})
     cluster.settle()
 
 
-def pass_night(cluster: Cluster, night: int) -> None:
-    """Move the clock on, and wait until the work that the leader starts then has ended."""
+def run_nightly_backup(cluster: Cluster, night: int) -> None:
+    """Advance the clock to the given night, and wait for the leader's backup job to finish."""
     leader = cluster.leader()
     cluster.model.settings({"days_ahead": night})
     cluster.tick(leader)
-    waits = ["flock", "--shared", lock_of(leader), "true"]
-    assert cluster.model.exec(leader, "charm", waits).returncode == 0
+    wait_command = ["flock", "--shared", job_lock_path(leader), "true"]
+    assert cluster.model.exec(leader, "charm", wait_command).returncode == 0
 
 
-def encrypt(cluster: Cluster, name: str, key: str) -> None:
-    """Have backups encrypted by a key of age-keygen."""
+def set_backup_key(cluster: Cluster, name: str, key: str) -> None:
+    """Set the backup-key option to a new secret with an age key."""
     secret = cluster.model.add_secret({"key": key}, name)
     cluster.model.grant_secret(secret, APP)
     cluster.model.config(APP, {"backup-key": secret})
 
 
-def keys(cluster: Cluster, unit: str) -> set[str]:
+def order_keys(cluster: Cluster, unit: str) -> set[str]:
     return set(filter(None, cluster.ask(unit, "redis", "KEYS order:*")))
 
 
-def test_restore_brings_back_deleted_data(cluster: Cluster):
-    """The story of docs/how-to/back-up.md; late, since clients lose what they wrote.
+def test_restore_recovers_deleted_data(cluster: Cluster):
+    """Follows docs/how-to/back-up.md, under client writes.
 
-    Two clients write all the while. They get back what they wrote before the backup.
+    The restore discards newer writes, so tests that check for lost writes must run earlier.
     """
     primary = cluster.primary()
-    encrypt(cluster, "first", KEY)
+    set_backup_key(cluster, "first", KEY)
     orders = {f"order:{number}" for number in range(50)}
     assert cluster.ask(primary, "redis", *(f"SET {each} paid" for each in orders)) == ["OK"] * 50
-    asked_s = time.monotonic()
-    backup = done(cluster, cluster.replicas()[0], "create-backup")["backup-id"]
-    cluster.until(lambda: [] if backup in listed(cluster) else ["it is not listed"])
+    backup_s = time.monotonic()
+    backup = run_action(cluster, cluster.replicas()[0], "create-backup")["backup-id"]
+    cluster.until(lambda: [] if backup in backup_ids(cluster) else ["the backup is not listed"])
 
     assert cluster.ask(primary, "redis", "FLUSHALL", "SET order:new paid") == ["OK", "OK"]
 
-    # With another key nothing moves.
-    encrypt(cluster, "second", OTHER_KEY)
+    # A restore with the wrong key is rejected without a switchover.
+    set_backup_key(cluster, "second", OTHER_KEY)
     refused = cluster.model.run(cluster.leader(), "restore", {"backup-id": backup})
     assert "the backup-key secret does not decrypt it" in refused.message
     assert cluster.primary() == primary
     cluster.model.update_secret("second", {"key": f"{OTHER_KEY}\n{KEY}"})
 
-    results = done(cluster, cluster.leader(), "restore", **{"backup-id": backup})
+    results = run_action(cluster, cluster.leader(), "restore", **{"backup-id": backup})
     assert results["restore"] == f"initiated for {backup}"
-    cluster.until(lambda: cluster.shows(cluster.leader(), "active", f"{backup} was restored"))
     cluster.until(
-        lambda: [unit for unit in cluster.units() if keys(cluster, unit) != orders], hold_s=1.0
+        lambda: cluster.status_mismatch(cluster.leader(), "active", f"{backup} was restored")
+    )
+    cluster.until(
+        lambda: [unit for unit in cluster.units() if order_keys(cluster, unit) != orders],
+        hold_s=1.0,
     )
     assert cluster.primary() == primary
-    assert lost_of_backup(cluster, asked_s) == {}
-    assert len(logged(cluster, f"Backup {backup} finished")) == 1
-    assert len(logged(cluster, f"Backup {backup} was restored")) == 1
+    assert writes_missing_from_backup(cluster, backup_s) == {}
+    assert len(log_lines(cluster, f"Backup {backup} finished")) == 1
+    assert len(log_lines(cluster, f"Backup {backup} was restored")) == 1
 
-    # And back again.
-    done(cluster, cluster.leader(), "restore", **{"backup-id": results["saved-as"]})
+    # Undo the restore with the backup that was taken automatically before it.
+    run_action(cluster, cluster.leader(), "restore", **{"backup-id": results["saved-as"]})
     cluster.until(
-        lambda: [unit for unit in cluster.units() if keys(cluster, unit) != {"order:new"}]
+        lambda: [unit for unit in cluster.units() if order_keys(cluster, unit) != {"order:new"}]
     )
 
 
-def recorded_now(cluster: trials_cluster.Cluster) -> str:
-    """Return a time with all writes so far, when it can be restored."""
+def wait_for_restore_point(cluster: trials_cluster.Cluster) -> str:
+    """Wait until all writes so far are archived, and return a restore time that has them."""
     for _ in range(2):
         # The first wait may end with a recovery window that starts later.
         moment = rewinding.moment_at(time.monotonic() + 1)
-        waited = until(lambda at=moment: rewinding.not_recorded(cluster, at), LIMIT_S, hold_s=0)
-        assert waited.since_s is not None, waited.missing
+        wait_until_clear(lambda at=moment: rewinding.not_recorded(cluster, at), LIMIT_S)
     return moment
 
 
-def test_a_point_in_time_is_rehearsed_and_restored(cluster: Cluster):
-    """The story of docs/how-to/restore-to-a-time.md."""
+def test_point_in_time_dry_run_keeps_data_and_restore_replaces_it(cluster: Cluster):
+    """Follows docs/how-to/restore-to-a-time.md."""
     cluster.model.config(APP, {"continuous-backup": True})
     cluster.model.wait_idle(LIMIT_S, hold_s=1.0)
     leader, primary = cluster.leader(), cluster.primary()
-    recorded_now(cluster)
+    wait_for_restore_point(cluster)
     assert cluster.ask(primary, "redis", "FLUSHALL", "SET order:past paid") == ["OK", "OK"]
-    params = {"restore-to-time": recorded_now(cluster)}
+    params = {"restore-to-time": wait_for_restore_point(cluster)}
     assert cluster.ask(primary, "redis", "RENAME order:past order:present") == ["OK"]
 
-    done(cluster, leader, "restore", **params, **{"dry-run": True})
-    cluster.until(lambda: cluster.shows(leader, "active", f"{params['restore-to-time']} passed"))
-    assert keys(cluster, primary) == {"order:present"}
+    run_action(cluster, leader, "restore", **params, **{"dry-run": True})
+    cluster.wait_for_status(leader, "active", f"{params['restore-to-time']} passed")
+    assert order_keys(cluster, primary) == {"order:present"}
 
-    done(cluster, leader, "restore", **params)
+    run_action(cluster, leader, "restore", **params)
     cluster.until(lambda: rewinding.not_restored(cluster, leader, params["restore-to-time"]))
-    cluster.until(lambda: [u for u in cluster.units() if keys(cluster, u) != {"order:past"}])
-    cluster.until(lambda: cluster.shows(APP, "active", "Continuous backup has a gap"))
+    cluster.until(lambda: [u for u in cluster.units() if order_keys(cluster, u) != {"order:past"}])
+    cluster.wait_for_status(APP, "active", "Continuous backup has a gap")
     cluster.model.config(APP, {"continuous-backup": False})
     cluster.model.wait_idle(LIMIT_S, hold_s=1.0)
 
 
 @pytest.mark.long
-def test_a_full_cache_is_restored_in_place_to_a_point_in_time(tmp_path):
+def test_full_cache_is_restored_to_point_in_time_without_restart(tmp_path):
     cluster = Cluster("full-cache", tmp_path, {"maxmemory-policy": "allkeys-lru"}, memory_mb=512)
     try:
         cluster.form(1)
@@ -274,139 +276,147 @@ def test_a_full_cache_is_restored_in_place_to_a_point_in_time(tmp_path):
             assert "evicted_keys:0" not in cluster.ask(unit, "redis", "INFO stats")
             cluster.model.config(APP, {"continuous-backup": True})
             cluster.settle(1)
-            recorded_now(cluster)
+            wait_for_restore_point(cluster)
             assert cluster.ask(unit, "redis", "SET order:past paid") == ["OK"]
-            moment = recorded_now(cluster)
+            moment = wait_for_restore_point(cluster)
             assert cluster.ask(unit, "redis", "RENAME order:past order:present") == ["OK"]
             server = cluster.model.pids(unit, "redis", "redis-server")
 
-            done(cluster, unit, "restore", **{"restore-to-time": moment})
+            run_action(cluster, unit, "restore", **{"restore-to-time": moment})
 
             cluster.until(lambda: rewinding.not_restored(cluster, unit, moment))
-            assert keys(cluster, unit) == {"order:past"}
+            assert order_keys(cluster, unit) == {"order:past"}
             assert server[0] in cluster.model.pids(unit, "redis", "redis-server")
     finally:
         cluster.destroy()
 
 
 @pytest.mark.long
-def test_no_unit_is_active_while_the_primary_loads_a_backup(cluster: Cluster):
+def test_no_unit_is_active_while_primary_loads_backup(cluster: Cluster):
     primary, leader = cluster.primary(), cluster.leader()
-    # Redis answers after every 1024 bytes that it has loaded, so the values must not compress.
+    # Redis serves clients after every 1024 bytes loaded, so use incompressible values.
     writes = (f"SET slow:{n} {secrets.token_hex(600)}" for n in range(600))
     cluster.ask(primary, "redis", "FLUSHALL", *writes)
-    backup = done(cluster, leader, "create-backup")["backup-id"]
-    cluster.until(lambda: [] if backup in listed(cluster) else ["it is not listed"])
+    backup = run_action(cluster, leader, "create-backup")["backup-id"]
+    cluster.until(lambda: [] if backup in backup_ids(cluster) else ["the backup is not listed"])
     slow = "key-load-delay 80000 loading-process-events-interval-bytes 1024"
     assert cluster.ask(primary, "redis", f"CONFIG SET {slow}") == ["OK"]
-    done(cluster, leader, "restore", **{"backup-id": backup})
+    run_action(cluster, leader, "restore", **{"backup-id": backup})
 
-    def others() -> list[str]:
+    def not_in_maintenance() -> list[str]:
         units = (APP, *cluster.units())
         return [
             text
             for u in units
-            for text in cluster.shows(u, "maintenance", "verifying and loading")
+            for text in cluster.status_mismatch(u, "maintenance", "verifying and loading")
         ]
 
-    cluster.until(others)
+    cluster.until(not_in_maintenance)
     cluster.ask(primary, "redis", "CONFIG SET key-load-delay 0")
-    cluster.until(lambda: cluster.shows(leader, "active", f"{backup} was restored"))
-    cluster.until(lambda: cluster.wrong(3))
+    cluster.wait_for_status(leader, "active", f"{backup} was restored")
+    cluster.until(lambda: cluster.health_problems(3))
 
 
 @pytest.mark.long
-@pytest.mark.parametrize("noted", [".", "loading", "restored"])
-def test_after_a_lost_pod_the_status_says_which_data_serve(cluster: Cluster, noted: str):
+@pytest.mark.parametrize("phase", [".", "loading", "restored"])
+def test_status_reports_outcome_of_restore_interrupted_by_pod_kill(cluster: Cluster, phase: str):
     cluster.model.wait_idle(90, hold_s=3.0)
     unit = cluster.leader()
     assert cluster.ask(cluster.primary(), "redis", "FLUSHALL", "SET order:backup 1") == ["OK"] * 2
-    backup = done(cluster, unit, "create-backup")["backup-id"]
+    backup = run_action(cluster, unit, "create-backup")["backup-id"]
     assert cluster.ask(cluster.primary(), "redis", "RENAME order:backup order:old") == ["OK"]
     with ThreadPoolExecutor() as pool:
         pool.submit(cluster.model.run, unit, "restore", {"backup-id": backup})
-        waits = f"until grep -qs {noted} {RESTORE_STATE}; do sleep 0.02; done"
-        cluster.model.exec(unit, "redis", ["sh", "-c", waits], timeout_s=120)
+        wait_command = f"until grep -qs {phase} {RESTORE_STATE}; do sleep 0.02; done"
+        cluster.model.exec(unit, "redis", ["sh", "-c", wait_command], timeout_s=120)
         cluster.model.kill_pod(unit)
-    cluster.until(lambda: cluster.shows(unit, "active", f"Backup {backup} was"))
-    is_restored = not cluster.shows(unit, "active", "was restored")
-    assert is_restored or noted != "restored"
+    cluster.wait_for_status(unit, "active", f"Backup {backup} was")
+    is_restored = not cluster.status_mismatch(unit, "active", "was restored")
+    assert is_restored or phase != "restored"
     wanted = {"order:backup" if is_restored else "order:old"}
-    cluster.until(lambda: [u for u in cluster.units() if keys(cluster, u) != wanted], hold_s=1.0)
+    cluster.until(
+        lambda: [u for u in cluster.units() if order_keys(cluster, u) != wanted], hold_s=1.0
+    )
 
 
 @pytest.mark.long
-def test_new_application_with_a_newer_server_restores_a_backup(cluster: Cluster):
+def test_new_application_with_newer_server_restores_backup(cluster: Cluster):
     model, unit = cluster.model, "copy/0"
     model.config(APP, {"backup-key": None})
     assert cluster.ask(cluster.primary(), "redis", "SET order:moved paid") == ["OK"]
-    backup = done(cluster, cluster.leader(), "create-backup")["backup-id"]
+    backup = run_action(cluster, cluster.leader(), "create-backup")["backup-id"]
     model.deploy(cluster.charm, app="copy", resources={"redis-image": "valkey-9"})
     model.integrate("copy:s3-credentials", f"{object_store.APP}:s3-credentials")
 
-    def shown(status) -> dict[str, str]:
+    def workload_status(status) -> dict[str, str]:
         return status["applications"]["copy"]["units"][unit]["workload"]
 
-    model.wait(lambda status: shown(status)["current"] == "active", 120, "the new application")
+    model.wait(
+        lambda status: workload_status(status)["current"] == "active", 120, "the new application"
+    )
     model.wait_idle(60, hold_s=1.0)
-    password = done(cluster, unit, "get-initial-admin-password")["redis-password"]
-    assert APP in done(cluster, unit, "restore", **{"backup-id": backup})["warning"]
-    model.wait(lambda status: "was restored" in shown(status)["message"], 120, "the restore")
+    password = run_action(cluster, unit, "get-initial-admin-password")["redis-password"]
+    assert APP in run_action(cluster, unit, "restore", **{"backup-id": backup})["warning"]
+    model.wait(
+        lambda status: "was restored" in workload_status(status)["message"], 120, "the restore"
+    )
     found = model.exec(unit, "redis", ["valkey-cli", "-a", password, "GET", "order:moved"])
     assert found.stdout.strip() == "paid"
 
 
 @pytest.mark.long
-def test_restore_works_with_tls_and_restarts_no_redis(tmp_path):
-    """Each unit has a certificate of its own, and the leader sends the backup to another."""
+def test_restore_works_with_tls_without_restarting_redis(tmp_path):
+    """The leader sends the backup to another unit, which has a different certificate."""
     cluster = TlsCluster("restore-tls", tmp_path)
     try:
         cluster.form(3)
         with object_store.related(cluster.model, APP, tmp_path):
             fill_mb(cluster, 20)
-            go_to_tls(cluster)
+            enable_tls_with_provider(cluster)
             leader, primary = cluster.replicas()[0], cluster.primary()
             cluster.model.elect(leader)
             cluster.settle()
 
-            def runs() -> list[str]:
+            def run_ids() -> list[str]:
                 infos = (cluster.ask(unit, "redis", "INFO server") for unit in cluster.units())
                 return [line for info in infos for line in info if line.startswith("run_id")]
 
-            before = runs()
-            backup = done(cluster, leader, "create-backup")["backup-id"]
-            cluster.until(lambda: [] if backup in listed(cluster) else ["it is not listed"])
+            before = run_ids()
+            backup = run_action(cluster, leader, "create-backup")["backup-id"]
+            cluster.until(
+                lambda: [] if backup in backup_ids(cluster) else ["the backup is not listed"]
+            )
             assert cluster.ask(primary, "redis", "SET order:later 1") == ["OK"]
-            done(cluster, leader, "restore", **{"backup-id": backup})
-            cluster.until(lambda: cluster.shows(leader, "active", f"{backup} was restored"))
-            cluster.until(lambda: cluster.wrong(3))
-            assert [unit for unit in cluster.units() if keys(cluster, unit)] == []
-            assert (runs(), len(before)) == (before, 3)
+            run_action(cluster, leader, "restore", **{"backup-id": backup})
+            cluster.wait_for_status(leader, "active", f"{backup} was restored")
+            cluster.until(lambda: cluster.health_problems(3))
+            assert [unit for unit in cluster.units() if order_keys(cluster, unit)] == []
+            assert (run_ids(), len(before)) == (before, 3)
     finally:
         cluster.destroy()
 
 
 @pytest.mark.long
-def test_a_single_unit_whose_file_is_unreadable_gets_a_backup_as_the_guide_says(tmp_path):
+def test_single_unit_with_unreadable_aof_recovers_from_backup(tmp_path):
     cluster, unit = trials_cluster.Cluster("unreadable"), f"{APP}/0"
     try:
         cluster.form(1)
         with object_store.related(cluster.model, APP, tmp_path):
             cluster.model.wait_idle(60, hold_s=1.0)
             cluster.ask(unit, "redis", "SET order:1 paid")
-            backup = done(cluster, unit, "create-backup")["backup-id"]
+            backup = run_action(cluster, unit, "create-backup")["backup-id"]
 
-            def shows(words: str) -> None:
-                cluster.model.wait(lambda _: words in str(cluster.not_active(1)), 120, words)
+            def wait_for_message(text: str) -> None:
+                cluster.model.wait(lambda _: text in str(cluster.not_active(1)), 120, text)
 
-            sh(cluster, unit, SHORT_BASE)
-            shows(".base.rdb")
+            sh(cluster, unit, TRUNCATE_BASE)
+            wait_for_message(".base.rdb")
             sh(cluster, unit, "mv /var/lib/redis/appendonlydir /var/lib/redis/unreadable")
             cluster.model.kill_pod(unit, graceful=True)
-            shows("run start-empty")
-            done(cluster, unit, "start-empty", application=APP)
+            wait_for_message("run start-empty")
+            run_action(cluster, unit, "start-empty", application=APP)
             cluster.restore(1)
-            done(cluster, unit, "restore", **{"backup-id": backup})
-            assert keys(cluster, unit) == {"order:1"}
+            run_action(cluster, unit, "restore", **{"backup-id": backup})
+            assert order_keys(cluster, unit) == {"order:1"}
     finally:
         cluster.destroy()

@@ -1,7 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""The stand-in for the charm on Charmhub forms a cluster of real Redis and Sentinel."""
+"""The stand-in for the Charmhub charm forms a working Redis and Sentinel cluster."""
 
 from __future__ import annotations
 
@@ -11,36 +11,39 @@ import time
 import pytest
 
 from lab.client import Model
-from tests.lab.helpers.charmhub import CHARMHUB_CHARM, ask
-from tests.lab.helpers.lab_cluster import APP
-from trials import bench, waiting
+from lab.waiting import wait_until_clear
+from tests.lab.helpers.charmhub import CHARMHUB_CHARM, run_commands
+from tests.lab.helpers.lab_cluster import APP, STABLE_S
+from trials import bench
 
 
 def form(model: Model, units: int) -> bench.Watch:
-    """Deploy it and wait as `make bench` does."""
+    """Deploy the stand-in, and wait for it as `make bench` does."""
     model.deploy(CHARMHUB_CHARM, app=APP, units=units)
     return bench.wait_for(model, APP, units, bench.LIMIT_S)
 
 
 @pytest.mark.long
 @pytest.mark.parametrize("units", [3, 1, 5])
-def test_stand_in_becomes_active_with_one_primary_and_sentinels_that_agree(units: int):
+def test_stand_in_forms_cluster_with_one_primary_and_sentinel_quorum(units: int):
     model = Model(f"charmhub-{os.getpid()}-{units}")
     try:
         start_s = time.monotonic()
         assert form(model, units).taken_s(start_s) is not None, model.log()[-60:]
         assert [hook for hook in model.hooks() if hook.rc] == []
         names = [f"{APP}/{number}" for number in range(units)]
-        roles = [ask(model, name, "redis", "ROLE")[0] for name in names]
+        roles = [run_commands(model, name, "redis", "ROLE")[0] for name in names]
         assert roles == ["master"] + ["slave"] * (units - 1)
         usable = f"OK {units} usable Sentinels. Quorum and failover authorization can be reached"
 
-        def missing() -> list[str]:
-            answers = {n: ask(model, n, "sentinel", f"SENTINEL CKQUORUM {APP}") for n in names}
+        def problems() -> list[str]:
+            answers = {
+                n: run_commands(model, n, "sentinel", f"SENTINEL CKQUORUM {APP}") for n in names
+            }
             return [f"{name}: {text}" for name, text in answers.items() if text != [usable]]
 
-        assert waiting.until(missing, 30.0).missing == []
-        # A hook at rest costs what a hook of that charm costs: it asks, writes and logs.
+        wait_until_clear(problems, 30.0, hold_s=STABLE_S)
+        # For fair benchmarks, an idle hook must call the same hook tools as the real charm.
         assert model.run(names[0], "check-service").results["result"] == "Service is running"
         (record,) = bench.update_status(model, names[0])
         for tool in ("relation-get", "relation-set", "resource-get", "status-set", "juju-log"):

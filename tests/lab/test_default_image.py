@@ -1,26 +1,26 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""The whole charm on the image that it names, which brings services of its own."""
+"""The charm on the charmed-redis image, which defines its own Pebble services."""
 
 from __future__ import annotations
 
 import json
 import subprocess
 import sys
-import time
 from collections.abc import Iterator, Sequence
 from typing import Any
 
 import pytest
 
 from lab import LabError, Model, sandbox
+from lab.waiting import wait_until
 from tests.lab.helpers.lab_cluster import APP, PORTS, ROOT
 
 UNITS = 2
 LIMIT_S = 400.0
-EVERY_S = 0.05
-ASKER = r"""
+INTERVAL_S = 0.05
+PROBER = r"""
 import json, selectors, socket, sys, time
 places, every_s = json.loads(sys.stdin.readline())
 ended = selectors.DefaultSelector()
@@ -37,43 +37,45 @@ def ask(host, port):
 while not ended.select(every_s):
     rounds += 1
     for host, port in places:
-        if said := ask(host, port):
-            seen = answers.setdefault(f"{host}:{port} {said}", 0)
-            answers[f"{host}:{port} {said}"] = seen + 1
+        if reply := ask(host, port):
+            seen = answers.setdefault(f"{host}:{port} {reply}", 0)
+            answers[f"{host}:{port} {reply}"] = seen + 1
 print(json.dumps([rounds, answers]))
 """
-"""Asks each place without a password, again and again, until its standard input ends."""
+"""Sends unauthenticated PINGs to each address until stdin closes, and counts the replies."""
 
 
-class Askers:
-    """Those who ask all the time, from outside and from within each pod."""
+class Probers:
+    """Processes that continuously probe the ports, from outside and from inside each pod."""
 
     def __init__(self, model: Model):
         self._model = model
         self._processes: dict[str, subprocess.Popen[str]] = {}
 
-    def start(self, name: str, places: Sequence[tuple[str, int]], **where: Any) -> None:
+    def start(self, name: str, addresses: Sequence[tuple[str, int]], **where: Any) -> None:
         process = self._model.spawn(
-            [sys.executable, "-c", ASKER],
+            [sys.executable, "-c", PROBER],
             stdin=subprocess.PIPE,
             stdout=subprocess.PIPE,
             text=True,
             **where,
         )
         assert process.stdin
-        process.stdin.write(json.dumps([places, EVERY_S]) + "\n")
+        process.stdin.write(json.dumps([addresses, INTERVAL_S]) + "\n")
         process.stdin.flush()
         self._processes[name] = process
 
     def enter_pods(self) -> None:
-        """Have one ask within each pod that is up and has none yet."""
+        """Start a prober in each running pod that has none yet."""
         for unit, shown in self._model.status()["applications"][APP]["units"].items():
             if shown["address"] and unit not in self._processes:
-                places = [(host, port) for host in ("127.0.0.1", "::1") for port in PORTS.values()]
-                self.start(unit, places, beside=unit)
+                addresses = [
+                    (host, port) for host in ("127.0.0.1", "::1") for port in PORTS.values()
+                ]
+                self.start(unit, addresses, beside=unit)
 
     def stop(self) -> dict[str, tuple[int, dict[str, int]]]:
-        """Return by name how often was asked, and how often each answer came."""
+        """Stop the probers; return each one's number of rounds and its reply counts."""
         found = {}
         for name, process in self._processes.items():
             out, _ = process.communicate(timeout=30)
@@ -83,10 +85,10 @@ class Askers:
 
 @pytest.fixture
 def model() -> Iterator[Model]:
-    made = Model("image")
-    yield made
-    made.destroy()
-    assert sandbox.leftovers(made.dir) == []
+    model = Model("image")
+    yield model
+    model.destroy()
+    assert sandbox.leftovers(model.dir) == []
 
 
 def is_active(model: Model) -> bool:
@@ -94,37 +96,39 @@ def is_active(model: Model) -> bool:
     return all(unit["workload"]["current"] == "active" for unit in units)
 
 
-def test_no_port_answers_anybody_without_a_password_at_any_moment(model: Model):
-    """The image's own Redis has none: who is in the pod would get in, whatever the charm does."""
+def test_ports_require_password_throughout_deployment(model: Model):
+    """The image's own Redis service has no password, so it must never start."""
     model.start()
-    askers = Askers(model)
+    probers = Probers(model)
     names = [f"{APP}-{n}.{APP}-endpoints.{model.name}.svc.cluster.local" for n in range(UNITS)]
-    askers.start("outside", [(name, port) for name in names for port in PORTS.values()])
+    probers.start("outside", [(name, port) for name in names for port in PORTS.values()])
     model.deploy(ROOT, app=APP, units=UNITS, resources={"redis-image": "charmed-redis"})
-    deadline_s = time.monotonic() + LIMIT_S
-    while not is_active(model) and time.monotonic() < deadline_s:
-        askers.enter_pods()
-        time.sleep(EVERY_S)
-    found = askers.stop()
+
+    def probe_and_check_active() -> bool:
+        probers.enter_pods()
+        return is_active(model)
+
+    wait_until(probe_and_check_active, "all units are active", LIMIT_S, interval_s=INTERVAL_S)
+    found = probers.stop()
     assert found.keys() == {"outside", *(f"{APP}/{n}" for n in range(UNITS))}
-    answers = {f"{who} {text}" for who, (_, said) in found.items() for text in said}
+    answers = {f"{prober} {text}" for prober, (_, replies) in found.items() for text in replies}
     assert [text for text in answers if not text.endswith(" -NOAUTH")] == []
     assert is_active(model), model.status()
-    for who, (rounds, said) in found.items():
-        ports = {int(place.split(" ")[0].rpartition(":")[2]) for place in said}
-        assert ports == set(PORTS.values()), f"{who} never saw them answer"
-        assert rounds > 20, who
+    for prober, (rounds, replies) in found.items():
+        ports = {int(address.split(" ")[0].rpartition(":")[2]) for address in replies}
+        assert ports == set(PORTS.values()), f"{prober} did not get a reply from every port"
+        assert rounds > 20, prober
 
 
 @pytest.mark.long
-def test_the_services_of_the_image_never_run(model: Model):
+def test_image_services_never_start(model: Model):
     model.deploy(ROOT, app=APP, units=1, resources={"redis-image": "charmed-redis"})
     model.wait(lambda _: is_active(model), LIMIT_S, "an active unit")
     lines: dict[str, list[str]] = {}
     for container in PORTS:
-        done = model.exec(f"{APP}/0", container, ["/charm/bin/pebble", "services"])
-        lines[container] = [" ".join(line.split()[:3]) for line in done.stdout.splitlines()]
-    # Where the charm has no service of that name, the image's own is there, and stands.
+        result = model.exec(f"{APP}/0", container, ["/charm/bin/pebble", "services"])
+        lines[container] = [" ".join(line.split()[:3]) for line in result.stdout.splitlines()]
+    # Services of the image that the charm does not override are present but inactive.
     assert {"redis disabled inactive", "redis_exporter disabled inactive"} <= {*lines["sentinel"]}
     assert {"redis enabled active", "redis_exporter enabled active"} <= {*lines["redis"]}
     with pytest.raises(LabError, match="no process"):

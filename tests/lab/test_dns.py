@@ -1,10 +1,10 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""Names and addresses as a real cluster has them, and what they do to the units.
+"""The charm under realistic DNS behaviour and IP address reuse.
 
-Pods search their node's domain too, where nobody answers; the name server repeats for some
-seconds what it said; addresses are used again; the namespace is not named as the model.
+The pods' search path includes the node's domain, where queries time out. DNS answers are cached
+for a few seconds, pod addresses are reused, and the namespace differs from the model name.
 """
 
 from __future__ import annotations
@@ -35,52 +35,52 @@ SETTINGS = {
     "reuse_addresses": True,
     "lease_s": 5.0,
 }
-CLIENTS = "10.1.0.2"
-STRANGER = ROOT / "lab/selftests/probe-charm"
-LATE_S = CACHE_S + 10
-"""How late, at most, a line says what holds: the name server's cache, and a few turns."""
+CLIENT_ADDRESS = "10.1.0.2"
+FOREIGN_CHARM = ROOT / "lab/selftests/probe-charm"
+HOSTS_DELAY_S = CACHE_S + 10
+"""Maximum delay of an /etc/hosts update: the DNS cache time plus a few polling intervals."""
 
 
 def hosts_file(trio: Cluster, unit: str, container: str = "redis") -> dict[str, str]:
-    """Return the address by host."""
-    done = trio.model.exec(unit, container, ["cat", "/etc/hosts"])
-    lines = [line.partition("#")[0].split() for line in done.stdout.splitlines()]
-    return {host: words[0] for words in lines for host in words[1:]}
+    """Return a container's /etc/hosts as a map from host name to address."""
+    result = trio.model.exec(unit, container, ["cat", "/etc/hosts"])
+    lines = [line.partition("#")[0].split() for line in result.stdout.splitlines()]
+    return {host: text[0] for text in lines for host in text[1:]}
 
 
-def is_unfit(trio: Cluster, unit: str) -> list[str]:
-    """Return why a unit that has started again may not be promoted yet."""
+def not_eligible(trio: Cluster, unit: str) -> list[str]:
+    """Return why a restarted replica is not yet eligible for promotion."""
     try:
-        said = trio.ask(unit, "redis", "CONFIG GET replica-priority", "INFO replication")
+        output = trio.ask(unit, "redis", "CONFIG GET replica-priority", "INFO replication")
     except (ClusterError, LabError) as e:
         return [f"{unit} does not answer: {e}"]
-    is_fit = said[1] == str(c.ELIGIBLE) and "master_link_status:up" in said
-    return [] if is_fit else [f"{unit} is not in sync"]
+    is_eligible = output[1] == str(c.ELIGIBLE) and "master_link_status:up" in output
+    return [] if is_eligible else [f"{unit} is not in sync"]
 
 
-def lose_lines(trio: Cluster, unit: str) -> None:
-    """Have a unit without a line for the peer that has just gone.
+def reset_hosts_file(trio: Cluster, unit: str) -> None:
+    """Make a unit lose its /etc/hosts entry for a peer whose pod was just killed.
 
-    Kubernetes writes /etc/hosts anew as a container starts, and by then the name server has
-    forgotten that peer.
+    Waits for the DNS cache to expire, then restarts a container, so that Kubernetes rewrites
+    /etc/hosts.
     """
     time.sleep(CACHE_S + 1)
     trio.model.kill_process(unit, "redis", "pebble")
 
 
 @contextlib.contextmanager
-def gone(trio: Cluster, unit: str, hold_s: float) -> Iterator[None]:
-    """Have a pod away for a time, which the test has to stay within."""
-    begun_s = time.monotonic()
+def pod_down(trio: Cluster, unit: str, hold_s: float) -> Iterator[None]:
+    """Keep a unit's pod down during the block, which must finish within ``hold_s``."""
+    started_s = time.monotonic()
     trio.model.kill_pod(unit, hold_s=hold_s)
     yield
-    assert time.monotonic() < begun_s + hold_s, "it was back before the test had ended"
+    assert time.monotonic() < started_s + hold_s, "the pod returned before the block ended"
     trio.model.return_pod(unit)
 
 
 @contextlib.contextmanager
-def heard(trio: Cluster, address: str, beside: str | None = None) -> Iterator[list[str]]:
-    """Listen at an address of the model; the lines are there in the end."""
+def capture_traffic(trio: Cluster, address: str, beside: str | None = None) -> Iterator[list[str]]:
+    """Capture traffic to an address. The yielded list is filled when the block exits."""
     process = trio.model.spawn(
         [sys.executable, listener.__file__, address],
         beside=beside,
@@ -99,30 +99,30 @@ def heard(trio: Cluster, address: str, beside: str | None = None) -> Iterator[li
 
 
 @pytest.mark.long
-def test_the_namespace_need_not_be_named_as_the_model(trio: Cluster):
+def test_namespace_can_differ_from_model_name(trio: Cluster):
     for unit in trio.units():
         assert f".{NAMESPACE}.svc." in trio.host(unit)
         assert trio.host(unit) in hosts_file(trio, trio.leader())
 
 
 @pytest.mark.long
-def test_process_at_the_address_of_a_dead_peer_gets_no_password(trio: Cluster):
+def test_process_reusing_address_of_dead_peer_receives_no_password(trio: Cluster):
     unit = trio.primary()
     others = [other for other in trio.units() if other != unit]
     host, address = trio.host(unit), trio.units()[unit]["address"]
     trio.model.elect(others[0])
-    with gone(trio, unit, hold_s=60):
-        time.sleep(LATE_S)
-        trio.model.deploy(STRANGER, app="stranger")
-        strangers = trio.model.wait(
+    with pod_down(trio, unit, hold_s=60):
+        time.sleep(HOSTS_DELAY_S)
+        trio.model.deploy(FOREIGN_CHARM, app="foreign")
+        foreign_units = trio.model.wait(
             lambda status: any(
-                each["address"] for each in status["applications"]["stranger"]["units"].values()
+                each["address"] for each in status["applications"]["foreign"]["units"].values()
             ),
             30,
-        )["applications"]["stranger"]["units"]
-        (stranger,) = strangers
-        assert strangers[stranger]["address"] == address
-        with heard(trio, address, beside=stranger) as lines:
+        )["applications"]["foreign"]["units"]
+        (foreign,) = foreign_units
+        assert foreign_units[foreign]["address"] == address
+        with capture_traffic(trio, address, beside=foreign) as lines:
             for other in others:
                 trio.tick(other)
             time.sleep(10)
@@ -130,73 +130,73 @@ def test_process_at_the_address_of_a_dead_peer_gets_no_password(trio: Cluster):
         for other in others:
             for container in ("charm", "redis", "sentinel"):
                 assert hosts_file(trio, other, container)[host].startswith("239.255.")
-    trio.model.remove_application("stranger")
+    trio.model.remove_application("foreign")
 
 
 @pytest.mark.long
-def test_an_open_redis_at_the_address_of_the_primary_is_not_taken_for_it(trio: Cluster):
-    """The Sentinels connect before the name leads nowhere, and it answers them."""
+def test_foreign_redis_at_primary_address_does_not_prevent_failover(trio: Cluster):
+    """The foreign Redis has no password, and Sentinels reach it before the DNS entry expires."""
     unit = trio.primary()
     others = [other for other in trio.units() if other != unit]
     address = trio.units()[unit]["address"]
     down_after = trio.model.config(APP)["down-after"]
-    trio.model.deploy(STRANGER, app="stranger")
+    trio.model.deploy(FOREIGN_CHARM, app="foreign")
     trio.model.wait(
-        lambda status: status["applications"]["stranger"]["units"]["stranger/0"]["address"], 30
+        lambda status: status["applications"]["foreign"]["units"]["foreign/0"]["address"], 30
     )
-    # It is to answer before they have given the primary up.
+    # The foreign Redis must be up before the Sentinels mark the primary as down.
     trio.model.config(APP, {"down-after": 15000})
     trio.settle()
-    with gone(trio, unit, hold_s=120):
-        trio.model.kill_pod("stranger/0")
+    with pod_down(trio, unit, hold_s=120):
+        trio.model.kill_pod("foreign/0")
 
-        def not_there() -> list[str]:
-            units = trio.model.status()["applications"]["stranger"]["units"]
-            found = units["stranger/0"]["address"]
-            return [] if found == address else [f"the stranger is at {found}"]
+        def address_not_reused() -> list[str]:
+            units = trio.model.status()["applications"]["foreign"]["units"]
+            found = units["foreign/0"]["address"]
+            return [] if found == address else [f"the foreign pod is at {found}"]
 
-        trio.until(not_there, limit_s=10)
-        # Clients reach it too while the name server repeats the address; it takes no write.
-        words = ["redis-server", "--protected-mode", "no", "--min-replicas-to-write", "1"]
-        words += ["--save", ""]
-        stranger = trio.model.spawn(words, beside="stranger/0", stdout=subprocess.DEVNULL)
+        trio.until(address_not_reused, limit_s=10)
+        # Clients also reach this Redis while DNS caches the address, so it must refuse writes.
+        argv = ["redis-server", "--protected-mode", "no", "--min-replicas-to-write", "1"]
+        argv += ["--save", ""]
+        foreign = trio.model.spawn(argv, beside="foreign/0", stdout=subprocess.DEVNULL)
         try:
             trio.until(
-                lambda: [] if trio.recorded_primary() in others else ["nobody takes over"],
+                lambda: [] if trio.recorded_primary() in others else ["no failover yet"],
                 limit_s=60,
             )
         finally:
-            stranger.kill()
-            stranger.wait()
-    trio.model.remove_application("stranger")
+            foreign.kill()
+            foreign.wait()
+    trio.model.remove_application("foreign")
     trio.model.config(APP, {"down-after": down_after})
 
 
 @pytest.mark.long
-def test_address_of_a_peer_is_updated_while_another_peer_is_missing(trio: Cluster):
+def test_address_of_peer_is_updated_while_another_peer_is_missing(trio: Cluster):
     primary, (away, moved) = trio.primary(), trio.replicas()
     trio.model.elect(primary)
-    with gone(trio, away, hold_s=60):
+    with pod_down(trio, away, hold_s=60):
         before = trio.units()[moved]["address"]
         trio.model.kill_pod(moved)
 
-        def is_late() -> list[str]:
+        def entry_is_stale() -> list[str]:
             address = trio.units()[moved]["address"]
             kept = hosts_file(trio, primary).get(trio.host(moved))
-            is_right = address not in ("", before) and kept == address
-            return [] if is_right else [f"{moved} is at {address}, and {kept} is kept"]
+            is_current = address not in ("", before) and kept == address
+            return [] if is_current else [f"{moved} is at {address}, and {kept} is kept"]
 
-        trio.until(is_late, limit_s=LATE_S + 10)
+        trio.until(entry_is_stale, limit_s=HOSTS_DELAY_S + 10)
 
 
 @pytest.mark.long
-def test_a_peer_that_is_not_there_stops_no_failover(trio: Cluster):
-    """A Sentinel that asks for it below the node's domain waits, and can't watch the primary."""
+def test_unresolvable_peer_does_not_prevent_failover(trio: Cluster):
+    """A DNS lookup of the peer in the node's search domain would block Sentinel."""
     old, (away, other) = trio.primary(), trio.replicas()
     trio.model.elect(other)
-    with gone(trio, away, hold_s=70):
-        lose_lines(trio, other)
-        trio.until(lambda: is_unfit(trio, other), hold_s=2)
+    with pod_down(trio, away, hold_s=70):
+        reset_hosts_file(trio, other)
+        trio.until(lambda: not_eligible(trio, other), hold_s=2)
         trio.until(trio.not_served)
         trio.model.freeze(old, "redis", "redis-server")
         try:
@@ -209,27 +209,27 @@ def test_a_peer_that_is_not_there_stops_no_failover(trio: Cluster):
 
 
 @pytest.mark.long
-def test_wildcard_in_the_search_domain_of_the_node_is_not_used(trio: Cluster):
+def test_wildcard_record_in_node_search_domain_is_ignored(trio: Cluster):
     unit = trio.replicas()[0]
     others = [other for other in trio.units() if other != unit]
     trio.model.elect(others[0])
     trio.model.settings({"upstream": "wildcard"})
     try:
-        with heard(trio, CLIENTS) as lines, gone(trio, unit, hold_s=60):
-            lose_lines(trio, others[1])
-            time.sleep(LATE_S)
+        with capture_traffic(trio, CLIENT_ADDRESS) as lines, pod_down(trio, unit, hold_s=60):
+            reset_hosts_file(trio, others[1])
+            time.sleep(HOSTS_DELAY_S)
             for other in others:
                 trio.tick(other)
             kept = [hosts_file(trio, other) for other in others]
         assert lines == []
-        assert not any(CLIENTS in addresses.values() for addresses in kept)
+        assert not any(CLIENT_ADDRESS in addresses.values() for addresses in kept)
     finally:
         trio.model.settings({"upstream": "silent"})
 
 
 @pytest.mark.long
-def test_an_application_with_the_same_passwords_is_not_taken_for_the_primary(make_cluster):
-    """Its only unit gets the address of the primary before the Sentinels have given that up."""
+def test_other_application_with_same_passwords_is_not_mistaken_for_primary(make_cluster):
+    """The other application gets the dead primary's address before down-after expires."""
     east = make_cluster(3, config={"down-after": 15000}, **SETTINGS)
     model = east.model
     model.deploy(ROOT, app="west")
@@ -240,28 +240,28 @@ def test_an_application_with_the_same_passwords_is_not_taken_for_the_primary(mak
     model.wait_idle(240, hold_s=5.0)
     east.settle()
     password = model.run("west/0", "get-initial-admin-password").results["redis-password"]
-    said = model.exec("west/0", "redis", cli("redis"), stdin=f"AUTH {password}\nSET west 1\n")
-    assert said.stdout.split() == ["OK", "OK"]
+    output = model.exec("west/0", "redis", cli("redis"), stdin=f"AUTH {password}\nSET west 1\n")
+    assert output.stdout.split() == ["OK", "OK"]
     unit, others = east.primary(), east.replicas()
     address = east.units()[unit]["address"]
     model.elect(others[0])
-    with gone(east, unit, hold_s=240):
+    with pod_down(east, unit, hold_s=240):
         model.kill_pod("west/0")
         model.wait(
             lambda s: s["applications"]["west"]["units"]["west/0"]["address"] == address, 30
         )
-        east.until(lambda: [] if east.recorded_primary() in others else ["nobody takes over"])
+        east.until(lambda: [] if east.recorded_primary() in others else ["no failover yet"])
     east.settle()
     assert [east.ask(each, "redis", "EXISTS west") for each in east.units()] == [["0"]] * 3
 
 
 @pytest.mark.long
-def test_few_hooks_run_while_a_pod_is_away(trio: Cluster):
+def test_few_hooks_run_while_pod_is_down(trio: Cluster):
     away = trio.replicas()[0]
     trio.model.elect(trio.primary())
     trio.model.wait_idle(60)
     since = len(trio.model.hooks())
-    with gone(trio, away, hold_s=60):
+    with pod_down(trio, away, hold_s=60):
         time.sleep(30)
         hooks = Counter(record.unit for record in trio.model.hooks(since))
     print(hooks)

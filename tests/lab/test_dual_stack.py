@@ -1,7 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""The charm in a cluster whose pods have an IPv6 address first, or no other."""
+"""The charm on dual-stack and IPv6-only Kubernetes clusters."""
 
 from __future__ import annotations
 
@@ -19,7 +19,7 @@ from trials.writers import named
 
 @pytest.mark.long
 @pytest.mark.parametrize("families", ["ipv6,ipv4", "ipv4,ipv6", "ipv6"])
-def test_the_service_follows_a_failover(
+def test_primary_service_follows_failover(
     make_cluster: Callable[..., Cluster], tmp_path: Path, families: str
 ):
     cluster = make_cluster(3, ip_families=families, reuse_addresses=True)
@@ -39,15 +39,22 @@ def test_the_service_follows_a_failover(
 # The lab's object store has only an IPv4 address.
 @pytest.mark.long
 @pytest.mark.parametrize("families", ["ipv6,ipv4", "ipv4,ipv6"])
-def test_a_backup_is_restored(make_cluster: Callable[..., Cluster], tmp_path: Path, families: str):
+def test_backup_and_restore_work_on_dual_stack(
+    make_cluster: Callable[..., Cluster], tmp_path: Path, families: str
+):
     cluster = make_cluster(3, ip_families=families)
     with object_store.related(cluster.model, APP, tmp_path):
         cluster.model.wait_idle(60, hold_s=1.0)
         leader = cluster.leader()
         cluster.ask(cluster.primary(), "redis", "SET colour blue")
         backup = cluster.model.run(leader, "create-backup").results["backup-id"]
-        cluster.until(lambda: cluster.shows(leader, "active", ""))
+        cluster.wait_for_status(leader, "active", "")
         cluster.ask(cluster.primary(), "redis", "SET colour red")
         assert cluster.model.run(leader, "restore", {"backup-id": backup}).status == "completed"
-        cluster.until(lambda: cluster.showed(leader, "active", "was restored") + cluster.wrong(3))
+        cluster.until(
+            lambda: (
+                cluster.status_never_seen(leader, "active", "was restored")
+                + cluster.health_problems(3)
+            )
+        )
         assert cluster.ask(cluster.primary(), "redis", "GET colour") == ["blue"]

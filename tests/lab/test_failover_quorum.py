@@ -1,7 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""The option failover-quorum. ``make confirmed`` has the random faults."""
+"""The failover-quorum option. ``make soak-quorum`` tests it under random faults."""
 
 from __future__ import annotations
 
@@ -12,31 +12,32 @@ from pathlib import Path
 
 import pytest
 
+from lab.waiting import wait_until
 from tests.lab.helpers import quorum
-from tests.lab.helpers.backups import done, lost_of_backup
+from tests.lab.helpers.backups import run_action, writes_missing_from_backup
 from tests.lab.helpers.lab_cluster import APP, Cluster
-from tests.lab.security.helpers.authority import go_to_tls
+from tests.lab.security.helpers.authority import enable_tls_with_provider
 from tests.lab.security.helpers.tls_cluster import TlsCluster
 from trials import cluster as trials_cluster
 from trials import object_store, servers
 from trials.authority import Authority
 from trials.clients import wire
 from trials.logs import LogMarks
-from trials.scene import wait
 
 CONFIG = {"failover-quorum": True, "down-after": 5000}
-ALL = [len(quorum.KEYS)] * 3
+ALL_KEYS_ON_ALL_UNITS = [len(quorum.KEYS)] * 3
+WAIT_S = 120.0
 
 
 @pytest.fixture
-def guarded(trio: Cluster) -> Cluster:
+def cluster(trio: Cluster) -> Cluster:
     quorum.wait_until_in_effect(trio)
     return trio
 
 
 @pytest.fixture
-def own(tmp_path: Path) -> Iterator[TlsCluster]:
-    """Three units that are not shared, and need not have every write at the end."""
+def dedicated(tmp_path: Path) -> Iterator[TlsCluster]:
+    """Three units for one test, without the check for lost writes at teardown."""
     cluster = TlsCluster("quorum", tmp_path, CONFIG)
     with ExitStack() as stack:
         stack.callback(cluster.destroy)
@@ -50,138 +51,152 @@ def is_waiting(cluster: Cluster, unit: str) -> bool:
     return "redis_failover_waiting 1" in text.splitlines()
 
 
-def refusals(cluster: Cluster, since_s: float) -> list[str]:
+def write_errors(cluster: Cluster, since_s: float) -> list[str]:
     written = (write for log in cluster.writers.written().values() for write in log)
     return [write.error for write in written if write.error and write.start_s > since_s]
 
 
-def test_a_stale_replica_waits_for_the_primary_and_yields_to_it(guarded: Cluster):
-    refused = guarded.model.run(guarded.leader(), "force-failover", {"confirm": True})
+def test_promoted_stale_replica_refuses_writes_until_old_primary_returns(cluster: Cluster):
+    refused = cluster.model.run(cluster.leader(), "force-failover", {"confirm": True})
     assert "No failover is waiting" in refused.message
 
-    roles = quorum.lose_primary_with_a_stale_replica(guarded)
-    guarded.until(lambda: guarded.shows(APP, "waiting", f"Failover waits for {roles.primary}:"))
-    assert is_waiting(guarded, roles.stale)
-    assert guarded.ask(roles.stale, "redis", "SET a 1")[0].startswith("NOREPLICAS")
-    unconfirmed = guarded.model.run(roles.stale, "force-failover")
+    roles = quorum.kill_primary_with_stale_replica(cluster)
+    cluster.wait_for_status(APP, "waiting", f"Failover waits for {roles.primary}:")
+    assert is_waiting(cluster, roles.stale)
+    assert cluster.ask(roles.stale, "redis", "SET a 1")[0].startswith("NOREPLICAS")
+    unconfirmed = cluster.model.run(roles.stale, "force-failover")
     assert unconfirmed.status == "failed"
-    assert at_risk(roles.primary, roles.confirming) in unconfirmed.message
+    assert risk_warning(roles.primary, roles.confirming) in unconfirmed.message
 
-    guarded.model.return_pod(roles.primary)
-    guarded.settle()
-    assert guarded.primary() == roles.primary
-    assert quorum.count_keys(guarded) == ALL
-    assert not is_waiting(guarded, roles.stale)
-    assert guarded.ask(roles.stale, "redis", "CONFIG GET repl-backlog-ttl")[1] == "3600"
+    cluster.model.return_pod(roles.primary)
+    cluster.settle()
+    assert cluster.primary() == roles.primary
+    assert quorum.count_keys(cluster) == ALL_KEYS_ON_ALL_UNITS
+    assert not is_waiting(cluster, roles.stale)
+    assert cluster.ask(roles.stale, "redis", "CONFIG GET repl-backlog-ttl")[1] == "3600"
 
 
-def at_risk(*units: str) -> str:
+def risk_warning(*units: str) -> str:
     return f"and {', '.join(sorted(units))} may have confirmed"
 
 
 @pytest.mark.long
-def test_one_lost_pod_needs_no_operator(guarded: Cluster):
-    old = guarded.primary()
-    guarded.model.kill_pod(old, hold_s=600)
-    guarded.until(lambda: [] if guarded.recorded_primary() != old else ["no failover"], tick=True)
-    guarded.until(guarded.not_served)
-    assert guarded.ask(guarded.primary(), "redis", "SET a 1", "WAIT 1 0") == ["OK", "1"]
-    guarded.model.return_pod(old)
+def test_single_pod_failure_fails_over_automatically(cluster: Cluster):
+    old = cluster.primary()
+    cluster.model.kill_pod(old, hold_s=600)
+    cluster.until(lambda: [] if cluster.recorded_primary() != old else ["no failover"], tick=True)
+    cluster.until(cluster.not_served)
+    assert cluster.ask(cluster.primary(), "redis", "SET a 1", "WAIT 1 0") == ["OK", "1"]
+    cluster.model.return_pod(old)
 
 
 @pytest.mark.long
-def test_the_option_and_the_members_change_without_an_error_reply(guarded: Cluster):
-    since_s, primary = time.monotonic(), guarded.primary()
-    quorum.turn(guarded, False)
-    for unit in guarded.alive():
-        ask = lambda unit=unit: guarded.ask(unit, "redis", "CONFIG GET masteruser")  # noqa: E731
-        guarded.until(lambda ask=ask: [] if ask()[1] == "replication" else ask())
-    quorum.turn(guarded, True)
-    guarded.model.add_unit(APP, 2)
-    guarded.settle(5)
-    quorum.wait_until_in_effect(guarded, 5)
-    guarded.model.remove_unit(APP, 2)
-    guarded.settle(3)
-    quorum.wait_until_in_effect(guarded, 3)
-    assert guarded.primary() == primary
-    assert [each for each in refusals(guarded, since_s) if "Timeout" not in each] == []
+def test_toggling_quorum_and_scaling_cause_no_error_replies(cluster: Cluster):
+    since_s, primary = time.monotonic(), cluster.primary()
+    quorum.set_enabled(cluster, False)
+    for unit in cluster.alive():
+        ask = lambda unit=unit: cluster.ask(unit, "redis", "CONFIG GET masteruser")  # noqa: E731
+        cluster.until(lambda ask=ask: [] if ask()[1] == "replication" else ask())
+    quorum.set_enabled(cluster, True)
+    cluster.model.add_unit(APP, 2)
+    cluster.settle(5)
+    quorum.wait_until_in_effect(cluster, 5)
+    cluster.model.remove_unit(APP, 2)
+    cluster.settle(3)
+    quorum.wait_until_in_effect(cluster, 3)
+    assert cluster.primary() == primary
+    assert [each for each in write_errors(cluster, since_s) if "Timeout" not in each] == []
 
 
 @pytest.mark.long
-def test_fewer_than_three_units_serve_without_the_option(guarded: Cluster):
-    guarded.model.remove_unit(APP, 2)
-    guarded.settle(1)
-    guarded.until(lambda: guarded.shows(APP, "active", "it needs three units"))
-    guarded.kill_server(guarded.primary(), "redis")
-    guarded.model.add_unit(APP, 2)
-    guarded.settle(3)
-    quorum.wait_until_in_effect(guarded)
+def test_quorum_is_inactive_below_three_units(cluster: Cluster):
+    cluster.model.remove_unit(APP, 2)
+    cluster.settle(1)
+    cluster.wait_for_status(APP, "active", "it needs three units")
+    cluster.kill_server(cluster.primary(), "redis")
+    cluster.model.add_unit(APP, 2)
+    cluster.settle(3)
+    quorum.wait_until_in_effect(cluster)
 
 
 @pytest.mark.long
-def test_the_operator_chooses_when_the_volume_of_the_primary_is_lost(own: Cluster):
-    roles = quorum.lose_primary_with_a_stale_replica(own)
-    own.model.empty_disk(roles.primary, "database")
-    own.until(lambda: own.shows(APP, "waiting", "Failover waits"))
-    own.model.return_pod(roles.primary)
-    own.until(lambda: own.shows(APP, "blocked", "no unit is known to have every write"))
+def test_force_failover_recovers_from_loss_of_primary_volume(dedicated: Cluster):
+    roles = quorum.kill_primary_with_stale_replica(dedicated)
+    dedicated.model.empty_disk(roles.primary, "database")
+    dedicated.wait_for_status(APP, "waiting", "Failover waits")
+    dedicated.model.return_pod(roles.primary)
+    dedicated.wait_for_status(APP, "blocked", "no unit is known to have every write")
 
-    empty = own.model.run(roles.stale, "force-failover", {"unit": roles.primary, "confirm": True})
+    empty = dedicated.model.run(
+        roles.stale, "force-failover", {"unit": roles.primary, "confirm": True}
+    )
     assert "has no data" in empty.message
     params = {"unit": roles.confirming, "confirm": True}
-    result = own.model.run(roles.stale, "force-failover", params)
+    result = dedicated.model.run(roles.stale, "force-failover", params)
     assert roles.primary in result.results["may-be-lost"]
-    assert own.ask(roles.confirming, "redis", "ROLE")[0] == "master"
-    own.settle()
-    assert own.primary() == roles.confirming
-    assert quorum.count_keys(own) == ALL
-    quorum.wait_until_in_effect(own)
+    assert dedicated.ask(roles.confirming, "redis", "ROLE")[0] == "master"
+    dedicated.settle()
+    assert dedicated.primary() == roles.confirming
+    assert quorum.count_keys(dedicated) == ALL_KEYS_ON_ALL_UNITS
+    quorum.wait_until_in_effect(dedicated)
 
 
 @pytest.mark.long
-def test_tls_new_passwords_a_refresh_and_a_restore_work_with_it(own: TlsCluster, tmp_path: Path):
-    go_to_tls(own)
-    own.settle()
-    before = own.ask(own.primary(), "redis", "CONFIG GET masterauth")
+def test_quorum_works_with_tls_rotation_refresh_and_restore(dedicated: TlsCluster, tmp_path: Path):
+    enable_tls_with_provider(dedicated)
+    dedicated.settle()
+    before = dedicated.ask(dedicated.primary(), "redis", "CONFIG GET masterauth")
     for user in ("replication", "operator"):
-        done(own, own.leader(), "rotate-passwords", user=user)
-        own.model.wait_idle(300, hold_s=2.0)
-        own.settle()
-    assert own.ask(own.primary(), "redis", "CONFIG GET masterauth") != before
-    own.kill_server(own.replicas()[0], "redis")
-    own.settle()
-    own.model.refresh(APP, own.charm)
-    own.settle()
+        run_action(dedicated, dedicated.leader(), "rotate-passwords", user=user)
+        dedicated.model.wait_idle(300, hold_s=2.0)
+        dedicated.settle()
+    assert dedicated.ask(dedicated.primary(), "redis", "CONFIG GET masterauth") != before
+    dedicated.kill_server(dedicated.replicas()[0], "redis")
+    dedicated.settle()
+    dedicated.model.refresh(APP, dedicated.charm)
+    dedicated.settle()
 
-    with object_store.related(own.model, APP, tmp_path, Authority("of the store")):
-        own.model.wait_idle(300, hold_s=1.0)
-        backup_s, leader = time.monotonic(), own.leader()
-        backup = done(own, leader, "create-backup")["backup-id"]
-        own.until(lambda: own.shows(leader, "active", ""))
-        own.ask(own.primary(), "redis", "SET later 1")
-        done(own, leader, "restore", **{"backup-id": backup})
-        own.until(lambda: own.shows(leader, "active", f"{backup} was restored"))
-        own.until(lambda: own.wrong(3))
-    assert [own.ask(unit, "redis", "EXISTS later") for unit in own.alive()] == [["0"]] * 3
-    assert lost_of_backup(own, backup_s) == {}
-    quorum.wait_until_in_effect(own)
+    with object_store.related(dedicated.model, APP, tmp_path, Authority("store CA")):
+        dedicated.model.wait_idle(300, hold_s=1.0)
+        backup_s, leader = time.monotonic(), dedicated.leader()
+        backup = run_action(dedicated, leader, "create-backup")["backup-id"]
+        dedicated.wait_for_status(leader, "active", "")
+        dedicated.ask(dedicated.primary(), "redis", "SET later 1")
+        run_action(dedicated, leader, "restore", **{"backup-id": backup})
+        dedicated.wait_for_status(leader, "active", f"{backup} was restored")
+        dedicated.until(lambda: dedicated.health_problems(3))
+    assert [dedicated.ask(unit, "redis", "EXISTS later") for unit in dedicated.alive()] == [
+        ["0"]
+    ] * 3
+    assert writes_missing_from_backup(dedicated, backup_s) == {}
+    quorum.wait_until_in_effect(dedicated)
 
 
 @pytest.mark.long
-def test_a_primary_with_a_full_volume_does_not_overwrite_what_it_has_confirmed():
-    # Without other writers, so that this write is the first that does not fit.
+def test_confirmed_write_survives_restart_of_primary_with_full_volume():
+    # No background writers, so that the SET below is the first write to hit the full volume.
     cluster = trials_cluster.Cluster("full", settings={"storage_mb": 64}, config=CONFIG)
     model, value = cluster.model, "x" * 20_000
     try:
         cluster.form(3)
         primary, record = str(cluster.primary()), ["test", "-e", quorum.RECORD]
-        wait(lambda: model.exec(primary, "redis", record).returncode == 0, "the first generation")
+        wait_until(
+            lambda: model.exec(primary, "redis", record).returncode == 0,
+            "the first generation",
+            WAIT_S,
+            interval_s=0.2,
+        )
         cluster.restore(3)
         model.fill_disk(primary, "database")
         written = cluster.ask(primary, "redis", f"SET job {value}", "WAIT 1 0")
         assert written[0] == "OK" and int(written[1]) >= 1
-        wait(lambda: model.exec(primary, "redis", record).returncode, "the record is removed")
-        # It restarts before Sentinel replaces it, and has room for that.
+        wait_until(
+            lambda: model.exec(primary, "redis", record).returncode,
+            "the record is removed",
+            WAIT_S,
+            interval_s=0.2,
+        )
+        # Restart Redis before Sentinel fails over, with enough free space to start.
         model.freeze(primary, "redis", wire.SERVER)
         model.free_disk(primary, "database")
         assert model.kill_process(primary, "redis", wire.SERVER)
@@ -192,65 +207,76 @@ def test_a_primary_with_a_full_volume_does_not_overwrite_what_it_has_confirmed()
 
 
 @pytest.mark.long
-def test_after_a_failed_fsync_the_primary_restarts_as_a_lost_volume(own: Cluster):
-    primary, replicas = own.primary(), own.replicas()
-    # The agent fsyncs every file with such a name, and the kernel refuses that for this one.
+def test_failed_fsync_makes_primary_volume_count_as_lost(dedicated: Cluster):
+    primary, replicas = dedicated.primary(), dedicated.replicas()
+    # The pod agent fsyncs every *.incr.aof file, and fsync fails on /dev/null.
     link = "/var/lib/redis/appendonlydir/null.incr.aof"
-    own.model.exec(primary, "redis", ["ln", "-s", "/dev/null", link])
+    dedicated.model.exec(primary, "redis", ["ln", "-s", "/dev/null", link])
     record = ["test", "-e", quorum.RECORD]
-    wait(lambda: own.model.exec(primary, "redis", record).returncode, "the record is removed")
-    own.model.exec(primary, "redis", ["rm", link])
-    logs = LogMarks(own.model)
-    wait(lambda: any(b"counts as a lost volume" in text for _, text in logs.printed()), "the log")
-    assert own.ask(primary, "redis", "SET job 1", "WAIT 2 0") == ["OK", "2"]
+    wait_until(
+        lambda: dedicated.model.exec(primary, "redis", record).returncode,
+        "the record is removed",
+        WAIT_S,
+        interval_s=0.2,
+    )
+    dedicated.model.exec(primary, "redis", ["rm", link])
+    logs = LogMarks(dedicated.model)
+    wait_until(
+        lambda: any((b"counts as a lost volume" in text for _, text in logs.printed())),
+        "the log",
+        WAIT_S,
+        interval_s=0.2,
+    )
+    assert dedicated.ask(primary, "redis", "SET job 1", "WAIT 2 0") == ["OK", "2"]
 
-    # While no other agent answers, it must not take the missing record for a first start.
+    # With the other agents frozen, the primary must not mistake its missing quorum record for a
+    # first start.
     for unit in replicas:
-        own.model.freeze(unit, "redis", "run-redis")
-    with own.restarting("redis", primary):
-        assert own.model.kill_process(primary, "redis", wire.SERVER)
+        dedicated.model.freeze(unit, "redis", "run-redis")
+    with dedicated.restarting("redis", primary):
+        assert dedicated.model.kill_process(primary, "redis", wire.SERVER)
 
     def not_fenced() -> list[str]:
-        said = own.ask(primary, "redis", "CONFIG GET masteruser")
-        return [] if said[:1] == ["masteruser"] and said[1] != "replication" else [str(said)]
+        output = dedicated.ask(primary, "redis", "CONFIG GET masteruser")
+        return [] if output[:1] == ["masteruser"] and output[1] != "replication" else [str(output)]
 
-    own.until(not_fenced, hold_s=5.0, limit_s=60)
+    dedicated.until(not_fenced, hold_s=5.0, limit_s=60)
     for unit in replicas:
-        own.model.thaw(unit, "redis", "run-redis")
-    own.settle()
-    assert own.primary() != primary
-    assert [own.ask(unit, "redis", "GET job") for unit in own.alive()] == [["1"]] * 3
+        dedicated.model.thaw(unit, "redis", "run-redis")
+    dedicated.settle()
+    assert dedicated.primary() != primary
+    assert [dedicated.ask(unit, "redis", "GET job") for unit in dedicated.alive()] == [["1"]] * 3
 
 
 @pytest.mark.long
-def test_wait_does_not_count_the_dead_link_of_a_unit_that_has_returned(own: Cluster):
-    own.model.add_unit(APP, 1)
-    own.settle(4)
-    quorum.wait_until_in_effect(own, 4)
-    primary, lost = own.primary(), own.replicas()[0]
+def test_wait_ignores_stale_replication_link_of_restarted_pod(dedicated: Cluster):
+    dedicated.model.add_unit(APP, 1)
+    dedicated.settle(4)
+    quorum.wait_until_in_effect(dedicated, 4)
+    primary, lost = dedicated.primary(), dedicated.replicas()[0]
 
     def links() -> list[str]:
-        lines = own.ask(primary, "redis", "INFO replication")
-        return [line for line in lines if f"ip={own.host(lost)}," in line]
+        lines = dedicated.ask(primary, "redis", "INFO replication")
+        return [line for line in lines if f"ip={dedicated.host(lost)}," in line]
 
     # The dead link has to outlast the start of a pod on a busy machine.
-    assert own.ask(primary, "redis", "CONFIG SET repl-timeout 300") == ["OK"]
-    own.model.kill_pod(lost, hold_s=600)
+    assert dedicated.ask(primary, "redis", "CONFIG SET repl-timeout 300") == ["OK"]
+    dedicated.model.kill_pod(lost, hold_s=600)
     assert len(links()) == 1
-    own.model.return_pod(lost)
+    dedicated.model.return_pod(lost)
 
     def not_linked() -> list[str]:
-        address = own.units()[lost]["address"]
-        clients = " ".join(own.ask(primary, "redis", "CLIENT LIST TYPE replica"))
+        address = dedicated.units()[lost]["address"]
+        clients = " ".join(dedicated.ask(primary, "redis", "CLIENT LIST TYPE replica"))
         return [] if address and f" addr={address}:" in clients else ["the new pod has no link"]
 
-    own.until(not_linked, hold_s=1.0)
+    dedicated.until(not_linked, hold_s=1.0)
     assert len(links()) == 1
-    own.settle(4)
+    dedicated.settle(4)
 
 
 @pytest.mark.long
-def test_the_port_of_the_agents_needs_the_password(guarded: Cluster):
+def test_agent_port_requires_password(cluster: Cluster):
     script = f"{wire.CLI} -p 6382 VOTE '{{}}'; {wire.CLI} -p 6382 AUTH operator wrong"
-    said = guarded.model.exec(guarded.primary(), "redis", ["sh", "-c", script]).stdout
-    assert said.count("NOAUTH") == 2
+    output = cluster.model.exec(cluster.primary(), "redis", ["sh", "-c", script]).stdout
+    assert output.count("NOAUTH") == 2

@@ -1,9 +1,10 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""Processes, pods and the leader die, networks, disks and passwords fail: nothing is lost.
+"""Failures of processes, pods, the leader, the network, disks and passwords.
 
-Every test ends in the fixture: all right again by itself, nothing lost, no unit ever in error.
+After each test, the cluster fixture asserts that the cluster recovers without help, that no write
+was lost, and that no hook failed.
 """
 
 from __future__ import annotations
@@ -20,21 +21,24 @@ from tests.lab.helpers.lab_cluster import APP, PORTS, Cluster
 from trials.clients import wire
 
 SETTINGS = {"storage_mb": 64, "lease_s": 4.0}
-NAME = "primary"
-"""By which the Sentinels know the primary: whatever acts without a hook has to use it too."""
-CONFIG = {"primary-name": NAME, "down-after": 5000}
-"""A Redis that stands still for longer is replaced, and loses what it acknowledges before it
-hears of that. No trouble here takes as long, but a busy machine held a process up for 1.3 s."""
+PRIMARY_NAME = "primary"
+"""A non-default primary-name, to check that the pod agent uses it too."""
+CONFIG = {"primary-name": PRIMARY_NAME, "down-after": 5000}
+"""down-after exceeds the stalls of a busy test machine (1.3 s observed).
+
+A primary that stalls for longer is replaced, and loses the writes that it acknowledges before it
+is demoted.
+"""
 FORCED_DELETIONS = int(os.environ.get("FORCED_DELETIONS", "1"))
-"""How often each kind of unit is deleted by force."""
-CUT_OFF_S, WHOLE_S = 0.5, 30.0
-"""What a pod has after SIGTERM: too little for the hook, and what Kubernetes gives by default."""
-BACK_S = 240.0
-"""Many times what it takes; `update-status`, which would heal all, comes after 300 s."""
+"""How many times each pod deletion test repeats."""
+SHORT_GRACE_S, DEFAULT_GRACE_S = 0.5, 30.0
+"""Termination grace periods: too short for the stop hook, and the Kubernetes default."""
+RECOVERY_LIMIT_S = 240.0
+"""Recovery limit. Below 300 s, so that recovery cannot depend on update-status."""
 
 
-def recorded(trio: Cluster) -> list[str]:
-    """Say what is wrong with the record; a condition for ``until``."""
+def recorded_primary_mismatch(trio: Cluster) -> list[str]:
+    """Return a problem unless the peer databag and all Sentinels name the same primary."""
     views = trio.views().values()
     named = {view.sentinel.primary_host if view.sentinel else None for view in views}
     record = trio.recorded_primary()
@@ -44,24 +48,24 @@ def recorded(trio: Cluster) -> list[str]:
 
 
 @pytest.mark.long
-def test_a_killed_primary_process_comes_back(trio: Cluster):
+def test_cluster_recovers_from_killed_primary_process(trio: Cluster):
     trio.kill_server(trio.primary(), "redis")
     trio.settle()
-    trio.until(lambda: recorded(trio))
+    trio.until(lambda: recorded_primary_mismatch(trio))
 
 
 @pytest.mark.long
-def test_the_new_primary_dies_while_its_failover_ends(trio: Cluster):
+def test_cluster_recovers_when_new_primary_dies_right_after_switchover(trio: Cluster):
     new = trio.replicas()[0]
     with trio.restarting("redis", new):
         trio.switch_to(new)
         assert trio.model.kill_process(new, "redis", wire.SERVER)
     trio.settle()
-    trio.until(lambda: recorded(trio))
+    trio.until(lambda: recorded_primary_mismatch(trio))
 
 
 @pytest.mark.long
-def test_a_killed_replica_process_comes_back_as_replica(trio: Cluster):
+def test_killed_replica_restarts_as_replica(trio: Cluster):
     primary, replica = trio.primary(), trio.replicas()[0]
     trio.kill_server(replica, "redis")
     trio.settle()
@@ -69,7 +73,7 @@ def test_a_killed_replica_process_comes_back_as_replica(trio: Cluster):
 
 
 @pytest.mark.long
-def test_a_replica_that_is_left_behind_is_not_eligible(trio: Cluster):
+def test_partitioned_replica_becomes_ineligible(trio: Cluster):
     primary, (behind, other) = trio.primary(), trio.replicas()
 
     def priority_is_not(unit: str, wanted: str) -> list[str]:
@@ -82,7 +86,7 @@ def test_a_replica_that_is_left_behind_is_not_eligible(trio: Cluster):
     trio.until(lambda: priority_is_not(behind, "1"))
 
 
-def test_a_killed_sentinel_is_the_same_sentinel_again(pair: Cluster):
+def test_killed_sentinel_keeps_its_id(pair: Cluster):
     unit = pair.primary()
     identity = pair.ask(unit, "sentinel", "SENTINEL MYID")
     pair.kill_server(unit, "sentinel")
@@ -92,15 +96,17 @@ def test_a_killed_sentinel_is_the_same_sentinel_again(pair: Cluster):
 
 
 @pytest.mark.long
-def test_a_failover_is_recorded_without_update_status(trio: Cluster):
+def test_failover_is_recorded_without_update_status(trio: Cluster):
     primary = trio.primary()
     trio.model.elect(trio.replicas()[0])
     hooks = len(trio.model.hooks())
-    # Frozen rather than killed: its own hooks can tell nobody.
+    # Freeze rather than kill the pod, so that its own hooks cannot trigger the update.
     trio.model.freeze(primary)
-    trio.until(lambda: [] if trio.recorded_primary() != primary else ["the record is old"])
+    trio.until(
+        lambda: [] if trio.recorded_primary() != primary else ["the recorded primary is unchanged"]
+    )
     trio.model.thaw(primary)
-    trio.until(lambda: recorded(trio))
+    trio.until(lambda: recorded_primary_mismatch(trio))
     names = {hook.name for hook in trio.model.hooks(hooks)}
     assert "sentinel-pebble-custom-notice" in names
     assert "update-status" not in names
@@ -108,34 +114,36 @@ def test_a_failover_is_recorded_without_update_status(trio: Cluster):
 
 @pytest.mark.long
 @pytest.mark.parametrize("graceful", [False, True])
-def test_the_pod_of_the_primary_dies(trio: Cluster, graceful: bool):
+def test_cluster_recovers_from_killed_primary_pod(trio: Cluster, graceful: bool):
     primary = trio.primary()
     with trio.restarting("redis", primary):
         trio.model.kill_pod(primary, graceful=graceful)
     trio.settle()
-    assert recorded(trio) == []
+    assert recorded_primary_mismatch(trio) == []
 
 
 @pytest.mark.long
-def test_the_pod_of_the_primary_stays_away_for_a_while(trio: Cluster):
+def test_long_outage_of_primary_pod_causes_failover(trio: Cluster):
     old = trio.primary()
     trio.model.kill_pod(old, hold_s=12)
-    trio.until(lambda: [] if trio.recorded_primary() != old else ["the record is old"])
+    trio.until(
+        lambda: [] if trio.recorded_primary() != old else ["the recorded primary is unchanged"]
+    )
     trio.settle()
     assert trio.primary() != old
 
 
-def test_all_pods_die_at_once(pair: Cluster):
+def test_cluster_recovers_when_all_pods_die(pair: Cluster):
     units = list(pair.units())
     with pair.restarting("redis", *units), pair.restarting("sentinel", *units):
         for unit in units:
             pair.model.kill_pod(unit)
     pair.settle()
-    pair.until(lambda: recorded(pair))
+    pair.until(lambda: recorded_primary_mismatch(pair))
 
 
 def kill_and_wait(trio: Cluster, unit: str) -> None:
-    """Kill a pod and wait until the next one serves, but no longer."""
+    """Kill a pod and wait until its replacement serves, without letting the cluster settle."""
     address = trio.units()[unit]["address"]
     trio.model.kill_pod(unit)
 
@@ -150,7 +158,7 @@ def kill_and_wait(trio: Cluster, unit: str) -> None:
 
 
 @pytest.mark.long
-def test_ten_pod_kills_in_a_row_leave_every_sentinel_right(trio: Cluster):
+def test_sentinels_stay_consistent_after_ten_pod_kills(trio: Cluster):
     for turn in range(10):
         kill_and_wait(trio, f"{APP}/{turn % 3}")
     trio.settle()
@@ -160,27 +168,29 @@ def test_ten_pod_kills_in_a_row_leave_every_sentinel_right(trio: Cluster):
 
 
 @pytest.mark.long
-def test_new_leader_repairs_the_cluster(trio: Cluster):
+def test_new_leader_repairs_sentinel_quorum(trio: Cluster):
     leader = next(unit for unit in trio.replicas() if unit != trio.leader())
     trio.model.elect(leader)
     trio.model.wait_idle(60, hold_s=0.3)
     for unit, quorum in zip(trio.units(), (1, 3, 9), strict=True):
-        assert trio.ask(unit, "sentinel", f"SENTINEL SET {NAME} quorum {quorum}") == ["OK"]
+        assert trio.ask(unit, "sentinel", f"SENTINEL SET {PRIMARY_NAME} quorum {quorum}") == ["OK"]
     trio.tick(leader)
     assert [v.sentinel and v.sentinel.quorum for v in trio.views().values()] == [2, 2, 2]
 
 
 @pytest.mark.long
-def test_a_new_leader_records_the_failover_when_leader_and_primary_die(trio: Cluster):
+def test_new_leader_records_failover_when_leader_and_primary_die(trio: Cluster):
     old = trio.primary()
     trio.model.elect(old)
     trio.until(lambda: [] if trio.leader() == old else ["not the leader yet"])
     trio.model.kill_pod(old, hold_s=15)
-    trio.until(lambda: [] if trio.recorded_primary() != old else ["the record is old"])
+    trio.until(
+        lambda: [] if trio.recorded_primary() != old else ["the recorded primary is unchanged"]
+    )
     assert trio.leader() != old
 
 
-def chosen(trio: Cluster, kind: str) -> str:
+def pick_unit(trio: Cluster, kind: str) -> str:
     """Return the leader, the primary, or a unit that is neither."""
     primary, leader = trio.primary(), trio.leader()
     if kind == "other":
@@ -191,71 +201,72 @@ def chosen(trio: Cluster, kind: str) -> str:
 
 
 def not_started(trio: Cluster, unit: str, since: int) -> list[str]:
-    """Return that the new pod has not run its hook `start`, if it has not."""
+    """Return a problem until the unit's new pod has run its start hook."""
     started = any(r.unit == unit and r.name == "start" for r in trio.model.hooks(since))
     return [] if started else [f"{unit} has not started"]
 
 
-def comes_back(cluster: Cluster, kind: str, grace_s: float) -> None:
-    """Juju runs a `stop` that was cut off again in the new pod, before `start`."""
+def delete_pod_and_check(cluster: Cluster, kind: str, grace_s: float) -> None:
+    """Delete a pod and assert that it recovers. Juju reruns an interrupted stop hook."""
     for _ in range(FORCED_DELETIONS):
-        unit = chosen(cluster, kind)
+        unit = pick_unit(cluster, kind)
         since = len(cluster.model.hooks())
-        begun = time.monotonic()
+        started = time.monotonic()
         cluster.model.kill_pod(unit, graceful=True, grace_s=grace_s)
         cluster.until(lambda unit=unit, since=since: not_started(cluster, unit, since))
-        cluster.until(lambda: cluster.wrong(len(cluster.units())))
-        took_s = time.monotonic() - begun
+        cluster.until(lambda: cluster.health_problems(len(cluster.units())))
+        took_s = time.monotonic() - started
         cluster.settle()
         hooks = [record for record in cluster.model.hooks(since) if record.unit == unit]
         stops = [record.rc for record in hooks if record.name == "stop"]
         print(f"{kind} {unit} of {APP}: {took_s:.1f} s, stop ended with {stops}")
         assert len(stops) == (2 if stops[0] else 1)
-        assert took_s < BACK_S
+        assert took_s < RECOVERY_LIMIT_S
 
 
-def test_a_pod_that_is_deleted_by_force_comes_back(pair: Cluster):
-    comes_back(pair, "primary", CUT_OFF_S)
+def test_force_deleted_pod_recovers(pair: Cluster):
+    delete_pod_and_check(pair, "primary", SHORT_GRACE_S)
 
 
 @pytest.mark.long
-@pytest.mark.parametrize("grace_s", [CUT_OFF_S, WHOLE_S])
+@pytest.mark.parametrize("grace_s", [SHORT_GRACE_S, DEFAULT_GRACE_S])
 @pytest.mark.parametrize("kind", ["primary", "leader", "other"])
-def test_each_of_three_pods_comes_back_after_deletion(trio: Cluster, kind: str, grace_s: float):
-    comes_back(trio, kind, grace_s)
+def test_deleted_pod_recovers_in_any_role(trio: Cluster, kind: str, grace_s: float):
+    delete_pod_and_check(trio, kind, grace_s)
 
 
 @contextmanager
-def update_status_comes(trio: Cluster) -> Iterator[None]:
-    """Let Juju run update-status; its period is minutes, and a test has seconds."""
+def settling_by_update_status(trio: Cluster) -> Iterator[None]:
+    """After the block, trigger update-status until the cluster has settled."""
     yield
     trio.settle(tick=True)
 
 
 @pytest.mark.long
-def test_a_replica_that_no_peer_reaches(trio: Cluster):
+def test_partitioned_replica_waits_for_majority(trio: Cluster):
     unit = trio.replicas()[0]
     others = [other for other in trio.units() if other != unit]
     trio.model.cut(unit, others=others)
-    trio.until(lambda: trio.shows(unit, "waiting", "Waiting for majority"), tick=True)
+    trio.wait_for_status(unit, "waiting", "Waiting for majority", tick=True)
     assert trio.not_served() == []
-    with update_status_comes(trio):
+    with settling_by_update_status(trio):
         trio.model.heal(unit)
 
 
 @pytest.mark.long
-def test_a_primary_that_nobody_reaches(trio: Cluster):
+def test_partitioned_primary_is_replaced(trio: Cluster):
     old = trio.primary()
     trio.model.elect(trio.replicas()[0])
     trio.model.cut(old)
-    trio.until(lambda: [] if trio.recorded_primary() != old else ["the record is old"])
+    trio.until(
+        lambda: [] if trio.recorded_primary() != old else ["the recorded primary is unchanged"]
+    )
     trio.until(trio.not_served)
     trio.model.heal(old)
 
 
 @pytest.mark.long
-def test_a_name_that_does_not_resolve_yet(trio: Cluster):
-    """Whatever the units do until the name is there, none of them fails, and all are served."""
+def test_cluster_tolerates_delayed_dns_record_of_new_pod(trio: Cluster):
     unit, primary = trio.replicas()[0], trio.primary()
     ask = ["getent", "-s", "hosts:dns", "hosts", trio.host(unit)]
 
@@ -274,7 +285,7 @@ def test_a_name_that_does_not_resolve_yet(trio: Cluster):
 
 
 @pytest.mark.long
-def test_a_name_that_is_gone(trio: Cluster):
+def test_writes_continue_while_replica_has_no_dns_record(trio: Cluster):
     unit = trio.replicas()[0]
     trio.model.elect(trio.primary())
     trio.model.kill_pod(unit, hold_s=10)
@@ -283,7 +294,7 @@ def test_a_name_that_is_gone(trio: Cluster):
 
 
 @pytest.mark.long
-def test_a_name_server_that_does_not_answer_stops_no_failover(trio: Cluster):
+def test_dns_outage_does_not_prevent_failover(trio: Cluster):
     old = trio.primary()
     trio.model.elect(trio.replicas()[0])
     trio.model.settings({"dns_mode": "silent"})
@@ -293,45 +304,47 @@ def test_a_name_server_that_does_not_answer_stops_no_failover(trio: Cluster):
         assert trio.not_active(3) == []
         assert trio.not_served() == []
         trio.model.freeze(old, "redis", wire.SERVER)
-        trio.until(lambda: [] if trio.recorded_primary() != old else ["the record is old"])
+        trio.until(
+            lambda: [] if trio.recorded_primary() != old else ["the recorded primary is unchanged"]
+        )
     finally:
         trio.model.settings({"dns_mode": "ok"})
     trio.model.thaw(old, "redis", wire.SERVER)
 
 
 @pytest.mark.long
-def test_a_replica_leaves_the_address_that_its_primary_had(trio: Cluster):
-    """A connection to an address that nobody has any more lasts as long as repl-timeout."""
+def test_replica_abandons_stale_primary_address(trio: Cluster):
+    """Without the pod agent, connecting to a dead address would hang until repl-timeout."""
     unit = trio.replicas()[0]
     host = trio.host(trio.primary())
-    gone = "10.255.255.1"
-    rename = f"sed -E 's/^[0-9.]+ ({re.escape(host)} )/{gone} \\1/' /etc/hosts"
+    dead_address = "10.255.255.1"
+    rename = f"sed -E 's/^[0-9.]+ ({re.escape(host)} )/{dead_address} \\1/' /etc/hosts"
 
-    def stuck() -> list[str]:
-        done = trio.model.exec(
+    def break_link() -> list[str]:
+        result = trio.model.exec(
             unit, "redis", ["sh", "-c", f'text=$({rename}) && echo "$text" >/etc/hosts']
         )
-        assert done.returncode == 0, done
+        assert result.returncode == 0, result
         trio.ask(unit, "redis", "CONFIG SET repl-timeout 3600", "CLIENT KILL TYPE master")
         state = trio.ask(unit, "redis", "INFO replication")
-        return [] if "master_link_status:down" in state else ["the name was kept too soon"]
+        return [] if "master_link_status:down" in state else ["the replica has reconnected"]
 
-    def pebble(*words: str) -> None:
-        done = trio.model.exec(unit, "sentinel", ["/charm/bin/pebble", *words])
-        assert done.returncode == 0, done
+    def pebble(*args: str) -> None:
+        result = trio.model.exec(unit, "sentinel", ["/charm/bin/pebble", *args])
+        assert result.returncode == 0, result
 
     # The service reads the last known addresses from /etc/hosts only when it starts.
     pebble("stop", "names")
-    trio.until(stuck)
+    trio.until(break_link)
     pebble("start", "names")
     trio.until(
         lambda: (
             []
             if "master_link_status:up" in trio.ask(unit, "redis", "INFO replication")
-            else ["it waits for the address that is gone"]
+            else ["the replica is still connecting to the stale address"]
         )
     )
-    # That is how it was ended; it is as it was a moment later.
+    # The pod agent aborts the connection attempt by lowering repl-timeout, and must restore it.
     trio.until(
         lambda: (
             []
@@ -342,16 +355,16 @@ def test_a_replica_leaves_the_address_that_its_primary_had(trio: Cluster):
 
 
 @pytest.mark.parametrize("kind", ["redis", pytest.param("sentinel", marks=pytest.mark.long)])
-def test_wrong_password_for_the_charm_is_repaired(pair: Cluster, kind: str):
+def test_changed_operator_password_is_repaired(pair: Cluster, kind: str):
     unit = pair.replicas()[0]
 
     def passwords(*first: str) -> list[str]:
-        """The digests are the words that begin with #; the flags beside them may differ."""
+        """Run the given commands, then return the password hashes from ACL LIST."""
         lines = pair.ask(unit, kind, *first, "ACL LIST")
         return [word for line in lines for word in line.split() if word.startswith("#")]
 
     before = passwords()
-    # In one go, since any hook repairs it.
+    # Change and read in one call, because any hook in between would repair the password.
     assert passwords("ACL SETUSER operator resetpass >another-password") != before
     pair.tick(unit)
     assert passwords() == before
@@ -359,51 +372,51 @@ def test_wrong_password_for_the_charm_is_repaired(pair: Cluster, kind: str):
 
 @pytest.mark.long
 @pytest.mark.parametrize("kind", PORTS)
-def test_wrong_passwords_that_the_charm_cannot_repair(trio: Cluster, kind: str):
+def test_unit_blocks_when_operator_and_admin_passwords_are_changed(trio: Cluster, kind: str):
     unit = trio.replicas()[0]
     wrong = "another-password"
     users = ("operator", "default")
     trio.ask(unit, kind, *(f"ACL SETUSER {user} resetpass >{wrong}" for user in users))
-    words = f"Cannot authenticate to {kind.capitalize()}: restore the passwords"
-    trio.until(lambda: trio.shows(unit, "blocked", words), tick=True)
+    text = f"Cannot authenticate to {kind.capitalize()}: restore the passwords"
+    trio.wait_for_status(unit, "blocked", text, tick=True)
     assert trio.not_served() == []
-    with update_status_comes(trio):
-        right = trio.password(kind)
-        trio.ask(unit, kind, f"ACL SETUSER default resetpass >{right}", password=wrong)
+    with settling_by_update_status(trio):
+        valid = trio.password(kind)
+        trio.ask(unit, kind, f"ACL SETUSER default resetpass >{valid}", password=wrong)
 
 
 @pytest.mark.long
-def test_a_replica_that_the_primary_refuses(trio: Cluster):
+def test_replica_with_wrong_masterauth_blocks(trio: Cluster):
     unit = trio.replicas()[0]
     trio.ask(unit, "redis", "CONFIG SET masterauth another-password", "CLIENT KILL TYPE master")
-    words = "The password of replication was changed on this unit only"
-    trio.until(lambda: trio.shows(unit, "blocked", words), tick=True)
+    text = "The password of replication was changed on this unit only"
+    trio.wait_for_status(unit, "blocked", text, tick=True)
     assert trio.not_served() == []
-    # A restart reads the file of the charm again.
+    # A restart reloads masterauth from the charm's config file.
     trio.kill_server(unit, "redis")
 
 
 @pytest.mark.parametrize("role", ["primary", pytest.param("replica", marks=pytest.mark.long)])
-def test_a_full_disk(pair: Cluster, role: str):
+def test_full_volume_blocks_unit(pair: Cluster, role: str):
     unit = pair.primary() if role == "primary" else pair.replicas()[0]
     pair.model.fill_disk(unit, "database")
     try:
-        pair.until(lambda: pair.shows(unit, "blocked", "The volume is full"), tick=True)
+        pair.wait_for_status(unit, "blocked", "The volume is full", tick=True)
     finally:
         pair.model.free_disk(unit, "database")
     pair.settle(tick=True)
 
 
 @pytest.mark.long
-def test_a_slow_disk(trio: Cluster):
+def test_slow_volume_shows_in_status(trio: Cluster):
     unit = trio.replicas()[0]
     trio.model.slow_disk(unit, "redis", wire.SERVER, seconds=4, delay_s=0.8)
     assert trio.not_served() == []
-    trio.until(lambda: trio.shows(unit, "active", "The volume is slow"), tick=True)
+    trio.wait_for_status(unit, "active", "The volume is slow", tick=True)
 
 
 @pytest.mark.long
-def test_primary_that_runs_out_of_memory(trio: Cluster):
+def test_cluster_recovers_when_primary_runs_out_of_memory(trio: Cluster):
     unit = trio.primary()
     limit = (
         "pid=$(pidof redis-server); "
@@ -412,32 +425,32 @@ def test_primary_that_runs_out_of_memory(trio: Cluster):
         "setpriv --reuid $owner --regid $group --clear-groups "
         "prlimit --pid $pid --as=$(((used + 65536) * 1024))"
     )
-    done = trio.model.exec(unit, "redis", ["sh", "-c", limit])
-    assert done.returncode == 0, done
+    result = trio.model.exec(unit, "redis", ["sh", "-c", limit])
+    assert result.returncode == 0, result
     trio.ask(unit, "redis", "SETRANGE too-large 400000000 x")
-    said = trio.model.exec(unit, "redis", ["/charm/bin/pebble", "logs", "-n", "all", "redis"])
-    assert "Out Of Memory allocating" in said.stdout
+    output = trio.model.exec(unit, "redis", ["/charm/bin/pebble", "logs", "-n", "all", "redis"])
+    assert "Out Of Memory allocating" in output.stdout
 
 
 @pytest.mark.long
-def test_a_sentinel_that_answers_nothing(trio: Cluster):
+def test_frozen_sentinel_sets_waiting_status(trio: Cluster):
     unit = trio.replicas()[0]
     trio.model.freeze(unit, "sentinel", wire.SERVER)
-    trio.until(lambda: trio.shows(unit, "waiting", "Waiting for Sentinel to answer"), tick=True)
+    trio.wait_for_status(unit, "waiting", "Waiting for Sentinel to answer", tick=True)
     assert trio.not_served() == []
-    with update_status_comes(trio):
+    with settling_by_update_status(trio):
         trio.model.thaw(unit, "sentinel", wire.SERVER)
 
 
 @pytest.mark.long
-def test_a_sentinel_that_answers_nothing_does_not_stop_the_others(trio: Cluster):
+def test_frozen_sentinel_does_not_prevent_repair_of_other_sentinels(trio: Cluster):
     leader = trio.leader()
     unit = next(unit for unit in trio.units() if unit != leader)
     trio.model.freeze(unit, "sentinel", wire.SERVER)
     try:
         for other in trio.units():
             if other != unit:
-                trio.ask(other, "sentinel", f"SENTINEL SET {NAME} quorum 9")
+                trio.ask(other, "sentinel", f"SENTINEL SET {PRIMARY_NAME} quorum 9")
         trio.tick(leader)
         quorums = {u: v.sentinel and v.sentinel.quorum for u, v in trio.views().items()}
         assert quorums == {u: None if u == unit else 2 for u in trio.units()}
@@ -447,10 +460,10 @@ def test_a_sentinel_that_answers_nothing_does_not_stop_the_others(trio: Cluster)
 
 
 @pytest.mark.long
-def test_a_redis_that_answers_nothing(trio: Cluster):
+def test_frozen_redis_sets_waiting_status(trio: Cluster):
     unit = trio.replicas()[0]
     trio.model.freeze(unit, "redis", wire.SERVER)
-    trio.until(lambda: trio.shows(unit, "waiting", "Waiting for Redis..."), tick=True)
+    trio.wait_for_status(unit, "waiting", "Waiting for Redis...", tick=True)
     assert trio.not_served() == []
-    with update_status_comes(trio):
+    with settling_by_update_status(trio):
         trio.model.thaw(unit, "redis", wire.SERVER)

@@ -1,4 +1,4 @@
-"""The short form of ``make faults``: a handful of cells, one run each, and nothing may be lost."""
+"""A subset of ``make chaos-matrix``: each fault runs once, and must lose no write."""
 
 from collections.abc import Iterator
 from pathlib import Path
@@ -15,10 +15,10 @@ from trials.trial import Trial
 pytestmark = pytest.mark.real_timing
 
 SIZE_MB = 5
-MOVES = {"refresh": 2, "slow-refresh": 4}
-"""How often the primary may change: as its pod goes, and as that of the next one does."""
-MANY_TIMES_LONGER_S = 60.0
-"""Wall-clock says little on a busy machine; `make faults` measures it."""
+MAX_PRIMARY_CHANGES = {"refresh": 2, "slow-refresh": 4}
+"""Maximum primary changes per fault: a refresh can replace the new primary's pod too."""
+MAX_GAP_S = 60.0
+"""A loose bound, because timings on a busy machine are unreliable."""
 
 
 @pytest.fixture(scope="module")
@@ -71,52 +71,51 @@ def run(cluster: Cluster, name: str, units: int, folder: Path) -> Trial:
         pytest.param("still-pod", 3, marks=pytest.mark.long),
     ],
 )
-def test_fault_loses_no_write_and_the_cluster_recovers(
+def test_fault_loses_no_write_and_cluster_recovers(
     cluster: Cluster, name: str, units: int, tmp_path: Path
 ):
-    found = run(cluster, name, units, tmp_path)
-    # What is right is said in `trial.run`: every Sentinel, one primary, no unit in error, every
-    # unit active, no second primary, no read of what was never written.
-    assert found.wrong == [], f"{found.line()}; its logs: {found.kept}"
-    assert found.lost + found.lost_hold == (found.unreplicated if FAULTS[name].silent else 0)
-    assert found.settled_s is not None
-    assert found.gap_s < MANY_TIMES_LONGER_S
-    assert found.reads > 0
-    assert found.moves <= MOVES.get(name, found.moves)
+    result = run(cluster, name, units, tmp_path)
+    # `trial.run` checks the Sentinels, unit statuses, split brain and phantom reads.
+    assert result.wrong == [], f"{result.line()}; its logs: {result.kept}"
+    assert result.lost + result.lost_hold == (result.unreplicated if FAULTS[name].silent else 0)
+    assert result.settled_s is not None
+    assert result.gap_s < MAX_GAP_S
+    assert result.reads > 0
+    assert result.moves <= MAX_PRIMARY_CHANGES.get(name, result.moves)
     assert not list(tmp_path.iterdir())
 
 
 @pytest.mark.long
-def test_one_retry_is_enough_while_the_service_has_both_primaries(tmp_path: Path):
-    """Without a delay, the lab applies the first label at once and the second 1.2 s later."""
+def test_one_retry_is_enough_while_service_has_both_primaries(tmp_path: Path):
+    """The lab applies the first role label immediately, and the second 1.2 s later."""
     cluster = Cluster("test-labels", settings={"service_delay_s": 0, "service_pause_s": 1.2})
     try:
         cluster.form(3)
-        found = run(cluster, "switchover", 3, tmp_path)
+        result = run(cluster, "switchover", 3, tmp_path)
     finally:
         cluster.destroy()
-    assert found.wrong == [], f"{found.line()}; its logs: {found.kept}"
-    assert found.retry_s > 1.2
+    assert result.wrong == [], f"{result.line()}; its logs: {result.kept}"
+    assert result.retry_s > 1.2
 
 
 @pytest.mark.long
 def test_only_one_side_of_five_partitioned_units_takes_writes(cluster: Cluster, tmp_path: Path):
-    """The primary is on the smaller side, with a replica; that it has to stop is judged there."""
-    found = run(cluster, "cut-pair", 5, tmp_path)
-    assert found.wrong == [], f"{found.line()}; its logs: {found.kept}"
-    assert found.inside_s is not None
+    """The primary and one replica are in the minority, and must stop accepting writes."""
+    result = run(cluster, "cut-pair", 5, tmp_path)
+    assert result.wrong == [], f"{result.line()}; its logs: {result.kept}"
+    assert result.inside_s is not None
 
 
 @pytest.mark.long
-def test_trial_detects_error_replies_in_a_planned_change(cluster: Cluster, tmp_path: Path):
+def test_trial_detects_error_replies_in_planned_change(cluster: Cluster, tmp_path: Path):
     cluster.restore(3)
 
     def refuse_writes(scene: Scene) -> None:
-        # The pod agent lowers the guard again.
+        # No undo is needed: the pod agent resets min-replicas-to-write.
         cluster.ask(scene.the_primary(), "redis", "CONFIG SET min-replicas-to-write 1000")
 
     folder = tmp_path / "refusing"
-    found = trial.run(
+    result = trial.run(
         cluster,
         refuse_writes,
         name="control",
@@ -125,8 +124,8 @@ def test_trial_detects_error_replies_in_a_planned_change(cluster: Cluster, tmp_p
         folder=folder,
         planned=True,
     )
-    assert set(found.error_replies) == {"NOREPLICAS", "EXECABORT"}
-    assert [text.split()[0] for text in found.wrong] == ["EXECABORT", "NOREPLICAS"]
+    assert set(result.error_replies) == {"NOREPLICAS", "EXECABORT"}
+    assert [text.split()[0] for text in result.wrong] == ["EXECABORT", "NOREPLICAS"]
 
 
 def test_trial_detects_lost_writes_and_keeps_its_logs(cluster: Cluster, tmp_path: Path):
@@ -135,21 +134,21 @@ def test_trial_detects_lost_writes_and_keeps_its_logs(cluster: Cluster, tmp_path
     def lose_a_write(scene: Scene) -> None:
         unit = scene.the_primary()
         password = cluster.access.redis_password
-        said = cluster.model.exec(
+        output = cluster.model.exec(
             unit,
             "redis",
             ["sh", "-c", f"exec {wire.CLI}"],
             stdin=f"AUTH {password}\nLREM control-follow 1 7\nLREM control-hold 1 8\n",
         )
-        assert said.stdout.split() == ["OK", "1", "1"]
+        assert output.stdout.split() == ["OK", "1", "1"]
 
-    found = trial.run(
+    result = trial.run(
         cluster, lose_a_write, name="control", number=1, units_after=3, folder=tmp_path / "control"
     )
-    assert (found.lost, found.lost_hold) == (1, 1)
-    assert len(found.wrong) == 2
-    kept = {path.name for path in Path(found.kept).iterdir()}
+    assert (result.lost, result.lost_hold) == (1, 1)
+    assert len(result.wrong) == 2
+    kept = {path.name for path in Path(result.kept).iterdir()}
     assert {"follow", "hold", "reader", "debug.log", "status.json", "trial.json"} <= kept
     assert {f"redis-k8s-{n}-{name}.log" for n in range(3) for name in CONTAINERS} <= kept
-    texts = "".join(path.read_text() for path in Path(found.kept).iterdir())
+    texts = "".join(path.read_text() for path in Path(result.kept).iterdir())
     assert str(cluster.access.redis_password) not in texts

@@ -1,7 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""An application follows a bare Redis, the previous charm, or another application of this one."""
+"""A standby of a standalone Redis, of the Charmhub charm, or of another application."""
 
 from __future__ import annotations
 
@@ -11,63 +11,69 @@ import shutil
 import time
 from collections.abc import Iterator
 from concurrent.futures import ThreadPoolExecutor
+from functools import partial
 from pathlib import Path
 
 import pytest
 
 import constants as c
 from lab import Model
+from lab.waiting import wait_until_clear
 from tests.lab.helpers.charmhub import CHARMHUB_CHARM
 from tests.lab.helpers.shared_cluster import FAILED
 from tests.lab.security.helpers import authority
 from trials import bench, object_store, servers, sides
 from trials.cluster import ROOT, ClusterError
-from trials.sides import Application, Node, SideWriters, until
+from trials.sides import Application, Node, SideWriters
 
 pytestmark = pytest.mark.long
 
 PROMOTE, FOLLOW = "promote-to-primary", "follow"
 FORCE, REPLACE = {"force": True}, {"replace-data": True}
-HOLDS = "Writes are held"
-AWAY_S = 3600
-"""For a pod that stays away."""
+WRITES_HELD = "Writes are held"
+OUTAGE_S = 3600
+"""Keeps a killed pod down for the rest of the test."""
+
+until = partial(wait_until_clear, timeout_s=sides.LIMIT_S)
 
 
 @pytest.fixture
 def model(request: pytest.FixtureRequest, tmp_path: Path) -> Iterator[Model]:
-    made = Model(f"follow-{os.getpid()}")
-    made.start()
+    model = Model(f"follow-{os.getpid()}")
+    model.start()
     try:
-        yield made
-        log = made.log()
+        yield model
+        log = model.log()
         if request.node.stash.get(FAILED, False):
-            shutil.copytree(made.dir / "logs", tmp_path / "logs")
+            shutil.copytree(model.dir / "logs", tmp_path / "logs")
             (tmp_path / "logs/debug.log").write_text("\n".join(log))
-            print(made.status(), f"The logs are in {tmp_path}/logs", sep="\n")
+            print(model.status(), f"The logs are in {tmp_path}/logs", sep="\n")
         assert [line for line in log if sides.BARE_PASSWORD in line] == []
-        failed = {hook.name for hook in made.hooks() if hook.rc > 0 and not hook.cut_off}
-        assert failed <= {FOLLOW, PROMOTE}, "only these are cut off"
+        failed = {hook.name for hook in model.hooks() if hook.rc > 0 and not hook.cut_off}
+        assert failed <= {FOLLOW, PROMOTE}, "the tests interrupt only these actions"
     finally:
-        made.destroy()
+        model.destroy()
 
 
 @pytest.fixture
 def writers(model: Model, tmp_path: Path) -> Iterator[SideWriters]:
-    made = SideWriters(model, tmp_path)
-    yield made
-    made.stop()
+    writers = SideWriters(model, tmp_path)
+    yield writers
+    writers.stop()
 
 
 @pytest.fixture
 def old(model: Model, tmp_path: Path) -> Iterator[Node]:
-    """A bare Redis with data."""
+    """A standalone Redis with data, as the replication source."""
     with sides.bare_redis(model, tmp_path / "old") as node:
         node.fill(2)
         yield node
 
 
-def following(model: Model, source: Node, writers: SideWriters, units: int = 3) -> Application:
-    """Return a new application that follows a bare Redis; clients write to both."""
+def deploy_standby(
+    model: Model, source: Node, writers: SideWriters, units: int = 3
+) -> Application:
+    """Deploy a standby of ``source``, and start a writer against each side."""
     app = Application(model, "new").deploy(units)
     app.name_source(sides.secret_of(source))
     writers.start("old", source)
@@ -76,21 +82,21 @@ def following(model: Model, source: Node, writers: SideWriters, units: int = 3) 
     return app
 
 
-def until_all_have(app: Application, writers: SideWriters, *names: str) -> None:
-    """Wait until each unit has what some sides, or all, have acknowledged."""
+def wait_until_replicated(app: Application, writers: SideWriters, *names: str) -> None:
+    """Wait until every unit has the acknowledged writes of the named writers (default: all)."""
     until(lambda: [each for u in app.units() for each in writers.lost(app.redis(u), *names)])
 
 
-def goes_on(app: Application, writers: SideWriters) -> None:
-    """The application follows, and has never accepted a write."""
+def assert_replicating(app: Application, writers: SideWriters) -> None:
+    """Assert that the standby catches up with its source and has never accepted a write."""
     app.until_following()
     writers.until_served("old")
-    until_all_have(app, writers)
+    wait_until_replicated(app, writers)
     assert writers.order() == ["old"]
 
 
 def promote(app: Application, writers: SideWriters) -> None:
-    """Promote as planned: nothing is lost."""
+    """Promote the standby, and assert that no write was lost."""
     assert app.run(PROMOTE)["lost"] == "nothing"
     writers.until_served(app.name)
     assert writers.lost(app.service) == []
@@ -102,10 +108,10 @@ def metrics(app: Application, unit: str) -> dict[str, str]:
     return dict(line.rsplit(" ", 1) for line in text.splitlines() if line.startswith("redis_"))
 
 
-# From a bare Redis
+# Source: a standalone Redis
 
 
-def test_an_application_with_data_moves_in_after_a_confirmation(
+def test_migration_into_application_with_data_needs_confirmation(
     model: Model, old: Node, writers: SideWriters, tmp_path: Path
 ):
     app = Application(model, "new").deploy(3)
@@ -126,7 +132,7 @@ def test_an_application_with_data_moves_in_after_a_confirmation(
         (backup,) = json.loads(app.run("list-backups", {"output": "json"})["backups"])
         saved = backup["backup-id"]
         writers.start("new", app.service)
-        goes_on(app, writers)
+        assert_replicating(app, writers)
         assert app.run("create-backup")["backup-id"] != saved
         with pytest.raises(ClusterError, match="the application is read-only"):
             app.run("restore", {"backup-id": saved})
@@ -143,19 +149,19 @@ def test_an_application_with_data_moves_in_after_a_confirmation(
         promote(app, writers)
         model.config(app.name, {"replicate-from": None})
         app.until_serving()
-    until_all_have(app, writers)
+    wait_until_replicated(app, writers)
     assert writers.order() == ["old", "new"]
     assert {app.redis(unit).checksum() for unit in app.units()} == {old.checksum()}
     assert old.info()["sync_full"] == "1"
     assert metrics(app, app.units()[0])["redis_writes_held"] == "0"
 
-    # The Sentinels fail over by themselves again.
-    model.kill_pod(app.primary(), hold_s=AWAY_S)
+    # Automatic failover works again after the promotion.
+    model.kill_pod(app.primary(), hold_s=OUTAGE_S)
     time.sleep(1)
     writers.until_served("new")
 
 
-def test_each_refusal_names_its_cause_and_touches_nothing(
+def test_unusable_source_blocks_with_reason_and_changes_no_data(
     model: Model, old: Node, writers: SideWriters
 ):
     app = Application(model, "new").deploy(1, {"maxmemory": "16M"})
@@ -178,13 +184,13 @@ def test_each_refusal_names_its_cause_and_touches_nothing(
     model.config(app.name, {"maxmemory": "200M"})
     app.until_following()
 
-    # This user may not hold the writes.
+    # The source's ACL user lacks the permission to fence it.
     writers.start("old", old)
     writers.start("new", app.service)
     writers.until_served("old")
     with pytest.raises(ClusterError, match="stop its writers"):
         app.run(PROMOTE)
-    goes_on(app, writers)
+    assert_replicating(app, writers)
     writers.stop("old")
     assert app.run(PROMOTE)["lost"].endswith("it could not be fenced")
     writers.until_served("new")
@@ -196,55 +202,55 @@ def test_each_refusal_names_its_cause_and_touches_nothing(
     app.until_serving()
 
 
-def test_a_follower_goes_on_through_lost_pods_scaling_and_a_refresh(
+def test_standby_survives_pod_kills_scaling_and_refresh(
     model: Model, old: Node, writers: SideWriters
 ):
-    app = following(model, old, writers)
+    app = deploy_standby(model, old, writers)
     model.kill_pod(app.replicas()[0])
-    goes_on(app, writers)
+    assert_replicating(app, writers)
     assert old.info()["sync_full"] == "1"
 
     old.ask("CLIENT KILL TYPE replica")
-    goes_on(app, writers)
+    assert_replicating(app, writers)
     assert old.info()["sync_full"] == "1"
 
     first = app.primary()
-    model.kill_pod(first, hold_s=AWAY_S)
+    model.kill_pod(first, hold_s=OUTAGE_S)
     survivor = app.redis(next(unit for unit in app.units() if unit != first))
     writers.until_served("old")
     until(lambda: writers.lost(survivor))
     model.return_pod(first)
-    goes_on(app, writers)
+    assert_replicating(app, writers)
 
     app.run("switchover")
-    goes_on(app, writers)
+    assert_replicating(app, writers)
     app.run("rotate-passwords", {"user": c.REPLICATION_USER})
-    goes_on(app, writers)
+    assert_replicating(app, writers)
     model.refresh(app.name, ROOT)
-    goes_on(app, writers)
+    assert_replicating(app, writers)
     for units in (1, 3):
         model.scale_application(app.name, units)
-        goes_on(app, writers)
+        assert_replicating(app, writers)
     for unit in app.units():
         model.kill_pod(unit)
-    goes_on(app, writers)
+    assert_replicating(app, writers)
     promote(app, writers)
     assert writers.order() == ["old", "new"]
 
 
-def test_a_source_that_comes_back_empty_does_not_wipe_the_follower(
+def test_source_restarting_empty_does_not_wipe_standby(
     model: Model, old: Node, writers: SideWriters, tmp_path: Path
 ):
-    app = following(model, old, writers)
+    app = deploy_standby(model, old, writers)
     wanted = old.checksum()
     writers.stop("old")
-    until_all_have(app, writers)
+    wait_until_replicated(app, writers)
     old.ask("SHUTDOWN NOSAVE")
     until(lambda: [] if app.run("status")["source-link"] == "down" else ["the link is up"])
     with pytest.raises(ClusterError, match="does not answer"):
         app.run(PROMOTE)
 
-    def have_the_data() -> list[str]:
+    def data_missing() -> list[str]:
         sizes = {unit: app.redis(unit).ask("DBSIZE") for unit in app.units()}
         return (
             [] if all(each == [str(wanted.keys + 1)] for each in sizes.values()) else [f"{sizes}"]
@@ -252,11 +258,11 @@ def test_a_source_that_comes_back_empty_does_not_wipe_the_follower(
 
     with sides.bare_redis(model, tmp_path / "empty") as empty:
         until(lambda: app.shows("blocked", "replace-data=true"))
-        # New pods must know it too, and their clients' writes at the source change nothing.
+        # The standby must stay blocked after its pods restart, even if the source has new data.
         empty.fill(3)
         for unit in app.units():
             model.kill_pod(unit)
-        until(lambda: have_the_data() + app.shows("blocked", "replace-data=true"), hold_s=10)
+        until(lambda: data_missing() + app.shows("blocked", "replace-data=true"), hold_s=10)
         assert {app.redis(unit).checksum() for unit in app.units()} == {wanted}
         assert empty.info()["sync_full"] == "0"
 
@@ -266,7 +272,7 @@ def test_a_source_that_comes_back_empty_does_not_wipe_the_follower(
     assert writers.order() == ["old"]
 
 
-def test_a_failed_command_blocks_until_its_cause_is_removed(model: Model, tmp_path: Path):
+def test_failed_replicated_command_blocks_until_cause_is_fixed(model: Model, tmp_path: Path):
     with sides.bare_redis(model, tmp_path / "old", "--databases", "32") as old:
         old.ask("SET balance 100")
         app = Application(model, "new").deploy(3)
@@ -283,13 +289,19 @@ def test_a_failed_command_blocks_until_its_cause_is_removed(model: Model, tmp_pa
         assert metrics(app, app.leader())["redis_source_diverged"] == "1"
 
         model.config(app.name, {"databases": 32})
-        until(lambda: [] if app.service.info().get("db20") else app.shows("active") or ["no copy"])
+        until(
+            lambda: (
+                [] if app.service.info().get("db20") else app.shows("active") or ["no full sync"]
+            )
+        )
         app.until_following()
         assert app.run(PROMOTE)["lost"] == "nothing"
         assert app.service.ask("SELECT 20", "GET balance") == ["OK", "of-another-tenant"]
 
 
-def test_each_step_of_a_move_can_be_cut_off(model: Model, old: Node, writers: SideWriters):
+def test_migration_survives_interruption_at_each_step(
+    model: Model, old: Node, writers: SideWriters
+):
     app = Application(model, "new").deploy(3)
     app.until_serving()
     app.service.ask("SET own data")
@@ -297,54 +309,54 @@ def test_each_step_of_a_move_can_be_cut_off(model: Model, old: Node, writers: Si
     until(lambda: app.shows("blocked", "replace-data=true"))
     model.wait_idle(sides.LIMIT_S)
 
-    # Juju forgets the confirmation.
-    cut_at_its_end(app, FOLLOW, REPLACE)
-    until(lambda: says_whether_it_accepts_writes(app), hold_s=5)
+    # Interrupt the follow action, so that Juju discards its confirmation.
+    run_interrupted(app, FOLLOW, REPLACE)
+    until(lambda: writability_misreported(app), hold_s=5)
 
-    # The first copy ends in its middle.
+    # Interrupt the initial full sync.
     old.ask("CONFIG SET rdb-key-save-delay 50000")
     app.run(FOLLOW, REPLACE)
-    until(lambda: [] if old.info()["rdb_bgsave_in_progress"] == "1" else ["no copy"])
+    until(lambda: [] if old.info()["rdb_bgsave_in_progress"] == "1" else ["no full sync"])
     writers.start("old", old)
     writers.start("new", app.service)
     model.kill_pod(app.primary())
     old.ask("CONFIG SET rdb-key-save-delay 0")
-    goes_on(app, writers)
+    assert_replicating(app, writers)
 
-    # The source holds its writes, and the promotion goes no further.
+    # Simulate a promotion that stopped right after fencing the source.
     old.ask(f"CONFIG SET min-replicas-to-write {c.START_GUARD}")
     model.kill_pod(app.leader())
     app.until_following()
     assert writers.order() == ["old"]
 
-    # The term has grown, and Juju forgets that.
-    cut_at_its_end(app, PROMOTE)
+    # Interrupt the promotion after it has raised the term, so that Juju discards the new term.
+    run_interrupted(app, PROMOTE)
     writers.until_served("new")
     app.until_serving()
     assert app.shows("active", "follows ") != []
-    until_all_have(app, writers)
+    wait_until_replicated(app, writers)
     assert writers.order() == ["old", "new"]
 
 
-def says_whether_it_accepts_writes(app: Application) -> list[str]:
+def writability_misreported(app: Application) -> list[str]:
     accepts = app.service.ask("SET probe 1") == ["OK"]
     message = app.model.status()["applications"][app.name]["status"]["message"]
-    denies = message.startswith((HOLDS, "Read-only", "follows "))
+    denies = message.startswith((WRITES_HELD, "Read-only", "follows "))
     return [f"{app.name} accepts writes: {accepts}, and says: {message}"] * (accepts == denies)
 
 
-def cut_at_its_end(app: Application, action: str, params: dict[str, bool] | None = None) -> None:
-    """Run an action whose process fails when it sets its results, so that Juju keeps nothing."""
+def run_interrupted(app: Application, action: str, params: dict[str, bool] | None = None) -> None:
+    """Run an action with action-set failing, so that Juju discards the action's changes."""
     app.model.settings({"tool_faults": f"action-set@{app.name}:always"})
     with pytest.raises(ClusterError):
         app.run(action, params)
     app.model.settings({"tool_faults": ""})
 
 
-# From the previous charm
+# Source: the Charmhub charm
 
 
-def test_the_previous_charm_fails_over_in_the_middle_and_no_sentinels_mix(
+def test_standby_survives_failover_of_charmhub_source_and_keeps_sentinels_separate(
     model: Model, writers: SideWriters
 ):
     source = Application(model, "old").deploy(3, charm=CHARMHUB_CHARM)
@@ -364,18 +376,18 @@ def test_the_previous_charm_fails_over_in_the_middle_and_no_sentinels_mix(
     )
     app.until_following()
     writers.start("new", app.service)
-    goes_on(app, writers)
+    assert_replicating(app, writers)
 
-    # The source itself would lose the last write of a primary that dies under writes.
+    # Stop writing first: the source's own failover could lose the last write.
     writers.stop("old")
     others = [unit for unit in source.units() if unit != first]
     until(lambda: [each for unit in others for each in writers.lost(source.redis(unit))])
-    model.kill_pod(first, hold_s=AWAY_S)
+    model.kill_pod(first, hold_s=OUTAGE_S)
     until(lambda: [first] * all(source.redis(u).info()["role"] == "slave" for u in others))
     second = next(node for u in others if (node := source.redis(u)).info()["role"] == "master")
     writers.start("second", second)
     writers.until_served("second")
-    until_all_have(app, writers)
+    wait_until_replicated(app, writers)
     app.until_following()
     assert second.info()["sync_full"] == "0"
 
@@ -391,13 +403,13 @@ def test_the_previous_charm_fails_over_in_the_middle_and_no_sentinels_mix(
     assert app.service.checksum() == wanted
 
 
-# Two applications of this charm
+# Source: another application of this charm
 
 
-def main_and_standby(
+def deploy_main_and_standby(
     model: Model, writers: SideWriters, units: int = 3
 ) -> tuple[Application, Application]:
-    """Return two applications with one name of the primary; clients write to both."""
+    """Deploy a source and a standby with the same primary-name, each with a writer."""
     main = Application(model, "main").deploy(units)
     standby = Application(model, "standby").deploy(units, {"primary-name": main.name})
     main.until_serving()
@@ -409,56 +421,61 @@ def main_and_standby(
     return main, standby
 
 
-def follow_again(app: Application, writers: SideWriters) -> None:
+def make_standby(app: Application, writers: SideWriters) -> None:
     app.run(FOLLOW, REPLACE)
     app.until_following()
-    until_all_have(app, writers)
+    wait_until_replicated(app, writers)
 
 
-def test_two_applications_change_sides_and_back(model: Model, writers: SideWriters):
-    main, standby = main_and_standby(model, writers)
+def test_source_and_standby_swap_roles_and_swap_back(model: Model, writers: SideWriters):
+    main, standby = deploy_main_and_standby(model, writers)
     wanted = main.service.checksum()
     promote(standby, writers)
-    until(lambda: main.shows("blocked", HOLDS))
-    # Neither new pods nor another primary end the hold.
+    until(lambda: main.shows("blocked", WRITES_HELD))
+    # The old source stays fenced across pod restarts and primary changes.
     for unit in main.units():
         model.kill_pod(unit)
     until(lambda: [u for u in main.units() if main.redis(u).ask("PING") != ["PONG"]], hold_s=10)
-    until(lambda: main.shows("blocked", HOLDS))
+    until(lambda: main.shows("blocked", WRITES_HELD))
 
     main.name_source(standby.run("get-follower-credentials"))
     model.wait_idle(sides.LIMIT_S)
-    follow_again(main, writers)
+    make_standby(main, writers)
     promote(main, writers)
-    until(lambda: standby.shows("blocked", HOLDS))
-    follow_again(standby, writers)
+    until(lambda: standby.shows("blocked", WRITES_HELD))
+    make_standby(standby, writers)
     assert writers.order() == ["main", "standby", "main"]
     assert {main.service.checksum(), standby.service.checksum()} == {wanted}
 
 
-def test_a_follower_counts_for_neither_wait_nor_the_write_guard_of_its_source(
+def test_standby_does_not_count_for_wait_or_min_replicas_of_source(
     model: Model, writers: SideWriters
 ):
-    main, standby = main_and_standby(model, writers)
+    main, standby = deploy_main_and_standby(model, writers)
     assert main.service.ask("SET a 1", "WAIT 3 1000") == ["OK", "2"]
     replicas = main.replicas()
     for unit in replicas:
         model.freeze(unit, "redis")
-    until(lambda: [] if "NOREPLICAS" in main.service.ask("SET a 2")[0] else ["it accepts"], 5)
+    until(
+        lambda: (
+            [] if "NOREPLICAS" in main.service.ask("SET a 2")[0] else ["writes are still accepted"]
+        ),
+        hold_s=5,
+    )
     for unit in replicas:
         model.thaw(unit, "redis")
     main.until_serving()
 
-    copies = standby.redis(standby.primary()).info()["sync_full"]
+    full_syncs = standby.redis(standby.primary()).info()["sync_full"]
     main.run("switchover")
     writers.until_served("main")
-    until_all_have(standby, writers)
-    assert standby.redis(standby.primary()).info()["sync_full"] == copies
+    wait_until_replicated(standby, writers)
+    assert standby.redis(standby.primary()).info()["sync_full"] == full_syncs
 
-    # One unit has no guard, and sends the data itself.
+    # A single unit has no write guard, and the standby replicates directly from its primary.
     model.scale_application(main.name, 1)
     main.until_serving()
-    until_all_have(standby, writers)
+    wait_until_replicated(standby, writers)
     standby.until_following()
     assert main.service.ask("SET a 3", "WAIT 1 2000") == ["OK", "0"]
 
@@ -467,11 +484,9 @@ def test_a_follower_counts_for_neither_wait_nor_the_write_guard_of_its_source(
     assert writers.order() == ["main"]
 
 
-def test_after_a_forced_promotion_the_first_returns_as_a_follower(
-    model: Model, writers: SideWriters
-):
-    main, standby = main_and_standby(model, writers)
-    until_all_have(standby, writers)
+def test_old_source_rejoins_as_standby_after_forced_promotion(model: Model, writers: SideWriters):
+    main, standby = deploy_main_and_standby(model, writers)
+    wait_until_replicated(standby, writers)
     copied = writers.acknowledged("main")[:-100]
     for unit in main.units():
         model.cut(unit)
@@ -493,34 +508,38 @@ def test_after_a_forced_promotion_the_first_returns_as_a_follower(
     main.run(FOLLOW, REPLACE)
     main.until_following()
     standby.until_active()
-    until_all_have(main, writers, "standby")
+    wait_until_replicated(main, writers, "standby")
     assert main.service.ask("EXISTS stray") == ["0"]
     assert writers.order() == ["main", "standby"]
 
 
-def test_a_promotion_that_is_cut_off_leaves_one_side_that_accepts_writes_or_none(
+def test_interrupted_promotion_leaves_at_most_one_writable_side(
     model: Model, writers: SideWriters
 ):
-    main, standby = main_and_standby(model, writers)
+    main, standby = deploy_main_and_standby(model, writers)
 
-    # It ends after its first step, and the operator lets the source serve again.
+    # The promotion stops after fencing, and the operator makes the source writable again.
     password = main.run("get-follower-credentials")["password"]
     login = f"AUTH {c.FOLLOWER_USER} {password}"
     main.service.ask(login, f"SUBSCRIBE {c.YIELD_CHANNEL}", limit_s=5)
-    until(lambda: main.shows("blocked", HOLDS) + standby.shows("active", "follows "))
+    until(lambda: main.shows("blocked", WRITES_HELD) + standby.shows("active", "follows "))
     assert "NOREPLICAS" in main.service.ask("SET a 1")[0]
     main.run(PROMOTE, FORCE)
     writers.until_served("main")
     main.until_serving()
     standby.until_following()
 
-    # The pod of the action dies as soon as the source holds its writes.
+    # Kill the pod that runs the action as soon as the source is fenced.
     leader, service = standby.leader(), main.service
     with ThreadPoolExecutor(1) as pool:
         pool.submit(model.run, leader, PROMOTE)
-        until(lambda: [] if "NOREPLICAS" in service.ask("SET a 1")[0] else ["it accepts"])
+        until(
+            lambda: (
+                [] if "NOREPLICAS" in service.ask("SET a 1")[0] else ["writes are still accepted"]
+            )
+        )
         model.kill_pod(leader)
-    until(lambda: main.shows("blocked", HOLDS) + standby.not_at_rest(), hold_s=5)
+    until(lambda: main.shows("blocked", WRITES_HELD) + standby.not_at_rest(), hold_s=5)
     follows = not standby.shows("active", "follows ")
     assert (standby.service.ask("SET a 1") != ["OK"]) == follows
     if follows:
@@ -528,18 +547,18 @@ def test_a_promotion_that_is_cut_off_leaves_one_side_that_accepts_writes_or_none
         standby.run(PROMOTE)
     writers.until_served("standby")
     standby.until_serving()
-    until_all_have(standby, writers)
+    wait_until_replicated(standby, writers)
     assert writers.order() == ["main", "standby"]
 
 
-def test_a_standby_goes_on_through_tls_on_each_side_and_the_removal_of_its_primary(model: Model):
+def test_standby_survives_enabling_tls_and_removal_of_its_primary(model: Model):
     model.deploy(authority.CHARM, app="ca")
     main = Application(model, "main").deploy(1)
     standby = Application(model, "standby").deploy(3)
     main.until_serving()
     secret = standby.name_source(main.run("get-follower-credentials"))
 
-    def gets(key: str) -> None:
+    def assert_replicates(key: str) -> None:
         assert main.service.ask(f"SET {key} 1") == ["OK"]
         until(lambda: [u for u in standby.units() if standby.redis(u).ask(f"GET {key}") != ["1"]])
         standby.until_following()
@@ -555,29 +574,29 @@ def test_a_standby_goes_on_through_tls_on_each_side_and_the_removal_of_its_prima
     def links() -> list[str]:
         return [line for line in main.service.ask("CLIENT LIST TYPE replica") if "addr=" in line]
 
-    gets("plain")
+    assert_replicates("plain")
     turn_on_tls(standby)
-    gets("standby-has-tls")
+    assert_replicates("standby-has-tls")
     assert links()
     turn_on_tls(main)
-    # The standby has no CA for it yet, so only a link in plain text could remain.
+    # The standby lacks the source's CA, so any remaining link would be plaintext.
     until(links)
     model.update_secret(secret, main.run("get-follower-credentials"))
-    gets("both-have-tls")
+    assert_replicates("both-have-tls")
 
     if standby.primary() != "standby/2":
         standby.run("switchover", {"unit": "standby/2"})
     model.scale_application(standby.name, 2)
-    gets("primary-is-removed")
+    assert_replicates("primary-is-removed")
     assert standby.run(PROMOTE)["lost"] == "nothing"
     assert standby.service.ask("SET own 1") == ["OK"]
     assert "NOREPLICAS" in main.service.ask("SET own 1")[0]
 
 
-def test_continuous_backup_of_a_follower_undoes_a_flush_at_its_source(
+def test_continuous_backup_of_standby_undoes_flush_on_source(
     model: Model, old: Node, writers: SideWriters, tmp_path: Path
 ):
-    app = following(model, old, writers)
+    app = deploy_standby(model, old, writers)
 
     def listed(result: str) -> list[dict[str, str]]:
         return json.loads(app.run("list-backups", {"output": "json"}).get(result, "[]"))
@@ -585,7 +604,7 @@ def test_continuous_backup_of_a_follower_undoes_a_flush_at_its_source(
     with object_store.related(model, app.name, tmp_path):
         model.config(app.name, {"continuous-backup": True})
         model.wait_idle(sides.LIMIT_S)
-        until(lambda: [] if listed("periods") else ["there is no period"])
+        until(lambda: [] if listed("periods") else ["no recovery window"])
         writers.stop()
         wanted = old.checksum()
         old.ask("FLUSHALL")
@@ -593,5 +612,5 @@ def test_continuous_backup_of_a_follower_undoes_a_flush_at_its_source(
         app.run(PROMOTE)
         app.until_serving()
         app.run("restore", {"restore-to-time": listed("flushes")[0]["restore-to-time"]})
-        until_all_have(app, writers)
+        wait_until_replicated(app, writers)
     assert app.service.checksum() == wanted

@@ -1,7 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""From nothing to a cluster that serves, and nothing secret in sight."""
+"""A new deployment forms a working cluster and exposes no secrets."""
 
 from __future__ import annotations
 
@@ -14,21 +14,21 @@ from collections.abc import Iterator
 
 import pytest
 
-from tests.lab.helpers.lab_cluster import APP, PORTS, Cluster, cli, holders
+from tests.lab.helpers.lab_cluster import APP, PORTS, Cluster, cli
 
-MEANT = re.compile(r"\S*action-set( (redis-password|sentinel-password|username)=\S+)+ ")
-"""The two results that are passwords; Juju takes the results of actions as arguments only."""
+PASSWORD_RESULT = re.compile(r"\S*action-set( (redis-password|sentinel-password|username)=\S+)+ ")
+"""Expected exposure: action-set accepts results, even passwords, only as arguments."""
 
 
-class Arguments:
-    """Notes the arguments of every process of the machine for as long as it is entered."""
+class CommandLineRecorder:
+    """A context manager that records the command lines of all processes on the machine."""
 
     def __init__(self) -> None:
         self.seen: set[bytes] = set()
         self._stop = threading.Event()
         self._thread = threading.Thread(target=self._watch, daemon=True)
 
-    def __enter__(self) -> Arguments:
+    def __enter__(self) -> CommandLineRecorder:
         self._thread.start()
         return self
 
@@ -37,28 +37,28 @@ class Arguments:
         self._thread.join()
 
     def _watch(self) -> None:
-        looks = Counter[str]()
+        scans = Counter[str]()
         while not self._stop.wait(0.01):
             names = filter(str.isdigit, os.listdir("/proc"))
-            looks = Counter({name: looks[name] + 1 for name in names})
-            # Each time while it is young, when it starts its program.
-            for name in (n for n, count in looks.items() if count < 50 or count % 50 == 0):
+            scans = Counter({name: scans[name] + 1 for name in names})
+            # Read new processes on every scan, as they may still exec; older ones rarely.
+            for name in (n for n, count in scans.items() if count < 50 or count % 50 == 0):
                 try:
                     with open(f"/proc/{name}/cmdline", "rb", 0) as file:
                         self.seen.add(file.read())
                 except OSError:
-                    # It has ended between the two.
+                    # The process has exited since /proc was listed.
                     continue
 
 
 @pytest.fixture(scope="module")
-def arguments() -> Iterator[Arguments]:
-    """The arguments of all processes while the shared cluster forms and is used."""
-    with Arguments() as found:
+def command_lines() -> Iterator[CommandLineRecorder]:
+    """The command lines of all processes, recorded from before the cluster is deployed."""
+    with CommandLineRecorder() as found:
         yield found
 
 
-def test_three_units_form_by_themselves(arguments: Arguments, trio: Cluster):
+def test_three_units_form_cluster(command_lines: CommandLineRecorder, trio: Cluster):
     views = trio.views()
     primary = trio.primary()
     host = trio.host(primary)
@@ -70,50 +70,52 @@ def test_three_units_form_by_themselves(arguments: Arguments, trio: Cluster):
         assert view.sentinel.primary_host == host
         assert (view.sentinel.quorum, view.sentinel.replicas, view.sentinel.others) == (2, 2, 2)
         assert view.sentinel.checked == "OK"
-    assert trio.wrong(3) == []
+    assert trio.health_problems(3) == []
 
 
-def test_the_service_has_the_ports(trio: Cluster):
+def test_service_exposes_redis_and_sentinel_ports(trio: Cluster):
     ports = set(trio.model.status()["applications"][APP]["ports"])
     assert {"6379/tcp", "26379/tcp"} <= ports <= {"6379/tcp", "26379/tcp", "9121/tcp"}
 
 
 @pytest.mark.parametrize("kind", PORTS)
-def test_login_without_a_password_is_refused(trio: Cluster, kind: str):
+def test_login_without_password_is_refused(trio: Cluster, kind: str):
     for unit in trio.units():
         assert "NOAUTH" in trio.model.exec(unit, kind, cli(kind, "INFO")).stdout
 
 
-def test_no_secret_is_exposed(arguments: Arguments, trio: Cluster):
+def test_no_secret_is_exposed(command_lines: CommandLineRecorder, trio: Cluster):
     model = trio.model
-    # With what a failover, a restart and an action leave behind.
+    # Run a switchover and a restart first, so that their logs are searched too.
     trio.switch_to(trio.replicas()[0])
     trio.settle()
     trio.kill_server(trio.primary(), "redis")
     trio.settle()
     secrets = trio.secret_values()
     assert len(secrets) >= 7
-    seen = [line.replace(b"\0", b" ").decode(errors="replace") for line in arguments.seen.copy()]
+    seen = [
+        line.replace(b"\0", b" ").decode(errors="replace") for line in command_lines.seen.copy()
+    ]
     texts = {
         "the databags": json.dumps(model.databags(APP)),
         "the debug log": "\n".join(model.log()),
         "the statuses": json.dumps(model.status()),
-        "the arguments": "\n".join(line for line in seen if not MEANT.fullmatch(line)),
+        "the arguments": "\n".join(line for line in seen if not PASSWORD_RESULT.fullmatch(line)),
     }
     for unit in trio.units():
         for container in PORTS:
             pebble = "/charm/bin/pebble"
-            for words in (["plan"], ["logs", "-n", "all"], ["notices"], ["changes"]):
-                done = model.exec(unit, container, [pebble, *words])
-                assert done.returncode == 0, done
-                texts[f"pebble {words[0]} of {unit} {container}"] = done.stdout
-    # What the search relies on: the logs and the arguments have something in them.
+            for args in (["plan"], ["logs", "-n", "all"], ["notices"], ["changes"]):
+                result = model.exec(unit, container, [pebble, *args])
+                assert result.returncode == 0, result
+                texts[f"pebble {args[0]} of {unit} {container}"] = result.stdout
+    # Make sure that the searched command lines and logs are not empty.
     assert "redis-server" in texts["the arguments"]
     assert "guarded start" in texts[f"pebble logs of {trio.primary()} redis"]
-    assert holders(secrets, texts) == []
+    assert [name for name, text in texts.items() if any(each in text for each in secrets)] == []
 
 
-def test_no_other_user_of_a_container_reads_a_secret(trio: Cluster):
+def test_secret_files_are_unreadable_by_other_container_users(trio: Cluster):
     patterns = "\n".join(trio.secret_values())
     search = ["grep", "-rlsFf", "-", "/etc/redis-k8s", "/var", "/tmp", "/run"]
     other = ["setpriv", "--reuid", "65534", "--regid", "65534", "--clear-groups", *search]

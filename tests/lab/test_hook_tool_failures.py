@@ -1,7 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""Hook tools that fail: Juju runs the hook again, nothing is lost, and in the end all is right."""
+"""The cluster recovers from hook tool failures without losing writes."""
 
 from __future__ import annotations
 
@@ -10,7 +10,7 @@ from typing import Any
 
 import pytest
 
-from tests.lab.helpers.hook_tools import made_to_fail
+from tests.lab.helpers.hook_tools import failed_tools
 from tests.lab.helpers.lab_cluster import APP, Cluster
 
 Make = Callable[..., Cluster]
@@ -18,7 +18,7 @@ COST: dict[str, Any] = {"tool_cost_ms": 5}
 
 
 def switch(cluster: Cluster, unit: str) -> None:
-    """Make a unit the primary; the action may have to be ordered again."""
+    """Make a unit the primary, repeating the switchover action until it succeeds."""
 
     def refused() -> list[str]:
         result = cluster.model.run(cluster.leader(), "switchover", {"unit": unit})
@@ -35,7 +35,7 @@ def test_cluster_recovers_when_each_hook_tool_fails_once(
     make_cluster: Make, monkeypatch: pytest.MonkeyPatch
 ):
     cluster = make_cluster(1, **COST)
-    # A hook fails with its tool, so what counts is that no unit stays in error.
+    # Hook failures are expected here, so only check that no unit stays in error.
     monkeypatch.setattr(cluster, "errors", lambda: sorted(cluster.broken()))
     cluster.model.settings({"tool_faults": ",".join(f"{name}:1" for name in FAILING)})
     cluster.model.add_unit(APP, 1)
@@ -43,11 +43,11 @@ def test_cluster_recovers_when_each_hook_tool_fails_once(
     switch(cluster, f"{APP}/1")
     cluster.model.remove_unit(APP, 1)
     cluster.settle(1)
-    assert made_to_fail(cluster) == {*FAILING}
+    assert failed_tools(cluster) == {*FAILING}
 
 
 @pytest.mark.long
-def test_units_go_on_while_goal_state_fails(trio: Cluster):
+def test_cluster_recovers_from_pod_kill_while_goal_state_fails(trio: Cluster):
     trio.model.settings({"tool_faults": "goal-state:always"})
     try:
         trio.model.kill_pod(trio.primary())
@@ -57,14 +57,14 @@ def test_units_go_on_while_goal_state_fails(trio: Cluster):
 
 
 @pytest.mark.long
-def test_passwords_stay_while_their_secret_is_unreadable(trio: Cluster):
+def test_passwords_are_kept_while_secret_is_unreadable(trio: Cluster):
     before = trio.secret_values()
     trio.model.settings({"tool_faults": "secret-get:always"})
     try:
         for unit in trio.units():
             trio.tick(unit)
             assert (
-                trio.shows(
+                trio.status_mismatch(
                     unit, "waiting", ("Waiting for Juju to return the secret with the passwords")
                 )
                 == []

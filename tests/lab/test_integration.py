@@ -1,7 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""The tests for a real Juju, run with jubilant on the lab in its place."""
+"""Runs tests/integration with the lab standing in for Juju."""
 
 from __future__ import annotations
 
@@ -22,7 +22,7 @@ LIMIT_S = 2400
 PLUGINS = ("pytest_asyncio.plugin", "pytest_operator.plugin")
 JUJU = f"""#!/bin/sh
 case $1 in
-    # jubilant names the model after the command, the lab before it.
+    # jubilant puts the model option after the command; the lab expects it before.
     integrate | remove-relation) exec {sys.executable} -m lab "$2" "$3" "$1" "$4" "$5" ;;
     *) exec {sys.executable} -m lab.juju "$@" ;;
 esac
@@ -30,7 +30,7 @@ esac
 
 
 def partners_base() -> str:
-    """Return the base that a real controller gets, where this machine has its Python."""
+    """Return the default base if its Python is installed, otherwise this machine's base."""
     try:
         bases.interpreter(DEFAULT_BASE)
     except bases.BaseError:
@@ -40,11 +40,11 @@ def partners_base() -> str:
 
 @pytest.mark.long
 @pytest.mark.timeout(LIMIT_S + 60)
-def test_integration_tests_pass_with_jubilant_on_the_lab(tmp_path: Path):
+def test_integration_tests_pass_with_jubilant_on_lab(tmp_path: Path):
     juju = tmp_path / "juju"
     juju.write_text(JUJU)
     juju.chmod(0o755)
-    # Here, since the network of the model reaches no packages.
+    # Pack in advance, because the model's network cannot reach a package index.
     charm = tmp_path / "charm"
     packing.pack(ROOT, charm, cache())
     partners.pack_all(tmp_path, partners_base())
@@ -64,9 +64,9 @@ def test_integration_tests_pass_with_jubilant_on_the_lab(tmp_path: Path):
             stderr=subprocess.STDOUT,
             text=True,
         )
-        said, _ = process.communicate(timeout=LIMIT_S)
-        assert process.returncode == 0, said[-20000:]
-        assert " passed" in said and "skipped" not in said, said
+        output, _ = process.communicate(timeout=LIMIT_S)
+        assert process.returncode == 0, output[-20000:]
+        assert " passed" in output and "skipped" not in output, output
         log = [line for line in model.log() if " ERROR " in line]
         assert log == []
     finally:

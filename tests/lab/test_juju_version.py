@@ -1,7 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""By default the lab stands in for a Juju that would deploy the charm."""
+"""The lab's default Juju version satisfies the charm's ``assumes``."""
 
 from __future__ import annotations
 
@@ -30,6 +30,6 @@ def accepts(condition: str | dict[str, Any], version: str) -> bool:
     return COMPARISONS[comparison](Version(version), Version(bound))
 
 
-def test_charm_accepts_the_default_juju_version_of_the_lab():
+def test_charm_accepts_default_juju_version_of_lab():
     assert accepts(ASSUMES, Settings().juju_version)
     assert not accepts(ASSUMES, "3.6.10")

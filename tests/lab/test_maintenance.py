@@ -1,7 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""Nodes are drained and refreshes are held, while clients write."""
+"""Node drains and paused refreshes, under client writes."""
 
 from __future__ import annotations
 
@@ -24,20 +24,20 @@ from trials import rollouts
 UNITS = [f"{APP}/{number}" for number in range(3)]
 PAUSE = "pause-after-unit-refresh"
 BUDGET = f"{APP}-majority"
-WAY_BACK = f"To roll back: juju refresh {APP} --path OLD_FILE"
-HELD_S = 20.0
-"""Without a hold, Kubernetes stops the next pod within a few seconds."""
+ROLLBACK_HINT = f"To roll back: juju refresh {APP} --path OLD_FILE"
+PAUSED_S = 20.0
+"""Long enough to prove a pause: otherwise Kubernetes stops the next pod within seconds."""
 
 
 @pytest.fixture(scope="module")
 def cluster(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Cluster]:
     """Three units on three nodes."""
-    found = Cluster("maintenance", tmp_path_factory.mktemp("maintenance"), nodes=3)
+    cluster = Cluster("maintenance", tmp_path_factory.mktemp("maintenance"), nodes=3)
     try:
-        found.form(3)
-        yield found
+        cluster.form(3)
+        yield cluster
     finally:
-        found.destroy()
+        cluster.destroy()
 
 
 def budgets(cluster: Cluster) -> dict[str, int]:
@@ -72,7 +72,7 @@ def wait_for_end_of_refresh(cluster: Cluster) -> None:
     cluster.settle()
 
 
-def test_two_nodes_are_drained_one_after_the_other(cluster: Cluster):
+def test_draining_two_nodes_evicts_pods_one_by_one(cluster: Cluster):
     assert "nodes" not in cluster.model.run(UNITS[1], "status").results
     trust(cluster)
     fewest = len(UNITS)
@@ -86,43 +86,46 @@ def test_two_nodes_are_drained_one_after_the_other(cluster: Cluster):
     assert fewest == 2
     cluster.settle()
     warning = "shares the node node-2; spread the units"
-    cluster.until(lambda: cluster.shows(APP, "active", warning))
+    cluster.wait_for_status(APP, "active", warning)
     cluster.model.uncordon("node-0", "node-1")
 
 
 @pytest.mark.long
-def test_the_application_names_a_lost_unit_until_it_is_back(cluster: Cluster):
+def test_application_status_names_unreachable_unit_until_it_returns(cluster: Cluster):
     lost = next(unit for unit in cluster.replicas() if unit != cluster.leader())
     degraded = f"cannot survive another failure: no answer from {lost}"
-    # Well before update-status, which comes every five minutes.
+    # The status must change without update-status, which runs every five minutes.
     limit_s = scaled(120)
 
     cluster.model.kill_pod(lost, hold_s=3600)
-    cluster.until(lambda: cluster.shows(APP, "active", degraded), limit_s)
+    cluster.wait_for_status(APP, "active", degraded, limit_s)
     cluster.model.return_pod(lost)
     cluster.until(
-        lambda: ["still degraded"] * (not cluster.shows(APP, "active", "Degraded")), limit_s
+        lambda: ["still degraded"] * (not cluster.status_mismatch(APP, "active", "Degraded")),
+        limit_s,
     )
     cluster.settle()
 
 
 @pytest.mark.long
-def test_a_broken_revision_takes_one_pod_and_one_refresh_goes_back(cluster: Cluster):
+def test_broken_revision_stops_after_one_pod_and_can_be_rolled_back(cluster: Cluster):
     trust(cluster)
     fill(cluster, megabytes=500)
     kept = pod_ids(cluster, 0, 1)
 
     with rollouts.broken(ROOT) as broken:
         cluster.model.refresh(APP, broken)
-    cluster.until(lambda: cluster.shows(UNITS[2], "blocked", "Redis exits on every start"))
-    stands = f"Refresh, 1 of 3 pods: Redis or Sentinel has not started on {UNITS[2]}. {WAY_BACK}"
+    cluster.wait_for_status(UNITS[2], "blocked", "Redis exits on every start")
+    stalled = (
+        f"Refresh, 1 of 3 pods: Redis or Sentinel has not started on {UNITS[2]}. {ROLLBACK_HINT}"
+    )
     cluster.until(
         lambda: (
-            cluster.shows(UNITS[0], "active", stands)
-            + cluster.shows(UNITS[1], "active", "")
+            cluster.status_mismatch(UNITS[0], "active", stalled)
+            + cluster.status_mismatch(UNITS[1], "active", "")
             + cluster.not_served()
         ),
-        hold_s=HELD_S,
+        hold_s=PAUSED_S,
     )
     assert pod_ids(cluster, 0, 1) == kept
     refused = cluster.model.run(UNITS[1], "resume-refresh")
@@ -137,7 +140,7 @@ def test_a_broken_revision_takes_one_pod_and_one_refresh_goes_back(cluster: Clus
 
 
 @pytest.mark.long
-def test_a_broken_image_blocks_the_application_with_its_cause(cluster: Cluster, tmp_path: Path):
+def test_broken_image_blocks_application_with_its_cause(cluster: Cluster, tmp_path: Path):
     trust(cluster)
     kept = pod_ids(cluster, 0, 1)
     image = tmp_path / "image"
@@ -148,12 +151,14 @@ def test_a_broken_image_blocks_the_application_with_its_cause(cluster: Cluster, 
     cluster.model.attach_resource(APP, "redis-image", str(image))
     cluster.until(
         lambda: (
-            cluster.shows(UNITS[2], "blocked", "liblzf.so.1")
-            + cluster.shows(APP, "blocked", f"Refresh failed, {UNITS[2]} cannot start")
-            + cluster.shows(APP, "blocked", "liblzf.so.1")
-            + cluster.shows(UNITS[0], "active", f"{WAY_BACK} --resource redis-image=redis:")
+            cluster.status_mismatch(UNITS[2], "blocked", "liblzf.so.1")
+            + cluster.status_mismatch(APP, "blocked", f"Refresh failed, {UNITS[2]} cannot start")
+            + cluster.status_mismatch(APP, "blocked", "liblzf.so.1")
+            + cluster.status_mismatch(
+                UNITS[0], "active", f"{ROLLBACK_HINT} --resource redis-image=redis:"
+            )
         ),
-        hold_s=HELD_S,
+        hold_s=PAUSED_S,
     )
     assert pod_ids(cluster, 0, 1) == kept
 
@@ -162,19 +167,19 @@ def test_a_broken_image_blocks_the_application_with_its_cause(cluster: Cluster, 
 
 
 @pytest.mark.long
-def test_a_pause_ends_when_it_is_turned_off(cluster: Cluster):
+def test_paused_refresh_resumes_when_pause_option_is_cleared(cluster: Cluster):
     trust(cluster)
     cluster.model.config(APP, {PAUSE: "all"})
     cluster.until(lambda: differs(partition(cluster), 2))
     cluster.model.refresh(APP, ROOT)
-    cluster.until(lambda: cluster.shows(APP, "blocked", "paused, 1 of 3 pods"))
+    cluster.wait_for_status(APP, "blocked", "paused, 1 of 3 pods")
 
     cluster.model.config(APP, {PAUSE: "none"})
     wait_for_end_of_refresh(cluster)
 
 
-def pause_a_refresh(cluster: Cluster) -> None:
-    """Pause after the highest unit, with the lowest as the leader and the primary."""
+def start_paused_refresh(cluster: Cluster) -> None:
+    """Start a refresh that pauses after the highest unit; unit 0 is leader and primary."""
     trust(cluster)
     cluster.model.config(APP, {PAUSE: "first"})
     cluster.until(lambda: differs(partition(cluster), 2))
@@ -182,11 +187,11 @@ def pause_a_refresh(cluster: Cluster) -> None:
     if cluster.primary() != UNITS[0]:
         cluster.switch_to(UNITS[0])
     cluster.model.refresh(APP, ROOT)
-    cluster.until(lambda: cluster.shows(APP, "blocked", "paused, 1 of 3 pods"))
+    cluster.wait_for_status(APP, "blocked", "paused, 1 of 3 pods")
 
 
 def resume(cluster: Cluster) -> None:
-    """Run the command of the application's status."""
+    """Run resume-refresh on the unit that the application status names."""
     shown = cluster.model.status()["applications"][APP]["status"]["message"]
     (unit,) = re.findall(r"juju run (\S+) resume-refresh", shown)
     assert cluster.model.run(unit, "resume-refresh").status == "completed"
@@ -194,7 +199,7 @@ def resume(cluster: Cluster) -> None:
     cluster.model.config(APP, {PAUSE: "none"})
 
 
-def test_pebble_outlives_the_last_hook_of_a_pod_and_sends_no_notice(cluster: Cluster):
+def test_pebble_outlives_stop_hook_and_sends_no_notice_during_shutdown(cluster: Cluster):
     primary = cluster.primary()
     folder = cluster.model.dir / "logs" / primary.replace("/", "-")
     hooks = len(cluster.model.hooks())
@@ -211,16 +216,16 @@ def test_pebble_outlives_the_last_hook_of_a_pod_and_sends_no_notice(cluster: Clu
     cluster.settle()
 
 
-def test_a_pod_that_is_deleted_during_a_pause_returns_refreshed(cluster: Cluster):
-    pause_a_refresh(cluster)
+def test_pod_deleted_during_paused_refresh_returns_on_new_revision(cluster: Cluster):
+    start_paused_refresh(cluster)
     held = pod_ids(cluster, 1)
 
     cluster.model.kill_pod(UNITS[0], graceful=True)
     cluster.until(
         lambda: (
-            cluster.shows(APP, "blocked", "paused, 2 of 3 pods")
-            + cluster.shows(APP, "blocked", f"Refreshed out of order: {UNITS[0]}")
-            + cluster.shows(UNITS[1], "active", WAY_BACK)
+            cluster.status_mismatch(APP, "blocked", "paused, 2 of 3 pods")
+            + cluster.status_mismatch(APP, "blocked", f"Refreshed out of order: {UNITS[0]}")
+            + cluster.status_mismatch(UNITS[1], "active", ROLLBACK_HINT)
             + cluster.not_served()
         )
     )
@@ -229,12 +234,12 @@ def test_a_pod_that_is_deleted_during_a_pause_returns_refreshed(cluster: Cluster
 
 
 @pytest.mark.long
-def test_drains_during_a_pause_keep_the_majority(tmp_path: Path):
-    """With probes as in Kubernetes, a recreated held pod is ready although it has no Redis."""
+def test_drains_during_pause_keep_majority(tmp_path: Path):
+    """With realistic probes, a recreated pod of the old revision is ready without Redis."""
     cluster = Cluster("drains", tmp_path, nodes=4, probe_s=5)
     try:
         cluster.form(3)
-        pause_a_refresh(cluster)
+        start_paused_refresh(cluster)
         fewest = len(UNITS)
 
         def drain_in_turn() -> None:
@@ -258,8 +263,8 @@ def test_drains_during_a_pause_keep_the_majority(tmp_path: Path):
 
 
 @pytest.mark.long
-def test_all_pods_return_when_they_are_lost_during_a_pause(cluster: Cluster):
-    pause_a_refresh(cluster)
+def test_cluster_recovers_when_all_pods_are_deleted_during_paused_refresh(cluster: Cluster):
+    start_paused_refresh(cluster)
     for unit in UNITS:
         cluster.model.kill_pod(unit, graceful=True)
     wait_for_end_of_refresh(cluster)
@@ -267,24 +272,26 @@ def test_all_pods_return_when_they_are_lost_during_a_pause(cluster: Cluster):
 
 
 @pytest.mark.long
-def test_a_pause_outlasts_a_restart_of_the_controller(cluster: Cluster):
-    pause_a_refresh(cluster)
+def test_refresh_stays_paused_across_controller_restart(cluster: Cluster):
+    start_paused_refresh(cluster)
     held = pod_ids(cluster, 0, 1)
 
     cluster.model.restart_controller()
     without_hooks = f"no hooks or actions on {UNITS[0]}, {UNITS[1]}"
-    cluster.until(lambda: cluster.shows(UNITS[2], "active", without_hooks) + cluster.not_served())
+    cluster.until(
+        lambda: cluster.status_mismatch(UNITS[2], "active", without_hooks) + cluster.not_served()
+    )
     assert pod_ids(cluster, 0, 1) == held
 
-    # No hook will start this Redis again.
+    # This unit no longer runs hooks, so the charm cannot restart its Redis.
     cluster.model.oom(UNITS[1], "redis")
-    cluster.until(lambda: cluster.shows(UNITS[2], "active", "paused, 2 of 3 pods"))
+    cluster.wait_for_status(UNITS[2], "active", "paused, 2 of 3 pods")
     assert pod_ids(cluster, 0) == held[:1]
     resume(cluster)
 
 
 @pytest.mark.long
-def test_a_rollback_is_offered_only_while_the_primary_has_the_old_format(tmp_path: Path):
+def test_rollback_is_offered_only_while_primary_has_old_rdb_format(tmp_path: Path):
     cluster = Cluster("rollback", tmp_path)
     try:
         cluster.form(4)
@@ -293,29 +300,29 @@ def test_a_rollback_is_offered_only_while_the_primary_has_the_old_format(tmp_pat
         cluster.model.config(APP, {PAUSE: "first"})
         cluster.until(lambda: differs(partition(cluster), 3))
         cluster.model.attach_resource(APP, "redis-image", "redis-8.0")
-        cluster.until(lambda: cluster.shows(APP, "blocked", "paused, 1 of 4 pods"))
+        cluster.wait_for_status(APP, "blocked", "paused, 1 of 4 pods")
 
-        # The second handover passes over the lowest unit, which is refreshed by then.
+        # The second handover skips unit 0, which is already refreshed by then.
         for number in (0, 1):
             assert cluster.primary() == units[number]
             cluster.model.kill_pod(units[number], graceful=True)
             paused = f"paused, {number + 2} of 4 pods"
-            cluster.until(lambda text=paused: cluster.shows(APP, "blocked", text))
+            cluster.wait_for_status(APP, "blocked", paused)
         assert cluster.primary() == units[2]
-        cluster.until(lambda: cluster.shows(units[2], "active", WAY_BACK))
+        cluster.wait_for_status(units[2], "active", ROLLBACK_HINT)
 
         # Only refreshed units are left to take over.
         cluster.model.oom(units[2], "redis")
-        cluster.until(lambda: cluster.shows(units[2], "blocked", "cannot read the data of the"))
-        cluster.until(lambda: cluster.shows(APP, "blocked", "paused, 3 of 4 pods"))
+        cluster.wait_for_status(units[2], "blocked", "cannot read the data of the")
+        cluster.wait_for_status(APP, "blocked", "paused, 3 of 4 pods")
         assert "To roll back" not in json.dumps(cluster.model.status())
     finally:
         cluster.destroy()
 
 
 @pytest.mark.long
-def test_writes_go_on_while_a_new_pod_is_slow_to_start_redis(cluster: Cluster):
-    """A rollout without trust stops the primary's pod as soon as the one before it exists."""
+def test_writes_continue_while_new_pod_is_slow_to_start_redis(cluster: Cluster):
+    """Without trust, a rollout stops the primary's pod as soon as the previous pod exists."""
     primary, (slow, _) = cluster.primary(), cluster.replicas()
     cluster.model.kill_pod(slow, graceful=True, hold_s=3600)
     cluster.until(lambda: differs(pod_ids(cluster, UNITS.index(slow)), [None]))
@@ -332,18 +339,18 @@ def test_writes_go_on_while_a_new_pod_is_slow_to_start_redis(cluster: Cluster):
 
 
 @pytest.mark.long
-def test_a_refresh_pauses_until_it_is_resumed(cluster: Cluster):
+def test_refresh_pauses_until_it_is_resumed(cluster: Cluster):
     model = cluster.model
     model.trust(APP, trusted=False)
     model.config(APP, {PAUSE: "first"})
-    cluster.until(lambda: cluster.shows(APP, "blocked", f"{PAUSE} needs trust"))
+    cluster.wait_for_status(APP, "blocked", f"{PAUSE} needs trust")
     trust(cluster)
     cluster.until(lambda: differs(partition(cluster), 2) + cluster.not_active(3))
     held = pod_ids(cluster, 0, 1)
 
     model.refresh(APP, ROOT)
-    cluster.until(lambda: cluster.shows(APP, "blocked", "paused, 1 of 3 pods"), hold_s=HELD_S)
-    assert cluster.shows(UNITS[0], "active", WAY_BACK) == []
+    cluster.wait_for_status(APP, "blocked", "paused, 1 of 3 pods", hold_s=PAUSED_S)
+    assert cluster.status_mismatch(UNITS[0], "active", ROLLBACK_HINT) == []
     assert pod_ids(cluster, 0, 1) == held
     resumed = model.run(cluster.leader(), "resume-refresh")
     assert resumed.results["result"] == f"Kubernetes is replacing the pod of {UNITS[1]}"
@@ -358,7 +365,7 @@ def test_a_refresh_pauses_until_it_is_resumed(cluster: Cluster):
 
 
 def fill(cluster: Cluster, megabytes: int) -> None:
-    # Random bytes, which Redis cannot compress when it copies them.
+    # Random bytes, so that a full sync cannot compress the data.
     script = (
         "local parts = {} "
         "for i = 1, 2^18 do parts[i] = struct.pack('I4', math.random(2^31 - 1)) end "

@@ -1,7 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""The charm on images other than the one that it names."""
+"""The charm on non-default images."""
 
 from __future__ import annotations
 
@@ -10,7 +10,6 @@ import re
 import shutil
 import subprocess
 import sys
-import time
 from collections.abc import Callable, Iterator
 from pathlib import Path
 
@@ -19,28 +18,29 @@ import yaml
 
 from lab import Model, images, sandbox
 from lab.client import cache
+from lab.waiting import WaitTimeout, wait_until
 from tests.lab.helpers.lab_cluster import APP, LIMIT_S, PORTS, ROOT, Cluster
 
 UNIT = f"{APP}/0"
 IMAGES = {
-    # The lab's stand-in has an older Redis; the next one has the same series.
+    # The lab simulates this tag with Redis 7.0; the next entry covers a real 7.2.
     "redis:7.2.16": "7.0.",
     "redis:7.2": "7.2.",
     "redis:8": "8.0.",
     "redis:8.8": "8.8.",
     "valkey/valkey:8.1": "valkey 8.1.",
     "valkey/valkey:9": "valkey 9.",
-    # The lab's stand-in has an older Redis.
+    # The lab simulates this image with Redis 7.0.
     "ghcr.io/canonical/charmed-redis:7.2.5-22.04-edge": "7.0.",
 }
-"""By each series of docs/how-to/image.md: how the version begins that Juju shows."""
-SENTINEL = "/scrape?target=redis://127.0.0.1:26379"
-"""Where the job for Sentinel scrapes."""
+"""Expected workload version prefix for each image in docs/how-to/image.md."""
+SENTINEL_METRICS = "/scrape?target=redis://127.0.0.1:26379"
+"""The exporter path of the Sentinel scrape job."""
 LAYER = Path("var/lib/pebble/default/layers/001-charmed-redis.yaml")
 
 
-class Tree:
-    """An image as a directory: one of the lab's, with changes."""
+class ImageTree:
+    """A modifiable copy of a lab image's root file system."""
 
     def __init__(self, path: Path, image: str = "charmed-redis"):
         self.path = path
@@ -57,7 +57,7 @@ class Tree:
             file.write_text(file.read_text().replace(f"\n{old}:", f"\n{new}:"))
 
     def add_services(self, **commands: str) -> None:
-        """Add services to the image's layer, which are to start with their container."""
+        """Add enabled services to the image's Pebble layer."""
         layer = yaml.safe_load((self.path / LAYER).read_text())
         for name, command in commands.items():
             service = {"override": "replace", "startup": "enabled", "command": command}
@@ -65,8 +65,8 @@ class Tree:
         (self.path / LAYER).write_text(yaml.safe_dump(layer))
 
 
-class Deployed:
-    """One unit on an image."""
+class SingleUnit:
+    """A single-unit deployment on a custom image."""
 
     def __init__(self, model: Model):
         self.model = model
@@ -75,27 +75,31 @@ class Deployed:
         status = self.model.status()["applications"][APP]["units"][UNIT]["workload"]
         return status["current"], status["message"]
 
-    def until(self, what: str, condition: Callable[[], bool], tick: bool = False) -> None:
-        deadline = time.monotonic() + LIMIT_S
-        while not condition():
-            if time.monotonic() > deadline:
-                said = [line for line in self.model.log() if " DEBUG " not in line]
-                raise AssertionError("\n".join([what, str(self.status()), *said[-40:]]))
-            if tick:
+    def until(self, description: str, condition: Callable[[], bool], tick: bool = False) -> None:
+        def poll() -> bool:
+            is_met = condition()
+            if tick and not is_met:
                 self.model.update_status(UNIT)
-            time.sleep(0.5)
+            return is_met
 
-    def lose_port_to(self, start: str) -> None:
-        """Stop Redis and start another in the container sentinel, until that has had the port.
+        try:
+            wait_until(poll, description, LIMIT_S, interval_s=0.5)
+        except WaitTimeout:
+            log = [line for line in self.model.log() if " DEBUG " not in line]
+            print(self.status(), *log[-40:], sep="\n")
+            raise
 
-        The charm may be quicker, and its own Redis have the port again.
+    def steal_redis_port(self, start: str) -> None:
+        """Stop Redis, and run ``start`` in the sentinel container to take its port.
+
+        Retries, because the charm may restart its own Redis first.
         """
         ask = "for _ in $(seq 20); do redis-cli PING || :; sleep 0.05; done"
         for _ in range(20):
             self.sh("redis", "/charm/bin/pebble stop redis")
             if "PONG" in self.sh("sentinel", f"{start}; {ask}"):
                 return
-        raise AssertionError(f"the port was never lost to: {start}")
+        raise AssertionError(f"this command never got the Redis port: {start}")
 
     def until_status(self, current: str, message: str = "", tick: bool = False) -> None:
         def holds() -> bool:
@@ -105,41 +109,41 @@ class Deployed:
         self.until(f"{current} {message}", holds, tick)
 
     def sh(self, container: str, script: str) -> str:
-        done = self.model.exec(UNIT, container, ["sh", "-c", script])
-        assert done.returncode == 0, done
-        return done.stdout
+        result = self.model.exec(UNIT, container, ["sh", "-c", script])
+        assert result.returncode == 0, result
+        return result.stdout
 
     def running(self, container: str) -> set[str]:
-        """Return the services that Pebble has running there."""
+        """Return the active Pebble services of a container."""
         lines = self.sh(container, "/charm/bin/pebble services").splitlines()[1:]
         return {line.split()[0] for line in lines if line.split()[2] == "active"}
 
     def without_password(self, kind: str) -> str:
-        """Return what a port answers to whoever has no password."""
+        """Return the reply to an unauthenticated INFO."""
         script = f"redis-cli -p {PORTS[kind]} INFO 2>&1 || :"
         return self.sh(kind, script)
 
 
 @pytest.fixture
-def tree(tmp_path: Path) -> Tree:
-    return Tree(tmp_path / "image")
+def tree(tmp_path: Path) -> ImageTree:
+    return ImageTree(tmp_path / "image")
 
 
 @pytest.fixture
-def deploy() -> Iterator[Callable[[Tree], Deployed]]:
+def deploy() -> Iterator[Callable[[ImageTree], SingleUnit]]:
     model = Model(f"images-{os.getpid()}")
 
-    def make(tree: Tree) -> Deployed:
+    def make(tree: ImageTree) -> SingleUnit:
         model.deploy(ROOT, app=APP, resources={"redis-image": str(tree.path)})
-        return Deployed(model)
+        return SingleUnit(model)
 
     yield make
     model.destroy()
     assert sandbox.leftovers(model.dir) == []
 
 
-def test_services_of_the_image_never_run_and_none_keeps_a_port(
-    tree: Tree, deploy: Callable[[Tree], Deployed]
+def test_image_services_are_stopped_and_release_redis_port(
+    tree: ImageTree, deploy: Callable[[ImageTree], SingleUnit]
 ):
     tree.add_services(
         redis="redis-server",
@@ -155,10 +159,10 @@ def test_services_of_the_image_never_run_and_none_keeps_a_port(
         assert unit.running(container) & {*others, "cache", "agent"} == set()
         assert "NOAUTH" in unit.without_password(container)
 
-    # One that somebody has started takes the port of a Redis that is down, and gives it back.
+    # A manually started image service takes the Redis port; the charm must reclaim it.
     unit.sh("sentinel", "/charm/bin/pebble start --no-wait agent")
-    unit.lose_port_to("/charm/bin/pebble start --no-wait cache")
-    # A status from before says active too, so the port is what tells.
+    unit.steal_redis_port("/charm/bin/pebble start --no-wait cache")
+    # Check the port first, because the active status may be stale.
     unit.until("Redis has its port", lambda: "NOAUTH" in unit.without_password("redis"), tick=True)
     unit.until_status("active", tick=True)
     assert "redis" in unit.running("redis")
@@ -166,20 +170,22 @@ def test_services_of_the_image_never_run_and_none_keeps_a_port(
 
 
 @pytest.mark.long
-def test_the_port_of_redis_is_named_while_another_process_has_it(
-    tree: Tree, deploy: Callable[[Tree], Deployed]
+def test_unit_blocks_while_another_process_holds_redis_port(
+    tree: ImageTree, deploy: Callable[[ImageTree], SingleUnit]
 ):
     unit = deploy(tree)
     unit.until_status("active")
-    unit.lose_port_to("redis-server --port 6379 --daemonize yes --pidfile /tmp/stranger")
+    unit.steal_redis_port("redis-server --port 6379 --daemonize yes --pidfile /tmp/foreign")
     unit.until_status("blocked", "Port 6379 is in use by another process in the pod", tick=True)
-    pid = unit.sh("sentinel", "cat /tmp/stranger").strip()
+    pid = unit.sh("sentinel", "cat /tmp/foreign").strip()
     unit.sh("sentinel", f"kill {pid}")
     unit.until_status("active", tick=True)
 
 
 @pytest.mark.long
-def test_image_with_another_user_runs_as_that_user(tree: Tree, deploy: Callable[[Tree], Deployed]):
+def test_image_with_another_user_runs_as_that_user(
+    tree: ImageTree, deploy: Callable[[ImageTree], SingleUnit]
+):
     tree.rename_user("redis", "_daemon_")
     unit = deploy(tree)
     unit.until_status("active")
@@ -192,13 +198,13 @@ def test_image_with_another_user_runs_as_that_user(tree: Tree, deploy: Callable[
         assert set(owners.split()) == {"root:_daemon_"}
     number = unit.sh("redis", "id -u _daemon_").strip()
     for container in PORTS:
-        # Some processes end meanwhile.
+        # Ignore processes that exit while being read.
         about = unit.sh(container, "cat /proc/[0-9]*/status 2>/dev/null || :")
         assert re.findall(r"Name:\tredis-server\n(?:.*\n)*?Uid:\t(\d+)", about) == [number]
 
 
-def test_an_image_without_a_server_blocks_the_unit_until_another_is_attached(
-    tree: Tree, deploy: Callable[[Tree], Deployed]
+def test_image_without_server_blocks_unit_until_another_is_attached(
+    tree: ImageTree, deploy: Callable[[ImageTree], SingleUnit]
 ):
     tree.drop("usr/bin/redis-server")
     unit = deploy(tree)
@@ -222,32 +228,34 @@ def form(tmp_path: Path) -> Iterator[Callable[[str], Cluster]]:
     cluster.destroy()
 
 
-def runs_whole(cluster: Cluster) -> None:
-    """The primary moves without a lost write, and each unit serves all metrics."""
+def check_switchover_and_metrics(cluster: Cluster) -> None:
+    """Assert that a switchover loses no write and that every unit serves metrics."""
     cluster.switch_to(cluster.replicas()[0])
     cluster.settle()
     for unit in cluster.units():
-        for path in ("/metrics", SENTINEL):
+        for path in ("/metrics", SENTINEL_METRICS):
             address = f"http://{cluster.host(unit)}:9121{path}"
             script = f"import urllib.request as r; print(r.urlopen({address!r}).read().decode())"
             command = [sys.executable, "-c", script]
-            asker = cluster.model.spawn(command, stdout=subprocess.PIPE, text=True)
-            assert "redis_up 1" in asker.communicate()[0].splitlines(), address
+            scraper = cluster.model.spawn(command, stdout=subprocess.PIPE, text=True)
+            assert "redis_up 1" in scraper.communicate()[0].splitlines(), address
 
 
-def test_minimal_image_with_only_the_redis_programs_works(
+def test_minimal_image_with_only_redis_programs_works(
     tmp_path: Path, form: Callable[[str], Cluster]
 ):
-    tree = Tree(tmp_path / "image", "redis:8")
+    tree = ImageTree(tmp_path / "image", "redis:8")
     for folder in ("usr/bin", "usr/sbin"):
         shutil.rmtree(tree.path / folder)
-    runs_whole(form(str(tree.path)))
+    check_switchover_and_metrics(form(str(tree.path)))
 
 
 @pytest.mark.long
 @pytest.mark.parametrize("image", IMAGES)
-def test_each_image_of_the_guide_works(image: str, form: Callable[[str], Cluster]):
+def test_documented_image_supports_switchover_and_metrics(
+    image: str, form: Callable[[str], Cluster]
+):
     cluster = form(image)
     for unit in cluster.units().values():
         assert unit["version"].startswith(IMAGES[image])
-    runs_whole(cluster)
+    check_switchover_and_metrics(cluster)

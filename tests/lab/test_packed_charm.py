@@ -1,7 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""The file that `make pack` writes, far from its source: it forms a cluster that fails over."""
+"""The output of `make pack` deploys and fails over without the source tree."""
 
 from __future__ import annotations
 
@@ -21,7 +21,7 @@ pytestmark = pytest.mark.long
 
 
 @pytest.fixture(autouse=True)
-def python_of_the_base():
+def require_base_python():
     try:
         bases.interpreter(DEFAULT_BASE)
     except bases.BaseError as e:
@@ -29,7 +29,7 @@ def python_of_the_base():
 
 
 def make_pack(project: Path, *variables: str) -> None:
-    # Not with the variables of a make that runs these tests.
+    # Do not inherit variables from the make that runs these tests.
     env = {name: value for name, value in os.environ.items() if name not in ("MAKEFLAGS", "BIN")}
     subprocess.run(["make", "pack", *variables], cwd=project, env=env, check=True)
 
@@ -56,8 +56,8 @@ def test_packed_file_fails_over_under_writes(tmp_path: Path, monkeypatch: pytest
     fail_over(charm, tmp_path)
 
 
-def test_file_packed_in_a_clone_fails_over_under_writes(tmp_path: Path):
-    """The clone has only what is committed, and sets up its own tools."""
+def test_file_packed_in_clone_fails_over_under_writes(tmp_path: Path):
+    """A fresh clone has only committed files, and installs its own tools."""
     clone, empty = tmp_path / "clone", tmp_path / "empty"
     subprocess.run(["git", "clone", "--quiet", ROOT.as_uri(), clone], check=True)
     make_pack(clone)

@@ -1,7 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""Machines lose power: what was acknowledged and is not on their disks."""
+"""Durability of acknowledged writes when nodes lose power."""
 
 from __future__ import annotations
 
@@ -11,27 +11,28 @@ from collections.abc import Callable
 
 import pytest
 
+from lab.waiting import wait_until
 from tests.lab.helpers import quorum
 from tests.lab.helpers.lab_cluster import APP, Cluster
 from trials import cluster as trials_cluster
 from trials.clients import checker
-from trials.scene import wait
 
 ROUNDS = 3
 WRITES_S = 2.5
-"""Between two rounds; not in step with what writes to the disk once a second."""
-KEPT_S = {"durable": 0.0, "fast": 2.0}
-"""How old what is lost may be, by the option `persistence`."""
-BUSY = 10.0
-"""How many times as long it may take on a machine that does other things as well."""
+"""Time between power cuts; not a multiple of the one-second fsync interval."""
+MAX_LOSS_S = {"durable": 0.0, "fast": 2.0}
+"""Maximum age of a lost write, by value of the persistence option."""
+BUSY_FACTOR = 10.0
+"""Factor by which time limits are relaxed for a busy machine."""
+WAIT_S = 120.0
 
 
-def wrong(cluster: Cluster) -> list[str]:
-    """Return what is not right yet; where the end of the file is damaged, do as the status says.
+def check_and_repair(cluster: Cluster) -> list[str]:
+    """Return the cluster's health problems, and run repair-data if the AOF is corrupt.
 
-    The disk may know how long the file is, and not have what was written there.
+    After a power cut, the file's size can be on disk without its last data.
     """
-    found = cluster.wrong(1)
+    found = cluster.health_problems(1)
     if damage := re.search(r"(\d+) of \d+ bytes are corrupt", " ".join(found)):
         print(f"{damage[0]}: repaired")
         cluster.model.run(f"{APP}/0", "repair-data", {"bytes": int(damage[1])})
@@ -39,24 +40,24 @@ def wrong(cluster: Cluster) -> list[str]:
 
 
 @pytest.mark.long
-@pytest.mark.parametrize("persistence", KEPT_S)
+@pytest.mark.parametrize("persistence", MAX_LOSS_S)
 def test_power_loss_loses_only_writes_that_were_not_synced_to_disk(
     make_cluster: Callable[..., Cluster], persistence: str
 ):
     cluster = make_cluster(1, config={"persistence": persistence}, disks=True)
-    gone: set[int] = set()
+    already_lost: set[int] = set()
     for number in range(ROUNDS):
         time.sleep(WRITES_S)
-        lost, oldest_s = cut_power(cluster, gone)
+        lost, oldest_s = cut_power(cluster, already_lost)
         print(f"{persistence}, {number}: {len(lost)} writes lost, of the last {oldest_s:.2f} s")
-        assert oldest_s <= BUSY * KEPT_S[persistence]
-        gone |= lost
-    # Else no disk lost its power, and nothing was tried.
-    assert bool(gone) == (persistence == "fast")
+        assert oldest_s <= BUSY_FACTOR * MAX_LOSS_S[persistence]
+        already_lost |= lost
+    # With fast, some writes must be lost, or the power cut had no effect.
+    assert bool(already_lost) == (persistence == "fast")
 
 
 @pytest.mark.long
-def test_a_write_confirmed_by_waitaof_survives_a_power_loss_of_all_units():
+def test_write_confirmed_by_waitaof_survives_power_loss_of_all_units():
     config = {"persistence": "durable", "failover-quorum": True, "down-after": 5000}
     cluster = trials_cluster.Cluster("waitaof", settings={"disks": True}, config=config)
     model = cluster.model
@@ -64,7 +65,12 @@ def test_a_write_confirmed_by_waitaof_survives_a_power_loss_of_all_units():
         cluster.form(3, {"redis-image": "redis-7.2"})
         primary = str(cluster.primary())
         confirming, stale = (unit for unit in cluster.alive() if unit != primary)
-        wait(lambda: "in effect" in str(model.run(cluster.leader(), "status").results), "quorum")
+        wait_until(
+            lambda: "in effect" in str(model.run(cluster.leader(), "status").results),
+            "quorum",
+            WAIT_S,
+            interval_s=0.2,
+        )
         cluster.restore(3)
         model.freeze(stale, "redis")
         model.cut(stale, [primary])
@@ -83,18 +89,17 @@ def test_a_write_confirmed_by_waitaof_survives_a_power_loss_of_all_units():
         cluster.destroy()
 
 
-def cut_power(cluster: Cluster, gone: set[int]) -> tuple[set[int], float]:
-    """Stop the machine, and wait until it serves again.
+def cut_power(cluster: Cluster, already_lost: set[int]) -> tuple[set[int], float]:
+    """Cut the power and wait until the unit serves again.
 
-    Returns:
-        The writes that this took, but for those that had gone before, and how old the oldest was.
+    Returns the newly lost writes, and the age of the oldest one in seconds.
     """
     cut_s = time.monotonic()
     cluster.model.cut_power(list(cluster.units()))
-    cluster.until(lambda: wrong(cluster))
-    # The records first: what is written after they were read may be stored as well.
+    cluster.until(lambda: check_and_repair(cluster))
+    # Read the write log before the data, or a write in between would appear lost.
     written = cluster.writers.written()["follow"]
     stored = cluster.writers.stored(cluster.access)[cluster.writers.keys["follow"]]
-    lost = set(checker.lost(written, stored)) - gone
+    lost = set(checker.lost(written, stored)) - already_lost
     ages_s = (cut_s - write.end_s for write in written if write.number in lost)
     return lost, max(ages_s, default=0)

@@ -1,7 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""From the charm at 2635fe8, whose pods stop before the others have the data, to this one."""
+"""Refresh from revision 2635fe8, whose pods stop without waiting for replicas to sync."""
 
 from __future__ import annotations
 
@@ -16,13 +16,13 @@ from trials.clients import checker
 
 CHARM = Path(__file__).parent / "charm-2635fe8.tar.xz"
 IMAGE = {"redis-image": "redis-8.0"}
-"""That charm also starts the Pebble services of an image; this one has none."""
+"""An image without Pebble services, because the old revision would start them."""
 GAP_S = 3.0
-"""A handover on a busy machine. Without the additional unit it is 4 to 5 s."""
+"""Allows for a handover on a busy machine. Without the extra unit, writes pause for 4-5 s."""
 
 
 @pytest.mark.long
-def test_an_additional_unit_keeps_writes_going(tmp_path: Path):
+def test_extra_unit_keeps_write_pause_short_during_refresh(tmp_path: Path):
     with tarfile.open(CHARM) as archive:
         archive.extractall(tmp_path / "charm")
     cluster = Cluster("old-revision", tmp_path, profile="field")

@@ -1,7 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""A refresh from each released charm, its backups and timelines; ``tests/golden`` has them."""
+"""Compatibility with each release in ``tests/golden``: refresh, backups and timelines."""
 
 from __future__ import annotations
 
@@ -13,6 +13,7 @@ from pathlib import Path
 import pytest
 
 from lab import Model
+from lab.waiting import wait_until_clear
 from tests.golden import backups
 from tests.lab.clients.helpers import shops
 from tests.lab.helpers.lab_cluster import APP, LIMIT_S, ROOT, Cluster
@@ -29,7 +30,7 @@ UNIT = f"{APP}/0"
 
 
 @pytest.mark.parametrize("release", RELEASES)
-def test_a_refresh_loses_no_write_and_no_password(release: str, tmp_path: Path):
+def test_refresh_keeps_writes_and_passwords(release: str, tmp_path: Path):
     cluster = Cluster("released", tmp_path)
     cluster.charm = unpack(release, tmp_path)
     try:
@@ -37,13 +38,13 @@ def test_a_refresh_loses_no_write_and_no_password(release: str, tmp_path: Path):
         shop = shops.Shop(cluster, "shop", shops.charm(tmp_path))
         shop.integrate()
         cluster.until(shop.not_served)
-        url, access = shop.given()["url"], topology.ask_access(cluster.model, APP)
+        url, access = shop.connection()["url"], topology.ask_access(cluster.model, APP)
         cluster.model.refresh(APP, ROOT)
         cluster.settle(3)
         now_s = time.monotonic()
         cluster.until(lambda: shop.not_served(now_s))
         assert shop.lost() == []
-        assert shop.given()["url"] == url
+        assert shop.connection()["url"] == url
         assert topology.ask_access(cluster.model, APP) == access
     finally:
         cluster.destroy()
@@ -51,8 +52,8 @@ def test_a_refresh_loses_no_write_and_no_password(release: str, tmp_path: Path):
 
 @pytest.mark.long
 @pytest.mark.parametrize("release", WITH_STANDBY)
-def test_a_standby_replicates_through_a_refresh_and_is_promoted(release: str, tmp_path: Path):
-    """The source stays on the release."""
+def test_standby_replicates_through_refresh_and_is_promoted(release: str, tmp_path: Path):
+    """Only the standby is refreshed; the source keeps the released charm."""
     released, model = unpack(release, tmp_path), Model("released-standby")
     writers = sides.SideWriters(model, tmp_path)
     try:
@@ -62,7 +63,9 @@ def test_a_standby_replicates_through_a_refresh_and_is_promoted(release: str, tm
         def until_replicated() -> None:
             writers.until_served("main")
             for unit in standby.units():
-                sides.until(lambda unit=unit: writers.lost(standby.redis(unit)))
+                wait_until_clear(
+                    lambda unit=unit: writers.lost(standby.redis(unit)), sides.LIMIT_S
+                )
 
         main.until_serving()
         main.service.fill(2)
@@ -89,25 +92,25 @@ def test_a_standby_replicates_through_a_refresh_and_is_promoted(release: str, tm
         model.destroy()
 
 
-def act(
+def run_action(
     cluster: trials_cluster.Cluster, action: str, params: dict[str, str | bool]
 ) -> dict[str, str]:
-    done = cluster.model.run(UNIT, action, params)
-    assert done.status == "completed", done
-    return done.results
+    result = cluster.model.run(UNIT, action, params)
+    assert result.status == "completed", result
+    return result.results
 
 
 def list_and_restore(cluster: trials_cluster.Cluster, file: Path) -> None:
-    """Put a recorded backup and its manifest into the store, and use it as an operator does."""
+    """Upload a golden backup and its manifest, then list and restore it through actions."""
     manifest = file.with_suffix(backups.MANIFEST)
     name = json.loads(manifest.read_text())["backup-id"]
     backups.upload(cluster.model, name, file)
     backups.upload(cluster.model, name + backups.MANIFEST, manifest)
-    listed = json.loads(act(cluster, "list-backups", {"output": "json"})["backups"])
+    listed = json.loads(run_action(cluster, "list-backups", {"output": "json"})["backups"])
     assert name in [each["backup-id"] for each in listed]
 
     assert cluster.ask(UNIT, "redis", "FLUSHALL") == ["OK"]
-    act(cluster, "restore", {"backup-id": name})
+    run_action(cluster, "restore", {"backup-id": name})
     shown = f"{name} was restored"
     cluster.model.wait(
         lambda _: shown in cluster.units()[UNIT]["workload"]["message"], LIMIT_S, shown
@@ -118,7 +121,7 @@ def list_and_restore(cluster: trials_cluster.Cluster, file: Path) -> None:
 
 @pytest.fixture(scope="module")
 def with_store(tmp_path_factory: pytest.TempPathFactory) -> Iterator[trials_cluster.Cluster]:
-    """One unit with an object store, and with the keys of all recorded backups."""
+    """One unit with an object store and the decryption keys of all golden backups."""
     cluster = trials_cluster.Cluster("released-backups")
     try:
         cluster.form(1)
@@ -133,7 +136,7 @@ def with_store(tmp_path_factory: pytest.TempPathFactory) -> Iterator[trials_clus
         cluster.destroy()
 
 
-def test_the_backups_of_each_release_are_listed_and_restored(with_store: trials_cluster.Cluster):
+def test_backups_of_each_release_are_listed_and_restored(with_store: trials_cluster.Cluster):
     assert backups.FOLDERS
     for folder in backups.FOLDERS.values():
         for kind in backups.KINDS:
@@ -142,12 +145,12 @@ def test_the_backups_of_each_release_are_listed_and_restored(with_store: trials_
 
 def restore_to(cluster: trials_cluster.Cluster, moment: str) -> None:
     assert cluster.ask(UNIT, "redis", "FLUSHALL") == ["OK"]
-    act(cluster, "restore", {"restore-to-time": moment, "skip-backup": True})
-    sides.until(lambda: rewinding.not_restored(cluster, UNIT, moment))
+    run_action(cluster, "restore", {"restore-to-time": moment, "skip-backup": True})
+    wait_until_clear(lambda: rewinding.not_restored(cluster, UNIT, moment), sides.LIMIT_S)
     cluster.model.wait_idle(LIMIT_S, hold_s=1.0)
 
 
-def test_the_timelines_of_each_release_are_listed_and_restored(with_store: trials_cluster.Cluster):
+def test_timelines_of_each_release_are_listed_and_restored(with_store: trials_cluster.Cluster):
     assert backups.TIMELINES
     cluster = with_store
     for file in (folder / kind for folder in backups.TIMELINES.values() for kind in backups.KINDS):

@@ -1,20 +1,19 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""Data from a snapshot, by the commands of docs/how-to."""
+"""Manual recovery from an RDB snapshot, with the commands from the how-to guides."""
 
 from __future__ import annotations
 
 import re
 from collections.abc import Iterator
-from pathlib import Path
 
 import pytest
 
+from tests.lab.helpers.lab_cluster import wait_until_active, wait_with_log
+from tests.lab.helpers.manual import how_to_text
 from trials.cluster import APP, Cluster
-from trials.waiting import until
 
-DOCS = Path(__file__).parents[2] / "docs/how-to"
 UNIT = f"{APP}/0"
 
 
@@ -28,59 +27,55 @@ def cluster() -> Iterator[Cluster]:
         cluster.destroy()
 
 
-def script(page: str, begins: str) -> str:
-    """Return what a page has a shell of the container ``redis`` do."""
-    (found,) = re.findall(rf"sh -c '({begins}[^']*)'", (DOCS / page).read_text())
+def documented_script(prefix: str) -> str:
+    """Return the ``sh -c`` script of the how-to guides that starts with ``prefix``."""
+    (found,) = re.findall(rf"sh -c '({prefix}[^']*)'", how_to_text())
     return str(found)
 
 
-def until_it_says(cluster: Cluster, words: str) -> None:
-    """Wait for a status of the unit that begins with some words."""
+def wait_for_message(cluster: Cluster, text: str) -> None:
+    """Wait until the unit's status message starts with ``text``."""
 
-    def missing() -> list[str]:
+    def problems() -> list[str]:
         message = cluster.units()[UNIT]["workload"]["message"]
-        return [] if message.startswith(words) else [message]
+        return [] if message.startswith(text) else [message]
 
-    said = until(missing, 60.0, hold_s=0.0)
-    assert said.since_s is not None, (said.missing, cluster.model.log()[-60:])
+    wait_with_log(cluster, problems, 60.0)
 
 
 @pytest.mark.long
-def test_a_snapshot_is_kept_and_restored_as_the_documents_say(cluster: Cluster):
+def test_documented_commands_save_and_restore_snapshot(cluster: Cluster):
     assert cluster.ask(UNIT, "redis", "SET colour blue") == ["OK"]
     given = cluster.model.run(UNIT, "get-initial-admin-password").results
-    keep = script("storage.md", "read").replace("USER", given["username"])
+    keep = documented_script("read").replace("USER", given["username"])
     password = f"{given['redis-password']}\n"
-    done = cluster.model.exec(UNIT, "redis", ["sh", "-c", keep], stdin=password)
-    assert done.returncode == 0, done
+    result = cluster.model.exec(UNIT, "redis", ["sh", "-c", keep], stdin=password)
+    assert result.returncode == 0, result
     assert cluster.ask(UNIT, "redis", "SET colour red", "SET more yes") == ["OK", "OK"]
-    # In place of `kubectl cp`, which writes as root too.
-    copy = f"cp /tmp/before.rdb /var/lib/redis/restored; {script('storage.md', 'cd')}"
-    done = cluster.model.exec(UNIT, "redis", ["sh", "-c", copy])
-    assert done.returncode == 0, done
+    # Stands in for `kubectl cp`, which also writes as root.
+    copy = f"cp /tmp/before.rdb /var/lib/redis/restored; {documented_script('cd')}"
+    result = cluster.model.exec(UNIT, "redis", ["sh", "-c", copy])
+    assert result.returncode == 0, result
     cluster.model.kill_pod(UNIT, graceful=True)
-    found = cluster.until_right(1, lambda: cluster.not_active(1))
-    assert found.since_s is not None, (found.missing, cluster.model.log()[-60:])
+    wait_until_active(cluster)
     assert cluster.ask(UNIT, "redis", "GET colour", "GET more") == ["blue", ""]
-    # It is in the append-only file now, for the next start.
+    # The restored data must now be in the AOF, and survive another restart.
     cluster.model.kill_pod(UNIT, graceful=True)
-    found = cluster.until_right(1, lambda: cluster.not_active(1))
-    assert found.since_s is not None, (found.missing, cluster.model.log()[-60:])
+    wait_until_active(cluster)
     assert cluster.ask(UNIT, "redis", "GET colour", "GET more") == ["blue", ""]
 
 
 @pytest.mark.long
-def test_damaged_aof_manifest_is_rewritten_as_the_documents_say(cluster: Cluster):
+def test_documented_command_rebuilds_damaged_aof_manifest(cluster: Cluster):
     assert cluster.ask(UNIT, "redis", "SET colour blue") == ["OK"]
     manifest = "/var/lib/redis/appendonlydir/appendonly.aof.manifest"
     kill = "/charm/bin/pebble signal KILL redis"
     cluster.model.exec(UNIT, "redis", ["sh", "-c", f": >{manifest}; {kill}"])
-    until_it_says(cluster, "Redis cannot load appendonly.aof.manifest")
-    done = cluster.model.exec(UNIT, "redis", ["sh", "-c", script("storage.md", "ls")])
-    assert done.returncode == 0, done
+    wait_for_message(cluster, "Redis cannot load appendonly.aof.manifest")
+    result = cluster.model.exec(UNIT, "redis", ["sh", "-c", documented_script("ls")])
+    assert result.returncode == 0, result
     cluster.model.kill_pod(UNIT, graceful=True)
-    found = cluster.until_right(1, lambda: cluster.not_active(1))
-    assert found.since_s is not None, (found.missing, cluster.model.log()[-60:])
+    wait_until_active(cluster)
     assert cluster.ask(UNIT, "redis", "GET colour") == ["blue"]
 
 
@@ -94,14 +89,13 @@ cp dump.rdb /var/lib/redis/restored
 
 
 @pytest.mark.long
-def test_a_snapshot_of_a_redis_with_more_databases_waits_for_the_option(cluster: Cluster):
-    done = cluster.model.exec(UNIT, "redis", ["sh", "-c", MORE_DATABASES])
-    assert done.returncode == 0, done
-    done = cluster.model.exec(UNIT, "redis", ["sh", "-c", script("storage.md", "cd")])
-    assert done.returncode == 0, done
+def test_snapshot_with_more_databases_loads_after_option_is_raised(cluster: Cluster):
+    result = cluster.model.exec(UNIT, "redis", ["sh", "-c", MORE_DATABASES])
+    assert result.returncode == 0, result
+    result = cluster.model.exec(UNIT, "redis", ["sh", "-c", documented_script("cd")])
+    assert result.returncode == 0, result
     cluster.model.kill_pod(UNIT, graceful=True)
-    until_it_says(cluster, "dump.rdb was written with more than 16")
+    wait_for_message(cluster, "dump.rdb was written with more than 16")
     cluster.model.config(APP, {"databases": 32})
-    found = cluster.until_right(1, lambda: cluster.not_active(1))
-    assert found.since_s is not None, (found.missing, cluster.model.log()[-60:])
+    wait_until_active(cluster)
     assert cluster.ask(UNIT, "redis", "SELECT 20", "GET colour") == ["OK", "green"]

@@ -1,7 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""Restores to a time from an encrypted recording in a real S3 server. The stories share it."""
+"""Point-in-time recovery from an encrypted archive in a real S3 server."""
 
 from __future__ import annotations
 
@@ -12,11 +12,11 @@ from concurrent.futures import ThreadPoolExecutor
 import pytest
 
 import constants as c
+from lab.waiting import wait_until_clear
 from tests.functional.helpers.restore import KEY, OTHER_KEY
-from tests.lab.helpers.backups import done
+from tests.lab.helpers.backups import run_action
 from trials import object_store, rewinding
 from trials.cluster import APP, Cluster
-from trials.waiting import until
 
 pytestmark = pytest.mark.long
 LIMIT_S = 180.0
@@ -24,34 +24,32 @@ LIMIT_S = 180.0
 
 @pytest.fixture(scope="module")
 def cluster(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Cluster]:
-    made = Cluster("rewind")
+    cluster = Cluster("rewind")
     try:
-        made.form(3)
-        with object_store.related(made.model, APP, tmp_path_factory.mktemp("store")):
-            made.model.config(APP, {"backup-key": key_for(made, APP), "continuous-backup": True})
-            made.model.wait_idle(LIMIT_S)
-            yield made
+        cluster.form(3)
+        with object_store.related(cluster.model, APP, tmp_path_factory.mktemp("store")):
+            cluster.model.config(
+                APP, {"backup-key": grant_backup_key(cluster, APP), "continuous-backup": True}
+            )
+            cluster.model.wait_idle(LIMIT_S)
+            yield cluster
     finally:
-        made.destroy()
+        cluster.destroy()
 
 
-def key_for(cluster: Cluster, app: str, key: str = KEY) -> str:
+def grant_backup_key(cluster: Cluster, app: str, key: str = KEY) -> str:
     secret = cluster.model.add_secret({"key": key})
     cluster.model.grant_secret(secret, app)
     return secret
 
 
-def wait(missing) -> None:
-    outcome = until(missing, LIMIT_S, hold_s=0.0)
-    assert outcome.since_s is not None, outcome.missing
-
-
-def recorded_now(cluster: Cluster) -> str:
-    """Return a time with all writes so far, and a period that goes on, when the store has it."""
+def wait_for_restore_point(cluster: Cluster) -> str:
+    """Wait until all writes so far are archived, and return a restore time that has them."""
     for _ in range(2):
-        # The first wait may end with a period that begins later. A time is exact to a second.
+        # The first wait may end with a recovery window that starts later. Timestamps are accurate
+        # to one second.
         moment = rewinding.moment_at(time.monotonic() + 1)
-        wait(lambda moment=moment: rewinding.not_recorded(cluster, moment))
+        wait_until_clear(lambda at=moment: rewinding.not_recorded(cluster, at), LIMIT_S)
     return moment
 
 
@@ -60,98 +58,108 @@ def write(cluster: Cluster, *commands: str) -> None:
 
 
 def orders(cluster: Cluster) -> set[str]:
-    """Return the values of the key on all units."""
+    """Return the distinct values of the key ``order`` across all units."""
     return {"".join(cluster.ask(unit, "redis", "GET order")) for unit in cluster.units()}
 
 
 def restore(cluster: Cluster, moment: str, **more: str) -> None:
     leader = cluster.leader()
-    started = done(cluster, leader, "restore", **{"restore-to-time": moment}, **more)["restore"]
-    wait(lambda: rewinding.not_restored(cluster, leader, started.split()[-1]))
+    started = run_action(cluster, leader, "restore", **{"restore-to-time": moment}, **more)[
+        "restore"
+    ]
+    wait_until_clear(lambda: rewinding.not_restored(cluster, leader, started.split()[-1]), LIMIT_S)
     cluster.restore(3)
 
 
-def test_a_flush_is_undone_and_the_old_timeline_stays(cluster: Cluster):
-    recorded_now(cluster)
+def test_restore_undoes_flush_and_keeps_old_timeline(cluster: Cluster):
+    wait_for_restore_point(cluster)
     write(cluster, "SET order early", "SET order last", "FLUSHDB", "SET order later")
-    later = recorded_now(cluster)
+    later = wait_for_restore_point(cluster)
     (flush,) = rewinding.listed(cluster, "flushes")
     assert flush["before"] == "FLUSHDB"
     restore(cluster, flush["restore-to-time"])
     assert orders(cluster) == {"last"}
-    recorded_now(cluster)
-    new, hole, old = rewinding.listed(cluster, "periods")
-    assert (old["timeline"], hole["restorable"]) == (flush["timeline"], False)
+    wait_for_restore_point(cluster)
+    new, gap, old = rewinding.listed(cluster, "periods")
+    assert (old["timeline"], gap["restorable"]) == (flush["timeline"], False)
     assert new["timeline"] != old["timeline"]
     restore(cluster, later.replace("T", " ").removesuffix("Z"))
     assert orders(cluster) == {"later"}
 
 
-def test_a_restore_that_loses_its_pod_in_the_playback_leaves_the_old_data(cluster: Cluster):
-    recorded_now(cluster)
+def test_pod_kill_during_replay_keeps_current_data(cluster: Cluster):
+    wait_for_restore_point(cluster)
     write(cluster, "SET order past")
-    past, leader = recorded_now(cluster), cluster.leader()
+    past, leader = wait_for_restore_point(cluster), cluster.leader()
     write(cluster, "SET order present")
-    # The helper takes the settings of the unit, and so needs minutes for the base.
+    # The temporary Redis inherits this setting, so loading the base backup takes minutes.
     slow = f"echo key-load-delay 100000000 >>{c.REDIS_CONF}"
     cluster.model.exec(leader, "redis", ["sh", "-c", slow])
     with ThreadPoolExecutor() as pool:
         pool.submit(cluster.model.run, leader, "restore", {"restore-to-time": past})
-        waits = f"until test -e {c.LIVE_DIR}/playback; do sleep 0.02; done"
-        cluster.model.exec(leader, "sentinel", ["sh", "-c", waits], timeout_s=120)
+        wait_command = f"until test -e {c.LIVE_DIR}/playback; do sleep 0.02; done"
+        cluster.model.exec(leader, "sentinel", ["sh", "-c", wait_command], timeout_s=120)
         cluster.model.kill_pod(leader)
 
-    def shown(status) -> str:
+    def unit_status(status) -> str:
         return status["applications"][APP]["units"][leader]["workload"]["message"]
 
-    cluster.model.wait(lambda status: f"{past} was not restored" in shown(status), LIMIT_S, "that")
+    cluster.model.wait(
+        lambda status: f"{past} was not restored" in unit_status(status),
+        LIMIT_S,
+        "the failed restore",
+    )
     cluster.restore(3)
     assert orders(cluster) == {"present"}
     assert "restore-" not in cluster.model.exec(leader, "redis", ["ls", c.STORAGE_DIR]).stdout
 
 
-def test_another_application_with_a_newer_server_restores_a_time(cluster: Cluster):
+def test_other_application_with_newer_server_restores_point_in_time(cluster: Cluster):
     model, unit = cluster.model, "copy/0"
-    recorded_now(cluster)
+    wait_for_restore_point(cluster)
     write(cluster, "SET order copied")
-    params = {"restore-to-time": recorded_now(cluster)}
+    params = {"restore-to-time": wait_for_restore_point(cluster)}
     model.deploy(cluster.charm, app="copy", resources={"redis-image": "valkey-9"})
     model.integrate("copy:s3-credentials", f"{object_store.APP}:s3-credentials")
 
-    def shown(status) -> dict[str, str]:
+    def unit_status(status) -> dict[str, str]:
         return status["applications"]["copy"]["units"][unit]["workload"]
 
-    model.wait(lambda status: shown(status)["current"] == "active", LIMIT_S, "the application")
-    model.config("copy", {"backup-key": key_for(cluster, "copy", OTHER_KEY)})
+    model.wait(
+        lambda status: unit_status(status)["current"] == "active", LIMIT_S, "the application"
+    )
+    model.config("copy", {"backup-key": grant_backup_key(cluster, "copy", OTHER_KEY)})
     model.wait_idle(60, hold_s=1.0)
     assert "does not decrypt it" in model.run(unit, "restore", params).message
-    model.config("copy", {"backup-key": key_for(cluster, "copy")})
+    model.config("copy", {"backup-key": grant_backup_key(cluster, "copy")})
     model.wait_idle(60, hold_s=1.0)
-    assert APP in done(cluster, unit, "restore", **params)["warning"]
-    model.wait(lambda status: "was restored" in shown(status)["message"], LIMIT_S, "the restore")
-    password = done(cluster, unit, "get-initial-admin-password")["redis-password"]
+    assert APP in run_action(cluster, unit, "restore", **params)["warning"]
+    model.wait(
+        lambda status: "was restored" in unit_status(status)["message"], LIMIT_S, "the restore"
+    )
+    password = run_action(cluster, unit, "get-initial-admin-password")["redis-password"]
     found = model.exec(unit, "redis", ["valkey-cli", "-a", password, "GET", "order"])
     assert found.stdout.strip() == "copied"
     model.remove_application("copy")
 
 
-def test_after_the_loss_of_all_volumes_latest_has_the_lost_data(cluster: Cluster):
-    recorded_now(cluster)
+def test_restore_to_latest_recovers_from_loss_of_all_volumes(cluster: Cluster):
+    wait_for_restore_point(cluster)
     write(cluster, "SET order lost")
-    recorded_now(cluster)
+    wait_for_restore_point(cluster)
     units = cluster.alive()
     for unit in units:
         cluster.model.kill_pod(unit, hold_s=3.0)
     for unit in units:
         cluster.model.empty_disk(unit, "database")
 
-    def says_so(status) -> bool:
+    def suggests_start_empty(status) -> bool:
         return "start-empty" in status["applications"][APP]["status"]["message"]
 
-    cluster.model.wait(says_so, LIMIT_S, "the status of the application")
-    done(cluster, cluster.leader(), "start-empty", application=APP)
+    cluster.model.wait(suggests_start_empty, LIMIT_S, "the status of the application")
+    run_action(cluster, cluster.leader(), "start-empty", application=APP)
     cluster.restore(3)
     write(cluster, "SET order new")
-    recorded_now(cluster)
+    wait_for_restore_point(cluster)
     restore(cluster, "latest")
     assert orders(cluster) == {"lost"}

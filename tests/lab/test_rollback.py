@@ -1,7 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""A rollback on Juju 4 that ignores its preconditions, and the way out in the upgrade guide."""
+"""A rollback on Juju 4 with unmet preconditions, and the documented recovery."""
 
 from __future__ import annotations
 
@@ -10,6 +10,7 @@ from pathlib import Path
 import pytest
 
 import constants as c
+from lab.waiting import wait_until_clear
 from tests.lab.helpers.lab_cluster import APP, LIMIT_S, RELAXED, ROOT, cli
 from tests.lab.helpers.releases import unpack
 from trials import sides
@@ -20,7 +21,7 @@ pytestmark = pytest.mark.long
 
 JUJU_4 = {"juju_version": "4.0.15"}
 OLD = "210abee"
-"""It lacks the options failover-quorum and tls-auth-clients."""
+"""A release without the failover-quorum and tls-auth-clients options."""
 UNITS = [f"{APP}/{number}" for number in range(3)]
 
 
@@ -30,21 +31,21 @@ def not_on_latest_revision(cluster: Cluster) -> list[str]:
     return [str(status)] if is_held else cluster.rolling() + cluster.not_active(len(UNITS))
 
 
-def test_a_rollback_with_newer_options_completes_and_a_refresh_restores_them(tmp_path: Path):
+def test_rollback_with_newer_options_completes_and_refresh_restores_them(tmp_path: Path):
     kept = {"tls-auth-clients": True, "failover-quorum": True}
     cluster = Cluster("back-mutual", settings=JUJU_4)
     model = cluster.model
     certificate = ("--cert", c.CLIENT_CERT, "--key", c.CLIENT_CERT)
     try:
-        files = Authority("of the units").issue("redis").write(tmp_path)
+        files = Authority("unit CA").issue("redis").write(tmp_path)
         cluster.deploy(len(UNITS), {**RELAXED, "enable-tls": True, **kept}, files)
         model.trust(APP)
-        sides.until(lambda: cluster.not_active(len(UNITS)), limit_s=LIMIT_S)
+        wait_until_clear(lambda: cluster.not_active(len(UNITS)), LIMIT_S)
         model.wait_idle(LIMIT_S, hold_s=3.0)
         password = model.run(UNITS[0], "get-initial-admin-password").results["redis-password"]
 
-        def replies(*words: str) -> list[str]:
-            command = cli("redis", "--tls", "--insecure", "-a", password, *words)
+        def replies(*args: str) -> list[str]:
+            command = cli("redis", "--tls", "--insecure", "-a", password, *args)
             return [model.exec(unit, "redis", command).stdout.strip() for unit in UNITS]
 
         def quorum_not_in_effect() -> list[str]:
@@ -52,12 +53,12 @@ def test_a_rollback_with_newer_options_completes_and_a_refresh_restores_them(tmp
             return [] if text.startswith("in effect") else [text]
 
         def refresh(charm: Path, config: dict[str, bool]) -> None:
-            """The leader is replaced last, so the other revision's record stays until then."""
+            """Refresh the leader last, so that units run against the other revision's databag."""
             model.elect(UNITS[0])
             model.refresh(APP, charm, config=config)
-            sides.until(lambda: not_on_latest_revision(cluster), hold_s=3.0, limit_s=LIMIT_S)
+            wait_until_clear(lambda: not_on_latest_revision(cluster), LIMIT_S, hold_s=3.0)
 
-        sides.until(quorum_not_in_effect)
+        wait_until_clear(quorum_not_in_effect, sides.LIMIT_S)
         assert "PONG" not in replies("PING")
         assert "OK" in replies(*certificate, "SET", "order", "paid")
 
@@ -65,9 +66,11 @@ def test_a_rollback_with_newer_options_completes_and_a_refresh_restores_them(tmp
         assert replies("GET", "order") == ["paid"] * len(UNITS)
 
         refresh(ROOT, {"tls-auth-clients": True})
-        sides.until(lambda: [each for each in replies("PING") if each == "PONG"])
+        wait_until_clear(
+            lambda: [each for each in replies("PING") if each == "PONG"], sides.LIMIT_S
+        )
         model.config(APP, {"failover-quorum": True})
-        sides.until(quorum_not_in_effect)
+        wait_until_clear(quorum_not_in_effect, sides.LIMIT_S)
         assert replies(*certificate, "GET", "order") == ["paid"] * len(UNITS)
         assert [hook for hook in model.hooks() if hook.rc > 0 and not hook.cut_off] == []
     finally:

@@ -1,7 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""From one version to the next and back, under writes; `make versions` does it ten times."""
+"""Server upgrades and rollbacks under writes; `make soak-versions` runs ten rounds."""
 
 from __future__ import annotations
 
@@ -20,7 +20,7 @@ from trials.cluster import TROUBLE
 
 ROUNDS = int(os.environ.get("VERSION_ROUNDS", "1"))
 FIRST, SECOND, THIRD = (f"{APP}/{number}" for number in (2, 1, 0))
-"""In the order in which their pods are replaced."""
+"""The units in the order in which a rollout replaces their pods."""
 SERVERS = {
     "charmed-redis": "redis_version:7.0.",
     "redis-7.2": "redis_version:7.2.",
@@ -28,7 +28,7 @@ SERVERS = {
     "valkey-8.1": "valkey_version:8.1.",
     "valkey-9": "valkey_version:9.",
 }
-"""By image: what its server says of itself."""
+"""The expected version line of INFO, by image."""
 
 
 @pytest.fixture
@@ -43,58 +43,58 @@ def form(tmp_path: Path) -> Iterator[Callable[[str], Cluster]]:
     cluster.destroy()
 
 
-def not_on(cluster: Cluster, image: str, *units: str) -> list[str]:
-    """Return which of the units have no Redis of an image that answers."""
+def version_mismatch(cluster: Cluster, image: str, *units: str) -> list[str]:
+    """Return a problem for each unit that does not run the image's server version."""
     found = []
     for unit in units:
         try:
-            said = cluster.ask(unit, "redis", "INFO server")
+            output = cluster.ask(unit, "redis", "INFO server")
         except TROUBLE as e:
-            said = [str(e)]
-        if not any(line.startswith(SERVERS[image]) for line in said):
-            found.append(f"{unit} is not on {image}: {said[:3]}")
+            output = [str(e)]
+        if not any(line.startswith(SERVERS[image]) for line in output):
+            found.append(f"{unit} is not on {image}: {output[:3]}")
     return found
 
 
-def check(cluster: Cluster) -> None:
-    done = cluster.model.run(cluster.leader(), "pre-refresh-check")
-    assert done.status == "completed", done
-    assert done.results["primary"] == cluster.primary() == THIRD
+def run_pre_refresh_check(cluster: Cluster) -> None:
+    result = cluster.model.run(cluster.leader(), "pre-refresh-check")
+    assert result.status == "completed", result
+    assert result.results["primary"] == cluster.primary() == THIRD
 
 
 def attach(cluster: Cluster, image: str) -> None:
     cluster.model.attach_resource(APP, "redis-image", image)
 
 
-def is_on(cluster: Cluster, image: str) -> None:
-    """All units get there, all is right, and nothing that was acknowledged is lost."""
+def wait_for_image(cluster: Cluster, image: str) -> None:
+    """Wait for the rollout, and assert that all units run the image and lost no write."""
     cluster.settle()
-    assert not_on(cluster, image, FIRST, SECOND, THIRD) == []
+    assert version_mismatch(cluster, image, FIRST, SECOND, THIRD) == []
 
 
 def primaries(cluster: Cluster) -> list[str]:
-    """Return the hosts that acknowledged writes, in order; who was primary again stands again."""
+    """Return the sequence of hosts that acknowledged writes, one entry per primary change."""
     writes = checker.acknowledged(cluster.logs["follow"].read())
     return [host for host, _ in itertools.groupby(write.host for write in writes)]
 
 
 @contextlib.contextmanager
-def shown(cluster: Cluster, what: str) -> Iterator[None]:
-    """Print how long it took, and the longest time without an acknowledged write in it."""
+def timed(cluster: Cluster, label: str) -> Iterator[None]:
+    """Print the duration of the block and its longest write pause."""
     started_s = time.monotonic()
     yield
     ended_s = time.monotonic()
     gap_s = checker.longest_gap_s(cluster.logs["follow"].read(), started_s, ended_s)
-    print(f"{what}: over in {ended_s - started_s:.0f} s, gap {gap_s:.2f} s")
+    print(f"{label}: over in {ended_s - started_s:.0f} s, gap {gap_s:.2f} s")
 
 
 @pytest.mark.long
-def test_one_handover_is_enough_from_redis_to_valkey(form: Callable[[str], Cluster]):
+def test_upgrade_from_redis_to_valkey_needs_one_handover(form: Callable[[str], Cluster]):
     cluster = form("charmed-redis")
-    check(cluster)
+    run_pre_refresh_check(cluster)
     before = len(primaries(cluster))
     attach(cluster, "valkey-8.1")
-    is_on(cluster, "valkey-8.1")
+    wait_for_image(cluster, "valkey-8.1")
     assert len(primaries(cluster)) == before + 1
 
 
@@ -110,35 +110,35 @@ def test_one_handover_is_enough_from_redis_to_valkey(form: Callable[[str], Clust
     ],
 )
 @pytest.mark.parametrize("number", range(ROUNDS))
-def test_way_back_to_the_old_version_is_open_until_the_last_handover(
+def test_rollback_works_until_last_handover(
     form: Callable[[str], Cluster], old: str, new: str, number: int
 ):
     cluster = form(old)
-    said: set[str] = set()
+    output: set[str] = set()
 
-    def missing(unit: str) -> list[str]:
-        said.add(cluster.model.status()["applications"][APP]["status"]["message"])
-        return not_on(cluster, new, unit)
+    def problems(unit: str) -> list[str]:
+        output.add(cluster.model.status()["applications"][APP]["status"]["message"])
+        return version_mismatch(cluster, new, unit)
 
-    way = f"{old} to {new}, round {number}"
+    upgrade = f"{old} to {new}, round {number}"
     for reached in (FIRST, SECOND):
-        check(cluster)
-        with shown(cluster, f"{way}, taken back when {reached} had it"):
+        run_pre_refresh_check(cluster)
+        with timed(cluster, f"{upgrade}, rolled back after {reached}"):
             attach(cluster, new)
-            cluster.until(lambda unit=reached: missing(unit))
+            cluster.until(lambda unit=reached: problems(unit))
             attach(cluster, old)
-            is_on(cluster, old)
-    assert any(f"is safe while {THIRD} is the primary" in text for text in said), said
-    check(cluster)
-    with shown(cluster, f"{way}, to the end"):
+            wait_for_image(cluster, old)
+    assert any(f"is safe while {THIRD} is the primary" in text for text in output), output
+    run_pre_refresh_check(cluster)
+    with timed(cluster, f"{upgrade}, completed"):
         attach(cluster, new)
-        is_on(cluster, new)
+        wait_for_image(cluster, new)
     if new == "valkey-9":
-        # What it copied from 8.1 begins as 8.1 wrote it, until it is written anew.
+        # Data synced from Valkey 8.1 keeps its RDB header until a rewrite, so 8.1 would not block.
         return
-    # From here on there is none: nothing is touched, and to go on is the way out.
-    with shown(cluster, f"{way}, back, which is refused, and on again"):
+    # A rollback now blocks without touching the data; upgrading again recovers.
+    with timed(cluster, f"{upgrade}, blocked rollback and second upgrade"):
         attach(cluster, old)
-        cluster.until(lambda: cluster.shows(FIRST, "blocked", "cannot read this volume"))
+        cluster.wait_for_status(FIRST, "blocked", "cannot read this volume")
         attach(cluster, new)
-        is_on(cluster, new)
+        wait_for_image(cluster, new)

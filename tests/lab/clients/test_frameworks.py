@@ -1,7 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""Job queues and subscribers behave as the table in docs/how-to/client-libraries.md says."""
+"""Verifies the table of job queues and subscribers in docs/how-to/client-libraries.md."""
 
 from __future__ import annotations
 
@@ -16,14 +16,13 @@ import pytest
 from tests.lab.clients.helpers import frameworks, programs
 from tests.lab.clients.helpers.frameworks import FRAMEWORKS, Client
 from tests.lab.clients.helpers.shops import Shop, charm
-from tests.lab.helpers.lab_cluster import APP, RELAXED, Cluster
+from tests.lab.helpers.lab_cluster import APP, RELAXED, STABLE_S, Cluster
 from trials.faults import AWAY_S
-from trials.waiting import HOLD_S
 
 pytestmark = [pytest.mark.long, pytest.mark.timeout(3600)]
 
 HANDOVERS = int(os.environ.get("CLIENT_HANDOVERS", "10"))
-"""How many handovers of each kind a test makes."""
+"""Number of handovers per test."""
 
 
 @pytest.fixture
@@ -37,14 +36,14 @@ def running(
 ) -> Iterator[list[Client]]:
     """Run frameworks with the credentials of a related application."""
     for language in {FRAMEWORKS[name].language for name in names}:
-        if language in programs.LANGUAGES and (lacks := programs.missing(language)):
-            pytest.skip(f"this machine has no {', '.join(lacks)}")
+        if language in programs.LANGUAGES and (tools := programs.missing_tools(language)):
+            pytest.skip(f"this machine has no {', '.join(tools)}")
         frameworks.install(language)
     shop = Shop(cluster, "shop", charm(folder))
     shop.integrate()
     cluster.until(shop.not_served)
     cluster.settle()
-    env = programs.environment(shop.given()) | settings
+    env = programs.environment(shop.connection()) | settings
     with ExitStack() as stack:
         clients = []
         for name in names:
@@ -57,10 +56,10 @@ def running(
 @contextmanager
 def sending(clients: Collection[Client], period_s: float) -> Iterator[None]:
     """Keep the clients sending during the block."""
-    done = threading.Event()
+    stopped = threading.Event()
 
     def send() -> None:
-        while not done.wait(period_s):
+        while not stopped.wait(period_s):
             for client in clients:
                 client.send()
 
@@ -69,20 +68,20 @@ def sending(clients: Collection[Client], period_s: float) -> Iterator[None]:
     try:
         yield
     finally:
-        done.set()
+        stopped.set()
         thread.join()
 
 
 def wait_until_idle(cluster: Cluster, client: Client) -> None:
     cluster.until(
         lambda: [f"{client.name} has not run job {number}" for number in client.pending()],
-        hold_s=HOLD_S,
+        hold_s=STABLE_S,
     )
 
 
 @contextmanager
 def keeping_busy(cluster: Cluster, clients: Collection[Client]) -> Iterator[None]:
-    """Keep all clients sending but RQ, whose worker reconnects only while it is idle."""
+    """Keep all clients sending except RQ, whose worker reconnects only while idle."""
     (rq,) = (client for client in clients if client.name == "rq")
     wait_until_idle(cluster, rq)
     with sending(set(clients) - {rq}, 0.5):
@@ -131,7 +130,7 @@ def test_default_clients_survive_switchovers(cluster: Cluster, tmp_path: Path):
         assert {c.name for c in clients if c.errors()} <= {"rq"}
 
 
-def test_idle_default_workers_survive_a_refresh_and_a_forced_deletion(
+def test_idle_default_workers_survive_refresh_and_forced_deletion(
     cluster: Cluster, tmp_path: Path
 ):
     with running(cluster, tmp_path, ["celery", "rq", "bullmq"]) as clients:
@@ -141,18 +140,16 @@ def test_idle_default_workers_survive_a_refresh_and_a_forced_deletion(
         wait_until_served(cluster, clients, "a refresh")
         for client in clients:
             wait_until_idle(cluster, client)
-        # The node lives, so its kernel closes the connections.
+        # The node stays up, so its kernel closes the connections.
         delete_primary(cluster, grace_s=1, hold_s=AWAY_S)
         wait_until_served(cluster, clients, "a forced deletion")
 
 
-def test_clients_with_the_settings_of_the_guide_survive_a_dead_node(
-    cluster: Cluster, tmp_path: Path
-):
+def test_clients_with_documented_settings_survive_dead_node(cluster: Cluster, tmp_path: Path):
     with running(cluster, tmp_path, FRAMEWORKS, DEAD_NODE_SETTINGS="1") as clients:
         switch_over(cluster)
         wait_until_served(cluster, clients, "a switchover")
-        # The network goes first, so nothing closes the connections.
+        # The node's network fails first, so clients get no TCP reset.
         with keeping_busy(cluster, clients):
             delete_primary(cluster, graceful=False, hold_s=AWAY_S)
         wait_until_served(cluster, clients, "a dead node")

@@ -1,7 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""Clients of other languages go on after a failover, by the programs of the documentation."""
+"""The documented example clients keep writing through switchovers and failovers."""
 
 from __future__ import annotations
 
@@ -16,7 +16,7 @@ from tests.lab.clients.helpers import programs
 from tests.lab.clients.helpers.programs import LANGUAGES, Program
 from tests.lab.clients.helpers.shops import Shop, charm
 from tests.lab.helpers.lab_cluster import APP
-from tests.lab.security.helpers.checks import turn_on
+from tests.lab.security.helpers.checks import enable_tls
 from tests.lab.security.helpers.tls_cluster import TlsCluster
 from trials.authority import Authority
 from trials.clients import checker
@@ -24,50 +24,50 @@ from trials.clients import checker
 pytestmark = [pytest.mark.long, pytest.mark.timeout(900)]
 
 GAP_S = 20.0
-"""For a busy machine; alone it is two or three seconds."""
+"""Maximum write pause on a busy machine; an idle one needs two or three seconds."""
 WITHOUT_RETRIES = {"python-sentinel", "java-name", "java-sentinel"}
 
 
 @pytest.fixture(scope="module")
-def authority() -> Authority:
+def ca() -> Authority:
     return Authority("languages")
 
 
 @pytest.fixture(scope="module")
-def shop(authority: Authority, tmp_path_factory: pytest.TempPathFactory) -> Iterator[Shop]:
-    """An application that is served, with whose user the programs log in."""
+def shop(ca: Authority, tmp_path_factory: pytest.TempPathFactory) -> Iterator[Shop]:
+    """A related application, whose credentials the example clients use."""
     folder = tmp_path_factory.mktemp("languages")
     domain = "languages.svc.cluster.local"
     names = [f"{APP}-{number}.{APP}-endpoints.{domain}" for number in range(3)]
     cluster = TlsCluster("languages", folder)
-    cluster.form(3, resources=authority.issue(f"{APP}.{domain}", *names).write(folder))
-    made = Shop(cluster, "shop", charm(folder))
-    made.integrate()
-    cluster.until(made.not_served)
+    cluster.form(3, resources=ca.issue(f"{APP}.{domain}", *names).write(folder))
+    client = Shop(cluster, "shop", charm(folder))
+    client.integrate()
+    cluster.until(client.not_served)
     cluster.settle()
-    yield made
+    yield client
     cluster.destroy()
 
 
 @pytest.fixture(scope="module", params=["plain", "tls"])
-def given(shop: Shop, authority: Authority, request: pytest.FixtureRequest) -> dict[str, Any]:
-    """What it was given by the relation, in plain text and with TLS."""
+def connection(shop: Shop, ca: Authority, request: pytest.FixtureRequest) -> dict[str, Any]:
+    """The connection settings from the relation, first without TLS and then with it."""
     cluster = shop.cluster
     assert isinstance(cluster, TlsCluster)
     if request.param == "tls":
-        turn_on(cluster, authority.pem)
-        cluster.until(lambda: [] if shop.given()["ca"] else ["it has no authority"])
-    return shop.given()
+        enable_tls(cluster, ca.pem)
+        cluster.until(lambda: [] if shop.connection()["ca"] else ["the client has no CA yet"])
+    return shop.connection()
 
 
 def test_clients_keep_writing_during_switchovers(
-    shop: Shop, given: dict[str, Any], tmp_path: Path
+    shop: Shop, connection: dict[str, Any], tmp_path: Path
 ):
     cluster = shop.cluster
     clients = [
-        Program(cluster, language, way, given, tmp_path)
+        Program(cluster, language, way, connection, tmp_path)
         for language in LANGUAGES
-        if not programs.missing(language)
+        if not programs.missing_tools(language)
         for way in ("name", "sentinel")
     ]
 
@@ -87,19 +87,21 @@ def test_clients_keep_writing_during_switchovers(
 
 
 @pytest.mark.parametrize("language", LANGUAGES)
-def test_client_keeps_writing_after_the_primary_is_killed(
-    shop: Shop, given: dict[str, Any], language: str, tmp_path: Path
+def test_client_keeps_writing_after_primary_is_killed(
+    shop: Shop, connection: dict[str, Any], language: str, tmp_path: Path
 ):
-    if lacks := programs.missing(language):
-        pytest.skip(f"this machine has no {', '.join(lacks)}")
+    if tools := programs.missing_tools(language):
+        pytest.skip(f"this machine has no {', '.join(tools)}")
     cluster = shop.cluster
-    ways = [Program(cluster, language, way, given, tmp_path) for way in ("name", "sentinel")]
-    for each in ways:
+    clients = [
+        Program(cluster, language, way, connection, tmp_path) for way in ("name", "sentinel")
+    ]
+    for each in clients:
         cluster.until(lambda each=each: each.not_served(0.0))
     since_s = time.time()
     cluster.model.kill_pod(cluster.primary())
     cluster.settle()
-    for each in ways:
+    for each in clients:
         now_s = time.time()
         cluster.until(lambda each=each, now_s=now_s: each.not_served(now_s))
         gap_s = checker.longest_gap_s(each.writes(), since_s, time.time())

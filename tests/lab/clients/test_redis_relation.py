@@ -1,10 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""Applications that use Redis by the relation ``redis``, with programs that write all the time.
-
-They know one name, that of the Service, which leads to the primary, whoever that is.
-"""
+"""The ``redis`` relation and the primary Service, with clients that write continuously."""
 
 from __future__ import annotations
 
@@ -15,23 +12,30 @@ from pathlib import Path
 import pytest
 
 from tests.lab.clients.helpers.relations import (
+    assert_writes_survive,
     change_password,
-    comes_and_goes_while_tools_fail,
-    end,
-    goes_on_through,
-    is_open,
-    kill,
-    left,
-    lose,
-    move,
+    client_leftovers,
+    client_users,
+    cycle_relation_with_failing_tools,
+    kill_primary_pod,
+    kill_primary_process,
+    passwordless_units,
     refresh,
+    remove_client,
     replace_leader,
-    users,
+    switch_over,
 )
-from tests.lab.clients.helpers.shops import BEFORE, OPTION, SERVED_S, Shop, bar, charm
+from tests.lab.clients.helpers.shops import (
+    BEFORE,
+    FIRST_WRITE_S,
+    PASSWORDLESS_OPTION,
+    Shop,
+    charm,
+    time_limit,
+)
 from tests.lab.helpers.lab_cluster import APP, ROOT, Cluster
 from tests.lab.helpers.stub_client import REDIS_ENDPOINTS, STUB_CLIENT
-from tests.lab.security.helpers.checks import turn_on
+from tests.lab.security.helpers.checks import enable_tls
 from tests.lab.security.helpers.tls_cluster import TlsCluster
 from trials.authority import Authority
 from trials.clients import checker
@@ -41,7 +45,7 @@ from trials.writers import named
 
 SETTINGS = {"service_delay_s": 0.1}
 GAP_S = 30.0
-"""Many times what it takes on a machine that does nothing else."""
+"""Maximum write pause; generous, to allow for a busy machine."""
 
 
 @pytest.fixture(scope="module")
@@ -51,24 +55,24 @@ def folder(tmp_path_factory: pytest.TempPathFactory) -> Path:
 
 @pytest.fixture
 def shop(pair_or_trio: Cluster, folder: Path) -> Iterator[Shop]:
-    """An application with the library of now, not related yet."""
-    made = Shop(pair_or_trio, "shop", charm(folder))
-    yield made
-    end(pair_or_trio, made)
+    """A client application with the current library, not yet related."""
+    client = Shop(pair_or_trio, "shop", charm(folder))
+    yield client
+    remove_client(pair_or_trio, client)
 
 
 @pytest.fixture
 def old(pair_or_trio: Cluster, folder: Path) -> Iterator[Shop]:
-    """An application with the library of before, not related yet."""
-    made = Shop(pair_or_trio, "forum", charm(folder, BEFORE))
-    yield made
-    made.remove()
-    pair_or_trio.model.config(APP, {OPTION: ""})
-    pair_or_trio.until(lambda: is_open(pair_or_trio) + made.there())
+    """A client application with the old library, not yet related."""
+    client = Shop(pair_or_trio, "forum", charm(folder, BEFORE))
+    yield client
+    client.remove()
+    pair_or_trio.model.config(APP, {PASSWORDLESS_OPTION: ""})
+    pair_or_trio.until(lambda: passwordless_units(pair_or_trio) + client.still_exists())
 
 
 @pytest.mark.long
-def test_the_example_charm_counts_before_and_after_a_switchover(pair: Cluster):
+def test_example_charm_works_across_switchover(pair: Cluster):
     name = "counter"
     pair.model.deploy(ROOT / "trials/counter-charm", app=name)
     pair.model.integrate(f"{APP}:redis", f"{name}:redis")
@@ -82,129 +86,135 @@ def test_the_example_charm_counts_before_and_after_a_switchover(pair: Cluster):
     pair.switch_to(pair.replicas()[0])
     assert pair.model.run(f"{name}/0", "count").results["count"] == "2"
     pair.model.remove_application(name)
-    pair.until(lambda: left(pair))
+    pair.until(lambda: client_leftovers(pair))
 
 
-def test_application_writes_after_integrate_and_loses_access_with_the_relation(
-    pair: Cluster, shop: Shop
-):
+def test_redis_relation_grants_and_revokes_access(pair: Cluster, shop: Shop):
     hooks = len(pair.model.hooks())
     related_s = shop.integrate()
     pair.until(shop.not_served)
-    print(f"library of now: first write after {shop.first_s(related_s):.2f} s")
-    assert shop.first_s(related_s) < bar(SERVED_S)
-    # It was never told to come before the door was open.
+    print(f"current library: first write after {shop.first_write_s(related_s):.2f} s")
+    assert shop.first_write_s(related_s) < time_limit(FIRST_WRITE_S)
+    # The client did not get its credentials before Redis accepted them.
     assert shop.errors() == set()
-    url = shop.given()["url"]
+    url = shop.connection()["url"]
     assert url.startswith("redis://relation-") and f"@{APP}.redis-relation.svc" in url
-    assert all(len(rules) == 1 for rules in users(pair).values())
+    assert all(len(rules) == 1 for rules in client_users(pair).values())
     pair.settle()
-    shop.part()
-    pair.until(lambda: left(pair))
-    pair.until(lambda: [] if not shop.given().get("url") else ["it still has a URL"])
+    shop.remove_relation()
+    pair.until(lambda: client_leftovers(pair))
+    pair.until(lambda: [] if not shop.connection().get("url") else ["the client still has a URL"])
     assert {hook.rc for hook in pair.model.hooks(hooks)} == {0}
-    assert is_open(pair) == []
+    assert passwordless_units(pair) == []
 
 
 @pytest.mark.long
-def test_new_password_interrupts_no_client_and_revokes_the_old_one(trio: Cluster, shop: Shop):
+def test_password_rotation_revokes_old_password_without_client_errors(trio: Cluster, shop: Shop):
     shop.integrate()
     trio.until(shop.not_served)
     trio.settle()
     change_password(trio, shop)
-    change_password(trio, shop, by_itself=True)
+    change_password(trio, shop, by_client=True)
 
 
-def delete(cluster: Cluster) -> None:
+def delete_primary_pod(cluster: Cluster) -> None:
     cluster.model.kill_pod(cluster.primary(), graceful=True)
 
 
 @pytest.mark.long
-@pytest.mark.parametrize("trouble", [move, kill, lose, delete, refresh])
+@pytest.mark.parametrize(
+    "fault", [switch_over, kill_primary_process, kill_primary_pod, delete_primary_pod, refresh]
+)
 @pytest.mark.timeout(400)
-def test_application_keeps_writing_through_the_primary_service_after_a_switch(
-    trio: Cluster, shop: Shop, trouble: Callable[[Cluster], None]
+def test_client_keeps_writing_through_primary_change(
+    trio: Cluster, shop: Shop, fault: Callable[[Cluster], None]
 ):
     shop.integrate()
     trio.until(shop.not_served)
     trio.settle()
-    goes_on_through(trio, shop, trouble)
+    assert_writes_survive(trio, shop, fault)
 
 
 @pytest.mark.long
-def test_an_old_library_is_refused_until_the_operator_lets_it_in(
+def test_old_library_is_rejected_until_passwordless_access_is_allowed(
     trio: Cluster, shop: Shop, old: Shop
 ):
     shop.integrate()
     trio.until(shop.not_served)
     old.integrate()
-    trio.until(lambda: trio.shows(APP, "blocked", "forum uses an old redis library"))
-    trio.until(lambda: [] if old.errors() else ["it has not tried"])
+    trio.wait_for_status(APP, "blocked", "forum uses an old redis library")
+    trio.until(lambda: [] if old.errors() else ["the client has not tried to write"])
     assert all("NOAUTH" in error for error in old.errors())
-    assert is_open(trio) == []
+    assert passwordless_units(trio) == []
     allowed_s = time.monotonic()
-    trio.model.config(APP, {OPTION: "forum"})
+    trio.model.config(APP, {PASSWORDLESS_OPTION: "forum"})
     trio.until(old.not_served)
-    print(f"library of before: first write {old.first_s(allowed_s):.2f} s after the order")
-    trio.until(lambda: trio.shows(APP, "active", "open without a password for forum"))
-    trio.follow_passwords()
-    assert set(is_open(trio)) == set(trio.units())
-    # It may do no more than a client that logs in, and the administrator is somebody else.
+    print(f"old library: first write {old.first_write_s(allowed_s):.2f} s after the config change")
+    trio.wait_for_status(APP, "active", "open without a password for forum")
+    trio.refresh_credentials()
+    assert set(passwordless_units(trio)) == set(trio.units())
+    # A passwordless client has ordinary client permissions; the admin is a separate user.
     host = trio.units()[trio.primary()]["address"]
     for command in ("CONFIG GET masterauth", "FLUSHALL", "ACL LIST"):
-        assert "NOPERM" in stranger(trio, host, command)
+        assert "NOPERM" in run_unauthenticated(trio, host, command)
     admin = trio.model.run(trio.leader(), "get-initial-admin-password").results
     assert admin["username"] == "admin"
     login = f"AUTH {admin['username']} {admin['redis-password']}"
-    assert "user operator on" in stranger(trio, host, login, "ACL LIST")
-    told_s = time.monotonic()
-    trio.model.config(APP, {OPTION: ""})
-    trio.until(lambda: is_open(trio))
-    trio.until(lambda: [] if any("NOAUTH" in e for e in old.errors(told_s)) else ["it is in"])
-    assert "user operator on" in stranger(trio, host, login, "ACL LIST")
+    assert "user operator on" in run_unauthenticated(trio, host, login, "ACL LIST")
+    revoked_s = time.monotonic()
+    trio.model.config(APP, {PASSWORDLESS_OPTION: ""})
+    trio.until(lambda: passwordless_units(trio))
+    trio.until(
+        lambda: (
+            []
+            if any("NOAUTH" in e for e in old.errors(revoked_s))
+            else ["the client still has access"]
+        )
+    )
+    assert "user operator on" in run_unauthenticated(trio, host, login, "ACL LIST")
     assert old.lost() == []
-    old.part()
+    old.remove_relation()
     trio.settle()
-    trio.until(lambda: shop.not_served(told_s))
+    trio.until(lambda: shop.not_served(revoked_s))
     assert shop.lost() == []
 
 
 @pytest.mark.long
 @pytest.mark.timeout(400)
-def test_an_old_library_that_is_let_in_writes_soon_and_through_a_refresh(trio: Cluster, old: Shop):
-    trio.model.config(APP, {OPTION: "forum"})
+def test_allowed_old_library_connects_promptly_and_survives_refresh(trio: Cluster, old: Shop):
+    trio.model.config(APP, {PASSWORDLESS_OPTION: "forum"})
     trio.settle()
     related_s = old.integrate()
     trio.until(old.not_served)
-    print(f"library of before: first write after {old.first_s(related_s):.2f} s")
-    trio.follow_passwords()
-    assert old.first_s(related_s) < bar(SERVED_S)
+    print(f"old library: first write after {old.first_write_s(related_s):.2f} s")
+    trio.refresh_credentials()
+    assert old.first_write_s(related_s) < time_limit(FIRST_WRITE_S)
     trio.settle()
-    goes_on_through(trio, old, refresh)
-    old.part()
-    trio.until(lambda: is_open(trio))
-    trio.until(lambda: trio.shows(APP, "active", ""))
+    assert_writes_survive(trio, old, refresh)
+    old.remove_relation()
+    trio.until(lambda: passwordless_units(trio))
+    trio.wait_for_status(APP, "active", "")
 
 
 NO_TLS = "forum uses an old redis library without TLS support"
 
 
-class Encrypted(TlsCluster):
-    """As `TlsCluster`; one of its clients is shut out by TLS, and the status says so."""
+class ClusterWithOldClient(TlsCluster):
+    """A cluster that is expected to block because one client does not support TLS."""
 
-    refuses = NO_TLS
+    expected_block = NO_TLS
 
 
 @pytest.mark.long
 @pytest.mark.timeout(900)
-def test_tls_ends_access_without_a_password_and_clients_with_a_user_keep_writing(
-    folder: Path, tmp_path: Path
-):
-    authority, domain = Authority("clients"), "clients-tls.svc.cluster.local"
+def test_enabling_tls_cuts_off_only_passwordless_clients(folder: Path, tmp_path: Path):
+    ca, domain = Authority("clients"), "clients-tls.svc.cluster.local"
     names = [f"{APP}-{number}.{APP}-endpoints.{domain}" for number in range(3)]
-    cluster = Encrypted("clients-tls", tmp_path, {OPTION: "forum"}, **SETTINGS)
+    cluster = ClusterWithOldClient(
+        "clients-tls", tmp_path, {PASSWORDLESS_OPTION: "forum"}, **SETTINGS
+    )
     try:
-        cluster.form(3, resources=authority.issue(f"{APP}.{domain}", *names).write(tmp_path))
+        cluster.form(3, resources=ca.issue(f"{APP}.{domain}", *names).write(tmp_path))
         shop, old = (
             Shop(cluster, "shop", charm(folder)),
             Shop(cluster, "forum", charm(folder, BEFORE)),
@@ -212,22 +222,22 @@ def test_tls_ends_access_without_a_password_and_clients_with_a_user_keep_writing
         for each in (shop, old):
             each.integrate()
             cluster.until(each.not_served)
-        cluster.follow_passwords()
+        cluster.refresh_credentials()
         cluster.settle()
-        turn_on(cluster, authority.pem)
-        cluster.until(lambda: cluster.shows(APP, "blocked", NO_TLS))
-        cluster.until(lambda: is_open(cluster))
+        enable_tls(cluster, ca.pem)
+        cluster.wait_for_status(APP, "blocked", NO_TLS)
+        cluster.until(lambda: passwordless_units(cluster))
         since_s = time.monotonic()
         cluster.until(lambda: shop.not_served(since_s))
-        assert shop.given()["url"].startswith("rediss://")
+        assert shop.connection()["url"].startswith("rediss://")
         assert old.not_served(since_s) != []
         assert shop.lost() == old.lost() == []
     finally:
         cluster.destroy()
 
 
-def stranger(cluster: Cluster, host: str, *commands: str) -> str:
-    """Return what a Redis answers to whoever comes without a password."""
+def run_unauthenticated(cluster: Cluster, host: str, *commands: str) -> str:
+    """Run commands on a new, unauthenticated connection, and return the replies."""
     command = ["redis-cli", "-h", host]
     text = "".join(f"{each}\n" for each in commands)
     process = cluster.model.spawn(command, stdin=-1, stdout=-1, text=True)
@@ -237,7 +247,7 @@ def stranger(cluster: Cluster, host: str, *commands: str) -> str:
 @pytest.mark.long
 @pytest.mark.parametrize("number", [3, 10])
 @pytest.mark.timeout(600)
-def test_many_relations_are_added_and_removed_while_the_leader_dies(trio: Cluster, number: int):
+def test_many_relations_are_added_and_removed_while_leader_dies(trio: Cluster, number: int):
     hooks = len(trio.model.hooks())
     trio.model.deploy(STUB_CLIENT, app="stub")
     trio.model.wait_idle(120)
@@ -252,14 +262,14 @@ def test_many_relations_are_added_and_removed_while_the_leader_dies(trio: Cluste
 
     trio.until(unserved, limit_s=200)
     trio.settle(limit_s=200)
-    assert all(len(rules) == number for rules in users(trio).values())
+    assert all(len(rules) == number for rules in client_users(trio).values())
     for endpoint in REDIS_ENDPOINTS[:number]:
         trio.model.remove_relation(f"{APP}:redis", f"stub:{endpoint}")
     replace_leader(trio)
-    trio.until(lambda: left(trio), limit_s=200)
+    trio.until(lambda: client_leftovers(trio), limit_s=200)
     trio.settle(limit_s=200)
     trio.model.remove_application("stub")
-    # -9: it ended with the leader's pod.
+    # Exit code -9: the hook was killed with the leader's pod.
     failed = [hook for hook in trio.model.hooks(hooks) if hook.rc not in (0, -9)]
     assert [hook for hook in failed if not hook.cut_off] == []
     (secret,) = [s for s in trio.model.secrets(APP).values() if s["label"] == "credentials"]
@@ -268,16 +278,18 @@ def test_many_relations_are_added_and_removed_while_the_leader_dies(trio: Cluste
 
 @pytest.mark.long
 @pytest.mark.timeout(600)
-def test_hook_tools_that_fail_once_stop_no_relation(
+def test_relation_survives_transient_hook_tool_failures(
     folder: Path, make_cluster: Callable[..., Cluster]
 ):
     cluster = make_cluster(1)
-    comes_and_goes_while_tools_fail(cluster, Shop(cluster, "shop", charm(folder)), left)
+    cycle_relation_with_failing_tools(
+        cluster, Shop(cluster, "shop", charm(folder)), client_leftovers
+    )
 
 
 @pytest.mark.long
-def test_an_application_is_served_from_its_first_moment(folder: Path, tmp_path: Path):
-    """Deployed and related in one breath, as a bundle does it."""
+def test_client_related_during_deployment_sees_no_errors(folder: Path, tmp_path: Path):
+    """Deploys and relates without waiting for Redis, as a bundle does."""
     cluster = Cluster("bundle", tmp_path)
     try:
         cluster.model.deploy(ROOT, app=APP, units=1)
@@ -290,18 +302,18 @@ def test_an_application_is_served_from_its_first_moment(folder: Path, tmp_path: 
 
 
 @pytest.mark.long
-def test_a_relation_that_ends_while_its_user_is_handed_over_ends(
+def test_relation_can_be_removed_while_credentials_are_being_granted(
     folder: Path, make_cluster: Callable[..., Cluster]
 ):
-    """Juju refuses what the hook gives then, and repeats that hook before it tells of the end."""
+    """Juju rejects the grant on a dying relation, and retries the hook before relation-broken."""
     cluster = make_cluster(1)
     shop = Shop(cluster, "shop", charm(folder))
-    # From the moment when the nodes know the user until the hook is over.
+    # Slow hook tools widen the window between creating the ACL user and the end of the hook.
     cluster.model.settings({"tool_cost_ms": 150.0})
     shop.integrate()
-    cluster.until(lambda: [] if left(cluster) else ["no node knows its user"])
-    shop.part()
-    cluster.until(lambda: left(cluster) + shop.related(), limit_s=60)
+    cluster.until(lambda: [] if client_leftovers(cluster) else ["no node has the client user"])
+    shop.remove_relation()
+    cluster.until(lambda: client_leftovers(cluster) + shop.still_related(), limit_s=60)
     refused = [line for line in cluster.errors() if "which is not alive" in line]
     assert refused != []
     cluster.model.settings({"tool_cost_ms": 0.0})
@@ -309,8 +321,8 @@ def test_a_relation_that_ends_while_its_user_is_handed_over_ends(
     cluster.until(lambda: shop.not_served(since_s))
 
 
-class Client:
-    """A writer that knows the Service's name, and keeps its connection after an error reply."""
+class ServiceWriter:
+    """A writer that uses the primary Service and keeps its connection after an error reply."""
 
     def __init__(self, cluster: Cluster, folder: Path):
         self._cluster = cluster
@@ -321,10 +333,10 @@ class Client:
         cluster.until(self.not_served)
 
     def not_served(self, since_s: float = 0.0) -> list[str]:
-        """Say that nothing was acknowledged since then; a condition for ``until``."""
-        good = [w for w in checker.acknowledged(self._log.read()) if w.start_s > since_s]
+        """Return a problem until enough writes started after ``since_s`` have succeeded."""
+        acknowledged = [w for w in checker.acknowledged(self._log.read()) if w.start_s > since_s]
         last = self._log.read()[-1:] or ["nothing tried"]
-        return [] if len(good) > 20 else [f"by its name it is not served: {last[0]}"]
+        return [] if len(acknowledged) > 20 else [f"writes through the Service fail: {last[0]}"]
 
     def gap_s(self, since_s: float) -> float:
         return checker.longest_gap_s(self._log.read(), since_s, time.monotonic())
@@ -333,8 +345,8 @@ class Client:
         writes = checker.acknowledged(self._log.read())
         return sum(since_s < w.start_s and w.end_s < until_s for w in writes)
 
-    def check(self) -> None:
-        """Nothing that was acknowledged is lost."""
+    def assert_no_write_lost(self) -> None:
+        """Assert that no acknowledged write was lost."""
         written = list(self._log.read())
         key = self._process.key
         stored = checker.stored_numbers(self._cluster.model.spawn, self._cluster.access, [key])
@@ -345,14 +357,14 @@ class Client:
 
 
 @pytest.fixture
-def client(pair_or_trio: Cluster, tmp_path: Path) -> Iterator[Client]:
-    made = Client(pair_or_trio, tmp_path)
-    yield made
-    made.stop()
+def client(pair_or_trio: Cluster, tmp_path: Path) -> Iterator[ServiceWriter]:
+    client = ServiceWriter(pair_or_trio, tmp_path)
+    yield client
+    client.stop()
 
 
-def wrong_roles(cluster: Cluster) -> list[str]:
-    """Say what is wrong with the labels of the pods and the selector of the Service."""
+def routing_problems(cluster: Cluster) -> list[str]:
+    """Return a problem unless the pods' role labels and the Service selector are correct."""
     primary = cluster.primary()
     pods = cluster.model.objects("pods")
     found = {unit: pods[unit.replace("/", "-")] for unit in cluster.units()}
@@ -362,46 +374,44 @@ def wrong_roles(cluster: Cluster) -> list[str]:
     return [] if (roles, selector.get("role")) == (wanted, "primary") else [f"{roles} {selector}"]
 
 
-def leads_to_the_primary(
-    cluster: Cluster, client: Client, trouble: Callable[[Cluster], None]
+def assert_service_follows(
+    cluster: Cluster, client: ServiceWriter, fault: Callable[[Cluster], None]
 ) -> None:
-    """Move the role of the primary while a client writes by the one name."""
-    cluster.until(lambda: wrong_roles(cluster))
+    """Inject a fault, and assert that the Service routes to the primary without write loss."""
+    cluster.until(lambda: routing_problems(cluster))
     since_s = time.monotonic()
-    trouble(cluster)
+    fault(cluster)
     cluster.settle()
-    cluster.until(lambda: client.not_served(since_s) + wrong_roles(cluster))
-    print(f"{trouble.__name__}: {client.gap_s(since_s):.2f} s without an acknowledged write")
+    cluster.until(lambda: client.not_served(since_s) + routing_problems(cluster))
+    print(f"{fault.__name__}: {client.gap_s(since_s):.2f} s without an acknowledged write")
     assert client.gap_s(since_s) < GAP_S
-    client.check()
+    client.assert_no_write_lost()
 
 
-def test_primary_service_follows_a_switchover(pair: Cluster, client: Client):
-    leads_to_the_primary(pair, client, move)
+def test_primary_service_follows_switchover(pair: Cluster, client: ServiceWriter):
+    assert_service_follows(pair, client, switch_over)
 
 
 @pytest.mark.long
-@pytest.mark.parametrize("trouble", [delete, kill, lose])
-def test_primary_service_leads_to_the_primary_after_each_fault(
-    trio: Cluster, client: Client, trouble: Callable[[Cluster], None]
+@pytest.mark.parametrize("fault", [delete_primary_pod, kill_primary_process, kill_primary_pod])
+def test_primary_service_routes_to_primary_after_fault(
+    trio: Cluster, client: ServiceWriter, fault: Callable[[Cluster], None]
 ):
-    leads_to_the_primary(trio, client, trouble)
+    assert_service_follows(trio, client, fault)
 
 
-def test_the_service_follows_a_switchover_without_the_model_operator(
-    pair: Cluster, client: Client
-):
-    pair.until(lambda: wrong_roles(pair))
+def test_service_follows_switchover_without_model_operator(pair: Cluster, client: ServiceWriter):
+    pair.until(lambda: routing_problems(pair))
     pair.model.settings({"model_operator": "gone"})
     since_s = time.monotonic()
-    leads_to_the_primary(pair, client, move)
+    assert_service_follows(pair, client, switch_over)
     pair.model.settings({"model_operator": "ok"})
-    # The webhook would hold up each change for 10 s.
+    # The model operator's unreachable admission webhook would delay each change by 10 s.
     assert client.gap_s(since_s) < 10
 
 
-def test_hook_of_a_settled_cluster_changes_nothing_in_kubernetes(pair: Cluster):
-    pair.until(lambda: wrong_roles(pair))
+def test_hook_of_settled_cluster_changes_nothing_in_kubernetes(pair: Cluster):
+    pair.until(lambda: routing_problems(pair))
     pair.model.wait_idle(60, hold_s=0.5)
     before = len(pair.model.api_requests())
     for unit in pair.units():
@@ -411,46 +421,46 @@ def test_hook_of_a_settled_cluster_changes_nothing_in_kubernetes(pair: Cluster):
 
 @pytest.mark.long
 @pytest.mark.parametrize("outage", ["silent", "off"])
-def test_after_an_outage_of_kubernetes_the_service_follows_without_a_hook(
-    trio: Cluster, client: Client, outage: str
+def test_primary_service_catches_up_after_kubernetes_api_outage(
+    trio: Cluster, client: ServiceWriter, outage: str
 ):
-    trio.until(lambda: wrong_roles(trio))
+    trio.until(lambda: routing_problems(trio))
     old = trio.primary()
     hooks = len(trio.model.hooks())
     trio.model.settings({"kube_api": outage})
-    # Not frozen: what a primary acknowledges that has stood still no label and no fence undoes.
+    # Switch over instead of freezing: a thawed primary can acknowledge writes that are lost.
     trio.switch_to(trio.replicas()[0])
-    # It keeps the label, which nobody can move, and is a replica now.
+    # The old primary is now a replica, but keeps its label while the API is down.
     trio.settle()
     settled_s = time.monotonic()
-    trio.until(lambda: trio.shows(old, "active", "may route to a replica"))
-    assert role_of(trio, old) == "primary"
+    trio.wait_for_status(old, "active", "may route to a replica")
+    assert role_label(trio, old) == "primary"
     assert client.acknowledged(settled_s, time.monotonic()) == 0
-    client.check()
+    client.assert_no_write_lost()
     trio.model.settings({"kube_api": "ok"})
     back_s = time.monotonic()
-    trio.until(lambda: client.not_served(settled_s) + wrong_roles(trio))
+    trio.until(lambda: client.not_served(settled_s) + routing_problems(trio))
     print(f"{outage}: {client.gap_s(back_s):.2f} s from the return of the API to the next write")
     assert client.gap_s(back_s) < GAP_S
-    client.check()
+    client.assert_no_write_lost()
     assert {hook.rc for hook in trio.model.hooks(hooks)} == {0}
 
 
-def role_of(cluster: Cluster, unit: str) -> str | None:
+def role_label(cluster: Cluster, unit: str) -> str | None:
     pod = cluster.model.objects("pods")[unit.replace("/", "-")]
     return pod["metadata"]["labels"].get("role")
 
 
 @pytest.mark.long
-def test_with_trust_there_are_services_that_go_with_the_application(trio: Cluster, client: Client):
+def test_trust_creates_role_services_owned_by_statefulset(trio: Cluster, client: ServiceWriter):
     trio.model.trust(APP)
     wanted = [APP, f"{APP}-endpoints", f"{APP}-primary", f"{APP}-replicas"]
 
-    def missing() -> list[str]:
+    def problems() -> list[str]:
         found = sorted(trio.model.objects("services"))
         return [] if found == wanted else [f"there are {found}"]
 
-    trio.until(missing)
+    trio.until(problems)
     owners = [
         trio.model.objects("services")[name]["metadata"]["ownerReferences"][0]["kind"]
         for name in wanted[2:]
@@ -458,13 +468,13 @@ def test_with_trust_there_are_services_that_go_with_the_application(trio: Cluste
     assert owners == ["StatefulSet", "StatefulSet"]
     trio.model.trust(APP, False)
     trio.settle()
-    client.check()
+    client.assert_no_write_lost()
 
 
 @pytest.mark.parametrize(
     "mode", ["forbidden", *(pytest.param(m, marks=pytest.mark.long) for m in ("off", "absent"))]
 )
-def test_without_kubernetes_everything_else_serves_as_before(tmp_path: Path, mode: str):
+def test_charm_works_without_kubernetes_api(tmp_path: Path, mode: str):
     cluster = Cluster(f"kube-{mode}", tmp_path, kube_api=mode)
     try:
         cluster.form(1)

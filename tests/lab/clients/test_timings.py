@@ -1,11 +1,10 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""How soon each kind of application is served, and goes on after a switch: `make clients`.
+"""Time to the first write, and recovery time after a primary change: `make bench-clients`.
 
-Where one name leads to the primary all four kinds use one cluster at once, so that one switch is a
-round of each. Where none does each is told of a switch by hooks, and has a round to itself: four
-charms and the three units would wait for the processors, not for one another.
+With the primary Service, all four kinds of client are measured together. Without it, hooks notify
+each client, and they are measured one at a time so that they do not compete for CPU.
 """
 
 from __future__ import annotations
@@ -17,17 +16,17 @@ from collections.abc import Iterator, Mapping, Sequence
 
 import pytest
 
-from tests.lab.clients.helpers.relations import is_open, left
+from tests.lab.clients.helpers.relations import client_leftovers, passwordless_units
 from tests.lab.clients.helpers.shops import (
     BEFORE,
-    MORE_GAP_S,
-    OPTION,
+    EXTRA_GAP_S,
+    FIRST_WRITE_S,
+    NOTIFIED_S,
+    PASSWORDLESS_OPTION,
     ROUNDS,
-    SERVED_S,
-    TOLD_S,
     Shop,
-    bar,
     charm,
+    time_limit,
 )
 from tests.lab.clients.helpers.tenants import FORMS, Tenant
 from tests.lab.helpers.lab_cluster import APP, Cluster
@@ -35,32 +34,28 @@ from trials.clients import checker
 
 pytestmark = [pytest.mark.long, pytest.mark.timeout(600 + 300 * ROUNDS)]
 
-HOLD_S = 6.0
-"""For how long a pod that is killed is gone."""
-TOLD, TOLD_LATER = "told", "told once the leader is back"
+OUTAGE_S = 6.0
+"""How long a killed pod stays down."""
+NOTIFIED, NOTIFIED_LATE = "notified", "notified after the leader returns"
 
 
-class Figures:
-    """Seconds, by what was measured and of whom."""
+class Timings:
+    """Measured durations, by metric and client."""
 
     def __init__(self) -> None:
-        self._found: dict[tuple[str, str], list[float]] = defaultdict(list)
+        self._samples: dict[tuple[str, str], list[float]] = defaultdict(list)
 
-    def note(self, what: str, of: str, seconds: float) -> None:
-        self._found[what, of].append(seconds)
-        print(f"{of}: {what} {seconds:.2f} s")
+    def record(self, metric: str, client: str, seconds: float) -> None:
+        self._samples[metric, client].append(seconds)
+        print(f"{client}: {metric} {seconds:.2f} s")
 
-    def over(self, bars: Mapping[str, float]) -> list[str]:
-        """Print all, and return what took longer than it may at any time.
-
-        Args:
-            bars: by what was measured, in seconds.
-        """
+    def over_limit(self, limits: Mapping[str, float]) -> list[str]:
+        """Print a summary, and return the lines whose maximum exceeds the metric's limit."""
         found = []
-        for (what, of), times in self._found.items():
-            line = f"{what}, {of}: {statistics.median(times):.2f} / {max(times):.2f} s"
+        for (metric, client), times in self._samples.items():
+            line = f"{metric}, {client}: {statistics.median(times):.2f} / {max(times):.2f} s"
             print(f"{line}, {len(times)} rounds")
-            found += [line] if max(times) > bar(bars[what]) else []
+            found += [line] if max(times) > time_limit(limits[metric]) else []
         return found
 
 
@@ -68,89 +63,91 @@ class Figures:
 def shops(
     tmp_path_factory: pytest.TempPathFactory, request: pytest.FixtureRequest
 ) -> Iterator[Sequence[Shop]]:
-    """One application of each kind, not related; where one name leads to the primary, or none."""
+    """One unrelated client of each kind, with and without access to the Kubernetes API."""
     folder = tmp_path_factory.mktemp("rounds")
     api = {} if request.param == "found" else {"kube_api": "forbidden"}
-    cluster = Cluster("rounds", folder, {OPTION: "forum"}, **api)
+    cluster = Cluster("rounds", folder, {PASSWORDLESS_OPTION: "forum"}, **api)
     cluster.form(3)
-    made = [Shop(cluster, "shop", charm(folder)), Shop(cluster, "forum", charm(folder, BEFORE))]
-    made += [Tenant(cluster, f"tenant-{form}", folder, form) for form in FORMS]
-    yield made
+    clients = [Shop(cluster, "shop", charm(folder)), Shop(cluster, "forum", charm(folder, BEFORE))]
+    clients += [Tenant(cluster, f"tenant-{form}", folder, form) for form in FORMS]
+    yield clients
     cluster.destroy()
 
 
-def relate(cluster: Cluster, shop: Shop, figures: Figures) -> None:
-    """Relate an application that does nothing else meanwhile."""
+def relate(cluster: Cluster, shop: Shop, timings: Timings) -> None:
+    """Relate a client to an idle cluster, and record the time to its first write."""
     cluster.settle()
     cluster.model.wait_idle(60, hold_s=0.5)
     related_s = shop.integrate()
     cluster.until(lambda: shop.not_served(related_s))
-    figures.note("first write", shop.name, shop.first_s(related_s))
-    # With an open door the administrator has another name.
-    cluster.follow_passwords()
+    timings.record("first write", shop.name, shop.first_write_s(related_s))
+    # Passwordless access changes the name of the admin user.
+    cluster.refresh_credentials()
 
 
-def switched(cluster: Cluster, number: int) -> tuple[float, str]:
-    """Have another unit be the primary, once by a crash and once by order.
+def change_primary(cluster: Cluster, number: int) -> tuple[float, str]:
+    """Change the primary: by a pod kill in even rounds, by a switchover in odd ones.
 
-    Returns:
-        since when, and whether applications can be told then: what holds for all of them is the
-        leader's to say, and it may be the one that was killed.
+    Returns the start time and the notification metric. Only the leader can update application
+    data, so notification is delayed if the killed pod was the leader's.
     """
     cluster.settle()
     cluster.model.wait_idle(60, hold_s=0.5)
-    since_s, told = time.monotonic(), TOLD
+    since_s, notification = time.monotonic(), NOTIFIED
     if number % 2:
         cluster.switch_to(cluster.replicas()[0])
     else:
         primary = cluster.primary()
-        told = TOLD_LATER if primary == cluster.leader() else TOLD
-        cluster.model.kill_pod(primary, hold_s=HOLD_S)
+        notification = NOTIFIED_LATE if primary == cluster.leader() else NOTIFIED
+        cluster.model.kill_pod(primary, hold_s=OUTAGE_S)
     cluster.settle()
-    return since_s, told
+    return since_s, notification
 
 
-def one_round(shops: Sequence[Shop], number: int, figures: Figures) -> None:
-    """Relate applications, replace the primary, and end the relations."""
+def run_round(shops: Sequence[Shop], number: int, timings: Timings) -> None:
+    """Relate the clients, change the primary, and remove the relations."""
     cluster = shops[0].cluster
     for shop in shops:
-        relate(cluster, shop, figures)
-    since_s, told = switched(cluster, number)
+        relate(cluster, shop, timings)
+    since_s, notification = change_primary(cluster, number)
     for shop in shops:
         cluster.until(lambda shop=shop: shop.not_served(time.monotonic() - 1))
-        if f"{APP}-endpoints." not in shop.given()["url"]:
-            follows = cluster.logs["follow"].read()
-            own_s = checker.longest_gap_s(follows, since_s, time.monotonic())
-            figures.note("more gap", shop.name, max(0.0, shop.gap_s(since_s) - own_s))
+        if f"{APP}-endpoints." not in shop.connection()["url"]:
+            sentinel_writes = cluster.logs["follow"].read()
+            sentinel_gap_s = checker.longest_gap_s(sentinel_writes, since_s, time.monotonic())
+            timings.record("extra gap", shop.name, max(0.0, shop.gap_s(since_s) - sentinel_gap_s))
         else:
-            # The present library goes by the first unit that says so.
-            what = TOLD if shop.name == "shop" else told
-            figures.note(what, shop.name, told_s(cluster, shop, since_s))
+            # The current library also reads unit databags, so it need not wait for the leader.
+            metric = NOTIFIED if shop.name == "shop" else notification
+            timings.record(metric, shop.name, notification_delay_s(cluster, shop, since_s))
         assert shop.lost() == []
     for shop in shops:
-        shop.part()
-    # What is left to do for them would be done while the next comes.
+        shop.remove_relation()
+    # Wait for the cleanup, or it would slow down the next round.
     cluster.until(
-        lambda: [line for s in shops for line in s.related()] or left(cluster) + is_open(cluster)
+        lambda: (
+            [line for s in shops for line in s.still_related()]
+            or client_leftovers(cluster) + passwordless_units(cluster)
+        )
     )
 
 
-def test_each_kind_of_application_is_served_soon_and_survives_a_switch(
-    shops: Sequence[Shop], request
-):
-    figures, at_once = Figures(), "found" in request.node.name
+def test_clients_connect_and_recover_within_time_limits(shops: Sequence[Shop], request):
+    timings, at_once = Timings(), "found" in request.node.name
     for number in range(ROUNDS):
         for each in [shops] if at_once else [[shop] for shop in shops]:
-            one_round(each, number, figures)
-    bars = {"first write": SERVED_S, "more gap": MORE_GAP_S, TOLD: TOLD_S}
-    assert figures.over({**bars, TOLD_LATER: HOLD_S + TOLD_S}) == []
+            run_round(each, number, timings)
+    limits = {"first write": FIRST_WRITE_S, "extra gap": EXTRA_GAP_S, NOTIFIED: NOTIFIED_S}
+    assert timings.over_limit({**limits, NOTIFIED_LATE: OUTAGE_S + NOTIFIED_S}) == []
 
 
-def told_s(cluster: Cluster, shop: Shop, since_s: float) -> float:
-    """Return how long after the first write to the new primary a charm was told of it."""
+def notification_delay_s(cluster: Cluster, shop: Shop, since_s: float) -> float:
+    """Return the delay from the new primary's first write until the client was notified."""
     unit = f"{cluster.primary().replace('/', '-')}.{APP}-endpoints."
-    told = next(t for t in shop.told() if t["told_s"] > since_s and t["host"].startswith(unit))
-    host = told["host"].partition(":")[0]
-    follows = checker.acknowledged(cluster.logs["follow"].read())
-    first = next(w for w in follows if w.end_s > since_s and w.host == host)
-    return told["told_s"] - first.end_s
+    update = next(
+        t for t in shop.updates() if t["time_s"] > since_s and t["host"].startswith(unit)
+    )
+    host = update["host"].partition(":")[0]
+    sentinel_writes = checker.acknowledged(cluster.logs["follow"].read())
+    first = next(w for w in sentinel_writes if w.end_s > since_s and w.host == host)
+    return update["time_s"] - first.end_s

@@ -1,7 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""Where no name leads to the primary, clients are told which unit it is, in time."""
+"""Without the Kubernetes API, clients get the primary's address through the relation."""
 
 from __future__ import annotations
 
@@ -11,14 +11,22 @@ from pathlib import Path
 
 import pytest
 
-from tests.lab.clients.helpers.relations import given, left
-from tests.lab.clients.helpers.shops import BEFORE, NOW, OPTION, TOLD_S, Shop, bar, charm
+from tests.lab.clients.helpers.relations import client_leftovers, valkey_secrets
+from tests.lab.clients.helpers.shops import (
+    BEFORE,
+    CURRENT,
+    NOTIFIED_S,
+    PASSWORDLESS_OPTION,
+    Shop,
+    charm,
+    time_limit,
+)
 from tests.lab.clients.helpers.tenants import FORMS, Tenant
 from tests.lab.helpers.lab_cluster import APP, Cluster
 from trials.clients import checker
 
 SETTINGS = {"kube_api": "forbidden"}
-CONFIG = {OPTION: "forum"}
+CONFIG = {PASSWORDLESS_OPTION: "forum"}
 
 
 @pytest.fixture(scope="module")
@@ -29,49 +37,53 @@ def folder(tmp_path_factory: pytest.TempPathFactory) -> Path:
 LONG = [pytest.param(form, marks=pytest.mark.long) for form in (BEFORE, *FORMS)]
 
 
-@pytest.fixture(params=[NOW, *LONG], ids=["now", "before", *FORMS])
+@pytest.fixture(params=[CURRENT, *LONG], ids=["current", "old", *FORMS])
 def shop(trio: Cluster, folder: Path, request: pytest.FixtureRequest) -> Iterator[Shop]:
-    """An application that is served."""
+    """A related client application of each kind, already writing."""
     if request.param in FORMS:
-        made = Tenant(trio, "tenant", folder, request.param)
+        client = Tenant(trio, "tenant", folder, request.param)
     else:
-        name = "shop" if request.param is NOW else "forum"
-        made = Shop(trio, name, charm(folder, request.param))
-    made.integrate()
-    trio.until(made.not_served)
-    # An open door is no way in for the administrator.
-    trio.follow_passwords()
+        name = "shop" if request.param is CURRENT else "forum"
+        client = Shop(trio, name, charm(folder, request.param))
+    client.integrate()
+    trio.until(client.not_served)
+    # Passwordless access changes the name of the admin user.
+    trio.refresh_credentials()
     trio.settle()
-    trio.until(lambda: not_led_to(made, trio.primary()))
-    yield made
-    made.remove()
-    trio.until(lambda: left(trio) + [*given(trio)] + made.there())
+    trio.until(lambda: url_mismatch(client, trio.primary()))
+    yield client
+    client.remove()
+    trio.until(lambda: client_leftovers(trio) + [*valkey_secrets(trio)] + client.still_exists())
 
 
-def not_led_to(shop: Shop, unit: str) -> list[str]:
+def url_mismatch(shop: Shop, unit: str) -> list[str]:
     host = f"{unit.replace('/', '-')}.{APP}-endpoints."
-    return [] if host in str(shop.given().get("url")) else [f"it has {shop.given()}, not {host}"]
+    return (
+        []
+        if host in str(shop.connection().get("url"))
+        else [f"it has {shop.connection()}, not {host}"]
+    )
 
 
 @pytest.mark.long
-@pytest.mark.parametrize("trouble", ["move", "lose"])
+@pytest.mark.parametrize("fault", ["switchover", "kill-pod"])
 @pytest.mark.timeout(400)
-def test_application_is_told_the_new_primary_after_a_switch(
-    trio: Cluster, shop: Shop, trouble: str
-):
+def test_client_is_notified_of_new_primary(trio: Cluster, shop: Shop, fault: str):
     since_s = time.monotonic()
-    if trouble == "move":
+    if fault == "switchover":
         trio.switch_to(trio.replicas()[0])
     else:
         trio.model.kill_pod(trio.primary(), hold_s=6)
     trio.settle()
-    trio.until(lambda: not_led_to(shop, trio.primary()))
+    trio.until(lambda: url_mismatch(shop, trio.primary()))
     trio.until(lambda: shop.not_served(time.monotonic() - 1))
-    # The first write to the new primary, by a client that asks the Sentinels.
-    follows = [w for w in checker.acknowledged(trio.logs["follow"].read()) if w.end_s > since_s]
-    host = next(t["host"] for t in reversed(shop.told())).partition(":")[0]
-    switched_s = next(w.end_s for w in follows if w.host == host)
-    told_s = next(t["told_s"] for t in shop.told() if t["told_s"] > since_s)
-    print(f"{shop.name} {trouble}: told {told_s - switched_s:.2f} s after the switch")
-    assert told_s - switched_s < bar(TOLD_S)
+    # Measure from the Sentinel client's first write to the new primary.
+    sentinel_writes = [
+        w for w in checker.acknowledged(trio.logs["follow"].read()) if w.end_s > since_s
+    ]
+    host = next(t["host"] for t in reversed(shop.updates())).partition(":")[0]
+    switched_s = next(w.end_s for w in sentinel_writes if w.host == host)
+    notified_s = next(t["time_s"] for t in shop.updates() if t["time_s"] > since_s)
+    print(f"{shop.name} {fault}: notified {notified_s - switched_s:.2f} s after the switch")
+    assert notified_s - switched_s < time_limit(NOTIFIED_S)
     assert shop.lost() == []

@@ -7,12 +7,14 @@ from __future__ import annotations
 
 from trials.cluster import Cluster
 
-LOG = "cd /var/lib/redis/appendonlydir; part=$(ls *.incr.aof | tail -n 1)"
+FIND_AOF = "cd /var/lib/redis/appendonlydir; part=$(ls *.incr.aof | tail -n 1)"
 KILL = "/charm/bin/pebble signal KILL redis"
-SHORT_BASE = f"{LOG}; base=$(ls *.base.rdb); head -c 40 $base >../cut; cat ../cut >$base; {KILL}"
+TRUNCATE_BASE = (
+    f"{FIND_AOF}; base=$(ls *.base.rdb); head -c 40 $base >../cut; cat ../cut >$base; {KILL}"
+)
 
 
 def sh(cluster: Cluster, unit: str, script: str) -> str:
-    done = cluster.model.exec(unit, "redis", ["sh", "-c", script])
-    assert done.returncode == 0, done.stderr
-    return done.stdout
+    result = cluster.model.exec(unit, "redis", ["sh", "-c", script])
+    assert result.returncode == 0, result.stderr
+    return result.stdout

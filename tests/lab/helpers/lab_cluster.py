@@ -1,7 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""The whole charm in a model of its own, with clients that write to it all the time."""
+"""A deployment of the charm in its own lab model, under continuous client writes."""
 
 from __future__ import annotations
 
@@ -10,54 +10,59 @@ import dataclasses
 import json
 import sys
 import time
-from collections.abc import Callable, Collection, Iterable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Collection, Iterator, Mapping, Sequence
 from pathlib import Path
 from typing import Any, ClassVar
 
 from lab import LabError, sandbox
-from trials import cluster, waiting
+from lab.waiting import WaitTimeout, wait_until_clear
+from trials import cluster
 from trials.clients import checker, topology, wire
 from trials.clients.checker import WriteLog
 from trials.clients.writer import Mode, Write
 from trials.cluster import APP, PORTS, ROLL_LIMIT_S, ROOT
-from trials.waiting import HOLD_S
 from trials.writers import Writers
 
-__all__ = ["APP", "LIMIT_S", "PORTS", "ROOT", "Cluster", "cli", "holders"]
+__all__ = ["APP", "LIMIT_S", "PORTS", "ROOT", "Cluster", "cli"]
 
 LIMIT_S = 400.0
-"""A bound for a busy machine; nothing here takes a quarter of it on an idle one."""
+"""Default timeout, sized for a busy machine; an idle one needs less than a quarter of it."""
+STABLE_S = 1.5
+"""How long a cluster must stay healthy to count as settled."""
 TICK_S = 5.0
-QUIET_S = 1.0
-"""A client that got no acknowledgement for so long is not served."""
+STALLED_S = 1.0
+"""A writer counts as stalled after this long without an acknowledged write."""
 PERIOD_S = 0.02
 LOG_TAIL = 120
 RELAXED = {"down-after": 10_000}
-"""Options with which a stall of the machine causes no failover. A longer time would slow tests
-down: Sentinel keeps its connection to a killed pod for half of it."""
+"""Config under which a stall of the test machine causes no failover.
+
+A higher value would slow tests down: Sentinel keeps its connection to a killed pod for half of
+down-after.
+"""
 
 
-def cli(kind: str, *words: str) -> list[str]:
-    """Return the command, for a container, that asks its ``redis`` or its ``sentinel``."""
-    return ["sh", "-c", f'exec {wire.CLI} "$@"', "sh", "-p", str(PORTS[kind]), *words]
+def cli(kind: str, *args: str) -> list[str]:
+    """Return the command that runs redis-cli against a pod's ``redis`` or ``sentinel``."""
+    return ["sh", "-c", f'exec {wire.CLI} "$@"', "sh", "-p", str(PORTS[kind]), *args]
 
 
 class Cluster(cluster.Cluster):
-    """One application in one model, with clients that write; what is wrong fails the test.
+    """A deployed application with background writers, and assertions on its health.
 
     Args:
-        name: of the model.
-        folder: for the records of the clients.
-        config: of the application.
-        settings: of the model.
+        name: the model name.
+        folder: the directory for the writers' logs.
+        config: the application config.
+        settings: the lab settings of the model.
     """
 
-    living: ClassVar[list[Cluster]] = []
-    """Those that may have something to say about a test that failed."""
+    running: ClassVar[list[Cluster]] = []
+    """Running clusters, whose diagnostics are attached to a test failure."""
     period_s: ClassVar[float] = PERIOD_S
-    """Between two writes of a client."""
+    """Interval between the writes of each client."""
     default_config: ClassVar[Mapping[str, Any]] = {}
-    """Options of a new cluster unless it has its own values; ``conftest.py`` sets them."""
+    """Config defaults for new clusters, set by ``conftest.py``."""
 
     def __init__(
         self, name: str, folder: Path, config: Mapping[str, Any] | None = None, **settings: Any
@@ -67,32 +72,23 @@ class Cluster(cluster.Cluster):
         self._folder = folder
         self._writers: Writers | None = None
 
-    # From nothing to nothing.
-
-    def form(
-        self,
-        units: int,
-        resources: Mapping[str, str] | None = None,
-        tell: Callable[[list[str]], None] = waiting.ignore,
-    ) -> None:
-        """Deploy, wait until all is right, and start the clients."""
-        Cluster.living.append(self)
-        super().form(units, resources, tell)
+    def form(self, units: int, resources: Mapping[str, str] | None = None) -> None:
+        """Deploy, wait until the cluster is healthy, and start the writers."""
+        Cluster.running.append(self)
+        super().form(units, resources)
         self._writers = Writers(self.model, self.access, self._folder, period_s=self.period_s)
         self.until(self.not_served)
 
     def destroy(self) -> None:
-        """End everything; nothing may be left."""
-        Cluster.living.remove(self)
+        """Stop the writers, destroy the model, and assert that it leaked no resources."""
+        Cluster.running.remove(self)
         if sys.exc_info()[0]:
-            # In the "finally" of a failed test: the model will be gone when pytest reports it.
-            print(self.evidence())
-        wrong = [] if self._writers is None else self._writers.stop()
+            # The test has failed. Print now: the model will be gone when pytest reports it.
+            print(self.diagnostics())
+        writer_errors = [] if self._writers is None else self._writers.stop()
         super().destroy()
-        assert wrong == []
+        assert writer_errors == []
         assert sandbox.leftovers(self.model.dir) == []
-
-    # Looking.
 
     @property
     def writers(self) -> Writers:
@@ -101,20 +97,20 @@ class Cluster(cluster.Cluster):
 
     @property
     def logs(self) -> Mapping[Mode, WriteLog]:
-        """The records of the clients that write, by their mode."""
+        """The write log of each background writer, by mode."""
         return self.writers.logs
 
     def primary(self) -> str:
-        """Return the unit that is primary, when all agree on it."""
+        """Wait until exactly one unit is the primary, and return it."""
         found: list[str] = []
 
-        def unclear() -> list[str]:
+        def problems() -> list[str]:
             views = self.views()
             roles = {unit: v.redis.role for unit, v in views.items() if v.redis}
             found[:] = [unit for unit, role in roles.items() if role == "primary"]
-            return [] if len(found) == 1 else [f"there is no one primary: {roles}"]
+            return [] if len(found) == 1 else [f"expected exactly one primary: {roles}"]
 
-        self.until(unclear)
+        self.until(problems)
         return found[0]
 
     def replicas(self) -> list[str]:
@@ -124,7 +120,7 @@ class Cluster(cluster.Cluster):
     def leader(self) -> str:
         return next(name for name, unit in self.units().items() if unit["leader"])
 
-    def bags(self) -> dict[str, dict[str, str]]:
+    def peer_databags(self) -> dict[str, dict[str, str]]:
         """Return the databags of the peer relation, by application and unit."""
         bags = self.model.databags(APP)
         (found,) = [each for name, each in bags.items() if name.startswith("redis-peers")]
@@ -132,14 +128,13 @@ class Cluster(cluster.Cluster):
 
     def recorded_primary(self) -> str | None:
         """Return the unit that the peer relation names as primary."""
-        host = self.bags()[APP].get("leader-host")
+        host = self.peer_databags()[APP].get("leader-host")
         return f"{APP}/{host.split('.')[0].rsplit('-', 1)[1]}" if host else None
 
     def secret_values(self) -> set[str]:
-        """Return every password in every secret of the application.
+        """Return the passwords in all revisions of the application's secrets.
 
-        Beside them stands only the serial of their state, which the databag shows too. The next
-        and the previous ones, while there are some, are maps in JSON.
+        During a rotation, the keys ``next`` and ``previous`` hold more passwords as JSON maps.
         """
         found: set[str] = set()
         for secret in self.model.secrets(APP).values():
@@ -153,104 +148,104 @@ class Cluster(cluster.Cluster):
                     found |= set(json.loads(content.get(key, "{}")).values())
         return found
 
-    # Waiting.
-
     def until(
         self,
-        missing: Callable[[], list[str]],
+        problems: Callable[[], list[str]],
         limit_s: float = LIMIT_S,
         hold_s: float = 0.0,
         tick: bool = False,
     ) -> None:
-        """Wait until nothing is missing, for ``hold_s`` without a break.
+        """Wait until ``problems`` has returned an empty list for ``hold_s`` seconds.
 
-        Args:
-            missing: says what is not as it should be, in sentences.
-            limit_s: after which the test fails with those sentences.
-            hold_s: how long it must stay so.
-            tick: let every unit run update-status now and then, as Juju does every 5 minutes.
+        With ``tick``, run update-status on all units every few seconds while waiting.
         """
         ticked_s = 0.0
 
-        def found() -> list[str]:
+        def poll() -> list[str]:
             nonlocal ticked_s
             if tick and time.monotonic() - ticked_s > TICK_S:
                 ticked_s = time.monotonic()
                 for unit in self.units():
                     self.model.update_status(unit)
-            return missing()
+            return problems()
 
-        outcome = waiting.until(found, limit_s, hold_s)
-        assert outcome.since_s is not None, outcome.missing
+        wait_until_clear(poll, limit_s, hold_s=hold_s)
 
-    def follow_passwords(self) -> None:
-        """Ask who the administrator is, by which passwords.
-
-        The clients that write stay connected as they are.
-        """
-        asked = topology.ask_access(self.model, APP)
+    def refresh_credentials(self) -> None:
+        """Fetch the current admin credentials. The writers keep their open connections."""
+        access = topology.ask_access(self.model, APP)
         self.learn(
-            redis_user=asked.redis_user,
-            redis_password=asked.redis_password,
-            sentinel_password=asked.sentinel_password,
+            redis_user=access.redis_user,
+            redis_password=access.redis_password,
+            sentinel_password=access.sentinel_password,
         )
 
     def learn(self, **changes: Any) -> None:
-        """Reach the application in another way from now on, and have the clients do so."""
+        """Update the connection parameters of the test and of its writers."""
         super().learn(**changes)
         self.writers.tell(**dataclasses.asdict(self.access))
 
     def settle(
         self, units: int | None = None, tick: bool = False, limit_s: float = LIMIT_S
     ) -> None:
-        """Wait until all is right and served, with as many units; then nothing may be lost.
+        """Wait until the cluster is healthy, then assert that no write was lost.
 
-        A rollout is over first: between two pods all may be right, and each takes its time.
-
-        Args:
-            units: how many there should be; as many as Juju was asked for when left out.
-            tick: let every unit run update-status now and then.
-            limit_s: after which the test fails.
+        ``units`` defaults to the application's scale. A rollout must finish first, because the
+        cluster can look healthy between two pod replacements.
         """
         self.until(self.rolling, limit_s=ROLL_LIMIT_S)
         if units is None:
             units = self.model.status()["applications"][APP]["scale"]
-        self.until(lambda: self.wrong(units), hold_s=HOLD_S, tick=tick, limit_s=limit_s)
-        self.check()
+        self.until(
+            lambda: self.health_problems(units), hold_s=STABLE_S, tick=tick, limit_s=limit_s
+        )
+        self.assert_no_loss_or_error()
 
-    def wrong(self, units: int) -> list[str]:
-        """Return what is not right with statuses, roles, links, Sentinels and service."""
+    def health_problems(self, units: int) -> list[str]:
+        """Return all problems with statuses, roles, replication, Sentinels and writers."""
         return self.not_active(units) + self.problems(units) + self.not_served()
 
-    def shows(self, unit: str, current: str, words: str) -> list[str]:
-        """Return what the status of a unit, or of the application, says, if it is not this."""
+    def wait_for_status(
+        self,
+        unit: str,
+        current: str,
+        text: str,
+        limit_s: float = LIMIT_S,
+        hold_s: float = 0.0,
+        tick: bool = False,
+    ) -> None:
+        """Wait until a unit, or ``APP``, has a status whose message contains ``text``."""
+        self.until(lambda: self.status_mismatch(unit, current, text), limit_s, hold_s, tick)
+
+    def status_mismatch(self, unit: str, current: str, text: str) -> list[str]:
+        """Return a problem unless a unit, or ``APP``, has the expected status and message."""
         app = self.model.status()["applications"][APP]
         status = app["status"] if unit == APP else app["units"][unit]["workload"]
-        if status["current"] == current and words in status["message"]:
+        if status["current"] == current and text in status["message"]:
             return []
-        return [f"{unit} is {status['current']}: {status['message']}; not {current}: {words}"]
+        return [f"{unit} is {status['current']}: {status['message']}; not {current}: {text}"]
 
-    def showed(self, unit: str, current: str, words: str) -> list[str]:
-        """Return the same of all statuses that a unit has had; it may have left meanwhile."""
-        had = self.model.status_log(unit)
-        if any(each["current"] == current and words in each["message"] for each in had):
+    def status_never_seen(self, unit: str, current: str, text: str) -> list[str]:
+        """Return a problem unless the status is in the history of a unit, even a removed one."""
+        history = self.model.status_log(unit)
+        if any(each["current"] == current and text in each["message"] for each in history):
             return []
-        return [f"{unit} was never {current}: {words}; but {had[-5:]}"]
+        return [f"{unit} was never {current}: {text}; but {history[-5:]}"]
 
     def not_served(self) -> list[str]:
-        """Return since when clients get no acknowledgement, and what they get instead."""
-        return self.writers.silent(QUIET_S)
+        """Return a problem for each writer without a recently acknowledged write."""
+        return self.writers.silent(STALLED_S)
 
-    def check(self) -> None:
-        """Nothing that was acknowledged may be lost, and no hook may ever have failed."""
-        # The records first: what is written after they were read may be stored as well.
+    def assert_no_loss_or_error(self) -> None:
+        """Assert that no acknowledged write was lost and that no hook has failed."""
+        # Read the write logs before the data, or a write in between would appear lost.
         written = self.writers.written()
         stored = self.writers.stored(self.access)
         assert self.writers.ended() == []
         for mode, writes in written.items():
             assert checker.acknowledged(writes), f"nothing was ever acknowledged ({mode})"
             lost = set(checker.lost(writes, stored[self.writers.keys[mode]]))
-            lost -= self._uncopied(writes, lost)
+            lost -= self._unreplicated(writes, lost)
             if lost:
                 around = [w for w in writes if {w.number - 1, w.number, w.number + 1} & lost]
                 shown = [(w.number, f"{w.end_s:.2f}", w.host, w.error) for w in around]
@@ -261,10 +256,10 @@ class Cluster(cluster.Cluster):
         errors = self.errors()
         assert errors == [], errors
 
-    def _uncopied(self, writes: Sequence[Write], lost: Collection[int]) -> set[int]:
-        """Return those of the lost writes that a silent end of their host excuses.
+    def _unreplicated(self, writes: Sequence[Write], lost: Collection[int]) -> set[int]:
+        """Return the lost writes that asynchronous replication explains.
 
-        It is the last one before the end, and only of hosts whose pod a test has killed.
+        Only the last write that a pod acknowledged before the test killed it qualifies.
         """
         silent = [line for line in self.model.log() if "its network silent" in line]
         excused = set(checker.unreplicated(writes, lost))
@@ -276,11 +271,9 @@ class Cluster(cluster.Cluster):
         }
 
     def errors(self) -> list[str]:
-        """Return the lines of the log by which a unit went into error."""
-        # After the unit and the time comes the level; a warning may quote an "ERROR" of Juju.
+        """Return the ERROR lines of the Juju log."""
+        # Match the level column, because a warning may quote an "ERROR" from Juju.
         return [line for line in self.model.log() if line.split()[2:3] == ["ERROR"]]
-
-    # Acting.
 
     def switch_to(self, unit: str) -> None:
         """Make a unit the primary."""
@@ -290,18 +283,18 @@ class Cluster(cluster.Cluster):
 
     @contextlib.contextmanager
     def restarting(self, kind: str, *units: str) -> Iterator[None]:
-        """Wait, after the block, until another ``redis`` or ``sentinel`` answers on each unit."""
+        """After the block, wait until ``redis`` or ``sentinel`` has restarted on each unit."""
         before = {unit: self._run_id(unit, kind) for unit in units}
         yield
 
-        def missing() -> list[str]:
+        def problems() -> list[str]:
             try:
                 same = [unit for unit in units if self._run_id(unit, kind) == before[unit]]
             except (cluster.ClusterError, LabError) as e:
                 return [str(e)]
             return [f"{kind} of {unit} was not restarted" for unit in same]
 
-        self.until(missing)
+        self.until(problems)
 
     def _run_id(self, unit: str, kind: str) -> str:
         lines = self.ask(unit, kind, "INFO server")
@@ -311,28 +304,28 @@ class Cluster(cluster.Cluster):
         return found[0]
 
     def kill_server(self, unit: str, kind: str) -> None:
-        """Kill the ``redis`` or the ``sentinel`` of a unit; wait until the next one answers."""
+        """Kill a unit's ``redis`` or ``sentinel`` process, and wait until it has restarted."""
         with self.restarting(kind, unit):
             assert self.model.kill_process(unit, kind, wire.SERVER)
 
     def tick(self, unit: str) -> None:
-        """Let a unit run update-status, and wait until it has."""
+        """Run update-status on a unit, and wait for the hook to finish."""
         since = len(self.model.hooks())
         self.model.update_status(unit)
 
-        def missing() -> list[str]:
+        def problems() -> list[str]:
             names = {hook.name for hook in self.model.hooks(since) if hook.unit == unit}
             return [] if "update-status" in names else [f"{unit} ran {names}, no update-status"]
 
-        self.until(missing)
+        self.until(problems)
 
-    def evidence(self) -> str:
-        """Return what explains a failure: statuses, what hooks wait for, the end of each log."""
+    def diagnostics(self) -> str:
+        """Return unit statuses, the state of running hooks, and the tail of each log."""
         parts = [f"--- model {self.model.name} at {time.strftime('%X')}"]
         try:
             units = self.units()
             parts += [f"{unit} {json.dumps(status)}" for unit, status in units.items()]
-            # A hook that hangs logs nothing; the kernel knows where it waits.
+            # A hung hook logs nothing, but wchan shows where its threads are blocked.
             threads = "cd /proc; for t in [0-9]*/task/*; do echo $t $(cat $t/comm $t/wchan); done"
             busy = [unit for unit in units if units[unit]["agent"]["current"] == "executing"]
             parts += [self._output(unit, "charm", "sh", "-c", threads) for unit in busy]
@@ -350,7 +343,23 @@ class Cluster(cluster.Cluster):
             return f"--- {unit} {container}\n{e}"
 
 
-def holders(values: Iterable[str], texts: Mapping[str, str]) -> list[str]:
-    """Return the names of the texts that hold one of the values."""
-    wanted = list(values)
-    return sorted(name for name, text in texts.items() if any(value in text for value in wanted))
+def wait_with_log(
+    deployed: cluster.Cluster,
+    problems: Callable[[], list[str]],
+    limit_s: float = cluster.SETTLE_LIMIT_S,
+    hold_s: float = 0.0,
+) -> None:
+    """Wait until there are no problems; on a timeout, print the tail of the Juju log."""
+    try:
+        wait_until_clear(problems, limit_s, hold_s=hold_s)
+    except WaitTimeout:
+        print(*deployed.model.log()[-LOG_TAIL:], sep="\n")
+        raise
+
+
+def wait_until_active(deployed: cluster.Cluster, limit_s: float = cluster.SETTLE_LIMIT_S) -> None:
+    """Wait until a cluster without background writers is healthy and all units are active."""
+    units = deployed.model.status()["applications"][APP]["scale"]
+    wait_with_log(
+        deployed, lambda: deployed.problems(units) + deployed.not_active(units), limit_s, STABLE_S
+    )

@@ -1,7 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""A stranger that says nothing: prints all that is sent to the ports of Redis and Sentinel."""
+"""Listens on the Redis and Sentinel ports, prints all received data, and never replies."""
 
 from __future__ import annotations
 
@@ -13,7 +13,6 @@ PORTS = (6379, 26379)
 
 
 def main(address: str) -> None:
-    """Print, for each port of the address, what comes in, as it comes."""
     selector = selectors.DefaultSelector()
     for port in PORTS:
         server = socket.create_server((address, port))
@@ -21,26 +20,26 @@ def main(address: str) -> None:
     print("listening", flush=True)
     while True:
         for key, _ in selector.select():
-            heard = key.fileobj
-            assert isinstance(heard, socket.socket)
-            if heard.getsockname()[1] == key.data and _listens(heard):
-                client, _ = heard.accept()
+            sock = key.fileobj
+            assert isinstance(sock, socket.socket)
+            if sock.getsockname()[1] == key.data and _is_listening(sock):
+                client, _ = sock.accept()
                 selector.register(client, selectors.EVENT_READ, key.data)
                 print(key.data, "connected", flush=True)
                 continue
             try:
-                data = heard.recv(4096)
+                data = sock.recv(4096)
             except OSError:
                 data = b""
             if data:
                 print(key.data, data, flush=True)
             else:
-                selector.unregister(heard)
-                heard.close()
+                selector.unregister(sock)
+                sock.close()
 
 
-def _listens(heard: socket.socket) -> bool:
-    return bool(heard.getsockopt(socket.SOL_SOCKET, socket.SO_ACCEPTCONN))
+def _is_listening(sock: socket.socket) -> bool:
+    return bool(sock.getsockopt(socket.SOL_SOCKET, socket.SO_ACCEPTCONN))
 
 
 if __name__ == "__main__":

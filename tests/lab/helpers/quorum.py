@@ -1,7 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""The option failover-quorum, and the double fault in which Sentinel promotes a stale replica."""
+"""Helpers for failover-quorum, including a double fault that promotes a stale replica."""
 
 from __future__ import annotations
 
@@ -15,14 +15,18 @@ KEYS = [f"paid:{number}" for number in range(20)]
 
 
 def wait_until_in_effect(cluster: Cluster, units: int = 3) -> None:
-    def missing() -> list[str]:
-        said = cluster.model.run(cluster.leader(), "status").results.get("failover-quorum", "")
-        return [] if said.startswith("in effect") and said.endswith(f"{units} units") else [said]
+    def problems() -> list[str]:
+        output = cluster.model.run(cluster.leader(), "status").results.get("failover-quorum", "")
+        return (
+            []
+            if output.startswith("in effect") and output.endswith(f"{units} units")
+            else [output]
+        )
 
-    cluster.until(missing)
+    cluster.until(problems)
 
 
-def turn(cluster: Cluster, is_on: bool) -> None:
+def set_enabled(cluster: Cluster, is_on: bool) -> None:
     cluster.model.config(APP, {"failover-quorum": is_on})
     if is_on:
         wait_until_in_effect(cluster)
@@ -35,18 +39,21 @@ class Roles:
     stale: str
 
 
-def lose_primary_with_a_stale_replica(cluster: Cluster) -> Roles:
-    """Confirm ``KEYS`` on two units, restart one and take the other away. The third lacks them."""
+def kill_primary_with_stale_replica(cluster: Cluster) -> Roles:
+    """Confirm ``KEYS`` on two units, then kill the primary's pod and restart the other's Redis.
+
+    Sentinel can then promote only the third unit, which lacks the keys.
+    """
     roles = Roles(cluster.primary(), *cluster.replicas())
     cluster.ask(roles.primary, "redis", f"DEL {' '.join(KEYS)}", "WAIT 2 0")
     cluster.model.elect(roles.stale)
-    # Frozen with its agent, which would make it ineligible within seconds.
+    # Freeze the pod agent too, or it would make the replica ineligible within seconds.
     cluster.model.freeze(roles.stale, "redis")
     cluster.model.cut(roles.stale, [roles.primary])
     writes = [f"SET {key} 1" for key in KEYS]
     assert cluster.ask(roles.primary, "redis", *writes, "WAIT 1 0")[-1] == "1"
     with cluster.restarting("redis", roles.confirming):
-        # Both within down-after, or Sentinel promotes the replica that has the keys.
+        # Kill both within down-after, or Sentinel promotes the replica that has the keys.
         cluster.model.kill_pod(roles.primary, hold_s=LIMIT_S)
         assert cluster.model.kill_process(roles.confirming, "redis", wire.SERVER)
     cluster.model.heal(roles.stale)

@@ -1,7 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""What continuous backup has stored, read without the charm. It runs on the model's network."""
+"""Reads the continuous backup archive directly from the store, on the model's network."""
 
 from __future__ import annotations
 
@@ -24,26 +24,24 @@ _PUSH = re.compile(rb"RPUSH\r\n\$6\r\nfollow\r\n\$\d+\r\n(\d+)\r\n", re.IGNORECA
 
 
 @dataclass(frozen=True)
-class Recorded:
-    """A period."""
-
+class ArchivedWindow:
     from_ms: int
     until_ms: int
     flushes: list[str]
     times_ms: dict[str, int]
-    """By number that the client of Sentinel has written: the first time that restores it."""
+    """The earliest restore time that includes each write of the Sentinel client, by number."""
 
 
-def recorded(model: Model) -> list[Recorded]:
-    """Return the periods, the oldest first; a segment that is missing fails the test."""
+def read_windows(model: Model) -> list[ArchivedWindow]:
+    """Return the recovery windows, oldest first. Fails if a segment is missing."""
     command = ["env", f"PYTHONPATH={ROOT}:{ROOT}/src", sys.executable, "-m", __name__]
     process = model.spawn(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True)
     printed, _ = process.communicate(model.config(object_store.APP)["info"], timeout=120)
     assert process.returncode == 0
-    return [Recorded(**each) for each in json.loads(printed)]
+    return [ArchivedWindow(**each) for each in json.loads(printed)]
 
 
-def _read(store: Store, period: Period) -> Recorded:
+def _read(store: Store, period: Period) -> ArchivedWindow:
     segments = archive.chain(store, period, period.bases[0], period.until_ms)
     assert not isinstance(segments, Gap), segments
     times_ms, end = {}, None
@@ -58,7 +56,7 @@ def _read(store: Store, period: Period) -> Recorded:
                 times_ms[number.decode()] = mark["time-ms"]
             begin = until
     flushes = [each.command for each in period.flushes]
-    return Recorded(period.from_ms, period.until_ms, flushes, times_ms)
+    return ArchivedWindow(period.from_ms, period.until_ms, flushes, times_ms)
 
 
 if __name__ == "__main__":

@@ -1,7 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""The released charms that ``tests/golden`` keeps."""
+"""The released charms in ``tests/golden``."""
 
 import tarfile
 from pathlib import Path
@@ -10,7 +10,7 @@ from tests.lab.helpers.lab_cluster import ROOT
 
 CHARMS = {path.parent.name: path for path in sorted(ROOT.glob("tests/golden/*/charm.tar.xz"))}
 PREVIOUS = "b74b3d3"
-"""The latest release. Refreshes from the others are among the long tests."""
+"""The latest release. Refresh tests for older releases are marked ``long``."""
 
 
 def unpack(release: str, folder: Path) -> Path:

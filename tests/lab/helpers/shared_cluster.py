@@ -15,7 +15,7 @@ FAILED = pytest.StashKey[bool]()
 
 
 class SharedCluster:
-    """One formed cluster for the tests of a module; a new one after a test that failed."""
+    """A cluster shared by the tests of a module, and redeployed after a failure."""
 
     def __init__(self, make: Callable[[], Cluster]):
         self._make = make
@@ -24,7 +24,7 @@ class SharedCluster:
 
     def get(self, units: int) -> Cluster:
         if self._cluster is None or not self._is_formed:
-            # One that did not get right has stayed, for the report on the test that wanted it.
+            # A cluster that failed to form was kept until now for the failure report.
             self.drop()
             self._cluster = self._make()
             self._cluster.form(units)
@@ -43,7 +43,7 @@ class SharedCluster:
 def healthy_cluster(
     shared: SharedCluster, request: pytest.FixtureRequest, units: int
 ) -> Iterator[Cluster]:
-    """Yield so many units, right before the test and by themselves right again after it."""
+    """Yield the shared cluster at the given scale, and check that it recovers after the test."""
     if request.session.stash.get(FAILED, False):
         shared.drop()
         request.session.stash[FAILED] = False

@@ -1,7 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""The charm that stands at the other end of many relations at once."""
+"""A stub client charm with many relation endpoints."""
 
 from pathlib import Path
 

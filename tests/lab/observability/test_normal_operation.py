@@ -1,9 +1,10 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""Normal life, with TLS, under a Prometheus with the rules as they are: no alarm, no hole.
+"""Routine operations with TLS cause no alerts or scrape gaps, under the unmodified rules.
 
-``make life MINUTES=60`` says how long it takes, ``PICTURE=FILE`` draws its dashboard.
+For ``make soak-operations``, ``MINUTES`` sets the duration and ``PICTURE=FILE`` plots the
+dashboard.
 """
 
 from __future__ import annotations
@@ -17,8 +18,12 @@ import pytest
 
 from tests.lab.helpers.lab_cluster import APP, ROOT
 from tests.lab.observability.helpers import collector
-from tests.lab.security.helpers.authority import follow_renewal, go_to_tls, served
-from tests.lab.security.helpers.rotation import not_settled, rotate
+from tests.lab.security.helpers.authority import (
+    certificate_ids,
+    enable_tls_with_provider,
+    wait_for_renewal,
+)
+from tests.lab.security.helpers.rotation import rotate, rotation_pending
 from tests.lab.security.helpers.tls_cluster import TlsCluster
 from tests.prometheus import Prometheus
 
@@ -26,35 +31,35 @@ MINUTES = float(os.environ.get("LIFE_MINUTES", "5"))
 PICTURE = os.environ.get("LIFE_PICTURE", "")
 UNITS = 3
 INTERVAL_S = 5
-"""Between two scrapes."""
+"""The scrape interval."""
 LIMIT_S = 240.0
-"""For one event on a busy machine."""
+"""Timeout of one operation on a busy machine."""
 
 
-class Living(TlsCluster):
-    """As `TlsCluster`, with clients slow enough that an hour of writes can be read at once."""
+class SoakCluster(TlsCluster):
+    """A cluster whose writers are slow enough to verify an hour of writes in one read."""
 
     period_s = 0.2
 
 
 @pytest.fixture
 def cluster(tmp_path: Path) -> Iterator[TlsCluster]:
-    made = Living("life", tmp_path)
+    cluster = SoakCluster("life", tmp_path)
     try:
-        made.form(UNITS)
-        go_to_tls(made)
-        made.settle(UNITS)
-        collector.relate(made)
-        yield made
+        cluster.form(UNITS)
+        enable_tls_with_provider(cluster)
+        cluster.settle(UNITS)
+        collector.relate(cluster)
+        yield cluster
     finally:
-        made.destroy()
+        cluster.destroy()
 
 
-def grow(cluster: TlsCluster) -> None:
+def scale_up(cluster: TlsCluster) -> None:
     cluster.model.add_unit(APP)
 
 
-def shrink(cluster: TlsCluster) -> None:
+def scale_down(cluster: TlsCluster) -> None:
     cluster.model.remove_unit(APP)
 
 
@@ -64,14 +69,14 @@ def switch(cluster: TlsCluster) -> None:
 
 def change_passwords(cluster: TlsCluster) -> None:
     serial = rotate(cluster)
-    cluster.until(lambda: not_settled(cluster, serial), limit_s=LIMIT_S)
-    cluster.follow_passwords()
+    cluster.until(lambda: rotation_pending(cluster, serial), limit_s=LIMIT_S)
+    cluster.refresh_credentials()
 
 
-def change_authority(cluster: TlsCluster) -> None:
-    before = served(cluster)
+def rotate_ca(cluster: TlsCluster) -> None:
+    before = certificate_ids(cluster)
     cluster.model.config("ca", {"authority": 2})
-    follow_renewal(cluster, before, has_new_authority=True)
+    wait_for_renewal(cluster, before, has_new_ca=True)
 
 
 def refresh(cluster: TlsCluster) -> None:
@@ -81,28 +86,28 @@ def refresh(cluster: TlsCluster) -> None:
 
 EVENTS: tuple[Callable[[TlsCluster], None], ...] = (
     change_passwords,
-    grow,
-    shrink,
+    scale_up,
+    scale_down,
     switch,
-    change_authority,
+    rotate_ca,
     refresh,
 )
-KEEPS_PODS = (change_passwords, change_authority, switch)
+KEEPS_PODS = (change_passwords, rotate_ca, switch)
 
 
-def holes(found: Prometheus, since_s: float) -> dict[str, int]:
-    """Return how many scrapes in a row have failed since a moment, by target, where any has."""
+def scrape_gaps(prom: Prometheus, since_s: float) -> dict[str, int]:
+    """Return the longest run of failed scrapes after ``since_s``, for each affected target."""
     period = f"{time.time() - since_s:.0f}s"
     worst: dict[str, int] = {}
     for name in ("up", "redis_up"):
-        for each in found.query(f"{name}[{period}]"):
+        for each in prom.query(f"{name}[{period}]"):
             labels = each["metric"]
-            row = 0
+            streak = 0
             for _, value in each["values"]:
-                row = 0 if float(value) else row + 1
+                streak = 0 if float(value) else streak + 1
                 key = f"{name} {labels['kind']} {labels['juju_unit']}"
-                if row:
-                    worst[key] = max(row, worst.get(key, 0))
+                if streak:
+                    worst[key] = max(streak, worst.get(key, 0))
     return worst
 
 
@@ -113,30 +118,30 @@ def test_normal_operation_raises_no_alert_and_is_scraped_throughout(
 ):
     folder = tmp_path / "prometheus"
     folder.mkdir()
-    with collector.watching(cluster, folder, INTERVAL_S, short=False) as found:
-        cluster.until(lambda: collector.not_up(found, UNITS))
-        began_s = time.time()
+    with collector.scraping(cluster, folder, INTERVAL_S, short=False) as prom:
+        cluster.until(lambda: collector.not_up(prom, UNITS))
+        started_s = time.time()
         every_s = MINUTES * 60 / (len(EVENTS) + 1)
         for number, event in enumerate(EVENTS, 1):
-            time.sleep(max(0.0, began_s + number * every_s - time.time()))
+            time.sleep(max(0.0, started_s + number * every_s - time.time()))
             since_s = time.time()
             event(cluster)
             cluster.settle(len(cluster.alive()), limit_s=LIMIT_S)
-            missed = holes(found, since_s)
+            missed = scrape_gaps(prom, since_s)
             print(f"{event.__name__}: {time.time() - since_s:.0f} s, scrapes missed: {missed}")
             if event in KEEPS_PODS:
                 assert max(missed.values(), default=0) <= 1, missed
-        time.sleep(max(0.0, began_s + MINUTES * 60 - time.time()))
+        time.sleep(max(0.0, started_s + MINUTES * 60 - time.time()))
         ended_s = time.time()
         if PICTURE:
-            # Every run of tests imports this module, and matplotlib takes a second.
+            # Imported lazily: matplotlib would add a second to every test collection.
             from tests.lab.observability.helpers import picture
 
-            picture.draw(found, began_s, ended_s, ROOT / PICTURE)
-        fired = found.query(
-            f'max_over_time(ALERTS{{alertstate="firing"}}[{ended_s - began_s:.0f}s])'
+            picture.draw(prom, started_s, ended_s, ROOT / PICTURE)
+        fired = prom.query(
+            f'max_over_time(ALERTS{{alertstate="firing"}}[{ended_s - started_s:.0f}s])'
         )
         raised = {each["metric"]["alertname"] for each in fired}
-        print(f"{(ended_s - began_s) / 60:.0f} minutes: {sorted(raised) or 'no alert'}")
-        # That one tells, and is no alarm.
+        print(f"{(ended_s - started_s) / 60:.0f} minutes: {sorted(raised) or 'no alert'}")
+        # RedisPrimaryMoved is only informational.
         assert raised <= {"RedisPrimaryMoved"}

@@ -1,7 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""Clusters whose clients follow passwords and TLS."""
+"""Cluster fixtures whose clients support password rotation and TLS."""
 
 from __future__ import annotations
 
@@ -19,15 +19,15 @@ from tests.lab.security.helpers.tls_cluster import TlsCluster
 def shared(
     tmp_path_factory: pytest.TempPathFactory, request: pytest.FixtureRequest
 ) -> Iterator[SharedCluster]:
-    """The cluster of this module, made when the first test wants it."""
+    """The module's cluster, deployed on first use; its ``CLUSTER`` selects the class."""
     name = "sec-" + request.module.__name__.rsplit("test_", 1)[1].replace("_", "-")
     kind = getattr(request.module, "CLUSTER", TlsCluster)
-    found = SharedCluster(lambda: kind(name, tmp_path_factory.mktemp(name)))
-    yield found
-    found.drop()
+    cluster = SharedCluster(lambda: kind(name, tmp_path_factory.mktemp(name)))
+    yield cluster
+    cluster.drop()
 
 
 @pytest.fixture
-def steady(shared: SharedCluster, request: pytest.FixtureRequest) -> Iterator[Cluster]:
-    """As many units as this run has, right before the test and after it."""
+def cluster(shared: SharedCluster, request: pytest.FixtureRequest) -> Iterator[Cluster]:
+    """The shared cluster with ``UNITS`` units, checked for health after each test."""
     yield from healthy_cluster(shared, request, UNITS)

@@ -1,7 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""A refresh changes the certificate request, which a provider may refuse or only then accept."""
+"""A refresh changes the certificate request, which the provider may accept or reject."""
 
 from __future__ import annotations
 
@@ -16,13 +16,13 @@ from tests.lab.helpers.lab_cluster import APP, ROOT
 from tests.lab.security.helpers.authority import (
     CHARM,
     LIMIT_S,
-    authorities,
-    follow_renewal,
-    go_to_tls,
-    served,
-    unverified_names,
+    ca_bundle,
+    certificate_ids,
+    enable_tls_with_provider,
+    hostname_errors,
+    wait_for_renewal,
 )
-from tests.lab.security.helpers.checks import tls_not
+from tests.lab.security.helpers.checks import transport_mismatch
 from tests.lab.security.helpers.tls_cluster import TlsCluster
 from trials.object_store import CLIENTS
 
@@ -41,51 +41,53 @@ def old(tmp_path: Path) -> Iterator[TlsCluster]:
     cluster.destroy()
 
 
-def until_status(cluster: TlsCluster, current: str, words: str) -> None:
+def wait_for_rollout_and_status(cluster: TlsCluster, current: str, text: str) -> None:
     cluster.until(cluster.rolling, LIMIT_S)
-    cluster.until(lambda: cluster.shows(UNIT, current, words), LIMIT_S)
+    cluster.wait_for_status(UNIT, current, text, LIMIT_S)
 
 
-def test_refresh_adds_the_service_names_and_loses_no_write(old: TlsCluster):
+def test_refresh_adds_service_names_and_loses_no_write(old: TlsCluster):
     old.form(3)
     old.model.trust(APP)
-    go_to_tls(old)
-    before = served(old)
-    assert sum("Hostname mismatch" in e for e in unverified_names(old, authorities(old))) == 2
+    enable_tls_with_provider(old)
+    before = certificate_ids(old)
+    assert sum("Hostname mismatch" in e for e in hostname_errors(old, ca_bundle(old))) == 2
 
     old.model.refresh(APP, ROOT)
     old.until(old.rolling, LIMIT_S)
-    follow_renewal(old, before, has_new_authority=False)
+    wait_for_renewal(old, before, has_new_ca=False)
     old.settle(3)
-    assert unverified_names(old, authorities(old)) == []
+    assert hostname_errors(old, ca_bundle(old)) == []
 
 
-def test_certificate_outlives_a_refusal_in_a_refresh_and_in_a_rollback(old: TlsCluster):
+def test_certificate_is_kept_when_provider_rejects_request_after_refresh_or_rollback(
+    old: TlsCluster,
+):
     old.form(1)
-    go_to_tls(old)
-    before = served(old)
+    enable_tls_with_provider(old)
+    before = certificate_ids(old)
 
     old.model.config("ca", {"refusal": "not today"})
     old.model.refresh(APP, ROOT)
-    until_status(old, "blocked", "refused the request: not today")
+    wait_for_rollout_and_status(old, "blocked", "refused the request: not today")
     old.until(old.not_served)
-    assert served(old) == before
+    assert certificate_ids(old) == before
 
     old.model.config("ca", {"refusal": ""})
-    follow_renewal(old, before, has_new_authority=False)
+    wait_for_renewal(old, before, has_new_ca=False)
     old.settle(1)
-    renewed = served(old)
+    renewed = certificate_ids(old)
 
     old.model.config("ca", {"refusal": "not today"})
     old.model.refresh(APP, old.charm)
-    until_status(old, "waiting", "Waiting for the certificate")
+    wait_for_rollout_and_status(old, "waiting", "Waiting for the certificate")
     old.until(old.not_served)
-    assert served(old) == renewed
+    assert certificate_ids(old) == renewed
     old.model.config("ca", {"refusal": ""})
     old.settle(1)
 
 
-def test_vault_signs_after_a_refresh_what_it_refused_before(old: TlsCluster, tmp_path: Path):
+def test_vault_accepts_certificate_request_only_after_refresh(old: TlsCluster, tmp_path: Path):
     old.form(1)
     model, root = old.model, tmp_path / "root.crt"
     with vault.running(tmp_path, CLIENTS, model.spawn) as server:
@@ -99,16 +101,16 @@ def test_vault_signs_after_a_refresh_what_it_refused_before(old: TlsCluster, tmp
         model.wait(lambda _: refusal in str(model.databags("ca")), LIMIT_S, refusal)
 
         model.refresh(APP, ROOT)
-        until_status(old, "blocked", "attach CN=root as ca-cert-file")
+        wait_for_rollout_and_status(old, "blocked", "attach CN=root as ca-cert-file")
         model.attach_resource(APP, "ca-cert-file", str(root))
-        old.until(lambda: tls_not(old, "tls"), LIMIT_S)
+        old.until(lambda: transport_mismatch(old, "tls"), LIMIT_S)
         old.use_tls(root.read_text())
         old.settle(1)
 
-        before = served(old)
+        before = certificate_ids(old)
         model.config(APP, {"certificate-extra-sans": "10.0.0.1"})
-        until_status(old, "blocked", "IP Subject Alternative Names are not allowed")
+        wait_for_rollout_and_status(old, "blocked", "IP Subject Alternative Names are not allowed")
         server.set_role(allow_ip_sans=True)
         model.update_status("ca/0")
-        follow_renewal(old, before, has_new_authority=False)
+        wait_for_renewal(old, before, has_new_ca=False)
         old.settle(1)

@@ -1,7 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""Programs outside the cluster reach the application by ``expose-external``."""
+"""Access from outside Kubernetes through the ``expose-external`` option."""
 
 from __future__ import annotations
 
@@ -17,7 +17,7 @@ import pytest
 
 from lab.timeouts import scaled
 from tests.lab.helpers.lab_cluster import APP, LIMIT_S, Cluster
-from tests.lab.security.helpers.authority import authorities, go_to_tls
+from tests.lab.security.helpers.authority import ca_bundle, enable_tls_with_provider
 from tests.lab.security.helpers.tls_cluster import TlsCluster
 from trials import writers
 from trials.authority import Authority
@@ -42,37 +42,39 @@ except redis.RedisError as error:
 """
 
 
-def ask(cluster: Cluster, endpoint: str, *command: str, user: str = "", ca: str = "") -> str:
-    """Return the answer that a program outside gets. With ``ca`` it checks the address too."""
+def run_external(
+    cluster: Cluster, endpoint: str, *command: str, user: str = "", ca: str = ""
+) -> str:
+    """Run a command from outside Kubernetes; with ``ca``, use TLS and verify the address."""
     host, _, port = endpoint.rpartition(":")
-    given: dict[str, object] = {"host": host, "port": int(port), "command": command}
+    params: dict[str, object] = {"host": host, "port": int(port), "command": command}
     if user:
-        given |= {"username": user, "password": PASSWORDS[user]}
+        params |= {"username": user, "password": PASSWORDS[user]}
     if ca:
-        given |= {"ssl": True, "ssl_ca_data": ca, "ssl_check_hostname": True}
+        params |= {"ssl": True, "ssl_ca_data": ca, "ssl_check_hostname": True}
     pipes = {"stdin": subprocess.PIPE, "stdout": subprocess.PIPE, "text": True}
     program = cluster.model.spawn_outside([sys.executable, "-c", PROGRAM], **pipes)
-    return program.communicate(json.dumps(given), timeout=LIMIT_S)[0].strip()
+    return program.communicate(json.dumps(params), timeout=LIMIT_S)[0].strip()
 
 
-def until_answer(cluster: Cluster, question: Callable[[], str], beginning: str) -> None:
-    cluster.until(lambda: [] if (answer := question()).startswith(beginning) else [answer])
+def wait_for_reply(cluster: Cluster, request: Callable[[], str], prefix: str) -> None:
+    cluster.until(lambda: [] if (answer := request()).startswith(prefix) else [answer])
 
 
 def endpoints(cluster: Cluster) -> tuple[str, str]:
-    """Return the external addresses of the primary and of the replicas, once there are some."""
+    """Wait for external endpoints, and return those of the primary and the replicas."""
     results = {}
 
-    def missing() -> list[str]:
+    def problems() -> list[str]:
         results.update(cluster.model.run(f"{APP}/0", "status").results)
         return [] if "external-endpoints" in results else ["status has no external address"]
 
-    cluster.until(missing)
+    cluster.until(problems)
     return results["external-endpoints"], results.get("external-read-only-endpoints", "")
 
 
 def external_services(cluster: Cluster) -> dict[str, list[int]]:
-    """Return the ports of each Service that leads outside."""
+    """Return the target ports of each external Service."""
     specs = {name: each["spec"] for name, each in cluster.model.objects("services").items()}
     return {
         name: [port["targetPort"] for port in spec["ports"]]
@@ -83,24 +85,24 @@ def external_services(cluster: Cluster) -> dict[str, list[int]]:
 
 @pytest.fixture
 def trio_with_tls(tmp_path_factory: pytest.TempPathFactory) -> Iterator[TlsCluster]:
-    """Three units, with certificates from an authority that is another application."""
+    """Three units with TLS certificates from a related CA charm."""
     cluster = TlsCluster("expose", tmp_path_factory.mktemp("expose"))
     try:
         cluster.form(3)
-        go_to_tls(cluster)
+        enable_tls_with_provider(cluster)
         yield cluster
     finally:
         cluster.destroy()
 
 
 @pytest.mark.long
-def test_a_program_outside_has_its_own_users_and_follows_the_primary_by_tls(
+def test_external_tls_client_with_custom_user_follows_primary(
     trio_with_tls: TlsCluster, tmp_path: Path
 ):
     cluster, model = trio_with_tls, trio_with_tls.model
 
-    # The operator makes two users, and exposes the application.
-    ca = authorities(cluster)
+    # Create two users and expose the application.
+    ca = ca_bundle(cluster)
     secret = model.add_secret({"users": USERS})
     model.grant_secret(secret, APP)
     model.trust(APP)
@@ -109,21 +111,23 @@ def test_a_program_outside_has_its_own_users_and_follows_the_primary_by_tls(
     primary, replicas = endpoints(cluster)
     assert list(external_services(cluster).values()) == [[6379], [6379]]
 
-    # The program trusts the authority and checks the address. One user writes, the other reads.
+    # External clients verify the certificate. One user can write, the other only read.
     def shop(*command: str) -> str:
-        return ask(cluster, primary, *command, user="shop", ca=ca)
+        return run_external(cluster, primary, *command, user="shop", ca=ca)
 
     def reports(endpoint: str, *command: str) -> str:
-        return ask(cluster, endpoint, *command, user="reports", ca=ca)
+        return run_external(cluster, endpoint, *command, user="reports", ca=ca)
 
-    until_answer(cluster, lambda: shop("SET", "shop:motto", "fresh"), "True")
-    until_answer(cluster, lambda: reports(replicas, "GET", "shop:motto"), "fresh")
+    wait_for_reply(cluster, lambda: shop("SET", "shop:motto", "fresh"), "True")
+    wait_for_reply(cluster, lambda: reports(replicas, "GET", "shop:motto"), "fresh")
     assert reports(primary, "SET", "shop:motto", "stale").startswith("NoPermissionError")
-    assert ask(cluster, primary, "GET", "shop:motto", ca=ca).startswith("AuthenticationError")
+    assert run_external(cluster, primary, "GET", "shop:motto", ca=ca).startswith(
+        "AuthenticationError"
+    )
     model.wait_idle(LIMIT_S)
     cluster.settle()
 
-    # It writes all the time, and so does the same program inside the cluster.
+    # Compare the write pauses of an external and an in-cluster client.
     access = dataclasses.replace(
         cluster.access, redis_user="shop", redis_password=PASSWORDS["shop"]
     )
@@ -151,53 +155,53 @@ def test_a_program_outside_has_its_own_users_and_follows_the_primary_by_tls(
     def switch_over() -> None:
         cluster.switch_to(cluster.replicas()[0])
 
-    def lose_the_primary() -> None:
+    def kill_primary_pod() -> None:
         model.kill_pod(cluster.primary())
 
     try:
-        for change in (switch_over, lose_the_primary):
+        for change in (switch_over, kill_primary_pod):
             until_both_write()
             since_s = time.monotonic()
             change()
             cluster.settle()
             until_both_write()
             until_s = time.monotonic()
-            within_s, without_s = (checker.longest_gap_s(e.read(), since_s, until_s) for e in logs)
-            print(f"{change.__name__}: gap inside {within_s:.2f} s, outside {without_s:.2f} s")
-            assert without_s <= within_s + 0.5
+            inside_s, outside_s = (checker.longest_gap_s(e.read(), since_s, until_s) for e in logs)
+            print(f"{change.__name__}: gap inside {inside_s:.2f} s, outside {outside_s:.2f} s")
+            assert outside_s <= inside_s + 0.5
     finally:
         ended = writers.stop([inside, outside])
 
-    # No acknowledged write is lost, and the addresses are the same.
+    # No acknowledged write is lost, and the external endpoints are unchanged.
     assert ended == []
     stored = cluster.writers.stored(cluster.access, [outside.key])[outside.key]
     writes = logs[1].read()
     lost = checker.lost(writes, stored)
-    # Redis answers before it replicates, so a pod that goes silent may take the very last one.
+    # Replication is asynchronous, so a killed pod may lose its last acknowledged write.
     excused = checker.unreplicated([w for w in writes if w.start_s > since_s], lost)
     assert lost == excused[:1]
     assert endpoints(cluster) == (primary, replicas)
     assert reports(replicas, "GET", "shop:motto") == "fresh"
 
 
-def test_the_status_says_what_exposing_needs_and_it_ends_with_the_option(
+def test_expose_external_reports_prerequisites_and_can_be_turned_off(
     make_cluster: Callable[..., Cluster],
 ):
     cluster = make_cluster(1, load_balancer="pending")
     model = cluster.model
 
-    def until_it_shows(current: str, words: str) -> None:
-        cluster.until(lambda: cluster.shows(APP, current, words))
+    def wait_for_app_status(current: str, text: str) -> None:
+        cluster.wait_for_status(APP, current, text)
 
     model.config(APP, {"expose-external": "loadbalancer"})
-    until_it_shows("blocked", f"juju trust {APP} --scope=cluster")
+    wait_for_app_status("blocked", f"juju trust {APP} --scope=cluster")
     model.trust(APP)
-    until_it_shows("waiting", f"external address to the Service {APP}-primary-external")
+    wait_for_app_status("waiting", f"external address to the Service {APP}-primary-external")
 
     model.config(APP, {"expose-external": "nodeport"})
-    until_it_shows("active", "without TLS")
+    wait_for_app_status("active", "without TLS")
     primary, _ = endpoints(cluster)
-    until_answer(cluster, lambda: ask(cluster, primary, "PING"), "AuthenticationError")
+    wait_for_reply(cluster, lambda: run_external(cluster, primary, "PING"), "AuthenticationError")
 
     model.config(APP, {"expose-external": "false"})
     cluster.until(lambda: list(external_services(cluster)))
@@ -206,7 +210,7 @@ def test_the_status_says_what_exposing_needs_and_it_ends_with_the_option(
 
 
 def annotations(cluster: Cluster) -> dict[str, dict[str, str]]:
-    """Return the annotations from the options, for each Service that leads outside."""
+    """Return the user-configured annotations of each external Service."""
     services = cluster.model.objects("services").items()
     return {
         name: {k: v for k, v in each["metadata"]["annotations"].items() if k.startswith("a.io/")}
@@ -215,25 +219,25 @@ def annotations(cluster: Cluster) -> dict[str, dict[str, str]]:
     }
 
 
-def until_equal(cluster: Cluster, look: Callable[[], object], wanted: object) -> None:
-    cluster.until(lambda: [] if (found := look()) == wanted else [f"{found}, not {wanted}"])
+def until_equal(cluster: Cluster, read: Callable[[], object], wanted: object) -> None:
+    cluster.until(lambda: [] if (found := read()) == wanted else [f"{found}, not {wanted}"])
 
 
 @pytest.mark.long
-def test_nothing_is_exposed_beyond_what_was_asked_for(tmp_path: Path):
+def test_invalid_config_never_widens_exposure(tmp_path: Path):
     cluster = TlsCluster("widen", tmp_path)
     model = cluster.model
     primary, internal = f"{APP}-primary-external", {"a.io/internal": "true"}
 
-    def until_blocked_by(words: str) -> None:
-        cluster.until(lambda: cluster.shows(APP, "blocked", words))
+    def until_blocked_by(text: str) -> None:
+        cluster.wait_for_status(APP, "blocked", text)
         model.wait_idle(LIMIT_S)
 
     try:
         cluster.form(1)
         model.trust(APP)
 
-        # No load balancer without its annotation, nor before TLS is on.
+        # No load balancer is created while its annotations are invalid or TLS is pending.
         options = {"expose-external": "loadbalancer", "expose-replicas": False}
         model.config(APP, {**options, "loadbalancer-extra-annotations": "a.io/internal: true"})
         until_blocked_by("loadbalancer-extra-annotations")
@@ -242,19 +246,19 @@ def test_nothing_is_exposed_beyond_what_was_asked_for(tmp_path: Path):
         model.config(APP, {**options, "loadbalancer-extra-annotations": "a.io/internal=true"})
         until_blocked_by("certificate")
         assert annotations(cluster) == {}
-        go_to_tls(cluster)
+        enable_tls_with_provider(cluster)
         wanted = {primary: {**internal, "a.io/name": "redis"}}
         until_equal(cluster, lambda: annotations(cluster), wanted)
         address, replicas = endpoints(cluster)
         assert replicas == ""
 
         def ping(ca: str = "") -> str:
-            return ask(cluster, address, "PING", ca=ca)
+            return run_external(cluster, address, "PING", ca=ca)
 
-        ca = authorities(cluster)
-        until_answer(cluster, lambda: ping(ca), "AuthenticationError")
+        ca = ca_bundle(cluster)
+        wait_for_reply(cluster, lambda: ping(ca), "AuthenticationError")
 
-        # All is to be undone, with a typo in the option that closes.
+        # A typo in expose-external must not leave the Service exposed without its protections.
         options = {"enable-tls": False, "loadbalancer-extra-annotations": ""}
         model.config(APP, {**options, "expose-external": "fals"})  # codespell:ignore
         until_blocked_by("expose-external")
@@ -263,7 +267,7 @@ def test_nothing_is_exposed_beyond_what_was_asked_for(tmp_path: Path):
 
         # With valid options, the operator gets a public load balancer without TLS.
         model.config(APP, {"expose-external": "loadbalancer"})
-        until_answer(cluster, ping, "AuthenticationError")
+        wait_for_reply(cluster, ping, "AuthenticationError")
         assert annotations(cluster) == {primary: {"a.io/name": "redis"}}
     finally:
         cluster.destroy()
@@ -271,13 +275,13 @@ def test_nothing_is_exposed_beyond_what_was_asked_for(tmp_path: Path):
 
 @pytest.mark.long
 @pytest.mark.parametrize("option", ["false", "loadbalancer"])
-def test_tls_can_be_turned_off_when_an_expired_certificate_keeps_redis_down(
+def test_tls_can_be_turned_off_when_expired_certificate_keeps_redis_down(
     tmp_path: Path, option: str
 ):
-    cluster, life_s = TlsCluster("expired", tmp_path), scaled(75)
+    cluster, validity_s = TlsCluster("expired", tmp_path), scaled(75)
     model = cluster.model
-    issued = Authority("first").issue("redis", days=life_s / 86400)
-    expires_s = time.monotonic() + life_s
+    issued = Authority("first").issue("redis", days=validity_s / 86400)
+    expires_s = time.monotonic() + validity_s
     try:
         cluster.form(1, resources=issued.write(tmp_path))
         model.trust(APP)
@@ -285,7 +289,7 @@ def test_tls_can_be_turned_off_when_an_expired_certificate_keeps_redis_down(
         address, _ = endpoints(cluster)
         time.sleep(max(0, expires_s - time.monotonic()))
         model.kill_pod(f"{APP}/0")
-        cluster.until(lambda: cluster.shows(APP, "blocked", "cert-file expired"))
+        cluster.wait_for_status(APP, "blocked", "cert-file expired")
         model.wait_idle(LIMIT_S)
 
         model.config(APP, {"enable-tls": False, "expose-external": option})
@@ -293,13 +297,15 @@ def test_tls_can_be_turned_off_when_an_expired_certificate_keeps_redis_down(
             cluster.until(lambda: cluster.not_active(1))
             assert external_services(cluster) == {}
         else:
-            until_answer(cluster, lambda: ask(cluster, address, "PING"), "AuthenticationError")
+            wait_for_reply(
+                cluster, lambda: run_external(cluster, address, "PING"), "AuthenticationError"
+            )
     finally:
         cluster.destroy()
 
 
 @pytest.mark.long
-def test_services_and_budget_go_with_the_application_after_juju_recreates_the_statefulset(
+def test_services_and_pdb_are_adopted_by_recreated_statefulset(
     make_cluster: Callable[..., Cluster],
 ):
     cluster = make_cluster(1)
@@ -330,7 +336,7 @@ def test_services_and_budget_go_with_the_application_after_juju_recreates_the_st
     until_equal(cluster, lambda: list(model.objects("statefulsets")), [])
     assert owners() == {}
 
-    # An earlier revision has left a load balancer without an owner to a new application.
+    # A new deployment deletes an orphaned load balancer that an earlier revision left behind.
     metadata = {key: before["metadata"][key] for key in ("name", "labels", "annotations")}
     spec = {key: before["spec"][key] for key in ("type", "selector", "ports")}
     model.create_object("services", {"metadata": metadata, "spec": spec})

@@ -1,9 +1,9 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""Nothing secret is where it does not belong, and no port lets a stranger in.
+"""No secret leaks, and no port accepts unauthenticated clients.
 
-First without TLS, then with certificates from an authority that is another application.
+The tests share one cluster: first without TLS, then with certificates from a CA charm.
 """
 
 from __future__ import annotations
@@ -16,87 +16,97 @@ import pytest
 from cryptography import x509
 
 from tests.lab.helpers.lab_cluster import APP, PORTS
-from tests.lab.security.helpers.authority import authorities, follow_renewal, go_to_tls, served
-from tests.lab.security.helpers.checks import longest_gap_s, metrics, refused, speaks
+from tests.lab.security.helpers.authority import (
+    ca_bundle,
+    certificate_ids,
+    enable_tls_with_provider,
+    wait_for_renewal,
+)
+from tests.lab.security.helpers.checks import (
+    acl_denials,
+    detect_transport,
+    longest_gap_s,
+    scrape_problems,
+)
 from tests.lab.security.helpers.leaks import (
-    answers,
-    inside,
-    leaks,
+    collect_secrets,
+    find_leaks,
     not_refused,
-    strangers_python,
+    probe_nodes,
+    run_python,
+    search_container,
     unexpected_ports,
-    values,
 )
 from tests.lab.security.helpers.related_cluster import OBSERVABILITY, RelatedCluster
-from tests.lab.security.helpers.rotation import all_change_and_nobody_is_refused
-from tests.lab.security.helpers.rounds import ROUNDS, UNITS, bar, disturb
+from tests.lab.security.helpers.rotation import rotate_all_and_check
+from tests.lab.security.helpers.rounds import ROUNDS, UNITS, gap_limit, maybe_kill_leader
 from tests.lab.security.helpers.tls_cluster import TlsCluster
 from trials.authority import Authority
 from trials.columns import RedisColumns
 
 CLUSTER = RelatedCluster
-"""Of all tests here."""
+"""The cluster class that the ``shared`` fixture deploys for this module."""
 TLS_ALERT = 0x15
 STRICT_S = {"issue": 0.2, "authority": 1.0}
 
 
 @pytest.fixture
-def related(steady: RelatedCluster) -> RelatedCluster:
-    """The same cluster with TLS, which stays on; the certificates come from an authority."""
-    if not steady.access.ca:
-        go_to_tls(steady)
-        steady.settle()
-    return steady
+def tls_cluster(cluster: RelatedCluster) -> RelatedCluster:
+    """The shared cluster with TLS enabled. TLS stays on for all later tests."""
+    if not cluster.access.ca:
+        enable_tls_with_provider(cluster)
+        cluster.settle()
+    return cluster
 
 
 @pytest.mark.long
-def test_no_user_is_without_a_password_while_applications_come(steady: RelatedCluster):
-    for node, rules in steady.rules.items():
+def test_no_user_is_passwordless_while_relations_are_added(cluster: RelatedCluster):
+    for node, rules in cluster.rules.items():
         names = {rule.split()[1] for rule in rules if rule}
-        # Users have come by each kind of relation: relation-N, and relation-N-REQUEST.
+        # Both kinds of relation have created users: relation-N and relation-N-REQUEST.
         clients = [name.split("-") for name in names if name.startswith("relation-")]
         requests = {"-".join(parts[2:]) for parts in clients}
         assert requests == {"", "valkey-1-main", "valkey-1-cache"}, node
         assert [rule for rule in rules if " nopass " in rule] == [], node
 
 
-def test_rotation_of_all_passwords_leaks_no_secret(steady: TlsCluster, tmp_path: Path):
-    before = values(steady)
-    # Of the users that applications have got as well.
+def test_rotation_of_all_passwords_leaks_no_secret(cluster: TlsCluster, tmp_path: Path):
+    before = collect_secrets(cluster)
+    # The search includes the passwords of the three client users.
     assert len([name for name in before if name.endswith(" password")]) == 3
-    checked = steady.model.run(steady.leader(), "check-service")
-    rotated = all_change_and_nobody_is_refused(steady, tmp_path)
+    checked = cluster.model.run(cluster.leader(), "check-service")
+    rotated = rotate_all_and_check(cluster, tmp_path)
     results = {"check-service": repr(checked), "rotate-passwords": rotated}
-    assert leaks(steady, before | values(steady), **results) == []
-    steady.settle()
-    assert refused(steady) == []
+    assert find_leaks(cluster, before | collect_secrets(cluster), **results) == []
+    cluster.settle()
+    assert acl_denials(cluster) == []
 
 
-def test_leak_search_finds_a_planted_secret(steady: TlsCluster):
-    unit = next(iter(steady.units()))
-    steady.model.exec(unit, "redis", ["sh", "-c", "echo planted-value >/tmp/p; chmod 644 /tmp/p"])
-    found = inside(steady, unit, "redis", {"planted": "planted-value"})
+def test_leak_search_finds_planted_secret(cluster: TlsCluster):
+    unit = next(iter(cluster.units()))
+    cluster.model.exec(unit, "redis", ["sh", "-c", "echo planted-value >/tmp/p; chmod 644 /tmp/p"])
+    found = search_container(cluster, unit, "redis", {"planted": "planted-value"})
     assert found == ["planted in /tmp/p"]
-    steady.model.exec(unit, "redis", ["rm", "/tmp/p"])
+    cluster.model.exec(unit, "redis", ["rm", "/tmp/p"])
 
 
 @pytest.mark.timeout(400)
-def test_no_port_accepts_a_client_without_a_password(steady: TlsCluster):
-    assert unexpected_ports(steady) == []
-    assert not_refused(answers(steady, authority=None)) == []
+def test_no_port_accepts_client_without_password(cluster: TlsCluster):
+    assert unexpected_ports(cluster) == []
+    assert not_refused(probe_nodes(cluster, ca=None)) == []
 
 
-def test_a_user_without_password_is_found(steady: TlsCluster):
-    unit, status = next(iter(steady.units().items()))
+def test_probe_detects_planted_passwordless_user(cluster: TlsCluster):
+    unit, status = next(iter(cluster.units().items()))
     for kind, port in PORTS.items():
-        steady.ask(unit, kind, "ACL SETUSER anybody on nopass +ping")
-        found = not_refused(answers(steady, authority=None))
-        steady.ask(unit, kind, "ACL DELUSER anybody")
-        question = [status["address"], port, ["AUTH anybody wrong", "PING"]]
-        assert found == [(repr(question), "+OK\r\n+PONG\r\n")]
+        cluster.ask(unit, kind, "ACL SETUSER anybody on nopass +ping")
+        found = not_refused(probe_nodes(cluster, ca=None))
+        cluster.ask(unit, kind, "ACL DELUSER anybody")
+        request = [status["address"], port, ["AUTH anybody wrong", "PING"]]
+        assert found == [(repr(request), "+OK\r\n+PONG\r\n")]
 
 
-def test_the_exporter_connects_to_no_other_address(steady: TlsCluster):
+def test_exporter_rejects_foreign_scrape_target(cluster: TlsCluster):
     program = r"""
 import http.client, json, select, socket, sys
 exporter = http.client.HTTPConnection(json.load(sys.stdin), 9121, timeout=30)
@@ -106,127 +116,131 @@ exporter.request("GET", "/scrape?target=redis://exporter@%s:%d" % listener.getso
 status = exporter.getresponse().status
 print(json.dumps([status, len(select.select([listener], [], [], 0)[0])]))
 """
-    name, unit = next(iter(steady.units().items()))
-    assert strangers_python(steady, program, unit["address"]) == [400, 0]
-    assert metrics(steady, name, "plain") == []
+    name, unit = next(iter(cluster.units().items()))
+    assert run_python(cluster, program, unit["address"]) == [400, 0]
+    assert scrape_problems(cluster, name, "plain") == []
 
 
 @pytest.mark.long
 @pytest.mark.timeout(400)
-def test_observability_relations_open_no_access_and_get_no_secret(steady: RelatedCluster):
-    steady.relate(OBSERVABILITY)
-    steady.settle()
-    steady.model.wait_idle(60, hold_s=1.0)
-    assert {name.partition(":")[0] for name in steady.model.databags(APP)} >= dict(
+def test_observability_relations_open_no_port_and_leak_no_secret(cluster: RelatedCluster):
+    cluster.relate(OBSERVABILITY)
+    cluster.settle()
+    cluster.model.wait_idle(60, hold_s=1.0)
+    assert {name.partition(":")[0] for name in cluster.model.databags(APP)} >= dict(
         OBSERVABILITY
     ).keys()
-    assert leaks(steady, values(steady)) == []
-    assert unexpected_ports(steady) == []
-    assert not_refused(answers(steady, authority=None)) == []
+    assert find_leaks(cluster, collect_secrets(cluster)) == []
+    assert unexpected_ports(cluster) == []
+    assert not_refused(probe_nodes(cluster, ca=None)) == []
 
 
 @pytest.mark.long
 @pytest.mark.timeout(400)
-def test_no_system_user_is_denied_a_command_in_normal_operation(steady: TlsCluster):
-    """A right that lacks leaves an entry in ACL LOG, for as long as that process runs."""
+def test_no_system_user_is_denied_command_in_normal_operation(cluster: TlsCluster):
+    """A missing permission leaves an ACL LOG entry until the server restarts."""
 
-    def settled(units: int) -> None:
-        steady.settle(units, tick=True)
-        assert refused(steady) == []
+    def settle_and_check(units: int) -> None:
+        cluster.settle(units, tick=True)
+        assert acl_denials(cluster) == []
 
     more = UNITS + 1
 
-    steady.model.add_unit(APP)
-    settled(more)
-    moved = steady.model.run(steady.leader(), "switchover")
+    cluster.model.add_unit(APP)
+    settle_and_check(more)
+    moved = cluster.model.run(cluster.leader(), "switchover")
     assert moved.status == "completed", moved
-    settled(more)
-    steady.model.kill_process(steady.primary(), "redis", "redis-server")
-    settled(more)
-    steady.model.kill_pod(steady.primary(), hold_s=3)
-    settled(more)
-    for unit in steady.units():
-        # As for a backup.
-        steady.ask(unit, "redis", "BGREWRITEAOF", "BGSAVE SCHEDULE", "LASTSAVE")
-        steady.ask(unit, "redis", "CLIENT KILL TYPE master")
-        assert metrics(steady, unit, "plain") == []
-    settled(more)
-    steady.model.remove_unit(APP)
-    settled(UNITS)
+    settle_and_check(more)
+    cluster.model.kill_process(cluster.primary(), "redis", "redis-server")
+    settle_and_check(more)
+    cluster.model.kill_pod(cluster.primary(), hold_s=3)
+    settle_and_check(more)
+    for unit in cluster.units():
+        # Exercise the persistence commands that a backup uses.
+        cluster.ask(unit, "redis", "BGREWRITEAOF", "BGSAVE SCHEDULE", "LASTSAVE")
+        cluster.ask(unit, "redis", "CLIENT KILL TYPE master")
+        assert scrape_problems(cluster, unit, "plain") == []
+    settle_and_check(more)
+    cluster.model.remove_unit(APP)
+    settle_and_check(UNITS)
 
 
-def test_each_unit_has_a_certificate_with_its_names(related: TlsCluster):
-    table = json.loads(related.model.run(related.leader(), "status").results["json"])
+def test_each_unit_has_certificate_with_its_names(tls_cluster: TlsCluster):
+    table = json.loads(tls_cluster.model.run(tls_cluster.leader(), "status").results["json"])
     ends = {row["unit"]: row["certificate-end"] for row in table}
-    for unit in related.units():
-        name = served(related)[unit].split("/")[0]
+    for unit in tls_cluster.units():
+        name = certificate_ids(tls_cluster)[unit].split("/")[0]
         path = f"/etc/redis-k8s/tls/{name}/cert.pem"
-        pem = related.model.exec(unit, "redis", ["cat", path]).stdout
+        pem = tls_cluster.model.exec(unit, "redis", ["cat", path]).stdout
         certificate = x509.load_pem_x509_certificate(pem.encode())
         names = certificate.extensions.get_extension_for_class(x509.SubjectAlternativeName)
-        assert {related.host(unit), "redis.example.com"} <= set(
+        assert {tls_cluster.host(unit), "redis.example.com"} <= set(
             names.value.get_values_for_type(x509.DNSName)
         )
         assert [*map(str, names.value.get_values_for_type(x509.IPAddress))] == ["10.0.0.1"]
         assert ends[unit] == f"{certificate.not_valid_after_utc:%Y-%m-%d}"
         for kind in ("redis", "sentinel"):
-            assert speaks(related, unit, kind) == "tls"
-    assert refused(related) == []
+            assert detect_transport(tls_cluster, unit, kind) == "tls"
+    assert acl_denials(tls_cluster) == []
 
 
-def test_the_status_of_the_lab_follows_tls_and_runs_no_action(related: TlsCluster):
-    since = len(related.model.hooks())
-    shown = RedisColumns(related.model)
-    columns = shown.of(related.model.status())
+def test_lab_status_works_over_tls_without_running_actions(tls_cluster: TlsCluster):
+    since = len(tls_cluster.model.hooks())
+    shown = RedisColumns(tls_cluster.model)
+    columns = shown.of(tls_cluster.model.status())
     shown.close()
     roles = sorted(f"{row['role']} {row['link']} {row['sentinels']}" for row in columns.values())
     others = UNITS - 1
     assert roles == [f"primary - {others}", *[f"replica up {others}"] * others]
-    assert [hook for hook in related.model.hooks(since) if "get-" in hook.name] == []
+    assert [hook for hook in tls_cluster.model.hooks(since) if "get-" in hook.name] == []
 
 
 @pytest.mark.timeout(400)
-def test_no_port_accepts_plain_text_or_a_client_without_a_password_with_tls(related: TlsCluster):
-    assert unexpected_ports(related) == []
-    for question, reply in answers(related, authority=None, attempts=[["PING"]]):
-        # An alert of TLS, or nothing.
-        assert reply == "" or ord(reply[0]) == TLS_ALERT, question
-    for unit in related.units():
-        assert metrics(related, unit, "plain") != []
-        assert metrics(related, unit, "tls", authorities(related)) == []
-        assert metrics(related, unit, "tls", Authority("stranger").pem) != []
-    wrong = answers(related, Authority("stranger").pem, attempts=[["PING"]])
+def test_tls_ports_reject_plaintext_and_unauthenticated_clients(tls_cluster: TlsCluster):
+    assert unexpected_ports(tls_cluster) == []
+    for request, reply in probe_nodes(tls_cluster, ca=None, attempts=[["PING"]]):
+        # A plaintext client gets a TLS alert or no reply.
+        assert reply == "" or ord(reply[0]) == TLS_ALERT, request
+    for unit in tls_cluster.units():
+        assert scrape_problems(tls_cluster, unit, "plain") != []
+        assert scrape_problems(tls_cluster, unit, "tls", ca_bundle(tls_cluster)) == []
+        assert scrape_problems(tls_cluster, unit, "tls", Authority("foreign").pem) != []
+    wrong = probe_nodes(tls_cluster, Authority("foreign").pem, attempts=[["PING"]])
     assert {reply for _, reply in wrong} == {"not trusted"}
-    assert not_refused(answers(related, authorities(related))) == []
+    assert not_refused(probe_nodes(tls_cluster, ca_bundle(tls_cluster))) == []
 
 
-def test_no_secret_leaks_with_tls(related: TlsCluster):
-    wanted = values(related)
-    assert len([name for name in wanted if "private-key" in name]) == len(related.units())
-    assert leaks(related, wanted) == []
+def test_no_secret_leaks_with_tls(tls_cluster: TlsCluster):
+    wanted = collect_secrets(tls_cluster)
+    assert len([name for name in wanted if "private-key" in name]) == len(tls_cluster.units())
+    assert find_leaks(tls_cluster, wanted) == []
 
 
 @pytest.mark.long
 @pytest.mark.timeout(600)
 @pytest.mark.parametrize("number", range(ROUNDS))
 @pytest.mark.parametrize("change", ["issue", "authority"])
-def test_new_certificates_and_a_new_authority_break_nothing(
-    related: TlsCluster, change: str, number: int
+def test_certificate_renewal_and_ca_rotation_do_not_disrupt_clients(
+    tls_cluster: TlsCluster, change: str, number: int
 ):
-    before, primary, old = served(related), related.primary(), authorities(related)
+    before, primary, old = (
+        certificate_ids(tls_cluster),
+        tls_cluster.primary(),
+        ca_bundle(tls_cluster),
+    )
     started_s = time.monotonic()
-    related.model.config("ca", {change: number + 2})
-    killed = disturb(related, number)
-    follow_renewal(related, before, change == "authority")
-    related.settle()
-    gap_s = longest_gap_s(related, started_s)
-    related.use_tls(authorities(related))
-    related.settle()
+    tls_cluster.model.config("ca", {change: number + 2})
+    killed = maybe_kill_leader(tls_cluster, number)
+    wait_for_renewal(tls_cluster, before, change == "authority")
+    tls_cluster.settle()
+    gap_s = longest_gap_s(tls_cluster, started_s)
+    tls_cluster.use_tls(ca_bundle(tls_cluster))
+    tls_cluster.settle()
     if change == "authority":
-        assert authorities(related).count("BEGIN CERTIFICATE") == 1
-        assert authorities(related) not in old
+        assert ca_bundle(tls_cluster).count("BEGIN CERTIFICATE") == 1
+        assert ca_bundle(tls_cluster) not in old
     print(f"{change} {number}: longest gap {gap_s:.3f} s, killed: {killed}")
     if not killed:
-        assert gap_s < bar(STRICT_S[change], loose_s=4.0)
-        assert related.primary() == primary
-    assert refused(related) == []
+        assert gap_s < gap_limit(STRICT_S[change], loose_s=4.0)
+        assert tls_cluster.primary() == primary
+    assert acl_denials(tls_cluster) == []

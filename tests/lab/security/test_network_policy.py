@@ -1,7 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""The application with no traffic but that of the manual's NetworkPolicy."""
+"""The charm works when only the traffic of the documented NetworkPolicy is allowed."""
 
 from __future__ import annotations
 
@@ -11,7 +11,7 @@ from pathlib import Path
 import pytest
 import yaml
 
-from tests.lab.helpers.backups import done, listed
+from tests.lab.helpers.backups import backup_ids, run_action
 from tests.lab.helpers.lab_cluster import APP, LIMIT_S, Cluster
 from trials import object_store
 from trials.authority import Authority
@@ -48,11 +48,11 @@ def enforce(cluster: Cluster) -> None:
 
 
 @pytest.mark.long
-def test_failover_backup_and_restore_need_no_other_traffic(tmp_path: Path):
+def test_failover_backup_and_restore_work_under_network_policy(tmp_path: Path):
     cluster = Cluster("policy", tmp_path)
     try:
         cluster.form(3)
-        with object_store.related(cluster.model, APP, tmp_path, Authority("of the store")):
+        with object_store.related(cluster.model, APP, tmp_path, Authority("store CA")):
             cluster.model.wait_idle(LIMIT_S, hold_s=1.0)
             enforce(cluster)
 
@@ -60,17 +60,19 @@ def test_failover_backup_and_restore_need_no_other_traffic(tmp_path: Path):
             cluster.model.freeze(old)
             cluster.until(lambda: [old] * (cluster.recorded_primary() == old))
             cluster.model.thaw(old)
-            cluster.until(lambda: cluster.wrong(3) + cluster.not_served())
+            cluster.until(lambda: cluster.health_problems(3) + cluster.not_served())
 
-            # A restore is served by the leader, so it must cross the network.
+            # Make a replica the leader, so that the restore must cross the network to the primary.
             primary, leader = cluster.primary(), cluster.replicas()[0]
             cluster.model.elect(leader)
             assert cluster.ask(primary, "redis", "SET order paid") == ["OK"]
-            backup = done(cluster, leader, "create-backup")["backup-id"]
-            cluster.until(lambda: [] if backup in listed(cluster) else ["it is not listed"])
+            backup = run_action(cluster, leader, "create-backup")["backup-id"]
+            cluster.until(
+                lambda: [] if backup in backup_ids(cluster) else ["the backup is not listed"]
+            )
             assert cluster.ask(primary, "redis", "DEL order") == ["1"]
-            done(cluster, leader, "restore", **{"backup-id": backup})
-            cluster.until(lambda: cluster.shows(leader, "active", f"{backup} was restored"))
+            run_action(cluster, leader, "restore", **{"backup-id": backup})
+            cluster.wait_for_status(leader, "active", f"{backup} was restored")
             assert cluster.ask(primary, "redis", "GET order") == ["paid"]
             assert cluster.errors() == []
     finally:

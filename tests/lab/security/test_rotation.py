@@ -1,7 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""Passwords change while clients write and log in all the time."""
+"""Password rotation while clients continuously write and log in."""
 
 from __future__ import annotations
 
@@ -10,85 +10,85 @@ from pathlib import Path
 import pytest
 
 from tests.lab.helpers.lab_cluster import APP
-from tests.lab.security.helpers.checks import refused, secret
+from tests.lab.security.helpers.checks import acl_denials, credentials
 from tests.lab.security.helpers.rotation import (
     USERS,
-    all_change_and_nobody_is_refused,
-    not_settled,
     passwords,
     rotate,
+    rotate_all_and_check,
+    rotation_pending,
 )
 from tests.lab.security.helpers.rounds import ROUNDS
 from tests.lab.security.helpers.tls_cluster import TlsCluster
 
 
-# `make test` has the same rotation in test_leaks.py.
+# In `make test`, test_leaks.py covers the same rotation.
 @pytest.mark.long
 @pytest.mark.parametrize("number", range(ROUNDS))
 def test_all_passwords_rotate_and_no_login_is_refused(
-    steady: TlsCluster, tmp_path: Path, number: int
+    cluster: TlsCluster, tmp_path: Path, number: int
 ):
-    all_change_and_nobody_is_refused(steady, tmp_path, number)
+    rotate_all_and_check(cluster, tmp_path, number)
 
 
 @pytest.mark.long
-def test_the_new_passwords_hold_after_a_failover_and_a_new_pod(trio: TlsCluster):
+def test_rotated_passwords_survive_primary_pod_kill(trio: TlsCluster):
     serial = rotate(trio)
-    trio.until(lambda: not_settled(trio, serial))
-    trio.follow_passwords()
+    trio.until(lambda: rotation_pending(trio, serial))
+    trio.refresh_credentials()
     trio.model.kill_pod(trio.primary())
     trio.settle()
-    assert refused(trio) == []
+    assert acl_denials(trio) == []
 
 
 @pytest.mark.long
-def test_password_of_a_single_user_can_be_rotated(trio: TlsCluster):
+def test_password_of_single_user_can_be_rotated(trio: TlsCluster):
     before = passwords(trio)
     serial = rotate(trio, user="replication")
-    trio.until(lambda: not_settled(trio, serial))
+    trio.until(lambda: rotation_pending(trio, serial))
     after = passwords(trio)
     assert {user for user in USERS if before[user] != after[user]} == {"replication"}
 
 
 @pytest.mark.long
-def test_new_leader_finishes_an_interrupted_rotation(trio: TlsCluster):
+def test_new_leader_finishes_interrupted_rotation(trio: TlsCluster):
     before = passwords(trio)
     serial = rotate(trio)
     leader = trio.leader()
     other = next(unit for unit in trio.units() if unit != leader)
     trio.model.kill_pod(leader)
     trio.model.elect(other)
-    trio.until(lambda: not_settled(trio, serial))
-    trio.follow_passwords()
+    trio.until(lambda: rotation_pending(trio, serial))
+    trio.refresh_credentials()
     assert all(before[user] != password for user, password in passwords(trio).items())
     trio.settle()
-    assert refused(trio) == []
+    assert acl_denials(trio) == []
 
 
 @pytest.mark.long
-def test_chosen_passwords_are_applied_and_invalid_ones_refused(trio: TlsCluster):
+def test_system_users_secret_applies_valid_passwords_and_rejects_invalid_ones(trio: TlsCluster):
     leader = trio.leader()
     chosen = "chosen-by-the-operator"
     model = trio.model
-    held = model.add_secret({"default": "short"})
-    model.config(APP, {"system-users": held})
-    trio.until(lambda: trio.shows(leader, "blocked", "is not granted"))
-    model.grant_secret(held, APP)
+    secret_id = model.add_secret({"default": "short"})
+    model.config(APP, {"system-users": secret_id})
+    trio.wait_for_status(leader, "blocked", "is not granted")
+    model.grant_secret(secret_id, APP)
     model.update_status(leader)
-    trio.until(lambda: trio.shows(leader, "blocked", "default is shorter than 12"))
-    model.update_secret(held, {"nobody": chosen})
-    trio.until(lambda: trio.shows(leader, "blocked", "unknown user nobody"))
-    serial = int(secret(trio)["serial"])
-    model.update_secret(held, {"default": chosen})
-    trio.until(lambda: not_settled(trio, serial + 3))
+    trio.wait_for_status(leader, "blocked", "default is shorter than 12")
+    model.update_secret(secret_id, {"nobody": chosen})
+    trio.wait_for_status(leader, "blocked", "unknown user nobody")
+    serial = int(credentials(trio)["serial"])
+    model.update_secret(secret_id, {"default": chosen})
+    trio.until(lambda: rotation_pending(trio, serial + 3))
     assert passwords(trio)["default"] == chosen
-    trio.follow_passwords()
+    trio.refresh_credentials()
     result = model.run(leader, "rotate-passwords", {"user": "default"})
     assert "system-users" in result.message
-    model.remove_secret(held)
+    model.remove_secret(secret_id)
     model.update_status(leader)
-    trio.until(lambda: trio.shows(leader, "blocked", "secret not found"))
+    trio.wait_for_status(leader, "blocked", "secret not found")
     assert passwords(trio)["default"] == chosen
     model.config(APP, {"system-users": None})
     trio.settle()
-    assert refused(trio) == []
+    assert acl_denials(trio) == []

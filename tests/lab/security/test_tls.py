@@ -1,7 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""TLS goes on, changes and goes off while clients write."""
+"""Enabling, renewing and disabling TLS from file resources, under client writes."""
 
 from __future__ import annotations
 
@@ -13,9 +13,9 @@ from pathlib import Path
 import pytest
 
 from tests.lab.helpers.lab_cluster import APP
-from tests.lab.security.helpers.checks import metrics, refused, speaks
+from tests.lab.security.helpers.checks import acl_denials, detect_transport, scrape_problems
 from tests.lab.security.helpers.rounds import ROUNDS
-from tests.lab.security.helpers.tls import SWITCH_LIMIT_S, UNITS, switch
+from tests.lab.security.helpers.tls import SWITCH_LIMIT_S, UNITS, switch_tls
 from tests.lab.security.helpers.tls_cluster import TlsCluster
 from trials.authority import Authority
 
@@ -23,17 +23,17 @@ SWITCH_GAP_S = 3.0
 
 
 @pytest.fixture(scope="module")
-def authority() -> Authority:
+def ca() -> Authority:
     return Authority("first")
 
 
 @pytest.fixture(scope="module")
-def filed(authority: Authority, tmp_path_factory: pytest.TempPathFactory) -> Iterator[TlsCluster]:
-    """Three units with the certificate files, in plain text."""
+def cluster(ca: Authority, tmp_path_factory: pytest.TempPathFactory) -> Iterator[TlsCluster]:
+    """Three units with certificate files attached and TLS still off."""
     folder = tmp_path_factory.mktemp("files")
     cluster = TlsCluster("sec-files", folder)
-    files = authority.issue("whatever").write(folder)
-    # As some editors write it, with a comment.
+    files = ca.issue("whatever").write(folder)
+    # Add a byte order mark and a non-ASCII comment, as some editors do.
     path = Path(files["ca-cert-file"])
     path.write_bytes("\ufeff# Autorité de test\r\n".encode() + path.read_bytes())
     cluster.form(UNITS, resources=files)
@@ -44,81 +44,94 @@ def filed(authority: Authority, tmp_path_factory: pytest.TempPathFactory) -> Ite
 @pytest.mark.long
 @pytest.mark.timeout(900)
 @pytest.mark.parametrize("number", range(ROUNDS))
-def test_tls_goes_on_and_off_under_load(filed: TlsCluster, authority: Authority, number: int):
-    if filed.access.ca:
-        switch(filed, False, authority, -1)
-    primary = filed.primary()
+def test_tls_toggles_under_load(cluster: TlsCluster, ca: Authority, number: int):
+    if cluster.access.ca:
+        switch_tls(cluster, False, ca, -1)
+    primary = cluster.primary()
     for on in (True, False, True):
-        gap_s, killed = switch(filed, on, authority, number)
-        filed.settle(UNITS)
+        gap_s, killed = switch_tls(cluster, on, ca, number)
+        cluster.settle(UNITS)
         print(f"TLS {'on' if on else 'off'} {number}: gap {gap_s:.3f} s, killed: {killed}")
         if not killed:
             assert gap_s < SWITCH_GAP_S
-            assert filed.primary() == primary
-        primary = filed.primary()
+            assert cluster.primary() == primary
+        primary = cluster.primary()
         kinds = ("plain", "tls") if on else ("tls", "plain")
-        for unit in filed.units():
+        for unit in cluster.units():
             for port in ("redis", "sentinel"):
-                assert speaks(filed, unit, port) == kinds[1]
-            filed.until(functools.partial(metrics, filed, unit, kinds[1], authority.pem))
-            assert metrics(filed, unit, kinds[0], authority.pem) != []
-        assert refused(filed) == []
+                assert detect_transport(cluster, unit, port) == kinds[1]
+            cluster.until(functools.partial(scrape_problems, cluster, unit, kinds[1], ca.pem))
+            assert scrape_problems(cluster, unit, kinds[0], ca.pem) != []
+        assert acl_denials(cluster) == []
+
+
+@pytest.fixture
+def tls_enabled(cluster: TlsCluster, ca: Authority) -> None:
+    """Enable TLS on the module's cluster, unless an earlier test has done so."""
+    if not cluster.access.ca:
+        switch_tls(cluster, True, ca, -1)
 
 
 @pytest.mark.long
-def test_a_new_pod_comes_back_with_tls(filed: TlsCluster):
-    filed.model.kill_pod(filed.primary())
-    filed.settle(UNITS)
-    assert refused(filed) == []
+@pytest.mark.usefixtures("tls_enabled")
+def test_killed_pod_returns_with_tls(cluster: TlsCluster):
+    cluster.model.kill_pod(cluster.primary())
+    cluster.settle(UNITS)
+    assert acl_denials(cluster) == []
 
 
 @pytest.mark.long
 @pytest.mark.timeout(600)
-def test_files_are_renewed_one_by_one_while_the_service_goes_on(
-    filed: TlsCluster, authority: Authority, tmp_path: Path
+@pytest.mark.usefixtures("tls_enabled")
+def test_certificate_and_key_are_replaced_separately_without_outage(
+    cluster: TlsCluster, ca: Authority, tmp_path: Path
 ):
-    """Each attach rolls all pods, and between the two the files do not fit each other."""
-    newer = authority.issue("newer").write(tmp_path)
-    filed.model.attach_resource(APP, "cert-file", newer["cert-file"])
-    words = "key-file does not match cert-file"
-    filed.until(
-        lambda: [missing for u in filed.units() for missing in filed.shows(u, "blocked", words)],
+    """Each attach-resource rolls all pods; in between, the key and certificate do not match."""
+    newer = ca.issue("newer").write(tmp_path)
+    cluster.model.attach_resource(APP, "cert-file", newer["cert-file"])
+    text = "key-file does not match cert-file"
+    cluster.until(
+        lambda: [
+            problems
+            for u in cluster.units()
+            for problems in cluster.status_mismatch(u, "blocked", text)
+        ],
         limit_s=SWITCH_LIMIT_S,
         hold_s=5.0,
     )
-    filed.until(filed.not_served)
-    for unit in filed.units():
+    cluster.until(cluster.not_served)
+    for unit in cluster.units():
         for kind in ("redis", "sentinel"):
-            assert speaks(filed, unit, kind) == "tls"
-    filed.model.attach_resource(APP, "key-file", newer["key-file"])
-    filed.settle(UNITS, limit_s=SWITCH_LIMIT_S)
-    for unit in filed.units():
-        served = json.loads(filed.bags()[unit]["tls"])["redis"].split("/")[0]
+            assert detect_transport(cluster, unit, kind) == "tls"
+    cluster.model.attach_resource(APP, "key-file", newer["key-file"])
+    cluster.settle(UNITS, limit_s=SWITCH_LIMIT_S)
+    for unit in cluster.units():
+        served = json.loads(cluster.peer_databags()[unit]["tls"])["redis"].split("/")[0]
         path = f"/etc/redis-k8s/tls/{served}/cert.pem"
-        pem = filed.model.exec(unit, "redis", ["cat", path]).stdout
+        pem = cluster.model.exec(unit, "redis", ["cat", path]).stdout
         assert pem.strip() == Path(newer["cert-file"]).read_text().strip()
-    assert refused(filed) == []
+    assert acl_denials(cluster) == []
 
 
 @pytest.mark.long
-def test_unusable_certificates_are_named(authority: Authority):
+def test_invalid_certificate_files_are_rejected_with_reason(ca: Authority):
     from model.certificate_checks import MaterialError, check
 
     names = ("cert-file", "key-file", "ca-cert-file")
-    good = authority.issue("x")
-    late = authority.issue("x", days=-0.5, starts=-2)
-    early = authority.issue("x", days=20, starts=2)
-    stranger = Authority("stranger")
+    good = ca.issue("x")
+    late = ca.issue("x", days=-0.5, starts=-2)
+    early = ca.issue("x", days=20, starts=2)
+    other_ca = Authority("foreign")
     wrong = [
         ((late.cert, late.key, late.ca), "cert-file expired on"),
         ((early.cert, early.key, early.ca), "cert-file is not valid before"),
-        ((good.cert, good.key, stranger.pem), "cert-file is not signed by ca-cert-file"),
+        ((good.cert, good.key, other_ca.pem), "cert-file is not signed by ca-cert-file"),
         ((good.cert, late.key, good.ca), "key-file does not match cert-file"),
         (("x", good.key, good.ca), "cert-file is not a certificate"),
         ((good.cert, "x", good.ca), "key-file is not an unencrypted private key"),
         ((good.cert, good.key, "x"), "ca-cert-file is not a certificate"),
     ]
     assert check(good.cert, good.key, good.ca, names, False).ca == good.ca
-    for texts, words in wrong:
-        with pytest.raises(MaterialError, match=words):
+    for texts, text in wrong:
+        with pytest.raises(MaterialError, match=text):
             check(*texts, names, False)

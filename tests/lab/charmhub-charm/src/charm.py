@@ -2,7 +2,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""A stand-in for the charm on Charmhub: it does the same in each hook. See README.md."""
+"""A stand-in for the Charmhub charm that does the same work in each hook. See README.md."""
 
 import logging
 import secrets
@@ -41,7 +41,7 @@ logger = logging.getLogger(__name__)
 
 
 class RedisK8sCharm(CharmBase):
-    """Handles each event by a handler of its own."""
+    """Has one handler per event, like the original charm."""
 
     def __init__(self, *args):
         super().__init__(*args)
@@ -158,7 +158,7 @@ class RedisK8sCharm(CharmBase):
             self._record_primary()
         self._send_quorum()
         if not self._is_failover_over():
-            # It compares the status here, and does not set it.
+            # The original charm compares the status here instead of setting it.
             event.defer()
             return
         leaving = event.departing_unit
@@ -211,7 +211,7 @@ class RedisK8sCharm(CharmBase):
 
     @property
     def _is_open(self) -> bool:
-        """Whether a client relation has turned passwords off, for good."""
+        """Whether a client relation has permanently disabled passwords."""
         return self._bag.get("enable-password", "true") == "false"
 
     @property
@@ -295,7 +295,7 @@ class RedisK8sCharm(CharmBase):
             if not container.exists(path):
                 container.make_dir(path, make_parents=True, permissions=0o770, **USER)
             elif container.list_files(path, itself=True)[0].user != "redis":
-                # Of a new volume, where the cluster's provisioner lets only root write.
+                # A new volume may be writable only by root, depending on the provisioner.
                 container.exec(["chown", "redis:redis", path]).wait()
 
     def _redis_layer(self) -> Layer:
@@ -393,7 +393,7 @@ class RedisK8sCharm(CharmBase):
         return isinstance(status, ActiveStatus)
 
     def _primary_info(self, host: str = "localhost") -> dict[str, str] | None:
-        """Return what a Sentinel says of the primary; None if it says nothing."""
+        """Return a Sentinel's view of the primary, or None if it does not reply."""
         with self._sentinel(host) as sentinel:
             try:
                 words = sentinel.execute_command(f"SENTINEL MASTER {self.app.name}")
@@ -415,7 +415,7 @@ class RedisK8sCharm(CharmBase):
         logger.info("%s records %s as primary", self.unit.name, info["ip"])
         self._bag["leader-host"] = info["ip"]
 
-    # It repeats only what raises, so never; its logs and its import are what it costs.
+    # As in the original, this never retries, because the method does not raise.
     @retry(
         stop=stop_after_attempt(4),
         wait=wait_fixed(15),

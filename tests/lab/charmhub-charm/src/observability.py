@@ -1,13 +1,12 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""What the three libraries for observability do in a hook of a charm without such relations.
+"""Imitates the three observability libraries in a charm without observability relations.
 
-Their code is not here: what they import is imported, what they observe is observed, and what they
-ask Juju for and tell its log is asked and told.
+It imports the same modules, observes the same events, and calls the same hook tools.
 """
 
-# Imported for what it costs.
+# Unused, but imported to reproduce the import time of the real libraries.
 import base64  # noqa: F401
 import hashlib  # noqa: F401
 import io  # noqa: F401
@@ -37,7 +36,7 @@ logger = logging.getLogger(__name__)
 
 
 class Metrics(Object):
-    """What a provider of metrics does in a charm with two containers."""
+    """Imitates the metrics provider library in a charm with two containers."""
 
     def __init__(self, charm: CharmBase):
         super().__init__(charm, METRICS)
@@ -62,7 +61,7 @@ class Metrics(Object):
 
 
 class Dashboards(Object):
-    """What a provider of dashboards does."""
+    """Imitates the Grafana dashboard provider library."""
 
     _stored = StoredState()
 
@@ -81,7 +80,7 @@ class Dashboards(Object):
 
 
 class Logs(Object):
-    """What a consumer of Loki's push API does."""
+    """Imitates the Loki push API consumer library."""
 
     def __init__(self, charm: CharmBase):
         super().__init__(charm, LOGGING)
@@ -90,5 +89,5 @@ class Logs(Object):
         self.framework.observe(charm.on.redis_pebble_ready, self._look)
 
     def _look(self, _: EventBase) -> None:
-        """Ask for the relations; the stand-in pushes no logs."""
+        """Read the relations; the stand-in pushes no logs."""
         _ = self.model.relations[LOGGING]

@@ -29,7 +29,7 @@ HERE = Path(__file__).parents[1] / "frameworks"
 
 @dataclass(frozen=True)
 class Framework:
-    """A test program, and its worker if that is a separate process; both as arguments."""
+    """The command-line arguments of a test program, and of its worker process if it has one."""
 
     language: str
     program: str
@@ -68,11 +68,11 @@ def install(language: str) -> tuple[Path, Sequence[str]]:
         root = images.image("ruby", places.cache()).root
         return HERE / language, ("unshare", "--mount", "sh", "-c", script, root)
     build = programs.LANGUAGES[language].build
-    return programs.installed(HERE / language, build), COMMANDS[language]
+    return programs.build_cached(HERE / language, build), COMMANDS[language]
 
 
 class Client:
-    """The running processes of a framework, which nothing restarts."""
+    """The running processes of one framework. They are not restarted if they exit."""
 
     def __init__(
         self,
@@ -83,16 +83,16 @@ class Client:
     ):
         self.name, self._log = name, folder / f"{name}.log"
         self.last = 0
-        """The last number that the program was given."""
+        """The last number passed to the program."""
         framework = FRAMEWORKS[name]
-        place, command = install(framework.language)
+        directory, command = install(framework.language)
         url = f"{env['REDIS_URL']}/{list(FRAMEWORKS).index(name)}"
         own = {"REDIS_URL": url, "RQ_REDIS_URL": url, "CHANNEL": str(self._log)}
         with self._log.open("a") as log:
             self._processes = [
                 spawn(
                     [*command, *arguments.split()],
-                    cwd=place,
+                    cwd=directory,
                     env={**env, **framework.env, **own},
                     stdin=subprocess.PIPE,
                     stdout=log,
@@ -116,7 +116,7 @@ class Client:
         return set(map(int, re.findall(rf"\b{outcome} (\d+)\s", self._log.read_text())))
 
     def errors(self) -> list[str]:
-        """Return the errors that sending has raised."""
+        """Return the errors raised while sending."""
         return re.findall(r"\bfailed \d+ .*", self._log.read_text())
 
     def pending(self) -> set[int]:
@@ -124,7 +124,7 @@ class Client:
         return self.numbers("sent") - self.numbers("received")
 
     def not_served(self, after: int) -> list[str]:
-        """Say that no number above ``after`` has been received; fail if a process has exited."""
+        """Return a problem until a number above ``after`` arrives; fail if a process exited."""
         tail = self._log.read_text()[-3000:]
         assert all(each.poll() is None for each in self._processes), f"{self.name} exited: {tail}"
         if max(self.numbers("received"), default=0) > after:

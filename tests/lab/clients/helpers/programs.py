@@ -28,12 +28,12 @@ HERE = Path(__file__).parents[1] / "languages"
 
 @dataclass(frozen=True)
 class Language:
-    """How its program is built and run; all commands in the program's own directory."""
+    """Commands that build and run a language's example, in the example's directory."""
 
     needs: Sequence[str]
-    """Programs of this machine."""
+    """Executables that must be on PATH."""
     build: Sequence[str]
-    """For a shell."""
+    """Shell commands."""
     run: Sequence[str]
 
 
@@ -60,66 +60,62 @@ LANGUAGES = {
 }
 
 
-def missing(name: str) -> list[str]:
-    """Return what a language needs and this machine has not; ``make setup`` brings none of it."""
+def missing_tools(name: str) -> list[str]:
+    """Return the language's tools that are not on PATH; ``make setup`` does not install them."""
     return [each for each in LANGUAGES[name].needs if shutil.which(each) is None]
 
 
-def installed(source: Path, build: Sequence[str]) -> Path:
-    """Return a copy of a directory in which the build commands have run."""
+def build_cached(source: Path, build: Sequence[str]) -> Path:
+    """Build a copy of ``source`` in the cache if necessary, and return its path."""
     files = {each.name: each.read_text() for each in sorted(source.iterdir()) if each.is_file()}
     digest = hashlib.sha256(repr((files, build)).encode()).hexdigest()[:16]
-    place = places.cache() / "languages" / f"{source.name}-{digest}"
-    if not place.exists():
-        place.parent.mkdir(parents=True, exist_ok=True)
-        made = Path(tempfile.mkdtemp(dir=place.parent))
+    directory = places.cache() / "languages" / f"{source.name}-{digest}"
+    if not directory.exists():
+        directory.parent.mkdir(parents=True, exist_ok=True)
+        staging = Path(tempfile.mkdtemp(dir=directory.parent))
         for file, text in files.items():
-            (made / file).write_text(text)
+            (staging / file).write_text(text)
         for command in build:
-            subprocess.run(["sh", "-c", command], cwd=made, check=True)
-        made.rename(place)
-    return place
+            subprocess.run(["sh", "-c", command], cwd=staging, check=True)
+        staging.rename(directory)
+    return directory
 
 
-def environment(given: Mapping[str, str]) -> dict[str, str]:
+def environment(connection: Mapping[str, str]) -> dict[str, str]:
     """Return the environment of a program, with the addresses and credentials of the relation."""
     return {
         **os.environ,
-        "REDIS_URL": given["url"],
-        "SENTINELS": ",".join(f"{host}:{port}" for host, port in given["sentinels"]),
-        "SENTINEL_NAME": given["name"],
-        **({"REDIS_CA": given["ca"]} if given["ca"] else {}),
+        "REDIS_URL": connection["url"],
+        "SENTINELS": ",".join(f"{host}:{port}" for host, port in connection["sentinels"]),
+        "SENTINEL_NAME": connection["name"],
+        **({"REDIS_CA": connection["ca"]} if connection["ca"] else {}),
     }
 
 
 class Program:
-    """One such program, which writes until it is stopped.
+    """A running example client, which writes until it is stopped.
 
-    Args:
-        cluster: on whose network it runs.
-        name: of the language.
-        way: to the primary: ``name`` or ``sentinel``.
-        given: what the application has from the relation.
-        folder: for its record.
+    ``name`` is the language. ``way`` selects how it finds the primary: ``name`` (the Service) or
+    ``sentinel``.
     """
 
     def __init__(
-        self, cluster: Cluster, name: str, way: str, given: Mapping[str, str], folder: Path
+        self, cluster: Cluster, name: str, way: str, connection: Mapping[str, str], folder: Path
     ):
         self.key = f"{name}-{way}"
         self._cluster = cluster
         self._log = folder / self.key
         # Numbers left by an earlier test would hide a lost write.
         self._list = f"{folder.name}:{self.key}"
-        settings = {**environment(given), "KEY": self._list, "WAY": way}
-        place = installed(HERE / name, LANGUAGES[name].build)
+        settings = {**environment(connection), "KEY": self._list, "WAY": way}
+        directory = build_cached(HERE / name, LANGUAGES[name].build)
         with self._log.open("w") as log:
             self._process = cluster.model.spawn(
-                LANGUAGES[name].run, cwd=place, env=settings, stdout=log
+                LANGUAGES[name].run, cwd=directory, env=settings, stdout=log
             )
 
     def writes(self) -> list[Write]:
-        """Return what became of its writes so far; times are in seconds since 1970."""
+        """Return the outcome of each write so far, with Unix timestamps."""
         text = self._log.read_text()
         lines = text[: text.rfind("\n") + 1].splitlines()
         rows = [line.split("\t") for line in lines]
@@ -129,14 +125,14 @@ class Program:
         ]
 
     def not_served(self, since_s: float) -> list[str]:
-        """Say that nothing that was begun since then was acknowledged; for ``until``."""
+        """Return a problem until several writes started after ``since_s`` have succeeded."""
         writes = self.writes()
-        good = [each for each in checker.acknowledged(writes) if each.start_s > since_s]
-        return [] if len(good) > 5 else [f"{self.key} is not served: {writes[-1:]}"]
+        acknowledged = [each for each in checker.acknowledged(writes) if each.start_s > since_s]
+        return [] if len(acknowledged) > 5 else [f"{self.key} is not served: {writes[-1:]}"]
 
     def stop(self) -> list[int]:
-        """End it; return the numbers that were acknowledged and are not there."""
-        assert self._process.poll() is None, f"{self.key} has ended by itself"
+        """Stop the program, and return the acknowledged writes that Redis has lost."""
+        assert self._process.poll() is None, f"{self.key} exited unexpectedly"
         self._process.kill()
         self._process.wait()
         stored = checker.stored_numbers(

@@ -1,7 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""Applications that use Redis by the relation ``valkey-client``, as their charms saw it."""
+"""Deploys and inspects ``tenant-charm``, a test client of the ``valkey-client`` relation."""
 
 from __future__ import annotations
 
@@ -16,33 +16,25 @@ from tests.lab.helpers.lab_cluster import Cluster
 FORMS = ("v1", "v0")
 
 
-def charm(folder: Path, form: str) -> Path:
-    """Return the directory of the charm that asks in one form of the interface."""
-    made = folder / f"tenant-{form}"
-    if not made.exists():
-        shutil.copytree(HERE / "tenant-charm", made)
-        shutil.copyfile(made / "forms" / f"{form}.py", made / "src/asks.py")
-        shutil.copyfile(made / "forms" / f"{form}.txt", made / "requirements.txt")
-        shutil.copyfile(HERE / "shop-charm/src/app.py", made / "src/app.py")
-    return made
+def charm(folder: Path, version: str) -> Path:
+    """Assemble the tenant charm for an interface version in ``folder``; return its path."""
+    charm_dir = folder / f"tenant-{version}"
+    if not charm_dir.exists():
+        shutil.copytree(HERE / "tenant-charm", charm_dir)
+        shutil.copyfile(charm_dir / "forms" / f"{version}.py", charm_dir / "src/requirer.py")
+        shutil.copyfile(charm_dir / "forms" / f"{version}.txt", charm_dir / "requirements.txt")
+        shutil.copyfile(HERE / "shop-charm/src/app.py", charm_dir / "src/app.py")
+    return charm_dir
 
 
 class Tenant(Shop):
-    """One such application, deployed.
+    """A deployed client application that uses one version of the valkey_client interface."""
 
-    Args:
-        cluster: whose Redis it is to use.
-        name: of the application.
-        folder: for its charm.
-        form: in which it asks.
-        units: how many.
-    """
+    provider_endpoint, requirer_endpoint = "valkey-client", "valkey"
 
-    ours, theirs = "valkey-client", "valkey"
+    def __init__(self, cluster: Cluster, name: str, folder: Path, version: str, units: int = 1):
+        super().__init__(cluster, name, charm(folder, version), units)
 
-    def __init__(self, cluster: Cluster, name: str, folder: Path, form: str, units: int = 1):
-        super().__init__(cluster, name, charm(folder, form), units)
-
-    def answer(self) -> dict[str, Any]:
-        """Return what its charm was answered: ``url``, ``readers``, ``sentinels``."""
-        return json.loads(self._read("answer.json") or "{}")
+    def response(self) -> dict[str, Any]:
+        """Return the provider's response: ``url``, ``readers`` and ``sentinels``."""
+        return json.loads(self._read("response.json") or "{}")

@@ -1,2 +1,2 @@
 replace-password:
-  description: Ask Redis for another password.
+  description: Request a new password from Redis.

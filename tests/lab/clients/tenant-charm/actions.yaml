@@ -1,2 +1,2 @@
 replace-password:
-  description: Ask for another user, where the form can do so.
+  description: Request a new user (interface v1 only).

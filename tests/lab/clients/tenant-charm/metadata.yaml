@@ -1,15 +1,15 @@
 name: tenant
-summary: An application that asks for a user of its own prefix, for tests.
+summary: A test application that requests a user for its key prefix.
 description: |
-  Asks by the interface valkey_client, and starts its program anew when the answer changes. In which
-  form it asks is the test's choice, see tenants.py; its program is that of the charm shop.
+  Requires valkey_client, and restarts its workload when the response changes.
+  helpers/tenants.py adds the requirer version under test and the shop charm's workload.
 containers:
   app:
     resource: app-image
 resources:
   app-image:
     type: oci-image
-    description: Any with a python3.
+    description: Any image with python3.
 requires:
   valkey:
     interface: valkey_client

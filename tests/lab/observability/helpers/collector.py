@@ -1,7 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""A Prometheus that scrapes what the databags of ``metrics-endpoint`` say, as its charm would."""
+"""A Prometheus configured from the ``metrics-endpoint`` databags, as prometheus-k8s does."""
 
 from __future__ import annotations
 
@@ -17,6 +17,7 @@ from pathlib import Path
 from typing import Any
 
 from lab import LabError
+from lab.waiting import wait_until_clear
 from tests import prometheus
 from tests.lab.helpers.lab_cluster import APP, Cluster
 from tests.prometheus import Prometheus, Running
@@ -25,38 +26,43 @@ HERE = Path(__file__).parents[1]
 ENDPOINT = "metrics-endpoint"
 PORT = 9090
 SCRAPE_S = 1
-FOLLOW_EVERY_S = 0.5
-SHORT = {"1m": "2s", "2m": "4s", "5m": "10s", "10m": "4s", "15m": "6s", "30m": "30s", "1h": "15s"}
-"""In the place of the periods of the rules, so that a fault need not last for so long."""
+RELOAD_INTERVAL_S = 0.5
+SHORT_DURATIONS = {
+    "1m": "2s",
+    "2m": "4s",
+    "5m": "10s",
+    "10m": "4s",
+    "15m": "6s",
+    "30m": "30s",
+    "1h": "15s",
+}
+"""Shorter replacements for the durations in alert rules, so that alerts fire in seconds."""
 
 
 def relate(cluster: Cluster) -> None:
-    """Deploy who collects, and relate it."""
+    """Deploy the watcher charm, relate it, and wait for the scrape jobs."""
     cluster.model.deploy(HERE / "watcher-charm", app="watcher")
     cluster.model.integrate(f"{APP}:{ENDPOINT}", f"watcher:{ENDPOINT}")
-    cluster.until(lambda: not_told(cluster))
+    cluster.until(lambda: unpublished(cluster))
 
 
-def told(cluster: Cluster) -> dict[str, dict[str, str]]:
-    """Return the databags of the relation, by application and unit; empty: there is none.
-
-    Those of units that have left stay, and nobody reads them.
-    """
+def databags(cluster: Cluster) -> dict[str, dict[str, str]]:
+    """Return the metrics relation's databags of the application and its current units."""
     bags = cluster.model.databags(APP)
     found = next((bag for name, bag in bags.items() if name.startswith(ENDPOINT)), {})
-    there = {APP, *cluster.units()}
-    return {name: bag for name, bag in found.items() if name in there}
+    current = {APP, *cluster.units()}
+    return {name: bag for name, bag in found.items() if name in current}
 
 
-def not_told(cluster: Cluster) -> list[str]:
-    """Say which unit, or the application, has told nothing yet."""
-    bags = told(cluster)
-    missing = [u for u in cluster.units() if "prometheus_scrape_unit_name" not in bags.get(u, {})]
-    return missing + ([] if "scrape_jobs" in bags.get(APP, {}) else ["no jobs"])
+def unpublished(cluster: Cluster) -> list[str]:
+    """Return a problem for each databag that has no scrape data yet."""
+    bags = databags(cluster)
+    problems = [u for u in cluster.units() if "prometheus_scrape_unit_name" not in bags.get(u, {})]
+    return problems + ([] if "scrape_jobs" in bags.get(APP, {}) else ["no jobs"])
 
 
 def not_up(found: Prometheus, wanted: int = 3) -> list[str]:
-    """Say which kind of node is not scraped on all units."""
+    """Return a problem unless ``wanted`` Redis and Sentinel targets each are up."""
     up = {
         kind: len(found.query(f'up{{kind="{kind}"}} == 1 and redis_up{{kind="{kind}"}} == 1'))
         for kind in ("redis", "sentinel")
@@ -67,18 +73,12 @@ def not_up(found: Prometheus, wanted: int = 3) -> list[str]:
 def config(
     bags: Mapping[str, Mapping[str, str]], folder: Path, interval_s: float
 ) -> dict[str, Any]:
-    """Return the configuration of Prometheus that follows from the databags.
-
-    Args:
-        bags: of the relation, by application and unit.
-        folder: for the authorities.
-        interval_s: how often it scrapes and looks at its rules.
-    """
+    """Build a Prometheus config from the relation's databags; write CA files to ``folder``."""
     topology = json.loads(bags[APP]["scrape_metadata"])
     common = {f"juju_{key}": topology[key] for key in ("model", "model_uuid", "application")}
     key = "prometheus_scrape_unit_address"
     addresses = {unit: bag[key] for unit, bag in sorted(bags.items()) if bag.get(key)}
-    made = []
+    created = []
     for job in json.loads(bags[APP]["scrape_jobs"]):
         static = []
         for group in job["static_configs"]:
@@ -91,63 +91,58 @@ def config(
             path = folder / f"{job['job_name']}-ca.pem"
             path.write_text(job["tls_config"]["ca_file"])
             each["tls_config"] = {**job["tls_config"], "ca_file": str(path)}
-        made.append(each)
+        created.append(each)
     times = {"scrape_interval": f"{interval_s}s", "evaluation_interval": f"{interval_s}s"}
     timeout = f"{min(interval_s, 10)}s"
-    return {"global": {**times, "scrape_timeout": timeout}, "scrape_configs": made}
+    return {"global": {**times, "scrape_timeout": timeout}, "scrape_configs": created}
 
 
 def shortened(rule: Mapping[str, Any]) -> dict[str, Any]:
-    """Return a rule whose periods are shorter."""
-    periods = re.compile(rf"\b({'|'.join(SHORT)})\b")
+    """Return the rule with shortened durations."""
+    periods = re.compile(rf"\b({'|'.join(SHORT_DURATIONS)})\b")
     found = dict(rule)
     for key in ("expr", "for"):
         if key in rule:
-            found[key] = periods.sub(lambda each: SHORT[each[1]], rule[key])
+            found[key] = periods.sub(lambda each: SHORT_DURATIONS[each[1]], rule[key])
     return found
 
 
 @contextmanager
-def watching(
+def scraping(
     cluster: Cluster, folder: Path, interval_s: float = SCRAPE_S, short: bool = True
 ) -> Iterator[Prometheus]:
-    """Run a Prometheus with the jobs and the rules that the charm has told.
-
-    Args:
-        cluster: which is related.
-        folder: for its files.
-        interval_s: how often it scrapes.
-        short: whether the periods of the rules are shortened.
-    """
+    """Run Prometheus with the charm's scrape jobs and rules; ``short`` shortens the rules."""
 
     def wanted(bags: Mapping[str, Mapping[str, str]]) -> tuple[dict[str, Any], list[Any]]:
         groups = json.loads(bags[APP]["alert_rules"])["groups"]
         if short:
             groups = [{**each, "rules": [shortened(r) for r in each["rules"]]} for each in groups]
-        made = config(bags, folder, interval_s)
-        # The watcher charm rejects the other jobs.
-        jobs = [job for job in made["scrape_configs"] if "ca" not in job.get("tls_config", {})]
-        return {**made, "scrape_configs": jobs}, groups
+        created = config(bags, folder, interval_s)
+        # The watcher charm rejects jobs with an inline CA.
+        jobs = [job for job in created["scrape_configs"] if "ca" not in job.get("tls_config", {})]
+        return {**created, "scrape_configs": jobs}, groups
 
-    with prometheus.running(folder, cluster.model.spawn, PORT, *wanted(told(cluster))) as found:
-        with _following(cluster, found, wanted):
+    with prometheus.running(
+        folder, cluster.model.spawn, PORT, *wanted(databags(cluster))
+    ) as found:
+        with _reloading(cluster, found, wanted):
             yield found
 
 
 @contextmanager
-def _following(
+def _reloading(
     cluster: Cluster,
     found: Running,
     wanted: Callable[[Mapping[str, Mapping[str, str]]], tuple[dict[str, Any], list[Any]]],
 ) -> Iterator[None]:
-    """Have it do what the databags say, whenever they change: pods, jobs and rules do."""
+    """Reconfigure Prometheus whenever the databags change."""
     ended = threading.Event()
 
     def follow() -> None:
         before = None
-        while not ended.wait(FOLLOW_EVERY_S):
+        while not ended.wait(RELOAD_INTERVAL_S):
             try:
-                bags = told(cluster)
+                bags = databags(cluster)
             except LabError:
                 continue
             if bags != before and "scrape_jobs" in bags.get(APP, {}):
@@ -164,8 +159,8 @@ def _following(
 
 
 @dataclass
-class Course:
-    """When an alert did what, in seconds after its fault was done, and after it was ended."""
+class AlertTiming:
+    """Seconds from a fault until its alert is pending and firing, and from undo until clear."""
 
     alert: str
     fault: str
@@ -174,49 +169,49 @@ class Course:
     cleared_s: float | None = None
 
     def row(self) -> str:
-        """Return a row of a table."""
+        """Format the timings as a Markdown table row."""
         times = (self.pending_s, self.firing_s, self.cleared_s)
         shown = ["–" if each is None else f"{each:.1f}" for each in times]
         return f"| *{self.alert}* | {self.fault} | {' | '.join(shown)} |"
 
 
-def follow(
+def time_alerts(
     found: Prometheus,
     alerts: tuple[str, ...],
     fault: str,
-    do: Callable[[], object],
+    inject: Callable[[], object],
     undo: Callable[[], object],
     limit_s: float = 90.0,
-) -> list[Course]:
-    """Do a fault until all its alerts have fired, and end it until none does; fail if not so."""
-    courses = {alert: Course(alert, fault) for alert in alerts}
+) -> list[AlertTiming]:
+    """Inject a fault and wait for its alerts to fire, then undo it and wait for them to clear."""
+    timings = {alert: AlertTiming(alert, fault) for alert in alerts}
     since_s = time.monotonic()
-    # What is done may take its time, and what it raises may fire meanwhile.
-    pool = ThreadPoolExecutor(1)
-    doing, done_s = pool.submit(do), 0.0
-    try:
-        while any(each.firing_s is None for each in courses.values()):
-            states, now_s = found.alerts(), time.monotonic() - since_s
-            if doing.done():
-                doing.result()
-            else:
-                done_s = now_s
-            for alert, each in courses.items():
-                if states.get(alert) and each.pending_s is None:
-                    each.pending_s = now_s
-                if "firing" in states.get(alert, ()) and each.firing_s is None:
-                    each.firing_s = now_s
-            assert now_s - done_s < limit_s, f"{fault}: {courses.values()} among {states}"
-            time.sleep(0.2)
-    finally:
-        pool.shutdown()
-        undo()
-    since_s = time.monotonic()
-    while any(each.cleared_s is None for each in courses.values()):
+
+    def not_firing() -> list[str]:
         states, now_s = found.alerts(), time.monotonic() - since_s
-        for alert, each in courses.items():
+        for alert, each in timings.items():
+            if states.get(alert) and each.pending_s is None:
+                each.pending_s = now_s
+            if "firing" in states.get(alert, ()) and each.firing_s is None:
+                each.firing_s = now_s
+        return [f"{each} among {states}" for each in timings.values() if each.firing_s is None]
+
+    def not_cleared() -> list[str]:
+        states, now_s = found.alerts(), time.monotonic() - since_s
+        for alert, each in timings.items():
             if alert not in states and each.cleared_s is None:
                 each.cleared_s = now_s
-        assert now_s < limit_s, f"{fault} has ended: {courses.values()} among {states}"
-        time.sleep(0.2)
-    return list(courses.values())
+        return [f"{each} among {states}" for each in timings.values() if each.cleared_s is None]
+
+    try:
+        # Alerts can fire during a slow injection, which does not count towards the time limit.
+        with ThreadPoolExecutor(1) as pool:
+            injection = pool.submit(inject)
+            wait_until_clear(lambda: [] if injection.done() else not_firing(), float("inf"))
+            injection.result()
+        wait_until_clear(not_firing, limit_s)
+    finally:
+        undo()
+    since_s = time.monotonic()
+    wait_until_clear(not_cleared, limit_s)
+    return list(timings.values())

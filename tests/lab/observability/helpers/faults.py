@@ -1,7 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""What goes wrong in a cluster of three, and which alerts that raises."""
+"""Faults for a three-unit cluster, and the alerts that each must raise."""
 
 from __future__ import annotations
 
@@ -17,21 +17,25 @@ from tempfile import TemporaryDirectory
 from lab import LabError
 from tests.lab.helpers import quorum
 from tests.lab.helpers.lab_cluster import APP, LIMIT_S, Cluster
-from tests.lab.security.helpers.authority import follow_renewal, go_to_tls, served
+from tests.lab.security.helpers.authority import (
+    certificate_ids,
+    enable_tls_with_provider,
+    wait_for_renewal,
+)
 from tests.lab.security.helpers.tls_cluster import TlsCluster
 from trials import object_store, rewinding, sides
 from trials.clients import wire
 
 AGENT = "/opt/redis-k8s/pod-agent"
 CONF = "/etc/redis-k8s/redis.conf"
-LOADS = "key-load-delay 2000\\nloading-process-events-interval-bytes 1024"
-"""Microseconds for each key in the RDB base of the append-only file. It answers meanwhile."""
+SLOW_LOADING = "key-load-delay 2000\\nloading-process-events-interval-bytes 1024"
+"""Settings that slow down loading by 2 ms per key, while Redis still answers scrapes."""
 KEYS = 6000
-COPIES = 8
-ROOM_BYTES = 4 << 20
-"""What ``maxmemory`` leaves for the keys that are to be evicted, which take twice as much."""
-PIECE_BYTES = 50_000
-STRANGERS = 60
+FULL_SYNCS = 8
+HEADROOM_BYTES = 4 << 20
+"""Headroom below ``maxmemory``. The fault writes twice as much to force evictions."""
+VALUE_BYTES = 50_000
+CONNECTIONS = 60
 _CONNECT = """
 import socket, sys, time
 made = []
@@ -43,26 +47,26 @@ time.sleep(0.3)
 
 @dataclass(frozen=True)
 class Fault:
-    """What goes wrong, until ``undo``."""
+    """A fault, its expected alerts, and the functions that inject and undo it."""
 
     name: str
     alerts: tuple[str, ...]
-    do: Callable[[TlsCluster], object]
+    inject: Callable[[TlsCluster], object]
     undo: Callable[[TlsCluster], object] = lambda _: None
     is_short: bool = False
-    """It is among those of ``make test``."""
+    """Whether the fault runs in ``make test``; the others are marked ``long``."""
 
 
 def _shell(
-    cluster: Cluster, unit: str, script: str, said: str = "", container: str = "redis"
+    cluster: Cluster, unit: str, script: str, stdin: str = "", container: str = "redis"
 ) -> str:
-    done = cluster.model.exec(unit, container, ["sh", "-c", script], stdin=said)
-    assert done.returncode == 0, done.stderr
-    return done.stdout
+    result = cluster.model.exec(unit, container, ["sh", "-c", script], stdin=stdin)
+    assert result.returncode == 0, result.stderr
+    return result.stdout
 
 
 def _info(cluster: Cluster, unit: str, name: str) -> str:
-    """Return a field of INFO; empty while there is no answer."""
+    """Return a field of INFO, or an empty string if Redis is unreachable."""
     try:
         lines = cluster.ask(unit, "redis", "INFO everything")
     except (LabError, RuntimeError):
@@ -70,31 +74,31 @@ def _info(cluster: Cluster, unit: str, name: str) -> str:
     return next((line.split(":")[1] for line in lines if line.startswith(f"{name}:")), "")
 
 
-def _end_for_good(cluster: Cluster, unit: str, container: str = "redis") -> None:
-    """Have a Redis or Sentinel stay away: Pebble starts none whose program cannot run."""
+def _keep_down(cluster: Cluster, unit: str, container: str = "redis") -> None:
+    """Kill Redis or Sentinel, and keep it down by making the pod agent non-executable."""
     _shell(cluster, unit, f"chmod -x {AGENT}", container=container)
-    # The server ends with the agent that has started it.
+    # The server exits together with its parent, the pod agent.
     cluster.model.kill_process(unit, container, f"{AGENT} run-{container}")
 
 
-def _replica_ends(cluster: Cluster) -> None:
-    _end_for_good(cluster, cluster.replicas()[0])
+def _stop_replica(cluster: Cluster) -> None:
+    _keep_down(cluster, cluster.replicas()[0])
 
 
-def _sentinel_ends(cluster: Cluster) -> None:
-    _end_for_good(cluster, cluster.replicas()[0], "sentinel")
+def _stop_sentinel(cluster: Cluster) -> None:
+    _keep_down(cluster, cluster.replicas()[0], "sentinel")
 
 
-def _start_again(cluster: Cluster) -> None:
+def _allow_restart(cluster: Cluster) -> None:
     for unit in cluster.units():
         for container in ("redis", "sentinel"):
             _shell(cluster, unit, f"chmod +x {AGENT}", container=container)
 
 
-def _sentinel_returns(cluster: Cluster) -> None:
-    _start_again(cluster)
+def _restart_sentinel(cluster: Cluster) -> None:
+    _allow_restart(cluster)
     for unit in cluster.units():
-        # Of a Redis that is gone its Sentinel tells; of that nobody in its pod.
+        # Sentinel triggers a hook when Redis is down, but nothing does when Sentinel is down.
         cluster.tick(unit)
 
 
@@ -102,7 +106,7 @@ def _switch(cluster: Cluster) -> None:
     cluster.switch_to(cluster.replicas()[0])
 
 
-def _freeze_a_replica(cluster: Cluster) -> None:
+def _freeze_replica(cluster: Cluster) -> None:
     cluster.model.freeze(cluster.replicas()[0], "redis", wire.SERVER)
 
 
@@ -117,19 +121,19 @@ def _thaw(cluster: Cluster) -> None:
             cluster.model.thaw(unit, container)
 
 
-def _primary_ends_and_none_replaces_it(cluster: Cluster) -> None:
+def _stop_primary_without_failover(cluster: Cluster) -> None:
     primary = cluster.primary()
     for unit in cluster.replicas():
         cluster.model.freeze(unit, "sentinel")
-    _end_for_good(cluster, primary)
+    _keep_down(cluster, primary)
 
 
-def _primary_and_sentinels_return(cluster: Cluster) -> None:
+def _resume_primary_and_sentinels(cluster: Cluster) -> None:
     _thaw(cluster)
-    _start_again(cluster)
+    _allow_restart(cluster)
 
 
-def _cut_primary_off(cluster: Cluster) -> None:
+def _partition_primary(cluster: Cluster) -> None:
     cluster.model.cut(cluster.primary(), others=cluster.replicas())
 
 
@@ -138,44 +142,45 @@ def _heal(cluster: Cluster) -> None:
         cluster.model.heal(unit)
 
 
-def _fill_a_volume(cluster: Cluster) -> None:
-    # A replica that cannot write ends itself, which other alerts tell.
+def _fill_volume(cluster: Cluster) -> None:
+    # Use the primary: a replica with a full volume exits, which raises other alerts.
     cluster.model.fill_disk(cluster.primary(), "database")
 
 
-def _free_the_volumes(cluster: Cluster) -> None:
+def _free_volumes(cluster: Cluster) -> None:
     for unit in cluster.units():
         cluster.model.free_disk(unit, "database")
-        # A rewrite that has failed counts until one does not.
+        # A failed AOF rewrite is reported until the next one succeeds.
         cluster.ask(unit, "redis", "BGREWRITEAOF")
 
 
-def _die_again_and_again(cluster: Cluster) -> None:
+def _kill_repeatedly(cluster: Cluster) -> None:
     unit = cluster.replicas()[0]
     for _ in range(4):
         before = _info(cluster, unit, "run_id")
         cluster.model.kill_process(unit, "redis", wire.SERVER)
 
-        def missing(before: str = before) -> list[str]:
+        def problems(before: str = before) -> list[str]:
             return [unit] if _info(cluster, unit, "run_id") in ("", before) else []
 
-        cluster.until(missing)
+        cluster.until(problems)
 
-        def young() -> list[str]:
+        def uptime_too_low() -> list[str]:
             return [unit] if int(_info(cluster, unit, "uptime_in_seconds") or 0) < 3 else []
 
-        # By an uptime that falls Prometheus sees the next start.
-        cluster.until(young)
+        # Prometheus detects a restart by a drop in uptime, so let the uptime grow first.
+        cluster.until(uptime_too_low)
 
 
-def _load_for_long(cluster: Cluster) -> None:
+def _load_slowly(cluster: Cluster) -> None:
     unit = cluster.replicas()[0]
     writes = (f"SET key:{n} x EX 60" for n in range(KEYS))
     cluster.ask(cluster.primary(), "redis", *writes, "WAIT 2 0")
-    # While it loads commands, Redis answers only after every 1024, which a scrape may miss.
+    # Move the keys into the RDB base. While replaying commands, Redis answers only after every
+    # 1024, which a scrape may miss.
     cluster.ask(unit, "redis", "BGREWRITEAOF")
     cluster.until(lambda: [unit] * (_info(cluster, unit, "aof_rewrite_in_progress") != "0"))
-    _shell(cluster, unit, f"printf '{LOADS}\\n' >>{CONF}")
+    _shell(cluster, unit, f"printf '{SLOW_LOADING}\\n' >>{CONF}")
     cluster.model.kill_process(unit, "redis", wire.SERVER)
 
 
@@ -185,51 +190,53 @@ def _load_fast(cluster: Cluster) -> None:
         cluster.ask(unit, "redis", "CONFIG SET key-load-delay 0")
 
 
-def _copy_all_data(cluster: Cluster) -> None:
-    """Have several programs take all data, as some backups do."""
+def _request_full_syncs(cluster: Cluster) -> None:
+    """Request several full syncs at once, as external backup tools might."""
     one = f"{wire.CLI} --rdb /tmp/copy-$n"
-    script = f"read -r REDISCLI_AUTH; export REDISCLI_AUTH; n=0; while [ $n -lt {COPIES} ]; do "
+    script = (
+        f"read -r REDISCLI_AUTH; export REDISCLI_AUTH; n=0; while [ $n -lt {FULL_SYNCS} ]; do "
+    )
     script += f"{one} & n=$((n + 1)); done; wait; rm -f /tmp/copy-*"
     _shell(cluster, cluster.primary(), script, cluster.password("redis") + "\n")
 
 
 def _reach_maxmemory(cluster: Cluster) -> None:
-    """Write more than fits; what may go has an end, so nothing of the clients that write goes."""
+    """Exceed maxmemory with volatile keys, so that the test writers' keys are not evicted."""
     primary = cluster.primary()
-    most = int(_info(cluster, primary, "used_memory")) + ROOM_BYTES
-    options = {"maxmemory": str(most), "maxmemory-policy": "volatile-lru"}
+    maxmemory = int(_info(cluster, primary, "used_memory")) + HEADROOM_BYTES
+    options = {"maxmemory": str(maxmemory), "maxmemory-policy": "volatile-lru"}
     cluster.model.config(APP, options)
 
-    def missing() -> list[str]:
+    def problems() -> list[str]:
         found = cluster.ask(primary, "redis", "CONFIG GET maxmemory")[-1]
-        return [] if found == str(most) else [f"maxmemory is {found}"]
+        return [] if found == str(maxmemory) else [f"maxmemory is {found}"]
 
-    cluster.until(missing)
-    for number in range(2 * ROOM_BYTES // PIECE_BYTES):
+    cluster.until(problems)
+    for number in range(2 * HEADROOM_BYTES // VALUE_BYTES):
         key = f"piece:{number}"
-        piece = (f"SET {key} x EX 60", f"SETRANGE {key} {PIECE_BYTES} x")
+        piece = (f"SET {key} x EX 60", f"SETRANGE {key} {VALUE_BYTES} x")
         cluster.ask(primary, "redis", *piece)
 
 
-def _have_all_memory(cluster: Cluster) -> None:
+def _reset_maxmemory(cluster: Cluster) -> None:
     cluster.model.config(APP, {"maxmemory": None, "maxmemory-policy": None})
 
 
-def _come_in_crowds(cluster: Cluster) -> None:
-    """Open more connections than a replica takes, and close them."""
+def _exceed_maxclients(cluster: Cluster) -> None:
+    """Briefly open more connections than a replica's maxclients allows."""
     unit = cluster.replicas()[0]
-    cluster.ask(unit, "redis", f"CONFIG SET maxclients {STRANGERS // 2}")
+    cluster.ask(unit, "redis", f"CONFIG SET maxclients {CONNECTIONS // 2}")
     host = cluster.host(unit)
-    process = cluster.model.spawn([sys.executable, "-c", _CONNECT, host, str(STRANGERS)])
+    process = cluster.model.spawn([sys.executable, "-c", _CONNECT, host, str(CONNECTIONS)])
     assert process.wait(30) == 0
 
 
-def _take_all_clients(cluster: Cluster) -> None:
+def _reset_maxclients(cluster: Cluster) -> None:
     for unit in cluster.units():
         cluster.ask(unit, "redis", "CONFIG SET maxclients 11000")
 
 
-def _log_in_wrongly(cluster: Cluster) -> None:
+def _fail_logins(cluster: Cluster) -> None:
     script = f"{wire.CLI} -r 200 -i 0.02 AUTH nobody wrong-password >/dev/null"
     _shell(cluster, cluster.primary(), script)
 
@@ -249,55 +256,55 @@ def _fork_fast(cluster: Cluster) -> None:
         cluster.ask(unit, "redis", "BGREWRITEAOF")
 
 
-def _stand_still(cluster: Cluster) -> None:
-    """Freeze a Sentinel for longer than it takes for possible."""
+def _tilt_sentinel(cluster: Cluster) -> None:
+    """Freeze a Sentinel long enough to put it into TILT mode."""
     unit = cluster.replicas()[0]
     cluster.model.freeze(unit, "sentinel")
     time.sleep(3)
     cluster.model.thaw(unit, "sentinel")
 
 
-def _wait_for_evidence(cluster: Cluster) -> None:
-    quorum.turn(cluster, True)
-    quorum.lose_primary_with_a_stale_replica(cluster)
+def _promote_stale_replica(cluster: Cluster) -> None:
+    quorum.set_enabled(cluster, True)
+    quorum.kill_primary_with_stale_replica(cluster)
 
 
-def _give_evidence(cluster: Cluster) -> None:
+def _return_old_primary(cluster: Cluster) -> None:
     for unit in cluster.alive():
-        # All but the former primary are up.
+        # return_pod fails for running pods, which is all except the former primary's.
         with suppress(LabError):
             cluster.model.return_pod(unit)
     cluster.until(cluster.not_served)
-    quorum.turn(cluster, False)
+    quorum.set_enabled(cluster, False)
 
 
-def _freeze_an_exporter(cluster: Cluster) -> None:
+def _freeze_exporter(cluster: Cluster) -> None:
     cluster.model.freeze(cluster.replicas()[0], "redis", "serve-metrics")
 
 
-def _serve_what_expires_soon(cluster: TlsCluster) -> None:
-    go_to_tls(cluster, days=6)
+def _use_expiring_certificates(cluster: TlsCluster) -> None:
+    enable_tls_with_provider(cluster, days=6)
 
 
 def _renew(cluster: TlsCluster) -> None:
-    before = served(cluster)
+    before = certificate_ids(cluster)
     cluster.model.config("ca", {"days": 90, "issue": 2})
-    follow_renewal(cluster, before, has_new_authority=False)
+    wait_for_renewal(cluster, before, has_new_ca=False)
 
 
 def _schedule_backups_without_a_store(cluster: Cluster) -> None:
     cluster.model.config(APP, {"backup-schedule": "@daily"})
 
 
-def _schedule_no_backups(cluster: Cluster) -> None:
+def _clear_backup_schedule(cluster: Cluster) -> None:
     cluster.model.config(APP, {"backup-schedule": ""})
 
 
-def _record_without_a_store(cluster: Cluster) -> None:
+def _archive_without_store(cluster: Cluster) -> None:
     cluster.model.config(APP, {"continuous-backup": True})
 
 
-def _record_nothing(cluster: Cluster) -> None:
+def _disable_archiving(cluster: Cluster) -> None:
     cluster.model.config(APP, {"continuous-backup": False})
 
 
@@ -317,7 +324,7 @@ def _interrupt_continuous_backup(cluster: Cluster) -> None:
 
 
 def _end_continuous_backup(cluster: Cluster) -> None:
-    _record_nothing(cluster)
+    _disable_archiving(cluster)
     cluster.model.remove_application(object_store.APP)
     _store.close()
 
@@ -334,17 +341,17 @@ def _end_restore_tests(cluster: Cluster) -> None:
     _store.close()
 
 
-def _leave(cluster: Cluster) -> None:
+def _scale_to_zero(cluster: Cluster) -> None:
     cluster.model.remove_unit(APP, len(cluster.units()))
 
 
-def _come_back(cluster: Cluster) -> None:
+def _scale_to_three(cluster: Cluster) -> None:
     cluster.until(lambda: list(cluster.units()), limit_s=2 * LIMIT_S)
     cluster.model.add_unit(APP, 3)
 
 
-class _Following:
-    """The application follows a bare Redis, until ``end``."""
+class _StandbyFaults:
+    """Faults that first make the application a standby of a standalone Redis."""
 
     def __init__(self) -> None:
         self._stack = ExitStack()
@@ -360,7 +367,7 @@ class _Following:
         app.until_following()
         return source
 
-    def lose_the_source(self, cluster: Cluster) -> None:
+    def shut_down_source(self, cluster: Cluster) -> None:
         self._begin(cluster).ask("SHUTDOWN NOSAVE")
 
     def fall_behind(self, cluster: Cluster) -> None:
@@ -371,16 +378,16 @@ class _Following:
     def fail_a_command(self, cluster: Cluster) -> None:
         self._begin(cluster).ask("SELECT 20", "SET a b")
 
-    def lift_the_fence(self, cluster: Cluster) -> None:
+    def unfence_source(self, cluster: Cluster) -> None:
         source = self._begin(cluster)
         sides.Application(cluster.model, APP).run("promote-to-primary")
         source.ask("CONFIG SET min-replicas-to-write 0")
 
-    def stop_the_source(self, cluster: Cluster) -> None:
+    def remove_source(self, cluster: Cluster) -> None:
         self._stack.close()
         cluster.model.config(APP, {"replicate-from": None})
 
-    def forget_the_source(self, cluster: Cluster) -> None:
+    def unset_source(self, cluster: Cluster) -> None:
         self._begin(cluster)
         cluster.model.config(APP, {"replicate-from": None})
 
@@ -390,68 +397,68 @@ class _Following:
         cluster.model.config(APP, {"replicate-from": None})
 
 
-_FOLLOWING = _Following()
+_STANDBY = _StandbyFaults()
 
 FAULTS = (
     Fault(
-        "the Redis of a replica is gone",
+        "the Redis of a replica is down",
         ("RedisDown", "RedisReplicasMissing", "SentinelMissesNodes"),
-        _replica_ends,
-        _start_again,
+        _stop_replica,
+        _allow_restart,
         is_short=True,
     ),
     Fault("switchover", ("RedisPrimaryMoved",), _switch),
-    Fault("a replica freezes", ("RedisReplicaLag",), _freeze_a_replica, _thaw),
+    Fault("a replica freezes", ("RedisReplicaLag",), _freeze_replica, _thaw),
     Fault("both replicas freeze under writes", ("RedisRefusesWrites",), _freeze_replicas, _thaw),
     Fault(
-        "the Redis of the primary is gone, and two of three Sentinels freeze",
+        "the Redis of the primary is down, and two of three Sentinels freeze",
         ("RedisNoPrimary", "RedisReplicaLinkDown", "SentinelNoQuorum"),
-        _primary_ends_and_none_replaces_it,
-        _primary_and_sentinels_return,
+        _stop_primary_without_failover,
+        _resume_primary_and_sentinels,
     ),
     Fault(
-        "the primary is cut off from the other units",
+        "the primary is partitioned from the other units",
         ("RedisTwoPrimaries", "SentinelsDisagree"),
-        _cut_primary_off,
+        _partition_primary,
         _heal,
     ),
     Fault(
         "the volume of the primary is full",
         ("RedisCannotPersist", "RedisVolumeLow", "RedisVolumeFillingUp"),
-        _fill_a_volume,
-        _free_the_volumes,
+        _fill_volume,
+        _free_volumes,
     ),
-    Fault("a replica is killed four times", ("RedisRestarts",), _die_again_and_again),
-    Fault("a replica loads slowly", ("RedisLoadsForLong",), _load_for_long, _load_fast),
-    Fault(f"{COPIES} programs copy all data", ("RedisFullCopies",), _copy_all_data),
+    Fault("a replica is killed four times", ("RedisRestarts",), _kill_repeatedly),
+    Fault("a replica loads slowly", ("RedisLoadsForLong",), _load_slowly, _load_fast),
+    Fault(f"{FULL_SYNCS} clients request a full sync", ("RedisFullCopies",), _request_full_syncs),
     Fault(
         "more is written than `maxmemory`",
         ("RedisMemoryNearlyFull", "RedisEvictsKeys"),
         _reach_maxmemory,
-        _have_all_memory,
+        _reset_maxmemory,
     ),
     Fault(
-        "more clients come than a replica takes",
+        "a replica reaches maxclients",
         ("RedisConnectionsNearlyFull",),
-        _come_in_crowds,
-        _take_all_clients,
+        _exceed_maxclients,
+        _reset_maxclients,
     ),
-    Fault("a client has a wrong password", ("RedisAccessDenied",), _log_in_wrongly),
+    Fault("a client has a wrong password", ("RedisAccessDenied",), _fail_logins),
     Fault("a fork takes 1.5 s", ("RedisForkSlow",), _fork_slowly, _fork_fast),
-    Fault("a Sentinel is gone", ("SentinelDown",), _sentinel_ends, _sentinel_returns),
-    Fault("a Sentinel stands still for 3 s", ("SentinelTilt",), _stand_still),
+    Fault("a Sentinel is down", ("SentinelDown",), _stop_sentinel, _restart_sentinel),
+    Fault("a Sentinel freezes for 3 s", ("SentinelTilt",), _tilt_sentinel),
     Fault(
         "a stale replica is promoted",
         ("RedisFailoverWaiting",),
-        _wait_for_evidence,
-        _give_evidence,
+        _promote_stale_replica,
+        _return_old_primary,
     ),
-    Fault("an exporter freezes", ("HostDown",), _freeze_an_exporter, _thaw),
+    Fault("an exporter freezes", ("HostDown",), _freeze_exporter, _thaw),
     Fault(
         "backups are due, and there is no store",
         ("RedisBackupFailed", "RedisBackupOverdue"),
         _schedule_backups_without_a_store,
-        _schedule_no_backups,
+        _clear_backup_schedule,
     ),
     Fault(
         "a restore test finds no backup",
@@ -462,8 +469,8 @@ FAULTS = (
     Fault(
         "continuous backup without a store",
         ("RedisContinuousBackupBehind",),
-        _record_without_a_store,
-        _record_nothing,
+        _archive_without_store,
+        _disable_archiving,
     ),
     Fault(
         "continuous backup is turned off and on",
@@ -471,33 +478,31 @@ FAULTS = (
         _interrupt_continuous_backup,
         _end_continuous_backup,
     ),
-    Fault(
-        "the source is gone", ("RedisSourceLinkDown",), _FOLLOWING.lose_the_source, _FOLLOWING.end
-    ),
-    Fault("a follower is paused", ("RedisSourceLag",), _FOLLOWING.fall_behind, _FOLLOWING.end),
+    Fault("the source is down", ("RedisSourceLinkDown",), _STANDBY.shut_down_source, _STANDBY.end),
+    Fault("a standby is paused", ("RedisSourceLag",), _STANDBY.fall_behind, _STANDBY.end),
     Fault(
         "a replicated command fails",
         ("RedisSourceDiverged",),
-        _FOLLOWING.fail_a_command,
-        _FOLLOWING.end,
+        _STANDBY.fail_a_command,
+        _STANDBY.end,
     ),
     Fault(
         "the former source accepts writes",
         ("RedisSourceAcceptsWrites",),
-        _FOLLOWING.lift_the_fence,
-        _FOLLOWING.stop_the_source,
+        _STANDBY.unfence_source,
+        _STANDBY.remove_source,
     ),
     Fault(
         "replicate-from is reset",
         ("RedisWritesHeld",),
-        _FOLLOWING.forget_the_source,
-        _FOLLOWING.end,
+        _STANDBY.unset_source,
+        _STANDBY.end,
     ),
-    Fault("no unit is left", ("HostMetricsMissing",), _leave, _come_back),
+    Fault("no unit is left", ("HostMetricsMissing",), _scale_to_zero, _scale_to_three),
     Fault(
         "certificates that last for 6 days",
         ("RedisCertificateExpires",),
-        _serve_what_expires_soon,
+        _use_expiring_certificates,
         _renew,
     ),
 )

@@ -1,9 +1,9 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""The main panels of the application's dashboard as one picture, from a real Prometheus.
+"""Renders the main panels of the Grafana dashboard as one image, from real Prometheus data.
 
-Titles, units, thresholds and queries are those of the dashboard that the charm carries.
+Titles, units, thresholds and queries come from the charm's dashboard file.
 """
 
 from __future__ import annotations
@@ -22,7 +22,7 @@ from matplotlib.figure import Figure
 from relations.observability import DASHBOARDS_FOLDER
 from tests.prometheus import Prometheus
 
-WIDE = "Who is primary"
+WIDE_PANEL = "Who is primary"
 PANELS = (
     "Lag of the replicas",
     "Behind the primary",
@@ -35,7 +35,7 @@ STEPS = 240
 """Points on the time axis."""
 INK, MUTED, GRID = "#1c2733", "#64748b", "#e2e8f0"
 COLOURS = {"green": "#15803d", "red": "#dc2626", "orange": "#ea580c", "blue": "#2563eb"}
-LOOK: dict[Any, Any] = {
+STYLE: dict[Any, Any] = {
     "svg.fonttype": "none",
     "font.family": "sans-serif",
     "font.size": 8,
@@ -51,42 +51,35 @@ LOOK: dict[Any, Any] = {
 }
 
 
-def draw(found: Prometheus, since_s: float, until_s: float, path: Path) -> None:
-    """Write the picture of a time.
-
-    Args:
-        found: has the samples.
-        since_s: in seconds since 1970.
-        until_s: likewise.
-        path: of the file; its end says in which format.
-    """
+def draw(server: Prometheus, since_s: float, until_s: float, path: Path) -> None:
+    """Plot the dashboard between two Unix times. The suffix of ``path`` selects the format."""
     board = json.loads((DASHBOARDS_FOLDER / "redis.json").read_text())
     panels = {each["title"]: each for each in board["panels"]}
     stats = [each for each in board["panels"] if each["type"] == "stat"]
-    with mpl.rc_context(LOOK):
+    with mpl.rc_context(STYLE):
         figure = Figure(figsize=(11, 9), layout="constrained")
         rows = 2 + len(PANELS) // 2
         grid = figure.add_gridspec(rows, len(stats), height_ratios=[0.45, 0.6, 1, 1, 1])
         for number, panel in enumerate(stats):
-            _stat(figure.add_subplot(grid[0, number]), panel, found, until_s)
+            _stat(figure.add_subplot(grid[0, number]), panel, server, until_s)
         step_s = (until_s - since_s) / STEPS
         half = len(stats) // 2
         places = [grid[1, :]]
         places += [grid[2 + n // 2, half * (n % 2) : half * (n % 2 + 1)] for n in range(6)]
-        for title, place in zip((WIDE, *PANELS), places, strict=True):
+        for title, place in zip((WIDE_PANEL, *PANELS), places, strict=True):
             axes = figure.add_subplot(place)
             axes.set_title(title, loc="left", fontweight="bold")
             axes.set_xlim(0, (until_s - since_s) / 60)
             for target in panels[title]["targets"]:
-                for each in found.course(target["expr"], since_s, until_s, step_s):
+                for each in server.course(target["expr"], since_s, until_s, step_s):
                     times = [(float(at) - since_s) / 60 for at, _ in each["values"]]
                     values = [float(value) for _, value in each["values"]]
                     name = _name(target.get("legendFormat", ""), each["metric"])
-                    if title == WIDE:
+                    if title == WIDE_PANEL:
                         axes.plot(times, [name] * len(times), "s", markersize=5)
                     else:
                         axes.plot(times, values, linewidth=1, label=name)
-            if title == WIDE:
+            if title == WIDE_PANEL:
                 axes.margins(y=0.3)
             else:
                 axes.yaxis.set_major_formatter(_formatter(panels[title]))
@@ -95,9 +88,11 @@ def draw(found: Prometheus, since_s: float, until_s: float, path: Path) -> None:
         figure.savefig(path, metadata={"Date": None} if path.suffix == ".svg" else None)
 
 
-def _stat(axes: Axes, panel: Mapping[str, Any], found: Prometheus, at_s: float) -> None:
-    """Show a number in the colour that the panel's thresholds give it."""
-    (sample,) = found.ask("query", query=panel["targets"][0]["expr"], time=f"{at_s:.3f}")["result"]
+def _stat(axes: Axes, panel: Mapping[str, Any], server: Prometheus, at_s: float) -> None:
+    """Draw a stat panel, coloured according to its thresholds."""
+    (sample,) = server.ask("query", query=panel["targets"][0]["expr"], time=f"{at_s:.3f}")[
+        "result"
+    ]
     value = float(sample["value"][1])
     steps = panel["fieldConfig"]["defaults"]["thresholds"]["steps"]
     colour = [s["color"] for s in steps if s["value"] is None or value >= s["value"]][-1]
@@ -107,7 +102,7 @@ def _stat(axes: Axes, panel: Mapping[str, Any], found: Prometheus, at_s: float) 
 
 
 def _name(legend: str, labels: Mapping[str, str]) -> str:
-    # Of a host, what tells it from the others.
+    # Shorten host names to their first label.
     short = {key: text.partition(".")[0] for key, text in labels.items()}
     return re.sub(r"{{\s*(\w+)\s*}}", lambda each: short.get(each[1], ""), legend)
 

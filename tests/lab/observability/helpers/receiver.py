@@ -1,10 +1,9 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""Takes logs as Loki does, and traces as OpenTelemetry's collector; prints each as JSON.
+"""A fake Loki and OpenTelemetry collector that prints each log line and span as JSON.
 
-Sources: Loki's ``POST /loki/api/v1/push`` in JSON, which is what Pebble sends, and OTLP/HTTP in
-JSON, which is what ops sends to ``/v1/traces``.
+It accepts JSON at ``/loki/api/v1/push`` (from Pebble) and at ``/v1/traces`` (from ops).
 """
 
 from __future__ import annotations
@@ -25,10 +24,10 @@ def _lines(body: dict[str, Any]) -> Iterator[dict[str, Any]]:
 
 def _spans(body: dict[str, Any]) -> Iterator[dict[str, Any]]:
     for each in body.get("resourceSpans", ()):
-        whose = {a["key"]: a["value"].get("stringValue") for a in each["resource"]["attributes"]}
+        tags = {a["key"]: a["value"].get("stringValue") for a in each["resource"]["attributes"]}
         for scope in each["scopeSpans"]:
             for span in scope["spans"]:
-                yield {"labels": whose, "span": span}
+                yield {"labels": tags, "span": span}
 
 
 class _Handler(BaseHTTPRequestHandler):
@@ -40,18 +39,18 @@ class _Handler(BaseHTTPRequestHandler):
         self.end_headers()
 
     def log_message(self, format: str, *args: object) -> None:
-        """Say nothing: what is printed is what came."""
+        """Suppress the access log, so that the output contains only received data."""
 
 
 class _Server(HTTPServer):
     def handle_error(self, request: Any, client_address: Any) -> None:
-        """Say nothing of a sender that hung up: it sends again. All else shows, and is no JSON."""
+        """Ignore dropped connections, since senders retry; print all other errors."""
         if not isinstance(sys.exc_info()[1], ConnectionError):
             super().handle_error(request, client_address)
 
 
 def main(host: str, port: str, *certificate: str) -> None:
-    """Serve for ever; with TLS where the paths of a certificate and of its key are given."""
+    """Serve forever, with TLS if the paths of a certificate and its key are given."""
     with _Server((host, int(port)), _Handler) as server:
         if certificate:
             context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)

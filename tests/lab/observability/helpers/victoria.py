@@ -1,7 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""VictoriaLogs, a server that takes logs as Loki does; its versions are in ``victoria-logs``."""
+"""Runs VictoriaLogs, a Loki-compatible log server, at the version in ``victoria-logs``."""
 
 from __future__ import annotations
 
@@ -21,12 +21,7 @@ PORT = 9428
 
 
 class VictoriaLogs:
-    """One that runs.
-
-    Args:
-        spawn: starts a process where it can be reached.
-        host: on which it answers there.
-    """
+    """A client for a running VictoriaLogs. ``spawn`` starts processes on the server's network."""
 
     def __init__(self, spawn: Spawn, host: str):
         self._spawn = spawn
@@ -34,24 +29,14 @@ class VictoriaLogs:
         self.push_url = f"{self._address}/insert/loki/api/v1/push"
 
     def query(self, expression: str) -> list[dict[str, str]]:
-        """Return what it finds, by an expression in LogsQL: of a line its ``_msg`` and labels.
-
-        Raises:
-            servers.NoAnswerError: it gives no answer.
-        """
+        """Run a LogsQL query; each row has the log line in ``_msg``, and its labels."""
         found = servers.ask(self._spawn, f"{self._address}/select/logsql/query", query=expression)
         return [json.loads(line) for line in found.splitlines() if line]
 
 
 @contextmanager
 def running(folder: Path, spawn: Spawn, host: str) -> Iterator[VictoriaLogs]:
-    """Run one until the block ends; the first time it is built, which takes minutes.
-
-    Args:
-        folder: for its files.
-        spawn: starts a process where those who send can reach it.
-        host: on which it listens there.
-    """
+    """Run VictoriaLogs during the block. The first call compiles it, which takes minutes."""
     command = [
         str(programs.built(MODULE, {NAME: PACKAGE}) / NAME),
         f"-storageDataPath={folder}/data",

@@ -2,12 +2,12 @@ options:
   logs:
     type: string
     default: ""
-    description: Where logs are taken.
+    description: The Loki push URL.
   traces:
     type: string
     default: ""
-    description: Where traces are taken.
+    description: The OTLP/HTTP URL for traces.
   authority:
     type: string
     default: ""
-    description: Who has signed the certificate of that, in PEM format.
+    description: The CA certificate of the trace endpoint, in PEM format.

@@ -1,6 +1,6 @@
 name: watcher
-summary: Who collects metrics, shows dashboards, and keeps logs and traces, for tests.
-description: Says where they are taken, by endpoints of the same names. What takes them there is the test's own.
+summary: A stand-in for the observability charms, for tests.
+description: Publishes the configured endpoints. The test runs the servers behind them.
 requires:
   metrics-endpoint:
     interface: prometheus_scrape

@@ -2,15 +2,15 @@ options:
   authority:
     type: int
     default: 1
-    description: Another number makes another authority, which issues all certificates anew.
+    description: Change this number to create a new CA and reissue all certificates.
   issue:
     type: int
     default: 1
-    description: Another number has the same authority issue all certificates anew.
+    description: Change this number to reissue all certificates from the same CA.
   days:
     type: int
     default: 90
-    description: For how many days a certificate is valid.
+    description: Certificate validity in days.
   refusal:
     type: string
     default: ""

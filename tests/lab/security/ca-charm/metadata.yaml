@@ -1,6 +1,6 @@
 name: small-ca
-summary: An authority for tests.
-description: Signs every request of the relation certificates with a key of its own.
+summary: A certificate authority for tests.
+description: Signs every request on the certificates relation with a self-signed CA.
 provides:
   certificates:
     interface: tls-certificates

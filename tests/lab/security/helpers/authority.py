@@ -1,68 +1,65 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""Certificates from an authority that is another application, and how they are changed."""
+"""Helpers for certificates issued through the ``certificates`` relation."""
 
 from __future__ import annotations
 
 import json
-import time
 from pathlib import Path
 
+from lab.waiting import wait_until_clear
 from tests.lab.helpers.lab_cluster import APP
-from tests.lab.security.helpers.checks import not_renewed, tls_not
-from tests.lab.security.helpers.leaks import strangers_python
+from tests.lab.security.helpers.checks import not_renewed, transport_mismatch
+from tests.lab.security.helpers.leaks import run_python
 from tests.lab.security.helpers.tls_cluster import TlsCluster
 
 CHARM = Path(__file__).parents[1] / "ca-charm"
 LIMIT_S = 300.0
 
 
-def go_to_tls(cluster: TlsCluster, days: int = 90) -> None:
-    """Relate a formed cluster to an authority, whose certificates last so long, and enable TLS."""
+def enable_tls_with_provider(cluster: TlsCluster, days: int = 90) -> None:
+    """Deploy and relate a CA charm that issues certificates for ``days``, and enable TLS."""
     cluster.model.deploy(CHARM, app="ca", config={"days": days})
     cluster.model.integrate(f"{APP}:certificates", "ca:certificates")
     cluster.model.wait_idle(120)
     cluster.use_tls("not known yet", either=True)
     more = "redis.example.com, 10.0.0.1"
     cluster.model.config(APP, {"enable-tls": True, "certificate-extra-sans": more})
-    cluster.until(lambda: tls_not(cluster, "tls"), limit_s=LIMIT_S)
-    cluster.use_tls(authorities(cluster))
+    cluster.until(lambda: transport_mismatch(cluster, "tls"), limit_s=LIMIT_S)
+    cluster.use_tls(ca_bundle(cluster))
 
 
-def authorities(cluster: TlsCluster) -> str:
-    """Return every authority that the units name."""
-    records = [json.loads(cluster.bags()[unit]["tls"]) for unit in cluster.units()]
+def ca_bundle(cluster: TlsCluster) -> str:
+    """Return the CA certificates of all units as one PEM bundle."""
+    records = [json.loads(cluster.peer_databags()[unit]["tls"]) for unit in cluster.units()]
     return "".join(sorted({pem for record in records for pem in record["authorities"]}))
 
 
-def served(cluster: TlsCluster) -> dict[str, str]:
-    """Return the names of the certificates and authorities that each Redis serves."""
-    return {u: json.loads(cluster.bags()[u]["tls"])["redis"] for u in cluster.units()}
+def certificate_ids(cluster: TlsCluster) -> dict[str, str]:
+    """Return, by unit, the ID of the certificate and CA bundle that Redis serves."""
+    return {u: json.loads(cluster.peer_databags()[u]["tls"])["redis"] for u in cluster.units()}
 
 
-def follow_renewal(cluster: TlsCluster, before: dict[str, str], has_new_authority: bool) -> None:
-    """Have the clients trust each authority that comes, until nothing of before is served.
+def wait_for_renewal(cluster: TlsCluster, before: dict[str, str], has_new_ca: bool) -> None:
+    """Wait until the certificates in ``before`` are replaced, adding new CAs to the clients."""
+    trusted = ca_bundle(cluster)
+    cluster.use_tls(trusted)
 
-    Args:
-        cluster: whose certificates are being changed.
-        before: what was served until then.
-        has_new_authority: the authority is to be another too.
-    """
-    started_s, seen = time.monotonic(), authorities(cluster)
-    cluster.use_tls(seen)
-    while missing := not_renewed(cluster, before, has_new_authority):
-        now = authorities(cluster)
-        if now not in seen:
-            # A client that is to survive the change trusts both.
-            seen += now
-            cluster.use_tls(seen)
-        assert time.monotonic() - started_s < LIMIT_S, missing
-        time.sleep(0.3)
+    def poll() -> list[str]:
+        nonlocal trusted
+        problems = not_renewed(cluster, before, has_new_ca)
+        if problems and (current := ca_bundle(cluster)) not in trusted:
+            # Clients must trust both the old and the new CA during the rotation.
+            trusted += current
+            cluster.use_tls(trusted)
+        return problems
+
+    wait_until_clear(poll, LIMIT_S, interval_s=0.3)
 
 
-def unverified_names(cluster: TlsCluster, ca: str) -> list[str]:
-    """Return the errors of redis-py, which checks the host name, for each documented name."""
+def hostname_errors(cluster: TlsCluster, ca: str) -> list[str]:
+    """Connect to each documented host name with hostname verification; return the errors."""
     program = """
 import json, sys, redis
 hosts, login = json.load(sys.stdin)
@@ -79,6 +76,6 @@ print(json.dumps(errors))
     hosts += [f"{APP}{each}.{domain}" for each in ("", "-endpoints", "-primary", "-replicas")]
     access = cluster.access
     login = {"username": access.redis_user, "password": access.redis_password, "ssl_ca_data": ca}
-    errors = strangers_python(cluster, program, [hosts, login])
+    errors = run_python(cluster, program, [hosts, login])
     assert isinstance(errors, list)
     return errors

@@ -1,7 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""What the tests of passwords and TLS look at."""
+"""Checks shared by the password and TLS tests."""
 
 from __future__ import annotations
 
@@ -17,15 +17,15 @@ from trials.clients import checker
 
 
 def longest_gap_s(cluster: TlsCluster, since_s: float) -> float:
-    """Return the longest time without an acknowledged write since a moment, of any client."""
+    """Return the longest write pause of any client after ``since_s``."""
     until_s = time.monotonic()
     return max(
         checker.longest_gap_s(list(log.read()), since_s, until_s) for log in cluster.logs.values()
     )
 
 
-def refused(cluster: TlsCluster) -> list[str]:
-    """Return what the nodes have refused, by their own logs."""
+def acl_denials(cluster: TlsCluster) -> list[str]:
+    """Return the ACL LOG entries of every Redis and Sentinel."""
     found = []
     for unit in cluster.units():
         for kind in PORTS:
@@ -35,21 +35,21 @@ def refused(cluster: TlsCluster) -> list[str]:
     return found
 
 
-def secret(cluster: TlsCluster) -> dict[str, str]:
-    """Return the newest content of the application's passwords."""
+def credentials(cluster: TlsCluster) -> dict[str, str]:
+    """Return the latest revision of the application's credentials secret."""
     (found,) = [s for s in cluster.model.secrets(APP).values() if s["label"] == "credentials"]
     revisions = found["revisions"]
     return revisions[max(revisions, key=int)]
 
 
-def speaks(cluster: TlsCluster, unit: str, kind: str) -> str:
-    """Return how a node answers who speaks plain text without a password."""
-    done = cluster.model.exec(unit, kind, ["timeout", "2", *cli(kind, "PING")])
-    return "plain" if "NOAUTH" in done.stdout + done.stderr else "tls"
+def detect_transport(cluster: TlsCluster, unit: str, kind: str) -> str:
+    """Return "plain" if the node answers a plaintext PING, otherwise "tls"."""
+    result = cluster.model.exec(unit, kind, ["timeout", "2", *cli(kind, "PING")])
+    return "plain" if "NOAUTH" in result.stdout + result.stderr else "tls"
 
 
-def metrics(cluster: TlsCluster, unit: str, kind: str, authority: str = "") -> list[str]:
-    """Return what is wrong when the metrics of a Redis are read in plain text, or in TLS."""
+def scrape_problems(cluster: TlsCluster, unit: str, kind: str, ca: str = "") -> list[str]:
+    """Scrape a unit over "plain" or "tls", and return a problem if that fails."""
     program = """
 import ssl, sys, urllib.request
 url = ("https" if sys.argv[1] == "tls" else "http") + "://127.0.0.1:9121/metrics"
@@ -59,9 +59,9 @@ if sys.argv[1] == "tls":
     context.check_hostname = False
 print(urllib.request.urlopen(url, timeout=60, context=context).read().decode())
 """
-    # Python is no part of an image.
+    # The images have no Python, so run the host's in the pod's network namespace.
     process = cluster.model.spawn(
-        [sys.executable, "-c", program, kind, authority],
+        [sys.executable, "-c", program, kind, ca],
         beside=unit,
         stdout=subprocess.PIPE,
         stderr=subprocess.PIPE,
@@ -71,11 +71,11 @@ print(urllib.request.urlopen(url, timeout=60, context=context).read().decode())
     return [] if "redis_up 1" in out else [f"{unit}: no metrics in {kind}: {err}"]
 
 
-def tls_not(cluster: TlsCluster, wanted: str) -> list[str]:
-    """Return which units have not gone to TLS, or back, with all connections."""
+def transport_mismatch(cluster: TlsCluster, wanted: str) -> list[str]:
+    """Return the units that have not completely switched to "tls" or "plain"."""
     found = []
     for unit in cluster.units():
-        record = json.loads(cluster.bags()[unit].get("tls") or '{"wants": "plain"}')
+        record = json.loads(cluster.peer_databags()[unit].get("tls") or '{"wants": "plain"}')
         modes = [
             "plain" if record.get(key, "plain") in ("plain", "") else "tls"
             for key in ("wants", "redis", "sentinel", "connections")
@@ -85,35 +85,24 @@ def tls_not(cluster: TlsCluster, wanted: str) -> list[str]:
     return found
 
 
-def turn_on(cluster: TlsCluster, ca: str) -> None:
-    """Turn TLS on, with the certificates that it has, and wait until all is right with it.
-
-    Args:
-        cluster: in plain text.
-        ca: the authority of those certificates.
-    """
+def enable_tls(cluster: TlsCluster, ca: str) -> None:
+    """Enable TLS with the attached certificates, signed by ``ca``, and wait until settled."""
     cluster.use_tls(ca, either=True)
     cluster.model.config(APP, {"enable-tls": True})
-    cluster.until(lambda: tls_not(cluster, "tls"), limit_s=240)
+    cluster.until(lambda: transport_mismatch(cluster, "tls"), limit_s=240)
     cluster.use_tls(ca)
     cluster.settle()
 
 
-def not_renewed(cluster: TlsCluster, before: Mapping[str, str], authority: bool) -> list[str]:
-    """Return which nodes still serve a certificate, or trust an authority, of before.
-
-    Args:
-        cluster: all of its units are looked at.
-        before: what each Redis served, by unit.
-        authority: the authority is to be another too.
-    """
+def not_renewed(cluster: TlsCluster, before: Mapping[str, str], has_new_ca: bool) -> list[str]:
+    """Return the nodes that still use the certificate in ``before``, or optionally its CA."""
     found = []
     for unit in cluster.units():
-        record = json.loads(cluster.bags()[unit]["tls"])
+        record = json.loads(cluster.peer_databags()[unit]["tls"])
         for kind in PORTS:
             old, now = before[unit].split("/"), record[kind].split("/")
-            if old[0] == now[0] or (authority and old[1] == now[1]):
+            if old[0] == now[0] or (has_new_ca and old[1] == now[1]):
                 found.append(f"{unit} {kind} still serves {record[kind]}")
         if record["restart"] or len(record["authorities"]) > 1:
-            found.append(f"{unit} still has to restart its Sentinel, or two authorities")
+            found.append(f"{unit} has a pending Sentinel restart, or still trusts two CAs")
     return found

@@ -1,7 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""Looks for secret values where they do not belong, and asks every port as a stranger does."""
+"""Searches for leaked secrets, and probes the pods' ports without credentials."""
 
 from __future__ import annotations
 
@@ -16,11 +16,11 @@ from pathlib import Path
 from tests.lab.helpers.lab_cluster import APP, PORTS
 from tests.lab.security.helpers.tls_cluster import TlsCluster
 
-OPEN = {*PORTS.values(), 9121}
-HEALTH = range(38811, 38815)
-"""Pebble's own ports, one for each container, which tell whether the container is healthy."""
-PUBLIC = {"names-hosts", "serial", "version", "username", "users", "tls"}
-"""The keys with no secret: who there is, how often something has changed, and how to connect."""
+EXPECTED_PORTS = {*PORTS.values(), 9121}
+HEALTH_PORTS = range(38811, 38815)
+"""Pebble's health check ports, one per container."""
+PUBLIC_KEYS = {"names-hosts", "serial", "version", "username", "users", "tls"}
+"""Keys of Juju secrets whose values are not confidential."""
 SEARCH = r"""
 import json, os, stat, sys
 values, pids = json.load(sys.stdin)
@@ -45,7 +45,7 @@ for pid in pids:
     except OSError:
         pass
 def is_open(status):
-    # What root wrote for the group of who runs Redis, and nobody else is in, he alone reads.
+    # A root-owned file may be readable by the Redis user's group, which has no other member.
     own = status.st_uid == 0 and status.st_gid in groups and not status.st_mode & 0o030
     return status.st_mode & (0o007 if own else 0o077)
 for top in ("/etc", "/var/lib/redis", "/tmp", "/run", "/var/log", "/charm"):
@@ -61,19 +61,19 @@ for top in ("/etc", "/var/lib/redis", "/tmp", "/run", "/var/log", "/charm"):
                 pass
 print(json.dumps(found))
 """
-"""Looks into a container: at arguments and environments of processes, and files open to others."""
-LISTENS = "0A"
+"""Searches a container's command lines, environments and non-private files for secrets."""
+TCP_LISTEN = "0A"
 LOOPBACK = {"0100007F", f"{'0' * 24}01000000"}
-"""127.0.0.1 and ::1. These and the state are as ``/proc/net/tcp`` writes them."""
-STRANGER = r"""
+"""127.0.0.1 and ::1 in the notation of ``/proc/net/tcp``."""
+PROBE = r"""
 import json, socket, ssl, sys
 replies = []
-for host, port, lines, authority in json.load(sys.stdin):
+for host, port, lines, ca in json.load(sys.stdin):
     data = b""
     try:
         with socket.create_connection((host, port), 30) as client:
-            if authority is not None:
-                context = ssl.create_default_context(cadata=authority)
+            if ca is not None:
+                context = ssl.create_default_context(cadata=ca)
                 context.check_hostname = False
                 client = context.wrap_socket(client)
             client.sendall("".join(f"{line}\r\n" for line in lines).encode())
@@ -101,8 +101,8 @@ ATTEMPTS = (
 WATCH_EVERY_S = 0.02
 
 
-def values(cluster: TlsCluster) -> dict[str, str]:
-    """Return what nobody may see, by where it stands: each password, a line of each key."""
+def collect_secrets(cluster: TlsCluster) -> dict[str, str]:
+    """Return every password and one line of each private key, by location in Juju secrets."""
     found = {}
     for secret in cluster.model.secrets(APP).values():
         for revision, content in secret["revisions"].items():
@@ -112,22 +112,18 @@ def values(cluster: TlsCluster) -> dict[str, str]:
                     found |= {f"{name} {user}": each for user, each in json.loads(text).items()}
                 elif "PRIVATE KEY" in text:
                     found[name] = text.splitlines()[1]
-                elif "CERTIFICATE" not in text and key not in PUBLIC:
+                elif "CERTIFICATE" not in text and key not in PUBLIC_KEYS:
                     found[name] = text
     return found
 
 
-def holders(wanted: dict[str, str], texts: dict[str, str]) -> list[str]:
-    """Return which text has which value."""
-    return [f"{n} in {w}" for w, text in texts.items() for n, v in wanted.items() if v in text]
+def search_texts(secrets: dict[str, str], texts: dict[str, str]) -> list[str]:
+    """Return a description of each occurrence of a secret in the texts."""
+    return [f"{n} in {w}" for w, text in texts.items() for n, v in secrets.items() if v in text]
 
 
-def leaks(cluster: TlsCluster, wanted: dict[str, str], **texts: str) -> list[str]:
-    """Search all that Juju, Pebble and the containers show, and more texts, for values.
-
-    Returns:
-        What was found, in which text, file or process.
-    """
+def find_leaks(cluster: TlsCluster, secrets: dict[str, str], **texts: str) -> list[str]:
+    """Return where secrets appear in Juju, Pebble, the containers or the extra ``texts``."""
     model = cluster.model
     texts |= {
         "databags": json.dumps([model.databags(app) for app in model.status()["applications"]]),
@@ -138,62 +134,65 @@ def leaks(cluster: TlsCluster, wanted: dict[str, str], **texts: str) -> list[str
     for unit in cluster.units():
         for container in PORTS:
             for command in (["plan"], ["changes"], ["logs", "-n", "all"], ["notices"]):
-                done = model.exec(unit, container, ["/charm/bin/pebble", *command])
-                assert done.returncode == 0, done
-                texts[f"pebble {command[0]} of {container} of {unit}"] = done.stdout
+                result = model.exec(unit, container, ["/charm/bin/pebble", *command])
+                assert result.returncode == 0, result
+                texts[f"pebble {command[0]} of {container} of {unit}"] = result.stdout
             found += [
-                f"{unit} {container}: {each}" for each in inside(cluster, unit, container, wanted)
+                f"{unit} {container}: {each}"
+                for each in search_container(cluster, unit, container, secrets)
             ]
-    return found + holders(wanted, texts)
+    return found + search_texts(secrets, texts)
 
 
-def inside(cluster: TlsCluster, unit: str, container: str, wanted: dict[str, str]) -> list[str]:
-    """Return which process or readable file of a container has which value."""
-    # From outside, since an image has no Python.
-    found = strangers_python(cluster, SEARCH, [wanted, cluster.model.pids(unit, container)])
+def search_container(
+    cluster: TlsCluster, unit: str, container: str, secrets: dict[str, str]
+) -> list[str]:
+    """Return where secrets appear in a container's processes or non-private files."""
+    # Search through /proc from outside, because the images have no Python.
+    found = run_python(cluster, SEARCH, [secrets, cluster.model.pids(unit, container)])
     assert isinstance(found, list)
     return found
 
 
-def strangers_python(cluster: TlsCluster, program: str, given: object) -> object:
-    """Run a program on the model's network, as any other pod could, and return what it prints."""
+def run_python(cluster: TlsCluster, program: str, payload: object) -> object:
+    """Run a Python program on the model's network, with JSON input and output."""
     process = cluster.model.spawn(
         [sys.executable, "-c", program],
         stdin=subprocess.PIPE,
         stdout=subprocess.PIPE,
         text=True,
     )
-    out, _ = process.communicate(json.dumps(given), timeout=120)
+    out, _ = process.communicate(json.dumps(payload), timeout=120)
     assert process.returncode == 0
     return json.loads(out)
 
 
 def unexpected_ports(cluster: TlsCluster) -> list[str]:
-    """Return which ports of a pod are open to others besides those that are to be."""
+    """Return the listening ports other than those of Redis, Sentinel, metrics and Pebble."""
     found = {unit: open_ports(cluster, unit) for unit in cluster.units()}
-    assert all(ports >= OPEN for ports in found.values()), found
+    assert all(ports >= EXPECTED_PORTS for ports in found.values()), found
     return [
         f"{unit}: {port}"
         for unit, ports in found.items()
-        for port in sorted(ports - OPEN)
-        if port not in HEALTH
+        for port in sorted(ports - EXPECTED_PORTS)
+        if port not in HEALTH_PORTS
     ]
 
 
 def open_ports(cluster: TlsCluster, unit: str) -> set[int]:
-    """Return the ports at which a process of a pod listens to others, by the kernel's own list."""
+    """Return a pod's listening TCP ports, except those bound to loopback."""
     command = ["cat", "/proc/net/tcp", "/proc/net/tcp6"]
     process = cluster.model.spawn(command, beside=unit, stdout=subprocess.PIPE, text=True)
     out, _ = process.communicate(timeout=30)
     found = set()
     for _, local, _, state, *_ in map(str.split, out.splitlines()):
         address, _, port = local.partition(":")
-        if state == LISTENS and address not in LOOPBACK:
+        if state == TCP_LISTEN and address not in LOOPBACK:
             found.add(int(port, 16))
     return found
 
 
-def users(cluster: TlsCluster) -> set[str]:
+def acl_users(cluster: TlsCluster) -> set[str]:
     """Return the names of all users that any Redis or Sentinel knows."""
     return {
         name
@@ -204,15 +203,11 @@ def users(cluster: TlsCluster) -> set[str]:
 
 
 @contextmanager
-def watching_rules(cluster: TlsCluster, folder: Path) -> Iterator[Mapping[str, set[str]]]:
-    """Have each Redis and each Sentinel say many times a second who may log in, and how.
+def recording_acls(cluster: TlsCluster, folder: Path) -> Iterator[Mapping[str, set[str]]]:
+    """Poll ACL LIST on every node during the block, and yield the rules seen, by node.
 
-    Args:
-        cluster: in plain text; its administrators keep their passwords.
-        folder: for what they say.
-
-    Yields:
-        By node, each rule that it had; complete when the block has ended.
+    The result is filled when the block exits. TLS must be off, and the admin passwords must not
+    change.
     """
     found: dict[str, set[str]] = {}
     with ExitStack() as stack:
@@ -232,44 +227,38 @@ def watching_rules(cluster: TlsCluster, folder: Path) -> Iterator[Mapping[str, s
         yield found
 
 
-def answers(
-    cluster: TlsCluster, authority: str | None, attempts: Sequence[Iterable[str]] | None = None
+def probe_nodes(
+    cluster: TlsCluster, ca: str | None, attempts: Sequence[Iterable[str]] | None = None
 ) -> list[tuple[str, str]]:
-    """Ask every Redis and Sentinel as a stranger does.
+    """Probe every Redis and Sentinel without valid credentials; return (request, reply) pairs.
 
-    Args:
-        cluster: all of its units are asked.
-        authority: to trust, in TLS; None: speak plain text.
-        attempts: the lines of each connection; None: all that may be tried, and each user that
-            there is with a wrong password.
-
-    Returns:
-        What was asked and what came back, for each connection.
+    Uses TLS if ``ca`` is given. Each attempt is the commands of one connection. The default is
+    ``ATTEMPTS`` plus a wrong password for every user.
     """
     if attempts is None:
         attempts = [
             *ATTEMPTS,
-            *((f"AUTH {name} wrong", "PING") for name in sorted(users(cluster))),
+            *((f"AUTH {name} wrong", "PING") for name in sorted(acl_users(cluster))),
         ]
-    asked = [
-        [unit["address"], port, [*lines], authority]
+    requests = [
+        [unit["address"], port, [*lines], ca]
         for unit in cluster.units().values()
         for port in PORTS.values()
         for lines in attempts
     ]
-    replies = strangers_python(cluster, STRANGER, asked)
+    replies = run_python(cluster, PROBE, requests)
     assert isinstance(replies, list)
     for unit in cluster.units():
         for kind in PORTS:
             cluster.ask(unit, kind, "ACL LOG RESET")
-    return [(repr(each[:3]), reply) for each, reply in zip(asked, replies, strict=True)]
+    return [(repr(each[:3]), reply) for each, reply in zip(requests, replies, strict=True)]
 
 
 def not_refused(answered: Iterable[tuple[str, str]]) -> list[tuple[str, str]]:
-    """Return which answers are more than that one has to log in."""
+    """Return the probes whose reply is anything but a rejection."""
     refusals = ("-NOAUTH", "-WRONGPASS", "-ERR unknown command")
     return [
-        (question, reply)
-        for question, reply in answered
+        (request, reply)
+        for request, reply in answered
         if not reply or not all(line.startswith(refusals) for line in reply.split("\r\n")[:-1])
     ]

@@ -1,22 +1,25 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""A cluster to which another application is related, and who may log in while it comes."""
+"""A cluster with related clients, which records its ACLs while the relations are added."""
 
 from __future__ import annotations
 
-from collections.abc import Callable, Mapping, Sequence
+from collections.abc import Mapping, Sequence
 
 from tests.lab.helpers.lab_cluster import APP
 from tests.lab.helpers.stub_client import STUB_CLIENT
-from tests.lab.security.helpers.leaks import watching_rules
+from tests.lab.security.helpers.leaks import recording_acls
 from tests.lab.security.helpers.tls_cluster import TlsCluster
-from trials import waiting
 
-Ends = Sequence[tuple[str, str]]
-"""Endpoints of ours, each with that of the other application."""
-CLIENTS: Ends = (("redis", "redis-1"), ("redis", "old-library"), ("valkey-client", "valkey-1"))
-OBSERVABILITY: Ends = (
+EndpointPairs = Sequence[tuple[str, str]]
+"""Pairs of (redis-k8s endpoint, stub client endpoint)."""
+CLIENTS: EndpointPairs = (
+    ("redis", "redis-1"),
+    ("redis", "old-library"),
+    ("valkey-client", "valkey-1"),
+)
+OBSERVABILITY: EndpointPairs = (
     ("metrics-endpoint", "metrics"),
     ("grafana-dashboard", "dashboards"),
     ("logging", "logs"),
@@ -24,38 +27,39 @@ OBSERVABILITY: Ends = (
     ("receive-ca-cert", "authorities"),
 )
 REFUSED = "stub uses an old redis library"
-GIVEN = ("relation-", "valkey-client.")
-"""How the labels of secrets begin that applications get, one for each kind of relation."""
+SECRET_PREFIXES = ("relation-", "valkey-client.")
+"""Label prefixes of client secrets, one per kind of relation."""
 
 
 class RelatedCluster(TlsCluster):
-    """As `TlsCluster`; of the clients that come, one cannot take a password."""
+    """A cluster with three client relations, one of which does not support passwords."""
 
-    refuses = REFUSED
+    expected_block = REFUSED
     rules: Mapping[str, set[str]]
-    """By node, all rules of users that it had while they came."""
+    """All ACL rules seen on each node while the relations were being added."""
 
-    def form(
-        self,
-        units: int,
-        resources: Mapping[str, str] | None = None,
-        tell: Callable[[list[str]], None] = waiting.ignore,
-    ) -> None:
-        """As before, and let the clients come."""
-        super().form(units, resources, tell)
-        with watching_rules(self, self._folder) as self.rules:
+    def form(self, units: int, resources: Mapping[str, str] | None = None) -> None:
+        """Form the cluster, then relate the stub client while recording the ACLs."""
+        super().form(units, resources)
+        with recording_acls(self, self._folder) as self.rules:
             self.model.deploy(STUB_CLIENT, app="stub")
             self.relate(CLIENTS)
-            self.until(lambda: self.shows(APP, "blocked", REFUSED) + self._not_given())
+            self.until(
+                lambda: self.status_mismatch(APP, "blocked", REFUSED) + self._missing_secrets()
+            )
             self.settle(units)
-            # The last of the units says that it knows who has come.
+            # Let the last unit publish that it has created the new users.
             self.model.wait_idle(60, hold_s=0.3)
 
-    def relate(self, ends: Ends) -> None:
-        """Relate the other application, and wait for nothing."""
-        for ours, theirs in ends:
+    def relate(self, endpoints: EndpointPairs) -> None:
+        """Add relations to the stub client without waiting for them."""
+        for ours, theirs in endpoints:
             self.model.integrate(f"{APP}:{ours}", f"stub:{theirs}")
 
-    def _not_given(self) -> list[str]:
+    def _missing_secrets(self) -> list[str]:
         labels = [str(secret["label"]) for secret in self.model.secrets(APP).values()]
-        return [start for start in GIVEN if not any(each.startswith(start) for each in labels)]
+        return [
+            start
+            for start in SECRET_PREFIXES
+            if not any(each.startswith(start) for each in labels)
+        ]

@@ -1,7 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""A rotation of the passwords, while clients write and log in all the time."""
+"""Helpers that rotate passwords while clients continuously write and log in."""
 
 from __future__ import annotations
 
@@ -10,8 +10,8 @@ import time
 from pathlib import Path
 
 from tests.lab.helpers.lab_cluster import cli
-from tests.lab.security.helpers.checks import longest_gap_s, refused, secret
-from tests.lab.security.helpers.rounds import bar, disturb
+from tests.lab.security.helpers.checks import acl_denials, credentials, longest_gap_s
+from tests.lab.security.helpers.rounds import gap_limit, maybe_kill_leader
 from tests.lab.security.helpers.tls_cluster import TlsCluster
 from trials.clients.login import LoginLog
 from trials.clients.process import ClientProcess
@@ -29,23 +29,26 @@ USERS = {
 
 
 def passwords(cluster: TlsCluster) -> dict[str, str]:
-    content = secret(cluster)
+    content = credentials(cluster)
     return {user: content[key] for user, key in USERS.items()}
 
 
-def not_settled(cluster: TlsCluster, serial: int) -> list[str]:
-    """Return what is still to happen before the state of that serial holds everywhere."""
-    content = secret(cluster)
+def rotation_pending(cluster: TlsCluster, serial: int) -> list[str]:
+    """Return a problem until all units have finished the rotation that ends at ``serial``."""
+    content = credentials(cluster)
     if content["next"] != "{}" or content["previous"] != "{}":
         return ["two passwords are valid"]
     if int(content["serial"]) < serial:
         return [f"the serial is {content['serial']}, not yet {serial}"]
-    found = {name: cluster.bags()[name].get("credentials-serial", "1") for name in cluster.units()}
+    found = {
+        name: cluster.peer_databags()[name].get("credentials-serial", "1")
+        for name in cluster.units()
+    }
     return [f"{n} has {s}" for n, s in found.items() if s != content["serial"]]
 
 
-class Logins:
-    """Clients that log in to every node all the time, with the passwords of the secret."""
+class LoginClients:
+    """Clients that repeatedly log in to every node with the secret's current passwords."""
 
     def __init__(self, cluster: TlsCluster, folder: Path):
         self._cluster = cluster
@@ -62,20 +65,20 @@ class Logins:
             )
             for number in range(CLIENTS)
         ]
-        self._thread = threading.Thread(target=self._follow)
+        self._thread = threading.Thread(target=self._track_passwords)
         self._thread.start()
 
-    def _follow(self) -> None:
-        told = None
+    def _track_passwords(self) -> None:
+        current = None
         while not self._ended.wait(0.05):
-            content = secret(self._cluster)
+            content = credentials(self._cluster)
             now = (content["redis-password"], content["sentinel-password"])
-            if now != told:
-                told = now
+            if now != current:
+                current = now
                 for client in self._clients:
                     client.tell(redis_password=now[0], sentinel_password=now[1])
 
-    def end(self) -> None:
+    def stop(self) -> None:
         self._ended.set()
         self._thread.join()
         for client in self._clients:
@@ -91,8 +94,8 @@ class Logins:
 
 
 def rotate(cluster: TlsCluster, **params: str) -> int:
-    """Start a rotation and return the serial at which it is over."""
-    serial = int(secret(cluster)["serial"])
+    """Start a rotation, and return the serial that the secret will have when it finishes."""
+    serial = int(credentials(cluster)["serial"])
     result = cluster.model.run(cluster.leader(), "rotate-passwords", params)
     assert result.status == "completed", result
     return serial + 3
@@ -100,34 +103,34 @@ def rotate(cluster: TlsCluster, **params: str) -> int:
 
 def accepts(cluster: TlsCluster, unit: str, kind: str, user: str, password: str) -> bool:
     text = f"AUTH {user} {password}\n"
-    done = cluster.model.exec(unit, kind, cli(kind), stdin=text)
-    return done.stdout.startswith("OK")
+    result = cluster.model.exec(unit, kind, cli(kind), stdin=text)
+    return result.stdout.startswith("OK")
 
 
-def all_change_and_nobody_is_refused(cluster: TlsCluster, folder: Path, number: int = 0) -> str:
-    """Rotate all passwords in the round of that number, and return what the action said."""
-    before, serial = passwords(cluster), int(secret(cluster)["serial"])
-    logins = Logins(cluster, folder)
+def rotate_all_and_check(cluster: TlsCluster, folder: Path, number: int = 0) -> str:
+    """Rotate all passwords, assert that no login is rejected, and return the action result."""
+    before, serial = passwords(cluster), int(credentials(cluster)["serial"])
+    logins = LoginClients(cluster, folder)
     try:
         started_s = time.monotonic()
         result = cluster.model.run(cluster.leader(), "rotate-passwords")
         assert result.status == "completed", result
-        killed = disturb(cluster, number)
-        cluster.until(lambda: not_settled(cluster, serial + 3))
+        killed = maybe_kill_leader(cluster, number)
+        cluster.until(lambda: rotation_pending(cluster, serial + 3))
         gap_s = longest_gap_s(cluster, started_s)
     finally:
-        logins.end()
+        logins.stop()
     after = passwords(cluster)
     assert all(before[user] != after[user] for user in USERS)
-    cluster.follow_passwords()
-    wrong = logins.failed()
+    cluster.refresh_credentials()
+    failures = logins.failed()
     if killed:
-        # A pod that is not there refuses connections; no node may refuse a password.
-        wrong = [each for each in wrong if "WRONGPASS" in each or "NOAUTH" in each]
-    assert wrong == []
-    assert refused(cluster) == []
+        # Connection errors are expected after a pod kill; authentication errors are not.
+        failures = [each for each in failures if "WRONGPASS" in each or "NOAUTH" in each]
+    assert failures == []
+    assert acl_denials(cluster) == []
     print(f"rotation {number}: longest gap {gap_s:.3f} s, killed: {killed}")
-    assert killed or gap_s < bar(strict_s=0.2, loose_s=4.0)
+    assert killed or gap_s < gap_limit(strict_s=0.2, loose_s=4.0)
     for unit in cluster.units():
         assert not accepts(cluster, unit, "redis", "default", before["default"])
         assert not accepts(cluster, unit, "sentinel", "default", before["sentinel-default"])

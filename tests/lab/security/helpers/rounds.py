@@ -1,7 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""How often each change is made: once in the test suite, ten times in ``make security``."""
+"""Repetition of the security tests: once by default, ten times in ``make soak-security``."""
 
 from __future__ import annotations
 
@@ -12,23 +12,19 @@ from tests.lab.security.helpers.tls_cluster import TlsCluster
 
 ROUNDS = int(os.environ.get("SECURITY_ROUNDS", "1"))
 UNITS = 3 if ROUNDS > 1 else 2
-"""Two units show what three do, in half the time; the published figures are of three."""
-KILLED = {2, 5, 8}
-"""The rounds in whose middle the leader's pod is killed."""
+"""Two units are enough for tests and twice as fast; published measurements use three."""
+KILL_ROUNDS = {2, 5, 8}
+"""The rounds in which the leader's pod is killed during the change."""
 
 
-def bar(strict_s: float, loose_s: float) -> float:
-    """Return the longest gap that is allowed: the strict one where nothing else runs.
-
-    The suite runs on any machine, where what else runs takes the processor for tenths of a
-    second.
-    """
+def gap_limit(strict_s: float, loose_s: float) -> float:
+    """Return the allowed write pause: strict in a soak run, loose on a possibly busy machine."""
     return strict_s if ROUNDS > 1 else scaled(loose_s)
 
 
-def disturb(cluster: TlsCluster, number: int) -> bool:
-    """Kill the leader's pod in some rounds, and say whether; its failover has a gap of its own."""
-    if number not in KILLED:
+def maybe_kill_leader(cluster: TlsCluster, number: int) -> bool:
+    """Kill the leader's pod if this is one of ``KILL_ROUNDS``; return whether it was killed."""
+    if number not in KILL_ROUNDS:
         return False
     leader = cluster.leader()
     cluster.model.kill_pod(leader)

@@ -1,7 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""A cluster whose clients follow new passwords, and speak TLS."""
+"""A cluster for tests of TLS and password changes."""
 
 from __future__ import annotations
 
@@ -11,29 +11,28 @@ from tests.lab.helpers.lab_cluster import Cluster
 
 
 class TlsCluster(Cluster):
-    """As `Cluster`; its clients go over to TLS and back."""
+    """A cluster whose clients can switch between plaintext and TLS."""
 
-    refuses: ClassVar[str] = ""
-    """What its status says of a client that is refused, as it should be; empty: none is."""
+    expected_block: ClassVar[str] = ""
+    """Text of a blocked status that the test expects, and that health checks ignore."""
 
     def not_active(self, units: int) -> list[str]:
-        """As before, but for that."""
+        """Return the non-active statuses, except the expected one."""
         found = super().not_active(units)
-        return [each for each in found if not (self.refuses and self.refuses in each)]
+        return [
+            each for each in found if not (self.expected_block and self.expected_block in each)
+        ]
 
     def errors(self) -> list[str]:
-        """Return the hooks that failed.
+        """Return only hook failures.
 
-        ops logs it as an error, too, when Juju refuses a secret that the operator holds back; the
-        charm takes that as an answer.
+        ops also logs an error for a secret that is not granted, which the charm handles.
         """
         return [line for line in super().errors() if "juju.worker.uniter" in line]
 
     def use_tls(self, ca: str, either: bool = False) -> None:
-        """Have all clients speak TLS from their next connection on, or plain text.
+        """Make new client connections use TLS with ``ca``, or plaintext if it is empty.
 
-        Args:
-            ca: of the authorities to trust; empty: plain text.
-            either: find out for each node what it speaks.
+        With ``either``, clients detect the transport of each node.
         """
         self.learn(ca=ca, either=either)

@@ -2,13 +2,13 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""Fills its side of each new relation and does nothing else; without ops, so hooks are fast."""
+"""A stub charm that only fills in its relation data. It avoids ops to keep hooks fast."""
 
 import json
 import os
 import subprocess
 
-# Nobody listens at these two.
+# Placeholder endpoints: nothing listens on them.
 LOGS = {"url": "http://10.1.0.2:3100/loki/api/v1/push"}
 TRACES = {"protocol": {"name": "otlp_http", "type": "http"}, "url": "http://127.0.0.1:4318"}
 OBSERVABILITY = {

@@ -8,7 +8,7 @@ import redis.clients.jedis.HostAndPort;
 import redis.clients.jedis.UnifiedJedis;
 import redis.clients.jedis.exceptions.JedisException;
 
-/** Writes the numbers 1, 2, 3, ... to a list, and prints what came of each. */
+/** Appends 1, 2, 3, ... to a list, and prints the outcome of each write. */
 class Main {
     private static UnifiedJedis open() throws Exception {
         var url = URI.create(System.getenv("REDIS_URL"));

@@ -1,7 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""Writes the numbers 1, 2, 3, ... to a list, and prints what came of each."""
+"""Appends 1, 2, 3, ... to a list, and prints the outcome of each write."""
 
 import os
 import time

@@ -2,9 +2,9 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""The program: writes the numbers 1, 2, 3, ... to a list, and records what came of each.
+"""The workload: appends 1, 2, 3, ... to a list, and logs the outcome of each write.
 
-It knows one URL. After an error it connects there anew; it needs nothing but Python.
+It reconnects to the same URL after an error, and uses only the standard library.
 """
 
 import json
@@ -20,50 +20,39 @@ TIMEOUT_S = 0.5
 
 
 class Redis:
-    """One connection."""
+    """A minimal Redis connection. Raises OSError on network errors, RuntimeError on -ERR."""
 
     def __init__(self, url, ca):
-        """Log in.
-
-        Raises:
-            OSError: nobody answers.
-            RuntimeError: Redis refused; with what it said.
-        """
+        """Connect and authenticate."""
         parts = urlsplit(url)
-        at = parts.hostname, parts.port or 6379
-        self._socket = socket.create_connection(at, TIMEOUT_S)
+        address = parts.hostname, parts.port or 6379
+        self._socket = socket.create_connection(address, TIMEOUT_S)
         if parts.scheme == "rediss":
             context = ssl.create_default_context(cadata=ca)
             self._socket = context.wrap_socket(self._socket, server_hostname=parts.hostname)
         self._stream = self._socket.makefile("rb")
         if parts.password:
-            words = [unquote(parts.username)] if parts.username else []
-            self.ask("AUTH", *words, unquote(parts.password))
+            argv = [unquote(parts.username)] if parts.username else []
+            self.execute("AUTH", *argv, unquote(parts.password))
 
-    def ask(self, *words):
-        """Send a command and return the line that it is answered with.
-
-        Raises:
-            OSError: no answer.
-            RuntimeError: the answer is an error.
-        """
-        texts = [str(word).encode() for word in words]
+    def execute(self, *args):
+        """Send a command and return its one-line reply."""
+        texts = [str(word).encode() for word in args]
         lines = b"".join(b"$%d\r\n%s\r\n" % (len(text), text) for text in texts)
         self._socket.sendall(b"*%d\r\n%s" % (len(texts), lines))
         line = self._stream.readline().decode()
         if not line:
-            raise ConnectionError("it hung up")
+            raise ConnectionError("connection closed by the server")
         if line[0] == "-":
             raise RuntimeError(line[1:].strip())
         return line[1:].strip()
 
     def close(self):
-        """End the connection."""
         self._socket.close()
 
 
 def last_number(path):
-    """Return the number that was tried last, by this program or the one before it."""
+    """Return the last number in the write log, so that a restart continues the sequence."""
     try:
         with open(path, encoding="utf-8") as log:
             lines = log.read().splitlines()
@@ -73,10 +62,10 @@ def last_number(path):
 
 
 def main(home):
-    """Write for as long as this process lives."""
+    """Write until the process is killed."""
     with open(f"{home}/redis.json", encoding="utf-8") as file:
-        given = json.load(file)
-    host = urlsplit(given["url"]).hostname
+        settings = json.load(file)
+    host = urlsplit(settings["url"]).hostname
     number = last_number(f"{home}/writes")
     redis = None
     with open(f"{home}/writes", "a", encoding="utf-8") as log:
@@ -85,8 +74,8 @@ def main(home):
             start_s, error = time.monotonic(), None
             try:
                 if redis is None:
-                    redis = Redis(given["url"], given["ca"])
-                redis.ask("RPUSH", given["unit"], number)
+                    redis = Redis(settings["url"], settings["ca"])
+                redis.execute("RPUSH", settings["unit"], number)
             except (OSError, RuntimeError) as e:
                 error = f"{type(e).__name__}: {e}"
                 if redis is not None:

@@ -2,7 +2,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""A charm whose program writes to Redis all the time."""
+"""A test charm whose workload writes to Redis continuously."""
 
 import json
 import time
@@ -25,7 +25,7 @@ LAYER: ops.pebble.LayerDict = {
 
 
 class Shop(ops.CharmBase):
-    """Gives its program the URL."""
+    """Passes the Redis URL to the workload, and restarts it when the URL changes."""
 
     on = RedisRelationCharmEvents()
 
@@ -45,11 +45,11 @@ class Shop(ops.CharmBase):
             return
         url = self._redis.url
         if url and url.endswith(":None"):
-            # So says the library of before what it does not know yet.
+            # The old library returns this URL until the relation has data.
             url = None
         self.unit.status = ops.ActiveStatus() if url else ops.WaitingStatus("no URL of Redis")
         ca = getattr(self._redis, "tls_ca", None)
-        # What this library does not know it does not tell.
+        # The old library lacks these attributes.
         sentinels = getattr(self._redis, "sentinels", None)
         name = getattr(self._redis, "sentinel_name", None)
         wanted = {"url": url, "ca": ca, "sentinels": sentinels, "name": name}
@@ -58,9 +58,9 @@ class Shop(ops.CharmBase):
         if self._app.exists(path) and self._app.pull(path).read() == text:
             return
         host = (url or "").rpartition("/")[2].rpartition("@")[2]
-        told = {"told_s": time.monotonic(), "host": host}
-        before = self._app.pull(f"{HOME}/told").read() if self._app.exists(path) else ""
-        self._app.push(f"{HOME}/told", f"{before}{json.dumps(told)}\n", make_dirs=True)
+        update = {"time_s": time.monotonic(), "host": host}
+        before = self._app.pull(f"{HOME}/updates").read() if self._app.exists(path) else ""
+        self._app.push(f"{HOME}/updates", f"{before}{json.dumps(update)}\n", make_dirs=True)
         self._app.push(path, text, permissions=0o600)
         program = (Path(__file__).parent / "app.py").read_text()
         self._app.push(f"{HOME}/app.py", program)

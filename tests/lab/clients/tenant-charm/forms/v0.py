@@ -1,7 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""Asks as charms did that have the library data_interfaces v0."""
+"""A valkey_client requirer with the databag format of data_interfaces v0."""
 
 import json
 from typing import Any
@@ -9,24 +9,24 @@ from typing import Any
 import ops
 
 
-class Asks:
-    """One request."""
+class Requirer:
+    """Requests one user for a key prefix."""
 
     def __init__(self, charm: Any, resource: str):
         self._charm = charm
         self._resource = resource
         on = charm.on["valkey"]
         self.events = [on.relation_changed, on.relation_broken, charm.on.secret_changed]
-        charm.framework.observe(on.relation_created, charm.ask)
+        charm.framework.observe(on.relation_created, charm.send_request)
 
-    def ask(self, relation: ops.Relation) -> None:
-        """Ask, as the leader."""
+    def send_request(self, relation: ops.Relation) -> None:
+        """Publish the request. Leader only."""
         wanted = json.dumps(["username", "password", "tls", "tls-ca", "uris"])
-        asks = {"database": self._resource, "requested-secrets": wanted}
-        relation.data[self._charm.app].update(asks)
+        fields = {"database": self._resource, "requested-secrets": wanted}
+        relation.data[self._charm.app].update(fields)
 
-    def answer(self) -> dict[str, str] | None:
-        """Return what there is to log in with; None: nothing yet."""
+    def response(self) -> dict[str, str] | None:
+        """Return the connection details, or None if the provider has not responded yet."""
         for relation in self._charm.model.relations["valkey"]:
             bag = relation.data[relation.app]
             if "secret-user" not in bag or "endpoints" not in bag:
@@ -47,4 +47,4 @@ class Asks:
         return None
 
     def keep_latest(self) -> None:
-        """Do nothing: in this form there is one request."""
+        """Do nothing: v0 has only one request per relation."""

@@ -1,7 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""Asks with the library dpcharmlibs-interfaces."""
+"""A valkey_client requirer that uses the dpcharmlibs-interfaces library."""
 
 import secrets
 from typing import Any
@@ -16,8 +16,8 @@ from dpcharmlibs.interfaces import (
 )
 
 
-class Asks:
-    """One request."""
+class Requirer:
+    """Requests a user for a key prefix."""
 
     def __init__(self, charm: ops.CharmBase, resource: str):
         self._charm = charm
@@ -30,11 +30,11 @@ class Asks:
         self.events = [on.resource_created, on.endpoints_changed, on.authentication_updated]
         self.events += [on.read_only_endpoints_changed, charm.on["valkey"].relation_broken]
 
-    def answer(self) -> dict[str, str] | None:
-        """Return what there is to log in with; None: nothing yet."""
+    def response(self) -> dict[str, str] | None:
+        """Return the connection details, or None if the provider has not responded yet."""
         for relation in self._charm.model.relations["valkey"]:
             answers = self._valkey.interface.build_model(relation.id, component=relation.app)
-            # Of two requests the later one has the user that is to be used.
+            # During a rotation there are two requests; use the newer one.
             for each in reversed(answers.requests):
                 if each.username and each.password and each.endpoints:
                     scheme = "rediss" if each.tls else "redis"
@@ -46,33 +46,33 @@ class Asks:
                     }
         return None
 
-    def ask_for_another(self) -> None:
-        """Ask for another user of the same prefix, as the leader."""
-        asked = self._asked()
+    def request_new_user(self) -> None:
+        """Request a second user for the same prefix. Leader only."""
+        contract = self._read_contract()
         request = RequirerCommonModel(resource=self._resource, salt=secrets.token_hex(8))
         request.request_id = gen_hash(request.resource, request.salt)
-        asked.requests.append(request)
-        self._ask(asked)
+        contract.requests.append(request)
+        self._write_contract(contract)
 
     def keep_latest(self) -> None:
-        """Take back the requests before the last, whose user is used now."""
+        """Withdraw the older requests once the newest has a response."""
         if not self._charm.unit.is_leader():
             return
-        asked, relation = self._asked(), self._relation
+        contract, relation = self._read_contract(), self._relation
         answers = self._valkey.interface.build_model(relation.id, component=relation.app)
         answered = {each.request_id for each in answers.requests}
-        if asked.requests[:-1] and asked.requests[-1].request_id in answered:
-            asked.requests = asked.requests[-1:]
-            self._ask(asked)
+        if contract.requests[:-1] and contract.requests[-1].request_id in answered:
+            contract.requests = contract.requests[-1:]
+            self._write_contract(contract)
 
     @property
     def _relation(self) -> ops.Relation:
         (relation,) = self._charm.model.relations["valkey"]
         return relation
 
-    def _asked(self) -> Any:
+    def _read_contract(self) -> Any:
         form, app = RequirerDataContractV1[RequirerCommonModel], self._charm.app
         return self._valkey.interface.build_model(self._relation.id, form, component=app)
 
-    def _ask(self, asked: Any) -> None:
-        self._valkey.interface.write_model(self._relation.id, asked)
+    def _write_contract(self, contract: Any) -> None:
+        self._valkey.interface.write_model(self._relation.id, contract)

@@ -2,7 +2,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""A charm that says where logs and traces are taken."""
+"""A test charm that publishes endpoints for logs and traces."""
 
 import json
 
@@ -12,14 +12,14 @@ ENDPOINTS = ("logging", "charm-tracing", "receive-ca-cert")
 
 
 class Watcher(ops.CharmBase):
-    """Writes its options in the databags."""
+    """Copies its config options into the relation databags."""
 
     def __init__(self, framework: ops.Framework):
         super().__init__(framework)
         on = self.on
         created = (on[name].relation_created for name in ENDPOINTS)
         for event in (on.start, on.config_changed, *created):
-            framework.observe(event, self._tell)
+            framework.observe(event, self._publish)
         framework.observe(on["metrics-endpoint"].relation_changed, self._validate_jobs)
 
     def _validate_jobs(self, event: ops.RelationChangedEvent) -> None:
@@ -29,7 +29,7 @@ class Watcher(ops.CharmBase):
             errors = {"scrape_job_errors": "field ca not found"}
             event.relation.data[self.app]["event"] = json.dumps(errors)
 
-    def _tell(self, _: ops.EventBase) -> None:
+    def _publish(self, _: ops.EventBase) -> None:
         relations = self.model.relations
         for relation in relations["logging"]:
             relation.data[self.unit]["endpoint"] = json.dumps({"url": self.config["logs"]})
@@ -38,8 +38,8 @@ class Watcher(ops.CharmBase):
         for relation in relations["charm-tracing"]:
             relation.data[self.app]["receivers"] = json.dumps(receivers)
         for relation in relations["receive-ca-cert"]:
-            said = {"certificates": json.dumps([self.config["authority"]]), "version": "1"}
-            relation.data[self.app].update(said)
+            fields = {"certificates": json.dumps([self.config["authority"]]), "version": "1"}
+            relation.data[self.app].update(fields)
         self.unit.status = ops.ActiveStatus()
 
 

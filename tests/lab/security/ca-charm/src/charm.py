@@ -2,7 +2,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""A small authority: signs every request, and all of them anew when told to."""
+"""A minimal CA charm that signs every request, and reissues certificates on a config change."""
 
 import json
 import urllib.error
@@ -27,7 +27,7 @@ class RefusedError(Exception):
 
 
 class SmallCa(ops.CharmBase):
-    """Signs in every event in which something is to be signed."""
+    """Signs outstanding certificate requests on every observed event."""
 
     _stored = ops.StoredState()
 
@@ -48,9 +48,9 @@ class SmallCa(ops.CharmBase):
         if not self.unit.is_leader():
             return
         wanted = f"{self.config['authority']}/{self.config['issue']}"
-        anew = wanted != self._stored.issue
+        reissue = wanted != self._stored.issue
         self._stored.issue = wanted
-        if anew:
+        if reissue:
             requests = self._provider.get_certificate_requests()
         else:
             requests = self._provider.get_outstanding_certificate_requests()
@@ -73,7 +73,7 @@ class SmallCa(ops.CharmBase):
         if self.config["refusal"]:
             raise RefusedError(self.config["refusal"])
         if not self.config["vault"]:
-            ca, key = self._authority()
+            ca, key = self._load_or_create_ca()
             return [csr.sign(ca, key, timedelta(days=int(self.config["days"]))), ca]
         body = json.dumps({"csr": str(csr), "common_name": csr.common_name}).encode()
         headers = {"X-Vault-Token": "test", "Content-Type": "application/json"}
@@ -85,7 +85,7 @@ class SmallCa(ops.CharmBase):
             raise RefusedError(*json.load(e)["errors"]) from e
         return [Certificate(raw=each) for each in (data["certificate"], *data["ca_chain"])]
 
-    def _authority(self) -> tuple[Certificate, PrivateKey]:
+    def _load_or_create_ca(self) -> tuple[Certificate, PrivateKey]:
         label = f"authority-{self.config['authority']}"
         try:
             content = self.model.get_secret(label=label).get_content()
