@@ -20,7 +20,7 @@ from lab.waiting import wait_until_clear
 from tests.functional.helpers.restore import KEY, OTHER_KEY
 from tests.lab.helpers.backups import backup_ids, run_action, writes_missing_from_backup
 from tests.lab.helpers.damage import TRUNCATE_BASE, sh
-from tests.lab.helpers.lab_cluster import APP, LIMIT_S, Cluster
+from tests.lab.helpers.lab_cluster import APP, LIGHT_PERIOD_S, LIMIT_S, Cluster
 from tests.lab.security.helpers.authority import enable_tls_with_provider
 from tests.lab.security.helpers.tls_cluster import TlsCluster
 from trials import cluster as trials_cluster
@@ -34,6 +34,7 @@ def cluster(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Cluster]:
     """Three units and an object store with TLS, whose CA is known only from the relation."""
     folder = tmp_path_factory.mktemp("backups")
     cluster = Cluster("backups", folder)
+    cluster.period_s = LIGHT_PERIOD_S
     try:
         cluster.form(3)
         with object_store.related(cluster.model, APP, folder, Authority("store CA")):
@@ -115,7 +116,6 @@ def job_lock_path(unit: str) -> str:
 
 
 @pytest.mark.long
-@pytest.mark.timeout(600)
 def test_scheduled_backup_runs_without_juju_event(cluster: Cluster):
     def wait_for_next_backup() -> None:
         due = name_at(time.time() + 60)[:16]

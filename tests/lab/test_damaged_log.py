@@ -90,7 +90,7 @@ def repair(cluster: Cluster, unit: str, size: int) -> None:
     assert sh(cluster, unit, "cat /var/lib/redis/damaged-log/*.end | wc -c").strip() == str(size)
 
 
-def test_single_unit_with_damaged_aof_waits_for_operator(cluster: Cluster):
+def test_repair_data_truncates_corrupt_aof_and_keeps_tail_for_replay(cluster: Cluster):
     cluster.form(1)
     (unit,) = cluster.alive()
     early = cluster.model.run(unit, "repair-data", {"bytes": 512})
@@ -103,10 +103,9 @@ def test_single_unit_with_damaged_aof_waits_for_operator(cluster: Cluster):
     repair(cluster, unit, 512)
     assert cluster.ask(unit, "redis", "GET key") == ["value"]
 
-
-def test_truncated_tail_can_be_replayed_except_for_damaged_command(cluster: Cluster):
-    cluster.form(1)
-    (unit,) = cluster.alive()
+    # After a corrupt command, the documented procedure replays the rest of the truncated tail.
+    assert cluster.ask(unit, "redis", "DEL key") == ["1"]
+    sh(cluster, unit, "rm /var/lib/redis/damaged-log/*.end")
     cluster.ask(unit, "redis", *(f"SET key-{n} {'x' * 64}" for n in range(200)))
     sh(cluster, unit, CORRUPT_COMMAND)
     repair(cluster, unit, wait_for_corrupt_bytes(cluster, unit))

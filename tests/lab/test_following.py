@@ -11,20 +11,18 @@ import shutil
 import time
 from collections.abc import Iterator
 from concurrent.futures import ThreadPoolExecutor
-from functools import partial
 from pathlib import Path
 
 import pytest
 
 import constants as c
 from lab import Model
-from lab.waiting import wait_until_clear
 from tests.lab.helpers.charmhub import CHARMHUB_CHARM
 from tests.lab.helpers.shared_cluster import FAILED
 from tests.lab.security.helpers import authority
 from trials import bench, object_store, servers, sides
 from trials.cluster import ROOT, ClusterError
-from trials.sides import Application, Node, SideWriters
+from trials.sides import Application, Node, SideWriters, until
 
 pytestmark = pytest.mark.long
 
@@ -33,8 +31,6 @@ FORCE, REPLACE = {"force": True}, {"replace-data": True}
 WRITES_HELD = "Writes are held"
 OUTAGE_S = 3600
 """Keeps a killed pod down for the rest of the test."""
-
-until = partial(wait_until_clear, timeout_s=sides.LIMIT_S)
 
 
 @pytest.fixture

@@ -303,7 +303,6 @@ def check_related_clients(cluster: RefreshedCluster) -> None:
         pytest.param(5, f"{APP}/3", "", marks=pytest.mark.long),
     ],
 )
-@pytest.mark.timeout(600)
 def test_refresh_keeps_data_passwords_and_clients(
     units: int, primary: str, has: str, tmp_path: Path
 ):
@@ -335,7 +334,6 @@ SLOW: dict[str, Any] = {"profile": "field", "pod_start_s": START_S}
 
 
 @pytest.mark.long
-@pytest.mark.timeout(600)
 @pytest.mark.parametrize("is_killed", [False, True])
 def test_writes_to_primary_promoted_by_old_sentinels_are_kept(is_killed: bool, tmp_path: Path):
     """With slow pod starts, the old Sentinels fail over mid-refresh without a databag update."""

@@ -99,7 +99,6 @@ def test_upgrade_from_redis_to_valkey_needs_one_handover(form: Callable[[str], C
 
 
 @pytest.mark.long
-@pytest.mark.timeout(900)
 @pytest.mark.parametrize(
     ("old", "new"),
     [

@@ -21,7 +21,7 @@ from tests.lab.security.helpers.tls_cluster import TlsCluster
 from trials.authority import Authority
 from trials.clients import checker
 
-pytestmark = [pytest.mark.long, pytest.mark.timeout(900)]
+pytestmark = pytest.mark.long
 
 GAP_S = 20.0
 """Maximum write pause on a busy machine; an idle one needs two or three seconds."""

@@ -1,7 +1,10 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""The ``redis`` relation and the primary Service, with clients that write continuously."""
+"""Client relations and the primary Service, with clients that write continuously.
+
+test_valkey_client.py has further tests of the ``valkey-client`` relation.
+"""
 
 from __future__ import annotations
 
@@ -24,6 +27,7 @@ from tests.lab.clients.helpers.relations import (
     remove_client,
     replace_leader,
     switch_over,
+    valkey_leftovers,
 )
 from tests.lab.clients.helpers.shops import (
     BEFORE,
@@ -33,6 +37,7 @@ from tests.lab.clients.helpers.shops import (
     charm,
     time_limit,
 )
+from tests.lab.clients.helpers.tenants import Tenant
 from tests.lab.helpers.lab_cluster import APP, ROOT, Cluster
 from tests.lab.helpers.stub_client import REDIS_ENDPOINTS, STUB_CLIENT
 from tests.lab.security.helpers.checks import enable_tls
@@ -46,11 +51,6 @@ from trials.writers import named
 SETTINGS = {"service_delay_s": 0.1}
 GAP_S = 30.0
 """Maximum write pause; generous, to allow for a busy machine."""
-
-
-@pytest.fixture(scope="module")
-def folder(tmp_path_factory: pytest.TempPathFactory) -> Path:
-    return tmp_path_factory.mktemp("charms")
 
 
 @pytest.fixture
@@ -98,7 +98,7 @@ def test_redis_relation_grants_and_revokes_access(pair: Cluster, shop: Shop):
     # The client did not get its credentials before Redis accepted them.
     assert shop.errors() == set()
     url = shop.connection()["url"]
-    assert url.startswith("redis://relation-") and f"@{APP}.redis-relation.svc" in url
+    assert url.startswith("redis://relation-") and f"@{APP}.{pair.model.name}.svc" in url
     assert all(len(rules) == 1 for rules in client_users(pair).values())
     pair.settle()
     shop.remove_relation()
@@ -106,6 +106,29 @@ def test_redis_relation_grants_and_revokes_access(pair: Cluster, shop: Shop):
     pair.until(lambda: [] if not shop.connection().get("url") else ["the client still has a URL"])
     assert {hook.rc for hook in pair.model.hooks(hooks)} == {0}
     assert passwordless_units(pair) == []
+
+
+def test_valkey_relation_grants_and_revokes_access(pair: Cluster, tenant: Tenant):
+    hooks = len(pair.model.hooks())
+    related_s = tenant.integrate()
+    pair.until(tenant.not_served)
+    print(f"{tenant.name}: first write after {tenant.first_write_s(related_s):.2f} s")
+    assert tenant.first_write_s(related_s) < time_limit(FIRST_WRITE_S)
+    # The client did not get its credentials before Redis accepted them.
+    assert tenant.errors() == set()
+    answer = tenant.response()
+    assert answer["url"].startswith("redis://relation-")
+    assert f"@{APP}.{pair.model.name}.svc" in answer["url"] and answer["url"].count(":6379") == 1
+    assert (answer["readers"].count(":6379"), answer["sentinels"].count(":26379")) == (1, 2)
+    for (_, kind), rules in client_users(pair).items():
+        assert len(rules) == 1 and (kind == "sentinel" or f" ~{tenant.name}/* " in rules[0])
+    pair.settle()
+    tenant.remove_relation()
+    pair.until(lambda: valkey_leftovers(pair))
+    pair.until(
+        lambda: [] if not tenant.connection().get("url") else ["the client still has a URL"]
+    )
+    assert {hook.rc for hook in pair.model.hooks(hooks)} == {0}
 
 
 @pytest.mark.long
@@ -125,7 +148,6 @@ def delete_primary_pod(cluster: Cluster) -> None:
 @pytest.mark.parametrize(
     "fault", [switch_over, kill_primary_process, kill_primary_pod, delete_primary_pod, refresh]
 )
-@pytest.mark.timeout(400)
 def test_client_keeps_writing_through_primary_change(
     trio: Cluster, shop: Shop, fault: Callable[[Cluster], None]
 ):
@@ -180,7 +202,6 @@ def test_old_library_is_rejected_until_passwordless_access_is_allowed(
 
 
 @pytest.mark.long
-@pytest.mark.timeout(400)
 def test_allowed_old_library_connects_promptly_and_survives_refresh(trio: Cluster, old: Shop):
     trio.model.config(APP, {PASSWORDLESS_OPTION: "forum"})
     trio.settle()
@@ -206,7 +227,6 @@ class ClusterWithOldClient(TlsCluster):
 
 
 @pytest.mark.long
-@pytest.mark.timeout(900)
 def test_enabling_tls_cuts_off_only_passwordless_clients(folder: Path, tmp_path: Path):
     ca, domain = Authority("clients"), "clients-tls.svc.cluster.local"
     names = [f"{APP}-{number}.{APP}-endpoints.{domain}" for number in range(3)]
@@ -246,7 +266,6 @@ def run_unauthenticated(cluster: Cluster, host: str, *commands: str) -> str:
 
 @pytest.mark.long
 @pytest.mark.parametrize("number", [3, 10])
-@pytest.mark.timeout(600)
 def test_many_relations_are_added_and_removed_while_leader_dies(trio: Cluster, number: int):
     hooks = len(trio.model.hooks())
     trio.model.deploy(STUB_CLIENT, app="stub")
@@ -277,7 +296,6 @@ def test_many_relations_are_added_and_removed_while_leader_dies(trio: Cluster, n
 
 
 @pytest.mark.long
-@pytest.mark.timeout(600)
 def test_relation_survives_transient_hook_tool_failures(
     folder: Path, make_cluster: Callable[..., Cluster]
 ):

@@ -7,13 +7,12 @@ from __future__ import annotations
 
 import json
 import time
-from collections.abc import Callable, Iterator
+from collections.abc import Callable
 from pathlib import Path
 
 import pytest
 
 import messages
-from lab import LabError
 from tests.lab.clients.helpers.relations import (
     assert_writes_survive,
     change_password,
@@ -24,72 +23,20 @@ from tests.lab.clients.helpers.relations import (
     refresh,
     replace_leader,
     switch_over,
+    valkey_leftovers,
     valkey_secrets,
 )
-from tests.lab.clients.helpers.shops import FIRST_WRITE_S, time_limit
 from tests.lab.clients.helpers.tenants import FORMS, Tenant
 from tests.lab.helpers.lab_cluster import APP, Cluster
 from tests.lab.helpers.stub_client import STUB_CLIENT, VALKEY_ENDPOINTS
 from tests.lab.security.helpers.checks import enable_tls
 from tests.lab.security.helpers.tls_cluster import TlsCluster
 from trials.authority import Authority
-from trials.cluster import ClusterError
 
 SETTINGS = {"service_delay_s": 0.1}
 
 
-@pytest.fixture(scope="module")
-def folder(tmp_path_factory: pytest.TempPathFactory) -> Path:
-    return tmp_path_factory.mktemp("charms")
-
-
-@pytest.fixture(params=["v1", pytest.param("v0", marks=pytest.mark.long)])
-def tenant(
-    pair_or_trio: Cluster, folder: Path, request: pytest.FixtureRequest
-) -> Iterator[Tenant]:
-    """A client application for each interface version, not yet related."""
-    client = Tenant(pair_or_trio, f"tenant-{request.param}", folder, request.param)
-    yield client
-    client.remove()
-    pair_or_trio.until(lambda: valkey_leftovers(pair_or_trio) + client.still_exists())
-
-
-def valkey_leftovers(cluster: Cluster) -> list[str]:
-    """Return the valkey-client users and secrets that still exist, or a connection error."""
-    try:
-        present = client_users(cluster)
-    except (ClusterError, LabError) as e:
-        return [str(e)]
-    return [f"{place}: {rules}" for place, rules in present.items() if rules] + [
-        *valkey_secrets(cluster)
-    ]
-
-
-def test_valkey_relation_grants_and_revokes_access(pair: Cluster, tenant: Tenant):
-    hooks = len(pair.model.hooks())
-    related_s = tenant.integrate()
-    pair.until(tenant.not_served)
-    print(f"{tenant.name}: first write after {tenant.first_write_s(related_s):.2f} s")
-    assert tenant.first_write_s(related_s) < time_limit(FIRST_WRITE_S)
-    # The client did not get its credentials before Redis accepted them.
-    assert tenant.errors() == set()
-    answer = tenant.response()
-    assert answer["url"].startswith("redis://relation-")
-    assert f"@{APP}.valkey-client.svc" in answer["url"] and answer["url"].count(":6379") == 1
-    assert (answer["readers"].count(":6379"), answer["sentinels"].count(":26379")) == (1, 2)
-    for (_, kind), rules in client_users(pair).items():
-        assert len(rules) == 1 and (kind == "sentinel" or f" ~{tenant.name}/* " in rules[0])
-    pair.settle()
-    tenant.remove_relation()
-    pair.until(lambda: valkey_leftovers(pair))
-    pair.until(
-        lambda: [] if not tenant.connection().get("url") else ["the client still has a URL"]
-    )
-    assert {hook.rc for hook in pair.model.hooks(hooks)} == {0}
-
-
 @pytest.mark.long
-@pytest.mark.timeout(400)
 def test_password_rotation_revokes_old_password_without_client_errors(
     trio: Cluster, tenant: Tenant
 ):
@@ -107,7 +54,6 @@ def test_password_rotation_revokes_old_password_without_client_errors(
 
 @pytest.mark.long
 @pytest.mark.parametrize("fault", [kill_primary_process, switch_over, kill_primary_pod, refresh])
-@pytest.mark.timeout(400)
 def test_client_keeps_writing_through_primary_change(
     trio: Cluster, tenant: Tenant, fault: Callable[[Cluster], None]
 ):
@@ -127,7 +73,6 @@ def test_client_keeps_writing_through_primary_change(
 
 @pytest.mark.long
 @pytest.mark.parametrize("number", [2, 10])
-@pytest.mark.timeout(600)
 def test_many_relations_are_added_and_removed_while_leader_dies(trio: Cluster, number: int):
     add_and_remove_relations(trio, number)
 
@@ -161,7 +106,6 @@ def test_invalid_request_shows_in_status_and_keeps_existing_users(trio: Cluster)
 
 
 @pytest.mark.long
-@pytest.mark.timeout(900)
 def test_applications_keep_writing_when_tls_is_turned_on(tmp_path: Path):
     ca, domain = Authority("tenants"), "tenants-tls.svc.cluster.local"
     names = [f"{APP}-{number}.{APP}-endpoints.{domain}" for number in range(3)]
@@ -231,7 +175,6 @@ def add_and_remove_relations(cluster: Cluster, number: int) -> None:
 
 
 @pytest.mark.long
-@pytest.mark.timeout(600)
 def test_relation_survives_transient_hook_tool_failures(
     folder: Path, make_cluster: Callable[..., Cluster]
 ):

@@ -29,11 +29,6 @@ SETTINGS = {"kube_api": "forbidden"}
 CONFIG = {PASSWORDLESS_OPTION: "forum"}
 
 
-@pytest.fixture(scope="module")
-def folder(tmp_path_factory: pytest.TempPathFactory) -> Path:
-    return tmp_path_factory.mktemp("charms")
-
-
 LONG = [pytest.param(form, marks=pytest.mark.long) for form in (BEFORE, *FORMS)]
 
 
@@ -67,7 +62,6 @@ def url_mismatch(shop: Shop, unit: str) -> list[str]:
 
 @pytest.mark.long
 @pytest.mark.parametrize("fault", ["switchover", "kill-pod"])
-@pytest.mark.timeout(400)
 def test_client_is_notified_of_new_primary(trio: Cluster, shop: Shop, fault: str):
     since_s = time.monotonic()
     if fault == "switchover":

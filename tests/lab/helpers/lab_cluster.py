@@ -33,6 +33,8 @@ TICK_S = 5.0
 STALLED_S = 1.0
 """A writer counts as stalled after this long without an acknowledged write."""
 PERIOD_S = 0.02
+LIGHT_PERIOD_S = 0.1
+"""A write interval that saves CPU time, for tests that are not about write loss in a failover."""
 LOG_TAIL = 120
 RELAXED = {"down-after": 10_000}
 """Config under which a stall of the test machine causes no failover.
@@ -59,7 +61,7 @@ class Cluster(cluster.Cluster):
 
     running: ClassVar[list[Cluster]] = []
     """Running clusters, whose diagnostics are attached to a test failure."""
-    period_s: ClassVar[float] = PERIOD_S
+    period_s: float = PERIOD_S
     """Interval between the writes of each client."""
     default_config: ClassVar[Mapping[str, Any]] = {}
     """Config defaults for new clusters, set by ``conftest.py``."""

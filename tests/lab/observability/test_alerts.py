@@ -12,7 +12,7 @@ import pytest
 
 from relations.observability import DASHBOARDS_FOLDER
 from tests import prometheus
-from tests.lab.helpers.lab_cluster import STABLE_S, Cluster
+from tests.lab.helpers.lab_cluster import LIGHT_PERIOD_S, STABLE_S, Cluster
 from tests.lab.observability.helpers import collector
 from tests.lab.observability.helpers.collector import AlertTiming
 from tests.lab.observability.helpers.faults import FAULTS, Fault
@@ -24,6 +24,7 @@ from tests.prometheus import Prometheus
 def cluster(tmp_path_factory: pytest.TempPathFactory) -> Iterator[TlsCluster]:
     """Three units with a metrics-endpoint relation."""
     cluster = TlsCluster("alerts", tmp_path_factory.mktemp("alerts"), storage_mb=64)
+    cluster.period_s = LIGHT_PERIOD_S
     try:
         cluster.form(3)
         collector.relate(cluster)

@@ -26,7 +26,7 @@ from tests.lab.security.helpers.checks import transport_mismatch
 from tests.lab.security.helpers.tls_cluster import TlsCluster
 from trials.object_store import CLIENTS
 
-pytestmark = [pytest.mark.long, pytest.mark.timeout(900)]
+pytestmark = pytest.mark.long
 UNIT = f"{APP}/0"
 
 

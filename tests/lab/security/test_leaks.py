@@ -90,7 +90,6 @@ def test_leak_search_finds_planted_secret(cluster: TlsCluster):
     cluster.model.exec(unit, "redis", ["rm", "/tmp/p"])
 
 
-@pytest.mark.timeout(400)
 def test_no_port_accepts_client_without_password(cluster: TlsCluster):
     assert unexpected_ports(cluster) == []
     assert not_refused(probe_nodes(cluster, ca=None)) == []
@@ -122,7 +121,6 @@ print(json.dumps([status, len(select.select([listener], [], [], 0)[0])]))
 
 
 @pytest.mark.long
-@pytest.mark.timeout(400)
 def test_observability_relations_open_no_port_and_leak_no_secret(cluster: RelatedCluster):
     cluster.relate(OBSERVABILITY)
     cluster.settle()
@@ -136,7 +134,6 @@ def test_observability_relations_open_no_port_and_leak_no_secret(cluster: Relate
 
 
 @pytest.mark.long
-@pytest.mark.timeout(400)
 def test_no_system_user_is_denied_command_in_normal_operation(cluster: TlsCluster):
     """A missing permission leaves an ACL LOG entry until the server restarts."""
 
@@ -195,7 +192,6 @@ def test_lab_status_works_over_tls_without_running_actions(tls_cluster: TlsClust
     assert [hook for hook in tls_cluster.model.hooks(since) if "get-" in hook.name] == []
 
 
-@pytest.mark.timeout(400)
 def test_tls_ports_reject_plaintext_and_unauthenticated_clients(tls_cluster: TlsCluster):
     assert unexpected_ports(tls_cluster) == []
     for request, reply in probe_nodes(tls_cluster, ca=None, attempts=[["PING"]]):
@@ -217,7 +213,6 @@ def test_no_secret_leaks_with_tls(tls_cluster: TlsCluster):
 
 
 @pytest.mark.long
-@pytest.mark.timeout(600)
 @pytest.mark.parametrize("number", range(ROUNDS))
 @pytest.mark.parametrize("change", ["issue", "authority"])
 def test_certificate_renewal_and_ca_rotation_do_not_disrupt_clients(

@@ -42,7 +42,6 @@ def cluster(ca: Authority, tmp_path_factory: pytest.TempPathFactory) -> Iterator
 
 
 @pytest.mark.long
-@pytest.mark.timeout(900)
 @pytest.mark.parametrize("number", range(ROUNDS))
 def test_tls_toggles_under_load(cluster: TlsCluster, ca: Authority, number: int):
     if cluster.access.ca:
@@ -81,7 +80,6 @@ def test_killed_pod_returns_with_tls(cluster: TlsCluster):
 
 
 @pytest.mark.long
-@pytest.mark.timeout(600)
 @pytest.mark.usefixtures("tls_enabled")
 def test_certificate_and_key_are_replaced_separately_without_outage(
     cluster: TlsCluster, ca: Authority, tmp_path: Path

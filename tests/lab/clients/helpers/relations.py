@@ -169,3 +169,14 @@ def valkey_secrets(cluster: Cluster) -> dict[str, dict[str, Any]]:
     """Return the secrets of valkey-client relations, by label."""
     secrets = cluster.model.secrets(APP).values()
     return {str(s["label"]): s for s in secrets if str(s["label"]).startswith(LABEL)}
+
+
+def valkey_leftovers(cluster: Cluster) -> list[str]:
+    """Return the valkey-client users and secrets that still exist, or a connection error."""
+    try:
+        present = client_users(cluster)
+    except (ClusterError, LabError) as e:
+        return [str(e)]
+    return [f"{place}: {rules}" for place, rules in present.items() if rules] + [
+        *valkey_secrets(cluster)
+    ]

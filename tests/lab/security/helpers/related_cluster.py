@@ -7,9 +7,10 @@ from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
 
-from tests.lab.helpers.lab_cluster import APP
+from tests.lab.helpers.lab_cluster import APP, LIGHT_PERIOD_S, PERIOD_S
 from tests.lab.helpers.stub_client import STUB_CLIENT
 from tests.lab.security.helpers.leaks import recording_acls
+from tests.lab.security.helpers.rounds import ROUNDS
 from tests.lab.security.helpers.tls_cluster import TlsCluster
 
 EndpointPairs = Sequence[tuple[str, str]]
@@ -34,6 +35,7 @@ SECRET_PREFIXES = ("relation-", "valkey-client.")
 class RelatedCluster(TlsCluster):
     """A cluster with three client relations, one of which does not support passwords."""
 
+    period_s = PERIOD_S if ROUNDS > 1 else LIGHT_PERIOD_S
     expected_block = REFUSED
     rules: Mapping[str, set[str]]
     """All ACL rules seen on each node while the relations were being added."""
