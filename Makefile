@@ -1,6 +1,6 @@
-# Every target sets up what it needs. `make setup` alone does only that.
+# `make help` lists the targets. Each one installs what it needs.
 #
-# tox runs these same targets with BIN=<its environment>/bin, which leaves the set-up out.
+# tox runs the same targets with BIN=<its environment>/bin, which skips the installation.
 
 SHELL := /bin/bash
 .SHELLFLAGS := -eu -o pipefail -c
@@ -14,189 +14,241 @@ setup_done := setup
 tools_done := tools
 endif
 
-# A Go that scripts/setup brought is in the environment, like every other tool.
+# scripts/setup may have installed Go into the virtual environment.
 export PATH := $(abspath $(BIN)):$(PATH)
-# Else each process of the lab compiles its modules again.
+# Without cached bytecode, each process of the lab would compile its modules again.
 unexport PYTHONDONTWRITEBYTECODE
-# As the pod agent is built, so that `go vet` and `go test` do not compile its libraries again.
+# The flags of the pod agent's build, so that `go vet` and `go test` share its build cache.
 GO_ENV := CGO_ENABLED=0 GOFLAGS=-trimpath
 GO := $(GO_ENV) go
+GO_RACE := CGO_ENABLED=1 GOFLAGS="-trimpath -race -tags=netgo,osusergo" go
 GO_SOURCES := agent lab/hooktool
-# Tools of agent/go.mod. In lab/go.mod they would change the versions that Pebble is built with.
+# Both are tools of agent/go.mod. In lab/go.mod they would change the versions of Pebble's dependencies.
 STATICCHECK := $(GO_ENV) "$$($(GO) -C $(CURDIR)/agent tool -n staticcheck)"
 ERRCHECK := $(GO_ENV) "$$($(GO) -C $(CURDIR)/agent tool -n errcheck)"
 
-PYTEST := $(BIN)/python -m pytest
+PYTHON_M := $(BIN)/python -m
+PYTEST := $(PYTHON_M) pytest
+# tests/conftest.py orders the files, and keeps each on one worker.
+BY_FILE := --dist loadgroup --no-loadscope-reorder
 UNIT := tests/unit
 FUNCTIONAL := tests/functional
 LAB := tests/lab lab/selftests trials/selftests
 SCRIPTS := dispatch src/wrong-python scripts/setup .ci/run
 SHFMT := $(BIN)/shfmt -i 4 -ci
-# scripts/setup makes it where there is a Python 3.12.
+# scripts/setup creates this environment only if it finds Python 3.12.
 CHARMLINT := .cache/charmlint/bin/python
-# pytest-operator is left out of all other runs, so it is named here. A real cluster takes its time.
+# pyproject.toml disables pytest-operator for all other runs.
 INTEGRATION := $(PYTEST) -p pytest_asyncio.plugin --asyncio-mode=auto -p pytest_operator.plugin \
 	--timeout=1800 -x tests/integration
+IN_PARALLEL := --no-print-directory --output-sync --jobs 2 BIN=$(BIN)
+IMAGE_FLAG := $(if $(IMAGE),--image $(IMAGE))
+SEED_FLAG := $(if $(SEED),--seed $(SEED))
 
-.PHONY: all setup tools pack release controller demo bench throughput move pairs faults nemesis confirmed quorum rewinds recording stalls security clients versions backups alerts life test lint format static agent unit functional lab long integration collect lock
+# No target is a file.
+.PHONY: $(shell grep -oE '^[a-z-]+:' Makefile | tr -d :)
 
 all: setup
 
-setup:
+##@ Getting started
+
+help: ## List the targets
+	@awk -F ':.*## ' '/^##@/ {print "\n" substr($$0, 5)} /^[a-z-]+:.*## / {printf "  %-19s %s\n", $$1, $$2}' Makefile
+
+demo: $(setup_done) ## Deploy in the lab, inject faults and count lost writes (IMAGE)
+	@$(PYTHON_M) trials.demo $(IMAGE_FLAG)
+
+setup: ## Install everything that the targets need
 	@scripts/setup
 
-# The Python packages and Go alone, without what the lab needs.
-tools:
+tools: ## Install only the Python packages and Go
 	@scripts/setup --tools
 
-# BASE=ubuntu@22.04 packs for the other base; OUTPUT names the folder.
-pack: $(tools_done)
-	@$(BIN)/python -m scripts.pack $(if $(BASE),--base $(BASE)) $(if $(OUTPUT),--output "$(OUTPUT)")
+##@ Checks that need neither root nor the lab
 
-demo: $(setup_done)
-	@$(BIN)/python -m trials.demo $(if $(IMAGE),--image $(IMAGE))
+check: $(tools_done) ## Lint, types, and the Python and Go unit tests
+	@$(MAKE) $(IN_PARALLEL) unit static lint agent
 
-bench: $(setup_done)
-	@$(BIN)/python -m trials.bench $(if $(CHARM),--charm $(CHARM)) $(if $(IMAGE),--image $(IMAGE)) \
-		$(if $(BESIDE),--beside $(BESIDE)) $(ARGS)
+format: $(tools_done) ## Format the code, and apply the linter's fixes
+	$(BIN)/ruff check --fix .
+	$(BIN)/ruff format .
+	$(SHFMT) -w $(SCRIPTS)
+	gofmt -w $(GO_SOURCES)
 
-throughput: $(setup_done)
-	@$(BIN)/python -m trials.throughput
-
-# 500 MB move in from a bare Redis under writes; nothing else may run. ARGS: --mb, --units.
-move: $(setup_done)
-	@$(BIN)/python -m trials.move_in $(ARGS)
-
-# Each source version against each image, under faults. SEED and FAULTS: see docs/contribute/run-the-faults.md.
-pairs: $(setup_done)
-	PAIRS_SEED=$(SEED) PAIRS_FAULTS=$(FAULTS) $(PYTEST) tests/functional/test_agent_pairs.py -s $(ARGS)
-
-# ARGS takes options, see docs/contribute/run-the-faults.md.
-faults: $(setup_done)
-	@$(BIN)/python -m trials.faults $(if $(IMAGE),--image $(IMAGE)) $(ARGS)
-
-# An hour of random faults; see the same page.
-nemesis: $(setup_done)
-	@$(BIN)/python -m trials.faults --nemesis 3600 $(if $(IMAGE),--image $(IMAGE)) $(if $(SEED),--seed $(SEED)) $(ARGS)
-
-# An hour of overlapping faults under writers that use WAIT; see the same page.
-confirmed: $(setup_done)
-	@$(BIN)/python -m trials.confirmed $(if $(IMAGE),--image $(IMAGE)) $(if $(SEED),--seed $(SEED)) $(if $(OFF),--off) $(ARGS)
-
-# Single faults and throughput with and without failover-quorum; nothing else may run.
-quorum: $(setup_done)
-	@$(BIN)/python -m trials.quorum_cost $(ARGS)
-
-# Ten minutes of random trouble with continuous backup, then restores to five times; see the same page.
-rewinds: $(setup_done)
-	@$(BIN)/python -m trials.points_in_time $(if $(IMAGE),--image $(IMAGE)) $(ARGS)
-
-# What continuous backup costs, and what it loses with all pods and volumes; nothing else may run.
-recording: $(setup_done)
-	@$(BIN)/python -m trials.recording $(ARGS)
-
-# What keeps a Redis from answering, and which down-after that takes; see the same page.
-stalls: $(setup_done)
-	@$(BIN)/python -m trials.stalls $(ARGS)
-
-# The tests run in one pytest, so that the last line counts them all; tests/conftest.py says how many files
-# at a time, and in which order. `make lab` runs the long ones too. LAB_COMPILED: see lab/README.md.
-test: $(setup_done)
-	@$(MAKE) --no-print-directory --output-sync --jobs 2 lint static collect agent
-	LAB_COMPILED=1 $(PYTEST) -m "not long" -n auto --dist loadgroup --no-loadscope-reorder $(LAB) $(FUNCTIONAL) $(UNIT)
-
-lint: $(setup_done)
+lint: $(tools_done) ## Lint the code and the docs
 	$(BIN)/ruff check .
 	$(BIN)/ruff format --check .
 	$(BIN)/codespell
+	$(PYTHON_M) scripts.lint_docs
 	$(BIN)/shellcheck -x -P . $(SCRIPTS)
 	$(SHFMT) -d $(SCRIPTS)
 	gofmt -d $(GO_SOURCES) && test -z "$$(gofmt -l $(GO_SOURCES))"
 	cd agent && $(GO) vet ./... && $(STATICCHECK) ./... && $(ERRCHECK) ./...
 	cd lab && $(GO) vet ./hooktool && $(STATICCHECK) ./hooktool && $(ERRCHECK) ./hooktool
 	@if [ -x $(CHARMLINT) ]; then $(CHARMLINT) -m charmlint --strict; \
-		else echo "charmlint is left out: it needs Python 3.12"; fi
+		else echo "Skipping charmlint: it needs Python 3.12"; fi
 	@if command -v terraform >/dev/null; then terraform fmt -check -diff -recursive terraform; \
-		else echo "terraform fmt is left out: there is no terraform"; fi
+		else echo "Skipping terraform fmt: terraform is not installed"; fi
 	@if command -v actionlint >/dev/null; then actionlint; \
-		else echo "actionlint is left out: it is not installed"; fi
+		else echo "Skipping actionlint: it is not installed"; fi
 
-# Each change of passwords and certificates ten times, with the strict bars; nothing else may run.
-security: $(setup_done)
-	SECURITY_ROUNDS=10 $(PYTEST) tests/lab/security -s
-
-# How soon each kind of application is served and goes on, ten times; nothing else may run.
-clients: $(setup_done)
-	CLIENT_ROUNDS=10 $(PYTEST) tests/lab/clients/test_timings.py -s
-
-# From each version to the next, taken back on the way and done to the end, ten times under writes.
-versions: $(setup_done)
-	VERSION_ROUNDS=10 $(PYTEST) tests/lab/test_versions.py -k way_back -s
-
-# A gigabyte saved to an object store and restored, under writes; nothing else may run.
-backups: $(setup_done)
-	$(PYTEST) tests/lab/test_large_backup.py -s
-
-# Faults under a real Prometheus: which alert each raises, and the seconds until it is pending, fires,
-# and has cleared; with the periods of the rules shortened.
-alerts: $(setup_done)
-	$(PYTEST) tests/lab/observability/test_alerts.py -s
-
-# Growing, shrinking, a switchover, new passwords, a new authority and a refresh within so many minutes,
-# under a real Prometheus with the rules as they are: none may fire. PICTURE=FILE draws the dashboard.
-life: $(setup_done)
-	LIFE_MINUTES=$(or $(MINUTES),60) LIFE_PICTURE=$(PICTURE) $(PYTEST) tests/lab/observability/test_normal_operation.py -s
-
-format: $(setup_done)
-	$(BIN)/ruff check --fix .
-	$(BIN)/ruff format .
-	$(SHFMT) -w $(SCRIPTS)
-	gofmt -w $(GO_SOURCES)
-
-agent: $(setup_done)
-	cd agent && $(GO) test ./...
-
-static: $(setup_done)
+static: $(tools_done) ## Check the types of the source
 	$(BIN)/pyright
 
-unit: $(setup_done)
-	$(PYTEST) $(UNIT)
+unit: $(tools_done) ## Python unit tests (ARGS)
+	$(PYTEST) -q -m "not long" -n $(shell nproc) --maxprocesses 8 $(BY_FILE) $(UNIT) $(ARGS)
 
-functional: $(setup_done)
+agent: $(tools_done) ## Go unit tests
+	cd agent && $(GO) test ./...
+
+# pytest exits with 5 if it finds no test, so an empty folder fails too.
+collect: $(tools_done) ## Check that the integration tests can be imported
+	$(INTEGRATION) --collect-only -q
+
+##@ Tests with real Redis, Sentinel and Pebble
+
+# One pytest run, so that its last line counts all tests. For LAB_COMPILED, see lab/README.md.
+test: $(setup_done) ## All checks, and all tests that are not marked long
+	@$(MAKE) $(IN_PARALLEL) lint static collect agent
+	LAB_COMPILED=1 $(PYTEST) -m "not long" -n auto $(BY_FILE) $(LAB) $(FUNCTIONAL) $(UNIT)
+
+functional: $(setup_done) ## The adapters and the pod agent, long tests included
 	$(PYTEST) $(FUNCTIONAL)
 
-lab: $(setup_done)
+lab: $(setup_done) ## The whole charm in the lab, long tests included
 	$(PYTEST) $(LAB)
 
-# What `make test` leaves out; it takes hours. The three PARTs together are all of it.
 PART := all
 LONG_all := $(LAB) $(FUNCTIONAL) $(UNIT)
 LONG_core := $(wildcard tests/lab/test_*.py)
 LONG_features := $(LAB) $(addprefix --ignore=,$(LONG_core))
 LONG_components := $(FUNCTIONAL) $(UNIT)
-long: $(setup_done)
-	LAB_COMPILED=1 $(PYTEST) -m long -n 2 --dist loadgroup --no-loadscope-reorder \
+long: $(setup_done) ## The tests marked long; takes hours (PART=core, features or components)
+	LAB_COMPILED=1 $(PYTEST) -m long -n 2 $(BY_FILE) \
 		$(or $(LONG_$(PART)),$(error PART is core, features or components)) $(ARGS)
 
-# For CI: installs MicroK8s and Juju on this machine, and bootstraps a controller. Needs snapd.
-controller:
+long-slice: $(setup_done) ## About ten minutes of the long tests, chosen by the commit's hash (SLICE)
+	LAB_COMPILED=1 $(PYTEST) -v -m long --slice $(or $(SLICE),$$((16#$$(git rev-parse --short=7 HEAD)))) $(LONG_all) $(ARGS)
+
+# Agent processes run as other users, and write their race reports and coverage counters here.
+REPORTS_DIR := reports=$$(mktemp -d) && trap 'rm -r $$reports' EXIT && chmod 777 $$reports
+RACE_TESTS := $(FUNCTIONAL)
+
+# -short skips the exhaustive models, which have one goroutine.
+race: $(setup_done) ## The Go tests, and the agent in functional tests, under the race detector (RACE_TESTS)
+	cd agent && $(GO_RACE) test -short ./... && $(GO_RACE) build -o ../build/race/pod-agent .
+	$(REPORTS_DIR); status=0; \
+	TEST_AGENT=$(CURDIR)/build/race/pod-agent GORACE="log_path=$$reports/race atexit_sleep_ms=0" \
+		$(PYTEST) -m "not long" -n 2 $(BY_FILE) $(RACE_TESTS) || status=$$?; \
+	if grep -rh '' $$reports; then exit 1; fi; exit $$status
+
+coverage: $(setup_done) ## Python and Go coverage of the unit and functional tests, in build/coverage
+	cd agent && $(GO) build -covermode=atomic -tags=coverage -o ../build/coverage/pod-agent .
+	$(REPORTS_DIR); \
+	$(GO) -C agent test -count=1 -covermode=atomic ./... -args -test.gocoverdir=$$reports >/dev/null; \
+	TEST_AGENT=$(CURDIR)/build/coverage/pod-agent GOCOVERDIR=$$reports \
+		$(PYTEST) -m "not long" -n auto $(BY_FILE) --cov --cov-report=term --cov-report=html $(FUNCTIONAL) $(UNIT) $(ARGS); \
+	$(GO) tool covdata percent -i=$$reports; \
+	$(GO) tool covdata textfmt -i=$$reports -o build/coverage/go.txt
+	cd agent && $(GO) tool cover -html=../build/coverage/go.txt -o ../build/coverage/go.html
+	cd agent && $(GO) tool cover -func=../build/coverage/go.txt | tail -1
+
+##@ Tests on a real Juju
+
+controller: ## Install MicroK8s and Juju on this machine, and bootstrap; needs snapd (JUJU)
 	sudo snap install concierge --classic
 	sudo concierge prepare --preset microk8s --juju-channel $(or $(JUJU),3.6/stable)
 
-# They need a Juju controller on Kubernetes; ARGS takes options, see tests/integration/conftest.py.
-integration: $(setup_done)
+integration: $(setup_done) ## The packed charm on the current controller (ARGS: see tests/integration/conftest.py)
 	$(INTEGRATION) $(ARGS)
 
-# pytest ends with 5 when it finds no test, so an import error or an empty folder fails here.
-collect: $(setup_done)
-	$(INTEGRATION) --collect-only -q
+##@ Fault injection
 
-# Uploads what `make pack` has written; CHARMCRAFT_AUTH has the credentials for Charmhub.
-release: $(tools_done)
-	$(BIN)/python -m scripts.release --channel $(or $(CHANNEL),latest/edge) $(wildcard redis-k8s_*.charm)
+chaos-matrix: $(setup_done) ## Each single fault under writers (IMAGE, ARGS)
+	@$(PYTHON_M) trials.faults $(IMAGE_FLAG) $(ARGS)
 
-# After a change of the dependencies in pyproject.toml, or of uv.lock. Needs uv; ARGS=--upgrade takes new versions.
-lock:
+chaos-pitr: $(setup_done) ## Ten minutes of random faults with continuous backup, then five restores (IMAGE, ARGS)
+	@$(PYTHON_M) trials.points_in_time $(IMAGE_FLAG) $(ARGS)
+
+chaos-standby: $(setup_done) ## A standby of each source version on each image, under faults (SEED, FAULTS, ARGS)
+	PAIRS_SEED=$(SEED) PAIRS_FAULTS=$(FAULTS) $(PYTEST) tests/functional/test_agent_pairs.py -s $(ARGS)
+
+chaos-alerts: $(setup_done) ## Which alert each fault raises in Prometheus, and how soon
+	$(PYTEST) tests/lab/observability/test_alerts.py -s
+
+##@ Soak tests
+
+soak-faults: $(setup_done) ## An hour of random faults (IMAGE, SEED, ARGS)
+	@$(PYTHON_M) trials.faults --nemesis 3600 $(IMAGE_FLAG) $(SEED_FLAG) $(ARGS)
+
+soak-quorum: $(setup_done) ## An hour of overlapping faults under writers that use WAIT (IMAGE, SEED, OFF, ARGS)
+	@$(PYTHON_M) trials.confirmed $(IMAGE_FLAG) $(SEED_FLAG) $(if $(OFF),--off) $(ARGS)
+
+soak-operations: $(setup_done) ## Routine operations, during which no alert may fire (MINUTES, PICTURE)
+	LIFE_MINUTES=$(or $(MINUTES),60) LIFE_PICTURE=$(PICTURE) $(PYTEST) tests/lab/observability/test_normal_operation.py -s
+
+soak-security: $(setup_done) ## Each rotation of passwords and certificates ten times; needs an idle machine
+	SECURITY_ROUNDS=10 $(PYTEST) tests/lab/security -s
+
+soak-versions: $(setup_done) ## Each upgrade of Redis and its rollback ten times, under writes
+	VERSION_ROUNDS=10 $(PYTEST) tests/lab/test_versions.py -k way_back -s
+
+##@ Benchmarks, for an idle machine
+
+bench: $(setup_done) ## Deployment, scaling and failover (CHARM, IMAGE, BESIDE, ARGS)
+	@$(PYTHON_M) trials.bench $(if $(CHARM),--charm $(CHARM)) $(IMAGE_FLAG) $(if $(BESIDE),--beside $(BESIDE)) $(ARGS)
+
+bench-throughput: $(setup_done) ## Requests per second, compared with a bare Redis
+	@$(PYTHON_M) trials.throughput
+
+bench-quorum: $(setup_done) ## Failover time and throughput with and without failover-quorum (ARGS)
+	@$(PYTHON_M) trials.quorum_cost $(ARGS)
+
+bench-stalls: $(setup_done) ## How long slow commands block Redis, and the down-after that they need (ARGS)
+	@$(PYTHON_M) trials.stalls $(ARGS)
+
+bench-clients: $(setup_done) ## How soon related applications connect and reconnect
+	CLIENT_ROUNDS=10 $(PYTEST) tests/lab/clients/test_timings.py -s
+
+bench-migration: $(setup_done) ## Migrating 500 MB from a bare Redis under writes (ARGS)
+	@$(PYTHON_M) trials.move_in $(ARGS)
+
+bench-backup: $(setup_done) ## A backup compared with rclone, and replay compared with an AOF (ARGS)
+	@$(PYTHON_M) trials.backup_speed $(ARGS)
+
+bench-large-backup: $(setup_done) ## Backup and restore of 1 GB under writes
+	$(PYTEST) tests/lab/test_large_backup.py -s
+
+bench-archiver: $(setup_done) ## The cost of continuous backup, and the loss with all pods and volumes (ARGS)
+	@$(PYTHON_M) trials.recording $(ARGS)
+
+##@ Releasing
+
+pack: $(tools_done) ## Build the charm (BASE=ubuntu@22.04, OUTPUT=folder)
+	@$(PYTHON_M) scripts.pack $(if $(BASE),--base $(BASE)) $(if $(OUTPUT),--output "$(OUTPUT)")
+
+release: $(tools_done) ## Upload the packed charms to Charmhub (CHANNEL, CHARMCRAFT_AUTH)
+	$(PYTHON_M) scripts.release --channel $(or $(CHANNEL),latest/edge) $(wildcard redis-k8s_*.charm)
+
+lock: ## Update uv.lock and the requirements from pyproject.toml; needs uv (ARGS=--upgrade)
 	uv lock $(ARGS)
 	uv export --quiet --no-hashes --no-annotate --no-dev --output-file requirements.txt
 	uv export --quiet --no-hashes --no-annotate --output-file requirements-dev.txt
+
+# Aliases, for scripts that were written against earlier releases.
+alerts: chaos-alerts
+backups: bench-large-backup
+clients: bench-clients
+confirmed: soak-quorum
+faults: chaos-matrix
+life: soak-operations
+move: bench-migration
+nemesis: soak-faults
+pairs: chaos-standby
+quorum: bench-quorum
+recording: bench-archiver
+rewinds: chaos-pitr
+security: soak-security
+stalls: bench-stalls
+throughput: bench-throughput
+versions: soak-versions

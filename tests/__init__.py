@@ -1,4 +1,4 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""Makes `tests` this folder: a package of the environment brings one of the same name."""
+"""A regular package, so that it shadows the `tests` package that a dependency installs."""

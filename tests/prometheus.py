@@ -1,10 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""Debian's Prometheus: its programs, and one that runs for a test.
-
-They come from an image of the lab, so no package is installed here, and no service is started.
-"""
+"""Runs Debian's Prometheus and promtool from a lab image, without installing them."""
 
 from __future__ import annotations
 
@@ -31,25 +28,25 @@ def program(name: str, recipe: str = "prometheus") -> str:
     """Return the path of ``prometheus`` or ``promtool``.
 
     Raises:
-        lab.images.ImageError: they could not be fetched.
+        lab.images.ImageError: the image could not be built.
     """
     return f"{image(recipe, cache()).root}/usr/bin/{name}"
 
 
 def promtool(*words: str | Path) -> str:
-    """Return what ``promtool`` finds wrong; empty: nothing."""
+    """Run ``promtool``; return its output if it fails, and otherwise an empty string."""
     command = [program("promtool"), *map(str, words)]
     done = subprocess.run(command, capture_output=True, text=True, check=False)
     return "" if done.returncode == 0 else done.stdout + done.stderr
 
 
 def files() -> list[Path]:
-    """Return the files of rules that the charm carries."""
+    """Return the charm's alert rule files."""
     return sorted(RULES.glob("*.rules"))
 
 
 def rules() -> dict[str, dict[str, Any]]:
-    """Return the rules of the charm by the name of their alert."""
+    """Return the charm's alert rules by alert name."""
     texts = [yaml.safe_load(path.read_text()) for path in files()]
     found = [rule for text in texts for group in text["groups"] for rule in group["rules"]]
     assert len({rule["alert"] for rule in found}) == len(found)
@@ -57,27 +54,18 @@ def rules() -> dict[str, dict[str, Any]]:
 
 
 class Prometheus:
-    """One that answers somewhere.
-
-    Args:
-        spawn: starts a process where it can be reached.
-        port: of 127.0.0.1 there.
-    """
+    """A client of the Prometheus API on 127.0.0.1, in the network namespace of ``spawn``."""
 
     def __init__(self, spawn: Spawn, port: int):
         self._spawn = spawn
         self._address = f"http://127.0.0.1:{port}/api/v1"
 
     def ask(self, path: str, **query: str) -> Any:
-        """Return the data that its API gives to a question.
-
-        Raises:
-            servers.NoAnswerError: it gives none.
-        """
+        """Send an API request, and return the ``data`` field of the response."""
         return json.loads(servers.ask(self._spawn, f"{self._address}/{path}", **query))["data"]
 
     def query(self, expression: str) -> list[dict[str, Any]]:
-        """Return the samples of an expression, now."""
+        """Run an instant query."""
         return self.ask("query", query=expression)["result"]
 
     def alerts(self) -> dict[str, set[str]]:
@@ -90,27 +78,20 @@ class Prometheus:
     def course(
         self, expression: str, since_s: float, until_s: float, step_s: float
     ) -> list[dict[str, Any]]:
-        """Return each series of an expression with its ``values`` over time."""
+        """Run a range query."""
         times = {"start": f"{since_s:.3f}", "end": f"{until_s:.3f}", "step": f"{step_s:.3f}"}
         return self.ask("query_range", query=expression, **times)["result"]
 
 
 class Running(Prometheus):
-    """One that was started here, and scrapes what it is told.
-
-    Args:
-        process: that runs.
-        folder: with its files.
-        spawn: as ``Prometheus`` has it.
-        port: likewise.
-    """
+    """A Prometheus process that a test has started, with its files in ``folder``."""
 
     def __init__(self, process: Popen[Any], folder: Path, spawn: Spawn, port: int):
         super().__init__(spawn, port)
         self._process, self._folder = process, folder
 
     def follow(self, config: Mapping[str, Any], groups: Sequence[Mapping[str, Any]]) -> None:
-        """Scrape something else, by other rules, from now on."""
+        """Replace the scrape configuration and the rule groups, and reload."""
         _configure(self._folder, config, groups)
         self._process.send_signal(signal.SIGHUP)
 
@@ -132,16 +113,7 @@ def running(
     groups: Sequence[Mapping[str, Any]],
     recipe: str = "prometheus",
 ) -> Iterator[Running]:
-    """Run one with rules, until the block ends.
-
-    Args:
-        folder: for its files.
-        spawn: starts a process where what it scrapes can be reached.
-        port: of 127.0.0.1 on which it answers there.
-        config: what it scrapes.
-        groups: of rules.
-        recipe: the lab's image that has the program.
-    """
+    """Run Prometheus from the lab image ``recipe`` for the duration of the block."""
     _configure(folder, config, groups)
     command = [
         program("prometheus", recipe),

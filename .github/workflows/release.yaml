@@ -7,7 +7,7 @@ on:
 permissions:
   contents: read
 
-# In the order of the commits.
+# Publish one commit at a time, in order.
 concurrency: release
 
 jobs:
@@ -19,7 +19,7 @@ jobs:
     strategy:
       matrix:
         ubuntu: ["22.04", "24.04"]
-    # On the base itself, since pip chooses wheels for the machine's C library.
+    # Pack on the target base, because pip chooses wheels for the machine's C library.
     runs-on: ubuntu-${{ matrix.ubuntu }}
     timeout-minutes: 30
     steps:

@@ -9,10 +9,10 @@ permissions:
   contents: read
 
 env:
-  # The lab makes its images from Debian's packages; see lab/README.md.
+  # The lab builds its images from Debian's packages; see lab/README.md.
   LAB_DEBIAN_MIRROR: ${{ vars.LAB_DEBIAN_MIRROR }}
 
-# As root, since Ubuntu lets no user make namespaces.
+# Run as root, because Ubuntu restricts unprivileged user namespaces.
 jobs:
   long:
     name: Long tests
@@ -36,9 +36,9 @@ jobs:
       - uses: actions/checkout@v6
         with:
           persist-credentials: false
-      - run: sudo --preserve-env=LAB_DEBIAN_MIRROR make nemesis SEED=${{ github.run_number }}
+      - run: sudo --preserve-env=LAB_DEBIAN_MIRROR make soak-faults SEED=${{ github.run_number }}
 
-  rewinds:
+  pitr:
     name: Random faults with continuous backup
     runs-on: ubuntu-24.04
     timeout-minutes: 60
@@ -46,9 +46,9 @@ jobs:
       - uses: actions/checkout@v6
         with:
           persist-credentials: false
-      - run: sudo --preserve-env=LAB_DEBIAN_MIRROR make rewinds
+      - run: sudo --preserve-env=LAB_DEBIAN_MIRROR make chaos-pitr
 
-  confirmed:
+  quorum:
     name: Random faults with WAIT
     runs-on: ubuntu-24.04
     timeout-minutes: 120
@@ -60,4 +60,4 @@ jobs:
       - uses: actions/checkout@v6
         with:
           persist-credentials: false
-      - run: sudo --preserve-env=LAB_DEBIAN_MIRROR make confirmed SEED=${{ github.run_number }} OFF=${{ matrix.without }}
+      - run: sudo --preserve-env=LAB_DEBIAN_MIRROR make soak-quorum SEED=${{ github.run_number }} OFF=${{ matrix.without }}

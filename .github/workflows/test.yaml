@@ -17,20 +17,20 @@ jobs:
       - uses: actions/checkout@v6
         with:
           persist-credentials: false
-      - run: make lint static agent unit
+      - run: make check
 
   lab:
     name: Functional and lab tests
     runs-on: ubuntu-24.04
     timeout-minutes: 60
     env:
-      # The lab makes its images from Debian's packages; see lab/README.md.
+      # The lab builds its images from Debian's packages; see lab/README.md.
       LAB_DEBIAN_MIRROR: ${{ vars.LAB_DEBIAN_MIRROR }}
     steps:
       - uses: actions/checkout@v6
         with:
           persist-credentials: false
-      # As root, since Ubuntu lets no user make namespaces.
+      # Run as root, because Ubuntu restricts unprivileged user namespaces.
       - run: sudo --preserve-env=LAB_DEBIAN_MIRROR make test
 
   integration:
