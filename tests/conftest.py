@@ -1,7 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""What holds for every run of tests."""
+"""Order, parallelism and time limits of all test runs."""
 
 import gc
 import subprocess
@@ -14,9 +14,10 @@ from pathlib import Path
 import pytest
 
 from lab.timeouts import scaled
+from tests.slices import SlicePlugin
 from tests.timing import Barrier, needs_real_timing
 
-# Nobody takes traces of the charm here, so ops is not to find the packages for that.
+# Hide the tracing extra from ops: no test collects traces, and importing it is slow.
 sys.modules["ops_tracing"] = None  # type: ignore[assignment]
 
 pytest.register_assert_rewrite(
@@ -30,19 +31,23 @@ pytest.register_assert_rewrite(
 LAB = "tests/lab/"
 UNIT = "tests/unit/"
 BARRIER = pytest.StashKey[Barrier]()
-SLOW_S = 0.3
+SLOW_STARTUP_S = 0.3
+
+
+def pytest_addoption(parser: pytest.Parser) -> None:
+    parser.addoption("--slice", type=int, help="run only this slice of the selected tests")
 
 
 def pytest_xdist_auto_num_workers() -> int:
-    """Return how many files to run at a time on two processors.
+    """Return the number of xdist workers for two cores.
 
-    Often they wait, so five; a slow machine would only keep all of them waiting for longer.
+    Tests mostly wait, so five fit. A slow machine is CPU-bound, and more workers cause timeouts.
     """
-    return 5 if min(_start_s() for _ in range(3)) < SLOW_S else 2
+    return 5 if min(_python_startup_s() for _ in range(3)) < SLOW_STARTUP_S else 2
 
 
-def _start_s() -> float:
-    """Return what a small program takes to start, which is what most tests do: 0.1 s or 0.8 s."""
+def _python_startup_s() -> float:
+    """Measure the start of a Python process: 0.1 s on a fast machine, 0.8 s on a slow one."""
     begun_s = time.perf_counter()
     subprocess.run([sys.executable, "-c", "import asyncio, ssl"], check=True)
     return time.perf_counter() - begun_s
@@ -54,6 +59,8 @@ def pytest_configure(config: pytest.Config) -> None:
     if hasattr(config, "workerinput"):
         # The temporary directories of the workers of one run have the same parent.
         config.stash[BARRIER] = Barrier(Path(config.option.basetemp).parent / "real-timing.lock")
+    if (number := config.getoption("slice", None)) is not None:
+        config.pluginmanager.register(SlicePlugin(number))
     if config.option.timeout is None:
         config.option.timeout = scaled(float(config.getini("timeout")))
 
@@ -66,11 +73,11 @@ def pytest_collection_modifyitems(items: list[pytest.Item]) -> None:
 
     def rank(item: pytest.Item) -> tuple[float, ...]:
         file = _file(item)
-        # Last in each file come those that add a third unit, or that end the shared cluster.
+        # Tests that add a third unit or stop the shared cluster run last in their file.
         last = "trio" if file.startswith(LAB) else "make_cluster"
         within = (place[file], last in _fixtures(item))
         if needs_real_timing(item):
-            # The longest start first, since all other tests wait for the last.
+            # Start the longest files first, because all other tests wait for these.
             return (0, not file.startswith(LAB), -timed[file], *within)
         return (1, *within)
 
@@ -82,9 +89,9 @@ def pytest_collection_modifyitems(items: list[pytest.Item]) -> None:
 
 
 def _spread(items: list[pytest.Item]) -> dict[str, float]:
-    """Return for each file its place in the run, from 0 to 1, with the lab's files spread out.
+    """Return each file's position in the run, from 0 to 1.
 
-    One after the other they want more processors than there are, and the rest of the tests fewer.
+    Lab tests need more CPU than the others, so their files are spread evenly among them.
     """
     files = dict.fromkeys(_file(item) for item in items)
     total, before = Counter[bool](), Counter[bool]()
@@ -93,7 +100,7 @@ def _spread(items: list[pytest.Item]) -> dict[str, float]:
     place: dict[str, float] = {}
     for name in files:
         in_lab = name.startswith(LAB)
-        # A cluster takes longest, so none begins among the last.
+        # Lab files take longest, so none starts in the last 15% of the run.
         place[name] = before[in_lab] / total[in_lab] * (0.85 if in_lab else 1)
         before[in_lab] += _weight(name)
     return place
@@ -114,7 +121,7 @@ def pytest_sessionfinish(session: pytest.Session) -> None:
 
 
 def pytest_collection_finish() -> None:
-    """Keep the garbage collector from going through all that was imported, again and again."""
+    """Exempt the imported modules from garbage collection, which would rescan them often."""
     gc.freeze()
     gc.set_threshold(20_000)
 
@@ -128,5 +135,5 @@ def _fixtures(item: pytest.Item) -> list[str]:
 
 
 def _weight(file: str) -> int:
-    """Return how long a file takes beside others of its kind, about."""
+    """Return the rough relative duration of a test file."""
     return 1 if file.startswith(UNIT) else 10
