@@ -165,13 +165,13 @@ integration: $(setup_done) ## The packed charm on the current controller (ARGS: 
 ##@ Fault injection
 
 chaos-matrix: $(setup_done) ## Each single fault under writers (IMAGE, ARGS)
-	@$(PYTHON_M) trials.faults $(IMAGE_FLAG) $(ARGS)
+	@$(PYTHON_M) trials.chaos.faults $(IMAGE_FLAG) $(ARGS)
 
 chaos-pitr: $(setup_done) ## Ten minutes of random faults with continuous backup, then five restores (IMAGE, ARGS)
-	@$(PYTHON_M) trials.points_in_time $(IMAGE_FLAG) $(ARGS)
+	@$(PYTHON_M) trials.chaos.pitr_restores $(IMAGE_FLAG) $(ARGS)
 
 chaos-standby: $(setup_done) ## A standby of each source version on each image, under faults (SEED, FAULTS, ARGS)
-	PAIRS_SEED=$(SEED) PAIRS_FAULTS=$(FAULTS) $(PYTEST) tests/functional/test_agent_pairs.py -s $(ARGS)
+	PAIRS_SEED=$(SEED) PAIRS_FAULTS=$(FAULTS) $(PYTEST) tests/functional/test_agent_standby_differential.py -s $(ARGS)
 
 chaos-alerts: $(setup_done) ## Which alert each fault raises in Prometheus, and how soon
 	$(PYTEST) tests/lab/observability/test_alerts.py -s
@@ -179,10 +179,10 @@ chaos-alerts: $(setup_done) ## Which alert each fault raises in Prometheus, and 
 ##@ Soak tests
 
 soak-faults: $(setup_done) ## An hour of random faults (IMAGE, SEED, ARGS)
-	@$(PYTHON_M) trials.faults --nemesis 3600 $(IMAGE_FLAG) $(SEED_FLAG) $(ARGS)
+	@$(PYTHON_M) trials.chaos.faults --nemesis 3600 $(IMAGE_FLAG) $(SEED_FLAG) $(ARGS)
 
 soak-quorum: $(setup_done) ## An hour of overlapping faults under writers that use WAIT (IMAGE, SEED, OFF, ARGS)
-	@$(PYTHON_M) trials.confirmed $(IMAGE_FLAG) $(SEED_FLAG) $(if $(OFF),--off) $(ARGS)
+	@$(PYTHON_M) trials.chaos.confirmed_writes $(IMAGE_FLAG) $(SEED_FLAG) $(if $(OFF),--off) $(ARGS)
 
 soak-operations: $(setup_done) ## Routine operations, during which no alert may fire (MINUTES, PICTURE)
 	LIFE_MINUTES=$(or $(MINUTES),60) LIFE_PICTURE=$(PICTURE) $(PYTEST) tests/lab/observability/test_normal_operation.py -s
@@ -191,36 +191,36 @@ soak-security: $(setup_done) ## Each rotation of passwords and certificates ten 
 	SECURITY_ROUNDS=10 $(PYTEST) tests/lab/security -s
 
 soak-versions: $(setup_done) ## Each upgrade of Redis and its rollback ten times, under writes
-	VERSION_ROUNDS=10 $(PYTEST) tests/lab/test_versions.py -k way_back -s
+	VERSION_ROUNDS=10 $(PYTEST) tests/lab/test_versions.py -k rollback -s
 
 ##@ Benchmarks, for an idle machine
 
 bench: $(setup_done) ## Deployment, scaling and failover (CHARM, IMAGE, BESIDE, ARGS)
-	@$(PYTHON_M) trials.bench $(if $(CHARM),--charm $(CHARM)) $(IMAGE_FLAG) $(if $(BESIDE),--beside $(BESIDE)) $(ARGS)
+	@$(PYTHON_M) trials.bench.hook_cost $(if $(CHARM),--charm $(CHARM)) $(IMAGE_FLAG) $(if $(BESIDE),--beside $(BESIDE)) $(ARGS)
 
 bench-throughput: $(setup_done) ## Requests per second, compared with a bare Redis
-	@$(PYTHON_M) trials.throughput
+	@$(PYTHON_M) trials.bench.throughput
 
 bench-quorum: $(setup_done) ## Failover time and throughput with and without failover-quorum (ARGS)
-	@$(PYTHON_M) trials.quorum_cost $(ARGS)
+	@$(PYTHON_M) trials.bench.quorum $(ARGS)
 
 bench-stalls: $(setup_done) ## How long slow commands block Redis, and the down-after that they need (ARGS)
-	@$(PYTHON_M) trials.stalls $(ARGS)
+	@$(PYTHON_M) trials.bench.stalls $(ARGS)
 
 bench-clients: $(setup_done) ## How soon related applications connect and reconnect
 	CLIENT_ROUNDS=10 $(PYTEST) tests/lab/clients/test_timings.py -s
 
 bench-migration: $(setup_done) ## Migrating 500 MB from a bare Redis under writes (ARGS)
-	@$(PYTHON_M) trials.move_in $(ARGS)
+	@$(PYTHON_M) trials.bench.migration $(ARGS)
 
 bench-backup: $(setup_done) ## A backup compared with rclone, and replay compared with an AOF (ARGS)
-	@$(PYTHON_M) trials.backup_speed $(ARGS)
+	@$(PYTHON_M) trials.bench.backup $(ARGS)
 
 bench-large-backup: $(setup_done) ## Backup and restore of 1 GB under writes
 	$(PYTEST) tests/lab/test_large_backup.py -s
 
 bench-archiver: $(setup_done) ## The cost of continuous backup, and the loss with all pods and volumes (ARGS)
-	@$(PYTHON_M) trials.recording $(ARGS)
+	@$(PYTHON_M) trials.bench.archiver $(ARGS)
 
 ##@ Releasing
 

@@ -12,7 +12,7 @@ description: |
   It is for people who run applications on Kubernetes with Juju and need a Redis that keeps serving
   when a process, a pod or a node fails.
 
-# Why these: docs/reference/juju-versions.md
+# Why these: docs/how-to/deploy.md
 assumes:
   - any-of:
       - all-of:

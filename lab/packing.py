@@ -91,7 +91,7 @@ class CharmMeta:
     actions: Mapping[str, Mapping[str, Any]] = field(default_factory=dict)
     images: Mapping[str, str] = field(default_factory=dict)
 
-    def made_from(self, image: str) -> dict[str, str]:
+    def image_resources(self, image: str) -> dict[str, str]:
         """Map every OCI resource to ``image``; return an empty mapping if ``image`` is empty."""
         kinds = {name: spec.get("type") for name, spec in self.resources.items()}
         return {name: image for name, kind in kinds.items() if image and kind == "oci-image"}

@@ -17,14 +17,14 @@ import ops
 import constants as c
 from actions.backup_actions import BackupActions
 from actions.cluster_actions import Actions
-from actions.follower_credentials import StandbyCredentialsActions
-from actions.following_actions import StandbyActions
 from actions.refresh_actions import RefreshActions
+from actions.standby_actions import StandbyActions
+from actions.standby_credentials import StandbyCredentialsActions
+from context.hook import Hook, Memory
 from core.state import ClusterState
 from core.triggers import Departure, Routine, Stop, Trigger
 from errors import WorkloadError
 from loop import backup_steps, reconciler, status
-from model.hook import Hook, Memory
 from relations import object_stores, valkey_client
 
 logger = logging.getLogger(__name__)

@@ -3,7 +3,7 @@
 
 """Sentinel client: master check, quorum, failover and reset.
 
-See docs/reference/sentinel.md for Sentinel's observed behaviour, and
+See docs/contribute/design/failover.md for Sentinel's observed behaviour, and
 https://redis.io/docs/latest/operate/oss_and_stack/management/sentinel/.
 """
 
@@ -15,8 +15,8 @@ import redis
 import tenacity
 
 import constants as c
-from core.access import Access
-from core.nodes import KnownReplica, SentinelView
+from core.values.access import Access
+from core.values.nodes import KnownReplica, SentinelView
 from errors import UnreachableError
 from workload.redis_node import ask, connect, flat, pipelined
 
@@ -61,17 +61,17 @@ class Sentinel:
         debug_values = {name.lower(): value for name, value in flat(debug).items()}
         options |= {name: debug_values[name] for name in c.SENTINEL_PERIODS_MS}
         held, quorum = divmod(int(state["quorum"]), c.HELD_QUORUM)
-        down_ms = _down_ms(state, is_held=bool(held))
+        down_ms = _down_ms(state, is_failover_suspended=bool(held))
         return SentinelView(
             primary_host=state["ip"],
             config_epoch=int(state["config-epoch"]),
             quorum=quorum,
-            is_held=bool(held),
+            is_failover_suspended=bool(held),
             sees_replica=state["role-reported"] == "slave",
             unusual_flags=frozenset(flags) - ({"master"} if down_ms else {"master", "s_down"}),
             failing_over="failover_in_progress" in flags,
             primary_down_ms=down_ms,
-            hears_primary="disconnected" not in flags
+            reaches_primary="disconnected" not in flags
             and int(state["last-ok-ping-reply"]) < c.REACHABLE_MS,
             has_majority=_has_majority(majority, quorum),
             in_tilt=str(info.get("sentinel_tilt", "0")) != "0",
@@ -116,11 +116,11 @@ class Sentinel:
                 raise UnreachableError(f"{self.host}: not all nodes are known again after a reset")
 
 
-def _down_ms(primary: Mapping[str, str], is_held: bool) -> int:
+def _down_ms(primary: Mapping[str, str], is_failover_suspended: bool) -> int:
     """Return how long a Sentinel has reported the primary as down, or 0 if it is up."""
     if "s_down" not in primary["flags"].split(","):
         return 0
-    if is_held:
+    if is_failover_suspended:
         # Sentinel always flags a standby's primary as down, so count only missed pings.
         return max(0, int(primary["last-ok-ping-reply"]) - int(primary["down-after-milliseconds"]))
     # The key exists only while the primary is down, and may be 0.

@@ -75,7 +75,7 @@ class Prometheus:
             found.setdefault(each["labels"]["alertname"], set()).add(each["state"])
         return found
 
-    def course(
+    def query_range(
         self, expression: str, since_s: float, until_s: float, step_s: float
     ) -> list[dict[str, Any]]:
         """Run a range query."""

@@ -18,7 +18,7 @@ from typing import Any
 from lab import LabError, LabTimeout, Model
 from lab.packing import read_meta
 from lab.waiting import WaitTimeout, wait_until_clear
-from trials.authority import Authority
+from trials.ca import CertificateAuthority
 from trials.clients import topology, wire
 
 ROOT = Path(__file__).parents[1]
@@ -43,7 +43,7 @@ class ClusterError(RuntimeError):
     """The application did not reach the expected state, or an operation on it failed."""
 
 
-TROUBLE = (LabError, RuntimeError, OSError, WaitTimeout)
+TRIAL_ERRORS = (LabError, RuntimeError, OSError, WaitTimeout)
 """Errors that fail a trial without crashing the run. Clients raise ``RuntimeError``."""
 Reporter = Callable[[list[str]], None]
 """Receives the remaining problems after each poll, to display progress."""
@@ -92,12 +92,12 @@ class Cluster:
         self._settings = dict(settings or {})
         self._config = dict(config or {})
         meta = read_meta(charm)
-        self._images = meta.made_from(image)
+        self._images = meta.image_resources(image)
         down_after_ms = self._config.get(
             "down-after", meta.config.get("down-after", {}).get("default")
         )
         self.down_after_s = int(down_after_ms or 0) / 1000
-        self._authority = Authority("Trials CA") if tls else None
+        self._authority = CertificateAuthority("Trials CA") if tls else None
         self._probe: topology.Probe | None = None
         self._access: wire.Access | None = None
         self._probe_lock = threading.Lock()
@@ -132,7 +132,7 @@ class Cluster:
                 given |= self._authority.issue("redis").write(Path(folder))
             self.deploy(units, config, given)
         self._wait_until_formed(lambda: self.not_active(units), 0.0, report)
-        access = topology.ask_access(self.model, APP)
+        access = topology.fetch_access(self.model, APP)
         first = f"{APP}-0."
         hosts = tuple(access.hosts[0].replace(first, f"{APP}-{n}.", 1) for n in range(MAX_UNITS))
         ca = self._authority.pem if self._authority else ""

@@ -22,10 +22,10 @@ from pathlib import Path
 
 from lab.client import LabError, Model
 from lab.packing import read_meta
-from trials import object_store, rewinding
+from trials import object_store, pitr
 from trials.clients import chart, checker, table, wire
 from trials.clients.writer import Write
-from trials.cluster import APP, HOLD_S, POLL_S, ROOT, TROUBLE, Cluster, ClusterError
+from trials.cluster import APP, HOLD_S, POLL_S, ROOT, TRIAL_ERRORS, Cluster, ClusterError
 from trials.writers import TITLES, Writers
 
 MAX_UNITS = 5
@@ -202,10 +202,8 @@ class Demo:
         cluster = self._cluster
         with self._step("turn on continuous backup to S3") as step:
             self._model.config(APP, {"continuous-backup": True})
-            now = rewinding.moment_at(step.start_s)
-            self._wait_until_healthy(
-                step, units=3, more=lambda: rewinding.not_recorded(cluster, now)
-            )
+            now = pitr.moment_at(step.start_s)
+            self._wait_until_healthy(step, units=3, more=lambda: pitr.not_recorded(cluster, now))
         with self._step("FLUSHALL deletes all data") as step:
             cluster.ask(self._primary(), "redis", "FLUSHALL")
             self._wait_until_healthy(step, units=3, more=self._flush_not_listed)
@@ -225,15 +223,15 @@ class Demo:
 
             step.deletes = since_flush
             leader = cluster.leader()
-            moment = rewinding.listed(cluster, "flushes")[0]["restore-to-time"]
+            moment = pitr.listed(cluster, "flushes")[0]["restore-to-time"]
             self._progress.say(f"   list-backups shows FLUSHALL: restore restore-to-time={moment}")
             self._run_action(step, leader, "restore", {"restore-to-time": moment})
             self._wait_until_healthy(
-                step, units=3, more=lambda: rewinding.not_restored(cluster, leader, moment)
+                step, units=3, more=lambda: pitr.not_restored(cluster, leader, moment)
             )
 
     def _flush_not_listed(self) -> list[str]:
-        return [] if rewinding.listed(self._cluster, "flushes") else ["FLUSHALL is not listed yet"]
+        return [] if pitr.listed(self._cluster, "flushes") else ["FLUSHALL is not listed yet"]
 
     def _primary(self) -> str:
         primary = self._cluster.primary()
@@ -258,7 +256,7 @@ class Demo:
             yield step
             step.end_s = time.monotonic()
             self._check(step)
-        except TROUBLE as e:
+        except TRIAL_ERRORS as e:
             step.end_s = step.end_s or time.monotonic()
             step.failures.append(str(e))
             raise
@@ -407,7 +405,7 @@ def run(cluster: Cluster, svg: Path, progress: Progress, load: float) -> bool:
         try:
             demo.run()
             complete = True
-        except TROUBLE as e:
+        except TRIAL_ERRORS as e:
             progress.say(short(f"FAILED, stopping the demo: {e}"))
         finally:
             demo.close()
@@ -449,7 +447,7 @@ def main() -> int:
     try:
         deploy(cluster, read_meta(charm).name, progress, options.image)
         passed = run(cluster, options.svg, progress, load)
-    except TROUBLE as e:
+    except TRIAL_ERRORS as e:
         print(short(f"FAILED: {e}"))
     except KeyboardInterrupt:
         return 130

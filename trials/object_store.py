@@ -17,7 +17,7 @@ from typing import Any
 from lab import Model
 from lab.network import CLIENTS
 from trials import servers
-from trials.authority import Authority
+from trials.ca import CertificateAuthority
 from trials.servers import ServerError, Spawn
 
 APP = "store"
@@ -38,7 +38,7 @@ _ACTIONS = ["Admin", "Read", "Write", "List", "Tagging"]
 
 @contextmanager
 def running(
-    folder: Path, spawn: Spawn, host: str, authority: Authority | None = None
+    folder: Path, spawn: Spawn, host: str, authority: CertificateAuthority | None = None
 ) -> Iterator[dict[str, Any]]:
     """Run an S3 server during the block, and yield its ``s3-credentials`` relation data.
 
@@ -143,7 +143,7 @@ def _reserve_port(stack: ExitStack) -> int:
 
 @contextmanager
 def related(
-    model: Model, app: str, folder: Path, authority: Authority | None = None
+    model: Model, app: str, folder: Path, authority: CertificateAuthority | None = None
 ) -> Iterator[None]:
     """Run an S3 server on a model's network and relate ``app`` to it, without waiting for hooks.
 

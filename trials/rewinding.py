@@ -1,49 +1,8 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""Helpers for point-in-time recovery: list recovery windows and check on a restore."""
+"""An alias of ``trials.pitr`` for scripts outside this repository."""
 
-import json
-import time
-from typing import Any
+from trials.pitr import listed, moment_at, not_recorded, not_restored
 
-from trials.cluster import Cluster, ClusterError
-
-
-def listed(cluster: Cluster, result: str) -> list[dict[str, Any]]:
-    """Return the ``periods`` or the ``flushes`` that ``list-backups`` shows, the newest first.
-
-    Raises:
-        ClusterError: the action has failed.
-    """
-    action = cluster.model.run(cluster.leader(), "list-backups", {"output": "json"})
-    if action.status != "completed":
-        raise ClusterError(f"list-backups failed: {action.message}")
-    return json.loads(action.results.get(result, "[]"))
-
-
-def not_recorded(cluster: Cluster, timestamp: str) -> list[str]:
-    """Return a problem until a recovery window reaches the timestamp, which compares as text."""
-    if any(each["restorable"] and each["to"] >= timestamp for each in listed(cluster, "periods")):
-        return []
-    return [f"the store does not have {timestamp} yet"]
-
-
-def moment_at(monotonic_s: float) -> str:
-    """Convert a monotonic time to a timestamp in the format of ``list-backups``."""
-    seconds, milliseconds = divmod(int((time.time() - time.monotonic() + monotonic_s) * 1e3), 1000)
-    return f"{time.strftime('%Y-%m-%dT%H:%M:%S', time.gmtime(seconds))}.{milliseconds:03}Z"
-
-
-def not_restored(cluster: Cluster, leader: str, timestamp: str) -> list[str]:
-    """Return the leader's status as a problem until it reports the restore as complete.
-
-    Raises:
-        ClusterError: the restore has failed.
-    """
-    shown = cluster.units()[leader]["workload"]["message"]
-    if f"{timestamp} was not restored" in shown:
-        raise ClusterError(shown)
-    if f"{timestamp} was restored" in shown:
-        return []
-    return [f"{leader}: {shown or 'the restore is not reported yet'}"]
+__all__ = ["listed", "moment_at", "not_recorded", "not_restored"]

@@ -19,7 +19,7 @@ from typing import Any
 from lab import Model
 from lab.network import CLIENTS
 from lab.waiting import WaitTimeout, wait_until_clear
-from trials import filling, servers
+from trials import preload, servers
 from trials.clients import checker, checksum, topology, wire
 from trials.clients.writer import WriterProcess
 from trials.cluster import HOLD_S, POLL_S, ROOT, ClusterError
@@ -74,8 +74,8 @@ class Node:
 
     def fill(self, size_mb: int) -> None:
         """Preload ``size_mb`` megabytes."""
-        for script in filling.scripts(
-            size_mb * 1_000_000 // filling.VALUE_BYTES, filling.VALUE_BYTES
+        for script in preload.scripts(
+            size_mb * 1_000_000 // preload.VALUE_BYTES, preload.VALUE_BYTES
         ):
             if (reply := self.ask(script, limit_s=60)) != [""]:
                 raise ClusterError(f"{self.host} was not filled: {reply}")
@@ -101,7 +101,7 @@ def bare_redis(model: Model, folder: Path, *options: str, port: int = 6379) -> I
         yield node
 
 
-def secret_of(bare: Node) -> dict[str, str]:
+def source_secret(bare: Node) -> dict[str, str]:
     """Return the content of a ``replicate-from`` secret for a bare Redis."""
     return {"url": f"redis://:{bare.password}@{bare.host}:{bare.port}/0"}
 
@@ -143,7 +143,7 @@ class Application:
     @cached_property
     def access(self) -> wire.Access:
         name = self.model.config(self.name).get("primary-name") or self.name
-        return replace(topology.ask_access(self.model, self.name), name=name)
+        return replace(topology.fetch_access(self.model, self.name), name=name)
 
     @property
     def service(self) -> Node:
@@ -185,7 +185,7 @@ class Application:
             return []
         return [f"{self.name} is {status['current']}: {status['message']}; not {current}: {words}"]
 
-    def not_at_rest(self) -> list[str]:
+    def not_idle(self) -> list[str]:
         """Return the units that are missing, busy or not active."""
         status = self._status()
         found = [
@@ -206,7 +206,7 @@ class Application:
             raise ClusterError(f"{action} of {self.name} failed: {result.message}")
         return {key: value for key, value in result.results.items() if key != "return-code"}
 
-    def name_source(self, content: Mapping[str, str]) -> str:
+    def set_source(self, content: Mapping[str, str]) -> str:
         """Set ``replicate-from`` to a new secret, and return the secret's ID."""
         secret = self.model.add_secret(content)
         self.model.grant_secret(secret, self.name)
@@ -214,13 +214,13 @@ class Application:
         return secret
 
     def until_active(self) -> None:
-        until(lambda: self.not_at_rest() + self.shows("active"), HOLD_S)
+        until(lambda: self.not_idle() + self.shows("active"), HOLD_S)
 
-    def until_following(self) -> None:
+    def until_standby(self) -> None:
         """Wait until the application is an active standby with all replication links up."""
 
         def problems() -> list[str]:
-            return self.not_at_rest() + self.shows("active", "follows ") or [
+            return self.not_idle() + self.shows("active", "follows ") or [
                 f"{unit} has no link"
                 for unit in self.units()
                 if self.redis(unit).info().get("master_link_status") != "up"

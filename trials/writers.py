@@ -102,10 +102,10 @@ class Writers:
         """Describe the writers that exited unexpectedly."""
         return ended(self._processes.values())
 
-    def tell(self, **settings: Any) -> None:
+    def reconfigure(self, **settings: Any) -> None:
         """Send all writers new settings for their next connections."""
         for process in self._processes.values():
-            process.tell(**settings)
+            process.reconfigure(**settings)
 
     def stop(self) -> list[str]:
         """Stop all writers, and describe those that exited unexpectedly."""

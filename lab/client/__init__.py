@@ -6,6 +6,6 @@ outlives the caller. ``destroy`` removes all its processes and files.
 
 from lab.client.errors import ActionResult, LabError, LabTimeout
 from lab.client.model import Model
-from lab.client.places import cache, home
+from lab.client.paths import cache, home
 
 __all__ = ["ActionResult", "LabError", "LabTimeout", "Model", "cache", "home"]

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import Any
 
-from lab.client.link import Connection
+from lab.client.connection import Connection
 
 DRAIN_S = 300.0
 

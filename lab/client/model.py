@@ -16,10 +16,10 @@ from typing import Any
 from lab import images, sandbox
 from lab.bases import OWN, BaseError, base_of, python_home
 from lab.client.errors import ActionResult, LabError
+from lab.client.faults import Faults
 from lab.client.kubectl import Kubectl
-from lab.client.looking import StatusQueries
-from lab.client.places import ROOT, cache, home
-from lab.client.trouble import Faults
+from lab.client.paths import ROOT, cache, home
+from lab.client.status import StatusQueries
 from lab.packing import PackingError, add_compiled, pack, read_meta
 from lab.programs import tools_dir
 

@@ -17,9 +17,9 @@ from typing import Any
 from lab import sandbox
 from lab.controller.applications import Applications
 from lab.controller.core import Controller
+from lab.controller.faults import Faults
 from lab.controller.kubectl import Kubectl
-from lab.controller.looking import StatusQueries
-from lab.controller.trouble import Faults
+from lab.controller.status import StatusQueries
 from lab.kubernetes.errors import ApiError
 from lab.model import ModelError
 from lab.network import NetworkError

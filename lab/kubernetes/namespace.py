@@ -15,7 +15,7 @@ from lab import sandbox
 from lab.families import in_family
 from lab.kubernetes import budgets
 from lab.kubernetes.api import PORT, Api
-from lab.kubernetes.authority import make_authority, write_account
+from lab.kubernetes.ca import make_ca, write_account
 from lab.kubernetes.kinds import Object
 from lab.kubernetes.netfilter import Endpoint
 from lab.kubernetes.nodes import Nodes
@@ -44,7 +44,7 @@ class Cluster:
         self._load_balancers = itertools.count(1)
         address = model.kubernetes_address
         ipv6_address = in_family(address, "ipv6")
-        self._ca = make_authority(address, ("kubernetes.default.svc",), ipv6_address)
+        self._ca = make_ca(address, ("kubernetes.default.svc",), ipv6_address)
         self._tokens: dict[str, str] = {}
         self._dns_records: dict[str, tuple[str, ...]] = {}
         # Latest readiness probe result, by pod name and address.

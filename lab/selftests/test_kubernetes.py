@@ -10,7 +10,7 @@ import pytest
 
 from lab import LabError, Model
 from lab.kubernetes.patches import MERGE, STRATEGIC, merged
-from lab.selftests.helpers.answering import PORT, serve
+from lab.selftests.helpers.hostname_server import PORT, serve
 from lab.selftests.helpers.kubernetes_api import ACCOUNT, CALL, api, label, select
 from lab.selftests.helpers.probe import (
     IDLE_S,

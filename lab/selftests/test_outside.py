@@ -11,7 +11,7 @@ from lab import LabError, Model
 from lab.kubernetes.errors import ApiError
 from lab.kubernetes.objects import Objects
 from lab.kubernetes.patches import MERGE
-from lab.selftests.helpers.answering import PORT, query_hostname, serve
+from lab.selftests.helpers.hostname_server import PORT, query_hostname, serve
 from lab.selftests.helpers.kubernetes_api import api, label
 from lab.selftests.helpers.probe import IDLE_S, PROBE, RESOURCES, temporary_model
 

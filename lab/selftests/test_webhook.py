@@ -12,7 +12,7 @@ import pytest
 
 from lab.kubernetes import webhook
 from lab.kubernetes.api import Api
-from lab.kubernetes.ca import make_authority
+from lab.kubernetes.ca import make_ca
 from lab.kubernetes.objects import Objects
 from lab.kubernetes.patches import MERGE
 from lab.kubernetes.webhook import EXEMPT_LABEL, Webhook
@@ -33,7 +33,7 @@ class Kubernetes:
         self.objects = Objects(threading.RLock(), lambda: "10.152.183.11")
         self.objects.make("pods", "m", "app-0", {}, spec={}, status={})
         self.objects.make("services", "m", "app", {}, spec=SPEC)
-        ca = make_authority("127.0.0.1", ())
+        ca = make_ca("127.0.0.1", ())
         (folder / "api.pem").write_text(ca.api)
         self._context = ssl.create_default_context(cadata=ca.certificate)
         self.api = Api(

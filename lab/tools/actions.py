@@ -7,8 +7,8 @@ from collections.abc import Mapping
 from typing import Any
 
 from lab.model import Action
+from lab.tools.args import ToolError, pairs, parse, show
 from lab.tools.scope import Scope, ToolGroup
-from lab.tools.words import ToolError, pairs, parse, show
 
 ACTION_KEY = re.compile(r"[a-z0-9]([a-z0-9.-]*[a-z0-9])?")
 ACTION_RESERVED = ("stdout", "stdout-encoding", "stderr", "stderr-encoding")

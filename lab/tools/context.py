@@ -9,12 +9,12 @@ from pathlib import Path
 
 from lab.model import Action, Hook, Model, ModelError, Unit
 from lab.tools.actions import ActionTools
+from lab.tools.args import ToolError
 from lab.tools.pod import PodTools
 from lab.tools.relations import RelationTools
 from lab.tools.scope import Cache, CommitError, Scope, Tool, ToolGroup
 from lab.tools.secrets import SecretTools
 from lab.tools.unit import UnitTools
-from lab.tools.words import ToolError
 
 GROUPS: tuple[type[ToolGroup], ...] = (
     RelationTools,

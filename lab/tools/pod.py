@@ -5,8 +5,8 @@ from __future__ import annotations
 import re
 from collections import Counter
 
+from lab.tools.args import ToolError, mapping, pairs, parse, show
 from lab.tools.scope import Scope, ToolGroup
-from lab.tools.words import ToolError, mapping, pairs, parse, show
 
 PORT = re.compile(r"(\d+)(?:/(tcp|udp))?|icmp")
 STORAGE_HELP = """\

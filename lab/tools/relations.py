@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from lab.families import subnet_of
 from lab.model import DeliveredRelation, Relation
+from lab.tools.args import ToolError, mapping, pairs, parse, show
 from lab.tools.scope import Cache, Scope, ToolGroup
-from lab.tools.words import ToolError, mapping, pairs, parse, show
 
 
 class RelationTools(ToolGroup):

@@ -8,7 +8,7 @@ from pathlib import Path
 from typing import ClassVar
 
 from lab.model import Action, Application, DeliveredRelation, Hook, Model, Relation, Unit
-from lab.tools.words import Flags, ToolError
+from lab.tools.args import Flags, ToolError
 
 Cache = dict[tuple[int, str], dict[str, str]]
 """Cached databags, keyed by relation ID and unit or application name."""

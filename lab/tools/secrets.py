@@ -10,9 +10,9 @@ from typing import Any
 
 from lab.model import ROTATION, Secret
 from lab.model.secrets import KEY
+from lab.tools.args import Flags, ToolError, parse, show
 from lab.tools.scope import CommitError, Scope, ToolGroup
 from lab.tools.times import parse_time, rfc3339
-from lab.tools.words import Flags, ToolError, parse, show
 
 
 @dataclass

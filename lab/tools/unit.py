@@ -5,9 +5,9 @@ from __future__ import annotations
 from typing import Any
 
 from lab.model import Application, ModelError, Status, Unit
+from lab.tools.args import ToolError, pairs, parse, show
 from lab.tools.scope import Scope, ToolGroup
 from lab.tools.times import utc
-from lab.tools.words import ToolError, pairs, parse, show
 
 SETTABLE = ("maintenance", "blocked", "waiting", "active")
 

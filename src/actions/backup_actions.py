@@ -15,17 +15,18 @@ import constants as c
 import messages
 from actions.handling import action, require_leader
 from backups.history import FlushEntry, History, Span
-from backups.request import Request
-from core import moments, timelines
-from core.backups import JobState, Report, Work, name_at, size_text
-from core.manifests import Manifest
-from core.options import plain
-from core.restore_tests import RestoreTest
-from decisions import backup_progress, following, upgrade
+from backups.request import JobRequest
+from context.hook import Hook
+from core.backup_format import timelines
+from core.backup_format.manifests import Manifest
+from core.parsers import timestamps
+from core.parsers.options import plain
+from core.values.backups import JobState, Report, Work, name_at, size_text
+from core.values.restore_tests import RestoreTest
+from decisions import backup_progress, standby, upgrade
 from errors import ActionError, AdapterError, JobError
 from loop import backup_steps, collect_backups
 from loop.collect import collect
-from model.hook import Hook
 from relations import object_stores
 from workload import backup_process
 from workload.backup_process import JOB
@@ -63,7 +64,7 @@ class BackupActions(ops.Object):
     def _on_create_backup(self, _: ops.ActionEvent) -> dict[str, str]:
         now_s = collect_backups.now_s()
 
-        def request() -> Request:
+        def request() -> JobRequest:
             return replace(object_stores.request(self._hook, Work.BACKUP), began_s=now_s)
 
         report = self._run(Report(Work.BACKUP, name_at(now_s), now_s), request)
@@ -134,12 +135,12 @@ class BackupActions(ops.Object):
         is_dry_run, now_s = bool(event.params.get("dry-run")), collect_backups.now_s()
         saves = not (event.params.get("skip-backup") or is_dry_run)
 
-        def request() -> Request:
+        def request() -> JobRequest:
             state = collect(self._hook)
             if units := state.units(upgrade.hosts_not_refreshed(state)):
                 # Every pod's agent takes part, so all must run the same revision.
                 raise JobError(messages.WHY_REFRESHING.format(units=units))
-            if following.is_read_only(state) and not is_dry_run:
+            if standby.is_read_only(state) and not is_dry_run:
                 raise JobError(messages.NOT_WHILE_HELD)
             return replace(
                 object_stores.request(self._hook, Work.RESTORE),
@@ -161,7 +162,7 @@ class BackupActions(ops.Object):
             results = _dry_run_results(report)
         return {**results, "warning": report.warning} if report.warning else results
 
-    def _run(self, report: Report, make_request: Callable[[], Request]) -> Report:
+    def _run(self, report: Report, make_request: Callable[[], JobRequest]) -> Report:
         """Start a job, wait up to ``WAIT_S`` for it, and return its report.
 
         Raises:
@@ -207,12 +208,12 @@ def _time_to_restore(typed: object) -> str:
     if typed is None:
         return ""
     text = plain(typed)
-    if text.lower() == moments.LATEST:
-        return moments.LATEST
-    time_ms = moments.parse_ms(text)
+    if text.lower() == timestamps.LATEST:
+        return timestamps.LATEST
+    time_ms = timestamps.parse_ms(text)
     if time_ms is None:
         raise ActionError(messages.BAD_TIME)
-    return moments.text_of(time_ms)
+    return timestamps.format_ms(time_ms)
 
 
 # Output of list-backups
@@ -242,8 +243,8 @@ def _owner(entry: Span | FlushEntry | RestoreTest, own_model: str) -> Row:
 def _period_row(span: Span, own_model: str) -> Row:
     timeline: Row = {"timeline": span.timeline} if span.timeline else {}
     return {
-        "from": moments.text_of(span.from_ms),
-        "to": moments.text_of(span.until_ms),
+        "from": timestamps.format_ms(span.from_ms),
+        "to": timestamps.format_ms(span.until_ms),
         "restorable": bool(span.timeline),
         **timeline,
         **_owner(span, own_model),
@@ -253,7 +254,7 @@ def _period_row(span: Span, own_model: str) -> Row:
 def _flush_row(deletion: FlushEntry, own_model: str) -> Row:
     database: Row = {} if deletion.database is None else {"database": deletion.database}
     return {
-        "restore-to-time": moments.text_of(deletion.time_ms),
+        "restore-to-time": timestamps.format_ms(deletion.time_ms),
         "before": deletion.command,
         "timeline": deletion.timeline,
         **_owner(deletion, own_model),

@@ -12,8 +12,9 @@ import constants as c
 import messages
 from actions.handling import action, require_leader
 from actions.overview import service_results, status_rows, status_table
-from core import acl, passwords
-from core.options import plain
+from context.hook import Hook
+from core.acl_policy import acl, passwords
+from core.parsers.options import plain
 from core.state import ClusterState
 from core.steps import PermitRepair, SetAppData
 from core.triggers import Overview, Routine, Switchover
@@ -21,19 +22,18 @@ from decisions import (
     disk_space,
     external_access,
     failover_quorum,
-    following,
     password_rotation,
     placement,
     plan,
     restore_tests,
+    standby,
     upgrade,
     versions,
 )
-from decisions.recovery import START_EMPTY, has_lost_all, what_is_left, why_no_repair
+from decisions.recovery import START_EMPTY, has_lost_all, why_no_repair, why_not_all_lost
 from errors import ActionError, CredentialsRefusedError, RefusedError, SecretRefusedError
 from loop.collect import collect
 from loop.reconciler import execute, reconcile, schedule_hook
-from model.hook import Hook
 from workload.redis_node import formats
 
 
@@ -71,7 +71,7 @@ class Actions(ops.Object):
             results["volume"] = note
         results |= restore_tests.action_results(state)
         results |= failover_quorum.action_results(state)
-        results |= following.action_results(state, time.time())
+        results |= standby.action_results(state, time.time())
         return results | external_access.action_results(state)
 
     # Passwords
@@ -148,7 +148,7 @@ class Actions(ops.Object):
                 or plan.first_reason_to_wait(after)
                 or messages.WHY_OUT_OF_TIME
             )
-            raise ActionError(messages.NOT_SWITCHED.format(reason=after.in_units(reason)))
+            raise ActionError(messages.NOT_SWITCHED.format(reason=after.with_unit_names(reason)))
         return after
 
     @action
@@ -166,7 +166,9 @@ class Actions(ops.Object):
         try:
             forced = self._hook.redis_agent.force_failover(primary, hosts.of(unit), is_confirmed)
         except RefusedError as e:
-            raise ActionError(messages.NOT_FORCED.format(reason=state.in_units(str(e)))) from e
+            raise ActionError(
+                messages.NOT_FORCED.format(reason=state.with_unit_names(str(e)))
+            ) from e
         others = state.units(forced.at_risk)
         risk = messages.AT_RISK.format(units=others) if others else messages.NO_RISK
         if not is_confirmed:
@@ -182,12 +184,12 @@ class Actions(ops.Object):
         state = collect(self._hook)
         reason = upgrade.why_not_now(state)
         if reason is not None:
-            raise ActionError(messages.NOT_NOW.format(reason=state.in_units(reason)))
+            raise ActionError(messages.NOT_NOW.format(reason=state.with_unit_names(reason)))
         # Pods are replaced from the highest number down.
         last = state.planned[0]
         if state.agreed_primary != last:
             state = self._switch(state, last)
-        return versions.outlook(state, formats([last], state).get(last))
+        return versions.refresh_check_results(state, formats([last], state).get(last))
 
     @action
     def _on_start_empty(self, event: ops.ActionEvent) -> dict[str, str]:
@@ -197,7 +199,7 @@ class Actions(ops.Object):
             raise ActionError(messages.NOT_CONFIRMED.format(app=app))
         state = collect(self._hook)
         if not has_lost_all(state):
-            raise ActionError(messages.NOT_ALL_LOST.format(reason=what_is_left(state)))
+            raise ActionError(messages.NOT_ALL_LOST.format(reason=why_not_all_lost(state)))
         execute(self._hook, SetAppData(c.STARTED_EMPTY_KEY, str(int(time.time() * 1000))), state)
         execute(self._hook, START_EMPTY, state)
         reconcile(self._hook, Routine())

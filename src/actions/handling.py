@@ -10,8 +10,8 @@ from collections.abc import Callable
 import ops
 
 import messages
+from context.hook import Hook
 from errors import ActionError, AdapterError
-from model.hook import Hook
 
 logger = logging.getLogger(__name__)
 

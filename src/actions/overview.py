@@ -7,10 +7,10 @@ import time
 from collections.abc import Mapping, Sequence
 
 import constants as c
-from core.nodes import RedisView
 from core.state import ClusterState
+from core.values.nodes import RedisView
 from decisions import health
-from decisions.health import is_serving, sentinel_is_right
+from decisions.health import is_serving, sentinel_matches_topology
 
 
 def service_results(state: ClusterState) -> dict[str, str]:
@@ -92,7 +92,7 @@ def _row(state: ClusterState, host: str, primary_offset: int | None) -> Row:
     elif not sentinel.has_majority:
         row["sentinel"] = "no majority"
     else:
-        row["sentinel"] = "ok" if sentinel_is_right(state, sentinel, host) else "settling"
+        row["sentinel"] = "ok" if sentinel_matches_topology(state, sentinel, host) else "settling"
     row["sentinel-primary"] = sentinel and state.unit(sentinel.primary_host)
     return row
 

@@ -9,12 +9,12 @@ import ops
 
 import messages
 from actions.handling import action
+from context.hook import Hook
 from core.state import ClusterState
 from core.triggers import Overview
 from decisions import refresh_hold
 from errors import ActionError
 from loop.collect import collect
-from model.hook import Hook
 
 
 class RefreshActions(ops.Object):

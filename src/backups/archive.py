@@ -10,11 +10,11 @@ from dataclasses import replace
 
 import messages
 from backups.store import MissingError, Store, StoreError
-from core import timelines
-from core.backups import name_at, time_of
-from core.manifests import MANIFEST, Manifest, Origin
-from core.restore_tests import RestoreTest
-from core.timelines import Base, Gap, Period, Segment, Timeline
+from core.backup_format import timelines
+from core.backup_format.manifests import MANIFEST, Manifest, Origin
+from core.backup_format.timelines import Base, MissingSegments, RecoveryWindow, Segment, Timeline
+from core.values.backups import name_at, time_of
+from core.values.restore_tests import RestoreTest
 
 logger = logging.getLogger(__name__)
 
@@ -157,20 +157,22 @@ def last_segment(store: Store, timeline: Timeline) -> Segment | None:
     return latest[-1] if latest else None
 
 
-def periods(store: Store, manifests: Iterable[Manifest]) -> list[Period]:
+def periods(store: Store, manifests: Iterable[Manifest]) -> list[RecoveryWindow]:
     """Return the recovery windows that start from these backups, oldest first."""
     bases = [each.base for each in manifests if each.base]
 
-    def period_of(timeline: Timeline) -> Period | None:
-        return timelines.period_of(timeline, last_segment(store, timeline), bases)
+    def recovery_window(timeline: Timeline) -> RecoveryWindow | None:
+        return timelines.recovery_window(timeline, last_segment(store, timeline), bases)
 
     based = [each for each in read_timelines(store) if any(map(each.has, bases))]
     with futures.ThreadPoolExecutor(REQUESTS_AT_ONCE) as pool:
-        found = [each for each in pool.map(period_of, based) if each]
+        found = [each for each in pool.map(recovery_window, based) if each]
     return sorted(found, key=lambda each: each.from_ms)
 
 
-def chain(store: Store, period: Period, base: Base, time_ms: int) -> list[Segment] | Gap:
+def chain(
+    store: Store, period: RecoveryWindow, base: Base, time_ms: int
+) -> list[Segment] | MissingSegments:
     """Return the segments from a base backup up to a time, or the missing range."""
     # Start an hour early: a lagging replica's snapshot is older than its timestamp.
     from_ms = max(period.timeline.first_ms, base.time_ms - timelines.HOUR_MS)

@@ -17,11 +17,11 @@ from dataclasses import replace
 from typing import Any, NamedTuple
 
 from backups import archive, process
-from backups.request import Request
+from backups.request import JobRequest
 from backups.store import Store
 from backups.uploader import CHECK_PERIOD_S, Uploader, find_base
-from core.backups import ArchiverReport
-from core.timelines import Segment, Timeline
+from core.backup_format.timelines import Segment, Timeline
+from core.values.backups import ArchiverReport
 from errors import AdapterError
 from workload import backup_process
 from workload.backup_agent import ArchiveProgress, BackupAgent, CutSegment
@@ -84,7 +84,7 @@ class Buffer:
 class Archiver:
     """Runs the archiver's threads, and maintains the report that hooks read."""
 
-    def __init__(self, request: Request, agent: BackupAgent):
+    def __init__(self, request: JobRequest, agent: BackupAgent):
         self.request, self._agent = request, agent
         self._buffer = Buffer(BUFFER_BYTES)
         self._latest: collections.deque[Segment] = collections.deque(maxlen=_MAX_POSITIONS)
@@ -130,11 +130,11 @@ class Archiver:
 
     def _receive_requests(self) -> None:
         for line in ARCHIVER.requests():
-            self.request = Request.decode(line)
+            self.request = JobRequest.decode(line)
 
     # Uploading
 
-    def _open(self) -> tuple[Request, Uploader]:
+    def _open(self) -> tuple[JobRequest, Uploader]:
         """Open the configured store, retrying until it responds."""
         while True:
             request = self.request
@@ -195,7 +195,7 @@ class Archiver:
                 self._report_stall(str(e))
                 time.sleep(_PAUSE_S)
 
-    def _read(self, request: Request) -> None:
+    def _read(self, request: JobRequest) -> None:
         """Buffer segments from the pod agent until the encryption keys change."""
         for frame in self._agent.record(request.keys, self._latest):
             if isinstance(frame, CutSegment):

@@ -10,17 +10,17 @@ from dataclasses import replace
 
 import messages
 from backups import archive
-from backups.request import Request
+from backups.request import JobRequest
 from backups.store import Store, StoreError
-from core import retention, timelines
-from core.manifests import MANIFEST
-from core.schedule import Retention
-from core.timelines import Base, Segment, Timeline
+from core.backup_format import retention, timelines
+from core.backup_format.manifests import MANIFEST
+from core.backup_format.timelines import Base, Segment, Timeline
+from core.parsers.schedule import Retention
 
 logger = logging.getLogger(__name__)
 
 
-def delete_outdated(store: Store, request: Request) -> str:
+def delete_outdated(store: Store, request: JobRequest) -> str:
     """Apply the retention of a request. Return why that failed; empty if it did not."""
     if request.retention == Retention():
         return ""

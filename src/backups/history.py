@@ -7,8 +7,8 @@ import json
 from collections.abc import Sequence
 from dataclasses import asdict, dataclass
 
-from core import timelines
-from core.timelines import Period
+from core.backup_format import timelines
+from core.backup_format.timelines import RecoveryWindow
 
 
 @dataclass(frozen=True)
@@ -43,7 +43,7 @@ class History:
     deletions: tuple[FlushEntry, ...] = ()
 
     @classmethod
-    def of(cls, periods: Sequence[Period]) -> "History":
+    def of(cls, periods: Sequence[RecoveryWindow]) -> "History":
         spans, deletions = [], []
         for period in periods:
             line = period.timeline

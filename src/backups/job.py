@@ -9,7 +9,7 @@ from collections.abc import Callable, Iterable, Iterator
 from dataclasses import replace
 from typing import Any, NamedTuple
 
-from backups.request import Request
+from backups.request import JobRequest
 from backups.store import Store
 from workload import backup_process
 from workload.backup_agent import BackupAgent
@@ -24,7 +24,7 @@ class CancelledError(Exception):
 class Reporter:
     """Keeps the report of this process, and saves it for hooks if ``is_shown``."""
 
-    def __init__(self, request: Request, is_shown: bool = True):
+    def __init__(self, request: JobRequest, is_shown: bool = True):
         self.report, self._is_shown = request.first_report, is_shown
 
     def update(self, **changes: Any) -> None:
@@ -34,7 +34,7 @@ class Reporter:
 
 
 class Job(NamedTuple):
-    request: Request
+    request: JobRequest
     store: Store
     agent: BackupAgent
     reporter: Reporter

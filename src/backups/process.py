@@ -9,7 +9,7 @@ import time
 import traceback
 
 import messages
-from backups.request import Request
+from backups.request import JobRequest
 from backups.store import Store
 from backups.store.failures import RETRY_S
 from workload.backup_process import LogFormatter
@@ -17,7 +17,7 @@ from workload.backup_process import LogFormatter
 logger = logging.getLogger(__name__)
 
 
-def start(log_format: str) -> Request:
+def start(log_format: str) -> JobRequest:
     """Set up logging and read the request from stdin."""
     formatter = LogFormatter(log_format, "%H:%M:%S")
     formatter.converter = time.gmtime
@@ -25,21 +25,21 @@ def start(log_format: str) -> Request:
     handler.setFormatter(formatter)
     logging.basicConfig(level=logging.INFO, handlers=[handler])
     logging.captureWarnings(True)
-    return Request.decode(sys.stdin.read())
+    return JobRequest.decode(sys.stdin.read())
 
 
-def open_store(request: Request, retry_s: float = RETRY_S) -> Store:
+def open_store(request: JobRequest, retry_s: float = RETRY_S) -> Store:
     return Store(request.store.kind, request.store.info, request.store.proxies, retry_s)
 
 
-def log_crash(error: BaseException, request: Request) -> str:
+def log_crash(error: BaseException, request: JobRequest) -> str:
     """Log the traceback; return the reason to show."""
     logger.error("%s", _without_secrets("".join(traceback.format_exception(error)), request))
     summary = " ".join(_without_secrets(f"{type(error).__name__}: {error}", request).split())
     return messages.JOB_CRASHED.format(error=summary[:200])
 
 
-def _without_secrets(text: str, request: Request) -> str:
+def _without_secrets(text: str, request: JobRequest) -> str:
     """Redact keys from text, since an unexpected error may quote its input."""
     info = request.store.info
     secrets = f"{request.keys} {info.get('secret-key', '')} {info.get('access-key', '')}"

@@ -7,11 +7,11 @@ import hashlib
 import json
 from dataclasses import asdict, dataclass, field
 
-from core.backups import Report, Work, name_at
-from core.manifests import Manifest, Origin
-from core.schedule import Retention
+from core.backup_format.manifests import Manifest, Origin
+from core.parsers.schedule import Retention
+from core.values.backups import Report, Work, name_at
 
-__all__ = ["Manifest", "Origin", "Request", "StoreSettings"]
+__all__ = ["JobRequest", "Manifest", "Origin", "StoreSettings"]
 
 
 @dataclass(frozen=True)
@@ -24,7 +24,7 @@ class StoreSettings:
 
 
 @dataclass(frozen=True)
-class Request:
+class JobRequest:
     """The parameters of a job or of the archiver."""
 
     work: Work
@@ -79,7 +79,7 @@ class Request:
         return json.dumps(asdict(self), sort_keys=True)
 
     @classmethod
-    def decode(cls, text: str) -> "Request":
+    def decode(cls, text: str) -> "JobRequest":
         found = json.loads(text)
         return cls(
             work=Work(found.pop("work")),

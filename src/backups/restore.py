@@ -19,8 +19,8 @@ from backups import restore_plan, snapshot
 from backups.job import PROGRESS_PERIOD_S, Job, Transfer
 from backups.restore_plan import RestorePlan
 from backups.store import MissingError, Store
-from core.backups import JobState
-from core.timelines import Segment
+from core.backup_format.timelines import Segment
+from core.values.backups import JobState
 from errors import JobError
 from workload.backup_agent import LARGE_SEGMENT_BYTES, Replay, RestoreOrder, RestoreResult, framed
 

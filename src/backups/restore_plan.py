@@ -8,12 +8,13 @@ from dataclasses import dataclass
 
 import messages
 from backups import archive
-from backups.request import Request
+from backups.request import JobRequest
 from backups.store import MissingError, Store
-from core import moments, recovery_target, timelines
-from core.manifests import MANIFEST, Manifest
-from core.recovery_target import NoPointError, Point, Target
-from core.timelines import Gap, Period, Segment
+from core.backup_format import recovery_target, timelines
+from core.backup_format.manifests import MANIFEST, Manifest
+from core.backup_format.recovery_target import NoPointError, Point, Target
+from core.backup_format.timelines import MissingSegments, RecoveryWindow, Segment
+from core.parsers import timestamps
 from errors import JobError
 
 
@@ -30,10 +31,10 @@ class RestorePlan:
     @property
     def name(self) -> str:
         """The backup or the time, as the status shows it."""
-        return moments.text_of(self.point.time_ms) if self.point else self.backup
+        return timestamps.format_ms(self.point.time_ms) if self.point else self.backup
 
 
-def make(store: Store, request: Request) -> RestorePlan:
+def make(store: Store, request: JobRequest) -> RestorePlan:
     """Return the plan for a request. Raises AdapterError if the store cannot restore that."""
     backup, point, segments, warning = request.restores, None, [], ""
     if request.to_time:
@@ -59,7 +60,7 @@ def _find_manifest(store: Store, name: str) -> Manifest:
     return manifest
 
 
-def _find_point(store: Store, request: Request) -> tuple[Point, str]:
+def _find_point(store: Store, request: JobRequest) -> tuple[Point, str]:
     """Return the restore point, and a warning if a newer timeline had to be skipped."""
     periods = archive.periods(store, archive.read_manifests(store, archive.listed(store)))
     target = _target(request)
@@ -75,7 +76,7 @@ def _find_point(store: Store, request: Request) -> tuple[Point, str]:
 
 def _find_segments(store: Store, point: Point) -> list[Segment]:
     found = archive.chain(store, point.period, point.base, point.time_ms)
-    if isinstance(found, Gap):
+    if isinstance(found, MissingSegments):
         folder = f"{timelines.FOLDER}/{point.period.timeline.name}"
         last = "*" if found.last is None else f"{found.last:016d}"
         name = f"{folder}/*/{found.first:016d}-{last}-*"
@@ -83,11 +84,11 @@ def _find_segments(store: Store, point: Point) -> list[Segment]:
     return found
 
 
-def _target(request: Request) -> Target:
+def _target(request: JobRequest) -> Target:
     lost_ms = request.started_empty_ms
     is_recent = request.began_s * 1000 - lost_ms < recovery_target.AFTER_LOSS_MS
     return Target(
-        time_ms=moments.parse_ms(request.to_time),
+        time_ms=timestamps.parse_ms(request.to_time),
         application=request.origin.application,
         model=request.origin.model,
         timeline=request.timeline,
@@ -96,7 +97,9 @@ def _target(request: Request) -> Target:
     )
 
 
-def _unusable(store: Store, periods: Sequence[Period], target: Target, after_ms: int) -> str:
+def _unusable(
+    store: Store, periods: Sequence[RecoveryWindow], target: Target, after_ms: int
+) -> str:
     """Describe a relevant timeline that has no recovery window; empty if there is none."""
     usable = {each.timeline.name for each in periods}
     for file in sorted(store.names(timelines.FOLDER), reverse=True):

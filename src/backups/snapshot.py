@@ -17,8 +17,8 @@ import messages
 from backups import archive
 from backups.job import CancelledError, Job, Transfer
 from backups.store import Store, StoreError
-from core.backups import name_at
-from core.manifests import MANIFEST, Manifest, Origin
+from core.backup_format.manifests import MANIFEST, Manifest, Origin
+from core.values.backups import name_at
 from errors import AdapterError, JobError, WorkloadError
 
 logger = logging.getLogger(__name__)

@@ -15,12 +15,12 @@ from dataclasses import replace
 import messages
 from backups import archive, process, restore, restore_plan
 from backups.job import Job, Reporter
-from backups.request import Request
+from backups.request import JobRequest
 from backups.restore_plan import RestorePlan
 from backups.store import Store, StoreError
-from core.backups import time_of
-from core.manifests import MANIFEST
-from core.restore_tests import Outcome, RestoreTest
+from core.backup_format.manifests import MANIFEST
+from core.values.backups import time_of
+from core.values.restore_tests import Outcome, RestoreTest
 from errors import AdapterError, JobError, NoRoomError
 from workload import backup_process
 from workload.backup_agent import BackupAgent
@@ -36,7 +36,7 @@ class NothingToTestError(JobError):
     """The store has no current data of this application."""
 
 
-def run(request: Request, agent: BackupAgent) -> RestoreTest:
+def run(request: JobRequest, agent: BackupAgent) -> RestoreTest:
     """Run a test, and write its result to the store."""
     result = _test(request, agent)
     path = f"{archive.RESTORE_TESTS}/{result.model}.{result.application}.json"
@@ -47,7 +47,7 @@ def run(request: Request, agent: BackupAgent) -> RestoreTest:
     return result
 
 
-def _test(request: Request, agent: BackupAgent) -> RestoreTest:
+def _test(request: JobRequest, agent: BackupAgent) -> RestoreTest:
     reporter, started_s = Reporter(request, is_shown=False), time.monotonic()
     try:
         store = process.open_store(request)
@@ -81,7 +81,7 @@ def _test(request: Request, agent: BackupAgent) -> RestoreTest:
     )
 
 
-def _newest_backup(store: Store, request: Request) -> str:
+def _newest_backup(store: Store, request: JobRequest) -> str:
     """Return the newest backup even if it is damaged, so that an older one cannot mask that."""
     for file in sorted(store.names(), reverse=True):
         name = file.removesuffix(MANIFEST)
@@ -92,7 +92,7 @@ def _newest_backup(store: Store, request: Request) -> str:
     raise NothingToTestError(messages.NO_BACKUP_TO_TEST)
 
 
-def _current_timeline(store: Store, request: Request) -> str:
+def _current_timeline(store: Store, request: JobRequest) -> str:
     """Wait for a recovery window that reaches the present, and return its timeline."""
     deadline_s = time.monotonic() + ARCHIVE_WAIT_S
     backups = archive.own_backups(store, request.origin)

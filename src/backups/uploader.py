@@ -8,8 +8,8 @@ from dataclasses import replace
 
 from backups import archive
 from backups.store import Store
-from core.manifests import Origin
-from core.timelines import Segment, Timeline
+from core.backup_format.manifests import Origin
+from core.backup_format.timelines import Segment, Timeline
 from workload.backup_agent import CutSegment
 
 CHECK_PERIOD_S = 60.0

@@ -17,11 +17,11 @@ from backups.archive import listed, read_manifests
 from backups.cleanup import delete_outdated
 from backups.history import History
 from backups.job import CancelledError, Job, Reporter
-from backups.request import Request
+from backups.request import JobRequest
 from backups.store import Store, StoreError
-from core.backups import Work
-from core.manifests import Manifest
-from core.restore_tests import RestoreTest
+from core.backup_format.manifests import Manifest
+from core.values.backups import Work
+from core.values.restore_tests import RestoreTest
 from errors import AdapterError
 from workload.backup_agent import BackupAgent
 
@@ -33,7 +33,7 @@ _LIST_LIMIT_S = 40.0
 """After this time, the remaining backups are listed without manifest details."""
 
 
-def run(request: Request, agent: BackupAgent) -> None:
+def run(request: JobRequest, agent: BackupAgent) -> None:
     """Create or restore a backup, and always report the result."""
     reporter = Reporter(request)
     try:
@@ -86,7 +86,7 @@ def _note_backup(agent: BackupAgent, name: str) -> None:
         logger.warning("Cannot record the backup on the volume: %s", e)
 
 
-def print_list(request: Request) -> int:
+def print_list(request: JobRequest) -> int:
     """Print a line with all manifests as a JSON list of texts, and one with the ``History``.
 
     A line for each ``RestoreTest`` follows. Returns the exit code.

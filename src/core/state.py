@@ -11,22 +11,22 @@ from collections.abc import Iterable, Mapping
 from dataclasses import dataclass, field, replace
 
 import constants as c
-from core.access import Access, TlsView, Transport
-from core.acl import Credentials, CustomUser
-from core.backups import BackupsView
-from core.exposure import ExposureView
-from core.failover_quorum import QuorumView
-from core.following import FollowingView, is_read_only_term
-from core.maintenance import MaintenanceView
-from core.nodes import Logins, RedisView, SentinelView
-from core.observability import DashboardsView, LogsView, MetricsView
-from core.options import Config
-from core.pod import ContainerView, LegacyData, PodView, ServiceView, VolumeView
-from core.redis_interface import Client
-from core.restore_tests import RestoreTestsView
-from core.server_setup import SetupView
+from core.acl_policy.acl import Credentials, CustomUser
+from core.parsers.options import Config
 from core.triggers import Routine, Stop, Switchover, Trigger
-from core.valkey_interface import ValkeyClient
+from core.values.access import Access, TlsView, Transport
+from core.values.backups import BackupsView
+from core.values.exposure import ExposureView
+from core.values.failover_quorum import QuorumView
+from core.values.maintenance import MaintenanceView
+from core.values.nodes import Logins, RedisView, SentinelView
+from core.values.observability import DashboardsView, LogsView, MetricsView
+from core.values.pod import ContainerView, LegacyData, PodView, ServiceView, VolumeView
+from core.values.redis_interface import Client
+from core.values.restore_tests import RestoreTestsView
+from core.values.server_setup import SetupView
+from core.values.standby import StandbyView, is_read_only_term
+from core.values.valkey_interface import ValkeyClient
 from errors import ErrorKind
 
 
@@ -148,7 +148,7 @@ class ClusterState:
     # Nodes
     redis: Mapping[str, RedisView] = field(default_factory=dict)
     sentinels: Mapping[str, SentinelView] = field(default_factory=dict)
-    asked_all: bool = False
+    queried_all: bool = False
     """All planned and departing hosts were queried, so a missing one is unreachable."""
     formats: Mapping[str, int] = field(default_factory=dict)
     """The RDB version of each host. Collected only if server versions differ."""
@@ -157,7 +157,7 @@ class ClusterState:
     replies: Mapping[tuple[str, str], str] = field(default_factory=dict)
     """Error replies, by node kind and host."""
     transport: Transport = Transport()
-    waited_in_vain_s: float = 0.0
+    stalled_departure_s: float = 0.0
     """How long a departing unit has waited with no prospect of a handover."""
     handover_problem: str | None = None
     """Why a handover or failover requested in this hook failed."""
@@ -174,7 +174,7 @@ class ClusterState:
     restore_tests: RestoreTestsView = RestoreTestsView()
     rollout: RolloutView = RolloutView()
     maintenance: MaintenanceView = MaintenanceView()
-    following: FollowingView = FollowingView()
+    standby: StandbyView = StandbyView()
     failover_quorum: QuorumView = QuorumView()
 
     @property
@@ -229,7 +229,7 @@ class ClusterState:
         names = {self.unit(host) for host in hosts}
         return ", ".join(sorted(names, key=lambda name: (len(name), name)))
 
-    def in_units(self, text: str) -> str:
+    def with_unit_names(self, text: str) -> str:
         host = rf"(?<![\w.-]){re.escape(self.app)}-(\d+)(\.[\w-]+)*\b"
         return re.sub(host, rf"{self.app}/\1", text)
 
@@ -240,7 +240,7 @@ class ClusterState:
     @property
     def suspends_failover(self) -> bool:
         """Whether failover must be suspended, since Sentinel flags a standby's primary as down."""
-        return is_read_only_term(self.following.term)
+        return is_read_only_term(self.standby.term)
 
     @property
     def quorum_setting(self) -> int:
@@ -296,7 +296,7 @@ class ClusterState:
     @property
     def handing_over(self) -> bool:
         """Whether a pod agent holds the handover lock."""
-        return any(view.handover_claims for view in self.redis.values())
+        return any(view.handover_locks for view in self.redis.values())
 
     @property
     def failing_over(self) -> bool:

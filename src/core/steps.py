@@ -98,7 +98,7 @@ class StopService(Step):
 
 
 @dataclass(frozen=True)
-class RewriteLog(Step):
+class RewriteAof(Step):
     """Rewrite the local AOF, so that it contains no commands for deleted keys."""
 
     aborts_plan = True

@@ -7,10 +7,10 @@ from collections.abc import Iterator
 
 import constants as c
 import messages
-from core import moments
-from core.backups import BackupsView, JobState, Report, Work
+from core.parsers import timestamps
 from core.state import ClusterState
 from core.steps import SetUnitData, Step
+from core.values.backups import BackupsView, JobState, Report, Work
 
 RESTORED_SHOWN_S, NOT_RESTORED_SHOWN_S = 120.0, 3600.0
 """How long the status shows the result of a restore. The log keeps it afterwards."""
@@ -52,7 +52,7 @@ def recent_gap(state: ClusterState) -> str | None:
     view = state.backups
     if view.now_s >= gap_shown_until_s(view):
         return None
-    return messages.BACKUP_GAP.format(time=moments.text_of(view.archiver.report.gap_ms))
+    return messages.BACKUP_GAP.format(time=timestamps.format_ms(view.archiver.report.gap_ms))
 
 
 def unlimited_stream(state: ClusterState) -> str | None:

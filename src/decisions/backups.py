@@ -12,10 +12,10 @@ from dataclasses import dataclass, field, replace
 
 import constants as c
 import messages
-from core import schedule
-from core.backups import BackupsView, JobState, Report, RestorePhase, Work, name_at, time_of
+from core.parsers import schedule
 from core.state import ClusterState
 from core.steps import Step
+from core.values.backups import BackupsView, JobState, Report, RestorePhase, Work, name_at, time_of
 from decisions import backup_progress, restore_tests
 
 BASE_RETRY_S = 60.0

@@ -14,13 +14,21 @@ from dataclasses import dataclass, replace
 
 import constants as c
 import messages
-from core import acl, redis_interface, rights, valkey_interface
-from core.acl import ADMIN_APART, AnonymousAccess, Credentials, User, digest, is_valkey_user
-from core.redis_interface import Client
+from core.acl_policy import acl, acl_rules
+from core.acl_policy.acl import (
+    ADMIN_ALIAS,
+    AnonymousAccess,
+    Credentials,
+    User,
+    digest,
+    is_valkey_user,
+)
 from core.state import ClusterState
 from core.steps import SetAppData, Step, publish_app_data, publish_unit_data
-from core.valkey_interface import Answer, Request, ValkeyClient
-from decisions import password_rotation, primary_service, tls_rollout, widening
+from core.values import redis_interface, valkey_interface
+from core.values.redis_interface import Client
+from core.values.valkey_interface import Answer, ClientRequest, ValkeyClient
+from decisions import exposure_gate, password_rotation, primary_service, tls_rollout
 from decisions.health import primary_of
 from decisions.password_rotation import ChangeRelationUsers, RenewPasswords
 
@@ -79,7 +87,7 @@ def unit_steps(state: ClusterState) -> Iterator[Step]:
         return
     for client in state.clients.related:
         if _may_connect(state, client):
-            wanted = {**found, redis_interface.CAN: redis_interface.FORM}
+            wanted = {**found, redis_interface.SUPPORTS_SECRETS: redis_interface.PROTOCOL_VERSION}
             yield from publish_unit_data(c.CLIENT_RELATION, client, wanted)
 
 
@@ -156,12 +164,12 @@ def _user_steps(state: ClusterState) -> Iterator[Step]:
         new += tuple(
             User(each.user, "an application", acl.RULES, version=1 + each.published_version)
             for each in lacking
-            if each.supports_credentials or not each.can
+            if each.supports_credentials or not each.supports_secrets
         )
     gone += tuple(sorted(present - {client.user for client in related}))
     anonymous = None
-    if bool(let_in(state)) != credentials.is_open:
-        anonymous = AnonymousAccess("" if credentials.is_open else acl.ON_REDIS, since=0)
+    if bool(anonymous_apps(state)) != credentials.is_open:
+        anonymous = AnonymousAccess("" if credentials.is_open else acl.REDIS_CLIENT_RULES, since=0)
     # Revoke secrets before removing the users, from whose names the labels are derived.
     for name in gone:
         labels = valkey_interface.labels_of(name) if is_valkey_user(name) else [name]
@@ -191,7 +199,7 @@ def _with_custom_rules(state: ClusterState, credentials: Credentials) -> Credent
         rules = user.chosen.rules if user.chosen else ""
         if request is None or request.rules == rules or not user.serves(request.resource):
             return user
-        changed = rights.of_request(user.name, request.resource, request.rules, user.version)
+        changed = acl_rules.request_user(user.name, request.resource, request.rules, user.version)
         return replace(changed, since=user.since)
 
     wanted = state.passwords.operator_users
@@ -238,21 +246,26 @@ def _create_on_peers(state: ClusterState, steps: list[Step]) -> Iterator[Step]:
     since = {user.name: user.since for user in credentials.relation_users if user.name in names}
     # Enable anonymous access only after Juju has committed the secret, in a later hook.
     if steps and not state.passwords.written and credentials.anonymous and credentials.is_open:
-        since |= dict.fromkeys(("default", ADMIN_APART), credentials.anonymous.since)
+        since |= dict.fromkeys(("default", ADMIN_ALIAS), credentials.anonymous.since)
     yield from password_rotation.create_user_steps(state, since)
 
 
 def _application_data(state: ClusterState, client: Client) -> dict[str, str]:
     # For a client of an earlier release, advertise credentials only once its secret exists.
     published = client.app_data
-    is_served = redis_interface.LEADER_HOST in published and redis_interface.CAN not in published
+    is_served = (
+        redis_interface.LEADER_HOST in published
+        and redis_interface.SUPPORTS_SECRETS not in published
+    )
     offers_credentials = not is_served or redis_interface.USER in published
     authorities = tls_rollout.ca_bundle_of(state, primary_of(state))
     data = _primary_data(state) or {}
     return {
         redis_interface.LEADER_HOST: data.pop(redis_interface.HOST),
         **data,
-        redis_interface.CAN: redis_interface.FORM if offers_credentials else "",
+        redis_interface.SUPPORTS_SECRETS: redis_interface.PROTOCOL_VERSION
+        if offers_credentials
+        else "",
         redis_interface.TLS: "true" if authorities else "false",
         redis_interface.CA: authorities,
         redis_interface.SENTINELS: ",".join(f"{host}:{c.SENTINEL_PORT}" for host in state.planned),
@@ -263,16 +276,18 @@ def _application_data(state: ClusterState, client: Client) -> dict[str, str]:
 def _is_admissible(state: ClusterState, client: Client) -> bool:
     """Whether the options allow a legacy client anonymous access. Never with TLS or exposure."""
     is_possible = not (state.config.tls or state.exposure.record.may_be_open)
-    return client.is_old and may_be_open(state, client) and is_possible
+    return client.has_legacy_units and may_be_open(state, client) and is_possible
 
 
 def _has_anonymous_access(state: ClusterState, client: Client) -> bool:
     """Whether a client gets anonymous access. An invalid option neither grants nor revokes it."""
     was_open = state.clients.was_open or bool(state.credentials and state.credentials.is_open)
-    return _is_admissible(state, client) and (was_open or not widening.has_invalid_option(state))
+    return _is_admissible(state, client) and (
+        was_open or not exposure_gate.has_invalid_option(state)
+    )
 
 
-def let_in(state: ClusterState) -> tuple[str, ...]:
+def anonymous_apps(state: ClusterState) -> tuple[str, ...]:
     """Return the applications for which anonymous access is enabled."""
     apps = {each.app for each in state.clients.related if _has_anonymous_access(state, each)}
     return tuple(sorted(apps))
@@ -281,7 +296,9 @@ def let_in(state: ClusterState) -> tuple[str, ...]:
 def refused(state: ClusterState) -> tuple[str, ...]:
     """Return the applications that cannot authenticate and are denied anonymous access."""
     related = state.clients.related
-    old = {each.app for each in related if each.is_old and not _is_admissible(state, each)}
+    old = {
+        each.app for each in related if each.has_legacy_units and not _is_admissible(state, each)
+    }
     return tuple(sorted(old))
 
 
@@ -309,7 +326,7 @@ def rotating(state: ClusterState) -> str | None:
 
 
 def is_open(state: ClusterState) -> str | None:
-    apps = ", ".join(let_in(state))
+    apps = ", ".join(anonymous_apps(state))
     text = messages.OPEN if state.clients.open_to else messages.OPEN_STILL
     return text.format(apps=apps) if apps else None
 
@@ -337,25 +354,25 @@ def _valkey_user_changes(state: ClusterState) -> tuple[tuple[User, ...], tuple[s
     )
     # Continue the version count: a resumed relation still has its old databag.
     new = tuple(
-        rights.of_request(name, request.resource, request.rules, 1 + answered.get(name, 0))
+        acl_rules.request_user(name, request.resource, request.rules, 1 + answered.get(name, 0))
         for name, request in asked.items()
         if name not in present
     )
     return new, gone
 
 
-def _served_requests(client: ValkeyClient) -> Iterator[Request]:
+def _served_requests(client: ValkeyClient) -> Iterator[ClientRequest]:
     """Yield the requests to serve. A request that became invalid keeps its previous response."""
     for request in client.requests:
         answer = client.answers.get(request.id)
         if answer and _request_problem(client, request):
             # If the user has to be recreated, do not grant it unvalidated rules.
-            yield replace(_as_answered(answer), rules=rights.NOTHING if request.rules else "")
+            yield replace(_as_answered(answer), rules=acl_rules.NOTHING if request.rules else "")
         elif not request.problem:
             yield request
 
 
-def _as_answered(answer: Answer) -> Request:
+def _as_answered(answer: Answer) -> ClientRequest:
     values = answer.values
     alias = next(
         (key for key in valkey_interface.ALIASES if key in values), valkey_interface.RESOURCE
@@ -363,10 +380,10 @@ def _as_answered(answer: Answer) -> Request:
     salt = values.get(valkey_interface.SALT, "")
     is_external = valkey_interface.SENTINELS not in values
     resource = values[valkey_interface.RESOURCE]
-    return Request(answer.id, resource, salt, alias, is_external=is_external)
+    return ClientRequest(answer.id, resource, salt, alias, is_external=is_external)
 
 
-def _request_problem(client: ValkeyClient, request: Request) -> str:
+def _request_problem(client: ValkeyClient, request: ClientRequest) -> str:
     """Return why a request is rejected; empty if it is valid."""
     answer = client.answers.get(request.id)
     if request.problem or answer is None:
@@ -406,7 +423,7 @@ def _version(state: ClusterState, user: User, published: Answer | None) -> int:
     return user.version
 
 
-def _answer(state: ClusterState, request: Request, version: int) -> Answer:
+def _answer(state: ClusterState, request: ClientRequest, version: int) -> Answer:
     primary = primary_of(state)
     assert primary
     authorities = tls_rollout.ca_bundle_of(state, primary)

@@ -8,13 +8,15 @@ from collections.abc import Iterator
 import constants as c
 from core.state import ClusterState
 from core.steps import SetAppData, Step
-from decisions import external_access, widening
+from decisions import exposure_gate, external_access
 
 
 def leader_steps(state: ClusterState) -> Iterator[Step]:
     view = state.tls.clients
     if not state.is_leader or view.chosen == view.recorded:
         return
-    may_widen = not widening.has_invalid_option(state) and external_access.matches_options(state)
+    may_widen = not exposure_gate.has_invalid_option(state) and external_access.matches_options(
+        state
+    )
     if may_widen or not view.chosen.admits_more_than(view.recorded):
         yield SetAppData(c.CLIENT_AUTH_KEY, view.chosen.encode())

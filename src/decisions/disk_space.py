@@ -5,8 +5,8 @@
 
 import constants as c
 import messages
-from core.nodes import RedisView
 from core.state import ClusterState
+from core.values.nodes import RedisView
 
 _COPIES = 3
 """The AOF grows to twice the dataset, and a rewrite needs room for a third copy."""
@@ -25,7 +25,7 @@ def rewrite_bytes(redis: RedisView) -> int:
 def too_small_for_data(state: ClusterState) -> str | None:
     redis, free = state.own_redis, state.volume.free_bytes
     # Skip the check during an AOF rewrite, which uses extra space only temporarily.
-    if redis is None or free is None or not redis.is_logged:
+    if redis is None or free is None or not redis.is_aof_complete:
         return None
     needed = _COPIES * rewrite_bytes(redis)
     room = free + redis.aof_bytes

@@ -15,12 +15,12 @@ from dataclasses import replace
 
 import constants as c
 import messages
-from core import exposure
-from core.acl import digest
-from core.exposure import ExposureRecord, ExternalReport, ExternalServices
+from core.acl_policy.acl import digest
 from core.state import ClusterState
 from core.steps import Requeue, SetAppData, SetUnitData, Step
-from decisions import client_access, tls_rollout, widening
+from core.values import exposure
+from core.values.exposure import ExposureRecord, ExternalReport, ExternalServices
+from decisions import client_access, exposure_gate, tls_rollout
 
 FORMER_NAMES = 16
 """Former addresses to keep in certificates, so that rescheduling a pod causes no renewal."""
@@ -135,7 +135,7 @@ def _needs_tls(state: ClusterState) -> bool:
     if state.config.is_tls_kept:
         report = _report(state)
         is_confirmed = (report and not report.error) or _is_stuck(state)
-        return not is_confirmed or _needs_update(state) or widening.has_invalid_option(state)
+        return not is_confirmed or _needs_update(state) or exposure_gate.has_invalid_option(state)
     has_tls = state.config.tls and not tls_rollout.changing(state)
     return state.exposure.record.needs_tls or has_tls
 
@@ -149,12 +149,12 @@ def matches_options(state: ClusterState) -> bool:
 
 def _is_stuck(state: ClusterState) -> bool:
     """Whether disabling TLS would deadlock: without a certificate the pod agent cannot report."""
-    is_asked = state.config.is_tls_kept and not widening.has_invalid_option(state)
+    is_asked = state.config.is_tls_kept and not exposure_gate.has_invalid_option(state)
     return is_asked and tls_rollout.lacks_certificate(state)
 
 
 def _may_widen(state: ClusterState) -> bool:
-    if widening.has_invalid_option(state) or widening.pending_option(state):
+    if exposure_gate.has_invalid_option(state) or exposure_gate.pending_option(state):
         return False
     return bool(state.exposure.record.type) or _all_need_passwords(state)
 
@@ -164,7 +164,7 @@ def _all_need_passwords(state: ClusterState) -> bool:
     # A unit still on revision 41 may allow anonymous access.
     if state.credentials is None or state.passwords.are_in_databag or state.clients.was_open:
         return False
-    return not (state.credentials.is_open or client_access.let_in(state))
+    return not (state.credentials.is_open or client_access.anonymous_apps(state))
 
 
 def _names(before: tuple[str, ...], addresses: tuple[str, ...]) -> tuple[str, ...]:
@@ -186,7 +186,7 @@ def action_results(state: ClusterState) -> dict[str, str]:
 
 
 def blocked_status(state: ClusterState) -> str | None:
-    apps = ", ".join(client_access.let_in(state))
+    apps = ", ".join(client_access.anonymous_apps(state))
     if apps and exposure.configured_type(state.config.accepted):
         return messages.EXPOSE_WHILE_OPEN.format(apps=apps)
     report = _report(state)
@@ -213,7 +213,7 @@ def progress_status(state: ClusterState) -> str | None:
     record = state.exposure.record
     if record.is_closing:
         return messages.EXPOSE_CLOSING
-    if _needs_update(state) and (option := widening.pending_option(state)):
+    if _needs_update(state) and (option := exposure_gate.pending_option(state)):
         return messages.EXPOSE_WAITS.format(option=option)
     if state.config.is_tls_kept:
         return messages.EXPOSE_KEEPS_TLS

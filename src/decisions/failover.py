@@ -16,21 +16,21 @@ from collections.abc import Iterator, Mapping
 import constants as c
 import messages
 from core import steps as s
-from core.nodes import SentinelView
 from core.state import ClusterState
 from core.triggers import Departure
-from decisions import health, outsiders, take_over
+from core.values.nodes import SentinelView
+from decisions import candidates, external_replicas, health
 from decisions.health import down_ms, is_primary, knows_latest_epoch
 
 REVIVE_AFTER_MS = 60_000
 """How long to wait for a lost primary's pod to return."""
-LEAVE_PATIENCE_S = 600
+DEPARTURE_TIMEOUT_S = 600
 """How long a departing unit waits while all remaining units are unreachable."""
 
 
 def leader_steps(state: ClusterState) -> Iterator[s.Step]:
     """Record the primary, set the quorum, replace a departing primary and reset Sentinels."""
-    if not state.is_leader or not state.asked_all or state.credentials is None:
+    if not state.is_leader or not state.queried_all or state.credentials is None:
         return
     if state.recorded_primary is None or not state.planned:
         return
@@ -58,8 +58,10 @@ def leader_steps(state: ClusterState) -> Iterator[s.Step]:
 def _quorum_steps(state: ClusterState, sentinels: Mapping[str, SentinelView]) -> Iterator[s.Step]:
     for host, view in sentinels.items():
         # After a standby's promotion, keep failover suspended until Sentinel sees the new role.
-        is_suspended = state.suspends_failover or (view.is_held and view.sees_replica)
-        if (view.quorum, view.is_held) != (state.quorum, is_suspended):
+        is_suspended = state.suspends_failover or (
+            view.is_failover_suspended and view.sees_replica
+        )
+        if (view.quorum, view.is_failover_suspended) != (state.quorum, is_suspended):
             yield s.SetQuorum(host, state.quorum + (c.HELD_QUORUM if is_suspended else 0))
         if is_suspended and not state.suspends_failover:
             yield s.Requeue(messages.WHY_NOT_NAMED)
@@ -136,7 +138,7 @@ def reset_steps(state: ClusterState, primary: str) -> Iterator[s.Step]:
 def _stale_nodes(state: ClusterState) -> dict[str, set[str]]:
     """Return the removed nodes that each Sentinel still lists, by the Sentinel's host."""
     # External replicas are not stale: Sentinel would rediscover them immediately.
-    present = {*state.planned, *outsiders.replica_hosts(state)}
+    present = {*state.planned, *external_replicas.replica_hosts(state)}
     stale = {}
     for host in state.planned:
         if sentinel := state.sentinels.get(host):
@@ -158,22 +160,22 @@ def _is_stable(state: ClusterState, host: str, primary: str) -> bool:
 
 def handover_steps(state: ClusterState, source: str) -> Iterator[s.Step]:
     """Move the primary role from a live node to an eligible replica."""
-    targets = take_over.candidates(state, source)
+    targets = candidates.candidates(state, source)
     ordered = state.ordered.target if state.ordered else None
     if state.failing_over:
         yield s.Requeue(messages.WHY_FAILING_OVER)
-    elif state.redis[source].handover_claims:
-        yield s.Requeue(messages.WHY_ANOTHER)
+    elif state.redis[source].handover_locks:
+        yield s.Requeue(messages.WHY_HANDOVER_RUNNING)
     elif ordered is not None and ordered in targets:
         yield s.Handover(source, ordered)
     elif ordered is not None:
-        why = take_over.why_not(state, source, ordered) or messages.UNFIT_NOBODY
+        why = candidates.why_not(state, source, ordered) or messages.UNFIT_NOBODY
         yield s.Requeue(messages.WHY_NOBODY_FIT.format(units=why))
     elif targets:
         # Any candidate will do: it catches up while writes are paused.
         yield s.Handover(source, targets[0])
     else:
-        why = take_over.why_others_cannot(state, source) or messages.UNFIT_NOBODY
+        why = candidates.why_others_cannot(state, source) or messages.UNFIT_NOBODY
         yield s.Requeue(messages.WHY_NOBODY_FIT.format(units=why))
 
 
@@ -219,7 +221,7 @@ def revive_steps(state: ClusterState, primary: str) -> Iterator[s.Step]:
     # primary, which has all the data. A unit without a majority may be partitioned.
     waited_ms = down_ms(state)
     lacks_majority = not all(view.has_majority for view in state.sentinels.values())
-    is_suspended = any(view.is_held for view in state.sentinels.values())
+    is_suspended = any(view.is_failover_suspended for view in state.sentinels.values())
     if is_suspended and not (primary in state.redis or state.is_loading(primary) or waited_ms):
         # Poll: Sentinel always flags a standby's primary as down, so its failure causes no event.
         yield s.Requeue(messages.WHY_NOT_NOTICED.format(units=state.units(state.sentinels)))
@@ -328,7 +330,7 @@ def is_needed(state: ClusterState) -> bool:
     """
     if not (state.is_leaving and state.planned) or has_shut_down(state) or _is_replaced(state):
         return False
-    if state.waited_in_vain_s > _departure_timeout_s(state):
+    if state.stalled_departure_s > _departure_timeout_s(state):
         return False
     redis = state.own_redis
     leaves_no_primary = state.stopping and not any(is_primary(state, h) for h in state.planned)
@@ -350,7 +352,7 @@ def _departure_timeout_s(state: ClusterState) -> float:
     if state.own_redis is None and any(h in state.redis for h in state.planned):
         # After this time the remaining units choose a primary without this one.
         return REVIVE_AFTER_MS / 1000
-    return LEAVE_PATIENCE_S
+    return DEPARTURE_TIMEOUT_S
 
 
 def may_yet_hand_over(state: ClusterState) -> bool:

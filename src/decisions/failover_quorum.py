@@ -3,16 +3,16 @@
 
 """Activation, status messages and action results of ``failover-quorum``.
 
-The pod agents enforce the rule: see docs/explanation/failover-quorum.md.
+The pod agents enforce the rule: see docs/contribute/design/failover-quorum.md.
 """
 
 from collections.abc import Iterator
 
 import constants as c
 import messages
-from core.failover_quorum import Activation, QuorumReport
 from core.state import ClusterState
 from core.steps import Requeue, SetAppData, Step
+from core.values.failover_quorum import Activation, QuorumReport
 
 MIN_UNITS = 3
 

@@ -7,9 +7,9 @@ from collections.abc import Collection, Iterable
 
 import constants as c
 import messages
-from core.nodes import KnownReplica, RedisView, SentinelView
 from core.state import ClusterState
 from core.triggers import Overview
+from core.values.nodes import KnownReplica, RedisView, SentinelView
 from errors import ErrorKind
 
 
@@ -22,7 +22,7 @@ def primary_of(state: ClusterState) -> str | None:
     """Return the primary that a Sentinel majority and Redis itself agree on, if any."""
     own = state.own_sentinel
     named_here = own.primary_host if own is not None and own.has_majority else None
-    host = state.agreed_primary if state.asked_all else named_here
+    host = state.agreed_primary if state.queried_all else named_here
     return host if is_primary(state, host) else None
 
 
@@ -38,12 +38,12 @@ def is_serving(redis: RedisView | None) -> bool:
 
 def is_persisted(state: ClusterState, redis: RedisView) -> bool:
     """Whether the AOF is complete, or persistence is off."""
-    return redis.is_logged or not state.config.persists
+    return redis.is_aof_complete or not state.config.persists
 
 
 def has_skipped_loading(state: ClusterState, redis: RedisView) -> bool:
     """Whether a replica skipped loading its data files because it expects a full sync."""
-    return state.config.persists and not (redis.has_log or redis.has_keys)
+    return state.config.persists and not (redis.aof_enabled or redis.has_keys)
 
 
 def may_have_data(state: ClusterState, redis: RedisView) -> bool:
@@ -81,7 +81,7 @@ def needs_all_hosts(state: ClusterState) -> bool:
 def roles_disagree(state: ClusterState) -> bool:
     """Whether Redis roles conflict with the local Sentinel, so that all hosts must be queried."""
     redis, sentinel = state.own_redis, state.own_sentinel
-    if state.asked_all or sentinel is None:
+    if state.queried_all or sentinel is None:
         return False
     if sentinel.primary_host is None or sentinel.failing_over:
         return False
@@ -106,7 +106,7 @@ def knows_latest_epoch(state: ClusterState, host: str) -> bool:
     return sentinel is not None and sentinel.config_epoch >= latest
 
 
-def sentinel_is_right(state: ClusterState, view: SentinelView, host: str) -> bool:
+def sentinel_matches_topology(state: ClusterState, view: SentinelView, host: str) -> bool:
     """Whether a Sentinel has the expected primary, quorum and members."""
     return view.primary_host == state.recorded_primary and knows_all_units(state, view, host)
 

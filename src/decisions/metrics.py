@@ -13,18 +13,7 @@ import re
 from collections.abc import Iterator
 
 import constants as c
-from core import schedule
-from core.access import PLAIN, Mode, ServedCertificate
-from core.observability import (
-    AlertGroup,
-    AlertRule,
-    BackupRecord,
-    RecordingGroup,
-    Relabeling,
-    ScrapeJob,
-    ScrapeTargets,
-    ScrapeTrust,
-)
+from core.parsers import schedule
 from core.state import ClusterState
 from core.steps import (
     RelationView,
@@ -33,6 +22,17 @@ from core.steps import (
     Step,
     publish_app_data,
     publish_unit_data,
+)
+from core.values.access import PLAIN, Mode, ServedCertificate
+from core.values.observability import (
+    AlertGroup,
+    AlertRule,
+    BackupRecord,
+    RecordingGroup,
+    Relabeling,
+    ScrapeJob,
+    ScrapeTargets,
+    ScrapeTrust,
 )
 from decisions import restore_tests, tls_rollout
 
@@ -152,11 +152,11 @@ def _group_name(state: ClusterState, name: str) -> str:
 def jobs(state: ClusterState, collector: RelationView) -> list[ScrapeJob]:
     """Return the scrape jobs for Redis and Sentinel."""
     redis, sentinel = _job(c.REDIS, "/metrics"), _job(c.SENTINEL, "/scrape")
-    redis_has_tls = _has_tls(tls_rollout.redis_serves(state))
-    sentinel_has_tls = _has_tls(tls_rollout.sentinel_serves(state))
+    redis_has_tls = _has_tls(tls_rollout.redis_tls(state))
+    sentinel_has_tls = _has_tls(tls_rollout.sentinel_tls(state))
     material = state.tls.material
     # A certificate from a file resource may not cover the units' hostnames.
-    is_named = redis_has_tls and material is not None and material.names_hosts
+    is_named = redis_has_tls and material is not None and material.covers_hostnames
     if sentinel_has_tls and is_named:
         to_own_name = Relabeling(
             source_labels=["__address__"],
@@ -179,7 +179,7 @@ def jobs(state: ClusterState, collector: RelationView) -> list[ScrapeJob]:
 def _tls_config(state: ClusterState, collector: RelationView) -> ScrapeTrust:
     material, ca = state.tls.material, tls_rollout.bundle(state)
     takes_ca = _takes_ca_key(state, collector)
-    if material and material.names_hosts:
+    if material and material.covers_hostnames:
         return ScrapeTrust(ca=ca) if takes_ca else ScrapeTrust(ca_file=ca)
     config = ScrapeTrust(insecure_skip_verify=True)
     if takes_ca:

@@ -9,7 +9,7 @@ from core.state import ClusterState
 
 def note(state: ClusterState) -> str | None:
     """Return the text for the application's status."""
-    if not (state.asked_all or state.pod.redis.running or state.pod.sentinel.running):
+    if not (state.queried_all or state.pod.redis.running or state.pod.sentinel.running):
         # The leader's pod is new and has not queried any host yet.
         return messages.UNITS_MISSING.format(units=state.unit(state.host))
     missing = _missing_hosts(state)
@@ -27,7 +27,7 @@ def _missing_hosts(state: ClusterState) -> set[str]:
     all have joined, the charm requeues until Sentinel has discovered them.
     """
     sentinel = state.own_sentinel
-    if sentinel is None or not state.asked_all:
+    if sentinel is None or not state.queried_all:
         return set()
     silent = set(state.planned) - state.redis.keys() - state.redis_refusals.keys()
     undiscovered = silent - {each.host for each in sentinel.replicas}

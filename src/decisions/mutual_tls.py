@@ -11,8 +11,8 @@ Two rules keep the units connected while the option changes:
 ``tls_rollout`` applies the result like a renewed certificate.
 """
 
-from core.access import ClientAuth, Mode, ServedCertificate, TlsRecord
 from core.state import ClusterState
+from core.values.access import ClientAuth, Mode, ServedCertificate, TlsRecord
 
 
 def stage(state: ClusterState) -> ClientAuth:

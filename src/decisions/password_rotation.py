@@ -25,11 +25,11 @@ from dataclasses import dataclass, field, replace
 
 import constants as c
 import messages
-from core import acl, module_rights
-from core.acl import NO_PASSWORD, AnonymousAccess, Credentials, User, digest
-from core.nodes import Logins
+from core.acl_policy import acl, module_rules
+from core.acl_policy.acl import NO_PASSWORD, AnonymousAccess, Credentials, User, digest
 from core.state import ClusterState
 from core.steps import Requeue, SetAppData, SetUnitData, Step
+from core.values.nodes import Logins
 from errors import ErrorKind
 
 
@@ -126,7 +126,7 @@ def is_behind(state: ClusterState) -> bool:
     return is_unknown or _published_serial(state, state.host) != credentials.serial
 
 
-def under_way(state: ClusterState) -> bool:
+def is_rotating(state: ClusterState) -> bool:
     credentials = state.credentials
     return credentials is not None and bool(credentials.next or credentials.previous)
 
@@ -240,7 +240,7 @@ def _incomplete_users(state: ClusterState) -> list[str]:
         has = now.accepted.get(rule.name, frozenset[str]())
         if not rule.digests or acl.unmarked(has) != acl.unmarked(rule.digests):
             return False
-        is_client = module_rights.is_clients(rule)
+        is_client = module_rules.is_client_rule(rule)
         is_unfitted = is_client and has_modules and rule.name not in now.fitted
         return is_unfitted or ((is_client or acl.is_marked(has)) and has != {*rule.digests})
 
@@ -349,13 +349,13 @@ def with_relation_users(
     )
 
 
-def set_follower_password(credentials: Credentials, password: str) -> ChangeSecret:
+def set_standby_password(credentials: Credentials, password: str) -> ChangeSecret:
     """Return the step that replaces the standby password. An empty one removes the user.
 
     No node authenticates as this user, so a rotation in progress is unaffected.
     """
     serial = credentials.serial + 1
-    return ChangeSecret(replace(credentials, serial=serial, follower_password=password))
+    return ChangeSecret(replace(credentials, serial=serial, standby_password=password))
 
 
 def for_clients(state: ClusterState) -> Credentials | None:
@@ -385,7 +385,7 @@ def create_user_steps(state: ClusterState, since: Mapping[str, int]) -> Iterator
 
 
 def waiting_steps(state: ClusterState) -> Iterator[Step]:
-    if state.passwords.written or (state.is_leader and state.leaving and under_way(state)):
+    if state.passwords.written or (state.is_leader and state.leaving and is_rotating(state)):
         yield Requeue(messages.WHY_ROTATING)
 
 
@@ -403,7 +403,7 @@ def login_rejected_status(state: ClusterState) -> str | None:
     return messages.UNITS_REFUSE.format(units=state.units(hosts)) if hosts else None
 
 
-def by_hand(state: ClusterState) -> str | None:
+def manual_change_status(state: ClusterState) -> str | None:
     """Report users whose password was changed manually on this unit."""
     if state.credentials is None or is_behind(state):
         return None

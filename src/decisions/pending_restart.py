@@ -12,8 +12,8 @@ each Redis is set to exit on a write that it cannot apply; it then starts with t
 """
 
 import messages
-from core.nodes import RedisView
 from core.state import ClusterState
+from core.values.nodes import RedisView
 from decisions.health import is_primary
 
 ON_ERROR, EXIT = "propagation-error-behavior", "panic-on-replicas"

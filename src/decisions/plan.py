@@ -13,18 +13,18 @@ from core.steps import Requeue, Step
 from decisions import (
     backup_progress,
     backups,
+    bootstrap,
     client_access,
     client_policy,
     external_access,
     failover,
     failover_quorum,
-    following,
-    formation,
     logs_and_dashboards,
     metrics,
     password_rotation,
     restarts,
     server_setup,
+    standby,
     start_failure,
     tls_rollout,
     upgrade,
@@ -33,20 +33,20 @@ from decisions import (
 DECISIONS = (
     # The leader records credentials, options, units and the first primary.
     external_access.record_steps,
-    formation.record_steps,
+    bootstrap.record_steps,
     server_setup.leader_steps,
-    following.leader_steps,
+    standby.leader_steps,
     failover_quorum.leader_steps,
     # Update the local ACL users.
     password_rotation.unit_steps,
     # Write files, start services and apply TLS.
-    following.unit_steps,
-    formation.workload_steps,
+    standby.unit_steps,
+    bootstrap.workload_steps,
     password_rotation.login_steps,
     tls_rollout.unit_steps,
     # Configure the local Redis and Sentinel, and publish unit data.
-    formation.own_redis_steps,
-    formation.own_sentinel_steps,
+    bootstrap.own_redis_steps,
+    bootstrap.own_sentinel_steps,
     restarts.unit_steps,
     client_access.unit_steps,
     external_access.unit_steps,
@@ -72,7 +72,7 @@ DECISIONS = (
     # Backups matter less than any step that keeps Redis serving.
     backups.unit_steps,
     # Requeue for conditions that trigger no event.
-    formation.requeue_steps,
+    bootstrap.requeue_steps,
 )
 """The decision functions, in the order in which their steps are safe to run."""
 

@@ -23,11 +23,11 @@ def leader_steps(state: ClusterState) -> Iterator[Step]:
         return
     if report.leads_to == primary:
         if state.clients.name != service_host(state):
-            yield SetAppData(c.NAME_KEY, service_host(state))
+            yield SetAppData(c.SERVICE_HOST_KEY, service_host(state))
     elif report.error:
         # A new pod that cannot reach Kubernetes has no evidence that the labels are wrong.
         if state.clients.name and (report.leads_to or report.forbidden):
-            yield SetAppData(c.NAME_KEY, "")
+            yield SetAppData(c.SERVICE_HOST_KEY, "")
     elif not state.clients.name and c.SERVICE_KEEPER in state.pod.sentinel.running:
         # Poll: the pod agent triggers a hook only when an error appears or clears.
         yield Requeue(messages.WHY_NO_KUBERNETES)

@@ -7,9 +7,9 @@ from collections.abc import Iterator
 
 import constants as c
 import messages
-from core.pod import AofDamage
 from core.state import ClusterState
 from core.steps import AllowEmptyPrimary, SetAppData, SetUnitData, Step
+from core.values.pod import AofDamage
 from decisions.health import is_persisted, may_have_data
 
 START_EMPTY = SetAppData(c.INITIALISED_KEY, "")
@@ -21,7 +21,7 @@ def has_lost_all(state: ClusterState) -> bool:
     # Unreachable and departing units may have data. Also check each live Redis, which may have
     # synced since its unit published.
     return (
-        state.asked_all
+        state.queried_all
         and state.initialised
         and state.units_known
         and bool(state.planned)
@@ -39,7 +39,7 @@ def all_lost(state: ClusterState) -> str | None:
     return messages.ALL_LOST.format(primary=primary, leader=f"{state.app}/leader")
 
 
-def what_is_left(state: ClusterState) -> str:
+def why_not_all_lost(state: ClusterState) -> str:
     holding = [host for host, view in state.redis.items() if may_have_data(state, view)]
     answering = state.units([*holding, *state.redis_refusals])
     if answering:

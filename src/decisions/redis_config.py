@@ -9,8 +9,8 @@ option changes or Redis restarts, and is reported in the status.
 
 import constants as c
 import messages
-from core.nodes import SentinelView
 from core.state import ClusterState
+from core.values.nodes import SentinelView
 from decisions.health import has_start_guard, is_serving
 
 FAILOVER_TIMEOUT_MS = "4000"
@@ -50,7 +50,7 @@ def keeps_startup_down_after(state: ClusterState, sentinel: SentinelView) -> boo
     redis = state.own_redis
     serves = is_serving(redis) and redis is not None and not has_start_guard(redis)
     return down_after == str(start_down_after_ms(state)) and not (
-        serves and sentinel.hears_primary
+        serves and sentinel.reaches_primary
     )
 
 
@@ -135,7 +135,7 @@ def client_limit_note(state: ClusterState) -> str | None:
     return messages.MANY_CLIENTS.format(most=most)
 
 
-def by_hand(state: ClusterState) -> str | None:
+def manual_change_status(state: ClusterState) -> str | None:
     """Return the settings that an operator has changed at runtime."""
     redis = state.own_redis
     if redis is None:

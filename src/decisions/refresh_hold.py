@@ -6,9 +6,9 @@
 from collections.abc import Iterator
 
 import messages
-from core.maintenance import NO_PAUSE, Phase, Refresh
 from core.state import ClusterState
-from decisions import take_over, versions
+from core.values.maintenance import NO_PAUSE, Phase, Refresh
+from decisions import candidates, versions
 
 CHECK_WORKLOAD = "check-workload-container"
 CHECK_DATA = "check-compatibility"
@@ -128,7 +128,9 @@ def _why_others_are_unfit(state: ClusterState, refresh: Refresh) -> str | None:
         return messages.WHY_NO_MAJORITY
     skipped = {state.unit(primary), *map(state.unit, refresh.refreshed)}
     replicas = [host for host in state.planned if state.unit(host) not in skipped]
-    unfit = [h for h in replicas if take_over.verdict(state, primary, h) != take_over.Verdict.FIT]
+    unfit = [
+        h for h in replicas if candidates.verdict(state, primary, h) != candidates.Verdict.FIT
+    ]
     return messages.WHY_NOT_ALL_FIT.format(units=state.units(unfit)) if unfit else None
 
 

@@ -12,9 +12,9 @@ from collections.abc import Iterator
 
 import constants as c
 import messages
-from core.nodes import RedisView
 from core.state import ClusterState
-from core.steps import Requeue, RestartRedis, RewriteLog, SetAppData, SetRedis, Step
+from core.steps import Requeue, RestartRedis, RewriteAof, SetAppData, SetRedis, Step
+from core.values.nodes import RedisView
 from decisions import pending_restart, server_setup, tls_rollout, upgrade
 from decisions.pending_restart import EXIT, ON_ERROR, exits_on_errors
 
@@ -34,8 +34,8 @@ def unit_steps(state: ClusterState) -> Iterator[Step]:
         if not _may_restart(state, redis):
             yield Requeue(pending_restart.reason(state))
             return
-        if redis.has_log and server_setup.drops_modules(state, state.host):
-            yield RewriteLog()
+        if redis.aof_enabled and server_setup.drops_modules(state, state.host):
+            yield RewriteAof()
         yield RestartRedis()
 
 
@@ -46,7 +46,7 @@ def _may_restart(state: ClusterState, redis: RedisView) -> bool:
     if state.failing_over or state.handing_over:
         return False
     if len(state.planned) == 1:
-        return state.config.persists and redis.is_logged
+        return state.config.persists and redis.is_aof_complete
     return not redis.is_primary or redis.connected_replicas > 0
 
 
@@ -57,13 +57,13 @@ def leader_steps(state: ClusterState) -> Iterator[Step]:
     if requests := tls_rollout.restart_requests(state):
         yield from _grant_to_sentinel(state, requests)
         return
-    if state.tls.turn:
+    if state.tls.sentinel_lock:
         yield SetAppData(c.SENTINEL_RESTART_KEY, "")
     yield from _grant_to_redis(state)
 
 
 def _grant_to_sentinel(state: ClusterState, requests: list[str]) -> Iterator[Step]:
-    recorded, now_s = state.tls.turn or "", int(state.backups.now_s)
+    recorded, now_s = state.tls.sentinel_lock or "", int(state.backups.now_s)
     if recorded in requests:
         return
     host = next((h for h in requests if _is_only_sentinel_down(state, h)), requests[0])
@@ -95,7 +95,7 @@ def _sentinel_blocker(state: ClusterState, host: str) -> str | None:
     if state.failing_over:
         return messages.WHY_FAILING_OVER
     if state.handing_over:
-        return messages.WHY_ANOTHER
+        return messages.WHY_HANDOVER_RUNNING
     # With an expired certificate or an untrusted CA, health returns only after the restart.
     may_have_expired = _is_only_sentinel_down(state, host) or state.agreed_primary is None
     if may_have_expired or tls_rollout.is_changing_trust(state):
@@ -104,7 +104,7 @@ def _sentinel_blocker(state: ClusterState, host: str) -> str | None:
 
 
 def _grant_to_redis(state: ClusterState) -> Iterator[Step]:
-    if not (state.asked_all and state.initialised) or state.is_leaving:
+    if not (state.queried_all and state.initialised) or state.is_leaving:
         return
     pending = pending_restart.hosts(state)
     if not pending:
@@ -127,7 +127,7 @@ def _awaited_hosts(state: ClusterState) -> tuple[str, ...]:
     return pending_restart.hosts(state) or (state.planned if state.config.more_databases else ())
 
 
-def only_copy(state: ClusterState) -> str | None:
+def only_copy_status(state: ClusterState) -> str | None:
     """Return a status if a pending restart would lose the only copy of the data."""
     if not (_awaited_hosts(state) and pending_restart.loses_only_copy(state)):
         return None

@@ -11,11 +11,11 @@ from collections.abc import Iterator
 from dataclasses import dataclass, field
 
 import constants as c
-from core import schedule
-from core.backups import RETRY_S
-from core.restore_tests import RestoreTest
+from core.parsers import schedule
 from core.state import ClusterState
 from core.steps import SetAppData, Step
+from core.values.backups import RETRY_S
+from core.values.restore_tests import RestoreTest
 from decisions import disk_space, upgrade
 
 

@@ -11,9 +11,9 @@ from dataclasses import dataclass, field, replace
 
 import constants as c
 import messages
-from core.server_setup import ALL, NEW, NONE, Request, Setup, module_files, module_name
 from core.state import ClusterState
 from core.steps import Requeue, SetAppData, Step
+from core.values.server_setup import ALL, NEW, NONE, Setup, SetupRequest, module_files, module_name
 from decisions import pending_restart, upgrade
 from decisions.health import is_primary, primary_of
 from decisions.pending_restart import exits_on_errors
@@ -58,7 +58,7 @@ def files_to_load(state: ClusterState, shipped: tuple[str, ...]) -> tuple[str, .
 
 
 def chosen_modules(
-    state: ClusterState, request: Request, shipped: tuple[str, ...]
+    state: ClusterState, request: SetupRequest, shipped: tuple[str, ...]
 ) -> tuple[str, ...]:
     """Resolve a request to module names, given the files that the image ships."""
     recorded = state.setup.recorded
@@ -116,7 +116,7 @@ def leader_steps(state: ClusterState) -> Iterator[Step]:
 def database_steps(state: ClusterState) -> Iterator[Step]:
     """Record a higher number of databases."""
     more = state.config.more_databases
-    if not (more and state.is_leader and state.asked_all and state.initialised):
+    if not (more and state.is_leader and state.queried_all and state.initialised):
         return
     if state.is_leaving or state.stopping or pending_restart.loses_only_copy(state):
         return

@@ -13,7 +13,9 @@ from dataclasses import dataclass
 
 import constants as c
 import messages
-from core.access import (
+from core.state import ClusterState
+from core.steps import Requeue, SetUnitData, Step
+from core.values.access import (
     PLAIN,
     ClientAuth,
     Material,
@@ -23,8 +25,6 @@ from core.access import (
     Transport,
     digest,
 )
-from core.state import ClusterState
-from core.steps import Requeue, SetUnitData, Step
 from decisions import mutual_tls
 from decisions.health import is_primary
 
@@ -115,7 +115,7 @@ def ca_bundle_of(state: ClusterState, host: str | None) -> str:
     return bundle(state) if record and _mode(record.redis) is Mode.TLS else ""
 
 
-def redis_serves(state: ClusterState) -> ServedCertificate | None:
+def redis_tls(state: ClusterState) -> ServedCertificate | None:
     """Return the desired TLS configuration of Redis, or None if it cannot start yet."""
     now, wanted = state.tls.redis, wants(state)
     if now is None or c.REDIS not in state.pod.redis.running:
@@ -126,7 +126,7 @@ def redis_serves(state: ClusterState) -> ServedCertificate | None:
     return _latest(state, wanted) if may_change else now
 
 
-def sentinel_serves(state: ClusterState) -> ServedCertificate | None:
+def sentinel_tls(state: ClusterState) -> ServedCertificate | None:
     """Return the desired TLS configuration of Sentinel, or None if it cannot start yet."""
     now, wanted = state.tls.sentinel, wants(state)
     may_change = phase(state) >= Phase.RESTART_SENTINELS
@@ -140,7 +140,7 @@ def sentinel_serves(state: ClusterState) -> ServedCertificate | None:
 
 def lacks_certificate(state: ClusterState) -> bool:
     """Whether Redis or Sentinel must start with TLS but has no certificate."""
-    return not (redis_serves(state) and sentinel_serves(state))
+    return not (redis_tls(state) and sentinel_tls(state))
 
 
 def is_changing(state: ClusterState) -> bool:
@@ -182,7 +182,7 @@ def unit_steps(state: ClusterState) -> Iterator[Step]:
     redis, sentinel = state.tls.redis, state.tls.sentinel
     if (redis is None and state.own_redis) or (sentinel is None and state.own_sentinel):
         yield Requeue(messages.WHY_NO_ANSWER)
-    if redis and (desired := redis_serves(state)) and redis != desired:
+    if redis and (desired := redis_tls(state)) and redis != desired:
         yield SwitchRedis(desired)
     yield from _restart_sentinel_steps(state)
     if _should_close_connections(state):
@@ -195,17 +195,17 @@ def _own_record(state: ClusterState) -> TlsRecord:
 
 
 def _sentinel_needs_restart(state: ClusterState) -> bool:
-    return state.tls.sentinel not in (None, sentinel_serves(state))
+    return state.tls.sentinel not in (None, sentinel_tls(state))
 
 
 def _restart_sentinel_steps(state: ClusterState) -> Iterator[Step]:
-    desired = sentinel_serves(state)
-    if not (desired and _sentinel_needs_restart(state) and state.tls.turn == state.host):
+    desired = sentinel_tls(state)
+    if not (desired and _sentinel_needs_restart(state) and state.tls.sentinel_lock == state.host):
         return
     if (state.failing_over or state.handing_over) and not is_switching(state):
         # The failover or handover may have started after the leader granted the lock.
         yield Requeue(messages.WHY_SENTINEL_RESTARTS)
-    elif state.tls.waits:
+    elif state.tls.is_restart_requested:
         yield RestartSentinel(desired)
     else:
         # The leader may pass the lock on until it sees this unit's request, after this hook.
@@ -219,7 +219,7 @@ def _should_close_connections(state: ClusterState) -> bool:
     if redis is None or (_own_record(state).connections or Mode.PLAIN) is wanted:
         return False
     is_due = phase(state) is Phase.CLOSE_CONNECTIONS or _risks_false_failover(state)
-    return is_due and (redis_serves(state) or redis).mode is wanted
+    return is_due and (redis_tls(state) or redis).mode is wanted
 
 
 def _publish_steps(state: ClusterState) -> Iterator[Step]:
@@ -282,7 +282,7 @@ def _cannot_reach_primary(state: ClusterState, host: str) -> bool:
     named = sentinel.primary_host or ""
     own, other = state.tls.records.get(host), state.tls.records.get(named)
     alike = own is None or other is None or _mode(own.sentinel) is _mode(other.redis)
-    return is_primary(state, named) and not sentinel.hears_primary and not alike
+    return is_primary(state, named) and not sentinel.reaches_primary and not alike
 
 
 def restart_requests(state: ClusterState) -> list[str]:
@@ -386,11 +386,11 @@ def transport_mode(state: ClusterState) -> Mode:
 
 
 def transport(state: ClusterState) -> Transport:
-    names_hosts = state.tls.material is not None and state.tls.material.names_hosts
+    covers_hostnames = state.tls.material is not None and state.tls.material.covers_hostnames
     return Transport(
         transport_mode(state),
         bundle(state),
-        names_hosts,
+        covers_hostnames,
         state.host,
         certificate=state.tls.clients.internal,
         presents_to_all=mutual_tls.stage(state) is not ClientAuth.OFF,

@@ -13,8 +13,8 @@ import constants as c
 import messages
 from core.state import ClusterState, RolloutView
 from core.steps import SetAppData, SetUnitData, Step
-from decisions import password_rotation, pending_restart, take_over, tls_rollout
-from decisions.health import is_primary, sentinel_is_right
+from decisions import candidates, password_rotation, pending_restart, tls_rollout
+from decisions.health import is_primary, sentinel_matches_topology
 from decisions.versions import server
 
 
@@ -36,10 +36,10 @@ def health_blocker(state: ClusterState) -> str | None:
     if primary is None or not is_primary(state, primary):
         return messages.WHY_NO_MAJORITY
     if state.handing_over:
-        return messages.WHY_ANOTHER
-    if found := take_over.why_others_cannot(state, primary):
+        return messages.WHY_HANDOVER_RUNNING
+    if found := candidates.why_others_cannot(state, primary):
         return messages.WHY_NOT_ALL_FIT.format(units=found)
-    if not all(sentinel_is_right(state, state.sentinels[h], h) for h in state.sentinels):
+    if not all(sentinel_matches_topology(state, state.sentinels[h], h) for h in state.sentinels):
         return messages.WHY_NOT_COMPLETE
     return None
 
@@ -54,10 +54,10 @@ def upgrade_blocker(state: ClusterState) -> str | None:
     if hosts := hosts_not_refreshed(state):
         return messages.WHY_REFRESHING.format(units=state.units(hosts))
     if state.tls.awaits_issue:
-        return messages.WHY_ISSUE
+        return messages.WHY_CERTIFICATE_PENDING
     if tls_rollout.changes(state):
         return messages.WHY_TLS
-    return messages.WHY_ROTATING if password_rotation.under_way(state) else None
+    return messages.WHY_ROTATING if password_rotation.is_rotating(state) else None
 
 
 def unit_steps(state: ClusterState) -> Iterator[Step]:

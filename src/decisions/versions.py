@@ -58,7 +58,7 @@ def hosts_behind_primary(state: ClusterState) -> list[str]:
     return [host for host in state.planned if primary and not _reads(state, host, primary)]
 
 
-def way_back(state: ClusterState) -> str | None:
+def rollback_note(state: ClusterState) -> str | None:
     """Return a note on whether a rollback is possible, or None if all formats are compatible."""
     primary = state.agreed_primary
     if primary is None or not is_primary(state, primary):
@@ -74,7 +74,7 @@ def way_back(state: ClusterState) -> str | None:
     return None
 
 
-def outlook(state: ClusterState, written: int | None) -> dict[str, str]:
+def refresh_check_results(state: ClusterState, written: int | None) -> dict[str, str]:
     """Return the results of ``pre-refresh-check``. ``written`` is the primary's RDB version."""
     primary = str(state.agreed_primary)
     version = server(state.redis[primary].version)

@@ -10,16 +10,16 @@ from dataclasses import replace
 from typing import Any
 
 import messages
-from backups.request import Request
-from core import moments, schedule
-from core.backups import ArchiverReport, JobState, Report, Work, target_text
-from core.restore_tests import Outcome, RestoreTest
+from backups.request import JobRequest
+from context.hook import Hook
+from core.parsers import schedule, timestamps
 from core.state import ClusterState
 from core.steps import Step
+from core.values.backups import ArchiverReport, JobState, Report, Work, target_text
+from core.values.restore_tests import Outcome, RestoreTest
 from decisions import backups, restore_tests
 from errors import JobError, WorkloadError
 from loop import collect_backups
-from model.hook import Hook
 from relations import object_stores
 from workload import backup_process
 from workload.backup_process import ARCHIVER, JOB, TESTER
@@ -30,7 +30,7 @@ _EXIT_LIMIT_S = 2.0
 """How long to wait for a killed process to exit."""
 
 
-def start_job(request: Request) -> None:
+def start_job(request: JobRequest) -> None:
     """Start the process of a backup or a restore. Raises JobError if another one runs."""
     if JOB.runs():
         raise JobError(messages.JOB_RUNS)
@@ -104,7 +104,7 @@ def _start_restore_test(
     request = replace(
         object_stores.request(hook, Work.RESTORE),
         began_s=state.backups.now_s,
-        to_time=moments.LATEST if state.config.continuous_backup else "",
+        to_time=timestamps.LATEST if state.config.continuous_backup else "",
         is_dry_run=True,
         reserved_bytes=step.reserved_bytes,
     )

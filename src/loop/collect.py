@@ -18,22 +18,22 @@ from typing import TypeVar
 
 import constants as c
 import sentinel
-from core import options
-from core.access import Access, Mode, TlsRecord, Transport
-from core.failover_quorum import Activation, QuorumView
-from core.nodes import RedisView, SentinelView
-from core.options import Config
-from core.pod import ContainerView, LegacyData, PodView, ServiceView
+from context.hook import Hook
+from context.peers import UnitPlan
+from core.parsers import options
+from core.parsers.options import Config
 from core.state import ClusterState
 from core.triggers import Routine, Stop, Trigger
-from decisions import migration, pending_restart, redis_config, server_setup
+from core.values.access import Access, Mode, TlsRecord, Transport
+from core.values.failover_quorum import Activation, QuorumView
+from core.values.nodes import RedisView, SentinelView
+from core.values.pod import ContainerView, LegacyData, PodView, ServiceView
+from decisions import legacy_upgrade, pending_restart, redis_config, server_setup
 from decisions.health import is_stalled, may_be_empty, needs_all_hosts, primary_of, roles_disagree
 from errors import ErrorKind, RedisClientError, RefusedError, WorkloadError
 from loop import collect_backups, collect_relations, collect_setup, collect_users
-from loop.collect_following import standby_view
 from loop.collect_maintenance import maintenance_view
-from model.hook import Hook
-from model.peers import UnitPlan
+from loop.collect_standby import standby_view
 from relations import observability
 from workload import pod_files, redis_node
 
@@ -62,9 +62,9 @@ def collect(hook: Hook, trigger: Trigger = Routine()) -> ClusterState:  # noqa: 
     except WorkloadError as e:
         logger.warning("The volume cannot be read: %s", e)
         return replace(state, pod=PodView())
-    state = _query_nodes(hook, state, ask_all=needs_all_hosts(state))
+    state = _query_nodes(hook, state, query_all=needs_all_hosts(state))
     if roles_disagree(state):
-        state = _query_nodes(hook, state, ask_all=True)
+        state = _query_nodes(hook, state, query_all=True)
     state = collect_users.add_custom_users(hook, state)
     state = _with_diagnostics(hook, state)
     state = collect_setup.add_check(hook, state)
@@ -86,7 +86,7 @@ def _with_relations(hook: Hook, trigger: Trigger) -> ClusterState:
         backups=collect_backups.backups_view(hook, state),
         restore_tests=collect_backups.restore_tests_view(hook),
         rollout=collect_relations.rollout_view(hook),
-        following=standby_view(hook),
+        standby=standby_view(hook),
         failover_quorum=QuorumView(
             hook.options.is_on("failover-quorum"),
             Activation.decode(hook.peers.app_data(c.QUORUM_KEY)),
@@ -102,13 +102,13 @@ def _with_relations(hook: Hook, trigger: Trigger) -> ClusterState:
         passwords=replace(state.passwords, are_committed=first.credentials is not None),
         restart_committed=first.restarting == state.restarting,
         exposure=replace(state.exposure, is_committed=first.exposure.record.may_be_open),
-        tls=replace(state.tls, waits=own.restart),
+        tls=replace(state.tls, is_restart_requested=own.restart),
     )
 
 
-def _query_nodes(hook: Hook, state: ClusterState, ask_all: bool) -> ClusterState:
+def _query_nodes(hook: Hook, state: ClusterState, query_all: bool) -> ClusterState:
     """Query Redis and Sentinel, including the local nodes' passwords and certificates."""
-    seen = _with_nodes(state, ask_all)
+    seen = _with_nodes(state, query_all)
     if seen is state:
         return state
     asked = collect_relations.add_logins(hook, seen)
@@ -198,7 +198,7 @@ def _with_last_primary(hook: Hook, state: ClusterState) -> ClusterState:
     if 0 < before <= state.quorum and first not in state.legacy_data:
         password = hook.peers.plain_passwords.get("redis-password", "")
         access = Access(state.app, password, "default", Transport(Mode.EITHER))
-        answers = redis_node.ask_all([first], lambda h: redis_node.RedisNode(h, access).view())
+        answers = redis_node.query_all([first], lambda h: redis_node.RedisNode(h, access).view())
         view = answers[first]
         if isinstance(view, RedisClientError):
             logger.info("%s", view)
@@ -207,9 +207,9 @@ def _with_last_primary(hook: Hook, state: ClusterState) -> ClusterState:
     return state.with_volume(legacy_data=replace(legacy, primary=seen))
 
 
-def _with_nodes(state: ClusterState, ask_all: bool) -> ClusterState:
+def _with_nodes(state: ClusterState, query_all: bool) -> ClusterState:
     nearest = {state.host, state.recorded_primary or state.host}
-    hosts = {*state.planned, *state.leaving} if ask_all else nearest
+    hosts = {*state.planned, *state.leaving} if query_all else nearest
     guards = (c.MAX_LAG_SETTING, "min-replicas-to-write", "replica-priority", c.TERM_SETTING)
     settings = {*guards, *redis_config.wanted(state), *pending_restart.SETTINGS_READ}
     settings |= {each.name for each in state.setup.in_use.settings}
@@ -226,7 +226,7 @@ def _with_nodes(state: ClusterState, ask_all: bool) -> ClusterState:
         return redis_node.RedisNode(host, access).view(settings, asks_modules)
 
     nodes = [(kind, host) for kind in (c.REDIS, c.SENTINEL) for host in hosts]
-    answers = redis_node.ask_all(nodes, ask)
+    answers = redis_node.query_all(nodes, ask)
     errors = [f"{k}: {a}" for (k, _), a in answers.items() if isinstance(a, RedisClientError)]
     if errors:
         logger.debug("%s", "; ".join(errors))
@@ -241,7 +241,7 @@ def _with_nodes(state: ClusterState, ask_all: bool) -> ClusterState:
         redis_refusals={h: e.refusal for (kind, h), e in refused.items() if kind == c.REDIS},
         sentinel_refusals={h: e.refusal for (kind, h), e in refused.items() if kind == c.SENTINEL},
         replies={n: e.reply for n, e in refused.items() if e.refusal is not ErrorKind.LOADING},
-        asked_all=ask_all,
+        queried_all=query_all,
     )
 
 
@@ -324,7 +324,7 @@ def snapshot_position(volume: Path, aof_time_s: float) -> tuple[str, int] | None
     try:
         with (volume / c.SNAPSHOT).open("rb") as file:
             is_outdated = os.fstat(file.fileno()).st_mtime < aof_time_s - _SNAPSHOT_TOLERANCE_S
-            return None if is_outdated else migration.position(file.read(1024))
+            return None if is_outdated else legacy_upgrade.position(file.read(1024))
     except OSError as e:
         logger.info("No snapshot: %s", e)
         return None
@@ -362,9 +362,9 @@ def _with_reports(hook: Hook, state: ClusterState) -> ClusterState:
     undone = _read(hook.redis_agent.undone_replicaof, None) if state.own_redis else None
     if undone and time.time() < undone.time.timestamp() + c.REPLICAOF_SHOWN_S:
         state = state.with_pod(undone_replicaof=undone)
-    if state.following.secret and state.pod.redis.ready:
+    if state.standby.secret and state.pod.redis.ready:
         report = _read(hook.redis_agent.source_report, None)
-        state = replace(state, following=replace(state.following, report=report))
+        state = replace(state, standby=replace(state.standby, report=report))
     if state.metrics.collectors and state.pod.sentinel.ready:
         led = _read(hook.sentinel_agent.led_failover, "")
         state = replace(state, metrics=replace(state.metrics, led=led))
@@ -373,8 +373,8 @@ def _with_reports(hook: Hook, state: ClusterState) -> ClusterState:
 
 def _with_quorum_report(hook: Hook, state: ClusterState) -> ClusterState:
     view, primary = state.failover_quorum, primary_of(state)
-    # ``asked_all`` is true on the leader, on a fenced primary and in actions.
-    if not (view.activation and state.asked_all and state.pod.redis.current) or primary is None:
+    # ``queried_all`` is true on the leader, on a fenced primary and in actions.
+    if not (view.activation and state.queried_all and state.pod.redis.current) or primary is None:
         return state
     try:
         report = hook.redis_agent.show_quorum(primary)

@@ -8,12 +8,12 @@ import time
 from dataclasses import replace
 
 import constants as c
-from core.backups import ArchiverView, BackupFiles, BackupsView, VolumeJobState, Work
-from core.restore_tests import RestoreTest, RestoreTestsView
+from context.hook import Hook
 from core.state import ClusterState
+from core.values.backups import ArchiverView, BackupFiles, BackupsView, VolumeJobState, Work
+from core.values.restore_tests import RestoreTest, RestoreTestsView
 from decisions import restore_tests
 from errors import AdapterError, WorkloadError
-from model.hook import Hook
 from relations import object_stores
 from relations.object_stores import StoreAwaitedError
 from workload import backup_process

@@ -7,9 +7,9 @@ import re
 from dataclasses import replace
 
 import constants as c
-from core.maintenance import MaintenanceView
+from context.hook import Hook
 from core.state import ClusterState
-from model.hook import Hook
+from core.values.maintenance import MaintenanceView
 
 
 def maintenance_view(hook: Hook, state: ClusterState) -> MaintenanceView:

@@ -8,14 +8,14 @@ from dataclasses import replace
 
 import constants as c
 import messages
-from core import passwords
-from core.access import ClientPolicy, Mode, MutualTlsView, TlsRecord, TlsView
-from core.nodes import Logins
+from context.hook import Hook
+from core.acl_policy import passwords
 from core.state import ClientsView, ClusterState, RolloutView
-from core.valkey_interface import ValkeyClient
+from core.values.access import ClientPolicy, Mode, MutualTlsView, TlsRecord, TlsView
+from core.values.nodes import Logins
+from core.values.valkey_interface import ValkeyClient
 from decisions import password_rotation, tls_rollout
 from errors import AdapterError, CredentialsRefusedError, SecretError
-from model.hook import Hook
 from relations import redis_relation, valkey_client
 from workload import node_users, redis_node
 
@@ -42,7 +42,7 @@ def add_passwords(hook: Hook, state: ClusterState) -> ClusterState:
     if state.credentials is None or not state.is_leader or not secret_id:
         return state
     try:
-        chosen = hook.peers.operators_secret("system-users", secret_id)
+        chosen = hook.peers.option_secret("system-users", secret_id)
     except SecretError as e:
         return state.with_passwords(problem=str(e))
     if problem := passwords.problem(chosen):
@@ -79,7 +79,7 @@ def clients_view(hook: Hook, state: ClusterState) -> ClientsView:
         valkey = tuple(valkey_client.read(each, model.app) for each in relations)
     users = state.credentials.relation_users if state.credentials else ()
     versions = {user.name: user.version for user in users}
-    taken = {each.user for each in related if each.has_taken(versions.get(each.user, 0))}
+    taken = {each.user for each in related if each.has_acknowledged(versions.get(each.user, 0))}
     for client in valkey:
         confirmed = {client.user(i): version for i, version in client.confirmed.items()}
         taken |= {name for name, version in confirmed.items() if version == versions.get(name)}
@@ -87,7 +87,7 @@ def clients_view(hook: Hook, state: ClusterState) -> ClientsView:
     return ClientsView(
         related=related,
         valkey=valkey,
-        name=hook.peers.app_data(c.NAME_KEY),
+        name=hook.peers.app_data(c.SERVICE_HOST_KEY),
         open_to=frozenset(filter(None, open_to)),
         was_open=hook.peers.app_data(c.CLOSED_KEY) == "false",
         kept_open=frozenset(map(int, hook.peers.app_data(c.OPEN_KEY).split())),
@@ -106,13 +106,13 @@ def add_certificates(hook: Hook, state: ClusterState) -> ClusterState:
         wanted=state.config.tls,
         active=True,
         records=records,
-        turn=hook.peers.app_data(c.SENTINEL_RESTART_KEY) or None,
+        sentinel_lock=hook.peers.app_data(c.SENTINEL_RESTART_KEY) or None,
         clients=clients,
     )
     state = replace(state, tls=view)
     if tls_rollout.transport_mode(state) is not Mode.PLAIN:
         # Imported lazily: only applications with TLS need cryptography.
-        from model.client_certificates import internal_certificate
+        from context.client_certificates import internal_certificate
 
         assert state.credentials
         internal = internal_certificate(state.credentials.seal)
@@ -148,23 +148,23 @@ def _client_cas(hook: Hook) -> str:
     secret_id = hook.options["tls-client-ca"]
     if not secret_id:
         return ""
-    from model.client_certificates import OPTION, client_authorities
+    from context.client_certificates import OPTION, client_cas
 
-    return client_authorities(hook.peers.operators_secret(OPTION, secret_id))
+    return client_cas(hook.peers.option_secret(OPTION, secret_id))
 
 
 def add_served_certificates(hook: Hook, state: ClusterState) -> ClusterState:
     if not state.tls.active:
         return state
-    redis_serves = sentinel_serves = None
+    redis_tls = sentinel_tls = None
     try:
         if state.own_redis is not None:
-            redis_serves = redis_node.served_certificate(state.host, state.access)
+            redis_tls = redis_node.served_certificate(state.host, state.access)
         if state.own_sentinel is not None:
-            sentinel_serves = hook.sentinel_agent.sentinel_serves()
+            sentinel_tls = hook.sentinel_agent.sentinel_tls()
     except AdapterError as e:
         logger.info("The certificates that this unit serves are not known: %s", e)
-    view = replace(state.tls, redis=redis_serves, sentinel=sentinel_serves)
+    view = replace(state.tls, redis=redis_tls, sentinel=sentinel_tls)
     state = replace(state, tls=view)
     return replace(state, transport=tls_rollout.transport(state))
 

@@ -7,12 +7,12 @@ import logging
 from dataclasses import replace
 
 import constants as c
-from core.pod import Image
-from core.server_setup import NEW, Setup, SetupView, module_name
+from context.hook import Hook
 from core.state import ClusterState
+from core.values.pod import Image
+from core.values.server_setup import NEW, Setup, SetupView, module_name
 from decisions import server_setup
 from errors import WorkloadError
-from model.hook import Hook
 
 logger = logging.getLogger(__name__)
 
@@ -25,10 +25,12 @@ def setup_view(hook: Hook, persistence: str) -> SetupView:
     if not (modules or conf or view.in_use.settings):
         return view
     # Imported lazily: most applications set neither option.
-    from core import redis_conf
+    from core.parsers import redis_conf
 
     guarantees = redis_conf.Guarantees(persistence, hook.options.is_on("failover-quorum"))
-    view = replace(view, recorded=recorded and redis_conf.without_harm(recorded, guarantees))
+    view = replace(
+        view, recorded=recorded and redis_conf.without_unsafe_settings(recorded, guarantees)
+    )
     try:
         return replace(view, request=redis_conf.request(modules, conf, guarantees))
     except redis_conf.OptionError as e:

@@ -7,12 +7,13 @@ import logging
 from dataclasses import replace
 
 import messages
-from core import module_rights, operator_users, rights
-from core.commands import Server
+from context.hook import Hook
+from core.acl_policy import acl_rules, module_rules
+from core.acl_policy.commands import Server
+from core.parsers import custom_users
 from core.state import ClusterState
-from core.valkey_interface import Request
+from core.values.valkey_interface import ClientRequest
 from errors import RedisClientError, SecretError
-from model.hook import Hook
 from workload import node_users
 
 logger = logging.getLogger(__name__)
@@ -31,12 +32,12 @@ def add_custom_users(hook: Hook, state: ClusterState) -> ClusterState:
     )
     state = replace(state, clients=replace(state.clients, valkey=clients))
     try:
-        content = hook.peers.operators_secret("users", secret_id) if secret_id else {}
-        users = operator_users.parse(content)
-    except (SecretError, rights.RulesError) as e:
+        content = hook.peers.option_secret("users", secret_id) if secret_id else {}
+        users = custom_users.parse(content)
+    except (SecretError, acl_rules.RulesError) as e:
         return state.with_passwords(users_problem=str(e))
     for user in users:
-        if why := module_rights.refusal(user.rules, known, is_from_operator=True):
+        if why := module_rules.refusal(user.rules, known, is_from_operator=True):
             problem = messages.USERS_BAD_USER.format(user=user.name, why=why)
             return state.with_passwords(users_problem=problem)
     return state.with_passwords(operator_users=users)
@@ -52,8 +53,6 @@ def _known_commands(state: ClusterState) -> Server:
     return Server()
 
 
-def _checked(request: Request, known: Server) -> Request:
-    problem = request.problem or module_rights.refusal(
-        request.rules, known, is_from_operator=False
-    )
+def _checked(request: ClientRequest, known: Server) -> ClientRequest:
+    problem = request.problem or module_rules.refusal(request.rules, known, is_from_operator=False)
     return replace(request, problem=problem)

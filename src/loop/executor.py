@@ -9,28 +9,30 @@ from dataclasses import replace
 from typing import Any
 
 import constants as c
-from core import acl, module_rights, passwords, redis_interface, source, valkey_interface
+from context import app_secrets
+from context.hook import Hook
+from context.peers import Revision
 from core import steps as s
-from core.access import Access
-from core.acl import Credentials
-from core.commands import Server
-from core.pod import Image
+from core.acl_policy import acl, module_rules, passwords
+from core.acl_policy.acl import Credentials
+from core.acl_policy.commands import Server
+from core.parsers import source
 from core.state import ClusterState
 from core.steps import Step
+from core.values import redis_interface, valkey_interface
+from core.values.access import Access
+from core.values.pod import Image
 from decisions import password_rotation as rotation
 from decisions import server_setup, tls_rollout
 from decisions.client_access import Reply, RevokeSecret, ShareCredentials
-from decisions.following import TrackSourceSecret
 from decisions.logs_and_dashboards import SendLogs
+from decisions.standby import TrackSourceSecret
 from errors import WorkloadError
 from loop import backup_steps, setup_check
-from model import app_secrets
-from model.hook import Hook
-from model.peers import Revision
 from relations import valkey_client
 from sentinel import Sentinel
 from workload import node_users, pod_files, redis_node
-from workload.redis_node import RedisNode, ask_all
+from workload.redis_node import RedisNode, query_all
 
 logger = logging.getLogger(__name__)
 
@@ -44,7 +46,7 @@ def _write_files(step: s.WriteFiles, hook: Hook, state: ClusterState) -> None:
     else:
         files = pod_files.sentinel_files(state, image)
     layer = (pod_files.redis_layer if is_redis else pod_files.sentinel_layer)(state, image)
-    hook.agent(step.container).own_storage(image.user, image.group)
+    hook.agent(step.container).chown_storage(image.user, image.group)
     container.write(files, image.user, image.group)
     container.add_layer(layer)
 
@@ -53,7 +55,7 @@ def _commands_at_start(hook: Hook, state: ClusterState, image: Image) -> Server 
     """Return the commands that Redis will have with its modules; None if unneeded or unknown."""
     assert state.credentials
     modules = server_setup.files_to_load(state, image.modules)
-    if not (modules and any(map(module_rights.is_clients, state.credentials.acl(c.REDIS)))):
+    if not (modules and any(map(module_rules.is_client_rule, state.credentials.acl(c.REDIS)))):
         return None
     try:
         return hook.redis_agent.list_commands(image, modules, state.setup.in_use.settings)
@@ -134,7 +136,7 @@ def _create_users(step: rotation.CreateUsersOnPeers, _: Hook, state: ClusterStat
 
     nodes = [(c.REDIS, host) for host in step.redis]
     nodes += [(c.SENTINEL, host) for host in step.sentinels]
-    for error in ask_all(nodes, create).values():
+    for error in query_all(nodes, create).values():
         if error is not None:
             raise error
 
@@ -173,7 +175,7 @@ def _share_credentials(step: ShareCredentials, hook: Hook, state: ClusterState) 
     version = str(step.version)
     content = {"username": step.user, "password": credentials[step.user], "version": version}
     secret_id = app_secrets.grant(hook, relation, {step.user: content})[step.user]
-    values = {redis_interface.USER: secret_id, redis_interface.TAKEN: version}
+    values = {redis_interface.USER: secret_id, redis_interface.USER_VERSION: version}
     relation.data[hook.model.app].update(values)
 
 
@@ -198,10 +200,10 @@ def _reply(step: Reply, hook: Hook, state: ClusterState) -> None:
 
 
 def _track_source_secret(_: TrackSourceSecret, hook: Hook, state: ClusterState) -> None:
-    option, secret_id = "replicate-from", state.following.secret
+    option, secret_id = "replicate-from", state.standby.secret
     # Validate again, since the operator may have changed the secret after it was collected.
-    source.parse(hook.peers.operators_secret(option, secret_id, Revision.PEEKED))
-    hook.peers.operators_secret(option, secret_id, Revision.LATEST)
+    source.parse(hook.peers.option_secret(option, secret_id, Revision.PEEKED))
+    hook.peers.option_secret(option, secret_id, Revision.LATEST)
 
 
 def _send_logs(step: SendLogs, hook: Hook, state: ClusterState) -> None:
@@ -220,7 +222,7 @@ EXECUTORS: dict[type[Step], Callable[[Any, Hook, ClusterState], object]] = {
     s.PermitRepair: lambda step, hook, _: hook.redis_agent.permit_repair(step.bytes),
     s.StartService: lambda step, hook, _: hook.container(step.container).start(step.service),
     s.StopService: lambda step, hook, _: hook.container(step.container).stop(step.service),
-    s.RewriteLog: lambda _, __, state: RedisNode(state.host, state.access).rewrite_aof(),
+    s.RewriteAof: lambda _, __, state: RedisNode(state.host, state.access).rewrite_aof(),
     s.RestartRedis: lambda _, hook, __: hook.redis.restart(c.REDIS, wait_s=c.RESTART_LIMIT_S),
     s.ShutDown: _shut_down,
     s.SetRedis: lambda step, _, state: RedisNode(step.host, state.access).set(

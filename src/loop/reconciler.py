@@ -20,6 +20,8 @@ from ops import hookcmds
 
 import constants as c
 import messages
+from context.hook import FailedHandover, Hook
+from context.peers import planned_units
 from core.state import ClusterState
 from core.steps import LOCAL_REASONS, ForceFailover, Handover, Requeue, SetRedis, Step
 from core.triggers import Routine, Switchover, Trigger
@@ -30,8 +32,6 @@ from errors import AdapterError, ErrorKind, RefusedError, SecretRefusedError, Wo
 from loop import status
 from loop.collect import collect
 from loop.executor import EXECUTORS
-from model.hook import FailedHandover, Hook
-from model.peers import planned_units
 
 logger = logging.getLogger(__name__)
 tracer = trace.get_tracer(c.CHARM)
@@ -82,7 +82,7 @@ def next_decision(loop: LoopState, state: ClusterState, now_s: float) -> Decisio
     is_first, first = loop.first is None, loop.first or state
     if may_yet_hand_over(state):
         loop = replace(loop, handover_possible_s=now_s)
-    state = replace(state, waited_in_vain_s=now_s - loop.handover_possible_s)
+    state = replace(state, stalled_departure_s=now_s - loop.handover_possible_s)
     done = _has_switched_over(state, first)
     # The action waits for its switchover, which may be the failover in progress.
     action_waits = isinstance(state.trigger, Switchover) and (state.failing_over or not done)
@@ -129,7 +129,7 @@ def _application_waits(act: Iterable[Step], state: ClusterState) -> bool:
     unreachable unit.
     """
     silent = {*state.planned} - state.redis.keys() - state.redis_refusals.keys()
-    waits = state.asked_all and silent and isinstance(state.trigger, Routine)
+    waits = state.queried_all and silent and isinstance(state.trigger, Routine)
     return bool(waits) and any(step.is_awaited for step in act)
 
 

@@ -8,21 +8,21 @@ from dataclasses import replace
 
 import constants as c
 import messages
-from core.pod import Image
-from core.server_setup import (
+from context.hook import Hook
+from core.state import ClusterState
+from core.values.pod import Image
+from core.values.server_setup import (
     CheckResult,
-    Request,
     Setting,
     Setup,
+    SetupRequest,
     module_files,
     module_name,
 )
-from core.state import ClusterState
 from decisions import server_setup
 from decisions.health import primary_of
 from errors import RefusedError, WorkloadError
 from loop.collect_setup import missing_modules
-from model.hook import Hook
 
 logger = logging.getLogger(__name__)
 
@@ -35,14 +35,14 @@ def run(step: server_setup.CheckSetup, hook: Hook, state: ClusterState) -> None:
             hook.images[c.REDIS] = hook.redis_agent.image()
         result = CheckResult(_check(hook, state, state.setup.request, hook.images[c.REDIS]))
     except RefusedError as e:
-        result = CheckResult(problem=state.in_units(str(e)))
+        result = CheckResult(problem=state.with_unit_names(str(e)))
     except WorkloadError as e:
         logger.warning("The options modules and redis-conf cannot be checked: %s", e)
         result = CheckResult()
     hook.setup_checks[step] = result
 
 
-def _check(hook: Hook, state: ClusterState, request: Request, image: Image) -> Setup | None:
+def _check(hook: Hook, state: ClusterState, request: SetupRequest, image: Image) -> Setup | None:
     """Return the setup to record, or None if undecidable now. Raises RefusedError if invalid."""
     if image.missing:
         return None
@@ -67,7 +67,7 @@ def _check(hook: Hook, state: ClusterState, request: Request, image: Image) -> S
 
 
 def _check_settings(
-    hook: Hook, state: ClusterState, request: Request, image: Image, files: tuple[str, ...]
+    hook: Hook, state: ClusterState, request: SetupRequest, image: Image, files: tuple[str, ...]
 ) -> tuple[Setting, ...]:
     asked = [Setting(name, value) for name, value in request.lines]
     names = {each.name for each in asked}

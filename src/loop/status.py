@@ -26,12 +26,11 @@ from decisions import (
     client_access,
     disk_space,
     external_access,
+    external_replicas,
     failover_quorum,
-    following,
     health,
-    migration,
+    legacy_upgrade,
     missing_units,
-    outsiders,
     password_rotation,
     placement,
     plan,
@@ -42,15 +41,16 @@ from decisions import (
     restarts,
     restore_tests,
     server_setup,
+    standby,
     start_failure,
     tls_rollout,
     upgrade,
 )
 from decisions.failover import is_needed
-from decisions.health import is_primary, is_serving, sentinel_is_right
+from decisions.health import is_primary, is_serving, sentinel_matches_topology
 from decisions.recovery import all_lost, damaged
 from decisions.start_failure import MAX_OUTPUT_LENGTH
-from decisions.versions import unsupported_data, way_back
+from decisions.versions import rollback_note, unsupported_data
 
 LEAVING = ops.MaintenanceStatus(messages.LEAVING)
 
@@ -130,7 +130,7 @@ def _handover_failed(state: ClusterState) -> str | None:
     """Report a failed handover, unless the switchover action already reports it."""
     if not state.handover_problem or state.ordered is not None:
         return None
-    return messages.HANDOVER_FAILED.format(reason=state.in_units(state.handover_problem))
+    return messages.HANDOVER_FAILED.format(reason=state.with_unit_names(state.handover_problem))
 
 
 # Waiting
@@ -147,12 +147,12 @@ def _no_pebble(state: ClusterState) -> str | None:
 
 def _no_primary(state: ClusterState) -> str | None:
     waits = state.credentials is None or state.recorded_primary is None or state.migration_pending
-    return migration.waiting_status(state) or (messages.NO_PRIMARY if waits else None)
+    return legacy_upgrade.waiting_status(state) or (messages.NO_PRIMARY if waits else None)
 
 
 def _first_start(state: ClusterState) -> str | None:
     """Report the bootstrap, during which the leader queries no host and no other rule applies."""
-    return None if state.initialised or state.asked_all else messages.FIRST_START
+    return None if state.initialised or state.queried_all else messages.FIRST_START
 
 
 def _no_sentinel(state: ClusterState) -> str | None:
@@ -170,7 +170,7 @@ def _no_majority(state: ClusterState) -> str | None:
     counted = {state.host, *sentinel.others}
     needed = max(sentinel.quorum, len(counted) // 2 + 1)
     hosts = counted.union(state.planned)
-    if state.asked_all and len(hosts & state.sentinels.keys()) < needed:
+    if state.queried_all and len(hosts & state.sentinels.keys()) < needed:
         return _few_sentinels(state, hosts, needed)
     unit = state.unit(state.host)
     if len(counted) < needed:
@@ -244,7 +244,7 @@ def _refuses_writes(state: ClusterState) -> str | None:
 def _sentinel_mismatch(state: ClusterState) -> str | None:
     """Report the most serious mismatch between the local Sentinel and the planned topology."""
     sentinel = state.own_sentinel
-    if sentinel is None or sentinel_is_right(state, sentinel, state.host):
+    if sentinel is None or sentinel_matches_topology(state, sentinel, state.host):
         return None
     unit = state.unit(state.host)
     if sentinel.primary_host != state.recorded_primary:
@@ -266,7 +266,7 @@ def _sentinel_mismatch(state: ClusterState) -> str | None:
 
 
 def _no_agreement(state: ClusterState) -> str | None:
-    if not state.asked_all or state.agreed_primary is not None:
+    if not state.queried_all or state.agreed_primary is not None:
         return None
     answers = {h: view for h, view in state.sentinels.items() if h in state.planned}
     if len(answers) < state.quorum:
@@ -284,7 +284,7 @@ def _any_fails_over(state: ClusterState) -> str | None:
 
 def _agreed_primary_down(state: ClusterState) -> str | None:
     primary = state.agreed_primary
-    if not state.asked_all or primary is None or is_primary(state, primary):
+    if not state.queried_all or primary is None or is_primary(state, primary):
         return None
     redis = state.redis.get(primary)
     if redis is not None:
@@ -311,7 +311,7 @@ def _is_restoring(state: ClusterState) -> bool:
 def _is_switching_tls(state: ClusterState) -> bool:
     """Whether a TLS rollout explains why Sentinel is restarting or cannot reach live nodes."""
     answers = len(state.sentinels.keys() & set(state.planned))
-    are_down = state.asked_all and answers + (state.own_sentinel is None) < state.quorum
+    are_down = state.queried_all and answers + (state.own_sentinel is None) < state.quorum
     return tls_rollout.is_switching(state) and _primary_answers(state) and not are_down
 
 
@@ -347,7 +347,7 @@ def waiting_to_leave(reasons: Sequence[str]) -> ops.StatusBase:
 
 
 def _rotating(state: ClusterState) -> str | None:
-    if not password_rotation.under_way(state):
+    if not password_rotation.is_rotating(state):
         return None
     units = state.units(password_rotation.hosts_behind(state))
     text = messages.ROTATING_WAITS.format(units=units) if units else messages.ROTATING
@@ -380,7 +380,7 @@ COMMON = (
 )
 """Status rules shared by units and the application."""
 
-OF_UNIT = (
+UNIT_FAULTS = (
     Rule(ops.BlockedStatus, disk_space.full),
     Rule(ops.BlockedStatus, recovery.unusable),
     # Before login errors, which may come from another Redis that occupies the port.
@@ -389,7 +389,8 @@ OF_UNIT = (
     Rule(ops.BlockedStatus, lambda state: health.own_refusal(state, c.REDIS)),
     Rule(ops.BlockedStatus, lambda state: health.own_refusal(state, c.SENTINEL)),
     Rule(
-        ops.BlockedStatus, lambda state: state.in_units(state.refused) if state.refused else None
+        ops.BlockedStatus,
+        lambda state: state.with_unit_names(state.refused) if state.refused else None,
     ),
     Rule(ops.BlockedStatus, redis_config.memory_full),
     Rule(ops.BlockedStatus, recovery.aof_write_status),
@@ -397,8 +398,8 @@ OF_UNIT = (
 UNIT_RULES = Rules(
     problems=(
         *COMMON,
-        *OF_UNIT,
-        Rule(ops.BlockedStatus, password_rotation.by_hand),
+        *UNIT_FAULTS,
+        Rule(ops.BlockedStatus, password_rotation.manual_change_status),
         Rule(ops.WaitingStatus, _no_peers),
         Rule(ops.WaitingStatus, _no_pebble),
         Rule(ops.WaitingStatus, password_rotation.secret_unavailable_status),
@@ -408,7 +409,7 @@ UNIT_RULES = Rules(
         Rule(ops.WaitingStatus, _refresh_lacks_majority),
         Rule(ops.WaitingStatus, _unless(_no_majority, _is_switching_tls)),
         Rule(ops.WaitingStatus, _no_redis),
-        Rule(ops.WaitingStatus, outsiders.promoted_status),
+        Rule(ops.WaitingStatus, external_replicas.promoted_status),
         Rule(ops.WaitingStatus, _login_rejected),
         Rule(ops.WaitingStatus, failover_quorum.unit_status),
         Rule(ops.WaitingStatus, _failing_over),
@@ -438,14 +439,14 @@ UNIT_RULES = Rules(
         redis_config.client_limit_note,
         recovery.slow,
         primary_service.stale_note,
-        outsiders.replicaof_note,
-        following.relay_note,
-        redis_config.by_hand,
+        external_replicas.replicaof_note,
+        standby.relay_note,
+        redis_config.manual_change_status,
     ),
 )
 LEAVING_UNIT_RULES = Rules(
     problems=(
-        *OF_UNIT,
+        *UNIT_FAULTS,
         *COMMON,
         Rule(ops.WaitingStatus, _handover_failed),
         Rule(ops.WaitingStatus, _leaving_waits),
@@ -471,36 +472,36 @@ APP_RULES = Rules(
         Rule(ops.WaitingStatus, _no_agreement),
         Rule(ops.WaitingStatus, _any_fails_over),
         Rule(ops.WaitingStatus, _handover_failed),
-        Rule(ops.WaitingStatus, outsiders.promoted_status),
+        Rule(ops.WaitingStatus, external_replicas.promoted_status),
         Rule(ops.WaitingStatus, _unless(_agreed_primary_down, _is_restoring)),
     ),
     otherwise=(
-        Rule(ops.BlockedStatus, following.blocked_status),
+        Rule(ops.BlockedStatus, standby.blocked_status),
         Rule(ops.BlockedStatus, client_access.refused_clients),
         Rule(ops.BlockedStatus, external_access.blocked_status),
         Rule(ops.BlockedStatus, lambda state: state.passwords.users_problem),
         Rule(ops.BlockedStatus, backup_progress.problem),
         Rule(ops.BlockedStatus, refresh_hold.needs_trust),
         Rule(ops.BlockedStatus, refresh_hold.paused),
-        Rule(ops.WaitingStatus, following.waiting_status),
+        Rule(ops.WaitingStatus, standby.waiting_status),
         Rule(ops.WaitingStatus, backup_progress.store_awaited),
         Rule(ops.WaitingStatus, external_access.waiting_status),
         Rule(ops.MaintenanceStatus, backup_progress.loading),
-        Rule(ops.MaintenanceStatus, following.progress_status),
+        Rule(ops.MaintenanceStatus, standby.progress_status),
         Rule(ops.MaintenanceStatus, _rotating),
         Rule(ops.MaintenanceStatus, tls_rollout.changes),
         Rule(ops.MaintenanceStatus, external_access.progress_status),
-        Rule(ops.BlockedStatus, restarts.only_copy),
+        Rule(ops.BlockedStatus, restarts.only_copy_status),
         Rule(ops.MaintenanceStatus, restarts.status),
         Rule(ops.MaintenanceStatus, server_setup.waiting_status),
     ),
     notes=(
-        following.note,
+        standby.note,
         missing_units.note,
         backup_progress.archiver_stalled,
-        following.warning_note,
+        standby.warning_note,
         failover_quorum.note,
-        way_back,
+        rollback_note,
         lambda state: refresh_hold.status(state) or upgrade.status(state),
         placement.warning,
         _expires_soon,
@@ -510,7 +511,7 @@ APP_RULES = Rules(
         restore_tests.note,
         backup_progress.recent_gap,
         backup_progress.unlimited_stream,
-        outsiders.replicas_note,
+        external_replicas.replicas_note,
         redis_config.memory_limit_note,
     ),
 )

@@ -13,11 +13,11 @@ import re
 import ops
 
 import messages
-from backups.request import Request, StoreSettings
-from core.backups import Work
-from core.manifests import Origin
+from backups.request import JobRequest, StoreSettings
+from context.hook import Hook
+from core.backup_format.manifests import Origin
+from core.values.backups import Work
 from errors import JobError
-from model.hook import Hook
 
 logger = logging.getLogger(__name__)
 
@@ -51,7 +51,7 @@ def observe(hook: Hook) -> None:
     hook.stores = {KINDS[name]: libraries[KINDS[name]](hook.charm, name) for name in related}
 
 
-def request(hook: Hook, work: Work) -> Request:
+def request(hook: Hook, work: Work) -> JobRequest:
     """Return a request for a background job, with the store settings and encryption keys.
 
     Raises:
@@ -66,7 +66,7 @@ def request(hook: Hook, work: Work) -> Request:
         # The peer relation ID distinguishes a redeployment under the same name.
         deployment=f"{model.uuid}/{hook.peers.relation_id}",
     )
-    return Request(work, _store(hook), origin, _keys(hook))
+    return JobRequest(work, _store(hook), origin, _keys(hook))
 
 
 def _store(hook: Hook) -> StoreSettings:
@@ -96,7 +96,7 @@ def _keys(hook: Hook) -> str:
     secret_id = hook.options["backup-key"]
     if not secret_id:
         return ""
-    content = hook.peers.operators_secret("backup-key", secret_id)
+    content = hook.peers.option_secret("backup-key", secret_id)
     keys = _KEY.findall(re.sub("#.*\n", "", "\n".join(content.values())))
     if not keys:
         raise JobError(messages.NO_KEY)

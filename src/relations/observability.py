@@ -14,8 +14,14 @@ from collections.abc import Mapping
 import yaml
 
 import constants as c
-from core.observability import AlertGroup, BackupRecord, DashboardsView, LogsView, MetricsView
-from model.hook import Hook
+from context.hook import Hook
+from core.values.observability import (
+    AlertGroup,
+    BackupRecord,
+    DashboardsView,
+    LogsView,
+    MetricsView,
+)
 
 logger = logging.getLogger(__name__)
 

@@ -5,7 +5,13 @@
 
 import ops
 
-from core.redis_interface import CAN, FORM, TAKEN, UNWANTED, Client
+from core.values.redis_interface import (
+    PROTOCOL_VERSION,
+    ROTATION_REQUEST,
+    SUPPORTS_SECRETS,
+    USER_VERSION,
+    Client,
+)
 
 
 def read(relation: ops.Relation, unit: ops.Unit, app: ops.Application | None) -> Client:
@@ -16,9 +22,13 @@ def read(relation: ops.Relation, unit: ops.Unit, app: ops.Application | None) ->
     return Client(
         relation.id,
         relation.app.name,
-        can={name: bag.get(CAN) == FORM for name, bag in bags.items()},
-        taken={name: bag[TAKEN] for name, bag in bags.items() if TAKEN in bag},
-        unwanted=frozenset(bag[UNWANTED] for bag in bags.values() if UNWANTED in bag),
+        supports_secrets={
+            name: bag.get(SUPPORTS_SECRETS) == PROTOCOL_VERSION for name, bag in bags.items()
+        },
+        taken={name: bag[USER_VERSION] for name, bag in bags.items() if USER_VERSION in bag},
+        unwanted=frozenset(
+            bag[ROTATION_REQUEST] for bag in bags.values() if ROTATION_REQUEST in bag
+        ),
         unit_data=dict(relation.data[unit]),
         app_data=dict(relation.data[app]),
     )

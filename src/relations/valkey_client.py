@@ -15,8 +15,8 @@ import ops
 
 import constants as c
 import messages
-from core import acl, rights
-from core.valkey_interface import (
+from core.acl_policy import acl, acl_rules
+from core.values.valkey_interface import (
     ALIASES,
     CUSTOM_CREDENTIAL_KEYS,
     DATA,
@@ -36,7 +36,7 @@ from core.valkey_interface import (
     USER,
     VERSION,
     Answer,
-    Request,
+    ClientRequest,
     ValkeyClient,
 )
 
@@ -52,7 +52,7 @@ _ID = re.compile(r"[A-Za-z0-9_-]{1,64}")
 """Restricted because request IDs become part of user names and secret labels."""
 
 
-def parse_requests(bag: Mapping[str, str]) -> tuple[tuple[Request, ...], str]:
+def parse_requests(bag: Mapping[str, str]) -> tuple[tuple[ClientRequest, ...], str]:
     """Return the identifiable requests, and an error if any were skipped."""
     version = bag.get(VERSION, "v0")
     if version == "v0":
@@ -65,7 +65,7 @@ def parse_requests(bag: Mapping[str, str]) -> tuple[tuple[Request, ...], str]:
     entries = _from_json(bag.get(REQUESTS, "[]"))
     if not isinstance(entries, list) or not all(isinstance(each, dict) for each in entries):
         return (), messages.WHY_NOT_A_LIST
-    requests: dict[str, Request] = {}
+    requests: dict[str, ClientRequest] = {}
     problem = ""
     for entry in entries:
         request_id = _request_id(entry)
@@ -88,7 +88,7 @@ def _from_json(text: str) -> object:
     return value
 
 
-def _request(request_id: str, entry: Mapping[str, object], alias: str = RESOURCE) -> Request:
+def _request(request_id: str, entry: Mapping[str, object], alias: str = RESOURCE) -> ClientRequest:
     names = (RESOURCE, *ALIASES)
     resource = next((entry[key] for key in names if entry.get(key) is not None), None)
     named_salt = entry.get(SALT) or ""
@@ -102,23 +102,23 @@ def _request(request_id: str, entry: Mapping[str, object], alias: str = RESOURCE
         problem = messages.WHY_OWN_NAME
     try:
         rules = _rules(entry.get(PERMISSIONS) or [], acl.prefix(resource))
-    except rights.RulesError as e:
-        rules, problem = rights.NOTHING, problem or str(e)
+    except acl_rules.RulesError as e:
+        rules, problem = acl_rules.NOTHING, problem or str(e)
     # The flag is a boolean in v1 and a string in v0.
     is_external = str(entry.get(EXTERNAL)).lower() == "true"
-    return Request(request_id, resource, salt, alias, problem, rules, is_external)
+    return ClientRequest(request_id, resource, salt, alias, problem, rules, is_external)
 
 
 def _rules(permissions: object, prefix: str) -> str:
     """Convert ``entity-permissions``, a JSON string in v0, to ACL rules."""
     entries = _from_json(permissions) if isinstance(permissions, str) else permissions
     if not isinstance(entries, list):
-        raise rights.RulesError(messages.WHY_BAD_PERMISSIONS)
+        raise acl_rules.RulesError(messages.WHY_BAD_PERMISSIONS)
     if not entries:
         return ""
     # Use selectors, so that one entry's commands do not apply to another's keys.
     first, *others = map(_privileges, entries)
-    return rights.parse(" ".join([first, *(f"({each})" for each in others)]), prefix)
+    return acl_rules.parse(" ".join([first, *(f"({each})" for each in others)]), prefix)
 
 
 def _privileges(entry: object) -> str:
@@ -128,7 +128,7 @@ def _privileges(entry: object) -> str:
         is_text = isinstance(words, list) and all(isinstance(each, str) for each in words)
         if str(kind).lower() == "acl" and words and is_text:
             return " ".join(words)
-    raise rights.RulesError(messages.WHY_BAD_PERMISSIONS)
+    raise acl_rules.RulesError(messages.WHY_BAD_PERMISSIONS)
 
 
 def _request_id(entry: Mapping[str, object]) -> str | None:

@@ -16,15 +16,15 @@ import ops
 
 import constants as c
 import messages
-from core import access
-from core.access import ServedCertificate
-from core.backups import RestoreStatus
-from core.commands import Server
-from core.failover_quorum import ForcedFailover, QuorumReport
-from core.following import Promotion, SourceReport
-from core.maintenance import MaintenanceView
-from core.pod import AofDamage, Image, ServiceView, UndoneReplicaOf, UnsupportedData
-from core.server_setup import Setting
+from core.acl_policy.commands import Server
+from core.values import access
+from core.values.access import ServedCertificate
+from core.values.backups import RestoreStatus
+from core.values.failover_quorum import ForcedFailover, QuorumReport
+from core.values.maintenance import MaintenanceView
+from core.values.pod import AofDamage, Image, ServiceView, UndoneReplicaOf, UnsupportedData
+from core.values.server_setup import Setting
+from core.values.standby import Promotion, SourceReport
 from errors import RefusedError, WorkloadError
 from workload import agent_reports, backup_agent, preflight
 from workload.agent_commands import AgentCommands, CommandError, log_output
@@ -85,7 +85,7 @@ class PodAgent:
         self, image: Image, modules: Sequence[str], settings: Sequence[Setting]
     ) -> preflight.Verdict:
         """Validate module files and settings by starting a temporary Redis with them."""
-        question = preflight.settings_question(modules, settings)
+        question = preflight.settings_request(modules, settings)
         answer = self._check("check-settings", question, image, _HELPER_LIMIT_S)
         return preflight.verdict(answer, settings)
 
@@ -93,7 +93,7 @@ class PodAgent:
         self, image: Image, primary: str, before: Sequence[str], after: Sequence[str]
     ) -> str:
         """Return why the data needs modules that are not in ``after``; empty if it does not."""
-        question = preflight.modules_question(primary, before, after)
+        question = preflight.modules_request(primary, before, after)
         limit_s = c.MODULE_OFF_LIMIT_S + _HELPER_LIMIT_S
         return self._check("check-modules-off", question, image, limit_s).strip()
 
@@ -101,7 +101,7 @@ class PodAgent:
         self, image: Image, modules: Sequence[str], settings: Sequence[Setting]
     ) -> Server:
         """Return the commands and ACL categories of a Redis with these modules and settings."""
-        question = preflight.commands_question(modules, settings)
+        question = preflight.commands_request(modules, settings)
         return preflight.server(self._check("list-commands", question, image, _HELPER_LIMIT_S))
 
     def _check(self, command: str, question: str, image: Image, limit_s: float) -> str:
@@ -114,7 +114,7 @@ class PodAgent:
 
     # The volume
 
-    def own_storage(self, user: str, group: str) -> None:
+    def chown_storage(self, user: str, group: str) -> None:
         """Change the owner of the volume's files if the Redis user cannot access them."""
         if self._commands.ask("check-volume", run_as=(user, group)):
             self._commands.order("own-volume", user)
@@ -268,7 +268,7 @@ class PodAgent:
         """Return the last failover that this Sentinel has led: see ``constants.FAILOVER``."""
         return agent_reports.failover(self._files.report(c.FAILOVER))
 
-    def sentinel_serves(self) -> ServedCertificate | None:
+    def sentinel_tls(self) -> ServedCertificate | None:
         """Return the TLS configuration that Sentinel started with; None if it has not started."""
         return access.parse(self._files.report(c.SENTINEL_SERVES))
 

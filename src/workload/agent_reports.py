@@ -11,12 +11,12 @@ import re
 from datetime import datetime, timezone
 from typing import TypeVar
 
-from core.backups import RestorePhase, RestoreStatus
-from core.exposure import ExternalReport
-from core.failover_quorum import ForcedFailover, QuorumReport
-from core.following import Hold, Link, Promotion, SourceReport
-from core.maintenance import MaintenanceView, Phase, Refresh, SharedNode
-from core.pod import AofDamage, Image, ServiceView, UndoneReplicaOf, UnsupportedData
+from core.values.backups import RestorePhase, RestoreStatus
+from core.values.exposure import ExternalReport
+from core.values.failover_quorum import ForcedFailover, QuorumReport
+from core.values.maintenance import MaintenanceView, Phase, Refresh, SharedNode
+from core.values.pod import AofDamage, Image, ServiceView, UndoneReplicaOf, UnsupportedData
+from core.values.standby import Link, Promotion, SourceFence, SourceReport
 from errors import WorkloadError
 
 T = TypeVar("T")
@@ -186,8 +186,8 @@ def source(text: str) -> SourceReport | None:
         term=report.value("term", int),
         link=Link(report.text("link", "|".join(link.value for link in Link))),
         problem=_printable(report.value("problem", str)),
-        may_pass=report.value("mayPass", bool),
-        is_emptied=report.value("isEmptied", bool),
+        is_transient=report.value("mayPass", bool),
+        has_diverged=report.value("isEmptied", bool),
         failure=_printable(report.optional("failure", "")),
         warning=_printable(report.optional("warning", "")),
         accepts_writes=report.optional("acceptsWrites", False),
@@ -202,7 +202,7 @@ def promotion(text: str) -> Promotion:
     report = _Report(text.rstrip().rpartition("\n")[2])
     return Promotion(
         term=report.value("term", int),
-        hold=Hold(report.text("hold", "|".join(hold.value for hold in Hold))),
+        hold=SourceFence(report.text("hold", "|".join(hold.value for hold in SourceFence))),
         skipped=_printable(report.value("skipped", str)),
         serves=report.value("serves", bool),
         checked_s=report.optional("checked", 0),

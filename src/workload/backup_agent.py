@@ -16,7 +16,7 @@ from typing import IO
 from ops import pebble
 
 import constants as c
-from core.timelines import Flush, Segment
+from core.backup_format.timelines import Flush, Segment
 from workload.agent_commands import AgentCommands, Exchange
 from workload.container import translate_pebble_errors
 from workload.spool import Spool
@@ -81,7 +81,7 @@ class CutSegment:
 
 
 @dataclass(frozen=True)
-class RecordingNews:
+class StreamStatus:
     waits: str
     """Why the pod agent cannot read the replication stream."""
     note: str
@@ -138,7 +138,7 @@ class BackupAgent:
             exchange.send([f"{encode(order)}\n".encode()])
             yield exchange
 
-    def record(self, keys: str, latest: Sequence[Segment]) -> Iterator[CutSegment | RecordingNews]:
+    def record(self, keys: str, latest: Sequence[Segment]) -> Iterator[CutSegment | StreamStatus]:
         """Yield new segments, resuming after ``latest``, which is sorted oldest first."""
         with self._exchange("record", keys) as exchange:
             exchange.send([_record_order(latest)])
@@ -192,7 +192,7 @@ def _record_order(latest: Sequence[Segment]) -> bytes:
     return f"{json.dumps({'timeline': timeline, 'positions': positions})}\n".encode()
 
 
-def _read_frame(output: IO[bytes]) -> CutSegment | RecordingNews | None:
+def _read_frame(output: IO[bytes]) -> CutSegment | StreamStatus | None:
     """Read a JSON header line and its payload; return None if the stream ends early."""
     line = output.readline()
     if not line.endswith(b"\n"):
@@ -204,7 +204,7 @@ def _read_frame(output: IO[bytes]) -> CutSegment | RecordingNews | None:
         return None
     header = found.get("segment")
     if not header:
-        return RecordingNews(found.get("waits", ""), found.get("note", ""))
+        return StreamStatus(found.get("waits", ""), found.get("note", ""))
     first, to = header["from"]["offset"], header["to"]
     flushes = tuple(
         Flush(each["command"], each["offset"], each["time-ms"], each.get("database"))

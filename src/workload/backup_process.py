@@ -23,8 +23,8 @@ from collections.abc import Iterator
 from typing import NamedTuple
 
 import messages
-from core.backups import ArchiverReport, Report, Work
-from core.restore_tests import RestoreTest
+from core.values.backups import ArchiverReport, Report, Work
+from core.values.restore_tests import RestoreTest
 from errors import JobError
 
 logger = logging.getLogger(__name__)

@@ -7,8 +7,8 @@ import json
 from collections.abc import Iterable
 from dataclasses import asdict, dataclass, field
 
-from core.exposure import ExternalServices
-from core.following import AgentSource
+from core.values.exposure import ExternalServices
+from core.values.standby import AgentSource
 
 
 @dataclass(frozen=True)

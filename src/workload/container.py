@@ -13,7 +13,7 @@ import ops
 from ops import pebble
 
 import constants as c
-from core.pod import ContainerView
+from core.values.pod import ContainerView
 from errors import WorkloadError
 
 logger = logging.getLogger(__name__)

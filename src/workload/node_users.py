@@ -11,11 +11,11 @@ from collections.abc import Iterable
 import redis
 
 from constants import NODE_PORTS, REDIS
-from core import module_rights
-from core.access import Access
-from core.acl import FITTED, AclRule, digest, passwords_in
-from core.commands import Module, Server
-from core.nodes import Logins
+from core.acl_policy import module_rules
+from core.acl_policy.acl import FITTED, AclRule, digest, passwords_in
+from core.acl_policy.commands import Module, Server
+from core.values.access import Access
+from core.values.nodes import Logins
 from workload.redis_node import ask, connect, flat
 
 
@@ -61,9 +61,9 @@ def set_users(
     """Create or update ACL users. With ``disconnect``, close their connections first."""
     with connect(host, NODE_PORTS[kind], access) as client:
         rules = list(rules)
-        if kind == REDIS and any(map(module_rights.is_clients, rules)):
+        if kind == REDIS and any(map(module_rules.is_client_rule, rules)):
             server = _known_commands(client)
-            rules = [module_rights.fitted(rule, server) for rule in rules]
+            rules = [module_rules.fitted(rule, server) for rule in rules]
         for rule in rules:
             if disconnect:
                 ask(client, "ACL SETUSER", rule.name, "reset")

@@ -13,20 +13,13 @@ from typing import TYPE_CHECKING
 from ops.pebble import CheckDict, LayerDict, LogTargetDict, ServiceDict
 
 import constants as c
-from core import module_rights
-from core.access import PLAIN, ClientAuth, Mode, ServedCertificate, digest, tls_settings
-from core.acl import Credentials
-from core.commands import Server
-from core.pod import Image
+from core.acl_policy import module_rules
+from core.acl_policy.acl import Credentials
+from core.acl_policy.commands import Server
 from core.state import ClusterState
-from decisions import (
-    external_access,
-    following,
-    mutual_tls,
-    redis_config,
-    server_setup,
-    tls_rollout,
-)
+from core.values.access import PLAIN, ClientAuth, Mode, ServedCertificate, digest, tls_settings
+from core.values.pod import Image
+from decisions import external_access, mutual_tls, redis_config, server_setup, standby, tls_rollout
 from decisions.logs_and_dashboards import SendLogs
 from decisions.redis_config import max_lag_s, min_replicas, pause_ms, start_down_after_ms
 from workload.cluster_json import ClusterJson, ExporterSettings, TlsFiles
@@ -51,8 +44,8 @@ def fingerprint(state: ClusterState) -> str:
     parts = (state.master_name, state.host, state.planned, config, min_replicas(state))
     if state.setup.recorded:
         parts = (*parts, state.setup.recorded)
-    if state.following.term or state.following.source:
-        parts = (*parts, state.following.term, following.agent_source(state))
+    if state.standby.term or state.standby.source:
+        parts = (*parts, state.standby.term, standby.agent_source(state))
     if state.failover_quorum.activation:
         parts = (*parts, _quorum_activation(state), sorted(state.leaving))
     passwords = [
@@ -61,8 +54,8 @@ def fingerprint(state: ClusterState) -> str:
         for entry in credentials.acl(kind)
     ]
     transport = (
-        tls_rollout.redis_serves(state),
-        tls_rollout.sentinel_serves(state),
+        tls_rollout.redis_tls(state),
+        tls_rollout.sentinel_tls(state),
         tls_rollout.bundle(state),
         tls_rollout.transport_mode(state).value,
         state.tls.active,
@@ -91,7 +84,7 @@ def redis_files(
     served = _served(state)
     serves = {"port": c.REDIS_PORT} if served.mode is Mode.PLAIN else tls_settings(served)
     modules = server_setup.files_to_load(state, image.modules)
-    users = module_rights.acl_file(_credentials(state), bool(modules), server)
+    users = module_rules.acl_file(_credentials(state), bool(modules), server)
     return (
         File(c.REDIS_CONF, _render("redis.conf.j2", state, serves=serves, modules=modules)),
         File(c.USERS_ACL, _render("users.acl.j2", state, users=users)),
@@ -256,11 +249,11 @@ def _cluster_json(state: ClusterState, image: Image) -> str:
         pause_ms=pause_ms(state),
         pause_after=state.config.pause_after,
         repl_timeout=c.REPL_TIMEOUT_S,
-        sentinel=_files_of(tls_rollout.sentinel_serves(state) or PLAIN),
+        sentinel=_files_of(tls_rollout.sentinel_tls(state) or PLAIN),
         external=external_access.services(state),
         metrics=exporter,
-        term=state.following.term or None,
-        source=following.agent_source(state),
+        term=state.standby.term or None,
+        source=standby.agent_source(state),
         failover_quorum=_quorum_activation(state),
         client_cert=c.CLIENT_CERT if _client_certificate(state) else None,
     )
@@ -288,14 +281,14 @@ def _files_of(served: ServedCertificate) -> TlsFiles:
 
 def _served(state: ClusterState) -> ServedCertificate:
     """Return the desired TLS configuration of Redis, which the exporter shares."""
-    return tls_rollout.redis_serves(state) or PLAIN
+    return tls_rollout.redis_tls(state) or PLAIN
 
 
 def _exporter_address(state: ClusterState) -> str:
     if _served(state).mode is Mode.PLAIN:
         return f"redis://127.0.0.1:{c.REDIS_PORT}"
     material = state.tls.material
-    host = state.host if material and material.names_hosts else "127.0.0.1"
+    host = state.host if material and material.covers_hostnames else "127.0.0.1"
     return f"rediss://{host}:{c.REDIS_PORT}"
 
 
@@ -307,7 +300,7 @@ def _sentinel_addresses(state: ClusterState) -> tuple[str, ...]:
     found = [f"redis://127.0.0.1:{c.SENTINEL_PORT}"]
     material = state.tls.material
     if material is not None:
-        host = state.host if material.names_hosts else "127.0.0.1"
+        host = state.host if material.covers_hostnames else "127.0.0.1"
         found.append(f"rediss://{host}:{c.SENTINEL_PORT}")
     return tuple(found)
 

@@ -8,8 +8,8 @@ from collections.abc import Sequence
 from dataclasses import dataclass, replace
 
 import constants as c
-from core.commands import Module, Server
-from core.server_setup import Setting
+from core.acl_policy.commands import Module, Server
+from core.values.server_setup import Setting
 from errors import WorkloadError
 
 
@@ -24,7 +24,7 @@ class Verdict:
     module_fault: str = ""
 
 
-def settings_question(modules: Sequence[str], settings: Sequence[Setting]) -> str:
+def settings_request(modules: Sequence[str], settings: Sequence[Setting]) -> str:
     def described(each: Setting) -> dict[str, str]:
         name, _, kind = each.name.partition(" ")
         if each.is_removed:
@@ -35,12 +35,12 @@ def settings_question(modules: Sequence[str], settings: Sequence[Setting]) -> st
     return json.dumps({"modules": modules, "settings": [described(each) for each in settings]})
 
 
-def modules_question(primary: str, before: Sequence[str], after: Sequence[str]) -> str:
+def modules_request(primary: str, before: Sequence[str], after: Sequence[str]) -> str:
     limit_s = int(c.MODULE_OFF_LIMIT_S)
     return json.dumps({"primary": primary, "before": before, "after": after, "limitS": limit_s})
 
 
-def commands_question(modules: Sequence[str], settings: Sequence[Setting]) -> str:
+def commands_request(modules: Sequence[str], settings: Sequence[Setting]) -> str:
     lines = [each.line for each in settings if not each.is_removed]
     return json.dumps({"modules": modules, "lines": lines})
 

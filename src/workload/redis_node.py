@@ -26,10 +26,10 @@ from redis.retry import Retry
 
 import constants as c
 import messages
-from core.access import Access, Mode, ServedCertificate, Transport, served_by, tls_settings
-from core.nodes import RedisView
-from core.server_setup import module_name
 from core.state import ClusterState
+from core.values.access import Access, Mode, ServedCertificate, Transport, served_by, tls_settings
+from core.values.nodes import RedisView
+from core.values.server_setup import module_name
 from errors import ErrorKind, RedisClientError, RefusedError, UnreachableError
 
 logger = logging.getLogger(__name__)
@@ -75,7 +75,7 @@ def _tls_options(host: str, port: int, transport: Transport) -> dict[str, Any]:
         "ssl_ca_data": transport.authorities,
         # Skip verification locally, so that the charm can replace an expired certificate.
         "ssl_cert_reqs": "none" if host == transport.own_host else "required",
-        "ssl_check_hostname": transport.names_hosts,
+        "ssl_check_hostname": transport.covers_hostnames,
         # Match Redis: the strict default of Python 3.13 rejects many private CAs.
         "ssl_exclude_verify_flags": [ssl.VERIFY_X509_STRICT],
     }
@@ -110,7 +110,7 @@ def connect(host: str, port: int, access: Access) -> Iterator[redis.Redis]:
         client.close()
 
 
-def ask_all(
+def query_all(
     nodes: Iterable[K], ask: Callable[[K], T], budget_s: float = c.ANSWER_BUDGET_S
 ) -> dict[K, T | RedisClientError]:
     """Query all nodes in parallel, and return each one's result or error.
@@ -279,7 +279,7 @@ class RedisNode:
                     raise reply
             role, info, channels, latest = replies[:4]
             subscribers = dict(channels)
-            handover_claims = (
+            handover_locks = (
                 _count_handover_locks(client) if subscribers[c.HANDOVER_CHANNEL] else 0
             )
             has_modules = asks_modules and info.get("modules") and not info["loading"]
@@ -300,11 +300,11 @@ class RedisNode:
             priority=int(info.get("slave_priority", -1)),
             connected_replicas=replicas_in_sync(info),
             replicas=_replica_hosts(info),
-            handover_claims=handover_claims,
+            handover_locks=handover_locks,
             is_stopping=subscribers[c.STAY_CHANNEL] > 0,
             persists=info.get("aof_last_write_status", "ok") == "ok",
-            has_log=info.get("aof_enabled", 1) == 1,
-            rewrites_log=bool(
+            aof_enabled=info.get("aof_enabled", 1) == 1,
+            is_rewriting_aof=bool(
                 info.get("aof_rewrite_in_progress") or info.get("aof_rewrite_scheduled")
             ),
             rewrite_failed=info.get("aof_last_bgrewrite_status", "ok") != "ok",
@@ -353,7 +353,7 @@ class RedisNode:
 
 def formats(hosts: Iterable[str], state: ClusterState) -> dict[str, int]:
     """Return the RDB version of each reachable host."""
-    answers = ask_all(hosts, lambda host: RedisNode(host, state.access).format())
+    answers = query_all(hosts, lambda host: RedisNode(host, state.access).format())
     for host, answer in answers.items():
         if isinstance(answer, RedisClientError):
             logger.info("The data format of %s is not known: %s", host, answer)

@@ -12,8 +12,8 @@ from typing import TYPE_CHECKING, Any
 import redis
 
 if TYPE_CHECKING:
-    from tests.fakes.answers import CommandHandler
     from tests.fakes.cluster import Cluster
+    from tests.fakes.replies import CommandHandler
 
 
 class FakeClient:
@@ -126,7 +126,7 @@ class FakeWriter:
                 self._target = str(sentinel.advertised)
                 return
 
-    def go_on(self, count: int = 20) -> None:
+    def wait_for_writes(self, count: int = 20) -> None:
         """Advance the clock until ``count`` more writes are acknowledged."""
         target = len(self.acknowledged) + count
         self._cluster.eventually(

@@ -13,16 +13,16 @@ import redis
 
 import constants as c
 from constants import ELIGIBLE, SENTINEL_PERIODS_MS
-from core.access import Access
-from core.options import Config
+from core.parsers.options import Config
 from core.state import ClusterState
+from core.values.access import Access
 from decisions.redis_config import sentinel_options
 from errors import RefusedError
 from sentinel import Sentinel
-from tests.fakes.answers import CommandHandler
 from tests.fakes.clients import FakeWriter
 from tests.fakes.nodes import FakeRedis, FakeSentinel, default_settings, write_guard_of
 from tests.fakes.processes import STEP_S
+from tests.fakes.replies import CommandHandler
 from workload.redis_node import RedisNode
 
 
@@ -139,7 +139,7 @@ class Cluster(CommandHandler):
                 if other.linked:
                     other.settings["replica-priority"] = str(ELIGIBLE)
 
-    def leave_settings(self) -> None:
+    def pause_agent_checks(self) -> None:
         """Stop the simulated pod agents from overwriting settings that a test changes."""
         self.manages_settings = False
 
@@ -148,14 +148,14 @@ class Cluster(CommandHandler):
         while not condition() and self.now < end:
             self.advance(STEP_S)
 
-    def add_stranger(self, host: str) -> None:
+    def add_external_node(self, host: str) -> None:
         """Add a replica and a Sentinel on a host outside the application."""
         primary = self.primary
         self.add(host)
         self.start_sentinel(host, primary, len(self.hosts) // 2 + 1)
         self.start_redis(host)
 
-    def remove_stranger(self, host: str) -> None:
+    def remove_external_node(self, host: str) -> None:
         del self.redises[host], self.sentinels[host]
 
     # Inspection
@@ -193,7 +193,7 @@ class Cluster(CommandHandler):
     def keys(self, host: str) -> set[str]:
         return set(self.redises[host].keys)
 
-    def is_at_rest(self) -> bool:
+    def is_settled(self) -> bool:
         """Whether all nodes are up, in sync and eligible, and Sentinels know the topology."""
         all_hosts = set(self.hosts)
         primaries = {self.sentinels[h].primary for h in self.hosts}
@@ -227,7 +227,7 @@ class Cluster(CommandHandler):
                 node = self.redises[host]
                 if node.running and (node.primary is None or node.linked):
                     node.settings["replica-priority"] = str(ELIGIBLE)
-            return self.is_at_rest()
+            return self.is_settled()
 
         self.eventually(repair, "the cluster is stable")
 
@@ -258,7 +258,7 @@ class Cluster(CommandHandler):
         """Write to the primary on every clock tick while the context is open."""
         writer = FakeWriter(self)
         self.tick_callbacks.append(writer.write)
-        writer.go_on()
+        writer.wait_for_writes()
         try:
             yield writer
         finally:

@@ -14,7 +14,8 @@ import redis
 
 import constants as c
 import messages
-from core import acl, operator_users, rights
+from core.acl_policy import acl, acl_rules
+from core.parsers import custom_users
 from tests.functional.helpers.image_server import ACCESS, HOST, IMAGES, running
 from tests.functional.helpers.real_cluster import CREDENTIALS, NO_RETRY, TIMEOUT_S
 from workload import node_users
@@ -102,7 +103,7 @@ def apply_on_server(server: redis.Redis, words: str) -> bool:
 
 def compare(server: redis.Redis, words: str) -> None:
     """Apply the line through the charm and compare both users. Raises RulesError if refused."""
-    users = operator_users.parse({"acl": f"user {OURS} {words}"})
+    users = custom_users.parse({"acl": f"user {OURS} {words}"})
     rules = replace(CREDENTIALS, operator_users=users).acl(c.REDIS)
     node_users.set_users(HOST, c.REDIS, [rule for rule in rules if rule.name == OURS], ACCESS)
     assert passwords_of(OURS) == passwords_of(THEIRS), words
@@ -112,8 +113,10 @@ def compare(server: redis.Redis, words: str) -> None:
     ours, theirs = (allowed(server, user, FOR_LIBRARIES) for user in (OURS, THEIRS))
     assert ours >= theirs, words
     ours, theirs = (allowed(server, user, WITH_ALL_KEYS) for user in (OURS, THEIRS))
-    root, *selectors = rights.groups(users[0].rules)
-    assert ours == theirs if rights.has_all_keys(root) and not selectors else ours <= theirs, words
+    root, *selectors = acl_rules.groups(users[0].rules)
+    assert ours == theirs if acl_rules.has_all_keys(root) and not selectors else ours <= theirs, (
+        words
+    )
 
 
 @pytest.mark.parametrize("words", ORDINARY)
@@ -171,6 +174,6 @@ def test_random_acl_line_matches_server_or_is_refused_with_valid_reason(server: 
         try:
             compare(server, words)
             compared += 1
-        except rights.RulesError as e:
+        except acl_rules.RulesError as e:
             assert is_refusal_justified(server, str(e.__cause__), words), (words, str(e))
     assert compared > 120

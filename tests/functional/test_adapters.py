@@ -14,9 +14,9 @@ import pytest
 import redis
 
 from constants import ELIGIBLE, REDIS_PORT, REPLICATION_USER, SENTINEL_PERIODS_MS, STAY_CHANNEL
-from core import options
-from core.access import Access
+from core.parsers import options
 from core.state import ClusterState
+from core.values.access import Access
 from decisions.redis_config import FAILOVER_TIMEOUT_MS, due, wanted
 from errors import ErrorKind, RedisClientError, RefusedError, UnreachableError
 from sentinel import Sentinel
@@ -25,7 +25,7 @@ from tests.functional.helpers.addresses import EXTERNAL_HOST, UNUSED_HOST
 from tests.functional.helpers.charm_options import DEFAULTS
 from tests.functional.helpers.pod_agent import handover_lock
 from tests.functional.helpers.real_cluster import CREDENTIALS, TIMEOUT_S, RealCluster, wait_until
-from workload.redis_node import RedisNode, ask_all, connect
+from workload.redis_node import RedisNode, connect, query_all
 
 AnyCluster = Cluster | RealCluster
 
@@ -37,7 +37,7 @@ def move_primary(cluster: AnyCluster, target: str) -> None:
 
 def make_eligible(cluster: AnyCluster, target: str | None) -> None:
     """Make one replica, or none, eligible, and wait until all Sentinels have seen it."""
-    cluster.leave_settings()
+    cluster.pause_agent_checks()
     wanted = {h: 100 if h == target else 0 for h in cluster.replicas}
     for host, priority in wanted.items():
         cluster.redis(host).set({"replica-priority": str(priority)})
@@ -66,7 +66,7 @@ def test_primary_reports_its_role_and_its_synced_replicas(cluster: AnyCluster):
 
 
 def test_primary_without_write_guard_still_counts_its_replicas(cluster: AnyCluster):
-    cluster.leave_settings()
+    cluster.pause_agent_checks()
     cluster.redis(cluster.primary).set({"min-replicas-to-write": "0"})
     assert cluster.redis(cluster.primary).view().connected_replicas == 2
 
@@ -131,15 +131,15 @@ def test_replica_reports_failed_aof_rewrite(real_cluster: RealCluster):
         client.config_set("appendonly", "yes")
         wait_until(kill_rewrite_child, "an AOF rewrite starts")
         wait_until(lambda: node.redis.view().rewrite_failed, "the rewrite has failed")
-        assert node.redis.view().rewrites_log
+        assert node.redis.view().is_rewriting_aof
         client.config_set("rdb-key-save-delay", 0)
         kill_rewrite_child()
-        wait_until(lambda: node.redis.view().is_logged, "the retried rewrite succeeds")
+        wait_until(lambda: node.redis.view().is_aof_complete, "the retried rewrite succeeds")
     assert not node.redis.view().rewrite_failed
 
 
 def test_changed_redis_setting_is_reported(cluster: AnyCluster):
-    cluster.leave_settings()
+    cluster.pause_agent_checks()
     host = cluster.replicas[0]
     cluster.redis(host).set({"replica-priority": "0"})
     assert cluster.redis(host).view(["replica-priority"]).settings == {"replica-priority": "0"}
@@ -184,7 +184,7 @@ def test_writes_to_replica_are_refused(cluster: AnyCluster):
 
 
 def test_primary_reports_that_its_write_guard_refuses_writes(cluster: AnyCluster):
-    cluster.leave_settings()
+    cluster.pause_agent_checks()
     primary = cluster.primary
     cluster.redis(primary).set({"min-replicas-to-write": "3"})
     assert cluster.redis(primary).view(["min-replicas-to-write"]).refuses_writes
@@ -284,7 +284,7 @@ def test_name_that_does_not_resolve_is_unreachable(cluster: AnyCluster):
 def test_frozen_node_is_unreachable_and_does_not_block_others(cluster: AnyCluster):
     frozen = cluster.replicas[0]
     cluster.freeze(frozen)
-    answers = ask_all(cluster.hosts, lambda host: cluster.redis(host).view())
+    answers = query_all(cluster.hosts, lambda host: cluster.redis(host).view())
     cluster.thaw(frozen)
     assert isinstance(answers[frozen], UnreachableError)
     others = [answers[h] for h in cluster.hosts if h != frozen]
@@ -407,7 +407,7 @@ def test_dead_primary_is_replaced_and_comes_back_as_replica(cluster: AnyCluster)
 
 
 def test_sentinel_remembers_departed_node_until_reset(cluster: AnyCluster):
-    cluster.add_stranger(EXTERNAL_HOST)
+    cluster.add_external_node(EXTERNAL_HOST)
     sentinel = cluster.sentinel(cluster.primary)
 
     def is_known() -> bool:
@@ -415,7 +415,7 @@ def test_sentinel_remembers_departed_node_until_reset(cluster: AnyCluster):
         return EXTERNAL_HOST in view.others and EXTERNAL_HOST in {r.host for r in view.replicas}
 
     cluster.eventually(is_known, "the fourth node is known")
-    cluster.remove_stranger(EXTERNAL_HOST)
+    cluster.remove_external_node(EXTERNAL_HOST)
     with pytest.raises(UnreachableError):
         cluster.redis(EXTERNAL_HOST).view()
     assert is_known()
@@ -437,7 +437,7 @@ def test_handover_loses_no_writes(cluster: AnyCluster):
     source, target = cluster.primary, cluster.replicas[0]
     with cluster.writer() as writer:
         move_primary(cluster, target)
-        writer.go_on()
+        writer.wait_for_writes()
     assert cluster.primary == target
     assert not cluster.redis(source).view().is_primary
     assert writer.lost() == set()
@@ -449,7 +449,7 @@ def test_consecutive_handovers_lose_no_writes(cluster: AnyCluster):
         move_primary(cluster, cluster.replicas[0])
         cluster.settle()
         move_primary(cluster, first)
-        writer.go_on()
+        writer.wait_for_writes()
     assert writer.lost() == set()
 
 
@@ -492,17 +492,17 @@ def test_handover_during_failover_is_refused_and_does_not_disturb_it(cluster: An
         with pytest.raises(RefusedError):
             cluster.hand_over(source, target)
         cluster.eventually(lambda: cluster.named == {target}, "the failover completes")
-        writer.go_on()
+        writer.wait_for_writes()
 
 
 def test_handover_lock_is_reported_while_held(
     real_cluster: RealCluster,
 ):
     node = real_cluster.primary_node
-    assert node.redis.view().handover_claims == 0
+    assert node.redis.view().handover_locks == 0
     with handover_lock(node):
-        assert node.redis.view().handover_claims == 1
-    wait_until(lambda: node.redis.view().handover_claims == 0, "the lock is released")
+        assert node.redis.view().handover_locks == 1
+    wait_until(lambda: node.redis.view().handover_locks == 0, "the lock is released")
 
 
 def test_redis_view_reports_stopping_pod(real_cluster: RealCluster):
@@ -511,5 +511,5 @@ def test_redis_view_reports_stopping_pod(real_cluster: RealCluster):
     with connect(node.host, REDIS_PORT, real_cluster.access) as client, client.pubsub() as stay:
         stay.subscribe(STAY_CHANNEL)
         wait_until(lambda: node.redis.view().is_stopping, "the stop is reported")
-        assert node.redis.view().handover_claims == 0
+        assert node.redis.view().handover_locks == 0
     wait_until(lambda: not node.redis.view().is_stopping, "the stop is cleared")

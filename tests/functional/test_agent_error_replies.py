@@ -23,13 +23,13 @@ def no_error_replies(cluster: RealCluster) -> Iterator[None]:
     access = wire.Access(
         cluster.app, cluster.hosts, CREDENTIALS["default"], CREDENTIALS["sentinel-default"]
     )
-    seen: list[replies.Seen] = []
+    seen: list[replies.Observation] = []
     with cluster.writer() as writer, replies.running(access, "", seen.append):
         wait_until(
             lambda: len(replies.served(seen)) == len(replies.STYLES), "all clients are served"
         )
         yield
-        writer.go_on()
+        writer.wait_for_writes()
     assert replies.count(seen) == {}
     assert replies.failed_retries(seen) == {}
     assert writer.acknowledged <= cluster.keys(cluster.primary)

@@ -78,7 +78,7 @@ def test_stopping_primary_hands_over_without_losing_writes(real_cluster: RealClu
         ]
         assert {view.priority for view in views if view.primary_host} == {c.ELIGIBLE}
         new = wait_for_new_primary(real_cluster, node.host)
-        writer.go_on()
+        writer.wait_for_writes()
     assert writer.acknowledged <= real_cluster.keys(new)
 
 
@@ -113,7 +113,7 @@ def test_slow_handover_loses_no_writes(real_cluster: RealCluster):
             processes.append(node.spawn(c.AGENT, "hand-over", node.host, log="hand-over"))
             assert processes[0].wait(timeout=TIMEOUT_S) == 0, node.log("hand-over")
             wait_for_new_primary(real_cluster, node.host)
-            writer.go_on()
+            writer.wait_for_writes()
     finally:
         node.config = replace(node.config, down_after_ms=real_cluster.down_after_ms)
     assert refused == [None, redis.TimeoutError]
@@ -171,7 +171,7 @@ def test_remaining_replica_takes_over_if_another_pod_stops_too(
 def test_handover_waits_for_replica_that_is_about_to_be_eligible(real_cluster: RealCluster):
     """After a full sync, a replica is ineligible until its AOF rewrite ends."""
     node = real_cluster.primary_node
-    real_cluster.leave_settings()
+    real_cluster.pause_agent_checks()
     for host in real_cluster.replicas:
         real_cluster.redis(host).set({"replica-priority": str(c.NOT_ELIGIBLE)})
     process = node.stop()
@@ -206,7 +206,7 @@ def test_handover_backs_off_if_lock_is_claimed_concurrently(real_cluster: RealCl
             may_claim.set()
             assert has_claimed.wait(TIMEOUT_S)
             # An agent that had taken the lock would hold it until the end of the handover.
-            wait_until(lambda: node.redis.view().handover_claims == 1, "the agent backs off")
+            wait_until(lambda: node.redis.view().handover_locks == 1, "the agent backs off")
             assert FAILOVER_REQUESTED not in node.log("redis")
             node.client().replicaof(real_cluster.replicas[0], c.REDIS_PORT)
             assert process.wait(timeout=TIMEOUT_S) == 0
@@ -283,7 +283,7 @@ def test_primary_accepts_writes_after_its_last_replica_stops(real_cluster: RealC
         last.set(stay=0)
         assert stop_redis(last) == 0
         wait_for_no_replicas(primary)
-        writer.go_on()
+        writer.wait_for_writes()
         assert write_guard(primary) == 0, last.log("redis")
         broken.start_redis()
         wait_until(lambda: broken.redis.view().priority == c.ELIGIBLE, "the replica is eligible")
@@ -302,11 +302,11 @@ def test_primary_accepts_writes_after_all_replicas_stop_together(real_cluster: R
         for replica in replicas:
             replica.kill()
         wait_for_no_replicas(primary)
-        writer.go_on()
+        writer.wait_for_writes()
         assert write_guard(primary) == 0, replicas[0].log("redis")
         # An sdown event from the only remaining Sentinel must not fence the primary.
         assert primary.run(c.AGENT, "+sdown", f"slave {replicas[0].host}:6379") == 0
-        writer.go_on()
+        writer.wait_for_writes()
 
 
 def test_stopping_primary_serves_until_stopped_replica_is_back(real_cluster: RealCluster):
@@ -321,7 +321,7 @@ def test_stopping_primary_serves_until_stopped_replica_is_back(real_cluster: Rea
             for each in processes:
                 assert each.wait(timeout=TIMEOUT_S) == 0
         wait_for_no_replicas(primary)
-        writer.go_on()
+        writer.wait_for_writes()
         assert primary.redis.view().is_primary
         replicas[0].start_redis()
         # Eligibility comes later than link-up, because the AOF is rewritten first.
@@ -333,7 +333,7 @@ def test_stopping_primary_serves_until_stopped_replica_is_back(real_cluster: Rea
         wait_until(
             lambda: replicas[0].redis.view().is_primary, "the restarted replica is promoted"
         )
-        writer.go_on()
+        writer.wait_for_writes()
     assert process.wait(timeout=TIMEOUT_S) == 0
     assert wait_for_new_primary(real_cluster, primary.host) == replicas[0].host
     assert writer.lost() == set()
@@ -370,7 +370,7 @@ def test_last_stopping_replica_lowers_write_guard_despite_unresponsive_peer(
     """A peer that does not reply delays each check, as when a rollback replaces its pod."""
     primary = real_cluster.primary_node
     last, silent = (real_cluster.nodes[host] for host in real_cluster.replicas)
-    real_cluster.leave_settings()
+    real_cluster.pause_agent_checks()
     silent.redis.set({"replica-priority": "0"})
     sentinel = silent.client(c.SENTINEL_PORT)
 
@@ -465,10 +465,10 @@ def test_expired_handover_lock_is_ignored(real_cluster: RealCluster):
 def test_clients_are_not_paused_for_replica_that_is_gone(real_cluster: RealCluster):
     node, (target, gone) = real_cluster.primary_node, real_cluster.replicas
     real_cluster.kill(gone, "redis")
-    real_cluster.leave_settings()
+    real_cluster.pause_agent_checks()
     with proxy_for(node, real_cluster.hosts) as proxy, real_cluster.writer() as writer:
         assert hand_over(node, target) == 0
-        writer.go_on()
+        writer.wait_for_writes()
     words = [each.words for each in proxy.commands]
     pause_index = words.index(next(each for each in words if "CLIENT PAUSE" in each))
     during_pause = proxy.commands[
@@ -505,7 +505,7 @@ def test_stale_replica_that_becomes_eligible_during_pause_is_not_promoted(
             wait_until(is_known, "Sentinel sees the priority")
         return None
 
-    real_cluster.leave_settings()
+    real_cluster.pause_agent_checks()
     node.set(offsets=5)
     try:
         with (
@@ -514,7 +514,7 @@ def test_stale_replica_that_becomes_eligible_during_pause_is_not_promoted(
         ):
             node.set(answer=TIMEOUT_S)
             assert hand_over(node) == 1
-            writer.go_on()
+            writer.wait_for_writes()
         assert is_done
         assert "reports another state" in node.log("hand-over")
         assert real_cluster.primary != lagging
@@ -598,7 +598,7 @@ def test_handover_sends_its_commands_in_order(real_cluster: RealCluster):
     node = real_cluster.primary_node
     target, other = sorted(real_cluster.replicas)
     names = {node.host: "old", target: "new", other: "other"}
-    real_cluster.leave_settings()
+    real_cluster.pause_agent_checks()
     with proxy_for(node, real_cluster.hosts) as proxy:
         assert hand_over(node) == 0
     mutations = re.compile("PAUSE|REPLICAOF|FAILOVER|CONFIG SET|CLIENT KILL TYPE")
@@ -643,7 +643,7 @@ def test_handover_to_named_target_makes_other_replica_eligible_again(
     real_cluster: RealCluster,
 ):
     node, (target, other) = real_cluster.primary_node, real_cluster.replicas
-    real_cluster.leave_settings()
+    real_cluster.pause_agent_checks()
     assert hand_over(node, target) == 0
     assert real_cluster.redis(other).view().priority == c.ELIGIBLE
 
@@ -667,7 +667,7 @@ def test_replica_becomes_eligible_although_sentinel_sees_promotion_late(
             thaw.start()
         return None
 
-    real_cluster.leave_settings()
+    real_cluster.pause_agent_checks()
     with proxy_for(node, real_cluster.hosts, delay_sentinel):
         assert hand_over(node) == 0, node.log("hand-over")
     assert real_cluster.redis(other).view().priority == c.ELIGIBLE, node.log("hand-over")
@@ -693,7 +693,7 @@ def test_concurrent_handovers_move_primary_once_and_lose_no_writes(real_cluster:
             # Both attempts backed off, so retry one.
             real_cluster.hand_over(source, target)
         assert wait_for_new_primary(real_cluster, source) == target
-        writer.go_on()
+        writer.wait_for_writes()
     assert problems and writer.lost() == set()
 
 
@@ -720,7 +720,7 @@ def test_agent_crash_during_handover_leaves_writable_primary(real_cluster: RealC
             ),
             "the Sentinels agree",
         )
-        writer.go_on()
+        writer.wait_for_writes()
     assert writer.lost() == set()
     for each in real_cluster.nodes.values():
         wait_until(lambda n=each: write_guard(n) == 1, "the write guard is restored")
@@ -743,12 +743,12 @@ def test_pod_lost_during_handover_loses_lock(real_cluster: RealCluster):
         processes.append(node.spawn(c.AGENT, "hand-over", node.host, log="hand-over"))
         try:
             assert frozen.wait(TIMEOUT_S)
-            wait_until(lambda: node.redis.view().handover_claims == 0, "the lock is free")
-            writer.go_on()
+            wait_until(lambda: node.redis.view().handover_locks == 0, "the lock is free")
+            writer.wait_for_writes()
         finally:
             processes[0].send_signal(signal.SIGCONT)
         processes[0].wait(timeout=TIMEOUT_S)
-        writer.go_on()
+        writer.wait_for_writes()
     assert writer.lost() == set()
 
 
@@ -782,7 +782,7 @@ def test_replica_that_has_just_started_is_not_chosen(real_cluster: RealCluster):
 
 def test_handover_with_unknown_outcome_fails_without_retry_or_rollback(real_cluster: RealCluster):
     node = real_cluster.primary_node
-    real_cluster.leave_settings()
+    real_cluster.pause_agent_checks()
     is_requested = threading.Event()
 
     def disconnect_sentinels(command: Command) -> str | None:
@@ -828,7 +828,7 @@ def test_handover_avoids_sentinel_in_tilt_mode(real_cluster: RealCluster, change
     target, log = (last, "hand-over") if change == "switchover" else (first, "redis")
     with tilted(real_cluster, last), real_cluster.writer() as writer:
         assert (hand_over(node, last.host) if change == "switchover" else stop_redis(node)) == 0
-        writer.go_on()
+        writer.wait_for_writes()
     assert f"{FAILOVER_REQUESTED} sentinel={first.host} target={target.host} " in node.log(log)
     assert wait_for_new_primary(real_cluster, node.host) == target.host
     assert writer.lost() == set()
@@ -839,7 +839,7 @@ def test_only_stopping_pod_hands_over_while_all_sentinels_are_in_tilt_mode(
 ):
     node = real_cluster.primary_node
     first, last = (real_cluster.nodes[host] for host in real_cluster.replicas)
-    real_cluster.leave_settings()
+    real_cluster.pause_agent_checks()
     with real_cluster.writer() as writer:
         with tilted(real_cluster, first, last):
             with proxy_for(node, real_cluster.hosts) as proxy:
@@ -853,5 +853,5 @@ def test_only_stopping_pod_hands_over_while_all_sentinels_are_in_tilt_mode(
             assert "the only usable Sentinel is in TILT mode" in node.log("redis")
         assert process.wait(timeout=TIMEOUT_S) == 0
         assert wait_for_new_primary(real_cluster, node.host) == first.host
-        writer.go_on()
+        writer.wait_for_writes()
     assert writer.lost() == set()

@@ -57,7 +57,7 @@ def test_promoted_replica_does_not_reload_stale_sync_file_after_crash(
     cluster.form()
     node = cluster.nodes[cluster.replicas[0]]
     cluster.hand_over(cluster.primary, node.host)
-    wait_until(cluster.is_at_rest, "the handover has settled")
+    wait_until(cluster.is_settled, "the handover has settled")
     cluster.write(node.host, "kept")
     wait_until(
         lambda: all("kept" in cluster.keys(h) for h in cluster.hosts), "the data is replicated"
@@ -65,7 +65,7 @@ def test_promoted_replica_does_not_reload_stale_sync_file_after_crash(
     clear_log(node)
     os.kill(node.pid("redis"), signal.SIGKILL)
     wait_for_log(node, "Ready to accept connections")
-    wait_until(cluster.is_at_rest, "the cluster is settled")
+    wait_until(cluster.is_settled, "the cluster is settled")
     assert all("kept" in cluster.keys(host) for host in cluster.hosts)
 
 
@@ -75,13 +75,13 @@ def test_stale_files_are_not_loaded_after_running_without_persistence(
     cluster = make_cluster(1)
     node = start_single(cluster)
 
-    def is_logged(wanted: bool) -> bool:
+    def is_aof_complete(wanted: bool) -> bool:
         view = node.redis.view()
-        return view.is_logged == wanted == (not node.host_path(c.OUTDATED).exists())
+        return view.is_aof_complete == wanted == (not node.host_path(c.OUTDATED).exists())
 
     cluster.write(node.host, "before")
     set_persistence(cluster, "none")
-    wait_until(lambda: is_logged(False), "the AOF is disabled")
+    wait_until(lambda: is_aof_complete(False), "the AOF is disabled")
     cluster.write(node.host, "without")
     restart_redis(node)
     wait_for_log(node, "alone, and without persistence")
@@ -89,7 +89,7 @@ def test_stale_files_are_not_loaded_after_running_without_persistence(
     assert cluster.keys(node.host) == set()
     cluster.write(node.host, "first")
     set_persistence(cluster, "fast")
-    wait_until(lambda: is_logged(True), "the AOF is enabled")
+    wait_until(lambda: is_aof_complete(True), "the AOF is enabled")
     cluster.write(node.host, "second")
     restart_redis(node)
     wait_until(lambda: cluster.keys(node.host) == {"first", "second"}, "the data is loaded")
@@ -104,4 +104,4 @@ def test_existing_aof_is_loaded_before_persistence_is_disabled(make_cluster: Clu
     set_persistence(cluster, "none")
     node.start_redis()
     wait_until(lambda: cluster.keys(node.host) == {"before"}, "the data is loaded")
-    wait_until(lambda: not node.redis.view().has_log, "the AOF is disabled")
+    wait_until(lambda: not node.redis.view().aof_enabled, "the AOF is disabled")

@@ -13,8 +13,9 @@ from pathlib import Path
 import pytest
 
 import constants as c
-from core import acl, redis_conf
-from core.server_setup import Setting
+from core.acl_policy import acl
+from core.parsers import redis_conf
+from core.values.server_setup import Setting
 from lab.client import cache
 from lab.images import image
 from tests.functional.helpers.pod_agent import ClusterFactory, start_single
@@ -74,13 +75,13 @@ def parse_settings(text: str) -> list[Setting]:
 def check(
     node: Node, settings: Sequence[Setting], modules: Sequence[str] = (), image_root: str = ""
 ) -> preflight.Verdict:
-    question = preflight.settings_question(modules, settings)
+    question = preflight.settings_request(modules, settings)
     return preflight.verdict(run_agent(node, "check-settings", question, image_root), settings)
 
 
 def unload_blocker(node: Node, before: Sequence[str], after: Sequence[str]) -> str:
     return run_agent(
-        node, "check-modules-off", preflight.modules_question(node.host, before, after)
+        node, "check-modules-off", preflight.modules_request(node.host, before, after)
     )
 
 
@@ -164,14 +165,16 @@ def test_module_can_be_disabled_once_it_has_no_keys(start: Start):
 
 def test_relation_user_may_run_module_commands(start: Start):
     with start(SEARCH).client() as client:
-        client.execute_command("ACL", "SETUSER", "app", "on", ">pw", *acl.ON_REDIS.split())
+        client.execute_command(
+            "ACL", "SETUSER", "app", "on", ">pw", *acl.REDIS_CLIENT_RULES.split()
+        )
         client.execute_command("AUTH", "app", "pw")
         assert client.execute_command("FT.SUGADD", "words", "hello", 1) == 1
 
 
 def test_helper_redis_lists_same_commands_as_running_redis(start: Start):
     node = start(SEARCH, AUXILIARY)
-    question = preflight.commands_question([SEARCH, AUXILIARY], parse_settings("hz 20"))
+    question = preflight.commands_request([SEARCH, AUXILIARY], parse_settings("hz 20"))
     listed = preflight.server(run_agent(node, "list-commands", question))
     running = node_users.known_commands(node.host, ACCESS)
     assert (listed.known, {*listed.modules}) == (running.known, {*running.modules})
@@ -183,7 +186,7 @@ def test_helper_redis_lists_same_commands_as_running_redis(start: Start):
 
 @pytest.mark.parametrize(("name", "module"), [("redis-8.0", "vectorset"), ("valkey-9", "lua")])
 def test_helper_redis_lists_built_in_modules(node: Node, name: str, module: str):
-    question, image_root = preflight.commands_question([], []), image(name, cache()).root
+    question, image_root = preflight.commands_request([], []), image(name, cache()).root
     listed = preflight.server(run_agent(node, "list-commands", question, image_root))
     assert [each.name for each in listed.modules] == [module] and "waitaof" in listed.known
 
@@ -203,7 +206,7 @@ def test_module_data_is_restored_and_loads_only_with_module(start: Start):
     assert (code, words()) == (0, 1), log
 
     # The AOF is reported as damaged until the module is enabled again.
-    wait_until(lambda: node.redis.view().is_logged, "the restored data is persisted")
+    wait_until(lambda: node.redis.view().is_aof_complete, "the restored data is persisted")
     node.kill("redis")
     conf.write_text(with_modules.replace(f"loadmodule {SEARCH}\n", ""))
     node.start_redis()

@@ -163,7 +163,7 @@ def test_waiting_pod_does_not_hold_handover_lock(real_cluster: RealCluster):
     held = stopped.client()
     wait_until(lambda: held.pubsub_numsub(c.STAY_CHANNEL)[0][1] == 1, "the stop is announced")
     with handover_lock(stopped):
-        assert stopped.redis.view().handover_claims == 1
-    assert stopped.redis.view().handover_claims == 0
+        assert stopped.redis.view().handover_locks == 1
+    assert stopped.redis.view().handover_locks == 0
     real_cluster.start(restarting.host)
     assert process.wait(timeout=TIMEOUT_S) == 0

@@ -89,7 +89,7 @@ def test_primary_serves_restored_data_to_its_existing_clients(real_cluster, on_p
         written = pool.submit(write_until_restored, primary.client())
         assert run_restore(node) == (0, "")
         assert client.publish("news", "restored") == 1
-    wait_until(real_cluster.is_at_rest, "the cluster is settled")
+    wait_until(real_cluster.is_settled, "the cluster is settled")
     assert real_cluster.primary == primary.host
     assert [(each.client_id(), each.acl_list()) for each in clients] == before
     assert written.result() == [str(number) for number in range(1, 21)]
@@ -248,7 +248,7 @@ def test_restore_is_refused_while_unresponsive_replica_could_be_promoted(
     assert "does not answer as a replica" in output
     assert "later" in real_cluster.keys(node.host)
     real_cluster.thaw(silent)
-    wait_until(real_cluster.is_at_rest, "the cluster is settled")
+    wait_until(real_cluster.is_settled, "the cluster is settled")
 
 
 def test_invalid_backup_is_refused_and_data_is_untouched(single: Node):

@@ -40,7 +40,7 @@ def run_switch_script(node: Node, old: str, new: str) -> int:
 
 def test_old_primary_is_demoted_by_local_sentinel_script(real_cluster: RealCluster):
     old, target = real_cluster.primary_node, real_cluster.replicas[0]
-    real_cluster.leave_settings()
+    real_cluster.pause_agent_checks()
     real_cluster.redis(real_cluster.replicas[1]).set({"replica-priority": "0"})
     with proxy_for(old, real_cluster.hosts) as proxy:
         real_cluster.sentinel(target).force_failover()
@@ -64,7 +64,7 @@ def test_old_primary_is_ineligible_until_synced_with_new_primary(
 ):
     """The old primary's offset includes writes that no other node received."""
     old, target = real_cluster.primary_node, real_cluster.replicas[0]
-    real_cluster.leave_settings()
+    real_cluster.pause_agent_checks()
     real_cluster.redis(real_cluster.replicas[1]).set({"replica-priority": "0"})
     real_cluster.sentinel(target).force_failover()
     wait_until(lambda: not old.redis.view().is_primary, "the node is demoted")
@@ -73,7 +73,7 @@ def test_old_primary_is_ineligible_until_synced_with_new_primary(
 
 def test_replica_that_already_follows_new_primary_stays_eligible(real_cluster: RealCluster):
     old, (target, other) = real_cluster.primary_node, real_cluster.replicas
-    real_cluster.leave_settings()
+    real_cluster.pause_agent_checks()
     real_cluster.redis(other).set({"replica-priority": "0"})
     known = real_cluster.sentinel(target)
     wait_until(
@@ -102,7 +102,7 @@ def test_sentinels_with_fresh_state_replace_dead_primary(real_cluster: RealClust
 
 def test_failover_unpauses_old_primary(real_cluster: RealCluster):
     old, target = real_cluster.primary_node, real_cluster.replicas[0]
-    real_cluster.leave_settings()
+    real_cluster.pause_agent_checks()
     real_cluster.redis(real_cluster.replicas[1]).set({"replica-priority": "0"})
     old.client().execute_command("CLIENT", "PAUSE", 600000, "WRITE")
     real_cluster.sentinel(target).force_failover()
@@ -151,7 +151,7 @@ def test_stalled_primary_accepts_no_write_while_it_is_replaced(
         time.sleep(0.2)
         old.thaw()
         wait_until(lambda: real_cluster.named.isdisjoint({old.host}), "a new primary is reported")
-        writer.go_on()
+        writer.wait_for_writes()
     # A few writes can slip in as Redis resumes. Without the fence, hundreds are lost.
     assert len(writer.lost()) <= MAX_LOST_WRITES
     wait_until(lambda: write_guard(old) == 1, "the write guard is restored")
@@ -320,7 +320,7 @@ def test_primary_lowers_write_guard_if_all_replicas_crash(real_cluster: RealClus
         for replica in replicas:
             replica.kill("redis")
         wait_until(lambda: write_guard(node) == 0, "the write guard is lowered")
-        writer.go_on()
+        writer.wait_for_writes()
         replicas[0].start_redis()
         wait_until(
             lambda: replicas[0].redis.view().priority == c.ELIGIBLE, "the replica is eligible"

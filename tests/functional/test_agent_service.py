@@ -18,10 +18,10 @@ from typing import Any
 import pytest
 
 import constants as c
-from core.exposure import ExposureRecord, ExposureView, ExternalReport
+from core.values.exposure import ExposureRecord, ExposureView, ExternalReport
 from decisions import external_access
 from lab.kubernetes.api import Api
-from lab.kubernetes.authority import make_authority, write_account
+from lab.kubernetes.ca import make_ca, write_account
 from lab.kubernetes.objects import NAME_LABEL, Objects
 from lab.kubernetes.webhook import Webhook
 from tests.functional.helpers.addresses import BLOCK
@@ -51,7 +51,7 @@ class Server:
         self.token = "secret"
         self.trusted: bool | None = False
         self.objects = Objects(threading.RLock(), lambda: "10.152.183.99")
-        authority = make_authority(ADDRESS, ())
+        authority = make_ca(ADDRESS, ())
         self.account = folder / "run/secrets/kubernetes.io/serviceaccount"
         self.node = Node(folder, HOSTS[0], HOSTS[:1])
         self.model_operator = "ok"
@@ -287,7 +287,7 @@ def test_rejected_token_is_not_logged(server: Server):
 
 
 def test_token_is_not_sent_to_server_without_cluster_certificate(server: Server):
-    write_account(server.account, "secret", NAMESPACE, make_authority(ADDRESS, ()))
+    write_account(server.account, "secret", NAMESPACE, make_ca(ADDRESS, ()))
     server.start()
     found = server.wait_for_error()
     assert "certificate" in found["error"] and not found["forbidden"]

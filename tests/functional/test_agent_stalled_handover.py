@@ -161,7 +161,7 @@ def test_old_primary_is_ineligible_and_other_replica_eligible_before_demotion(
                 wait_until(lambda: priority(other) == "1", "the replica is eligible", timeout_s=5)
             priorities.extend([priority(node.host), priority(other)])
 
-    real_cluster.leave_settings()
+    real_cluster.pause_agent_checks()
     with proxy_for(node, real_cluster.hosts, delay_demotion):
         node.set(answer=TIMEOUT_S)
         assert hand_over(node, target) == 0

@@ -236,7 +236,7 @@ def test_restarted_primary_accepts_no_write_while_sentinel_reports_it_down(
     node = real_cluster.primary_node
     locked_out = real_cluster.sentinel(real_cluster.replicas[0])
     # With no eligible replica, the primary restarts without a failover.
-    real_cluster.leave_settings()
+    real_cluster.pause_agent_checks()
     for host in real_cluster.replicas:
         real_cluster.redis(host).set({"replica-priority": "0"})
     wait_until(
@@ -429,7 +429,7 @@ def test_primary_reported_down_returns_immediately_if_no_replica_can_replace_it(
     real_cluster: RealCluster,
 ):
     node = real_cluster.primary_node
-    real_cluster.leave_settings()
+    real_cluster.pause_agent_checks()
     for host in real_cluster.replicas:
         real_cluster.redis(host).set({"replica-priority": "0"})
 
@@ -464,7 +464,7 @@ def test_replaced_primary_returns_as_replica(
 @pytest.mark.real_timing
 def test_start_waits_for_running_failover_to_end(real_cluster: RealCluster):
     node, (target, other) = real_cluster.primary_node, real_cluster.replicas
-    real_cluster.leave_settings()
+    real_cluster.pause_agent_checks()
     real_cluster.redis(other).set({"replica-priority": "0"})
     sentinel = real_cluster.sentinel(other)
 
@@ -518,7 +518,7 @@ def test_primary_reported_down_resumes_if_no_replica_can_be_promoted(
 ):
     node = real_cluster.primary_node
     real_cluster.shorten_failover_timeout()
-    real_cluster.leave_settings()
+    real_cluster.pause_agent_checks()
     for host in real_cluster.replicas:
         real_cluster.redis(host).set({"replica-priority": "0"})
 

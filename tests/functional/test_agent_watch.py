@@ -66,7 +66,7 @@ def test_replica_is_eligible_only_after_full_sync_is_persisted(
         node.client().replicaof("NO", "ONE")
         wait_until(lambda: node.redis.view().priority == c.NOT_ELIGIBLE, "the node is demoted")
         wait_until(lambda: node.redis.view().priority == c.ELIGIBLE, "the replica is eligible")
-        assert node.redis.view().is_logged
+        assert node.redis.view().is_aof_complete
     finally:
         for each in (primary, node):
             each.client().config_set("rdb-key-save-delay", 0)
@@ -137,7 +137,7 @@ def test_slowly_loading_primary_keeps_its_role_if_no_replica_can_take_over(
     old = real_cluster.primary_node
     fill(old)
     delay_next_load(old)
-    real_cluster.leave_settings()
+    real_cluster.pause_agent_checks()
     for host in real_cluster.replicas:
         real_cluster.redis(host).set({"replica-priority": str(c.NOT_ELIGIBLE)})
     wait_until(lambda: all_ineligible(real_cluster), "the Sentinels see the priorities")

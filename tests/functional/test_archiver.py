@@ -18,10 +18,10 @@ from pathlib import Path
 import pytest
 
 from backups import archive, archiver, process
-from backups.request import Request, StoreSettings
-from core.backups import Work
-from core.moments import text_of
-from core.timelines import Segment
+from backups.request import JobRequest, StoreSettings
+from core.backup_format.timelines import Segment
+from core.parsers.timestamps import format_ms
+from core.values.backups import Work
 from tests.functional.helpers.fake_store import BUCKET, FakeStore, error_reply
 from tests.functional.helpers.pod_agent import (
     ClusterFactory,
@@ -46,7 +46,7 @@ class RunningArchiver:
         self.agent = NodeAgent(node)
         info = {"endpoint": server.endpoint, "bucket": BUCKET, "access-key": "who"}
         settings = StoreSettings("s3", {**info, "secret-key": "the-key"}, {})
-        self.archiver = archiver.Archiver(Request(Work.BASE, settings, ORIGIN), self.agent)
+        self.archiver = archiver.Archiver(JobRequest(Work.BASE, settings, ORIGIN), self.agent)
         self.thread = threading.Thread(target=self.archiver.run, daemon=True)
 
     def __enter__(self) -> RunningArchiver:
@@ -174,7 +174,7 @@ def test_huge_value_is_archived_and_replayed_in_bounded_memory(
     assert max(each.last - each.first for each in running.segments()) > len(value)
     assert running.agent.progress.gaps == 0
 
-    moment = text_of(running.agent.progress.until_ms)
+    moment = format_ms(running.agent.progress.until_ms)
     client.delete("large")
     recording.restore(moment)
     replay_bytes = recording.agent.peak_bytes
@@ -187,7 +187,7 @@ def test_huge_value_is_archived_and_replayed_in_bounded_memory(
 
 @pytest.mark.long
 def test_archiver_sustains_20_mb_per_second_with_high_latency_store(running: RunningArchiver):
-    """Verifies the throughput stated in docs/explanation/continuous-backup.md."""
+    """Verifies the throughput stated in docs/contribute/design/continuous-backup.md."""
     running.server.intercept = lambda _: time.sleep(0.3)
     running.client.config_set("auto-aof-rewrite-percentage", 0)
     value, begun_s = random.Random(1).randbytes(10**6), time.monotonic()

@@ -22,13 +22,13 @@ from tests.functional.helpers import ca_files
 from tests.functional.helpers.addresses import BLOCK
 from tests.functional.helpers.fake_store import BUCKET, HANG_UP, FakeStore, Reply, error_reply
 from trials import object_store
-from trials.authority import Authority
+from trials.ca import CertificateAuthority
 
 NAME = "2026-07-20T12:30:00Z"
 BLOCKS = [bytes([number]) * 1_000_000 for number in range(12)]
 ACCESS_KEY, SECRET_KEY = "the-access-key", "dGhlLXNlY3JldA=="
 HOST = f"{BLOCK}.42"
-CA = Authority("of the store")
+CA = CertificateAuthority("of the store")
 all_kinds = pytest.mark.parametrize("kind", ["s3", "azure", "gcs"])
 
 
@@ -98,7 +98,7 @@ def test_ca_files_that_openssl_accepts_are_trusted(fake, tmp_path, kind):
 
 @pytest.mark.parametrize("given", ["cert", "ca"])
 def test_chain_without_its_root_is_trusted(fake, tmp_path, given):
-    issued = Authority("intermediate", above=CA).issue("127.0.0.1")
+    issued = CertificateAuthority("intermediate", above=CA).issue("127.0.0.1")
     use_issued(fake, tmp_path, issued)
     assert store_at(fake, tls_ca_chain=getattr(issued, given)).names() == []
 
@@ -107,7 +107,7 @@ def test_chain_without_its_root_is_trusted(fake, tmp_path, given):
 @pytest.mark.parametrize(
     ("issued", "causes"),
     [
-        (Authority("another").issue("127.0.0.1"), ["local issuer", "UnknownIssuer"]),
+        (CertificateAuthority("another").issue("127.0.0.1"), ["local issuer", "UnknownIssuer"]),
         (CA.issue("127.0.0.2"), ["mismatch", "NotValidForName"]),
         (CA.issue("127.0.0.1", days=-1, starts=-2), ["expired", "Expired"]),
     ],

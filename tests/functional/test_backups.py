@@ -33,16 +33,16 @@ import pytest
 
 from backups import archive, snapshot, worker
 from backups.job import CancelledError, Job, Reporter
-from backups.request import Manifest, Origin, Request, StoreSettings
+from backups.request import JobRequest, Manifest, Origin, StoreSettings
 from backups.restore import restore as run_restore
 from backups.store import PART_BYTES, Store, StoreError, signature
-from core.backups import Report, Work, name_at, time_of
-from core.manifests import MANIFEST
-from core.schedule import Retention
+from core.backup_format.manifests import MANIFEST
+from core.parsers.schedule import Retention
+from core.values.backups import Report, Work, name_at, time_of
 from errors import JobError
 from tests.functional.helpers.addresses import BLOCK
 from trials import object_store
-from trials.authority import Authority
+from trials.ca import CertificateAuthority
 from workload import backup_process
 from workload.backup_agent import Measurement, RestoreOrder
 
@@ -56,7 +56,7 @@ OTHER_APP = replace(ORIGIN, deployment="prod/2")
 
 
 HOST = f"{BLOCK}.41"
-CA = Authority("store CA")
+CA = CertificateAuthority("store CA")
 
 
 @pytest.fixture(scope="module")
@@ -103,9 +103,9 @@ class FakeAgent:
     def note_backup(self, name: str) -> None: ...
 
 
-def request_at(name: str, work: Work, origin: Origin = ORIGIN, **more: Any) -> Request:
+def request_at(name: str, work: Work, origin: Origin = ORIGIN, **more: Any) -> JobRequest:
     """Return a request with empty store settings; the job gets its store separately."""
-    return Request(work, StoreSettings("s3", {}, {}), origin, began_s=time_of(name), **more)
+    return JobRequest(work, StoreSettings("s3", {}, {}), origin, began_s=time_of(name), **more)
 
 
 def create(store: Store, agent: Any, name: str, origin: Origin) -> None:
@@ -180,7 +180,7 @@ def test_next_backup_aborts_only_upload_of_killed_backup(info):
     def uploads() -> list[str]:
         query = {"prefix": "killed", "uploads": ""}
         host = {"host": info["endpoint"].removeprefix("http://")}
-        request = signature.Request("GET", f"/{info['bucket']}", query, host)
+        request = signature.HttpRequest("GET", f"/{info['bucket']}", query, host)
         keys, now = (info["access-key"], info["secret-key"]), datetime.now(timezone.utc)
         opener = build_opener(ProxyHandler({}))
         opener.addheaders = [*signature.signed_headers(request, *keys, "us-east-1", now).items()]
@@ -332,7 +332,7 @@ def test_listing_reports_closed_port_before_action_times_out(info: dict[str, Any
 
 
 def list_in_subprocess(info: dict[str, Any]) -> list[Manifest]:
-    request = Request(Work.LIST, StoreSettings("s3", info, {}), ORIGIN)
+    request = JobRequest(Work.LIST, StoreSettings("s3", info, {}), ORIGIN)
     printed, _ = backup_process.JOB.ask(request.encode(), 60)
     return [Manifest.decode(each) for each in json.loads(printed.splitlines()[0])]
 

@@ -11,20 +11,20 @@ from unittest import mock
 
 import pytest
 
-from core import source
-from core.access import TlsRecord
+from context import certificates
+from context.certificate_checks import MaterialError, check
+from context.certificates import FILES
+from context.client_certificates import client_cas
+from core.parsers import source
+from core.values.access import TlsRecord
 from errors import SecretError
-from model import certificates
-from model.certificate_checks import MaterialError, check
-from model.certificates import FILES
-from model.client_certificates import client_authorities
 from tests.functional.helpers import ca_files
 from tests.functional.helpers.ca_files import EXPIRED, OTHER, ROOT
-from trials.authority import Authority
+from trials.ca import CertificateAuthority
 
-INTERMEDIATE = Authority("below", ROOT)
-ISSUER = Authority("last", INTERMEDIATE)
-UNRELATED = Authority("stranger")
+INTERMEDIATE = CertificateAuthority("below", ROOT)
+ISSUER = CertificateAuthority("last", INTERMEDIATE)
+UNRELATED = CertificateAuthority("stranger")
 BY_ROOT, BY_ISSUER = ROOT.issue("redis"), ISSUER.issue("redis")
 
 
@@ -99,7 +99,7 @@ def test_ca_file_that_openssl_accepts_is_accepted(name: str, tmp_path: Path):
     assert is_trusted(BY_ROOT.cert, ca, tmp_path)
     results = [from_file(ca), source.parse({"address": "db", "tls-ca": ca}).authorities]
     if name in ca_files.SMALL:
-        results.append(client_authorities({"tls-ca": ca}))
+        results.append(client_cas({"tls-ca": ca}))
     for trusted in results:
         assert ROOT.pem in trusted
         assert is_trusted(BY_ROOT.cert, trusted, tmp_path)
@@ -110,14 +110,14 @@ def test_system_bundle_admits_no_clients_of_other_cas(name: str):
     ca = ca_files.BUNDLES[name]()
     assert from_file(ca) == ROOT.pem
     with pytest.raises(SecretError, match="keep only your own CAs"):
-        client_authorities({"tls-ca": ca})
+        client_cas({"tls-ca": ca})
 
 
 @pytest.mark.parametrize("setting", ["-addreject clientAuth", "-addtrust serverAuth"])
 def test_ca_that_file_distrusts_admits_no_client(setting: str, tmp_path: Path):
     ca = ca_files.openssl_x509(ROOT.pem, *setting.split()) + OTHER.pem
     assert not is_trusted(BY_ROOT.cert, ca, tmp_path, "sslclient")
-    assert client_authorities({"tls-ca": ca}) == OTHER.pem
+    assert client_cas({"tls-ca": ca}) == OTHER.pem
 
 
 @pytest.mark.parametrize(
@@ -145,7 +145,7 @@ def test_root_that_is_trusted_only_for_servers_still_verifies_units():
         (EXPIRED, ROOT.pem + EXPIRED.pem, "ca-cert-file expired on .*: CN=expired"),
         (
             INTERMEDIATE,
-            ROOT.pem + ROOT.sign_authority(INTERMEDIATE, -0.5),
+            ROOT.pem + ROOT.cross_sign(INTERMEDIATE, -0.5),
             "expired on .*: CN=below",
         ),
         (ROOT, OTHER.pem, "add the certificate of CN=root"),
@@ -154,7 +154,7 @@ def test_root_that_is_trusted_only_for_servers_still_verifies_units():
     ids=["expired root", "expired intermediate", "another root", "a line is missing"],
 )
 def test_chain_error_identifies_faulty_certificate(
-    issuer: Authority, ca: str, problem: str, tmp_path: Path
+    issuer: CertificateAuthority, ca: str, problem: str, tmp_path: Path
 ):
     issued = issuer.issue("redis")
     assert not is_trusted(issued.cert, ca, tmp_path)

@@ -11,7 +11,7 @@ from pathlib import Path
 import pytest
 
 import constants as c
-from core import redis_conf
+from core.parsers import redis_conf
 from tests.functional.helpers.addresses import BLOCK
 from tests.functional.helpers.image_server import ALL_IMAGES, HOST, running
 from tests.functional.helpers.real_cluster import wait_until

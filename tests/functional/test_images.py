@@ -13,9 +13,9 @@ from pathlib import Path
 import pytest
 
 import constants as c
-from core import acl
-from core.access import Access
+from core.acl_policy import acl
 from core.state import ClusterState
+from core.values.access import Access
 from lab.client import cache
 from lab.images import image
 from tests.functional.helpers import client_commands as commands
@@ -89,7 +89,7 @@ def is_allowed(kind: str, user: str, command: str) -> bool:
 
 def test_client_acl_on_redis_is_same_for_each_image(name: str):
     with connect(HOST, c.REDIS_PORT, ACCESS) as client:
-        client.execute_command("ACL", "SETUSER", "relation-1", *acl.ON_REDIS.split())
+        client.execute_command("ACL", "SETUSER", "relation-1", *acl.REDIS_CLIENT_RULES.split())
     wrong = [
         each for each in commands.REDIS_ALLOWED if not is_allowed(c.REDIS, "relation-1", each)
     ]
@@ -101,7 +101,7 @@ def test_client_acl_on_sentinel_is_same_for_each_image(name: str):
     root = Path(image(name, cache()).root)
     program, _ = VERSIONS[name]
     conf = f"bind {HOST}\nuser {c.OPERATOR_USER} on >pw ~* &* +@all\n"
-    conf += f"user relation-1 on >pw {acl.ON_SENTINEL}\n"
+    conf += f"user relation-1 on >pw {acl.SENTINEL_CLIENT_RULES}\n"
     # Sentinel rewrites its configuration, so use a tmpfs to keep the shared image unchanged.
     script = f"mount -t tmpfs tmpfs {root}/tmp && cat >{root}/tmp/sentinel.conf && exec "
     script += f"chroot {root} {program} /tmp/sentinel.conf --sentinel"

@@ -222,7 +222,7 @@ def test_packed_bytecode_is_used_regardless_of_mtime(packed: Packed):
 
 def test_traceback_shows_charm_source(packed: Packed):
     done = packed.run(
-        "python3", "-c", "from model import peers; peers.ordinal('a/b')", PYTHONPATH=PATH
+        "python3", "-c", "from context import peers; peers.ordinal('a/b')", PYTHONPATH=PATH
     )
     assert "return int(" in done.stderr
 

@@ -13,7 +13,7 @@ import ops
 import pytest
 
 import constants as c
-from core.access import PLAIN, Material, ServedCertificate, TlsView, digest
+from core.values.access import PLAIN, Material, ServedCertificate, TlsView, digest
 from errors import WorkloadError
 from tests.functional.helpers.container import (
     DEBIAN,
@@ -31,7 +31,7 @@ from workload.agent import PodAgent
 from workload.container import Workload
 
 SECRET = "root-only secret"
-MATERIAL = Material("cert", "key", "ca", name="c0ffee", expires=0.0, names_hosts=False)
+MATERIAL = Material("cert", "key", "ca", name="c0ffee", expires=0.0, covers_hostnames=False)
 STATE = dataclasses.replace(
     at_rest(), tls=TlsView(wanted=True, active=True, material=MATERIAL, redis=PLAIN)
 )
@@ -83,8 +83,8 @@ def configured(shared: Container) -> Container:
     shared.as_root(f"umask 077; echo {SECRET} >/vault/secret")
     workload, agent = Workload(shared.ops), install_agent(shared.ops)
     detected = agent.image()
-    agent.own_storage(detected.user, detected.group)
-    agent.own_storage(detected.user, detected.group)
+    agent.chown_storage(detected.user, detected.group)
+    agent.chown_storage(detected.user, detected.group)
     for files in (
         pod_files.redis_files(STATE, detected),
         pod_files.sentinel_files(STATE, detected),
@@ -171,8 +171,8 @@ def test_sentinel_directory_symlinked_to_root_directory_is_not_written(configure
     workload, agent = Workload(configured.ops), PodAgent(configured.ops)
     with pytest.raises(WorkloadError):
         agent.write_sentinel_conf(pod_files.sentinel_conf(STATE, H0), "mark")
-    agent.own_storage("redis", "redis")
-    agent.own_storage("redis", "redis")
+    agent.chown_storage("redis", "redis")
+    agent.chown_storage("redis", "redis")
     workload.drop_sentinel_state()
     assert configured.as_root("ls -ln /vault") == before
 
@@ -184,7 +184,7 @@ def test_sentinel_file_symlinked_to_root_file_is_not_read(configured: Container)
     with pytest.raises(WorkloadError) as caught:
         agent.sentinel_conf()
     assert SECRET not in str(caught.value)
-    assert agent.sentinel_serves() is None
+    assert agent.sentinel_tls() is None
     agent.write_sentinel_conf(pod_files.sentinel_conf(STATE, H0), "mark")
     assert configured.path("/vault/secret").read_text() == f"{SECRET}\n"
 
@@ -202,7 +202,7 @@ def test_served_certificate_file_with_invalid_content_is_ignored(configured: Con
     tls_of = ServedCertificate("c0ffee", "abc")
     for text, served in (("plain", PLAIN), ("c0ffee/abc", tls_of), (SECRET, None)):
         configured.as_user(f"echo {text} >{c.SENTINEL_SERVES}")
-        assert PodAgent(configured.ops).sentinel_serves() == served
+        assert PodAgent(configured.ops).sentinel_tls() == served
     assert digest("x").isalnum()
 
 
@@ -222,7 +222,7 @@ def test_only_redis_files_on_volume_are_chowned():
         )
         workload, agent = Workload(pod.ops), install_agent(pod.ops)
         detected = agent.image()
-        agent.own_storage("redis", "redis")
+        agent.chown_storage("redis", "redis")
         given = "", "appendonlydir", "appendonlydir/a.manifest", "sentinel/sentinel.conf"
         assert owners(pod, *given) == [USER_ID] * 4
         assert owners(pod, "mine", "mine/notes", ".snapshot/old") == [ROOT_ID] * 3
@@ -235,10 +235,10 @@ def test_volume_that_refuses_chown_works_if_redis_user_can_write():
         pod.path(c.STORAGE_DIR).chmod(0o777)
         workload, agent = Workload(pod.ops), install_agent(pod.ops)
         workload.add_layer(pod_files.redis_layer(STATE, agent.image()))
-        agent.own_storage("redis", "redis")
+        agent.chown_storage("redis", "redis")
         assert (agent.unusable(), owners(pod, "")) == (None, [ROOT_ID])
         pod.as_root(f"umask 077; mkdir {c.STORAGE_DIR}/appendonlydir")
-        agent.own_storage("redis", "redis")
+        agent.chown_storage("redis", "redis")
         assert agent.unusable() == f"{c.STORAGE_DIR}/appendonlydir"
 
 
@@ -280,7 +280,7 @@ def test_exporter_serves_metrics_without_acl_denials():
         workload, agent = Workload(pod.ops), install_agent(pod.ops)
         detected = agent.image()
         state = dataclasses.replace(at_rest(1), host="localhost")
-        agent.own_storage(detected.user, detected.group)
+        agent.chown_storage(detected.user, detected.group)
         workload.write(pod_files.redis_files(state, detected), detected.user, detected.group)
         workload.add_layer(pod_files.redis_layer(state, detected))
         pod.as_user(f"redis-server {c.REDIS_CONF} --daemonize yes >/dev/null")

@@ -25,21 +25,21 @@ from tests.functional.helpers.source import (
 )
 from tests.lab.observability.helpers import receiver
 from tests.unit.support.states import at_rest
-from trials.authority import Authority, Issued
+from trials.ca import CertificateAuthority, IssuedCertificate
 from workload import agent, pod_files
 from workload.container import Workload
 
-ROOT = Authority("public root")
-INTERMEDIATE = Authority("public intermediate", ROOT)
-PRIVATE = Authority("private")
+ROOT = CertificateAuthority("public root")
+INTERMEDIATE = CertificateAuthority("public intermediate", ROOT)
+PRIVATE = CertificateAuthority("private")
 OTHER_HOST = INTERMEDIATE.issue("other.test")
 
 
-def with_chain(issued: Issued) -> Issued:
+def with_chain(issued: IssuedCertificate) -> IssuedCertificate:
     return replace(issued, cert=issued.cert + issued.ca)
 
 
-def serve(source_server: SourceServer, issued: Issued, folder: Path) -> None:
+def serve(source_server: SourceServer, issued: IssuedCertificate, folder: Path) -> None:
     files = [word for key, path in issued.write(folder).items() for word in (f"tls-{key}", path)]
     source_server.client.config_set(*files, "tls-auth-clients", "no", "tls-port", 6390)
 
@@ -65,7 +65,7 @@ def test_public_certificate_of_source_must_match_host_name(
     with contextlib.closing(SourceServer(tmp_path)) as source_server:
         serve(source_server, with_chain(OTHER_HOST), tmp_path / "other")
         source_server.client.config_resetstat()
-        cross_signed = Authority("retired root").sign_authority(ROOT)
+        cross_signed = CertificateAuthority("retired root").cross_sign(ROOT)
         for tls_ca in ("", ROOT.pem, PRIVATE.pem + ROOT.pem, cross_signed):
             assert mismatch in problem(tls_ca)
         serve(source_server, OTHER_HOST, tmp_path / "without-chain")

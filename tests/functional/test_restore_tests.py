@@ -15,9 +15,9 @@ import pytest
 import constants as c
 from backups import archive, process, snapshot, tester
 from backups.job import Job, Reporter
-from backups.request import Request, StoreSettings
-from core.backups import Work
-from core.restore_tests import Outcome, RestoreTest
+from backups.request import JobRequest, StoreSettings
+from core.values.backups import Work
+from core.values.restore_tests import Outcome, RestoreTest
 from errors import NoRoomError
 from tests.functional.helpers.fake_store import BUCKET, FakeStore, error_reply
 from tests.functional.helpers.pod_agent import ClusterFactory, start_single
@@ -35,7 +35,7 @@ class Application:
         self.node, self.server = node, server
         keys = {"access-key": "who", "secret-key": "the-key"}
         settings = StoreSettings("s3", {"endpoint": server.endpoint, "bucket": BUCKET, **keys}, {})
-        self.request = Request(
+        self.request = JobRequest(
             Work.RESTORE, settings, ORIGIN, began_s=time.time(), is_dry_run=True
         )
         self.store = process.open_store(self.request)

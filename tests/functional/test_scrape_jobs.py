@@ -10,18 +10,18 @@ from pathlib import Path
 import pytest
 
 import constants as c
-from core.access import ServedCertificate, TlsView, digest
-from core.observability import MetricsView
+from context import certificate_checks
 from core.state import ClusterState
 from core.steps import RelationView
+from core.values.access import ServedCertificate, TlsView, digest
+from core.values.observability import MetricsView
 from decisions import metrics, tls_rollout
-from model import certificate_checks
 from tests import prometheus
 from tests.functional.helpers.container import Container, container
 from tests.functional.helpers.real_cluster import wait_until
 from tests.lab.observability.helpers import collector
 from tests.unit.support.states import at_rest
-from trials.authority import Authority
+from trials.ca import CertificateAuthority
 from workload import pod_files
 from workload.agent import PodAgent
 from workload.container import Workload
@@ -34,7 +34,7 @@ Pod = tuple[Container, ClusterState]
 @pytest.fixture(scope="module", params=[HOST, "*.db.test"], ids=["issued", "from-files"])
 def pod(request: pytest.FixtureRequest) -> Iterator[Pod]:
     """Yield a container that runs Redis, Sentinel and the exporter with TLS."""
-    issued = Authority("ca").issue(request.param)
+    issued = CertificateAuthority("ca").issue(request.param)
     names = ("cert", "key", "ca")
     material = certificate_checks.check(
         issued.cert, issued.key, issued.ca, names, request.param == HOST
@@ -47,7 +47,7 @@ def pod(request: pytest.FixtureRequest) -> Iterator[Pod]:
         workload, agent = Workload(sandbox.ops), PodAgent(sandbox.ops)
         agent.install()
         image = agent.image()
-        agent.own_storage(image.user, image.group)
+        agent.chown_storage(image.user, image.group)
         files = (*pod_files.sentinel_files(state, image), *pod_files.redis_files(state, image))
         workload.write(files, image.user, image.group)
         workload.add_layer(pod_files.redis_layer(state, image))

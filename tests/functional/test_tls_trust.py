@@ -17,24 +17,24 @@ from pathlib import Path
 import pytest
 
 import constants as c
-from core.access import Access, ClientAuth, Mode, ServedCertificate, Transport
+from context.client_certificates import internal_certificate
+from core.values.access import Access, ClientAuth, Mode, ServedCertificate, Transport
 from errors import UnreachableError
-from model.client_certificates import internal_certificate
 from tests.functional.helpers.addresses import BLOCK
 from tests.functional.helpers.real_cluster import ROOT, wait_until
-from trials.authority import Authority, Issued
+from trials.ca import CertificateAuthority, IssuedCertificate
 from workload.redis_node import RedisNode, connect, serve_certificate, served_certificate
 
 HOST = f"{BLOCK}.16"
 
 
 @pytest.fixture(scope="module")
-def ca() -> Authority:
-    return Authority("of the application")
+def ca() -> CertificateAuthority:
+    return CertificateAuthority("of the application")
 
 
 @contextlib.contextmanager
-def serving(issued: Issued, folder: Path, port: int, *addresses: str) -> Iterator[None]:
+def serving(issued: IssuedCertificate, folder: Path, port: int, *addresses: str) -> Iterator[None]:
     """Run a TLS-only Redis with an unrestricted default user."""
     files = issued.write(folder)
     conf = folder / "redis.conf"
@@ -58,22 +58,24 @@ def serving(issued: Issued, folder: Path, port: int, *addresses: str) -> Iterato
 
 
 @pytest.fixture(scope="module")
-def tls_redis(ca: Authority, tmp_path_factory: pytest.TempPathFactory) -> Iterator[None]:
+def tls_redis(
+    ca: CertificateAuthority, tmp_path_factory: pytest.TempPathFactory
+) -> Iterator[None]:
     """Run a TLS Redis that counts as remote, because its address differs from the client's."""
     folder = tmp_path_factory.mktemp("tls")
     with serving(ca.issue("redis"), folder, c.REDIS_PORT, HOST):
         yield
 
 
-def node(trusted_cas: str, names_hosts: bool = False, host: str = HOST) -> RedisNode:
+def node(trusted_cas: str, covers_hostnames: bool = False, host: str = HOST) -> RedisNode:
     """Return an adapter that trusts only the given CAs."""
-    transport = Transport(Mode.TLS, trusted_cas, names_hosts)
+    transport = Transport(Mode.TLS, trusted_cas, covers_hostnames)
     return RedisNode(host, Access("redis-k8s", "pw", transport=transport))
 
 
 def test_only_application_cas_are_trusted(
     tls_redis: None,
-    ca: Authority,
+    ca: CertificateAuthority,
     tmp_path: Path,
 ):
     wait_until(lambda: node(ca.pem).view().is_primary, "the server responds")
@@ -94,13 +96,17 @@ def test_only_application_cas_are_trusted(
     assert b"CERTIFICATE_VERIFY_FAILED" in done.stderr.splitlines()[-1]
 
 
-def test_host_name_is_verified_if_certificate_was_issued_for_hosts(tls_redis: None, ca: Authority):
+def test_host_name_is_verified_if_certificate_was_issued_for_hosts(
+    tls_redis: None, ca: CertificateAuthority
+):
     wait_until(lambda: node(ca.pem).view().is_primary, "the server responds")
     with pytest.raises(UnreachableError, match="CERTIFICATE_VERIFY_FAILED"):
-        node(ca.pem, names_hosts=True).view()
+        node(ca.pem, covers_hostnames=True).view()
 
 
-def test_expired_certificate_is_accepted_only_from_local_node(ca: Authority, tmp_path: Path):
+def test_expired_certificate_is_accepted_only_from_local_node(
+    ca: CertificateAuthority, tmp_path: Path
+):
     own = "127.0.0.1"
     with socket.socket() as free:
         free.bind((own, 0))
@@ -119,7 +125,7 @@ def test_expired_certificate_is_accepted_only_from_local_node(ca: Authority, tmp
 
 
 def test_requiring_client_certificates_rejects_resumed_sessions_but_not_charm(
-    ca: Authority, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+    ca: CertificateAuthority, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ):
     host, internal = f"{BLOCK}.17", internal_certificate("seal")
     monkeypatch.setattr(c, "TLS_DIR", str(tmp_path))
@@ -130,7 +136,7 @@ def test_requiring_client_certificates_rejects_resumed_sessions_but_not_charm(
     (tmp_path / "unit/key.pem").write_text(expired.key)
     (tmp_path / "ca-all.pem").write_text(ca.pem + internal.cert)
     (tmp_path / "client.pem").write_text(internal.pem)
-    transport = Transport(Mode.TLS, Authority("next").pem, True, host, internal)
+    transport = Transport(Mode.TLS, CertificateAuthority("next").pem, True, host, internal)
     access = Access("redis-k8s", "pw", transport=transport)
     context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
     context.check_hostname, context.verify_mode = False, ssl.CERT_NONE

@@ -10,7 +10,7 @@ from collections.abc import Iterator
 import pytest
 from charmlibs.interfaces.tls_certificates import Certificate, PrivateKey
 
-from model.certificate_request import attributes
+from context.certificate_request import attributes
 from tests.functional.helpers.addresses import BLOCK
 from tests.functional.helpers.vault import SIGN, Vault, running
 

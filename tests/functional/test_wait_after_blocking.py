@@ -24,7 +24,7 @@ from tests.functional.helpers.image_server import ACCESS, ALL_IMAGES, HOST, runn
 from tests.functional.helpers.real_cluster import wait_until
 from workload.redis_node import ask, connect
 
-GUIDE = Path(__file__).parents[2] / "docs/how-to/confirm-writes.md"
+GUIDE = Path(__file__).parents[2] / "docs/how-to/connect.md"
 PUSHES = {
     "BLMOVE jobs running LEFT RIGHT 0": "RPUSH jobs job",
     "BRPOP jobs 0": "RPUSH jobs job",

@@ -39,8 +39,8 @@ from lab import Model
 from lab.packing import read_meta
 from tests.golden import backups
 from tests.lab.clients.helpers import shops, tenants
-from trials import object_store, rewinding, sides
-from trials.authority import Authority
+from trials import object_store, pitr, sides
+from trials.ca import CertificateAuthority
 
 APP = "redis-k8s"
 MODEL = "demo"
@@ -167,7 +167,7 @@ def options(it: Scenario) -> None:
 
 
 def tls_by_files(it: Scenario) -> None:
-    authority = Authority("golden", days=YEARS)
+    authority = CertificateAuthority("golden", days=YEARS)
     it.resources = authority.issue("redis", days=YEARS).write(it.folder)
     it.deploy(enable_tls=True)
 
@@ -242,7 +242,9 @@ def failover_quorum(it: Scenario) -> None:
 
 def client_certificates(it: Scenario) -> None:
     tls_by_files(it)
-    it.grant("tls-client-ca", {"tls-ca": Authority("clients", days=YEARS).pem}, "client-ca")
+    it.grant(
+        "tls-client-ca", {"tls-ca": CertificateAuthority("clients", days=YEARS).pem}, "client-ca"
+    )
     it.model.config(APP, {"tls-auth-clients": True})
     it.rest()
 
@@ -317,7 +319,7 @@ def record_timeline(it: Scenario, to: Path) -> None:
 
     def stored_time() -> str:
         """Return a time that has all writes so far, once the store has it."""
-        moment = rewinding.moment_at(time.monotonic() + 1)
+        moment = pitr.moment_at(time.monotonic() + 1)
         sides.until(lambda: [moment] * all(each["to"] <= moment for each in listed("periods")))
         return moment
 
@@ -346,7 +348,7 @@ def record_standby(it: Scenario, to: Path) -> None:
     main.until_serving()
     main.service.ask(*backups.WRITES)
     it.grant("replicate-from", main.run("get-follower-credentials"), "from-main")
-    sides.Application(it.model, APP).until_following()
+    sides.Application(it.model, APP).until_standby()
     sides.until(lambda: [] if "source-lag-seconds" in it.act("status") else ["not in sync"])
     _dump(seen(it), to / "state.yaml")
     for name in STANDBY_FILES:

@@ -23,7 +23,7 @@ from scripts import pack
 from tests.integration.helpers import partners
 from tests.integration.helpers.deployment import APP, Deployment
 from tests.integration.helpers.engines import Engine, JubilantEngine, OperatorEngine
-from trials.authority import Authority
+from trials.ca import CertificateAuthority
 
 ROOT = Path(__file__).parents[2]
 IMAGE = "redis-image"
@@ -63,13 +63,15 @@ def partner_charms(
 
 
 @pytest.fixture(scope="module")
-def ca() -> Authority:
+def ca() -> CertificateAuthority:
     """The CA that signs the units' certificate."""
-    return Authority("Integration")
+    return CertificateAuthority("Integration")
 
 
 @pytest.fixture(scope="module")
-def tls_files(ca: Authority, tmp_path_factory: pytest.TempPathFactory) -> dict[str, str]:
+def tls_files(
+    ca: CertificateAuthority, tmp_path_factory: pytest.TempPathFactory
+) -> dict[str, str]:
     """The TLS file resources; pytest-operator can only attach resources given at deploy time."""
     return ca.issue(APP).write(tmp_path_factory.mktemp("tls"))
 

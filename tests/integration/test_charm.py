@@ -25,7 +25,7 @@ from tests.integration.helpers.deployment import APP, Deployment
 from tests.integration.helpers.partners import CA_APP, COUNTER, PARTNER
 from tests.integration.helpers.recorder import recording
 from trials import object_store
-from trials.authority import Authority
+from trials.ca import CertificateAuthority
 from trials.clients import wire
 
 ROOT = Path(__file__).parents[2]
@@ -238,7 +238,7 @@ def test_logs_of_every_unit_are_forwarded(cluster: Deployment):
             cluster.until(lambda: cluster.addresses().keys() - senders())
 
 
-def test_traces_are_sent_over_tls(cluster: Deployment, ca: Authority, tmp_path: Path):
+def test_traces_are_sent_over_tls(cluster: Deployment, ca: CertificateAuthority, tmp_path: Path):
     host = cluster.own_address()
     with recording(host, tls_files=ca.issue(host).write(tmp_path)) as tempo:
         cluster.engine.config(PARTNER, {"traces": tempo.url, "authority": ca.pem})
@@ -275,7 +275,7 @@ def test_refresh_keeps_data(cluster: Deployment, charm: Path, image: dict[str, s
     assert _count(cluster) == 3
 
 
-def test_toggling_tls_keeps_data(cluster: Deployment, ca: Authority):
+def test_toggling_tls_keeps_data(cluster: Deployment, ca: CertificateAuthority):
     cluster.trust(ca.pem)
     for wanted in (True, False):
         cluster.switch_tls(wanted)

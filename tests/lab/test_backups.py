@@ -15,18 +15,18 @@ from datetime import datetime, timedelta, timezone
 import pytest
 
 from constants import RESTORE_STATE
-from core.backups import name_at
+from core.values.backups import name_at
 from lab.waiting import wait_until_clear
 from tests.functional.helpers.restore import KEY, OTHER_KEY
+from tests.lab.helpers.aof_damage import TRUNCATE_BASE, sh
 from tests.lab.helpers.backups import backup_ids, run_action, writes_missing_from_backup
-from tests.lab.helpers.damage import TRUNCATE_BASE, sh
 from tests.lab.helpers.lab_cluster import APP, LIGHT_PERIOD_S, LIMIT_S, Cluster
-from tests.lab.security.helpers.authority import enable_tls_with_provider
+from tests.lab.security.helpers.certificates import enable_tls_with_provider
 from tests.lab.security.helpers.tls_cluster import TlsCluster
 from trials import cluster as trials_cluster
-from trials import object_store, rewinding
-from trials.authority import Authority
-from trials.filling import fill_mb
+from trials import object_store, pitr
+from trials.ca import CertificateAuthority
+from trials.preload import fill_mb
 
 
 @pytest.fixture(scope="module")
@@ -37,7 +37,7 @@ def cluster(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Cluster]:
     cluster.period_s = LIGHT_PERIOD_S
     try:
         cluster.form(3)
-        with object_store.related(cluster.model, APP, folder, Authority("store CA")):
+        with object_store.related(cluster.model, APP, folder, CertificateAuthority("store CA")):
             cluster.model.wait_idle(60, hold_s=1.0)
             yield cluster
     finally:
@@ -237,13 +237,13 @@ def wait_for_restore_point(cluster: trials_cluster.Cluster) -> str:
     """Wait until all writes so far are archived, and return a restore time that has them."""
     for _ in range(2):
         # The first wait may end with a recovery window that starts later.
-        moment = rewinding.moment_at(time.monotonic() + 1)
-        wait_until_clear(lambda at=moment: rewinding.not_recorded(cluster, at), LIMIT_S)
+        moment = pitr.moment_at(time.monotonic() + 1)
+        wait_until_clear(lambda at=moment: pitr.not_recorded(cluster, at), LIMIT_S)
     return moment
 
 
 def test_point_in_time_dry_run_keeps_data_and_restore_replaces_it(cluster: Cluster):
-    """Follows docs/how-to/restore-to-a-time.md."""
+    """Follows docs/how-to/back-up.md."""
     cluster.model.config(APP, {"continuous-backup": True})
     cluster.model.wait_idle(LIMIT_S, hold_s=1.0)
     leader, primary = cluster.leader(), cluster.primary()
@@ -257,7 +257,7 @@ def test_point_in_time_dry_run_keeps_data_and_restore_replaces_it(cluster: Clust
     assert order_keys(cluster, primary) == {"order:present"}
 
     run_action(cluster, leader, "restore", **params)
-    cluster.until(lambda: rewinding.not_restored(cluster, leader, params["restore-to-time"]))
+    cluster.until(lambda: pitr.not_restored(cluster, leader, params["restore-to-time"]))
     cluster.until(lambda: [u for u in cluster.units() if order_keys(cluster, u) != {"order:past"}])
     cluster.wait_for_status(APP, "active", "Continuous backup has a gap")
     cluster.model.config(APP, {"continuous-backup": False})
@@ -284,7 +284,7 @@ def test_full_cache_is_restored_to_point_in_time_without_restart(tmp_path):
 
             run_action(cluster, unit, "restore", **{"restore-to-time": moment})
 
-            cluster.until(lambda: rewinding.not_restored(cluster, unit, moment))
+            cluster.until(lambda: pitr.not_restored(cluster, unit, moment))
             assert order_keys(cluster, unit) == {"order:past"}
             assert server[0] in cluster.model.pids(unit, "redis", "redis-server")
     finally:

@@ -14,13 +14,13 @@ from lab.client import Model
 from lab.waiting import wait_until_clear
 from tests.lab.helpers.charmhub import CHARMHUB_CHARM, run_commands
 from tests.lab.helpers.lab_cluster import APP, STABLE_S
-from trials import bench
+from trials.bench import hook_cost
 
 
-def form(model: Model, units: int) -> bench.Watch:
+def form(model: Model, units: int) -> hook_cost.Watch:
     """Deploy the stand-in, and wait for it as `make bench` does."""
     model.deploy(CHARMHUB_CHARM, app=APP, units=units)
-    return bench.wait_for(model, APP, units, bench.LIMIT_S)
+    return hook_cost.wait_for(model, APP, units, hook_cost.LIMIT_S)
 
 
 @pytest.mark.long
@@ -45,7 +45,7 @@ def test_stand_in_forms_cluster_with_one_primary_and_sentinel_quorum(units: int)
         wait_until_clear(problems, 30.0, hold_s=STABLE_S)
         # For fair benchmarks, an idle hook must call the same hook tools as the real charm.
         assert model.run(names[0], "check-service").results["result"] == "Service is running"
-        (record,) = bench.update_status(model, names[0])
+        (record,) = hook_cost.update_status(model, names[0])
         for tool in ("relation-get", "relation-set", "resource-get", "status-set", "juju-log"):
             assert record.tools[tool], record
     finally:

@@ -19,7 +19,7 @@ from collections.abc import Iterator
 import pytest
 
 import constants as c
-from core import acl
+from core.acl_policy import acl
 from lab import LabError
 from tests.lab.helpers import listener
 from tests.lab.helpers.lab_cluster import APP, ROOT, Cluster, cli
@@ -233,7 +233,7 @@ def test_other_application_with_same_passwords_is_not_mistaken_for_primary(make_
     east = make_cluster(3, config={"down-after": 15000}, **SETTINGS)
     model = east.model
     model.deploy(ROOT, app="west")
-    secret = model.add_secret({user: f"the-same-for-{user}" for user in acl.BETWEEN_UNITS})
+    secret = model.add_secret({user: f"the-same-for-{user}" for user in acl.INTER_UNIT_USERS})
     for app in (APP, "west"):
         model.grant_secret(secret, app)
         model.config(app, {"system-users": secret})

@@ -16,11 +16,11 @@ from lab.waiting import wait_until
 from tests.lab.helpers import quorum
 from tests.lab.helpers.backups import run_action, writes_missing_from_backup
 from tests.lab.helpers.lab_cluster import APP, Cluster
-from tests.lab.security.helpers.authority import enable_tls_with_provider
+from tests.lab.security.helpers.certificates import enable_tls_with_provider
 from tests.lab.security.helpers.tls_cluster import TlsCluster
 from trials import cluster as trials_cluster
 from trials import object_store, servers
-from trials.authority import Authority
+from trials.ca import CertificateAuthority
 from trials.clients import wire
 from trials.logs import LogMarks
 
@@ -156,7 +156,7 @@ def test_quorum_works_with_tls_rotation_refresh_and_restore(dedicated: TlsCluste
     dedicated.model.refresh(APP, dedicated.charm)
     dedicated.settle()
 
-    with object_store.related(dedicated.model, APP, tmp_path, Authority("store CA")):
+    with object_store.related(dedicated.model, APP, tmp_path, CertificateAuthority("store CA")):
         dedicated.model.wait_idle(300, hold_s=1.0)
         backup_s, leader = time.monotonic(), dedicated.leader()
         backup = run_action(dedicated, leader, "create-backup")["backup-id"]

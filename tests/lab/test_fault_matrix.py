@@ -5,12 +5,13 @@ from pathlib import Path
 
 import pytest
 
-from trials import filling, trial
+from trials import preload
+from trials.chaos import trial
+from trials.chaos.faults import FAULTS
+from trials.chaos.injector import Injector
+from trials.chaos.trial import Trial
 from trials.clients import wire
 from trials.cluster import CONTAINERS, Cluster
-from trials.faults import FAULTS
-from trials.scene import Scene
-from trials.trial import Trial
 
 pytestmark = pytest.mark.real_timing
 
@@ -35,7 +36,7 @@ def cluster() -> Iterator[Cluster]:
 def run(cluster: Cluster, name: str, units: int, folder: Path) -> Trial:
     fault = FAULTS[name]
     cluster.restore(units)
-    filling.fill_mb(cluster, SIZE_MB)
+    preload.fill_mb(cluster, SIZE_MB)
     fault.prepare(cluster)
     return trial.run(
         cluster,
@@ -110,9 +111,9 @@ def test_only_one_side_of_five_partitioned_units_takes_writes(cluster: Cluster, 
 def test_trial_detects_error_replies_in_planned_change(cluster: Cluster, tmp_path: Path):
     cluster.restore(3)
 
-    def refuse_writes(scene: Scene) -> None:
+    def refuse_writes(injector: Injector) -> None:
         # No undo is needed: the pod agent resets min-replicas-to-write.
-        cluster.ask(scene.the_primary(), "redis", "CONFIG SET min-replicas-to-write 1000")
+        cluster.ask(injector.primary(), "redis", "CONFIG SET min-replicas-to-write 1000")
 
     folder = tmp_path / "refusing"
     result = trial.run(
@@ -131,8 +132,8 @@ def test_trial_detects_error_replies_in_planned_change(cluster: Cluster, tmp_pat
 def test_trial_detects_lost_writes_and_keeps_its_logs(cluster: Cluster, tmp_path: Path):
     cluster.restore(3)
 
-    def lose_a_write(scene: Scene) -> None:
-        unit = scene.the_primary()
+    def lose_a_write(injector: Injector) -> None:
+        unit = injector.primary()
         password = cluster.access.redis_password
         output = cluster.model.exec(
             unit,

@@ -25,9 +25,9 @@ from lab.waiting import wait_until
 from tests.lab.helpers.backups import backup_ids, run_action, writes_missing_from_backup
 from tests.lab.helpers.lab_cluster import APP, Cluster
 from trials import object_store
-from trials.authority import Authority
+from trials.ca import CertificateAuthority
 from trials.clients import checker, wire
-from trials.filling import VALUE_BYTES, fill_mb
+from trials.preload import VALUE_BYTES, fill_mb
 
 pytestmark = [pytest.mark.long, pytest.mark.timeout(1800)]
 
@@ -157,7 +157,7 @@ def test_large_backup_and_restore_stay_within_pause_and_memory_limits(tmp_path: 
     cluster = Cluster("large", tmp_path, storage_mb=str(5 * SIZE_MB))
     try:
         cluster.form(UNITS)
-        with object_store.related(cluster.model, APP, tmp_path, Authority("store CA")):
+        with object_store.related(cluster.model, APP, tmp_path, CertificateAuthority("store CA")):
             fill_mb(cluster, SIZE_MB)
             cluster.settle()
             before = digests(cluster, cluster.primary())

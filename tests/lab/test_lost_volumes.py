@@ -69,7 +69,7 @@ def test_no_unit_starts_empty_before_operator_allows_it(cluster: Cluster):
 
 @pytest.mark.long
 def test_cluster_resumes_when_saved_files_are_copied_back(cluster: Cluster):
-    """Follows the recovery procedure in docs/how-to/storage.md."""
+    """Follows the recovery procedure in docs/how-to/back-up.md."""
     unit = str(cluster.primary())
     assert cluster.ask(unit, "redis", "SET colour blue") == ["OK"]
     kept = cluster.model.exec(unit, "redis", ["sh", "-c", EXPORT_AOF]).stdout

@@ -19,7 +19,7 @@ from lab.client import cache
 from lab.kubernetes.objects import partition_of
 from lab.timeouts import scaled
 from tests.lab.helpers.lab_cluster import APP, ROOT, Cluster
-from trials import rollouts
+from trials.chaos import rollouts
 
 UNITS = [f"{APP}/{number}" for number in range(3)]
 PAUSE = "pause-after-unit-refresh"

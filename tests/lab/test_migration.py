@@ -54,8 +54,8 @@ def test_migration_under_workload_loses_nothing(model: Model, tmp_path: Path):
         workload = WorkloadProcess(model.spawn, server(old), seed=SEED, log=log, period_s=0.01)
         try:
             wait_for_outcomes(workload, Outcome.DONE, 300)
-            app.name_source(sides.secret_of(old))
-            app.until_following()
+            app.set_source(sides.source_secret(old))
+            app.until_standby()
             wait_for_outcomes(workload, Outcome.DONE, 300)
             assert workload.outcomes[Outcome.REFUSED] == 0
             assert app.run("promote-to-primary")["lost"] == "nothing"

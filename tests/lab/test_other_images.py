@@ -33,7 +33,7 @@ IMAGES = {
     # The lab simulates this image with Redis 7.0.
     "ghcr.io/canonical/charmed-redis:7.2.5-22.04-edge": "7.0.",
 }
-"""Expected workload version prefix for each image in docs/how-to/image.md."""
+"""Expected workload version prefix for each image in docs/how-to/deploy.md."""
 SENTINEL_METRICS = "/scrape?target=redis://127.0.0.1:26379"
 """The exporter path of the Sentinel scrape job."""
 LAYER = Path("var/lib/pebble/default/layers/001-charmed-redis.yaml")

@@ -19,7 +19,7 @@ from tests.lab.clients.helpers.relations import passwordless_units
 from tests.lab.clients.helpers.shops import BEFORE, PASSWORDLESS_OPTION, Shop, charm
 from tests.lab.helpers.charmhub import CHARMHUB_CHARM, PASSWORD_KEYS, peer_databag, run_commands
 from tests.lab.helpers.lab_cluster import APP, LIMIT_S, PERIOD_S, ROOT, Cluster
-from trials.authority import Authority
+from trials.ca import CertificateAuthority
 from trials.clients import checker, wire
 from trials.clients.checker import WriteLog
 from trials.clients.writer import Write, WriterProcess
@@ -82,7 +82,7 @@ class RefreshedCluster(Cluster):
         self._target_primary = primary
         self._has_clients = has_clients
         self._is_killed = is_killed
-        self._authority = Authority("legacy CA") if has_tls else None
+        self._authority = CertificateAuthority("legacy CA") if has_tls else None
 
     def deploy(
         self,

@@ -19,7 +19,7 @@ from tests.lab.clients.helpers import shops
 from tests.lab.helpers.lab_cluster import APP, LIMIT_S, ROOT, Cluster
 from tests.lab.helpers.releases import CHARMS, PREVIOUS, unpack
 from trials import cluster as trials_cluster
-from trials import object_store, rewinding, sides
+from trials import object_store, pitr, sides
 from trials.clients import topology
 
 RELEASES = [
@@ -38,14 +38,14 @@ def test_refresh_keeps_writes_and_passwords(release: str, tmp_path: Path):
         shop = shops.Shop(cluster, "shop", shops.charm(tmp_path))
         shop.integrate()
         cluster.until(shop.not_served)
-        url, access = shop.connection()["url"], topology.ask_access(cluster.model, APP)
+        url, access = shop.connection()["url"], topology.fetch_access(cluster.model, APP)
         cluster.model.refresh(APP, ROOT)
         cluster.settle(3)
         now_s = time.monotonic()
         cluster.until(lambda: shop.not_served(now_s))
         assert shop.lost() == []
         assert shop.connection()["url"] == url
-        assert topology.ask_access(cluster.model, APP) == access
+        assert topology.fetch_access(cluster.model, APP) == access
     finally:
         cluster.destroy()
 
@@ -70,13 +70,13 @@ def test_standby_replicates_through_refresh_and_is_promoted(release: str, tmp_pa
         main.until_serving()
         main.service.fill(2)
         writers.start("main", main.service)
-        standby.name_source(main.run("get-follower-credentials"))
+        standby.set_source(main.run("get-follower-credentials"))
         until_replicated()
         standby.until_active()
         writers.start("standby", standby.service)
 
         model.refresh(standby.name, ROOT)
-        standby.until_following()
+        standby.until_standby()
         until_replicated()
         assert writers.order() == ["main"]
 
@@ -146,7 +146,7 @@ def test_backups_of_each_release_are_listed_and_restored(with_store: trials_clus
 def restore_to(cluster: trials_cluster.Cluster, moment: str) -> None:
     assert cluster.ask(UNIT, "redis", "FLUSHALL") == ["OK"]
     run_action(cluster, "restore", {"restore-to-time": moment, "skip-backup": True})
-    wait_until_clear(lambda: rewinding.not_restored(cluster, UNIT, moment), sides.LIMIT_S)
+    wait_until_clear(lambda: pitr.not_restored(cluster, UNIT, moment), sides.LIMIT_S)
     cluster.model.wait_idle(LIMIT_S, hold_s=1.0)
 
 
@@ -158,7 +158,7 @@ def test_timelines_of_each_release_are_listed_and_restored(with_store: trials_cl
         backups.upload_all(cluster.model, file.with_suffix(backups.ARCHIVE))
         for result in ("periods", "flushes"):
             (before,) = recorded[result]
-            listed = rewinding.listed(cluster, result)
+            listed = pitr.listed(cluster, result)
             assert any(before.items() <= each.items() for each in listed), (before, listed)
 
         restore_to(cluster, recorded["time"])

@@ -14,7 +14,7 @@ from lab.waiting import wait_until_clear
 from tests.lab.helpers.lab_cluster import APP, LIMIT_S, RELAXED, ROOT, cli
 from tests.lab.helpers.releases import unpack
 from trials import sides
-from trials.authority import Authority
+from trials.ca import CertificateAuthority
 from trials.cluster import Cluster
 
 pytestmark = pytest.mark.long
@@ -37,7 +37,7 @@ def test_rollback_with_newer_options_completes_and_refresh_restores_them(tmp_pat
     model = cluster.model
     certificate = ("--cert", c.CLIENT_CERT, "--key", c.CLIENT_CERT)
     try:
-        files = Authority("unit CA").issue("redis").write(tmp_path)
+        files = CertificateAuthority("unit CA").issue("redis").write(tmp_path)
         cluster.deploy(len(UNITS), {**RELAXED, "enable-tls": True, **kept}, files)
         model.trust(APP)
         wait_until_clear(lambda: cluster.not_active(len(UNITS)), LIMIT_S)

@@ -16,7 +16,7 @@ import pytest
 
 from tests.lab.helpers.lab_cluster import APP, Cluster
 from trials.clients import checker
-from trials.cluster import TROUBLE
+from trials.cluster import TRIAL_ERRORS
 
 ROUNDS = int(os.environ.get("VERSION_ROUNDS", "1"))
 FIRST, SECOND, THIRD = (f"{APP}/{number}" for number in (2, 1, 0))
@@ -49,7 +49,7 @@ def version_mismatch(cluster: Cluster, image: str, *units: str) -> list[str]:
     for unit in units:
         try:
             output = cluster.ask(unit, "redis", "INFO server")
-        except TROUBLE as e:
+        except TRIAL_ERRORS as e:
             output = [str(e)]
         if not any(line.startswith(SERVERS[image]) for line in output):
             found.append(f"{unit} is not on {image}: {output[:3]}")

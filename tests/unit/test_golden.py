@@ -18,7 +18,7 @@ import yaml
 from ops import testing
 
 import constants as c
-from core.acl import passwords_in
+from core.acl_policy.acl import passwords_in
 from tests.unit.support.juju import APP, MODEL, Juju, Related, host, image_of
 from tests.unit.support.node_users import FakeUsers, content
 
@@ -248,7 +248,7 @@ def test_refresh_preserves_stored_state(name: str, refreshed: Refreshed):
             assert any(fnmatchcase(what, each) for each in REASONS), (what, text, now.get(fact))
     # Every unit keeps its data and becomes active.
     cluster = juju.cluster
-    cluster.eventually(cluster.is_at_rest, "the cluster is stable")
+    cluster.eventually(cluster.is_settled, "the cluster is stable")
     assert [cluster.keys(each) for each in cluster.hosts] == [{KEY}] * refreshed.size
     for state in refreshed.states.values():
         assert state.unit_status == testing.ActiveStatus()

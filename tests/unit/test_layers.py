@@ -22,7 +22,7 @@ LAYERS = (
     {"workload"},
     {"backups"},
     {"sentinel"},
-    {"model"},
+    {"context"},
     {"relations"},
     {"loop"},
     {"actions"},
@@ -42,8 +42,8 @@ IMPURE_CALLS = {"open", "now", "utcnow", "today"}
 OWNERS = {
     "redis": {"workload.redis_node", "workload.node_users", "sentinel"},
     "jinja2": {"workload.pod_files"},
-    "cryptography": {"model.certificate_checks", "model.client_certificates"},
-    "charmlibs": {"model.certificate_request"},
+    "cryptography": {"context.certificate_checks", "context.client_certificates"},
+    "charmlibs": {"context.certificate_request"},
     "yaml": {"relations.observability"},
     "obstore": {"backups.store.azure_gcs"},
     "object_storage": {"relations.object_stores"},
@@ -95,7 +95,7 @@ def test_module_imports_no_higher_layer(name: str):
 @pytest.mark.parametrize("name", PURE)
 def test_pure_module_does_no_io(name: str):
     # Password generation needs randomness; no other pure module imports it.
-    allowed = PURE_IMPORTS | {"secrets"} if name == "core.passwords" else PURE_IMPORTS
+    allowed = PURE_IMPORTS | {"secrets"} if name == "core.acl_policy.passwords" else PURE_IMPORTS
     assert transitive_imports(name) - MODULES.keys() <= allowed
     called = {ast.unparse(node.func) for node in nodes(name) if isinstance(node, ast.Call)}
     assert {each.rpartition(".")[2] for each in called}.isdisjoint(IMPURE_CALLS)

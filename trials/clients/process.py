@@ -65,7 +65,7 @@ class ClientProcess:
         self._process.stdin.write(access.to_json(log=str(log.resolve()), **settings) + "\n")
         self._process.stdin.flush()
 
-    def tell(self, **settings: Any) -> None:
+    def reconfigure(self, **settings: Any) -> None:
         """Send updated settings to the running client."""
         assert self._process.stdin is not None
         self._process.stdin.write(json.dumps(settings) + "\n")

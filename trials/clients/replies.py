@@ -43,7 +43,7 @@ Reply = str | list["Reply"] | None
 
 
 @dataclass(frozen=True)
-class Seen(Record):
+class Observation(Record):
     """An error reply, a retry, or the first success of a client.
 
     Attributes:
@@ -151,19 +151,19 @@ class _Client:
         self._connection: _Connection | None = None
         self._cleanup = ExitStack()
 
-    def run(self, record: Callable[[Seen], None], ended: threading.Event) -> None:
+    def run(self, record: Callable[[Observation], None], ended: threading.Event) -> None:
         is_served = False
         while not ended.wait(PERIOD_S):
             try:
                 retry_s = self._request()
             except _RefusedError as e:
                 for kind in e.args:
-                    record(Seen(self._name, kind))
+                    record(Observation(self._name, kind))
             except OSError as e:
-                record(Seen(self._name, retry_error=type(e).__name__))
+                record(Observation(self._name, retry_error=type(e).__name__))
             else:
                 if retry_s or not is_served:
-                    record(Seen(self._name, retry_s=retry_s))
+                    record(Observation(self._name, retry_s=retry_s))
                 is_served = True
         self._disconnect()
 
@@ -194,7 +194,9 @@ class _Client:
 
 
 @contextmanager
-def running(access: wire.Access, service: str, record: Callable[[Seen], None]) -> Iterator[None]:
+def running(
+    access: wire.Access, service: str, record: Callable[[Observation], None]
+) -> Iterator[None]:
     """Run a client of each style through Sentinel, and through ``service`` if it is set."""
     ended = threading.Event()
     with ExitStack() as threads:
@@ -211,23 +213,23 @@ def running(access: wire.Access, service: str, record: Callable[[Seen], None]) -
         yield
 
 
-def count(seen: Sequence[Seen]) -> dict[str, dict[str, int]]:
+def count(seen: Sequence[Observation]) -> dict[str, dict[str, int]]:
     """Return the number of error replies by kind, then by client."""
     kinds = sorted({each.kind for each in seen if each.kind})
     return {k: dict(Counter(each.client for each in seen if each.kind == k)) for k in kinds}
 
 
-def served(seen: Sequence[Seen]) -> set[str]:
+def served(seen: Sequence[Observation]) -> set[str]:
     """Return the clients with at least one successful request."""
     return {each.client for each in seen if not each.kind and not each.retry_error}
 
 
-def failed_retries(seen: Sequence[Seen]) -> dict[str, int]:
+def failed_retries(seen: Sequence[Observation]) -> dict[str, int]:
     """Return how many requests failed at both attempts, by client and cause."""
     return dict(Counter(f"{s.client} ({s.retry_error})" for s in seen if s.retry_error))
 
 
-def longest_retry_s(seen: Sequence[Seen]) -> float:
+def longest_retry_s(seen: Sequence[Observation]) -> float:
     """Return the longest duration of a retried request, excluding blocking commands."""
     return max((each.retry_s for each in seen if not each.client.endswith("blocked")), default=0.0)
 
@@ -241,10 +243,10 @@ class RepliesProcess(ClientProcess):
         self._clients = len(STYLES) * (2 if service else 1)
         super().__init__(spawn, __name__, access, log=log, settings={"service": service})
 
-    def seen(self) -> list[Seen]:
+    def seen(self) -> list[Observation]:
         """Return the records so far."""
         *lines, _unfinished = self.log.read_text().split("\n")
-        return [Seen(**each) for line in lines for each in json.loads(line)]
+        return [Observation(**each) for line in lines for each in json.loads(line)]
 
     def are_served(self) -> bool:
         """Return whether every client has completed a request."""
@@ -254,7 +256,7 @@ class RepliesProcess(ClientProcess):
 def main() -> None:
     """Read settings from stdin, and run the clients until stdin is closed."""
     settings = wire.read_settings()
-    records = queue.SimpleQueue[Seen]()
+    records = queue.SimpleQueue[Observation]()
 
     def collect() -> tuple[str, float]:
         lines = [records.get().to_json() for _ in range(records.qsize())]

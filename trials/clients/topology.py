@@ -170,7 +170,7 @@ class Probe:
     def __init__(self, model: Lab, app: str, access: wire.Access | None = None):
         self._model = model
         self._app = app
-        self._access = access or ask_access(model, app)
+        self._access = access or fetch_access(model, app)
         self._process: subprocess.Popen | None = None
 
     def __enter__(self) -> "Probe":
@@ -250,7 +250,7 @@ def _from_json(view: dict[str, Any]) -> NodeView:
     )
 
 
-def ask_access(model: Lab, app: str) -> wire.Access:
+def fetch_access(model: Lab, app: str) -> wire.Access:
     """Return an application's hosts, and its credentials from the charm's actions.
 
     Raises:

@@ -142,7 +142,7 @@ def settled_cluster(cluster: Cluster) -> Iterator[Cluster]:
 
 @pytest.fixture
 def access(cluster: Cluster) -> wire.Access:
-    return topology.ask_access(cluster, APP)
+    return topology.fetch_access(cluster, APP)
 
 
 @pytest.mark.real_timing

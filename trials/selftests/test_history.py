@@ -4,12 +4,12 @@ import itertools
 
 import pytest
 
-from trials import nemesis
+from trials.chaos import nemesis
+from trials.chaos.trial import median_and_worst
 from trials.clients import checker, history
 from trials.clients.history import History, Overlap, PrimaryInterval
 from trials.clients.reader import Read
 from trials.clients.writer import Write
-from trials.trial import median_and_worst
 
 ERROR = "TimeoutError: Timeout reading from socket"
 

@@ -12,9 +12,11 @@ from xml.etree import ElementTree
 import pytest
 
 from lab.model import HookRecord
-from trials import bench, comparison, demo, faults
+from trials import demo
+from trials.bench import comparison, hook_cost
+from trials.chaos import faults
+from trials.chaos.trial import Trial
 from trials.clients import chart, table
-from trials.trial import Trial
 
 SVG = "{http://www.w3.org/2000/svg}"
 GOOD = chart.Step("kill the primary's <pod>", 2.0, 5.0, ("0.60 s", "0"))
@@ -130,20 +132,22 @@ def record(name: str, cpu_s: float, rc: int = 0) -> HookRecord:
 
 def run(
     units: int, cpu_s: Sequence[float], rest_s: float, active_s: float | None = 1.0
-) -> bench.Run:
-    return bench.Run(
+) -> hook_cost.Run:
+    return hook_cost.Run(
         units=units,
         active_s=active_s,
         stuck=0,
-        deploy=bench.costs([record("start", cpu) for cpu in cpu_s]),
-        rest=bench.costs([record("update-status", rest_s)]),
-        look=bench.costs([record("update-status", rest_s * 2)]),
+        deploy=hook_cost.costs([record("start", cpu) for cpu in cpu_s]),
+        rest=hook_cost.costs([record("update-status", rest_s)]),
+        look=hook_cost.costs([record("update-status", rest_s * 2)]),
         states={},
     )
 
 
 def test_costs_are_summed_by_hook_and_tool():
-    found = bench.costs([record("start", 0.5), record("start", 1.0, rc=1), record("stop", 2.0)])
+    found = hook_cost.costs(
+        [record("start", 0.5), record("start", 1.0, rc=1), record("stop", 2.0)]
+    )
     assert (found.total.hooks, found.total.failed, found.total.cpu_s) == (3, 1, 3.5)
     assert found.total.tools == 9
     assert (found.by_hook["start"].hooks, found.by_hook["start"].wall_s) == (2, 3.0)
@@ -152,21 +156,21 @@ def test_costs_are_summed_by_hook_and_tool():
 
 def test_growth_is_computed_per_unit():
     runs = [run(3, [1.0] * 6, 0.2), run(9, [1.0] * 27, 0.3)]
-    assert bench.growth(runs) == pytest.approx({"deploy": 1.5, "rest": 1.5})
-    assert bench.growth(runs[:1]) == {}
+    assert hook_cost.growth(runs) == pytest.approx({"deploy": 1.5, "rest": 1.5})
+    assert hook_cost.growth(runs[:1]) == {}
 
 
 def test_table_of_two_charms_shows_ratio():
-    text = bench.show({"ours": [run(3, [1.0], 0.2)], "theirs": [run(3, [2.0], 0.2)]})
+    text = hook_cost.show({"ours": [run(3, [1.0], 0.2)], "theirs": [run(3, [2.0], 0.2)]})
     assert "ours / theirs" in text.splitlines()[0]
     line = next(line for line in text.splitlines() if "CPU of all hooks" in line)
     assert line.split()[-3:] == ["1", "2", "0.50"]
 
 
 def test_timed_out_deployment_is_reported_as_never_active():
-    nothing = bench.costs([])
-    never = bench.Run(3, None, 0, nothing, nothing, nothing, {"a/0": "blocked idle"})
-    assert "never" in bench.show({"ours": [never]})
+    nothing = hook_cost.costs([])
+    never = hook_cost.Run(3, None, 0, nothing, nothing, nothing, {"a/0": "blocked idle"})
+    assert "never" in hook_cost.show({"ours": [never]})
 
 
 def line_of(text: str, label: str) -> str:
@@ -193,9 +197,11 @@ def test_comparison_shows_medians_ratio_and_target():
 def test_comparison_has_targets_for_pod_deletion():
     ours, theirs = run(3, [1.0], 0.2), run(3, [1.0], 0.2)
     assert "deleted" not in comparison.show({"ours": [ours], "theirs": [theirs]})
-    hooks = bench.costs([record("start", 0.5)])
-    ours.one_pod, theirs.one_pod = (bench.Recovery(1.0, s, s, 0, hooks) for s in (30.0, 20.0))
-    ours.all_pods, theirs.all_pods = (bench.Recovery(s, 9.0, 9.0, 0, hooks) for s in (5.0, 10.0))
+    hooks = hook_cost.costs([record("start", 0.5)])
+    ours.one_pod, theirs.one_pod = (hook_cost.Recovery(1.0, s, s, 0, hooks) for s in (30.0, 20.0))
+    ours.all_pods, theirs.all_pods = (
+        hook_cost.Recovery(s, 9.0, 9.0, 0, hooks) for s in (5.0, 10.0)
+    )
     text = comparison.show({"ours": [ours], "theirs": [theirs]})
     assert line_of(text, "all pods deleted: no write").endswith("5 10 0.50 <= 1.00 met")
     assert line_of(text, "the primary's pod deleted: until").endswith("1.50 <= 1.00 not met")
@@ -210,39 +216,39 @@ def test_one_timed_out_run_misses_target():
 
 def test_charm_without_check_service_has_no_after_action_costs():
     bare = run(3, [1.0], 0.2)
-    bare.look = bench.costs([])
+    bare.look = hook_cost.costs([])
     assert "none in 1 of 1" in line_of(
         comparison.show({"a": [bare], "b": [bare]}), "after an action"
     )
 
 
 def test_deployment_is_done_once_units_stay_active_and_idle():
-    watch = bench.Watch(2)
+    watch = hook_cost.Watch(2)
     assert watch.observe(["active idle"], 1.0) == ""
     assert watch.observe(["active idle", "active executing"], 2.0) == ""
     assert watch.observe(["active idle"] * 2, 3.0) == ""
     assert watch.until_idle_s(1.0) is None
-    assert watch.observe(["active idle"] * 2, 3.0 + bench.HOLD_S) == "done"
+    assert watch.observe(["active idle"] * 2, 3.0 + hook_cost.HOLD_S) == "done"
     assert (watch.until_idle_s(1.0), watch.stuck) == (2.0, 0)
     assert watch.shown_s(1.0) == 1.0
 
 
 def test_wait_for_update_status_is_excluded_from_deploy_time():
-    watch = bench.Watch(1)
+    watch = hook_cost.Watch(1)
     assert watch.observe(["waiting executing"], 10.0) == ""
     assert watch.observe(["waiting idle"], 11.0) == ""
-    late_s = 11.0 + bench.STUCK_S
+    late_s = 11.0 + hook_cost.STUCK_S
     assert watch.observe(["waiting idle"], late_s - 1) == ""
     assert watch.observe(["waiting idle"], late_s) == "stuck"
     assert watch.observe(["waiting executing"], late_s) == ""
     assert watch.observe(["active idle"], late_s + 1) == ""
-    assert watch.observe(["active idle"], late_s + 1 + bench.HOLD_S) == "done"
+    assert watch.observe(["active idle"], late_s + 1 + hook_cost.HOLD_S) == "done"
     assert (watch.until_idle_s(10.0), watch.stuck) == (2.0, 1)
 
 
 def test_charms_with_same_directory_name_get_distinct_labels():
     # For example, two revisions of one charm.
-    names = bench.names_of([Path("old/charm"), Path("new/charm")])
+    names = hook_cost.names_of([Path("old/charm"), Path("new/charm")])
     assert len(set(names)) == 2
 
 

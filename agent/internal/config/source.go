@@ -24,7 +24,7 @@ type Source struct {
 func (s *Source) IsThisCharm() bool { return s.User == StandbyUser }
 
 // StandbyEpoch is a counter that increases whenever the application switches between writable (even) and read-only (odd). Logs and stored
-// data call it "term". See docs/explanation/following.md.
+// data call it "term". See docs/contribute/design/standby-protocol.md.
 type StandbyEpoch int
 
 // IsReadOnly reports whether every Redis refuses writes in this epoch.

@@ -18,7 +18,7 @@ from dataclasses import dataclass, field
 from urllib.parse import quote, unquote, urlsplit
 
 from backups.store.failures import StoreError
-from core import pem
+from core.parsers import pem
 
 DEFAULT_REGION = "us-east-1"
 _BLANKS = f"{string.whitespace}\u00a0\u200b\ufeff"

@@ -9,11 +9,11 @@ import subprocess
 from collections.abc import Callable
 from pathlib import Path
 
-from trials.authority import Authority
+from trials.ca import CertificateAuthority
 
-ROOT = Authority("root")
-OTHER = Authority("other")
-EXPIRED = Authority("expired", days=-0.5)
+ROOT = CertificateAuthority("root")
+OTHER = CertificateAuthority("other")
+EXPIRED = CertificateAuthority("expired", days=-0.5)
 SYSTEM = Path("/etc/ssl/certs/ca-certificates.crt")
 
 
@@ -24,9 +24,9 @@ def openssl_x509(pem: str, *options: str) -> str:
 SMALL: dict[str, Callable[[], str]] = {
     "several roots": lambda: OTHER.pem + ROOT.pem + ROOT.pem,
     "an expired root": lambda: EXPIRED.pem + ROOT.pem,
-    "a renewed root": lambda: ROOT.sign_authority(ROOT, days=-0.5) + ROOT.pem,
-    "an old cross-signature": lambda: EXPIRED.sign_authority(ROOT, days=-0.5) + ROOT.pem,
-    "an unrelated intermediate": lambda: Authority("below", OTHER).pem + ROOT.pem,
+    "a renewed root": lambda: ROOT.cross_sign(ROOT, days=-0.5) + ROOT.pem,
+    "an old cross-signature": lambda: EXPIRED.cross_sign(ROOT, days=-0.5) + ROOT.pem,
+    "an unrelated intermediate": lambda: CertificateAuthority("below", OTHER).pem + ROOT.pem,
     "Windows": lambda: f"\ufeff{ROOT.pem}# Autorité\n{OTHER.pem}".replace("\n", "\r\n"),
     "long comments": lambda: "# a comment\n" * 6000 + openssl_x509(ROOT.pem, "-text"),
     "trust settings": lambda: openssl_x509(

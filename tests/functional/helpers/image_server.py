@@ -17,7 +17,7 @@ import pytest
 import redis
 
 import constants as c
-from core.access import Access
+from core.values.access import Access
 from lab.client import cache
 from lab.images import image
 from tests.functional.helpers.addresses import BLOCK

@@ -14,8 +14,8 @@ from collections.abc import Callable, Collection, Iterator
 from pathlib import Path
 
 import constants as c
-from core.following import SourceReport
-from core.source import Source
+from core.parsers.source import Source
+from core.values.standby import SourceReport
 from lab.client import cache
 from lab.images import image
 from tests.functional.helpers.addresses import EXTERNAL_HOST
@@ -93,7 +93,7 @@ def info(server: Server) -> dict[str, str]:
 
 def permanent_problem(found: SourceReport) -> str:
     """Return the reported problem, unless it is transient or needs only a confirmation."""
-    return found.failure or ("" if found.may_pass or found.is_emptied else found.problem)
+    return found.failure or ("" if found.is_transient or found.has_diverged else found.problem)
 
 
 class Pair:
@@ -145,7 +145,7 @@ class Pair:
         """Check the source and start replicating under load, as the charm does."""
         source_id = self._set_term(0)
         checked = wait_for_report(
-            self.node, lambda found: found.id == source_id and not found.may_pass
+            self.node, lambda found: found.id == source_id and not found.is_transient
         )
         if checked.problem:
             raise RefusedError(checked.problem)
@@ -208,7 +208,7 @@ class Pair:
             held[:] = call(self.standby, "LRANGE", MARKS, 0, -1)
             if cause := permanent_problem(found):
                 raise RefusedError(cause)
-            return mark in held or (found.is_emptied and found.run_id == run_id)
+            return mark in held or (found.has_diverged and found.run_id == run_id)
 
         try:
             wait_until(is_decided, "the standby catches up or refuses")

@@ -32,10 +32,10 @@ from redis.retry import Retry
 
 import constants as c
 from constants import ELIGIBLE, SENTINEL_PERIODS_MS
-from core.access import Access
-from core.options import Config
-from core.pod import Image
+from core.parsers.options import Config
 from core.state import ClusterState
+from core.values.access import Access
+from core.values.pod import Image
 from decisions.redis_config import FAILOVER_TIMEOUT_MS, pause_ms
 from errors import RedisClientError, RefusedError
 from lab.timeouts import scaled
@@ -461,7 +461,7 @@ class RealCluster:
     def thaw(self, host: str) -> None:
         self.nodes[host].thaw()
 
-    def add_stranger(self, host: str) -> None:
+    def add_external_node(self, host: str) -> None:
         """Add a replica and a Sentinel on a host that is not part of the application."""
         node = Node(self._directory / host, host, self.hosts, self.timeouts)
         primary = self.primary
@@ -469,14 +469,14 @@ class RealCluster:
         self.nodes[host] = node
         self.start(host)
 
-    def remove_stranger(self, host: str) -> None:
+    def remove_external_node(self, host: str) -> None:
         self.nodes.pop(host).kill()
 
     def close(self) -> None:
         for node in self.nodes.values():
             node.kill()
 
-    def leave_settings(self) -> None:
+    def pause_agent_checks(self) -> None:
         """Stop the pod agents from reverting a test's Redis settings, until ``settle``."""
         for node in self.nodes.values():
             node.set(tend=0)
@@ -551,7 +551,7 @@ class RealCluster:
     def eventually(self, condition: Callable[[], bool], description: str) -> None:
         wait_until(condition, description)
 
-    def is_at_rest(self) -> bool:
+    def is_settled(self) -> bool:
         """Return whether all replicas are in sync and eligible, and all Sentinels agree."""
         views = {h: self.sentinel(h).view() for h in self.hosts}
         primaries = {v.primary_host for v in views.values()}
@@ -579,7 +579,7 @@ class RealCluster:
         """Undo a test's faults and settings, and wait until the cluster is healthy."""
         for host in list(self.nodes):
             if host not in self.hosts:
-                self.remove_stranger(host)
+                self.remove_external_node(host)
         for host in self.hosts:
             self.nodes[host].write_files()
             self.thaw(host)
@@ -612,7 +612,7 @@ class RealCluster:
                 external = ({r.host for r in view.replicas} | view.others) - set(self.hosts)
                 if external and not view.failing_over:
                     sentinel.reset(2, 2, TIMEOUT_S)
-            return self.is_at_rest()
+            return self.is_settled()
 
         # Each poll opens about 20 connections, so faster polling would use a whole core.
         wait_until(repair, "the cluster is settled", interval_s=0.3)
@@ -660,13 +660,13 @@ class Writer:
 
     def start(self) -> None:
         self._thread.start()
-        self.go_on()
+        self.wait_for_writes()
 
     def stop(self) -> None:
         self._stopped.set()
         self._thread.join()
 
-    def go_on(self, count: int = 20) -> None:
+    def wait_for_writes(self, count: int = 20) -> None:
         """Wait until ``count`` more writes are acknowledged."""
         target_count = len(self.acknowledged) + count
         wait_until(lambda: len(self.acknowledged) >= target_count, "more writes are acknowledged")

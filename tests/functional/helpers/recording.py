@@ -20,11 +20,11 @@ from dataclasses import replace
 import constants as c
 from backups import archive, restore, snapshot
 from backups.job import Job, Reporter
-from backups.request import Origin, Request, StoreSettings
+from backups.request import JobRequest, Origin, StoreSettings
 from backups.store import Store
-from core.backups import Report, Work
-from core.moments import text_of
-from core.timelines import Segment, Timeline
+from core.backup_format.timelines import Segment, Timeline
+from core.parsers.timestamps import format_ms
+from core.values.backups import Report, Work
 from tests.functional.helpers.pod_agent import peak_memory_bytes
 from tests.functional.helpers.real_cluster import CREDENTIALS, TIMEOUT_S, Node
 from workload.agent_commands import Exchange, exchange_error
@@ -104,8 +104,8 @@ class Recording:
         times = (self._now_ms, self._now_ms)
         self.timeline = Timeline("one", "redis-k8s", "prod", "prod/1", self.base.offset, *times)
 
-    def _request(self, work: Work) -> Request:
-        return Request(work, StoreSettings("s3", {}, {}), ORIGIN, began_s=time.time())
+    def _request(self, work: Work) -> JobRequest:
+        return JobRequest(work, StoreSettings("s3", {}, {}), ORIGIN, began_s=time.time())
 
     def _position(self, offset: int) -> dict[str, object]:
         return {"history": self.base.history, "offset": offset, "time-ms": self._now_ms}
@@ -119,7 +119,7 @@ class Recording:
             offset = first + self._stream(first, offset).rindex(before)
         self._now_ms += 100
         self._marks.append({"offset": offset, "time-ms": self._now_ms})
-        return text_of(self._now_ms)
+        return format_ms(self._now_ms)
 
     def cut(self) -> str:
         """Store a segment with the writes since the last one; return its time."""

@@ -18,9 +18,9 @@ from pathlib import Path
 import redis
 
 import constants as c
-from core.following import FollowingView, Order, Promotion, SourceReport
-from core.source import Source
-from decisions.following import agent_source
+from core.parsers.source import Source
+from core.values.standby import Order, Promotion, SourceReport, StandbyView
+from decisions.standby import agent_source
 from tests.functional.helpers.addresses import EXTERNAL_HOST
 from tests.functional.helpers.real_cluster import (
     NO_RETRY,
@@ -117,12 +117,12 @@ def set_term(cluster: RealCluster, term: int, source: Source = SOURCE, confirmed
     Term 0 checks the source, an odd term replicates it, and an even term monitors it for writes.
     """
     order = Order(term - 1 + term % 2, "secret:1", confirmed, is_ready=True) if term else None
-    view = FollowingView(term, order, "secret:1", source)
+    view = StandbyView(term, order, "secret:1", source)
     for node in cluster.nodes.values():
-        state = replace(node.state, following=view, is_leader=True)
+        state = replace(node.state, standby=view, is_leader=True)
         node.sentinel.set_quorum(state.quorum_setting)
     for node in cluster.nodes.values():
-        node.write_files(following=view, is_leader=True)
+        node.write_files(standby=view, is_leader=True)
     return agent_source(state).id
 
 

@@ -57,7 +57,7 @@ class Vault:
         return root["certificate"]
 
     def set_role(self, allow_ip_sans: bool = False) -> None:
-        """Apply the defaults of vault-k8s, and the two options in ``docs/how-to/use-tls.md``."""
+        """Apply the defaults of vault-k8s, and the two options in ``docs/how-to/secure.md``."""
         self.write(
             "pki/roles/charm",
             allowed_domains="svc.cluster.local",

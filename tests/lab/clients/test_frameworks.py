@@ -1,7 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""Verifies the table of job queues and subscribers in docs/how-to/client-libraries.md."""
+"""Verifies the table of job queues and subscribers in docs/how-to/connect.md."""
 
 from __future__ import annotations
 
@@ -17,7 +17,7 @@ from tests.lab.clients.helpers import frameworks, programs
 from tests.lab.clients.helpers.frameworks import FRAMEWORKS, Client
 from tests.lab.clients.helpers.shops import Shop, charm
 from tests.lab.helpers.lab_cluster import APP, RELAXED, STABLE_S, Cluster
-from trials.faults import AWAY_S
+from trials.chaos.faults import AWAY_S
 
 pytestmark = [pytest.mark.long, pytest.mark.timeout(3600)]
 

@@ -18,7 +18,7 @@ from tests.lab.clients.helpers.shops import Shop, charm
 from tests.lab.helpers.lab_cluster import APP
 from tests.lab.security.helpers.checks import enable_tls
 from tests.lab.security.helpers.tls_cluster import TlsCluster
-from trials.authority import Authority
+from trials.ca import CertificateAuthority
 from trials.clients import checker
 
 pytestmark = pytest.mark.long
@@ -29,12 +29,12 @@ WITHOUT_RETRIES = {"python-sentinel", "java-name", "java-sentinel"}
 
 
 @pytest.fixture(scope="module")
-def ca() -> Authority:
-    return Authority("languages")
+def ca() -> CertificateAuthority:
+    return CertificateAuthority("languages")
 
 
 @pytest.fixture(scope="module")
-def shop(ca: Authority, tmp_path_factory: pytest.TempPathFactory) -> Iterator[Shop]:
+def shop(ca: CertificateAuthority, tmp_path_factory: pytest.TempPathFactory) -> Iterator[Shop]:
     """A related application, whose credentials the example clients use."""
     folder = tmp_path_factory.mktemp("languages")
     domain = "languages.svc.cluster.local"
@@ -50,7 +50,9 @@ def shop(ca: Authority, tmp_path_factory: pytest.TempPathFactory) -> Iterator[Sh
 
 
 @pytest.fixture(scope="module", params=["plain", "tls"])
-def connection(shop: Shop, ca: Authority, request: pytest.FixtureRequest) -> dict[str, Any]:
+def connection(
+    shop: Shop, ca: CertificateAuthority, request: pytest.FixtureRequest
+) -> dict[str, Any]:
     """The connection settings from the relation, first without TLS and then with it."""
     cluster = shop.cluster
     assert isinstance(cluster, TlsCluster)

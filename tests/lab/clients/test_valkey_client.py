@@ -31,7 +31,7 @@ from tests.lab.helpers.lab_cluster import APP, Cluster
 from tests.lab.helpers.stub_client import STUB_CLIENT, VALKEY_ENDPOINTS
 from tests.lab.security.helpers.checks import enable_tls
 from tests.lab.security.helpers.tls_cluster import TlsCluster
-from trials.authority import Authority
+from trials.ca import CertificateAuthority
 
 SETTINGS = {"service_delay_s": 0.1}
 
@@ -107,7 +107,7 @@ def test_invalid_request_shows_in_status_and_keeps_existing_users(trio: Cluster)
 
 @pytest.mark.long
 def test_applications_keep_writing_when_tls_is_turned_on(tmp_path: Path):
-    ca, domain = Authority("tenants"), "tenants-tls.svc.cluster.local"
+    ca, domain = CertificateAuthority("tenants"), "tenants-tls.svc.cluster.local"
     names = [f"{APP}-{number}.{APP}-endpoints.{domain}" for number in range(3)]
     cluster = TlsCluster("tenants-tls", tmp_path, service_delay_s=0.1)
     try:
@@ -134,7 +134,7 @@ def test_applications_keep_writing_when_tls_is_turned_on(tmp_path: Path):
 @pytest.mark.long
 @pytest.mark.timeout(1500)
 def test_ten_relations_are_added_and_removed_with_tls(tmp_path: Path):
-    ca = Authority("tenants")
+    ca = CertificateAuthority("tenants")
     cluster = TlsCluster("tenants", tmp_path, service_delay_s=0.1)
     try:
         cluster.form(3, resources=ca.issue("redis").write(tmp_path))

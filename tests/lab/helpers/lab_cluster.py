@@ -175,7 +175,7 @@ class Cluster(cluster.Cluster):
 
     def refresh_credentials(self) -> None:
         """Fetch the current admin credentials. The writers keep their open connections."""
-        access = topology.ask_access(self.model, APP)
+        access = topology.fetch_access(self.model, APP)
         self.learn(
             redis_user=access.redis_user,
             redis_password=access.redis_password,
@@ -185,7 +185,7 @@ class Cluster(cluster.Cluster):
     def learn(self, **changes: Any) -> None:
         """Update the connection parameters of the test and of its writers."""
         super().learn(**changes)
-        self.writers.tell(**dataclasses.asdict(self.access))
+        self.writers.reconfigure(**dataclasses.asdict(self.access))
 
     def settle(
         self, units: int | None = None, tick: bool = False, limit_s: float = LIMIT_S

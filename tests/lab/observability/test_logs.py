@@ -16,7 +16,7 @@ import pytest
 
 from tests.lab.helpers.lab_cluster import APP, Cluster
 from tests.lab.observability.helpers import receiver, victoria
-from trials.authority import Authority, Issued
+from trials.ca import CertificateAuthority, IssuedCertificate
 
 HERE = Path(__file__).parent
 CLIENT_ADDRESS = "10.1.0.2"
@@ -39,7 +39,9 @@ def cluster(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Cluster]:
 class Receiver:
     """A running fake server for logs and traces."""
 
-    def __init__(self, cluster: Cluster, folder: Path, port: int, issued: Issued | None = None):
+    def __init__(
+        self, cluster: Cluster, folder: Path, port: int, issued: IssuedCertificate | None = None
+    ):
         self.address = f"{'https' if issued else 'http'}://{CLIENT_ADDRESS}:{port}"
         self.url = f"{self.address}{PATH}"
         self._output = folder / f"received-{port}"
@@ -72,7 +74,7 @@ class Receiver:
 def receive(cluster: Cluster, tmp_path: Path) -> Iterator[Callable[..., Receiver]]:
     created: list[Receiver] = []
 
-    def start(port: int, issued: Issued | None = None) -> Receiver:
+    def start(port: int, issued: IssuedCertificate | None = None) -> Receiver:
         created.append(Receiver(cluster, tmp_path, port, issued))
         return created[-1]
 
@@ -103,7 +105,7 @@ def wait_for_log_flush(cluster: Cluster) -> None:
 
 @pytest.mark.long
 def test_hooks_are_traced_without_secrets(cluster: Cluster, receive: Callable[..., Receiver]):
-    ca = Authority("tracing CA")
+    ca = CertificateAuthority("tracing CA")
     traces = receive(4318, ca.issue(CLIENT_ADDRESS))
     cluster.model.config("watcher", {"traces": traces.address, "authority": ca.pem})
     cluster.model.integrate(f"{APP}:receive-ca-cert", "watcher:receive-ca-cert")

@@ -18,7 +18,7 @@ import pytest
 
 from tests.lab.helpers.lab_cluster import APP, ROOT
 from tests.lab.observability.helpers import collector
-from tests.lab.security.helpers.authority import (
+from tests.lab.security.helpers.certificates import (
     certificate_ids,
     enable_tls_with_provider,
     wait_for_renewal,
@@ -135,9 +135,9 @@ def test_normal_operation_raises_no_alert_and_is_scraped_throughout(
         ended_s = time.time()
         if PICTURE:
             # Imported lazily: matplotlib would add a second to every test collection.
-            from tests.lab.observability.helpers import picture
+            from tests.lab.observability.helpers import dashboard_plot
 
-            picture.draw(prom, started_s, ended_s, ROOT / PICTURE)
+            dashboard_plot.draw(prom, started_s, ended_s, ROOT / PICTURE)
         fired = prom.query(
             f'max_over_time(ALERTS{{alertstate="firing"}}[{ended_s - started_s:.0f}s])'
         )

@@ -13,7 +13,7 @@ import pytest
 
 from tests.functional.helpers import vault
 from tests.lab.helpers.lab_cluster import APP, ROOT
-from tests.lab.security.helpers.authority import (
+from tests.lab.security.helpers.certificates import (
     CHARM,
     LIMIT_S,
     ca_bundle,

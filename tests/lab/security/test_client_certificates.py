@@ -17,7 +17,7 @@ import pytest
 from tests.lab.helpers import quorum
 from tests.lab.helpers.backups import backup_ids, run_action
 from tests.lab.helpers.lab_cluster import APP, PORTS
-from tests.lab.security.helpers.authority import (
+from tests.lab.security.helpers.certificates import (
     certificate_ids,
     enable_tls_with_provider,
     wait_for_renewal,
@@ -26,9 +26,9 @@ from tests.lab.security.helpers.checks import enable_tls, longest_gap_s, scrape_
 from tests.lab.security.helpers.tls import SWITCH_LIMIT_S
 from tests.lab.security.helpers.tls_cluster import TlsCluster
 from trials import object_store, sides
-from trials.authority import Authority, Issued
+from trials.ca import CertificateAuthority, IssuedCertificate
 
-UNITS_CA, CLIENTS_CA = Authority("unit CA"), Authority("client CA")
+UNITS_CA, CLIENTS_CA = CertificateAuthority("unit CA"), CertificateAuthority("client CA")
 SERVER_PORTS, AGENT_PORT = tuple(PORTS.values()), 6382
 CLIENT = """
 import socket, ssl, sys
@@ -54,7 +54,7 @@ def cluster(tmp_path: Path) -> Iterator[TlsCluster]:
     cluster.destroy()
 
 
-def write_pem(issued: Issued, path: Path) -> str:
+def write_pem(issued: IssuedCertificate, path: Path) -> str:
     path.write_text(issued.cert + issued.key)
     return str(path)
 
@@ -165,8 +165,8 @@ def test_mutual_tls_supports_failover_scaling_backups_and_standby(
     cluster.learn(certificate=write_pem(issued, tmp_path / "client.pem"))
     login = sides.Application(cluster.model, APP).run("get-follower-credentials")
     standby = sides.Application(cluster.model, "standby").deploy(1)
-    source = standby.name_source(login)
-    standby.until_following()
+    source = standby.set_source(login)
+    standby.until_standby()
 
     set_mutual_tls(cluster, True)
     cluster.until(lambda: standby.shows("waiting", "certificate required"))
@@ -181,9 +181,9 @@ def test_mutual_tls_supports_failover_scaling_backups_and_standby(
     cluster.until(lambda: cluster.health_problems(3) + cluster.not_served())
     cluster.ask(cluster.primary(), "redis", "SET order paid")
     cluster.until(lambda: [each for each in standby.service.ask("GET order") if each != "paid"])
-    standby.until_following()
+    standby.until_standby()
 
-    with object_store.related(cluster.model, APP, tmp_path, Authority("store CA")):
+    with object_store.related(cluster.model, APP, tmp_path, CertificateAuthority("store CA")):
         cluster.model.wait_idle(SWITCH_LIMIT_S, hold_s=1.0)
         # Make a replica the leader, so that the restore must cross the network to the primary.
         leader = cluster.replicas()[0]

@@ -17,10 +17,10 @@ import pytest
 
 from lab.timeouts import scaled
 from tests.lab.helpers.lab_cluster import APP, LIMIT_S, Cluster
-from tests.lab.security.helpers.authority import ca_bundle, enable_tls_with_provider
+from tests.lab.security.helpers.certificates import ca_bundle, enable_tls_with_provider
 from tests.lab.security.helpers.tls_cluster import TlsCluster
 from trials import writers
-from trials.authority import Authority
+from trials.ca import CertificateAuthority
 from trials.clients import checker
 from trials.clients.checker import WriteLog
 from trials.clients.writer import WriterProcess
@@ -280,7 +280,7 @@ def test_tls_can_be_turned_off_when_expired_certificate_keeps_redis_down(
 ):
     cluster, validity_s = TlsCluster("expired", tmp_path), scaled(75)
     model = cluster.model
-    issued = Authority("first").issue("redis", days=validity_s / 86400)
+    issued = CertificateAuthority("first").issue("redis", days=validity_s / 86400)
     expires_s = time.monotonic() + validity_s
     try:
         cluster.form(1, resources=issued.write(tmp_path))

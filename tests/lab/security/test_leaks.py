@@ -16,7 +16,7 @@ import pytest
 from cryptography import x509
 
 from tests.lab.helpers.lab_cluster import APP, PORTS
-from tests.lab.security.helpers.authority import (
+from tests.lab.security.helpers.certificates import (
     ca_bundle,
     certificate_ids,
     enable_tls_with_provider,
@@ -41,7 +41,7 @@ from tests.lab.security.helpers.related_cluster import OBSERVABILITY, RelatedClu
 from tests.lab.security.helpers.rotation import rotate_all_and_check
 from tests.lab.security.helpers.rounds import ROUNDS, UNITS, gap_limit, maybe_kill_leader
 from tests.lab.security.helpers.tls_cluster import TlsCluster
-from trials.authority import Authority
+from trials.ca import CertificateAuthority
 from trials.columns import RedisColumns
 
 CLUSTER = RelatedCluster
@@ -200,8 +200,8 @@ def test_tls_ports_reject_plaintext_and_unauthenticated_clients(tls_cluster: Tls
     for unit in tls_cluster.units():
         assert scrape_problems(tls_cluster, unit, "plain") != []
         assert scrape_problems(tls_cluster, unit, "tls", ca_bundle(tls_cluster)) == []
-        assert scrape_problems(tls_cluster, unit, "tls", Authority("foreign").pem) != []
-    wrong = probe_nodes(tls_cluster, Authority("foreign").pem, attempts=[["PING"]])
+        assert scrape_problems(tls_cluster, unit, "tls", CertificateAuthority("foreign").pem) != []
+    wrong = probe_nodes(tls_cluster, CertificateAuthority("foreign").pem, attempts=[["PING"]])
     assert {reply for _, reply in wrong} == {"not trusted"}
     assert not_refused(probe_nodes(tls_cluster, ca_bundle(tls_cluster))) == []
 

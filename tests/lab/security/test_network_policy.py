@@ -14,7 +14,7 @@ import yaml
 from tests.lab.helpers.backups import backup_ids, run_action
 from tests.lab.helpers.lab_cluster import APP, LIMIT_S, Cluster
 from trials import object_store
-from trials.authority import Authority
+from trials.ca import CertificateAuthority
 
 POLICY = Path(__file__).parents[3] / "docs/how-to/network-policy.yaml"
 
@@ -52,7 +52,7 @@ def test_failover_backup_and_restore_work_under_network_policy(tmp_path: Path):
     cluster = Cluster("policy", tmp_path)
     try:
         cluster.form(3)
-        with object_store.related(cluster.model, APP, tmp_path, Authority("store CA")):
+        with object_store.related(cluster.model, APP, tmp_path, CertificateAuthority("store CA")):
             cluster.model.wait_idle(LIMIT_S, hold_s=1.0)
             enforce(cluster)
 

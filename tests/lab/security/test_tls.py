@@ -17,18 +17,20 @@ from tests.lab.security.helpers.checks import acl_denials, detect_transport, scr
 from tests.lab.security.helpers.rounds import ROUNDS
 from tests.lab.security.helpers.tls import SWITCH_LIMIT_S, UNITS, switch_tls
 from tests.lab.security.helpers.tls_cluster import TlsCluster
-from trials.authority import Authority
+from trials.ca import CertificateAuthority
 
 SWITCH_GAP_S = 3.0
 
 
 @pytest.fixture(scope="module")
-def ca() -> Authority:
-    return Authority("first")
+def ca() -> CertificateAuthority:
+    return CertificateAuthority("first")
 
 
 @pytest.fixture(scope="module")
-def cluster(ca: Authority, tmp_path_factory: pytest.TempPathFactory) -> Iterator[TlsCluster]:
+def cluster(
+    ca: CertificateAuthority, tmp_path_factory: pytest.TempPathFactory
+) -> Iterator[TlsCluster]:
     """Three units with certificate files attached and TLS still off."""
     folder = tmp_path_factory.mktemp("files")
     cluster = TlsCluster("sec-files", folder)
@@ -43,7 +45,7 @@ def cluster(ca: Authority, tmp_path_factory: pytest.TempPathFactory) -> Iterator
 
 @pytest.mark.long
 @pytest.mark.parametrize("number", range(ROUNDS))
-def test_tls_toggles_under_load(cluster: TlsCluster, ca: Authority, number: int):
+def test_tls_toggles_under_load(cluster: TlsCluster, ca: CertificateAuthority, number: int):
     if cluster.access.ca:
         switch_tls(cluster, False, ca, -1)
     primary = cluster.primary()
@@ -65,7 +67,7 @@ def test_tls_toggles_under_load(cluster: TlsCluster, ca: Authority, number: int)
 
 
 @pytest.fixture
-def tls_enabled(cluster: TlsCluster, ca: Authority) -> None:
+def tls_enabled(cluster: TlsCluster, ca: CertificateAuthority) -> None:
     """Enable TLS on the module's cluster, unless an earlier test has done so."""
     if not cluster.access.ca:
         switch_tls(cluster, True, ca, -1)
@@ -82,7 +84,7 @@ def test_killed_pod_returns_with_tls(cluster: TlsCluster):
 @pytest.mark.long
 @pytest.mark.usefixtures("tls_enabled")
 def test_certificate_and_key_are_replaced_separately_without_outage(
-    cluster: TlsCluster, ca: Authority, tmp_path: Path
+    cluster: TlsCluster, ca: CertificateAuthority, tmp_path: Path
 ):
     """Each attach-resource rolls all pods; in between, the key and certificate do not match."""
     newer = ca.issue("newer").write(tmp_path)
@@ -112,14 +114,14 @@ def test_certificate_and_key_are_replaced_separately_without_outage(
 
 
 @pytest.mark.long
-def test_invalid_certificate_files_are_rejected_with_reason(ca: Authority):
-    from model.certificate_checks import MaterialError, check
+def test_invalid_certificate_files_are_rejected_with_reason(ca: CertificateAuthority):
+    from context.certificate_checks import MaterialError, check
 
     names = ("cert-file", "key-file", "ca-cert-file")
     good = ca.issue("x")
     late = ca.issue("x", days=-0.5, starts=-2)
     early = ca.issue("x", days=20, starts=2)
-    other_ca = Authority("foreign")
+    other_ca = CertificateAuthority("foreign")
     wrong = [
         ((late.cert, late.key, late.ca), "cert-file expired on"),
         ((early.cert, early.key, early.ca), "cert-file is not valid before"),

@@ -23,10 +23,10 @@ import messages
 from actions.backup_actions import RESULT_LIMIT_BYTES
 from backups.history import History
 from backups.request import Manifest, StoreSettings
-from core.backups import JobState, Report, Work, name_at
-from core.moments import parse_ms
-from core.schedule import Retention
-from core.timelines import Base, Flush, Period, Segment, Timeline
+from core.backup_format.timelines import Base, Flush, RecoveryWindow, Segment, Timeline
+from core.parsers.schedule import Retention
+from core.parsers.timestamps import parse_ms
+from core.values.backups import JobState, Report, Work, name_at
 from errors import JobError, WorkloadError
 from tests.unit.support.juju import CHARM, MODEL, Juju, host
 from tests.unit.support.stores import KEYS, NOW_S, S3, STORE, FakeJobs, done, failed, relate
@@ -458,10 +458,12 @@ def test_long_backup_list_fits_action_result(stored, monkeypatch, output, count)
     assert ("warning" in results) == (text.count("120433") < count) == (count > 1000)
 
 
-def period(name: str, from_s: int, until_s: int, *flushes: Flush, model: str = MODEL) -> Period:
+def period(
+    name: str, from_s: int, until_s: int, *flushes: Flush, model: str = MODEL
+) -> RecoveryWindow:
     timeline = Timeline(name, "redis-k8s", model, model, 0, 0, 0, flushes=flushes)
     base = Base("base", "id", 0, (NOW_S + from_s) * 1000, model)
-    return Period(timeline, (base,), Segment(name, 0, 1, (NOW_S + until_s) * 1000, "id"))
+    return RecoveryWindow(timeline, (base,), Segment(name, 0, 1, (NOW_S + until_s) * 1000, "id"))
 
 
 FLUSH = Flush("FLUSHALL", 1, NOW_S * 1000 + 1250)

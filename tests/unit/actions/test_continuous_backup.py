@@ -16,7 +16,7 @@ from ops import testing
 
 import constants as c
 import messages
-from core.backups import ArchiverReport, Work
+from core.values.backups import ArchiverReport, Work
 from tests.unit.support.juju import Juju
 from tests.unit.support.stores import KEYS, S3, FakeJobs, failed, relate
 from workload import backup_process

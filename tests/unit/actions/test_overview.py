@@ -8,8 +8,8 @@ from __future__ import annotations
 from dataclasses import replace
 
 from actions import overview
-from core.access import PLAIN, ServedCertificate, TlsRecord, TlsView
 from core.state import ClusterState
+from core.values.access import PLAIN, ServedCertificate, TlsRecord, TlsView
 from errors import ErrorKind
 from tests.unit.support.states import (
     H0,

@@ -13,9 +13,9 @@ import pytest
 import constants as c
 import messages
 from backups.history import History
-from backups.request import Request
-from core.backups import name_at, time_of
-from core.restore_tests import Outcome, RestoreTest
+from backups.request import JobRequest
+from core.values.backups import name_at, time_of
+from core.values.restore_tests import Outcome, RestoreTest
 from tests.unit.support.juju import MODEL, Juju
 from tests.unit.support.stores import KEYS, NOW_S, S3, FakeJobs, relate
 from workload import backup_process
@@ -29,14 +29,14 @@ COLLECTOR = 41
 
 class FakeTester:
     def __init__(self, monkeypatch: pytest.MonkeyPatch):
-        self.started: list[Request] = []
+        self.started: list[JobRequest] = []
         self.runs = False
         monkeypatch.setattr(TESTER, "start", self._start)
         monkeypatch.setattr(TESTER, "runs", lambda: self.runs)
         monkeypatch.setattr(TESTER, "signal", lambda _: setattr(self, "runs", False))
 
     def _start(self, request: str) -> None:
-        self.started.append(Request.decode(request))
+        self.started.append(JobRequest.decode(request))
         self.runs = True
 
     def end(self, outcome: Outcome, reason: str = "") -> None:

@@ -12,8 +12,8 @@ from backups import archive
 from backups.archiver import Buffer, Pending
 from backups.store import StoreError
 from backups.uploader import Uploader, find_base
-from core.backups import Work
-from core.timelines import MOST_FLUSHES, Flush
+from core.backup_format.timelines import MAX_FLUSHES, Flush
+from core.values.backups import Work
 from tests.unit.support.archives import (
     ORIGIN,
     A,
@@ -72,13 +72,13 @@ def test_retried_upload_records_flush_once():
 def test_routine_flushes_do_not_evict_rare_ones():
     store = Store()
     accidents = (Flush("FLUSHDB", 1, 1, database=0), Flush("FLUSHALL", 2, 2))
-    routine = [Flush("FLUSHDB", 150, n, database=5) for n in range(2 * MOST_FLUSHES)]
+    routine = [Flush("FLUSHDB", 150, n, database=5) for n in range(2 * MAX_FLUSHES)]
     uploader = record(store, range(0))
 
     uploader.upload(hour_segment(0, A, *accidents))
     uploader.upload(hour_segment(1, A, *routine))
 
-    assert archive.read_timelines(store)[0].flushes == (*accidents, *routine[2 - MOST_FLUSHES :])
+    assert archive.read_timelines(store)[0].flushes == (*accidents, *routine[2 - MAX_FLUSHES :])
 
 
 @pytest.mark.parametrize(

@@ -12,12 +12,12 @@ from dataclasses import replace
 import pytest
 
 from backups import archive, cleanup
-from backups.request import Request, StoreSettings
+from backups.request import JobRequest, StoreSettings
 from backups.store import StoreError
-from core import retention
-from core.backups import Work, time_of
-from core.schedule import Retention
-from core.timelines import Segment, hour_folder
+from core.backup_format import retention
+from core.backup_format.timelines import Segment, hour_folder
+from core.parsers.schedule import Retention
+from core.values.backups import Work, time_of
 from tests.unit.support.archives import (
     BEGIN_S,
     HOUR_S,
@@ -37,7 +37,7 @@ DAYS = [f"2026-07-{day:02}T02:00:00Z" for day in range(9, 0, -1)]
 
 
 def retain(store: Store, hour: float, kept: Retention) -> str:
-    request = Request(Work.SCHEDULE, StoreSettings("s3", {}, {}), ORIGIN, retention=kept)
+    request = JobRequest(Work.SCHEDULE, StoreSettings("s3", {}, {}), ORIGIN, retention=kept)
     return cleanup.delete_outdated(store, replace(request, began_s=BEGIN_S + hour * HOUR_S))
 
 

@@ -9,10 +9,10 @@ import json
 import pytest
 
 from backups.store import Store, StoreError, part_bytes, settings
-from trials.authority import Authority
+from trials.ca import CertificateAuthority
 
 AZURE = "https://shop.blob.core.windows.net"
-PEM, OTHER_PEM = Authority("one").pem, Authority("other").pem
+PEM, OTHER_PEM = CertificateAuthority("one").pem, CertificateAuthority("other").pem
 KEY_FILE = {"private_key": "a\nb", "private_key_id": "1", "client_email": "charm@example.com"}
 CLEAN = {
     "s3": {

@@ -14,16 +14,16 @@ from types import SimpleNamespace
 import pytest
 
 from backups import archive, job, process, snapshot, worker
-from backups.request import Manifest, Origin, Request, StoreSettings
+from backups.request import JobRequest, Manifest, Origin, StoreSettings
 from backups.store import StoreError
-from core.backups import JobState, Work, time_of
+from core.values.backups import JobState, Work, time_of
 from errors import JobError
 from workload import backup_process
 from workload.backup_agent import Measurement
 
 DAYS = [f"2026-07-{day:02}T02:00:00Z" for day in range(9, 0, -1)]
 SETTINGS = StoreSettings("s3", {"access-key": "who-it-is\n", "secret-key": "the-secret"}, {})
-REQUEST = Request(Work.BACKUP, SETTINGS, Origin(unit="redis-k8s/0"), began_s=time_of(DAYS[0]))
+REQUEST = JobRequest(Work.BACKUP, SETTINGS, Origin(unit="redis-k8s/0"), began_s=time_of(DAYS[0]))
 STORED_BY_328AF6A = {
     "backup-id": DAYS[0],
     "bytes": 1234,
@@ -50,7 +50,7 @@ def test_manifest_format_is_backward_compatible():
 
 
 def test_request_round_trips_and_repr_hides_keys():
-    assert Request.decode(REQUEST.encode()) == REQUEST
+    assert JobRequest.decode(REQUEST.encode()) == REQUEST
     assert "the-secret" not in repr(REQUEST)
 
 

@@ -16,7 +16,7 @@ from ops import testing
 
 import constants as c
 import messages
-from core.options import Config
+from core.parsers.options import Config
 from core.state import ClusterState
 from decisions.redis_config import sentinel_options
 from tests.unit.support.juju import MEMORY_BYTES, Juju, host, image_of
@@ -311,7 +311,7 @@ def test_switchover_moves_primary_without_losing_writes(juju: Juju):
     with juju.cluster.writer() as writer:
         assert juju.action(0, "switchover", unit="redis-k8s/2") == {"primary": "redis-k8s/2"}
         settle(juju)
-        writer.go_on()
+        writer.wait_for_writes()
     assert juju.cluster.primaries == [host(2)]
     assert writer.lost() == set()
     assert juju.app_data["leader-host"] == host(2)
@@ -368,7 +368,7 @@ def test_pre_refresh_check_moves_primary_to_lowest_unit(juju: Juju):
     with juju.cluster.writer() as writer:
         found = juju.action(0, "pre-refresh-check")
         settle(juju)
-        writer.go_on()
+        writer.wait_for_writes()
     assert juju.cluster.primaries == [host(0)]
     assert writer.lost() == set()
     assert found["primary"] == "redis-k8s/0"

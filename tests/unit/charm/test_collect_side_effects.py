@@ -9,7 +9,7 @@ import pytest
 from ops import testing
 
 import constants as c
-from core.server_setup import Setting, Setup
+from core.values.server_setup import Setting, Setup
 from errors import WorkloadError
 from tests.unit.support.juju import Juju
 from workload.agent import PodAgent

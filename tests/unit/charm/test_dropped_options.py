@@ -17,13 +17,13 @@ import yaml
 from ops import testing
 
 import constants as c
-from core.access import ClientPolicy
-from core.exposure import ExposureRecord
-from core.failover_quorum import Activation
-from core.options import Options
-from core.redis_conf import request
-from core.server_setup import Setup
-from model import certificates
+from context import certificates
+from core.parsers.options import Options
+from core.parsers.redis_conf import request
+from core.values.access import ClientPolicy
+from core.values.exposure import ExposureRecord
+from core.values.failover_quorum import Activation
+from core.values.server_setup import Setup
 from tests.unit.support.juju import APP, DECLARED, Juju
 
 ROOT = Path(__file__).parents[3]

@@ -11,12 +11,12 @@ import pytest
 from ops import testing
 
 import constants as c
-from core import commands, passwords
-from core.exposure import ExternalReport
-from core.pod import ServiceView
+from context import certificates
+from core.acl_policy import commands, passwords
+from core.values.exposure import ExternalReport
+from core.values.pod import ServiceView
 from decisions import tls_rollout
 from loop.collect import collect
-from model import certificates
 from tests.unit.support import manual
 from tests.unit.support.juju import DECLARED, Juju, Related
 from tests.unit.support.node_users import FakeUsers, content, settle
@@ -98,7 +98,7 @@ def test_missing_certificate_prevents_service_creation(juju: Juju, specs: list[d
 def test_services_wait_until_all_units_have_new_users(juju: Juju, monkeypatch: pytest.MonkeyPatch):
     juju.keeps_stored_state = True
     FakeUsers(juju, monkeypatch)
-    known = commands.Server(commands.EVERYWHERE, ())
+    known = commands.Server(commands.PORTABLE, ())
     monkeypatch.setattr(node_users, "known_commands", lambda *_: known)
     line = "user reports on >a-long-password ~* +@read"
     juju.client_secrets = (testing.Secret({"acl": line}, id=SECRET_ID),)

@@ -15,9 +15,9 @@ from ops import hookcmds, testing
 
 import constants as c
 import messages
+from context import peers
 from core.steps import ForceFailover, Handover, ResetSentinel
 from decisions import plan
-from model import peers
 from tests.unit.support.juju import Juju, host
 from tests.unit.support.plans import written
 from tests.unit.support.states import H0, H2, at_rest

@@ -70,7 +70,7 @@ def test_non_leader_waits_for_primary(deploy: Deploy):
 def test_units_form_one_cluster(deploy: Deploy, size):
     juju = bootstrapped(deploy(size))
     assert juju.cluster.primaries == [host(0)]
-    assert juju.cluster.is_at_rest()
+    assert juju.cluster.is_settled()
     assert juju.app_data["initialised"] == "true"
     quorums = {sentinel.quorum for sentinel in juju.cluster.sentinels.values()}
     assert quorums == {size // 2 + 1}

@@ -14,7 +14,7 @@ from ops.pebble import ServiceStatus
 
 import constants as c
 import messages
-from decisions.failover import LEAVE_PATIENCE_S
+from decisions.failover import DEPARTURE_TIMEOUT_S
 from errors import RefusedError
 from loop import status
 from tests.unit.support.juju import DOWN_AFTER_MS, Juju, host
@@ -117,7 +117,7 @@ def remove(juju: Juju, *numbers: int) -> None:
         juju.stop(number)
         juju.gone.add(number)
         juju.dying.discard(number)
-        juju.cluster.remove_stranger(host(number))
+        juju.cluster.remove_external_node(host(number))
         juju.cluster.hosts = tuple(h for h in juju.cluster.hosts if h != host(number))
         if number != juju.leader:
             juju.departed(juju.leader, number)
@@ -149,10 +149,10 @@ def test_departing_primary_hands_over_without_losing_writes(juju: Juju, leader):
         juju.stop(0)
         assert not juju.cluster.redises[host(0)].running
         juju.gone, juju.dying, juju.leader = {0}, set(), 1
-        juju.cluster.remove_stranger(host(0))
+        juju.cluster.remove_external_node(host(0))
         juju.cluster.hosts = (host(1), host(2))
         settle(juju)
-        writer.go_on()
+        writer.wait_for_writes()
     assert writer.lost() == set()
     assert juju.app_data["leader-host"] == host(1)
     assert host(0) not in known_hosts(juju)
@@ -164,7 +164,7 @@ def test_removing_several_units_with_primary_loses_no_writes(deploy: Deploy):
         juju.leader = 3
         remove(juju, 0, 1, 2)
         settle(juju)
-        writer.go_on()
+        writer.wait_for_writes()
     assert writer.lost() == set()
     assert known_hosts(juju) == {host(3), host(4)}
     assert {s.quorum for s in juju.cluster.sentinels.values()} == {2}
@@ -223,7 +223,7 @@ def test_departing_primary_waits_for_replica_to_sync(
         remove_unit(juju, 0)
         assert juju.cluster.redises[host(1)].primary is None
         juju.cluster.hosts = (host(1),)
-        writer.go_on()
+        writer.wait_for_writes()
     assert writer.lost() == set()
     assert not juju.cluster.redises[host(0)].running
     assert not juju.cluster.sentinels[host(0)].running
@@ -238,7 +238,7 @@ def test_departing_primary_gives_up_after_timeout(deploy: Deploy):
     began = juju.cluster.now
     juju.stop(0)
     assert not juju.cluster.redises[host(0)].running
-    assert LEAVE_PATIENCE_S < juju.cluster.now - began < LEAVE_PATIENCE_S + 20
+    assert DEPARTURE_TIMEOUT_S < juju.cluster.now - began < DEPARTURE_TIMEOUT_S + 20
 
 
 def test_departing_primary_stops_waiting_on_scale_to_zero(deploy: Deploy):

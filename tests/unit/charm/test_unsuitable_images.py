@@ -14,9 +14,9 @@ import pytest
 from ops import pebble, testing
 
 import constants as c
-from core.pod import ContainerView, Image
 from core.state import ClusterState
 from core.steps import InstallAgent, StartService, StopService, WriteFiles
+from core.values.pod import ContainerView, Image
 from decisions.password_rotation import RestoreUsers
 from decisions.plan import next_steps
 from errors import ErrorKind

@@ -11,7 +11,7 @@ from pathlib import Path
 import yaml
 
 import constants as c
-from core import acl, passwords
+from core.acl_policy import acl, passwords
 from decisions import password_rotation
 from tests.unit.support import manual
 from tests.unit.support.states import CREDENTIALS
@@ -86,7 +86,7 @@ def test_stored_user_gets_current_acl_rules():
         }
         found = passwords.parse(content)
         assert found.relation_users[0].rights == acl.rules(resource)
-        assert found.anonymous == acl.AnonymousAccess(acl.ON_REDIS, since=3)
+        assert found.anonymous == acl.AnonymousAccess(acl.REDIS_CLIENT_RULES, since=3)
         closed = {"entrance": json.dumps({"rights": "", "since": 4})}
         assert passwords.parse(content | closed).anonymous == acl.AnonymousAccess("", since=4)
 

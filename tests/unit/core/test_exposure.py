@@ -9,8 +9,8 @@ import json
 
 import pytest
 
-from core import exposure
-from core.options import plain
+from core.parsers.options import plain
+from core.values import exposure
 
 
 @pytest.mark.parametrize(
@@ -86,7 +86,7 @@ def test_list_entry_splits_at_first_equals_sign(value: str):
         '{"a/b/c": "d"}',
         '{"a-": "c"}',
         "[" * 7000,
-        json.dumps({"a": "b" * exposure.MOST_ANNOTATION_CHARACTERS}),
+        json.dumps({"a": "b" * exposure.MAX_ANNOTATION_LENGTH}),
         json.dumps({"a": "\u00fc" * 2000}, ensure_ascii=False),
     ],
     ids=lambda typed: typed[:20],

@@ -14,8 +14,8 @@ import yaml
 
 import constants as c
 import messages
-from core import options
-from core.options import Config
+from core.parsers import options
+from core.parsers.options import Config
 
 ROOT = Path(__file__).parents[3]
 OPTIONS = yaml.safe_load((ROOT / "config.yaml").read_text())["options"]

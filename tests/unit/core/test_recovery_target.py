@@ -8,17 +8,17 @@ from dataclasses import replace
 import pytest
 
 import messages
-from core.moments import text_of
-from core.recovery_target import NoPointError, Target, choose
-from core.timelines import Base, Flush, Period, Segment, Timeline
+from core.backup_format.recovery_target import NoPointError, Target, choose
+from core.backup_format.timelines import Base, Flush, RecoveryWindow, Segment, Timeline
+from core.parsers.timestamps import format_ms
 
 
-def period(name: str, *times_ms: int, application: str = "app", flushes=()) -> Period:
+def period(name: str, *times_ms: int, application: str = "app", flushes=()) -> RecoveryWindow:
     """Return a recovery window: the last time is its end, the others are base backups."""
     *bases_ms, end_ms = times_ms
     timeline = Timeline(name, application, "prod", name, 0, 0, 0, flushes=tuple(flushes))
     bases = tuple(Base(f"{name}-{each}", "id", each, each, name) for each in bases_ms)
-    return Period(timeline, bases, Segment(name, 0, end_ms, end_ms, "id"))
+    return RecoveryWindow(timeline, bases, Segment(name, 0, end_ms, end_ms, "id"))
 
 
 OLD, NEW = period("old", 100, 150, 200), period("new", 300, 400)
@@ -52,10 +52,10 @@ def test_newest_base_before_target_is_chosen(time_ms, selectors, expected):
 @pytest.mark.parametrize(
     ("time_ms", "selectors", "reason"),
     [
-        (99, {}, messages.BEFORE_PERIODS.format(first=text_of(100))),
-        (201, {}, messages.IN_GAP.format(last=text_of(200), first=text_of(300))),
-        (401, {}, messages.AFTER_PERIODS.format(last=text_of(400))),
-        (350, {"timeline": "old"}, messages.AFTER_PERIODS.format(last=text_of(200))),
+        (99, {}, messages.BEFORE_PERIODS.format(first=format_ms(100))),
+        (201, {}, messages.IN_GAP.format(last=format_ms(200), first=format_ms(300))),
+        (401, {}, messages.AFTER_PERIODS.format(last=format_ms(400))),
+        (350, {"timeline": "old"}, messages.AFTER_PERIODS.format(last=format_ms(200))),
         (120, {"base": "old-150"}, messages.BASE_TOO_NEW.format(name="old-150")),
         (120, {"base": "dump.rdb"}, messages.NOT_A_BASE.format(name="dump.rdb")),
         (120, {"timeline": "other"}, messages.NO_SUCH_TIMELINE),

@@ -10,9 +10,9 @@ from dataclasses import replace
 import pytest
 
 import constants as c
-from core import redis_conf
-from core.access import ServedCertificate, tls_settings
-from core.server_setup import Request, Setting, Setup, module_name
+from core.parsers import redis_conf
+from core.values.access import ServedCertificate, tls_settings
+from core.values.server_setup import Setting, Setup, SetupRequest, module_name
 from decisions import redis_config
 from tests.unit.support.states import IMAGE, at_rest
 from workload import pod_files
@@ -68,7 +68,7 @@ def test_formatting_differences_are_ignored(text: str):
         ("loadmodule /a.so", "use the option modules"),
         ("client-output-buffer-limit normal 0 0 0 slave 0 0 0", "buffer-limit slave, which"),
         ("client-output-buffer-limit pubsub 0 0 0", "option client-output-buffer-limit-pubsub"),
-        ("#" * (redis_conf.MOST_BYTES + 1), "more than 256 KiB"),
+        ("#" * (redis_conf.MAX_BYTES + 1), "more than 256 KiB"),
         ("".join(f"a{number} 1\n" for number in range(301)), "more than 300 settings"),
     ],
     ids=lambda text: ascii(text[:30]),
@@ -98,7 +98,9 @@ def test_setting_that_breaks_guarantee_is_rejected_and_reset(
     name, value = line.split()
     assert redis_conf.request("", f"{line}\n{name} {default.upper()}", guarantees).lines
     recorded = Setup(settings=(Setting("hz", "20"), Setting(name, value)))
-    used = [each.value for each in redis_conf.without_harm(recorded, guarantees).settings]
+    used = [
+        each.value for each in redis_conf.without_unsafe_settings(recorded, guarantees).settings
+    ]
     if persistence in refused_with or (quorum and "quorum" in refused_with):
         with pytest.raises(redis_conf.OptionError, match=f"remove {name}, since"):
             redis_conf.request("", line.upper(), guarantees)
@@ -144,5 +146,5 @@ def test_module_names_match_across_redis_and_valkey():
 
 
 def test_setup_record_round_trips():
-    setup = Setup(Request("all", LINES), ("json",), (Setting("hz", "10", is_removed=True),))
+    setup = Setup(SetupRequest("all", LINES), ("json",), (Setting("hz", "10", is_removed=True),))
     assert Setup.decode(setup.encode()) == setup

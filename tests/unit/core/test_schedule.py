@@ -7,9 +7,9 @@ from __future__ import annotations
 
 import pytest
 
-from core import schedule
-from core.backups import name_at, time_of
-from core.schedule import Retention
+from core.parsers import schedule
+from core.parsers.schedule import Retention
+from core.values.backups import name_at, time_of
 
 
 @pytest.mark.parametrize(

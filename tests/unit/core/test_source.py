@@ -8,8 +8,8 @@ import traceback
 
 import pytest
 
-from core import source
-from core.source import Source
+from core.parsers import source
+from core.parsers.source import Source
 from errors import SecretError
 
 PASSWORD = "s3cret"

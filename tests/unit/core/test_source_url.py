@@ -10,8 +10,8 @@ from urllib.parse import quote
 
 import pytest
 
-from core import source
-from core.source import Source
+from core.parsers import source
+from core.parsers.source import Source
 from errors import SecretError
 
 CASES = 4000

@@ -7,8 +7,8 @@ from dataclasses import replace
 
 import pytest
 
-from core import timelines
-from core.timelines import Base, Flush, Gap, History, Segment, Timeline
+from core.backup_format import timelines
+from core.backup_format.timelines import Base, Flush, History, MissingSegments, Segment, Timeline
 
 A, B = "a" * 40, "b" * 40
 LINE = Timeline("t", "redis", "prod", "uuid/1", 100, 1000, 0, (History(A, 100), History(B, 300)))
@@ -58,20 +58,20 @@ def test_rewinding_segment_drops_later_history_and_flushes():
 def test_windows_start_at_base_and_gaps_are_per_application():
     places = [("1", A, 150, 1500), ("2", A, 250, 2500), ("3", B, 600, 6000)]
     bases = [Base(*each, LINE.deployment) for each in places]
-    first = timelines.period_of(LINE, segment(300, 400), bases)
-    second = timelines.period_of(replace(LINE, first=500), segment(600, 700), bases)
+    first = timelines.recovery_window(LINE, segment(300, 400), bases)
+    second = timelines.recovery_window(replace(LINE, first=500), segment(600, 700), bases)
     other = replace(second, timeline=replace(LINE, deployment="other"))
 
     assert (first.from_ms, first.until_ms) == (1500, 4000)
     assert [first.base_for(time_ms).name for time_ms in (2499, 2500)] == ["1", "2"]
     assert [(h.from_ms, h.until_ms) for h in timelines.holes([second, first])] == [(4000, 6000)]
     assert timelines.holes([first, other]) == []
-    assert timelines.period_of(LINE, segment(100, 140), bases) is None
+    assert timelines.recovery_window(LINE, segment(100, 140), bases) is None
 
 
 def test_chain_skips_dead_ends_and_reports_gaps():
     whole = [segment(100, 200), segment(200, 300), segment(300, 400), segment(400, 500)]
 
     assert timelines.chain([*whole, segment(200, 320, B)], 250, 3500) == whole[1:3]
-    assert timelines.chain([whole[0], *whole[2:]], 150, 4500) == Gap(200, 300)
-    assert timelines.chain(whole[:2], 150, 4500) == Gap(300, None)
+    assert timelines.chain([whole[0], *whole[2:]], 150, 4500) == MissingSegments(200, 300)
+    assert timelines.chain(whole[:2], 150, 4500) == MissingSegments(300, None)

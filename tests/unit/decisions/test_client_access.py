@@ -12,13 +12,21 @@ import pytest
 
 import constants as c
 import messages
-from core import acl, redis_interface
-from core.access import PLAIN, Mode, ServedCertificate, TlsRecord, TlsView
-from core.acl import ADMIN_APART, NO_PASSWORD, AnonymousAccess, Credentials, User, digest
-from core.pod import ServiceView
-from core.redis_interface import Client
+from core.acl_policy import acl
+from core.acl_policy.acl import (
+    ADMIN_ALIAS,
+    NO_PASSWORD,
+    AnonymousAccess,
+    Credentials,
+    User,
+    digest,
+)
 from core.state import ClientsView, ClusterState, PasswordsView
 from core.steps import PublishAppData, PublishUnitData, SetAppData
+from core.values import redis_interface
+from core.values.access import PLAIN, Mode, ServedCertificate, TlsRecord, TlsView
+from core.values.pod import ServiceView
+from core.values.redis_interface import Client
 from decisions import client_access, password_rotation, plan, primary_service
 from decisions.client_access import (
     RevokeSecret,
@@ -44,11 +52,15 @@ RELATION_USER = User("relation-1", by="an application", rights=acl.RULES)
 WITH_RELATION_USER = password_rotation.with_relation_users(
     CREDENTIALS, {RELATION_USER: "client-pw"}, gone=()
 )
-UNIT_DATA = {redis_interface.HOST: NAME, redis_interface.PORT: "6379", redis_interface.CAN: "1"}
+UNIT_DATA = {
+    redis_interface.HOST: NAME,
+    redis_interface.PORT: "6379",
+    redis_interface.SUPPORTS_SECRETS: "1",
+}
 APP_DATA = {
     redis_interface.LEADER_HOST: NAME,
     redis_interface.PORT: "6379",
-    redis_interface.CAN: "1",
+    redis_interface.SUPPORTS_SECRETS: "1",
     redis_interface.TLS: "false",
     redis_interface.SENTINELS: ",".join(f"{host}:26379" for host in HOSTS),
     redis_interface.SENTINEL_NAME: APP,
@@ -56,12 +68,12 @@ APP_DATA = {
 SERVED = Client(
     1,
     "shop",
-    can={"shop/0": True},
+    supports_secrets={"shop/0": True},
     taken={"shop/0": "1"},
     unit_data=UNIT_DATA,
-    app_data={**APP_DATA, redis_interface.USER: "secret:abc", redis_interface.TAKEN: "1"},
+    app_data={**APP_DATA, redis_interface.USER: "secret:abc", redis_interface.USER_VERSION: "1"},
 )
-OLD = Client(2, "old", can={"old/0": False}, unit_data=UNIT_DATA, app_data=APP_DATA)
+OLD = Client(2, "old", supports_secrets={"old/0": False}, unit_data=UNIT_DATA, app_data=APP_DATA)
 
 
 def related(
@@ -137,10 +149,10 @@ def test_departing_unit_publishes_nothing():
 @pytest.mark.parametrize(
     ("report", "name", "steps"),
     [
-        (ServiceView(H0), "", (SetAppData(c.NAME_KEY, NAME),)),
+        (ServiceView(H0), "", (SetAppData(c.SERVICE_HOST_KEY, NAME),)),
         (ServiceView(H0), NAME, ()),
-        (ServiceView(H1, "timeout"), NAME, (SetAppData(c.NAME_KEY, ""),)),
-        (ServiceView("", "403", forbidden=True), NAME, (SetAppData(c.NAME_KEY, ""),)),
+        (ServiceView(H1, "timeout"), NAME, (SetAppData(c.SERVICE_HOST_KEY, ""),)),
+        (ServiceView("", "403", forbidden=True), NAME, (SetAppData(c.SERVICE_HOST_KEY, ""),)),
         (ServiceView(H1, "timeout"), "", ()),
         # An inconclusive report does not withdraw the Service name.
         (ServiceView(H1), NAME, ()),
@@ -178,24 +190,35 @@ def test_only_client_with_secret_support_gets_user():
 
 def test_users_are_created_early_for_relations_without_units():
     new = Client(1, "shop")
-    able, old = Client(3, "able", can={"able/0": True}), Client(4, "old", can={"old/0": False})
+    able, old = (
+        Client(3, "able", supports_secrets={"able/0": True}),
+        Client(4, "old", supports_secrets={"old/0": False}),
+    )
     steps = client_access.leader_steps(related(new, old, credentials=CREDENTIALS))
     assert not [step for step in steps if isinstance(step, ChangeRelationUsers)]
     steps = client_access.leader_steps(related(new, old, able, credentials=CREDENTIALS))
     (change,) = [step for step in steps if isinstance(step, ChangeRelationUsers)]
     assert [user.name for user in change.new] == ["relation-1", "relation-3"]
-    for can in ({}, {"shop/0": False}):
-        steps = list(client_access.leader_steps(related(replace(new, can=can))))
+    for supports_secrets in ({}, {"shop/0": False}):
+        steps = list(
+            client_access.leader_steps(related(replace(new, supports_secrets=supports_secrets)))
+        )
         assert not [
             step for step in steps if isinstance(step, ChangeRelationUsers | ShareCredentials)
         ]
-    steps = list(client_access.leader_steps(related(replace(new, can={"shop/0": True}))))
+    steps = list(
+        client_access.leader_steps(related(replace(new, supports_secrets={"shop/0": True})))
+    )
     assert ShareCredentials(1, RELATION_USER.name, 1) in steps
 
 
 def test_one_unit_with_secret_support_is_enough():
     mixed = Client(
-        1, "shop", can={"shop/0": False, "shop/1": True}, unit_data=UNIT_DATA, app_data=APP_DATA
+        1,
+        "shop",
+        supports_secrets={"shop/0": False, "shop/1": True},
+        unit_data=UNIT_DATA,
+        app_data=APP_DATA,
     )
     assert list(client_access.leader_steps(related(mixed, credentials=CREDENTIALS))) == [
         ChangeRelationUsers((RELATION_USER,))
@@ -204,7 +227,8 @@ def test_one_unit_with_secret_support_is_enough():
 
 def test_user_changes_are_batched():
     clients = [
-        Client(n, f"app{n}", can={f"app{n}/0": True}, unit_data=UNIT_DATA) for n in range(2, 12)
+        Client(n, f"app{n}", supports_secrets={f"app{n}/0": True}, unit_data=UNIT_DATA)
+        for n in range(2, 12)
     ]
     steps = list(client_access.leader_steps(related(*clients)))
     (change,) = [step for step in steps if isinstance(step, ChangeRelationUsers)]
@@ -300,18 +324,21 @@ def test_published_data_follows_tls_state():
 
 def test_existing_relation_announces_secret_support_after_user_exists():
     served = {redis_interface.LEADER_HOST: H0}
-    before = Client(1, "shop", can={"shop/0": True}, unit_data=UNIT_DATA, app_data=served)
+    before = Client(
+        1, "shop", supports_secrets={"shop/0": True}, unit_data=UNIT_DATA, app_data=served
+    )
     (step,) = [
         s for s in client_access.leader_steps(related(before)) if isinstance(s, PublishAppData)
     ]
-    assert redis_interface.CAN not in dict(step.values)
+    assert redis_interface.SUPPORTS_SECRETS not in dict(step.values)
     after = replace(
-        before, app_data={**served, redis_interface.USER: "secret:abc", redis_interface.TAKEN: "1"}
+        before,
+        app_data={**served, redis_interface.USER: "secret:abc", redis_interface.USER_VERSION: "1"},
     )
     (step,) = [
         s for s in client_access.leader_steps(related(after)) if isinstance(s, PublishAppData)
     ]
-    assert dict(step.values)[redis_interface.CAN] == "1"
+    assert dict(step.values)[redis_interface.SUPPORTS_SECRETS] == "1"
 
 
 # Clients without password support
@@ -320,7 +347,7 @@ def test_existing_relation_announces_secret_support_after_user_exists():
 def test_passwordless_client_is_rejected_by_default():
     state = related(SERVED, OLD)
     assert list(client_access.leader_steps(state)) == []
-    assert client_access.refused(state) == ("old",) and client_access.let_in(state) == ()
+    assert client_access.refused(state) == ("old",) and client_access.anonymous_apps(state) == ()
     (shown,) = status.app_statuses(state)
     assert (shown.name, shown.message) == ("blocked", messages.OLD_LIBRARY.format(apps="old"))
 
@@ -340,16 +367,18 @@ def test_allow_list_opens_default_user_with_restricted_acl():
     old = replace(OLD, app_data={}, unit_data={})
     state = related(old, credentials=CREDENTIALS, open_to=ALLOWED)
     (change,) = client_access.leader_steps(state)
-    assert change == ChangeRelationUsers(anonymous=AnonymousAccess(acl.ON_REDIS, since=0))
+    assert change == ChangeRelationUsers(
+        anonymous=AnonymousAccess(acl.REDIS_CLIENT_RULES, since=0)
+    )
     # The address is published only after passwordless access is enabled.
     assert list(client_access.unit_steps(state)) == []
     opened = password_rotation.with_relation_users(
-        CREDENTIALS, {}, (), AnonymousAccess(acl.ON_REDIS, 0)
+        CREDENTIALS, {}, (), AnonymousAccess(acl.REDIS_CLIENT_RULES, 0)
     )
     state = related(old, credentials=opened, open_to=ALLOWED, serials={H0: 2})
     assert list(client_access.unit_steps(state)) == [publish_unit(2, UNIT_DATA)]
     assert list(client_access.leader_steps(state)) == [
-        CreateUsersOnPeers((ADMIN_APART, "default"), (H1, H2), (H1, H2)),
+        CreateUsersOnPeers((ADMIN_ALIAS, "default"), (H1, H2), (H1, H2)),
         publish(2, APP_DATA),
     ]
     state = related(OLD, credentials=opened, open_to=ALLOWED)
@@ -363,13 +392,13 @@ def test_allow_list_opens_default_user_with_restricted_acl():
         # The relation ended, the option was reset, or the client's library was upgraded.
         ((SERVED,), ALLOWED),
         ((SERVED, OLD), frozenset()),
-        ((SERVED, replace(OLD, can={"old/0": True})), ALLOWED),
+        ((SERVED, replace(OLD, supports_secrets={"old/0": True})), ALLOWED),
         ((), ALLOWED),
     ],
 )
 def test_passwordless_access_closes_when_unneeded(clients, open_to):
     opened = password_rotation.with_relation_users(
-        WITH_RELATION_USER, {}, (), AnonymousAccess(acl.ON_REDIS, 0)
+        WITH_RELATION_USER, {}, (), AnonymousAccess(acl.REDIS_CLIENT_RULES, 0)
     )
     state = related(*clients, credentials=opened, open_to=open_to)
     (change,) = [
@@ -386,7 +415,7 @@ def from_legacy(*clients: Client, was_open: bool = True, kept: tuple[int, ...] =
 
 
 def test_legacy_clients_keep_passwordless_access():
-    opens = ChangeRelationUsers(anonymous=AnonymousAccess(acl.ON_REDIS, since=0))
+    opens = ChangeRelationUsers(anonymous=AnonymousAccess(acl.REDIS_CLIENT_RULES, since=0))
     state = from_legacy(OLD).with_passwords(are_in_databag=True)
     # The peer data stays unchanged while units of the legacy charm may read it.
     assert list(client_access.leader_steps(state)) == [opens]
@@ -397,7 +426,7 @@ def test_legacy_clients_keep_passwordless_access():
     ]
     assert list(client_access.leader_steps(from_legacy(OLD, was_open=False, kept=(2,)))) == [opens]
     opened = password_rotation.with_relation_users(
-        CREDENTIALS, {}, (), AnonymousAccess(acl.ON_REDIS, 0)
+        CREDENTIALS, {}, (), AnonymousAccess(acl.REDIS_CLIENT_RULES, 0)
     )
     state = from_legacy(OLD, was_open=False, kept=(2,), credentials=opened)
     assert plan.next_steps(state) == ()
@@ -408,16 +437,18 @@ def test_legacy_clients_keep_passwordless_access():
 def test_new_relation_does_not_inherit_passwordless_access():
     later = replace(OLD, id=3, app="later")
     state = from_legacy(OLD, later, was_open=False, kept=(2,))
-    assert client_access.let_in(state) == ("old",) and client_access.refused(state) == ("later",)
+    assert client_access.anonymous_apps(state) == ("old",) and client_access.refused(state) == (
+        "later",
+    )
 
 
 @pytest.mark.parametrize("was_open", [True, False])
-@pytest.mark.parametrize(("chosen", "let_in"), [("old", ("old",)), ("none", ())])
+@pytest.mark.parametrize(("chosen", "anonymous_apps"), [("old", ("old",)), ("none", ())])
 def test_option_overrides_legacy_passwordless_access(
-    chosen: str, let_in: tuple[str, ...], was_open: bool
+    chosen: str, anonymous_apps: tuple[str, ...], was_open: bool
 ):
     state = from_legacy(OLD, was_open=was_open, kept=(2,), open_to=frozenset({chosen}))
-    assert client_access.let_in(state) == let_in
+    assert client_access.anonymous_apps(state) == anonymous_apps
     assert SetAppData(c.OPEN_KEY, "") in client_access.leader_steps(state)
 
 
@@ -438,16 +469,16 @@ def test_passwordless_client_is_rejected_with_tls():
 def test_admin_user_stays_separate_once_default_was_opened():
     assert CREDENTIALS.administrator(c.REDIS) == "default"
     opened = password_rotation.with_relation_users(
-        CREDENTIALS, {}, (), AnonymousAccess(acl.ON_REDIS, 0)
+        CREDENTIALS, {}, (), AnonymousAccess(acl.REDIS_CLIENT_RULES, 0)
     )
     closed = password_rotation.with_relation_users(opened, {}, (), AnonymousAccess("", 0))
     for credentials in (opened, closed):
-        assert credentials.administrator(c.REDIS) == ADMIN_APART
+        assert credentials.administrator(c.REDIS) == ADMIN_ALIAS
         assert credentials.administrator(c.SENTINEL) == "default"
         entries = {entry.name: entry for entry in credentials.acl(c.REDIS)}
-        assert entries[ADMIN_APART].digests == (digest("admin-pw"),)
-        assert entries[ADMIN_APART].rights == "~* &* +@all"
-        assert ADMIN_APART not in {entry.name for entry in credentials.acl(c.SENTINEL)}
+        assert entries[ADMIN_ALIAS].digests == (digest("admin-pw"),)
+        assert entries[ADMIN_ALIAS].rights == "~* &* +@all"
+        assert ADMIN_ALIAS not in {entry.name for entry in credentials.acl(c.SENTINEL)}
     (open_rule,) = [entry for entry in opened.acl(c.REDIS) if entry.name == "default"]
     assert open_rule.rights.split()[0] == NO_PASSWORD and "-@admin" in open_rule.rights
     (closed_rule,) = [entry for entry in closed.acl(c.REDIS) if entry.name == "default"]
@@ -536,7 +567,10 @@ def test_requested_password_change_happens_once(seed: int):
     app.run_random_hooks(rng, failure_rate=0.3)
     app.juju.run_client_hook(1)
     app.run_random_hooks(rng, failure_rate=0.3)
-    assert (databag(app, 1)[redis_interface.TAKEN], databag(app, 2)[redis_interface.TAKEN]) == (
+    assert (
+        databag(app, 1)[redis_interface.USER_VERSION],
+        databag(app, 2)[redis_interface.USER_VERSION],
+    ) == (
         "2",
         "1",
     )
@@ -553,7 +587,7 @@ def test_slow_client_does_not_block_other_rotations():
     for host in HOSTS * 4:
         app.run_hook(host)
     state = app.collect(H0)
-    assert password_rotation.is_settled(state) and password_rotation.under_way(state)
+    assert password_rotation.is_settled(state) and password_rotation.is_rotating(state)
     assert client_access.rotating(state) == messages.ROTATING_CLIENT.format(apps="slow")
     app.start_rotation({"default": "third"})
     for host in HOSTS * 4:
@@ -624,4 +658,4 @@ def test_passwordless_access_lasts_only_while_needed(seed: int):
     assert app.passwordless_users() == set()
     for nodes in app.running_nodes().values():
         known = nodes[c.REDIS].accepted
-        assert known["default"] == known[ADMIN_APART] == {digest("admin-pw")}
+        assert known["default"] == known[ADMIN_ALIAS] == {digest("admin-pw")}

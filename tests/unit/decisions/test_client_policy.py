@@ -7,7 +7,8 @@ from dataclasses import replace
 
 import pytest
 
-from core.access import (
+from core.state import ClusterState
+from core.values.access import (
     ClientAuth,
     ClientPolicy,
     InternalCertificate,
@@ -18,13 +19,12 @@ from core.access import (
     TlsView,
     digest,
 )
-from core.state import ClusterState
-from decisions import client_policy, tls_rollout, widening
+from decisions import client_policy, exposure_gate, tls_rollout
 from tests.unit.support.exposure import CLOSING, exposed, reported
 from tests.unit.support.states import H0, H1, H2, at_rest
-from trials.authority import Authority
+from trials.ca import CertificateAuthority
 
-FIRST, SECOND = Authority("first").pem, Authority("second").pem
+FIRST, SECOND = CertificateAuthority("first").pem, CertificateAuthority("second").pem
 OFF, ONE, BOTH = ClientPolicy(), ClientPolicy(True, FIRST), ClientPolicy(True, SECOND + FIRST)
 CHANGES = [(ONE, OFF, True), (ONE, BOTH, True), (OFF, ONE, False), (BOTH, ONE, False)]
 
@@ -54,5 +54,5 @@ def test_ca_removal_is_pending_until_last_sentinel_applies_it():
 
     late = with_last(replace(done, sentinel=replace(now, authorities="before")))
     assert str(tls_rollout.changes(late)).endswith("trusted CAs: waiting for redis-k8s/2")
-    assert widening.pending_option(late) == "tls-auth-clients"
+    assert exposure_gate.pending_option(late) == "tls-auth-clients"
     assert tls_rollout.changes(with_last(done)) is None

@@ -16,9 +16,9 @@ from cosl import LZMABase64
 from ops import testing
 
 import constants as c
-from core.observability import DashboardsView
 from core.state import ClusterState
 from core.steps import PublishAppData, RelationView
+from core.values.observability import DashboardsView
 from decisions import logs_and_dashboards
 from decisions.logs_and_dashboards import DASHBOARDS
 from relations.observability import DASHBOARDS_FOLDER, read_dashboards

@@ -10,7 +10,7 @@ from dataclasses import replace
 import pytest
 
 import constants as c
-from core.options import Config
+from core.parsers.options import Config
 from core.state import ClusterState
 from core.steps import Requeue, RestartRedis, SetAppData, SetRedis
 from decisions import restarts, server_setup, upgrade
@@ -93,7 +93,7 @@ def test_single_unit_without_persistence_does_not_restart():
     config = Config(more_databases=32, persistence="none")
     alone = replace(at_rest(1), config=config, initialised=True)
     assert leader_steps(alone) == []
-    assert restarts.only_copy(replace(at_rest(2), config=config)) is None
+    assert restarts.only_copy_status(replace(at_rest(2), config=config)) is None
     left = replace(config, databases=32, more_databases=0)
     view = replace(alone.redis[H0], settings={**SETTINGS, "databases": "16"})
     behind = replace(alone, config=left, redis={H0: view}, restarting=H0)
@@ -108,7 +108,7 @@ def test_lock_holder_restarts_only_when_safe():
         replace(own, restart_committed=False),
         own.with_pod(redis=replace(own.pod.redis, current=False)),
         replace(own, redis={**own.redis, H0: alone}),
-        replace(own, redis={**own.redis, H0: replace(alone, handover_claims=1)}),
+        replace(own, redis={**own.redis, H0: replace(alone, handover_locks=1)}),
     ):
         assert [*restarts.unit_steps(other)] == [REQUEUE]
 
@@ -117,7 +117,7 @@ def test_single_unit_waits_for_aof_rewrite():
     view = {"databases": "16", **READY, **SETTINGS}
     rest = replace(at_rest(1), config=Config(databases=32), initialised=True, restarting=H0)
     for is_rewritten in (False, True):
-        redis = replace(rest.redis[H0], settings=view, rewrites_log=not is_rewritten)
+        redis = replace(rest.redis[H0], settings=view, is_rewriting_aof=not is_rewritten)
         wanted = [RestartRedis()] if is_rewritten else [REQUEUE]
         assert [*restarts.unit_steps(replace(rest, redis={H0: redis}))] == wanted
 

@@ -7,7 +7,7 @@ from dataclasses import replace
 
 import pytest
 
-from core.options import Config
+from core.parsers.options import Config
 from core.state import ClusterState
 from decisions import disk_space, health
 from tests.unit.support.states import H0, at_rest, with_redis
@@ -37,7 +37,7 @@ def test_status_warns_before_rewrite_would_fail(data: int, file: int, warns: boo
 
 
 def test_running_rewrite_causes_no_warning():
-    seen = state(150, dataset_bytes=300 * MIB, aof_bytes=600 * MIB, rewrites_log=True)
+    seen = state(150, dataset_bytes=300 * MIB, aof_bytes=600 * MIB, is_rewriting_aof=True)
     assert disk_space.too_small_for_data(seen) is None
 
 

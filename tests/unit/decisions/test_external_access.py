@@ -12,13 +12,13 @@ import pytest
 
 import constants as c
 import messages
-from core import acl, rights
-from core.access import PLAIN, Mode, ServedCertificate, TlsRecord, TlsView
-from core.acl import AnonymousAccess
-from core.exposure import ExposureRecord
-from core.redis_interface import Client
+from core.acl_policy import acl, acl_rules
+from core.acl_policy.acl import AnonymousAccess
 from core.state import ClientsView, ClusterState
 from core.steps import Requeue, SetAppData, SetUnitData
+from core.values.access import PLAIN, Mode, ServedCertificate, TlsRecord, TlsView
+from core.values.exposure import ExposureRecord
+from core.values.redis_interface import Client
 from decisions import client_access, external_access, password_rotation, plan
 from loop import status
 from tests.unit.support.exposure import ASKED, CLOSING, OPEN, PRIMARY, REPLICAS, exposed, reported
@@ -28,7 +28,7 @@ from workload import pod_files
 NONE = ExposureRecord()
 OLD = Client(2, "old", {"old/0": False}, {}, frozenset())
 OPENED = password_rotation.with_relation_users(
-    CREDENTIALS, {}, (), AnonymousAccess(acl.ON_REDIS, 0)
+    CREDENTIALS, {}, (), AnonymousAccess(acl.REDIS_CLIENT_RULES, 0)
 )
 CLOSED = password_rotation.with_relation_users(OPENED, {}, (), AnonymousAccess("", 0))
 
@@ -119,7 +119,7 @@ PENDING = {
         lambda state: replace(
             state,
             credentials=replace(
-                CREDENTIALS, operator_users=(rights.of_operator("former", [], "~* +get"),)
+                CREDENTIALS, operator_users=(acl_rules.custom_user("former", [], "~* +get"),)
             ),
         ),
     ),

@@ -10,7 +10,7 @@ from dataclasses import replace
 import pytest
 
 import messages
-from core.options import Config
+from core.parsers.options import Config
 from core.state import ClusterState
 from core.steps import AllowPromotion, ForceFailover, Handover, SetQuorum
 from core.triggers import Departure, Switchover
@@ -76,7 +76,7 @@ def test_empty_unit_is_never_promoted():
 
 def test_promotion_waits_until_all_units_load_their_data():
     """The pod agent defers loading a large AOF when it expects a full sync."""
-    unread = replica(H0, link_up=False, priority=0, settings=with_priority(0), has_log=False)
+    unread = replica(H0, link_up=False, priority=0, settings=with_priority(0), aof_enabled=False)
     for each in ("h1", "h2"):
         state = with_redis(after_outage(REVIVE_AFTER_MS), **{each: unread})
         assert acting_steps(state) == ()
@@ -285,7 +285,7 @@ def test_switchover_waits_for_target_to_sync():
         ({"h2": replica(H1)}, "redis-k8s/2 replicates from redis-k8s/1"),
         ({"h2": replica(H0, link_up=False)}, "redis-k8s/2 is not in sync yet"),
         (
-            {"h2": replica(H0, rewrites_log=True, priority=0)},
+            {"h2": replica(H0, is_rewriting_aof=True, priority=0)},
             "redis-k8s/2 has not written all data to its append-only file yet",
         ),
     ],

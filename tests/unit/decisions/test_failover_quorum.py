@@ -8,11 +8,11 @@ from dataclasses import replace
 import pytest
 
 import constants as c
-from core.failover_quorum import Activation, QuorumReport, QuorumView
-from core.following import FollowingView
-from core.options import Config
+from core.parsers.options import Config
 from core.state import ClusterState
 from core.steps import Requeue, SetAppData
+from core.values.failover_quorum import Activation, QuorumReport, QuorumView
+from core.values.standby import StandbyView
 from decisions import failover_quorum
 from tests.unit.support.states import H0, H1, H2, at_rest, with_redis
 
@@ -54,7 +54,7 @@ def test_activation_lasts_until_leader_ends_it():
     [
         (state(size=2), "three units"),
         (replace(state(), config=Config(persistence="none")), "persistence"),
-        (replace(state(), following=FollowingView(term=1)), "read-only"),
+        (replace(state(), standby=StandbyView(term=1)), "read-only"),
     ],
 )
 def test_status_explains_unmet_precondition(seen: ClusterState, reason: str):

@@ -10,10 +10,10 @@ from dataclasses import replace
 import pytest
 
 import constants as c
-from core.nodes import KnownReplica
 from core.state import ClusterState
 from core.steps import ResetSentinel, SetAppData, SetQuorum
-from decisions.health import sentinel_is_right
+from core.values.nodes import KnownReplica
+from decisions.health import sentinel_matches_topology
 from decisions.plan import next_steps
 from tests.unit.support.plans import acting_steps, bootstrapping, leaving, reasons, written
 from tests.unit.support.states import (
@@ -131,7 +131,7 @@ def test_departing_sentinels_are_not_counted():
 
 
 def test_leader_does_nothing_on_partial_view():
-    state = all_sentinels(replace(at_rest(), asked_all=False), quorum=99)
+    state = all_sentinels(replace(at_rest(), queried_all=False), quorum=99)
     assert acting_steps(state) == ()
 
 
@@ -238,7 +238,7 @@ def test_reset_without_majority_needs_all_remaining_units():
 def test_sentinel_must_list_exactly_planned_units():
     state = at_rest()
     right = state.sentinels[H1]
-    assert sentinel_is_right(state, right, H1)
+    assert sentinel_matches_topology(state, right, H1)
     for wrong in (
         replace(right, primary_host=H2),
         replace(right, quorum=3),
@@ -246,7 +246,7 @@ def test_sentinel_must_list_exactly_planned_units():
         replace(right, others=frozenset({H0})),
         replace(right, replicas=right.replicas[:1]),
     ):
-        assert not sentinel_is_right(state, wrong, H1)
+        assert not sentinel_matches_topology(state, wrong, H1)
 
 
 def test_state_and_step_reprs_hide_passwords():

@@ -11,7 +11,7 @@ import pytest
 
 import constants as c
 import messages
-from core.options import Config
+from core.parsers.options import Config
 from core.steps import RenewSentinel, Requeue, SetRedis, SetSentinel
 from decisions.plan import next_steps
 from decisions.redis_config import max_lag_s, min_replicas, pause_ms
@@ -46,7 +46,9 @@ def test_write_guard_stays_off_during_handover():
 
 
 def test_ineligible_synced_replica_requeues():
-    late = replica(H0, priority=0, settings={**SETTINGS, "replica-priority": "0"}, has_log=False)
+    late = replica(
+        H0, priority=0, settings={**SETTINGS, "replica-priority": "0"}, aof_enabled=False
+    )
     state = with_redis(at_rest(host=H1, is_leader=False), h1=late)
     assert "Redis is not ready yet" in reasons(state)
 
@@ -103,7 +105,7 @@ def test_startup_down_after_ends_when_primary_is_reachable(host):
 
 
 def test_startup_down_after_stays_while_primary_is_unreachable():
-    steps = next_steps(just_started(hears_primary=False))
+    steps = next_steps(just_started(reaches_primary=False))
     assert not any(isinstance(step, SetSentinel) for step in steps)
 
 

@@ -15,10 +15,10 @@ import yaml
 from ops import pebble, testing
 
 import constants as c
-from core.observability import LogsView
-from core.pod import ContainerView, PodView
 from core.state import ClusterState
 from core.steps import PublishAppData, RelationView
+from core.values.observability import LogsView
+from core.values.pod import ContainerView, PodView
 from decisions import logs_and_dashboards
 from decisions.logs_and_dashboards import SendLogs
 from relations.observability import LOKI_ENDPOINT

@@ -20,19 +20,19 @@ from cosl.rules import AlertRules, generic_alert_groups
 from ops import testing
 
 import constants as c
-from core.access import Material, ServedCertificate, TlsRecord
-from core.observability import MetricsView
+from context import certificate_checks
 from core.state import ClusterState
 from core.steps import PublishAppData, PublishUnitData, RelationView, SetAppData, SetUnitData
+from core.values.access import Material, ServedCertificate, TlsRecord
+from core.values.observability import MetricsView
 from decisions import metrics, tls_rollout
 from loop import collect
-from model import certificate_checks
 from relations import observability
 from tests import prometheus
 from tests.unit.support.juju import APP, MODEL, Juju, host
 from tests.unit.support.plans import written
 from tests.unit.support.states import H0, IMAGE, at_rest
-from trials.authority import Authority
+from trials.ca import CertificateAuthority
 from workload import pod_files
 
 UUID = "6f0e5c1a-8a2f-4d1f-9a4b-0f6f0b1f4c55"
@@ -129,7 +129,7 @@ def constants(cluster_state: ClusterState) -> dict[tuple[str, str | None], str]:
 
 def test_planned_units_and_certificate_expiry_are_recorded(tmp_path: Path):
     assert constants(STATE) == {("redis_planned_units", None): "vector(3)"}
-    cluster_state = with_tls(names_hosts=True)
+    cluster_state = with_tls(covers_hostnames=True)
     record = TlsRecord(redis=ServedCertificate("m1", "a1"), expires=1797786020.5)
     cluster_state = replace(cluster_state, tls=replace(cluster_state.tls, records={H0: record}))
     name = "redis_certificate_expiry_timestamp_seconds"
@@ -216,16 +216,16 @@ def test_one_exporter_serves_two_jobs():
     assert {*redis, *sentinel} <= ALLOWED
 
 
-def with_tls(names_hosts: bool) -> ClusterState:
+def with_tls(covers_hostnames: bool) -> ClusterState:
     """Return a state in which all nodes serve TLS."""
-    material = Material("cert", "key", "ca", "m1", 0.0, names_hosts, "redis.test")
+    material = Material("cert", "key", "ca", "m1", 0.0, covers_hostnames, "redis.test")
     serves = ServedCertificate("m1", "a1")
     view = replace(STATE.tls, wanted=True, active=True, material=material)
     return replace(STATE, tls=replace(view, redis=serves, sentinel=serves))
 
 
 def test_per_unit_certificates_are_verified_by_hostname():
-    cluster_state = with_tls(names_hosts=True)
+    cluster_state = with_tls(covers_hostnames=True)
     redis, sentinel = metrics.jobs(cluster_state, NEW)
     assert redis["scheme"] == sentinel["scheme"] == "https"
     assert redis["tls_config"] == {"ca": tls_rollout.bundle(cluster_state)}
@@ -235,7 +235,7 @@ def test_per_unit_certificates_are_verified_by_hostname():
 
 
 def test_attached_certificate_job_includes_ca_and_server_name():
-    state = with_tls(names_hosts=False)
+    state = with_tls(covers_hostnames=False)
     redis, sentinel = metrics.jobs(state, NEW)
     assert redis["tls_config"] == {
         "insecure_skip_verify": True,
@@ -255,17 +255,21 @@ def test_attached_certificate_job_includes_ca_and_server_name():
     ],
 )
 def test_server_name_matches_certificate(names: tuple[str], expected: str):
-    issued = Authority("ca").issue(*names)
+    issued = CertificateAuthority("ca").issue(*names)
     material = certificate_checks.check(issued.cert, issued.key, issued.ca, ("a", "b", "c"), False)
     assert material.server_name == expected
 
 
-@pytest.mark.parametrize("names_hosts", [True, False])
-def test_collector_that_rejects_ca_key_keeps_jobs_without_it(names_hosts: bool):
-    state = with_tls(names_hosts)
+@pytest.mark.parametrize("covers_hostnames", [True, False])
+def test_collector_that_rejects_ca_key_keeps_jobs_without_it(covers_hostnames: bool):
+    state = with_tls(covers_hostnames)
     rejected = replace(state, metrics=replace(VIEW, rejected_by=frozenset({COLLECTOR})))
     jobs = metrics.jobs(rejected, NEW)
-    old = {"ca_file": tls_rollout.bundle(state)} if names_hosts else {"insecure_skip_verify": True}
+    old = (
+        {"ca_file": tls_rollout.bundle(state)}
+        if covers_hostnames
+        else {"insecure_skip_verify": True}
+    )
     assert [job["tls_config"] for job in jobs] == [old, old]
     assert metrics.jobs(state, replace(NEW, app_data={"scrape_jobs": json.dumps(jobs)})) == jobs
     assert "ca" in metrics.jobs(rejected, RelationView(COLLECTOR + 1))[0]["tls_config"]
@@ -283,8 +287,8 @@ def test_databag_has_no_opentelemetry_variable_syntax(state: ClusterState):
 
 
 def test_exporter_config_covers_scrape_targets():
-    for names_hosts, host_ in ((True, H0), (False, "127.0.0.1")):
-        files = pod_files.redis_files(with_tls(names_hosts), IMAGE)
+    for covers_hostnames, host_ in ((True, H0), (False, "127.0.0.1")):
+        files = pod_files.redis_files(with_tls(covers_hostnames), IMAGE)
         (text,) = [file.text for file in files if file.path == c.CLUSTER_JSON]
         targets = {f"rediss://{host_}:26379", "redis://127.0.0.1:26379", f"rediss://{host_}:6379"}
         given = json.loads(text)["metrics"]

@@ -9,9 +9,9 @@ import ops
 import pytest
 
 import messages
-from core.pod import PodView
 from core.state import ClusterState
 from core.steps import Requeue
+from core.values.pod import PodView
 from decisions import missing_units, plan
 from errors import ErrorKind
 from loop import status
@@ -69,5 +69,5 @@ def test_unit_that_never_started_is_missing():
 
 
 def test_leader_in_new_pod_reports_itself_missing():
-    new_pod = replace(lose(3), pod=PodView(), asked_all=False, redis={}, sentinels={})
+    new_pod = replace(lose(3), pod=PodView(), queried_all=False, redis={}, sentinels={})
     assert missing_units.note(new_pod) == "Degraded: no answer from redis-k8s/0"

@@ -12,9 +12,9 @@ import pytest
 
 import constants as c
 import messages
-from core import acl
-from core.acl import Credentials
-from core.passwords import problem, sealed
+from core.acl_policy import acl
+from core.acl_policy.acl import Credentials
+from core.acl_policy.passwords import problem, sealed
 from core.state import ClusterState, PasswordsView
 from core.steps import Requeue
 from decisions import password_rotation

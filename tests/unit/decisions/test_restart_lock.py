@@ -8,9 +8,9 @@ from dataclasses import replace
 import pytest
 
 import constants as c
-from core.access import PLAIN, Material, Mode, ServedCertificate, TlsRecord, TlsView, digest
 from core.state import ClusterState, RolloutView
 from core.steps import Requeue, SetAppData
+from core.values.access import PLAIN, Material, Mode, ServedCertificate, TlsRecord, TlsView, digest
 from decisions import restarts, tls_rollout
 from decisions.pending_restart import EXIT, ON_ERROR
 from tests.unit.support.states import (
@@ -28,7 +28,7 @@ from tests.unit.support.states import (
 OLD, NEW = (ServedCertificate(name, digest("ca\n")) for name in ("old", "new"))
 DELAYED = f"delayed-until:{restarts.MAX_SENTINEL_DELAY_S}"
 FAULTS = {
-    "handover": lambda state: with_redis(state, h0=primary(handover_claims=1)),
+    "handover": lambda state: with_redis(state, h0=primary(handover_locks=1)),
     "failover": lambda state: all_sentinels(state, failing_over=True),
     "full sync": lambda state: with_redis(state, h2=replica(H0, link_up=False)),
     "unit down": lambda state: with_sentinels(with_redis(state, h2=None), h2=None),
@@ -48,8 +48,8 @@ def renewing(
         active=True,
         material=Material("cert", "key", "ca", "new", 4e9, True),
         records=records,
-        turn=lock,
-        waits=H0 in hosts,
+        sentinel_lock=lock,
+        is_restart_requested=H0 in hosts,
         redis=NEW,
         sentinel=records[H0].sentinel,
     )

@@ -10,12 +10,12 @@ from dataclasses import replace
 import pytest
 
 import messages
-from core.nodes import RedisView
-from core.pod import ContainerView
 from core.state import ClusterState
 from core.steps import Handover, Requeue, ShutDown, StartService
 from core.triggers import Routine, Stop
-from decisions.failover import LEAVE_PATIENCE_S, may_yet_hand_over
+from core.values.nodes import RedisView
+from core.values.pod import ContainerView
+from decisions.failover import DEPARTURE_TIMEOUT_S, may_yet_hand_over
 from decisions.plan import next_steps
 from errors import ErrorKind
 from tests.unit.support.plans import READY, RUNNING_REDIS, acting_steps, leaving, reasons
@@ -48,7 +48,7 @@ def test_shutdown_waits_for_local_sentinel_failover():
 
 def test_handover_waits_for_other_handover():
     state = leaving(at_rest(4, is_leader=False), H0)
-    claimed = with_redis(state, h0=primary(handover_claims=1))
+    claimed = with_redis(state, h0=primary(handover_locks=1))
     assert "another unit is running a switchover" in reasons(claimed)
     assert not any(isinstance(s, Handover) for s in acting_steps(claimed))
 
@@ -64,7 +64,7 @@ def test_target_is_skipped_until_aof_is_complete():
     """If killed now, the target would restart with its data from before the full sync."""
     state = leaving(at_rest(4, is_leader=False), H0)
     assert Handover(H0, H2) in acting_steps(
-        with_redis(state, h1=replica(H0, rewrites_log=True, priority=0))
+        with_redis(state, h1=replica(H0, is_rewriting_aof=True, priority=0))
     )
 
 
@@ -253,12 +253,14 @@ def test_handover_stays_possible_while_both_sides_are_up_or_loading():
 
 def test_shutdown_proceeds_after_timeout():
     state = with_sentinels(stopping_primary(2, h1=None), h1=None)
-    assert ShutDown() in acting_steps(replace(state, waited_in_vain_s=LEAVE_PATIENCE_S + 1))
-    assert ShutDown() not in acting_steps(replace(state, waited_in_vain_s=LEAVE_PATIENCE_S - 1))
+    assert ShutDown() in acting_steps(replace(state, stalled_departure_s=DEPARTURE_TIMEOUT_S + 1))
+    assert ShutDown() not in acting_steps(
+        replace(state, stalled_departure_s=DEPARTURE_TIMEOUT_S - 1)
+    )
     # The local Redis gets as long to return as other units give a lost primary.
     down = stopping_primary(2, h0=None, h1=OUT_OF_SYNC)
-    assert ShutDown() in acting_steps(replace(down, waited_in_vain_s=61))
-    assert ShutDown() not in acting_steps(replace(down, waited_in_vain_s=59))
+    assert ShutDown() in acting_steps(replace(down, stalled_departure_s=61))
+    assert ShutDown() not in acting_steps(replace(down, stalled_departure_s=59))
 
 
 def test_pod_restart_does_not_shut_down_unit():

@@ -10,17 +10,17 @@ from typing import Any
 
 import constants as c
 import messages
-from core.server_setup import Request, Setting, Setup, SetupView
 from core.state import ClusterState
-from core.steps import Requeue, RestartRedis, RewriteLog, SetAppData, SetRedis
+from core.steps import Requeue, RestartRedis, RewriteAof, SetAppData, SetRedis
+from core.values.server_setup import Setting, Setup, SetupRequest, SetupView
 from decisions import pending_restart, redis_config, restarts, server_setup
 from decisions.pending_restart import EXIT, ON_ERROR
 from loop.collect_setup import with_missing_modules
 from tests.unit.support.states import H0, H1, H2, IMAGE, at_rest, with_redis
 
 SHIPPED = ("/m/redisearch.so", "/m/rejson.so")
-JSON = Setup(Request("json"), ("json",))
-OFF = Setup(Request("none"))
+JSON = Setup(SetupRequest("json"), ("json",))
+OFF = Setup(SetupRequest("none"))
 REQUEUE = Requeue(messages.WHY_SETUP)
 
 
@@ -58,10 +58,10 @@ def test_new_application_loads_and_records_all_modules():
 def test_new_image_adds_no_modules_to_existing_application():
     for old in (state(None), replace(state(None), initialised=False)):
         assert server_setup.files_to_load(old, SHIPPED) == ()
-        assert server_setup.chosen_modules(old, Request(), SHIPPED) == ()
+        assert server_setup.chosen_modules(old, SetupRequest(), SHIPPED) == ()
         assert [*server_setup.leader_steps(old)] == []
-    had_all = state(Setup(Request("all"), ("json",)))
-    assert server_setup.chosen_modules(had_all, Request("all"), SHIPPED) == ("json",)
+    had_all = state(Setup(SetupRequest("all"), ("json",)))
+    assert server_setup.chosen_modules(had_all, SetupRequest("all"), SHIPPED) == ("json",)
 
 
 def test_image_without_required_module_is_unsuitable():
@@ -119,7 +119,7 @@ def test_data_is_checked_before_each_restart_that_unloads_module():
 
 def test_aof_is_rewritten_before_unloading_module():
     own = replace(state(OFF, has=("json",), host=H1), restarting=H1)
-    assert [*restarts.unit_steps(own)] == [RewriteLog(), RestartRedis()]
+    assert [*restarts.unit_steps(own)] == [RewriteAof(), RestartRedis()]
 
 
 def test_one_restart_applies_all_pending_options():

@@ -7,8 +7,8 @@ from dataclasses import replace
 
 import pytest
 
-from core.access import PLAIN, Material, ServedCertificate, TlsRecord, TlsView, digest
 from core.steps import SetUnitData
+from core.values.access import PLAIN, Material, ServedCertificate, TlsRecord, TlsView, digest
 from decisions import tls_rollout
 from decisions.tls_rollout import KillClients, Phase, RestartSentinel, SwitchRedis
 from tests.unit.support.states import H0, H1, H2, at_rest
@@ -37,8 +37,8 @@ def test_unit_takes_only_step_of_current_phase(old, new, phase: Phase, is_ahead:
         active=True,
         material=MATERIAL,
         records={H0: own, H1: record(phase + 1), H2: record(phase)},
-        turn=H0,
-        waits=True,
+        sentinel_lock=H0,
+        is_restart_requested=True,
         redis=own.redis,
         sentinel=own.sentinel,
     )

@@ -12,11 +12,11 @@ import pytest
 
 import constants as c
 import messages
-from core.access import PLAIN, Material, Mode, ServedCertificate, TlsRecord, TlsView, digest
-from core.nodes import RedisView, SentinelView
-from core.pod import ContainerView, PodView
 from core.state import ClusterState
 from core.steps import Requeue, SetUnitData
+from core.values.access import PLAIN, Material, Mode, ServedCertificate, TlsRecord, TlsView, digest
+from core.values.nodes import RedisView, SentinelView
+from core.values.pod import ContainerView, PodView
 from decisions import tls_rollout
 from decisions.tls_rollout import (
     KillClients,
@@ -222,7 +222,7 @@ def after_a_failover(hears: bool) -> ClusterState:
         credentials=CREDENTIALS,
         recorded_primary=primary,
         redis={HOSTS[0]: RedisView("replica", primary), primary: RedisView("primary")},
-        sentinels={HOSTS[0]: SentinelView(primary_host=primary, hears_primary=hears)},
+        sentinels={HOSTS[0]: SentinelView(primary_host=primary, reaches_primary=hears)},
         tls=TlsView(
             True, True, material(HOSTS[0]), records=records, redis=serves[0], sentinel=PLAIN
         ),

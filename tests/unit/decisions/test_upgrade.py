@@ -10,9 +10,9 @@ from dataclasses import replace
 import pytest
 
 import messages
-from core.access import TlsView
-from core.pod import UnsupportedData
 from core.state import ClusterState
+from core.values.access import TlsView
+from core.values.pod import UnsupportedData
 from decisions import upgrade, versions
 from tests.unit.support.states import H0, H1, H2, at_rest, primary, replica, sentinel
 
@@ -58,14 +58,14 @@ def mixed(versions: tuple[str, str, str], of: str = H0, host: str = H0) -> Clust
     ],
 )
 def test_rollback_status_depends_on_primary_version(running, of, text):
-    found = versions.way_back(mixed(running, of))
+    found = versions.rollback_note(mixed(running, of))
     assert found == text if text is None else text in str(found)
 
 
 def test_compatible_versions_have_no_rollback_warning():
     state = mixed(("7.0.15", "7.0.15", "7.0.15"))
     patched = replace(state.redis[H2], version="7.0.16")
-    assert versions.way_back(replace(state, redis={**state.redis, H2: patched})) is None
+    assert versions.rollback_note(replace(state, redis={**state.redis, H2: patched})) is None
 
 
 def test_replica_reports_incompatible_primary():
@@ -112,8 +112,8 @@ FEW = replace(REST.sentinels[H1], others=frozenset({H0}))
             messages.WHY_FAILING_OVER,
         ),
         (
-            replace(REST, redis={**REST.redis, H0: primary(handover_claims=1)}),
-            messages.WHY_ANOTHER,
+            replace(REST, redis={**REST.redis, H0: primary(handover_locks=1)}),
+            messages.WHY_HANDOVER_RUNNING,
         ),
         (without(REST, H2), "redis-k8s/2 does not answer"),
         (
@@ -122,7 +122,7 @@ FEW = replace(REST.sentinels[H1], others=frozenset({H0}))
         ),
         (replace(REST, sentinels={**REST.sentinels, H1: FEW}), messages.WHY_NOT_COMPLETE),
         (mixed(("7.0.15", "7.0.15", "8.0.2")), "Redis 7.0.15, Redis 8.0.2"),
-        (replace(REST, tls=TlsView(awaits_issue=True)), messages.WHY_ISSUE),
+        (replace(REST, tls=TlsView(awaits_issue=True)), messages.WHY_CERTIFICATE_PENDING),
     ],
 )
 def test_refresh_needs_healthy_cluster(state: ClusterState, reason: str | None):
@@ -140,13 +140,13 @@ def test_refresh_needs_healthy_cluster(state: ClusterState, reason: str | None):
     ],
 )
 def test_outlook_lists_compatible_versions(written: int | None, readers: str):
-    known = versions.outlook(REST, written)
+    known = versions.refresh_check_results(REST, written)
     assert readers in known["compatible-with"]
     assert known["may-go-to"] == known["compatible-with"]
 
 
 def test_single_unit_cannot_roll_back_after_refresh():
     assert upgrade.why_not_now(at_rest(1)) is None
-    known = versions.outlook(at_rest(1), 10)
+    known = versions.refresh_check_results(at_rest(1), 10)
     assert known["rollback-possible-until"].startswith("the refresh itself, ")
     assert known["no-way-back-after"] == known["rollback-possible-until"]

@@ -11,14 +11,15 @@ from dataclasses import replace
 import pytest
 
 import constants as c
-from core import acl, valkey_interface
-from core.access import Mode, ServedCertificate, TlsRecord, TlsView
-from core.acl import Credentials, User, digest
-from core.pod import ServiceView
-from core.redis_interface import Client
+from core.acl_policy import acl
+from core.acl_policy.acl import Credentials, User, digest
 from core.state import ClientsView, ClusterState, PasswordsView
 from core.steps import SetAppData
-from core.valkey_interface import Answer, Request, ValkeyClient
+from core.values import valkey_interface
+from core.values.access import Mode, ServedCertificate, TlsRecord, TlsView
+from core.values.pod import ServiceView
+from core.values.redis_interface import Client
+from core.values.valkey_interface import Answer, ClientRequest, ValkeyClient
 from decisions import client_access, password_rotation, plan
 from decisions.client_access import Reply, RevokeSecret
 from decisions.password_rotation import ChangeRelationUsers, CreateUsersOnPeers
@@ -39,7 +40,7 @@ NAME = APP
 """The primary Service's name; like the test hosts, it has no domain."""
 ID = "0123456789abcdef"
 USER = f"relation-1-{ID}"
-REQUEST = Request(ID, "shop:*", "salt")
+REQUEST = ClientRequest(ID, "shop:*", "salt")
 RELATION_USER = User(USER, by="an application", rights=acl.rules("shop:*"))
 WITH_RELATION_USER = password_rotation.with_relation_users(
     CREDENTIALS, {RELATION_USER: "client-pw"}, gone=()
@@ -112,7 +113,7 @@ def test_primary_host_is_published_if_service_is_stale():
     assert isinstance(reply, Reply)
     assert reply.answers[0].values[valkey_interface.ENDPOINTS] == f"{H0}:6379"
     steps = list(client_access.leader_steps(related_to(SERVED, name="")))
-    assert steps[0] == SetAppData(c.NAME_KEY, NAME)
+    assert steps[0] == SetAppData(c.SERVICE_HOST_KEY, NAME)
 
 
 def test_external_addresses_are_given_only_on_request():
@@ -175,7 +176,7 @@ def test_secret_changes_once_per_hook():
         for s in client_access.leader_steps(state)
         if isinstance(s, ChangeRelationUsers | RevokeSecret)
     ]
-    client = Client(9, "forum", can={"forum/0": True}, unit_data={"hostname": NAME})
+    client = Client(9, "forum", supports_secrets={"forum/0": True}, unit_data={"hostname": NAME})
     state = related_to(SERVED, replace(NEW, id=5))
     both = replace(state.clients, related=(client,))
     steps = plan.next_steps(replace(state, clients=both))

@@ -11,11 +11,11 @@ import pytest
 
 import constants as c
 import messages
-from core import redis_interface
-from core.redis_interface import Client
 from core.state import ClientsView, ClusterState
 from core.steps import PublishUnitData, Requeue, SetAppData, SetQuorum, SetRedis, ShutDown, Step
 from core.triggers import Departure, Routine, Stop, Switchover, Trigger
+from core.values import redis_interface
+from core.values.redis_interface import Client
 from errors import WorkloadError
 from loop import reconciler
 from loop.reconciler import Decision, LoopState, Outcome, next_decision
@@ -139,11 +139,11 @@ def test_shutdown_gets_fresh_budget():
 def test_timeout_counts_from_last_time_handover_was_possible():
     silent = leaving_primary(Stop(), h1=None, h2=None)
     loop = LoopState(deadline_s=NOW_S + 9000, handover_possible_s=NOW_S)
-    assert next_decision(loop, silent, NOW_S + 100).state.waited_in_vain_s == 100
+    assert next_decision(loop, silent, NOW_S + 100).state.stalled_departure_s == 100
     hopeful = leaving_primary(Stop(), h1=OUT_OF_SYNC, h2=None)
     after = next_decision(loop, hopeful, NOW_S + 100)
-    assert after.state.waited_in_vain_s == 0
-    assert next_decision(after.loop, silent, NOW_S + 130).state.waited_in_vain_s == 30
+    assert after.state.stalled_departure_s == 0
+    assert next_decision(after.loop, silent, NOW_S + 130).state.stalled_departure_s == 30
 
 
 # Switchover
@@ -185,11 +185,14 @@ def with_stale_client(host: str, **changes: object) -> ClusterState:
     client = Client(
         1,
         "shop",
-        can={"shop/0": False},
-        unit_data={redis_interface.HOST: H1, redis_interface.CAN: redis_interface.FORM},
+        supports_secrets={"shop/0": False},
+        unit_data={
+            redis_interface.HOST: H1,
+            redis_interface.SUPPORTS_SECRETS: redis_interface.PROTOCOL_VERSION,
+        },
     )
     base = at_rest(host=host, is_leader=False)
-    return replace(base, clients=ClientsView((client,)), asked_all=True, **changes)  # type: ignore[arg-type]
+    return replace(base, clients=ClientsView((client,)), queried_all=True, **changes)  # type: ignore[arg-type]
 
 
 def test_hook_ends_after_publishing_new_primary():

@@ -14,25 +14,25 @@ import pytest
 
 import constants as c
 import messages
-from core import acl
-from core.access import PLAIN, Mode, MutualTlsView, ServedCertificate, TlsRecord, TlsView
-from core.acl import User, digest
-from core.backups import ArchiverReport, ArchiverView, BackupsView, JobState, Report, Work
-from core.failover_quorum import Activation, QuorumReport, QuorumView
-from core.following import Link
-from core.maintenance import MaintenanceView, Phase, Refresh
-from core.nodes import KnownReplica, Logins
-from core.options import Config
-from core.pod import AofDamage, ContainerView, Image, UnsupportedData
-from core.redis_interface import Client
-from core.server_setup import Request, Setup, SetupView
+from core.acl_policy import acl
+from core.acl_policy.acl import User, digest
+from core.parsers.options import Config
 from core.state import ClientsView, ClusterState, RolloutView
 from core.triggers import Departure, Stop, Switchover
-from core.valkey_interface import ValkeyClient
+from core.values.access import PLAIN, Mode, MutualTlsView, ServedCertificate, TlsRecord, TlsView
+from core.values.backups import ArchiverReport, ArchiverView, BackupsView, JobState, Report, Work
+from core.values.failover_quorum import Activation, QuorumReport, QuorumView
+from core.values.maintenance import MaintenanceView, Phase, Refresh
+from core.values.nodes import KnownReplica, Logins
+from core.values.pod import AofDamage, ContainerView, Image, UnsupportedData
+from core.values.redis_interface import Client
+from core.values.server_setup import Setup, SetupRequest, SetupView
+from core.values.standby import Link
+from core.values.valkey_interface import ValkeyClient
 from decisions import password_rotation
 from errors import ErrorKind
 from loop import status
-from tests.unit.support import following
+from tests.unit.support import standby_states
 from tests.unit.support.exposure import ASKED, exposed, reported
 from tests.unit.support.juju import Juju
 from tests.unit.support.states import (
@@ -186,7 +186,7 @@ UNIT_CASES: list[tuple[str, str, ClusterState]] = [
         ),
     ),
     ("maintenance", "Creating database backup...", with_job(REPLICA, Report(Work.BACKUP, "a", 0))),
-    ("maintenance", "Restoring a backup...", with_job(REPLICA, RESTORE)),
+    ("maintenance", "Restoring data...", with_job(REPLICA, RESTORE)),
     ("maintenance", messages.RESTORE_LOADS, restoring(REPLICA)),
     (
         "waiting",
@@ -474,7 +474,7 @@ UNIT_CASES: list[tuple[str, str, ClusterState]] = [
         "Waiting for majority: Sentinel of redis-k8s/1 lists 3 and reaches fewer than 2",
         replace(
             own_sentinel(has_majority=False),
-            asked_all=False,
+            queried_all=False,
             sentinels={H1: replace(REPLICA.sentinels[H1], has_majority=False)},
         ),
     ),
@@ -524,7 +524,9 @@ UNIT_CASES: list[tuple[str, str, ClusterState]] = [
             "Cannot take over as primary: Redis failed to rewrite its append-only file; "
             "see kubectl logs redis-k8s-1 -c redis"
         ),
-        with_redis(REPLICA, h1=replica(H0, priority=0, rewrites_log=True, rewrite_failed=True)),
+        with_redis(
+            REPLICA, h1=replica(H0, priority=0, is_rewriting_aof=True, rewrite_failed=True)
+        ),
     ),
     (
         "waiting",
@@ -629,9 +631,9 @@ TWO_PASSWORDS = replace(
 UNCONFIRMED = replace(
     at_rest(),
     credentials=TWO_PASSWORDS,
-    clients=ClientsView((Client(1, "shop", can={"shop/0": True}),)),
+    clients=ClientsView((Client(1, "shop", supports_secrets={"shop/0": True}),)),
 ).with_passwords(serials=dict.fromkeys((H0, H1, H2), TWO_PASSWORDS.serial))
-FORUM = Client(2, "forum", can={"forum/0": False})
+FORUM = Client(2, "forum", supports_secrets={"forum/0": False})
 OLD_CLIENT = replace(at_rest(), clients=ClientsView((FORUM,)))
 PASSWORDLESS = replace(OLD_CLIENT, clients=ClientsView((FORUM,), open_to=frozenset({"forum"})))
 BROKEN = replace(with_redis(at_rest(), h2=None), start_failures={H2: "why"})
@@ -672,17 +674,17 @@ APP_CASES: list[tuple[str, str, ClusterState]] = [
     ),
     # The unit recovered on an older release, which does not clear the failure key.
     ("active", "", replace(at_rest(), start_failures={H2: "why"})),
-    ("blocked", messages.HOLDS_WRITES.format(leader=f"{APP}/leader"), following.held()),
+    ("blocked", messages.HOLDS_WRITES.format(leader=f"{APP}/leader"), standby_states.held()),
     (
         "waiting",
         messages.SOURCE_NO_LINK.format(source="old:6379"),
-        following.following(link=Link.DOWN),
+        standby_states.following(link=Link.DOWN),
     ),
-    ("maintenance", messages.SOURCE_CHECKED.format(source="old:6379"), following.requested()),
+    ("maintenance", messages.SOURCE_CHECKED.format(source="old:6379"), standby_states.requested()),
     (
         "maintenance",
         messages.SOURCE_COPIED.format(source="old:6379"),
-        following.following(link=Link.COPYING),
+        standby_states.following(link=Link.COPYING),
     ),
     (
         "blocked",
@@ -761,7 +763,7 @@ APP_CASES: list[tuple[str, str, ClusterState]] = [
     (
         "waiting",
         "Waiting for the first primary to start",
-        replace(at_rest(), initialised=False, asked_all=False, redis={}, sentinels={}),
+        replace(at_rest(), initialised=False, queried_all=False, redis={}, sentinels={}),
     ),
     (
         "waiting",
@@ -914,7 +916,7 @@ APP_CASES: list[tuple[str, str, ClusterState]] = [
     (
         "maintenance",
         "Checking modules and redis-conf: waiting for all units to be ready",
-        replace(at_rest(), setup=SetupView(Request("json"))),
+        replace(at_rest(), setup=SetupView(SetupRequest("json"))),
     ),
     (
         "maintenance",
@@ -977,7 +979,7 @@ def test_app_status_matches_state(severity: str, text: str, state: ClusterState)
     ids=["unit", "leaving unit", "application"],
 )
 def test_every_rule_wins_in_some_case(rules: status.Rules, cases: list[ClusterState]):
-    of_all = [*status.COMMON, *status.OF_UNIT]
+    of_all = [*status.COMMON, *status.UNIT_FAULTS]
     for rule in (*rules.problems, *rules.otherwise):
         if rule in of_all and rules is not status.UNIT_RULES:
             continue
@@ -1113,7 +1115,7 @@ def test_stable_state_is_active(host):
 
 
 def test_partial_view_does_not_report_lost_majority():
-    partial = with_sentinels(replace(at_rest(), asked_all=False), h1=None, h2=None)
+    partial = with_sentinels(replace(at_rest(), queried_all=False), h1=None, h2=None)
     assert app_status(partial) == ops.ActiveStatus()
 
 
@@ -1153,7 +1155,7 @@ def test_hostnames_in_errors_become_unit_names():
 def test_foreign_hostname_is_unchanged():
     state = at_rest()
     for host in ("10.1.2.3", "my-redis-k8s-1.demo", "redis-k8s-endpoints"):
-        assert state.unit(host) == state.in_units(host) == host
+        assert state.unit(host) == state.with_unit_names(host) == host
 
 
 def test_sentinel_outage_is_shown_before_redis_outage():

@@ -16,9 +16,10 @@ from ops import hookcmds, testing
 import constants as c
 import messages
 from charms.redis_k8s.v0 import redis as library
-from core import acl, redis_interface
-from core.acl import NO_PASSWORD
-from model import app_secrets
+from context import app_secrets
+from core.acl_policy import acl
+from core.acl_policy.acl import NO_PASSWORD
+from core.values import redis_interface
 from tests.unit.support.client_charm import CLIENT_UNIT_DATA, META, SHOP, relate
 from tests.unit.support.client_charm import Client as Shop
 from tests.unit.support.juju import APP, Juju, Related, host
@@ -65,7 +66,11 @@ def test_client_can_request_new_password(juju: Juju, nodes: FakeUsers):
     settle(juju)
     before = content(juju.client_secrets[0])
     juju.related[SHOP].units = {
-        0: {**CLIENT_UNIT_DATA, redis_interface.TAKEN: "1", redis_interface.UNWANTED: "1"}
+        0: {
+            **CLIENT_UNIT_DATA,
+            redis_interface.USER_VERSION: "1",
+            redis_interface.ROTATION_REQUEST: "1",
+        }
     }
     juju.client_event(0, "changed", SHOP, remote_unit=0)
     settle(juju)
@@ -171,7 +176,7 @@ def test_library_reads_published_data(juju: Juju, nodes: FakeUsers):
         k for bag in related.local_unit_data.values() for k in bag
     }
     own = {"egress-subnets", "ingress-address", "private-address"}
-    assert table - {redis_interface.CA, redis_interface.UNWANTED} == {*written - own}
+    assert table - {redis_interface.CA, redis_interface.ROTATION_REQUEST} == {*written - own}
 
 
 def _rows() -> Iterator[str]:

@@ -16,7 +16,7 @@ from ops import testing
 
 import constants as c
 import messages
-from core import acl
+from core.acl_policy import acl
 from relations import valkey_client
 from tests.unit.support.juju import APP, Juju, Related, host
 from tests.unit.support.node_users import ALL_NODES, FakeUsers, content, juju_password, settle
@@ -430,6 +430,6 @@ def test_missed_endpoint_update_is_published_by_next_hook(
         juju.action(0, "switchover", unit="redis-k8s/1")
     assert answers(juju)[0]["endpoints"] == PRIMARY
     for _ in range(3):
-        juju.cluster.eventually(juju.cluster.is_at_rest, "the cluster is stable")
+        juju.cluster.eventually(juju.cluster.is_settled, "the cluster is stable")
         juju.update_status(0)
     assert answers(juju)[0]["endpoints"] == f"{host(1)}:6379"

@@ -13,8 +13,9 @@ from typing import Any
 import pytest
 
 import messages
-from core import acl, valkey_interface
-from core.valkey_interface import Request
+from core.acl_policy import acl
+from core.values import valkey_interface
+from core.values.valkey_interface import ClientRequest
 from relations import valkey_client
 
 
@@ -29,8 +30,8 @@ def test_v1_requests_are_parsed():
     other = {**GOOD, "request-id": "fedcba9876543210", "resource": "*"}
     found = valkey_client.parse_requests(v1(GOOD, other))
     requests = (
-        Request("0123456789abcdef", "shop:*", "salt"),
-        Request("fedcba9876543210", "*", "salt"),
+        ClientRequest("0123456789abcdef", "shop:*", "salt"),
+        ClientRequest("fedcba9876543210", "*", "salt"),
     )
     assert found == (requests, "")
 
@@ -51,7 +52,7 @@ def test_missing_id_is_derived_like_library():
 @pytest.mark.parametrize("alias", ["database", "prefix", "topic", "resource"])
 def test_v0_request_accepts_resource_aliases(alias: str):
     found = valkey_client.parse_requests({alias: "shop", "requested-secrets": '["username"]'})
-    assert found == ((Request("", "shop", alias=alias),), "")
+    assert found == ((ClientRequest("", "shop", alias=alias),), "")
 
 
 @pytest.mark.parametrize("bag", [{}, {"requested-secrets": "[]"}, {"database": ""}])
@@ -146,4 +147,4 @@ def test_acl_limits_keys_and_channels_to_prefix(resource: str, keys_and_channels
 
 
 def test_wildcard_request_gets_redis_relation_acl():
-    assert acl.rules("*") == acl.RULES and acl.resource_of(acl.ON_REDIS) == "*"
+    assert acl.rules("*") == acl.RULES and acl.resource_of(acl.REDIS_CLIENT_RULES) == "*"

@@ -14,12 +14,12 @@ from collections.abc import Callable, Iterable
 from dataclasses import dataclass, field, replace
 
 import constants as c
-from core.access import PLAIN, Material, Mode, ServedCertificate, TlsView, digest
-from core.acl import NO_PASSWORD, Credentials, is_relation_user
-from core.options import Config
-from core.pod import ContainerView, PodView, ServiceView
+from core.acl_policy.acl import NO_PASSWORD, Credentials, is_relation_user
+from core.parsers.options import Config
 from core.state import ClusterState, PasswordsView
 from core.steps import Requeue, Step
+from core.values.access import PLAIN, Material, Mode, ServedCertificate, TlsView, digest
+from core.values.pod import ContainerView, PodView, ServiceView
 from decisions import client_access, password_rotation, restarts, tls_rollout
 from tests.unit.support import logins
 from tests.unit.support.juju_state import JujuState
@@ -188,8 +188,8 @@ class Application:
                 wanted=self.wants_tls,
                 active=self.wants_tls or bool(records),
                 records=records,
-                turn=juju.app_data.get(c.SENTINEL_RESTART_KEY),
-                waits=own_record is not None and own_record.restart,
+                sentinel_lock=juju.app_data.get(c.SENTINEL_RESTART_KEY),
+                is_restart_requested=own_record is not None and own_record.restart,
                 **unit.served,
             ),
         )
@@ -211,8 +211,8 @@ class Application:
         unit = self.units[state.host]
         if unit.served or tls_rollout.lacks_certificate(state):
             return False
-        unit.served[c.REDIS] = tls_rollout.redis_serves(state)
-        unit.served[c.SENTINEL] = tls_rollout.sentinel_serves(state)
+        unit.served[c.REDIS] = tls_rollout.redis_tls(state)
+        unit.served[c.SENTINEL] = tls_rollout.sentinel_tls(state)
         self.check()
         return True
 

@@ -11,9 +11,9 @@ from dataclasses import asdict
 from backups import archive
 from backups.store import MissingError, StoreError
 from backups.uploader import Uploader
-from core.backups import Work, name_at
-from core.manifests import Manifest, Origin
-from core.timelines import Flush, Gap, Segment
+from core.backup_format.manifests import Manifest, Origin
+from core.backup_format.timelines import Flush, MissingSegments, Segment
+from core.values.backups import Work, name_at
 from workload.backup_agent import CutSegment
 
 ORIGIN = Origin("redis", "prod", "redis/0", deployment="prod/1")
@@ -94,6 +94,8 @@ def restorable_hours(store: Store) -> list[tuple[int, int]]:
     """Return the recovery windows in hours, asserting that none lacks a segment."""
     periods = archive.periods(store, archive.read_manifests(store, archive.listed(store)))
     for each in periods:
-        assert not isinstance(archive.chain(store, each, each.bases[0], each.until_ms), Gap)
+        assert not isinstance(
+            archive.chain(store, each, each.bases[0], each.until_ms), MissingSegments
+        )
     hours = [((p.from_ms // 1000 - BEGIN_S), (p.until_ms // 1000 - BEGIN_S)) for p in periods]
     return [(first // HOUR_S, last // HOUR_S) for first, last in hours]

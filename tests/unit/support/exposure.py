@@ -8,8 +8,8 @@ from __future__ import annotations
 from dataclasses import replace
 from typing import Any
 
-from core.exposure import ExposureRecord, ExposureView, ExternalReport
 from core.state import ClusterState
+from core.values.exposure import ExposureRecord, ExposureView, ExternalReport
 from decisions import external_access
 from tests.unit.support.states import H0, at_rest
 

@@ -12,8 +12,16 @@ from typing import Any
 import redis
 
 import constants as c
-from core.access import PLAIN, ClientAuth, Material, Mode, ServedCertificate, Transport, digest
 from core.state import ClusterState
+from core.values.access import (
+    PLAIN,
+    ClientAuth,
+    Material,
+    Mode,
+    ServedCertificate,
+    Transport,
+    digest,
+)
 from decisions import tls_rollout
 from tests.fakes import Cluster, FakeClient, FakeRedis, FakeSentinel
 
@@ -82,7 +90,7 @@ class TlsCluster(Cluster):
         if cluster_state.tls.material:
             self.issue(cluster_state.tls.material)
             files.names |= {cluster_state.tls.material.name}
-        serves = tls_rollout.redis_serves if name == c.REDIS else tls_rollout.sentinel_serves
+        serves = tls_rollout.redis_tls if name == c.REDIS else tls_rollout.sentinel_tls
         files.serves = serves(cluster_state) or PLAIN
         files.transport = (
             tls_rollout.transport(cluster_state) if cluster_state.tls.active else Transport()

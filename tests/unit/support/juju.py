@@ -26,11 +26,11 @@ from ops import hookcmds, testing
 
 import charm
 import constants as c
-from core.options import Config
-from core.pod import ServiceView
+from context import app_secrets, peers
+from core.parsers.options import Config
+from core.values.pod import ServiceView
 from errors import WorkloadError
 from loop import reconciler
-from model import app_secrets, peers
 from tests.fakes import Cluster
 from tests.unit.support.secret_tools import SecretTools
 from workload import agent, redis_node

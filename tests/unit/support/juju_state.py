@@ -15,13 +15,13 @@ from typing import Any
 from unittest import mock
 
 import constants as c
-from core import redis_interface, valkey_interface
-from core.access import Material, TlsRecord
-from core.acl import Credentials
-from core.redis_interface import Client
+from core.acl_policy.acl import Credentials
 from core.state import ClientsView, ClusterState
 from core.steps import PublishAppData, PublishUnitData, SetAppData, SetUnitData, Step
-from core.valkey_interface import ValkeyClient
+from core.values import redis_interface, valkey_interface
+from core.values.access import Material, TlsRecord
+from core.values.redis_interface import Client
+from core.values.valkey_interface import ValkeyClient
 from decisions import client_access, password_rotation, tls_rollout
 from decisions.client_access import Reply
 from relations import valkey_client
@@ -125,14 +125,16 @@ class JujuState:
         )
         valkey = tuple(each.parse() for each in self.valkey_relations.values() if is_leader)
         latest = {user.name: user.version for user in credentials.relation_users}
-        up_to_date = {e.user for e in redis if e.user in latest and e.has_taken(latest[e.user])}
+        up_to_date = {
+            e.user for e in redis if e.user in latest and e.has_acknowledged(latest[e.user])
+        }
         up_to_date |= {
             client.user(request_id)
             for client in valkey
             for request_id, version in client.confirmed.items()
             if version == latest.get(client.user(request_id))
         }
-        name = self.app_data.get(c.NAME_KEY, "")
+        name = self.app_data.get(c.SERVICE_HOST_KEY, "")
         return ClientsView(redis, valkey=valkey, name=name, taken=frozenset(up_to_date))
 
     def client_logins(self) -> Iterator[tuple[str, str]]:
@@ -175,7 +177,9 @@ class JujuState:
         elif redis_interface.USER in (redis := self.redis_relations[number]).app_data:
             redis.password_in_use = self.client_secrets[f"relation-{number}"][-1]
             units = filter(redis.supports_secrets.get, redis.supports_secrets)
-            redis.confirmed_versions = dict.fromkeys(units, redis.app_data[redis_interface.TAKEN])
+            redis.confirmed_versions = dict.fromkeys(
+                units, redis.app_data[redis_interface.USER_VERSION]
+            )
 
     def deliver_secret_remove(self) -> None:
         """Run the leader's secret-remove handler for one obsolete valkey password, if any."""
@@ -235,7 +239,10 @@ class JujuState:
             case client_access.ShareCredentials(number, user, version):
                 self._add_revision(user, user, state)
                 relation = self.redis_relations[number]
-                keys = {redis_interface.USER: "secret:id", redis_interface.TAKEN: str(version)}
+                keys = {
+                    redis_interface.USER: "secret:id",
+                    redis_interface.USER_VERSION: str(version),
+                }
                 relation.app_data = relation.app_data | keys
             case client_access.RevokeSecret(label):
                 self.client_secrets.pop(label, None)

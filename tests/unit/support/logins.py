@@ -9,10 +9,10 @@ from collections.abc import Mapping
 from dataclasses import dataclass
 
 import constants as c
-from core import acl
-from core.acl import Credentials
-from core.nodes import Logins
+from core.acl_policy import acl
+from core.acl_policy.acl import Credentials
 from core.steps import Step
+from core.values.nodes import Logins
 from decisions.password_rotation import RemoveUser, SetUser, UsePassword, expected
 from tests.unit.support.juju_state import JujuState
 

@@ -13,8 +13,8 @@ import pytest
 from ops import testing
 
 import constants as c
-from core import acl
-from core.nodes import Logins
+from core.acl_policy import acl
+from core.values.nodes import Logins
 from tests.unit.support.juju import Juju, host
 from workload import node_users
 

@@ -8,9 +8,9 @@ from __future__ import annotations
 from collections.abc import Iterable
 from dataclasses import replace
 
-from core.pod import ContainerView, PodView
 from core.state import ClusterState
 from core.steps import Requeue, SetAppData, SetUnitData, Step
+from core.values.pod import ContainerView, PodView
 from decisions.plan import next_steps
 from tests.unit.support.states import APP, CREDENTIALS, H0, H1, H2, SETTINGS
 

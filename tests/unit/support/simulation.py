@@ -17,10 +17,8 @@ from types import SimpleNamespace
 from typing import Any, cast
 
 import constants as c
-from core.nodes import RedisView, SentinelView
-from core.options import Config, Options
-from core.pod import ContainerView, VolumeView
-from core.server_setup import NEW, SetupView
+from context.certificates import CertificateLookup
+from core.parsers.options import Config, Options
 from core.state import ClusterState, PasswordsView
 from core.steps import (
     AllowEmptyPrimary,
@@ -39,13 +37,15 @@ from core.steps import (
     WriteSentinelConf,
 )
 from core.triggers import Departure, Routine, Stop, Trigger
+from core.values.nodes import RedisView, SentinelView
+from core.values.pod import ContainerView, VolumeView
+from core.values.server_setup import NEW, SetupView
 from decisions import password_rotation, plan, tls_rollout
-from decisions.failover import LEAVE_PATIENCE_S
-from decisions.health import needs_all_hosts, roles_disagree, sentinel_is_right
+from decisions.failover import DEPARTURE_TIMEOUT_S
+from decisions.health import needs_all_hosts, roles_disagree, sentinel_matches_topology
 from errors import AdapterError, RedisClientError
 from loop import reconciler
 from loop.collect_relations import add_certificates
-from model.certificates import Found
 from tests.fakes import FakeWriter, write_guard_of
 from tests.functional.helpers.charm_options import DEFAULTS
 from tests.unit.support import logins
@@ -131,7 +131,7 @@ class ClusterSimulation(Application):
         """Delete a unit's pod and volume, without running hooks."""
         if host in self.units:
             del self.units[host]
-            self.cluster.remove_stranger(host)
+            self.cluster.remove_external_node(host)
         if host in self.leaving:
             self.leaving.remove(host)
         if host in self.planned:
@@ -215,7 +215,7 @@ class ClusterSimulation(Application):
                 yield f"{host} has the wrong write guard"
             if not password_rotation.is_settled(state):
                 yield f"{host} has not reached {state.credentials}"
-            if sentinel is None or not sentinel_is_right(state, sentinel, host):
+            if sentinel is None or not sentinel_matches_topology(state, sentinel, host):
                 yield f"{host} has a misconfigured Sentinel: {sentinel}"
             if tls_rollout.is_changing(state) or tls_rollout.changes(state):
                 yield f"{host} is in a TLS rollout"
@@ -226,7 +226,7 @@ class ClusterSimulation(Application):
         """Start a client that writes on every clock tick."""
         self.writer = FakeWriter(self.cluster)
         self.cluster.tick_callbacks.append(self.writer.write)
-        self.writer.go_on()
+        self.writer.wait_for_writes()
         return self.writer
 
     # Hooks
@@ -302,12 +302,12 @@ class ClusterSimulation(Application):
         if self.wants_tls or juju.tls_records():
             state = self._add_certificates(state)
             restarts = (record := committed.tls_records().get(host)) is not None and record.restart
-            state = replace(state, tls=replace(state.tls, waits=restarts))
+            state = replace(state, tls=replace(state.tls, is_restart_requested=restarts))
         state = self._add_containers(state, runs)
         if not any(runs.values()):
             return state
         state = self._query_nodes(state)
-        state = self._query_nodes(state, ask_all=True) if roles_disagree(state) else state
+        state = self._query_nodes(state, query_all=True) if roles_disagree(state) else state
         if not state.tls.active:
             return state
         serves = {
@@ -327,7 +327,7 @@ class ClusterSimulation(Application):
         hook = SimpleNamespace(
             options=_tls_options(self.wants_tls, self.wants_client_auth),
             peers=peers,
-            certificate=SimpleNamespace(find=lambda _: Found(material, kept=is_saved)),
+            certificate=SimpleNamespace(find=lambda _: CertificateLookup(material, kept=is_saved)),
         )
         return add_certificates(cast("Any", hook), state)
 
@@ -345,10 +345,10 @@ class ClusterSimulation(Application):
 
         return state.with_pod(redis=view(c.REDIS), sentinel=view(c.SENTINEL))
 
-    def _query_nodes(self, state: ClusterState, ask_all: bool = False) -> ClusterState:
-        asked_all = ask_all or needs_all_hosts(state)
+    def _query_nodes(self, state: ClusterState, query_all: bool = False) -> ClusterState:
+        queried_all = query_all or needs_all_hosts(state)
         hosts = {state.host, state.recorded_primary} - {None}
-        if asked_all:
+        if queried_all:
             hosts = {*state.planned, *state.leaving}
         self.cluster.client_host, self.cluster.transport = state.host, state.transport
         names = [c.MAX_LAG_SETTING, "min-replicas-to-write", "replica-priority"]
@@ -363,7 +363,7 @@ class ClusterSimulation(Application):
                 sentinels[host] = self.cluster.sentinel(host).view()
             except RedisClientError:
                 pass
-        state = replace(state, redis=redises, sentinels=sentinels, asked_all=asked_all)
+        state = replace(state, redis=redises, sentinels=sentinels, queried_all=queried_all)
         if not password_rotation.is_behind(state):
             return state
         own = self.units[state.host].nodes
@@ -472,7 +472,7 @@ class Driver:
 
     def overrun(self, reasons: tuple[str, ...]) -> None:
         waited_s = self._app.cluster.now - self._began_s
-        assert waited_s < LEAVE_PATIENCE_S, f"{self._host} waits: {self._app.problems}"
+        assert waited_s < DEPARTURE_TIMEOUT_S, f"{self._host} waits: {self._app.problems}"
 
     def pause(self, seconds: float) -> None:
         self._app.cluster.advance(seconds)

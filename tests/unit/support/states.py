@@ -9,11 +9,11 @@ from collections.abc import Iterable, Mapping
 from dataclasses import replace
 from typing import Any
 
-from core.acl import Credentials
-from core.nodes import KnownReplica, RedisView, SentinelView
-from core.options import Config
-from core.pod import ContainerView, Image, PodView, VolumeView
+from core.acl_policy.acl import Credentials
+from core.parsers.options import Config
 from core.state import ClusterState
+from core.values.nodes import KnownReplica, RedisView, SentinelView
+from core.values.pod import ContainerView, Image, PodView, VolumeView
 from decisions.redis_config import max_lag_s, sentinel_options
 from tests.fakes import write_guard_of
 
@@ -106,7 +106,7 @@ def at_rest(size: int = 3, host: str = H0, is_leader: bool = True, of: str = H0)
         config=Config(),
         redis={h: with_guard(primary() if h == of else replica(of)) for h in hosts},
         sentinels={h: sentinel(h, hosts, of) for h in hosts},
-        asked_all=True,
+        queried_all=True,
         pod=PodView(
             redis=ContainerView(
                 ready=True,

@@ -9,8 +9,8 @@ from dataclasses import dataclass, replace
 
 import pytest
 
-from backups.request import Request
-from core.backups import Report, time_of
+from backups.request import JobRequest
+from core.values.backups import Report, time_of
 from loop import collect_backups
 from tests.unit.support.juju import Juju, Related
 from workload import backup_process
@@ -49,7 +49,7 @@ class FakeJobs:
     """Replaces a pod's backup job process and clock, and records the started requests."""
 
     def __init__(self, monkeypatch: pytest.MonkeyPatch):
-        self.started: list[Request] = []
+        self.started: list[JobRequest] = []
         self.runs = False
         self.finish = lambda report: done(replace(report, stored=report.name, stored_bytes=7))
         """Finishes the job's report while an action waits; None leaves the job running."""
@@ -60,7 +60,7 @@ class FakeJobs:
         monkeypatch.setattr(JOB, "wait", lambda _: self.finish and self.end(self.finish))
 
     def _start(self, request: str) -> None:
-        self.started.append(Request.decode(request))
+        self.started.append(JobRequest.decode(request))
         self.runs = True
 
     def end(self, change=None) -> None:

@@ -9,7 +9,7 @@ import json
 
 import pytest
 
-from core.pod import UnsupportedData
+from core.values.pod import UnsupportedData
 from errors import WorkloadError
 from tests.unit.support.states import H1
 from workload import agent_reports

@@ -11,10 +11,10 @@ from types import SimpleNamespace
 
 import pytest
 
-from core.timelines import Flush, Segment
+from core.backup_format.timelines import Flush, Segment
 from errors import JobError
 from workload.agent_commands import Exchange
-from workload.backup_agent import BackupAgent, CutSegment, RecordingNews
+from workload.backup_agent import BackupAgent, CutSegment, StreamStatus
 
 SHARED = json.loads((Path(__file__).parents[2] / "contract/segments.json").read_text())
 SEGMENT = Segment.named("t", SHARED["path"].rpartition("/")[2])
@@ -38,5 +38,5 @@ def test_incomplete_frame_is_dropped():
         order = theirs.recv(1000)
 
     flush = Flush("FLUSHDB", 523, 1050, database=3)
-    assert frames == [CutSegment(SEGMENT, (flush,), b"\n{\n"), RecordingNews("why", "")]
+    assert frames == [CutSegment(SEGMENT, (flush,), b"\n{\n"), StreamStatus("why", "")]
     assert (SEGMENT.path, json.loads(order)) == (SHARED["path"], SHARED["next-order"])

@@ -16,7 +16,7 @@ from pathlib import Path
 import pytest
 
 import messages
-from core.backups import JobState, Report, Work
+from core.values.backups import JobState, Report, Work
 from errors import JobError
 from lab.waiting import wait_until
 from workload import backup_process
@@ -24,7 +24,7 @@ from workload.backup_process import LogEntry, Process
 
 PRELUDE = """
 import json, logging, pathlib, signal, sys, time
-from core.backups import Work
+from core.values.backups import Work
 from workload import backup_process
 from workload.backup_process import save_report
 backup_process.FOLDER = folder = pathlib.Path(json.load(sys.stdin)["folder"])

@@ -16,7 +16,7 @@ import pytest
 from ops import pebble
 
 import constants as c
-from core.pod import ContainerView
+from core.values.pod import ContainerView
 from errors import WorkloadError
 from tests.unit.support.broken_pebble import FAILURES, BrokenContainer
 from workload.container import File, Workload

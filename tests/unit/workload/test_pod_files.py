@@ -14,10 +14,10 @@ import pytest
 from ops.pebble import LayerDict
 
 import constants as c
-from core import acl
-from core.access import TlsView
-from core.acl import Credentials
-from core.options import Config
+from core.acl_policy import acl
+from core.acl_policy.acl import Credentials
+from core.parsers.options import Config
+from core.values.access import TlsView
 from tests.unit.support.states import CREDENTIALS, H0, H1, H2, IMAGE, at_rest
 from workload import pod_files
 from workload.container import File

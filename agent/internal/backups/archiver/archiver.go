@@ -1,5 +1,5 @@
 // Package archiver reads the replication stream like a replica and splits it into segments for continuous backup. Ticks, which
-// are timestamps published into the stream, map offsets to times. See docs/explanation/continuous-backup.md.
+// are timestamps published into the stream, map offsets to times. See docs/contribute/design/continuous-backup.md.
 package archiver
 
 import (

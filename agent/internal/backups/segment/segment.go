@@ -1,5 +1,5 @@
 // Package segment encodes and decodes segments, the chunks of the replication stream that continuous backup stores. See
-// docs/explanation/continuous-backup.md for the format.
+// docs/contribute/design/continuous-backup.md for the format.
 package segment
 
 import (

@@ -1,5 +1,5 @@
 // Package quorum implements the failover-quorum option: replicas attach to a primary only after a vote proves that it has every
-// write that a majority may have confirmed. See docs/explanation/failover-quorum.md for the protocol and its proof.
+// write that a majority may have confirmed. See docs/contribute/design/failover-quorum.md for the protocol and its proof.
 //
 // rules.go and state.go do no I/O, and model_test.go checks them exhaustively.
 package quorum

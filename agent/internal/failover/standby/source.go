@@ -1,5 +1,5 @@
 // Package standby replicates from an external Redis, the source, and promotes the application on request. See
-// docs/explanation/following.md.
+// docs/contribute/design/standby-protocol.md.
 package standby
 
 import (

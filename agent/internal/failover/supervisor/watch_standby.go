@@ -16,7 +16,7 @@ import (
 	"pod-agent/internal/util/poll"
 )
 
-// Checks for a standby or read-only application. See docs/explanation/following.md.
+// Checks for a standby or read-only application. See docs/contribute/design/standby-protocol.md.
 
 // initialEpoch returns the latest standby epoch from the volume and cluster.json.
 func initialEpoch(c *config.Cluster) config.StandbyEpoch {

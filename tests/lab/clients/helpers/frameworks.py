@@ -21,7 +21,7 @@ from dataclasses import dataclass, field
 from pathlib import Path
 
 from lab import images
-from lab.client import places
+from lab.client import paths
 from tests.lab.clients.helpers import programs
 
 HERE = Path(__file__).parents[1] / "frameworks"
@@ -65,7 +65,7 @@ def install(language: str) -> tuple[Path, Sequence[str]]:
     if language == "ruby":
         # Debian's Ruby looks for its gems in /usr.
         script = 'mount --bind "$0/usr" /usr && exec /usr/bin/ruby "$@"'
-        root = images.image("ruby", places.cache()).root
+        root = images.image("ruby", paths.cache()).root
         return HERE / language, ("unshare", "--mount", "sh", "-c", script, root)
     build = programs.LANGUAGES[language].build
     return programs.build_cached(HERE / language, build), COMMANDS[language]

@@ -1,7 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""Builds and runs the examples in ``languages``, which docs/how-to/client-libraries.md links.
+"""Builds and runs the examples in ``languages``, which docs/how-to/connect.md links.
 
 Their packages are fetched and built once, into the cache.
 """
@@ -18,7 +18,7 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 from pathlib import Path
 
-from lab.client import places
+from lab.client import paths
 from tests.lab.helpers.lab_cluster import Cluster
 from trials.clients import checker
 from trials.clients.writer import Write
@@ -69,7 +69,7 @@ def build_cached(source: Path, build: Sequence[str]) -> Path:
     """Build a copy of ``source`` in the cache if necessary, and return its path."""
     files = {each.name: each.read_text() for each in sorted(source.iterdir()) if each.is_file()}
     digest = hashlib.sha256(repr((files, build)).encode()).hexdigest()[:16]
-    directory = places.cache() / "languages" / f"{source.name}-{digest}"
+    directory = paths.cache() / "languages" / f"{source.name}-{digest}"
     if not directory.exists():
         directory.parent.mkdir(parents=True, exist_ok=True)
         staging = Path(tempfile.mkdtemp(dir=directory.parent))

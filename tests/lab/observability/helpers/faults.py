@@ -17,13 +17,13 @@ from tempfile import TemporaryDirectory
 from lab import LabError
 from tests.lab.helpers import quorum
 from tests.lab.helpers.lab_cluster import APP, LIMIT_S, Cluster
-from tests.lab.security.helpers.authority import (
+from tests.lab.security.helpers.certificates import (
     certificate_ids,
     enable_tls_with_provider,
     wait_for_renewal,
 )
 from tests.lab.security.helpers.tls_cluster import TlsCluster
-from trials import object_store, rewinding, sides
+from trials import object_store, pitr, sides
 from trials.clients import wire
 
 AGENT = "/opt/redis-k8s/pod-agent"
@@ -319,8 +319,8 @@ def _interrupt_continuous_backup(cluster: Cluster) -> None:
         cluster.model.wait_idle(LIMIT_S, hold_s=2.0)
         cluster.model.config(APP, {"continuous-backup": True})
         cluster.model.wait_idle(LIMIT_S, hold_s=2.0)
-        moment = rewinding.moment_at(time.monotonic())
-        cluster.until(lambda moment=moment: rewinding.not_recorded(cluster, moment))
+        moment = pitr.moment_at(time.monotonic())
+        cluster.until(lambda moment=moment: pitr.not_recorded(cluster, moment))
 
 
 def _end_continuous_backup(cluster: Cluster) -> None:
@@ -361,10 +361,10 @@ class _StandbyFaults:
         bare = sides.bare_redis(cluster.model, folder, "--databases", "32")
         source = self._stack.enter_context(bare)
         app = sides.Application(cluster.model, APP)
-        app.name_source(sides.secret_of(source))
+        app.set_source(sides.source_secret(source))
         cluster.until(lambda: app.shows("blocked", "replace-data=true"))
         app.run("follow", {"replace-data": True})
-        app.until_following()
+        app.until_standby()
         return source
 
     def shut_down_source(self, cluster: Cluster) -> None:

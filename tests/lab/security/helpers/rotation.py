@@ -76,7 +76,7 @@ class LoginClients:
             if now != current:
                 current = now
                 for client in self._clients:
-                    client.tell(redis_password=now[0], sentinel_password=now[1])
+                    client.reconfigure(redis_password=now[0], sentinel_password=now[1])
 
     def stop(self) -> None:
         self._ended.set()

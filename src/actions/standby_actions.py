@@ -1,0 +1,159 @@
+# Copyright 2026 The redis-k8s Authors
+# See LICENSE file for licensing details.
+
+"""Actions that turn the application into a standby and promote it."""
+
+import logging
+import time
+from dataclasses import replace
+
+import ops
+
+import constants as c
+import messages
+from actions.handling import action, require_leader
+from context.hook import Hook
+from core.state import ClusterState
+from core.steps import SetAppData
+from core.triggers import Routine
+from core.values.backups import Work
+from core.values.standby import Promotion, SourceFence, SourceReport
+from decisions import standby
+from errors import ActionError, RefusedError
+from loop.reconciler import execute, reconcile
+from relations import object_stores
+
+logger = logging.getLogger(__name__)
+
+CHECK_LIMIT_S = 30.0
+"""How long an action waits for the pod agent to check a source."""
+
+_FENCE_MESSAGES = {
+    SourceFence.NONE: messages.SOURCE_NOT_HELD,
+    SourceFence.YIELDED: messages.SOURCE_YIELDED,
+    SourceFence.GUARDED: messages.SOURCE_GUARDED,
+    SourceFence.PAUSED: messages.SOURCE_PAUSED,
+    SourceFence.PARTLY_GUARDED: messages.SOURCE_PARTLY_GUARDED,
+    SourceFence.QUIET: messages.SOURCE_QUIET,
+}
+
+
+class StandbyActions(ops.Object):
+    """Handlers of ``follow`` and ``promote-to-primary``."""
+
+    def __init__(self, charm: ops.CharmBase, hook: Hook):
+        super().__init__(charm, "following-actions")
+        self._hook = hook
+        self.framework.observe(charm.on.follow_action, self._on_follow)
+        self.framework.observe(charm.on.promote_to_primary_action, self._on_promote)
+
+    @action
+    def _on_follow(self, event: ops.ActionEvent) -> dict[str, str]:
+        require_leader(self._hook)
+        state = reconcile(self._hook, Routine())
+        try:
+            return self._follow(event, state)
+        except ActionError:
+            if standby.was_promoted(state) and state.standby.order:
+                # Restore the order, so that the former source is still monitored for writes.
+                execute(self._hook, SetAppData(c.ORDER_KEY, state.standby.order.encode()), state)
+                reconcile(self._hook, Routine())
+            raise
+
+    def _follow(self, event: ops.ActionEvent, state: ClusterState) -> dict[str, str]:
+        replaces_data = bool(event.params.get("replace-data"))
+        state, report = self._check_source(state)
+        if reason := standby.why_not_now(state):
+            raise ActionError(messages.NOT_FOLLOWING_NOW.format(reason=reason))
+        has_data = standby.has_data(standby.primary_view(state))
+        if has_data and not replaces_data:
+            raise ActionError(messages.NEEDS_CONSENT)
+        saves = has_data and bool(self._hook.stores) and not event.params.get("skip-backup")
+        if saves:
+            # Validate the store settings now, before writes are fenced.
+            object_stores.request(self._hook, Work.BACKUP)
+        for step in standby.begin_steps(state, report, replaces_data, saves):
+            execute(self._hook, step, state)
+        reconcile(self._hook, Routine())
+        assert state.standby.source
+        results = {"source": state.standby.source.name, "saves-first": "yes" if saves else "no"}
+        return results | ({"warning": report.warning} if report.warning else {})
+
+    def _check_source(self, state: ClusterState) -> tuple[ClusterState, SourceReport]:
+        """Wait for the pod agent's check of the source. Raises ActionError if it fails."""
+        if not state.standby.secret:
+            raise ActionError(messages.NO_SOURCE)
+        if state.standby.order and not standby.current_order(state):
+            # Clear the outdated order, so that the pod agent checks the source as a new one.
+            execute(self._hook, SetAppData(c.ORDER_KEY, ""), state)
+            state = reconcile(self._hook, Routine())
+        deadline_s = time.monotonic() + CHECK_LIMIT_S
+        while not (state.standby.problem or standby.current_report(state)):
+            if time.monotonic() > deadline_s:
+                raise ActionError(messages.NOT_CHECKED)
+            time.sleep(c.PASS_PAUSE_S)
+            view = replace(state.standby, report=self._hook.redis_agent.source_report())
+            state = replace(state, standby=view)
+        report = standby.current_report(state)
+        is_confirmable = report and report.has_diverged and not state.standby.problem
+        if (refusal := standby.why_refused(state)) and not is_confirmable:
+            raise ActionError(refusal)
+        assert report
+        return state, report
+
+    @action
+    def _on_promote(self, event: ops.ActionEvent) -> dict[str, str]:
+        require_leader(self._hook)
+        is_forced, state = bool(event.params.get("force")), reconcile(self._hook, Routine())
+        if not standby.is_read_only(state):
+            raise ActionError(messages.SERVES_ALREADY)
+        if not (is_forced or standby.follows(state)):
+            raise ActionError(messages.NEEDS_FORCE)
+        try:
+            promotion = self._hook.any_agent(state).promote(is_forced)
+        except RefusedError as e:
+            text = messages.NOT_PROMOTED.format(reason=state.with_unit_names(str(e)))
+            logger.warning("%s", text)
+            raise ActionError(text) from e
+        # The primary may not know yet about a term that was just recorded.
+        term = max(promotion.term, standby.term(state) + 1)
+        execute(self._hook, SetAppData(c.TERM_KEY, str(term)), state)
+        results = _results(state, promotion)
+        logger.info("Promoted in term %d: %s", term, results)
+        reconcile(self._hook, Routine())
+        return results
+
+
+def _results(before: ClusterState, promotion: Promotion) -> dict[str, str]:
+    results = {
+        "primary": before.unit(before.agreed_primary),
+        "source": _FENCE_MESSAGES[promotion.hold],
+    }
+    if not promotion.serves:
+        results["warning"] = messages.NOT_SERVING_YET
+    if not standby.follows(before):
+        return results
+    return results | _lost(before, promotion)
+
+
+def _lost(before: ClusterState, promotion: Promotion) -> dict[str, str]:
+    """Describe possible data loss. "nothing" requires a full catch-up and a complete fence."""
+    if not promotion.skipped:
+        if promotion.hold.stops_all_writes:
+            return {"lost": "nothing"}
+        return {"lost": messages.LOST_UNFENCED.format(time=_utc(promotion.checked_s))}
+    report = before.standby.report
+    if report is None or report.term != standby.term(before):
+        return {"lost": messages.LOST_UNKNOWN.format(reason=promotion.skipped)}
+    if report.failure:
+        return {"lost": messages.LOST_BY_FAILURE.format(cause=report.failure)}
+    if not report.in_sync_s:
+        return {"lost": messages.LOST_UNKNOWN.format(reason=promotion.skipped)}
+    return {
+        "lost": messages.LOST_SINCE.format(time=_utc(report.in_sync_s), reason=promotion.skipped),
+        "last-write-age-seconds": str(max(0, int(time.time()) - report.in_sync_s)),
+    }
+
+
+def _utc(time_s: int) -> str:
+    return time.strftime("%Y-%m-%d %H:%M:%S", time.gmtime(time_s))

@@ -1,0 +1,74 @@
+# Copyright 2026 The redis-k8s Authors
+# See LICENSE file for licensing details.
+
+"""The certificates of mutual TLS: the application's own client certificate, and clients' CAs."""
+
+import datetime
+import functools
+import hmac
+import ssl
+from collections.abc import Mapping
+
+from cryptography import x509
+from cryptography.hazmat.primitives import serialization
+from cryptography.hazmat.primitives.asymmetric import ed25519
+from cryptography.x509.oid import ExtendedKeyUsageOID
+
+import messages
+from context.certificate_checks import MAX_CA_KIB, MaterialError, check_cas, is_bundle
+from core.parsers import pem
+from core.values.access import InternalCertificate
+from errors import SecretError
+
+OPTION = "tls-client-ca"
+KEY = "tls-ca"
+
+
+@functools.cache
+def internal_certificate(seal: str) -> InternalCertificate:
+    """Return the client certificate with which the charm and the units connect to nodes.
+
+    It is self-signed, never expires and is derived from the seal, so neither an expiry nor a CA
+    change can lock the charm out of Redis. Nodes trust these exact bytes, so every revision must
+    derive the same ones; Ed25519 signatures are deterministic.
+    """
+    seed = hmac.digest(seal.encode(), b"internal client certificate", "sha256")
+    key = ed25519.Ed25519PrivateKey.from_private_bytes(seed)
+    # OpenSSL looks certificates up by subject, so make it unique per application.
+    common_name = f"redis-k8s {key.public_key().public_bytes_raw().hex()[:16]}"
+    name = x509.Name([x509.NameAttribute(x509.NameOID.COMMON_NAME, common_name)])
+    certificate = (
+        x509.CertificateBuilder()
+        .subject_name(name)
+        .issuer_name(name)
+        .public_key(key.public_key())
+        .serial_number(1)
+        .not_valid_before(datetime.datetime(2020, 1, 1))
+        .not_valid_after(datetime.datetime(9999, 12, 31, 23, 59, 59))
+        .add_extension(x509.BasicConstraints(ca=False, path_length=None), critical=True)
+        .add_extension(x509.ExtendedKeyUsage([ExtendedKeyUsageOID.CLIENT_AUTH]), False)
+        .sign(key, None)
+    )
+    encoding = serialization.Encoding.PEM
+    private = key.private_bytes(
+        encoding, serialization.PrivateFormat.PKCS8, serialization.NoEncryption()
+    )
+    return InternalCertificate(certificate.public_bytes(encoding).decode(), private.decode())
+
+
+def client_cas(content: Mapping[str, str]) -> str:
+    """Return the CA certificates in the ``tls-client-ca`` secret, in PEM format.
+
+    Raises:
+        SecretError: with the status to show.
+    """
+    if KEY not in content:
+        raise SecretError(messages.CLIENT_CA_NO_KEY)
+    text = pem.blocks_of_secret(content[KEY], b"CERTIFICATE", pem.CLIENT_AUTH)
+    if is_bundle(text):
+        raise SecretError(messages.CLIENT_CA_TOO_LARGE.format(most=MAX_CA_KIB))
+    try:
+        check_cas(text, f"{OPTION}: {KEY}")
+    except MaterialError as e:
+        raise SecretError(str(e)) from e
+    return "".join(map(ssl.DER_cert_to_PEM_cert, pem.decode(text)))

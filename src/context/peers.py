@@ -1,0 +1,249 @@
+# Copyright 2026 The redis-k8s Authors
+# See LICENSE file for licensing details.
+
+"""The application's units, their DNS names, the peer databags and the credentials secret."""
+
+import contextlib
+import enum
+import json
+import logging
+import pathlib
+import re
+from collections.abc import Iterator, Sequence
+from dataclasses import dataclass
+
+import ops
+import tenacity
+from ops import hookcmds
+
+import constants as c
+import messages
+from core.values.access import TlsRecord
+from core.values.exposure import ExposureRecord, ExposureView
+from core.values.failover_quorum import Activation
+from core.values.pod import LegacyData
+from core.values.server_setup import NEW, Setup, SetupRequest
+from errors import CredentialsRefusedError, SecretError, SecretRefusedError
+
+logger = logging.getLogger(__name__)
+
+_RESOLV_CONF = pathlib.Path("/etc/resolv.conf")
+
+
+def services_domain(resolv_conf: str, model: str) -> str:
+    """Return the domain of the model's namespace, such as ``demo.svc.cluster.local``."""
+    # The namespace may differ from the model name: ``controller`` uses ``controller-NAME``.
+    for line in resolv_conf.splitlines():
+        words = line.split()
+        if words[:1] == ["search"]:
+            for domain in words[1:]:
+                if re.fullmatch(r"[^.]+\.svc\.[^.].*", domain):
+                    return domain.rstrip(".")
+    return f"{model}.svc.cluster.local"
+
+
+class Hosts:
+    def __init__(self, app: str, model: str):
+        try:
+            domain = services_domain(_RESOLV_CONF.read_text(), model)
+        except OSError:
+            domain = services_domain("", model)
+        self._app = app
+        self._suffix = f"{app}-endpoints.{domain}"
+
+    def of(self, unit: str) -> str:
+        return f"{self._app}-{ordinal(unit)}.{self._suffix}"
+
+    def unit(self, host: str) -> str:
+        return f"{self._app}/{host.split('.')[0].rsplit('-', 1)[1]}"
+
+
+def ordinal(unit: str) -> int:
+    return int(unit.rsplit("/", 1)[1])
+
+
+@dataclass(frozen=True)
+class UnitPlan:
+    """The units, sorted by number."""
+
+    staying: Sequence[str]
+    leaving: Sequence[str]
+    known: bool = True
+    """False if goal-state failed and these are the recorded units."""
+    related: frozenset[str] | None = None
+    """The endpoints that have a relation; None if unknown."""
+
+
+# goal-state fails briefly during a unit's removal, and permanently with a broken cross-model
+# relation.
+@tenacity.retry(
+    retry=tenacity.retry_if_exception_type(hookcmds.Error),
+    stop=tenacity.stop_after_attempt(2),
+    reraise=True,
+)
+def planned_units() -> UnitPlan:
+    """Return the units from goal-state, which lists them before any pod or event exists."""
+    found = hookcmds.goal_state()
+    names = sorted(found.units, key=ordinal)
+    leaving = [name for name in names if found.units[name].status == "dying"]
+    staying = [name for name in names if name not in leaving]
+    return UnitPlan(staying, leaving, related=frozenset(found.relations))
+
+
+@contextlib.contextmanager
+def translate_secret_errors() -> Iterator[None]:
+    """Raise SecretRefusedError when Juju does not accept a secret, such as one too large."""
+    try:
+        yield
+    except ops.SecretNotFoundError:
+        raise
+    except (ops.ModelError, hookcmds.Error) as e:
+        reason = e.stderr if isinstance(e, hookcmds.Error) else str(e)
+        raise SecretRefusedError(reason.strip().removeprefix("ERROR ")) from e
+
+
+class Revision(enum.Enum):
+    """Which revision of a secret to read."""
+
+    LATEST = "the latest, which the unit then tracks"
+    PEEKED = "the latest, without tracking it"
+    TRACKED = "the one that the unit tracks"
+
+
+class Peers:
+    """Access to the peer relation and the credentials secret. ``constants`` lists the keys."""
+
+    def __init__(self, model: ops.Model, hosts: Hosts):
+        self._model = model
+        self._hosts = hosts
+        self._relation = model.get_relation(c.PEER_RELATION)
+        self._units = {model.unit, *self._relation.units} if self._relation else set()
+        self.relation_id = self._relation.id if self._relation else None
+
+    def app_data(self, key: str) -> str:
+        return self._relation.data[self._model.app].get(key, "") if self._relation else ""
+
+    def set_app_data(self, key: str, text: str) -> None:
+        """Set a key in the application databag; an empty value removes it."""
+        assert self._relation
+        self._relation.data[self._model.app][key] = text
+
+    def unit_data(self, key: str) -> dict[str, str]:
+        """Return each unit's value of a key, by host. Units without it are omitted."""
+        if self._relation is None:
+            return {}
+        data = {self._hosts.of(unit.name): self._relation.data[unit] for unit in self._units}
+        return {host: text for host, content in data.items() if (text := content.get(key))}
+
+    def set_unit_data(self, key: str, text: str) -> None:
+        assert self._relation
+        self._relation.data[self._model.unit][key] = text
+
+    @property
+    def joined(self) -> frozenset[str]:
+        """The hosts of this unit and of all peers that have joined."""
+        return frozenset(self._hosts.of(unit.name) for unit in self._units)
+
+    @property
+    def primary(self) -> str | None:
+        return self.app_data(c.PRIMARY_KEY) or None
+
+    @property
+    def primary_name(self) -> str | None:
+        """Sentinel's master name; empty for the default, None before the first primary."""
+        return None if self.primary is None else self.app_data(c.PRIMARY_NAME_KEY)
+
+    @property
+    def databases(self) -> int | None:
+        """The recorded number of databases; None before the first primary."""
+        return None if self.primary is None else int(self.app_data(c.DATABASES_KEY) or c.DATABASES)
+
+    @property
+    def options(self) -> dict[str, str]:
+        """The last accepted value of each option that a leader has recorded."""
+        setup = self.app_data(c.SETUP_KEY)
+        request = SetupRequest() if setup in ("", NEW) else Setup.decode(setup).request
+        return {
+            "modules": request.modules,
+            "redis-conf": request.conf,
+            # Earlier revisions record only the effect of these three.
+            "failover-quorum": json.dumps(Activation.decode(self.app_data(c.QUORUM_KEY)).is_on),
+            "tls-auth-clients": json.dumps(bool(self.app_data(c.CLIENT_AUTH_KEY))),
+            "expose-replicas": json.dumps(
+                not ExposureRecord.decode(self.app_data(c.EXPOSURE_KEY)).is_primary_only
+            ),
+            **json.loads(self.app_data(c.ALL_OPTIONS_KEY) or "{}"),
+            **json.loads(self.app_data(c.OPTIONS_KEY) or "{}"),
+        }
+
+    @property
+    def units(self) -> tuple[str, ...]:
+        """The recorded hosts of the planned units."""
+        return tuple(self.app_data(c.UNITS_KEY).split())
+
+    def legacy_data(self) -> dict[str, LegacyData]:
+        """Return the data that revision 41 left on each host's volume."""
+        found = self.unit_data(c.LEGACY_DATA_KEY)
+        return {host: LegacyData(**json.loads(text)) for host, text in found.items()}
+
+    def exposure(self) -> ExposureView:
+        record = ExposureRecord.decode(self.app_data(c.EXPOSURE_KEY))
+        return ExposureView(record, keepers=frozenset(self.unit_data(c.EXPOSURE_KEY)))
+
+    def tls_records(self) -> dict[str, TlsRecord]:
+        return {host: TlsRecord.decode(text) for host, text in self.unit_data(c.TLS_KEY).items()}
+
+    @property
+    def plain_passwords(self) -> dict[str, str]:
+        """The passwords of revision 41, whose units generate others if these are missing."""
+        return {key: text for key in c.PLAIN_PASSWORD_KEYS if (text := self.app_data(key))}
+
+    def secret(self) -> dict[str, str] | None:
+        """Return the credentials secret's content, or None if it is not created yet."""
+        try:
+            secret = self._model.get_secret(label=c.SECRET_LABEL)
+            content = secret.get_content()
+            if int(content.get("serial", "1")) < int(self.app_data(c.SERIAL_KEY) or "1"):
+                # Without ``refresh``, Juju returns the revision that this unit tracks.
+                content = secret.get_content(refresh=True)
+        except ops.SecretNotFoundError as e:
+            # The secret is created before the units are recorded, so it must exist by now.
+            if self.units:
+                raise CredentialsRefusedError(str(e)) from e
+            return None
+        except ops.ModelError as e:
+            raise CredentialsRefusedError(str(e)) from e
+        return content
+
+    def latest_serial(self) -> int:
+        """Read the serial from the secret, which unlike the databag survives a failed hook."""
+        return int(self._model.get_secret(label=c.SECRET_LABEL).peek_content().get("serial", "1"))
+
+    @translate_secret_errors()
+    def add_secret(self, content: dict[str, str]) -> None:
+        self._model.app.add_secret(content, label=c.SECRET_LABEL)
+
+    @translate_secret_errors()
+    def change_secret(self, content: dict[str, str]) -> None:
+        self._model.get_secret(label=c.SECRET_LABEL).set_content(content)
+        # Triggers relation-changed on all units.
+        self.set_app_data(c.SERIAL_KEY, content["serial"])
+
+    def option_secret(
+        self, option: str, secret_id: str, revision: Revision = Revision.LATEST
+    ) -> dict[str, str]:
+        """Return the content of the secret that an option names."""
+        try:
+            secret = self._model.get_secret(id=secret_id)
+            if revision is Revision.PEEKED:
+                content = secret.peek_content()
+            else:
+                content = secret.get_content(refresh=revision is Revision.LATEST)
+            # A value read from a file keeps its trailing newline.
+            return {key: text.strip() for key, text in content.items()}
+        except ops.SecretNotFoundError as e:
+            raise SecretError(messages.SECRET_NOT_THERE.format(option=option)) from e
+        except ops.ModelError as e:
+            logger.info("%s", e)
+            text = messages.SECRET_NOT_GRANTED.format(option=option, app=self._model.app.name)
+            raise SecretError(text) from e

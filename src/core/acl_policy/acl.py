@@ -1,0 +1,397 @@
+# Copyright 2026 The redis-k8s Authors
+# See LICENSE file for licensing details.
+
+"""The users of Redis and Sentinel, their ACL rules and their passwords.
+
+``TABLE`` lists the system users; relation users are stored in the credentials secret. ACL files,
+password rotation and actions are derived from both. See docs/reference/relations.md.
+"""
+
+import hashlib
+import re
+from collections.abc import Callable, Collection, Iterable, Iterator, Mapping
+from dataclasses import dataclass, field, replace
+
+import constants as c
+from core.acl_policy import commands
+
+_ALL = "~* &* +@all"
+RELATION_USER_PREFIX = "relation-"
+"""The name prefix reserved for relation users."""
+NO_PASSWORD = "nopass"
+"""Replaces the password hash of a user that needs no password."""
+MIN_LENGTH, MAX_LENGTH = 12, 512
+"""Length limits of an operator-supplied password."""
+PASSWORD_FORM = re.compile(r"[!#-&(-\[\]-~]+")
+"""Printable ASCII that needs no quoting in Redis configuration files."""
+_MARK = "0" * 32
+"""Prefix of the dummy password hash that identifies custom ACL rules; see ``_marked``."""
+FITTED = "0" * 63 + "1"
+"""A dummy password hash that marks a user's rules as adapted to the loaded modules."""
+
+
+@dataclass(frozen=True)
+class CustomRules:
+    """Custom ACL rules that a client requested through ``entity-permissions``."""
+
+    resource: str
+    rules: str
+
+
+@dataclass(frozen=True)
+class User:
+    name: str
+    by: str
+    rights: Mapping[str, str] = field(hash=False)
+    """ACL rules without passwords, by node kind (Redis or Sentinel)."""
+    acl_name: str = ""
+    """Overrides ``name`` in the ACL: Redis and Sentinel each have their own ``default``."""
+    secret_key: str = ""
+    """Overrides the secret key that stores the password."""
+    state_key: str = ""
+    """Overrides ``name`` in the secret's ``next`` and ``previous`` maps."""
+    login: tuple[str, str] | None = None
+    """The node kind that authenticates as this user, and its setting for the password."""
+    since: int = 0
+    """For a relation user, the credentials serial that introduced its password."""
+    version: int = 1
+    """For a relation user, a password counter that clients echo to acknowledge a rotation."""
+    chosen: CustomRules | None = None
+    """A relation user's custom rules; None grants full access within its prefix."""
+
+    def serves(self, resource: str) -> bool:
+        """Whether this relation user was created for the resource's key prefix."""
+        own = self.chosen.resource if self.chosen else resource_of(self.rights[c.REDIS])
+        return prefix(own) == prefix(resource)
+
+    @property
+    def listed(self) -> str:
+        return self.acl_name or self.name
+
+    @property
+    def key(self) -> str:
+        key = self.secret_key or f"{self.name}-password"
+        is_valid = re.fullmatch("[a-z](-?[a-z0-9]){2,}", key)  # Juju's syntax for secret keys.
+        return key if is_valid else f"user-{digest(self.name)}-password"
+
+    @property
+    def rotation_key(self) -> str:
+        return self.state_key or self.name
+
+
+@dataclass(frozen=True)
+class CustomUser:
+    """A user defined in the ``users`` option."""
+
+    name: str
+    digests: tuple[str, ...] = field(repr=False)
+    rules: str
+    """The rules as configured, before the charm adds its restrictions."""
+    rights: Mapping[str, str] = field(hash=False)
+
+
+ADMIN = "default"
+ADMIN_ALIAS = "admin"
+"""The Redis administrator's name once ``default`` has been opened to anonymous clients."""
+SENTINEL_ADMIN = "sentinel-default"
+
+TABLE = (
+    User(
+        ADMIN,
+        by="people: the administrator of Redis",
+        rights={c.REDIS: _ALL},
+        secret_key="redis-password",
+        state_key="admin",
+    ),
+    User(
+        SENTINEL_ADMIN,
+        by="people: the administrator of Sentinel",
+        rights={c.SENTINEL: _ALL},
+        acl_name="default",
+        secret_key="sentinel-password",
+        state_key="sentinel_admin",
+    ),
+    User(
+        c.OPERATOR_USER,
+        by="the charm and the pod agent",
+        rights={c.REDIS: _ALL, c.SENTINEL: _ALL},
+        secret_key=c.OPERATOR_SECRET_KEY,
+    ),
+    User(
+        c.REPLICATION_USER,
+        by="a replica, to copy its primary",
+        rights={c.REDIS: "resetchannels -@all +psync +replconf +ping"},
+        login=(c.REDIS, "masterauth"),
+    ),
+    User(
+        c.SENTINEL_USER,
+        by="a Sentinel, to watch, promote and demote",
+        rights={
+            c.REDIS: "resetchannels &__sentinel__:hello -@all +multi +exec +slaveof +replicaof "
+            "+failover +ping +subscribe +config|rewrite +publish +info +client|setname "
+            "+client|kill +script|kill"
+        },
+        secret_key="watcher-password",
+        state_key="watcher",
+        login=(c.SENTINEL, "auth-pass"),
+    ),
+    User(
+        c.PEERS_USER,
+        by="a Sentinel, to ask the others",
+        rights={
+            c.SENTINEL: "resetchannels &__sentinel__:hello -@all +ping +publish +auth "
+            "+client|setname +sentinel|is-master-down-by-addr"
+        },
+        login=(c.SENTINEL, "sentinel-pass"),
+    ),
+    User(
+        c.EXPORTER_USER,
+        by="the exporter, to read metrics",
+        rights={
+            c.REDIS: "resetchannels -@all +ping +info +client|setname +latency|latest "
+            "+latency|histogram +slowlog|len +cluster|info +command|count +dbsize",
+            c.SENTINEL: "resetchannels -@all +ping +info +client|setname +sentinel|masters "
+            "+sentinel|sentinels +sentinel|replicas +sentinel|slaves +sentinel|ckquorum",
+        },
+    ),
+)
+NAMES = tuple(user.name for user in TABLE)
+INTER_UNIT_USERS = frozenset({c.OPERATOR_USER} | {user.name for user in TABLE if user.login})
+"""The users with which one unit authenticates to another."""
+ADMINS = {c.REDIS: ADMIN, c.SENTINEL: SENTINEL_ADMIN}
+STANDBY_RULES = (
+    f"resetchannels ~{c.PROBE_KEY} &{c.YIELD_CHANNEL} -@all +psync +replconf +ping +info "
+    "+subscribe +del"
+)
+
+
+def is_relation_user(name: str) -> bool:
+    return name.startswith(RELATION_USER_PREFIX)
+
+
+def is_valkey_user(name: str) -> bool:
+    """Whether a user belongs to a ``valkey-client`` request."""
+    return is_relation_user(name) and "-" in name.removeprefix(RELATION_USER_PREFIX)
+
+
+def logins(kind: str) -> dict[str, str]:
+    """Map each outgoing-password setting of a node kind, such as ``masterauth``, to its user."""
+    return {u.login[1]: u.name for u in TABLE if u.login and u.login[0] == kind}
+
+
+def digest(password: str) -> str:
+    return hashlib.sha256(password.encode()).hexdigest()
+
+
+def passwords_in(rules: Iterable[str]) -> frozenset[str]:
+    """Return the digests of the passwords in ACL rules, or ``NO_PASSWORD``."""
+    return frozenset(r[1:] if r[0] == "#" else r for r in rules if r[0] == "#" or r == NO_PASSWORD)
+
+
+@dataclass(frozen=True)
+class AclRule:
+    name: str
+    digests: tuple[str, ...] = field(repr=False)
+    """Hashes of the valid passwords, the current one first."""
+    rights: str
+    is_from_operator: bool = False
+    """The rules come from the operator, not from a related application."""
+
+    def known_part(self, known: Collection[str]) -> "AclRule":
+        """Return the rule without the commands and categories that are not in ``known``."""
+        return replace(self, rights=_without(self.rights, lambda word: is_unknown(word, known)))
+
+
+def is_unknown(word: str, known: Collection[str]) -> bool:
+    """Whether an ACL token names a command or category that is not in ``known``."""
+    if re.fullmatch(r"\+select\|[0-9]+\)?", word):
+        return commands.ONE_DATABASE not in known
+    return word.startswith(("+", "-")) and word[1:].removesuffix(")") not in known
+
+
+def _without(rights: str, is_unwanted: Callable[[str], bool]) -> str:
+    """Remove the unwanted tokens from ACL rules, keeping selectors' closing parentheses."""
+    words = rights.replace(")", " )").split()
+    return " ".join(word for word in words if not is_unwanted(word)).replace(" )", ")")
+
+
+def _marked(rule: AclRule) -> AclRule:
+    """Tag a rule with a dummy password hash derived from its permissions.
+
+    ACL LIST rewrites permissions but returns hashes verbatim. The extra hash, which matches no
+    known password, shows that the charm created the user, and with which permissions.
+    """
+    return replace(rule, digests=(*rule.digests, _MARK + digest(rule.rights)[len(_MARK) :]))
+
+
+def unmarked(digests: Iterable[str]) -> frozenset[str]:
+    """Return the hashes of real passwords, without the charm's marker hashes."""
+    return frozenset(each for each in digests if not each.startswith(_MARK))
+
+
+def is_marked(digests: Iterable[str]) -> bool:
+    """Whether the hashes include the marker of a user with custom rules."""
+    return any(each.startswith(_MARK) for each in digests)
+
+
+def _portable(rule: AclRule) -> AclRule:
+    """Reduce a rule to one that every supported server accepts, without widening access."""
+    if not is_marked(rule.digests):
+        return rule
+    rights = rule.known_part(commands.PORTABLE).rights
+    if any(is_unknown(w, commands.PORTABLE) and w[0] == "-" for w in rule.rights.split()):
+        # A denied command was dropped, and any allowed category might include it.
+        rights = _without(rights, lambda word: word.startswith("+"))
+    return _marked(replace(rule, digests=rule.digests[:-1], rights=rights))
+
+
+@dataclass(frozen=True)
+class AnonymousAccess:
+    """Passwordless access to Redis through the ``default`` user."""
+
+    rights: str
+    """The ACL rules for anonymous clients; empty once access is closed again."""
+    since: int
+    """The credentials serial at which access was opened or closed."""
+
+
+@dataclass(frozen=True)
+class Credentials:
+    """One revision of the credentials secret. Password maps are keyed by user name."""
+
+    passwords: Mapping[str, str] = field(repr=False, hash=False)
+    seal: str = field(default="", repr=False)
+    """A random per-application key, for derived values that must survive a rotation."""
+    serial: int = 1
+    next: Mapping[str, str] = field(default_factory=dict, repr=False, hash=False)
+    """New passwords, which become current once all nodes accept them."""
+    previous: Mapping[str, str] = field(default_factory=dict, repr=False, hash=False)
+    """Old passwords that some node or client still uses."""
+    relation_users: tuple[User, ...] = ()
+    operator_users: tuple[CustomUser, ...] = ()
+    anonymous: AnonymousAccess | None = None
+    """None if ``default`` has always required a password."""
+    standby_password: str = field(default="", repr=False)
+    """The password for standby applications; empty if their user does not exist."""
+
+    def __getitem__(self, name: str) -> str:
+        return self.passwords[name]
+
+    @property
+    def users(self) -> tuple[User, ...]:
+        return (*TABLE, *self.relation_users)
+
+    @property
+    def is_open(self) -> bool:
+        return bool(self.anonymous and self.anonymous.rights)
+
+    def relation_user(self, name: str) -> User | None:
+        return next((user for user in self.relation_users if user.name == name), None)
+
+    def administrator(self, kind: str) -> str:
+        """Return the administrator's ACL name on Redis or Sentinel."""
+        return ADMIN_ALIAS if kind == c.REDIS and self.anonymous else "default"
+
+    def accepted(self, name: str) -> tuple[str, ...]:
+        passwords = (self[name], self.next.get(name), self.previous.get(name))
+        return tuple(dict.fromkeys(digest(each) for each in passwords if each))
+
+    def acl(self, kind: str) -> tuple[AclRule, ...]:
+        rules = {
+            user.listed: AclRule(user.listed, self.accepted(user.name), user.rights[kind])
+            for user in self.users
+            if kind in user.rights
+        }
+        rules |= {u.name: _marked(rules[u.name]) for u in self.relation_users if u.chosen}
+        for user in self.operator_users:
+            rules[user.name] = _marked(AclRule(user.name, user.digests, user.rights[kind], True))
+        if kind == c.REDIS and self.standby_password:
+            # The marker makes units remove the user once it is revoked.
+            digests = (digest(self.standby_password),)
+            rules[c.FOLLOWER_USER] = _marked(AclRule(c.FOLLOWER_USER, digests, STANDBY_RULES))
+        if kind == c.REDIS and self.anonymous:
+            default = rules.pop("default")
+            rules[ADMIN_ALIAS] = replace(default, name=ADMIN_ALIAS)
+            # Nodes get the rules in this order, so the administrator is never without a login.
+            rights = f"{NO_PASSWORD} {self.anonymous.rights}"
+            rules["default"] = AclRule("default", (), rights) if self.is_open else default
+        return tuple(rules.values())
+
+    def acl_file(self) -> tuple[AclRule, ...]:
+        """Return the users with which a Redis without modules starts.
+
+        Redis does not start if the ACL file names an unknown command, as can happen after an image
+        change. Version-specific commands are therefore granted only at run time.
+        """
+        return tuple(_portable(rule) for rule in self.acl(c.REDIS))
+
+
+# ACL rules of relation users
+#
+# A user may access the keys and channels under its prefix. Without a prefix it may also list keys,
+# flush a database and list connections, as caches and job queues do. Functions and cached scripts
+# are shared by all clients, so no client may change them.
+#
+# ACL rules cannot deny channels, so clients get patterns that match all but the internal ones.
+# PSUBSCRIBE needs access to all channels. Users without a prefix get that for this command only,
+# which is safe because internal channels carry no secrets.
+
+CLUSTER_CHANNELS = ("__s", c.HANDOVER_CHANNEL.partition(":")[0] + ":")
+"""Prefixes of the internal channels: Sentinel's ``__sentinel__:hello`` and the charm's."""
+
+
+def _patterns_excluding(excluded: Collection[str], so_far: str = "") -> Iterator[str]:
+    """Yield glob patterns for all names that start with ``so_far`` but with no excluded prefix."""
+    next_letters = sorted({each[len(so_far)] for each in excluded if each.startswith(so_far)})
+    if so_far:
+        yield so_far
+    yield f"{so_far}[^{''.join(next_letters)}]*"
+    for letter in next_letters:
+        longer = so_far + letter
+        if longer not in excluded:
+            yield from _patterns_excluding(excluded, longer)
+
+
+def channels(prefix: str) -> tuple[str, ...]:
+    """Return patterns for all channels with this prefix, except the internal ones."""
+    if prefix.startswith(CLUSTER_CHANNELS):
+        return ()
+    own = [each for each in CLUSTER_CHANNELS if each.startswith(prefix)]
+    return tuple(_patterns_excluding(own, prefix)) if own else (f"{prefix}*",)
+
+
+_SHARED = ("-function", "-script|flush", "-script|kill", "-script|debug")
+LIMITS = ("-@admin", "-@dangerous", *_SHARED)
+"""Restrictions appended to all custom rules."""
+_COMMANDS = " ".join(("+@all -@admin -@dangerous +info +role +sort +sort_ro", *_SHARED))
+_WITH_ALL_KEYS = "+keys +flushdb +client|list"
+"""Commands that ignore key patterns, so only users without a prefix get them."""
+SENTINEL_CLIENT_RULES = (
+    "resetchannels &* -@all +@connection -@admin -@dangerous "
+    "+subscribe +unsubscribe +psubscribe +punsubscribe +info +role "
+    "+sentinel|get-master-addr-by-name +sentinel|master +sentinel|masters "
+    "+sentinel|replicas +sentinel|slaves +sentinel|sentinels"
+)
+"""The Sentinel commands that a client needs to discover the primary."""
+
+
+def prefix(resource: str) -> str:
+    """Return the key prefix of a resource such as ``shop:*``; empty for all keys."""
+    return resource.removesuffix("*")
+
+
+def rules(resource: str) -> dict[str, str]:
+    start = prefix(resource)
+    allowed = " ".join(f"&{pattern}" for pattern in channels(start))
+    more = "-randomkey" if start else f"{_WITH_ALL_KEYS} (&* +psubscribe)"
+    words = ("resetchannels", f"~{start}*", allowed, _COMMANDS, more)
+    return {c.REDIS: " ".join(word for word in words if word), c.SENTINEL: SENTINEL_CLIENT_RULES}
+
+
+def resource_of(rights: str) -> str:
+    """Return the key pattern of ACL rules that ``rules`` generated."""
+    return next(word[1:] for word in rights.split() if word.startswith("~"))
+
+
+RULES = rules("*")
+REDIS_CLIENT_RULES = RULES[c.REDIS]

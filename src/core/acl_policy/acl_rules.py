@@ -1,0 +1,247 @@
+# Copyright 2026 The redis-k8s Authors
+# See LICENSE file for licensing details.
+
+"""Validates custom ACL rules and turns them into a user's effective permissions.
+
+``parse`` accepts only key, channel and command rules, and normalises them.
+``effective_rules`` appends the charm's restrictions, which override any earlier rule.
+"""
+
+import re
+from collections.abc import Collection, Iterator, Sequence
+
+import constants as c
+import messages
+from core.acl_policy import acl, commands
+from core.parsers.options import plain
+
+MAX_LENGTH = 2000
+"""Maximum length of one user's rules, since all users must fit into one secret."""
+NOTHING = "-@all"
+
+
+class RulesError(ValueError):
+    """Custom rules or users are invalid. The message never quotes a possible password."""
+
+
+_SYNONYMS = {
+    "allkeys": "~*",
+    "allchannels": "&*",
+    "allcommands": "+@all",
+    "nocommands": NOTHING,
+}
+_RESETS = {"resetkeys": ("~", "%"), "resetchannels": ("&",)}
+_COMMAND = re.compile(r"[+-](@[\w-]+|[\w.-]+(\|[\w-]+)?)", re.ASCII)
+_KEYS = re.compile(r"(?:%(R|W|RW|WR))?~([\w.:/@*?{}\[\]^#$%&+=|!<>~-]+)", re.ASCII | re.I)
+_CHANNELS = re.compile(r"&[\w.:/@*?{}\[\]^#$%&+=|!<>-]+", re.ASCII)
+_WILDCARD = re.compile(r"[*?\[]")
+_SELECTOR = re.compile(r"\(([^()]*)\)")
+_PARENTHESIS_IN_PATTERN = re.compile(r"[~&]\S*(\(|\)\S)")
+"""Redis reads such a parenthesis as part of the pattern, not as a selector delimiter."""
+_DATABASES = re.compile(r"db[+-]?=.*|resetdbs")
+
+_CONNECTION_COMMANDS = ("+@connection", "+info", "+role")
+"""Commands that client libraries send implicitly."""
+_HARMLESS = {
+    "info": "@all @slow @dangerous",
+    "role": "@all @admin @fast @dangerous",
+    "sort": "@all @write @set @sortedset @list @slow @dangerous",
+    "sort_ro": "@all @read @set @sortedset @list @slow @dangerous",
+}
+"""Safe exceptions to ``acl.LIMITS``: each command, with the categories that include it."""
+_READ_ANY_KEY = {
+    "keys": "@all @keyspace @read @slow @dangerous",
+    "randomkey": "@all @keyspace @read @slow",
+    "client|list": "@all @admin @slow @dangerous @connection client",
+}
+"""Exceptions that ignore key patterns, and so need read access to all keys."""
+_WRITE_ANY_KEY = {"flushdb": "@all @keyspace @write @slow @dangerous"}
+_PSUBSCRIBE = ("psubscribe", "@all", "@pubsub", "@slow")
+
+
+def parse(text: str, prefix: str | None = None) -> str:
+    """Validate and normalise ACL rules.
+
+    ``prefix`` comes from a relation request. It limits keys and channels, and is their default.
+
+    Raises:
+        RulesError: the rules are invalid or grant a reserved permission.
+    """
+    if len(text) > MAX_LENGTH:
+        raise RulesError(messages.WHY_LONG_RULES.format(most=MAX_LENGTH))
+    if _PARENTHESIS_IN_PATTERN.search(text):
+        raise RulesError(messages.WHY_BAD_KEYS)
+    root, *selectors = (_parse_group(words, prefix) for words in groups(text))
+    # Only the operator may use a bare -@all; in a request it stands for rejected rules.
+    is_revoked = prefix is None and NOTHING in root
+    if not (is_revoked or any(w.startswith("+") for each in (root, *selectors) for w in each)):
+        raise RulesError(messages.WHY_NO_COMMAND)
+    return join([root, *selectors])
+
+
+def check_form(text: str) -> None:
+    """Check only the syntax of ACL rules. Raises RulesError."""
+    for word in (plain(each).lower() for words in groups(text) for each in words):
+        is_keyword = word in (*_SYNONYMS, *_RESETS, "alldbs") or _DATABASES.fullmatch(word)
+        if not (is_keyword or word.startswith(("+", "-", "~", "%", "&"))):
+            raise RulesError(messages.WHY_NO_RULE)
+
+
+def groups(text: str) -> list[list[str]]:
+    """Split ACL rules into the root tokens, followed by the tokens of each selector."""
+    return [each.split() for each in (_SELECTOR.sub(" ", text), *_SELECTOR.findall(text))]
+
+
+def join(parts: Sequence[Sequence[str]]) -> str:
+    """Join root tokens and selectors into ACL rules; the inverse of ``groups``."""
+    root, *selectors = parts
+    return " ".join([*root, *(f"({' '.join(words)})" for words in selectors)])
+
+
+def reads_all_keys(words: Collection[str]) -> bool:
+    return "~*" in words or "%R~*" in words
+
+
+def has_all_keys(words: Collection[str]) -> bool:
+    return "~*" in words or ("%R~*" in words and "%W~*" in words)
+
+
+def _parse_group(typed: Sequence[str], prefix: str | None) -> list[str]:
+    words: list[str] = []
+    for each in map(plain, typed):
+        if each.lower() in _RESETS:
+            words = [word for word in words if not word.startswith(_RESETS[each.lower()])]
+        elif each.lower() != "alldbs":  # Valkey lists it, and every user has all databases.
+            words.append(_parse_word(_SYNONYMS.get(each.lower(), each), prefix or ""))
+    if prefix is not None and not any("~" in word for word in words):
+        words.append(f"~{prefix}*")
+    if prefix is not None and not any(word.startswith("&") for word in words):
+        words.append(f"&{prefix}*")
+    need_all_keys = {*_READ_ANY_KEY, *_WRITE_ANY_KEY} - _exceptions(words).keys()
+    for word in words:
+        if word.startswith("+") and word[1:] in need_all_keys:
+            raise RulesError(messages.WHY_NEEDS_ALL_KEYS.format(rule=word))
+    return words
+
+
+def _parse_word(word: str, prefix: str) -> str:
+    if _COMMAND.fullmatch(word):
+        word = word.lower()
+        if word.startswith("+") and word[1:] in (*commands.RESERVED, "@admin", "@dangerous"):
+            raise RulesError(messages.WHY_RESERVED.format(rule=word))
+        return word
+    if keys := _KEYS.fullmatch(word):
+        access = (keys[1] or "").upper()
+        return (f"%{access}~" if len(access) == 1 else "~") + _within(keys[2], prefix)
+    if _CHANNELS.fullmatch(word):
+        return "&" + _within(_channel_pattern(word[1:]), prefix)
+    if _DATABASES.fullmatch(word.lower()):
+        raise RulesError(messages.WHY_NO_DATABASE_RULES)
+    if word.lower() in ("nopass", "reset", "resetpass"):
+        raise RulesError(messages.WHY_RESERVED.format(rule=word.lower()))
+    raise RulesError(
+        messages.WHY_BAD_KEYS if word.startswith(("~", "%", "&")) else messages.WHY_NO_RULE
+    )
+
+
+def _channel_pattern(pattern: str) -> str:
+    """Reject a pattern that could match internal channels. Plain prefixes are narrowed later."""
+    if pattern.startswith(acl.CLUSTER_CHANNELS):
+        raise RulesError(messages.WHY_RESERVED.format(rule=f"&{pattern}"))
+    start = _WILDCARD.split(pattern)[0]
+    is_prefix_or_name = pattern.removesuffix("*") == start
+    if not is_prefix_or_name and any(each.startswith(start) for each in acl.CLUSTER_CHANNELS):
+        raise RulesError(messages.WHY_BAD_CHANNELS)
+    return pattern
+
+
+def _within(pattern: str, prefix: str) -> str:
+    if pattern == "*":
+        return f"{prefix}*"
+    if not pattern.startswith(prefix):
+        raise RulesError(messages.WHY_OUTSIDE_PREFIX.format(pattern=pattern, prefix=prefix))
+    return pattern
+
+
+def unknown_rule_error(known: Collection[str], rules: str) -> str:
+    """Return an error if the rules name an unknown command or category; otherwise empty."""
+    words = (word for group in groups(rules) for word in group)
+    unknown = next((word for word in words if acl.is_unknown(word, known)), None)
+    return messages.WHY_UNKNOWN_COMMAND.format(rule=unknown) if unknown else ""
+
+
+def effective_rules(rules: str) -> dict[str, str]:
+    """Return the effective Redis and Sentinel permissions for rules from ``parse``."""
+    root, *selectors = parts = groups(rules)
+    # @connection allows every SELECT, which would defeat rules such as +select|1.
+    names_databases = any(word.startswith("+select|") for words in parts for word in words)
+    always = (*_CONNECTION_COMMANDS, "-select") if names_databases else _CONNECTION_COMMANDS
+    limited = [_limited(root, always), *(_limited(words, ()) for words in selectors)]
+    patterns = dict.fromkeys(each for words in parts for each in _narrowed_subscriptions(words))
+    if patterns:
+        # PSUBSCRIBE needs a literal match of the pattern. Granting it is safe: it is read-only,
+        # and internal channels carry no secrets.
+        limited.append([*(["&*"] if "&*" in patterns else patterns), "+psubscribe"])
+    return {c.REDIS: join(limited), c.SENTINEL: acl.SENTINEL_CLIENT_RULES}
+
+
+def _narrowed_subscriptions(words: Sequence[str]) -> list[str]:
+    """Return the patterns for PSUBSCRIBE that ``_channels`` replaces with narrower ones."""
+    if not allows(words, _PSUBSCRIBE):
+        return []
+    given = {word: [*_channels([word])] for word in words}
+    return [word for word, patterns in given.items() if patterns and word not in patterns]
+
+
+def _limited(words: Sequence[str], always: Sequence[str]) -> list[str]:
+    # Redis rejects further key patterns after ~*.
+    keys = ["~*"] if has_all_keys(words) else [w for w in words if w.startswith(("~", "%"))]
+    chosen: list[str] = []
+    for word in words:
+        if word == NOTHING:
+            chosen = []
+        elif word.startswith(("+", "-")):
+            chosen.append(word)
+    # Implicitly granted categories do not enable any exception.
+    asked = [*(word for word in always if "@" not in word), *chosen]
+    exceptions = _exceptions(words).items()
+    kept = [f"+{name}" for name, by in exceptions if allows(asked, {name, *by.split()})]
+    patterns = dict.fromkeys([*keys, *_channels(words)])
+    limits = (*acl.LIMITS, "-randomkey")
+    return ["resetchannels", *patterns, NOTHING, *always, *chosen, *limits, *kept]
+
+
+def _channels(words: Sequence[str]) -> Iterator[str]:
+    for word in words:
+        if word.startswith("&") and word.endswith("*"):
+            yield from (f"&{pattern}" for pattern in acl.channels(word[1:-1]))
+        elif word.startswith("&"):
+            yield word
+
+
+def _exceptions(words: Collection[str]) -> dict[str, str]:
+    """Return the exceptions to ``acl.LIMITS`` that a user with these key patterns may have."""
+    found = dict(_HARMLESS)
+    if reads_all_keys(words):
+        found |= _READ_ANY_KEY
+    if has_all_keys(words):
+        found |= _WRITE_ANY_KEY
+    return found
+
+
+def allows(words: Sequence[str], names: Collection[str]) -> bool:
+    """Whether the last token that matches a command or one of its categories allows it."""
+    signs = (word[0] for word in reversed(words) if word[0] in "+-" and word[1:] in names)
+    return next(signs, "-") == "+"
+
+
+def request_user(name: str, resource: str, rules: str, version: int) -> acl.User:
+    """Return the user for a request. Without ``rules`` it has full access within its prefix."""
+    if not rules:
+        return acl.User(name, "an application", acl.rules(resource), version=version)
+    chosen = acl.CustomRules(resource, rules)
+    return acl.User(name, "an application", effective_rules(rules), version=version, chosen=chosen)
+
+
+def custom_user(name: str, digests: Sequence[str], rules: str) -> acl.CustomUser:
+    return acl.CustomUser(name, tuple(digests), rules, effective_rules(rules))

@@ -1,0 +1,172 @@
+# Copyright 2026 The redis-k8s Authors
+# See LICENSE file for licensing details.
+
+"""Encodes the credentials secret, and validates operator-supplied passwords."""
+
+import dataclasses
+import hashlib
+import hmac
+import json
+import secrets
+from collections.abc import Mapping
+
+import messages
+from constants import OPERATOR_SECRET_KEY, REDIS
+from core.acl_policy import acl, acl_rules
+from core.acl_policy.acl import (
+    MAX_LENGTH,
+    MIN_LENGTH,
+    PASSWORD_FORM,
+    TABLE,
+    AnonymousAccess,
+    Credentials,
+    User,
+)
+
+# The credentials secret
+#
+# Users with custom rules are stored under separate keys, which older revisions ignore. If they
+# were under ``users``, an older revision would grant them full access within their prefix.
+
+_CHOSEN, _CHOSEN_PREVIOUS, _CUSTOM_USERS = "chosen-users", "chosen-previous", "operator-users"
+_STANDBY_PASSWORD = "follower-password"
+
+
+def new_password() -> str:
+    return secrets.token_hex(24)
+
+
+def generate(kept: Mapping[str, str]) -> Credentials:
+    """Generate the initial credentials. ``kept`` has revision 41's passwords, by secret key."""
+    return Credentials(
+        passwords={user.name: kept.get(user.key) or new_password() for user in TABLE},
+        seal=new_password(),
+    )
+
+
+def parse(content: Mapping[str, str]) -> Credentials:
+    """Return the passwords in a secret, which an older revision may have written.
+
+    The oldest format has no serial, and uses the operator password as the seal. A missing password
+    is derived from the seal, so that all units compute the same one.
+    """
+    relation_users = [
+        User(
+            name=row["name"],
+            by=row["by"],
+            # Regenerate the rules, since another revision may have written the secret.
+            rights=acl.rules(acl.resource_of(row["rights"][REDIS])),
+            since=row["since"],
+            version=row["version"],
+        )
+        for row in json.loads(content.get("users", "[]"))
+    ]
+    for row in json.loads(content.get(_CHOSEN, "[]")):
+        user = acl_rules.request_user(row["name"], row["resource"], row["rules"], row["version"])
+        relation_users.append(dataclasses.replace(user, since=row["since"]))
+    operator_users = [
+        acl_rules.custom_user(row["name"], row["digests"], row["rules"])
+        for row in json.loads(content.get(_CUSTOM_USERS, "[]"))
+    ]
+    anonymous = None
+    if "entrance" in content:
+        row = json.loads(content["entrance"])
+        anonymous = AnonymousAccess(acl.REDIS_CLIENT_RULES if row["rights"] else "", row["since"])
+    users = (*TABLE, *relation_users)
+    names = {user.rotation_key: user.name for user in users}
+    seal = content.get("seal", content[OPERATOR_SECRET_KEY])
+
+    def others(key: str) -> dict[str, str]:
+        return {names[n]: text for n, text in json.loads(content.get(key, "{}")).items()}
+
+    return Credentials(
+        passwords={
+            user.name: content.get(user.key) or _derive_password(seal, user.key) for user in users
+        },
+        seal=seal,
+        serial=int(content.get("serial", "1")),
+        next=others("next"),
+        previous=others("previous") | others(_CHOSEN_PREVIOUS),
+        relation_users=tuple(relation_users),
+        operator_users=tuple(operator_users),
+        anonymous=anonymous,
+        standby_password=content.get(_STANDBY_PASSWORD, ""),
+    )
+
+
+def content(credentials: Credentials) -> dict[str, str]:
+    """Return the content of the secret: the inverse of ``parse``."""
+    keys = {user.name: user.rotation_key for user in credentials.users}
+
+    def others(passwords: Mapping[str, str]) -> str:
+        return json.dumps({keys[n]: text for n, text in passwords.items()}, sort_keys=True)
+
+    ordinary = [user for user in credentials.relation_users if not user.chosen]
+    chosen = {user.name for user in credentials.relation_users if user.chosen}
+    previous = credentials.previous.items()
+    found = {user.key: credentials[user.name] for user in credentials.users}
+    found |= {
+        "seal": credentials.seal,
+        "serial": str(credentials.serial),
+        "next": others(credentials.next),
+        "previous": others({name: text for name, text in previous if name not in chosen}),
+    }
+    if ordinary:
+        names = ("name", "by", "rights", "since", "version")
+        rows = [{name: getattr(u, name) for name in names} for u in ordinary]
+        found["users"] = json.dumps(rows, sort_keys=True)
+    if chosen:
+        rows = [
+            {"name": u.name, "since": u.since, "version": u.version} | dataclasses.asdict(u.chosen)
+            for u in credentials.relation_users
+            if u.chosen
+        ]
+        found[_CHOSEN] = json.dumps(rows, sort_keys=True)
+        found[_CHOSEN_PREVIOUS] = others({name: text for name, text in previous if name in chosen})
+    if credentials.operator_users:
+        names = ("name", "digests", "rules")
+        rows = [{name: getattr(u, name) for name in names} for u in credentials.operator_users]
+        found[_CUSTOM_USERS] = json.dumps(rows, sort_keys=True)
+    if credentials.anonymous:
+        found["entrance"] = json.dumps(dataclasses.asdict(credentials.anonymous))
+    if credentials.standby_password:
+        found[_STANDBY_PASSWORD] = credentials.standby_password
+    return found
+
+
+def _derive_password(seal: str, text: str) -> str:
+    """Derive a password from the text with an HMAC keyed by the application's seal."""
+    return hmac.new(seal.encode(), text.encode(), hashlib.sha256).hexdigest()
+
+
+# Passwords from the ``system-users`` option
+
+
+def problem(chosen: Mapping[str, str]) -> str | None:
+    """Return a validation error that reveals no password, or None if all are valid."""
+    for user, password in sorted(chosen.items()):
+        if user not in acl.NAMES:
+            return messages.CHOSEN_NO_USER.format(user=user, users=", ".join(acl.NAMES))
+        if not password:
+            return messages.CHOSEN_EMPTY.format(user=user)
+        if len(password) < MIN_LENGTH:
+            return messages.CHOSEN_SHORT.format(user=user, least=MIN_LENGTH)
+        if len(password) > MAX_LENGTH:
+            return messages.CHOSEN_LONG.format(user=user, most=MAX_LENGTH)
+        if not PASSWORD_FORM.fullmatch(password):
+            return messages.CHOSEN_CHARACTERS.format(user=user)
+    return None
+
+
+def sealed(chosen: Mapping[str, str], seal: str) -> dict[str, str]:
+    """Return the passwords to set, making those used between units unique to this application.
+
+    Units connect to each other by IP address, and Kubernetes may reassign an address to a pod of
+    another application that is configured with the same passwords.
+    """
+    return {
+        user: _derive_password(seal, f"{user} {password}")
+        if user in acl.INTER_UNIT_USERS
+        else password
+        for user, password in chosen.items()
+    }

@@ -1,0 +1,107 @@
+# Copyright 2026 The redis-k8s Authors
+# See LICENSE file for licensing details.
+
+"""Chooses the recovery window and the base backup for a point-in-time restore."""
+
+from collections.abc import Sequence
+from dataclasses import dataclass
+
+import messages
+from core.backup_format import timelines
+from core.backup_format.timelines import Base, RecoveryWindow
+from core.parsers.timestamps import format_ms
+from errors import AdapterError
+
+AFTER_LOSS_MS = 24 * timelines.HOUR_MS
+"""For this long after ``start-empty``, ``latest`` refers to the data before the loss."""
+
+
+class NoPointError(AdapterError):
+    """The requested time cannot be restored."""
+
+
+@dataclass(frozen=True)
+class Target:
+    """The requested time and application of a point-in-time restore."""
+
+    time_ms: int | None
+    """None for the latest restorable time."""
+    application: str
+    model: str
+    timeline: str = ""
+    base: str = ""
+    """The name of the base backup, if the operator chose one."""
+    lost_ms: int | None = None
+    """When ``start-empty`` ran, if that was within ``AFTER_LOSS_MS``."""
+
+
+@dataclass(frozen=True)
+class Point:
+    period: RecoveryWindow
+    base: Base
+    time_ms: int
+
+
+def choose(periods: Sequence[RecoveryWindow], target: Target) -> Point:
+    """Resolve a target to a recovery window, base backup and time. Raises NoPointError."""
+    candidates = sorted(_candidates(periods, target), key=lambda each: each.from_ms)
+    if target.time_ms is None:
+        period = _latest(candidates, target.lost_ms)
+        time_ms = period.until_ms
+    else:
+        period, time_ms = _containing(candidates, target.time_ms), target.time_ms
+    base = next((b for b in period.bases if b.name == target.base), period.base_for(time_ms))
+    has_later_flush = any(f.time_ms >= time_ms and f.offset < base.offset for f in period.flushes)
+    if base.time_ms > time_ms or has_later_flush:
+        raise NoPointError(messages.BASE_TOO_NEW.format(name=base.name))
+    return Point(period, base, time_ms)
+
+
+def _candidates(periods: Sequence[RecoveryWindow], target: Target) -> Sequence[RecoveryWindow]:
+    """Return the recovery windows that match the target: at least one, all of one application."""
+    if not periods:
+        raise NoPointError(messages.NO_PERIOD)
+    if target.timeline:
+        periods = [
+            each for each in periods if each.timeline.name.lower() == target.timeline.lower()
+        ]
+        if not periods:
+            raise NoPointError(messages.NO_SUCH_TIMELINE)
+    if target.base:
+        periods = [each for each in periods if any(b.name == target.base for b in each.bases)]
+        if not periods:
+            raise NoPointError(messages.NOT_A_BASE.format(name=target.base))
+    # Match by name, so that a redeployed application finds its earlier backups.
+    own = [each for each in periods if _owner(each) == (target.model, target.application)]
+    if not own and len({_owner(each) for each in periods}) > 1:
+        raise NoPointError(messages.MANY_SOURCES)
+    return own or periods
+
+
+def _owner(period: RecoveryWindow) -> tuple[str, str]:
+    return period.timeline.model, period.timeline.application
+
+
+def _latest(periods: Sequence[RecoveryWindow], lost_ms: int | None) -> RecoveryWindow:
+    # Skip the one window that archiving opened after start-empty. A second new window means that
+    # the data has been restored since.
+    earlier = [each for each in periods if lost_ms is not None and each.from_ms < lost_ms]
+    if earlier and len(periods) - len(earlier) == 1:
+        periods = earlier
+    return max(periods, key=lambda each: each.until_ms)
+
+
+def _containing(periods: Sequence[RecoveryWindow], time_ms: int) -> RecoveryWindow:
+    if found := [each for each in periods if each.from_ms <= time_ms <= each.until_ms]:
+        # Windows overlap if two primaries were archived. Prefer one with a flush at this time.
+        flushed = [each for each in found if any(f.time_ms == time_ms for f in each.flushes)]
+        return (flushed or found)[-1]
+    ends = [each.until_ms for each in periods if each.until_ms < time_ms]
+    begins = [each.from_ms for each in periods if each.from_ms > time_ms]
+    if not ends:
+        raise NoPointError(messages.BEFORE_PERIODS.format(first=format_ms(min(begins))))
+    if not begins:
+        raise NoPointError(messages.AFTER_PERIODS.format(last=format_ms(max(ends))))
+    raise NoPointError(
+        messages.IN_GAP.format(last=format_ms(max(ends)), first=format_ms(min(begins)))
+    )

@@ -1,0 +1,96 @@
+# Copyright 2026 The redis-k8s Authors
+# See LICENSE file for licensing details.
+
+"""Which backups and segments ``backup-retention`` deletes. Times are milliseconds since 1970.
+
+The *horizon* is the oldest time that must stay restorable. The last base backup before it, and all
+segments after that backup, are kept regardless of their age.
+"""
+
+from collections.abc import Sequence
+from dataclasses import dataclass
+
+from core.backup_format import timelines
+from core.backup_format.manifests import Manifest
+from core.backup_format.timelines import Base, Segment, Timeline
+from core.parsers.schedule import Retention
+from core.values.backups import Work, name_at, time_of
+
+DAY_MS = 24 * timelines.HOUR_MS
+
+
+@dataclass(frozen=True)
+class Cleanup:
+    """The segments, timelines and backups to delete."""
+
+    trimmed: tuple[tuple[Timeline, Base], ...]
+    """Timelines to trim, each with the base backup before which segments are deleted."""
+    expired: tuple[tuple[Timeline, Segment | None], ...]
+    """Timelines to delete entirely, each with its last segment."""
+    backups: tuple[str, ...]
+
+
+def plan(
+    retention: Retention,
+    now_s: float,
+    backups: Sequence[Manifest],
+    ends: Sequence[tuple[Timeline, Segment | None]],
+) -> Cleanup:
+    """Apply the retention policy to one application's backups and timelines.
+
+    Args:
+        retention: the value of the option.
+        now_s: when the latest backup started.
+        backups: the application's backups, newest first.
+        ends: its timelines, the oldest first, each with its last segment.
+    """
+    scheduled = [each for each in backups if each.made_by == Work.SCHEDULE.value]
+    horizon_ms = _horizon_ms(retention, now_s, scheduled)
+    bases = [each.base for each in backups if each.base]
+    # After total data loss, empty backups must not push out the last backups with data.
+    last_with_keys = next((each.backup_id for each in backups if each.keys), None)
+    needed = {last_with_keys, next((each.backup_id for each in scheduled if each.keys), None)}
+    covered_ms = max((t for t in map(_time_ms, backups) if t <= horizon_ms), default=0)
+    trimmed, expired = [], []
+    for timeline, end in ends:
+        period = timelines.recovery_window(timeline, end, bases)
+        has_last_keys = period is not None and any(b.name == last_with_keys for b in period.bases)
+        # The latest timeline may still be active, and its segments arrive after its backups.
+        limit_ms = horizon_ms - DAY_MS if timeline is ends[-1][0] else covered_ms
+        end_ms = end.until_ms if end else timeline.first_ms
+        if end_ms < limit_ms and not has_last_keys:
+            expired.append((timeline, end))
+        elif period:
+            earlier = [each for each in period.bases if each.time_ms <= horizon_ms]
+            # Keep the next base backup too, or the start of the window could never advance.
+            later = period.bases[len(earlier) :] if retention.days else ()
+            first = earlier[-1] if earlier else period.bases[0]
+            needed |= {first.name, *(each.name for each in later[:1])}
+            trimmed.append((timeline, first))
+    automatic = [each for each in backups[1:] if each.made_by == Work.BASE.value]
+    old = outdated([each.backup_id for each in scheduled], retention, now_s)
+    old += [each.backup_id for each in automatic if _time_ms(each) < horizon_ms]
+    return Cleanup(tuple(trimmed), tuple(expired), tuple(n for n in old if n not in needed))
+
+
+def outdated(names: Sequence[str], retention: Retention, now_s: float) -> list[str]:
+    """Return the backups over either limit. ``names`` is newest first; the newest is kept."""
+    kept = set(names[: retention.number])
+    oldest = name_at(now_s - retention.days * DAY_MS / 1000) if retention.days else ""
+    return [name for name in names[1:] if name not in kept or name < oldest]
+
+
+def _horizon_ms(retention: Retention, now_s: float, scheduled: Sequence[Manifest]) -> int:
+    """Return the oldest time that must stay restorable.
+
+    A count limit considers only scheduled backups, since any restart can trigger a base backup.
+    """
+    if retention.days:
+        return int(now_s * 1000) - retention.days * DAY_MS
+    if retention.number and len(scheduled) >= retention.number:
+        return _time_ms(scheduled[retention.number - 1])
+    return 0
+
+
+def _time_ms(backup: Manifest) -> int:
+    return backup.base.time_ms if backup.base else (time_of(backup.backup_id) or 0) * 1000

@@ -1,0 +1,317 @@
+# Copyright 2026 The redis-k8s Authors
+# See LICENSE file for licensing details.
+
+"""The continuous backup format: timelines, segments and recovery windows.
+
+docs/contribute/design/continuous-backup.md has the format. Times are milliseconds since 1970.
+"""
+
+import collections
+import functools
+import json
+import re
+from collections.abc import Callable, Hashable, Iterable, Sequence
+from dataclasses import asdict, dataclass, replace
+from datetime import datetime, timezone
+from typing import TypeVar
+
+from core.values.backups import time_of
+
+FOLDER = "continuous"
+DESCRIPTION = ".json"
+"""The suffix of a timeline's metadata object."""
+HOUR_MS = 3_600_000
+MAX_FLUSHES = 1000
+"""The maximum number of flushes in a timeline's metadata."""
+_FORMAT = 1
+_OPTIONAL_WITH_DEFAULTS = (("database", None), ("gaps", 0))
+_SEGMENT = re.compile(r"(\d{1,19})-(\d{1,19})-(\d{1,14})-([0-9a-f]{40})", re.ASCII)
+
+T = TypeVar("T")
+
+
+def hour_folder(timeline: str, time_ms: int) -> str:
+    """Return the hourly folder for segments that end at ``time_ms``."""
+    hour = datetime.fromtimestamp(time_ms // 1000, timezone.utc)
+    return f"{FOLDER}/{timeline}/{hour:%Y-%m-%dT%H}"
+
+
+def hour_folders(timeline: str, from_ms: int, until_ms: int) -> list[str]:
+    hours = range(from_ms // HOUR_MS, until_ms // HOUR_MS + 1)
+    return [hour_folder(timeline, hour * HOUR_MS) for hour in hours]
+
+
+@dataclass(frozen=True, slots=True)
+class Segment:
+    """A stored part of the replication stream, from offset ``first`` to ``last``."""
+
+    timeline: str
+    first: int
+    last: int
+    until_ms: int
+    history: str
+    """The replication ID at the end of the segment."""
+
+    @property
+    def path(self) -> str:
+        name = f"{self.first:016d}-{self.last:016d}-{self.until_ms}-{self.history}"
+        return f"{hour_folder(self.timeline, self.until_ms)}/{name}"
+
+    @classmethod
+    def named(cls, timeline: str, name: str) -> "Segment | None":
+        """Parse an object name; return None if it is not a segment's."""
+        found = _SEGMENT.fullmatch(name)
+        if found is None or int(found[1]) >= int(found[2]):
+            return None
+        return cls(timeline, int(found[1]), int(found[2]), int(found[3]), _intern(found[4]))
+
+
+@functools.lru_cache
+def _intern(history: str) -> str:
+    """Intern a replication ID to save memory: a restore can list a million segments."""
+    return history
+
+
+@dataclass(frozen=True)
+class Flush:
+    """A FLUSHALL or FLUSHDB. Restoring to ``time_ms`` recovers the data just before it."""
+
+    command: str
+    offset: int
+    time_ms: int
+    database: int | None = None
+    """The database of a ``FLUSHDB``, if known."""
+
+
+def thin_flushes(flushes: Sequence[T], most: int, kind_of: Callable[[T], Hashable]) -> list[T]:
+    """Reduce a list of flushes, sorted oldest first, to at most ``most`` entries.
+
+    The oldest entries of the most frequent kind are dropped first, so that routine flushes of one
+    database do not push out an accidental flush of another.
+    """
+    counts: collections.Counter[Hashable] = collections.Counter()
+    ranks = []
+    for position, each in reversed(list(enumerate(flushes))):
+        counts[kind_of(each)] += 1
+        ranks.append((counts[kind_of(each)], -position))
+    return [flushes[at] for at in sorted(-negated for _, negated in sorted(ranks)[:most])]
+
+
+@dataclass(frozen=True)
+class History:
+    """A replication ID and the offset at which it starts. Each failover adds one."""
+
+    id: str
+    first: int
+
+
+@dataclass(frozen=True)
+class Base:
+    """A base backup and its position in the replication stream."""
+
+    name: str
+    history: str
+    offset: int
+    time_ms: int
+    """The backup contains no write after this time."""
+    deployment: str
+
+
+@dataclass(frozen=True)
+class Timeline:
+    """Metadata of an unbroken archive of the replication stream."""
+
+    name: str
+    application: str
+    model: str
+    deployment: str
+    first: int
+    """The first offset that is still retained."""
+    first_ms: int
+    """A lower bound on the end times of the segments."""
+    last_hour_ms: int
+    """A time within the last hour that may have segments."""
+    histories: tuple[History, ...] = ()
+    flushes: tuple[Flush, ...] = ()
+    gaps: int = 0
+    """How many gaps the application has had before this timeline."""
+
+    @property
+    def path(self) -> str:
+        return f"{FOLDER}/{self.name}{DESCRIPTION}"
+
+    @property
+    def started_ms(self) -> int:
+        """The start time, parsed from the timeline's name with second precision."""
+        return (time_of(self.name.rpartition("-")[0]) or 0) * 1000
+
+    def has(self, base: Base) -> bool:
+        """Whether this timeline can be replayed on top of a base backup."""
+        # A standby has the replication ID and the offsets of its source, but not always its data.
+        if base.deployment != self.deployment:
+            return False
+        for history, successor in zip(self.histories, [*self.histories[1:], None], strict=True):
+            is_before_next = successor is None or base.offset <= successor.first
+            if history.id == base.history and is_before_next:
+                return base.offset >= max(self.first, history.first)
+        return False
+
+    def with_segment(self, segment: Segment, flushes: Sequence[Flush] = ()) -> "Timeline":
+        """Return the updated metadata, which must be stored before the segment."""
+        # Drop entries past the segment's start: they are re-added, or a failover undid them.
+        histories = [each for each in self.histories if each.first <= segment.first]
+        if not histories or histories[-1].id != segment.history:
+            histories.append(History(segment.history, segment.first))
+        earlier = [each for each in self.flushes if each.offset < segment.first]
+        kept = thin_flushes([*earlier, *flushes], MAX_FLUSHES, lambda f: (f.command, f.database))
+        return replace(
+            self,
+            last_hour_ms=max(self.last_hour_ms, segment.until_ms // HOUR_MS * HOUR_MS),
+            histories=tuple(histories),
+            flushes=tuple(kept),
+        )
+
+    def encode(self) -> str:
+        fields = asdict(self, dict_factory=_without_defaults)
+        return json.dumps({"format": _FORMAT, **fields})
+
+    @classmethod
+    def decode(cls, text: str) -> "Timeline | None":
+        """Parse the metadata; return None if it is corrupt or has a newer format."""
+        try:
+            found = json.loads(text)
+            if found["format"] != _FORMAT:
+                return None
+            return cls(
+                str(found["name"]),
+                str(found["application"]),
+                str(found["model"]),
+                str(found["deployment"]),
+                int(found["first"]),
+                int(found["first_ms"]),
+                int(found["last_hour_ms"]),
+                tuple(History(str(each["id"]), int(each["first"])) for each in found["histories"]),
+                tuple(
+                    Flush(
+                        str(each["command"]),
+                        int(each["offset"]),
+                        int(each["time_ms"]),
+                        int(each["database"]) if "database" in each else None,
+                    )
+                    for each in found["flushes"]
+                ),
+                int(found.get("gaps", 0)),
+            )
+        except (ValueError, TypeError, KeyError):
+            return None
+
+
+def _without_defaults(fields: list[tuple[str, object]]) -> dict[str, object]:
+    return {name: value for name, value in fields if (name, value) not in _OPTIONAL_WITH_DEFAULTS}
+
+
+@dataclass(frozen=True)
+class RecoveryWindow:
+    """The restorable time range of a timeline, including both ends."""
+
+    timeline: Timeline
+    bases: tuple[Base, ...]
+    """The base backups, oldest first. Never empty."""
+    end: Segment
+
+    @property
+    def from_ms(self) -> int:
+        return self.bases[0].time_ms
+
+    @property
+    def until_ms(self) -> int:
+        return self.end.until_ms
+
+    @property
+    def flushes(self) -> list[Flush]:
+        flushes = self.timeline.flushes
+        return [each for each in flushes if self.from_ms <= each.time_ms <= self.until_ms]
+
+    def base_for(self, time_ms: int) -> Base:
+        """Return the base backup to use for a restore to ``time_ms``."""
+        usable = [each for each in self.bases if each.time_ms <= time_ms]
+        # Compare offsets in case of clock skew: a backup taken after a flush cannot undo it.
+        for flush in self.flushes:
+            if flush.time_ms >= time_ms:
+                usable = [each for each in usable if each.offset <= flush.offset]
+        return usable[-1] if usable else self.bases[0]
+
+
+def recovery_window(
+    timeline: Timeline, end: Segment | None, backups: Iterable[Base]
+) -> RecoveryWindow | None:
+    """Return the recovery window of a timeline whose last segment is ``end``, if it has one."""
+    if end is None:
+        return None
+    bases = [
+        each
+        for each in backups
+        if timeline.has(each) and each.offset < end.last and each.time_ms <= end.until_ms
+    ]
+    bases.sort(key=lambda each: (each.time_ms, each.offset))
+    return RecoveryWindow(timeline, tuple(bases), end) if bases else None
+
+
+@dataclass(frozen=True)
+class WindowGap:
+    """The unrestorable time between two recovery windows of one application."""
+
+    before: RecoveryWindow
+    after: RecoveryWindow
+
+    @property
+    def from_ms(self) -> int:
+        return self.before.until_ms
+
+    @property
+    def until_ms(self) -> int:
+        return self.after.from_ms
+
+
+def holes(periods: Iterable[RecoveryWindow]) -> list[WindowGap]:
+    """Return the gaps between recovery windows, oldest first. Each restore leaves a short one."""
+    found: list[WindowGap] = []
+    latest: dict[str, RecoveryWindow] = {}
+    for period in sorted(periods, key=lambda each: each.from_ms):
+        before = latest.get(period.timeline.deployment)
+        if before and before.until_ms < period.from_ms:
+            found.append(WindowGap(before, period))
+        if not before or before.until_ms < period.until_ms:
+            latest[period.timeline.deployment] = period
+    return found
+
+
+@dataclass(frozen=True)
+class MissingSegments:
+    """A range of offsets for which the store has no segment."""
+
+    first: int
+    last: int | None
+    """None if there is no later segment."""
+
+
+def chain(
+    segments: Iterable[Segment], offset: int, time_ms: int
+) -> list[Segment] | MissingSegments:
+    """Return the ordered segments from an offset up to a time, or the missing range.
+
+    The chain is built backwards to skip dead ends: segments from a second archiver, and segments
+    whose writes a failover has undone.
+    """
+    later = sorted((each for each in segments if each.last > offset), key=lambda s: s.until_ms)
+    by_end = {each.last: each for each in later}
+    found = [each for each in later if each.until_ms >= time_ms][:1]
+    if not found:
+        return MissingSegments(max(by_end, default=offset), None)
+    while (first := found[-1].first) > offset:
+        if first not in by_end:
+            return MissingSegments(
+                max((last for last in by_end if last < first), default=offset), first
+            )
+        found.append(by_end[first])
+    return found[::-1]

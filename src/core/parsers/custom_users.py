@@ -1,0 +1,159 @@
+# Copyright 2026 The redis-k8s Authors
+# See LICENSE file for licensing details.
+
+"""Parses the secret of the ``users`` option, which has the syntax of a Redis ACL file."""
+
+import re
+import unicodedata
+from collections.abc import Mapping, Sequence
+from dataclasses import dataclass, field
+
+import messages
+from constants import FOLLOWER_USER
+from core.acl_policy import acl, acl_rules
+from core.acl_policy.acl import CustomUser
+from core.acl_policy.acl_rules import RulesError
+from core.parsers.options import plain
+
+MAX_KIB = 64
+MAX_USERS = 100
+_NAME = re.compile(r"[\w.@:-]{1,64}", re.ASCII)
+_DIGEST = re.compile(r"[#!][0-9a-f]{64}")
+_IGNORED_FLAGS = ("sanitize-payload", "skip-sanitize-payload")
+"""Ignored flags: they only affect ``RESTORE``, which no custom user may run."""
+
+
+def parse(content: Mapping[str, str]) -> tuple[CustomUser, ...]:
+    """Return the users defined in all values of a secret, sorted by name.
+
+    Raises:
+        RulesError: with the status to show.
+    """
+    if sum(len(text.encode(errors="replace")) for text in content.values()) > MAX_KIB * 1024:
+        raise RulesError(messages.USERS_TOO_LARGE.format(most=MAX_KIB))
+    users: dict[str, CustomUser | None] = {}
+    for key, text in sorted(content.items()):
+        if not text.strip():
+            raise RulesError(messages.USERS_EMPTY.format(key=key))
+        if "\0" in text:
+            raise RulesError(messages.USERS_NOT_UTF8.format(key=key))
+        for number, line in enumerate(text.splitlines(), start=1):
+            if not (words := _words(line)):
+                continue
+            try:
+                name = _name(words)
+                if name in users:
+                    raise RulesError(messages.WHY_USER_TWICE.format(user=name))
+                users[name] = _user(name, words[2:])
+            except RulesError as e:
+                raise RulesError(
+                    messages.USERS_BAD_LINE.format(line=number, key=key, why=e)
+                ) from e
+    if len(users) > MAX_USERS:
+        raise RulesError(messages.USERS_TOO_MANY.format(most=MAX_USERS))
+    return tuple(user for name in sorted(users) if (user := users[name]))
+
+
+def _words(line: str) -> list[str]:
+    """Split a line into tokens, dropping comments and invisible characters such as a BOM."""
+    words = "".join(each for each in line if unicodedata.category(each) != "Cf").split()
+    if words and words[0].startswith("#"):
+        return []
+    return words[: words.index("#")] if "#" in words else words
+
+
+def _name(words: Sequence[str]) -> str:
+    name = plain(words[1]) if words[1:] else ""
+    if plain(words[0]).lower() != "user" or not _NAME.fullmatch(name) or name.lower() == "on":
+        raise RulesError(messages.WHY_NO_USER_LINE)
+    reserved = (*acl.NAMES, acl.ADMIN_ALIAS, FOLLOWER_USER)
+    if name.lower() in reserved or acl.is_relation_user(name.lower()):
+        raise RulesError(messages.WHY_RESERVED.format(rule=name))
+    return name
+
+
+@dataclass
+class _Line:
+    """Parser state for one ACL line, which is read from left to right as in Redis."""
+
+    switches: list[str] = field(default_factory=list[str])
+    """The ``on`` and ``off`` tokens, in order."""
+    is_reset: bool = False
+    passwords: dict[str, bool] = field(default_factory=dict[str, bool])
+    """Maps each password hash to whether the password meets the charm's policy."""
+    has_lost_passwords: bool = False
+    needs_no_password: bool = False
+    rules: list[str] = field(default_factory=list[str])
+
+    def read(self, word: str) -> None:
+        keyword = plain(word).lower()
+        if keyword in ("on", "off"):
+            self.switches.append(keyword)
+        elif keyword in (acl.NO_PASSWORD, "resetpass"):
+            self.passwords.clear()
+            self.needs_no_password = keyword == acl.NO_PASSWORD
+            self.has_lost_passwords = True
+        elif keyword.startswith((">", "<", "#", "!")):
+            self._read_password(word, keyword)
+        elif keyword == "clearselectors":
+            self.rules = acl_rules.groups(" ".join(self.rules))[0]
+        elif keyword not in _IGNORED_FLAGS:
+            self.rules.append(word)
+
+    def _read_password(self, word: str, keyword: str) -> None:
+        if _DIGEST.fullmatch(keyword):
+            digest, is_accepted = keyword[1:], True
+        elif keyword.startswith(("#", "!")):
+            raise RulesError(messages.WHY_BAD_DIGEST)
+        else:
+            digest, is_accepted = acl.digest(word[1:]), _is_accepted(word)
+        if keyword.startswith((">", "#")):
+            self.passwords[digest] = is_accepted
+            self.needs_no_password = False
+        elif self.passwords.pop(digest, None) is None:
+            raise RulesError(messages.WHY_PASSWORD_NOT_ADDED)
+        else:
+            self.has_lost_passwords = True
+
+    def can_log_in(self) -> bool:
+        """Whether the user could authenticate. Raises RulesError if the line is ambiguous."""
+        # Earlier revisions and Redis interpret these two cases in opposite ways. Guessing would
+        # silently lock a client out or let one in.
+        if self.passwords and not (self.switches or self.is_reset):
+            raise RulesError(messages.WHY_NOT_ON)
+        is_on = self.switches[-1:] == ["on"]
+        if is_on and "off" in self.switches:
+            raise RulesError(messages.WHY_OFF_AND_ON)
+        is_revoked = self.has_lost_passwords and not (self.passwords or self.needs_no_password)
+        return is_on and not is_revoked
+
+
+def _user(name: str, words: Sequence[str]) -> CustomUser | None:
+    """Parse the tokens of one user; return None if the user is disabled."""
+    line = _Line()
+    for word in words:
+        if plain(word).lower() == "reset":
+            line = _Line(is_reset=True)
+        else:
+            line.read(word)
+    # A line copied from ACL LIST may contain the charm's marker hash.
+    line.passwords.pop(acl.FITTED, None)
+    rules = " ".join(line.rules)
+    if not line.can_log_in():
+        # Check only the syntax: rejecting the line would leave the disabled user active.
+        acl_rules.check_form(rules)
+        return None
+    if not line.passwords:
+        raise RulesError(messages.WHY_NO_PASSWORD)
+    if not all(line.passwords.values()):
+        raise RulesError(
+            messages.WHY_BAD_PASSWORD.format(least=acl.MIN_LENGTH, most=acl.MAX_LENGTH)
+        )
+    return acl_rules.custom_user(name, sorted(line.passwords), acl_rules.parse(rules))
+
+
+def _is_accepted(word: str) -> bool:
+    """Whether a token adds a valid password. Passwords are never normalised."""
+    sign, password = word[0], word[1:]
+    has_length = acl.MIN_LENGTH <= len(password) <= acl.MAX_LENGTH
+    return sign == ">" and has_length and bool(acl.PASSWORD_FORM.fullmatch(password))

@@ -1,0 +1,380 @@
+# Copyright 2026 The redis-k8s Authors
+# See LICENSE file for licensing details.
+
+"""The table of options and their validators. An invalid option keeps its recorded value."""
+
+import ipaddress
+import json
+import re
+import unicodedata
+from collections.abc import Callable, Mapping
+from dataclasses import dataclass, field
+
+import constants as c
+import messages
+from core.parsers import schedule
+from core.values import exposure
+from core.values.maintenance import NO_PAUSE, PAUSES
+
+
+@dataclass(frozen=True)
+class Config:
+    down_after_ms: int = 2000
+    tls: bool = False
+    """True if ``enable-tls`` or ``is_tls_kept`` is set."""
+    is_tls_kept: bool = False
+    """``enable-tls`` is false, but the external Services still need TLS."""
+    expose_replicas: bool = True
+    settings: tuple[tuple[str, str], ...] = ()
+    """Names and values as in ``redis.conf``, such as ``client-output-buffer-limit pubsub``."""
+    memory_percent: int | None = None
+    """``maxmemory`` as a percentage of the memory limit; None if ``settings`` has a size."""
+    persistence: str = "fast"
+    """``durable``, ``fast`` or ``none``."""
+    databases: int = 16
+    more_databases: int = 0
+    """A requested higher number of databases that is not recorded yet, or 0."""
+    primary_name: str | None = ""
+    """Empty for the application name; None if the option is invalid and none is recorded yet."""
+    is_recorded: bool = False
+    """The number of databases was recorded in this hook, so it is not committed yet."""
+    start_empty: bool = False
+    """True if ``start-empty`` is set or persistence is off."""
+    continuous_backup: bool = False
+    pause_after: str = NO_PAUSE
+    """The option ``pause-after-unit-refresh``."""
+    accepted: Mapping[str, str] = field(default_factory=dict, repr=False)
+    """The value in use of each option."""
+    recorded: Mapping[str, str] = field(default_factory=dict)
+    """The accepted options as the leader last recorded them."""
+    record_changes: Mapping[str, str] = field(default_factory=dict, repr=False)
+    """The peer databag updates needed to record the accepted options."""
+    problem: str | None = None
+    """The status message for an invalid option, whose last valid value stays in use."""
+
+    @property
+    def persists(self) -> bool:
+        return self.persistence != "none"
+
+
+OptionValues = Mapping[str, str | int | float | bool | None]
+"""Raw option values by name, as Juju returns them."""
+
+POLICIES = (
+    "noeviction, allkeys-lru, allkeys-lfu, allkeys-random, "
+    "volatile-lru, volatile-lfu, volatile-random, volatile-ttl"
+)
+MIN_MEMORY_BYTES = 4 * 2**20
+"""Below this, even an empty Redis with a few replicas rejects all writes."""
+MAX_PERCENT = 90
+PERSISTENCE = {"durable": "always", "fast": "no", "none": "no"}
+"""``appendfsync`` for each persistence mode. With ``fast`` the pod agent syncs the AOF."""
+EVENT_CLASSES = "g$lshzxetdmA"
+"""The keyspace event classes that every supported release knows."""
+_LABEL = r"[a-z0-9_]([a-z0-9_-]{0,61}[a-z0-9_])?"
+_DNS_NAME = re.compile(rf"(?=.{{1,253}}$)(\*\.)?({_LABEL}\.)*(?!\d+$){_LABEL}", re.ASCII | re.I)
+_APPLICATION = re.compile(r"[a-z][a-z0-9-]*")
+_SIZE = r"(\d{1,15}|\d{1,9}[.,]\d{1,2}(?= ?[KMGT])) ?([KMGT]?)I?B?"
+"""Allows at most two decimals, since three could follow a thousands separator."""
+_POWERS = {"": 0, "K": 10, "M": 20, "G": 30, "T": 40}
+_MAX_BYTES = 2**60
+"""Redis does not start with a number of more than 64 bits."""
+_MAX_SHOWN = 200
+"""An invalid value is truncated to this length in a status."""
+_PRIMARY_NAME = re.compile(r"[a-z0-9][\w.-]{0,99}", re.ASCII | re.IGNORECASE)
+"""Sentinel's manual allows these characters."""
+
+
+def plain(value: object) -> str:
+    """Normalise typed text: full-width letters, dashes, quotes around it, odd spaces."""
+    kinds = {"Pd": "-", "Cf": ""}
+    text = unicodedata.normalize("NFKC", str(value))
+    text = "".join(kinds.get(unicodedata.category(each), each) for each in text)
+    return " ".join(text.split()).strip(c.QUOTES + " ")
+
+
+def _bytes(number: str, unit: str) -> int:
+    return int(float(number.replace(",", ".")) * 2 ** _POWERS[unit])
+
+
+def _memory(text: str) -> str | None:
+    if percent := re.fullmatch(r"([1-9]\d?) ?%", text, re.ASCII):
+        # Converted to bytes later, once the container's memory limit is known.
+        return f"{percent[1]}%" if int(percent[1]) <= MAX_PERCENT else None
+    found = re.fullmatch(_SIZE, text.upper(), re.ASCII)
+    size = _bytes(found[1], found[2]) if found else -1
+    return str(size) if size == 0 or MIN_MEMORY_BYTES <= size <= _MAX_BYTES else None
+
+
+def _one_of(*words: str) -> Callable[[str], str | None]:
+    def check(text: str) -> str | None:
+        word = re.sub("[ _]", "-", text.lower())
+        return word if word in words else None
+
+    return check
+
+
+def _events(text: str) -> str | None:
+    value = re.sub("[ ,]", "", text)
+    kinds, classes = set(value) & set("KE"), set(value) & set(EVENT_CLASSES)
+    # Redis accepts K or E without an event class, and vice versa, but then publishes nothing.
+    is_whole = bool(kinds) and bool(classes)
+    return value if not value or (is_whole and set(value) == kinds | classes) else None
+
+
+def _buffer(text: str) -> str | None:
+    if re.fullmatch("0 ?[KMGT]?I?B?", text.upper()):
+        return "0 0 0"
+    form = rf"(?:PUBSUB )?{_SIZE}[ ,;]+{_SIZE}[ ,;]+(\d{{1,6}}) ?(?:S|SECONDS)?"
+    found = re.fullmatch(form, text.upper(), re.ASCII)
+    if found is None:
+        return None
+    hard, soft = _bytes(found[1], found[2]), _bytes(found[3], found[4])
+    # A size below 1K most likely lacks its unit.
+    if any(0 < size < 1024 or size > _MAX_BYTES for size in (hard, soft)) or 0 < hard < soft:
+        return None
+    return f"{hard} {soft} {int(found[5])}"
+
+
+def _number_from(least: int, most: int = 2**31 - 1) -> Callable[[str], str | None]:
+    return lambda text: text if least <= int(text) <= most else None
+
+
+def _list_of(check: Callable[[str], str | None]) -> Callable[[str], str | None]:
+    """Return a validator for a list separated by commas, semicolons or spaces."""
+
+    def check_all(text: str) -> str | None:
+        found = [check(word) for word in re.split("[ ,;]+", text) if word]
+        return None if None in found else ",".join(map(str, found))
+
+    return check_all
+
+
+def _host(text: str) -> str | None:
+    try:
+        return str(ipaddress.ip_address(text.strip("[]")))
+    except ValueError:
+        name = text.removesuffix(".")
+        return name if _DNS_NAME.fullmatch(name) else None
+
+
+def _primary_name(text: str) -> str | None:
+    return text if not text or _PRIMARY_NAME.fullmatch(text) else None
+
+
+@dataclass(frozen=True)
+class Option:
+    check: Callable[[str], str | None] | None = None
+    """Returns the value in its normal form, or None if it is invalid. Without a check, the value
+    is passed on unchanged: Juju or the server validates it."""
+    valid_values: str = ""
+    """Describes the valid values in the status message."""
+    setting: str = ""
+    """The Redis setting that gets the value."""
+    controls: str = ""
+    """A regex of other Redis settings that the option controls, so ``redis-conf`` cannot."""
+    is_recorded: bool = True
+
+    def read(self, value: object) -> str | None:
+        """Return the normalised value, or None if it is invalid."""
+        if self.check:
+            return self.check(plain(value))
+        return json.dumps(value) if isinstance(value, bool) else str(value or "")
+
+
+_MIN_MS, _MAX_MS = c.DOWN_AFTER_LIMITS_MS
+_ANNOTATIONS = Option(
+    exposure.parse_annotations,
+    f"nothing, or up to {exposure.MAX_ANNOTATION_LENGTH} characters of Kubernetes "
+    "annotations: key=value,key=value or, for values with commas or spaces, a JSON object "
+    'such as {"example.com/internal": "true"}',
+)
+_SCHEDULE = Option(
+    lambda text: schedule.parse(text) if text else "",
+    "nothing, the five fields of cron, such as 0 2 * * *, or hourly, daily, weekly, monthly or "
+    "yearly",
+)
+OPTIONS: Mapping[str, Option] = {
+    "maxmemory": Option(
+        _memory,
+        f"a percentage from 1% to {MAX_PERCENT}%, 0, or a size of 4M or more, such as 512M or 2G",
+        setting="maxmemory",
+    ),
+    "maxmemory-policy": Option(
+        _one_of(*POLICIES.split(", ")), f"one of {POLICIES}", setting="maxmemory-policy"
+    ),
+    # Capped because Redis blocks while it searches downwards for a usable open-file limit.
+    "maxclients": Option(
+        _number_from(100, 10**6), "a number from 100 to 1000000", setting="maxclients"
+    ),
+    "notify-keyspace-events": Option(
+        _events,
+        f"nothing, or K, E or both with one or more of {EVENT_CLASSES}, such as KEA",
+        setting="notify-keyspace-events",
+    ),
+    "client-output-buffer-limit-pubsub": Option(
+        _buffer,
+        "0 for no limit, or two sizes of 1K or more, larger first, and seconds, such as 32M 8M 60",
+        setting="client-output-buffer-limit pubsub",
+    ),
+    "timeout": Option(_number_from(0), "0 or a number of seconds", setting="timeout"),
+    "tcp-keepalive": Option(_number_from(0), "0 or a number of seconds", setting="tcp-keepalive"),
+    "slowlog-log-slower-than": Option(
+        _number_from(-1), "-1, 0 or a number of microseconds", setting="slowlog-log-slower-than"
+    ),
+    "persistence": Option(
+        _one_of(*PERSISTENCE),
+        f"one of {', '.join(PERSISTENCE)}",
+        controls="appendonly|appendfsync|save",
+    ),
+    "databases": Option(_number_from(1, 10000), "a number from 1 to 10000", controls="databases"),
+    # These two are recorded only after the server has accepted them (``Setup``),
+    # because a rejected line may contain a password.
+    "modules": Option(controls="loadmodule", is_recorded=False),
+    "redis-conf": Option(is_recorded=False),
+    "down-after": Option(
+        _number_from(_MIN_MS, _MAX_MS),
+        f"a number from {_MIN_MS} to {_MAX_MS}",
+        controls="min-replicas-max-lag",
+    ),
+    "failover-quorum": Option(),
+    "start-empty": Option(),
+    "replicate-from": Option(),
+    "primary-name": Option(
+        _primary_name, "letters, digits, _, . and -, with a letter or digit first"
+    ),
+    "expose-external": Option(exposure.parse_type, "false, nodeport or loadbalancer"),
+    "expose-replicas": Option(),
+    "loadbalancer-extra-annotations": _ANNOTATIONS,
+    "loadbalancer-primary-annotations": _ANNOTATIONS,
+    "loadbalancer-replicas-annotations": _ANNOTATIONS,
+    "system-users": Option(controls="requirepass|masterauth"),
+    "users": Option(),
+    "applications-without-password": Option(
+        _list_of(lambda text: text.lower() if _APPLICATION.fullmatch(text.lower()) else None),
+        "names of applications, separated by commas, or none",
+    ),
+    "pause-after-unit-refresh": Option(_one_of(*PAUSES), f"one of {', '.join(PAUSES)}"),
+    "backup-key": Option(),
+    "backup-retention": Option(
+        lambda text: None if schedule.parse_retention(text) is None else text,
+        "nothing, or a number of backups, an age in days or weeks, or both, such as 7, 30d",
+    ),
+    "backup-schedule": _SCHEDULE,
+    "backup-verify-schedule": _SCHEDULE,
+    "continuous-backup": Option(),
+    "tls-auth-clients": Option(controls="tls-auth-clients"),
+    "tls-client-ca": Option(),
+    "enable-tls": Option(controls="tls-.*"),
+    "certificate-extra-sans": Option(
+        _list_of(_host), "ASCII hostnames and IP addresses, separated by commas"
+    ),
+}
+"""Every option of ``config.yaml``."""
+
+
+def option_for(setting: str) -> str | None:
+    """Return the first option that determines a Redis setting."""
+    for name, option in OPTIONS.items():
+        if setting == option.setting or re.fullmatch(option.controls, setting):
+            return name
+    return None
+
+
+class Options:
+    """The value in use of every option, as text. An unset secret is empty.
+
+    During a rollback, Juju 4 shows the options of the older revision to the units that still run
+    this one. An option that Juju has dropped keeps its recorded value, as an invalid one does. The
+    default applies only if no value was ever recorded.
+    """
+
+    def __init__(self, given: OptionValues, recorded: OptionValues, defaults: OptionValues):
+        # Juju also omits a secret that is unset, so only a missing default shows a rollback.
+        is_rollback = any(name not in given and defaults[name] is not None for name in OPTIONS)
+        self.requested: OptionValues = {**defaults, **(recorded if is_rollback else {}), **given}
+        """The values before they are checked."""
+        self.accepted, self.problem = accept(self.requested, recorded, defaults)
+
+    def __getitem__(self, name: str) -> str:
+        return self.accepted[name]
+
+    def is_on(self, name: str) -> bool:
+        return self[name] == "true"
+
+    def record_changes(self, app_data: Callable[[str], str]) -> dict[str, str]:
+        """Return the peer databag entries that the leader has to update."""
+        values = {name: self[name] for name, option in OPTIONS.items() if option.is_recorded}
+        records = {
+            c.OPTIONS_KEY: {name: text for name, text in values.items() if OPTIONS[name].check},
+            # Keep a later revision's options, which its units need during a rollback to this one.
+            c.ALL_OPTIONS_KEY: json.loads(app_data(c.ALL_OPTIONS_KEY) or "{}") | values,
+        }
+        texts = {key: json.dumps(record, sort_keys=True) for key, record in records.items()}
+        return {key: text for key, text in texts.items() if text != app_data(key)}
+
+
+def accept(*sources: OptionValues) -> tuple[dict[str, str], str | None]:
+    """Return each option's first valid value, and an error if the first source has a bad one."""
+    found, problem = {}, None
+    for name, option in OPTIONS.items():
+        values = [source[name] for source in sources if name in source]
+        checked = [option.read(value) for value in values]
+        found[name] = next(value for value in checked if value is not None)
+        if checked[0] is None:
+            problem = problem or _invalid_message(name, values[0], option.valid_values)
+    return found, problem
+
+
+def _invalid_message(name: str, value: object, valid_values: str) -> str:
+    text = str(value)
+    if len(text) > _MAX_SHOWN:
+        text = f"{text[:_MAX_SHOWN]}..."
+    shown = json.dumps(text, ensure_ascii=False)
+    return messages.BAD_SETTING.format(option=name, value=shown, valid_values=valid_values)
+
+
+def primary_name(
+    options: OptionValues, app: str, kept: str | None
+) -> tuple[str | None, str | None]:
+    """Return Sentinel's master name, and an error if the option tries to change it.
+
+    ``kept`` is the name in use, or None before the first start. An empty name stands for the
+    application name. The result is None if the option is invalid and no name is in use yet.
+    """
+    wanted = _primary_name(plain(options["primary-name"]))
+    if kept is None:
+        return wanted, None
+    name = kept or app
+    if wanted and wanted != name:
+        return kept, messages.NAME_STAYS.format(name=name)
+    return kept, None
+
+
+def config(accepted: Mapping[str, str], databases: int | None) -> Config:
+    """Build the ``Config``. ``databases`` is the recorded number, or None if there is none yet."""
+    settings = {each.setting: accepted[name] for name, each in OPTIONS.items() if each.setting}
+    settings["appendfsync"] = PERSISTENCE[accepted["persistence"]]
+    # Reserve connections for replicas, Sentinels and the charm.
+    settings["maxclients"] = str(int(accepted["maxclients"]) + c.CLIENTS_ROOM)
+    percent = None
+    if accepted["maxmemory"].endswith("%"):
+        percent = int(settings.pop("maxmemory")[:-1])
+    chosen = int(accepted["databases"])
+    # Never lower the number: Redis does not start if a removed database contains data.
+    present = databases or chosen
+    problem = None
+    if chosen < present:
+        valid_values = f"{present} or more, since there may be data in all of them"
+        problem = _invalid_message("databases", chosen, valid_values)
+    return Config(
+        down_after_ms=int(accepted["down-after"]),
+        settings=tuple(settings.items()),
+        memory_percent=percent,
+        persistence=accepted["persistence"],
+        databases=present,
+        more_databases=chosen if chosen > present else 0,
+        pause_after=accepted["pause-after-unit-refresh"],
+        accepted=accepted,
+        problem=problem,
+    )

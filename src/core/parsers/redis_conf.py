@@ -1,0 +1,231 @@
+# Copyright 2026 The redis-k8s Authors
+# See LICENSE file for licensing details.
+
+"""Parses the ``modules`` and ``redis-conf`` options. The server validates the values later."""
+
+import re
+import unicodedata
+from collections.abc import Iterable, Mapping
+from dataclasses import dataclass, replace
+
+import messages
+from core.parsers.options import option_for, plain
+from core.values.server_setup import ALL, NONE, Setting, Setup, SetupRequest, module_name
+
+MAX_BYTES = 256 * 1024
+"""Twice the size of the sample ``redis.conf``, including its comments."""
+MAX_SETTINGS = 300
+MAX_MODULES_LENGTH = 1000
+BUFFER_LIMIT = "client-output-buffer-limit"
+"""The one setting that has a value for each class of clients."""
+
+_OWNED = (
+    # Addresses and the process.
+    "bind|bind-source-addr|port|protected-mode|unixsocket.*|rdma-.*|cluster-.*|sentinel",
+    "daemonize|supervised|pidfile|logfile|log-format|log-timestamp-format|shutdown-.*",
+    # Users, and settings that could bypass ACLs or this list.
+    "user|aclfile|acl-pubsub-default|masteruser|include|rename-command|enable-.*",
+    # Files.
+    "dir|dbfilename|appendfilename|appenddirname|aof-use-rdb-preamble|aof-load-truncated",
+    "rdbchecksum|rdb-version-check",
+    # Replication and failover.
+    "replicaof|replica-priority|replica-announce.*|replica-serve-stale-data|replica-read-only",
+    "repl-diskless-(sync|sync-delay|load)|repl-ping-replica-period|repl-timeout|repl-backlog-size",
+    f"min-replicas-to-write|{BUFFER_LIMIT} replica|propagation-error-behavior|import-mode",
+    "dual-channel-replication-enabled",
+    # Blocking deletes could trigger a failover, and the status relies on latency monitoring.
+    "lazyfree-lazy-.*|latency-monitor-threshold",
+)
+"""Patterns of the settings that the charm or the pod agent manage, or need at their defaults."""
+_SECRET = re.compile("passw|secret")
+
+
+@dataclass(frozen=True)
+class _Guarded:
+    """A setting that must keep its default to uphold docs/explanation/guarantees.md."""
+
+    default: str
+    harm: str
+    persistence: tuple[str, ...] = ("durable", "fast", "none")
+    """The persistence modes in which a non-default value is unsafe."""
+    defeats_quorum: bool = False
+    """A non-default value is also unsafe with ``failover-quorum``."""
+
+
+@dataclass(frozen=True)
+class Guarantees:
+    """The options that determine the durability of writes."""
+
+    persistence: str = "fast"
+    failover_quorum: bool = False
+
+
+_GUARDED = {
+    # Redis 7 is not affected, but the image can change after the setting was accepted.
+    "io-threads": _Guarded(
+        "1",
+        "it can lose writes despite persistence=durable or failover-quorum",
+        ("durable",),
+        defeats_quorum=True,
+    ),
+    "no-appendfsync-on-rewrite": _Guarded(
+        "no", "it suspends the fsync of persistence=durable", ("durable",)
+    ),
+    "aof-load-corrupt-tail-max-size": _Guarded(
+        "0", "Redis would drop acknowledged writes from a corrupt file", ("durable", "fast")
+    ),
+    "replica-ignore-disk-write-errors": _Guarded(
+        "no", "a replica could be promoted without its data on disk", ("durable", "fast")
+    ),
+    "replica-ignore-maxmemory": _Guarded("yes", "replicas would evict keys that the primary has"),
+    "repl-disable-tcp-nodelay": _Guarded("no", "it delays replication, so failovers lose more"),
+}
+
+_PLAIN_QUOTES = str.maketrans("\u2018\u2019\u201a\u201c\u201d\u201e\u00ab\u00bb", "'''" + '"' * 5)
+_WORD = re.compile(r"""(?:"((?:[^"\\]|\\["\\])*)"|'((?:[^'\\]|\\')*)'|([^\s"']+))(?:\s+|$)""")
+_NAME = re.compile(r"[a-z][a-z0-9_.-]{0,99}")
+_MODULE = re.compile(r"[a-z0-9][a-z0-9_.-]*")
+_MAX_FAULTS = 5
+"""Limits the reported errors, since unrelated text would produce one per line."""
+
+
+class OptionError(ValueError):
+    """An option is invalid. The message is shown as the status."""
+
+    def __init__(self, option: str, *reasons: str):
+        super().__init__(messages.NOT_APPLIED.format(option=option, reasons="; ".join(reasons)))
+
+
+def request(modules: str, conf: str, guarantees: Guarantees = Guarantees()) -> SetupRequest:
+    """Parse both options. Raises OptionError."""
+    return SetupRequest(_modules(modules), _lines(conf, guarantees))
+
+
+def without_unsafe_settings(setup: Setup, guarantees: Guarantees) -> Setup:
+    """Return the setup with each unsafe setting reset to its default.
+
+    Such a setting may have been accepted by an earlier revision, or under weaker guarantees.
+    """
+
+    def safe(setting: Setting) -> Setting:
+        guarded = _violated(setting.name, setting.value, guarantees)
+        return replace(setting, value=guarded.default) if guarded else setting
+
+    return replace(setup, settings=tuple(map(safe, setup.settings)))
+
+
+def _violated(name: str, value: str, guarantees: Guarantees) -> _Guarded | None:
+    guarded = _GUARDED.get(_canonical_name(name))
+    if guarded is None or value.lower() == guarded.default:
+        return None
+    defeats_quorum = guarded.defeats_quorum and guarantees.failover_quorum
+    return guarded if defeats_quorum or guarantees.persistence in guarded.persistence else None
+
+
+def _canonical_name(name: str) -> str:
+    """Return a setting's canonical name, resolving old Redis and new Valkey aliases."""
+    return name.replace("slave", "replica").replace("primary", "master")
+
+
+def _modules(text: str) -> str:
+    if len(text) > MAX_MODULES_LENGTH:
+        raise OptionError("modules", f"it has more than {MAX_MODULES_LENGTH} characters")
+    words = {plain(word) for word in re.split("[ ,;]+", plain(text).lower().strip("[]"))} - {""}
+    is_mixed = len(words) > 1 and not words.isdisjoint({ALL, NONE})
+    if is_mixed or not all(_MODULE.fullmatch(word) for word in words):
+        raise OptionError("modules", f"set it to {ALL}, {NONE}, or names such as json, search")
+    return ",".join(sorted({module_name(word) for word in words}))
+
+
+def _lines(text: str, guarantees: Guarantees) -> tuple[tuple[str, str], ...]:
+    if len(text.encode(errors="replace")) > MAX_BYTES:
+        raise OptionError("redis-conf", f"it has more than {MAX_BYTES // 1024} KiB")
+    if "\0" in text:
+        raise OptionError("redis-conf", "it contains NUL bytes, as in UTF-16: save it as UTF-8")
+    settings: dict[str, str] = {}
+    faults = []
+    for number, line in enumerate(text.splitlines(), start=1):
+        try:
+            for name, value in _settings_in(line):
+                # Move the setting to the end, so that the last line also wins among aliases.
+                settings.pop(name, None)
+                settings[name] = value
+        except ValueError as e:
+            faults.append(f"line {number} {e}")
+    if len(settings) > MAX_SETTINGS:
+        raise OptionError("redis-conf", f"it has more than {MAX_SETTINGS} settings")
+    if reasons := [
+        *faults[:_MAX_FAULTS],
+        *_reserved_setting_errors(settings),
+        *_unsafe_setting_errors(settings, guarantees),
+    ]:
+        raise OptionError("redis-conf", *reasons)
+    return tuple(settings.items())
+
+
+def _settings_in(line: str) -> list[tuple[str, str]]:
+    """Parse one line into settings. Errors never quote the line, which may contain a secret."""
+    words = _words(line)
+    if not words:
+        return []
+    name, value = words[0].lower(), " ".join(words[1:])
+    if not _NAME.fullmatch(name) or value.startswith("="):
+        raise ValueError("is not a name, a space and a value, such as hz 20")
+    if len(words) == 1:
+        raise ValueError("has no value")
+    if not (value.isascii() and value.isprintable()):
+        raise ValueError("has a character that is not printable ASCII")
+    if name != BUFFER_LIMIT:
+        return [(name, value)]
+    parts = value.lower().split()
+    groups = [parts[at : at + 4] for at in range(0, len(parts), 4)]
+    classes = ("normal", "pubsub", "replica", "slave")
+    if not groups or any(len(group) < 4 or group[0] not in classes for group in groups):
+        raise ValueError("needs a class, two sizes and seconds, such as normal 64mb 32mb 60")
+    return [(f"{name} {kind}", " ".join(limits)) for kind, *limits in groups]
+
+
+def _words(line: str) -> list[str]:
+    """Tokenise a line as Redis does, after normalising typographic quotes and dashes."""
+    kinds = {"Pd": "-", "Cf": ""}
+    if not line.isascii():
+        line = unicodedata.normalize("NFKC", line).translate(_PLAIN_QUOTES)
+        line = "".join(kinds.get(unicodedata.category(each), each) for each in line)
+    line, at, words = line.strip(), 0, []
+    while at < len(line) and line[at] != "#":
+        found = _WORD.match(line, at)
+        if found is None:
+            raise ValueError("has an unpaired quote, or an escape other than of a quote")
+        bare, quoted = found[3], found[1] or found[2] or ""
+        words.append(bare or re.sub(r"\\(.)", r"\1", quoted))
+        at = found.end()
+    return words
+
+
+def _reserved_setting_errors(names: Iterable[str]) -> list[str]:
+    """Return errors, with remedies, for the settings that ``redis-conf`` may not contain."""
+    by_option: dict[str, list[str]] = {}
+    owned, secret = [], []
+    for name in names:
+        canonical = _canonical_name(name)
+        if option := option_for(canonical):
+            by_option.setdefault(option, []).append(name)
+        elif any(re.fullmatch(each, canonical) for each in _OWNED):
+            owned.append(name)
+        elif _SECRET.search(name):
+            secret.append(name)
+    found = [f"for {', '.join(each)} use the option {o}" for o, each in by_option.items()]
+    if owned:
+        found.append(f"remove {', '.join(owned)}, which the charm manages")
+    if secret:
+        found.append(f"remove {', '.join(secret)}, since options are not secret")
+    return found
+
+
+def _unsafe_setting_errors(settings: Mapping[str, str], guarantees: Guarantees) -> list[str]:
+    """Return an error for each setting that would break a durability guarantee."""
+    return [
+        f"remove {name}, since {guarded.harm}"
+        for name, value in settings.items()
+        if (guarded := _violated(name, value, guarantees))
+    ]

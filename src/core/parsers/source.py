@@ -1,0 +1,200 @@
+# Copyright 2026 The redis-k8s Authors
+# See LICENSE file for licensing details.
+
+"""Parses the ``replicate-from`` secret: the source's address and credentials.
+
+No error quotes a value, since a mistyped URL may have its password anywhere.
+"""
+
+import ipaddress
+import re
+from collections.abc import Mapping
+from dataclasses import dataclass, field
+
+import constants as c
+import messages
+from core.parsers import pem, source_url
+from core.parsers.options import plain
+from core.parsers.source_url import BOOLEANS, WHITESPACE, Tls
+from errors import SecretError
+
+MAX_KIB = 512
+MAX_LENGTH = 2048
+"""Maximum length of each value, except PEM values."""
+MAX_ADDRESSES = 16
+
+_PEM_LABELS = {"tls-ca": b"CERTIFICATE", "tls-cert": b"CERTIFICATE", "tls-key": b"PRIVATE KEY"}
+KEYS = (
+    *("url", "address", "replicas", "username", "password"),
+    *("sentinels", "primary-name", "sentinel-username", "sentinel-password"),
+    *("tls", *_PEM_LABELS),
+)
+_ADDRESS_KEYS = ("url", "address", "sentinels")
+_NEEDS = (
+    ("sentinels", "primary-name"),
+    ("primary-name", "sentinels"),
+    ("sentinel-password", "sentinels"),
+    ("sentinel-username", "sentinel-password"),
+    ("username", "password"),
+    ("tls-cert", "tls-key"),
+    ("tls-key", "tls-cert"),
+)
+_ADDRESS = re.compile(r"(?:\[(?P<ipv6>.+)\]|(?P<name>[^: ]+))(?:(?: ?: ?| )(?P<port>[0-9]{1,5}))?")
+_NOT_AN_ADDRESS = re.compile(r"[/@=]|^-|^(?:tls|ssl):?$", re.IGNORECASE)
+"""Detects list items such as ``--tls`` that would otherwise parse as hostnames."""
+_HOST_NAME = re.compile(r"(?:[\w-]{1,63}\.)*(?![0-9]+\.?$)[\w-]{1,63}\.?", re.ASCII)
+
+
+@dataclass(frozen=True)
+class Source:
+    """The Redis that a standby replicates from. Addresses are ``host:port``, IPv6 in brackets."""
+
+    address: str = ""
+    """Empty if the source is discovered through Sentinel."""
+    sentinels: tuple[str, ...] = ()
+    primary_name: str = ""
+    replicas: tuple[str, ...] = ()
+    """The addresses of the source's replicas, if the source runs this charm."""
+    user: str = ""
+    """Empty for the ``default`` user."""
+    password: str = field(default="", repr=False)
+    sentinel_user: str = ""
+    sentinel_password: str = field(default="", repr=False)
+    tls: bool = False
+    authorities: str = field(default="", repr=False)
+    """CAs in PEM format; empty to trust the public CAs and the image's."""
+    cert: str = field(default="", repr=False)
+    key: str = field(default="", repr=False)
+
+    @property
+    def name(self) -> str:
+        """The source's name in status messages."""
+        return self.address or f"{self.primary_name} at {self.sentinels[0]}"
+
+
+def parse(content: Mapping[str, str]) -> Source:
+    """Return the source that a secret describes.
+
+    Raises:
+        SecretError: with the status to show.
+    """
+    values = _values(content)
+    address_keys = [key for key in _ADDRESS_KEYS if key in values]
+    if not address_keys:
+        raise SecretError(messages.SOURCE_NO_PLACE)
+    if len(address_keys) > 1:
+        raise _contradiction(*address_keys[:2])
+    if "sentinels" not in values:
+        values = _with_url(values, address_keys[0])
+    for key, other in _NEEDS:
+        if key in values and other not in values:
+            raise SecretError(messages.SOURCE_NEEDS.format(key=key, other=other))
+    if source_url.has_foreign_syntax(values.get("primary-name", "")):
+        raise SecretError(messages.SOURCE_NO_URL_HERE.format(key="primary-name"))
+    return Source(
+        address=values.get("address", ""),
+        sentinels=_addresses(values, "sentinels", c.SENTINEL_PORT),
+        primary_name=plain(values.get("primary-name", "")),
+        replicas=_addresses(values, "replicas", c.REDIS_PORT),
+        user=values.get("username", ""),
+        password=values.get("password", ""),
+        sentinel_user=values.get("sentinel-username", ""),
+        sentinel_password=values.get("sentinel-password", ""),
+        tls=_has_tls(values),
+        authorities=_pem(values, "tls-ca"),
+        cert=_pem(values, "tls-cert"),
+        key=_pem(values, "tls-key"),
+    )
+
+
+def _contradiction(key: str, other: str) -> SecretError:
+    return SecretError(messages.SOURCE_CONTRADICTS.format(key=key, other=other))
+
+
+def _values(content: Mapping[str, str]) -> dict[str, str]:
+    """Validate the keys and sizes, and return the non-empty values with whitespace stripped."""
+    if sum(len(text.encode(errors="replace")) for text in content.values()) > MAX_KIB * 1024:
+        raise SecretError(messages.SOURCE_TOO_LARGE.format(most=MAX_KIB))
+    values = {key: text.strip(WHITESPACE) for key, text in sorted(content.items())}
+    for key, text in values.items():
+        if key not in KEYS:
+            raise SecretError(messages.SOURCE_UNKNOWN_KEY.format(key=key, keys=", ".join(KEYS)))
+        if key not in _PEM_LABELS and (len(text) > MAX_LENGTH or "\0" in text):
+            raise SecretError(messages.SOURCE_BAD_TEXT.format(key=key, most=MAX_LENGTH))
+    # Keep an empty certificate so that it is rejected later; dropping it would disable TLS.
+    return {key: text for key, text in values.items() if text or key in _PEM_LABELS}
+
+
+def _with_url(values: Mapping[str, str], key: str) -> dict[str, str]:
+    """Merge the parts of the URL under ``key`` into the values, rejecting conflicts."""
+    url = source_url.parse(values[key], key, has_password="password" in values)
+    merged = {**values, "address": _address(url.address, key, c.REDIS_PORT)}
+    for name, text in (("username", url.user), ("password", url.password)):
+        if text and merged.setdefault(name, text) != text:
+            raise _contradiction(key, name)
+    if url.tls is Tls.ASKED and not _boolean(merged.setdefault("tls", "true")):
+        raise _contradiction(key, "tls")
+    if url.tls is Tls.UNCLEAR and "tls" not in values and not _has_tls(values):
+        raise SecretError(messages.SOURCE_UNCLEAR_TLS.format(key=key))
+    return merged
+
+
+def _addresses(values: Mapping[str, str], key: str, default_port: int) -> tuple[str, ...]:
+    if key not in values:
+        return ()
+    words = re.findall(r"[^\s,;]+", values[key])
+    if any(_NOT_AN_ADDRESS.search(plain(word)) for word in words):
+        raise SecretError(messages.SOURCE_NO_URL_HERE.format(key=key))
+    if not words:
+        raise SecretError(messages.SOURCE_BAD_ADDRESS.format(key=key))
+    if len(words) > MAX_ADDRESSES:
+        raise SecretError(messages.SOURCE_TOO_MANY.format(key=key, most=MAX_ADDRESSES))
+    return tuple(dict.fromkeys(_address(word, key, default_port) for word in words))
+
+
+def _address(typed: str, key: str, default_port: int) -> str:
+    """Validate an address and normalise it to ``host:port``."""
+    found = _ADDRESS.fullmatch(plain(typed).lower())
+    port = int(found["port"] or default_port) if found else 0
+    if found is None or not 0 < port < 2**16:
+        raise SecretError(messages.SOURCE_BAD_ADDRESS.format(key=key))
+    host = found["ipv6"] or found["name"]
+    if _HOST_NAME.fullmatch(host):
+        is_local = host == "localhost"
+    else:
+        try:
+            ip = ipaddress.ip_address(host)
+        except ValueError:
+            raise SecretError(messages.SOURCE_BAD_ADDRESS.format(key=key)) from None
+        host = f"[{ip}]" if ip.version == 6 else str(ip)
+        is_local = ip.is_loopback or ip.is_unspecified
+    if is_local:
+        raise SecretError(messages.SOURCE_IS_LOCAL.format(key=key))
+    return f"{host}:{port}"
+
+
+def _boolean(text: str) -> bool:
+    value = BOOLEANS.get(plain(text).lower())
+    if value is None:
+        raise SecretError(messages.SOURCE_BAD_TLS)
+    return value
+
+
+def _has_tls(values: Mapping[str, str]) -> bool:
+    files = [key for key in _PEM_LABELS if key in values]
+    if "tls" not in values:
+        return bool(files)
+    has_tls = _boolean(values["tls"])
+    if files and not has_tls:
+        raise _contradiction("tls", files[0])
+    return has_tls
+
+
+def _pem(values: Mapping[str, str], key: str) -> str:
+    if key not in values:
+        return ""
+    text = pem.blocks_of_secret(values[key], _PEM_LABELS[key])
+    if not text or re.search(r"\bENCRYPTED\b", text):
+        message = messages.NOT_A_KEY if key == "tls-key" else messages.NOT_A_CERTIFICATE
+        raise SecretError(message.format(name=f"replicate-from: {key}"))
+    return text + "\n"

@@ -1,0 +1,264 @@
+# Copyright 2026 The redis-k8s Authors
+# See LICENSE file for licensing details.
+
+"""Connection settings for Redis and Sentinel: credentials, TLS modes and certificates."""
+
+import enum
+import hashlib
+import json
+import re
+from collections.abc import Mapping
+from dataclasses import asdict, dataclass, field
+
+import constants as c
+from core.parsers import pem
+
+
+class Mode(enum.Enum):
+    PLAIN = "plain"
+    TLS = "tls"
+    EITHER = "either"
+    """Mixed TLS and plain text, while TLS is being enabled or disabled."""
+
+
+class ClientAuth(enum.Enum):
+    """A node's stage in the rollout of mutual TLS."""
+
+    OFF = ""
+    PRESENTS = "presents"
+    """The node presents the ``InternalCertificate`` to other nodes."""
+    REQUIRES = "requires"
+    """The node presents a certificate and requires one from its clients."""
+
+
+@dataclass(frozen=True)
+class InternalCertificate:
+    """The client certificate of the application itself, in PEM format."""
+
+    cert: str = field(repr=False)
+    key: str = field(repr=False)
+
+    @property
+    def pem(self) -> str:
+        return self.cert + self.key
+
+
+@dataclass(frozen=True)
+class Transport:
+    mode: Mode = Mode.PLAIN
+    authorities: str = ""
+    covers_hostnames: bool = False
+    """Verify hostnames, since the certificates were issued for the units."""
+    own_host: str = ""
+    certificate: InternalCertificate | None = None
+    """The client certificate. Always presented to the nodes on ``own_host``."""
+    presents_to_all: bool = False
+    """Present the certificate to other hosts too. The previous charm's Redis would reject it."""
+
+
+@dataclass(frozen=True)
+class Access:
+    master_name: str
+    """The primary's name in Sentinel."""
+    password: str = field(repr=False)
+    user: str = c.OPERATOR_USER
+    transport: Transport = Transport()
+
+
+@dataclass(frozen=True)
+class ServedCertificate:
+    """A node's TLS configuration, or plain text."""
+
+    cert: str = ""
+    """The certificate's ``Material.name``; empty for plain text."""
+    authorities: str = ""
+    """A digest of the CAs that the node trusts."""
+    client_auth: ClientAuth = ClientAuth.OFF
+
+    @property
+    def mode(self) -> Mode:
+        return Mode.TLS if self.cert else Mode.PLAIN
+
+    @property
+    def requires_client_cert(self) -> bool:
+        return self.client_auth is ClientAuth.REQUIRES
+
+    @property
+    def cert_dir(self) -> str:
+        return f"{c.TLS_DIR}/{self.cert}"
+
+    def __repr__(self) -> str:
+        """Serialise for databags and files; the inverse of ``parse``."""
+        parts = (self.cert, self.authorities, self.client_auth.value)
+        return "/".join(filter(None, parts)) if self.cert else "plain"
+
+
+PLAIN = ServedCertificate()
+
+
+def parse(text: str) -> ServedCertificate | None:
+    """Parse the ``repr`` of a ``ServedCertificate``; return None if it is invalid."""
+    found = re.fullmatch("plain|([0-9a-z]+)/([0-9a-z]+)(?:/(presents|requires))?", text)
+    if found is None:
+        return None
+    cert, authorities, client_auth = found.groups("")
+    return ServedCertificate(cert, authorities, ClientAuth(client_auth))
+
+
+@dataclass(frozen=True)
+class Material:
+    cert: str
+    """The certificate and its intermediates, in PEM format."""
+    key: str = field(repr=False)
+    ca: str = field(repr=False)
+    """The CA chain, up to a self-signed root."""
+    name: str
+    """A digest of the certificate and the key."""
+    expires: float
+    """Unix time."""
+    covers_hostnames: bool
+    """The certificate was issued for this unit, so clients can verify the hostname."""
+    server_name: str = ""
+    """A hostname or address for which the certificate is valid, if it has one."""
+
+
+@dataclass(frozen=True)
+class TlsRecord:
+    wants: Mode | None = None
+    """The mode that ``enable-tls`` requests on this unit; None if unknown."""
+    authorities: tuple[str, ...] = field(default=(), repr=False)
+    """The CAs of the unit's current and next certificate, in PEM format."""
+    trusts: tuple[str, ...] = field(default=(), repr=False)
+    """Digests of the CAs that both Redis and Sentinel trust."""
+    redis: ServedCertificate | None = None
+    """The TLS configuration of Redis; None if it has never run."""
+    sentinel: ServedCertificate | None = None
+    restart: bool = False
+    """Sentinel needs a restart, and the unit requests the restart lock."""
+    connections: Mode | None = None
+    """The mode of all remaining Redis connections; None if none were ever closed."""
+    expires: float = 0.0
+    """The certificate's expiry, as Unix time."""
+
+    def encode(self) -> str:
+        fields = {
+            **asdict(self),
+            "wants": self.wants.value if self.wants else "",
+            "connections": self.connections.value if self.connections else "",
+            "redis": str(self.redis or ""),
+            "sentinel": str(self.sentinel or ""),
+        }
+        return json.dumps(fields, sort_keys=True)
+
+    @classmethod
+    def decode(cls, text: str) -> "TlsRecord":
+        fields = json.loads(text)
+        for name in ("authorities", "trusts"):
+            fields[name] = tuple(fields[name])
+        for name in ("redis", "sentinel"):
+            fields[name] = parse(fields[name])
+        for name in ("wants", "connections"):
+            fields[name] = Mode(fields[name]) if fields[name] else None
+        return cls(**fields)
+
+    @property
+    def redis_expires(self) -> float:
+        """The expiry of the certificate that Redis serves, or 0 without TLS."""
+        return self.expires if self.redis and self.redis.cert else 0.0
+
+
+@dataclass(frozen=True)
+class ClientPolicy:
+    """The accepted values of ``tls-auth-clients`` and ``tls-client-ca``."""
+
+    is_on: bool = False
+    authorities: str = field(default="", repr=False)
+    """The clients' CAs, in PEM format."""
+
+    def admits_more_than(self, other: "ClientPolicy") -> bool:
+        """Return whether some client passes this policy, but not the other."""
+        has_new_ca = not set(pem.decode(self.authorities)) <= set(pem.decode(other.authorities))
+        return other.is_on and (has_new_ca or not self.is_on)
+
+    def encode(self) -> str:
+        return json.dumps({"authorities": self.authorities}) if self.is_on else ""
+
+    @classmethod
+    def decode(cls, text: str) -> "ClientPolicy":
+        return cls(True, json.loads(text)["authorities"]) if text else cls()
+
+
+@dataclass(frozen=True)
+class MutualTlsView:
+    recorded: ClientPolicy = ClientPolicy()
+    chosen: ClientPolicy = ClientPolicy()
+    """The policy that the options request. Equals ``recorded`` on non-leader units."""
+    problem: str | None = None
+    """Why the options are invalid."""
+    internal: InternalCertificate | None = None
+    """None unless some node uses TLS."""
+
+    @property
+    def wanted(self) -> ClientPolicy:
+        """The policy to apply. The leader enables it without waiting for its own record."""
+        return self.recorded if self.recorded.is_on else self.chosen
+
+
+@dataclass(frozen=True)
+class TlsView:
+    wanted: bool = False
+    active: bool = False
+    """TLS is enabled, or some unit has published a ``TlsRecord``."""
+    material: Material | None = None
+    """The certificate that the unit should serve; None if there is no usable one."""
+    kept: bool = True
+    """``material`` is saved in this unit's secret."""
+    problem: str | None = None
+    awaits_issue: bool = False
+    """The CA has not issued the requested certificate yet."""
+    records: Mapping[str, TlsRecord] = field(default_factory=dict)
+    sentinel_lock: str | None = None
+    """The host whose Sentinel may restart, or a delay: see ``SENTINEL_RESTART_KEY``."""
+    is_restart_requested: bool = False
+    """This unit published its restart request in an earlier hook, so the leader can see it."""
+    redis: ServedCertificate | None = None
+    """The live TLS configuration of the local Redis; None if it is unreachable."""
+    sentinel: ServedCertificate | None = None
+    """The live TLS configuration of the local Sentinel; None if it is not running."""
+    clients: MutualTlsView = MutualTlsView()
+
+
+def digest(*texts: str) -> str:
+    """Return a SHA-256 digest of the texts, truncated to 16 hex digits."""
+    return hashlib.sha256("\0".join(texts).encode()).hexdigest()[:16]
+
+
+def tls_settings(serves: ServedCertificate) -> dict[str, str]:
+    """Return the Redis settings for a TLS configuration, in the order to apply them."""
+    if serves.mode is Mode.PLAIN:
+        return {"tls-replication": "no", "tls-port": "0", "port": str(c.REDIS_PORT)}
+    client_cert = "" if serves.client_auth is ClientAuth.OFF else c.CLIENT_CERT
+    return {
+        # Setting this, even to the same path, also invalidates resumable TLS sessions.
+        "tls-cert-file": f"{serves.cert_dir}/cert.pem",
+        "tls-key-file": f"{serves.cert_dir}/key.pem",
+        "tls-ca-cert-file": f"{c.TLS_DIR}/ca-{serves.authorities}.pem",
+        "tls-client-cert-file": client_cert,
+        "tls-client-key-file": client_cert,
+        "tls-auth-clients": "yes" if serves.requires_client_cert else "no",
+        "tls-replication": "yes",
+        "port": "0",
+        "tls-port": str(c.REDIS_PORT),
+    }
+
+
+def served_by(settings: Mapping[str, str]) -> ServedCertificate:
+    """Derive the TLS configuration from Redis settings; the inverse of ``tls_settings``."""
+    if settings["tls-port"] == "0":
+        return PLAIN
+    cert = settings["tls-cert-file"].removeprefix(f"{c.TLS_DIR}/").removesuffix("/cert.pem")
+    ca = settings["tls-ca-cert-file"].removeprefix(f"{c.TLS_DIR}/ca-").removesuffix(".pem")
+    if not settings["tls-client-cert-file"]:
+        return ServedCertificate(cert, ca)
+    requires = settings["tls-auth-clients"] == "yes"
+    return ServedCertificate(cert, ca, ClientAuth.REQUIRES if requires else ClientAuth.PRESENTS)

@@ -1,0 +1,234 @@
+# Copyright 2026 The redis-k8s Authors
+# See LICENSE file for licensing details.
+
+"""Names, progress reports and collected state of backups and restores."""
+
+import enum
+import json
+from dataclasses import asdict, dataclass, replace
+from datetime import datetime, timezone
+
+import messages
+from core.parsers import timestamps
+
+RETRY_S = 3600.0
+"""A failed scheduled backup is retried after this delay, unless the next is due sooner."""
+_NAME = "%Y-%m-%dT%H:%M:%SZ"
+
+
+def name_at(time_s: float) -> str:
+    """Return the backup name for a start time."""
+    return datetime.fromtimestamp(int(time_s), timezone.utc).strftime(_NAME)
+
+
+def time_of(name: str) -> int | None:
+    """Return the start time in a backup name, or None if the charm did not generate the name."""
+    try:
+        return int(datetime.strptime(name, _NAME).replace(tzinfo=timezone.utc).timestamp())
+    except ValueError:
+        return None
+
+
+def target_text(name: str) -> str:
+    """Describe the target of a restore. A point in time has milliseconds; a backup ID has none."""
+    if name == timestamps.LATEST:
+        return "the latest point in time"
+    time_ms = timestamps.parse_ms(name)
+    is_point = time_ms is not None and timestamps.format_ms(time_ms) == name
+    return f"point in time {name}" if is_point else f"backup {name}"
+
+
+def size_text(size_bytes: int) -> str:
+    for unit, power in (("GB", 9), ("MB", 6), ("kB", 3)):
+        if size_bytes >= 10**power:
+            return f"{size_bytes / 10**power:.1f} {unit}"
+    return f"{size_bytes} B"
+
+
+class Work(str, enum.Enum):
+    """The kind of backup job. The values are stored in manifests."""
+
+    BACKUP = "create-backup"
+    SCHEDULE = "schedule"
+    BASE = "continuous-backup"
+    """A base backup, started automatically for a timeline that has none."""
+    RESTORE = "restore"
+    LIST = "list"
+
+
+class JobState(str, enum.Enum):
+    RUNS = "runs"
+    LOADS = "loads"
+    """The pod agent has received the backup, and finishes the restore even if the job dies."""
+    DONE = "done"
+    FAILED = "failed"
+    CANCELLED = "cancelled"
+
+
+@dataclass(frozen=True)
+class Report:
+    """The progress or result of a backup or restore. Times are Unix times."""
+
+    work: Work
+    name: str
+    began_s: float
+    state: JobState = JobState.RUNS
+    text: str = ""
+    """An optional status message."""
+    ended_s: float = 0.0
+    retry_s: float | None = None
+    """The earliest time for a scheduled retry."""
+    stored: str = ""
+    """The backup that the job created, or the existing one that made it unnecessary."""
+    stored_bytes: int = 0
+    restores_keys: bool = False
+    """The backup to restore is known to have keys."""
+    warning: str = ""
+    """A problem that did not fail the job, such as old backups not being deleted."""
+    is_logged: bool = False
+    """A hook has written the result to Juju's log."""
+    is_dry_run: bool = False
+    keys: int = 0
+    """The number of keys that a restore verified."""
+    data_bytes: int = 0
+    """The size of the verified data as an RDB file."""
+
+    def encode(self) -> str:
+        return json.dumps(asdict(self))
+
+    @classmethod
+    def decode(cls, text: str) -> "Report":
+        found = json.loads(text)
+        return cls(work=Work(found.pop("work")), state=JobState(found.pop("state")), **found)
+
+    @property
+    def has_ended(self) -> bool:
+        return self.state not in (JobState.RUNS, JobState.LOADS)
+
+    def done(self, now_s: float) -> "Report":
+        """Return a copy of the report, marked as successful."""
+        text = self._sentence(messages.RESTORED) if self.work is Work.RESTORE else ""
+        if self.is_dry_run:
+            size, seconds = size_text(self.data_bytes), now_s - self.began_s
+            text = self._sentence(
+                messages.DRY_RUN_PASSED, keys=self.keys, size=size, seconds=seconds
+            )
+        text = "; ".join(filter(None, (text, self.warning)))
+        return replace(self, state=JobState.DONE, text=text, ended_s=now_s)
+
+    def failed(self, reason: object, now_s: float, retry_after_s: float = RETRY_S) -> "Report":
+        form = messages.RESTORE_FAILED if self.work is Work.RESTORE else messages.BACKUP_FAILED
+        text = self._sentence(messages.DRY_RUN_FAILED if self.is_dry_run else form, reason=reason)
+        return replace(
+            self, state=JobState.FAILED, text=text, ended_s=now_s, retry_s=now_s + retry_after_s
+        )
+
+    def cancelled(self, now_s: float) -> "Report":
+        return replace(self.failed(messages.JOB_CANCELLED, now_s), state=JobState.CANCELLED)
+
+    def _sentence(self, form: str, **values: object) -> str:
+        text = form.format(name=self.name, target=target_text(self.name), **values)
+        return text[0].upper() + text[1:]
+
+
+class RestorePhase(str, enum.Enum):
+    """The phase of a restore. The values must match the pod agent's."""
+
+    FETCHING = "fetching"
+    LOADING = "loading"
+    RESTORED = "restored"
+    FAILED = "failed"
+
+
+@dataclass(frozen=True)
+class RestoreStatus:
+    """The pod agent's report on the latest restore."""
+
+    name: str
+    began_s: int
+    phase: RestorePhase
+    cause: str = ""
+
+
+@dataclass(frozen=True)
+class VolumeJobState:
+    """Job state stored on the volume, which survives a pod restart."""
+
+    backup: str = ""
+    """The name of a backup that has started and not finished."""
+    restore: RestoreStatus | None = None
+    has_incoming: bool = False
+    """The pod agent has received a backup to restore."""
+
+
+@dataclass(frozen=True)
+class BackupFiles:
+    """The backup control files that the charm has written for the pod agent."""
+
+    alarm_s: int | None = None
+    has_progress: bool = False
+    """The progress file, from which the exporter serves continuous backup metrics, exists."""
+
+
+@dataclass(frozen=True)
+class ArchiverReport:
+    """The health of continuous backup."""
+
+    store_problem: str = ""
+    redis_problem: str = ""
+    lacks_base_s: float | None = None
+    """When the store was last found without a base backup of the current timeline."""
+    gap_ms: int = 0
+    """When the latest gap ended, or 0 if there was none."""
+    gap_stored_s: float = 0.0
+    """When this archiver uploaded the first segment after the gap, or 0 if another did."""
+    oldest_ms: int = 0
+    """The time of the oldest stored segment, or 0 if unknown."""
+
+    def encode(self) -> str:
+        return json.dumps(asdict(self))
+
+    @classmethod
+    def decode(cls, text: str) -> "ArchiverReport":
+        return cls(**json.loads(text))
+
+    @property
+    def problem(self) -> str:
+        return self.store_problem or self.redis_problem
+
+
+@dataclass(frozen=True)
+class ArchiverView:
+    runs: bool = False
+    is_current: bool = False
+    """The archiver is running with the current credentials and keys."""
+    has_log: bool = False
+    report: ArchiverReport = ArchiverReport()
+
+
+@dataclass(frozen=True)
+class BackupsView:
+    is_wanted: bool = False
+    """A store is related, or there is a schedule, or continuous backup is on."""
+    problem: str | None = None
+    """A configuration error that blocks all backups."""
+    is_store_awaited: bool = False
+    job_runs: bool = False
+    reports: tuple[Report, ...] = ()
+    """The job reports of this pod, oldest first."""
+    volume: VolumeJobState | None = None
+    """None if the volume was not read."""
+    files: BackupFiles | None = None
+    """None if the container is not ready."""
+    restoring: frozenset[str] = frozenset()
+    """The hosts that report a restore in its loading phase."""
+    now_s: float = 0.0
+    archiver: ArchiverView = ArchiverView()
+
+    @property
+    def latest_backup(self) -> Report | None:
+        return next((each for each in self.reports if each.work is not Work.RESTORE), None)
+
+    @property
+    def latest_restore(self) -> Report | None:
+        return next((each for each in self.reports if each.work is Work.RESTORE), None)

@@ -1,0 +1,180 @@
+# Copyright 2026 The redis-k8s Authors
+# See LICENSE file for licensing details.
+
+"""External access: the options, the leader's record and the pod agent's report."""
+
+import json
+import re
+from collections.abc import Mapping
+from dataclasses import asdict, dataclass, field
+
+from constants import QUOTES
+
+_TYPES = {"false": "", "nodeport": "NodePort", "loadbalancer": "LoadBalancer"}
+"""The Service type for each value of ``expose-external``."""
+MAX_ANNOTATION_LENGTH = 8000
+_KEY = r"(?:[a-z0-9][a-z0-9.-]{0,252}(?<![.-])/)?[a-z0-9][\w.-]{0,62}(?<![_.-])"
+"""The Kubernetes syntax for annotation keys."""
+SHARED_ANNOTATIONS = "loadbalancer-extra-annotations"
+PRIMARY, REPLICAS = "primary", "replicas"
+ANNOTATIONS_OF = {
+    PRIMARY: "loadbalancer-primary-annotations",
+    REPLICAS: "loadbalancer-replicas-annotations",
+}
+"""The option that adds annotations to each Service, on top of the shared ones."""
+
+Annotations = Mapping[str, Mapping[str, str]]
+"""Annotations by Service (``PRIMARY`` or ``REPLICAS``). Services without any are omitted."""
+
+
+def parse_type(text: str) -> str | None:
+    """Normalise a value of ``expose-external``; return None if it is invalid."""
+    word = re.sub("[ _-]", "", text.lower())
+    if word in ("", "none"):
+        return "false"
+    return word if word in _TYPES else None
+
+
+def parse_annotations(text: str) -> str | None:
+    """Convert a JSON object or ``key=value`` list to canonical JSON; None if it is invalid."""
+    if not text:
+        return ""
+    if len(text) > MAX_ANNOTATION_LENGTH:
+        return None
+    annotations = _parse_object(text) if text.startswith("{") else _parse_list(text)
+    if annotations is None:
+        return None
+    if not all(re.fullmatch(_KEY, key, re.ASCII | re.IGNORECASE) for key in annotations):
+        return None
+    # The recorded value is validated again later, and may be longer than the input.
+    recorded = json.dumps(annotations, sort_keys=True, separators=(",", ":"))
+    return recorded if len(recorded) <= MAX_ANNOTATION_LENGTH else None
+
+
+def _parse_object(text: str) -> dict[str, str] | None:
+    try:
+        found = json.loads(text)
+    except (ValueError, RecursionError):
+        return None
+    if not all(isinstance(value, str | int | float) for value in found.values()):
+        return None
+    # Kubernetes accepts only strings, but users write true and 60 without quotes.
+    return {key: v if isinstance(v, str) else json.dumps(v) for key, v in found.items()}
+
+
+def _parse_list(text: str) -> dict[str, str] | None:
+    """Parse ``key=value,key=value``.
+
+    Ambiguous values are rejected: a cloud would ignore ``internal=true other=1`` and create a
+    public load balancer. The JSON form can express any value.
+    """
+    found: dict[str, str] = {}
+    pairs = [pair.strip() for pair in text.split(",") if pair.strip()]
+    for number, pair in enumerate(pairs, start=1):
+        key, equals, typed = (part.strip() for part in pair.partition("="))
+        key, value = key.strip(QUOTES), typed.strip(QUOTES)
+        # Detect a split inside quotes. The caller has already stripped the last closing quote.
+        is_cut = number < len(pairs) and typed and typed[0] in QUOTES and typed[-1] not in QUOTES
+        is_one_word = re.fullmatch(rf"(?!=)[^\s;\\{QUOTES}]*|\{{[^\s;]*\}}", value)
+        if not equals or is_cut or not is_one_word or found.setdefault(key, value) != value:
+            return None
+    return found or None
+
+
+def configured_type(accepted: Mapping[str, str]) -> str:
+    """Return the configured Service type; empty if external access is off."""
+    return _TYPES[accepted.get("expose-external", "false")]
+
+
+def configured_annotations(accepted: Mapping[str, str]) -> Annotations:
+    """Return the configured load balancer annotations."""
+
+    def of(option: str) -> dict[str, str]:
+        return json.loads(accepted.get(option) or "{}")
+
+    found = {name: of(SHARED_ANNOTATIONS) | of(option) for name, option in ANNOTATIONS_OF.items()}
+    return {name: annotations for name, annotations in found.items() if annotations}
+
+
+@dataclass(frozen=True)
+class ExposureRecord:
+    """The leader's record of external access. Services follow this record, not the options."""
+
+    type: str = ""
+    """The Service type; empty if there should be no Services."""
+    is_closing: bool = False
+    """External access is off, but some Services may still exist."""
+    primary: tuple[str, ...] = ()
+    """Addresses, each as ``HOST:PORT``."""
+    replicas: tuple[str, ...] = ()
+    names: tuple[str, ...] = ()
+    """The current and recent external hostnames, for certificate SANs."""
+    annotations: Annotations | None = field(default_factory=dict)
+    """None in a record of an earlier revision, which read the annotations from the options."""
+    is_primary_only: bool = False
+    needs_tls: bool = False
+    """The Services were exposed with TLS, which stays on until the leader clears this flag."""
+
+    @property
+    def may_be_open(self) -> bool:
+        return bool(self.type) or self.is_closing
+
+    def encode(self) -> str:
+        return json.dumps(asdict(self), sort_keys=True)
+
+    @classmethod
+    def decode(cls, text: str) -> "ExposureRecord":
+        found = json.loads(text or "{}")
+        absent = None if found.get("type") == "LoadBalancer" else {}
+        return cls(
+            type=found.get("type", ""),
+            is_closing=found.get("is_closing", False),
+            primary=tuple(found.get("primary", ())),
+            replicas=tuple(found.get("replicas", ())),
+            names=tuple(found.get("names", ())),
+            annotations=found.get("annotations", absent),
+            is_primary_only=found.get("is_primary_only", False),
+            needs_tls=found.get("needs_tls", False),
+        )
+
+
+@dataclass(frozen=True)
+class ExternalServices:
+    """The external Services that the leader's pod agent maintains; part of ``cluster.json``."""
+
+    id: str
+    """Echoed in the pod agent's report."""
+    type: str
+    """The Service type; empty to delete the Services."""
+    primary_annotations: Mapping[str, str]
+    replicas_annotations: Mapping[str, str]
+    is_primary_only: bool
+
+
+@dataclass(frozen=True)
+class ExternalReport:
+    """The pod agent's report on the external Services."""
+
+    id: str
+    is_known: bool = True
+    """False if listing the Services failed, in which case only the error is meaningful."""
+    is_closed: bool = False
+    """None of the charm's Services is exposed externally."""
+    primary: tuple[str, ...] = ()
+    replicas: tuple[str, ...] = ()
+    pending: str = ""
+    """A Service that has no address yet."""
+    needs_trust: bool = False
+    """The primary has no external Service, and the application may not create one."""
+    error: str = ""
+    is_refused: bool = False
+    """Kubernetes rejected the request, so the error is not transient."""
+
+
+@dataclass(frozen=True)
+class ExposureView:
+    record: ExposureRecord = ExposureRecord()
+    keepers: frozenset[str] = frozenset()
+    """The hosts whose pod agents may create Services: the leader and, briefly, former leaders."""
+    is_committed: bool = True
+    """The record already allowed Services before this hook, so a hook failure cannot revert it."""

@@ -1,0 +1,142 @@
+# Copyright 2026 The redis-k8s Authors
+# See LICENSE file for licensing details.
+
+"""The observed state of a Redis or Sentinel."""
+
+from collections.abc import Mapping
+from dataclasses import dataclass, field
+
+import constants as c
+from core.values.standby import is_read_only_term
+
+
+@dataclass(frozen=True)
+class Logins:
+    """The password hashes of one Redis or Sentinel."""
+
+    accepted: Mapping[str, frozenset[str]] = field(repr=False)
+    """The accepted passwords, by ACL user."""
+    used: Mapping[str, str] = field(repr=False)
+    """The passwords for outgoing connections, by setting (such as ``masterauth``)."""
+    fitted: frozenset[str] = frozenset()
+    """The users whose ACL rules have been adapted to the loaded modules."""
+
+
+@dataclass(frozen=True)
+class RedisView:
+    role: str
+    """``primary`` or ``replica``, within this application. A standby's primary counts as
+    ``primary``, although Redis reports it as a replica of the source."""
+    primary_host: str | None = None
+    link_up: bool = False
+    """The replica is connected to its primary and in sync."""
+    follows_source: bool = False
+    """This is a standby's primary, replicating through the pod agent's relay."""
+    offset_bytes: int = 0
+    history: str = ""
+    """The replication ID. Offsets are comparable only between nodes that share it."""
+    priority: int = 0
+    """``replica-priority``. Sentinel never promotes a replica with 0."""
+    connected_replicas: int = 0
+    """The number of replicas that are in sync and within the allowed lag."""
+    replicas: frozenset[str] = frozenset()
+    """The hosts of all connected replicas, including external ones."""
+    handover_locks: int = 0
+    """The number of processes that hold the handover lock on this Redis."""
+    is_stopping: bool = False
+    """The pod is terminating, and the pod agent is delaying the shutdown of Redis."""
+    persists: bool = True
+    """The last AOF write succeeded."""
+    slow_write_ms: int = 0
+    """The duration of the slowest recent AOF write, or 0 if none was slow."""
+    aof_enabled: bool = True
+    is_rewriting_aof: bool = False
+    """An AOF rewrite is running or scheduled. After a full sync the AOF is incomplete until
+    then."""
+    rewrite_failed: bool = False
+    """The last AOF rewrite failed. Redis retries within an hour."""
+    has_keys: bool = False
+    has_functions: bool = False
+    memory_bytes: int = 0
+    dataset_bytes: int = 0
+    """Used memory, excluding buffers and other overhead."""
+    aof_bytes: int = 0
+    is_full: bool = False
+    """Redis rejects writes because it has reached ``maxmemory``."""
+    clients: int = 0
+    """The number of connections, excluding replicas."""
+    version: str = ""
+    """Such as ``7.0.15`` or ``valkey 9.1.2``."""
+    uptime_s: int = 0
+    settings: Mapping[str, str] = field(default_factory=dict)
+    """The values of the settings that the charm queried."""
+    modules: frozenset[str] = frozenset()
+    """The modules loaded from files; empty unless the charm queried them."""
+
+    @property
+    def is_primary(self) -> bool:
+        return self.role == "primary"
+
+    @property
+    def is_aof_complete(self) -> bool:
+        """Whether the AOF contains the whole dataset."""
+        return self.aof_enabled and not self.is_rewriting_aof
+
+    @property
+    def write_guard(self) -> int:
+        """``min-replicas-to-write``, or 0 if it was not queried."""
+        return int(self.settings.get("min-replicas-to-write", "0"))
+
+    @property
+    def is_guarded(self) -> bool:
+        """Whether ``min-replicas-to-write`` is set unreachably high to fence this Redis."""
+        return self.write_guard >= int(c.START_GUARD)
+
+    @property
+    def term(self) -> int:
+        return int(self.settings.get(c.TERM_SETTING, "0"))
+
+    @property
+    def should_accept_writes(self) -> bool:
+        return self.is_primary and not is_read_only_term(self.term)
+
+    @property
+    def refuses_writes(self) -> bool:
+        """Whether this primary rejects writes because too few replicas are in sync."""
+        return self.should_accept_writes and self.connected_replicas < self.write_guard
+
+
+@dataclass(frozen=True)
+class KnownReplica:
+    """A replica as reported by ``SENTINEL REPLICAS``."""
+
+    host: str
+    priority: int
+    link_up: bool
+    down: bool
+
+
+@dataclass(frozen=True)
+class SentinelView:
+    primary_host: str | None
+    """None if the Sentinel does not monitor this application."""
+    config_epoch: int = 0
+    quorum: int = 0
+    is_failover_suspended: bool = False
+    """Automatic failover is suspended: ``HELD_QUORUM`` has been added to the quorum."""
+    sees_replica: bool = False
+    """The primary last reported the replica role, so Sentinel flags it as down."""
+    unusual_flags: frozenset[str] = frozenset()
+    """The primary's flags other than ``master``, such as ``s_down``."""
+    failing_over: bool = False
+    primary_down_ms: int = 0
+    """0 while the primary is up."""
+    reaches_primary: bool = True
+    """The primary replied to this Sentinel within the last second."""
+    has_majority: bool = False
+    """The result of ``SENTINEL CKQUORUM``."""
+    in_tilt: bool = False
+    replicas: tuple[KnownReplica, ...] = ()
+    others: frozenset[str] = frozenset()
+    options: Mapping[str, str] = field(default_factory=dict)
+    """The Sentinel settings that the charm manages, such as ``down-after-milliseconds``."""

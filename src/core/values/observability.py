@@ -1,0 +1,130 @@
+# Copyright 2026 The redis-k8s Authors
+# See LICENSE file for licensing details.
+
+"""State and data formats of the metrics, logging and dashboard relations."""
+
+import json
+from collections.abc import Iterable, Mapping
+from dataclasses import asdict, dataclass, field, replace
+from typing import TypedDict
+
+from core.steps import RelationView
+from core.values.backups import JobState, Report, Work, time_of
+
+
+class AlertRule(TypedDict):
+    """The keys of a Prometheus alert rule that the charm reads."""
+
+    alert: str
+    expr: str
+    labels: dict[str, str]
+
+
+class AlertGroup(TypedDict):
+    name: str
+    rules: list[AlertRule]
+
+
+class RecordingRule(TypedDict):
+    record: str
+    expr: str
+    labels: dict[str, str]
+
+
+class RecordingGroup(TypedDict):
+    name: str
+    rules: list[RecordingRule]
+
+
+class ScrapeTargets(TypedDict):
+    targets: list[str]
+    labels: dict[str, str]
+
+
+class Relabeling(TypedDict):
+    source_labels: list[str]
+    regex: str
+    replacement: str
+    target_label: str
+
+
+class ScrapeTrust(TypedDict, total=False):
+    ca: str
+    ca_file: str
+    """In this relation, the CA certificates themselves rather than a path."""
+    server_name: str
+    insecure_skip_verify: bool
+
+
+class ScrapeJob(TypedDict, total=False):
+    """A ``scrape_config`` of Prometheus."""
+
+    job_name: str
+    metrics_path: str
+    static_configs: list[ScrapeTargets]
+    relabel_configs: list[Relabeling]
+    params: dict[str, list[str]]
+    scheme: str
+    tls_config: ScrapeTrust
+
+
+@dataclass(frozen=True)
+class BackupRecord:
+    """Unix start times of the last successful and the last failed backup; 0 if there was none."""
+
+    made_s: int = 0
+    size_bytes: int = 0
+    failed_s: int = 0
+
+    def encode(self) -> str:
+        return json.dumps(asdict(self))
+
+    @classmethod
+    def decode(cls, text: str) -> "BackupRecord":
+        found = json.loads(text or "{}")
+        return cls(found.get("made_s", 0), found.get("size_bytes", 0), found.get("failed_s", 0))
+
+    @classmethod
+    def of(cls, report: Report) -> "BackupRecord":
+        has_failed = report.state is JobState.FAILED and report.work is not Work.RESTORE
+        failed_s = int(report.began_s) if has_failed else 0
+        return cls(time_of(report.stored) or 0, report.stored_bytes, failed_s)
+
+    @classmethod
+    def latest(cls, records: Iterable["BackupRecord"]) -> "BackupRecord":
+        found = [cls(), *records]
+        good = max(found, key=lambda each: each.made_s)
+        return replace(good, failed_s=max(each.failed_s for each in found))
+
+
+@dataclass(frozen=True)
+class MetricsView:
+    collectors: tuple[RelationView, ...] = ()
+    alert_groups: tuple[AlertGroup, ...] = ()
+    """The unmodified alert rules from the charm's files. Leader only."""
+    led: str = ""
+    """The last failover that the Sentinel of this unit has led (``constants.FAILOVER``)."""
+    failovers: tuple[str, ...] = ()
+    """The last failover that each unit has published."""
+    last_failover: str = ""
+    """The latest failover in the application databag."""
+    backups: tuple[BackupRecord, ...] = ()
+    """The backup records in the unit databags."""
+    last_backup: BackupRecord = BackupRecord()
+    """The backup record in the application databag, which outlives pods and units."""
+    rejected_by: frozenset[int] = frozenset()
+    """IDs of the relations whose collector has reported invalid scrape jobs. Leader only."""
+
+
+@dataclass(frozen=True)
+class LogsView:
+    related: tuple[RelationView, ...] = ()
+    urls: Mapping[str, str] = field(default_factory=dict)
+    """The push URL of each Loki unit."""
+
+
+@dataclass(frozen=True)
+class DashboardsView:
+    related: tuple[RelationView, ...] = ()
+    packed: Mapping[str, str] = field(default_factory=dict)
+    """The charm's dashboards by name, compressed and encoded. Leader only."""

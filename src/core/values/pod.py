@@ -1,0 +1,144 @@
+# Copyright 2026 The redis-k8s Authors
+# See LICENSE file for licensing details.
+
+"""The observed state of this unit's pod and volume."""
+
+from collections.abc import Mapping
+from dataclasses import dataclass, field
+from datetime import datetime
+
+from core.values.exposure import ExternalReport
+
+
+@dataclass(frozen=True)
+class AofDamage:
+    """The pod agent's report of a corrupt data file."""
+
+    bytes: int
+    """Bytes from the first corrupt one to the end. Equals ``total`` if nothing is recoverable."""
+    total: int
+    file: str
+    why: str
+
+    @property
+    def is_whole(self) -> bool:
+        return self.bytes >= self.total
+
+
+@dataclass(frozen=True)
+class UnsupportedData:
+    """Data that the server of this unit's image cannot read."""
+
+    primary: str | None
+    """The primary that has the data; None if the data is on this unit's volume."""
+    theirs: str
+    """The server that wrote the data, such as ``Redis 8.0.2``."""
+    own: str
+
+
+@dataclass(frozen=True)
+class ServiceView:
+    """The primary Service, as the pod agent of this unit reports it."""
+
+    leads_to: str = ""
+    """The host that the Service last routed to; empty if none since this pod started."""
+    error: str = ""
+    """The error that keeps the Service from routing to the current primary, if any."""
+    forbidden: bool = False
+    """Kubernetes denies access."""
+    external: ExternalReport | None = None
+    """None if the pod agent manages no external Services, or has not checked them yet."""
+    has_external: bool = False
+    """The pod agent manages no external Services, but found one that this charm created."""
+
+
+@dataclass(frozen=True)
+class UndoneReplicaOf:
+    """An operator's ``REPLICAOF`` on the primary, which the pod agent has undone."""
+
+    time: datetime
+    """In UTC."""
+    address: str
+    copied: bool
+    """A full sync from ``address`` replaced the application's data."""
+
+
+@dataclass(frozen=True)
+class Image:
+    """The result of inspecting a container's image. Names are empty if not found."""
+
+    server: str = ""
+    user: str = ""
+    group: str = ""
+    missing: tuple[str, ...] = ()
+    memory_bytes: int | None = None
+    """The container's memory limit, or None if unlimited."""
+    modules: tuple[str, ...] = ()
+    """The paths of the modules in the image."""
+
+
+@dataclass(frozen=True)
+class ContainerView:
+    ready: bool = False
+    """Pebble is reachable."""
+    current: bool = False
+    """The container's files and Pebble layer match the current configuration."""
+    running: frozenset[str] = frozenset()
+    """Active services of the charm's layer."""
+    services: frozenset[str] = frozenset()
+    foreign: frozenset[str] = frozenset()
+    """Active services defined by the image. Their names may clash with the charm's."""
+    is_stopping: bool = False
+    """Pebble is stopping its services, and exits afterwards."""
+    lacks_agent: bool = False
+    """The pod agent is not installed in the container yet."""
+    image: Image | None = None
+    """None if not inspected, because the files are current or the pod agent is missing."""
+    ended: str | None = None
+    """The last output of the main service, if it exits on every start."""
+    memory_bytes: int | None = None
+    """The container's memory limit, or None if unlimited."""
+    log_targets: Mapping[str, str] = field(default_factory=dict)
+    """The URLs to which Pebble sends logs, by the name of the target."""
+
+
+@dataclass(frozen=True)
+class LegacyData:
+    """Data that revision 41 or older left on the volume of a unit."""
+
+    time_s: float | None = None
+    """The Unix time of the last write; None or 0 if there is no data."""
+    history: str = ""
+    """The snapshot's replication ID; empty if unknown or if the snapshot is outdated."""
+    offset: int = 0
+    """The snapshot's replication offset."""
+    primary: str = ""
+    """The primary that the first unit last reported; empty if unknown."""
+
+
+@dataclass(frozen=True)
+class PodView:
+    """The containers of this unit."""
+
+    redis: ContainerView = ContainerView()
+    sentinel: ContainerView = ContainerView()
+    undone_replicaof: UndoneReplicaOf | None = None
+    """None unless a manual ``REPLICAOF`` was reverted recently."""
+
+
+@dataclass(frozen=True)
+class VolumeView:
+    """This unit's volume. Most fields are collected only while Redis is not serving."""
+
+    size_bytes: int | None = None
+    free_bytes: int | None = None
+    has_sentinel_conf: bool = False
+    unusable_path: str | None = None
+    """A path that the Redis user cannot read and write."""
+    data_time: float | None = None
+    """The Unix time of the last write; None if there is no data or Redis is running."""
+    is_empty: bool = False
+    """The volume has no data, and Redis is not serving."""
+    damage: AofDamage | None = None
+    unsupported_data: UnsupportedData | None = None
+    legacy_data: LegacyData | None = None

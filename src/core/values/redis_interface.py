@@ -1,0 +1,68 @@
+# Copyright 2026 The redis-k8s Authors
+# See LICENSE file for licensing details.
+
+"""Databag keys and client state of the ``redis`` relation.
+
+docs/contribute/design/security.md describes it, and lib/charms/redis_k8s/v0/redis.py reads it.
+"""
+
+from collections.abc import Mapping
+from dataclasses import dataclass, field
+
+from core.acl_policy.acl import RELATION_USER_PREFIX
+from core.steps import RelationView
+
+SUPPORTS_SECRETS = "user-secrets"
+"""Set by a client unit that can read credentials from a secret, and by this charm."""
+PROTOCOL_VERSION = "1"
+USER_VERSION = "user-version"
+"""The credentials version: in use (client unit), or the latest (this application)."""
+ROTATION_REQUEST = "user-unwanted"
+"""The credentials version that a client unit wants rotated."""
+HOST = "hostname"
+PORT = "port"
+EPOCH = "epoch"
+"""The config epoch in which the host became primary. Omitted if the host is the Service."""
+LEADER_HOST = "leader-host"
+USER = "user-secret"
+TLS = "tls"
+CA = "tls-ca"
+SENTINELS = "sentinels"
+SENTINEL_NAME = "sentinel-name"
+
+
+@dataclass(frozen=True)
+class Client(RelationView):
+    app: str
+    supports_secrets: Mapping[str, bool] = field(default_factory=dict)
+    """Whether each client unit supports credentials in secrets. Empty until a unit joins."""
+    taken: Mapping[str, str] = field(default_factory=dict)
+    """The credentials version that each client unit has acknowledged."""
+    unwanted: frozenset[str] = frozenset()
+    """The credentials versions that some client unit wants rotated."""
+
+    @property
+    def user(self) -> str:
+        return f"{RELATION_USER_PREFIX}{self.id}"
+
+    @property
+    def published_version(self) -> int:
+        """The last published credentials version, or 0 if there is none."""
+        return int(self.app_data.get(USER_VERSION, 0))
+
+    @property
+    def supports_credentials(self) -> bool:
+        """Whether any client unit supports credentials."""
+        return any(self.supports_secrets.values())
+
+    @property
+    def has_legacy_units(self) -> bool:
+        """Whether any client unit uses a library without support for credentials."""
+        return not all(self.supports_secrets.values())
+
+    def has_acknowledged(self, version: int) -> bool:
+        return all(
+            self.taken.get(u) == str(version)
+            for u, supports_secrets in self.supports_secrets.items()
+            if supports_secrets
+        )

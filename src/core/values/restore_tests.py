@@ -1,0 +1,87 @@
+# Copyright 2026 The redis-k8s Authors
+# See LICENSE file for licensing details.
+
+"""The results of scheduled restore tests. Times are seconds since 1970."""
+
+import enum
+import json
+from dataclasses import asdict, dataclass
+
+import messages
+from core.values.backups import name_at, size_text, target_text
+
+
+class Outcome(str, enum.Enum):
+    """The outcome of a restore test. The values are persisted."""
+
+    PASSED = "passed"
+    FAILED = "failed"
+    SKIPPED = "skipped"
+
+
+@dataclass(frozen=True)
+class RestoreTest:
+    """The result of one test, as saved in the object store and the peer relation."""
+
+    application: str
+    model: str
+    began_s: float
+    outcome: Outcome
+    target: str = ""
+    """A backup ID or a point in time; empty if the test ended before choosing one."""
+    duration_s: float = 0.0
+    keys: int = 0
+    data_bytes: int = 0
+    reason: str = ""
+    """Why the test has not passed."""
+
+    @property
+    def has_passed(self) -> bool:
+        return self.outcome is Outcome.PASSED
+
+    @property
+    def details(self) -> str:
+        figures = f"{self.keys} keys, {size_text(self.data_bytes)}, in {self.duration_s:.1f} s"
+        text = figures if self.has_passed else self.reason
+        return f"{target_text(self.target)}: {text}" if self.target else text
+
+    @property
+    def text(self) -> str:
+        return messages.RESTORE_TEST.format(
+            outcome=self.outcome.value, time=name_at(self.began_s), details=self.details
+        )
+
+    def encode(self) -> str:
+        return json.dumps(asdict(self))
+
+    @classmethod
+    def decode(cls, text: str) -> "RestoreTest | None":
+        """Return None for an empty or corrupt text. Unknown keys are ignored."""
+        try:
+            found = json.loads(text)
+            name_at(found["began_s"])  # Raises unless it is a valid time.
+            return cls(
+                str(found["application"]),
+                str(found["model"]),
+                float(found["began_s"]),
+                Outcome(found["outcome"]),
+                str(found["target"]),
+                float(found["duration_s"]),
+                int(found["keys"]),
+                int(found["data_bytes"]),
+                str(found["reason"]),
+            )
+        except (ValueError, TypeError, KeyError, OverflowError, OSError):
+            return None
+
+
+@dataclass(frozen=True)
+class RestoreTestsView:
+    enabled_s: int = 0
+    """When a leader first saw the schedule, or 0 if none has."""
+    latest: RestoreTest | None = None
+    """Read from the peer relation, so that hooks never wait for the object store."""
+    runs: bool = False
+    """A test is running in this pod."""
+    ended: RestoreTest | None = None
+    """A result in this pod that no hook has logged yet."""

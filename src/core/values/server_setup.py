@@ -1,0 +1,134 @@
+# Copyright 2026 The redis-k8s Authors
+# See LICENSE file for licensing details.
+
+"""The requested and the effective values of the ``modules`` and ``redis-conf`` options.
+
+The leader validates the request against the server in its image, and records the result as a
+``Setup``. Units apply the record, never the options.
+"""
+
+import json
+import re
+from collections.abc import Iterable
+from dataclasses import asdict, dataclass
+
+from core.values.nodes import RedisView
+
+ALL, NONE = "all", "none"
+"""Values of the option ``modules``."""
+NEW = "new"
+"""Placeholder for the record, from deployment until the first primary responds."""
+_PREFIX = re.compile(r"^(lib)?(valkey[-_]?|redis[-_]|redi(?=search)|redis|re(?=json))?(?=.)")
+
+
+def module_name(file: str) -> str:
+    """Return a module's short name, such as ``json`` for both ``rejson.so`` and ``libjson.so``."""
+    return _PREFIX.sub("", file.rpartition("/")[2].lower().removesuffix(".so"))
+
+
+def module_files(names: Iterable[str], files: Iterable[str]) -> tuple[str, ...]:
+    """Return the files that provide the named modules."""
+    wanted = set(names)
+    return tuple(file for file in files if module_name(file) in wanted)
+
+
+@dataclass(frozen=True)
+class SetupRequest:
+    """The parsed ``modules`` and ``redis-conf`` options."""
+
+    modules: str = ""
+    """ALL, NONE or comma-separated names; empty to keep the current modules."""
+    lines: tuple[tuple[str, str], ...] = ()
+    """Names and values of settings."""
+
+    @property
+    def conf(self) -> str:
+        """``lines``, formatted as a value of ``redis-conf``."""
+        return "\n".join(f"{name} {json.dumps(value)}" for name, value in self.lines)
+
+
+@dataclass(frozen=True)
+class Setting:
+    name: str
+    """``SETTING``, or ``SETTING CLASS``."""
+    value: str
+    """As ``CONFIG GET`` returns it."""
+    is_live: bool = True
+    """The setting can be changed at run time with ``CONFIG SET``."""
+    is_removed: bool = False
+    """The setting was removed and ``value`` is its default. Kept until all units have reverted."""
+
+    @property
+    def line(self) -> str:
+        """The ``redis.conf`` line, escaped so that the value is always a single argument."""
+        setting, _, kind = self.name.partition(" ")
+        value = f"{kind} {self.value}" if kind else self.value
+        escaped = "".join(
+            chr(byte) if 32 <= byte < 127 and byte not in b'"\\' else f"\\x{byte:02x}"
+            for byte in value.encode()
+        )
+        return f'{setting} "{escaped}"'
+
+    def differs_on(self, redis: RedisView) -> bool:
+        """Whether a Redis knows this setting and has a different value."""
+        return redis.settings.get(self.name, self.value) != self.value
+
+
+@dataclass(frozen=True)
+class Setup:
+    """The modules and settings that every Redis should have."""
+
+    request: SetupRequest = SetupRequest()
+    """The request that produced this setup."""
+    modules: tuple[str, ...] = ()
+    settings: tuple[Setting, ...] = ()
+
+    def encode(self) -> str:
+        return json.dumps(asdict(self), sort_keys=True)
+
+    @staticmethod
+    def decode(text: str) -> "Setup":
+        found = json.loads(text)
+        lines = tuple((name, value) for name, value in found["request"]["lines"])
+        return Setup(
+            SetupRequest(found["request"]["modules"], lines),
+            tuple(found["modules"]),
+            tuple(Setting(**each) for each in found["settings"]),
+        )
+
+
+@dataclass(frozen=True)
+class CheckResult:
+    """The result of validating a request. Both fields are None if it was inconclusive."""
+
+    accepted: Setup | None = None
+    problem: str | None = None
+
+
+@dataclass(frozen=True)
+class SetupView:
+    request: SetupRequest | None = SetupRequest()
+    """None if an option cannot be parsed."""
+    recorded: Setup | None = None
+    """None if no module or setting was ever configured."""
+    checked: Setup | None = None
+    """The setup that the server validated in this hook. Leader only."""
+    problem: str | None = None
+    """Why the options were rejected. The recorded setup stays in use."""
+    is_marked_new: bool = False
+    is_check_due: bool = False
+    """The request needs validation, and the container is ready to run it."""
+
+    @property
+    def in_use(self) -> Setup:
+        return self.recorded or Setup()
+
+    @property
+    def is_pending(self) -> bool:
+        return self.request != self.in_use.request
+
+    @property
+    def changes_modules(self) -> bool:
+        """Whether the ``modules`` option has a new value that may load more modules."""
+        asked = self.request.modules if self.request else ""
+        return asked not in ("", NONE, self.in_use.request.modules)

@@ -1,0 +1,134 @@
+# Copyright 2026 The redis-k8s Authors
+# See LICENSE file for licensing details.
+
+"""State of a standby and its source; see docs/contribute/design/standby-protocol.md."""
+
+import enum
+import json
+from dataclasses import asdict, dataclass, field, fields
+
+from core.parsers.source import Source
+
+
+def is_read_only_term(term: int) -> bool:
+    """Whether the application is read-only in a standby term. Odd terms are read-only."""
+    return term % 2 == 1
+
+
+@dataclass(frozen=True)
+class Order:
+    """The leader's order to replicate from a source, valid for one term."""
+
+    term: int
+    secret: str
+    """The value of the option ``replicate-from``."""
+    confirmed: str
+    """The run ID of the verified source, whose data may replace the application's."""
+    replaces_data: bool = False
+    """The operator has agreed to lose the data of the application."""
+    saves: bool = False
+    """Back up the existing data first."""
+    held_s: float = 0.0
+    """When writes were fenced for the backup, or 0 if they are not yet."""
+    is_ready: bool = False
+    """The pod agent may start replicating."""
+
+    def encode(self) -> str:
+        return json.dumps(asdict(self), sort_keys=True)
+
+    @classmethod
+    def decode(cls, text: str) -> "Order | None":
+        """Parse an order, ignoring fields added by later revisions."""
+        if not text:
+            return None
+        found = json.loads(text)
+        return cls(**{each.name: found[each.name] for each in fields(cls) if each.name in found})
+
+
+@dataclass(frozen=True)
+class AgentSource(Source):
+    """A source, as passed to the pod agent in ``cluster.json``."""
+
+    id: str = ""
+    """Identifies the source's settings. The pod agent echoes it in its report."""
+    term: int = 0
+    """The term in which to replicate, or 0 to only check the source."""
+    confirmed: str = ""
+    is_former: bool = False
+    """The application was promoted, so the source is only watched for writes."""
+
+
+class Link(str, enum.Enum):
+    """State of the replication link from the source to the standby's primary."""
+
+    DOWN = "down"
+    COPYING = "copying"
+    UP = "up"
+
+
+@dataclass(frozen=True)
+class SourceReport:
+    """The pod agent's latest report on a source."""
+
+    id: str
+    term: int
+    link: Link = Link.DOWN
+    problem: str = ""
+    """Why replication from the source is impossible; empty if it is possible."""
+    is_transient: bool = False
+    """The problem may be transient."""
+    has_diverged: bool = False
+    """The source is refused, since it may lack writes that this application has."""
+    failure: str = ""
+    """A replicated command that has failed, so that the data differs from that of the source."""
+    warning: str = ""
+    """A condition that may break replication later."""
+    accepts_writes: bool = False
+    """The former source still accepts writes after this application's promotion."""
+    run_id: str = ""
+    lag_bytes: int = 0
+    in_sync_s: int = 0
+    """The Unix time up to which the primary has all writes, or 0 if unknown."""
+
+
+class SourceFence(str, enum.Enum):
+    """How the source was fenced for a promotion."""
+
+    NONE = "none"
+    YIELDED = "yielded"
+    GUARDED = "guarded"
+    PAUSED = "paused"
+    PARTLY_GUARDED = "partly-guarded"
+    QUIET = "quiet"
+
+    @property
+    def stops_all_writes(self) -> bool:
+        return self in (SourceFence.YIELDED, SourceFence.GUARDED, SourceFence.PAUSED)
+
+
+@dataclass(frozen=True)
+class Promotion:
+    term: int
+    hold: SourceFence
+    skipped: str
+    """Why a forced promotion may have lost writes; empty if the standby had caught up."""
+    serves: bool
+    """The primary accepts writes."""
+    checked_s: int = field(default=0, compare=False)
+    """The Unix time up to which the source accepted no further write; 0 if ``skipped`` is set."""
+
+
+@dataclass(frozen=True)
+class StandbyView:
+    term: int = 0
+    """The latest term that the leader has recorded."""
+    order: Order | None = None
+    secret: str = ""
+    """The value of the option ``replicate-from``."""
+    source: Source | None = None
+    """Parsed from the last valid revision of the secret."""
+    problem: str | None = None
+    """Why the secret is invalid."""
+    report: SourceReport | None = None
+    has_new_revision: bool = False
+    """The secret has a valid revision that this unit does not track yet."""

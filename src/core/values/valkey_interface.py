@@ -1,0 +1,106 @@
+# Copyright 2026 The redis-k8s Authors
+# See LICENSE file for licensing details.
+
+"""Keys, requests, responses and secret labels of the ``valkey-client`` relation.
+
+docs/reference/relations.md describes it.
+"""
+
+from collections.abc import Mapping
+from dataclasses import dataclass, field
+
+import constants as c
+from core.acl_policy.acl import RELATION_USER_PREFIX
+
+VERSION = "version"
+"""In a request, the interface version (``v0`` or ``v1``); in a response, the server version."""
+REQUESTS = "requests"
+DATA = "data"
+"""In v1, a copy of the answered requests, which the requirer's library reads."""
+SERVED = "served"
+"""A private key that records the secret versions of each response, for future leaders."""
+
+RESOURCE = "resource"
+ALIASES = ("database", "subject", "topic", "index", "plugin-url", "prefix")
+"""The v0 names for the resource. The first one present wins."""
+REQUEST_ID = "request-id"
+SALT = "salt"
+EXTERNAL = "external-node-connectivity"
+PERMISSIONS = "entity-permissions"
+CUSTOM_CREDENTIAL_KEYS = ("requested-entity-secret", "secret-requested-entity")
+"""Keys with which a request tries to choose its own username or password."""
+
+ENDPOINTS = "endpoints"
+READ_ONLY = "read-only-endpoints"
+SENTINELS = "sentinel-endpoints"
+MODE = "mode"
+USER = "secret-user"
+TLS = "secret-tls"
+SECRETS = {USER: "user", TLS: "tls"}
+"""Maps each databag key that holds a secret ID to its part of the secret's label."""
+
+
+@dataclass(frozen=True)
+class ClientRequest:
+    id: str
+    """Empty in v0, which has a single request."""
+    resource: str
+    salt: str = ""
+    alias: str = RESOURCE
+    problem: str = ""
+    """Why the request is rejected."""
+    rules: str = ""
+    """Custom ACL rules; empty for full access within the prefix."""
+    is_external: bool = False
+    """The client is outside the Kubernetes cluster."""
+
+
+@dataclass(frozen=True)
+class Answer:
+    """The response to a request, without its secret IDs."""
+
+    id: str
+    """The request ID."""
+    values: Mapping[str, str] = field(hash=False)
+    version: int
+    """The version of the password in the user secret."""
+    authorities: str = ""
+    """A digest of the CAs in the TLS secret; empty without TLS."""
+
+
+@dataclass(frozen=True)
+class ValkeyClient:
+    id: int
+    """The relation ID."""
+    app: str
+    requests: tuple[ClientRequest, ...] = ()
+    problem: str = ""
+    """Why some of the client's requests cannot be identified."""
+    answers: Mapping[str, Answer] = field(default_factory=dict)
+    """The published responses, by request ID."""
+    confirmed: Mapping[str, int] = field(default_factory=dict)
+    """The password version that all client units use, by request ID."""
+
+    @property
+    def user_prefix(self) -> str:
+        return user_of(self.id, "").removesuffix("v0")
+
+    def user(self, request_id: str) -> str:
+        return user_of(self.id, request_id)
+
+
+def user_of(relation_id: int, request_id: str) -> str:
+    return f"{RELATION_USER_PREFIX}{relation_id}-{request_id or 'v0'}"
+
+
+def label(relation_id: int, request_id: str, key: str) -> str:
+    """Return a secret's label, in the format of the interface library."""
+    middle = f"{request_id}." if request_id else ""
+    return f"{c.VALKEY_RELATION}.{relation_id}.{middle}{SECRETS[key]}.secret"
+
+
+def labels_of(user: str) -> list[str]:
+    """Return the labels of the secrets for a user."""
+    relation_id, _, request_id = user.removeprefix(RELATION_USER_PREFIX).partition("-")
+    request_id = "" if request_id == "v0" else request_id
+    return [label(int(relation_id), request_id, key) for key in SECRETS]

@@ -1,0 +1,92 @@
+# Copyright 2026 The redis-k8s Authors
+# See LICENSE file for licensing details.
+
+"""Upgrades from revision 41, the previous charm, keeping its data.
+
+That charm does not record failovers, which may happen while its pods are replaced. So no service
+starts until every unit has published the state of its volume, and the leader has chosen the unit
+with the newest data as the primary.
+"""
+
+import json
+import re
+from collections.abc import Iterator, Mapping, Sequence
+from dataclasses import asdict
+
+import constants as c
+import messages
+from core.state import ClusterState
+from core.steps import Requeue, SetAppData, SetUnitData, Step
+from core.values.pod import LegacyData
+
+SKEW_S = 600.0
+"""The tolerated clock skew between Kubernetes nodes."""
+_POSITION = re.compile(
+    rb"\xfa\x07repl-id\x28([0-9a-f]{40})"
+    rb"\xfa\x0brepl-offset(?:\xc0(.)|\xc1(..)|\xc2(....)|(?:[\x01-\x14]|\x40.)(\d+))",
+    re.DOTALL,
+)
+"""Matches the ``repl-id`` and ``repl-offset`` fields of an RDB header. The offset is encoded in
+one, two or four bytes, or as a string if it is larger."""
+
+
+def position(snapshot: bytes) -> tuple[str, int] | None:
+    """Return the replication ID and offset from an RDB header."""
+    found = _POSITION.search(snapshot)
+    if found is None:
+        return None
+    history, *numbers, text = found.groups()
+    offset = int(text) if text else int.from_bytes(next(filter(None, numbers)), "little")
+    return history.decode(), offset
+
+
+def newest_data(legacy_data: Mapping[str, LegacyData], hosts: Sequence[str]) -> str | None:
+    """Return the host with the newest data, or None if no host has data."""
+    times = {h: time_s for h in hosts if (time_s := legacy_data[h].time_s)}
+    if not times:
+        return None
+    recent = [h for h, time_s in times.items() if max(times.values()) - time_s <= SKEW_S]
+    if not all(legacy_data[h].history for h in recent):
+        # A Redis that was killed has written no offset.
+        last = next((legacy_data[h].primary for h in hosts if legacy_data[h].primary), None)
+        if last in recent:
+            return last
+        return max(recent, key=lambda h: (times[h], -hosts.index(h)))
+    # Offsets are comparable only within one replication ID, which each failover changes. Pods are
+    # replaced in descending order, so the lowest unit with data has the newest ID.
+    latest = legacy_data[recent[0]].history
+    recent = [h for h in recent if legacy_data[h].history == latest]
+    return max(recent, key=lambda h: (legacy_data[h].offset, -hosts.index(h)))
+
+
+def unit_steps(state: ClusterState) -> Iterator[Step]:
+    """Publish the state of this unit's volume until a primary is chosen."""
+    published = state.legacy_data.get(state.host)
+    if state.migration_pending:
+        if state.volume.legacy_data is not None and state.volume.legacy_data != published:
+            found = json.dumps(asdict(state.volume.legacy_data), sort_keys=True)
+            yield SetUnitData(c.LEGACY_DATA_KEY, found)
+    elif published is not None and not state.passwords.are_in_databag:
+        yield SetUnitData(c.LEGACY_DATA_KEY, "")
+
+
+def leader_steps(state: ClusterState) -> Iterator[Step]:
+    """Choose the primary once all units have published the state of their volumes."""
+    if not state.migration_pending or _unpublished(state) or not state.units_known:
+        return
+    host = newest_data(state.legacy_data, state.planned)
+    if host is not None:
+        yield SetAppData(c.PRIMARY_KEY, host)
+        yield SetAppData(c.INITIALISED_KEY, "true")
+        # Start services in a later hook, once Juju has committed this record.
+        yield Requeue(messages.WHY_FIRST_RECORD)
+
+
+def _unpublished(state: ClusterState) -> list[str]:
+    return [host for host in state.planned if host not in state.legacy_data]
+
+
+def waiting_status(state: ClusterState) -> str | None:
+    """Return a status naming the units that have not reported their data yet."""
+    silent = _unpublished(state) if state.migration_pending else []
+    return messages.NO_LEGACY_REPORT.format(units=state.units(silent)) if silent else None

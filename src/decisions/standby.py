@@ -1,0 +1,315 @@
+# Copyright 2026 The redis-k8s Authors
+# See LICENSE file for licensing details.
+
+"""Turns an application into a standby, and reports its replication status.
+
+The leader's pod agent checks the source. The leader then records an ``Order`` with a new term, in
+which all units are fenced. Once the existing data is backed up or may be discarded, the leader
+marks the order as ready, and the pod agents start replicating.
+"""
+
+import hashlib
+import hmac
+from collections.abc import Iterator
+from dataclasses import asdict, astuple, dataclass, replace
+
+import constants as c
+import messages
+from core.state import ClusterState
+from core.steps import Requeue, SetAppData, Step
+from core.values.backups import JobState, Report, Work
+from core.values.nodes import RedisView
+from core.values.standby import AgentSource, Link, Order, SourceReport, is_read_only_term
+from decisions import backup_progress, backups, upgrade
+from decisions.backups import StartBackup
+from decisions.health import primary_of
+
+
+def term(state: ClusterState) -> int:
+    """Return the latest standby term, which a pod agent may have raised past the record."""
+    return max([state.standby.term, *(view.term for view in state.redis.values())])
+
+
+def is_read_only(state: ClusterState) -> bool:
+    return is_read_only_term(term(state))
+
+
+def current_order(state: ClusterState) -> Order | None:
+    """Return the replication order, unless a later term or a changed option superseded it."""
+    view = state.standby
+    is_current = view.order and (view.order.term, view.order.secret) == (term(state), view.secret)
+    return view.order if is_current else None
+
+
+def follows(state: ClusterState) -> bool:
+    order = current_order(state)
+    return order is not None and order.is_ready
+
+
+def has_new_source(state: ClusterState) -> bool:
+    """Whether ``replicate-from`` names a source that has no replication order yet."""
+    view = state.standby
+    return bool(view.secret) and (view.order is None or view.order.secret != view.secret)
+
+
+def was_promoted(state: ClusterState) -> bool:
+    """Whether the application is writable while ``replicate-from`` names its former source."""
+    view = state.standby
+    return bool(view.secret) and not has_new_source(state) and not is_read_only_term(view.term)
+
+
+def agent_source(state: ClusterState) -> AgentSource | None:
+    """Return the source for the pod agent to replicate from, check or monitor."""
+    view, order = state.standby, state.standby.order
+    if view.source is None or state.credentials is None:
+        return None
+    # An HMAC, so that the ID cannot reveal the password.
+    text, key = repr(astuple(view.source)).encode(), state.credentials.seal.encode()
+    source = AgentSource(**asdict(view.source), id=hmac.new(key, text, hashlib.sha256).hexdigest())
+    is_ordered = order is not None and (order.term, order.secret) == (view.term, view.secret)
+    if order and is_ordered and order.is_ready:
+        return replace(source, term=order.term, confirmed=order.confirmed)
+    if state.is_leader and was_promoted(state):
+        # A different ID, so that a monitoring report is not mistaken for a source check.
+        return replace(source, id=f"former-{source.id}", is_former=True)
+    return source if state.is_leader and (is_ordered or has_new_source(state)) else None
+
+
+def current_report(state: ClusterState) -> SourceReport | None:
+    """Return the pod agent's report if it matches the current source and term."""
+    source, report = agent_source(state), state.standby.report
+    is_current = source and report and (report.id, report.term) == (source.id, source.term)
+    return report if is_current else None
+
+
+def primary_view(state: ClusterState) -> RedisView | None:
+    host = primary_of(state)
+    return state.redis[host] if host else None
+
+
+def has_data(primary: RedisView | None) -> bool:
+    """Whether the primary has keys or functions that a full sync would destroy."""
+    return primary is not None and (primary.has_keys or primary.has_functions)
+
+
+# Steps
+
+
+@dataclass(frozen=True)
+class TrackSourceSecret(Step):
+    """Track the latest ``replicate-from`` revision, the fallback if a later one is invalid."""
+
+
+def unit_steps(state: ClusterState) -> Iterator[Step]:
+    if state.standby.has_new_revision:
+        yield TrackSourceSecret()
+
+
+def leader_steps(state: ClusterState) -> Iterator[Step]:
+    view = state.standby
+    if not state.is_leader or state.is_leaving:
+        return
+    if term(state) > view.term:
+        yield SetAppData(c.TERM_KEY, str(term(state)))
+    elif view.order and not view.secret:
+        yield SetAppData(c.ORDER_KEY, "")
+    elif has_new_source(state):
+        yield from _begin_if_empty(state)
+    elif (order := current_order(state)) and not order.is_ready:
+        yield from _prepare_steps(state, order)
+    elif order and order.confirmed and (report := current_report(state)) and report.in_sync_s:
+        # The confirmation covers only the first sync; a unit with a new volume would reuse it.
+        yield SetAppData(c.ORDER_KEY, replace(order, confirmed="").encode())
+
+
+def why_not_now(state: ClusterState) -> str | None:
+    """Return why the application cannot become a standby now, regardless of the source."""
+    if units := state.units(upgrade.hosts_not_refreshed(state)):
+        # Every pod's agent takes part, so all must run the same revision.
+        return messages.WHY_REFRESHING.format(units=units)
+    restores = any(r.work is Work.RESTORE and not r.has_ended for r in state.backups.reports)
+    if restores or backup_progress.loading(state):
+        return messages.JOB_RUNS
+    return messages.WHY_NO_MAJORITY if primary_view(state) is None else None
+
+
+def begin_steps(
+    state: ClusterState, report: SourceReport, replaces_data: bool = False, saves: bool = False
+) -> tuple[Step, ...]:
+    """Record a replication order in the next read-only term."""
+    new_term = term(state) + (2 if is_read_only(state) else 1)
+    order = Order(new_term, state.standby.secret, report.run_id, replaces_data, saves)
+    return SetAppData(c.TERM_KEY, str(new_term)), SetAppData(c.ORDER_KEY, order.encode())
+
+
+def _begin_if_empty(state: ClusterState) -> Iterator[Step]:
+    # No requeue is needed: the pod agent triggers a hook whenever its check result changes.
+    report, primary = current_report(state), primary_view(state)
+    if report is None or report.problem or has_data(primary):
+        return
+    if reason := why_not_now(state):
+        yield Requeue(reason)
+    else:
+        yield from begin_steps(state, report)
+
+
+def _prepare_steps(state: ClusterState, order: Order) -> Iterator[Step]:
+    """Wait for fencing and suspended failover, back up the data, then mark the order ready."""
+    primary = primary_view(state)
+    sentinels = (view for host, view in state.sentinels.items() if host in state.planned)
+    is_guarded = primary and primary.term == order.term and primary.is_guarded
+    if not (primary and is_guarded and all(view.is_failover_suspended for view in sentinels)):
+        yield Requeue(messages.WHY_NOT_HELD)
+    elif has_data(primary) and not order.replaces_data:
+        # A client wrote between the check and the fence. The status asks for confirmation.
+        return
+    elif has_data(primary) and order.saves and not _is_saved(state, order):
+        yield from _backup_steps(state, order)
+    else:
+        yield SetAppData(c.ORDER_KEY, replace(order, is_ready=True).encode())
+
+
+def _backup_steps(state: ClusterState, order: Order) -> Iterator[Step]:
+    if not order.held_s:
+        yield SetAppData(c.ORDER_KEY, replace(order, held_s=state.backups.now_s).encode())
+    elif _backup(state, order) is None and backups.can_start(state):
+        # No requeue is needed: a finished job triggers a hook.
+        yield StartBackup()
+
+
+def _backup(state: ClusterState, order: Order) -> Report | None:
+    """Return the backup that this pod started after writes were fenced."""
+    for report in state.backups.reports:
+        is_copy = report.work is not Work.RESTORE and report.stored in ("", report.name)
+        if is_copy and report.began_s >= order.held_s > 0:
+            return report
+    return None
+
+
+def _is_saved(state: ClusterState, order: Order) -> bool:
+    backup = _backup(state, order)
+    return backup is not None and backup.state is JobState.DONE
+
+
+# Status messages
+
+
+def _source_name(state: ClusterState) -> str:
+    source = state.standby.source
+    return source.name if source else "the source"
+
+
+def _problem(state: ClusterState, report: SourceReport) -> str:
+    if report.has_diverged:
+        return messages.SOURCE_DIVERGED.format(
+            source=_source_name(state), leader=f"{state.app}/leader"
+        )
+    form = messages.SOURCE_LOST if report.term else messages.SOURCE_REFUSED
+    return form.format(source=_source_name(state), reason=report.problem)
+
+
+def why_refused(state: ClusterState) -> str | None:
+    """Return the problem with the ``replicate-from`` secret or the source, if any."""
+    report = current_report(state)
+    has_problem = report is not None and report.problem and not was_promoted(state)
+    return state.standby.problem or (_problem(state, report) if report and has_problem else None)
+
+
+def _lost_data_status(state: ClusterState, report: SourceReport) -> str | None:
+    """Return why the application and its source have different data."""
+    if report.accepts_writes and not is_read_only(state):
+        return messages.SPLIT_BRAIN.format(source=_source_name(state))
+    # A full sync replaces the wrong data, and a source that has lost data needs another remedy.
+    if not report.failure or report.link is Link.COPYING or report.has_diverged:
+        return None
+    remedy = report.warning if report.is_transient or not report.problem else report.problem
+    cause = f"{report.failure}; {remedy}" if remedy else report.failure
+    leader = f"{state.app}/leader"
+    return messages.SOURCE_COMMAND_FAILED.format(
+        source=_source_name(state), cause=cause, leader=leader
+    )
+
+
+def blocked_status(state: ClusterState) -> str | None:
+    report, order, primary = current_report(state), current_order(state), primary_view(state)
+    leader = f"{state.app}/leader"
+    if report and (lost := _lost_data_status(state, report)):
+        return lost
+    is_transient = follows(state) and report is not None and report.is_transient
+    if refusal := state.standby.problem or (None if is_transient else why_refused(state)):
+        is_only_fenced = is_read_only(state) and not follows(state)
+        return messages.ALSO_HELD.format(problem=refusal) if is_only_fenced else refusal
+    lacks_consent = has_new_source(state) or (
+        order and not (order.is_ready or order.replaces_data)
+    )
+    if lacks_consent and report and has_data(primary):
+        text = messages.HAS_DATA.format(source=_source_name(state), leader=leader)
+        return messages.ALSO_HELD.format(problem=text) if is_read_only(state) else text
+    if order and not order.is_ready and (backup := _backup(state, order)):
+        has_failed = backup.has_ended and backup.state is not JobState.DONE
+        return messages.NOT_SAVED.format(reason=backup.text) if has_failed else None
+    if is_read_only(state) and order is None and not has_new_source(state):
+        return messages.HOLDS_WRITES.format(leader=leader)
+    return None
+
+
+def waiting_status(state: ClusterState) -> str | None:
+    report = current_report(state)
+    if not follows(state) or (report and report.link is not Link.DOWN):
+        return None
+    return why_refused(state) or messages.SOURCE_NO_LINK.format(source=_source_name(state))
+
+
+def progress_status(state: ClusterState) -> str | None:
+    report = current_report(state)
+    if follows(state):
+        is_copying = report is not None and report.link is Link.COPYING
+        return messages.SOURCE_COPIED.format(source=_source_name(state)) if is_copying else None
+    if current_order(state):
+        return messages.SOURCE_PREPARED.format(source=_source_name(state))
+    return (
+        messages.SOURCE_CHECKED.format(source=_source_name(state))
+        if has_new_source(state)
+        else None
+    )
+
+
+def note(state: ClusterState) -> str | None:
+    return messages.FOLLOWS.format(source=_source_name(state)) if follows(state) else None
+
+
+def warning_note(state: ClusterState) -> str | None:
+    report = current_report(state)
+    if report and report.problem and was_promoted(state):
+        return messages.SOURCE_UNWATCHED.format(reason=report.problem)
+    if report and report.warning:
+        return messages.SOURCE_WARNING.format(warning=report.warning)
+    return None
+
+
+def relay_note(state: ClusterState) -> str | None:
+    """Show source problems on the primary's unit too: only its relay sees sync errors."""
+    is_primary = state.own_redis is not None and state.own_redis.is_primary
+    return why_refused(state) if is_primary and follows(state) else None
+
+
+def action_results(state: ClusterState, now_s: float) -> dict[str, str]:
+    """Return the standby results of the ``status`` action."""
+    if not is_read_only(state):
+        return {}
+    results, report = {"writes": "held"}, current_report(state)
+    if follows(state):
+        link = report.link if report else Link.DOWN
+        results |= {"source": _source_name(state), "source-link": link.value}
+    if follows(state) and report:
+        if report.link is Link.UP:
+            results["source-lag-bytes"] = str(report.lag_bytes)
+        if report.in_sync_s:
+            results["source-lag-seconds"] = str(max(0, int(now_s) - report.in_sync_s))
+        if report.problem:
+            results["source-problem"] = report.problem
+        if report.failure:
+            results["source-failed-command"] = report.failure
+        if report.warning:
+            results["source-warning"] = report.warning
+    return results

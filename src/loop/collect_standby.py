@@ -1,0 +1,40 @@
+# Copyright 2026 The redis-k8s Authors
+# See LICENSE file for licensing details.
+
+"""Collects the standby term, the replication order and the ``replicate-from`` source."""
+
+import contextlib
+from dataclasses import replace
+
+import constants as c
+from context.hook import Hook
+from context.peers import Revision
+from core.parsers import source
+from core.values.standby import Order, StandbyView
+from errors import SecretError
+
+OPTION = "replicate-from"
+
+
+def standby_view(hook: Hook) -> StandbyView:
+    view = StandbyView(
+        term=int(hook.peers.app_data(c.TERM_KEY) or 0),
+        order=Order.decode(hook.peers.app_data(c.ORDER_KEY)),
+        secret=hook.options[OPTION],
+    )
+    if not view.secret:
+        return view
+
+    def read(revision: Revision) -> dict[str, str]:
+        return hook.peers.option_secret(OPTION, view.secret, revision)
+
+    try:
+        latest = read(Revision.PEEKED)
+        has_new_revision = latest != read(Revision.TRACKED)
+        return replace(view, source=source.parse(latest), has_new_revision=has_new_revision)
+    except SecretError as e:
+        view = replace(view, problem=str(e))
+    # Fall back to the last valid revision, if there is one, so that replication continues.
+    with contextlib.suppress(SecretError):
+        view = replace(view, source=source.parse(read(Revision.TRACKED)))
+    return view

@@ -1,0 +1,264 @@
+# Copyright 2026 The redis-k8s Authors
+# See LICENSE file for licensing details.
+
+"""The ACL of relation users, on real Redis and Sentinel."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from typing import Any
+
+import pytest
+import redis
+from redis.exceptions import NoPermissionError
+
+import constants as c
+from core.acl_policy import acl
+from core.acl_policy.acl import NO_PASSWORD, AnonymousAccess, User
+from decisions import password_rotation
+from tests.functional.helpers import client_commands as commands
+from tests.functional.helpers.pod_agent import hand_over, handover_lock
+from tests.functional.helpers.real_cluster import (
+    ACCESS,
+    APP,
+    CREDENTIALS,
+    NO_RETRY,
+    TIMEOUT_S,
+    RealCluster,
+    wait_until,
+)
+from workload import node_users
+
+USER, PASSWORD = "relation-1", "client-pw"
+
+
+@pytest.fixture
+def user(real_cluster: RealCluster) -> Iterator[str]:
+    """Create a relation user on every node."""
+    clients = [n.client(port) for n in real_cluster.nodes.values() for port in (6379, 26379)]
+    for client in clients:
+        kind = c.REDIS if client.get_connection_kwargs()["port"] == 6379 else c.SENTINEL
+        rules = acl.RULES[kind].split()
+        client.execute_command("ACL", "SETUSER", USER, "reset", "on", f">{PASSWORD}", *rules)
+    yield USER
+    for client in clients:
+        client.execute_command("ACL", "DELUSER", USER)
+
+
+def login(host: str, port: int = c.REDIS_PORT) -> redis.Redis:
+    return redis.Redis(
+        host,
+        port,
+        username=USER,
+        password=PASSWORD,
+        decode_responses=True,
+        socket_timeout=TIMEOUT_S,
+        retry=NO_RETRY,
+    )
+
+
+def allows_anonymous(host: str) -> bool:
+    """Return whether Redis accepts commands without a password."""
+    with redis.Redis(host, socket_timeout=TIMEOUT_S, retry=NO_RETRY) as node:
+        try:
+            return bool(node.execute_command("ROLE"))
+        except redis.RedisError:
+            return False
+
+
+def dry_run(node: redis.Redis, command: str) -> str:
+    return str(node.execute_command("ACL DRYRUN", USER, *command.split()))
+
+
+def test_client_may_run_every_harmless_redis_command(real_cluster: RealCluster, user: str):
+    node = real_cluster.primary_node.client()
+    for command in (*commands.REDIS_ALLOWED, *commands.REDIS_WITH_ALL_KEYS):
+        assert dry_run(node, command) == "OK", command
+    for command in commands.REDIS_DENIED:
+        assert dry_run(node, command) != "OK", command
+
+
+def test_client_may_ask_sentinel_for_topology(real_cluster: RealCluster, user: str):
+    node = real_cluster.primary_node.client(c.SENTINEL_PORT)
+    for command in commands.SENTINEL_ALLOWED:
+        assert dry_run(node, command) == "OK", command
+    for command in commands.SENTINEL_DENIED:
+        assert dry_run(node, command) != "OK", command
+    client = login(real_cluster.primary, c.SENTINEL_PORT)
+    named: Any = client.execute_command("SENTINEL GET-MASTER-ADDR-BY-NAME", APP)
+    assert named[0] == real_cluster.primary
+    # The replies must contain no password.
+    replies = str(client.execute_command("SENTINEL MASTERS"))
+    replies += str(client.execute_command("SENTINEL REPLICAS", APP))
+    assert not any(CREDENTIALS[name] in replies for name in CREDENTIALS.passwords)
+
+
+def test_script_has_no_more_permissions_than_its_caller(real_cluster: RealCluster, user: str):
+    client = login(real_cluster.primary)
+    assert client.eval("return redis.call('set', KEYS[1], 'x')", 1, "key") == "OK"
+    for inner in (
+        "'publish', '__sentinel__:hello', 'x'",
+        f"'publish', '{c.HANDOVER_CHANNEL}', 'x'",
+        "'flushall'",
+    ):
+        with pytest.raises(redis.ResponseError, match="executing the script can't"):
+            client.eval(f"return redis.call({inner})", 0)
+    assert client.get("key") == "x"
+
+
+def test_common_client_commands_work(real_cluster: RealCluster, user: str):
+    client = login(real_cluster.primary)
+    with client.pipeline(transaction=True) as pipe:
+        pipe.set("a", 1)
+        pipe.incr("a")
+        assert pipe.execute() == [True, 2]
+    listener = client.pubsub()
+    listener.psubscribe("news.*")
+    listener.subscribe("plain")
+    confirmations: list[Any] = [listener.get_message(timeout=TIMEOUT_S) for _ in range(2)]
+    assert {each["type"] for each in confirmations} == {"psubscribe", "subscribe"}
+    assert client.publish("news.today", "x") == 1
+    message: Any = listener.get_message(timeout=TIMEOUT_S)
+    assert message["data"] == "x"
+    listener.close()
+    client.execute_command("SELECT", 5)
+    assert client.execute_command("WAIT", 2, 60_000) == 2
+    client.set("b", 1)
+    assert list(client.scan_iter("b*")) == ["b"]
+    assert client.info("replication")["role"] == "master"
+
+
+def test_caches_and_job_queues_work(real_cluster: RealCluster, user: str):
+    client = login(real_cluster.primary)
+    client.client_setname("worker")
+    # An rq worker finds its own address with CLIENT LIST.
+    assert "worker" in [each["name"] for each in client.client_list()]
+    client.execute_command("SELECT", 5)
+    client.mset({"cache:a": 1, "cache:b": 2})
+    assert sorted(client.keys("cache:*")) == ["cache:a", "cache:b"]
+    client.rpush("cache:list", "b", "a")
+    assert client.sort("cache:list", alpha=True, get=["cache:*"]) == ["1", "2"]
+    assert client.flushdb() and not client.keys("*")
+
+
+def test_client_cannot_block_handover(real_cluster: RealCluster, user: str):
+    primary = real_cluster.primary
+    client = login(primary)
+    hidden = client.pubsub()
+    # A pattern is the only way for a client to subscribe to the handover channel.
+    hidden.psubscribe("*")
+    hidden.psubscribe(c.HANDOVER_CHANNEL)
+    with pytest.raises(NoPermissionError):
+        client.execute_command("SUBSCRIBE", c.HANDOVER_CHANNEL)
+    assert real_cluster.redis(primary).view().handover_locks == 0
+    with handover_lock(real_cluster.nodes[primary]):
+        assert real_cluster.redis(primary).view().handover_locks == 1
+    hidden.close()
+
+
+def test_client_with_access_to_all_channels_cannot_block_handover(
+    real_cluster: RealCluster, user: str
+):
+    primary = real_cluster.primary
+    everywhere = [node.client() for node in real_cluster.nodes.values()]
+    for node in everywhere:
+        node.execute_command("ACL", "SETUSER", USER, "&*")
+    listeners = [login(primary).pubsub() for _ in range(3)]
+    for listener in listeners:
+        listener.subscribe(c.HANDOVER_CHANNEL)
+        listener.get_message(timeout=TIMEOUT_S)
+    assert real_cluster.nodes[primary].client().pubsub_numsub(c.HANDOVER_CHANNEL)[0][1] == 3
+    assert real_cluster.redis(primary).view().handover_locks == 0
+    # The pod agent must ignore these subscribers too.
+    node = real_cluster.nodes[primary]
+    with handover_lock(node):
+        assert real_cluster.redis(primary).view().handover_locks == 1
+        assert hand_over(node) == 1
+        assert "another handover" in node.log("hand-over")
+    assert hand_over(node) == 0
+    for listener in listeners:
+        listener.close()
+
+
+def test_removed_user_is_disconnected_from_every_node(real_cluster: RealCluster, user: str):
+    for host in real_cluster.hosts:
+        for kind, port in ((c.REDIS, c.REDIS_PORT), (c.SENTINEL, c.SENTINEL_PORT)):
+            client = login(host, port)
+            assert client.ping()
+            connection = client.connection_pool.get_connection()
+            node_users.remove_user(host, kind, user, ACCESS)
+            with pytest.raises(redis.ConnectionError):
+                connection.send_command("PING")
+                connection.read_response()
+            with pytest.raises(redis.AuthenticationError):
+                login(host, port).ping()
+    wait_until(real_cluster.is_settled, "the cluster is settled")
+
+
+def default_client(host: str, password: str | None = None) -> redis.Redis:
+    return redis.Redis(
+        host, c.REDIS_PORT, password=password, socket_timeout=TIMEOUT_S, retry=NO_RETRY
+    )
+
+
+def test_anonymous_access_is_restricted_and_disabling_it_disconnects_clients(
+    real_cluster: RealCluster,
+):
+    host = real_cluster.primary
+    opened = password_rotation.with_relation_users(
+        CREDENTIALS, {}, (), AnonymousAccess(acl.REDIS_CLIENT_RULES, 0)
+    )
+    entries = {entry.name: entry for entry in opened.acl(c.REDIS)}
+    (protected_default,) = [e for e in CREDENTIALS.acl(c.REDIS) if e.name == "default"]
+    with pytest.raises(redis.AuthenticationError):
+        default_client(host).ping()
+    assert not allows_anonymous(host) and not allows_anonymous("127.0.0.9")
+    node_users.set_users(host, c.REDIS, [entries["admin"]], ACCESS)
+    node_users.set_users(host, c.REDIS, [entries["default"]], ACCESS)
+    assert node_users.read(host, c.REDIS, ACCESS).accepted["default"] == {NO_PASSWORD}
+    assert allows_anonymous(host)
+    inside = default_client(host)
+    assert inside.set("key", "value") and inside.get("key") == b"value"
+    assert default_client(host, "whatever").ping()
+    for command in ("CONFIG GET masterauth", "ACL LIST", "FLUSHALL", "FUNCTION FLUSH"):
+        with pytest.raises(NoPermissionError):
+            inside.execute_command(command)
+    admin = redis.Redis(
+        host,
+        c.REDIS_PORT,
+        username="admin",
+        password=CREDENTIALS["default"],
+        socket_timeout=TIMEOUT_S,
+        retry=NO_RETRY,
+    )
+    assert admin.execute_command("ACL LIST")
+    connection = inside.connection_pool.get_connection()
+    node_users.set_users(host, c.REDIS, [protected_default], ACCESS, disconnect=True)
+    # Anonymous clients must be disconnected before the default user regains full access.
+    with pytest.raises(redis.ConnectionError):
+        connection.send_command("ACL", "LIST")
+        connection.read_response()
+    with pytest.raises(redis.AuthenticationError):
+        default_client(host).ping()
+    with pytest.raises(redis.AuthenticationError):
+        default_client(host, "whatever").ping()
+    assert default_client(host, CREDENTIALS["default"]).execute_command("ACL LIST")
+    assert admin.ping()
+    node_users.remove_user(host, c.REDIS, "admin", ACCESS)
+
+
+def test_user_applied_to_other_nodes_matches_their_acl_files(
+    real_cluster: RealCluster,
+):
+    user = User(USER, by="an application", rights=acl.RULES)
+    credentials = password_rotation.with_relation_users(CREDENTIALS, {user: PASSWORD}, gone=())
+    host = real_cluster.replicas[0]
+    for kind, port in ((c.REDIS, c.REDIS_PORT), (c.SENTINEL, c.SENTINEL_PORT)):
+        (entry,) = [e for e in credentials.acl(kind) if e.name == USER]
+        for _ in range(2):
+            node_users.set_users(host, kind, [entry], ACCESS)
+            assert login(host, port).ping()
+        wanted = password_rotation.expected(credentials, kind).accepted
+        assert node_users.read(host, kind, ACCESS).accepted == wanted
+        node_users.remove_user(host, kind, USER, ACCESS)
+    assert USER not in real_cluster.nodes[host].host_path(c.SENTINEL_CONF).read_text()

@@ -1,0 +1,349 @@
+# Copyright 2026 The redis-k8s Authors
+# See LICENSE file for licensing details.
+
+"""The AOF with slow, failing and full disks, and with corrupt files."""
+
+from __future__ import annotations
+
+import contextlib
+import os
+import signal
+import subprocess
+import time
+from collections.abc import Iterator
+from contextlib import AbstractContextManager
+from dataclasses import astuple
+from itertools import chain
+from pathlib import Path
+
+import pytest
+import redis
+
+import constants as c
+from lab.client import cache
+from lab.images import image
+from tests.functional.helpers.pod_agent import (
+    ClusterFactory,
+    handover_lock,
+    start_single,
+    wait_for_sentinel_pings,
+    write_guard,
+)
+from tests.functional.helpers.real_cluster import (
+    CREDENTIALS,
+    TIMEOUT_S,
+    Node,
+    RealCluster,
+    wait_until,
+)
+from trials.ca import CertificateAuthority
+from workload import agent_reports
+
+FSYNC_FAILED = "cannot be fsynced"
+
+
+@contextlib.contextmanager
+def injected(
+    pid: int, calls: str, effect: str, *options: str, log: Path = Path(os.devnull)
+) -> Iterator[None]:
+    """Inject a delay or an error into a process's system calls with strace."""
+    argv = ["strace", "-f", "-q", "-o", str(log), "-p", str(pid), "-e", f"trace={calls}"]
+    tracer = subprocess.Popen([*argv, "-e", f"inject={calls}:{effect}", *options])
+
+    def has_all_threads() -> bool:
+        threads = Path(f"/proc/{pid}/task").glob("*/status")
+        return all(f"TracerPid:\t{tracer.pid}\n" in each.read_text() for each in threads)
+
+    try:
+        wait_until(has_all_threads, "strace is attached")
+        yield
+    finally:
+        # On SIGTERM strace waits for each thread, and hangs if one of them was killed.
+        tracer.kill()
+        tracer.wait()
+
+
+def faulty_fsync(node: Node, effect: str, agent: bool = False) -> AbstractContextManager[None]:
+    """Inject a fault into each fsync of Redis, or of its pod agent."""
+    return injected(node.agent_pid if agent else node.pid("redis"), "fsync,fdatasync", effect)
+
+
+def full_volume(node: Node) -> AbstractContextManager[None]:
+    """Make each AOF write of Redis fail with ENOSPC."""
+    pid = node.pid("redis")
+    files = [os.readlink(each) for each in Path(f"/proc/{pid}/fd").iterdir() if each.is_file()]
+    (log,) = [path for path in files if path.endswith(".incr.aof")]
+    return injected(pid, "write", "error=ENOSPC", "-P", log)
+
+
+def wait_for_fsync(node: Node) -> None:
+    """Wait until the pod agent has fsynced the AOF or reported a failure."""
+    log = node.directory / "strace.log"
+    with injected(node.agent_pid, "fsync,fdatasync", "delay_enter=1", "-y", log=log):
+        wait_until(
+            lambda: ".incr.aof>) = 0" in log.read_text() or FSYNC_FAILED in node.log("redis"),
+            "the agent flushes the file",
+        )
+
+
+def write_error(client: redis.Redis) -> str:
+    """Try a write, and return the first word of the error; empty if it is acknowledged."""
+    try:
+        client.incr("count")
+    except redis.ResponseError as e:
+        return str(e).split()[0]
+    return ""
+
+
+@contextlib.contextmanager
+def full_and_guarded(primary: Node) -> Iterator[None]:
+    """Keep the primary's volume full. The block starts once the agent has fenced the primary."""
+    with full_volume(primary), primary.client() as client:
+        wait_until(lambda: write_error(client) == "MISCONF", "writes are refused")
+        wait_until(lambda: write_guard(primary) == int(c.START_GUARD), "the write guard is raised")
+        yield
+
+
+def fsync_policy(client: redis.Redis) -> str:
+    return client.config_get("appendfsync")["appendfsync"]
+
+
+def switch_to_tls(node: Node) -> redis.Redis:
+    """Turn TLS on for a running Redis and its agent, and return a client."""
+    folder = f"{c.CONFIG_DIR}/served"
+    paths = CertificateAuthority("ca").issue(node.host).write(node.host_path(folder))
+    settings = {f"tls-{name}": f"{folder}/{Path(path).name}" for name, path in paths.items()}
+    # Sentinel would keep connecting without TLS, and start a failover.
+    node.kill("sentinel")
+    with node.client() as plain:
+        plain.config_set("port", 0, "tls-auth-clients", "no", *chain(*settings.items()))
+        plain.config_set("tls-port", c.REDIS_PORT)
+    node.set(tls="tls")
+    return redis.Redis(
+        node.host,
+        password=CREDENTIALS["default"],
+        ssl=True,
+        ssl_cert_reqs="none",
+        socket_timeout=TIMEOUT_S,
+    )
+
+
+def unwritten_bytes_during_slow_fsyncs(node: Node, client: redis.Redis) -> int:
+    """Write during two slow fsyncs; return the peak of acknowledged bytes not yet in the AOF."""
+    peak, pending = 0, ""
+    deadline = time.monotonic() + TIMEOUT_S
+    # Slow the event loop, so that every iteration handles a write.
+    slow_loop = ("-e", "inject=/^epoll_p?wait:delay_enter=10000")
+    options = ("-e", "trace=fdatasync,/^epoll_p?wait", *slow_loop)
+    with injected(node.pid("redis"), "fdatasync", "delay_enter=500000", *options):
+        while pending.count("10") < 2:
+            assert time.monotonic() < deadline, "Redis does not fsync"
+            info, _ = client.pipeline(False).info("persistence").incr("count").execute()
+            peak = max(peak, info["aof_buffer_length"])
+            pending += str(info["aof_pending_bio_fsync"])
+    return peak
+
+
+def damage_of(node: Node):
+    return agent_reports.damage(node.host_path(c.DAMAGED).read_text())
+
+
+def test_writes_acknowledged_while_disk_is_busy_survive_crash(make_cluster: ClusterFactory):
+    node = start_single(make_cluster(1))
+    client = node.client()
+    acknowledged = 0
+    with faulty_fsync(node, "delay_enter=5000000"):
+        # With everysec, Redis would start an fsync after 1 s and postpone writes for 2 s more.
+        end = time.monotonic() + 2
+        while time.monotonic() < end:
+            acknowledged = client.incr("count")
+        node.kill("redis")
+    node.start_redis()
+    wait_until(lambda: node.redis.view().is_primary, "the node is primary again")
+    assert client.get("count") == str(acknowledged)
+
+
+@pytest.mark.parametrize("tls", [False, True], ids=["plain", "tls"])
+@pytest.mark.parametrize(
+    "name",
+    [
+        "redis-8.0",
+        *(
+            pytest.param(name, marks=pytest.mark.long)
+            for name in ("redis-7.0", "redis-7.2", "redis-8.8", "valkey-8.1", "valkey-9")
+        ),
+    ],
+)
+def test_waitaof_confirms_and_no_write_is_postponed(
+    make_cluster: ClusterFactory, name: str, tls: bool
+):
+    cluster = make_cluster(1)
+    (node,) = cluster.nodes.values()
+    node.set(server="valkey-server" if name.startswith("valkey") else "redis-server")
+    start_single(cluster, image(name, cache()).root)
+    client = switch_to_tls(node) if tls else node.client(timeout_s=TIMEOUT_S)
+    assert unwritten_bytes_during_slow_fsyncs(node, client) == 0
+    if name != "redis-7.0":
+        assert client.waitaof(1, 0, 0) == [1, 0]
+
+
+def test_everysec_postpones_acknowledged_writes(make_cluster: ClusterFactory):
+    """Shows why the agent schedules fsyncs itself instead of using appendfsync everysec."""
+    node = start_single(make_cluster(1))
+    client = node.client()
+    os.kill(node.agent_pid, signal.SIGSTOP)
+    client.config_set("appendfsync", "everysec")
+    assert unwritten_bytes_during_slow_fsyncs(node, client) > 0
+
+
+def test_appendfsync_is_reset_after_failed_fsync_request(make_cluster: ClusterFactory):
+    node = start_single(make_cluster(1))
+    client = node.client()
+    # Imitate Redis accepting the switch to everysec and refusing the switch back.
+    client.execute_command("ACL SETUSER", c.OPERATOR_USER, "-config|set")
+    wait_until(lambda: "appendfsync cannot be reset" in node.log("redis"), "the request fails")
+    client.config_set("appendfsync", "everysec")
+    client.execute_command("ACL SETUSER", c.OPERATOR_USER, "+config|set")
+    wait_until(lambda: fsync_policy(client) == "no", "appendfsync is reset")
+
+
+def test_failed_fsync_that_only_redis_sees_is_reported(make_cluster: ClusterFactory):
+    node = start_single(make_cluster(1))
+    client = node.client()
+    with faulty_fsync(node, "error=EIO"):
+        wait_until(lambda: write_error(client) == "MISCONF", "writes are refused")
+        wait_until(lambda: FSYNC_FAILED in node.log("redis"), "the agent reports the failure")
+
+
+def test_writes_are_refused_if_aof_cannot_be_written(make_cluster: ClusterFactory):
+    node = start_single(make_cluster(1))
+    client = node.client()
+    with faulty_fsync(node, "error=EIO"), faulty_fsync(node, "error=EIO", agent=True):
+        wait_until(lambda: write_error(client) == "MISCONF", "writes are refused")
+        wait_until(lambda: FSYNC_FAILED in node.log("redis"), "the agent reports the failure")
+
+
+def test_primary_whose_volume_was_full_waits_for_sentinels(real_cluster: RealCluster):
+    """Sentinels treat MISCONF replies as downtime, so a failover may already be running."""
+    primary = real_cluster.primary_node
+    client = primary.client()
+    with full_and_guarded(primary):
+        for node in real_cluster.nodes.values():
+            node.kill("sentinel")
+    wait_until(client.ping, "the AOF is writable again")
+    assert write_error(client) == "NOREPLICAS"
+    real_cluster.start_sentinels()
+    wait_until(lambda: not write_error(client), "writes are accepted again")
+
+
+def test_volume_that_recovers_during_handover_leaves_guard_raised(
+    real_cluster: RealCluster,
+):
+    """A handover relies on the write guard if its CLIENT PAUSE ends early."""
+    primary = real_cluster.primary_node
+    client = primary.client()
+    with handover_lock(primary):
+        with full_and_guarded(primary):
+            pass
+        wait_until(client.ping, "the AOF is writable again")
+        # Without the handover, the first check after these replies would lift the guard.
+        primary.wait_for_check()
+        wait_for_sentinel_pings(real_cluster, real_cluster.hosts)
+        primary.wait_for_check()
+        assert write_error(client) == "NOREPLICAS"
+    wait_until(lambda: not write_error(client), "writes are accepted again")
+
+
+def test_disabling_persistence_unfences_primary_with_full_volume(
+    real_cluster: RealCluster,
+):
+    """INFO keeps reporting the last AOF write error after the AOF is disabled."""
+    primary = real_cluster.primary_node
+    client = primary.client()
+    with full_and_guarded(primary):
+        primary.set(persistence="none")
+        wait_until(lambda: not write_error(client), "the primary accepts writes")
+
+
+def test_single_unit_accepts_writes_as_soon_as_its_volume_has_space(make_cluster: ClusterFactory):
+    node = start_single(make_cluster(1))
+    client = node.client()
+    with full_volume(node):
+        wait_until(lambda: write_error(client) == "MISCONF", "writes are refused")
+        node.kill("sentinel")
+        node.wait_for_check()
+    wait_until(client.ping, "the AOF is writable again")
+    assert write_error(client) == ""
+
+
+def test_aof_stays_complete_through_rewrite(make_cluster: ClusterFactory):
+    cluster = make_cluster(1)
+    (node,) = cluster.nodes.values()
+    client = start_single(cluster).client()
+    for _ in range(3):
+        client.incr("count")
+        client.bgrewriteaof()
+        wait_until(lambda: not client.info()["aof_rewrite_in_progress"], "the AOF rewrite ends")
+        wait_for_fsync(node)
+    wait_until(lambda: fsync_policy(client) == "no", "appendfsync is reset")
+    assert FSYNC_FAILED not in node.log("redis")
+
+
+@pytest.mark.parametrize(
+    ("part", "damage"),
+    [
+        ("*.base.rdb", lambda content: content[:40]),
+        ("*.base.rdb", lambda content: content[:-3] + b"???"),
+        ("*.incr.aof", lambda content: content + bytes(512)),
+    ],
+    ids=["short base", "checksum of the base", "end"],
+)
+def test_damage_report_names_corrupt_aof_file(make_cluster: ClusterFactory, part, damage):
+    node = start_single(make_cluster(1))
+    node.client().set("key", "value")
+    node.kill("redis")
+    (path,) = node.host_path(f"{c.STORAGE_DIR}/appendonlydir").glob(part)
+    path.write_bytes(damage(path.read_bytes()))
+    node.start_redis()
+    wait_until(node.host_path(c.DAMAGED).exists, "the damage is reported")
+    damaged, total, name = astuple(damage_of(node))[:3]
+    assert name == path.name
+    assert damaged == (512 if part == "*.incr.aof" else total)
+
+
+@pytest.mark.parametrize("has_snapshot", [False, True])
+def test_lost_manifest_is_reported_as_damage_and_files_stay(
+    make_cluster: ClusterFactory, has_snapshot: bool
+):
+    """Without a manifest Redis would start empty, or from an old RDB, and overwrite the AOF."""
+    node = start_single(make_cluster(1))
+    if has_snapshot:
+        node.client().save()
+    node.client().set("key", "value")
+    node.kill("redis")
+    (manifest,) = node.host_path(f"{c.STORAGE_DIR}/appendonlydir").glob("*.manifest")
+    listed = manifest.read_bytes()
+    manifest.unlink()
+    node.start_redis()
+    wait_until(node.host_path(c.DAMAGED).exists, "the damage is reported")
+    assert damage_of(node).file == manifest.name
+    node.kill("redis")
+    manifest.write_bytes(listed)
+    node.start_redis()
+    wait_until(lambda: node.redis.view().is_primary, "the node is primary again")
+    assert node.client().get("key") == "value"
+
+
+@pytest.mark.parametrize("name", [b"SXT", b"\x01ET", b"S\xffT"])
+def test_corrupt_command_name_is_located_in_aof(make_cluster: ClusterFactory, name: bytes):
+    node = start_single(make_cluster(1))
+    node.client().incr("before")
+    node.client().set("key", "value")
+    node.kill("redis")
+    (path,) = node.host_path(f"{c.STORAGE_DIR}/appendonlydir").glob("*.incr.aof")
+    content = path.read_bytes()
+    path.write_bytes(content.replace(b"SET", name))
+    node.start_redis()
+    wait_until(node.host_path(c.DAMAGED).exists, "the damage is reported")
+    damaged = damage_of(node).bytes
+    assert damaged == len(content) - content.rindex(b"*3")

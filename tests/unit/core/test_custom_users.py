@@ -1,0 +1,122 @@
+# Copyright 2026 The redis-k8s Authors
+# See LICENSE file for licensing details.
+
+"""Parsing of the ACL file in the ``users`` secret."""
+
+import pytest
+
+import messages
+from core.acl_policy import acl
+from core.acl_policy.acl_rules import RulesError
+from core.parsers import custom_users
+
+PASSWORD = "s3cret-(Pass)#word"
+CLEAN = f"user reports on >{PASSWORD} ~* +@read\nuser shop on >{PASSWORD} ~Shop:* &* +@all -del\n"
+BAD_PASSWORD = messages.WHY_BAD_PASSWORD.format(least=12, most=512)
+
+
+def refusal(text: str) -> str:
+    with pytest.raises(RulesError) as raised:
+        custom_users.parse({"acl": text})
+    return str(raised.value)
+
+
+def test_each_line_defines_one_user():
+    users = custom_users.parse({"acl": CLEAN + f"user former off >{PASSWORD} +get"})
+    assert [(user.name, user.digests, user.rules) for user in users] == [
+        ("reports", (acl.digest(PASSWORD),), "~* +@read"),
+        ("shop", (acl.digest(PASSWORD),), "~Shop:* &* +@all -del"),
+    ]
+
+
+@pytest.mark.parametrize(
+    ("clean", "typed"),
+    [
+        ("\n", "\r\n"),
+        ("\n", "\r"),
+        ("\n", "  # a comment\n\n#user old on\n"),
+        ("user", "\ufeffUSER"),
+        (" ", " \t"),
+        (" ", "\u00a0"),
+        ("-del", "\u2013DEL"),
+        ("~Shop:*", "\u201c~Shop:*\u201d"),
+        ("~* ", "%rw~* "),
+        ("&* +@all", "resetchannels AllChannels allcommands"),
+        (" on ", " off ~a +set (+del) >an-older-password reset on "),
+        (" on ", " on nopass >short <short skip-sanitize-payload alldbs (+del) clearselectors "),
+        (f">{PASSWORD}", f"sanitize-payload #{acl.digest(PASSWORD).upper()}"),
+    ],
+)
+def test_equivalent_spellings_give_same_users(clean: str, typed: str):
+    users = custom_users.parse({"acl": CLEAN.replace(clean, typed)})
+    assert users == custom_users.parse({"acl": CLEAN})
+
+
+@pytest.mark.parametrize(
+    ("rules", "why"),
+    [
+        *(
+            (rule, messages.WHY_RESERVED.format(rule=rule))
+            for rule in (
+                *("+acl", "+acl|setuser", "+config|get", "+replicaof", "+psync", "+module"),
+                *("+function|load", "+@admin", "+@dangerous"),
+                *("&__sentinel__:hello", "&redis-k8s:*"),
+            )
+        ),
+        ("(+CONFIG ~*)", messages.WHY_RESERVED.format(rule="+config")),
+        ("%R~* +flushdb", messages.WHY_NEEDS_ALL_KEYS.format(rule="+flushdb")),
+        ("~a:* +keys", messages.WHY_NEEDS_ALL_KEYS.format(rule="+keys")),
+        ("+get &*:hello", messages.WHY_BAD_CHANNELS),
+        ("~a:*, ~b:* +get", messages.WHY_BAD_KEYS),
+        ("~a(+get)", messages.WHY_BAD_KEYS),
+        ("+get &_?entinel__:*", messages.WHY_BAD_CHANNELS),
+        ("+get db=0", messages.WHY_NO_DATABASE_RULES),
+        ("+get nopass", messages.WHY_NO_PASSWORD),
+        ("+get #comment", messages.WHY_BAD_DIGEST),
+        ("+get <another-password", messages.WHY_PASSWORD_NOT_ADDED),
+        ("+get off on", messages.WHY_OFF_AND_ON),
+        ("off half-a-password", messages.WHY_NO_RULE),
+        ("+get (+set", messages.WHY_NO_RULE),
+        ("+get, +set", messages.WHY_NO_RULE),
+        ("rest-of-the-password +get", messages.WHY_NO_RULE),
+        ("~*", messages.WHY_NO_COMMAND),
+        (">short +get", BAD_PASSWORD),
+        (f'>"{PASSWORD}" +get', BAD_PASSWORD),
+        (f">{PASSWORD}\u2013 +get", BAD_PASSWORD),
+        ("+get " * 401, messages.WHY_LONG_RULES.format(most=2000)),
+    ],
+    ids=lambda text: text[:30],
+)
+def test_invalid_rule_is_rejected_with_line_number(rules: str, why: str):
+    assert refusal(f"{CLEAN}user third on >{PASSWORD} {rules}") == f"users: line 3 of acl: {why}"
+
+
+@pytest.mark.parametrize("name", [*acl.NAMES, "Operator", "admin", "relation-7"])
+def test_reserved_names_are_rejected(name: str):
+    assert refusal(f"user {name} >{PASSWORD} +get").endswith(
+        messages.WHY_RESERVED.format(rule=name)
+    )
+
+
+@pytest.mark.parametrize(
+    "words",
+    ["off", "", "reset", "on off", "off nopass ~* &* +@all +config", "off >short", "on resetpass"],
+)
+def test_disabled_user_is_dropped_regardless_of_rules(words: str):
+    users = custom_users.parse({"acl": f"{CLEAN}user former {words}"})
+    assert users == custom_users.parse({"acl": CLEAN})
+
+
+def test_line_without_on_is_rejected():
+    assert refusal(f"user shop >{PASSWORD} +get").endswith(messages.WHY_NOT_ON)
+
+
+def test_malformed_file_is_rejected_with_reason():
+    assert refusal(f"user on >{PASSWORD} +get").endswith(messages.WHY_NO_USER_LINE)
+    assert refusal("user open on nopass +get").endswith(messages.WHY_NO_PASSWORD)
+    assert refusal(CLEAN * 2).endswith("another line for reports")
+    assert "acl is empty" in refusal("\n")
+    assert "UTF-8" in refusal(CLEAN.encode("utf-16").decode(errors="replace"))
+    assert refusal("#" * (2**16 + 1)) == "users: the secret is larger than 64 KiB"
+    many = "".join(f"user u{number} on >{PASSWORD} +get\n" for number in range(101))
+    assert refusal(many) == "users: the secret has more than 100 users"

@@ -1,0 +1,39 @@
+# Copyright 2026 The redis-k8s Authors
+# See LICENSE file for licensing details.
+
+"""When a corrupt AOF may be truncated."""
+
+from __future__ import annotations
+
+import pytest
+
+from core.values.pod import AofDamage
+from decisions.recovery import damaged, why_no_repair
+from tests.unit.support.states import at_rest
+
+AOF = ("appendonly.aof.1.incr.aof", "Bad file format")
+END, WHOLE = AofDamage(512, 4096, *AOF), AofDamage(4096, 4096, *AOF)
+
+
+def test_intact_aof_has_no_status():
+    assert damaged(at_rest()) is None
+
+
+@pytest.mark.parametrize(
+    ("found", "confirmed", "reason"),
+    [
+        (None, 512, "Nothing to repair"),
+        (END, 511, "confirm with bytes=512"),
+        (END, 4096, "confirm with bytes=512"),
+        (WHOLE, 4096, "restore a backup"),
+    ],
+    ids=["sound", "another number", "all", "nothing to save"],
+)
+def test_repair_needs_exact_byte_count_and_salvageable_data(
+    found: AofDamage | None, confirmed: int, reason: str
+):
+    assert reason in str(why_no_repair(at_rest().with_volume(damage=found), confirmed))
+
+
+def test_confirmed_repair_is_allowed():
+    assert why_no_repair(at_rest().with_volume(damage=END), 512) is None

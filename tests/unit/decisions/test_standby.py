@@ -1,0 +1,210 @@
+# Copyright 2026 The redis-k8s Authors
+# See LICENSE file for licensing details.
+
+"""Becoming a standby, promotion, and the statuses on the way."""
+
+from __future__ import annotations
+
+from dataclasses import replace
+
+import ops
+import pytest
+
+import constants as c
+import messages
+from core.state import ClusterState, RolloutView
+from core.steps import ForceFailover, Requeue, SetAppData, SetQuorum
+from core.values.backups import BackupsView, JobState, Report, Work
+from core.values.standby import Link, Order
+from decisions import plan
+from decisions.standby import StartBackup, action_results, agent_source, blocked_status
+from loop import status
+from tests.unit.support.standby_states import (
+    ORDER,
+    SECRET,
+    SOURCE,
+    following,
+    held,
+    in_term,
+    reported,
+    requested,
+    with_keys,
+)
+from tests.unit.support.states import H0, H1, H2, all_sentinels, at_rest, with_redis
+from workload import pod_files
+
+SAVES = replace(ORDER, replaces_data=True, saves=True, held_s=100.0)
+
+
+def records(order: Order) -> SetAppData:
+    return SetAppData(c.ORDER_KEY, order.encode())
+
+
+def with_view(state: ClusterState, **changes: object) -> ClusterState:
+    return replace(state, standby=replace(state.standby, **changes))
+
+
+def promoted() -> ClusterState:
+    view = replace(following().standby, term=2, report=None)
+    return in_term(replace(at_rest(), standby=view), 2)
+
+
+def backed_up(state: JobState, began_s: float = 101.0) -> ClusterState:
+    report = Report(Work.BACKUP, "name", began_s, state, text="It has failed", is_logged=True)
+    return replace(held(SAVES), backups=BackupsView(reports=(report,)))
+
+
+def test_empty_application_starts_after_source_check():
+    assert plan.next_steps(requested()) == ()
+    assert plan.next_steps(reported(requested(), problem="it refuses")) == ()
+    assert plan.next_steps(reported(requested())) == (SetAppData(c.TERM_KEY, "1"), records(ORDER))
+
+
+def test_application_with_data_needs_confirmation():
+    assert plan.next_steps(reported(requested(has_keys=True))) == ()
+    assert plan.next_steps(reported(held(ORDER))) == (), "a write arrived just before fencing"
+    state = reported(requested())
+    assert (
+        plan.next_steps(with_redis(state, h0=replace(state.redis[H0], has_functions=True))) == ()
+    )
+
+
+def test_confirmation_expires_after_first_sync():
+    assert plan.next_steps(following()) == ()
+    spent = replace(ORDER, confirmed="", is_ready=True)
+    assert plan.next_steps(following(in_sync_s=100)) == (records(spent),)
+
+
+def test_report_on_old_secret_content_is_ignored():
+    state = with_view(reported(requested()), source=replace(SOURCE, password="another"))
+    assert plan.next_steps(state) == ()
+
+
+def test_replication_does_not_start_during_refresh():
+    state = replace(reported(requested()), rollout=RolloutView("new", "old", {H2: "new"}))
+    assert not any(isinstance(step, SetAppData) for step in plan.next_steps(state))
+
+
+def test_replication_waits_until_writes_and_failovers_are_fenced():
+    ready, waits = held(ORDER, has_keys=False), Requeue(messages.WHY_NOT_HELD)
+    assert agent_source(ready).term == 0
+    assert plan.next_steps(ready) == (records(replace(ORDER, is_ready=True)),)
+    assert waits in plan.next_steps(in_term(ready, 0))
+    holds = tuple(SetQuorum(host, c.HELD_QUORUM + 2) for host in (H0, H1, H2))
+    assert plan.next_steps(all_sentinels(ready, is_failover_suspended=False)) == (waits, *holds)
+    assert (agent_source(following()).term, agent_source(following()).confirmed) == (1, "run")
+
+
+def test_backup_runs_between_fencing_and_sync():
+    first = replace(held(replace(SAVES, held_s=0.0)), backups=BackupsView(now_s=100.0))
+    assert plan.next_steps(first) == (records(SAVES),)
+    assert plan.next_steps(held(SAVES)) == (StartBackup(),)
+    assert plan.next_steps(backed_up(JobState.DONE, began_s=99.0)) == (StartBackup(),)
+    assert plan.next_steps(backed_up(JobState.RUNS)) == ()
+    assert plan.next_steps(backed_up(JobState.FAILED)) == ()
+    assert plan.next_steps(backed_up(JobState.DONE)) == (records(replace(SAVES, is_ready=True)),)
+
+
+@pytest.mark.parametrize("state", [following(), held()], ids=["follows", "holds"])
+@pytest.mark.parametrize("host", [H0, H1])
+def test_fenced_units_are_active(state: ClusterState, host: str):
+    state = replace(state, host=host, is_leader=host == H0)
+    assert plan.next_steps(state) == ()
+    assert list(status.unit_statuses(state)) == [ops.ActiveStatus()]
+
+
+def test_leader_records_term_started_by_agent():
+    assert SetAppData(c.TERM_KEY, "1") in plan.next_steps(in_term(at_rest(), 1))
+    assert SetAppData(c.TERM_KEY, "2") in plan.next_steps(in_term(following(), 2))
+
+
+def test_promotion_stops_replication_and_restores_failover():
+    state = with_view(in_term(replace(following(), redis=at_rest().redis), 2), term=2)
+    assert (agent_source(state).is_former, agent_source(state).term) == (True, 0)
+    assert agent_source(replace(state, is_leader=False)) is None
+    assert agent_source(with_view(state, secret="", source=None)) is None
+    assert set(plan.next_steps(state)) == {Requeue(messages.WHY_NOT_NAMED)}
+    state = all_sentinels(state, sees_replica=False)
+    assert plan.next_steps(state) == tuple(SetQuorum(host, 2) for host in (H0, H1, H2))
+    assert list(status.app_statuses(state)) == [ops.ActiveStatus()]
+
+
+def test_report_on_former_source_does_not_count_as_check():
+    state = with_view(with_keys(reported(promoted()), False), order=None)
+    assert plan.next_steps(state) == ()
+
+
+def test_replication_failure_is_shown_with_remedy():
+    failed = {"failure": "hsetex: unknown", "link": Link.DOWN, "warning": "use the image X"}
+    assert "(hsetex: unknown; use the image X)" in blocked_status(following(**failed))
+    assert "; raise it)" in blocked_status(following(**failed, problem="raise it"))
+    assert "image X" in next(status.app_statuses(following(warning="use the image X"))).message
+
+
+def test_writes_stay_fenced_if_option_is_reset_or_changed():
+    reset = with_view(following(), secret="", source=None)
+    assert plan.next_steps(reset) == (SetAppData(c.ORDER_KEY, ""),)
+    assert agent_source(with_view(following(), secret="secret:another")).term == 0
+
+
+def test_leader_fails_over_standby_primary():
+    state = with_redis(replace(following(), host=H1), h0=None)
+    assert any(isinstance(step, Requeue) for step in plan.next_steps(state))
+    assert ForceFailover(H1) in plan.next_steps(all_sentinels(state, primary_down_ms=1))
+
+
+def test_source_changes_fingerprint_and_repr_hides_password():
+    other = with_view(following(), source=replace(SOURCE, password="another"))
+    assert len({pod_files.fingerprint(each) for each in (at_rest(), following(), other)}) == 3
+    assert SOURCE.password not in repr(following())
+
+
+def test_unknown_fields_in_standby_record_are_ignored():
+    assert Order.decode(ORDER.encode().replace("{", '{"later": 1, ')) == ORDER
+
+
+@pytest.mark.parametrize(
+    ("state", "severity", "begins"),
+    [
+        (
+            reported(requested(), problem="it refuses"),
+            "blocked",
+            "Cannot replicate from old:6379: it refuses",
+        ),
+        (reported(requested(has_keys=True)), "blocked", "Replicating from old:6379 replaces"),
+        (reported(held(ORDER)), "blocked", "Writes are held (fenced). Replicating from"),
+        (
+            with_view(held(), secret=SECRET, problem="bad"),
+            "blocked",
+            "Writes are held (fenced). bad",
+        ),
+        (backed_up(JobState.RUNS), "maintenance", "Read-only: preparing"),
+        (backed_up(JobState.FAILED), "blocked", "Read-only: the data was not backed up"),
+        (
+            following(problem="it refuses"),
+            "blocked",
+            "Read-only: replication from old:6379 is down",
+        ),
+        (following(problem="few", has_diverged=True), "blocked", "Read-only: old:6379 may lack"),
+        (following(failure="select", link=Link.DOWN), "blocked", "Read-only: the data differs"),
+        (following(failure="select", link=Link.COPYING), "maintenance", "Read-only: full sync"),
+        (reported(promoted(), accepts_writes=True), "blocked", "Split brain: the former source"),
+        (reported(promoted(), problem="it refuses"), "active", "cannot check the former source"),
+        (following(), "active", "follows old:6379"),
+    ],
+)
+def test_app_status_reflects_standby_state(state: ClusterState, severity: str, begins: str):
+    shown = next(status.app_statuses(state))
+    assert (shown.name, shown.message[: len(begins)]) == (severity, begins)
+
+
+def test_status_action_reports_source_link_and_lag():
+    assert action_results(at_rest(), 0) == {}
+    assert action_results(held(), 0) == {"writes": "held"}
+    assert action_results(following(lag_bytes=7, in_sync_s=98), 100.5) == {
+        "writes": "held",
+        "source": "old:6379",
+        "source-link": "up",
+        "source-lag-bytes": "7",
+        "source-lag-seconds": "2",
+    }

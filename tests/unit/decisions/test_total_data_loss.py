@@ -1,0 +1,133 @@
+# Copyright 2026 The redis-k8s Authors
+# See LICENSE file for licensing details.
+
+"""Detecting the loss of all data, and starting empty afterwards."""
+
+from __future__ import annotations
+
+from dataclasses import replace
+
+import pytest
+
+import constants as c
+from core.parsers.options import Config
+from core.state import ClusterState
+from core.steps import AllowEmptyPrimary, AllowPromotion, SetUnitData
+from core.values.pod import ContainerView
+from decisions.health import may_be_empty
+from decisions.plan import next_steps
+from decisions.recovery import START_EMPTY, has_lost_all, why_not_all_lost
+from errors import ErrorKind
+from tests.unit.support.states import H0, H1, H2, H3, at_rest, lost_all, replica
+
+LOST = lost_all(at_rest())
+IN_MEMORY = replica(H0, link_up=False, has_keys=True)
+"""A replica without persistence that still has its data in memory."""
+UNREAD = replica(H0, link_up=False, aof_enabled=False)
+"""A replica that skipped loading its AOF because it expects a full sync."""
+
+
+def test_data_is_lost_when_every_unit_reports_empty():
+    assert has_lost_all(LOST)
+    assert has_lost_all(replace(LOST, redis={H1: replica(H0, link_up=False)}))
+    assert START_EMPTY not in next_steps(LOST)
+
+
+@pytest.mark.parametrize(
+    ("state", "reason"),
+    [
+        (replace(LOST, empty=frozenset({H0, H2})), "no answer from redis-k8s/1"),
+        (replace(LOST, leaving=frozenset({H3})), "no answer from redis-k8s/3"),
+        (
+            replace(LOST, redis={H1: replica(H2)}),
+            "data exists, or is about to be synced, on redis-k8s/1",
+        ),
+        (
+            replace(LOST, redis={H1: IN_MEMORY}),
+            "data exists, or is about to be synced, on redis-k8s/1",
+        ),
+        (
+            replace(LOST, redis={H1: UNREAD}),
+            "data exists, or is about to be synced, on redis-k8s/1",
+        ),
+        (
+            replace(LOST, redis_refusals={H1: ErrorKind.LOADING}),
+            "data exists, or is about to be synced, on redis-k8s/1",
+        ),
+        (replace(LOST, initialised=False), "has not started yet"),
+        (replace(LOST, units_known=False), "redis-k8s"),
+        (replace(LOST, queried_all=False), "redis-k8s"),
+    ],
+    ids=[
+        "silent",
+        "leaves",
+        "answers",
+        "in memory",
+        "on its volume",
+        "loads",
+        "new",
+        "units unknown",
+        "others not asked",
+    ],
+)
+def test_no_empty_start_while_data_may_exist(state: ClusterState, reason: str):
+    asked = replace(state, config=Config(start_empty=True))
+    assert not has_lost_all(asked)
+    assert START_EMPTY not in next_steps(asked)
+    assert reason in why_not_all_lost(asked)
+
+
+def test_leader_starts_empty_if_configured():
+    assert START_EMPTY in next_steps(replace(LOST, config=Config(start_empty=True)))
+    others = replace(LOST, config=Config(start_empty=True), is_leader=False)
+    assert START_EMPTY not in next_steps(others)
+
+
+def test_memory_decides_emptiness_without_persistence():
+    container = ContainerView(ready=True, running=frozenset({"redis"}))
+    state = replace(at_rest(host=H1), data_times={H1: 7.0}, config=Config()).with_pod(
+        redis=container
+    )
+    without = replace(state, config=Config(persistence="none"))
+    waits = {H1: replica(H0, link_up=False)}
+    assert not may_be_empty(replace(state, redis=waits))
+    assert may_be_empty(replace(without, redis=waits))
+    assert may_be_empty(replace(without, redis={}))
+    assert not may_be_empty(replace(without, redis={H1: IN_MEMORY}))
+
+
+def test_unit_with_unloaded_aof_is_not_empty():
+    """The volume was empty when the container started, but the unit has synced since."""
+    container = ContainerView(ready=True, running=frozenset({"redis"}))
+    state = replace(at_rest(host=H1), data_times={}).with_pod(redis=container)
+    assert may_be_empty(replace(state, redis={H1: replica(H0, link_up=False)}))
+    assert not may_be_empty(replace(state, redis={H1: UNREAD}))
+
+
+def test_only_recorded_primary_may_start_empty():
+    begun = replace(LOST, initialised=False)
+    assert AllowEmptyPrimary() in next_steps(begun)
+    assert AllowEmptyPrimary() not in next_steps(replace(begun, recorded_primary=H1))
+    assert AllowEmptyPrimary() not in next_steps(LOST)
+
+
+def test_empty_flag_is_published_once_and_cleared():
+    state = replace(at_rest(), redis={}).with_volume(is_empty=True)
+    assert SetUnitData(c.EMPTY_KEY, "true") in next_steps(state)
+    assert SetUnitData(c.EMPTY_KEY, "true") not in next_steps(
+        replace(state, empty=frozenset({H0}))
+    )
+    assert SetUnitData(c.EMPTY_KEY, "") in next_steps(replace(at_rest(), empty=frozenset({H0})))
+    assert next_steps(at_rest()) == ()
+
+
+def test_first_unit_is_promoted_if_sentinels_report_removed_unit():
+    """This happens after scaling to zero and back to one, if another unit was the primary."""
+    state = replace(
+        at_rest(1, of=H1),
+        initialised=False,
+        redis={H0: replica(H1, link_up=False, priority=0)},
+        empty=frozenset({H0}),
+    ).with_volume(is_empty=True)
+    assert AllowPromotion(H0) in next_steps(state)
+    assert AllowPromotion(H0) not in next_steps(replace(state, initialised=True))

@@ -1,0 +1,59 @@
+# Copyright 2026 The redis-k8s Authors
+# See LICENSE file for licensing details.
+
+"""The manual's juju commands must pass Juju's parsing and the charm's validation."""
+
+import re
+import shlex
+from collections.abc import Iterator
+from itertools import pairwise
+from pathlib import Path
+
+import pytest
+
+from core.parsers import options, redis_conf
+from lab import values
+from lab.model.checks import checked_config, checked_params
+from lab.packing import read_meta
+from tests.unit.support import manual
+
+ROOT = Path(__file__).parents[2]
+META = read_meta(ROOT)
+DEFAULTS = {name: option.get("default") for name, option in META.config.items()}
+OURS = re.compile(r"(\./)?redis-k8s.*|(APP|main|standby|copy)(/.*)?")
+"""The names that the manual uses for this charm, its applications and their units."""
+
+
+def commands(*verbs: str) -> Iterator[list[str]]:
+    """Yield the arguments of each documented ``juju VERB`` command with a ``key=value``."""
+    for page in manual.PAGES:
+        text = page.replace("\\\n", " ")
+        pattern = rf"(?:^ *|`)juju (?:{'|'.join(verbs)}) ((?:'[^'`]*'|[^`\n])+)"
+        for command in re.findall(pattern, text, re.MULTILINE):
+            if "=" in command and "OPTION=VALUE" not in command:
+                yield shlex.split(command, comments=True)
+
+
+def test_documented_options_are_valid(tmp_path: Path, monkeypatch: pytest.MonkeyPatch):
+    monkeypatch.chdir(tmp_path)
+    Path("extra.conf").write_text("hz 20\n")
+    found = [(app, values.config_arguments(rest)) for app, *rest in commands("config")]
+    for app, *rest in commands("deploy", "refresh"):
+        flags = [word for flag, word in pairwise(rest) if flag == "--config"]
+        found.append((app, values.config_flags(flags)))
+    ours = [given for app, given in found if OURS.fullmatch(app)]
+    assert {"backup-schedule", "redis-conf"} < {name for given in ours for name in given}
+    for given in ours:
+        accepted, problem = options.accept(DEFAULTS | checked_config(META, given), DEFAULTS)
+        assert problem is None
+        # An example must not suggest a setting that can lose writes.
+        strictest = redis_conf.Guarantees("durable", failover_quorum=True)
+        redis_conf.request(accepted["modules"], accepted["redis-conf"], strictest)
+
+
+def test_documented_action_parameters_are_valid():
+    ours = [rest for unit, *rest in commands("run") if OURS.fullmatch(unit)]
+    assert ours
+    for action, *words in ours:
+        params = values.action_params([w for w in words if "=" in w and not w.startswith("-")])
+        checked_params(action, META.actions[action], params)

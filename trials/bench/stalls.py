@@ -1,0 +1,174 @@
+# Copyright 2026 The redis-k8s Authors
+# See LICENSE file for licensing details.
+
+"""Measure Redis latency spikes, and the ``down-after`` needed to avoid a failover.
+
+``make bench-stalls`` first measures how long various operations block PING on a standalone Redis.
+Then, for each ``down-after``, it counts the failovers and lost writes of a briefly frozen primary.
+"""
+
+from __future__ import annotations
+
+import argparse
+import sys
+import time
+from collections.abc import Callable, Iterator, Sequence
+from contextlib import contextmanager
+from functools import partial
+from pathlib import Path
+from tempfile import TemporaryDirectory
+
+from lab.waiting import wait_until_clear
+from trials.bench.standalone import Latency, Standalone
+from trials.chaos import freezes, trial
+from trials.chaos.injector import Injector, TrialError
+from trials.clients import table
+from trials.cluster import APP, Cluster
+
+UNITS = 3
+MILLION = 1_000_000
+FREEZE_S = (1.0, 2.0)
+LIMIT_S = 60.0
+"""Timeout for a new ``down-after`` to reach every Sentinel."""
+FAULTS: dict[str, Callable[[Injector], None]] = {
+    f"{name} {seconds:g} s": partial(act, seconds=seconds)
+    for name, act in (
+        ("script of", freezes.long_command),
+        ("pod stops for", freezes.freeze_pod),
+    )
+    for seconds in FREEZE_S
+}
+
+
+def populate(node: Standalone, keys: int, value_bytes: int) -> None:
+    node.execute("DEBUG", "POPULATE", str(keys), "key", str(value_bytes))
+
+
+def fill_set(node: Standalone, members: int) -> None:
+    """Create one set with the given number of members."""
+    script = "for n = ARGV[1], ARGV[2] do redis.call('SADD', 'set', 'member:' .. n) end"
+    for first in range(0, members, MILLION):
+        node.execute("EVAL", script, "0", str(first + 1), str(min(first + MILLION, members)))
+
+
+@contextmanager
+def started(lazy: bool = True) -> Iterator[Standalone]:
+    """Run an empty standalone Redis during the block."""
+    with TemporaryDirectory() as folder:
+        node = Standalone(Path(folder), lazy)
+        try:
+            yield node
+        finally:
+            node.kill()
+
+
+def measure(gigabytes: Sequence[float], millions: float) -> Iterator[tuple[str, Latency]]:
+    """Yield each operation's label and the longest PING latency that it caused.
+
+    Args:
+        gigabytes: the dataset sizes at which to fork.
+        millions: how many million keys or members to free at once; KEYS scans half as many.
+    """
+    many = round(millions * MILLION)
+    half = many // 2
+    for size in gigabytes:
+        with started() as node:
+            populate(node, round(size * 1000), MILLION)
+            yield f"fork with {size:g} GB", node.max_latency(node.rewrite)
+    with started() as node:
+        populate(node, half, 10)
+        keys = f"KEYS over {half / MILLION:g} million"
+        yield f"{keys}, none found", node.max_latency(lambda: node.execute("KEYS", "other*"))
+        yield f"{keys}, all found", node.max_latency(lambda: node.execute("KEYS", "*"))
+        with node.load(), node.quota(0.5):
+            yield "half a CPU, under load", node.max_latency(lambda: time.sleep(5))
+            yield "the same, and a rewrite", node.max_latency(node.rewrite)
+    for lazy in (True, False):
+        how = "lazily" if lazy else "synchronously"
+        with started(lazy) as node:
+            populate(node, many, 10)
+            found = node.max_latency(lambda: node.execute("FLUSHALL"))  # noqa: B023
+            yield f"FLUSHALL of {millions:g} million keys, freed {how}", found
+            fill_set(node, many)
+            found = node.max_latency(lambda: node.execute("DEL", "set"))  # noqa: B023
+            yield f"DEL of a set of {millions:g} million, freed {how}", found
+
+
+def set_down_after(cluster: Cluster, down_after_ms: int) -> None:
+    """Set ``down-after`` and wait until every Sentinel has applied it."""
+
+    def not_applied() -> list[str]:
+        found = {}
+        for unit in cluster.alive():
+            lines = cluster.execute(unit, "sentinel", f"SENTINEL MASTER {APP}")
+            found[unit] = lines[lines.index("down-after-milliseconds") + 1]
+        return [f"{unit}: {ms}" for unit, ms in found.items() if ms != str(down_after_ms)]
+
+    cluster.model.config(APP, {"down-after": down_after_ms})
+    wait_until_clear(not_applied, LIMIT_S)
+
+
+def count_failovers(
+    cluster: Cluster, down_after_ms: int, runs: int, folder: Path
+) -> Iterator[tuple[str, int, int]]:
+    """Yield each fault's name, number of failovers and number of lost writes."""
+    set_down_after(cluster, down_after_ms)
+    for name, act in FAULTS.items():
+
+        def repeat(injector: Injector, act: Callable[[Injector], None] = act) -> None:
+            for _ in range(runs):
+                act(injector)
+                found = cluster.until_right(UNITS)
+                if found.since_s is None:
+                    raise TrialError("; ".join(found.missing))
+
+        cluster.restore(UNITS)
+        found = trial.run(
+            cluster,
+            repeat,
+            name=f"down-after {down_after_ms}, {name}",
+            number=runs,
+            units_after=UNITS,
+            folder=folder / f"{down_after_ms}-{name}".replace(" ", "-"),
+            may_lose=True,
+        )
+        print(found.line(), *found.wrong, sep="\n    ", flush=True)
+        yield name, found.wrong.count(freezes.NEEDLESS_FAILOVER), found.lost + found.lost_hold
+
+
+def main() -> int:
+    parser = argparse.ArgumentParser(prog="stalls", description=__doc__)
+    parser.add_argument("--gigabytes", nargs="*", type=float, default=[2.0, 6.0])
+    parser.add_argument("--millions", type=float, default=10.0, help="millions of keys to free")
+    parser.add_argument("--down-after", nargs="*", type=int, default=[1200, 2000, 3000, 5000])
+    parser.add_argument("--runs", type=int, default=5, help="runs per down-after value")
+    options = parser.parse_args()
+    if options.millions:
+        rows = []
+        for label, found in measure(options.gigabytes, options.millions):
+            rows.append((label, f"{found.wall_s:.2f}", f"{found.cpu_s:.2f}"))
+            print(*rows[-1], flush=True)
+        print(table.render(("operation", "unresponsive s", "CPU s"), rows))
+    if options.down_after:
+        print(_by_down_after(options.down_after, options.runs))
+    return 0
+
+
+def _by_down_after(values_ms: Sequence[int], runs: int) -> str:
+    """Return a table of failovers and lost writes, by fault and ``down-after``."""
+    cells: dict[str, list[str]] = {name: [] for name in FAULTS}
+    cluster = Cluster("stalls")
+    try:
+        cluster.form(UNITS)
+        with TemporaryDirectory() as folder:
+            for ms in values_ms:
+                for name, times, lost in count_failovers(cluster, ms, runs, Path(folder)):
+                    cells[name].append(f"{times} of {runs}, {lost}")
+    finally:
+        cluster.destroy()
+    head = ("failovers, writes lost", *(f"{ms} ms" for ms in values_ms))
+    return table.render(head, [(name, *found) for name, found in cells.items()])
+
+
+if __name__ == "__main__":
+    sys.exit(main())
