@@ -29,7 +29,7 @@ def test_stand_in_forms_cluster_with_one_primary_and_sentinel_quorum(units: int)
     model = Model(f"charmhub-{os.getpid()}-{units}")
     try:
         start_s = time.monotonic()
-        assert form(model, units).taken_s(start_s) is not None, model.log()[-60:]
+        assert form(model, units).until_idle_s(start_s) is not None, model.log()[-60:]
         assert [hook for hook in model.hooks() if hook.rc] == []
         names = [f"{APP}/{number}" for number in range(units)]
         roles = [run_commands(model, name, "redis", "ROLE")[0] for name in names]

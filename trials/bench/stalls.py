@@ -100,7 +100,7 @@ def set_down_after(cluster: Cluster, down_after_ms: int) -> None:
     def not_applied() -> list[str]:
         found = {}
         for unit in cluster.alive():
-            lines = cluster.execute(unit, "sentinel", f"SENTINEL MASTER {APP}")
+            lines = cluster.ask(unit, "sentinel", f"SENTINEL MASTER {APP}")
             found[unit] = lines[lines.index("down-after-milliseconds") + 1]
         return [f"{unit}: {ms}" for unit, ms in found.items() if ms != str(down_after_ms)]
 
