@@ -67,7 +67,7 @@ tools: ## Install only the Python packages and Go
 ##@ Checks that need neither root nor the lab
 
 check: $(tools_done) ## Lint, types, and the Python and Go unit tests
-	@$(MAKE) $(IN_PARALLEL) unit static lint agent
+	@$(MAKE) $(IN_PARALLEL) unit static lint agent ARGS='-m "not long"'
 
 format: $(tools_done) ## Format the code, and apply the linter's fixes
 	$(BIN)/ruff check --fix .
@@ -96,7 +96,7 @@ static: $(tools_done) ## Check the types of the source
 	$(BIN)/pyright
 
 unit: $(tools_done) ## Python unit tests (ARGS)
-	$(PYTEST) -q -m "not long" -n $(shell nproc) --maxprocesses 8 $(BY_FILE) $(UNIT) $(ARGS)
+	$(PYTEST) -q -n $(shell nproc) --maxprocesses 8 $(BY_FILE) $(UNIT) $(ARGS)
 
 agent: $(tools_done) ## Go unit tests
 	cd agent && $(GO) test ./...
@@ -128,11 +128,14 @@ long: $(setup_done) ## The tests marked long; takes hours (PART=core, features o
 		$(or $(LONG_$(PART)),$(error PART is core, features or components)) $(ARGS)
 
 long-slice: $(setup_done) ## About ten minutes of the long tests, chosen by the commit's hash (SLICE)
-	LAB_COMPILED=1 $(PYTEST) -v -m long --slice $(or $(SLICE),$$((16#$$(git rev-parse --short=7 HEAD)))) $(LONG_all) $(ARGS)
+	LAB_COMPILED=1 $(PYTEST) -v -m "long and not very_long" \
+		--slice $(or $(SLICE),$$((16#$$(git rev-parse --short=7 HEAD)))) $(LONG_all) $(ARGS)
 
 # Agent processes run as other users, and write their race reports and coverage counters here.
 REPORTS_DIR := reports=$$(mktemp -d) && trap 'rm -r $$reports' EXIT && chmod 777 $$reports
-RACE_TESTS := $(FUNCTIONAL)
+# The race detector multiplies the agent's memory use, so tests of memory bounds are excluded.
+RACE_TESTS := -k "not memory" $(FUNCTIONAL)/test_archiver.py \
+	$(foreach name,error_replies standby client_limit client_log restore_files notify service,$(FUNCTIONAL)/test_agent_$(name).py)
 
 # -short skips the exhaustive models, which have one goroutine.
 race: $(setup_done) ## The Go tests, and the agent in functional tests, under the race detector (RACE_TESTS)

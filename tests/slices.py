@@ -9,7 +9,7 @@ from collections.abc import Sequence
 import pytest
 
 SLICE_S = 600
-LAB_TEST_S, OTHER_TEST_S = 100, 10
+LAB_TEST_S, OTHER_TEST_S = 150, 15
 """Rough durations of a long test. They are fixed, so that a slice is the same on all machines."""
 CUTOFF_S = 900
 """On a slow machine, the tests that have not started by then are skipped."""

@@ -135,6 +135,7 @@ def test_scheduled_backup_runs_without_juju_event(cluster: Cluster):
 
 
 @pytest.mark.long
+@pytest.mark.very_long
 def test_retention_keeps_last_seven_nightly_backups(cluster: Cluster):
     manual = run_action(cluster, cluster.leader(), "create-backup")["backup-id"]
     cluster.model.config(APP, {"backup-schedule": "0 2 * * *", "backup-retention": "7, 30d"})

@@ -56,6 +56,7 @@ def test_packed_file_fails_over_under_writes(tmp_path: Path, monkeypatch: pytest
     fail_over(charm, tmp_path)
 
 
+@pytest.mark.very_long
 def test_file_packed_in_clone_fails_over_under_writes(tmp_path: Path):
     """A fresh clone has only committed files, and installs its own tools."""
     clone, empty = tmp_path / "clone", tmp_path / "empty"

@@ -22,6 +22,7 @@ GAP_S = 3.0
 
 
 @pytest.mark.long
+@pytest.mark.very_long
 def test_extra_unit_keeps_write_pause_short_during_refresh(tmp_path: Path):
     with tarfile.open(CHARM) as archive:
         archive.extractall(tmp_path / "charm")

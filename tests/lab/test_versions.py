@@ -109,6 +109,7 @@ def test_upgrade_from_redis_to_valkey_needs_one_handover(form: Callable[[str], C
     ],
 )
 @pytest.mark.parametrize("number", range(ROUNDS))
+@pytest.mark.very_long
 def test_rollback_works_until_last_handover(
     form: Callable[[str], Cluster], old: str, new: str, number: int
 ):

@@ -19,7 +19,7 @@ from tests.lab.clients.helpers.shops import Shop, charm
 from tests.lab.helpers.lab_cluster import APP, RELAXED, STABLE_S, Cluster
 from trials.chaos.faults import AWAY_S
 
-pytestmark = [pytest.mark.long, pytest.mark.timeout(3600)]
+pytestmark = [pytest.mark.long, pytest.mark.very_long, pytest.mark.timeout(3600)]
 
 HANDOVERS = int(os.environ.get("CLIENT_HANDOVERS", "10"))
 """Number of handovers per test."""

@@ -133,6 +133,7 @@ def test_applications_keep_writing_when_tls_is_turned_on(tmp_path: Path):
 
 @pytest.mark.long
 @pytest.mark.timeout(1500)
+@pytest.mark.very_long
 def test_ten_relations_are_added_and_removed_with_tls(tmp_path: Path):
     ca = CertificateAuthority("tenants")
     cluster = TlsCluster("tenants", tmp_path, service_delay_s=0.1)

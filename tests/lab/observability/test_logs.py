@@ -137,6 +137,7 @@ def test_hooks_are_traced_without_secrets(cluster: Cluster, receive: Callable[..
 
 
 @pytest.mark.long
+@pytest.mark.very_long
 def test_forwarded_logs_are_labelled_by_unit_and_service(cluster: Cluster, tmp_path: Path):
     with victoria.running(tmp_path, cluster.model.spawn, CLIENT_ADDRESS) as found:
 

@@ -238,6 +238,9 @@ func (w state) check(t *testing.T) {
 }
 
 func TestChooseNeverMixesStreamsOrStallsWhenHealthy(t *testing.T) {
+	if testing.Short() {
+		t.Skip("exhaustive search")
+	}
 	first := state{units: [3]modelUnit{{replID: 1}, {replID: 1}, {replID: 1}}}
 	seen, checked := map[state]bool{first: true}, map[state]bool{}
 	for queue := []state{first}; len(queue) > 0; queue = queue[1:] {

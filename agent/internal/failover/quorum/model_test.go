@@ -389,6 +389,9 @@ var models = map[string]model{
 }
 
 func TestModelNeverLosesConfirmedWrite(t *testing.T) {
+	if testing.Short() {
+		t.Skip("exhaustive search")
+	}
 	for name, m := range models {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -405,6 +408,9 @@ func TestModelNeverLosesConfirmedWrite(t *testing.T) {
 }
 
 func TestWeakenedProtocolLosesWrites(t *testing.T) {
+	if testing.Short() {
+		t.Skip("exhaustive search")
+	}
 	weaken := func(name string, change func(*model)) model {
 		m := models[name]
 		change(&m)
