@@ -79,7 +79,7 @@ def rollback(juju: Juju, monkeypatch: pytest.MonkeyPatch) -> Rollback:
         return made.read[-1]
 
     monkeypatch.setattr(ops.CharmBase, "config", property(config))
-    monkeypatch.setattr("model.hook.Options", read)
+    monkeypatch.setattr("context.hook.Options", read)
     monkeypatch.setattr(certificates, "_attached", lambda *_: b"")
     return made
 
