@@ -148,7 +148,7 @@ start-empty:
   description: |
     Start with an empty database after every unit has lost its data. Run it on the leader when the
     application status asks for it. Fails while any unit has data or is unreachable. To attach the old
-    volumes instead, see docs/how-to/back-up.md.
+    volumes instead, see docs/how-to/back-up.md#all-volumes-are-lost.
   params:
     application:
       type: string

@@ -12,7 +12,7 @@ description: |
   It is for people who run applications on Kubernetes with Juju and need a Redis that keeps serving
   when a process, a pod or a node fails.
 
-# Why these: docs/how-to/deploy.md
+# For the reasons, see docs/how-to/deploy.md#juju-versions
 assumes:
   - any-of:
       - all-of:

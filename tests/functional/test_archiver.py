@@ -187,7 +187,7 @@ def test_huge_value_is_archived_and_replayed_in_bounded_memory(
 
 @pytest.mark.long
 def test_archiver_sustains_20_mb_per_second_with_high_latency_store(running: RunningArchiver):
-    """Verifies the throughput stated in docs/contribute/design/continuous-backup.md."""
+    """Verifies the throughput stated in docs/reference/object-stores.md."""
     running.server.intercept = lambda _: time.sleep(0.3)
     running.client.config_set("auto-aof-rewrite-percentage", 0)
     value, begun_s = random.Random(1).randbytes(10**6), time.monotonic()
