@@ -20,6 +20,7 @@ def action(handler: Callable[..., dict[str, str]]) -> Callable[..., None]:
     """Turn a handler's return value into action results, and an ``AdapterError`` into a failure.
 
     Logs the start and the outcome, but no parameters or results, which may contain passwords.
+    The failure text is left out too, since it may quote a parameter.
     """
 
     @functools.wraps(handler)
@@ -29,7 +30,7 @@ def action(handler: Callable[..., dict[str, str]]) -> Callable[..., None]:
         try:
             event.set_results(handler(self, event))
         except AdapterError as e:
-            logger.info("Action %s failed: %s", name, e)
+            logger.info("Action %s failed; juju show-task has the reason", name)
             event.fail(str(e))
         else:
             logger.info("Action %s succeeded", name)

@@ -21,8 +21,8 @@ def test_every_action_logs_start_and_outcome(juju: Juju):
         try:
             juju.action(1, name, **REQUIRED_PARAMS.get(name, {}))
             outcome = "succeeded"
-        except testing.ActionFailed as e:
-            outcome = f"failed: {e.message}"
+        except testing.ActionFailed:
+            outcome = "failed; juju show-task has the reason"
         lines = [line.message for line in log if line.message.startswith("Action ")]
         assert lines == [f"Action {name} started", f"Action {name} {outcome}"]
 
@@ -40,3 +40,12 @@ def test_returned_password_is_not_logged(juju: Juju, name: str, key: str):
     log = "\n".join(line.message for line in juju.context(0).juju_log)
     assert f"Action {name} succeeded" in log
     assert password not in log
+
+
+@pytest.mark.parametrize(("name", "key"), [("rotate-passwords", "user"), ("switchover", "unit")])
+def test_password_in_rejected_parameter_is_not_logged(juju: Juju, name: str, key: str):
+    with pytest.raises(testing.ActionFailed):
+        juju.action(0, name, **{key: "default:hunter2"})
+    log = "\n".join(line.message for line in juju.context(0).juju_log)
+    assert f"Action {name} failed" in log
+    assert "hunter2" not in log
