@@ -9,6 +9,7 @@ import time
 import pytest
 
 from lab.network import Network
+from lab.programs import require
 from lab.selftests.helpers.pods import (
     DOMAIN,
     ENV,
@@ -136,7 +137,11 @@ def test_partition_can_be_one_way() -> None:
 
 @sandboxed
 def test_pods_cannot_reach_the_outside_network() -> None:
-    pod = make_pod(Network("m"))
+    network = Network("m")
+    pod = make_pod(network)
     pod.start()
-    assert times_out(pod, "1.1.1.1", 80)
+    # The pod's only link leads to the router, which drops all packets for other networks.
+    command = [require("ip")["ip"], "route", "show", "default"]
+    routes = network._in_router(lambda: subprocess.check_output(command, text=True))
+    assert routes.split() == ["blackhole", "default"]
     assert shell(pod, "one", "ls /sys/class/net") == "eth0\nlo"
