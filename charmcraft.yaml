@@ -6,7 +6,7 @@ platforms:
   ubuntu@24.04:arm64:
 
 parts:
-  # One static program, which the charm puts into both containers of each pod.
+  # A static binary, which the charm pushes into both containers of each pod.
   pod-agent:
     plugin: go
     source: agent
@@ -14,7 +14,7 @@ parts:
     build-environment:
       - CGO_ENABLED: "0"
       - GOFLAGS: -trimpath -ldflags=-s
-    # The program contains the code of Go and of its modules, whose licences ask to be passed on.
+    # The binary contains the Go runtime and modules, whose licences must be distributed with it.
     override-build: |
       craftctl default
       {
@@ -30,9 +30,9 @@ parts:
     source: .
     charm-entrypoint: src/charm.py
     charm-requirements: [requirements.txt]
-    # requirements.txt names every package, so pip resolves nothing by itself.
+    # requirements.txt pins every package, so pip does no dependency resolution.
     charm-strict-dependencies: true
-    # As wheels: built from source they would need compilers, or build tools of versions not named.
+    # Install wheels: building from source would need compilers and unpinned build tools.
     charm-binary-python-packages:
       - annotated-types
       - async-timeout
@@ -58,39 +58,39 @@ parts:
       - typing-extensions
       - typing-inspection
       - websocket-client
-    # Juju writes each file to the disk, one after the other, whenever a pod starts, and Python would then compile them.
-    # So the charm carries few files, compiled: by their content, since Juju gives each the time of its unpacking.
+    # Juju unpacks and syncs each file whenever a pod starts, so the charm ships few files, precompiled.
+    # The bytecode is hash-based, because unpacking resets the modification times.
     override-build: |
       craftctl default
-      # Units compare it during a refresh, and a backup names it.
+      # A hash of the source. Units compare it during a refresh, and backups record it.
       cd "$CRAFT_PART_SRC"
       find agent src templates dispatch requirements.txt -type f ! -name "*.pyc" | LC_ALL=C sort | xargs sha256sum |
         sha256sum | cut -c 1-12 >"$CRAFT_PART_INSTALL/version"
       cd "$CRAFT_PART_INSTALL"
       find src venv -depth -name __pycache__ -exec rm -r {} ";"
       cd venv
-      # Of the package for object stores, what needs other packages.
+      # These parts of obstore need packages that the charm does not ship.
       rm -rf obstore/auth obstore/fsspec.py
       rm -rf bin _distutils_hack distutils-precedence.pth pip pip-* pkg_resources setuptools setuptools-*
       find . -name "*.pyi" -delete -o -name py.typed -delete
       find . -path "./*.dist-info/*" "(" -name INSTALLER -o -name RECORD -o -name REQUESTED -o -name WHEEL ")" -delete
-      # What nothing imports; of cffi, cryptography needs the compiled part alone.
+      # Remove code that is never imported. cryptography needs only the extension module of cffi.
       rm -rf cffi pycparser websocket/tests _yaml markupsafe/_speedups.c
       rm -rf ops/lib ops/testing.py ops/_private/harness.py cryptography/fernet.py cryptography/hazmat/primitives/twofactor
-      # Their Python goes into the archive below, and looks for its machine code in the folder of the same name beside it.
+      # These packages go into a zip archive below, but their extension modules must load from a folder.
       sed -i '$a __path__.append(__path__[0].replace("packages.zip/", ""))' cryptography/hazmat/bindings/__init__.py
       sed -i '1i __path__.append(__path__[0].replace("packages.zip/", ""))' yaml/__init__.py
       cd ..
-      # The charm's own source stays, for tracebacks and for who edits it in a pod. That of packages goes.
+      # Keep the charm's own source, for tracebacks and for debugging in a pod. Dependencies keep only bytecode.
       python3 -m compileall -q --invalidation-mode checked-hash src
       python3 -m compileall -q --invalidation-mode unchecked-hash -b venv
       find venv -name "*.py" -delete
       cd venv
-      # Python imports from an archive what has no machine code. What only tracing needs has its own (see dispatch).
+      # Pure Python packages go into a zip archive. The tracing packages get a separate one (see dispatch).
       mkdir -p packages tracing/opentelemetry
       mv ops_tracing* opentelemetry_sdk-* opentelemetry_semantic_conventions-* tracing
       mv opentelemetry/_logs opentelemetry/metrics opentelemetry/sdk opentelemetry/semconv tracing/opentelemetry
-      # Not ops, by whose folder charmcraft knows the framework.
+      # ops stays a folder, because charmcraft detects the framework by it.
       mv ./*.dist-info annotated_types charmlibs cronsim cryptography jinja2 object_storage opentelemetry pydantic redis \
         tenacity typing_extensions.pyc typing_inspection websocket yaml packages
       mkdir -p cryptography/hazmat/bindings yaml
@@ -99,13 +99,13 @@ parts:
       python3 - <<'END'
       import pathlib, shutil, zipfile
       for folder in map(pathlib.Path, ("packages", "tracing")):
-          # Not compressed, or each hook would inflate it.
+          # Uncompressed, so that hooks need not inflate it.
           with zipfile.ZipFile(f"{folder}.zip", "w", strict_timestamps=False) as archive:
               for path in sorted(folder.rglob("*")):
                   archive.write(path, path.relative_to(folder))
           shutil.rmtree(folder)
       END
-    # Nothing of lab, trials, tests and docs, nor of lib, which is for the charms of applications.
+    # lib is not shipped: it is for client charms.
     # charmcraft adds metadata, config, actions and the manifest.
     prime:
       - LICENSE

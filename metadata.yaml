@@ -42,7 +42,7 @@ resources:
   redis-image:
     type: oci-image
     description: Image with Redis 7.0 or newer, or with Valkey; see docs/reference/interface.md.
-    # By its exact version: a Kubernetes node pulls a tag once, and keeps what it got.
+    # An exact version, because a Kubernetes node pulls each tag only once.
     upstream-source: redis:7.2.16
   cert-file:
     type: file
