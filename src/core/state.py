@@ -41,7 +41,7 @@ class PasswordsView:
     written: Credentials | None = field(default=None, repr=False)
     """The credentials that this hook has written to the secret."""
     serials: Mapping[str, int] = field(default_factory=dict)
-    """The credentials serial that each host has applied. Defaults to 1."""
+    """The ``Credentials.serial`` that each host has applied. A missing host counts as 1."""
     are_in_databag: bool = False
     """The peer relation still has the passwords of revision 41 or older, in plain text."""
     wanted: Mapping[str, str] = field(default_factory=dict, repr=False)
@@ -60,29 +60,32 @@ class PasswordsView:
 class ClientsView:
     related: tuple[Client, ...] = ()
     valkey: tuple[ValkeyClient, ...] = ()
-    """Leader only."""
+    """The clients on the ``valkey-client`` endpoint. Collected only on the leader."""
     name: str = ""
     """The hostname of the primary Service; empty if the Service is unusable."""
     open_to: frozenset[str] = frozenset()
     """Applications that may connect without a password; empty if the option is unset."""
     was_open: bool = False
-    """Revision 41 allowed anonymous access, and ``kept_open`` is not recorded yet."""
+    """Charm revision 41 allowed anonymous access, and the leader has not yet stored which
+    relations keep it (``kept_open``)."""
     kept_open: frozenset[int] = frozenset()
-    """The legacy relations that keep anonymous access until the operator sets the option."""
+    """IDs of the relations from charm revision 41 that keep anonymous access until
+    ``applications-without-password`` is set."""
     taken: frozenset[str] = frozenset()
     """The users whose applications have the latest password. Leader only."""
 
 
 @dataclass(frozen=True)
 class RolloutView:
-    """Which charm each unit runs, as a digest of its files."""
+    """The charm version that each unit runs, identified by a digest of the charm's files."""
 
     own: str = ""
-    """This unit's digest; empty if unknown."""
+    """The digest of the charm's files on this unit; empty if unknown."""
     recorded: str = ""
-    """The default digest for units that publish none; empty until recorded."""
+    """The charm digest in the peer application databag, or empty. A unit that has not published
+    its own digest is assumed to run this charm."""
     published: Mapping[str, str] = field(default_factory=dict)
-    """Published digests by host."""
+    """The charm digest that each unit has published in its peer databag, by host."""
 
     def of(self, host: str) -> str:
         return self.published.get(host, self.recorded)
@@ -108,11 +111,12 @@ class ClusterState:
     not_joined: frozenset[str] = frozenset()
     """Planned units that have not joined the peer relation yet."""
     units_known: bool = True
-    """False if goal-state failed, in which case ``planned`` is the leader's last record."""
+    """Whether goal-state succeeded. If not, ``planned`` is the list that the leader last
+    stored."""
     leaving: frozenset[str] = frozenset()
 
-    # The leader's records. Juju discards a failed hook's writes, so ``*_committed`` is true only
-    # for a record that existed when this hook began.
+    # Values that the leader stores in the peer application databag. Juju discards a failed hook's
+    # writes, so ``*_committed`` is true only if the value was there when this hook began.
     has_peer_relation: bool = True
     recorded_primary: str | None = None
     recorded_units: tuple[str, ...] = ()
@@ -121,7 +125,7 @@ class ClusterState:
     """The host whose Redis may restart now."""
     restart_committed: bool = True
     initialised: bool = False
-    """There has been a primary, so there may be data to lose."""
+    """The application has had a primary before, so it may have data that must not be lost."""
     config: Config = Config()
     setup: SetupView = SetupView()
 
@@ -133,13 +137,14 @@ class ClusterState:
     pod: PodView = PodView()
     volume: VolumeView = VolumeView()
     applied_settings: Mapping[str, str] = field(default_factory=dict)
-    """Settings applied to the local Redis from options. Any other live value was set manually."""
+    """The settings that the charm has applied to the local Redis. A live value that differs from
+    these was changed manually."""
     refused: str | None = None
     """The error from a setting or secret that Redis or Juju rejected in this hook."""
 
     # Published by the units about their data
     data_times: Mapping[str, float] = field(default_factory=dict)
-    """Each host's ``VolumeView.data_time`` from before its Redis started."""
+    """The Unix time of the last write to each host's data files, read before its Redis started."""
     legacy_data: Mapping[str, LegacyData] = field(default_factory=dict)
     empty: frozenset[str] = frozenset()
     start_failures: Mapping[str, str] = field(default_factory=dict)
@@ -158,7 +163,7 @@ class ClusterState:
     """Error replies, by node kind and host."""
     transport: Transport = Transport()
     stalled_departure_s: float = 0.0
-    """How long a departing unit has waited with no prospect of a handover."""
+    """How long this departing unit has waited while no other unit could take over as primary."""
     handover_problem: str | None = None
     """Why a handover or failover requested in this hook failed."""
 
@@ -239,7 +244,10 @@ class ClusterState:
 
     @property
     def suspends_failover(self) -> bool:
-        """Whether failover must be suspended, since Sentinel flags a standby's primary as down."""
+        """Whether automatic failover must be suspended because the application is read-only.
+
+        A standby's primary replicates from another Redis, so Sentinel always flags it as down.
+        """
         return is_read_only_term(self.standby.term)
 
     @property
@@ -284,7 +292,7 @@ class ClusterState:
 
     @property
     def migration_pending(self) -> bool:
-        """Whether units may have data of revision 41, and the leader has not chosen the newest."""
+        """Whether an upgrade from revision 41 still has to find the unit with the newest data."""
         if not self.passwords.are_in_databag or self.initialised:
             return False
         legacy_data = [self.legacy_data.get(host) for host in self.planned]

@@ -16,7 +16,8 @@ class Step:
     is_awaited = False
     """A related application waits for this step's data, which Juju commits when the hook ends."""
     needs_next_pass = False
-    """The step's result is lost when the hook ends, so the next plan runs even if it is late."""
+    """The step's result exists only in memory. So the reconcile loop must plan and act once more
+    in this hook, even if the hook's time budget is used up."""
 
 
 @dataclass(frozen=True)
@@ -29,7 +30,7 @@ class Requeue(Step):
 LOCAL_REASONS = frozenset(
     {messages.WHY_NO_ANSWER, messages.LOADING, messages.WHY_NOT_SERVING, messages.WHY_NOT_COMPLETE}
 )
-"""Requeue reasons whose resolution the pod agent can detect locally."""
+"""Requeue reasons that the pod agent can watch in its own pod, to trigger a hook once resolved."""
 
 
 @dataclass(frozen=True)
@@ -156,7 +157,7 @@ class Handover(Step):
 
 @dataclass(frozen=True)
 class AllowPromotion(Step):
-    """Let Sentinel promote a replica that has not been in sync: the last resort."""
+    """As a last resort, let Sentinel promote a replica that has not synced with the primary."""
 
     leader_only = True
     host: str
@@ -197,7 +198,7 @@ class RelationView:
     id: int
     unit_data: Mapping[str, str] = field(default_factory=dict, kw_only=True)
     app_data: Mapping[str, str] = field(default_factory=dict, kw_only=True)
-    """Leader only."""
+    """This application's databag. Read only on the leader."""
 
 
 def publish_unit_data(

@@ -1,7 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""Event details that cannot be collected, and so are passed along with the state."""
+"""Details of the current event that decisions need but cannot read from Juju or Redis."""
 
 from dataclasses import dataclass
 

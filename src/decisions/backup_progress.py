@@ -56,7 +56,7 @@ def recent_gap(state: ClusterState) -> str | None:
 
 
 def unlimited_stream(state: ClusterState) -> str | None:
-    """Warn if segments never expire, which requires both a schedule and a retention limit."""
+    """Warn if archived writes are never deleted, for lack of a schedule or retention limit."""
     view, oldest_ms = state.backups, state.backups.archiver.report.oldest_ms
     days = int(view.now_s - oldest_ms / 1000) // (24 * 3600) if oldest_ms else 0
     unset = [

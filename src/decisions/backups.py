@@ -135,7 +135,7 @@ def _end_backup(view: BackupsView) -> Iterator[Step]:
 
 
 def _end_restore(view: BackupsView) -> Iterator[Step]:
-    """Resolve a restore from the status on the volume, which outlives the job and the pod."""
+    """Log a restore's result, using the status file that survives job and pod restarts."""
     if view.volume is None:
         return
     report, status = view.latest_restore, view.volume.restore
@@ -174,7 +174,11 @@ def _schedule(state: ClusterState) -> str:
 
 
 def _next_start_s(state: ClusterState) -> float:
-    """Return when the next scheduled job is due. A new pod or leader checks the store at once."""
+    """Return when the next scheduled backup is due.
+
+    If this pod has run no backup yet, one is due now. The job skips it if the store has it
+    already.
+    """
     view, latest = state.backups, state.backups.latest_backup
     if view.is_store_awaited:
         return schedule.next_due_s(_schedule(state), view.now_s)
@@ -212,7 +216,7 @@ def _scheduled_backup(state: ClusterState) -> Step | None:
         return None
     due_s = schedule.last_due_s(_schedule(state), view.now_s)
     if latest is not None and latest.state is JobState.FAILED:
-        # Only a backup made after the failed one counts.
+        # When retrying, skip the backup only if the store has one made since the failed attempt.
         due_s = max(due_s, latest.began_s)
     return StartBackup(Work.SCHEDULE, due_s)
 
@@ -285,7 +289,8 @@ def _next_hook_s(state: ClusterState) -> int | None:
             times.append(report.began_s + _next_multiple(age_s, pause_s))
     if all(each.is_logged for each in view.reports):
         backup_s = _next_start_s(state) if _schedule(state) else math.inf
-        # A running restore test is still due, so a hook notices if its process dies.
+        # A restore test counts as due until it has a result. So hooks keep polling while it runs,
+        # and notice if its process dies.
         for start_s in (backup_s, restore_tests.next_start_s(state)):
             is_waiting = start_s <= view.now_s
             times.append(_next_multiple(view.now_s, _SOURCE_PAUSE_S) if is_waiting else start_s)
@@ -293,5 +298,5 @@ def _next_hook_s(state: ClusterState) -> int | None:
 
 
 def _next_multiple(seconds: float, period_s: int) -> float:
-    """Round up to the next multiple of a period, which keeps alarms stable between passes."""
+    """Round up to the next multiple of a period, so that replanning gives the same alarm time."""
     return (seconds // period_s + 1) * period_s

@@ -30,7 +30,10 @@ from decisions.redis_config import (
 
 
 def record_steps(state: ClusterState) -> Iterator[s.Step]:
-    """Record passwords, options, units and the first primary. Services start in a later hook."""
+    """Store the passwords, options, unit list and first primary in Juju.
+
+    Services start only in a later hook, once Juju has committed these values.
+    """
     yield from legacy_upgrade.unit_steps(state)
     if not state.is_leader or state.is_leaving:
         return
@@ -113,7 +116,8 @@ def own_redis_steps(state: ClusterState) -> Iterator[s.Step]:
     if redis is None or (state.stopping and not state.is_leaving):
         return
     lag = str(max_lag_s(state))
-    # 0 means that a handover has disabled the write guard; the pod agent restores it.
+    # A handover sets min-replicas-max-lag to 0 to disable min-replicas-to-write. Leave that value
+    # alone, since the pod agent restores it.
     if redis.settings.get(c.MAX_LAG_SETTING) not in (lag, "0"):
         yield s.SetRedis(state.host, c.MAX_LAG_SETTING, lag)
     yield from (s.SetRedis(state.host, name, value) for name, value in due(state).items())
@@ -169,7 +173,8 @@ def requeue_steps(state: ClusterState) -> Iterator[s.Step]:
     ):
         yield s.Requeue(messages.WHY_NOT_SERVING)
     elif not sentinel.has_majority or not (joins or knows_all_units(state, sentinel, state.host)):
-        # A different primary needs no polling: the leader's record triggers an event.
+        # Poll until Sentinel knows all units. A change of primary needs no polling, because the
+        # leader writes it to the peer databag, which triggers an event.
         yield s.Requeue(messages.WHY_NOT_COMPLETE)
     elif redis.is_primary and redis.write_guard < min_replicas(state):
         yield s.Requeue(messages.WHY_FEW_REPLICAS)

@@ -132,7 +132,7 @@ def may_be_open(state: ClusterState, client: Client) -> bool:
 def _record_steps(state: ClusterState) -> Iterator[Step]:
     view = state.clients
     if view.was_open and state.passwords.are_in_databag:
-        # Units still on revision 41 may read the legacy key.
+        # Do not remove ``enable-password`` yet: units still on revision 41 may read it.
         return
     wanted = {each.id for each in view.related if not view.open_to}
     if not view.was_open:
@@ -251,7 +251,8 @@ def _create_on_peers(state: ClusterState, steps: list[Step]) -> Iterator[Step]:
 
 
 def _application_data(state: ClusterState, client: Client) -> dict[str, str]:
-    # For a client of an earlier release, advertise credentials only once its secret exists.
+    # If an earlier charm release set up this relation, announce support for credentials only once
+    # the secret with the client's credentials exists.
     published = client.app_data
     is_served = (
         redis_interface.LEADER_HOST in published
@@ -274,7 +275,10 @@ def _application_data(state: ClusterState, client: Client) -> dict[str, str]:
 
 
 def _is_admissible(state: ClusterState, client: Client) -> bool:
-    """Whether the options allow a legacy client anonymous access. Never with TLS or exposure."""
+    """Whether a client that cannot authenticate may connect without a password.
+
+    This is never allowed while TLS or external access is enabled.
+    """
     is_possible = not (state.config.tls or state.exposure.record.may_be_open)
     return client.has_legacy_units and may_be_open(state, client) and is_possible
 
@@ -314,7 +318,10 @@ def refused_clients(state: ClusterState) -> str | None:
 
 
 def rotating(state: ClusterState) -> str | None:
-    """Return a status naming the clients that a rotation waits for, once all units are done."""
+    """Return a status naming the clients that have yet to confirm their new password.
+
+    It is shown only once all units have applied the password.
+    """
     users = password_rotation.awaited_relation_users(state)
     if not (users and password_rotation.is_settled(state)):
         return None
@@ -340,7 +347,8 @@ def _valkey_user_changes(state: ClusterState) -> tuple[tuple[User, ...], tuple[s
     clients = state.clients.valkey
     asked = {each.user(r.id): r for each in clients for r in _served_requests(each)}
     answered = {each.user(i): a.version for each in clients for i, a in each.answers.items()}
-    # Keep all users of a client whose requests cannot all be identified.
+    # If some requests of a client are unreadable, it is unclear which of its users are still
+    # needed, so keep them all.
     unclear = tuple(each.user_prefix for each in clients if each.problem)
     present = {
         user.name: user for user in state.credentials.relation_users if is_valkey_user(user.name)
@@ -352,7 +360,8 @@ def _valkey_user_changes(state: ClusterState) -> tuple[tuple[User, ...], tuple[s
         and not name.startswith(unclear)
         and not (name in asked and user.serves(asked[name].resource))
     )
-    # Continue the version count: a resumed relation still has its old databag.
+    # Continue from the published password version. A relation that was suspended and resumed still
+    # has that version in its databag.
     new = tuple(
         acl_rules.request_user(name, request.resource, request.rules, 1 + answered.get(name, 0))
         for name, request in asked.items()
@@ -400,7 +409,8 @@ def _replies(state: ClusterState) -> Iterator[Reply]:
     for client in state.clients.valkey:
         requests = {request.id: request for request in _served_requests(client)}
         if client.problem:
-            # Keep all existing responses, since the unidentified requests may be theirs.
+            # Some requests are unreadable. Keep all existing responses, since any of them may
+            # belong to such a request.
             requests = {i: _as_answered(a) for i, a in client.answers.items()} | requests
             if "" in requests and len(requests) > 1:
                 # A databag cannot hold both v0 and v1 responses.

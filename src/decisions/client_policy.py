@@ -1,7 +1,11 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""Records the mutual TLS options. A change that widens access waits for all other options."""
+"""Stores the mutual TLS options in the peer databag.
+
+A change that admits more clients waits until all options are valid and the external Services match
+them.
+"""
 
 from collections.abc import Iterator
 

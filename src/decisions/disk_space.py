@@ -9,7 +9,8 @@ from core.state import ClusterState
 from core.values.nodes import RedisView
 
 _COPIES = 3
-"""The AOF grows to twice the dataset, and a rewrite needs room for a third copy."""
+"""The disk space needed, as a multiple of the dataset. The AOF grows to twice the dataset, and a
+rewrite needs room for a third copy."""
 
 
 def full(state: ClusterState) -> str | None:
@@ -18,7 +19,10 @@ def full(state: ClusterState) -> str | None:
 
 
 def rewrite_bytes(redis: RedisView) -> int:
-    """Estimate the size of a rewritten AOF. Either number alone can be far above it."""
+    """Estimate the size of the AOF after a rewrite.
+
+    Both the dataset in memory and the current AOF can be much larger, so use the smaller one.
+    """
     return min(redis.dataset_bytes, redis.aof_bytes)
 
 

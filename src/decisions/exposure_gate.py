@@ -27,7 +27,7 @@ def has_invalid_option(state: ClusterState) -> bool:
 
 
 def pending_option(state: ClusterState) -> str | None:
-    """Return an option to wait for, such as TLS that is not yet on everywhere. Leader only."""
+    """Return the name of an option that some unit has yet to apply, if any. Leader only."""
     credentials, passwords = state.credentials, state.passwords
     if credentials is None or not passwords.are_committed:
         return "system-users"

@@ -7,7 +7,8 @@ External access and anonymous access are mutually exclusive, and whichever came 
 leader records a Service type only when every unit requires a password. It enables anonymous access
 only after its pod agent has reported that the Services are gone.
 
-Type, annotations and roles change together in one record, when ``exposure_gate`` allows it.
+The Service type, the annotations and whether replicas are exposed are stored as one value in the
+peer databag. So they change together, once ``exposure_gate`` allows it.
 """
 
 from collections.abc import Iterator
@@ -23,7 +24,7 @@ from core.values.exposure import ExposureRecord, ExternalReport, ExternalService
 from decisions import client_access, exposure_gate, tls_rollout
 
 FORMER_NAMES = 16
-"""Former addresses to keep in certificates, so that rescheduling a pod causes no renewal."""
+"""How many former addresses stay in certificates, so that moving a pod back needs no renewal."""
 
 
 def services(state: ClusterState) -> ExternalServices | None:
@@ -36,7 +37,8 @@ def services(state: ClusterState) -> ExternalServices | None:
     primary = record.annotations.get(exposure.PRIMARY, {})
     replicas = record.annotations.get(exposure.REPLICAS, {})
     wanted = ExternalServices("", record.type, primary, replicas, record.is_primary_only)
-    # Include other managing units in the ID, to invalidate reports from while they were active.
+    # A former leader's pod agent may still be changing the Services. Include such units in the ID,
+    # so that reports made before they stopped are ignored afterwards.
     return replace(wanted, id=digest(repr((wanted, sorted(_other_keepers(state)))))[:16])
 
 
@@ -51,9 +53,10 @@ def _report(state: ClusterState) -> ExternalReport | None:
 
 
 def record_steps(state: ClusterState) -> Iterator[Step]:
-    """Migrate an earlier revision's record by adding its load balancer annotations.
+    """Add the load balancer annotations to an ``ExposureRecord`` from an earlier charm revision.
 
-    The annotations come from the recorded options, so this must run before those are updated.
+    They are taken from the options stored in the peer databag, so this must run before the leader
+    updates those options.
     """
     record = state.exposure.record
     if state.is_leader and not state.is_leaving and record.annotations is None:
@@ -99,7 +102,7 @@ def _next_record(state: ClusterState) -> ExposureRecord:
 
 
 def _as_configured(state: ClusterState) -> ExposureRecord:
-    """Return the record updated to the configured Services."""
+    """Return the stored ``ExposureRecord``, updated to match the current options."""
     config, record = state.config, state.exposure.record
     chosen = exposure.configured_type(config.accepted)
     annotations = (
@@ -116,13 +119,16 @@ def _as_configured(state: ClusterState) -> ExposureRecord:
 
 
 def _needs_update(state: ClusterState) -> bool:
-    """Whether external access is enabled and the options differ from the record."""
+    """Whether external access is enabled and its options differ from the stored settings."""
     chosen = _as_configured(state)
     return bool(chosen.type) and chosen != state.exposure.record
 
 
 def _closed(state: ClusterState) -> ExposureRecord:
-    """Return the record that removes all external Services, including an earlier deployment's."""
+    """Return the next ``ExposureRecord`` while external access is off.
+
+    It stays ``is_closing`` until all external Services are gone, even an earlier deployment's.
+    """
     record, report = state.exposure.record, _report(state)
     is_gone = record.is_closing and report and report.is_closed and not _other_keepers(state)
     if is_gone or not (record.may_be_open or state.service.has_external):
@@ -148,7 +154,11 @@ def matches_options(state: ClusterState) -> bool:
 
 
 def _is_stuck(state: ClusterState) -> bool:
-    """Whether disabling TLS would deadlock: without a certificate the pod agent cannot report."""
+    """Whether waiting for the pod agent before disabling TLS would deadlock.
+
+    TLS normally stays on until the agent has reported on the external Services. But the agent is
+    not started while TLS is on and the unit has no certificate.
+    """
     is_asked = state.config.is_tls_kept and not exposure_gate.has_invalid_option(state)
     return is_asked and tls_rollout.lacks_certificate(state)
 

@@ -1,7 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""Status messages about external Redis servers. The pod agent enforces the policy for them."""
+"""Status messages about replication to or from Redis servers outside this application."""
 
 import messages
 from core.state import ClusterState

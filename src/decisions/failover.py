@@ -36,7 +36,7 @@ def leader_steps(state: ClusterState) -> Iterator[s.Step]:
         return
     yield from _record_primary_steps(state)
     if not state.units_known:
-        # Use the recorded units until goal-state works again.
+        # goal-state failed. Continue with the unit list from the peer databag, and retry later.
         yield s.Requeue(messages.WHY_UNITS_UNKNOWN)
     answering = {h: state.sentinels[h] for h in state.planned if h in state.sentinels}
     watching = {h: view for h, view in answering.items() if view.primary_host}
@@ -94,7 +94,10 @@ def _primary_steps(state: ClusterState, primary: str) -> Iterator[s.Step]:
 
 
 def _external_primary_steps(state: ClusterState) -> Iterator[s.Step]:
-    """Ensure that a unit is eligible, so that its pod agent can replace an external primary."""
+    """Make a unit promotable after Sentinel has promoted a Redis outside this application.
+
+    That unit's pod agent can then take the primary role back.
+    """
     silent = [host for host in state.planned if host not in state.redis]
     last = state.recorded_primary
     if best_replica(state) is not None:
@@ -217,8 +220,9 @@ def replace_steps(state: ClusterState, primary: str) -> Iterator[s.Step]:
 def revive_steps(state: ClusterState, primary: str) -> Iterator[s.Step]:
     """Choose a new primary if the old one does not return after a total outage."""
     yield from _finish_missed_handover(state, primary)
-    # After a total outage no replica is eligible, so Sentinel cannot promote one. Wait for the old
-    # primary, which has all the data. A unit without a majority may be partitioned.
+    # After a total outage all replicas have replica-priority 0, so Sentinel promotes none. Wait
+    # for the old primary first, since it has all the data. Do nothing if a Sentinel lacks a
+    # majority, because this unit may be on the minority side of a partition.
     waited_ms = down_ms(state)
     lacks_majority = not all(view.has_majority for view in state.sentinels.values())
     is_suspended = any(view.is_failover_suspended for view in state.sentinels.values())
@@ -257,7 +261,7 @@ def _finish_missed_handover(state: ClusterState, primary: str) -> Iterator[s.Ste
 
 
 def _promote_newest_data(state: ClusterState) -> Iterator[s.Step]:
-    """Make only the unit with the newest data eligible."""
+    """Allow Sentinel to promote the unit with the newest data, and no other."""
     some_skipped = any(health.has_skipped_loading(state, view) for view in state.redis.values())
     if some_skipped or any(map(state.is_loading, state.planned)):
         yield s.Requeue(messages.WHY_NEWEST)
@@ -286,7 +290,7 @@ def _highest_offset_replica(state: ClusterState) -> str | None:
 
 
 def best_replica(state: ClusterState) -> str | None:
-    """Return the eligible planned replica with the highest offset."""
+    """Return the promotable replica with the highest offset, ignoring departing units."""
     eligible = [
         h
         for h in state.planned
@@ -302,7 +306,7 @@ def best_replica(state: ClusterState) -> str | None:
 
 
 def leaving_steps(state: ClusterState) -> Iterator[s.Step]:
-    """Hand over, wait while this unit is needed, and shut down in its last hook."""
+    """Hand over from a departing unit, and shut it down once its data is safe elsewhere."""
     if not state.is_leaving:
         return
     if is_needed(state):
@@ -342,13 +346,14 @@ def is_needed(state: ClusterState) -> bool:
     followed = redis.primary_host
     if not leaves_no_primary or followed not in state.planned:
         return False
-    # This replica's primary is a remaining unit. An error reply proves that it is up and has the
-    # data, unless it is loading and may still start as a replica.
+    # This replica's primary is a remaining unit that did not report the primary role. If it
+    # replied with an error, it is up and has the data, so this unit can leave. The exception is
+    # LOADING, because that Redis may yet start as a replica.
     return followed not in state.redis_refusals or state.is_loading(followed)
 
 
 def _departure_timeout_s(state: ClusterState) -> float:
-    """Return how long a departing unit waits with no prospect of a handover."""
+    """Return how long a departing unit delays its removal while no unit can take over."""
     if state.own_redis is None and any(h in state.redis for h in state.planned):
         # After this time the remaining units choose a primary without this one.
         return REVIVE_AFTER_MS / 1000
@@ -376,7 +381,10 @@ def _is_replaced(state: ClusterState) -> bool:
 
 
 def has_shut_down(state: ClusterState) -> bool:
-    """Whether ``ShutDown`` is done, which removes ``sentinel.conf``; more hooks may follow."""
+    """Whether this departing unit has stopped its servers and removed ``sentinel.conf``.
+
+    Juju may still run hooks on the unit afterwards.
+    """
     return (
         state.is_leaving
         and state.pod.sentinel.ready

@@ -3,7 +3,7 @@
 
 """Activation, status messages and action results of ``failover-quorum``.
 
-The pod agents enforce the rule: see docs/contribute/design/failover-quorum.md.
+The pod agents enforce the quorum: see docs/contribute/design/failover-quorum.md.
 """
 
 from collections.abc import Iterator
@@ -117,7 +117,8 @@ def action_results(state: ClusterState) -> dict[str, str]:
     view = state.failover_quorum
     if not view.is_wanted:
         return {}
-    # Count absent units too: they rejoin the quorum without clients being notified.
+    # Also count the units that are not quorum members now. They can rejoin without notice, so the
+    # replica count that clients pass to WAIT must already allow for them.
     members = view.report.members if view.report else ()
     units = len({*state.planned, *members})
     in_effect = messages.QUORUM_IN_EFFECT.format(replicas=units // 2, units=units)

@@ -55,7 +55,8 @@ def may_be_empty(state: ClusterState) -> bool:
     if state.own_redis is not None and may_have_data(state, state.own_redis):
         return False
     had_data = state.initialised or state.host in state.empty
-    # Use the state from before startup: a waiting replica creates an AOF even without data.
+    # Check whether the volume had data before Redis started. The current files prove nothing,
+    # since a replica that waits for its primary creates an AOF even without data.
     began_empty = state.host not in state.data_times or not state.config.persists
     return had_data and is_stalled(state) and began_empty
 
@@ -67,7 +68,10 @@ def is_stalled(state: ClusterState) -> bool:
 
 
 def has_start_guard(redis: RedisView) -> bool:
-    """Whether a primary is fenced until a Sentinel majority reaches or replaces it."""
+    """Whether ``min-replicas-to-write`` fences a primary that may have been replaced.
+
+    The fence stays until a majority of Sentinels reach the primary, or fail over to another.
+    """
     guards = (c.START_GUARD, c.FAILOVER_GUARD)
     return redis.should_accept_writes and redis.settings.get("min-replicas-to-write") in guards
 

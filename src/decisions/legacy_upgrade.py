@@ -47,7 +47,8 @@ def newest_data(legacy_data: Mapping[str, LegacyData], hosts: Sequence[str]) -> 
         return None
     recent = [h for h, time_s in times.items() if max(times.values()) - time_s <= SKEW_S]
     if not all(legacy_data[h].history for h in recent):
-        # A Redis that was killed has written no offset.
+        # Offsets cannot be compared, because a Redis that was killed did not save its own. Prefer
+        # the last known primary, and otherwise the latest write time.
         last = next((legacy_data[h].primary for h in hosts if legacy_data[h].primary), None)
         if last in recent:
             return last
@@ -78,7 +79,7 @@ def leader_steps(state: ClusterState) -> Iterator[Step]:
     if host is not None:
         yield SetAppData(c.PRIMARY_KEY, host)
         yield SetAppData(c.INITIALISED_KEY, "true")
-        # Start services in a later hook, once Juju has committed this record.
+        # Start services in a later hook, once Juju has committed the choice of primary.
         yield Requeue(messages.WHY_FIRST_RECORD)
 
 

@@ -37,7 +37,8 @@ def unit_steps(state: ClusterState) -> Iterator[Step]:
         for unit, url in view.urls.items()
     }
     for name, container in state.containers.items():
-        # The public CAs come with the agent, and Pebble loads CAs only at its first handshake.
+        # Wait for the pod agent, whose installation adds the public CAs to the container. Pebble
+        # loads CAs only once, at its first TLS handshake.
         if container.ready and not container.lacks_agent and container.log_targets != wanted:
             yield SendLogs(name, tuple(sorted(wanted.items())))
 

@@ -50,7 +50,10 @@ def _published_backup(state: ClusterState) -> BackupRecord:
 
 
 def _latest_backup(state: ClusterState) -> BackupRecord:
-    """Merge in this pod's finished jobs only, since each change triggers hooks on all units."""
+    """Return the latest backup results, from the peer databags and this pod's finished jobs.
+
+    Running jobs are ignored, since each change to the published value triggers hooks on all units.
+    """
     own = [BackupRecord.of(each) for each in state.backups.reports if each.has_ended]
     return BackupRecord.latest([_published_backup(state), *own])
 
@@ -134,8 +137,8 @@ def _backup_facts(state: ClusterState) -> Iterator[tuple[str, int]]:
         yield "redis_last_backup_timestamp_seconds", backup.made_s
         yield "redis_last_backup_size_bytes", backup.size_bytes
     if cron := state.config.accepted.get("backup-schedule"):
-        # Export the due time, so the alert fires even if no hook runs. The first backup is due
-        # now.
+        # Export the due time, so that the overdue alert fires even if no hook runs. If there is no
+        # backup yet, 0 makes it due immediately.
         due_s = schedule.next_due_s(cron, backup.made_s) if backup.made_s else 0
         yield "redis_next_backup_timestamp_seconds", due_s
 
@@ -194,8 +197,9 @@ def _takes_ca_key(state: ClusterState, collector: RelationView) -> bool:
     """Return whether a collector gets the CA under the key ``ca``, and not ``ca_file``.
 
     opentelemetry-collector-k8s reads only ``ca``. A prometheus-k8s built before December 2025
-    rejects that key and reports it, and all reject a job with both. A relation that has TLS jobs
-    without ``ca`` keeps them, so a refresh changes nothing for a Prometheus that scrapes them.
+    rejects that key and reports the error, and no collector accepts a job with both keys. If TLS
+    jobs were already published without ``ca``, they stay that way, so that a charm refresh does
+    not break a working Prometheus.
     """
     published: list[ScrapeJob] = json.loads(collector.app_data.get("scrape_jobs", "[]"))
     return collector.id not in state.metrics.rejected_by and all(

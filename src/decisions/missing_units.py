@@ -21,7 +21,7 @@ def note(state: ClusterState) -> str | None:
 
 
 def _missing_hosts(state: ClusterState) -> set[str]:
-    """Return the hosts with an unreachable Redis whose recovery will trigger a hook.
+    """Return the hosts with an unreachable Redis, if a hook will run to clear the status later.
 
     Sentinel triggers a hook when a replica comes back up, and Juju does when a unit joins. Once
     all have joined, the charm requeues until Sentinel has discovered them.

@@ -8,7 +8,7 @@ Two rules keep the units connected while the option changes:
 - A node requires a certificate only when every node presents one.
 - A node presents one as long as any node requires it.
 
-``tls_rollout`` applies the result like a renewed certificate.
+``tls_rollout`` applies each stage to the nodes in the same way as a certificate renewal.
 """
 
 from core.state import ClusterState

@@ -104,7 +104,7 @@ class UsePassword(Step):
 
 @dataclass(frozen=True)
 class RestoreUsers(Step):
-    """Restore the charm's own user on a node of this unit, as administrator."""
+    """Log in to the local Redis or Sentinel as administrator to restore the charm's ACL user."""
 
     service: str
 
@@ -117,11 +117,12 @@ def _published_serial(state: ClusterState, host: str) -> int:
 
 
 def is_behind(state: ClusterState) -> bool:
-    """Whether this unit has not yet applied and published the current credentials serial."""
+    """Whether this unit has yet to apply and acknowledge the latest credentials secret."""
     credentials = state.credentials
     if credentials is None or not state.passwords.are_committed:
         return False
-    # The earlier charm's passwords are dropped when all units have published a serial.
+    # After an upgrade from revision 41, each unit must publish even the initial serial. The leader
+    # waits for that before it deletes the plain-text passwords from the peer databag.
     is_unknown = state.passwords.are_in_databag and state.host not in state.passwords.serials
     return is_unknown or _published_serial(state, state.host) != credentials.serial
 
@@ -132,7 +133,7 @@ def is_rotating(state: ClusterState) -> bool:
 
 
 def hosts_behind(state: ClusterState) -> tuple[str, ...]:
-    """Return the hosts that are departing or have not published the current serial."""
+    """Return the hosts that are departing or have not acknowledged the latest credentials."""
     credentials = state.credentials
     if credentials is None:
         return ()
@@ -198,7 +199,7 @@ def login_steps(state: ClusterState) -> Iterator[Step]:
 
 
 def unit_steps(state: ClusterState) -> Iterator[Step]:
-    """Apply the credentials to the local nodes, then publish the serial."""
+    """Apply the credentials to the local Redis and Sentinel, then publish their serial number."""
     if state.credentials is None or state.stopping:
         return
     if not is_behind(state):
@@ -254,8 +255,8 @@ def _node_steps(credentials: Credentials, kind: str, now: Logins | None) -> Iter
     for user, digests in wanted.accepted.items():
         has = now.accepted.get(user)
         if has != digests:
-            # A user without passwords is left by a hook interrupted while closing anonymous
-            # access.
+            # A user with neither nopass nor a password means that a hook was interrupted while it
+            # disabled anonymous access. Anonymous clients may still be connected.
             was_open = has is not None and (NO_PASSWORD in has or not has)
             yield SetUser(kind, user, disconnect=was_open and NO_PASSWORD not in digests)
     for user in sorted(now.accepted.keys() - wanted.accepted):
@@ -361,9 +362,9 @@ def set_standby_password(credentials: Credentials, password: str) -> ChangeSecre
 def for_clients(state: ClusterState) -> Credentials | None:
     """Return the passwords to give to clients.
 
-    Credentials written in this hook are used immediately, which saves clients a hook. The
-    exception is while a unit is still applying the previous serial, as it would delete the new
-    users.
+    Credentials written in this hook are used immediately, so clients need not wait for the next
+    hook. The exception is while a unit is still applying the previous revision of the secret,
+    since that unit would delete the new users.
     """
     if state.passwords.written is None or hosts_behind(state):
         return state.credentials
@@ -373,7 +374,7 @@ def for_clients(state: ClusterState) -> Credentials | None:
 def create_user_steps(state: ClusterState, since: Mapping[str, int]) -> Iterator[Step]:
     """Create users on all nodes before their clients get the passwords.
 
-    ``since`` maps each Redis ACL name to the serial that introduced the user.
+    ``since`` maps each Redis ACL name to the ``Credentials.serial`` that added the user.
     """
     # Unreachable nodes are skipped: they load their users at startup.
     serial = max(since.values(), default=0)

@@ -4,7 +4,7 @@
 """Finds the Redis servers that need a restart to apply an option.
 
 Redis reads the number of databases, its modules and some settings only when it starts. The leader
-records such a value, and a restart is pending on each Redis that differs from the record.
+stores the desired values in the peer databag, and each Redis that differs needs a restart.
 
 Until all have restarted, one with more databases or modules may become the primary. A replica with
 fewer would put writes into the wrong database, or skip them. So before such a value is recorded,
@@ -41,7 +41,10 @@ def hosts(state: ClusterState) -> tuple[str, ...]:
 
 
 def unrecorded_options(state: ClusterState) -> set[str]:
-    """Return the changed options that wait until every Redis exits on replication errors."""
+    """Return the changed options that the leader has not stored in the peer databag yet.
+
+    It first waits until every Redis has ``propagation-error-behavior panic-on-replicas``.
+    """
     is_new = {"databases": state.config.more_databases, "modules": state.setup.changes_modules}
     return {option for option, changes in is_new.items() if changes}
 

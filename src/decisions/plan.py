@@ -86,7 +86,8 @@ def next_steps(state: ClusterState) -> tuple[Step, ...]:
     if not (state.units_known or state.planned):
         return (Requeue(messages.WHY_UNITS_UNKNOWN),)
     if state.setup.is_check_due:
-        # Plan nothing else yet: an invalid option must block every step that widens access.
+        # Validate ``modules`` and ``redis-conf`` before anything else. If either is invalid, steps
+        # that widen access, such as creating external Services, must not run.
         return (server_setup.check_step(state),)
     # Deduplicate: the leader may plan the same step as a unit and as the leader.
     return tuple(dict.fromkeys(step for decide in DECISIONS for step in decide(state)))

@@ -17,7 +17,7 @@ def service_host(state: ClusterState) -> str:
 
 
 def leader_steps(state: ClusterState) -> Iterator[Step]:
-    """Record the Service's hostname while it routes to the primary."""
+    """Keep the Service's hostname in the peer databag as long as it routes to the primary."""
     report, primary = state.service, primary_of(state)
     if primary is None:
         return
@@ -25,7 +25,8 @@ def leader_steps(state: ClusterState) -> Iterator[Step]:
         if state.clients.name != service_host(state):
             yield SetAppData(c.SERVICE_HOST_KEY, service_host(state))
     elif report.error:
-        # A new pod that cannot reach Kubernetes has no evidence that the labels are wrong.
+        # Stop giving clients the Service's name, unless this is a new pod that merely cannot reach
+        # Kubernetes. In that case the Service may well still route to the primary.
         if state.clients.name and (report.leads_to or report.forbidden):
             yield SetAppData(c.SERVICE_HOST_KEY, "")
     elif not state.clients.name and c.SERVICE_KEEPER in state.pod.sentinel.running:

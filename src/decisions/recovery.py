@@ -58,7 +58,7 @@ def leader_steps(state: ClusterState) -> Iterator[Step]:
 def unit_steps(state: ClusterState) -> Iterator[Step]:
     begins = state.recorded_primary == state.host and not state.initialised
     if begins and state.volume.is_empty and state.own_redis is None:
-        # The pod agent waits for this permit before it starts Redis.
+        # Without this permission, the pod agent does not start a primary that has no data.
         yield AllowEmptyPrimary()
     if state.volume.is_empty != (state.host in state.empty):
         yield SetUnitData(c.EMPTY_KEY, "true" if state.volume.is_empty else "")

@@ -16,13 +16,14 @@ from decisions.health import has_start_guard, is_serving
 FAILOVER_TIMEOUT_MS = "4000"
 """Sentinel repeats a failed election or failover after twice this time."""
 PARALLEL_SYNCS = "9"
-"""Reconfigure all replicas at once. Each sequential one delays the failover's end by a second."""
+"""High enough for Sentinel to reconfigure all replicas at once after a failover. Doing it one by
+one would take an extra second per replica."""
 
 
 def min_replicas(state: ClusterState) -> int:
     """Return how many replicas must be in sync for the primary to accept writes."""
-    # Just enough to fence a primary in a minority partition. With two units, requiring a replica
-    # would tolerate no failure.
+    # Require just enough replicas that a primary in a minority partition rejects writes. With two
+    # units, require none, or losing the only replica would stop all writes.
     return len(state.planned) - state.quorum if len(state.planned) >= 3 else 0
 
 
@@ -35,7 +36,7 @@ def max_lag_s(state: ClusterState) -> int:
 
 def pause_ms(state: ClusterState) -> int:
     """Return the timeout of the write pause during a restore or demotion."""
-    # A paused node does not answer Sentinel, which must not report it as down.
+    # Stay below down-after-milliseconds, because a paused Redis does not answer Sentinel.
     return min(4000, state.config.down_after_ms - 500)
 
 

@@ -1,7 +1,10 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""Status and action checks for a paused refresh. The pod agent manages the partition."""
+"""Status messages and action checks for a refresh that pauses between units.
+
+The pod agent does the pausing, through the StatefulSet's partition.
+"""
 
 from collections.abc import Iterator
 
@@ -34,9 +37,10 @@ def paused(state: ClusterState) -> str | None:
 
 
 def unit_note(state: ClusterState) -> str | None:
-    """Return the refresh status on the lowest unrefreshed unit, which knows how to roll back.
+    """Return the refresh status if this is the lowest-numbered unit on the old revision.
 
-    The highest unit shows it too while old units run no hooks, since the leader may be one.
+    Only a unit on the old revision knows the rollback command. While some old units run no hooks,
+    the highest-numbered unit shows the status too, since the leader may be among them.
     """
     refresh = state.maintenance.refresh
     if refresh is None:
@@ -55,7 +59,8 @@ def status(state: ClusterState) -> str | None:
     return text.format(
         done=len(refresh.refreshed),
         all=refresh.pods,
-        # Not the leader: this command has to work even if the status is never updated again.
+        # Suggest running the action on the highest unit, which is refreshed first. The leader may
+        # stop running hooks, and could then neither run the action nor correct this status.
         unit=state.units(state.planned[-1:]),
         reason=_wait_reason(state, refresh),
         remarks=". ".join(_remarks(state, refresh)),
@@ -78,7 +83,8 @@ def _wait_reason(state: ClusterState, refresh: Refresh) -> str:
 def rollback(state: ClusterState, refresh: Refresh) -> str:
     """Return the rollback command, or a message that a rollback is impossible.
 
-    Only an old unit knows the command, and whether its server reads the primary's data.
+    Only a unit that is not refreshed yet knows the old revision, and whether the old server can
+    read the primary's data.
     """
     if versions.hosts_behind_primary(state):
         return messages.NO_ROLLBACK

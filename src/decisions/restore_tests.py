@@ -47,7 +47,10 @@ def _is_active_leader(state: ClusterState) -> bool:
 
 
 def record_steps(state: ClusterState) -> Iterator[Step]:
-    """Record a result. Without a schedule, stop the test and clear the peer relation."""
+    """Store and log the result of a finished restore test.
+
+    If ``backup-verify-schedule`` is unset, stop any running test and clear the stored result.
+    """
     view, is_on = state.restore_tests, bool(schedule_of(state))
     if view.runs and not (is_on and _is_active_leader(state)):
         yield StopRestoreTest()
@@ -90,7 +93,8 @@ def due_test(state: ClusterState) -> Step | None:
     view = state.restore_tests
     if view.runs or view.ended or state.backups.now_s < next_start_s(state):
         return None
-    # A dry run needs the local Redis, which during a refresh may be too old for the backup.
+    # The test loads the backup with this unit's Redis version, which during a refresh may be too
+    # old to read it.
     if state.own_redis is None or upgrade.hosts_not_refreshed(state):
         return None
     return StartRestoreTest(disk_space.rewrite_bytes(state.own_redis))

@@ -45,7 +45,10 @@ def is_new(state: ClusterState) -> bool:
 
 
 def holds_first_start(state: ClusterState) -> bool:
-    """Whether Redis delays its first start until the setup is validated, to avoid a restart."""
+    """Whether Redis's first start must wait until ``modules`` and ``redis-conf`` are validated.
+
+    Starting earlier would require a restart to apply them.
+    """
     return is_new(state) and state.setup.is_pending
 
 
@@ -77,10 +80,14 @@ def drops_modules(state: ClusterState, host: str | None) -> bool:
 
 
 def needs_check(state: ClusterState) -> bool:
-    """Whether the leader must validate the setup before recording it or granting a restart."""
+    """Whether the leader must validate ``modules`` and ``redis-conf`` now.
+
+    It does so when they change, and before each restart that is part of unloading a module.
+    """
     if not state.is_leader or state.is_leaving or state.setup.request is None:
         return False
-    # Recheck between restarts: clients can write module data while the primary has the module.
+    # Check again before each restart. Until the primary unloads the module, clients can still
+    # create keys that depend on it.
     is_between_restarts = state.restarting not in pending_restart.hosts(state)
     return state.setup.is_pending or (
         is_between_restarts and drops_modules(state, primary_of(state))
@@ -88,7 +95,7 @@ def needs_check(state: ClusterState) -> bool:
 
 
 def holds_restarts(state: ClusterState) -> bool:
-    """Whether the next restart might lose data of a module."""
+    """Whether restarts must wait, because they would unload a module that may still have data."""
     is_cleared = state.setup.checked is not None and not state.setup.is_pending
     return drops_modules(state, primary_of(state)) and not is_cleared
 
@@ -108,20 +115,21 @@ def leader_steps(state: ClusterState) -> Iterator[Step]:
     elif view.is_pending and view.problem is None:
         yield Requeue(messages.WHY_SETUP)
     elif not view.is_pending and _defaults_are_restored(state):
-        # Not while a line is rejected: ``in_use`` then has a default that must not be recorded.
+        # Forget the removed settings, but not while ``redis-conf`` is rejected. ``in_use`` may
+        # then have an unsafe setting reset to its default, and that reset must not be stored.
         kept = tuple(each for each in view.in_use.settings if not each.is_removed)
         yield SetAppData(c.SETUP_KEY, replace(view.in_use, settings=kept).encode())
 
 
 def database_steps(state: ClusterState) -> Iterator[Step]:
-    """Record a higher number of databases."""
+    """Store an increased ``databases`` value in the peer databag, once restarts are safe."""
     more = state.config.more_databases
     if not (more and state.is_leader and state.queried_all and state.initialised):
         return
     if state.is_leaving or state.stopping or pending_restart.loses_only_copy(state):
         return
     if holds_restarts(state) and state.setup.problem:
-        # The operator has to act.
+        # Restarts are blocked until the operator fixes the rejected option, so do not requeue.
         return
     yield Requeue(pending_restart.reason(state))
     if not state.config.is_recorded and _may_add_databases(state):
@@ -130,7 +138,8 @@ def database_steps(state: ClusterState) -> Iterator[Step]:
 
 def _may_add_databases(state: ClusterState) -> bool:
     if not (state.redis or state.redis_refusals) and state.sentinels.keys() >= {*state.planned}:
-        # No Redis is up, perhaps for lack of databases. All will start with the new number.
+        # No Redis is running, perhaps because the data needs more databases. The change is safe,
+        # since all of them will start with the new number.
         return True
     if holds_restarts(state) or pending_restart.hosts(state) or upgrade.upgrade_blocker(state):
         return False
@@ -140,14 +149,15 @@ def _may_add_databases(state: ClusterState) -> bool:
 def _may_record(state: ClusterState, setup: Setup) -> bool:
     if {*setup.modules} <= {*state.setup.in_use.modules}:
         return True
-    # Once a module is recorded, any Redis may restart with it and become the primary. During a
-    # refresh, some images may lack the module.
+    # Once a new module is stored, any Redis may restart with it and become the primary. So first,
+    # replicas must be set to exit on commands that they cannot apply. Also wait for a refresh to
+    # finish, since some images may lack the module.
     versions = {redis.version for redis in state.redis.values()}
     return len(versions) <= 1 and all(exits_on_errors(redis) for redis in state.redis.values())
 
 
 def _defaults_are_restored(state: ClusterState) -> bool:
-    """Whether there are removed settings, and every Redis has their defaults."""
+    """Whether settings were removed from ``redis-conf``, and every Redis has reverted them."""
     removed = [each for each in state.setup.in_use.settings if each.is_removed]
     if not removed or not state.redis.keys() >= {*state.planned}:
         return False

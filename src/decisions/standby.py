@@ -3,9 +3,10 @@
 
 """Turns an application into a standby, and reports its replication status.
 
-The leader's pod agent checks the source. The leader then records an ``Order`` with a new term, in
-which all units are fenced. Once the existing data is backed up or may be discarded, the leader
-marks the order as ready, and the pod agents start replicating.
+The leader's pod agent checks the source. The leader then stores an ``Order`` in the peer databag
+and raises the standby term, a counter whose odd values make all units reject writes. Once the
+existing data is backed up or may be discarded, the leader marks the order as ready, and the pod
+agents start replicating.
 """
 
 import hashlib
@@ -26,7 +27,10 @@ from decisions.health import primary_of
 
 
 def term(state: ClusterState) -> int:
-    """Return the latest standby term, which a pod agent may have raised past the record."""
+    """Return the latest standby term, the counter of demotions and promotions.
+
+    A pod agent may have raised it on a Redis before the leader has updated the peer databag.
+    """
     return max([state.standby.term, *(view.term for view in state.redis.values())])
 
 
@@ -35,7 +39,10 @@ def is_read_only(state: ClusterState) -> bool:
 
 
 def current_order(state: ClusterState) -> Order | None:
-    """Return the replication order, unless a later term or a changed option superseded it."""
+    """Return the leader's instruction to replicate from the source, if it still applies.
+
+    A promotion, a demotion or a change of ``replicate-from`` invalidates it.
+    """
     view = state.standby
     is_current = view.order and (view.order.term, view.order.secret) == (term(state), view.secret)
     return view.order if is_current else None
@@ -47,7 +54,7 @@ def follows(state: ClusterState) -> bool:
 
 
 def has_new_source(state: ClusterState) -> bool:
-    """Whether ``replicate-from`` names a source that has no replication order yet."""
+    """Whether ``replicate-from`` names a source that the leader has not accepted yet."""
     view = state.standby
     return bool(view.secret) and (view.order is None or view.order.secret != view.secret)
 
@@ -70,13 +77,14 @@ def agent_source(state: ClusterState) -> AgentSource | None:
     if order and is_ordered and order.is_ready:
         return replace(source, term=order.term, confirmed=order.confirmed)
     if state.is_leader and was_promoted(state):
-        # A different ID, so that a monitoring report is not mistaken for a source check.
+        # After a promotion, the pod agent only watches the former source for writes. Change the
+        # ID, so that its report is not mistaken for a check that replication is possible.
         return replace(source, id=f"former-{source.id}", is_former=True)
     return source if state.is_leader and (is_ordered or has_new_source(state)) else None
 
 
 def current_report(state: ClusterState) -> SourceReport | None:
-    """Return the pod agent's report if it matches the current source and term."""
+    """Return the pod agent's report on the source, unless it is for outdated settings."""
     source, report = agent_source(state), state.standby.report
     is_current = source and report and (report.id, report.term) == (source.id, source.term)
     return report if is_current else None
@@ -97,7 +105,10 @@ def has_data(primary: RedisView | None) -> bool:
 
 @dataclass(frozen=True)
 class TrackSourceSecret(Step):
-    """Track the latest ``replicate-from`` revision, the fallback if a later one is invalid."""
+    """Track the latest revision of the ``replicate-from`` secret, which is valid.
+
+    The unit keeps using the tracked revision if a later one is invalid.
+    """
 
 
 def unit_steps(state: ClusterState) -> Iterator[Step]:
@@ -118,7 +129,8 @@ def leader_steps(state: ClusterState) -> Iterator[Step]:
     elif (order := current_order(state)) and not order.is_ready:
         yield from _prepare_steps(state, order)
     elif order and order.confirmed and (report := current_report(state)) and report.in_sync_s:
-        # The confirmation covers only the first sync; a unit with a new volume would reuse it.
+        # The first sync is done, so withdraw the permission for this source to overwrite the data.
+        # Otherwise a unit with a new volume would use that permission again.
         yield SetAppData(c.ORDER_KEY, replace(order, confirmed="").encode())
 
 
@@ -136,7 +148,7 @@ def why_not_now(state: ClusterState) -> str | None:
 def begin_steps(
     state: ClusterState, report: SourceReport, replaces_data: bool = False, saves: bool = False
 ) -> tuple[Step, ...]:
-    """Record a replication order in the next read-only term."""
+    """Return the steps that make the application read-only and store a replication ``Order``."""
     new_term = term(state) + (2 if is_read_only(state) else 1)
     order = Order(new_term, state.standby.secret, report.run_id, replaces_data, saves)
     return SetAppData(c.TERM_KEY, str(new_term)), SetAppData(c.ORDER_KEY, order.encode())
@@ -154,14 +166,15 @@ def _begin_if_empty(state: ClusterState) -> Iterator[Step]:
 
 
 def _prepare_steps(state: ClusterState, order: Order) -> Iterator[Step]:
-    """Wait for fencing and suspended failover, back up the data, then mark the order ready."""
+    """Wait until writes and failovers are blocked, back up if asked, then allow replication."""
     primary = primary_view(state)
     sentinels = (view for host, view in state.sentinels.items() if host in state.planned)
     is_guarded = primary and primary.term == order.term and primary.is_guarded
     if not (primary and is_guarded and all(view.is_failover_suspended for view in sentinels)):
         yield Requeue(messages.WHY_NOT_HELD)
     elif has_data(primary) and not order.replaces_data:
-        # A client wrote between the check and the fence. The status asks for confirmation.
+        # A client wrote data after the application was found empty, but before writes were
+        # blocked. The status now asks the operator to confirm that the data may be replaced.
         return
     elif has_data(primary) and order.saves and not _is_saved(state, order):
         yield from _backup_steps(state, order)
@@ -219,7 +232,8 @@ def _lost_data_status(state: ClusterState, report: SourceReport) -> str | None:
     """Return why the application and its source have different data."""
     if report.accepts_writes and not is_read_only(state):
         return messages.SPLIT_BRAIN.format(source=_source_name(state))
-    # A full sync replaces the wrong data, and a source that has lost data needs another remedy.
+    # Do not report a failed command during a full sync, which repairs the data. Nor report it if
+    # the source has lost writes, which has its own status and remedy.
     if not report.failure or report.link is Link.COPYING or report.has_diverged:
         return None
     remedy = report.warning if report.is_transient or not report.problem else report.problem
@@ -288,7 +302,7 @@ def warning_note(state: ClusterState) -> str | None:
 
 
 def relay_note(state: ClusterState) -> str | None:
-    """Show source problems on the primary's unit too: only its relay sees sync errors."""
+    """Show source problems on the primary's unit, whose pod agent alone sees sync errors."""
     is_primary = state.own_redis is not None and state.own_redis.is_primary
     return why_refused(state) if is_primary and follows(state) else None
 

@@ -38,7 +38,8 @@ def _cause(state: ClusterState) -> str:
 
 
 def app_status(state: ClusterState) -> str | None:
-    # A unit that was rolled back to an earlier release leaves its key behind.
+    # Ignore hosts whose servers respond. After a rollback, the earlier charm release does not
+    # clear the failure from the unit's databag.
     failed = state.start_failures.keys() - (state.redis.keys() & state.sentinels.keys())
     host = next((each for each in reversed(state.planned) if each in failed), None)
     if host is None:

@@ -32,7 +32,7 @@ WARN_BEFORE_S = 7 * 24 * 3600
 
 
 class Phase(enum.IntEnum):
-    """The phases of enabling or disabling TLS. Each starts when all units finished the last."""
+    """The phases of enabling or disabling TLS. All units finish one before the next starts."""
 
     PREPARE = enum.auto()
     """Each unit obtains a certificate if needed, and publishes its CA and the desired mode."""
@@ -41,7 +41,8 @@ class Phase(enum.IntEnum):
     RESTART_SENTINELS = enum.auto()
     """The Sentinels restart in the new mode, one at a time."""
     CLOSE_CONNECTIONS = enum.auto()
-    """Each Redis closes its connections of the old mode, once. A finished rollout stays here."""
+    """Each Redis closes the connections that still use the old mode (plain text or TLS). This is
+    also the phase after the rollout has finished."""
 
 
 @dataclass(frozen=True)
@@ -71,7 +72,7 @@ class KillClients(Step):
     """Close the local Redis connections that predate a TLS change."""
 
     aborts_plan = True
-    """A later step publishes that the connections are closed, so it must not run on failure."""
+    """If this step fails, skip the later step that publishes that the connections are closed."""
 
 
 def wants(state: ClusterState) -> Mode:
@@ -148,7 +149,10 @@ def is_changing(state: ClusterState) -> bool:
 
 
 def is_switching(state: ClusterState) -> bool:
-    """Whether any node still serves the old mode. New units do not count."""
+    """Whether TLS is being turned on or off, and some node has not switched yet.
+
+    Units that have never started do not count.
+    """
     other = Mode.PLAIN if state.tls.wanted else Mode.TLS
     records = [record for host, record in state.tls.records.items() if host in state.planned]
     modes = {_mode(node) for record in records for node in (record.redis, record.sentinel)}
@@ -208,13 +212,14 @@ def _restart_sentinel_steps(state: ClusterState) -> Iterator[Step]:
     elif state.tls.is_restart_requested:
         yield RestartSentinel(desired)
     else:
-        # The leader may pass the lock on until it sees this unit's request, after this hook.
-        # Requeue, since a unit gets no event for its own databag.
+        # The leader sees this unit's restart request only after this hook ends, and until then may
+        # give the lock to another unit. So restart in a later hook. Requeue, since a unit gets no
+        # event for changes to its own databag.
         yield Requeue(messages.WHY_SENTINEL_RESTARTS)
 
 
 def _should_close_connections(state: ClusterState) -> bool:
-    """Whether the local Redis should now close its connections of the old mode."""
+    """Whether Redis should now close the connections from before TLS was turned on or off."""
     wanted, redis = wants(state), state.tls.redis
     if redis is None or (_own_record(state).connections or Mode.PLAIN) is wanted:
         return False
@@ -224,7 +229,8 @@ def _should_close_connections(state: ClusterState) -> bool:
 
 def _publish_steps(state: ClusterState) -> Iterator[Step]:
     if state.tls.sentinel is None and c.SENTINEL in state.pod.sentinel.running:
-        # Sentinel is restarting. Leave the record unchanged to keep the restart lock.
+        # Sentinel is restarting. Keep the restart request published, or the leader would give the
+        # restart lock to the next unit.
         return
     old, record = _own_record(state), _next_record(state)
     if old.redis and _requires_certificates(record.redis) and not old.redis.requires_client_cert:
@@ -245,7 +251,8 @@ def _next_record(state: ClusterState) -> TlsRecord:
         for each in (redis, sentinel)
     )
     can_serve_tls = material is not None or Mode.TLS in (_mode(redis), _mode(old.redis))
-    # Redis may accept connections of the old mode until it is observed in the new one.
+    # Report the old connections as closed only once Redis is seen to have switched between plain
+    # text and TLS. Until then it may accept more of them.
     has_closed = _should_close_connections(state) and _mode(redis) is wanted
     return TlsRecord(
         wants=wanted if can_serve_tls else Mode.PLAIN,
@@ -266,8 +273,9 @@ def _requires_certificates(serves: ServedCertificate | None) -> bool:
 def _risks_false_failover(state: ClusterState) -> bool:
     """Whether Sentinels might promote the local replica although the primary is healthy.
 
-    Sentinels reconnect after a failover during the rollout. A primary that switched modes before
-    them then looks down, while their old connections to this replica still work.
+    A failover makes Sentinels reconnect. If the primary has already turned TLS on or off and they
+    have not, they cannot connect and flag it as down. Their existing connections to this replica
+    still work, so they could promote it.
     """
     redis = state.own_redis
     return (
@@ -346,7 +354,10 @@ def _latest(state: ClusterState, wanted: Mode) -> ServedCertificate:
 
 
 def _renewed(state: ClusterState, now: ServedCertificate) -> ServedCertificate:
-    """Return the next configuration in the same mode. A new certificate must be trusted first."""
+    """Return a node's TLS configuration with the latest CAs and mutual TLS settings.
+
+    The certificate is replaced only once every unit trusts the new certificate's CA.
+    """
     if now.mode is Mode.PLAIN or not bundle(state):
         return now
     material = state.tls.material
@@ -364,7 +375,11 @@ def needs_certificate(state: ClusterState) -> bool:
 
 
 def _mode_at_start(state: ClusterState, node: str) -> Mode:
-    """Return a node's last mode, or else the primary's, or else the configured one."""
+    """Return whether a node starts with TLS or in plain text.
+
+    It keeps the mode that it last used. A new node copies the primary's unit, or else follows
+    ``enable-tls``.
+    """
     own = state.tls.records.get(state.host)
     primary = state.tls.records.get(state.recorded_primary or "")
     modes = [_mode(getattr(record, node)) for record in (own, primary) if record]

@@ -3,8 +3,8 @@
 
 """Tracks which units run the refreshed charm, and whether a refresh or restart is safe.
 
-On deployment the leader records the charm's digest along with the first primary. Units publish
-their own digest only if it differs, which avoids extra hooks.
+On deployment, the leader stores a digest of the charm's files in the peer databag. A unit
+publishes its own digest only if it differs, since each databag change triggers hooks.
 """
 
 from collections.abc import Iterator
@@ -70,7 +70,7 @@ def unit_steps(state: ClusterState) -> Iterator[Step]:
 
 
 def leader_steps(state: ClusterState) -> Iterator[Step]:
-    """Record the charm digest once all units have the same."""
+    """Store the charm's digest in the peer application databag once all units run that charm."""
     view = state.rollout
     if not (view.own and state.is_leader and state.units_known) or state.is_leaving:
         return
@@ -87,7 +87,10 @@ def _is_new(state: ClusterState, view: RolloutView) -> bool:
 
 
 def hosts_not_refreshed(state: ClusterState) -> tuple[str, ...]:
-    """Return the hosts that differ from the highest unit, which Kubernetes refreshes first."""
+    """Return the hosts that run a different charm than the highest-numbered unit.
+
+    Kubernetes refreshes that unit first.
+    """
     view = state.rollout
     started = _started_hosts(state)
     if not (view.own and started) or _is_new(state, view):

@@ -19,7 +19,7 @@ _ALL = "~* &* +@all"
 RELATION_USER_PREFIX = "relation-"
 """The name prefix reserved for relation users."""
 NO_PASSWORD = "nopass"
-"""Replaces the password hash of a user that needs no password."""
+"""Stands in for the password hash of a user that needs no password."""
 MIN_LENGTH, MAX_LENGTH = 12, 512
 """Length limits of an operator-supplied password."""
 PASSWORD_FORM = re.compile(r"[!#-&(-\[\]-~]+")
@@ -45,22 +45,24 @@ class User:
     rights: Mapping[str, str] = field(hash=False)
     """ACL rules without passwords, by node kind (Redis or Sentinel)."""
     acl_name: str = ""
-    """Overrides ``name`` in the ACL: Redis and Sentinel each have their own ``default``."""
+    """The user's name in the ACL, if not ``name``. Both administrators are called ``default``."""
     secret_key: str = ""
-    """Overrides the secret key that stores the password."""
+    """The key of the password in the credentials secret, if not ``NAME-password``."""
     state_key: str = ""
-    """Overrides ``name`` in the secret's ``next`` and ``previous`` maps."""
+    """The user's key in the secret's ``next`` and ``previous`` password maps, if not ``name``."""
     login: tuple[str, str] | None = None
-    """The node kind that authenticates as this user, and its setting for the password."""
+    """The server that logs in as this user and the setting that holds the password, such as Redis
+    and ``masterauth``. None if no server does."""
     since: int = 0
-    """For a relation user, the credentials serial that introduced its password."""
+    """For a relation user, the ``Credentials.serial`` at which its current password was added."""
     version: int = 1
-    """For a relation user, a password counter that clients echo to acknowledge a rotation."""
+    """For a relation user, the version number of its password. A client publishes this number to
+    confirm that it has switched to the password."""
     chosen: CustomRules | None = None
     """A relation user's custom rules; None grants full access within its prefix."""
 
     def serves(self, resource: str) -> bool:
-        """Whether this relation user was created for the resource's key prefix."""
+        """Whether this relation user has the key prefix of ``resource``, such as ``shop:*``."""
         own = self.chosen.resource if self.chosen else resource_of(self.rights[c.REDIS])
         return prefix(own) == prefix(resource)
 
@@ -195,7 +197,7 @@ class AclRule:
     """Hashes of the valid passwords, the current one first."""
     rights: str
     is_from_operator: bool = False
-    """The rules come from the operator, not from a related application."""
+    """The rules come from the ``users`` option, not from a related application."""
 
     def known_part(self, known: Collection[str]) -> "AclRule":
         """Return the rule without the commands and categories that are not in ``known``."""
@@ -240,7 +242,8 @@ def _portable(rule: AclRule) -> AclRule:
         return rule
     rights = rule.known_part(commands.PORTABLE).rights
     if any(is_unknown(w, commands.PORTABLE) and w[0] == "-" for w in rule.rights.split()):
-        # A denied command was dropped, and any allowed category might include it.
+        # A rule that denied a command was dropped, so an allowed category might now grant that
+        # command. Remove all grants to be safe.
         rights = _without(rights, lambda word: word.startswith("+"))
     return _marked(replace(rule, digests=rule.digests[:-1], rights=rights))
 
@@ -252,7 +255,7 @@ class AnonymousAccess:
     rights: str
     """The ACL rules for anonymous clients; empty once access is closed again."""
     since: int
-    """The credentials serial at which access was opened or closed."""
+    """The ``Credentials.serial`` at which anonymous access was last enabled or disabled."""
 
 
 @dataclass(frozen=True)
@@ -261,7 +264,8 @@ class Credentials:
 
     passwords: Mapping[str, str] = field(repr=False, hash=False)
     seal: str = field(default="", repr=False)
-    """A random per-application key, for derived values that must survive a rotation."""
+    """A random HMAC key that is unique to the application. It is never rotated, so the values
+    derived from it stay the same when passwords change."""
     serial: int = 1
     next: Mapping[str, str] = field(default_factory=dict, repr=False, hash=False)
     """New passwords, which become current once all nodes accept them."""
@@ -272,7 +276,7 @@ class Credentials:
     anonymous: AnonymousAccess | None = None
     """None if ``default`` has always required a password."""
     standby_password: str = field(default="", repr=False)
-    """The password for standby applications; empty if their user does not exist."""
+    """The password that standby applications replicate with; empty if there is no such user."""
 
     def __getitem__(self, name: str) -> str:
         return self.passwords[name]
@@ -306,13 +310,14 @@ class Credentials:
         for user in self.operator_users:
             rules[user.name] = _marked(AclRule(user.name, user.digests, user.rights[kind], True))
         if kind == c.REDIS and self.standby_password:
-            # The marker makes units remove the user once it is revoked.
+            # Mark the user as created by the charm, so that units delete it once it is revoked.
             digests = (digest(self.standby_password),)
             rules[c.FOLLOWER_USER] = _marked(AclRule(c.FOLLOWER_USER, digests, STANDBY_RULES))
         if kind == c.REDIS and self.anonymous:
             default = rules.pop("default")
             rules[ADMIN_ALIAS] = replace(default, name=ADMIN_ALIAS)
-            # Nodes get the rules in this order, so the administrator is never without a login.
+            # Users are applied in this order. Create ``admin`` before ``default`` loses its
+            # privileges, so that the administrator is never locked out.
             rights = f"{NO_PASSWORD} {self.anonymous.rights}"
             rules["default"] = AclRule("default", (), rights) if self.is_open else default
         return tuple(rules.values())

@@ -48,13 +48,13 @@ _HARMLESS = {
     "sort": "@all @write @set @sortedset @list @slow @dangerous",
     "sort_ro": "@all @read @set @sortedset @list @slow @dangerous",
 }
-"""Safe exceptions to ``acl.LIMITS``: each command, with the categories that include it."""
+"""Commands that ``acl.LIMITS`` denies but any user may be granted, with their ACL categories."""
 _READ_ANY_KEY = {
     "keys": "@all @keyspace @read @slow @dangerous",
     "randomkey": "@all @keyspace @read @slow",
     "client|list": "@all @admin @slow @dangerous @connection client",
 }
-"""Exceptions that ignore key patterns, and so need read access to all keys."""
+"""Commands that ignore key patterns, so only a user that can read all keys may be granted them."""
 _WRITE_ANY_KEY = {"flushdb": "@all @keyspace @write @slow @dangerous"}
 _PSUBSCRIBE = ("psubscribe", "@all", "@pubsub", "@slow")
 
@@ -62,7 +62,8 @@ _PSUBSCRIBE = ("psubscribe", "@all", "@pubsub", "@slow")
 def parse(text: str, prefix: str | None = None) -> str:
     """Validate and normalise ACL rules.
 
-    ``prefix`` comes from a relation request. It limits keys and channels, and is their default.
+    ``prefix`` is the key prefix that a related application requested. Key and channel patterns
+    must start with it, and default to ``PREFIX*``.
 
     Raises:
         RulesError: the rules are invalid or grant a reserved permission.
@@ -72,7 +73,8 @@ def parse(text: str, prefix: str | None = None) -> str:
     if _PARENTHESIS_IN_PATTERN.search(text):
         raise RulesError(messages.WHY_BAD_KEYS)
     root, *selectors = (_parse_group(words, prefix) for words in groups(text))
-    # Only the operator may use a bare -@all; in a request it stands for rejected rules.
+    # The ``users`` option may define a user with only -@all. A related application may not,
+    # because the charm uses -@all for a request whose rules it has rejected.
     is_revoked = prefix is None and NOTHING in root
     if not (is_revoked or any(w.startswith("+") for each in (root, *selectors) for w in each)):
         raise RulesError(messages.WHY_NO_COMMAND)
@@ -179,14 +181,14 @@ def effective_rules(rules: str) -> dict[str, str]:
     limited = [_limited(root, always), *(_limited(words, ()) for words in selectors)]
     patterns = dict.fromkeys(each for words in parts for each in _narrowed_subscriptions(words))
     if patterns:
-        # PSUBSCRIBE needs a literal match of the pattern. Granting it is safe: it is read-only,
-        # and internal channels carry no secrets.
+        # Redis allows PSUBSCRIBE only if the ACL has exactly the same pattern, so add a selector
+        # with the original patterns. This is safe, because internal channels carry no secrets.
         limited.append([*(["&*"] if "&*" in patterns else patterns), "+psubscribe"])
     return {c.REDIS: join(limited), c.SENTINEL: acl.SENTINEL_CLIENT_RULES}
 
 
 def _narrowed_subscriptions(words: Sequence[str]) -> list[str]:
-    """Return the patterns for PSUBSCRIBE that ``_channels`` replaces with narrower ones."""
+    """Return the channel patterns that ``_channels`` narrows, if the rules allow PSUBSCRIBE."""
     if not allows(words, _PSUBSCRIBE):
         return []
     given = {word: [*_channels([word])] for word in words}
@@ -202,7 +204,8 @@ def _limited(words: Sequence[str], always: Sequence[str]) -> list[str]:
             chosen = []
         elif word.startswith(("+", "-")):
             chosen.append(word)
-    # Implicitly granted categories do not enable any exception.
+    # Ignore the categories that the charm adds itself. Otherwise +@connection would count as a
+    # request for a restricted command such as CLIENT LIST.
     asked = [*(word for word in always if "@" not in word), *chosen]
     exceptions = _exceptions(words).items()
     kept = [f"+{name}" for name, by in exceptions if allows(asked, {name, *by.split()})]
@@ -220,7 +223,7 @@ def _channels(words: Sequence[str]) -> Iterator[str]:
 
 
 def _exceptions(words: Collection[str]) -> dict[str, str]:
-    """Return the exceptions to ``acl.LIMITS`` that a user with these key patterns may have."""
+    """Return the restricted commands that a user with these key patterns may still be granted."""
     found = dict(_HARMLESS)
     if reads_all_keys(words):
         found |= _READ_ANY_KEY

@@ -72,7 +72,7 @@ BUILT_IN = ("vectorset", "lua")
 class Module:
     name: str
     version: int
-    """As reported by ``MODULE LIST``."""
+    """The module's version number, as reported by ``MODULE LIST``."""
     commands: frozenset[str]
 
     @staticmethod

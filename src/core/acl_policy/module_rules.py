@@ -53,7 +53,10 @@ def acl_file(credentials: Credentials, has_modules: bool, server: Server | None)
 
 
 def _locked(rule: AclRule) -> AclRule:
-    """Deny all commands to key-restricted rules, for use while the modules are unknown."""
+    """Deny all commands in the root rules and selectors that can access only some keys.
+
+    Used until the server's module commands are known, since those may ignore key patterns.
+    """
     groups = [
         [*words, acl_rules.NOTHING]
         if _FIRST_LIMIT in words and not acl_rules.has_all_keys(words)
@@ -75,7 +78,7 @@ def refusal(rules: str, server: Server, is_from_operator: bool) -> str:
 def _extra_rules(words: Sequence[str], server: Server, is_from_operator: bool) -> Iterator[str]:
     """Yield the module rules to append to a user's root rules or to one selector."""
     if _FIRST_LIMIT not in words:
-        # The charm's selector for PSUBSCRIBE.
+        # This is the selector that the charm added for PSUBSCRIBE. It allows no module command.
         return
     limits_at = max(at for at, word in enumerate(words) if word == _FIRST_LIMIT)
     chosen = words[:limits_at]
@@ -108,7 +111,8 @@ def _allowed_commands(words: Collection[str], module: Module, is_from_operator: 
         if acl_rules.reads_all_keys(words):
             lists += [review.reads_others for review in reviews]
         return {name for each in lists for name in each.split()}
-    # Only the operator can allow a command of an unreviewed module, by naming it.
+    # This module is not known to respect key patterns. Allow only the commands that the ``users``
+    # option names explicitly.
     named = {word[1:] for word in words if is_from_operator and word.startswith("+")}
     subcommands = {name for name in module.commands if _parent(name) in named}
     return named | subcommands | {_parent(name) for name in named}

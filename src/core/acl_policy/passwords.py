@@ -37,7 +37,10 @@ def new_password() -> str:
 
 
 def generate(kept: Mapping[str, str]) -> Credentials:
-    """Generate the initial credentials. ``kept`` has revision 41's passwords, by secret key."""
+    """Generate the initial credentials, reusing the passwords in ``kept``.
+
+    ``kept`` maps secret keys to the passwords left by charm revision 41.
+    """
     return Credentials(
         passwords={user.name: kept.get(user.key) or new_password() for user in TABLE},
         seal=new_password(),
@@ -47,8 +50,9 @@ def generate(kept: Mapping[str, str]) -> Credentials:
 def parse(content: Mapping[str, str]) -> Credentials:
     """Return the passwords in a secret, which an older revision may have written.
 
-    The oldest format has no serial, and uses the operator password as the seal. A missing password
-    is derived from the seal, so that all units compute the same one.
+    The oldest format has no ``serial`` and no ``seal`` (the application's HMAC key), so the
+    password of the charm's own user serves as the key. A missing password is derived from that
+    key, so that all units compute the same one.
     """
     relation_users = [
         User(
@@ -135,7 +139,7 @@ def content(credentials: Credentials) -> dict[str, str]:
 
 
 def _derive_password(seal: str, text: str) -> str:
-    """Derive a password from the text with an HMAC keyed by the application's seal."""
+    """Derive a password as the HMAC of ``text``, with ``seal`` as the key."""
     return hmac.new(seal.encode(), text.encode(), hashlib.sha256).hexdigest()
 
 

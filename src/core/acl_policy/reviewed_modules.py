@@ -27,7 +27,7 @@ class Review:
     own_keys: str = ""
     """Commands that are safe for any user."""
     reads_others: str = ""
-    """Commands that may read any key, and write only declared ones."""
+    """Commands that may read any key, but write only the keys that they declare to Redis."""
     beyond_limits: Mapping[str, str] = field(default_factory=dict[str, str], hash=False)
     """``@admin`` or ``@dangerous`` commands that only touch data, with their categories."""
 
@@ -82,7 +82,8 @@ _REVIEWS = (
         (_REDIS_8,),
         own_keys="ts.createrule ts.deleterule ts.mget ts.mrange ts.mrevrange",
     ),
-    # RediSearch, whose version 1 is called ft, and valkey-search. An index covers any keys.
+    # RediSearch (named ft in version 1) and valkey-search. An index can include any key, so a
+    # query may read keys that the user cannot access.
     Review(
         ("search", "ft"),
         own_keys="ft.sugadd ft.sugdel ft.sugget ft.suglen",  # codespell:ignore sugget

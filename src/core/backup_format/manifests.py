@@ -22,7 +22,7 @@ class Origin:
     unit: str = ""
     revision: str = ""
     deployment: str = ""
-    """Unique per deployment, even if an application is redeployed under the same name."""
+    """An ID of the deployment. It changes if the application is redeployed under the same name."""
 
 
 @dataclass(frozen=True)
@@ -31,7 +31,7 @@ class Manifest(Origin):
 
     backup_id: str = ""
     made_by: str = ""
-    """The value of a ``Work``."""
+    """What started the backup, as a ``Work`` value such as ``schedule`` or ``create-backup``."""
     bytes: int | None = None
     sha256: str = ""
     keys: int | None = None

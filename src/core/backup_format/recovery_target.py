@@ -13,7 +13,8 @@ from core.parsers.timestamps import format_ms
 from errors import AdapterError
 
 AFTER_LOSS_MS = 24 * timelines.HOUR_MS
-"""For this long after ``start-empty``, ``latest`` refers to the data before the loss."""
+"""For this long after ``start-empty``, a restore to ``latest`` recovers the data that was lost
+rather than the new, empty dataset."""
 
 
 class NoPointError(AdapterError):
@@ -25,7 +26,7 @@ class Target:
     """The requested time and application of a point-in-time restore."""
 
     time_ms: int | None
-    """None for the latest restorable time."""
+    """The Unix time to restore to, in milliseconds; None for the latest restorable time."""
     application: str
     model: str
     timeline: str = ""
@@ -83,8 +84,8 @@ def _owner(period: RecoveryWindow) -> tuple[str, str]:
 
 
 def _latest(periods: Sequence[RecoveryWindow], lost_ms: int | None) -> RecoveryWindow:
-    # Skip the one window that archiving opened after start-empty. A second new window means that
-    # the data has been restored since.
+    # After a total data loss, the first new recovery window starts with an empty dataset, so skip
+    # it. If there is a second new window, the data has since been restored, so skip none.
     earlier = [each for each in periods if lost_ms is not None and each.from_ms < lost_ms]
     if earlier and len(periods) - len(earlier) == 1:
         periods = earlier

@@ -55,14 +55,16 @@ def plan(
     for timeline, end in ends:
         period = timelines.recovery_window(timeline, end, bases)
         has_last_keys = period is not None and any(b.name == last_with_keys for b in period.bases)
-        # The latest timeline may still be active, and its segments arrive after its backups.
+        # The latest timeline may still be in use, with its newest segments not uploaded yet. So it
+        # expires only if it ended more than a day before the retention period began.
         limit_ms = horizon_ms - DAY_MS if timeline is ends[-1][0] else covered_ms
         end_ms = end.until_ms if end else timeline.first_ms
         if end_ms < limit_ms and not has_last_keys:
             expired.append((timeline, end))
         elif period:
             earlier = [each for each in period.bases if each.time_ms <= horizon_ms]
-            # Keep the next base backup too, or the start of the window could never advance.
+            # Also keep the next base backup, which becomes the start of the recovery window when
+            # the current one expires.
             later = period.bases[len(earlier) :] if retention.days else ()
             first = earlier[-1] if earlier else period.bases[0]
             needed |= {first.name, *(each.name for each in later[:1])}
@@ -74,7 +76,10 @@ def plan(
 
 
 def outdated(names: Sequence[str], retention: Retention, now_s: float) -> list[str]:
-    """Return the backups over either limit. ``names`` is newest first; the newest is kept."""
+    """Return the backups that exceed the count or age limit, except for the newest one.
+
+    ``names`` must be sorted newest first.
+    """
     kept = set(names[: retention.number])
     oldest = name_at(now_s - retention.days * DAY_MS / 1000) if retention.days else ""
     return [name for name in names[1:] if name not in kept or name < oldest]

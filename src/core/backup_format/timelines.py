@@ -22,7 +22,7 @@ DESCRIPTION = ".json"
 """The suffix of a timeline's metadata object."""
 HOUR_MS = 3_600_000
 MAX_FLUSHES = 1000
-"""The maximum number of flushes in a timeline's metadata."""
+"""The maximum number of FLUSHALL and FLUSHDB commands listed in a timeline's metadata."""
 _FORMAT = 1
 _OPTIONAL_WITH_DEFAULTS = (("database", None), ("gaps", 0))
 _SEGMENT = re.compile(r"(\d{1,19})-(\d{1,19})-(\d{1,14})-([0-9a-f]{40})", re.ASCII)
@@ -128,13 +128,13 @@ class Timeline:
     first: int
     """The first offset that is still retained."""
     first_ms: int
-    """A lower bound on the end times of the segments."""
+    """No segment of this timeline ends before this time."""
     last_hour_ms: int
-    """A time within the last hour that may have segments."""
+    """A time within the latest hour for which segments may exist. Segments are stored by hour."""
     histories: tuple[History, ...] = ()
     flushes: tuple[Flush, ...] = ()
     gaps: int = 0
-    """How many gaps the application has had before this timeline."""
+    """The number of gaps in the application's continuous backup before this timeline began."""
 
     @property
     def path(self) -> str:
@@ -147,7 +147,8 @@ class Timeline:
 
     def has(self, base: Base) -> bool:
         """Whether this timeline can be replayed on top of a base backup."""
-        # A standby has the replication ID and the offsets of its source, but not always its data.
+        # Reject another deployment's backup. A standby shares its source's replication ID and
+        # offsets, but its data may differ.
         if base.deployment != self.deployment:
             return False
         for history, successor in zip(self.histories, [*self.histories[1:], None], strict=True):
@@ -157,8 +158,9 @@ class Timeline:
         return False
 
     def with_segment(self, segment: Segment, flushes: Sequence[Flush] = ()) -> "Timeline":
-        """Return the updated metadata, which must be stored before the segment."""
-        # Drop entries past the segment's start: they are re-added, or a failover undid them.
+        """Return the metadata updated for a new segment. Upload it before the segment itself."""
+        # Drop the replication IDs and flushes after the segment's start offset. Either this
+        # segment adds them again, or they were lost in a failover.
         histories = [each for each in self.histories if each.first <= segment.first]
         if not histories or histories[-1].id != segment.history:
             histories.append(History(segment.history, segment.first))
@@ -235,7 +237,8 @@ class RecoveryWindow:
     def base_for(self, time_ms: int) -> Base:
         """Return the base backup to use for a restore to ``time_ms``."""
         usable = [each for each in self.bases if each.time_ms <= time_ms]
-        # Compare offsets in case of clock skew: a backup taken after a flush cannot undo it.
+        # Skip backups taken after a flush that the restore should undo. Compare offsets rather
+        # than times, because clocks may be skewed.
         for flush in self.flushes:
             if flush.time_ms >= time_ms:
                 usable = [each for each in usable if each.offset <= flush.offset]
@@ -292,7 +295,7 @@ class MissingSegments:
 
     first: int
     last: int | None
-    """None if there is no later segment."""
+    """The offset at which the next stored segment starts; None if there is no later segment."""
 
 
 def chain(

@@ -117,8 +117,9 @@ class _Line:
 
     def can_log_in(self) -> bool:
         """Whether the user could authenticate. Raises RulesError if the line is ambiguous."""
-        # Earlier revisions and Redis interpret these two cases in opposite ways. Guessing would
-        # silently lock a client out or let one in.
+        # Reject a password without "on", and "off" followed by "on". Earlier charm revisions and
+        # Redis disagree on whether such a user is enabled, and a wrong guess would silently lock a
+        # client out or let one in.
         if self.passwords and not (self.switches or self.is_reset):
             raise RulesError(messages.WHY_NOT_ON)
         is_on = self.switches[-1:] == ["on"]
@@ -136,7 +137,7 @@ def _user(name: str, words: Sequence[str]) -> CustomUser | None:
             line = _Line(is_reset=True)
         else:
             line.read(word)
-    # A line copied from ACL LIST may contain the charm's marker hash.
+    # A line copied from ACL LIST may contain a dummy hash that the charm added as a marker.
     line.passwords.pop(acl.FITTED, None)
     rules = " ".join(line.rules)
     if not line.can_log_in():

@@ -1,7 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""The table of options and their validators. An invalid option keeps its recorded value."""
+"""The charm's options and their validators. An invalid option keeps its last valid value."""
 
 import ipaddress
 import json
@@ -21,7 +21,7 @@ from core.values.maintenance import NO_PAUSE, PAUSES
 class Config:
     down_after_ms: int = 2000
     tls: bool = False
-    """True if ``enable-tls`` or ``is_tls_kept`` is set."""
+    """Whether to use TLS: ``enable-tls`` is set, or the external Services still need TLS."""
     is_tls_kept: bool = False
     """``enable-tls`` is false, but the external Services still need TLS."""
     expose_replicas: bool = True
@@ -33,20 +33,22 @@ class Config:
     """``durable``, ``fast`` or ``none``."""
     databases: int = 16
     more_databases: int = 0
-    """A requested higher number of databases that is not recorded yet, or 0."""
+    """The ``databases`` option if it is higher than the number in the peer databag; else 0."""
     primary_name: str | None = ""
-    """Empty for the application name; None if the option is invalid and none is recorded yet."""
+    """Sentinel's master name; empty to use the application name. None if ``primary-name`` is
+    invalid and the leader has not stored a name yet."""
     is_recorded: bool = False
-    """The number of databases was recorded in this hook, so it is not committed yet."""
+    """This hook changed the number of databases in the peer databag. Juju commits the change only
+    when the hook ends."""
     start_empty: bool = False
     """True if ``start-empty`` is set or persistence is off."""
     continuous_backup: bool = False
     pause_after: str = NO_PAUSE
     """The option ``pause-after-unit-refresh``."""
     accepted: Mapping[str, str] = field(default_factory=dict, repr=False)
-    """The value in use of each option."""
+    """The effective value of each option. For an invalid option, this is its last valid value."""
     recorded: Mapping[str, str] = field(default_factory=dict)
-    """The accepted options as the leader last recorded them."""
+    """The effective option values that the leader last stored in the peer databag."""
     record_changes: Mapping[str, str] = field(default_factory=dict, repr=False)
     """The peer databag updates needed to record the accepted options."""
     problem: str | None = None
@@ -172,7 +174,7 @@ class Option:
     setting: str = ""
     """The Redis setting that gets the value."""
     controls: str = ""
-    """A regex of other Redis settings that the option controls, so ``redis-conf`` cannot."""
+    """A regex of other Redis settings that this option controls. ``redis-conf`` rejects them."""
     is_recorded: bool = True
 
     def read(self, value: object) -> str | None:
@@ -203,7 +205,8 @@ OPTIONS: Mapping[str, Option] = {
     "maxmemory-policy": Option(
         _one_of(*POLICIES.split(", ")), f"one of {POLICIES}", setting="maxmemory-policy"
     ),
-    # Capped because Redis blocks while it searches downwards for a usable open-file limit.
+    # Capped because Redis, if it cannot raise its open-file limit enough, blocks while it tries
+    # ever lower limits.
     "maxclients": Option(
         _number_from(100, 10**6), "a number from 100 to 1000000", setting="maxclients"
     ),
@@ -228,8 +231,8 @@ OPTIONS: Mapping[str, Option] = {
         controls="appendonly|appendfsync|save",
     ),
     "databases": Option(_number_from(1, 10000), "a number from 1 to 10000", controls="databases"),
-    # These two are recorded only after the server has accepted them (``Setup``),
-    # because a rejected line may contain a password.
+    # These two are stored in the peer databag only after a Redis has validated them (see
+    # ``Setup``), because a rejected line may contain a password.
     "modules": Option(controls="loadmodule", is_recorded=False),
     "redis-conf": Option(is_recorded=False),
     "down-after": Option(
@@ -282,7 +285,7 @@ def option_for(setting: str) -> str | None:
 
 
 class Options:
-    """The value in use of every option, as text. An unset secret is empty.
+    """The effective value of every option, as a string. An unset secret option is empty.
 
     During a rollback, Juju 4 shows the options of the older revision to the units that still run
     this one. An option that Juju has dropped keeps its recorded value, as an invalid one does. The
@@ -290,10 +293,11 @@ class Options:
     """
 
     def __init__(self, given: OptionValues, recorded: OptionValues, defaults: OptionValues):
-        # Juju also omits a secret that is unset, so only a missing default shows a rollback.
+        # A missing option indicates a rollback only if it has a default, because Juju always omits
+        # unset options that have none, such as secrets.
         is_rollback = any(name not in given and defaults[name] is not None for name in OPTIONS)
         self.requested: OptionValues = {**defaults, **(recorded if is_rollback else {}), **given}
-        """The values before they are checked."""
+        """The option values before validation."""
         self.accepted, self.problem = accept(self.requested, recorded, defaults)
 
     def __getitem__(self, name: str) -> str:
@@ -307,7 +311,8 @@ class Options:
         values = {name: self[name] for name, option in OPTIONS.items() if option.is_recorded}
         records = {
             c.OPTIONS_KEY: {name: text for name, text in values.items() if OPTIONS[name].check},
-            # Keep a later revision's options, which its units need during a rollback to this one.
+            # Keep options that this revision does not know. During a rollback, the units that
+            # still run the newer revision need them.
             c.ALL_OPTIONS_KEY: json.loads(app_data(c.ALL_OPTIONS_KEY) or "{}") | values,
         }
         texts = {key: json.dumps(record, sort_keys=True) for key, record in records.items()}
@@ -352,7 +357,7 @@ def primary_name(
 
 
 def config(accepted: Mapping[str, str], databases: int | None) -> Config:
-    """Build the ``Config``. ``databases`` is the recorded number, or None if there is none yet."""
+    """Build the ``Config``. ``databases`` is the count stored in the peer databag, if any."""
     settings = {each.setting: accepted[name] for name, each in OPTIONS.items() if each.setting}
     settings["appendfsync"] = PERSISTENCE[accepted["persistence"]]
     # Reserve connections for replicas, Sentinels and the charm.

@@ -13,7 +13,7 @@ from core.parsers.options import option_for, plain
 from core.values.server_setup import ALL, NONE, Setting, Setup, SetupRequest, module_name
 
 MAX_BYTES = 256 * 1024
-"""Twice the size of the sample ``redis.conf``, including its comments."""
+"""Size limit of ``redis-conf``: twice that of the sample ``redis.conf`` with its comments."""
 MAX_SETTINGS = 300
 MAX_MODULES_LENGTH = 1000
 BUFFER_LIMIT = "client-output-buffer-limit"
@@ -42,7 +42,10 @@ _SECRET = re.compile("passw|secret")
 
 @dataclass(frozen=True)
 class _Guarded:
-    """A setting that must keep its default to uphold docs/explanation/guarantees.md."""
+    """A Redis setting that can cause data loss unless it keeps its default value.
+
+    See docs/explanation/guarantees.md.
+    """
 
     default: str
     harm: str
@@ -86,7 +89,7 @@ _WORD = re.compile(r"""(?:"((?:[^"\\]|\\["\\])*)"|'((?:[^'\\]|\\')*)'|([^\s"']+)
 _NAME = re.compile(r"[a-z][a-z0-9_.-]{0,99}")
 _MODULE = re.compile(r"[a-z0-9][a-z0-9_.-]*")
 _MAX_FAULTS = 5
-"""Limits the reported errors, since unrelated text would produce one per line."""
+"""The maximum number of syntax errors to report. Pasting the wrong file causes one per line."""
 
 
 class OptionError(ValueError):
@@ -104,7 +107,8 @@ def request(modules: str, conf: str, guarantees: Guarantees = Guarantees()) -> S
 def without_unsafe_settings(setup: Setup, guarantees: Guarantees) -> Setup:
     """Return the setup with each unsafe setting reset to its default.
 
-    Such a setting may have been accepted by an earlier revision, or under weaker guarantees.
+    An earlier charm revision may have accepted such a setting, or it may have been safe until
+    ``persistence`` or ``failover-quorum`` changed.
     """
 
     def safe(setting: Setting) -> Setting:

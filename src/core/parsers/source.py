@@ -50,13 +50,13 @@ class Source:
     """The Redis that a standby replicates from. Addresses are ``host:port``, IPv6 in brackets."""
 
     address: str = ""
-    """Empty if the source is discovered through Sentinel."""
+    """The address of the source; empty if it is discovered through Sentinel."""
     sentinels: tuple[str, ...] = ()
     primary_name: str = ""
     replicas: tuple[str, ...] = ()
     """The addresses of the source's replicas, if the source runs this charm."""
     user: str = ""
-    """Empty for the ``default`` user."""
+    """The ACL user to log in as; empty for the ``default`` user."""
     password: str = field(default="", repr=False)
     sentinel_user: str = ""
     sentinel_password: str = field(default="", repr=False)

@@ -3,10 +3,10 @@
 
 """Parses a source URL, and rejects text that contains more than one URL.
 
-A password needs no percent-encoding, so almost any text before an ``@`` could pass for a login,
-and a ``rediss://`` or ``--tls`` in it would be lost. Hence two rules: a login must not contain the
-syntax of a URL, a command line or a connection string; and a query that mentions TLS must turn it
-on or off.
+Passwords are accepted without percent-encoding, so almost any text before an ``@`` could be
+mistaken for credentials. A ``rediss://`` or ``--tls`` in that text would be ignored, silently
+disabling TLS. So credentials must not look like a URL, command line or connection string, and a
+query string that mentions TLS must clearly enable or disable it.
 """
 
 import enum
@@ -95,14 +95,14 @@ class Url:
     """The parts of a URL. User and password are percent-decoded, and empty if absent."""
 
     address: str = field(repr=False)
-    """Not validated yet."""
+    """The host and optional port, not validated yet."""
     user: str
     password: str = field(repr=False)
     tls: Tls
 
 
 def has_foreign_syntax(text: str) -> bool:
-    """Whether a text contains a part of a URL, of a command line or of a connection string."""
+    """Whether ``text`` looks like part of a URL, command line or connection string."""
     return _FOREIGN_SYNTAX.search(plain(text)) is not None
 
 

@@ -33,7 +33,7 @@ class ClientAuth(enum.Enum):
 
 @dataclass(frozen=True)
 class InternalCertificate:
-    """The client certificate of the application itself, in PEM format."""
+    """The client certificate and key that units present to each other, in PEM format."""
 
     cert: str = field(repr=False)
     key: str = field(repr=False)
@@ -53,7 +53,8 @@ class Transport:
     certificate: InternalCertificate | None = None
     """The client certificate. Always presented to the nodes on ``own_host``."""
     presents_to_all: bool = False
-    """Present the certificate to other hosts too. The previous charm's Redis would reject it."""
+    """Whether to present the client certificate to other units too. Off without mutual TLS,
+    because a Redis that still runs under the previous charm would reject the certificate."""
 
 
 @dataclass(frozen=True)
@@ -70,7 +71,7 @@ class ServedCertificate:
     """A node's TLS configuration, or plain text."""
 
     cert: str = ""
-    """The certificate's ``Material.name``; empty for plain text."""
+    """A digest that identifies the certificate (``Material.name``); empty without TLS."""
     authorities: str = ""
     """A digest of the CAs that the node trusts."""
     client_auth: ClientAuth = ClientAuth.OFF
@@ -115,7 +116,7 @@ class Material:
     name: str
     """A digest of the certificate and the key."""
     expires: float
-    """Unix time."""
+    """When the certificate expires, as Unix time."""
     covers_hostnames: bool
     """The certificate was issued for this unit, so clients can verify the hostname."""
     server_name: str = ""
@@ -136,7 +137,8 @@ class TlsRecord:
     restart: bool = False
     """Sentinel needs a restart, and the unit requests the restart lock."""
     connections: Mode | None = None
-    """The mode of all remaining Redis connections; None if none were ever closed."""
+    """The mode (plain text or TLS) that all connections to Redis use, since those of the other
+    mode were closed. None if the unit has not published one, which counts as plain text."""
     expires: float = 0.0
     """The certificate's expiry, as Unix time."""
 
@@ -192,15 +194,19 @@ class ClientPolicy:
 class MutualTlsView:
     recorded: ClientPolicy = ClientPolicy()
     chosen: ClientPolicy = ClientPolicy()
-    """The policy that the options request. Equals ``recorded`` on non-leader units."""
+    """The mutual TLS policy that the options request. Non-leader units use the one that the leader
+    has stored (``recorded``)."""
     problem: str | None = None
     """Why the options are invalid."""
     internal: InternalCertificate | None = None
-    """None unless some node uses TLS."""
+    """The client certificate that units present to each other; None if no node uses TLS."""
 
     @property
     def wanted(self) -> ClientPolicy:
-        """The policy to apply. The leader enables it without waiting for its own record."""
+        """The policy to apply: the stored one if it enables mutual TLS, else the requested one.
+
+        So the leader starts enabling mutual TLS before it has stored the policy in the databag.
+        """
         return self.recorded if self.recorded.is_on else self.chosen
 
 
@@ -212,13 +218,14 @@ class TlsView:
     material: Material | None = None
     """The certificate that the unit should serve; None if there is no usable one."""
     kept: bool = True
-    """``material`` is saved in this unit's secret."""
+    """Whether the certificate and key in ``material`` are saved in this unit's Juju secret."""
     problem: str | None = None
     awaits_issue: bool = False
     """The CA has not issued the requested certificate yet."""
     records: Mapping[str, TlsRecord] = field(default_factory=dict)
     sentinel_lock: str | None = None
-    """The host whose Sentinel may restart, or a delay: see ``SENTINEL_RESTART_KEY``."""
+    """The host that holds the lock to restart its Sentinel, or ``delayed-until:UNIX_TIME`` while
+    the next restart is postponed."""
     is_restart_requested: bool = False
     """This unit published its restart request in an earlier hook, so the leader can see it."""
     redis: ServedCertificate | None = None

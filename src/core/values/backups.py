@@ -30,7 +30,7 @@ def time_of(name: str) -> int | None:
 
 
 def target_text(name: str) -> str:
-    """Describe the target of a restore. A point in time has milliseconds; a backup ID has none."""
+    """Describe a restore target. A timestamp without milliseconds is taken as a backup ID."""
     if name == timestamps.LATEST:
         return "the latest point in time"
     time_ms = timestamps.parse_ms(name)
@@ -177,11 +177,12 @@ class ArchiverReport:
     store_problem: str = ""
     redis_problem: str = ""
     lacks_base_s: float | None = None
-    """When the store was last found without a base backup of the current timeline."""
+    """When the archiver last checked the object store and found no base backup for the current
+    timeline; None if none is known to be missing."""
     gap_ms: int = 0
-    """When the latest gap ended, or 0 if there was none."""
+    """When the latest gap in the archived writes ended, or 0 if there was no gap."""
     gap_stored_s: float = 0.0
-    """When this archiver uploaded the first segment after the gap, or 0 if another did."""
+    """When this archiver uploaded the first segment after that gap; 0 if another archiver did."""
     oldest_ms: int = 0
     """The time of the oldest stored segment, or 0 if unknown."""
 
@@ -209,7 +210,8 @@ class ArchiverView:
 @dataclass(frozen=True)
 class BackupsView:
     is_wanted: bool = False
-    """A store is related, or there is a schedule, or continuous backup is on."""
+    """Backups are in use: an object store is related, or ``backup-schedule`` or
+    ``continuous-backup`` is set."""
     problem: str | None = None
     """A configuration error that blocks all backups."""
     is_store_awaited: bool = False
@@ -217,9 +219,9 @@ class BackupsView:
     reports: tuple[Report, ...] = ()
     """The job reports of this pod, oldest first."""
     volume: VolumeJobState | None = None
-    """None if the volume was not read."""
+    """The backup and restore state stored on the volume; None if the volume was not read."""
     files: BackupFiles | None = None
-    """None if the container is not ready."""
+    """The backup control files written for the pod agent; None if the container is not ready."""
     restoring: frozenset[str] = frozenset()
     """The hosts that report a restore in its loading phase."""
     now_s: float = 0.0

@@ -1,7 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""External access: the options, the leader's record and the pod agent's report."""
+"""Options and state of the Services that expose Redis outside the Kubernetes cluster."""
 
 import json
 import re
@@ -46,7 +46,8 @@ def parse_annotations(text: str) -> str | None:
         return None
     if not all(re.fullmatch(_KEY, key, re.ASCII | re.IGNORECASE) for key in annotations):
         return None
-    # The recorded value is validated again later, and may be longer than the input.
+    # Check the length of the JSON too. It may be longer than the input, and it has to pass this
+    # validation again when it is read back from the peer databag.
     recorded = json.dumps(annotations, sort_keys=True, separators=(",", ":"))
     return recorded if len(recorded) <= MAX_ANNOTATION_LENGTH else None
 
@@ -73,7 +74,8 @@ def _parse_list(text: str) -> dict[str, str] | None:
     for number, pair in enumerate(pairs, start=1):
         key, equals, typed = (part.strip() for part in pair.partition("="))
         key, value = key.strip(QUOTES), typed.strip(QUOTES)
-        # Detect a split inside quotes. The caller has already stripped the last closing quote.
+        # Detect a quoted value that was split at a comma. Skip the last pair, whose closing quote
+        # the caller has already stripped.
         is_cut = number < len(pairs) and typed and typed[0] in QUOTES and typed[-1] not in QUOTES
         is_one_word = re.fullmatch(rf"(?!=)[^\s;\\{QUOTES}]*|\{{[^\s;]*\}}", value)
         if not equals or is_cut or not is_one_word or found.setdefault(key, value) != value:
@@ -98,19 +100,23 @@ def configured_annotations(accepted: Mapping[str, str]) -> Annotations:
 
 @dataclass(frozen=True)
 class ExposureRecord:
-    """The leader's record of external access. Services follow this record, not the options."""
+    """The external access settings that the leader stores in the peer databag.
+
+    The Services are created from these settings, never directly from the charm's options.
+    """
 
     type: str = ""
     """The Service type; empty if there should be no Services."""
     is_closing: bool = False
     """External access is off, but some Services may still exist."""
     primary: tuple[str, ...] = ()
-    """Addresses, each as ``HOST:PORT``."""
+    """The external addresses of the primary, each as ``HOST:PORT``."""
     replicas: tuple[str, ...] = ()
     names: tuple[str, ...] = ()
     """The current and recent external hostnames, for certificate SANs."""
     annotations: Annotations | None = field(default_factory=dict)
-    """None in a record of an earlier revision, which read the annotations from the options."""
+    """The load balancer annotations of each Service. None if an earlier charm revision, which did
+    not store annotations, wrote this record."""
     is_primary_only: bool = False
     needs_tls: bool = False
     """The Services were exposed with TLS, which stays on until the leader clears this flag."""
@@ -143,7 +149,8 @@ class ExternalServices:
     """The external Services that the leader's pod agent maintains; part of ``cluster.json``."""
 
     id: str
-    """Echoed in the pod agent's report."""
+    """A digest of this specification. The pod agent's report repeats it, so the charm can ignore
+    outdated reports."""
     type: str
     """The Service type; empty to delete the Services."""
     primary_annotations: Mapping[str, str]
@@ -165,7 +172,7 @@ class ExternalReport:
     pending: str = ""
     """A Service that has no address yet."""
     needs_trust: bool = False
-    """The primary has no external Service, and the application may not create one."""
+    """The primary has no external Service, and creating one requires ``juju trust``."""
     error: str = ""
     is_refused: bool = False
     """Kubernetes rejected the request, so the error is not transient."""
@@ -177,4 +184,5 @@ class ExposureView:
     keepers: frozenset[str] = frozenset()
     """The hosts whose pod agents may create Services: the leader and, briefly, former leaders."""
     is_committed: bool = True
-    """The record already allowed Services before this hook, so a hook failure cannot revert it."""
+    """``record`` already allowed external Services when this hook began. Otherwise none may be
+    created yet, since Juju would discard the record if the hook failed."""

@@ -1,7 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""State of ``failover-quorum``: the leader's record and the pod agent's report."""
+"""State of ``failover-quorum``, from the peer databag and from the pod agent's report."""
 
 import json
 from dataclasses import asdict, dataclass
@@ -9,10 +9,10 @@ from dataclasses import asdict, dataclass
 
 @dataclass(frozen=True)
 class Activation:
-    """The leader's record of whether ``failover-quorum`` is in effect."""
+    """Whether ``failover-quorum`` is in effect, as stored by the leader in the peer databag."""
 
     number: int = 0
-    """Incremented on each activation, which invalidates the units' stored quorum state."""
+    """How many times the option has taken effect. Units ignore quorum state from earlier times."""
     is_on: bool = False
 
     def encode(self) -> str:
@@ -27,14 +27,16 @@ class Activation:
 class QuorumReport:
     primary: str
     has_record: bool = True
-    """False if the quorum protocol has not started, or the primary has a new volume."""
+    """Whether the primary has quorum state on its volume. False until the pod agents first form a
+    quorum, and on a new volume."""
     members: tuple[str, ...] = ()
-    """The hosts of which a majority must confirm a write; empty before the first generation."""
+    """The quorum's hosts, a majority of which must confirm a write. Empty until the primary has
+    formed the quorum."""
     is_waiting: bool = False
-    """The primary may lack confirmed writes, and refuses writes."""
+    """The primary rejects writes, because it may be missing some that a majority has confirmed."""
     silent: tuple[str, ...] = ()
     successor: str = ""
-    """The host that is about to replace a waiting primary, automatically or by force."""
+    """The host that is about to replace the primary while ``is_waiting`` is set; else empty."""
     unadmitted: tuple[str, ...] = ()
     """Hosts with a new volume, which may not replicate until the unreachable hosts respond."""
 
@@ -44,7 +46,7 @@ class ForcedFailover:
     at_risk: tuple[str, ...]
     """The hosts that may have confirmed writes which the chosen unit lacks."""
     is_promoted: bool
-    """The chosen unit was seen as the primary."""
+    """The unit chosen with ``force-failover`` has been observed in the primary role."""
 
 
 @dataclass(frozen=True)
@@ -58,8 +60,8 @@ class QuorumView:
 
     @property
     def activation(self) -> int:
-        """The activation number for the pod agent, or 0 if the option is not in effect."""
-        # A rollback to a revision without the option leaves the record on, and a leader of that
-        # revision never turns it off.
+        """The ``Activation.number`` for the pod agent; 0 if ``failover-quorum`` is inactive."""
+        # During a rollback to a revision without ``failover-quorum``, the peer databag still says
+        # that it is on, and a leader of that revision never clears it. Ignore that value.
         is_left_over = self.is_refreshing and not self.is_wanted
         return self.recorded.number if self.recorded.is_on and not is_left_over else 0

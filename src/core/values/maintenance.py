@@ -35,11 +35,12 @@ class Refresh:
     """The pods that have the new revision, or get it when they start."""
     pods: int
     old_image: str = ""
-    """Empty if the refresh does not change the image."""
+    """The Redis image from before the refresh; empty if the refresh does not change the image."""
     ahead: tuple[str, ...] = ()
     """The pods that were refreshed before their turn."""
     without_hooks: tuple[str, ...] = ()
-    """The old pods whose unit agent has exited; Juju starts it only with the new revision."""
+    """The unrefreshed pods that run no hooks because their unit agent has exited. Juju starts that
+    agent again only once the pod has the new revision."""
 
 
 @dataclass(frozen=True)

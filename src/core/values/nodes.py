@@ -31,7 +31,7 @@ class RedisView:
     link_up: bool = False
     """The replica is connected to its primary and in sync."""
     follows_source: bool = False
-    """This is a standby's primary, replicating through the pod agent's relay."""
+    """This is a standby's primary: it replicates from an external Redis through the pod agent."""
     offset_bytes: int = 0
     history: str = ""
     """The replication ID. Offsets are comparable only between nodes that share it."""
@@ -51,8 +51,8 @@ class RedisView:
     """The duration of the slowest recent AOF write, or 0 if none was slow."""
     aof_enabled: bool = True
     is_rewriting_aof: bool = False
-    """An AOF rewrite is running or scheduled. After a full sync the AOF is incomplete until
-    then."""
+    """An AOF rewrite is running or scheduled. After a full sync, the AOF is incomplete until the
+    rewrite finishes."""
     rewrite_failed: bool = False
     """The last AOF rewrite failed. Redis retries within an hour."""
     has_keys: bool = False
@@ -66,7 +66,7 @@ class RedisView:
     clients: int = 0
     """The number of connections, excluding replicas."""
     version: str = ""
-    """Such as ``7.0.15`` or ``valkey 9.1.2``."""
+    """The server version, such as ``7.0.15`` or ``valkey 9.1.2``."""
     uptime_s: int = 0
     settings: Mapping[str, str] = field(default_factory=dict)
     """The values of the settings that the charm queried."""
@@ -119,18 +119,18 @@ class KnownReplica:
 @dataclass(frozen=True)
 class SentinelView:
     primary_host: str | None
-    """None if the Sentinel does not monitor this application."""
+    """The host that this Sentinel reports as primary; None if it does not monitor this master."""
     config_epoch: int = 0
     quorum: int = 0
     is_failover_suspended: bool = False
-    """Automatic failover is suspended: ``HELD_QUORUM`` has been added to the quorum."""
+    """The charm has suspended automatic failover by setting the quorum unreachably high."""
     sees_replica: bool = False
     """The primary last reported the replica role, so Sentinel flags it as down."""
     unusual_flags: frozenset[str] = frozenset()
     """The primary's flags other than ``master``, such as ``s_down``."""
     failing_over: bool = False
     primary_down_ms: int = 0
-    """0 while the primary is up."""
+    """How long this Sentinel has considered the primary down; 0 while it is up."""
     reaches_primary: bool = True
     """The primary replied to this Sentinel within the last second."""
     has_majority: bool = False

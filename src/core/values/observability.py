@@ -103,15 +103,16 @@ class MetricsView:
     alert_groups: tuple[AlertGroup, ...] = ()
     """The unmodified alert rules from the charm's files. Leader only."""
     led: str = ""
-    """The last failover that the Sentinel of this unit has led (``constants.FAILOVER``)."""
+    """The last failover led by this unit's Sentinel, as its Unix end time and the downtime in
+    ms."""
     failovers: tuple[str, ...] = ()
     """The last failover that each unit has published."""
     last_failover: str = ""
     """The latest failover in the application databag."""
     backups: tuple[BackupRecord, ...] = ()
-    """The backup records in the unit databags."""
+    """The times of the last successful and failed backups, from each unit's peer databag."""
     last_backup: BackupRecord = BackupRecord()
-    """The backup record in the application databag, which outlives pods and units."""
+    """The latest backup results in the peer application databag, which outlives pods and units."""
     rejected_by: frozenset[int] = frozenset()
     """IDs of the relations whose collector has reported invalid scrape jobs. Leader only."""
 

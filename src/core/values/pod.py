@@ -15,7 +15,8 @@ class AofDamage:
     """The pod agent's report of a corrupt data file."""
 
     bytes: int
-    """Bytes from the first corrupt one to the end. Equals ``total`` if nothing is recoverable."""
+    """The number of bytes from the first corrupt byte to the end of the data. Equals ``total`` if
+    nothing is recoverable."""
     total: int
     file: str
     why: str
@@ -47,7 +48,8 @@ class ServiceView:
     forbidden: bool = False
     """Kubernetes denies access."""
     external: ExternalReport | None = None
-    """None if the pod agent manages no external Services, or has not checked them yet."""
+    """The pod agent's report on the external Services; None if it manages none or has not checked
+    them yet."""
     has_external: bool = False
     """The pod agent manages no external Services, but found one that this charm created."""
 
@@ -57,7 +59,7 @@ class UndoneReplicaOf:
     """An operator's ``REPLICAOF`` on the primary, which the pod agent has undone."""
 
     time: datetime
-    """In UTC."""
+    """When the pod agent reverted the command, in UTC."""
     address: str
     copied: bool
     """A full sync from ``address`` replaced the application's data."""
@@ -93,7 +95,8 @@ class ContainerView:
     lacks_agent: bool = False
     """The pod agent is not installed in the container yet."""
     image: Image | None = None
-    """None if not inspected, because the files are current or the pod agent is missing."""
+    """The result of inspecting the image. None if the inspection was skipped, because the
+    container's files are up to date or the pod agent is not installed."""
     ended: str | None = None
     """The last output of the main service, if it exits on every start."""
     memory_bytes: int | None = None
@@ -123,7 +126,7 @@ class PodView:
     redis: ContainerView = ContainerView()
     sentinel: ContainerView = ContainerView()
     undone_replicaof: UndoneReplicaOf | None = None
-    """None unless a manual ``REPLICAOF`` was reverted recently."""
+    """A manual ``REPLICAOF`` that the pod agent reverted recently, if any."""
 
 
 @dataclass(frozen=True)

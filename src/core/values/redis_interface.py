@@ -13,16 +13,19 @@ from core.acl_policy.acl import RELATION_USER_PREFIX
 from core.steps import RelationView
 
 SUPPORTS_SECRETS = "user-secrets"
-"""Set by a client unit that can read credentials from a secret, and by this charm."""
+"""The key with which a client unit, or this charm, announces support for credentials in
+secrets."""
 PROTOCOL_VERSION = "1"
 USER_VERSION = "user-version"
-"""The credentials version: in use (client unit), or the latest (this application)."""
+"""The key for the credentials version. This charm publishes the latest version, and each client
+unit publishes the one that it uses."""
 ROTATION_REQUEST = "user-unwanted"
 """The credentials version that a client unit wants rotated."""
 HOST = "hostname"
 PORT = "port"
 EPOCH = "epoch"
-"""The config epoch in which the host became primary. Omitted if the host is the Service."""
+"""The key for the Sentinel config epoch in which the published host became primary. Omitted if
+that host is the Kubernetes Service."""
 LEADER_HOST = "leader-host"
 USER = "user-secret"
 TLS = "tls"

@@ -33,7 +33,7 @@ class RestoreTest:
     keys: int = 0
     data_bytes: int = 0
     reason: str = ""
-    """Why the test has not passed."""
+    """Why the test failed or was skipped."""
 
     @property
     def has_passed(self) -> bool:
@@ -56,7 +56,7 @@ class RestoreTest:
 
     @classmethod
     def decode(cls, text: str) -> "RestoreTest | None":
-        """Return None for an empty or corrupt text. Unknown keys are ignored."""
+        """Parse a result from JSON, ignoring unknown keys; return None if it is invalid."""
         try:
             found = json.loads(text)
             name_at(found["began_s"])  # Raises unless it is a valid time.
@@ -78,10 +78,11 @@ class RestoreTest:
 @dataclass(frozen=True)
 class RestoreTestsView:
     enabled_s: int = 0
-    """When a leader first saw the schedule, or 0 if none has."""
+    """When the leader first saw ``backup-verify-schedule`` set, or 0 if it has not yet."""
     latest: RestoreTest | None = None
-    """Read from the peer relation, so that hooks never wait for the object store."""
+    """The latest result. Kept in the peer databag, so that hooks need not query the object
+    store."""
     runs: bool = False
     """A test is running in this pod."""
     ended: RestoreTest | None = None
-    """A result in this pod that no hook has logged yet."""
+    """The result of a test that finished in this pod, until a hook has logged it."""

@@ -3,8 +3,8 @@
 
 """The requested and the effective values of the ``modules`` and ``redis-conf`` options.
 
-The leader validates the request against the server in its image, and records the result as a
-``Setup``. Units apply the record, never the options.
+The leader validates the options against the server in its image, and stores the result in the peer
+databag as a ``Setup``. Units apply that ``Setup``, never the options directly.
 """
 
 import json
@@ -17,7 +17,7 @@ from core.values.nodes import RedisView
 ALL, NONE = "all", "none"
 """Values of the option ``modules``."""
 NEW = "new"
-"""Placeholder for the record, from deployment until the first primary responds."""
+"""Stored in the peer databag instead of a ``Setup``, until a new deployment's primary responds."""
 _PREFIX = re.compile(r"^(lib)?(valkey[-_]?|redis[-_]|redi(?=search)|redis|re(?=json))?(?=.)")
 
 
@@ -50,13 +50,14 @@ class SetupRequest:
 @dataclass(frozen=True)
 class Setting:
     name: str
-    """``SETTING``, or ``SETTING CLASS``."""
+    """The setting's name, with the client class if any: ``client-output-buffer-limit normal``."""
     value: str
-    """As ``CONFIG GET`` returns it."""
+    """The value, in the form that ``CONFIG GET`` returns."""
     is_live: bool = True
     """The setting can be changed at run time with ``CONFIG SET``."""
     is_removed: bool = False
-    """The setting was removed and ``value`` is its default. Kept until all units have reverted."""
+    """The setting was removed from ``redis-conf``, and ``value`` is the server's default. The
+    entry is kept until every Redis is back at that default."""
 
     @property
     def line(self) -> str:
@@ -108,13 +109,14 @@ class CheckResult:
 @dataclass(frozen=True)
 class SetupView:
     request: SetupRequest | None = SetupRequest()
-    """None if an option cannot be parsed."""
+    """The parsed ``modules`` and ``redis-conf`` options; None if either cannot be parsed."""
     recorded: Setup | None = None
-    """None if no module or setting was ever configured."""
+    """The validated setup in the peer databag; None if no module or setting was ever
+    configured."""
     checked: Setup | None = None
     """The setup that the server validated in this hook. Leader only."""
     problem: str | None = None
-    """Why the options were rejected. The recorded setup stays in use."""
+    """Why ``modules`` or ``redis-conf`` was rejected. The last valid setup stays in use."""
     is_marked_new: bool = False
     is_check_due: bool = False
     """The request needs validation, and the container is ready to run it."""

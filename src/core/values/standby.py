@@ -11,13 +11,19 @@ from core.parsers.source import Source
 
 
 def is_read_only_term(term: int) -> bool:
-    """Whether the application is read-only in a standby term. Odd terms are read-only."""
+    """Whether a standby term is odd, which means that the application is read-only.
+
+    The term is a counter that increases whenever the application becomes a standby or is promoted.
+    """
     return term % 2 == 1
 
 
 @dataclass(frozen=True)
 class Order:
-    """The leader's order to replicate from a source, valid for one term."""
+    """The leader's instruction to all units to replicate from an external Redis.
+
+    It applies only while the standby term (a counter of demotions and promotions) equals ``term``.
+    """
 
     term: int
     secret: str
@@ -25,11 +31,12 @@ class Order:
     confirmed: str
     """The run ID of the verified source, whose data may replace the application's."""
     replaces_data: bool = False
-    """The operator has agreed to lose the data of the application."""
+    """The operator has agreed that the source's data will replace the application's."""
     saves: bool = False
     """Back up the existing data first."""
     held_s: float = 0.0
-    """When writes were fenced for the backup, or 0 if they are not yet."""
+    """When the leader saw that writes were blocked, or 0 if it has not yet. Only a backup started
+    after this time has all the existing data."""
     is_ready: bool = False
     """The pod agent may start replicating."""
 
@@ -52,7 +59,7 @@ class AgentSource(Source):
     id: str = ""
     """Identifies the source's settings. The pod agent echoes it in its report."""
     term: int = 0
-    """The term in which to replicate, or 0 to only check the source."""
+    """The ``Order.term`` of the order to replicate; 0 to check the source without replicating."""
     confirmed: str = ""
     is_former: bool = False
     """The application was promoted, so the source is only watched for writes."""
@@ -78,7 +85,7 @@ class SourceReport:
     is_transient: bool = False
     """The problem may be transient."""
     has_diverged: bool = False
-    """The source is refused, since it may lack writes that this application has."""
+    """Replication is refused, because the source may lack writes that this application has."""
     failure: str = ""
     """A replicated command that has failed, so that the data differs from that of the source."""
     warning: str = ""
@@ -88,7 +95,7 @@ class SourceReport:
     run_id: str = ""
     lag_bytes: int = 0
     in_sync_s: int = 0
-    """The Unix time up to which the primary has all writes, or 0 if unknown."""
+    """The Unix time up to which the standby has all of the source's writes, or 0 if unknown."""
 
 
 class SourceFence(str, enum.Enum):
@@ -115,18 +122,20 @@ class Promotion:
     serves: bool
     """The primary accepts writes."""
     checked_s: int = field(default=0, compare=False)
-    """The Unix time up to which the source accepted no further write; 0 if ``skipped`` is set."""
+    """The Unix time at which the pod agent verified that the source had accepted no new writes. 0
+    if a forced promotion skipped that check."""
 
 
 @dataclass(frozen=True)
 class StandbyView:
     term: int = 0
-    """The latest term that the leader has recorded."""
+    """The counter of demotions and promotions in the peer databag. Odd means read-only."""
     order: Order | None = None
     secret: str = ""
     """The value of the option ``replicate-from``."""
     source: Source | None = None
-    """Parsed from the last valid revision of the secret."""
+    """The Redis to replicate from, per the last valid revision of the ``replicate-from``
+    secret."""
     problem: str | None = None
     """Why the secret is invalid."""
     report: SourceReport | None = None

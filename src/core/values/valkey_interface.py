@@ -18,7 +18,8 @@ REQUESTS = "requests"
 DATA = "data"
 """In v1, a copy of the answered requests, which the requirer's library reads."""
 SERVED = "served"
-"""A private key that records the secret versions of each response, for future leaders."""
+"""A key that only this charm reads. It tells a new leader which password version and CAs each
+response's secrets contain."""
 
 RESOURCE = "resource"
 ALIASES = ("database", "subject", "topic", "index", "plugin-url", "prefix")
@@ -43,7 +44,7 @@ SECRETS = {USER: "user", TLS: "tls"}
 @dataclass(frozen=True)
 class ClientRequest:
     id: str
-    """Empty in v0, which has a single request."""
+    """The request ID; empty in interface v0, which has a single request."""
     resource: str
     salt: str = ""
     alias: str = RESOURCE
