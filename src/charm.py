@@ -116,8 +116,8 @@ class RedisK8sCharm(ops.CharmBase):
     def _needs_certificate_library(self) -> bool:
         name = self._hook.context.dispatch_path.removeprefix("hooks/")
         if name == "secret-remove":
-            # The library would remove an already removed revision, failing the hook on every
-            # retry.
+            # The TLS library would try to remove a secret revision that is already removed, which
+            # fails the hook on every retry.
             return False
         # The library deletes its keys in relation-broken, where ops no longer lists the relation.
         is_last = name == f"{c.CERTIFICATES_RELATION}-relation-broken"
@@ -149,7 +149,8 @@ class RedisK8sCharm(ops.CharmBase):
         # No unit tracks this revision any more, so delete its passwords and keys from Juju.
         revision = f"{event.secret.id} {event.revision}"
         if valkey_client.confirm_password(self.model, event):
-            # Drop the old password in another hook: this one runs without the TLS library.
+            # The client has read its new password. Trigger another hook to revoke the old one:
+            # reconciling needs the TLS library, which secret-remove does not load.
             reconciler.wake_now(self._hook, c.REDIS)
         if self._memory.removed == revision:
             # Removing a revision twice would make Juju retry the hook.
@@ -186,7 +187,8 @@ class RedisK8sCharm(ops.CharmBase):
 
     def _on_collect_app_status(self, event: ops.CollectStatusEvent) -> None:
         state = self._hook.state
-        # The agent of a stopping pod reports nothing, so the status would omit a paused refresh.
+        # Leave the application status unchanged while this pod restarts. Its agent no longer
+        # reports refresh progress, so a new status would hide a paused refresh.
         if (
             state
             and not self._has_left_peers()

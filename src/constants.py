@@ -15,7 +15,8 @@ DATABASES_KEY = "databases"
 SETUP_KEY = "setup"
 """The modules and extra settings of each Redis (``Setup``)."""
 ALL_OPTIONS_KEY = "all-options"
-"""A copy of all options that survives a rollback, where an older leader trims OPTIONS_KEY."""
+"""A copy of OPTIONS_KEY that survives a rollback. The leader of an older charm revision removes
+the options that it does not know from OPTIONS_KEY."""
 OPTIONS_KEY = "options"
 """The last accepted value of each option, as JSON."""
 UNITS_KEY = "units"
@@ -27,9 +28,11 @@ STARTED_EMPTY_KEY = "started-empty"
 SERVICE_HOST_KEY = "one-name"
 """The hostname of the primary Service; empty if the Service is unusable."""
 EXPOSURE_KEY = "exposure"
-"""An ``ExposureRecord``. In a unit databag, marks a unit that may create external Services."""
+"""The state of external access (``ExposureRecord``). In a unit databag, the key means that the
+unit may create external Services."""
 TERM_KEY = "term"
-"""The latest standby term (docs/contribute/design/standby-protocol.md). Defaults to 0."""
+"""The standby term: a counter of the application's switches between writable and read-only
+(docs/contribute/design/standby-protocol.md). Defaults to 0."""
 QUORUM_KEY = "failover-quorum"
 """Whether ``failover-quorum`` is in effect (``Activation``)."""
 ORDER_KEY = "follow"
@@ -50,9 +53,11 @@ PLAIN_PASSWORD_KEYS = ("redis-password", "sentinel-password")
 
 # Keys used in both the application databag and the unit databags.
 SERIAL_KEY = "credentials-serial"
-"""The credentials serial: the latest (application), or the one applied (unit)."""
+"""The version number of the credentials secret. The application databag has the latest one, and a
+unit databag has the one that the unit has applied."""
 FAILOVER_KEY = "last-failover"
-"""The latest failover overall (application), or led by the unit's Sentinel. Format: FAILOVER."""
+"""The latest failover, in the format of the FAILOVER file. A unit databag has the latest one led
+by that unit's Sentinel."""
 RESTORE_TEST_KEY = "last-restore-test"
 """The latest ``RestoreTest`` of the application."""
 RESTORE_TESTS_SINCE_KEY = "restore-tests-since"
@@ -60,7 +65,8 @@ RESTORE_TESTS_SINCE_KEY = "restore-tests-since"
 BACKUP_KEY = "last-backup"
 """The last successful and last failed backup (``BackupRecord``), overall or per unit."""
 CHARM_KEY = "charm"
-"""The digest of the charm's code. A unit publishes its own only if that differs."""
+"""The digest of the charm's code. A unit publishes its own digest only if it differs from the one
+in the application databag."""
 
 # Keys of the unit databags.
 TLS_KEY = "tls"
@@ -99,7 +105,8 @@ SERVICE_KEEPER = "primary-service"
 DATA_CHECK = "data"
 """Pebble readiness check that passes once Redis has its data."""
 WAKE_SERVICE = "wake"
-"""Pebble service that sends notices to the charm. Some Juju versions forward only root's."""
+"""Pebble service that triggers hooks by sending notices. It runs as root, because some Juju
+versions ignore the notices of other users."""
 LINGER_SERVICE = "linger"
 """Keeps Pebble running until the last hook of a stopping pod has ended."""
 
@@ -125,20 +132,24 @@ SENTINEL_PERIODS_MS = {
     "slave-reconf-timeout": "100",
     "tilt-period": "5000",
 }
-"""Settings of ``SENTINEL DEBUG``, which a restart resets to 10 s, 1 s, 15 s, 10 s and 30 s. With
-these Sentinel sees a change within a second and names the new primary a second earlier.
+"""Sentinel's internal timers, set with ``SENTINEL DEBUG``. A restart resets them to 10 s, 1 s, 15
+s, 10 s and 30 s. With the shorter values, Sentinel sees a change within a second and reports the
+new primary a second earlier.
 
 While the primary is down, Sentinel asks replicas for INFO once a second, whatever ``info-period``
-is, and does not promote one whose INFO is older than five times ``ping-period``. The difference is
-the delay that a failover tolerates; after an aborted one, the next starts 8 s later."""
+is. It does not promote a replica whose INFO is older than five times ``ping-period``, here 2 s. So
+a failover tolerates a reply that is 1 s late. If it is aborted, the next one starts 8 s later.
+"""
 
 START_GUARD = "1000"
-"""``min-replicas-to-write`` of a restarted or cut-off primary, until most Sentinels reach it."""
+"""A ``min-replicas-to-write`` value that blocks all writes. A restarted or partitioned primary
+keeps it until a majority of the Sentinels can reach it."""
 FAILOVER_GUARD = "1001"
 """``min-replicas-to-write`` that fences the old primary, in case it was only stalled."""
 
 TERM_SETTING = "cluster-link-sendbuf-limit"
-"""The Redis setting that stores the standby term. It has no effect without Redis Cluster."""
+"""An otherwise unused Redis Cluster setting, repurposed to store the standby term (the counter of
+switches between writable and read-only; see TERM_KEY)."""
 HELD_QUORUM = 1000
 """Added to Sentinel's quorum to suspend automatic failover while the application is read-only."""
 RELAY_PORT = 6381
@@ -155,17 +166,18 @@ SENTINEL_CONF = f"{SENTINEL_DIR}/sentinel.conf"
 """Generated by the pod agent from SENTINEL_BASE and Sentinel's saved state."""
 CONFIG_DIR = "/etc/redis-k8s"
 LIVE_DIR = f"{CONFIG_DIR}/live"
-"""Writable by the Redis user, so root must not execute or trust anything in it."""
+"""The directory for files written at run time. The Redis user can write to it, so root must not
+execute or trust anything in it."""
 SENTINEL_BASE = f"{CONFIG_DIR}/sentinel.conf"
 REDIS_CONF = f"{CONFIG_DIR}/redis.conf"
-"""The pod agent copies it to LIVE_DIR, where Redis may rewrite it."""
+"""The Redis configuration. The pod agent copies it to LIVE_DIR, where Redis may rewrite it."""
 USERS_ACL = f"{CONFIG_DIR}/users.acl"
 CLUSTER_JSON = f"{CONFIG_DIR}/cluster.json"
 """The pod agent's configuration."""
 ALARM = f"{CONFIG_DIR}/alarm"
 """Contains the Unix time at which WAKE_SERVICE triggers the next hook."""
 STOPPING_MARKER = f"{CONFIG_DIR}/stopping"
-"""Written by LINGER_SERVICE when Pebble stops it."""
+"""Marker file that shows that the pod is stopping. LINGER_SERVICE writes it on termination."""
 ARCHIVE_PROGRESS = f"{CONFIG_DIR}/archive-progress.json"
 """The last archived time and the gap count of continuous backup. Leader only."""
 BACKUP_STATE = f"{STORAGE_DIR}/backup-state"
@@ -175,7 +187,8 @@ RESTORE_STATE = f"{STORAGE_DIR}/restore-state"
 RESTORE_INCOMING = f"{STORAGE_DIR}/restore-incoming"
 """Exists while the pod agent works on a restore."""
 PUBLIC_CAS = "/etc/ssl/certs/redis-k8s-public-cas.pem"
-"""Pebble and the pod agent, like all Go programs, trust every file in this directory."""
+"""The bundle of public CAs. Pebble and the pod agent, like all Go programs, trust every file in
+its directory."""
 AGENT = "/opt/redis-k8s/pod-agent"
 """The binary built from ``agent/``. It handles work that cannot wait for a hook."""
 TLS_DIR = f"{CONFIG_DIR}/tls"
@@ -185,7 +198,8 @@ CLIENT_CERT = f"{TLS_DIR}/client.pem"
 MAINTENANCE_REPORT = f"{CONFIG_DIR}/maintenance.json"
 """The pod agent's report on pod placement and refresh progress (``maintenance.Report``)."""
 TRUST_SIGNAL = f"{CONFIG_DIR}/trust-signal"
-"""Written when trust may have changed, so that the pod agent retries forbidden requests."""
+"""The charm writes this file when ``juju trust`` may have been run. The pod agent then retries the
+Kubernetes requests that were forbidden."""
 SERVICE_REPORT = f"{CONFIG_DIR}/service.json"
 """The pod agent's report on the primary Service (``ServiceReport``)."""
 REPLICAOF_REPORT = f"{LIVE_DIR}/replicaof.json"
@@ -239,7 +253,8 @@ RESTART_LIMIT_S = 40.0
 MODULE_OFF_LIMIT_S = 120.0
 """Timeout for each step before a module is unloaded: the key scan and the AOF rewrite."""
 SOCKET_TIMEOUT_S = 0.8
-"""Shorter than ANSWER_BUDGET_S, so that the actual connection error is reported."""
+"""Timeout of Redis and Sentinel connections. It is shorter than ANSWER_BUDGET_S, so that the
+actual connection error is reported."""
 PASS_PAUSE_S = 0.1
 """Pause between two passes of the reconcile loop."""
 LEAVE_PAUSE_S = 0.5
@@ -271,15 +286,18 @@ REACHABLE_MS = 1000
 
 # Handover.
 HANDOVER_CHANNEL = "redis-k8s:handover"
-"""The handover lock: its holder subscribes to this channel on the primary."""
+"""A Pub/Sub channel on the primary that serves as the handover lock. A process holds the lock by
+subscribing."""
 STAY_CHANNEL = "redis-k8s:stay"
-"""A subscriber to this channel, with the same client name, delays a pod's shutdown."""
+"""The agent of a stopping pod subscribes to this channel while it delays the shutdown of Redis. It
+also uses this string as its client name."""
 PROBE_KEY = "redis-k8s:probe"
 """A nonexistent key. Deleting it probes whether a source accepts writes."""
 YIELD_CHANNEL = "redis-k8s:yield"
 """A standby subscribes to this channel during its promotion, to make the source fence itself."""
 CLAIM_LIMIT_S = 30
-"""An older handover lock is stale: TCP takes minutes to close a dead pod's connection."""
+"""The age after which a handover lock is ignored. The lock is a subscription, and TCP takes
+minutes to close the connection of a dead pod."""
 
 CLIENTS_ROOM = 1000
 """Connections reserved on top of ``maxclients`` for replicas, Sentinels, the charm and probes."""

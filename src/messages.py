@@ -442,7 +442,7 @@ TIMELINE_ALONE = "timeline needs restore-to-time: a timestamp, or latest"
 PASSWORDS_REFUSED = "Juju did not return the passwords; try again in a moment"
 PASSWORDS_NOT_MADE = "The leader has not created the passwords yet; try again in a moment"
 
-# Reasons for LEAVING_WAITS, NOT_MOVED and NOT_SWITCHED.
+# Reasons for LEAVING_WAITS, NOT_NOW and NOT_SWITCHED.
 
 WHY_NO_PASSWORDS = "Juju did not return the passwords"
 WHY_UNITS_UNKNOWN = "Juju did not return the list of units"

@@ -121,14 +121,19 @@ def _down_ms(primary: Mapping[str, str], is_failover_suspended: bool) -> int:
     if "s_down" not in primary["flags"].split(","):
         return 0
     if is_failover_suspended:
-        # Sentinel always flags a standby's primary as down, so count only missed pings.
+        # A standby's primary reports the replica role, so Sentinel always flags it as down. Use
+        # the time since its last ping reply instead.
         return max(0, int(primary["last-ok-ping-reply"]) - int(primary["down-after-milliseconds"]))
     # The key exists only while the primary is down, and may be 0.
     return max(1, int(primary.get("s-down-time", 1)))
 
 
 def _has_majority(reply: object, quorum: int) -> bool:
-    """Interpret a ``SENTINEL CKQUORUM`` reply against the quorum without ``HELD_QUORUM``."""
+    """Return whether a ``SENTINEL CKQUORUM`` reply shows a majority and at least ``quorum``.
+
+    The command always fails while the charm has raised Sentinel's quorum to suspend failover, so
+    the number of usable Sentinels is parsed from the error.
+    """
     if not isinstance(reply, Exception):
         return True
     usable = re.search(r"(\d+) usable Sentinels", str(reply))

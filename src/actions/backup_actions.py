@@ -38,12 +38,15 @@ WAIT_S = 10.0
 BASE_WAIT_S = 20.0
 """How long an action waits for a base backup that continuous backup has started."""
 ASK_LIMIT_S = 100.0
-"""Longer than the store's retries, so that the action can report the underlying error."""
+"""Timeout for listing backups. It outlasts the retries of store requests, so that the action
+reports the store's error and not a timeout."""
 FINISHED = "finished"
 RESULT_LIMIT_BYTES = 130_000
-"""A result is one argument of action-set, and Linux allows 128 KiB for that."""
+"""The maximum size of an action result. Each result is one argument of action-set, and Linux
+limits an argument to 128 KiB."""
 MAX_HISTORY_ROWS = 300
-"""This many recovery windows or flushes fit into a result, even with the longest names."""
+"""The maximum number of recovery windows or flushes to list. This many fit into an action result,
+even with the longest names."""
 
 Row = dict[str, str | int]
 
@@ -138,7 +141,8 @@ class BackupActions(ops.Object):
         def request() -> JobRequest:
             state = collect(self._hook)
             if units := state.units(upgrade.hosts_not_refreshed(state)):
-                # Every pod's agent takes part, so all must run the same revision.
+                # The agents of all pods take part in a restore, so they must run the same
+                # revision.
                 raise JobError(messages.WHY_REFRESHING.format(units=units))
             if standby.is_read_only(state) and not is_dry_run:
                 raise JobError(messages.NOT_WHILE_HELD)
@@ -169,7 +173,8 @@ class BackupActions(ops.Object):
             AdapterError: the job could not start, or failed.
         """
         if (latest := backup_process.latest_report(Work.BACKUP)) and latest.work is Work.BASE:
-            # Wait instead of failing: the operator did not start this base backup.
+            # Continuous backup started this job, not the operator, so wait for it instead of
+            # failing the action.
             JOB.wait(BASE_WAIT_S)
         if JOB.runs():
             raise JobError(messages.JOB_RUNS)

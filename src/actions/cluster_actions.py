@@ -185,7 +185,8 @@ class Actions(ops.Object):
         reason = upgrade.why_not_now(state)
         if reason is not None:
             raise ActionError(messages.NOT_NOW.format(reason=state.with_unit_names(reason)))
-        # Pods are replaced from the highest number down.
+        # A refresh replaces the lowest-numbered pod last. If that unit is the primary, only one
+        # handover is needed.
         last = state.planned[0]
         if state.agreed_primary != last:
             state = self._switch(state, last)

@@ -55,7 +55,8 @@ class StandbyActions(ops.Object):
             return self._follow(event, state)
         except ActionError:
             if standby.was_promoted(state) and state.standby.order:
-                # Restore the order, so that the former source is still monitored for writes.
+                # Checking the source cleared the old replication order from the peer databag. Put
+                # it back, so that the former source is still monitored for writes.
                 execute(self._hook, SetAppData(c.ORDER_KEY, state.standby.order.encode()), state)
                 reconcile(self._hook, Routine())
             raise
@@ -84,7 +85,8 @@ class StandbyActions(ops.Object):
         if not state.standby.secret:
             raise ActionError(messages.NO_SOURCE)
         if state.standby.order and not standby.current_order(state):
-            # Clear the outdated order, so that the pod agent checks the source as a new one.
+            # The peer databag has an outdated order to replicate. Clear it, so that the pod agent
+            # checks the source as a new one.
             execute(self._hook, SetAppData(c.ORDER_KEY, ""), state)
             state = reconcile(self._hook, Routine())
         deadline_s = time.monotonic() + CHECK_LIMIT_S
@@ -115,7 +117,8 @@ class StandbyActions(ops.Object):
             text = messages.NOT_PROMOTED.format(reason=state.with_unit_names(str(e)))
             logger.warning("%s", text)
             raise ActionError(text) from e
-        # The primary may not know yet about a term that was just recorded.
+        # The term counts switches between writable and read-only. The primary may not have seen
+        # the latest one in the peer databag yet, so make sure to exceed that too.
         term = max(promotion.term, standby.term(state) + 1)
         execute(self._hook, SetAppData(c.TERM_KEY, str(term)), state)
         results = _results(state, promotion)
@@ -137,7 +140,10 @@ def _results(before: ClusterState, promotion: Promotion) -> dict[str, str]:
 
 
 def _lost(before: ClusterState, promotion: Promotion) -> dict[str, str]:
-    """Describe possible data loss. "nothing" requires a full catch-up and a complete fence."""
+    """Describe the writes that the promotion may have lost.
+
+    The result is "nothing" only if the standby caught up and the source refuses all writes.
+    """
     if not promotion.skipped:
         if promotion.hold.stops_all_writes:
             return {"lost": "nothing"}

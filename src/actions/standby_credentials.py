@@ -18,8 +18,9 @@ from loop.collect import collect
 from loop.reconciler import execute, schedule_hook
 
 NAMED_UNITS = 3
-"""Standbys get the hosts of the first units, whether or not they exist. This list stays valid
-through failovers and scaling, and unlike a replica Service it needs no trust."""
+"""How many unit hostnames a standby gets, starting at unit 0, whether or not those units exist.
+This list stays valid through failovers and scaling, and unlike a replica Service it does not need
+``juju trust``."""
 
 
 class StandbyCredentialsActions(ops.Object):

@@ -1,7 +1,11 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""Reads backups and timelines from the store, with few requests regardless of their age."""
+"""Reads backups and timelines from the object store.
+
+A timeline is an unbroken series of replication stream segments from continuous backup. Reading one
+takes few requests, however old it is.
+"""
 
 import logging
 from collections.abc import Iterable, Sequence
@@ -21,7 +25,8 @@ logger = logging.getLogger(__name__)
 REQUESTS_AT_ONCE = 16
 _READS_AT_ONCE = 32
 RESTORE_TESTS = "restore-tests"
-"""The folder with the latest result of each application. Older revisions never list it."""
+"""The store folder with each application's latest restore test result. Older charm revisions
+ignore this folder."""
 
 
 # Backups
@@ -176,7 +181,8 @@ def chain(
     """Return the segments from a base backup up to a time, or the missing range."""
     # Start an hour early: a lagging replica's snapshot is older than its timestamp.
     from_ms = max(period.timeline.first_ms, base.time_ms - timelines.HOUR_MS)
-    # An outage produces no segments, so the next one may be more than an hour later.
+    # No segments are written during an outage, so the first one after ``time_ms`` may be over an
+    # hour later. In that case, list up to the end of the recovery window.
     for until_ms in (min(time_ms + timelines.HOUR_MS, period.until_ms), period.until_ms):
         listed = segments(store, period.timeline, from_ms, until_ms)
         if listed and listed[-1].until_ms >= time_ms:

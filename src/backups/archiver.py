@@ -88,14 +88,14 @@ class Archiver:
         self.request, self._agent = request, agent
         self._buffer = Buffer(BUFFER_BYTES)
         self._latest: collections.deque[Segment] = collections.deque(maxlen=_MAX_POSITIONS)
-        """The segments that were last read, the oldest first."""
+        """The segments most recently received from the pod agent, oldest first."""
         self._uploaded: Uploaded | None = None
         self._report = ArchiverReport()
         self._lock, self._stopped = threading.Lock(), threading.Event()
         self._stalled_since_s: float | None = None
 
     def run(self) -> None:
-        """Archive until the settings switch to a store that holds a different stream."""
+        """Upload segments until a newly configured store lacks the last uploaded segment."""
         _in_background(self._receive_requests)
         opened, uploader = self._open()
         self._latest.extend(uploader.found)
@@ -108,7 +108,8 @@ class Archiver:
             cut, key_id = self._buffer.oldest()
             if self.request.store != opened.store:
                 opened, uploader = self._open()
-                # The response to the last upload may have been lost.
+                # Also accept the pending segment: its upload may have succeeded although the
+                # response was lost.
                 if uploader.last_found not in (last, cut.segment):
                     logger.info("The new store has a different stream; restarting")
                     self.stop()
@@ -158,7 +159,7 @@ class Archiver:
         try:
             self._agent.publish(ArchiveProgress(last.until_ms, timeline.gaps))
         except AdapterError as e:
-            # The container is down, so the exporter that reads this file is down too.
+            # The workload container is down, so no exporter is running to report the progress.
             logger.debug("%s", e)
 
     def _watch_base(self) -> None:

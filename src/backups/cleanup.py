@@ -21,7 +21,7 @@ logger = logging.getLogger(__name__)
 
 
 def delete_outdated(store: Store, request: JobRequest) -> str:
-    """Apply the retention of a request. Return why that failed; empty if it did not."""
+    """Delete what the retention policy has expired. Return an error message, or "" on success."""
     if request.retention == Retention():
         return ""
     try:

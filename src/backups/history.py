@@ -18,7 +18,7 @@ class Span:
     from_ms: int
     until_ms: int
     timeline: str
-    """Empty for a gap."""
+    """The name of the window's timeline; empty for a gap."""
     application: str
     model: str
 

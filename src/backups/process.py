@@ -44,7 +44,7 @@ def _without_secrets(text: str, request: JobRequest) -> str:
     info = request.store.info
     secrets = f"{request.keys} {info.get('secret-key', '')} {info.get('access-key', '')}"
     for word in sorted(secrets.split(), key=len, reverse=True):
-        # Short tokens are JSON syntax around a key, not secrets.
+        # A GCS key is a JSON document. Its short words, such as braces, are not secret.
         if len(word) > 5:
             text = text.replace(word, "***")
     return text

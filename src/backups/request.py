@@ -50,7 +50,7 @@ class JobRequest:
     """The disk space that a dry run must leave free for Redis."""
     allows_failed_commands: bool = False
     due_s: float = 0.0
-    """A scheduled backup is skipped if the store has one from this time or later."""
+    """When a scheduled backup was due. It is skipped if the store has one from then or later."""
     retention: Retention = Retention()
 
     @property

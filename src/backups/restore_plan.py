@@ -22,7 +22,7 @@ from errors import JobError
 class RestorePlan:
     backup: str
     manifest: Manifest
-    """Contains only the size for a file that was uploaded manually."""
+    """The backup's metadata. For a manually uploaded file, only the size is known."""
     point: Point | None
     """None unless this is a point-in-time restore."""
     segments: Sequence[Segment]

@@ -34,7 +34,8 @@ def create(job: Job) -> None:
     # Access the store first, to fail before Redis starts a snapshot.
     marks = [each for each in store.names() if each.endswith(UNFINISHED)]
     own = f".{origin.unit.replace('/', '-')}{UNFINISHED}"
-    # A unit makes one backup at a time, so these are leftovers. They may fill the store.
+    # A unit makes one backup at a time, so its existing markers belong to interrupted backups.
+    # Delete those first, since they may have filled the store.
     _remove_unfinished(store, origin, [each for each in marks if each.endswith(own)])
     expected_bytes, mark = job.agent.measure().bytes, name + own
     # If two units start in the same second, at least one sees the other's marker.

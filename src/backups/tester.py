@@ -1,9 +1,10 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""The process of a scheduled restore test: a dry run of this application's newest data.
+"""Runs a scheduled restore test, which is a dry-run restore of this application's newest data.
 
-A hook may kill the process at any time. The pod agent then stops and removes its files.
+A hook may kill this process at any time. The pod agent then aborts the dry run and removes its
+files.
 """
 
 import hashlib
@@ -82,7 +83,7 @@ def _test(request: JobRequest, agent: BackupAgent) -> RestoreTest:
 
 
 def _newest_backup(store: Store, request: JobRequest) -> str:
-    """Return the newest backup even if it is damaged, so that an older one cannot mask that."""
+    """Return the newest backup even if it is damaged, so that the test detects the damage."""
     for file in sorted(store.names(), reverse=True):
         name = file.removesuffix(MANIFEST)
         if name == file or time_of(name) is None:
@@ -112,7 +113,8 @@ def _dry_run(job: Job) -> None:
     except NoRoomError:
         raise
     except JobError:
-        # The pod agent stops at the first symptom, and a corrupt header looks like a wrong key.
+        # The pod agent's error can mislead: a corrupt header looks like a wrong key. Compare the
+        # size and checksum with the manifest, to report corruption as such.
         _check_against_manifest(job.store, plan)
         raise
 

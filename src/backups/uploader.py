@@ -50,7 +50,8 @@ class Uploader:
     def _write_metadata(self, wanted: Timeline) -> Timeline:
         stored = archive.read_timeline(self.store, wanted.name)
         if stored:
-            # Keep the stored start, which retention may have advanced.
+            # Keep the start position that is in the store: retention advances it when it deletes
+            # old segments.
             wanted = replace(wanted, first=stored.first, first_ms=stored.first_ms)
         if wanted != stored:
             self.store.write(wanted.path, wanted.encode().encode())

@@ -28,7 +28,8 @@ from workload.backup_agent import BackupAgent
 logger = logging.getLogger(__name__)
 
 _LIST_RETRY_S = 5.0
-"""Short, so that ``list-backups`` can report an error before it times out."""
+"""How long store requests are retried for ``list-backups``. It is short, so that the action can
+report the error before it times out."""
 _LIST_LIMIT_S = 40.0
 """After this time, the remaining backups are listed without manifest details."""
 
@@ -87,9 +88,10 @@ def _note_backup(agent: BackupAgent, name: str) -> None:
 
 
 def print_list(request: JobRequest) -> int:
-    """Print a line with all manifests as a JSON list of texts, and one with the ``History``.
+    """Print the data for ``list-backups``, and return the exit code.
 
-    A line for each ``RestoreTest`` follows. Returns the exit code.
+    The first line is a JSON list of the encoded manifests, and the second is the ``History``. One
+    line for each ``RestoreTest`` follows.
     """
     deadline_s = time.monotonic() + _LIST_LIMIT_S
     try:

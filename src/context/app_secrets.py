@@ -29,8 +29,9 @@ def grant(
 ) -> dict[str, str]:
     """Write secrets, grant them to a relation and return their IDs, all by label. Leader only.
 
-    The caller publishes the IDs in the application's databag of that relation. None is granted
-    before all are written: a grant without its ID in the databag looks like one that Juju refused.
+    The caller publishes the IDs in the application databag of that relation. All secrets are
+    written before any is granted. Otherwise a failed write would leave a grant without a published
+    ID, which the next attempt would mistake for a grant that Juju rejected.
 
     Raises:
         SecretError: a recent grant was not committed, so Juju may reject this one too.
@@ -57,7 +58,7 @@ def revoke(hook: Hook, label: str) -> None:
 
 
 def _find(model: ops.Model, label: str) -> str | None:
-    """Return the ID of a secret. ``model.get_secret`` would read its content."""
+    """Return a secret's ID without reading its content, which ``model.get_secret`` would do."""
     try:
         found = hookcmds.secret_info_get(label=label).id
     except hookcmds.Error as e:

@@ -19,10 +19,10 @@ from core.parsers import pem
 from core.values.access import Material, digest
 
 MAX_CA_KIB = 64
-"""A larger CA file is a general-purpose bundle, which is never trusted as a whole.
+"""The size above which a CA file counts as a general-purpose bundle.
 
-Redis accepts client certificates from every CA that it trusts. The CAs also go into the peer
-relation, which every hook reads.
+Such a bundle is never trusted as a whole, because Redis accepts client certificates from every CA
+that it trusts. The CAs also go into the peer relation, which every hook reads.
 """
 _MIN_RSA_BITS = 2048
 """OpenSSL refuses shorter keys."""
@@ -77,7 +77,8 @@ def check(
     if is_bundle(ca) or is_bundle(client_ca):
         client_ca = ""
     if client_ca != ca:
-        # Redis has one CA file for servers and clients. For servers, the unit's chain suffices.
+        # Redis verifies both servers and clients with one CA file. Besides the client CAs, include
+        # only the CAs of this unit's own chain, which are enough to verify the servers.
         ca = _encode([each for each in path if each in trusted]) + client_ca
     return Material(
         cert=cert.strip() + "\n",
@@ -102,12 +103,12 @@ def is_bundle(text: str) -> bool:
 
 
 def intermediates(text: str, name: str) -> str:
-    """Return the certificates of a text that are not self-signed."""
+    """Return the certificates in PEM ``text`` that are not self-signed."""
     return _encode([each for each in _certificates(text, name) if not _is_root(each)])
 
 
 def issuers(chain: str, ca: str, name: str) -> str:
-    """Return the CAs above the first certificate of a chain, completed from the file ``ca``."""
+    """Return the CA chain of the first certificate in ``chain``, completed from ``ca``."""
     own, *sent = _certificates(chain, name)
     return _encode(_path(own, _certificates(ca, name), sent)[1:])
 
@@ -124,7 +125,8 @@ def _server_name(certificate: x509.Certificate) -> str:
         return ""
     hosts = [*names.get_values_for_type(x509.DNSName), *names.get_values_for_type(x509.IPAddress)]
     usable = (str(host).replace("*", "redis") for host in hosts)
-    # An unexpanded ${HOST} from a template would invalidate a collector's configuration.
+    # Skip names with an unexpanded template variable such as ${HOST}. The name goes into scrape
+    # jobs, where it would make the metrics collector's configuration invalid.
     return next((host for host in usable if "$" not in host), "")
 
 
@@ -133,11 +135,13 @@ def _certificates(text: str, name: str) -> list[x509.Certificate]:
     for number, der in enumerate(pem.decode(text), 1):
         try:
             with warnings.catch_warnings():
-                # Several public roots have the serial number 0.
+                # Silence the warning about the serial number 0, which several public root CAs
+                # have.
                 warnings.simplefilter("ignore", CryptographyDeprecationWarning)
                 found.append(x509.load_der_x509_certificate(der))
         except (ValueError, x509.InvalidVersion) as e:
-            # OpenSSL is more lenient than cryptography, but one bad block fails the whole file.
+            # Skip a certificate that only OpenSSL can parse. If OpenSSL cannot parse it either,
+            # Redis would reject the whole file.
             if not _openssl_reads(der):
                 raise MaterialError(messages.DAMAGED_PEM.format(name=name, number=number)) from e
     if not found:

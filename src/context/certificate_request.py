@@ -114,7 +114,7 @@ class CertificateRequest(ops.Object):
         """
         certificates, _ = self._library.get_assigned_certificates()
         signed = [_attributes_of(each.certificate_signing_request) for each in certificates]
-        # A request is unsigned while it is being renewed.
+        # During a renewal no request has a certificate, so fall back to the published requests.
         previous = [
             e for e in signed or map(_attributes_of, self._published()) if e != self._wanted
         ]

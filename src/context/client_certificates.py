@@ -28,9 +28,10 @@ KEY = "tls-ca"
 def internal_certificate(seal: str) -> InternalCertificate:
     """Return the client certificate with which the charm and the units connect to nodes.
 
-    It is self-signed, never expires and is derived from the seal, so neither an expiry nor a CA
-    change can lock the charm out of Redis. Nodes trust these exact bytes, so every revision must
-    derive the same ones; Ed25519 signatures are deterministic.
+    It is derived from ``seal``, the application's permanent random key. It is self-signed and
+    never expires, so neither an expiry nor a CA change can lock the charm out of Redis. Nodes
+    trust these exact bytes, so every revision must derive the same ones; Ed25519 signatures are
+    deterministic.
     """
     seed = hmac.digest(seal.encode(), b"internal client certificate", "sha256")
     key = ed25519.Ed25519PrivateKey.from_private_bytes(seed)

@@ -28,7 +28,7 @@ logger = logging.getLogger(__name__)
 
 
 class Memory(Protocol):
-    """Stored state for facts that cannot be collected. It is lost with the pod."""
+    """State that a later hook cannot read back from Juju or Redis. It is lost with the pod."""
 
     removed: str
     """The secret revision that was removed last."""

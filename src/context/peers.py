@@ -69,7 +69,7 @@ class UnitPlan:
     staying: Sequence[str]
     leaving: Sequence[str]
     known: bool = True
-    """False if goal-state failed and these are the recorded units."""
+    """False if goal-state failed, in which case the units come from the peer databag."""
     related: frozenset[str] | None = None
     """The endpoints that have a relation; None if unknown."""
 
@@ -166,7 +166,8 @@ class Peers:
         return {
             "modules": request.modules,
             "redis-conf": request.conf,
-            # Earlier revisions record only the effect of these three.
+            # Earlier revisions did not store these three options, so infer their values from other
+            # databag keys.
             "failover-quorum": json.dumps(Activation.decode(self.app_data(c.QUORUM_KEY)).is_on),
             "tls-auth-clients": json.dumps(bool(self.app_data(c.CLIENT_AUTH_KEY))),
             "expose-replicas": json.dumps(
@@ -195,7 +196,10 @@ class Peers:
 
     @property
     def plain_passwords(self) -> dict[str, str]:
-        """The passwords of revision 41, whose units generate others if these are missing."""
+        """The plain-text passwords that charm revision 41 keeps in the peer databag.
+
+        Units that still run that revision generate new passwords if these are missing.
+        """
         return {key: text for key in c.PLAIN_PASSWORD_KEYS if (text := self.app_data(key))}
 
     def secret(self) -> dict[str, str] | None:
@@ -207,7 +211,8 @@ class Peers:
                 # Without ``refresh``, Juju returns the revision that this unit tracks.
                 content = secret.get_content(refresh=True)
         except ops.SecretNotFoundError as e:
-            # The secret is created before the units are recorded, so it must exist by now.
+            # The leader creates the secret before it writes the unit list to the databag. If that
+            # list exists, "not found" is a Juju failure.
             if self.units:
                 raise CredentialsRefusedError(str(e)) from e
             return None
@@ -216,7 +221,10 @@ class Peers:
         return content
 
     def latest_serial(self) -> int:
-        """Read the serial from the secret, which unlike the databag survives a failed hook."""
+        """Return the version number of the credentials, as stored in the latest secret revision.
+
+        The copy in the databag can be behind, because Juju reverts the databag when a hook fails.
+        """
         return int(self._model.get_secret(label=c.SECRET_LABEL).peek_content().get("serial", "1"))
 
     @translate_secret_errors()

@@ -117,7 +117,7 @@ def _start_restore_test(
 
 
 def _stop_restore_test(*_: object) -> None:
-    """Kill a running restore test. It leaves no result, so it stays due."""
+    """Kill a running restore test and discard its result, so that the test runs again later."""
     if TESTER.runs():
         backup_process.remove_restore_test()
         TESTER.signal(signal.SIGKILL)

@@ -149,12 +149,13 @@ def _juju_state(hook: Hook, trigger: Trigger) -> ClusterState:
 
 
 def _units(hook: Hook, trigger: Trigger) -> UnitPlan:
-    """Return the remaining and departing units from goal-state, or else the leader's record."""
+    """Return the remaining and departing units from goal-state, or else from the peer databag."""
     if hook.units is not None:
         return hook.units
     own = hook.model.unit.name
     recorded = [hook.hosts.unit(host) for host in hook.peers.units]
-    # The leader drops a unit from the record when Juju removes it.
+    # The leader drops a removed unit from the list in the databag. So a stopping unit that is not
+    # listed is being removed, not just restarted.
     is_out = isinstance(trigger, Stop) and bool(recorded) and own not in recorded
     leaving = [own] if hook.is_removed or is_out else []
     return UnitPlan([unit for unit in recorded if unit not in leaving], leaving, known=False)
@@ -185,10 +186,10 @@ def _config(hook: Hook) -> Config:
 
 
 def _with_last_primary(hook: Hook, state: ClusterState) -> ClusterState:
-    """Add the primary that the first unit reports, while that unit still runs revision 41.
+    """During a refresh from revision 41, ask the lowest unit's Redis which host is the primary.
 
-    Pods are replaced in descending order, so only lower units still have the old Sentinels. Once
-    these lose their majority, the primary can no longer change.
+    Pods are replaced in descending order, so only lower-numbered units still run the old
+    Sentinels. Once those have lost their majority, they cannot fail over and the answer is final.
     """
     legacy = state.volume.legacy_data
     if legacy is None or state.host not in state.planned:

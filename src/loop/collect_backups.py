@@ -52,7 +52,8 @@ def backups_view(hook: Hook, state: ClusterState) -> BackupsView:
         restoring=frozenset(hook.peers.unit_data(c.RESTORING_KEY)),
     )
     digest = None
-    # Only the leader shows a problem, and reading secrets takes time.
+    # Validate the store settings only on the leader: reading secrets is slow, and no other unit
+    # reports invalid settings.
     if is_wanted and state.is_leader:
         try:
             digest = object_stores.request(hook, Work.BASE).digest

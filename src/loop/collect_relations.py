@@ -121,7 +121,8 @@ def add_certificates(hook: Hook, state: ClusterState) -> ClusterState:
     if tls_rollout.needs_certificate(state):
         found = hook.certificate.find(records.get(state.host, TlsRecord()))
         view = replace(view, material=found.material, kept=found.kept)
-        # While TLS stays on only for external Services, the last certificate is good enough.
+        # The operator may have disabled TLS while external Services still require it. The last
+        # usable certificate is then enough, so do not report that a new one is missing.
         if view.wanted and not (state.config.is_tls_kept and found.material):
             view = replace(view, problem=found.problem or None, awaits_issue=found.awaits_issue)
         state = replace(state, tls=view)
@@ -129,7 +130,10 @@ def add_certificates(hook: Hook, state: ClusterState) -> ClusterState:
 
 
 def _mutual_tls_view(hook: Hook, state: ClusterState) -> MutualTlsView:
-    """Return the recorded client policy and, on the leader, the configured one if valid."""
+    """Return the client certificate policy that is in effect, and the desired one.
+
+    Only the leader derives the desired policy from the options, and only if they are valid.
+    """
     recorded = ClientPolicy.decode(hook.peers.app_data(c.CLIENT_AUTH_KEY))
     if not state.is_leader:
         return MutualTlsView(recorded, recorded)

@@ -1,7 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""Collects the standby term, the replication order and the ``replicate-from`` source."""
+"""Collects the standby state from the peer databag and the ``replicate-from`` secret."""
 
 import contextlib
 from dataclasses import replace

@@ -44,7 +44,10 @@ def add_custom_users(hook: Hook, state: ClusterState) -> ClusterState:
 
 
 def _known_commands(state: ClusterState) -> Server:
-    """Return the commands of the primary or another Redis, or else those common to all servers."""
+    """Return the commands that a running Redis supports, asking the primary first.
+
+    If no Redis answers, fall back to the commands that all supported servers have.
+    """
     for host in sorted(state.redis, key=lambda host: not state.redis[host].is_primary):
         try:
             return node_users.known_commands(host, state.access)

@@ -116,7 +116,8 @@ def _renew_passwords(step: rotation.RenewPasswords, hook: Hook, state: ClusterSt
 
 
 def _write_credentials(hook: Hook, credentials: Credentials) -> None:
-    # Never reuse a serial: a unit that read the earlier content would not refresh it.
+    # Never reuse a serial (the secret's version number). A unit that has already read that version
+    # would not fetch the new content.
     serial = max(credentials.serial, hook.peers.latest_serial() + 1)
     credentials = replace(credentials, serial=serial)
     hook.peers.change_secret(passwords.content(credentials))

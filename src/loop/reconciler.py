@@ -43,12 +43,14 @@ class LoopState:
 
     deadline_s: float
     handover_possible_s: float
-    """When a departing unit last had a prospect of a handover (``may_yet_hand_over``)."""
+    """The last time at which another unit could still have taken over from this primary. A
+    departing unit measures its timeout from then."""
     first: ClusterState | None = None
     before: tuple[Step, ...] = ()
     """The steps of the last pass."""
     was_needed: bool = False
-    """In the last pass this unit could not leave (``is_needed``)."""
+    """Whether the previous pass delayed this unit's removal, because it may have data that no
+    remaining unit has."""
     pause_s: float = c.PASS_PAUSE_S
 
 
@@ -70,7 +72,7 @@ class Decision:
     loop: LoopState
     act: tuple[Step, ...] = ()
     reasons: tuple[str, ...] = ()
-    """The reasons to requeue."""
+    """Why the work is unfinished and needs another pass or hook."""
 
 
 def begin(now_s: float) -> LoopState:
@@ -84,7 +86,8 @@ def next_decision(loop: LoopState, state: ClusterState, now_s: float) -> Decisio
         loop = replace(loop, handover_possible_s=now_s)
     state = replace(state, stalled_departure_s=now_s - loop.handover_possible_s)
     done = _has_switched_over(state, first)
-    # The action waits for its switchover, which may be the failover in progress.
+    # The switchover action keeps polling until the primary has moved and Sentinel has finished the
+    # failover.
     action_waits = isinstance(state.trigger, Switchover) and (state.failing_over or not done)
     if done:
         state = replace(state, trigger=Routine())
@@ -272,7 +275,8 @@ def reconcile(hook: Hook, trigger: Trigger) -> ClusterState:
     problem = _handover_problem(hook, decision.state)
     state = replace(decision.state, handover_problem=problem, refused=hook.refused)
     if state.units_known or state.planned:
-        # Without a list of units, leave the statuses unchanged.
+        # Statuses are computed from ``hook.state``. If the units are unknown, it stays unset and
+        # the statuses do not change.
         hook.state = state
     return state
 

@@ -28,7 +28,10 @@ logger = logging.getLogger(__name__)
 
 
 def run(step: server_setup.CheckSetup, hook: Hook, state: ClusterState) -> None:
-    """Store a result for the next pass even on failure, since all other steps wait for one."""
+    """Check the ``modules`` and ``redis-conf`` options, and store the result for the next pass.
+
+    A result is stored even if the check fails, because no other step runs until there is one.
+    """
     assert state.setup.request
     try:
         if c.REDIS not in hook.images:
@@ -43,7 +46,10 @@ def run(step: server_setup.CheckSetup, hook: Hook, state: ClusterState) -> None:
 
 
 def _check(hook: Hook, state: ClusterState, request: SetupRequest, image: Image) -> Setup | None:
-    """Return the setup to record, or None if undecidable now. Raises RefusedError if invalid."""
+    """Return the validated modules and settings, or None if they cannot be checked yet.
+
+    Raises RefusedError if they are invalid.
+    """
     if image.missing:
         return None
     modules = server_setup.chosen_modules(state, request, image.modules)

@@ -151,7 +151,10 @@ def _no_primary(state: ClusterState) -> str | None:
 
 
 def _first_start(state: ClusterState) -> str | None:
-    """Report the bootstrap, during which the leader queries no host and no other rule applies."""
+    """Report that the application is starting for the first time.
+
+    The leader does not query any host yet, so no other status rule would apply.
+    """
     return None if state.initialised or state.queried_all else messages.FIRST_START
 
 
@@ -181,7 +184,10 @@ def _no_majority(state: ClusterState) -> str | None:
 
 
 def _refresh_lacks_majority(state: ClusterState) -> str | None:
-    """Show the rollback command even without a majority, as when one of two units fails."""
+    """Show the refresh status, with its rollback command, when Sentinel has no majority.
+
+    This happens, for example, when a refresh breaks one of two units.
+    """
     return refresh_hold.unit_note(state) if _no_majority(state) else None
 
 
@@ -383,7 +389,8 @@ COMMON = (
 UNIT_FAULTS = (
     Rule(ops.BlockedStatus, disk_space.full),
     Rule(ops.BlockedStatus, recovery.unusable),
-    # Before login errors, which may come from another Redis that occupies the port.
+    # These rules precede the login errors: if Redis cannot start, such an error may come from
+    # another Redis that occupies its port.
     Rule(ops.BlockedStatus, _redis_exits),
     Rule(ops.BlockedStatus, _sentinel_exits),
     Rule(ops.BlockedStatus, lambda state: health.own_refusal(state, c.REDIS)),

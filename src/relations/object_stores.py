@@ -76,7 +76,8 @@ def _store(hook: Hook) -> StoreSettings:
         raise JobError(messages.MANY_STORES)
     ((kind, library),) = hook.stores.items()
     try:
-        # get_storage_connection_info would convert a key 12345678 or a path 1.10 to a number.
+        # Avoid get_storage_connection_info: it converts strings that look numeric, such as the key
+        # 12345678 or the path 1.10, to numbers.
         info = next(iter(library.fetch_relation_data().values()), {})
     except ops.ModelError as e:
         logger.warning("Juju does not return the keys of the store: %s", e)

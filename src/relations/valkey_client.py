@@ -42,18 +42,20 @@ from core.values.valkey_interface import (
 
 _REQUEST_KEYS = (RESOURCE, REQUEST_ID, SALT)
 _KEYS = (*_REQUEST_KEYS, ENDPOINTS, READ_ONLY, USER, TLS, VERSION, SENTINELS, MODE)
-"""Ordered as in the interface library, so that a databag written by it does not change."""
+"""The keys of a response, in the interface library's order. Rewriting a databag that the library
+wrote then yields the same JSON."""
 
 MAX_REQUESTS = 32
-"""The limit per relation, since all users must fit into one secret."""
+"""The maximum number of requests per relation. Each creates a user, and all users must fit into
+one secret."""
 _PREFIX = re.compile(r"[A-Za-z0-9_.:/@-]{1,128}\*?|\*")
-"""Excludes characters that are special in ACL patterns."""
+"""A valid key prefix. Except for a trailing ``*``, it has no special ACL pattern characters."""
 _ID = re.compile(r"[A-Za-z0-9_-]{1,64}")
-"""Restricted because request IDs become part of user names and secret labels."""
+"""A valid request ID. The ID becomes part of user names and secret labels."""
 
 
 def parse_requests(bag: Mapping[str, str]) -> tuple[tuple[ClientRequest, ...], str]:
-    """Return the identifiable requests, and an error if any were skipped."""
+    """Return the requests that have a valid ID, and an error message if any were skipped."""
     version = bag.get(VERSION, "v0")
     if version == "v0":
         alias = next((key for key in (*ALIASES, RESOURCE) if bag.get(key)), None)
@@ -163,7 +165,10 @@ def read(relation: ops.Relation, app: ops.Application) -> ValkeyClient:
 
 
 def confirm_password(model: ops.Model, event: ops.SecretRemoveEvent) -> bool:
-    """Record that a client stopped tracking its old password; return whether that is new."""
+    """Record that a client has read its new password; return whether the databag changed.
+
+    Juju sends secret-remove once the client no longer tracks the previous secret revision.
+    """
     form = rf"{c.VALKEY_RELATION}\.(\d+)\.(?:(.+)\.)?{SECRETS[USER]}\.secret"
     found = re.fullmatch(form, event.secret.label or "")
     try:

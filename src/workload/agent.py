@@ -40,7 +40,7 @@ _CA_BUNDLE = pathlib.Path("/etc/ssl/certs/ca-certificates.crt")
 _HELPER_LIMIT_S = 30.0
 """Timeout for a check that starts a temporary Redis."""
 _PROMOTION_LIMIT_S = 120.0
-"""Longer than the sum of the pod agent's own timeouts for a promotion."""
+"""Timeout for a promotion. It exceeds the sum of the pod agent's own timeouts."""
 _KUBERNETES_LIMIT_S = 60.0
 """Timeout for commands that call Kubernetes, where Juju's webhook may delay each change by 10
 s."""
@@ -265,7 +265,7 @@ class PodAgent:
         return agent_reports.restore_status(self._files.report(c.RESTORE_STATE))
 
     def led_failover(self) -> str:
-        """Return the last failover that this Sentinel has led: see ``constants.FAILOVER``."""
+        """Return the end time and downtime of the last failover led by this unit's Sentinel."""
         return agent_reports.failover(self._files.report(c.FAILOVER))
 
     def sentinel_tls(self) -> ServedCertificate | None:

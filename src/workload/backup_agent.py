@@ -95,7 +95,7 @@ class ArchiveProgress:
     until_ms: int
     """The store has the writes up to this time."""
     gaps: int | None = None
-    """None until the store has been read."""
+    """The number of gaps in the archive; None until the store has been read."""
 
 
 def encode(value: RestoreOrder | ArchiveProgress) -> str:
@@ -122,7 +122,7 @@ class BackupAgent:
     # Streaming commands. ``keys`` are the age identities of ``backup-key``.
 
     def dump(self, keys: str) -> contextlib.AbstractContextManager[Exchange]:
-        """Start a snapshot. Its output is the backup, and its result a part of the manifest."""
+        """Start a snapshot. The command streams the backup, then returns its manifest fields."""
         return self._exchange("dump", keys)
 
     def check_restorable(self, keys: str, order: RestoreOrder, start: bytes) -> None:
@@ -161,7 +161,7 @@ class BackupAgent:
             return file.read()
 
     def note_backup(self, name: str) -> None:
-        """Write ``BACKUP_STATE``; an empty name removes it."""
+        """Write the running backup's name to a file on the volume; an empty name removes it."""
         if name:
             self._commands.write_as_user(c.BACKUP_STATE, name)
             return
@@ -173,7 +173,7 @@ class BackupAgent:
             self._redis.push(c.ARCHIVE_PROGRESS, encode(progress), permissions=0o644)
 
     def notify(self) -> None:
-        """Trigger a hook. If that fails, the alarm of ``decisions.backups`` is the fallback."""
+        """Trigger a hook. Errors are ignored, because the pod agent's timer also triggers one."""
         with contextlib.suppress(pebble.Error, OSError):
             self._redis.notify(pebble.NoticeType.CUSTOM, c.NOTICE_KEY)
 

@@ -30,7 +30,7 @@ from errors import JobError
 logger = logging.getLogger(__name__)
 
 FOLDER = pathlib.Path(__file__).parents[2] / "job"
-"""In the charm's directory, which is deleted with the pod."""
+"""Holds the locks, logs and reports. Like the charm's directory, it is deleted with the pod."""
 _ARCHIVER_REPORT = "archiver.json"
 _ARCHIVER_DIGEST = "archiver.digest"
 _TEST_RESULT = "tester.json"

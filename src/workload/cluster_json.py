@@ -16,7 +16,8 @@ class TlsFiles:
     """The paths of a server's TLS files, which are None for plain text."""
 
     text: str
-    """The ``ServedCertificate``, which the pod agent reports back."""
+    """The encoded ``ServedCertificate``. The pod agent reports it back, so that the charm knows
+    which certificate is in use."""
     cert: str | None = None
     key: str | None = None
     authorities: str | None = None
@@ -61,28 +62,28 @@ class ClusterJson:
     own_users: tuple[str, ...]
     clients_room: int
     tls: str
-    """The value of a ``Mode``, or ``never``."""
+    """``plain``, ``tls`` or ``either`` (during a switch); ``never`` if TLS is not in use."""
     authorities: str
     """The path of the CA bundle; empty if there is none."""
     persistence: str
     continuous_backup: bool | None
-    """None if disabled."""
+    """Whether continuous backup is enabled; None, which omits the key, if it is not."""
     min_replicas: int
     max_lag: int
-    """In seconds."""
+    """``min-replicas-max-lag``, in seconds."""
     pause_ms: int
     pause_after: str
     """The option ``pause-after-unit-refresh``."""
     repl_timeout: int
-    """In seconds."""
+    """``repl-timeout``, in seconds."""
     sentinel: TlsFiles
     external: ExternalServices | None
     metrics: ExporterSettings
     term: int | None = None
-    """The standby term; None for 0."""
+    """The number of switches between writable and read-only (the standby term); None for 0."""
     source: AgentSource | None = None
     failover_quorum: str | None = None
-    """A unique ID for each activation of the option; None if it is not in effect."""
+    """An ID that changes whenever ``failover-quorum`` takes effect; None while it is off."""
     client_cert: str | None = None
     """The path of the pod agent's client certificate and key, if it needs one."""
 

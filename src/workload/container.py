@@ -70,7 +70,8 @@ class Workload:
             services = client.get_services()
             plan = client.get_plan()
             running = frozenset(s.name for s in services if s.is_running())
-            # Pebble stops the wake service first, so skip the file check while that is running.
+            # On shutdown Pebble stops the wake service first. While that service runs, the pod is
+            # not stopping, and there is no need to look for the marker file.
             has_no_wake = c.WAKE_SERVICE in plan.services.keys() - running
             is_stopping = has_no_wake and self._container.exists(c.STOPPING_MARKER)
         except (pebble.Error, OSError) as e:

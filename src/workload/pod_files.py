@@ -221,7 +221,8 @@ def _cluster_json(state: ClusterState, image: Image) -> str:
         password=_credentials(state)[c.EXPORTER_USER],
         sentinels=_sentinel_addresses(state),
         serves=replace(_files_of(_served(state)), authorities=authorities),
-        # A certificate from a file may not cover this host, and the traffic stays in the pod.
+        # Skip hostname verification on loopback: an attached certificate may not cover this host,
+        # and the traffic stays in the pod.
         skip_names=address.startswith("rediss://127"),
     )
     cluster = ClusterJson(
@@ -261,7 +262,10 @@ def _cluster_json(state: ClusterState, image: Image) -> str:
 
 
 def _quorum_activation(state: ClusterState) -> str | None:
-    """Return an activation ID that is unique across applications, since volumes may be reused."""
+    """Return an ID for the current activation of ``failover-quorum``; None if it is off.
+
+    The ID is unique across applications, because another application may reuse the volume.
+    """
     number = state.failover_quorum.activation
     return _seal(state, f"failover-quorum {number}")[:8] if number else None
 

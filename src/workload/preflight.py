@@ -18,8 +18,8 @@ class Verdict:
     """The result of starting a temporary Redis with given modules and settings."""
 
     settings: tuple[Setting, ...] = ()
-    """The settings as Redis normalised them. Removed settings that it does not know are
-    omitted."""
+    """The settings as Redis normalised them. A setting is omitted if it was removed from
+    ``redis-conf`` and this Redis does not support it."""
     faults: tuple[str, ...] = ()
     module_fault: str = ""
 
@@ -70,7 +70,7 @@ def verdict(text: str, asked: Sequence[Setting]) -> Verdict:
 
 
 def _of_class(value: str, kind: str) -> str:
-    """Return the limits of one class in ``normal 0 0 0 slave 1 2 3 pubsub 4 5 6``."""
+    """Extract one client class's limits from a ``client-output-buffer-limit`` value."""
     words = value.split()
     at = words.index(kind) + 1
     return " ".join(words[at : at + 3])

@@ -46,7 +46,7 @@ def speaks_tls(host: str, port: int) -> bool:
     with socket.create_connection((host, port), c.SOCKET_TIMEOUT_S) as probe:
         probe.sendall(b"PING\r\n")
         try:
-            # -NOAUTH in plain text; a TLS node sends an alert or hangs up.
+            # A plain-text node replies with -NOAUTH. A TLS node sends an alert or disconnects.
             return probe.recv(1) not in (b"-", b"+")
         except ConnectionError:
             return True
@@ -71,7 +71,7 @@ def _tls_options(host: str, port: int, transport: Transport) -> dict[str, Any]:
     return {
         "ssl": True,
         "ssl_certfile": certificate and _file_in_memory(certificate.pem),
-        # redis-py also trusts the system CAs, so `dispatch` hides them.
+        # redis-py would trust the system CAs too, so the `dispatch` script hides them.
         "ssl_ca_data": transport.authorities,
         # Skip verification locally, so that the charm can replace an expired certificate.
         "ssl_cert_reqs": "none" if host == transport.own_host else "required",
@@ -143,7 +143,8 @@ def pipelined(client: redis.Redis, *commands: tuple[Any, ...]) -> list[Any]:
 
 
 def _failure(host: str, port: int, error: Exception) -> RedisClientError:
-    # In redis-py several error replies are ConnectionErrors. Only a reply has a code.
+    # redis-py raises ConnectionError for some error replies too. Unlike network errors, those have
+    # a status code.
     code = getattr(error, "status_code", None)
     replies = (redis.ResponseError, redis.AuthenticationError, redis.BusyLoadingError)
     if not (code or isinstance(error, replies)):
@@ -184,7 +185,8 @@ def _is_full(info: Mapping[str, Any]) -> bool:
 
 def _count_handover_locks(client: redis.Redis) -> int:
     """Count the connections that hold the handover lock, without those of dead processes."""
-    # The operator user subscribes only to the handover channel and STAY_CHANNEL.
+    # The lock is a subscription by the operator user. That user's only other subscription is to
+    # STAY_CHANNEL, which the client name identifies.
     found = ask(client, "CLIENT LIST", "TYPE", "pubsub")
     return sum(
         each["user"] == c.OPERATOR_USER
@@ -202,7 +204,7 @@ def _version(info: Mapping[str, Any]) -> str:
 
 
 def replicas_in_sync(info: Mapping[str, Any]) -> int:
-    """Return how many replicas of a primary acknowledge in time.
+    """Return how many of a primary's replicas lag by at most ``min-replicas-max-lag``.
 
     Redis reports this only if ``min-replicas-to-write`` is set; otherwise count online replicas.
     """
@@ -233,9 +235,10 @@ def _slow_write_ms(latest: Iterable[Any], now_s: int) -> int:
 
 
 def _by_class(found: Mapping[str, str], names: Iterable[str]) -> dict[str, str]:
-    """Return settings by name: ``SETTING``, or ``SETTING CLASS``.
+    """Pick the named settings from a ``CONFIG GET`` reply.
 
-    Redis gives the latter as ``normal 0 0 0 slave 1 2 3 pubsub 4 5 6``.
+    A name such as ``client-output-buffer-limit pubsub`` selects one client class from a value like
+    ``normal 0 0 0 slave 1 2 3 pubsub 4 5 6``.
     """
     settings = {}
     for name in names:
@@ -379,7 +382,8 @@ def close_connections(host: str, access: Access) -> None:
     with connect(host, c.REDIS_PORT, access) as client:
         for kind in ("master", "pubsub", "normal"):
             ask(client, "CLIENT KILL", "TYPE", kind, "SKIPME", "yes")
-        # Each unit closes its own link, so the primary does not lose all replicas at once.
+        # Keep the connections of this application's own replicas. Each unit closes its own, so
+        # that the primary does not lose all replicas at once.
         users = {each["user"] for each in client.client_list("replica")}
         for user in sorted(users):
             if user.partition("/")[0] not in c.OWN_USERS:

@@ -1,7 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""The backups and timelines that releases have made, and the data that is in them."""
+"""Backups and continuous backup archives made by released charms, and the data they contain."""
 
 from __future__ import annotations
 
@@ -12,16 +12,18 @@ from lab import Model
 from trials import object_store
 
 FOLDERS = {path.parent.name: path for path in sorted(Path(__file__).parent.glob("*/backups"))}
-"""By release. Each has the files of ``KINDS``, their manifests ``KIND.json``, and ``KEY_FILE``."""
+"""The backup fixture directory of each release. It has a plain and an encrypted backup, a JSON
+manifest for each, and the encryption key."""
 TIMELINES = {path.parent.name: path for path in sorted(Path(__file__).parent.glob("*/timelines"))}
-"""By release. ``KIND.tar.xz`` has all objects of a store with one timeline of continuous backup.
-``KIND.json`` has what the release listed of it, and a ``time`` at which ``READS`` hold."""
+"""The continuous backup fixture directory of each release. For each of ``KINDS``, ``KIND.tar.xz``
+is a dump of the bucket. ``KIND.json`` has the expected ``list-backups`` output, and a ``time`` to
+restore to, after which Redis must give the replies in ``READS``."""
 ARCHIVE = ".tar.xz"
 KINDS = ("plain", "encrypted")
 MANIFEST = ".json"
 KEY_FILE = "test-key.txt"
 TEST_KEY = "AGE-SECRET-KEY-13WRYN8R0Z9GSEZS3NUJZSYA858RLZC2HV7N6W3U628LJ82V80VMQ4KFPKA"
-"""Protects nothing but test data."""
+"""The encryption key of the fixtures. It protects only test data."""
 YEAR_2100 = 4102444800
 WRITES = (
     "SET text precious",
@@ -34,12 +36,13 @@ WRITES = (
     "SET moved elsewhere",
     "MOVE moved 3",
 )
-"""What is written before a backup is recorded."""
+"""The commands that create the data in each backup fixture."""
 IN_BASE = 4
-"""So many of ``WRITES`` are in the base backup of a timeline; the others are in its segments."""
+"""How many of ``WRITES`` run before continuous backup takes its base backup. The rest are archived
+from the replication stream."""
 LAST_TEXT = "changed"
 LATER_WRITES = (f"SET text {LAST_TEXT}", "FLUSHALL", "SET text flushed")
-"""What a timeline has after its ``time``."""
+"""Commands archived after the fixture's restore time. A restore to that time must omit them."""
 READS = {
     "GET text": "precious",
     "EXPIRETIME expiring": str(YEAR_2100),
@@ -52,7 +55,7 @@ READS = {
     "SELECT 3": "OK",
     "GET moved": "elsewhere",
 }
-"""Commands, in this order, and what redis-cli prints for them once a backup is restored."""
+"""Commands to run in order after a restore, each with its expected redis-cli output."""
 _TRANSFER = """
 import io, json, pathlib, sys, tarfile
 from obstore.store import S3Store
@@ -77,27 +80,28 @@ else:
             member.size = each["size"]
             archive.addfile(member, io.BytesIO(store.get(member.name).bytes()))
 """
-"""Runs on the network of the model, where the store is."""
+"""A script that copies objects to or from the store. It runs as a separate process, because the
+store is reachable only from the model's network."""
 _LIMIT_S = 120
 
 
 def download(model: Model, name: str, file: Path) -> None:
-    """Copy an object of the model's store to a file."""
+    """Download an object from the model's object store to a file."""
     _transfer(model, "down", name, file)
 
 
 def upload(model: Model, name: str, file: Path) -> None:
-    """Copy a file to an object of the model's store."""
+    """Upload a file to the model's object store."""
     _transfer(model, "up", name, file)
 
 
 def download_all(model: Model, archive: Path) -> None:
-    """Copy all objects of the model's store to an archive. Their names have colons."""
+    """Download all objects into a tar archive, which avoids files with colons in their names."""
     _transfer(model, "all-down", "", archive)
 
 
 def upload_all(model: Model, archive: Path) -> None:
-    """Copy all files of an archive to the model's store."""
+    """Upload all files in a tar archive to the model's object store."""
     _transfer(model, "all-up", "", archive)
 
 

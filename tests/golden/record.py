@@ -1,19 +1,19 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""Records what a released charm stores, in a model of the lab for each scenario.
+"""Records the state that a released charm stores, as fixtures for compatibility tests.
 
-``python -m tests.golden.record COMMIT [SCENARIO ...]`` writes ``charm.tar.xz``, the charm's source
-at that commit, and ``SCENARIO.yaml`` to the folder of that name beside this file. Passwords, ids
-and addresses become names that are the same in each recording. Certificates and their keys stay as
-they are, since they fit each other. So do the passwords and ids of the scenarios in ``VERBATIM``.
+``python -m tests.golden.record COMMIT [SCENARIO ...]`` runs each scenario in its own lab model. It
+writes ``SCENARIO.yaml`` and the charm's source, ``charm.tar.xz``, to ``tests/golden/COMMIT``.
+Passwords, IDs and addresses are replaced with stable placeholders, except in the ``VERBATIM``
+scenarios. Certificates and keys are kept, because they must match each other.
 
-Three scenarios write a folder instead:
+Three scenarios write a directory instead:
 
-- ``backups``: a backup with and one without encryption, each with its manifest, and the key.
-- ``timelines``: a timeline of continuous backup with and one without encryption by that key.
-- ``standby``: ``state.yaml`` of a standby, and the files ``term`` and ``source.json`` of its
-  volume. Nothing is renamed there, since the report has a digest of the source's password.
+- ``backups``: a plain and an encrypted backup, their manifests, and the encryption key.
+- ``timelines``: a plain and an encrypted continuous backup archive, using the same key.
+- ``standby``: a standby's ``state.yaml``, and the files ``term`` and ``source.json`` from its
+  volume. These get no placeholders, because ``source.json`` has a digest of the source's password.
 """
 
 from __future__ import annotations
@@ -48,18 +48,18 @@ HERE = Path(__file__).parent
 ROOT = HERE.parents[1]
 LAB = ROOT / "tests/lab"
 NOT_PACKED = (".ci", "docs", "lab", "lib", "requirements-dev.*", "scripts", "tests", "trials")
-"""What a charm does not need to be packed."""
+"""Paths that are left out of the source archive, because packing the charm does not need them."""
 LIMIT_S = 200.0
 REST_S = 3.0
-"""A charm at rest may still have asked for an event that comes a moment later."""
+"""How long the model must stay idle. An idle charm may already have scheduled another hook."""
 YEARS = 100 * 365
-"""The days for which certificates are valid: as long as somebody reads what is recorded."""
+"""The validity of certificates in days, long enough that the fixtures never expire."""
 CHOSEN = {name: f"chosen-for-{name}" for name in ("default", "operator", "replication")}
 """The content of the secret for the option ``system-users``."""
 BY_JUJU = {"egress-subnets", "ingress-address", "private-address"}
-"""The keys that Juju writes in each databag."""
+"""Databag keys that Juju itself writes. They are not recorded."""
 LONG = 4000
-"""A text of more letters in a databag, such as dashboards, is left out."""
+"""Databag values of at least this length, such as dashboards, are replaced with their length."""
 IDS = (
     (r"secret:([0-9a-v]{20})\b", "secret{:014d}"),
     (r"\b[0-9a-f]{40}\b", "{:040x}"),
@@ -69,14 +69,15 @@ IDS = (
     (r"\b10\.\d+\.\d+\.\d+\b", "10.0.0.{}"),
     (r"salt\W+(\w+)", "salt{:012}"),
 )
-"""What is another each time, and what stands in its place: a form for its number."""
+"""Patterns of values that differ between runs, each with the format of a numbered placeholder."""
 STANDBY_FILES = ("term", "source.json")
 VERBATIM = ("failover-quorum", "client-certificates")
-"""Scenarios with values that are derived from the seal, which therefore cannot be renamed."""
+"""Scenarios that are recorded without placeholders. They have values derived from the
+application's random key (``seal``), which would not match a replaced key."""
 
 
 class Scenario:
-    """One application that is deployed, changed, and looked at."""
+    """A lab model in which one application is deployed, configured and inspected."""
 
     def __init__(self, charm: Path, folder: Path):
         self.model = Model(MODEL)
@@ -89,9 +90,9 @@ class Scenario:
         self.defaults = {name: option.get("default") for name, option in options.items()}
 
     def deploy(self, units: int = 1, **config: Any) -> None:
-        """Deploy the charm and wait until it is at rest."""
+        """Deploy the charm and wait until it is active and idle."""
         config = {name.replace("_", "-"): value for name, value in config.items()}
-        # The charm of each revision hears of its own notices so.
+        # Forward the Pebble notices of all users, so that every charm revision receives its own.
         self.model.deploy(
             self.charm,
             app=APP,
@@ -103,7 +104,7 @@ class Scenario:
         self.rest()
 
     def rest(self) -> None:
-        """Wait until all units are active and have nothing to do."""
+        """Wait until the application and all units are active, and no hook is running."""
 
         def is_active(status: Mapping[str, Any]) -> bool:
             app = status["applications"][APP]
@@ -117,14 +118,14 @@ class Scenario:
         self.model.wait(is_active, LIMIT_S)
 
     def act(self, name: str, **params: Any) -> Mapping[str, str]:
-        """Run an action on the leader, which has done what it says once all is at rest."""
+        """Run an action on the leader, wait until the model is idle, and return the results."""
         done = self.model.run(f"{APP}/0", name, params)
         assert done.status == "completed", done
         self.rest()
         return done.results
 
     def grant(self, option: str, content: Mapping[str, str], name: str) -> None:
-        """Set an option to a new secret of the user."""
+        """Create a user secret, grant it to the application, and set ``option`` to its ID."""
         secret = self.model.add_secret(content, name)
         self.granted[secret] = content
         self.model.grant_secret(secret, APP)
@@ -138,7 +139,7 @@ class Scenario:
             assert self.model.exec(f"{APP}/0", "redis", cli).returncode == 0, command
 
     def relate(self, charm: Path, app: str, *endpoints: str, **config: Any) -> None:
-        """Deploy another application and relate it: ``OURS:THEIRS`` for each relation."""
+        """Deploy another application, and relate each ``REDIS_ENDPOINT:ITS_ENDPOINT`` pair."""
         self.model.deploy(charm, app=app, config=config)
         self.model.wait_idle(LIMIT_S)
         for pair in endpoints:
@@ -287,7 +288,7 @@ SCENARIOS = {
 
 
 def record_backups(it: Scenario, to: Path) -> None:
-    """Have the charm make a backup without a key and one with a key, and copy both to a folder."""
+    """Create a plain and an encrypted backup, and download both to the directory ``to``."""
     to.mkdir(exist_ok=True)
     (to / backups.KEY_FILE).write_text(f"{backups.TEST_KEY}\n")
     it.deploy()
@@ -307,7 +308,10 @@ def record_backups(it: Scenario, to: Path) -> None:
 
 
 def record_timeline(it: Scenario, to: Path) -> None:
-    """Have the charm record writes, and copy its store; the name of the path is the kind."""
+    """Archive writes with continuous backup, and save a dump of the bucket.
+
+    The last component of ``to`` selects the variant: ``plain`` or ``encrypted``.
+    """
     to.parent.mkdir(exist_ok=True)
     it.deploy()
     it.write(backups.WRITES[: backups.IN_BASE])
@@ -318,7 +322,7 @@ def record_timeline(it: Scenario, to: Path) -> None:
         return json.loads(done.results.get(result, "[]"))
 
     def stored_time() -> str:
-        """Return a time that has all writes so far, once the store has it."""
+        """Wait until all writes so far are archived; return a restore time that includes them."""
         moment = pitr.moment_at(time.monotonic() + 1)
         sides.until(lambda: [moment] * all(each["to"] <= moment for each in listed("periods")))
         return moment
@@ -341,7 +345,7 @@ def record_timeline(it: Scenario, to: Path) -> None:
 
 
 def record_standby(it: Scenario, to: Path) -> None:
-    """Have the application replicate from another one of its release, and copy its state."""
+    """Make the application a standby of another one of the same release, and save its state."""
     to.mkdir(exist_ok=True)
     main = sides.Application(it.model, "main").deploy(1, charm=it.charm)
     it.deploy()
@@ -358,7 +362,7 @@ def record_standby(it: Scenario, to: Path) -> None:
 
 
 def seen(it: Scenario) -> dict[str, Any]:
-    """Return what Juju and the volumes have of the application."""
+    """Return the application's config, resources, statuses, databags, secrets and files."""
     model = it.model
     status = model.status()["applications"][APP]
     units = status["units"]
@@ -405,11 +409,11 @@ def _short(text: str) -> str:
 
 
 def _volume(model: Model, unit: str) -> dict[str, str]:
-    """Return the files on the volume of a unit; the text of those that are not Redis' data."""
+    """Return the content of each file on a unit's volume; empty for AOF and RDB files."""
     find = ["sh", "-c", "cd /var/lib/redis && find . -type f"]
     found = sorted(name[2:] for name in model.exec(unit, "redis", find).stdout.splitlines())
     is_data = re.compile(r"appendonlydir/|.*\.rdb$").match
-    # Redis counts how often it has rewritten its append-only file.
+    # Mask the sequence number in AOF file names, which grows with each rewrite.
     names = {re.sub(r"\.\d+\.", ".N.", name): name for name in found}
     return {
         shown: "" if is_data(name) else _read(model, unit, f"/var/lib/redis/{name}")
@@ -418,12 +422,12 @@ def _volume(model: Model, unit: str) -> dict[str, str]:
 
 
 def _read(model: Model, unit: str, path: str) -> str:
-    """Return the lines of a file without comments, in an order that is the same each time."""
+    """Return a file's content without comments, and with its lines in a reproducible order."""
     lines = model.exec(unit, "redis", ["cat", path]).stdout.splitlines()
     lines = [line for line in lines if line and not line.startswith("#")]
     if not path.endswith("sentinel.conf"):
         return "\n".join(lines)
-    # Sentinel writes the rights of a user, and whom it knows, in any order.
+    # Sentinel writes ACL rules and its known-* lines in arbitrary order, so sort them.
     parts = [line.partition(" -@all ") for line in lines]
     lines = [f"{first}{none}{' '.join(sorted(rights.split()))}" for first, none, rights in parts]
     known = sorted(line for line in lines if " known-" in line)
@@ -431,7 +435,7 @@ def _read(model: Model, unit: str, path: str) -> str:
 
 
 def stable(found: Mapping[str, Any]) -> dict[str, Any]:
-    """Return the same with a name in place of each value that is another each time."""
+    """Replace the IDs, addresses and passwords that differ between runs with placeholders."""
     text = json.dumps(found)
     for pattern, form in IDS:
         for number, old in enumerate(dict.fromkeys(re.findall(pattern, text)), 1):
@@ -442,7 +446,7 @@ def stable(found: Mapping[str, Any]) -> dict[str, Any]:
 
 
 def _passwords(secrets: Iterable[Mapping[str, Any]]) -> dict[str, str]:
-    """Return a name for each password that the charm has made."""
+    """Map each password that the charm generated to its placeholder."""
     names: dict[str, str] = {}
     for content in (secret["content"] for secret in secrets if "label" in secret):
         for key, value in content.items():
@@ -451,7 +455,8 @@ def _passwords(secrets: Iterable[Mapping[str, Any]]) -> dict[str, str]:
             elif key in ("next", "previous"):
                 for user, password in json.loads(value).items():
                     names.setdefault(password, f"the-{key}-password-of-{user}")
-        # Where two units log in to each other, a chosen password is combined with the seal.
+        # For logins between units, the charm uses an HMAC of the configured password, keyed with
+        # the secret's ``seal``. Recompute each HMAC with the placeholder of that key.
         if seal := content.get("seal"):
             texts = [f"{user} {password}" for user, password in CHOSEN.items()]
             names |= {_keyed(seal, text): _keyed(names[seal], text) for text in texts}
@@ -467,7 +472,7 @@ def _digest(text: str) -> str:
 
 
 class _Dumper(yaml.SafeDumper):
-    """Writes texts of several lines as such."""
+    """A YAML dumper that writes multi-line strings as literal blocks."""
 
 
 def _text(dumper: yaml.SafeDumper, text: str) -> yaml.Node:
@@ -483,7 +488,7 @@ def _dump(found: Mapping[str, Any], to: Path) -> None:
 
 
 def source(commit: str, folder: Path) -> None:
-    """Write the charm's source to a folder; from git, unless it has been kept before."""
+    """Extract the charm's source at a commit, first creating its archive from git if needed."""
     kept = HERE / commit / "charm.tar.xz"
     if not kept.exists():
         kept.parent.mkdir(exist_ok=True)
@@ -496,7 +501,7 @@ def source(commit: str, folder: Path) -> None:
 
 @contextmanager
 def _scenario(commit: str) -> Iterator[Scenario]:
-    """Yield an empty model and the charm of a commit."""
+    """Yield a scenario with an empty model and the charm at ``commit``."""
     with TemporaryDirectory() as folder:
         charm = Path(folder) / "charm"
         source(commit, charm)
@@ -508,7 +513,7 @@ def _scenario(commit: str) -> Iterator[Scenario]:
 
 
 def record(commit: str, name: str) -> None:
-    """Play a scenario, and write what the charm has stored."""
+    """Run one scenario, and save the state that the charm has stored."""
     to = HERE / commit / name
     if name == "timelines":
         for kind in backups.KINDS:
@@ -527,7 +532,7 @@ def record(commit: str, name: str) -> None:
 
 
 def main(commit: str, *names: str) -> None:
-    """Record scenarios, all if none is named."""
+    """Record the named scenarios, or all of them by default."""
     for name in names or (*SCENARIOS, "backups", "timelines", "standby"):
         record(commit, name)
         print(name, flush=True)

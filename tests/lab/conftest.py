@@ -64,7 +64,7 @@ def shared(tmp_path_factory: pytest.TempPathFactory, request: pytest.FixtureRequ
 
 @pytest.fixture
 def pair(shared: SharedCluster, request: pytest.FixtureRequest) -> Iterator[Cluster]:
-    """The shared cluster with two units: half the hooks of three, but no automatic failover."""
+    """The shared cluster with two units. It is faster, but has no automatic failover."""
     yield from healthy_cluster(shared, request, 2)
 
 
@@ -76,7 +76,7 @@ def trio(shared: SharedCluster, request: pytest.FixtureRequest) -> Iterator[Clus
 
 @pytest.fixture
 def pair_or_trio(request: pytest.FixtureRequest) -> Cluster:
-    """The ``pair`` fixture if the test requests it, otherwise ``trio``; for other fixtures."""
+    """Gives other fixtures the test's cluster: ``pair`` if it requests that, else ``trio``."""
     return request.getfixturevalue("pair" if "pair" in request.fixturenames else "trio")
 
 

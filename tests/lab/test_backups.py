@@ -237,7 +237,8 @@ def test_restore_recovers_deleted_data(cluster: Cluster):
 def wait_for_restore_point(cluster: trials_cluster.Cluster) -> str:
     """Wait until all writes so far are archived, and return a restore time that has them."""
     for _ in range(2):
-        # The first wait may end with a recovery window that starts later.
+        # Wait twice: the recovery window may start only after the first timestamp, which then
+        # cannot be restored.
         moment = pitr.moment_at(time.monotonic() + 1)
         wait_until_clear(lambda at=moment: pitr.not_recorded(cluster, at), LIMIT_S)
     return moment
@@ -295,7 +296,8 @@ def test_full_cache_is_restored_to_point_in_time_without_restart(tmp_path):
 @pytest.mark.long
 def test_no_unit_is_active_while_primary_loads_backup(cluster: Cluster):
     primary, leader = cluster.primary(), cluster.leader()
-    # Redis serves clients after every 1024 bytes loaded, so use incompressible values.
+    # While loading, Redis serves clients once per 1024 bytes read. Use large random values, so
+    # that it does so often.
     writes = (f"SET slow:{n} {secrets.token_hex(600)}" for n in range(600))
     cluster.ask(primary, "redis", "FLUSHALL", *writes)
     backup = run_action(cluster, leader, "create-backup")["backup-id"]

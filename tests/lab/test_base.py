@@ -46,7 +46,7 @@ class OldBaseCluster(Cluster):
 
 @pytest.mark.long
 def test_charm_packed_for_another_python_does_not_take_down_all_units(tmp_path: Path):
-    """As with any broken revision, Kubernetes considers the first new pod ready."""
+    """Kubernetes considers the first broken pod ready, so the rollout continues past it."""
     wrong = tmp_path / "wrong"
     pack(ROOT, wrong, cache(), PACKED)
     cluster = OldBaseCluster("foreign-python", tmp_path, profile="field")

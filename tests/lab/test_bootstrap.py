@@ -17,7 +17,8 @@ import pytest
 from tests.lab.helpers.lab_cluster import APP, PORTS, Cluster, cli
 
 PASSWORD_RESULT = re.compile(r"\S*action-set( (redis-password|sentinel-password|username)=\S+)+ ")
-"""Expected exposure: action-set accepts results, even passwords, only as arguments."""
+"""The only command line that may contain a password: action-set accepts results only as
+arguments."""
 
 
 class CommandLineRecorder:
@@ -41,7 +42,8 @@ class CommandLineRecorder:
         while not self._stop.wait(0.01):
             names = filter(str.isdigit, os.listdir("/proc"))
             scans = Counter({name: scans[name] + 1 for name in names})
-            # Read new processes on every scan, as they may still exec; older ones rarely.
+            # A new process may still call exec, so read it on every scan. Read older processes
+            # only on every 50th scan.
             for name in (n for n, count in scans.items() if count < 50 or count % 50 == 0):
                 try:
                     with open(f"/proc/{name}/cmdline", "rb", 0) as file:

@@ -211,7 +211,8 @@ def test_single_unit_is_archived_and_wait_ignores_archiver(cluster: Cluster):
     )
     assert lag_s(cluster, unit) == []
 
-    # Once timestamps stop, the backlog cannot bridge the pause, so a new window must start.
+    # Wait until timestamps are no longer published into the replication stream. Later writes in
+    # the backlog cannot be dated, so re-enabling the option must start a new recovery window.
     cluster.until(
         lambda: [] if timestamps_stopped(cluster, unit) else ["the time is still published"]
     )

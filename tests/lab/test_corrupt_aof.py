@@ -103,7 +103,8 @@ def test_repair_data_truncates_corrupt_aof_and_keeps_tail_for_replay(cluster: Cl
     repair(cluster, unit, 512)
     assert cluster.ask(unit, "redis", "GET key") == ["value"]
 
-    # After a corrupt command, the documented procedure replays the rest of the truncated tail.
+    # Corrupt one command. The documented procedure must recover the commands after it from the
+    # part of the AOF that repair-data cuts off.
     assert cluster.ask(unit, "redis", "DEL key") == ["1"]
     sh(cluster, unit, "rm /var/lib/redis/damaged-log/*.end")
     cluster.ask(unit, "redis", *(f"SET key-{n} {'x' * 64}" for n in range(200)))

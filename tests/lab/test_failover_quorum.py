@@ -229,8 +229,8 @@ def test_failed_fsync_makes_primary_volume_count_as_lost(dedicated: Cluster):
     )
     assert dedicated.ask(primary, "redis", "SET job 1", "WAIT 2 0") == ["OK", "2"]
 
-    # With the other agents frozen, the primary must not mistake its missing quorum record for a
-    # first start.
+    # The failed fsync removed the primary's failover-quorum state file. After a restart the
+    # primary must not mistake that for a new deployment, even if the other agents do not answer.
     for unit in replicas:
         dedicated.model.freeze(unit, "redis", "run-redis")
     with dedicated.restarting("redis", primary):
@@ -259,7 +259,8 @@ def test_wait_ignores_stale_replication_link_of_restarted_pod(dedicated: Cluster
         lines = dedicated.ask(primary, "redis", "INFO replication")
         return [line for line in lines if f"ip={dedicated.host(lost)}," in line]
 
-    # The dead link has to outlast the start of a pod on a busy machine.
+    # Raise repl-timeout, so that the primary keeps the killed pod's connection until the new pod
+    # has started, even on a busy machine.
     assert dedicated.ask(primary, "redis", "CONFIG SET repl-timeout 300") == ["OK"]
     dedicated.model.kill_pod(lost, hold_s=600)
     assert len(links()) == 1

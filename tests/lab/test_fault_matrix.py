@@ -87,8 +87,8 @@ def test_fault_loses_no_write_and_cluster_recovers(
 
 
 @pytest.mark.long
-def test_one_retry_is_enough_while_service_has_both_primaries(tmp_path: Path):
-    """The lab applies the first role label immediately, and the second 1.2 s later."""
+def test_one_retry_is_enough_while_service_routes_to_old_and_new_primary(tmp_path: Path):
+    """The Service sees the first pod's new role label at once, and the second's 1.2 s later."""
     cluster = Cluster("test-labels", settings={"service_delay_s": 0, "service_pause_s": 1.2})
     try:
         cluster.form(3)

@@ -33,7 +33,8 @@ pytestmark = [pytest.mark.long, pytest.mark.very_long, pytest.mark.timeout(1800)
 
 SIZE_MB = int(os.environ.get("BACKUP_MB", "1000"))
 UNITS = int(os.environ.get("BACKUP_UNITS", "3"))
-"""The lab's volumes are in RAM, so a larger data set may only fit with one unit."""
+"""The number of units. The lab's volumes are in RAM, so a larger data set may fit only with
+one."""
 MEMORY_MB = 200
 """Maximum memory use of the charm container."""
 GAP_S = 0.2

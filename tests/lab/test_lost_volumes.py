@@ -1,7 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""After losing all volumes, the application blocks until it may start empty or gets data."""
+"""After losing all volumes, the application blocks until data is restored or start-empty runs."""
 
 from __future__ import annotations
 
@@ -14,7 +14,8 @@ from trials.cluster import APP, Cluster
 
 OUTAGE_S = 3.0
 LIMIT_S = 400.0
-"""Includes the minute that a unit with data waits for the lost primary."""
+"""The timeout of each wait. It includes the minute that a unit with data waits for the lost
+primary."""
 NO_DATA = "No unit has any data"
 EXPORT_AOF = "cd /var/lib/redis && tar c appendonlydir | base64"
 IMPORT_AOF = (

@@ -26,7 +26,8 @@ PAUSE = "pause-after-unit-refresh"
 BUDGET = f"{APP}-majority"
 ROLLBACK_HINT = f"To roll back: juju refresh {APP} --path OLD_FILE"
 PAUSED_S = 20.0
-"""Long enough to prove a pause: otherwise Kubernetes stops the next pod within seconds."""
+"""How long to watch a paused refresh. Without the pause, Kubernetes would stop the next pod within
+seconds."""
 
 
 @pytest.fixture(scope="module")
@@ -235,7 +236,7 @@ def test_pod_deleted_during_paused_refresh_returns_on_new_revision(cluster: Clus
 
 @pytest.mark.long
 def test_drains_during_pause_keep_majority(tmp_path: Path):
-    """With realistic probes, a recreated pod of the old revision is ready without Redis."""
+    """A recreated pod of the old revision can pass its readiness probe while Redis is down."""
     cluster = Cluster("drains", tmp_path, nodes=4, probe_s=5)
     try:
         cluster.form(3)
@@ -322,7 +323,10 @@ def test_rollback_is_offered_only_while_primary_has_old_rdb_format(tmp_path: Pat
 
 @pytest.mark.long
 def test_writes_continue_while_new_pod_is_slow_to_start_redis(cluster: Cluster):
-    """Without trust, a rollout stops the primary's pod as soon as the previous pod exists."""
+    """Simulates a rollout without ``juju trust``, which does not wait for Redis to start.
+
+    Kubernetes stops the primary's pod as soon as the previous pod has been recreated.
+    """
     primary, (slow, _) = cluster.primary(), cluster.replicas()
     cluster.model.kill_pod(slow, graceful=True, hold_s=3600)
     cluster.until(lambda: differs(pod_ids(cluster, UNITS.index(slow)), [None]))

@@ -46,8 +46,8 @@ def grant_backup_key(cluster: Cluster, app: str, key: str = KEY) -> str:
 def wait_for_restore_point(cluster: Cluster) -> str:
     """Wait until all writes so far are archived, and return a restore time that has them."""
     for _ in range(2):
-        # The first wait may end with a recovery window that starts later. Timestamps are accurate
-        # to one second.
+        # Wait twice: the recovery window may start only after the first timestamp, which then
+        # cannot be restored. Add a second, because write times are only that accurate.
         moment = pitr.moment_at(time.monotonic() + 1)
         wait_until_clear(lambda at=moment: pitr.not_recorded(cluster, at), LIMIT_S)
     return moment

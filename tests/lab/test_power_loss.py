@@ -52,7 +52,7 @@ def test_power_loss_loses_only_writes_that_were_not_synced_to_disk(
         print(f"{persistence}, {number}: {len(lost)} writes lost, of the last {oldest_s:.2f} s")
         assert oldest_s <= BUSY_FACTOR * MAX_LOSS_S[persistence]
         already_lost |= lost
-    # With fast, some writes must be lost, or the power cut had no effect.
+    # With persistence=fast, some writes must be lost. Otherwise the power cut had no effect.
     assert bool(already_lost) == (persistence == "fast")
 
 

@@ -18,7 +18,8 @@ CHARM = Path(__file__).parent / "charm-2635fe8.tar.xz"
 IMAGE = {"redis-image": "redis-8.0"}
 """An image without Pebble services, because the old revision would start them."""
 GAP_S = 3.0
-"""Allows for a handover on a busy machine. Without the extra unit, writes pause for 4-5 s."""
+"""The maximum write pause, which allows for a handover on a busy machine. Unless a fourth unit is
+added before the refresh, writes pause for 4-5 s."""
 
 
 @pytest.mark.long

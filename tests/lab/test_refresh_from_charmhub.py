@@ -165,8 +165,8 @@ class RefreshedCluster(Cluster):
             each.integrate()
         for each in (self.forum, self.shop):
             self.until(each.not_served)
-        # Each Redis restarts without its password. The old Sentinels would promote a replica that
-        # has not synced since, and lose what the primary has accepted meanwhile.
+        # Adding the relation restarts each Redis without a password. Wait for the replicas to sync
+        # again, or the old Sentinels could promote a stale one and lose writes.
         self.model.wait_idle(LIMIT_S)
         self.until(self._not_in_sync)
 
@@ -345,7 +345,8 @@ def test_writes_to_primary_promoted_by_old_sentinels_are_kept(is_killed: bool, t
             accepted = [write for write in writes if not write.error]
             first = [write for write in accepted if write.host == accepted[0].host]
             second = next(write for write in accepted if write.host != accepted[0].host)
-            # The failover was the old Sentinels': the new charm needs two pod starts first.
+            # Check that the old Sentinels did the failover. The new charm could not have done it
+            # before two pods had started.
             assert second.end_s - first[-1].end_s < 2 * START_S
         cluster.settle(3)
     finally:

@@ -1,7 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""A rollback on Juju 4 with unmet preconditions, and the documented recovery."""
+"""A rollback on Juju 4 to a release that lacks options in use, and the documented recovery."""
 
 from __future__ import annotations
 

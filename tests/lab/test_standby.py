@@ -326,7 +326,8 @@ def test_migration_survives_interruption_at_each_step(
     app.until_standby()
     assert writers.order() == ["old"]
 
-    # Interrupt the promotion after it has raised the term, so that Juju discards the new term.
+    # Fail the action after Redis has been promoted, so that Juju discards the record of the
+    # promotion in the peer databag.
     run_interrupted(app, PROMOTE)
     writers.until_served("new")
     app.until_serving()
@@ -469,7 +470,8 @@ def test_standby_does_not_count_for_wait_or_min_replicas_of_source(
     wait_until_replicated(standby, writers)
     assert standby.redis(standby.primary()).info()["sync_full"] == full_syncs
 
-    # A single unit has no write guard, and the standby replicates directly from its primary.
+    # A single-unit source does not set min-replicas-to-write, and the standby replicates directly
+    # from its primary.
     model.scale_application(main.name, 1)
     main.until_serving()
     wait_until_replicated(standby, writers)

@@ -134,7 +134,8 @@ def test_rollback_works_until_last_handover(
         attach(cluster, new)
         wait_for_image(cluster, new)
     if new == "valkey-9":
-        # Data synced from Valkey 8.1 keeps its RDB header until a rewrite, so 8.1 would not block.
+        # Skip the blocked rollback. Data synced from Valkey 8.1 keeps its old RDB version until an
+        # AOF rewrite, so 8.1 can still read the volume.
         return
     # A rollback now blocks without touching the data; upgrading again recovers.
     with timed(cluster, f"{upgrade}, blocked rollback and second upgrade"):

@@ -17,11 +17,13 @@ from backups.store.s3 import S3Bucket
 __all__ = ["PART_BYTES", "MissingError", "Store", "StoreError", "part_bytes"]
 
 PART_BYTES = 5 << 20
-"""S3's minimum part size. Larger parts could stall the sync until Redis times out."""
+"""The default size of an upload part, which is S3's minimum. Larger parts could block the snapshot
+stream for so long that Redis times out."""
 _MOST_PARTS_ANYWHERE, _MOST_PARTS = 1000, 10_000
-"""The part count limits of Scaleway and Swift, and of S3."""
+"""The maximum parts per upload: 1,000 on Scaleway and Swift, and 10,000 on Amazon S3."""
 _LARGE_PART_BYTES = 64 << 20
-"""Five parts are in memory at a time, and the charm container has 1 GiB."""
+"""The preferred maximum part size. Five parts are in memory at a time, and the charm container has
+1 GiB."""
 _PARTS_AT_ONCE = 3
 
 

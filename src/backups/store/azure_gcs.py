@@ -32,8 +32,8 @@ class AzureOrGcsBucket:
         self._settings = settings
         self._retries = retries
         self._address = settings.route.address
-        # obstore would also retry certificate errors, so enable its retries only for the parts of
-        # a stream, which the caller cannot resend.
+        # Enable obstore's own retries only for streamed uploads, whose parts the caller cannot
+        # resend. Elsewhere they are off, because obstore also retries certificate errors.
         part_retries: RetryConfig = {
             "max_retries": 10_000,
             "retry_timeout": timedelta(seconds=retries.limit_s),
@@ -47,8 +47,8 @@ class AzureOrGcsBucket:
             self._client = _client(settings, {"max_retries": 0}, has_large_requests=False)
             self._uploader = _client(settings, part_retries, has_large_requests=True)
         except (BaseError, ValueError):
-            # All other settings are already validated. Hide obstore's error, which may quote the
-            # key.
+            # All other settings are already validated, so the key must be at fault. Hide obstore's
+            # error, which may quote the key.
             raise StoreError("secret-key: the key in it is incomplete or damaged") from None
 
     def keys(self, prefix: str) -> Iterator[str]:

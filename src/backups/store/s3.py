@@ -32,9 +32,11 @@ from backups.store.transport import Response, Transport
 logger = logging.getLogger(__name__)
 
 _SINGLE_REQUEST_BYTES = 32 << 20
-"""A segment of the usual size is sent in one request, because each request costs latency."""
+"""Content up to this size is uploaded in a single request, which is faster than a multipart
+upload. This covers typical segments of continuous backup."""
 _COMPLETION_SILENCE_S = 300.0
-"""Some stores respond only after they have assembled all parts."""
+"""Timeout for completing a multipart upload. Some stores respond only after they have assembled
+all parts."""
 _NOT_XML = re.compile("[\x00-\x08\x0b\x0c\x0e-\x1f\ufffe\uffff]|&#(?:x([0-9a-fA-F]+)|([0-9]+));")
 _REGION_CODES = {
     "AuthorizationHeaderMalformed",
@@ -185,7 +187,7 @@ class S3Bucket:
         settings, url = self._settings, self._settings.route.url
         headers = {**(headers or {}), "host": url.netloc}
         if method == "PUT":
-            # A bucket with Object Lock needs a checksum, and every store knows this one.
+            # A bucket with Object Lock requires a checksum, and every store supports MD5.
             digest = hashlib.md5(body, usedforsecurity=False).digest()
             headers["content-md5"] = base64.b64encode(digest).decode()
         path = f"{url.path}/{quote(key)}" if key else url.path or "/"

@@ -37,7 +37,7 @@ class Url:
     host: str
     port: int
     path: str = ""
-    """URL-encoded, without a trailing slash."""
+    """The URL-encoded path, without a trailing slash."""
 
     @property
     def netloc(self) -> str:
@@ -89,7 +89,7 @@ class S3Settings:
     """The route to the bucket's URL."""
     path: str
     region: str
-    """Empty if not configured."""
+    """The S3 region; empty if not configured."""
     access_key: str = field(repr=False)
     secret_key: str = field(repr=False)
 
@@ -225,7 +225,7 @@ def _bucket(info: Info, setting: str) -> str:
     name = re.sub("(?i)^(s3a?|gs|az)://", "", _required(info, setting)).strip(f"/{_BLANKS}")
     if "/" in name:
         raise StoreError(f"{setting}: expected the name alone; folders belong in path")
-    # Ceph puts the tenant before a colon, and Azure has the container $root.
+    # Allow ":" for Ceph's TENANT:BUCKET names, and "$" for Azure's $root container.
     if not re.fullmatch(r"[\w$:][\w.:-]*", name, re.ASCII):
         raise StoreError(f"{setting}: expected a name of letters, digits, dots and hyphens")
     return name

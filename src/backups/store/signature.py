@@ -17,7 +17,7 @@ _ALGORITHM = "AWS4-HMAC-SHA256"
 class HttpRequest:
     method: str
     path: str
-    """URL-encoded."""
+    """The URL-encoded path."""
     query: Mapping[str, str]
     headers: Mapping[str, str]
     """Must include ``host``, and use lowercase names."""

@@ -23,7 +23,8 @@ SETTLE_S = 120.0
 IDLE_S = 15 * 60.0
 POLL_S = 1.0
 HOLD_S = 5.0
-"""How long units must stay active and idle; a requested change starts within this time."""
+"""How long units must stay active and idle. Juju starts on a requested change within this time, so
+a wait does not end before the change begins."""
 
 
 class Deployment:

@@ -25,7 +25,10 @@ SOURCES = {
 
 
 def pack_all(folder: Path, base: str) -> None:
-    """Pack each partner as ``APPLICATION.charm``; with ``bases.OWN``, for the lab only."""
+    """Pack each partner charm as ``APPLICATION.charm``.
+
+    Charms packed for this machine's own base (``bases.OWN``) run only in the lab.
+    """
     for app, source in SOURCES.items():
         with tempfile.TemporaryDirectory() as scratch:
             built, prime = Path(scratch, "built"), Path(scratch, "prime")

@@ -428,7 +428,7 @@ def test_service_follows_switchover_without_model_operator(pair: Cluster, client
     assert client.gap_s(since_s) < 10
 
 
-def test_hook_of_settled_cluster_changes_nothing_in_kubernetes(pair: Cluster):
+def test_hook_on_healthy_cluster_changes_nothing_in_kubernetes(pair: Cluster):
     pair.until(lambda: routing_problems(pair))
     pair.model.wait_idle(60, hold_s=0.5)
     before = len(pair.model.api_requests())

@@ -63,7 +63,7 @@ class Timings:
 def shops(
     tmp_path_factory: pytest.TempPathFactory, request: pytest.FixtureRequest
 ) -> Iterator[Sequence[Shop]]:
-    """One unrelated client of each kind, with and without access to the Kubernetes API."""
+    """One client of each kind, not yet related; with and without Kubernetes API access."""
     folder = tmp_path_factory.mktemp("rounds")
     api = {} if request.param == "found" else {"kube_api": "forbidden"}
     cluster = Cluster("rounds", folder, {PASSWORDLESS_OPTION: "forum"}, **api)

@@ -29,7 +29,8 @@ class ArchivedWindow:
     until_ms: int
     flushes: list[str]
     times_ms: dict[str, int]
-    """The earliest restore time that includes each write of the Sentinel client, by number."""
+    """Maps the sequence number of each test write to the earliest restore time that includes
+    it."""
 
 
 def read_windows(model: Model) -> list[ArchivedWindow]:

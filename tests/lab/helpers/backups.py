@@ -24,7 +24,7 @@ def backup_ids(cluster: Cluster) -> list[str]:
 
 
 def writes_missing_from_backup(cluster: Cluster, backup_s: float) -> dict[str, set[int]]:
-    """Return, by writer mode, the lost writes that the restored backup should contain."""
+    """Return, for each writer, the writes from before the backup that are missing from Redis."""
     written, stored = cluster.writers.written(), cluster.writers.stored(cluster.access)
     found = {
         mode: set(checker.lost(writes, stored[cluster.writers.keys[mode]]))

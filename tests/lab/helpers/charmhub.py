@@ -1,7 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""Helpers for the stand-in for the Charmhub charm; see charmhub-charm/README.md."""
+"""Helpers for the local imitation of the charm on Charmhub; see charmhub-charm/README.md."""
 
 from __future__ import annotations
 

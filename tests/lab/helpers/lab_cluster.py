@@ -99,7 +99,7 @@ class Cluster(cluster.Cluster):
 
     @property
     def logs(self) -> Mapping[Mode, WriteLog]:
-        """The write log of each background writer, by mode."""
+        """The log of each background writer, keyed by how that writer connects."""
         return self.writers.logs
 
     def primary(self) -> str:

@@ -40,9 +40,10 @@ class Roles:
 
 
 def kill_primary_with_stale_replica(cluster: Cluster) -> Roles:
-    """Confirm ``KEYS`` on two units, then kill the primary's pod and restart the other's Redis.
+    """Make Sentinel promote a replica that lacks writes confirmed by ``WAIT``.
 
-    Sentinel can then promote only the third unit, which lacks the keys.
+    Writes ``KEYS`` to the primary and one replica, then kills the primary's pod and restarts that
+    replica's Redis. Sentinel can then promote only the third unit, which lacks the keys.
     """
     roles = Roles(cluster.primary(), *cluster.replicas())
     cluster.ask(roles.primary, "redis", f"DEL {' '.join(KEYS)}", "WAIT 2 0")

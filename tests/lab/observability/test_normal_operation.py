@@ -37,7 +37,7 @@ LIMIT_S = 240.0
 
 
 class SoakCluster(TlsCluster):
-    """A cluster whose writers are slow enough to verify an hour of writes in one read."""
+    """A cluster with slow writers, so that an hour of writes can be read back in one request."""
 
     period_s = 0.2
 

@@ -32,7 +32,7 @@ UNIT = f"{APP}/0"
 
 @pytest.fixture
 def old(tmp_path: Path) -> Iterator[TlsCluster]:
-    """The last release that requests an ECDSA certificate for the name of the pod."""
+    """A cluster on the last release that requested an ECDSA certificate for the pod's name."""
     cluster = TlsCluster("providers", tmp_path)
     cluster.charm = tmp_path / "charm"
     with tarfile.open(ROOT / "tests/golden/b74b3d3/charm.tar.xz") as archive:

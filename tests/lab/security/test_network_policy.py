@@ -22,7 +22,7 @@ POLICY = Path(__file__).parents[3] / "docs/how-to/network-policy.yaml"
 def allowed(units: list[str]) -> Iterator[str]:
     """Yield the packets that a pod may send, as selectors of ip-rule(8).
 
-    Ingress is enforced on the replies: without them no connection is established.
+    The rules filter only outgoing packets, so ingress is denied by dropping the pod's replies.
     """
     policy = yaml.safe_load(POLICY.read_text())["spec"]
     policy["egress"].append({"ports": [{"port": object_store.TLS_PORT}]})

@@ -107,7 +107,7 @@ class Client:
         """Send the next number, unless the program is still busy with the last one."""
         if len(self.numbers("sent") | self.numbers("failed")) == self.last:
             self.last += 1
-            # not_served reports a program that has exited.
+            # Ignore a program that has exited; ``not_served`` reports that.
             with contextlib.suppress(BrokenPipeError):
                 self._processes[0].stdin.write(b"%d\n" % self.last)
 

@@ -105,7 +105,7 @@ class Program:
         self.key = f"{name}-{way}"
         self._cluster = cluster
         self._log = folder / self.key
-        # Numbers left by an earlier test would hide a lost write.
+        # Use a separate list per test: entries left by an earlier test would hide a lost write.
         self._list = f"{folder.name}:{self.key}"
         settings = {**environment(connection), "KEY": self._list, "WAY": way}
         directory = build_cached(HERE / name, LANGUAGES[name].build)

@@ -30,7 +30,8 @@ FIRST_WRITE_S = 5.0
 NOTIFIED_S = 2.0
 """Time limit from a primary change until the client charm has the new address."""
 EXTRA_GAP_S = 1.0
-"""How much longer writes may pause than for a Sentinel client."""
+"""How much longer a related client's writes may pause than those of a client that uses
+Sentinel."""
 BUSY_FACTOR = 40.0
 """Factor by which time limits are relaxed for a busy machine."""
 

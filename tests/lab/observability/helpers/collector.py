@@ -62,7 +62,7 @@ def unpublished(cluster: Cluster) -> list[str]:
 
 
 def not_up(found: Prometheus, wanted: int = 3) -> list[str]:
-    """Return a problem unless ``wanted`` Redis and Sentinel targets each are up."""
+    """Return a problem unless ``wanted`` Redis targets and as many Sentinel targets are up."""
     up = {
         kind: len(found.query(f'up{{kind="{kind}"}} == 1 and redis_up{{kind="{kind}"}} == 1'))
         for kind in ("redis", "sentinel")
@@ -111,7 +111,7 @@ def shortened(rule: Mapping[str, Any]) -> dict[str, Any]:
 def scraping(
     cluster: Cluster, folder: Path, interval_s: float = SCRAPE_S, short: bool = True
 ) -> Iterator[Prometheus]:
-    """Run Prometheus with the charm's scrape jobs and rules; ``short`` shortens the rules."""
+    """Run Prometheus with the charm's scrape jobs and rules; ``short`` makes alerts fire early."""
 
     def wanted(bags: Mapping[str, Mapping[str, str]]) -> tuple[dict[str, Any], list[Any]]:
         groups = json.loads(bags[APP]["alert_rules"])["groups"]
@@ -160,7 +160,7 @@ def _reloading(
 
 @dataclass
 class AlertTiming:
-    """Seconds from a fault until its alert is pending and firing, and from undo until clear."""
+    """How long an alert takes to become pending, to fire, and to clear once the fault is over."""
 
     alert: str
     fault: str

@@ -176,8 +176,8 @@ def _load_slowly(cluster: Cluster) -> None:
     unit = cluster.replicas()[0]
     writes = (f"SET key:{n} x EX 60" for n in range(KEYS))
     cluster.ask(cluster.primary(), "redis", *writes, "WAIT 2 0")
-    # Move the keys into the RDB base. While replaying commands, Redis answers only after every
-    # 1024, which a scrape may miss.
+    # Rewrite the AOF, so that the keys load from its RDB base. While replaying AOF commands, Redis
+    # serves clients only once per 1024 commands, so a scrape could miss the loading state.
     cluster.ask(unit, "redis", "BGREWRITEAOF")
     cluster.until(lambda: [unit] * (_info(cluster, unit, "aof_rewrite_in_progress") != "0"))
     _shell(cluster, unit, f"printf '{SLOW_LOADING}\\n' >>{CONF}")
@@ -271,7 +271,7 @@ def _promote_stale_replica(cluster: Cluster) -> None:
 
 def _return_old_primary(cluster: Cluster) -> None:
     for unit in cluster.alive():
-        # return_pod fails for running pods, which is all except the former primary's.
+        # Only the former primary's pod is down. Ignore the error for the pods that are running.
         with suppress(LabError):
             cluster.model.return_pod(unit)
     cluster.until(cluster.not_served)

@@ -95,7 +95,10 @@ def enable_tls(cluster: TlsCluster, ca: str) -> None:
 
 
 def not_renewed(cluster: TlsCluster, before: Mapping[str, str], has_new_ca: bool) -> list[str]:
-    """Return the nodes that still use the certificate in ``before``, or optionally its CA."""
+    """Return a problem for each node that has not finished replacing its certificate.
+
+    ``before`` has the old certificate IDs. With ``has_new_ca``, the CA must have changed too.
+    """
     found = []
     for unit in cluster.units():
         record = json.loads(cluster.peer_databags()[unit]["tls"])

@@ -34,7 +34,7 @@ def passwords(cluster: TlsCluster) -> dict[str, str]:
 
 
 def rotation_pending(cluster: TlsCluster, serial: int) -> list[str]:
-    """Return a problem until all units have finished the rotation that ends at ``serial``."""
+    """Return a problem until all units have finished rotating to secret version ``serial``."""
     content = credentials(cluster)
     if content["next"] != "{}" or content["previous"] != "{}":
         return ["two passwords are valid"]
@@ -94,7 +94,7 @@ class LoginClients:
 
 
 def rotate(cluster: TlsCluster, **params: str) -> int:
-    """Start a rotation, and return the serial that the secret will have when it finishes."""
+    """Start a rotation, and return the version number that the secret will have at its end."""
     serial = int(credentials(cluster)["serial"])
     result = cluster.model.run(cluster.leader(), "rotate-passwords", params)
     assert result.status == "completed", result

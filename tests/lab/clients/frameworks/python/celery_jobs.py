@@ -1,7 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""A Celery application. As a program it sends tasks."""
+"""A Celery application. When run as a script, it enqueues tasks."""
 
 import os
 

@@ -23,7 +23,10 @@ class Watcher(ops.CharmBase):
         framework.observe(on["metrics-endpoint"].relation_changed, self._validate_jobs)
 
     def _validate_jobs(self, event: ops.RelationChangedEvent) -> None:
-        """Reject the key ``ca`` as prometheus-k8s 1/stable does. Prometheus 2.42 lacks it too."""
+        """Reject scrape jobs with an inline ``tls_config.ca``, as prometheus-k8s 1/stable does.
+
+        Prometheus 2.42 does not support that field either.
+        """
         jobs = json.loads(event.relation.data[event.app].get("scrape_jobs", "[]"))
         if any("ca" in job.get("tls_config", {}) for job in jobs):
             errors = {"scrape_job_errors": "field ca not found"}
