@@ -14,7 +14,7 @@ type Cluster struct {
 	App             string
 	Server          string   // the server executable
 	Host            string   // this unit's host name
-	Peers           []string // hosts of the planned units, including this one
+	Peers           []string // hosts of all units that are not being removed ("planned" units)
 	Leaving         []string
 	MasterName      string
 	Local           string // listen address of the local Redis and Sentinel
@@ -38,19 +38,19 @@ type Cluster struct {
 	Sentinel        ServerCertificate
 	External        External
 	Metrics         Metrics
-	StandbyEpoch    StandbyEpoch `json:"term"` // latest standby epoch recorded by the Juju leader
+	StandbyEpoch    StandbyEpoch `json:"term"` // latest epoch that the Juju leader has published
 	Source          *Source      // nil if no replication source is configured
 	Limits          Limits
 
 	ContinuousBackup bool
-	FailoverQuorum   string // activation ID, new each time failover-quorum is enabled; empty if disabled
+	FailoverQuorum   string // ID that is new each time the failover-quorum option is enabled; empty while it is off
 }
 
 // ServerCertificate names the TLS files of a server. Empty paths mean plain text.
 type ServerCertificate struct {
 	Cert, Key          string
 	CAFile             string `json:"authorities"`
-	Text               string // the charm's description of the certificate, stored unchanged
+	Text               string // the charm's description of the certificate; the agent only reports it back
 	ClientCert         string // path of the server's client certificate and key; defaults to Cert and Key
 	RequiresClientCert bool
 }
@@ -75,7 +75,7 @@ const (
 
 // External is the desired state of the external Services. It is set only on the leader unit.
 type External struct {
-	ID   string // changes with the other fields; empty if this agent does not manage the Services
+	ID   string // identifies this version of the desired state; empty if this agent does not manage the Services
 	Type string // Service type; empty to delete the Services
 
 	PrimaryAnnotations, ReplicasAnnotations map[string]string
@@ -89,8 +89,8 @@ type Metrics struct {
 	Sentinels   []string // addresses that Prometheus may use for the local Sentinel
 	User        string
 	Password    string
-	Certificate ServerCertificate `json:"serves"`    // Redis's certificate
-	SkipVerify  bool              `json:"skipNames"` // a user-supplied certificate may not include this host name
+	Certificate ServerCertificate `json:"serves"`    // the TLS files that Redis uses
+	SkipVerify  bool              `json:"skipNames"` // skip verification: a user's certificate may lack this host name
 }
 
 // Limits holds timeouts and related values. Only tests change them.
@@ -101,8 +101,8 @@ type Limits struct {
 	CatchUpTimeout   time.Duration `json:"offsets"` // time allowed for a handover target to catch up
 	LockTTL          time.Duration `json:"claim"`   // maximum age of a handover lock
 
-	// How long a stopping pod waits for its peers to sync. The rest of Pebble's kill-delay is for a replica to become ineligible,
-	// or for a primary to hand over.
+	// How long a terminating replica and a terminating primary wait for the other units to sync. Both are shorter than Pebble's
+	// kill-delay, to leave time for a replica to set replica-priority 0, or for a primary to hand over.
 	ShutdownWait        time.Duration `json:"stay"`
 	PrimaryShutdownWait time.Duration `json:"stayAsPrimary"`
 
@@ -111,15 +111,16 @@ type Limits struct {
 	ReadinessDelay time.Duration `json:"ready"`   // time from the start of Redis until Kubernetes marks its pod ready
 	PrimaryWait    time.Duration `json:"source"`  // how long a replica waits for a primary before it loads its own data
 
-	// How long a standby's primary waits for a broken source link before it runs REPLICAOF NO ONE.
+	// How long a standby's primary lets its replication link to the source stay down before it runs REPLICAOF NO ONE.
 	LinkDownTimeout time.Duration `json:"linkDown"`
-	// How long a source that cannot be fenced must be free of writes before a promotion.
+	// If the agent cannot block writes on the source, the source must receive none for this long before the standby is promoted.
 	QuietPeriod time.Duration `json:"quiet"`
 
-	// A killed primary with more data than this is replaced, because a failover is faster than loading.
+	// AOF size above which a restarting primary requests a failover, because that is faster than loading the file.
 	LargeBytes int64
 
-	// Revision is logged before the next check of Redis, so that a test can wait for new limits to take effect.
+	// Revision is a counter that a test increases when it changes the limits. The agent logs each new value, so that the test can
+	// wait for the change to take effect.
 	Revision int `json:"generation"`
 }
 

@@ -23,7 +23,7 @@ const PublicCAs = "/etc/ssl/certs/redis-k8s-public-cas.pem"
 // Files used by package maintenance.
 const (
 	MaintenanceReport = Dir + "maintenance.json"
-	TrustSignal       = Dir + "trust-signal" // written by the charm when trust may have changed
+	TrustSignal       = Dir + "trust-signal" // written by the charm when "juju trust" may have been run
 )
 
 // The Redis user can write here, so root trusts nothing in this directory.
@@ -45,7 +45,8 @@ const (
 	ReplicaOfReport    = LiveDir + "replicaof.json"
 	SentinelCertReport = LiveDir + "sentinel-serves"
 
-	// QuorumWaiting exists while the local primary is waiting for the failover quorum. The exporter reads it.
+	// QuorumWaiting exists while the failover-quorum option blocks the local primary, because too few units have confirmed that
+	// its data is complete. The exporter reads it.
 	QuorumWaiting = LiveDir + "quorum-waiting.json"
 )
 
@@ -56,13 +57,13 @@ const (
 	Snapshot     = DataDir + "dump.rdb"
 	// While OutdatedMarker exists, the files on the volume are older than the data in Redis.
 	OutdatedMarker = DataDir + "outdated"
-	// RestoreIncoming is the backup that a restore has received.
+	// RestoreIncoming is the file in which a restore stores the backup that it receives.
 	RestoreIncoming = DataDir + "restore-incoming"
 	// RestoreState holds the status of the latest restore until the charm has logged the outcome.
 	RestoreState = DataDir + "restore-state"
 	// StandbyEpochFile stores the latest StandbyEpoch known to this unit.
 	StandbyEpochFile = DataDir + "term"
-	// QuorumRecord stores the failover-quorum generations that this unit has joined and promised.
+	// QuorumRecord stores this unit's election state for the failover-quorum option; see quorum.Record.
 	QuorumRecord = DataDir + "quorum.json"
 	// SourceReport holds the status of replication from the source, for the charm and the exporter.
 	SourceReport = DataDir + "source.json"
@@ -76,30 +77,34 @@ const (
 
 const (
 	PrioritySetting = "replica-priority"
-	// GuardSetting implements the write guard: a primary with fewer replicas in sync refuses writes.
+	// GuardSetting is what the agent calls the "write guard". A primary refuses writes if fewer replicas than this are in sync.
 	GuardSetting  = "min-replicas-to-write"
 	MaxLagSetting = "min-replicas-max-lag"
-	// StartGuard is the min-replicas-to-write that fences a primary after a restart, in a network partition or during a handover.
+	// StartGuard is a min-replicas-to-write value that can never be met, so the primary refuses all writes. It is set after a
+	// restart, in a network partition and during a handover.
 	StartGuard = 1000
-	// FailoverGuard is the min-replicas-to-write that fences the old primary during a failover.
+	// FailoverGuard has the same effect, and is set on the old primary during a failover. The different value shows who set it.
 	FailoverGuard = 1001
 
 	PingSetting = "repl-ping-replica-period"
-	// PingSeconds is the value of PingSetting outside a handover.
+	// PingSeconds is the normal value of repl-ping-replica-period. A handover raises the setting temporarily.
 	PingSeconds = 1
 )
 
 // Constants for replication between a source and a standby application.
 const (
-	// StandbyEpochSetting is the Redis setting that carries the StandbyEpoch. It has no effect without Redis Cluster.
+	// StandbyEpochSetting is a Redis Cluster setting that has no effect here. It is repurposed to store the StandbyEpoch in
+	// Redis.
 	StandbyEpochSetting = "cluster-link-sendbuf-limit"
 	// ReadOnlyQuorum is added to the Sentinel quorum of a read-only application, to disable automatic failover.
 	ReadOnlyQuorum = 1000
 	// RelayPort is the local port on which the agent relays the source's stream to the standby's primary.
 	RelayPort = 6381
-	// StandbyPort is the port that the relay announces. It is invalid, so no Sentinel of the source monitors it.
+	// StandbyPort is the listening port that a standby announces to its source. It is deliberately out of range, so that the
+	// source's Sentinels do not monitor the standby as a replica.
 	StandbyPort = 70044
-	// StandbyUser is the ACL user that this charm issues to standbys. It subscribes to FenceChannel to fence the source.
+	// StandbyUser is the ACL user that this charm issues to standbys. A standby that is being promoted subscribes to FenceChannel
+	// on its source, to ask the source to become read-only.
 	StandbyUser  = "charmed-follower"
 	FenceChannel = "redis-k8s:yield"
 	// ProbeKey is a key that never exists. Deleting it tests whether a source accepts writes.
@@ -112,7 +117,8 @@ const (
 	QuorumPort = 6382
 	// ReplicationUser is the masteruser of replicas while failover-quorum is off.
 	ReplicationUser = "replication"
-	// GenerationUserPrefix is the prefix of the per-generation replication users. No other user name contains a slash.
+	// GenerationUserPrefix starts the name of the ACL user that a primary creates for its replicas after each election. No other
+	// user name contains a slash.
 	GenerationUserPrefix = ReplicationUser + "/"
 	// FencedUser is a nonexistent user. Setting it as masteruser stops a replica from replicating.
 	FencedUser = GenerationUserPrefix + "fenced"
@@ -123,7 +129,8 @@ const (
 	HandoverChannel = "redis-k8s:handover"
 	// StoppingChannel marks a stopping pod: its agent subscribes to it on the local Redis while delaying shutdown.
 	StoppingChannel = "redis-k8s:stay"
-	// WithdrawalName is the client name under which a stopping replica holds the handover lock. A stopping primary ignores it.
+	// WithdrawalName is the client name under which a stopping replica holds the handover lock. A stopping primary does not count
+	// such a client as a lock holder, so it can still hand over.
 	WithdrawalName = "redis-k8s:withdrawal"
 
 	// HelloChannel is the channel that Sentinels use to discover each other.
@@ -136,9 +143,10 @@ const (
 const (
 	// BackupPort is the port on which a restore serves the backup to the primary.
 	BackupPort = 6380
-	// DumpPort is the port that a dump announces. It is invalid, so Sentinel does not monitor the dump as a replica.
+	// DumpPort is the listening port that the agent announces when it connects as a replica to take a backup. It is out of range,
+	// so that Sentinel does not monitor the agent as a replica.
 	DumpPort = 1 << 16
-	// ArchiverPort is the invalid port that the archiver announces, so that Sentinel does not monitor it.
+	// ArchiverPort is the out-of-range port that the agent announces when it connects as a replica for continuous backup.
 	ArchiverPort = DumpPort + 1
 	// FirstValkeyFormat is the first RDB version that exists only in Valkey.
 	FirstValkeyFormat = 80

@@ -2,7 +2,7 @@ package config
 
 // Source is an external Redis that this application replicates from, or is configured to.
 type Source struct {
-	ID             string       // changes when IsFormer or any field below it changes
+	ID             string       // identifies this version of IsFormer and the fields below it
 	StandbyEpoch   StandbyEpoch `json:"term"`      // epoch in which the application is a standby; 0 to only validate the source
 	ConfirmedRunID string       `json:"confirmed"` // run ID of the source that the operator allowed to overwrite the existing data
 	IsFormer       bool         // the application was promoted, so the source is only watched for writes
@@ -44,8 +44,8 @@ func (c *Cluster) ReplTimeoutIn(epoch StandbyEpoch) int {
 	return c.ReplTimeout
 }
 
-// StandbyEpochSettings returns the Redis settings for an epoch, as name-value pairs. They never unfence Redis: the primary's agent does
-// that later.
+// StandbyEpochSettings returns the Redis settings for an epoch, as name-value pairs. For a read-only epoch they block writes with
+// min-replicas-to-write. For a writable one they leave that setting alone: the primary's agent lowers it later.
 func (c *Cluster) StandbyEpochSettings(epoch StandbyEpoch) []any {
 	settings := []any{StandbyEpochSetting, int(epoch), "repl-timeout", c.ReplTimeoutIn(epoch)}
 	if epoch.IsReadOnly() {

@@ -1,7 +1,7 @@
 // Package guard lowers a primary's write guard (min-replicas-to-write) when that is safe.
 //
-// The guard exists because Sentinel could promote a disconnected replica that lacks recent writes. So it need not exceed the
-// number of promotable replicas.
+// The setting stops a primary from accepting writes that a disconnected replica would lack if Sentinel promoted it. Replicas that
+// cannot be promoted pose no such risk, so the value need not exceed the number of promotable replicas.
 package guard
 
 import (
@@ -44,13 +44,13 @@ func eligibility(ctx context.Context, c *config.Cluster, host, primary string) t
 	return topology.MaybePromotable
 }
 
-// Eligibilities returns for each of hosts whether Sentinel may promote its Redis in place of primary.
+// Eligibilities reports, per host, whether Sentinel may promote it to replace primary.
 func Eligibilities(ctx context.Context, c *config.Cluster, hosts []string, primary string) topology.Eligibilities {
 	return poll.All(hosts, func(host string) topology.Eligibility { return eligibility(ctx, c, host, primary) })
 }
 
-// Lower sets the guard of the primary to number, because none of hosts is promotable. A host may have become promotable
-// meanwhile, so it checks again and raises the guard to match, up to limit. An error means that the guard was not lowered.
+// Lower sets the primary's min-replicas-to-write to number. One of hosts may have become promotable since the caller checked, so
+// it then counts the promotable ones and raises the setting to that count, up to limit. An error means that it was not lowered.
 func Lower(ctx context.Context, c *config.Cluster, primary string, number, limit int, hosts []string) error {
 	redis := node.RedisAt(c, primary)
 	if err := redis.SetGuard(ctx, number); err != nil {
@@ -68,8 +68,8 @@ func StayingReplicas(ctx context.Context, c *config.Cluster, primary string, lea
 	return poll.Filter(online, func(host string) bool { return !node.RedisAt(c, host).IsStopping(ctx) })
 }
 
-// Relax lowers the guard so that the primary does not wait for unpromotable or departing replicas: two dead replicas would
-// otherwise stop all writes. Do not call it during a handover.
+// Relax lowers min-replicas-to-write so that the primary does not depend on unpromotable or departing replicas. Otherwise two
+// dead replicas would stop all writes. Do not call it during a handover.
 func Relax(ctx context.Context, c *config.Cluster, primary string, leaving ...string) error {
 	redis := node.RedisAt(c, primary)
 	required, err := redis.Guard(ctx)
@@ -83,7 +83,7 @@ func Relax(ctx context.Context, c *config.Cluster, primary string, leaving ...st
 		}
 		required = c.MinReplicas
 	}
-	// A guard above MinReplicas means that the primary has just started.
+	// A value that is still above MinReplicas blocks writes on purpose, for example after a restart, so leave it.
 	if required == 0 || required > c.MinReplicas {
 		return nil
 	}
@@ -96,7 +96,7 @@ func Relax(ctx context.Context, c *config.Cluster, primary string, leaving ...st
 	if number >= required {
 		return nil
 	}
-	// Another agent may have changed the guard meanwhile.
+	// Another agent may have changed min-replicas-to-write meanwhile.
 	if now, err := redis.Guard(ctx); err != nil || now != required {
 		return err
 	}
@@ -107,7 +107,8 @@ func Relax(ctx context.Context, c *config.Cluster, primary string, leaving ...st
 	return nil
 }
 
-// RelaxLocal stops the local primary from waiting for dead replicas, if its Sentinel reaches a majority.
+// RelaxLocal lowers min-replicas-to-write on the local primary so that dead replicas do not block writes. It does nothing during
+// a handover, or if the local Sentinel lacks a quorum.
 func RelaxLocal(ctx context.Context, c *config.Cluster) error {
 	if node.LocalSentinel(c).HasQuorum(ctx) && node.LocalRedis(c).IsPrimary(ctx) && !node.RedisAt(c, c.Host).IsLocked(ctx) {
 		return Relax(ctx, c, c.Host)

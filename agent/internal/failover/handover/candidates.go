@@ -46,8 +46,8 @@ func Prepare(ctx context.Context, c *config.Cluster, source string, wanted ...st
 	return nil, fmt.Errorf("no replica can take over now: %w", rejection)
 }
 
-// preferSameVersion sorts targets with the current primary's version first, because a newer primary may make a rollback
-// impossible.
+// preferSameVersion moves the targets that run the current primary's Redis version to the front. Promoting a newer version could
+// make it impossible to roll back a refresh.
 func (h *Handover) preferSameVersion(ctx context.Context) {
 	if len(h.targets) < 2 {
 		return

@@ -11,7 +11,8 @@ import (
 	"pod-agent/internal/util/poll"
 )
 
-// The old primary is demoted after this long, even if clients are still sent to it. Sentinel would do that after 8 s.
+// redirectLimit is the longest wait for clients to be routed to the new primary before the old one is demoted. Sentinel itself
+// would demote it after 8 s.
 const redirectLimit = 5 * time.Second
 
 // redirect waits for the Sentinels and the primary Service to route clients to the new primary.
@@ -22,8 +23,9 @@ type redirect struct {
 	deadline time.Time
 }
 
-// redirectClients disconnects the old primary's clients once a reconnect is certain to reach the new one, because many clients
-// retry only once. Before that it waits only for responsive Sentinels, as a lost host would delay every client by a timeout.
+// redirectClients disconnects the old primary's clients. Many clients retry only once, so it first waits until the primary
+// Service and the Sentinels point to the new primary. That wait covers only the Sentinels in responsive, because an unreachable
+// host would delay every client by a timeout.
 //
 // It returns once no clients are routed to the old primary, which would reply READONLY after its demotion.
 func (h *Handover) redirectClients(ctx context.Context, primary string, responsive []string) {
@@ -31,7 +33,8 @@ func (h *Handover) redirectClients(ctx context.Context, primary string, responsi
 	errlog.Warn(err, "handover: the primary Service cannot be probed")
 	r := redirect{h, node.RedisAt(h.cluster, primary), service, time.Now().Add(redirectLimit)}
 
-	// If one route is stuck, such as the Service during an API outage, do not block the clients of the other routes.
+	// Disconnect the clients anyway if the wait takes too long. For example, a Kubernetes API outage keeps the Service from
+	// moving, and that must not block clients that use Sentinel.
 	overdue := time.AfterFunc(2*h.cluster.Limits.ReplyTimeout, func() {
 		slog.Warn("handover: a Sentinel or the primary Service is late; clients may have to reconnect more than once")
 		h.disconnectClients(ctx)
@@ -61,8 +64,9 @@ func (r *redirect) waitForSentinels(ctx context.Context, hosts []string) {
 	})
 }
 
-// waitForService waits until the primary Service passes a check. It gives up on the Service if the new primary fails: Sentinel
-// cannot see that the old one is ineligible until it is demoted, and must not promote it without the latest writes.
+// waitForService polls the primary Service until check passes or the deadline expires. It stops early if the new primary fails,
+// so that the old primary is demoted promptly. Sentinel sees the old primary's replica-priority 0 only after that demotion, and
+// could otherwise promote it again although it lacks the latest writes.
 func (r *redirect) waitForService(ctx context.Context, check func(context.Context) bool) {
 	probing, cancel := context.WithDeadline(ctx, r.deadline)
 	defer cancel()

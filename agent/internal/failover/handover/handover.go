@@ -28,7 +28,7 @@ type Handover struct {
 	tilted     []string   // the candidates whose Sentinels are in TILT mode
 	epoch      int        // latest Sentinel config epoch
 	tried      []string
-	noReplies  int       // consecutive requests that the executing Sentinel did not answer
+	noReplies  int       // consecutive unanswered requests to the Sentinel that runs the failover
 	savedGuard int       // the primary's min-replicas-to-write before the handover
 	pausedAt   time.Time // zero until this attempt pauses writes
 	failures   errlog.Log
@@ -43,11 +43,12 @@ const (
 
 	guardNotRestored = "handover: the write guard of the target is not restored yet; its own agent will do that"
 
-	// A PING advances the replication offset, and a replica that is ahead of the target at its promotion needs a full sync.
+	// noPing is a repl-ping-replica-period that effectively stops the primary's PINGs. They advance the replication offset, so
+	// another replica could get ahead of the one being promoted, and would then need a full sync.
 	noPing = 1_000_000_000
 
-	// The failover is requested when Sentinel's INFO of the target has an age in this range. Sentinel polls once a second, so the
-	// next INFO comes just after the promotion, and Sentinel detects it at once.
+	// Sentinel sends INFO to each replica once a second. The failover is requested when the target's last INFO reply is this old,
+	// so that the next INFO comes just after the promotion and Sentinel detects it at once.
 	minInfoAgeMS, maxInfoAgeMS = 650, 800
 )
 
@@ -62,26 +63,27 @@ func Execute(ctx context.Context, c *config.Cluster, source string, wanted ...st
 	if err != nil {
 		return err
 	}
-	// Refuse a switchover, which can be retried. A stopping pod calls Run directly, and accepts a delayed failover.
+	// A Sentinel in TILT mode would delay the failover, so fail and let the caller retry later. A stopping pod cannot retry, so
+	// it skips this check by calling Run directly.
 	if len(h.tilted) == len(h.candidates) {
 		return errors.New("the Sentinel of each replica that could take over is in TILT mode")
 	}
 	return h.Run(ctx)
 }
 
-// AllowPromotion makes the Redis of a host eligible although it has not been in sync.
+// AllowPromotion sets a non-zero replica-priority on host, so that Sentinel may promote it even if it has not been in sync.
 func AllowPromotion(ctx context.Context, c *config.Cluster, host string) error {
 	return node.RedisAt(c, host).SetPriority(ctx, config.Eligible)
 }
 
-// Run tries the targets in unit order, because a rollout replaces the first unit last. An attempt can fail if a rollout or drain
-// stops the pod of the target or of the executing Sentinel.
+// Run tries to hand over to each target in turn. Low unit numbers come first, because a rolling update restarts them last. An
+// attempt can fail if an update or a node drain stops the pod of the target, or of the Sentinel that runs the failover.
 //
-// The caller holds the handover lock and logs the error. Run ignores cancellation, which would leave the primary paused and
-// fenced.
+// The caller holds the handover lock and logs the error. Run ignores the cancellation of ctx, because stopping halfway would
+// leave writes blocked on the primary.
 func (h *Handover) Run(ctx context.Context) error {
 	ctx = context.WithoutCancel(ctx)
-	// A Service that the operator created may route to a new pod only after Kubernetes marks the pod ready.
+	// Avoid targets that have just started: a user-created Service may not route to a pod until Kubernetes marks it ready.
 	remaining := poll.Filter(h.targets, func(host string) bool { return !h.isNew(ctx, host) })
 	if len(remaining) == 0 {
 		remaining = h.targets
@@ -92,7 +94,8 @@ func (h *Handover) Run(ctx context.Context) error {
 		} else if !info.IsPrimary() {
 			return fmt.Errorf("%s is no longer the primary", config.ShortName(h.source))
 		} else if info.ReplicatesSource {
-			// CLIENT PAUSE does not stop replicated writes, so detach the standby. The new primary will reattach.
+			// This is a standby. CLIENT PAUSE does not stop writes that arrive from its source, so stop replicating from the
+			// source. The new primary will reconnect to it.
 			if err := h.redis.TakeMasterRole(ctx); err != nil {
 				return err
 			}
@@ -105,7 +108,8 @@ func (h *Handover) Run(ctx context.Context) error {
 		if err == nil || errors.Is(err, ErrOutcomeUnknown) {
 			return err
 		}
-		// The primary is unchanged but may stop, so every candidate in sync must be eligible again.
+		// The attempt set replica-priority 0 on the other candidates. Undo that, so that Sentinel can fail over if the primary
+		// stops.
 		h.restorePriorities(ctx, config.Without(h.candidates, target), h.source)
 		h.failures.Record(node.RedisAt(h.cluster, target).SetGuard(ctx, h.cluster.MinReplicas), guardNotRestored)
 		// The next attempt leaves out the executor if its Sentinel was unresponsive, and otherwise the target.
@@ -121,11 +125,11 @@ func (h *Handover) Run(ctx context.Context) error {
 	}
 }
 
-// chooseExecutor returns the host whose Sentinel executes the failover. It prefers the last target, because the executor records
-// the new primary later than the other Sentinels, and clients tend to query the first.
+// chooseExecutor returns the host whose Sentinel will run the failover. That Sentinel is the last to show the new primary in
+// SENTINEL MASTER. Clients tend to query the first unit's Sentinel, so the last target is preferred.
 //
-// A Sentinel in TILT mode accepts SENTINEL FAILOVER but delays the failover, and writes are blocked meanwhile. So any other
-// candidate that has not been tried replaces it.
+// A Sentinel in TILT mode accepts SENTINEL FAILOVER but delays the failover, and writes are blocked meanwhile. If the preferred
+// Sentinel is in that mode, one on a candidate that has not been tried is used instead.
 func (h *Handover) chooseExecutor(targets []string) string {
 	preferred := targets[len(targets)-1]
 	substitutes := config.Without(h.candidates, slices.Concat(h.tilted, h.tried)...)
@@ -153,9 +157,10 @@ func (h *Handover) tryTarget(ctx context.Context, target, executor string) error
 		return fmt.Errorf("the write guard cannot be read: %w", guardErr)
 	}
 	h.savedGuard, h.pausedAt = savedGuard, time.Time{}
-	// Leave out unreachable replicas, so that they do not prolong the write pause.
+	// Set replica-priority 0 on the other replicas. Only those that reply are waited for later, while writes are paused.
 	present := poll.Filter(c.Others(target, h.source), func(host string) bool { return h.makeIneligible(ctx, host) })
-	// Clients may reach the target before a replica does, and would get NOREPLICAS. No other replica is eligible until then.
+	// Set min-replicas-to-write 0 on the target, or clients would get NOREPLICAS after the promotion until a replica connects.
+	// That is safe, because no other replica can be promoted until the setting is restored.
 	errlog.Warn(node.RedisAt(c, target).SetGuard(ctx, 0), "handover: the write guard of the target cannot be lowered")
 	promotesOnly := func(s topology.Sentinel) error { return h.checkPromotesOnly(s, target) }
 	if err := h.waitForSentinel(ctx, sentinel, promotesOnly); err != nil {
@@ -183,7 +188,7 @@ func (h *Handover) tryTarget(ctx context.Context, target, executor string) error
 	if err := h.queryReady(ctx, sentinel, target); err != nil {
 		return h.abort(ctx, fmt.Errorf("the %s reports another state: %w", sentinel, err))
 	}
-	// Pods that are deleted together get their signals a moment apart.
+	// Check again that the target is not stopping: pods that are deleted together get SIGTERM a moment apart.
 	if node.RedisAt(c, target).IsStopping(ctx) {
 		return h.abort(ctx, errStopping(target))
 	}
@@ -199,7 +204,8 @@ func (h *Handover) tryTarget(ctx context.Context, target, executor string) error
 	slog.Info("handover: a Sentinel was asked to fail over", "sentinel", executor, "target", target, "answer", reply)
 	chosen, isSettled := h.waitForOutcome(ctx, sentinel)
 	if !isSettled {
-		// The old primary's agent will end the pause. The promoted replica may accept writes, so the others stay ineligible.
+		// Undo nothing: the target may already accept writes that the other replicas lack, so they must keep priority 0. The old
+		// primary's own agent will end the write pause.
 		return fmt.Errorf("%w: the %s was asked to fail over to %s (%s), and has named no new primary within %s",
 			ErrOutcomeUnknown, sentinel, config.ShortName(target), reply, config.SentinelWait)
 	}
@@ -211,14 +217,14 @@ func (h *Handover) tryTarget(ctx context.Context, target, executor string) error
 	return nil
 }
 
-// finish makes the other nodes eligible replicas of the promoted one. The old primary comes last, because it stays a paused primary
-// while clients are redirected. It lacks the writes of that time, so it is ineligible until it has caught up.
+// finish turns the other nodes into promotable replicas of the new primary. The old primary is demoted last, after clients have
+// been redirected. It misses the new primary's writes until then, so it has replica-priority 0 until it has caught up.
 func (h *Handover) finish(ctx context.Context, primary string) {
 	priority, err := h.redis.Priority(ctx)
 	wasEligible := err == nil && priority != config.NotEligible
 	h.makeIneligible(ctx, h.source)
 
-	// Skip earlier targets, which may be gone. Their own agents will make them eligible.
+	// Skip the targets of failed attempts, which may be down. Their own agents will restore their replica-priority.
 	others := config.Without(h.candidates, append(h.tried, primary)...)
 	var group sync.WaitGroup
 	for _, host := range others {
@@ -238,8 +244,8 @@ func (h *Handover) finish(ctx context.Context, primary string) {
 	}
 }
 
-// makeEligible makes a replica eligible once it replicates from the new primary, up to a second after the promotion. It restores
-// min-replicas-to-write first, because no replica may be eligible while that is 0.
+// makeEligible restores a replica's priority once it replicates from the new primary, which can take a second. It first restores
+// the primary's min-replicas-to-write: while that is 0, a replica could miss any number of writes and must not be promotable.
 func (h *Handover) makeEligible(ctx context.Context, host, primary string) {
 	poll.Until(redirectLimit, poll.Fast, func() bool {
 		info, err := node.RedisAt(h.cluster, host).Info(ctx, node.Replication)
@@ -327,7 +333,8 @@ func (h *Handover) waitForSentinel(ctx context.Context, sentinel node.Sentinel, 
 }
 
 // abort cancels the handover and keeps the current primary. A paused Redis may not reply to Sentinel, so a long pause can trigger
-// an automatic failover. In that case the primary stays fenced until its agent has ruled that out.
+// an automatic failover. After such a pause the primary keeps refusing writes until its agent has verified that none is under
+// way.
 func (h *Handover) abort(ctx context.Context, cause error) error {
 	if !h.pausedAt.IsZero() && time.Since(h.pausedAt) > h.cluster.Pause() && h.mayBeReplaced(ctx) {
 		h.savedGuard = config.StartGuard
@@ -336,8 +343,8 @@ func (h *Handover) abort(ctx context.Context, cause error) error {
 	return cause
 }
 
-// mayBeReplaced reports whether an automatic failover is possible or has started. With two units, both failover and unfencing
-// need both Sentinels, so fencing while one is down would only cause an outage.
+// mayBeReplaced reports whether an automatic failover is possible or has started. With two units, none can start while a Sentinel
+// is down. The caller must not fence the primary then, because writes would stay blocked until that Sentinel returns.
 func (h *Handover) mayBeReplaced(ctx context.Context) bool {
 	c := h.cluster
 	if len(c.Peers) > 2 {
@@ -382,10 +389,11 @@ func (h *Handover) checkOffset(ctx context.Context, host string, offset int) err
 	return nil
 }
 
-// haveCaughtUp reports whether the target and the other replicas have all writes: a replica that has just synced may become
-// eligible at the last moment. It skips earlier targets, which may be gone: clients would wait for them.
+// haveCaughtUp reports whether the target and the other connected replicas have reached the primary's offset. The others matter
+// because Sentinel may pick one whose agent has just made it promotable. Targets of failed attempts are skipped, because they may
+// be down and a timeout would prolong the write pause.
 func (h *Handover) haveCaughtUp(ctx context.Context, target string, others []string) bool {
-	// Renew the pause: if this process stalled, the primary's agent has resumed writes.
+	// Pause writes again. If this process stalled, the primary's agent may have taken the pause as abandoned and ended it.
 	if err := h.redis.Suspend(ctx); err != nil {
 		h.failures.Record(err, "handover: the pause cannot be renewed")
 		return false
@@ -420,8 +428,8 @@ func (h *Handover) waitForOutcome(ctx context.Context, sentinel node.Sentinel) (
 	return primary, isSettled
 }
 
-// restorePriorities makes replicas eligible again once they sync with the primary, which may be the next to fail. It retries,
-// because Sentinel closes connections when it reconfigures a replica, and the reply may be lost.
+// restorePriorities makes replicas promotable again once they are in sync, so that Sentinel can fail over if primary fails. It
+// retries, because Sentinel closes connections when it reconfigures a replica, and the reply may be lost.
 func (h *Handover) restorePriorities(ctx context.Context, hosts []string, primary string) {
 	poll.Each(hosts, func(host string) {
 		err := poll.Retry(h.cluster.Limits.SyncTimeout, poll.Fast, func() error { return h.restorePriority(ctx, host, primary) })

@@ -11,8 +11,9 @@ import (
 	"pod-agent/internal/redis/node"
 )
 
-// Redis ACLs enforce the quorum, regardless of where Sentinel points a replica. Each generation has a user that exists only on
-// its primary, and a replica authenticates as the user of the generation that it has joined.
+// Redis ACLs enforce the election results, regardless of where Sentinel points a replica. Each elected primary creates an ACL
+// user for its generation (its term as primary). A replica's masteruser is the user of the generation that it has joined, so it
+// cannot replicate from any other primary.
 
 const loginSetting = "masteruser"
 
@@ -20,7 +21,8 @@ func userOf(activation string, g Generation) string {
 	return fmt.Sprintf("%s%s/%d", config.GenerationUserPrefix, activation, g.Number)
 }
 
-// grantUser creates or updates the user of a generation as a copy of the replication user, whose password the charm rotates.
+// grantUser creates or updates the ACL user with which replicas log in to an elected primary. It copies the passwords and
+// commands of the default replication user, whose password the charm rotates.
 func grantUser(ctx context.Context, redis node.Redis, name string) error {
 	replies, err := redis.Query(ctx, node.Command{"ACL", "GETUSER", config.ReplicationUser})
 	if err != nil {
@@ -38,7 +40,7 @@ func grantUser(ctx context.Context, redis node.Redis, name string) error {
 	return redis.SetUser(ctx, name, append(rules, strings.Fields(topology.ParsePairs(fields)["commands"])...))
 }
 
-// generationUsers returns the users of all generations that exist on a Redis.
+// generationUsers returns the ACL users that were created on a Redis for its replicas, one for each election that it has won.
 func generationUsers(ctx context.Context, redis node.Redis) (names []string, err error) {
 	replies, err := redis.Query(ctx, node.Command{"ACL", "USERS"})
 	if err != nil {
@@ -53,7 +55,8 @@ func generationUsers(ctx context.Context, redis node.Redis) (names []string, err
 	return names, nil
 }
 
-// deleteUsers deletes all generation users, which disconnects their replicas, and returns the resulting INFO replication.
+// deleteUsers deletes the replication users that failover-quorum has created, which disconnects the replicas that use them. It
+// returns INFO replication as of just after that.
 func deleteUsers(ctx context.Context, redis node.Redis) (topology.Info, error) {
 	names, err := generationUsers(ctx, redis)
 	if err != nil {
@@ -66,7 +69,7 @@ func deleteUsers(ctx context.Context, redis node.Redis) (topology.Info, error) {
 	return redis.InfoAfter(ctx, commands...)
 }
 
-// disableUsers disables all generation users. Existing replication links stay up.
+// disableUsers disables the replication users that failover-quorum has created. Existing replication links stay up.
 func disableUsers(ctx context.Context, redis node.Redis) error {
 	names, err := generationUsers(ctx, redis)
 	for _, name := range names {
@@ -77,8 +80,8 @@ func disableUsers(ctx context.Context, redis node.Redis) error {
 	return err
 }
 
-// logInAs sets masteruser and returns the resulting INFO replication. A replica drops its link, even during a handshake or full
-// sync, and reconnects to primary, or to its current primary if primary is this unit.
+// logInAs sets masteruser on the local Redis and returns the resulting INFO replication. If Redis is a replica, it is made to
+// reconnect to primary, even during a handshake or full sync. Pass this unit's host as primary to keep the current primary.
 func logInAs(ctx context.Context, c *config.Cluster, user, primary string) (topology.Info, error) {
 	redis := node.LocalRedis(c)
 	info, err := redis.InfoAfter(ctx, node.ConfigSet(loginSetting, user))

@@ -12,8 +12,9 @@ import (
 	"pod-agent/internal/failover/topology"
 )
 
-// An exhaustive check of a small model. Sentinel is arbitrary: it may promote any replica and point any Redis at any other, at any
-// time. Any request may be lost, which stands for partitions and freezes. The decisions are those of rules.go and state.go.
+// These tests explore every state of a small model of the election protocol, using the real logic of rules.go and state.go. In
+// the model, Sentinel may promote any replica and point any Redis at any other, at any time. Any request may be lost, which
+// simulates network partitions and frozen processes.
 
 const maxUnits = 5
 
@@ -35,12 +36,12 @@ type modelUnit struct {
 	isMaster, isLinked  bool
 	replID, former      int8
 	offset, formerUntil int8
-	login               int8 // generation of its masteruser; 0 if fenced
-	user                int8 // generation whose replicas it accepts; 0 if none
+	login               int8 // generation whose ACL user this unit logs in as (masteruser); 0 if it may not replicate
+	user                int8 // generation whose ACL user exists on this unit, for its replicas; 0 if none
 
 	record   uint16 // an index into model.records
 	progress uint16
-	won      uint16 // record of a generation that it has won but not started yet
+	won      uint16 // index into model.records for an election that it has won but not acted on yet; 0 if none
 }
 
 type budget struct{ writes, promotions, elections, restarts, wipes int8 }
@@ -161,7 +162,8 @@ func (m *model) promise(w *state, i int, g Generation) (vote Vote, hasPromised b
 
 type visit func(next state, event string, units ...any)
 
-// sentinelEvents generates promotions, and syncs from any unit that accepts the replica's user.
+// sentinelEvents visits the states that Sentinel can cause for unit i: the unit is promoted, or it syncs from any unit that
+// accepts its masteruser.
 func (m *model) sentinelEvents(w state, i int, visit visit) {
 	if u := w.units[i]; !u.isMaster && w.left.elections > 0 && w.left.promotions > 0 {
 		next := w
@@ -183,7 +185,8 @@ func (m *model) sentinelEvents(w state, i int, visit visit) {
 	}
 }
 
-// writeEvents generates a write to a master for every subset of replicas that it could reach.
+// writeEvents visits the states that follow a write to master i, one for each subset of its replicas that could receive the
+// write.
 func (m *model) writeEvents(w state, i int, visit visit) {
 	primary := w.units[i]
 	if !primary.isMaster || w.left.writes == 0 {
@@ -234,8 +237,8 @@ func (m *model) crashEvents(w state, i int, visit visit) {
 	}
 }
 
-// electionEvents generates elections: a master collects promises from any subset of units and, if it wins, starts its generation at
-// any later time.
+// electionEvents visits the states in which master i runs an election, one for each subset of units that could reply. Taking
+// office after a win is a separate event, so that anything can happen in between.
 func (m *model) electionEvents(w state, i int, visit visit) {
 	existing, u := set(1<<m.units-1).hosts(), w.units[i]
 	if u.won != 0 {
@@ -283,7 +286,7 @@ func (m *model) electionEvents(w state, i int, visit visit) {
 	}
 }
 
-// joinEvents generates a join of each unit to the generation of primary p.
+// joinEvents visits the states in which one more unit has accepted p as its elected primary.
 func (m *model) joinEvents(w state, p int, visit visit) {
 	if w.units[p].user == 0 {
 		return
@@ -310,7 +313,8 @@ func (m *model) joinEvents(w state, p int, visit visit) {
 	}
 }
 
-// admits reports whether any set of votes would let a unit without a record join.
+// admits reports whether primary p could let the unit blank, which has lost its volume, join g. It tries every subset of units
+// that could reply.
 func (m *model) admits(w state, p, blank int, g Generation) bool {
 	for answering := range set(1 << m.units) {
 		var votes Votes

@@ -20,7 +20,7 @@ import (
 )
 
 const (
-	// Kept short, because clients are blocked until the agent notices a promotion.
+	// Interval between checks of the local Redis. It is short, because clients are blocked until the agent notices a promotion.
 	pollInterval = 50 * time.Millisecond
 	// Interval at which a primary polls the other units, so that restarted ones can rejoin.
 	surveyInterval = 500 * time.Millisecond
@@ -34,7 +34,7 @@ type controller struct {
 	surveyed time.Time
 	failures *errlog.Log
 
-	backlogTTL int // repl-backlog-ttl saved by keepBacklog, or 0
+	backlogTTL int // original repl-backlog-ttl while keepBacklog has disabled it; otherwise 0
 }
 
 // Run runs the quorum protocol for this unit. It never returns.
@@ -120,12 +120,14 @@ func (k *controller) isProven(all responses) bool {
 	return all.votes().Prove(k.cluster.Host, k.existing())
 }
 
-// isAdvertised reports whether the Sentinels consider this unit the primary. If not, an election would only disrupt its successor.
+// isAdvertised reports whether the Sentinels consider this unit the primary. If they do not, it must not run an election, which
+// would disconnect the replicas from the real primary.
 func (k *controller) isAdvertised(ctx context.Context) bool {
 	return topology.IsUndisputed(k.cluster, node.QuerySentinels(ctx, k.cluster, k.cluster.Peers))
 }
 
-// replicateIfUnchecked lets a disconnected replica without a record use the default replication user, if its primary does too.
+// replicateIfUnchecked switches this replica to the default masteruser if its primary still has that masteruser too, which means
+// that the primary does not enforce failover-quorum yet. It is called for a disconnected replica with no saved election state.
 func (k *controller) replicateIfUnchecked(ctx context.Context, primary string) error {
 	c := k.cluster
 	if usesReplicationUser(ctx, node.LocalRedis(c)) || !usesReplicationUser(ctx, node.RedisAt(c, primary)) {
@@ -134,24 +136,25 @@ func (k *controller) replicateIfUnchecked(ctx context.Context, primary string) e
 	return k.unit.replicateUnchecked(ctx, c)
 }
 
-// bootstrap starts the first generation on a primary without a record. Replication works as without failover-quorum until all units
-// confirm that they have no record either.
+// bootstrap runs on a primary that has no saved election state. It starts generation 1 once all units have replied that they have
+// none either. Until then, replication works as it does without failover-quorum.
 func (k *controller) bootstrap(ctx context.Context, own Response, hasCompleteAOF bool) error {
 	c := k.cluster
 	all := k.survey(ctx, own, nil)
 	if all.votes().latest() > 0 {
 		return k.awaitQuorum(ctx, all)
 	}
-	// Without a generation, every unit counts as a member.
+	// No election has fixed the members yet, so every unit counts as one.
 	members := k.existing()
 	k.report(&Status{Silent: all.votes().missing(members)})
-	// A minority cannot rule out an existing generation, because this unit may have lost its record.
+	// Require replies from a majority. This unit may have lost its volume, and the units that are silent may know of an earlier
+	// election.
 	if !all.votes().isMajority(members, k.existing()) {
 		return nil
 	} else if err := k.unit.replicateUnchecked(ctx, c); err != nil {
 		return err
 	}
-	// Wait until all units are ready: one that cannot join immediately would have no vote.
+	// Wait until all units are ready. A unit that does not join now saves no election state, so its vote would not count later.
 	if !all.ready().votes().AllowFirstGeneration(k.existing()) || !hasCompleteAOF || !c.IsPlanned() || !k.isAdvertised(ctx) {
 		return nil
 	}
@@ -166,9 +169,10 @@ func (k *controller) bootstrap(ctx context.Context, own Response, hasCompleteAOF
 	})
 }
 
-// campaign runs an election for a primary that was promoted, has restarted, or has promised another generation.
+// campaign runs an election to confirm the local Redis as the primary. That is needed after it was promoted, has restarted, or
+// has cast a binding vote in a newer election.
 func (k *controller) campaign(ctx context.Context, own Response) error {
-	// Pre-vote first, because promises disconnect the replicas from any other primary.
+	// Start with a non-binding poll, like Raft's pre-vote. The binding round disconnects the replicas from any other primary.
 	all := k.survey(ctx, own, k.isProven)
 	if !k.isProven(all) {
 		k.unit.noteLostElection()
@@ -177,7 +181,9 @@ func (k *controller) campaign(ctx context.Context, own Response) error {
 	return k.startGeneration(ctx, Generation{all.votes().latest() + 1, k.cluster.Host, own.Vote.Record.Joined.Members})
 }
 
-// startGeneration collects promises for g, and starts it if they prove that this unit has every confirmed write.
+// startGeneration runs the binding round of an election. It asks every unit to stop replicating from earlier primaries and to
+// report its final offset. If the replies show that this unit has every write that a majority acknowledged, it becomes the
+// primary of g and lets the replicas connect.
 func (k *controller) startGeneration(ctx context.Context, g Generation) error {
 	began := time.Now()
 	own, err := k.unit.promise(ctx, k.cluster, g)
@@ -205,7 +211,8 @@ func (k *controller) startGeneration(ctx context.Context, g Generation) error {
 	return nil
 }
 
-// maintainGeneration attaches units to this primary's generation, and starts a new generation when necessary, as after a membership change.
+// maintainGeneration runs periodically on an elected primary. It lets new and restarted units join, and runs a new election if
+// units were added or removed, or if one has voted in a newer election.
 func (k *controller) maintainGeneration(ctx context.Context) error {
 	own, err := k.unit.refreshUser(ctx, k.cluster)
 	if err != nil || !own.IsOpen {
@@ -215,7 +222,7 @@ func (k *controller) maintainGeneration(ctx context.Context) error {
 	votes := all.votes()
 	k.report(&Status{Silent: votes.missing(intersect(g.Members, k.existing())), Unadmitted: k.admitBlank(ctx, all, g)})
 
-	// A unit that has promised a later generation cannot rejoin this one, so the next must be higher still.
+	// A unit that has voted in a newer election rejects all older generations, so pick a number above any that a unit has seen.
 	next := Generation{votes.latest() + 1, g.Primary, votes.NextMembers(g, k.existing())}
 	if votes.latest() == g.Number && slices.Equal(next.Members, g.Members) {
 		return nil
@@ -228,7 +235,8 @@ func (k *controller) maintainGeneration(ctx context.Context) error {
 	return k.whilePaused(ctx, func() error { return k.startGeneration(ctx, next) })
 }
 
-// attach asks for votes, and makes each unit with a record join the generation of this primary.
+// attach polls the other units, and tells those that have not joined this primary's generation to do so. It skips units with no
+// saved election state, which admitBlank handles.
 func (k *controller) attach(ctx context.Context, own Response, isEnough func(responses) bool) responses {
 	g := own.Vote.Record.Joined
 	return k.broadcast(own, func(c *config.Cluster, host string) (Response, error) {
@@ -242,7 +250,8 @@ func (k *controller) attach(ctx context.Context, own Response, isEnough func(res
 	}, isEnough)
 }
 
-// admitBlank makes the units without a record join, or returns them if that is not safe yet.
+// admitBlank lets the units that are new or have lost their volume join g. If that is not safe yet, it returns their hosts
+// instead.
 func (k *controller) admitBlank(ctx context.Context, all responses, g Generation) (unadmitted []string) {
 	c, blank := k.cluster, map[string]Response{}
 	for _, each := range all {
@@ -268,7 +277,7 @@ func (k *controller) admit(ctx context.Context, c *config.Cluster, other Respons
 	} else if !own.IsOpen || own.Vote.Record.Joined.Number != g.Number {
 		return Response{}, fmt.Errorf("generation %d has ended", g.Number)
 	}
-	// Double counting is harmless if one replica is enough for a majority.
+	// A stale link would make WAIT count this unit twice. That matters only if a majority needs more than one replica.
 	if replicasOfMajority := len(g.Members) / 2; replicasOfMajority > 1 {
 		if err := closeDeadLink(ctx, c, other.Vote.Host); err != nil {
 			return Response{}, err
@@ -323,7 +332,8 @@ func (k *controller) whilePaused(ctx context.Context, change func() error) error
 	return errlog.Join(err, redis.Resume(ctx))
 }
 
-// report stores the primary's quorum status, and informs the charm and the exporter if it is blocked. found is nil on a replica.
+// report stores the primary's quorum status; found is nil on a replica. It informs the charm and the exporter when the primary or
+// a new unit starts or stops waiting for votes.
 func (k *controller) report(found *Status) {
 	before := k.unit.status.Swap(found)
 	if reflect.DeepEqual(before, found) || !before.needsAttention() && !found.needsAttention() {

@@ -14,8 +14,8 @@ type storedRecord struct {
 	Record     Record
 }
 
-// loadRecord reads the stored record. It deletes a record from an earlier activation of failover-quorum, which is stale because
-// the option was off in between.
+// loadRecord reads this unit's election state from the volume. activation is an ID that changes each time failover-quorum is
+// enabled. State saved under another ID is deleted, because it misses any failovers while the option was off.
 func loadRecord(activation string) (Record, error) {
 	text, err := files.ReadIfExists(config.QuorumRecord)
 	if err != nil || text == "" {

@@ -46,7 +46,7 @@ const (
 	maxWordBytes   = 64 << 10
 	maxConnections = 64
 
-	// Multiplier of Limits.ReplyTimeout for requests that write the record, because the volume may be slow.
+	// Multiplier of Limits.ReplyTimeout for requests that save election state to the volume, which may be slow.
 	storeTimeoutFactor = 5
 )
 

@@ -10,14 +10,14 @@ import (
 	"slices"
 )
 
-// Generation is a period during which one Redis process is the primary of a fixed set of units.
+// Generation is a period during which one Redis process is the elected primary of a fixed set of units, like a term in Raft.
 type Generation struct {
 	Number  int
 	Primary string
 	Members []string // sorted hosts of the primary and its permitted replicas
 }
 
-// Position orders writes across generations.
+// Position is a replication offset within a generation (one primary's term). Positions compare by generation first.
 type Position struct {
 	Generation int
 	Offset     int64
@@ -30,12 +30,13 @@ func (p Position) compare(other Position) int {
 	return cmp.Or(cmp.Compare(p.Generation, other.Generation), cmp.Compare(p.Offset, other.Offset))
 }
 
-// Vote describes which writes a unit has, and which it may have confirmed.
+// Vote is a unit's reply in an election. It says which writes the unit has now, and which it may have confirmed (acknowledged) in
+// the past. A write counts as confirmed overall once a majority of the units has acknowledged it.
 type Vote struct {
 	Host      string
 	Record    Record
-	Confirmed Position // the unit has confirmed no write after this position
-	Has       Position // the unit has every confirmed write up to this position; zero if unknown
+	Confirmed Position // upper bound for the writes that this unit has acknowledged
+	Has       Position // the unit has every majority-acknowledged write up to here; zero if unknown
 }
 
 // Votes holds one Vote per unit that replied.
@@ -57,7 +58,7 @@ func (all Votes) missing(hosts []string) []string {
 	})
 }
 
-// latest returns the highest generation number that any unit has promised or joined, or 0 if no unit has a record.
+// latest returns the highest generation number that any of the units has voted for or joined, or 0 if there is none.
 func (all Votes) latest() (number int) {
 	for _, each := range all {
 		number = max(number, each.Record.latest())
@@ -65,8 +66,8 @@ func (all Votes) latest() (number int) {
 	return number
 }
 
-// coveredBy returns the units that cannot have confirmed a write which the candidate lacks. A unit without a record may have lost
-// its volume, and is never among them.
+// coveredBy returns the votes of the units whose acknowledged writes the candidate is certain to have. It excludes units with no
+// saved election state: they may have lost their volume, so it is unknown what they acknowledged.
 func (all Votes) coveredBy(candidate Vote) Votes {
 	return slices.DeleteFunc(slices.Clone(all), func(each Vote) bool {
 		return each.Record.isBlank() || each.Confirmed.compare(candidate.Has) > 0
@@ -80,7 +81,8 @@ func (all Votes) isMajority(members, existing []string) bool {
 	return len(left)-len(all.missing(left)) >= min(len(members)/2+1, len(left))
 }
 
-// Prove reports whether the votes prove that host has every confirmed write. Votes are final only once the units have promised.
+// Prove reports whether the votes show that host has every write that a majority has acknowledged. The result is final only for
+// replies to PROMISE, because until then the units may keep replicating from another primary.
 func (all Votes) Prove(host string, existing []string) bool {
 	candidate, _ := all.of(host) // A missing vote fails the check below.
 	covered := all.coveredBy(candidate)
@@ -89,7 +91,8 @@ func (all Votes) Prove(host string, existing []string) bool {
 	}
 	joined := candidate.Record.Joined
 	for _, each := range covered {
-		// A later generation may have begun, with other members.
+		// This unit may have voted in a newer election with different members. That election may have succeeded, so require a
+		// majority of those members too.
 		for _, promised := range each.Record.Promised {
 			if promised.Number > joined.Number && !covered.isMajority(promised.Members, existing) {
 				return false
@@ -108,15 +111,15 @@ func (all Votes) Successor(existing []string) (host string, exists bool) {
 	return slices.MaxFunc(proven, func(a, b Vote) int { return a.Has.compare(b.Has) }).Host, true
 }
 
-// AdmitBlank reports whether a unit without a record may join g. It may have lost a promise to a later generation along with its
-// volume, so enough members must vote to reveal any such generation.
+// AdmitBlank reports whether a unit with no saved election state may join g. The unit may have voted for a newer generation and
+// then lost its volume. So enough members must have replied that one of them would know of such a generation.
 func (all Votes) AdmitBlank(g Generation, existing []string) bool {
 	recorded := slices.DeleteFunc(slices.Clone(all), func(each Vote) bool { return each.Record.isBlank() })
 	isEnough := 2*len(recorded.missing(g.Members)) <= len(g.Members) || len(all.missing(intersect(g.Members, existing))) == 0
 	return isEnough && all.latest() == g.Number
 }
 
-// AllowFirstGeneration reports whether all units have voted and none has a record.
+// AllowFirstGeneration reports whether all units have replied and none knows of an earlier election.
 func (all Votes) AllowFirstGeneration(existing []string) bool {
 	return all.latest() == 0 && len(all.missing(existing)) == 0
 }

@@ -8,10 +8,10 @@ import (
 	"pod-agent/internal/failover/topology"
 )
 
-// Record is a unit's persistent quorum state.
+// Record is the election state that a unit saves on its volume.
 type Record struct {
 	Joined   Generation   // latest generation joined, as primary or replica; zero if none
-	Promised []Generation // promises since Joined, the latest for each member set
+	Promised []Generation // newer generations that the unit has voted for; only the latest is kept for each set of members
 }
 
 // isBlank reports whether the unit is new or has lost its volume.
@@ -24,7 +24,8 @@ func (r Record) latest() int {
 	return r.Promised[len(r.Promised)-1].Number
 }
 
-// Promise returns the record after promising to confirm no more writes of generations before g.
+// Promise returns the record with a binding vote for g added. As in Paxos, the unit thereby promises not to acknowledge any more
+// writes from the primaries of earlier generations.
 func (r Record) Promise(g Generation) (Record, error) {
 	if r.isBlank() {
 		return r, errors.New("it has no record of the writes that it has confirmed")
@@ -35,7 +36,7 @@ func (r Record) Promise(g Generation) (Record, error) {
 	return Record{Joined: r.Joined, Promised: append(others, g)}, nil
 }
 
-// Join returns the record after joining g, whose primary has won its election. The unit may then confirm writes of g.
+// Join returns the record of a unit that has accepted the elected primary of g. It fails if the unit knows of a newer generation.
 func (r Record) Join(g Generation) (Record, error) {
 	if g.Number < r.latest() {
 		return r, r.errLater()
@@ -45,16 +46,16 @@ func (r Record) Join(g Generation) (Record, error) {
 
 func (r Record) errLater() error { return fmt.Errorf("it has promised generation %d", r.latest()) }
 
-// Progress is the running Redis's replication position in the joined generation. An AOF stores no offset, so a restart resets it
-// to the zero value.
+// Progress tracks how far the running Redis has replicated from the elected primary. An AOF stores no replication offset, so a
+// restart resets it to the zero value.
 type Progress struct {
 	HasJoined  bool  // the current Redis process has joined the generation
-	Floor      int64 // primary's offset at the join; earlier processes of this unit confirmed nothing after it
-	IsAttached bool  // any replication link belongs to this generation
+	Floor      int64 // the primary's offset when this unit joined; an upper bound for writes acknowledged before a restart
+	IsAttached bool  // masteruser is set so that Redis can replicate only from this generation's primary
 
 	Offset  int64
 	ReplID  string // the replication ID for which Offset is exact; empty if Offset is an upper bound
-	HasLeft bool   // Redis diverged from the generation's stream at Offset, and has confirmed nothing since
+	HasLeft bool   // Offset is final, because Redis was promoted or has disconnected its replicas
 }
 
 // Observe updates the progress from the local Redis's INFO replication.
@@ -64,7 +65,7 @@ func (p *Progress) Observe(info topology.Info) {
 	case p.IsAttached && info.IsReplica() && info.Link == topology.LinkUp:
 		p.Offset, p.ReplID, p.HasLeft = s.Offset, s.ReplID, false
 	case s.ReplID == p.ReplID && s.HasBacklog:
-		// Redis frees the backlog when it drops its data for a full sync.
+		// The backlog shows that Redis still has its data: it is freed when Redis flushes the data for a full sync.
 		if !p.HasLeft {
 			p.Offset = s.Offset
 		}
@@ -78,7 +79,8 @@ func (p *Progress) Observe(info topology.Info) {
 	}
 }
 
-// Leave freezes the offset of a primary that has disconnected its replicas. Sentinel's messages would keep advancing it.
+// Leave fixes the final offset of a primary that has disconnected its replicas. Later offsets are ignored, because Sentinel's
+// Pub/Sub messages advance them even without writes.
 func (p *Progress) Leave(info topology.Info) {
 	p.Offset, p.ReplID, p.HasLeft = info.Stream.Offset, info.Stream.ReplID, true
 }
@@ -92,7 +94,8 @@ func voteOf(host string, r Record, p Progress, isLoaded bool) Vote {
 	}
 	switch {
 	case r.Joined.Primary == host && isLoaded:
-		// A primary appends each write to its AOF before it replies or replicates. If that fails, its stored record is deleted.
+		// The generation's primary has all of its writes even after a restart, because Redis appends to the AOF before it replies
+		// or replicates. If an append had failed, the agent would have deleted the saved record; see Unit.mayLackWrites.
 		vote.Has = Position{number, endOfGeneration}
 	case p.HasJoined && p.ReplID != "" && p.Offset >= p.Floor:
 		vote.Has = Position{number, p.Offset}

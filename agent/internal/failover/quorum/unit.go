@@ -22,14 +22,14 @@ import (
 
 // Unit holds this unit's quorum state and controls replication on the local Redis. The zero value is ready to use.
 //
-// A unit is blank if it has no record, because it is new or has lost its volume. A primary is open while it has the ACL user of
-// its own generation, so that replicas can attach, and closed otherwise.
+// A unit is "blank" if it has no saved election state (Record), because it is new or has lost its volume. A primary is "open"
+// once it has won an election and created the ACL user that its replicas log in as. Without that user it is "closed".
 type Unit struct {
 	lock       sync.Mutex
 	host       string
-	activation string // empty while failover-quorum is off
+	activation string // ID that changes each time failover-quorum is enabled; empty while it is off
 	record     Record
-	isUnstored bool // the record is only in memory, see mayLackWrites
+	isUnstored bool // record is deliberately not saved on the volume; see mayLackWrites
 	redis      process
 
 	isClosed atomic.Bool
@@ -39,17 +39,17 @@ type Unit struct {
 
 // process is the known state of the running Redis process.
 type process struct {
-	id       string // empty if Redis is not running
+	id       string // random ID of this run of Redis; empty if Redis is not running
 	client   *redis.Client
 	progress Progress
 	info     topology.Info // latest INFO reply
 
 	isLoaded       bool // false if Redis skipped loading its data and has not synced yet
 	hasCompleteAOF bool // the AOF contains the whole dataset
-	isOpen         bool // Redis has its generation's ACL user, so replicas can attach
+	isOpen         bool // Redis is the elected primary, and has the ACL user that its replicas log in as
 	isChosen       bool // Redis was just promoted, or started as the primary
 
-	hasFailedFsync bool // after a failed fsync, Redis may acknowledge writes that are not in the AOF
+	hasFailedFsync bool // an fsync has failed, so Redis may acknowledge writes that are not in the AOF
 }
 
 // Response is an agent's reply to any quorum request.
@@ -67,8 +67,9 @@ var (
 	errRestarted = errors.New("its Redis has restarted")
 )
 
-// Prepare must be called before Redis starts, and returns extra redis.conf lines. Without an AOF it deletes the record, because
-// the writes that it refers to are gone.
+// Prepare must be called before Redis starts. With failover-quorum on, it returns a redis.conf line that blocks replication until
+// the primary admits this unit. If there is no AOF, it deletes the saved election state, because the data that it describes is
+// gone.
 func (u *Unit) Prepare(hasAOF, skipsLoad bool) (settings []string, err error) {
 	u.lock.Lock()
 	defer u.lock.Unlock()
@@ -94,14 +95,15 @@ func (u *Unit) NoteExit() {
 	u.lock.Lock()
 	defer u.lock.Unlock()
 	if u.isUnstored || u.mayLackWrites(u.record) {
-		// The writes that were only in memory are gone, so a promise must not bring the record back.
+		// Writes that were missing from the AOF are now lost. Drop the in-memory election state too, or the next vote would save
+		// it to the volume again and this unit would claim to have those writes.
 		u.record, u.isUnstored = Record{}, false
 	}
 	u.reset(process{})
 }
 
-// NoteFailedFsync must be called before switching to appendfsync everysec, with which Redis may acknowledge writes that are not
-// in the AOF.
+// NoteFailedFsync notes that the AOF is no longer reliable. Call it before switching to "appendfsync everysec", with which Redis
+// may acknowledge writes that are not in the AOF.
 func (u *Unit) NoteFailedFsync() {
 	u.lock.Lock()
 	defer u.lock.Unlock()
@@ -109,14 +111,14 @@ func (u *Unit) NoteFailedFsync() {
 	u.syncStoredRecord()
 }
 
-// Forget deletes the record, as if the volume were lost. Redis must not be running.
+// Forget deletes this unit's saved election state, as if the volume were lost. Redis must not be running.
 func (u *Unit) Forget() error {
 	u.lock.Lock()
 	defer u.lock.Unlock()
 	return u.forget()
 }
 
-// IsClosed reports whether the quorum still prevents replicas from attaching to the local Redis.
+// IsClosed reports whether replicas are locked out of the local Redis because it has not won an election yet.
 func (u *Unit) IsClosed() bool { return u.isClosed.Load() || u.IsWaiting() }
 
 // IsWaiting reports whether the local Redis is a primary that could not prove that it has every confirmed write.
@@ -149,8 +151,8 @@ func (u *Unit) activate(c *config.Cluster) error {
 	return err
 }
 
-// mayLackWrites reports whether this unit is the record's primary while its AOF may lack replicated writes, as on a full volume.
-// Such a record is kept only in memory, so that a restart counts as a lost volume.
+// mayLackWrites reports whether this unit is the elected primary and its AOF may be missing writes, for example on a full volume.
+// The election state is then kept only in memory, so that after a restart the unit does not claim to have all writes.
 func (u *Unit) mayLackWrites(record Record) bool {
 	isUnreliable := u.redis.info.LastAOFWrite == topology.WriteFailed || u.redis.hasFailedFsync
 	return isUnreliable && !record.isBlank() && record.Joined.Primary == u.host
@@ -177,10 +179,11 @@ func (u *Unit) store(record Record, err error) error {
 	return nil
 }
 
-// syncStoredRecord removes or restores the stored record when the AOF has failed or recovered.
+// syncStoredRecord deletes the election state from the volume while the primary's AOF is unreliable, and saves it again
+// afterwards.
 func (u *Unit) syncStoredRecord() {
 	var err error
-	// The removal is repeated, because an attempt to restore the record may have failed after its rename.
+	// Do this even if the file was already deleted: a save that failed after its rename may have left a new file behind.
 	if u.isUnstored || u.mayLackWrites(u.record) {
 		err = u.store(u.record, nil)
 	}
@@ -273,7 +276,7 @@ func (u *Unit) close(ctx context.Context, c *config.Cluster) error {
 	return err
 }
 
-// fence stops replication to and from the local Redis until the unit joins a generation.
+// fence stops replication to and from the local Redis, until this unit wins an election or joins an elected primary.
 func (u *Unit) fence(ctx context.Context, c *config.Cluster, primary string) error {
 	if err := u.close(ctx, c); err != nil {
 		return err
@@ -297,7 +300,8 @@ func (u *Unit) apply(ctx context.Context, c *config.Cluster, do change) (Respons
 		return Response{}, errors.New("the option does not apply on this unit yet")
 	}
 	p, err := &u.redis, u.observe(ctx, c)
-	// A Redis that has not joined since it started is fenced, so the unit can vote even if Redis is unreachable.
+	// A Redis that has not joined a primary since it started cannot replicate, so it has acknowledged nothing new. Only in that
+	// case can the unit vote without a reply from Redis.
 	if err != nil && p.progress.HasJoined {
 		return Response{}, err
 	}
@@ -331,7 +335,8 @@ func (u *Unit) noteLostElection() {
 	u.redis.isChosen = false
 }
 
-// promise makes the vote of this unit final for the generations before g.
+// promise casts this unit's binding vote for g. It saves the vote and stops replication, so that the offset in the response is
+// final: the unit acknowledges no more writes from earlier primaries.
 func (u *Unit) promise(ctx context.Context, c *config.Cluster, g Generation) (Response, error) {
 	return u.apply(ctx, c, func(isReady bool) error {
 		if !isReady && u.redis.progress.HasJoined {
@@ -345,8 +350,9 @@ func (u *Unit) promise(ctx context.Context, c *config.Cluster, g Generation) (Re
 	})
 }
 
-// join joins g and, if this unit is a member, replicates from its primary. floor is the primary's offset at some time after
-// processID started.
+// join accepts the elected primary of g and, if this unit is a member of g, replicates from it. floor is an offset that the
+// primary read after the local Redis process, processID, had started. So no earlier process on this unit acknowledged a write
+// beyond it.
 func (u *Unit) join(ctx context.Context, c *config.Cluster, g Generation, processID string, floor int64) (Response, error) {
 	return u.apply(ctx, c, func(isReady bool) error {
 		p := &u.redis
@@ -394,14 +400,14 @@ func (u *Unit) open(ctx context.Context, c *config.Cluster, g Generation, voted 
 		if err := u.store(u.record.Join(g)); err != nil {
 			return err
 		}
-		// Set isExposed first: the user may be created even if the request fails.
+		// Set isOpen first: the ACL user may be created even if the request returns an error.
 		p.progress, p.isOpen = Progress{HasJoined: true, Offset: p.info.Stream.Offset}, true
 		u.publish()
 		return grantUser(ctx, node.LocalRedis(c), userOf(u.activation, g))
 	})
 }
 
-// refreshUser copies the current replication passwords to the generation's user.
+// refreshUser copies the current replication passwords to the ACL user that this primary's replicas log in as.
 func (u *Unit) refreshUser(ctx context.Context, c *config.Cluster) (Response, error) {
 	return u.apply(ctx, c, func(bool) error {
 		if !u.redis.isOpen {
@@ -411,7 +417,8 @@ func (u *Unit) refreshUser(ctx context.Context, c *config.Cluster) (Response, er
 	})
 }
 
-// replicateUnchecked lets a unit without a record use the default replication user, before the first generation starts.
+// replicateUnchecked sets the default masteruser on a unit with no election state, so that it can replicate before the first
+// election.
 func (u *Unit) replicateUnchecked(ctx context.Context, c *config.Cluster) error {
 	_, err := u.apply(ctx, c, func(isReady bool) error {
 		if !isReady || !u.record.isBlank() {
@@ -423,8 +430,8 @@ func (u *Unit) replicateUnchecked(ctx context.Context, c *config.Cluster) error 
 	return err
 }
 
-// volunteer makes this replica promotable. Sentinel skips a replica whose link has been down for ten times down-after, so it
-// briefly becomes a master to reset that timer.
+// volunteer makes this replica promotable. Sentinel does not promote a replica whose link has been down for ten times
+// down-after-milliseconds, so Redis is briefly made a master, which resets that timer.
 func (u *Unit) volunteer(ctx context.Context, c *config.Cluster, primary string) (Response, error) {
 	return u.apply(ctx, c, func(isReady bool) error {
 		if !isReady {
@@ -449,7 +456,8 @@ func (u *Unit) volunteer(ctx context.Context, c *config.Cluster, primary string)
 	})
 }
 
-// force makes the data of this unit count as complete, as if it had been the only member of a later generation.
+// force lets this unit win the next election even if it lacks writes, at the operator's request. It does so by saving a made-up
+// newer generation in which this unit is the primary and the only member.
 func (u *Unit) force(ctx context.Context, c *config.Cluster, number int, primary string) (Response, error) {
 	return u.apply(ctx, c, func(isReady bool) error {
 		if !isReady || !u.redis.isLoaded || !u.redis.hasCompleteAOF {

@@ -10,7 +10,7 @@ import (
 	"pod-agent/internal/util/files"
 )
 
-func TestPromiseAfterExitDoesNotRestoreDeletedRecord(t *testing.T) {
+func TestUnitWithUnsavedElectionStateCannotVoteAfterRedisExits(t *testing.T) {
 	members := []string{"a", "b", "c"}
 	for _, wasRemoved := range []bool{false, true} {
 		u := &Unit{host: "a", record: Record{Joined: Generation{1, "a", members}}, isUnstored: wasRemoved}

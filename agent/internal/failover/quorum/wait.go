@@ -18,9 +18,9 @@ import (
 // Status is the result of the primary's latest poll of the other units.
 type Status struct {
 	IsWaiting  bool     `json:"isWaiting"`            // the primary may lack confirmed writes, and is fenced
-	Silent     []string `json:"silent,omitempty"`     // units without a final vote
+	Silent     []string `json:"silent,omitempty"`     // units that did not reply, or whose Redis is not ready
 	Successor  string   `json:"successor,omitempty"`  // unit that provably has every confirmed write
-	Unadmitted []string `json:"unadmitted,omitempty"` // units without a record, which cannot replicate yet
+	Unadmitted []string `json:"unadmitted,omitempty"` // units with a new volume that may not replicate yet
 }
 
 func (f *Status) needsAttention() bool { return f != nil && (f.IsWaiting || len(f.Unadmitted) > 0) }
@@ -41,7 +41,8 @@ func (k *controller) awaitQuorum(ctx context.Context, all responses) error {
 		return err
 	}
 	sentinels := node.QuerySentinels(ctx, c, c.Peers)
-	// The failover to this unit ends only at its timeout, since no replica can attach.
+	// Wait until Sentinel has finished the failover that promoted this unit. That takes the whole failover-timeout, because
+	// Sentinel waits for the replicas to connect and they are locked out.
 	if !topology.IsUndisputed(c, sentinels) || slices.ContainsFunc(sentinels, topology.Sentinel.IsFailingOver) {
 		return nil
 	}
@@ -50,8 +51,8 @@ func (k *controller) awaitQuorum(ctx context.Context, all responses) error {
 
 const backlogTTLSetting = "repl-backlog-ttl"
 
-// keepBacklog disables repl-backlog-ttl. After that long without replicas, Redis would change its replication ID, and its position
-// would no longer be known.
+// keepBacklog sets repl-backlog-ttl to 0 while this primary waits without replicas. If the TTL expired, Redis would change its
+// replication ID, and its offset could no longer be compared with those of the other units.
 func (k *controller) keepBacklog(ctx context.Context) error {
 	local := node.LocalRedis(k.cluster)
 	ttl, err := local.Setting(ctx, backlogTTLSetting)
@@ -86,7 +87,7 @@ func failOverTo(ctx context.Context, c *config.Cluster, successor string, sentin
 		return err
 	}
 	poll.Each(config.Without(c.PeersAndLeaving(), c.Host, successor), func(host string) {
-		// An unreachable replica is unlikely to be promoted. If it is, it hands over in turn.
+		// Ignore errors. An unreachable replica is unlikely to be promoted, and would then have to win an election itself.
 		_ = node.RedisAt(c, host).SetPriority(ctx, config.NotEligible)
 	})
 	executor := node.SentinelAt(c, topology.WithLatestEpoch(sentinels).Host)
@@ -113,8 +114,8 @@ func failOverTo(ctx context.Context, c *config.Cluster, successor string, sentin
 // Report is the quorum status for the charm.
 type Report struct {
 	Status
-	HasRecord bool     `json:"hasRecord"`         // false before the first generation, or on a new volume
-	Members   []string `json:"members,omitempty"` // empty unless the primary has started its generation
+	HasRecord bool     `json:"hasRecord"`         // the primary has election state; false at first or on a new volume
+	Members   []string `json:"members,omitempty"` // hosts of the voting units; empty until the primary is elected
 }
 
 // Show fetches the quorum status from the primary's agent.
@@ -139,10 +140,12 @@ func AcceptsReplicas(ctx context.Context, c *config.Cluster, primary string) boo
 	return err == nil && response.IsOpen
 }
 
-// A forced generation skips this many numbers, to supersede any generation known only to unreachable units.
+// forcedLead is added to the generation number in a forced promotion, so that it exceeds any number that unreachable units may
+// have.
 const forcedLead = 1 << 20
 
-// The failover to the waiting primary has to time out before Sentinel starts the next.
+// forceLimit is how long Force waits for the chosen unit to become the primary. It is long because Sentinel's previous failover
+// may still be stuck, and Sentinel starts no new one until failover-timeout has passed.
 const forceLimit = 60 * time.Second
 
 // ForceResult is the result of Force.
@@ -151,8 +154,8 @@ type ForceResult struct {
 	IsPromoted bool     `json:"isPromoted"`      // the chosen unit was seen as the primary of a new generation
 }
 
-// Force reports which units' writes may be lost if host replaces a primary that is waiting for the quorum. If isConfirmed, it
-// also promotes host and waits for the result.
+// Force overrides failover-quorum when the primary cannot get enough votes. It returns the units whose writes may be lost if host
+// becomes the primary. If isConfirmed is true, it also promotes host and waits for the result.
 func Force(ctx context.Context, c *config.Cluster, primary, host string, isConfirmed bool) (ForceResult, error) {
 	existing := c.PeersAndLeaving()
 	all := gather(nil, existing, &errlog.Log{}, func(each string) (Response, error) { return call(ctx, c, each, verbVote, request{}) }, nil)

@@ -56,7 +56,8 @@ func checkNotSelf(ctx context.Context, c *config.Cluster, source topology.Info) 
 	return nil
 }
 
-// fullSyncError is the reason for rejecting a full sync. A retry would probably fail too.
+// fullSyncError means that the agent rejected the data of a full sync, for example for its RDB format. A retry would probably
+// fail too.
 type fullSyncError struct{ error }
 
 // checkReplication verifies that the source allows replication and sends a readable RDB format. Checking the format takes a full
@@ -81,7 +82,7 @@ func supports(c *config.Cluster, source topology.Info) bool {
 // checkFullSync returns an error if a full sync failed or its RDB format is unreadable.
 func checkFullSync(c *config.Cluster, source topology.Info, head []byte, err error) error {
 	if errors.Is(err, io.EOF) && !supports(c, source) {
-		// Valkey sends an older replica its RDB format, and aborts on a value that the format cannot encode.
+		// For an older replica, Valkey uses the older RDB format, and aborts the sync on a value that this format cannot encode.
 		return fmt.Errorf("it aborted the full sync, perhaps because its data needs a newer RDB format: %s", useImageOf(source))
 	} else if err != nil {
 		return err
@@ -96,8 +97,9 @@ func useImageOf(source topology.Info) string {
 	return fmt.Sprintf("use the image %s or a later one", topology.ReleaseOf(source.Server).Image(false))
 }
 
-// checkStreamDatabase returns an error if the commands after a full sync are for a database that the local Redis lacks. It would
-// apply them to database 0 without an error. Only a primary begins its stream with SELECT.
+// checkStreamDatabase returns an error if the RDB header says that the replication stream continues in a database that the local
+// Redis lacks. Redis would silently apply those commands to database 0. The check is needed only if the sender is a replica,
+// because a primary begins its stream with an explicit SELECT.
 func checkStreamDatabase(sender topology.Info, head []byte, databases int) error {
 	if database := rdb.ParseStreamDatabase(head); !sender.IsPrimary() && database >= databases {
 		return fullSyncError{fmt.Errorf("it writes to database %d: raise the option databases to %d", database, database+1)}

@@ -20,7 +20,8 @@ import (
 const (
 	// Polling intervals for the source, and for cluster.json while no source is configured.
 	pollInterval, idleInterval = time.Second, 250 * time.Millisecond
-	// Polling interval for a former source. It is longer, because rejected probes show up in the source's statistics.
+	// Polling interval after a promotion, when the source is only tested for accepting writes. It is longer, because each
+	// rejected test write shows up in the source's error statistics.
 	formerInterval = 3 * time.Second
 	// Time allowed for the source to start the full sync that reveals its RDB format.
 	sampleTimeout = 2 * time.Minute
@@ -37,7 +38,7 @@ type Controller struct {
 
 	lock          sync.Mutex // guards the fields below, which the relay also uses
 	report        Report
-	lineage       topology.Lineage // valid for lineageEpoch
+	lineage       topology.Lineage // how far the standby has replicated the source; reset when lineageEpoch changes
 	lineageEpoch  config.StandbyEpoch
 	failedCommand string // first failed replicated command in the local Redis log
 	isListening   bool
@@ -102,7 +103,8 @@ func (f *Controller) ReadLog(output string) {
 	f.failedCommand = cmp.Or(f.failedCommand, rdb.FailedCommand(output))
 }
 
-// withLineage calls use with the lineage, under the lock. A change of standby epoch resets the lineage first.
+// withLineage calls the function use with f.lineage, while holding the lock. If the standby epoch has changed, it first resets
+// the lineage and the errors of the previous epoch.
 func (f *Controller) withLineage(epoch config.StandbyEpoch, use func(*topology.Lineage)) {
 	f.lock.Lock()
 	defer f.lock.Unlock()

@@ -32,7 +32,8 @@ const (
 
 const (
 	selfFenceTimeout = 10 * time.Second
-	// The first pause is short, because the promotion may be interrupted or the ACL may forbid CLIENT UNPAUSE.
+	// Durations of CLIENT PAUSE on the source, before and after the standby has caught up. The first is short so that it expires
+	// by itself if the promotion is interrupted or the ACL forbids CLIENT UNPAUSE.
 	firstPauseTime, pauseTime = 30 * time.Second, 24 * time.Hour
 	// The default of min-replicas-max-lag, in seconds. With 0, min-replicas-to-write has no effect.
 	defaultMaxLag = 10
@@ -45,7 +46,7 @@ type fence struct {
 	verify func() error
 	// lift removes the fence. An error means that the server may still be fenced.
 	lift func() error
-	// extend extends a fence that expires. It is nil for permanent fences.
+	// extend prolongs a fence that would expire, such as CLIENT PAUSE. It is nil for permanent fences.
 	extend func() error
 }
 
@@ -61,7 +62,8 @@ func raiseFence(ctx context.Context, c *config.Cluster, source remote) (fence, e
 		return requestSelfFence(ctx, source)
 	}
 	if source.info.RunsThisCharm {
-		// The source's agent would lift any other fence within a second.
+		// The source runs this charm, so its agent would undo min-replicas-to-write or CLIENT PAUSE within a second. Without
+		// standby credentials, the only option is to check that no writes arrive.
 		return awaitQuiet(ctx, c, source, noFence(Quiet), useFollowerCredentials)
 	}
 	remedy := "give its user +config|get +config|set"
@@ -71,7 +73,7 @@ func raiseFence(ctx context.Context, c *config.Cluster, source remote) (fence, e
 			return raised, err
 		}
 	}
-	// A pause also blocks Sentinels, which then fail over.
+	// Avoid CLIENT PAUSE if Sentinels may monitor the source: it would block them too, and they would fail over.
 	if !mayHaveSentinels(ctx, source) {
 		if raised, err := fenceWithPause(ctx, c, source); !node.IsErrorReply(err) {
 			return raised, err
@@ -110,7 +112,8 @@ func requestSelfFence(ctx context.Context, source remote) (fence, error) {
 	return raised, nil
 }
 
-// fenceWithGuard sets an unreachable min-replicas-to-write on the source. After an error reply, the source is unchanged.
+// fenceWithGuard blocks writes on the source by setting min-replicas-to-write too high to be met. If the returned error is a
+// Redis error reply, the source is unchanged.
 func fenceWithGuard(ctx context.Context, source remote) (fence, error) {
 	raised := noFence(Guarded)
 	before, err := source.guardSettings(ctx)
@@ -151,7 +154,7 @@ func (r remote) checkGuard(ctx context.Context) error {
 	return err
 }
 
-// fenceWithPause runs CLIENT PAUSE WRITE on the source. After an error reply, the source is unchanged.
+// fenceWithPause runs CLIENT PAUSE WRITE on the source. If the returned error is a Redis error reply, the source is unchanged.
 func fenceWithPause(ctx context.Context, c *config.Cluster, source remote) (raised fence, err error) {
 	pauseFor := func(length time.Duration) error {
 		return source.client.Do(ctx, "CLIENT", "PAUSE", length.Milliseconds(), "WRITE").Err()
@@ -192,8 +195,8 @@ func mayHaveSentinels(ctx context.Context, source remote) bool {
 	return err != nil || subscribers[config.HelloChannel] > 0
 }
 
-// awaitQuiet supplements an incomplete fence: the source must receive no writes for Limits.QuietPeriod, nor before any later
-// verify.
+// awaitQuiet is used when the fence, leaky, cannot block all writes. It watches the source for Limits.QuietPeriod and fails if a
+// write arrives. The verify function of the returned fence also fails if one arrives later.
 func awaitQuiet(ctx context.Context, c *config.Cluster, source remote, leaky fence, remedy string) (fence, error) {
 	noWrites, err := noWritesFromNow(ctx, c, source, "stop its writers, or "+remedy)
 	if err != nil {

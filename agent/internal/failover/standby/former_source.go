@@ -47,14 +47,15 @@ func (w *writeWatch) acceptsWrites(ctx context.Context, c *config.Cluster) (bool
 	w.last, w.hasWritten = now, w.hasWritten || now.HasWritesSince(w.last)
 	switch err := source.client.Del(ctx, config.ProbeKey).Err(); {
 	case err == nil:
-		*w = writeWatch{} // The probe itself counts as a write.
+		*w = writeWatch{} // Reset the counters, or this DEL would later be mistaken for a client's write.
 		return true, nil
 	case os.IsTimeout(err): // The source is paused.
 		*w = writeWatch{}
 	case topology.ReleaseOf(source.info.Server).GuardsScripts() && (node.HasErrorCode(err, "NOREPLICAS") || source.checkGuard(ctx) == nil):
 		*w = writeWatch{}
 	}
-	// If the ACL forbids the probe or scripts can still write, rely on observed writes.
+	// The DEL proves nothing if the ACL forbids it or if scripts can still write. In those cases, report whether writes were
+	// seen.
 	return w.hasWritten, nil
 }
 

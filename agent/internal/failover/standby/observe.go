@@ -126,7 +126,8 @@ func (f *Controller) measure(ctx context.Context, c *config.Cluster, report *Rep
 	case !primary.ReplicatesSource:
 		return err
 	case !isLocal && errors.Is(err, topology.ErrDiverged):
-		// Only the primary's agent knows the last write's offset. It detaches the primary if the source has really diverged.
+		// This may be a false alarm, because only the primary's agent knows the exact offset of the last write. That agent stops
+		// the replication if the source has really diverged.
 		return nil
 	}
 	return cmp.Or(err, f.lastLinkErr())
@@ -141,15 +142,17 @@ func (f *Controller) saveState(epoch config.StandbyEpoch, primary topology.Info,
 	f.lock.Lock()
 	defer f.lock.Unlock()
 	if primary.FailedCommands > 0 {
-		// A replica applies the same stream, so its log has the same failure.
+		// The local log names the failed command even if this unit is a replica, because it applies the same commands as the
+		// primary.
 		saved.Failure = cmp.Or(f.failedCommand, saved.Failure, "see the log of Redis on the primary")
 	} else if linkOf(primary) == LinkUp && saved.Failure != "" {
-		// A failed command detaches the primary, so this link must have started with a full sync.
+		// After a failed command the primary reconnects only with a full sync. The link is up, so the data is correct again.
 		saved.Failure, f.failedCommand = "", ""
 	}
 }
 
-// admit returns an error unless the data of a source may replace that of the primary.
+// admit returns an error if syncing from source could lose writes that the standby's primary has. If a full sync is needed, it
+// also checks that the source's data fits and that the source is not this application.
 func (f *Controller) admit(ctx context.Context, c *config.Cluster, source, primary topology.Info) (err error) {
 	f.withLineage(c.Source.StandbyEpoch, func(lineage *topology.Lineage) {
 		err = lineage.Admit(source, primary, f.tail.Span(), c.Source.ConfirmedRunID)

@@ -98,7 +98,8 @@ func takeOver(ctx context.Context, c *config.Cluster, primary node.Redis, isForc
 	return err
 }
 
-// catchUp waits for the fenced source's last write, and then verifies and extends the fence.
+// catchUp waits until the standby has the source's last write. It then verifies that the source is still fenced, and prolongs the
+// fence if it is one that expires.
 func catchUp(ctx context.Context, c *config.Cluster, primary node.Redis, source remote, raised fence, isForced bool, result *Promotion) error {
 	lastByteErr := waitForLastByte(ctx, c, primary, source)
 	checked := time.Now()
@@ -178,7 +179,7 @@ func checkReady(ctx context.Context, c *config.Cluster, primary node.Redis, sour
 	case len(info.OnlineUnits(c)) < c.MinReplicas:
 		return transientf("too few replicas are in sync")
 	}
-	// A replica ignores maxmemory, and a primary would evict keys or refuse writes.
+	// Redis ignores maxmemory while it replicates. If the data exceeds it, Redis would evict keys or refuse writes once promoted.
 	if err := topology.CheckMemory(info, info.MaxMemory); err != nil {
 		return fmt.Errorf("the source has grown: %w", err)
 	}

@@ -36,7 +36,8 @@ func (l *link) isOutdated(wanted *config.Source, source topology.Info, err error
 	case wanted.ID != l.sourceID:
 		return true
 	case err != nil:
-		// A link to a dead host would stay open until repl-timeout. Keep a link to a replica, which may still have data to send.
+		// Close the link to an unreachable primary now, instead of waiting for repl-timeout. Keep a link to one of the source's
+		// replicas, which may still have data to send.
 		return errors.Is(err, errUnreachable) && l.sender.IsPrimary()
 	case source.RunID == l.sender.RunID:
 		// Skip the replication ID check: a primary's ID changes when its first replica connects.
@@ -86,8 +87,8 @@ func (f *Controller) listen(ctx context.Context, c *config.Cluster) error {
 	return nil
 }
 
-// serve relays the source's stream to one connection from the local Redis. If it closes without replying, Redis keeps its data
-// and retries.
+// serve relays the source's replication stream to one connection from the local Redis. If the source cannot be used, it closes
+// the connection without answering PSYNC, so Redis keeps its data and retries.
 func (f *Controller) serve(ctx context.Context, c *config.Cluster, connection net.Conn) {
 	defer files.CloseQuietly(connection)
 	downstream, err := acceptReplica(ctx, c, connection)
@@ -145,7 +146,7 @@ func (f *Controller) open(ctx context.Context, c *config.Cluster, end context.Ca
 	if err != nil {
 		return nil, err
 	}
-	// A restart would close this connection, so this INFO describes the process that will send the data.
+	// Send INFO on the replication connection itself, so that the reply is certain to describe the process that sends the data.
 	sender, err := upstream.Info()
 	if err != nil {
 		return nil, transientf("%w: %w", errUnreachable, errlog.RootCause(err))

@@ -26,14 +26,15 @@ type Report struct {
 	Link         Link                `json:"link"`
 	Problem      string              `json:"problem"`   // why replication is impossible, or empty
 	IsTransient  bool                `json:"mayPass"`   // Problem may resolve without intervention
-	IsDiverged   bool                `json:"isEmptied"` // Problem is topology.ErrDiverged
+	IsDiverged   bool                `json:"isEmptied"` // the source may lack writes that this application has
 	Warning      string              `json:"warning"`   // non-fatal compatibility warning
 	RunID        string              `json:"runId"`     // the source's run ID
 	LagBytes     int                 `json:"lagBytes"`
 
 	// AcceptsWrites is true if the former source accepts writes after a promotion.
 	AcceptsWrites bool `json:"acceptsWrites"`
-	// IsSingleUnit is true if the source's primary has had no replica since it was last seen without min-replicas-to-write.
+	// IsAlone is true if the source appears to be a single unit: its primary was seen with min-replicas-to-write off, and has had
+	// no replica since.
 	IsAlone bool `json:"isAlone"`
 
 	SavedState
@@ -42,9 +43,10 @@ type Report struct {
 // SavedState is the replication state that Redis loses on restart. It is valid for one standby epoch.
 type SavedState struct {
 	InSync int64 `json:"inSync"` // Unix time up to which the primary has all source writes; 0 if unknown
-	// Failure is a replicated command that has failed since the last full sync, so that the data differs from that of the source.
+	// Failure names a replicated command that has failed since the last full sync. If it is set, the data differs from the
+	// source's.
 	Failure string `json:"failure"`
-	// Known holds the persistent fields of topology.Lineage.
+	// Known is the last observed position of the standby in the source's replication stream; see topology.Lineage.
 	Known struct {
 		ReplID     string `json:"history"`
 		SeenOffset int64  `json:"offset"`
@@ -84,7 +86,8 @@ type sample struct {
 // lagMeter tracks the time up to which a standby has all of the source's writes.
 type lagMeter struct{ pending []sample }
 
-// Further samples are dropped, which overstates the lag while a standby catches up.
+// maxSamples limits the samples that a lagMeter keeps. Newer ones are dropped, which overstates the lag while a standby catches
+// up.
 const maxSamples = 3600
 
 // add adds a sample of the source and returns the time of the newest sample that the standby's offset has reached, if any.

@@ -23,7 +23,7 @@ import (
 	"pod-agent/internal/util/poll"
 )
 
-// errUnreachable means that the source is unreachable.
+// errUnreachable is wrapped by the errors for a source that cannot be reached.
 var errUnreachable = errors.New("it does not answer")
 
 // transientError is an error that may resolve without intervention, such as a failover of the source.
@@ -146,7 +146,7 @@ func (r remote) undo(ctx context.Context, commands ...node.Command) error {
 
 var errIsStandby = errors.New("it is itself a standby of another Redis")
 
-// checkServes returns an error unless a server can send the data of the source.
+// checkServes returns an error if the standby cannot replicate from the server that info describes.
 func checkServes(source *config.Source, info topology.Info) error {
 	switch {
 	case info.Role == "":
@@ -156,7 +156,8 @@ func checkServes(source *config.Source, info topology.Info) error {
 	case info.Loading:
 		return transientf("it is loading its data")
 	case info.IsShuttingDown && source.IsThisCharm():
-		// Report the source as unreachable to close the link, or its shutdown would wait for an ACK that the relay never sends.
+		// A source that shuts down waits for its replicas to acknowledge its offset, which the relay never does. Report it as
+		// unreachable, so that the link is closed and the shutdown can proceed.
 		return transientf("%w: it is shutting down", errUnreachable)
 	case info.ReplicatesSource:
 		return errIsStandby
@@ -218,7 +219,8 @@ func querySentinels(ctx context.Context, source *config.Source) (address string,
 	return "", false, transientError{err}
 }
 
-// chooseSender returns the address from which to read the data of a source. wasAlone is Report.IsSingleUnit.
+// chooseSender returns the address to replicate from. That is the source's primary, unless the standby would count towards its
+// min-replicas-to-write; then it is one of the source's replicas. wasAlone is the last value of Report.IsAlone.
 func chooseSender(ctx context.Context, primary remote, wasAlone bool) (string, error) {
 	if !wouldCountStandby(primary.source, primary.info, wasAlone) {
 		return primary.address, nil
@@ -253,13 +255,15 @@ func checkSender(found remote, sender topology.Info, wasAlone bool) error {
 	return nil
 }
 
-// wouldCountStandby reports whether the standby could satisfy min-replicas-to-write on a source primary that runs this charm,
-// because Redis counts every replica. A single unit is exempt: it only ever sets an unreachable value, to be read-only.
+// wouldCountStandby reports whether server is a primary of this charm that would count the standby towards min-replicas-to-write.
+// It could then accept writes that none of its own replicas has. A single-unit source is exempt, because it uses the setting only
+// to become read-only, with a value that can never be met.
 func wouldCountStandby(source *config.Source, server topology.Info, wasAlone bool) bool {
 	return source.IsThisCharm() && server.IsPrimary() && server.HasGuard && !isAlone(server, wasAlone)
 }
 
-// isAlone reports whether a primary has had no replica since it was last seen without a write guard.
+// isAlone reports whether a primary appears to be a single unit: it was seen with min-replicas-to-write off, and has had no
+// replica since. wasAlone is the previous result.
 func isAlone(primary topology.Info, wasAlone bool) bool {
 	return !primary.HasReplicas() && (wasAlone || !primary.HasGuard)
 }

@@ -8,7 +8,7 @@ import (
 	"pod-agent/internal/failover/topology"
 )
 
-func TestLagMeterReturnsNewestReachedSample(t *testing.T) {
+func TestLagMeterReturnsTimeOfLatestReplicatedOffset(t *testing.T) {
 	var meter lagMeter
 	for second, each := range []struct{ source, standby, inSync int }{{10, 10, 0}, {20, 15, -1}, {30, 25, 1}, {40, 40, 3}} {
 		inSync, isReached := meter.add(sample{each.source, time.Unix(int64(second), 0)}, each.standby)
@@ -25,7 +25,7 @@ func TestErrorsOmitCommandArguments(t *testing.T) {
 	}
 }
 
-func TestStandbyCountsForWriteGuardExceptOnSingleUnit(t *testing.T) {
+func TestStandbyCountsTowardsMinReplicasUnlessSourceIsSingleUnit(t *testing.T) {
 	const guard, replica = "min_slaves_good_slaves:0\n", "connected_slaves:1\nslave0:ip=b,port=6379,state=online\n"
 	const standby = "connected_slaves:1\nslave0:ip=b,port=70044,state=online\n"
 	source, wasAlone := &config.Source{User: config.StandbyUser}, false

@@ -41,7 +41,8 @@ func verifySource(presented, trusted []*x509.Certificate, host string) error {
 	if mismatch == nil || slices.ContainsFunc(trusted, leaf.Equal) {
 		return nil
 	}
-	// Use only verified certificates, or a server could hide its path to a public root by omitting or adding some.
+	// Reject the host name mismatch if the certificate chains to a public root. Use the verified chain rather than the presented
+	// one, which a server could alter to hide its path to that root.
 	if _, err := verify(publicCAs(), poolOf(slices.Concat(chains[0], trusted))); err == nil {
 		return mismatch
 	}

@@ -17,9 +17,10 @@ import (
 
 // maintainAOF fsyncs the AOF once a second, and turns it off or on when the persistence option changes.
 //
-// Redis can fsync by itself (appendfsync everysec). But while the disk is busy, Redis then acknowledges writes before they are in
-// the file, and loses them if it is killed. With "no", each write is in the kernel's page cache before it is acknowledged, and
-// this loop flushes the cache, even while Redis is stalled. It then has Redis repeat the fsync, for WAITAOF.
+// Redis could fsync by itself, with "appendfsync everysec". But while the disk is busy, Redis then acknowledges writes before
+// they are in the file, and loses them if it is killed. With "appendfsync no", each write is in the kernel's page cache before it
+// is acknowledged, and this loop flushes the cache even while Redis is stalled. The loop then makes Redis fsync too, because
+// WAITAOF counts only Redis's own fsyncs.
 func maintainAOF(ctx context.Context, server *process, voter *quorum.Unit) {
 	var failures errlog.Log
 	hasFailed := false // an fsync failed, and Redis is not yet set to fsync by itself
@@ -49,7 +50,8 @@ func maintainAOF(ctx context.Context, server *process, voter *quorum.Unit) {
 		}
 		if hasFailed {
 			voter.NoteFailedFsync()
-			// The data of a failed fsync is lost. Redis then has to refuse writes, but detects only failures of its own fsync.
+			// A failed fsync may have lost data, so Redis should refuse writes. It does that only when its own fsync fails, so
+			// let Redis do the fsyncs from now on.
 			err := own.Set(ctx, node.FsyncSetting, "everysec")
 			failures.Record(err, "sync: Redis cannot be told to fsync")
 			hasFailed = err != nil
@@ -57,12 +59,12 @@ func maintainAOF(ctx context.Context, server *process, voter *quorum.Unit) {
 	}
 }
 
-// repeatFsync has Redis fsync in the background. It returns an error only for a failed fsync, including Redis's previous one:
-// the kernel does not report that failure again to the agent.
+// repeatFsync makes Redis run a background fsync of its own, which WAITAOF needs. It returns an error only if an fsync has
+// failed. That includes Redis's previous fsync, because the kernel does not report the same failure again to the agent.
 func repeatFsync(ctx context.Context, server *process, cluster *config.Cluster, failures *errlog.Log) error {
 	own := node.LocalRedis(cluster)
 	info, policy, err := own.FsyncState(ctx)
-	// The watcher logs an unreachable Redis. With any other policy, Redis fsyncs by itself.
+	// An unreachable Redis is logged elsewhere. Unless appendfsync is "no", Redis already fsyncs by itself.
 	if err != nil || policy != "no" || !info.AOFEnabled || info.PendingFsyncs > 0 {
 		return nil
 	}
@@ -71,7 +73,8 @@ func repeatFsync(ctx context.Context, server *process, cluster *config.Cluster, 
 	}
 	err = own.StartFsync(ctx)
 	failures.Record(err, "sync: Redis cannot be told to fsync, so WAITAOF is delayed")
-	// The charm may have just set "always", which StartFsync would overwrite. It updates cluster.json first, so check there.
+	// StartFsync changes appendfsync, and may have overwritten an "always" that the charm has just set. The charm updates
+	// cluster.json before Redis, so that file has the correct value.
 	if err != nil || fsyncPolicy(cluster) != "no" {
 		return resetFsyncPolicy(ctx, server, cluster, failures)
 	}
@@ -104,7 +107,8 @@ func fsyncPolicy(cluster *config.Cluster) string {
 	return "no"
 }
 
-// disableAOF turns appendonly off once Redis has the data. It first marks the files as outdated, because they will fall behind.
+// disableAOF turns appendonly off once Redis has loaded or synced its data. It first marks the files on the volume as outdated,
+// because they will miss all later writes.
 func disableAOF(ctx context.Context, own node.Redis) error {
 	if files.Exists(config.OutdatedMarker) || !own.HasData(ctx) {
 		return nil

@@ -14,8 +14,8 @@ import (
 // The backlog counts against maxmemory, so it is capped at maxmemory divided by this value.
 const backlogsInMaxMemory = 8
 
-// backlogBytes returns the replication backlog size before the maxmemory cap: a sixteenth of the memory limit, or else of the
-// data files, within bounds. The backlog holds writes for replicas that are disconnected or loading.
+// backlogBytes returns a value for repl-backlog-size: 1/16 of the container's memory limit or, without a limit, of the size of
+// the data files. The result is clamped to a fixed range; resizeBacklog caps it further according to maxmemory.
 func backlogBytes() int64 {
 	const mib = 1 << 20
 	minimum, maximum := int64(64*mib), int64(512*mib)

@@ -16,10 +16,10 @@ import (
 	"pod-agent/internal/util/poll"
 )
 
-// limitClients keeps connections of a Redis or Sentinel free for other nodes, the charm and probes. Neither server reserves any,
-// and if clients take them all while a primary restarts, the primary accepts no writes. So the server accepts more connections
-// than clients may have, and this loop closes the newest excess connections. It connects as soon as the server listens and keeps
-// that connection, because none may be free later.
+// limitClients reserves connections on a Redis or Sentinel for other nodes, the charm and probes. Otherwise clients could use up
+// maxclients while a primary restarts, and the primary would refuse writes because no replica can connect. So maxclients is set
+// above the limit for clients, and this loop closes the newest client connections beyond that limit. The loop connects as soon as
+// the server listens and keeps its connection, because none may be free later.
 func limitClients(ctx context.Context, server *process, locate func(*config.Cluster) node.Server) {
 	var client *redis.Client
 	var failures errlog.Log
@@ -93,9 +93,9 @@ const writersCheckInterval, writersRecheckInterval = 250 * time.Millisecond, 50 
 // These commands may write, although Redis does not list them in the category "write".
 var indirectWrites = []string{"exec", "eval", "evalsha", "fcall"}
 
-// closeRefusedWriters closes the connections of clients that try to write to a replica, for as long as the server runs. Clients
-// that only read stay connected. An open connection stays with its pod, whatever a Service selects later, and many clients keep
-// their connection after an error reply. So one that reaches a former primary would get READONLY for good.
+// closeRefusedWriters disconnects clients that try to write to a replica, for as long as the server runs. Clients that only read
+// stay connected. Kubernetes does not move open connections when a Service switches pods, and many clients do not reconnect after
+// an error reply. Without this, a client of a former primary would get READONLY errors forever.
 func closeRefusedWriters(ctx context.Context, server *process, cluster *config.Cluster) {
 	client := node.Connect(node.LocalRedis(cluster).Server, cluster.Limits.ReplyTimeout, "")
 	defer files.CloseQuietly(client)

@@ -76,7 +76,7 @@ func fenceDuringFailover(ctx context.Context, c *config.Cluster, host string) {
 		err = primary.SetGuard(ctx, after)
 	}
 	errlog.Warn(err, "failover: the write guard of the old primary cannot be restored; its own agent will do that")
-	// The guard may have been below MinReplicas before the failover.
+	// The MinReplicas restored above may be too high, because min-replicas-to-write may have been lowered before the failover.
 	if primary.IsPrimary(ctx) && !primary.IsLocked(ctx) {
 		errlog.Warn(guard.Relax(ctx, c, host), "write guard: it cannot be lowered on the primary")
 	}
@@ -124,15 +124,15 @@ func OnSwitch(ctx context.Context, c *config.Cluster, oldPrimary, primary string
 	slog.Info("failover: the primary has changed", "from", oldPrimary, "to", primary)
 }
 
-// demoteLocal makes the local Redis a replica of its successor. With two primaries, one loses acknowledged writes, and a hook
-// would demote the old primary much later.
+// demoteLocal makes the local Redis a replica of the new primary. Writes that it acknowledges until then are lost, so this cannot
+// wait for a charm hook, which would run much later.
 func demoteLocal(ctx context.Context, c *config.Cluster, primary string) error {
 	relaxed := *c
 	relaxed.Limits.ReplyTimeout *= 2
 	own := node.LocalRedis(&relaxed)
 	switch {
 	case own.IsReplica(ctx):
-		// A handover may have died just after the demotion.
+		// Unpause writes, in case a handover was interrupted between demoting this Redis and unpausing it.
 		return own.Resume(ctx)
 	case !own.IsPrimary(ctx):
 		return nil
@@ -142,6 +142,7 @@ func demoteLocal(ctx context.Context, c *config.Cluster, primary string) error {
 	case c.IsUnit(primary):
 		return own.StepDown(ctx, primary)
 	}
-	// Stay eligible: the promoted external Redis is about to be replaced, and this one has the most data.
+	// Sentinel has promoted a Redis outside this application, so the agents will request another failover. Keep this node's
+	// replica-priority, because it has the most data and is the best candidate.
 	return own.Demote(ctx, primary)
 }

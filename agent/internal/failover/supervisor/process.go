@@ -34,8 +34,8 @@ func launch(cluster *config.Cluster, readLog func(output string), conf string, o
 	child.command.Stdout = &child.last
 	child.command.Stderr = &child.last
 	child.command.WaitDelay = 50 * time.Millisecond
-	// Redis and Sentinel block on lookups. So for a name that is briefly missing from /etc/hosts, the resolver skips the search
-	// domains and times out quickly.
+	// DNS lookups block Redis and Sentinel. In case a name is briefly missing from /etc/hosts, make the resolver skip the search
+	// domains and time out quickly.
 	child.command.Env = append(os.Environ(), "LOCALDOMAIN=.", "RES_OPTIONS=ndots:1 timeout:1 attempts:1")
 	child.command.SysProcAttr = &syscall.SysProcAttr{Setpgid: true, Pdeathsig: syscall.SIGKILL}
 	if err := child.command.Start(); err != nil {

@@ -29,7 +29,8 @@ func RunRedis(ctx context.Context, cluster *config.Cluster) error {
 	stopped := ctx.Done()
 	ctx = context.WithoutCancel(ctx)
 	syscall.Umask(0o077)
-	// The kernel kills Redis when the thread that started it exits, so Redis never runs without the agent.
+	// Pdeathsig kills Redis when the OS thread that started it exits, so that Redis never outlives the agent. Keep that thread
+	// alive.
 	runtime.LockOSThread()
 	files.Discard(config.DamageReport, config.RepairPermit, config.UnreadableReport, config.RedisExitReport)
 	go backup.FinalizeKilledRestores(ctx, cluster)
@@ -38,7 +39,7 @@ func RunRedis(ctx context.Context, cluster *config.Cluster) error {
 	voter := &quorum.Unit{}
 	go voter.Run(ctx)
 	s := &startup{cluster: cluster, voter: voter}
-	// The first start in a pod happens during a hook, which checks the result itself.
+	// Notify the charm only of restarts. The first start in a pod happens during a hook, which checks the result itself.
 	notifiesCharm := files.Exists(config.RedisConf)
 	pause := time.Duration(0)
 	for {

@@ -32,7 +32,7 @@ func RunSentinel(ctx context.Context, c *config.Cluster) error {
 	if err != nil {
 		return fmt.Errorf("configure Sentinel: %w", err)
 	}
-	// The first start in a pod happens during a hook, which checks the result itself.
+	// Notify the charm only of restarts. The first start in a pod happens during a hook, which checks the result itself.
 	notifiesCharm := files.Exists(config.SentinelCertReport)
 	if err := files.WriteAtomic(config.SentinelCertReport, c.Sentinel.Text+"\n"); err != nil {
 		return fmt.Errorf("record the certificate of Sentinel: %w", err)
@@ -58,7 +58,7 @@ func RunSentinel(ctx context.Context, c *config.Cluster) error {
 		return errlog.Join(fmt.Errorf("Sentinel exited: %s", sentinel.exitStatus()), dropRefusedLine(sentinel.lines()))
 	case <-stopped:
 	}
-	// During Redis's delayed shutdown, Sentinel must still serve clients and track which replicas are ineligible.
+	// Keep Sentinel running while the local Redis delays its shutdown. It must still answer clients and track replica priorities.
 	for node.LocalRedis(c).DelaysExit(ctx) {
 		time.Sleep(poll.Short)
 	}

@@ -58,15 +58,15 @@ var (
 // mergeSentinelConf returns the charm's file plus Sentinel's saved state: its ID, the epochs, the primary and the other nodes. It
 // keeps only complete lines about hosts of this application.
 func mergeSentinelConf(c *config.Cluster, base, before string) string {
-	// Hosts are of one kind if they differ only in the unit number, or are both IP addresses.
+	// kind returns the same value for host names that differ only in the unit number, and for all IP addresses.
 	kind := func(host string) string {
 		if net.ParseIP(host) != nil {
 			return "address"
 		}
 		return config.WithoutUnitNumber(host)
 	}
-	// For an empty volume in a running application, the charm seeds a file with replicas but no ID. Keep its normal down-after
-	// instead of the base file's longer one, because a failover may be waiting for this Sentinel's vote.
+	// A file with known replicas but no Sentinel ID was written by the charm, for a new volume in a running application. Keep its
+	// down-after-milliseconds rather than the base file's longer one, because a failover may be waiting for this Sentinel's vote.
 	keepsDownAfter := !strings.Contains(before, "sentinel myid ") && strings.Contains(before, "sentinel known-replica ")
 	primary, kept, known := "", []string{}, map[string]bool{}
 	keep := func(key, line string) {

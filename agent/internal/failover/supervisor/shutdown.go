@@ -17,14 +17,14 @@ import (
 	"pod-agent/internal/util/poll"
 )
 
-// shutdown stops Redis gracefully when its pod terminates. Redis keeps running until its peers are in sync, within the grace
-// period, because a rollout counts new pods as ready too early. A primary then hands over to a replica.
+// shutdown stops Redis gracefully when its pod terminates. A rolling update may stop this pod before the previous one has synced,
+// so Redis keeps running until its peers are in sync, within the grace period. A primary then hands over to a replica.
 type shutdown struct {
 	cluster  *config.Cluster
 	server   *process
 	since    time.Time
 	served   time.Time // when this Redis was last seen as a replica, or as a primary that accepts writes
-	absent   []string  // replicas that were ineligible and down at the last handover attempt
+	absent   []string  // replicas that were down with priority 0 at the last handover attempt
 	failures errlog.Log
 }
 
@@ -43,7 +43,7 @@ func shutDown(ctx context.Context, cluster *config.Cluster, server *process) {
 		if !s.local().IsPrimary(ctx) || !s.mayWait(ctx) {
 			break
 		}
-		// The replica that should have taken over is stopping too.
+		// The handover failed, for example because its target is stopping too. Wait for a replica before trying again.
 		s.waitForPeers(ctx)
 	}
 	if !s.local().IsPrimary(ctx) {
@@ -53,16 +53,17 @@ func shutDown(ctx context.Context, cluster *config.Cluster, server *process) {
 	server.stop()
 }
 
-// withdrawalTime returns the time that a stopping replica needs after waiting for its peers. An unreachable peer costs one
-// timeout in the last check and two when lowering the write guard, and Sentinel reads the priority once a second.
+// withdrawalTime returns the time to allow for a stopping replica's final steps; see shutdown.withdraw. An unreachable peer can
+// cause three timeouts: one in the last check of the peers, and two while lowering min-replicas-to-write. The extra seconds let
+// Sentinel, which polls once a second, see the new replica-priority.
 func withdrawalTime(limits config.Limits) time.Duration { return 3*limits.ReplyTimeout + 2*time.Second }
 
 func (s *shutdown) local() node.Redis { return node.LocalRedis(s.cluster) }
 
-// waitForPeers waits until this pod may exit or time is up. The keep-names service runs meanwhile, because the handover target
-// may get a new address.
+// waitForPeers waits until the other units no longer need this pod, or time is up. Meanwhile the Pebble service keep-names keeps
+// updating /etc/hosts, because the replica that will take over may come back with a new IP address.
 func (s *shutdown) waitForPeers(ctx context.Context) {
-	// For a departing unit, the charm waits instead.
+	// A unit that is being removed does not wait here, because the charm does the waiting for it.
 	if !s.cluster.IsPlanned() || !s.local().HasData(ctx) {
 		return
 	}
@@ -91,10 +92,10 @@ func (s *shutdown) mayWait(ctx context.Context) bool {
 	return s.server.isRunning() && c.IsPlanned() && len(c.Peers) > 1 && time.Since(s.since) < limit && !s.isWaitPointless(ctx)
 }
 
-// isWaitPointless reports whether this primary is refusing writes, so that waiting would only delay its replacement pod. Without
-// persistence it returns false, because the replacement would start empty.
+// isWaitPointless reports whether this primary is refusing writes, in which case delaying its shutdown only prolongs the outage.
+// It returns false without persistence, because the recreated pod would start empty.
 func (s *shutdown) isWaitPointless(ctx context.Context) bool {
-	// Give a stopping replica time to lower the write guard.
+	// Ignore a brief refusal: a stopping replica may be about to lower min-replicas-to-write.
 	const grace = time.Second
 	if !s.refusesWrites(ctx) {
 		s.served = time.Now()
@@ -102,7 +103,7 @@ func (s *shutdown) isWaitPointless(ctx context.Context) bool {
 	return s.cluster.Persists() && time.Since(s.served) > grace
 }
 
-// refusesWrites reports whether this is a primary whose write guard is not met. It returns false if the request fails.
+// refusesWrites reports whether this is a primary with too few replicas for min-replicas-to-write. It returns false on errors.
 func (s *shutdown) refusesWrites(ctx context.Context) bool {
 	info, err := s.local().Info(ctx, node.Replication)
 	if err != nil || !info.IsPrimary() {
@@ -116,8 +117,8 @@ func (s *shutdown) refusesWrites(ctx context.Context) bool {
 	return err == nil && !info.AcceptsWrites(required)
 }
 
-// checkMayExit returns an error unless the peers have the data, and this node is a replica or has a handover candidate. A replica
-// becomes eligible a moment after it has synced, and never while the handover lock is held.
+// checkMayExit returns an error unless all peers have the data and, if this is the primary, a replica can take over. The first
+// does not imply the second: a replica gets a non-zero priority a moment after it has synced, and not during a handover.
 func (s *shutdown) checkMayExit(ctx context.Context) error {
 	c := s.cluster
 	others := c.Others(c.Host)
@@ -132,8 +133,8 @@ func (s *shutdown) checkMayExit(ctx context.Context) error {
 	return err
 }
 
-// findAbsent returns the replicas that are ineligible and down. Call it before a handover, because Sentinel forgets replica
-// priorities on failover.
+// findAbsent returns the replicas that are down and have replica-priority 0. Call it before a handover, because Sentinel forgets
+// replica priorities on failover.
 func (s *shutdown) findAbsent(ctx context.Context) (absent []string) {
 	state, _ := node.LocalSentinel(s.cluster).State(ctx) // On error, the result is empty.
 	for _, each := range state.Replicas {
@@ -166,8 +167,8 @@ func (s *shutdown) handOver(ctx context.Context) {
 	}
 }
 
-// withdraw makes this replica ineligible and waits until the primary's Sentinel has seen that, because only Sentinel can report
-// the priority once the pod is gone.
+// withdraw sets replica-priority 0 on this stopping replica and waits until the primary's Sentinel has seen that. Once the pod is
+// gone, other agents can learn only from Sentinel that this replica cannot be promoted.
 //
 // If too few replicas remain for min-replicas-to-write, as in a slow rollout or when all pods stop, it lowers that setting. It
 // then holds the handover lock until release is called, so that the charm does not count this replica.

@@ -20,10 +20,12 @@ import (
 // A command that never finishes is not in SLOWLOG, and a stalled Redis cannot be queried. Its crash report, however, identifies
 // the client.
 
-// Maximum delay of the kill for reading SLOWLOG. A Redis that resumes meanwhile would acknowledge writes.
+// slowlogLimit is the timeout for reading SLOWLOG before a stalled Redis is killed. It is short because that Redis has been
+// replaced as primary: if it resumed meanwhile, it would acknowledge writes that are then lost.
 const slowlogLimit = 100 * time.Millisecond
 
-// killStalled kills a stalled Redis within limit, and returns slog fields with the cause of the stall at askedAt.
+// killStalled kills a stalled Redis and returns log fields that describe the cause of the stall. askedAt is when the unanswered
+// request was sent, and limit is how long to wait for Redis's crash report.
 func (p *process) killStalled(ctx context.Context, redis node.Redis, askedAt time.Time, limit time.Duration) []any {
 	defer p.kill()
 	pid := p.command.Process.Pid
@@ -33,7 +35,7 @@ func (p *process) killStalled(ctx context.Context, redis node.Redis, askedAt tim
 	case "T", "t":
 		return []any{"cause", "its process is stopped"}
 	}
-	// The command may just have ended, and is then only in SLOWLOG, which the kill erases.
+	// If the slow command has just finished, only SLOWLOG shows it. Read that first, because it is lost when Redis is killed.
 	ctx, cancel := context.WithTimeout(ctx, slowlogLimit)
 	defer cancel()
 	if command, exists := clientlog.StallSince(ctx, redis.Server, askedAt); exists {
@@ -46,7 +48,7 @@ func (p *process) killStalled(ctx context.Context, redis node.Redis, askedAt tim
 	// Keep the crash report out of the log, because it contains command arguments.
 	report := &crashReport{client: make(chan topology.Client, 1)}
 	p.last.divert(report)
-	// Signal the main thread, so that it acknowledges no more writes.
+	// SIGABRT makes Redis print a crash report. Send it to the main thread, so that Redis also stops serving writes at once.
 	if err := syscall.Tgkill(pid, pid, syscall.SIGABRT); err != nil {
 		return []any{"cause", "unknown", "error", err}
 	}

@@ -21,16 +21,16 @@ import (
 	"pod-agent/internal/util/poll"
 )
 
-// startup holds the state of a guarded start, which finds the primary and configures Redis before launching it.
+// startup holds the state used to find the primary and configure Redis before launching it. Logs call this a "guarded start".
 type startup struct {
 	cluster     *config.Cluster
 	volume      volume.Volume
 	voter       *quorum.Unit
 	crashed     *process            // previous Redis process, if it exited before it was ready
-	isSlow      bool                // loading was found to be slow, regardless of the data size
+	isSlow      bool                // the previous process loaded its data slowly, whatever the file size
 	yieldReason string              // why a replica should replace this node, or empty
 	waitReason  string              // last logged reason for waiting
-	unreadable  UnreadableReport    // last report written
+	unreadable  UnreadableReport    // last report to the charm about an unsupported RDB format
 	epoch       config.StandbyEpoch // standby epoch to start Redis with
 	failures    errlog.Log
 }
@@ -38,8 +38,8 @@ type startup struct {
 // role is the configuration with which Redis starts.
 type role struct {
 	settings  []string
-	isFenced  bool // the primary is fenced until a majority of Sentinels has reached it
-	skipsLoad bool // a replica that has not loaded its own data
+	isFenced  bool // start as a primary that refuses writes until a majority of Sentinels has reached it
+	skipsLoad bool // start as an empty replica, without loading the data on the volume
 }
 
 // waitForRole polls the Sentinels until this node has a role. isReady is false if a stop signal arrives first.
@@ -104,7 +104,8 @@ func (s *startup) waitForRole(ctx context.Context, stopped <-chan struct{}) (r r
 	}
 }
 
-// repair truncates a damaged AOF if the operator has permitted that. The unit may then lack writes that it confirmed.
+// repair truncates a damaged AOF if the operator has permitted that. Truncation may drop acknowledged writes, so it first deletes
+// this unit's failover-quorum state, according to which the unit has those writes.
 func (s *startup) repair() error {
 	if s.volume.Data() == topology.Damaged && files.Exists(config.RepairPermit) {
 		if err := s.voter.Forget(); err != nil {
@@ -114,14 +115,15 @@ func (s *startup) repair() error {
 	return s.volume.Repair()
 }
 
-// examineVolume finds data that this server cannot read, and reasons for which a replica should replace this node.
+// examineVolume checks whether this server can read the data on the volume. It also sets yieldReason if a failover to a replica
+// would be better than restarting this node as the primary.
 func (s *startup) examineVolume() {
 	s.volume.Server = rdb.Server(s.cluster.Server)
 	s.volume.DetectIncompatible()
 	if s.isLarge() {
 		s.yieldReason = "which has a large dataset to load and sync"
 	} else if s.cluster.ContinuousBackup {
-		// An AOF stores no replication offset, so loading one starts a new stream.
+		// An AOF stores no replication ID or offset, so continuous backup could not resume from a primary that has loaded one.
 		s.yieldReason = "whose restart would leave a gap in continuous backup"
 	}
 	if s.crashed != nil && !s.volume.IsIncompatible() {
@@ -142,9 +144,9 @@ func (s *startup) logWait(reason string) {
 // isLarge reports whether the AOF is expected to load slowly.
 func (s *startup) isLarge() bool { return s.isSlow || volume.AOFSize() > s.cluster.Limits.LargeBytes }
 
-// asReplica configures Redis as a replica. A starting replica always does a full sync, because the AOF has no replication offset.
-// So while the primary has the data, Redis skips a file that is slow to load or that it has just failed to load. The file stays
-// on the volume until a new file has the synced data.
+// asReplica configures Redis to start as a replica of host. A restarted replica always does a full sync, because an AOF stores no
+// replication offset, so its local data will be replaced anyway. If the AOF is large or has just failed to load, and the primary
+// has the data, Redis therefore starts empty. The old AOF stays on the volume until the synced data has been persisted.
 func (s *startup) asReplica(ctx context.Context, host string) (r role, isReady bool) {
 	primary := node.RedisAt(s.cluster, host)
 	if other, canRead := s.canReplicate(ctx, primary); !canRead {
@@ -191,8 +193,9 @@ func acceptsReplicas(ctx context.Context, c *config.Cluster, primary node.Redis)
 	return primary.IsPrimary(ctx) && quorum.AcceptsReplicas(ctx, c, primary.Host)
 }
 
-// canReplicate returns the primary's RDB format and whether this server can read it. If not, Redis would retry forever, fork the
-// primary each time, and lose its in-memory data. Errors count as readable, so as not to delay the start.
+// canReplicate returns the primary's RDB format and whether this server can read it. A replica that cannot would drop its
+// in-memory data and retry the full sync forever, making the primary fork each time. On errors it returns true, so as not to
+// delay the start.
 func (s *startup) canReplicate(ctx context.Context, primary node.Redis) (other rdb.Origin, canRead bool) {
 	info, err := primary.Info(ctx, node.General)
 	if err != nil || s.volume.Server.HasVersion(info.Server) {

@@ -35,15 +35,15 @@ type watcher struct {
 	notifiesCharm bool // notify the charm when Redis becomes ready
 	failures      errlog.Log
 
-	hasLoaded atomic.Bool // if set, an exit is not blamed on unloadable data
+	hasLoaded atomic.Bool // Redis got past loading, or was stopped on purpose, so its exit does not indicate damaged data
 	isSlow    atomic.Bool // Redis was replaced as primary because it loads slowly
 
 	isServing           bool
 	wasPrimary          bool      // role at the last successful INFO
 	aofComplete         bool      // the AOF has been complete since the last sync
-	lastDown            time.Time // last time the Sentinels could get no valid reply: startup, partition or volume failure
+	lastDown            time.Time // when Redis was started or last fenced; Sentinels must have reached it since
 	hasClosedLinks      bool      // the links of unresponsive replicas have already been closed
-	reachedSince        time.Time // when a majority of Sentinels began to reach Redis
+	reachedSince        time.Time // since when a majority of Sentinels has been getting replies from Redis
 	lastFailoverRequest time.Time
 	externalReplicas    []string // the external replicas that were last reported
 	relaxed             bool
@@ -53,7 +53,7 @@ type watcher struct {
 
 	restoring      bool // Redis has synced from a backup and accepted no write since
 	transfer       transfer
-	isUncompressed bool // compression is off until the rewrite after a restore has started
+	isUncompressed bool // rdbcompression is temporarily off, to speed up the AOF rewrite after a restore
 
 	standby       *standby.Controller
 	epoch         config.StandbyEpoch // latest known standby epoch
@@ -64,7 +64,8 @@ type watcher struct {
 }
 
 const (
-	// The remaining load time is estimated after loadSampleTime. Above slowLoadTime, promoting a replica is faster.
+	// After Redis has been loading for loadSampleTime, the remaining time is estimated. If that exceeds slowLoadTime, a failover
+	// to a replica is faster.
 	loadSampleTime = 400 * time.Millisecond
 	slowLoadTime   = 2 * time.Second
 )
@@ -87,7 +88,8 @@ func (w *watcher) run(ctx context.Context) {
 		}
 		if isServing {
 			w.isServing, w.restoring = true, false
-			// A hook may have written the permit just after the start. It must not apply to the next start.
+			// Remove the file that allows starting as an empty primary. A hook may have written it just after Redis started, and
+			// it must not apply to the next start.
 			files.Discard(config.EmptyPrimaryPermit)
 		}
 		time.Sleep(pause)
@@ -109,7 +111,7 @@ func (w *watcher) step(ctx context.Context) (pause time.Duration, isServing bool
 	}
 	askedAt := time.Now()
 	info, err := w.local().Info(ctx, node.DefaultSections)
-	// Redis refuses connections just after its start, and RunRedis logs its exit.
+	// Do not log a refused connection. Redis is either not listening yet or has exited, which RunRedis logs.
 	if !node.IsConnRefused(err) {
 		w.failures.Record(err, "watch: Redis does not answer")
 	}
@@ -144,7 +146,8 @@ func (w *watcher) step(ctx context.Context) (pause time.Duration, isServing bool
 	switch {
 	case info.Loading:
 		w.aofComplete = false
-		// A primary that was already replaced is loading the data of its full sync.
+		// Check the current role too: a Redis that started as the primary may since have been demoted, and be loading a full
+		// sync.
 		if w.role.isFenced && info.IsMaster() && w.loadsSlowly(info) {
 			w.yieldToReplica(ctx)
 		}
@@ -167,8 +170,8 @@ func (w *watcher) step(ctx context.Context) (pause time.Duration, isServing bool
 	return poll.Long, false
 }
 
-// endAbandonedPause unpauses writes after a handover's agent has died. A failover may still be running, so the primary keeps the
-// fence that the handover raised.
+// endAbandonedPause ends the CLIENT PAUSE of a handover whose agent has died. A failover may still be running, so
+// min-replicas-to-write stays at the high value that the handover set, and the primary refuses writes for now.
 func (w *watcher) endAbandonedPause(ctx context.Context, info topology.Info) {
 	if info.IsPrimary() {
 		w.stepDownIfReplaced(ctx)

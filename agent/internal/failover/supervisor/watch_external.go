@@ -22,7 +22,7 @@ import (
 //
 //   - Eligible units have the lowest priority number, so Sentinel promotes an external Redis only if no unit is eligible.
 //   - If Sentinel does promote one, the first eligible unit asks for another failover.
-//   - An external Redis does not count for the write guard.
+//   - An external Redis does not count towards min-replicas-to-write.
 //   - No unit keeps replicating from an external Redis after an operator's REPLICAOF.
 //   - The agent never authenticates to an external Redis.
 
@@ -66,7 +66,7 @@ func (w *watcher) fenceIfExternalReplicasCount(ctx context.Context, info topolog
 		return nil
 	}
 	w.fenceUntilAccepted(ctx, "external replicas do not count for this primary", "units", unitsInSync, "required", required)
-	// Close the links, or units with stalled links would count as online and get the primary unfenced.
+	// Close the replication links. Otherwise units with stalled links would still count as online, and the fence would be lifted.
 	return w.local().Disconnect(ctx, node.ReplicaLinks)
 }
 
@@ -91,8 +91,9 @@ func (w *watcher) leaveExternalPrimary(ctx context.Context, info topology.Info) 
 	}
 }
 
-// replaceExternalPrimary requests a failover from an external Redis that Sentinel has promoted. Only the first eligible unit does so, to
-// avoid concurrent failovers. If no unit is eligible, the charm chooses one.
+// replaceExternalPrimary requests another failover after Sentinel has promoted a Redis outside this application. To avoid
+// concurrent failovers, only the first unit with a non-zero replica-priority does so. If there is none, the charm makes a unit
+// promotable.
 func (w *watcher) replaceExternalPrimary(ctx context.Context, external string, sentinels []topology.Sentinel) {
 	c := w.cluster
 	eligible := poll.Filter(c.Peers, func(host string) bool {

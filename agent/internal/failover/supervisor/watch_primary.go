@@ -17,7 +17,7 @@ const (
 	// How long a restarted primary waits for replicas before it checks whether any is promotable. Small datasets sync within this
 	// time.
 	replicaWait = time.Second
-	// Sentinel keeps the other Sentinels' sdown reports for 5 s.
+	// sdownGrace is how long a past sdown may still lead to a failover: Sentinel keeps its peers' sdown reports for 5 s.
 	sdownGrace = 6 * time.Second
 )
 
@@ -47,12 +47,13 @@ func (w *watcher) stepPrimary(ctx context.Context, info topology.Info) (pause ti
 	w.failures.Record(w.fenceIfExternalReplicasCount(ctx, info), "write guard: external replicas may count for it")
 	w.failures.Record(w.local().DropStaleLockHolders(ctx), "watch: the holders of the handover lock cannot be checked")
 	if w.role.isFenced {
-		// Leave the guard raised while a handover holds the lock, because it relies on the guard. A restore holds the lock
-		// too, but waits for the guard to be lifted.
+		// Keep refusing writes while a handover holds the lock, because the handover relies on that. A restore is the exception:
+		// it holds the same lock, but is waiting for the primary to accept writes again.
 		if !w.restoring && w.isHandingOver(ctx) {
 			return poll.Short, false
 		}
-		// With two units, the other unit may be lost, and cannot have failed over alone.
+		// After a restore with two units, do not wait for the Sentinels. The other unit may be down, and its Sentinel cannot have
+		// run a failover on its own.
 		if (w.restoring && len(w.cluster.Peers) == 2 || w.isAccepted(ctx)) && !w.voter.IsClosed() {
 			w.allowWrites(ctx)
 		} else {
@@ -91,16 +92,17 @@ func (w *watcher) fenceUntilAccepted(ctx context.Context, reason string, fields 
 	}
 }
 
-// fenceIfVolumeFails fences a primary that cannot write to its volume. Its PING errors trigger a failover, during which the
-// volume may recover.
+// fenceIfVolumeFails fences a primary that cannot write to its volume. Such a Redis answers PING with MISCONF, so Sentinel fails
+// over. If the volume recovered during that failover, the primary would otherwise accept writes that are then lost.
 func (w *watcher) fenceIfVolumeFails(ctx context.Context) {
 	if err := w.local().Ping(ctx); node.HasErrorCode(err, "MISCONF") && !w.cluster.IsSingleUnit() {
 		w.fenceUntilAccepted(ctx, "this primary cannot write to its volume", "error", err)
 	}
 }
 
-// fenceIfPartitioned fences a primary that has been partitioned for half of down-after, and reports whether a partition may be
-// starting. If the partition healed during a failover, clients would reach this primary before its writes reach the replicas.
+// fenceIfPartitioned fences a primary that has been cut off from the other units for half of down-after-milliseconds. Otherwise,
+// if the partition healed during a failover, it could accept writes that the promoted replica never gets. The result is true if a
+// partition may be starting, so that the caller checks again soon.
 //
 // It also closes the links of replicas that are unresponsive for that long, even if no failover is possible.
 func (w *watcher) fenceIfPartitioned(ctx context.Context) bool {
@@ -119,18 +121,20 @@ func (w *watcher) fenceIfPartitioned(ctx context.Context) bool {
 	}
 	hasLost := topology.HasLostReplicas(c, own, own.DownAfterMS/2)
 	if hasLost && !w.hasClosedLinks {
-		// After the partition, a replica would count as in sync while its old link still waits for a retransmission.
+		// Close the links. Otherwise, when the partition heals, a replica would count towards min-replicas-to-write while the
+		// data on its old connection still waits for a TCP retransmission.
 		if w.succeeded(w.local().Disconnect(ctx, node.ReplicaLinks), "write guard: the links of unresponsive replicas cannot be closed") {
 			slog.Warn("write guard: too many replicas are unresponsive; their links are closed")
 		}
 	}
 	w.hasClosedLinks = hasLost
-	// Any unanswered PING counts here, so that step checks again soon.
+	// With a limit of 1 ms, any unanswered PING counts as a possible partition and makes the caller check again soon.
 	return topology.IsPartitioned(c, own, others, 1) || topology.HasLostReplicas(c, own, 1) && !hasLost
 }
 
-// isAccepted reports whether a majority of planned Sentinels has had a reply from this Redis since lastDown, and no failover is
-// running or imminent. A Sentinel that has had no reply yet uses the others' sdown reports for five seconds.
+// isAccepted reports whether a majority of Sentinels has had a reply from this Redis since lastDown, and no failover is running
+// or imminent. If one Sentinel still reports sdown, it also requires sdownGrace to pass, because that Sentinel could start a
+// failover based on the others' earlier sdown reports.
 func (w *watcher) isAccepted(ctx context.Context) bool {
 	c := w.cluster
 	upMS := int(time.Since(w.lastDown).Milliseconds())
@@ -178,16 +182,17 @@ func (w *watcher) unfence(ctx context.Context) bool {
 	return !w.role.isFenced
 }
 
-// withdrawReplica makes a replica ineligible until it has synced from this Redis; its own agent then restores the priority. The
-// replica's offset comes from the previous process, so Sentinel would rank it first although it lacks the writes that this Redis
-// is about to acknowledge.
+// withdrawReplica sets replica-priority 0 on a replica that has not yet synced from this restarted primary. The replica still has
+// its high offset from before the restart, so Sentinel would prefer it in a failover although it lacks all new writes. Its own
+// agent restores the priority after the sync.
 func (w *watcher) withdrawReplica(ctx context.Context, host string) {
 	if replica := node.RedisAt(w.cluster, host); replica.IsReplica(ctx) {
 		w.failures.Record(replica.SetPriority(ctx, config.NotEligible), "watch: a replica cannot be made ineligible", "replica", host)
 	}
 }
 
-// reconcilePrimary reconciles the settings of a primary.
+// reconcilePrimary corrects a primary's replica-priority, PING interval and min-replicas-to-write, and demotes it if it was
+// replaced.
 func (w *watcher) reconcilePrimary(ctx context.Context, info topology.Info) {
 	c, own := w.cluster, w.local()
 	w.failures.Record(w.makePrimaryEligible(ctx), "watch: the priority cannot be set")
@@ -198,12 +203,13 @@ func (w *watcher) reconcilePrimary(ctx context.Context, info topology.Info) {
 	}
 	switch online := len(info.OnlineUnits(c)); {
 	case required >= config.StartGuard:
-		// The agent that raised the guard may have died.
+		// Another agent fenced this primary and may have died. Take over the fence, so that stepPrimary lifts it when that is
+		// safe.
 		slog.Info("write guard: it is raised, and no handover is in progress; it is lifted as after a start", "guard", required)
 		w.role.isFenced = true
 		return
 	case required > c.MinReplicas || required < c.MinReplicas && online >= c.MinReplicas && w.hasEnoughReplicas(ctx):
-		// Raise the guard only when enough replicas are online, so that scaling up refuses no writes.
+		// Raise min-replicas-to-write only once enough replicas are online, so that writes do not fail during a scale-up.
 		w.failures.Record(own.SetGuard(ctx, c.MinReplicas), "write guard: it cannot be set")
 	case required > online:
 		w.failures.Record(guard.RelaxLocal(ctx, c), "write guard: it cannot be lowered")
@@ -212,8 +218,8 @@ func (w *watcher) reconcilePrimary(ctx context.Context, info topology.Info) {
 	w.stepDownIfReplaced(ctx)
 }
 
-// makePrimaryEligible restores a primary's replica-priority. It rechecks the role after reading the priority, because Redis may
-// have just been demoted and made ineligible, and would then lack writes.
+// makePrimaryEligible restores a primary's replica-priority. It rechecks the role after reading the priority: a Redis that has
+// just been demoted lacks the new primary's writes, and must keep priority 0.
 func (w *watcher) makePrimaryEligible(ctx context.Context) error {
 	priority, err := w.local().Priority(ctx)
 	if err != nil || priority == config.Eligible || !w.local().IsPrimary(ctx) {
@@ -222,13 +228,14 @@ func (w *watcher) makePrimaryEligible(ctx context.Context) error {
 	return w.local().SetPriority(ctx, config.Eligible)
 }
 
-// hasEnoughReplicas reports whether MinReplicas replicas are online and not stopping. A stopping replica lowers the write guard while it
-// is still online.
+// hasEnoughReplicas reports whether MinReplicas replicas are online and not stopping. A stopping replica lowers
+// min-replicas-to-write while it is still online, so counting it would make the caller undo that.
 func (w *watcher) hasEnoughReplicas(ctx context.Context) bool {
 	return len(guard.StayingReplicas(ctx, w.cluster, w.cluster.Host)) >= w.cluster.MinReplicas
 }
 
-// stepDownIfReplaced demotes a primary that was replaced, for example while it was stalled. Sentinel would wait 8 s.
+// stepDownIfReplaced demotes a primary that was replaced, for example while it was stalled. Sentinel would demote it only after 8
+// s.
 func (w *watcher) stepDownIfReplaced(ctx context.Context) {
 	// Normally OnSwitch has done this already.
 	successor, isReplaced := w.servingSuccessor(ctx)

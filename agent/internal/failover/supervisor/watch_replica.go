@@ -16,7 +16,8 @@ import (
 // reconcileReplica makes a replica eligible once it is in sync, and reports whether it is in sync with the right priority. A replica
 // that is leaving or needs a full sync must not be promoted.
 func (w *watcher) reconcileReplica(ctx context.Context, info topology.Info) bool {
-	// A fenced primary may have been demoted, and must accept writes if it is promoted again.
+	// If this replica used to be a fenced primary, reset its min-replicas-to-write, so that it accepts writes when promoted
+	// again.
 	w.unfence(ctx)
 	primary := node.RedisAt(w.cluster, info.PrimaryHost)
 	if info.Link != topology.LinkUp {
@@ -37,7 +38,8 @@ func (w *watcher) reconcileReplica(ctx context.Context, info topology.Info) bool
 		return false
 	}
 	w.behindSince = time.Time{}
-	// During a refresh, the primary's agent may be too old to end an abandoned pause. The primary stays fenced.
+	// End a write pause that an interrupted handover left on the primary. The primary's own agent normally does that, but during
+	// a refresh it may be an older version that does not. min-replicas-to-write still blocks writes afterwards.
 	if primary.IsSuspended(ctx) && !primary.IsLocked(ctx) {
 		w.failures.Record(primary.Resume(ctx), "watch: the write pause of an interrupted handover cannot be lifted on the primary")
 	}
@@ -55,19 +57,19 @@ func (w *watcher) reconcileReplica(ctx context.Context, info topology.Info) bool
 	if w.succeeded(w.local().SetPriority(ctx, config.Eligible), "watch: this replica cannot be made eligible") {
 		slog.Info("watch: this replica is in sync, and eligible", "primary", primary.Host)
 	}
-	// Another agent may have just found this replica ineligible, and lowered the guard.
+	// Repeat this: another agent may have seen priority 0 a moment ago, and lowered the primary's min-replicas-to-write.
 	w.raisePrimaryGuard(ctx, primary)
 	return true
 }
 
-// resetGuard gives a replica the usual write guard, which takes effect as soon as it is promoted.
+// resetGuard sets the normal min-replicas-to-write on a replica. It takes effect as soon as the replica is promoted.
 func (w *watcher) resetGuard(ctx context.Context, primary node.Redis) error {
 	required, err := w.local().Guard(ctx)
 	if err != nil || required == w.cluster.MinReplicas {
 		return err
 	}
 	if required == 0 && primary.IsLocked(ctx) {
-		return nil // This is the target of a handover.
+		return nil // A handover has set 0 on purpose, and is about to promote this replica.
 	}
 	return w.local().SetGuard(ctx, w.cluster.MinReplicas)
 }
@@ -81,8 +83,8 @@ func (w *watcher) makeIneligible(ctx context.Context, info topology.Info, reason
 	return isDone
 }
 
-// isLeftBehind reports whether this replica is partitioned from a primary that still feeds another replica. If both of them
-// failed, Sentinel would promote this one however stale it is.
+// isLeftBehind reports whether this replica receives nothing from the primary while another replica does. It must then not be
+// promotable: if the primary and the other replica both failed, Sentinel would promote it with stale data.
 func (w *watcher) isLeftBehind(ctx context.Context, info topology.Info) bool {
 	if !info.IsEligible() || !w.missesPings(info) {
 		return false
@@ -94,14 +96,15 @@ func (w *watcher) isLeftBehind(ctx context.Context, info topology.Info) bool {
 	return len(ahead) > 0
 }
 
-// missesPings reports whether the primary's PINGs are overdue. It is false on a standby, whose primary only forwards the source's
-// PINGs.
+// missesPings reports whether the primary's PINGs are overdue. It is always false on a standby, whose primary sends no PINGs of
+// its own and forwards those of the source, which may be much less frequent.
 func (w *watcher) missesPings(info topology.Info) bool {
 	return info.IsStale() && !w.epoch.IsReadOnly()
 }
 
-// withdrawIfBehind makes a replica ineligible while it lacks data of its primary, and lowers the primary's guard. The full sync
-// may take long, as for a node that was stalled and is ahead of the new primary.
+// withdrawIfBehind sets replica-priority 0 on a replica that stays out of sync with a healthy primary. It also lowers the
+// primary's min-replicas-to-write if that is safe, so that writes do not wait for a long full sync. A stalled former primary, for
+// example, needs a full sync because its offset is ahead of the new primary's.
 func (w *watcher) withdrawIfBehind(ctx context.Context, info topology.Info, primary node.Redis) {
 	if !primary.IsPrimary(ctx) || !primary.HasData(ctx) || primary.IsLocked(ctx) {
 		w.behindSince = time.Time{}
@@ -116,8 +119,8 @@ func (w *watcher) withdrawIfBehind(ctx context.Context, info topology.Info, prim
 	}
 }
 
-// raisePrimaryGuard raises the primary's guard, which may have been lowered, to the number of online replicas, up to MinReplicas.
-// It reports whether that is confirmed and this replica is among them.
+// raisePrimaryGuard raises the primary's min-replicas-to-write to its number of online replicas, up to MinReplicas. It returns
+// true if this replica is one of them and the request succeeded.
 func (w *watcher) raisePrimaryGuard(ctx context.Context, primary node.Redis) bool {
 	info, err := primary.Info(ctx, node.Replication)
 	if !w.succeeded(err, "watch: the primary does not report whether this replica is online") {
@@ -131,8 +134,8 @@ func (w *watcher) raisePrimaryGuard(ctx context.Context, primary node.Redis) boo
 	return w.succeeded(err, "write guard: it cannot be raised on the primary")
 }
 
-// allowReadsAfterSync lets a replica that skipped loading serve reads once it has synced. From then on it is an ordinary replica,
-// even if its primary is already gone.
+// allowReadsAfterSync turns replica-serve-stale-data back on for a replica that started empty, once it has synced. From then on
+// it is an ordinary replica, even if its primary is already gone.
 func (w *watcher) allowReadsAfterSync(ctx context.Context, info topology.Info) error {
 	hasSynced := info.Link == topology.LinkUp || info.HasKeys
 	if !w.role.skipsLoad || info.Loading || !hasSynced {
@@ -145,7 +148,8 @@ func (w *watcher) allowReadsAfterSync(ctx context.Context, info topology.Info) e
 	return nil
 }
 
-// restartIfNoPrimary restarts a replica that skipped loading and finds no primary: its own data may be the only copy left.
+// restartIfNoPrimary restarts a replica that started without loading its AOF, if it finds no primary to sync from within
+// PrimaryWait. The restart loads the AOF, which may be the only copy of the data left.
 func (w *watcher) restartIfNoPrimary(ctx context.Context, info topology.Info, primary node.Redis) {
 	if info.Syncing || acceptsReplicas(ctx, w.cluster, primary) {
 		w.noPrimarySince = time.Time{}

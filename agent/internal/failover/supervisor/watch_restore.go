@@ -21,7 +21,8 @@ type transfer struct {
 	since time.Time
 }
 
-// endTransfer makes a Redis that syncs from a backup the primary again, once it has loaded the backup or the transfer stalls.
+// endTransfer monitors a restore, during which the primary acts as a replica to receive the backup. It makes Redis a master again
+// once the backup is loaded or the transfer has stalled.
 func (w *watcher) endTransfer(ctx context.Context, info topology.Info) {
 	w.role.isFenced, w.restoring, w.aofComplete, w.reachedSince = true, true, false, time.Time{}
 	if w.transfer.since.IsZero() {
@@ -58,7 +59,7 @@ func (w *watcher) adjustCompression(ctx context.Context, info topology.Info) err
 		if info.Loading || info.AOFRewriteDue {
 			return nil
 		}
-		// The rewrite child has already forked, with its own copy of the setting.
+		// Compression can be turned back on: the AOF rewrite has already forked, and its process keeps the old setting.
 		err := w.local().Set(ctx, setting, "yes")
 		w.isUncompressed = err != nil
 		return err
@@ -72,13 +73,13 @@ func (w *watcher) adjustCompression(ctx context.Context, info topology.Info) err
 	if found, err := w.local().Settings(ctx, setting); err != nil || found[setting] != "yes" {
 		return err
 	}
-	// The setting may apply even if the reply is lost.
+	// Set the flag first, because CONFIG SET may take effect even if its reply is lost.
 	w.isUncompressed = true
 	return w.local().Set(ctx, setting, "no")
 }
 
-// fitsUncompressed reports whether the volume can hold an uncompressed AOF. It must fit next to the old AOF now, and needs three
-// times its size later, when it has doubled and is rewritten.
+// fitsUncompressed reports whether the volume can hold an uncompressed AOF. The file must fit next to the old AOF now. The volume
+// must also hold three times its size, because Redis lets an AOF double and then writes a new one beside it.
 func fitsUncompressed(dataBytes int64) (bool, error) {
 	const reserve = 64 << 20
 	_, free, err := files.Space(config.DataDir)

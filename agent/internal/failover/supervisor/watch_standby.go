@@ -32,13 +32,15 @@ func (w *watcher) syncEpoch(ctx context.Context, info topology.Info) error {
 		return err
 	}
 	epoch := max(w.epoch, w.cluster.StandbyEpoch, redisEpoch)
-	// Check the primary too: a replica may have missed a promotion, and must know the epoch before it becomes eligible.
+	// Ask the primary too. This replica may have been away when the standby application was promoted, and must learn the new
+	// epoch before Sentinel may fail over to it.
 	if info.IsReplica() && (epoch.IsReadOnly() || !info.IsEligible()) {
 		other, _ := node.RedisAt(w.cluster, info.PrimaryHost).StandbyEpoch(ctx) // If the primary is unreachable, this replica is not in sync anyway.
 		epoch = max(epoch, other)
 	}
 	if epoch != redisEpoch && epoch.IsReadOnly() {
-		// Do not carry the source link or failed commands over from an earlier epoch.
+		// Before entering a new read-only epoch, disconnect from the previous source and reset the count of failed replicated
+		// commands.
 		if info.ReplicatesSource {
 			w.leaveSource(ctx, info, "a new term has started")
 			return nil // The next step enters the new epoch, once Redis is a master.
@@ -58,7 +60,7 @@ func (w *watcher) enterEpoch(ctx context.Context, epoch, redisEpoch config.Stand
 	}
 	if epoch > w.epoch {
 		slog.Info("term: a new term has started", "term", epoch, "holds_writes", epoch.IsReadOnly())
-		// Notify the charm only of epochs that it has not recorded itself.
+		// The charm already knows the epoch in cluster.json, so notify it only of a later one.
 		if epoch > w.cluster.StandbyEpoch {
 			notify.Charm(notify.Soon)
 		}
@@ -73,7 +75,7 @@ func (w *watcher) enterEpoch(ctx context.Context, epoch, redisEpoch config.Stand
 // stepReadOnly runs one check of the primary of a read-only application.
 func (w *watcher) stepReadOnly(ctx context.Context, info topology.Info) (pause time.Duration, isServing bool) {
 	c, own := w.cluster, w.local()
-	// When the application becomes writable, the primary is unfenced as after a restart.
+	// Mark the primary as fenced, so that stepPrimary lifts the fence once the application becomes writable.
 	w.role.isFenced = true
 	w.failures.Record(own.RaiseGuard(ctx, config.StartGuard), "write guard: it cannot be raised")
 	if info.ReplicatesSource && info.Link != topology.LinkUp {
@@ -83,7 +85,8 @@ func (w *watcher) stepReadOnly(ctx context.Context, info topology.Info) (pause t
 	if info.ReplicatesSource && !c.IsStandbyIn(w.epoch) {
 		w.leaveSource(ctx, info, "the application is read-only, and not a standby")
 	} else if info.ReplicatesSource && info.FailedCommands > 0 {
-		// Detaching changes the replication ID, which forces a full sync later.
+		// The data now differs from the source's. REPLICAOF NO ONE changes the replication ID, so the next sync will be a full
+		// one.
 		w.leaveSource(ctx, info, "a replicated command has failed")
 	} else if info.SyncState() == topology.Disconnected && w.standby.HasDiverged(c.Source) {
 		w.leaveSource(ctx, info, "it may lack writes that this application has")
@@ -98,7 +101,8 @@ func (w *watcher) stepReadOnly(ctx context.Context, info topology.Info) (pause t
 	if !own.IsLocked(ctx) {
 		w.failures.Record(own.SetPriority(ctx, config.Eligible), "watch: the priority cannot be set")
 		w.stepDownIfReplaced(ctx)
-		// Sentinel must see this Redis as a master before it can complete a failover.
+		// Replicate from the source only once the Sentinels have accepted this primary. A failover to it cannot complete unless
+		// Sentinel sees it in the master role.
 		if !info.ReplicatesSource && c.IsStandbyIn(w.epoch) && w.standby.Admits(c.Source) && w.isAccepted(ctx) {
 			w.joinSource(ctx, info)
 		}
@@ -117,8 +121,8 @@ func (w *watcher) waitForEpochChange(ctx context.Context) {
 	})
 }
 
-// joinSource points the primary at the relay. After a failed replicated command, which would probably recur, it does so only in a
-// new standby epoch or after a restart.
+// joinSource makes the primary replicate from the source, through the agent's local relay port. If a replicated command has
+// failed, it would probably fail again, so the primary reconnects only in a new standby epoch or after a restart.
 func (w *watcher) joinSource(ctx context.Context, info topology.Info) {
 	if info.FailedCommands > 0 && w.joinedEpoch == w.epoch {
 		return
@@ -141,10 +145,11 @@ func (w *watcher) resetFailedCommands(ctx context.Context, info topology.Info) e
 	return w.local().Do(ctx, node.Command{"CONFIG", "RESETSTAT"})
 }
 
-// leaveSource detaches the primary from the source. It stays fenced.
+// leaveSource makes a standby's primary stop replicating from the source. The primary still refuses writes.
 func (w *watcher) leaveSource(ctx context.Context, info topology.Info, reason string) {
 	if info.Link != topology.LinkUp && !info.HasKeys && w.hadKeys {
-		// An empty master would wipe its replicas. The volume or a replica still has the data.
+		// Redis has flushed its data for a full sync that did not finish. As an empty master it would wipe its replicas, so
+		// restart it instead: the volume or a replica still has the data.
 		w.restart("Redis has dropped its data, and has not loaded that of the source")
 		return
 	}
@@ -166,8 +171,8 @@ func (w *watcher) stepPromoted(ctx context.Context, info topology.Info) (pause t
 	return poll.Fast, false
 }
 
-// fenceIfRequested fences this application for a standby that is being promoted, and confirms that to the standby once no failover
-// can undo it.
+// fenceIfRequested makes this application read-only if one of its standbys is being promoted and has asked for that. It confirms
+// to the standby only once every promotable replica is read-only too, so that a failover cannot make the application writable.
 func (w *watcher) fenceIfRequested(ctx context.Context) error {
 	c := w.cluster
 	if isRequested, err := w.local().IsFenceRequested(ctx); err != nil || !isRequested {

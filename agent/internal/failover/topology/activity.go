@@ -5,7 +5,7 @@ import "strings"
 // Activity holds the counters used to detect client writes. The replication offset is unsuitable, because PINGs and expiry also
 // advance it.
 type Activity struct {
-	stream   string // identifies the process and role; counters are only comparable if it matches
+	stream   string // run ID and previous replication ID; two samples are comparable only if this matches
 	calls    int
 	changes  int
 	lastSave int
@@ -21,8 +21,8 @@ func ActivityOf(info Info, commandStats string, writes []string) Activity {
 	return activity
 }
 
-// HasWritesSince reports whether Redis has accepted a write since an earlier sample. The changes counter also covers unknown
-// commands, but every save resets it.
+// HasWritesSince reports whether Redis has accepted a write since an earlier sample. It compares the calls of known write
+// commands. To catch other commands it also compares rdb_changes_since_last_save, unless a save has reset that counter.
 func (a Activity) HasWritesSince(before Activity) bool {
 	return a.stream == before.stream && (a.calls > before.calls || a.lastSave == before.lastSave && a.changes > before.changes)
 }

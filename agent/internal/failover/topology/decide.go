@@ -51,8 +51,8 @@ type Decision struct {
 // FailoverRetry is the time between failover requests: about the duration of a failover.
 const FailoverRetry = 4 * time.Second
 
-// Decide chooses the role of a starting Redis. A node becomes primary only if it has its data and a majority of the planned
-// Sentinels advertises it. If they advertise another node, it replicates from that node.
+// Decide chooses the role of a starting Redis. Normally a node becomes primary only if it has its data and a majority of
+// Sentinels names it as the primary; those of departing units do not count. If they name another node, it replicates from that.
 func Decide(f Facts) Decision {
 	c := f.Cluster
 	isLeaving := func(s Sentinel) bool { return !slices.Contains(c.Peers, s.Host) }
@@ -80,19 +80,19 @@ func Decide(f Facts) Decision {
 	case slices.ContainsFunc(f.Sentinels, func(s Sentinel) bool { return s.Recorded == c.Host && s.IsFailingOver() }):
 		return Decision{ToWait, nil, "a failover from this node is under way"}
 	case hasData && isDown && f.DownFor <= c.Limits.FailoverWait && isReplaceable:
-		// A failover is about to begin, and would demote this node again. Without an eligible replica there is no failover, and
-		// this node remains the primary.
+		// Wait, because Sentinel is about to fail over and would demote this node. This case requires a promotable replica:
+		// without one there is no failover, and this node remains the primary.
 		return Decision{ToWait, nil, "the Sentinels have noticed the absence of this node"}
 	case f.Data == AOF && f.ShouldYield && isReplaceable && f.SinceRequest == 0 && !isDown && len(executors) > 0:
-		// A loading Redis still replies to the Sentinels, so they would detect the outage late or never.
+		// Request the failover explicitly. A loading Redis still replies to PING, so Sentinel would start one late or never.
 		return Decision{ToRequestFailover, executors, ""}
 	case f.Data == AOF && f.ShouldYield && f.SinceRequest > 0 && f.SinceRequest < FailoverRetry:
 		return Decision{ToWait, nil, "a replica is about to replace this node"}
 	case f.Data == AOF && c.IsSingleUnit():
 		return Decision{ToBePrimary, nil, "named by a majority, with its data"}
 	case hasData:
-		// A Sentinel may count the downtime of the previous process, and fail over while the new process serves. A Redis that
-		// starts from a snapshot also has no AOF for new writes yet.
+		// Refuse writes at first, because Sentinel may still fail over in reaction to the previous process's downtime. Also, a
+		// Redis that starts from dump.rdb has no AOF yet in which to persist new writes.
 		return Decision{ToBeFencedPrimary, nil, "named by a majority, with its data"}
 	case f.Data == NoData && f.MayStartEmpty:
 		return Decision{ToBePrimary, nil, "the first in this application"}

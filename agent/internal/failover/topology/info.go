@@ -82,10 +82,10 @@ type Info struct {
 
 	// INFO replication
 	Role             Role
-	ReplicatesSource bool // true for a standby's primary that replicates through the agent's relay
+	ReplicatesSource bool // true for a standby's primary while it replicates from the external source
 	Offset           int
 	Stream           Stream
-	Replicas         []Replica // excludes the archiver
+	Replicas         []Replica // connected replicas, without the agent's connection for continuous backup
 	HasGuard         bool
 	GoodReplicas     int // only reported while min-replicas-to-write is set
 
@@ -120,7 +120,8 @@ type Replica struct {
 	LagSeconds int
 }
 
-// HasValidPort reports whether the replica is a real Redis. Backups and relays announce an invalid port.
+// HasValidPort reports whether the replica is a real Redis. An agent that connects as a replica, for a backup or on behalf of a
+// standby, announces an out-of-range port.
 func (r Replica) HasValidPort() bool { return r.Port < 1<<16 }
 
 // ParseInfo parses the reply to INFO.
@@ -226,8 +227,8 @@ func (i Info) IsReplica() bool { return i.Role == RoleReplica }
 // IsMaster reports whether Redis itself has the master role, which it needs to accept writes.
 func (i Info) IsMaster() bool { return i.IsPrimary() && !i.ReplicatesSource }
 
-// MayBePrimaryOf reports whether this Redis may have been a primary when it later sent a stream with the given replication ID. A
-// changed ID may mean that it was promoted after this INFO.
+// MayBePrimaryOf reports whether this Redis may be the primary of the stream replID, which it sent after this INFO was taken.
+// That is so if it was already a primary, or if the ID has changed since, because a promotion changes the ID.
 func (i Info) MayBePrimaryOf(replID string) bool {
 	return i.IsPrimary() || replID != i.Stream.ReplID
 }
@@ -243,7 +244,8 @@ func (i Info) IsInSyncWith(primary string) bool {
 // IsStale reports whether this replica has missed several PINGs of its primary.
 func (i Info) IsStale() bool { return i.SilentSeconds >= 3*config.PingSeconds }
 
-// IsRestoring reports whether this Redis is syncing from a restore, as opposed to an external Redis on the same port.
+// IsRestoring reports whether this Redis is restoring a backup, which it does by replicating from an agent's BackupPort. The host
+// is checked too, because an external Redis could use the same port.
 func (i Info) IsRestoring(c *config.Cluster) bool {
 	return i.PrimaryPort == config.BackupPort && c.IsUnit(i.PrimaryHost)
 }
@@ -253,8 +255,8 @@ func (i Info) IsBeingDumped() bool {
 	return slices.ContainsFunc(i.Replicas, func(r Replica) bool { return r.Port == config.DumpPort })
 }
 
-// HasFailedFsync reports whether Redis's last background fsync failed. A failed write has the same status, but stays in the
-// buffer.
+// HasFailedFsync reports whether Redis's last background fsync failed. aof_last_write_status is also "err" after a failed write,
+// but in that case the unwritten data is still in the AOF buffer.
 func (i Info) HasFailedFsync() bool {
 	return i.AOFEnabled && i.LastAOFWrite == WriteFailed && i.AOFBufferBytes == 0
 }
@@ -265,7 +267,7 @@ func (i Info) HasCompleteAOF() bool { return i.AOFEnabled && !i.AOFRewriting && 
 // IsPersisted reports whether the AOF is complete or persistence is off.
 func (i Info) IsPersisted(c *config.Cluster) bool { return !c.Persists() || i.HasCompleteAOF() }
 
-// AcceptsWrites reports whether this Redis is a primary whose write guard is met.
+// AcceptsWrites reports whether this Redis is a master with enough replicas in sync. guard is its min-replicas-to-write.
 func (i Info) AcceptsWrites(guard int) bool { return i.IsMaster() && i.GoodReplicas >= guard }
 
 // HasReplicas reports whether any Redis replicates from this one, or is about to.

@@ -14,7 +14,8 @@ type Span struct {
 	From, To int64
 }
 
-// LastWrite returns the earliest position that is known to have the same data as p.
+// LastWrite moves p back to the start of the span if p lies within it. The span has no writes, so both positions have the same
+// data.
 func (s Span) LastWrite(p Position) Position {
 	if p.ReplID == s.ReplID && p.Offset <= s.To {
 		p.Offset = min(p.Offset, s.From)
@@ -22,27 +23,27 @@ func (s Span) LastWrite(p Position) Position {
 	return p
 }
 
-// Lineage tracks the position of a standby's data in the source's stream. The zero value means that there has been no sync in
-// this standby epoch.
+// Lineage tracks how far a standby has replicated its source's stream. The zero value means that the application has not synced
+// since it became a standby.
 type Lineage struct {
 	// ReplID is the replication ID of the source at the last sync. Redis forgets it when it restarts.
 	ReplID string
 	// SeenOffset is the offset of the last write observed on the standby's primary. More writes may have arrived since.
 	SeenOffset int64
 
-	// lastWrite is the position of the last write on the Redis with run ID lastWriteRunID. Redis keeps only one former
-	// replication ID, so it loses this position the second time it becomes a master.
+	// lastWrite is the position of the last write that the Redis process lastWriteRunID received from the source. It is kept here
+	// because Redis remembers only one previous replication ID, and so forgets it after a second REPLICAOF NO ONE.
 	lastWrite      Position
 	lastWriteRunID string
 
-	// admitted is the source's position when it was admitted. It is an upper bound for the primary's data while the primary's
-	// replication ID is admittedReplID.
+	// admitted is the source's position when Admit accepted it, and admittedReplID is the replication ID that the standby's
+	// primary had then. As long as the primary keeps that ID, it has no writes beyond that position.
 	admitted       Position
 	admittedReplID string
 }
 
 // Observe updates the lineage from the INFO of the standby's primary, which shares the source's replication ID once its link has
-// been up. tail is the write-free end of the relayed stream.
+// been up. tail is the part of the received stream that follows the last write.
 func (l *Lineage) Observe(primary Info, tail Span) {
 	own := primary.Stream
 	if primary.ReplicatesSource && !primary.LinkNeverUp && !primary.Loading {
@@ -67,7 +68,7 @@ func (l *Lineage) position(primary Info) Position {
 	if l.lastWrite.ReplID == l.ReplID && l.lastWriteRunID == primary.RunID {
 		return l.lastWrite
 	}
-	// An AOF stores no replication offset, so assume the worst case.
+	// The offset was not observed on this process, and an AOF does not store it. Assume the highest possible one.
 	const anyOffset = 1 << 62
 	return Position{l.ReplID, anyOffset}
 }
@@ -77,8 +78,8 @@ func (l *Lineage) IsAheadOf(server Info) bool {
 	return server.Stream.ReplID == l.ReplID && server.Stream.Offset < l.SeenOffset
 }
 
-// Admit returns ErrDiverged unless the data of a source may replace that of the primary. confirmed is the run ID of the source that
-// the operator has chosen for the first sync.
+// Admit checks that the standby's primary can sync from source without losing writes, and returns ErrDiverged otherwise.
+// confirmed is the run ID of a source that the operator has allowed to overwrite existing data in the first sync.
 func (l *Lineage) Admit(source, primary Info, tail Span, confirmed string) error {
 	l.Observe(primary, tail)
 	isFirstSync := l.ReplID == ""

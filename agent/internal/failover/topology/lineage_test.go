@@ -2,7 +2,7 @@ package topology
 
 import "testing"
 
-func TestAdmitRequiresEveryStandbyWrite(t *testing.T) {
+func TestAdmitRejectsSourceThatLacksWritesOfStandby(t *testing.T) {
 	forked := func(at int64) Info {
 		return Info{Stream: Stream{ReplID: "new", Offset: 9000, FormerReplID: "old", FormerUntil: at}}
 	}

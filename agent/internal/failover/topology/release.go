@@ -13,7 +13,7 @@ type Release struct {
 	Version [3]int
 }
 
-// ReleaseOf parses a text such as "Redis 7.0.15".
+// ReleaseOf parses a string such as "Redis 7.0.15".
 func ReleaseOf(text string) Release {
 	server, version, _ := strings.Cut(text, " ")
 	release := Release{Server: server}
@@ -32,7 +32,8 @@ func (r Release) Supports(other Release) bool {
 	return isRelated && r.isAtLeast(other.Version[:2]...)
 }
 
-// GuardsScripts reports whether min-replicas-to-write also applies to scripts. Version 6.3 is KeyDB, which was forked from 6.2.6.
+// GuardsScripts reports whether min-replicas-to-write also blocks writes from Lua scripts, as it does since Redis 6.2.7. Version
+// 6.3 is excluded because it is KeyDB, a fork of 6.2.6.
 func (r Release) GuardsScripts() bool {
 	return r.isAtLeast(7) || r.isAtLeast(6, 2, 7) && !r.isAtLeast(6, 3)
 }

@@ -44,8 +44,8 @@ func AcceptanceOf(c *config.Cluster, sentinels []Sentinel, upMS int) Acceptance 
 	return Accepted
 }
 
-// Successor returns the host that has replaced this host as primary, once that is certain. Just after a failover to this host,
-// most Sentinels may still name the former primary.
+// Successor returns the host that has replaced this host as primary, once that is certain. A majority of Sentinels is not enough,
+// because just after a failover to this host most may still name the former primary. So config epochs are checked too.
 func Successor(c *config.Cluster, sentinels []Sentinel) (host string, isReplaced bool) {
 	latest := LatestEpoch(sentinels)
 	isUnsettled := slices.ContainsFunc(sentinels, func(s Sentinel) bool {
@@ -74,8 +74,8 @@ func IsLeftBehind(own, other Info) bool {
 	return own.IsStale() && isCurrent && other.Stream.ReplID == own.Stream.ReplID && other.Offset > own.Offset
 }
 
-// HasLostReplicas reports whether the local primary has too few replicas left, while a promotable one may be behind a network
-// partition. A node counts as lost once the local Sentinel, own, has waited limitMS for its reply.
+// HasLostReplicas reports whether fewer than MinReplicas replicas respond, and at least one unresponsive replica could be
+// promoted. A replica is unresponsive once the local Sentinel, own, has waited limitMS for its reply.
 func HasLostReplicas(c *config.Cluster, own Sentinel, limitMS int) bool {
 	planned := slices.DeleteFunc(slices.Clone(own.Replicas), func(r KnownNode) bool { return !slices.Contains(c.Peers, r.Host) })
 	left := count(planned, func(r KnownNode) bool { return r.SilentMS < limitMS })
@@ -83,9 +83,10 @@ func HasLostReplicas(c *config.Cluster, own Sentinel, limitMS int) bool {
 	return left < c.MinReplicas && promotable > 0
 }
 
-// WithObservedPriorities returns a copy of replicas in which only an observed config.Eligible counts as eligible. Use it while
-// min-replicas-to-write is 0. Sentinel assumes the default priority for a replica that it has not reached since the last
-// failover, but an eligible replica would have raised min-replicas-to-write.
+// WithObservedPriorities returns a copy of replicas in which every priority other than config.Eligible is set to 0. Sentinel
+// reports the default priority, 100, for a replica that it has not reached since the last failover. Use this only while the
+// primary's min-replicas-to-write is 0. Such a replica cannot be promotable then, because its agent would have raised that
+// setting.
 func WithObservedPriorities(replicas []KnownNode) []KnownNode {
 	seen := slices.Clone(replicas)
 	for i := range seen {
@@ -103,7 +104,7 @@ func IsPartitioned(c *config.Cluster, own Sentinel, others []KnownNode, limitMS 
 	return HasLostReplicas(c, own, limitMS) && lost >= own.Quorum && 2*lost > len(others)
 }
 
-// UnitsInSync returns how many of the replicas that Redis counts for its write guard are units.
+// UnitsInSync returns the number of replicas that count towards min-replicas-to-write, leaving out external replicas.
 func UnitsInSync(c *config.Cluster, primary Info, maxLagSeconds int) int {
 	return count(primary.Replicas, func(r Replica) bool { return c.IsUnit(r.Host) && r.Online && r.LagSeconds <= maxLagSeconds })
 }
@@ -125,7 +126,8 @@ func (all Eligibilities) Count(wanted Eligibility) int {
 	return count(all, func(each Eligibility) bool { return each == wanted })
 }
 
-// NeededReplicas returns how many of hosts the write guard must count: those that might be promoted or are in sync anyway.
+// NeededReplicas returns the min-replicas-to-write that hosts call for: the number of them that Sentinel might promote or that
+// are in sync. found[i] is the Eligibility of hosts[i].
 func NeededReplicas(hosts []string, found Eligibilities, inSync []string) (number int) {
 	for i, host := range hosts {
 		if found[i] != Unpromotable || slices.Contains(inSync, host) {

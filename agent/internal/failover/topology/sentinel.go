@@ -24,12 +24,12 @@ const (
 // Sentinel is the state that the Sentinel of one host reports.
 type Sentinel struct {
 	Host              string
-	Advertised        string // the primary that Sentinel returns to clients
-	Recorded          string // the primary that the fields below describe; differs from Advertised during a failover
+	Advertised        string // the primary according to SENTINEL GET-MASTER-ADDR-BY-NAME
+	Recorded          string // the primary according to SENTINEL MASTER, which lags behind Advertised during a failover
 	Flags             []Flag
 	Epoch             int
-	PongAgeMS         int // time since the recorded primary's last valid PING reply
-	Quorum            int // configured quorum, excluding config.ReadOnlyQuorum
+	PongAgeMS         int // time since the last valid PING reply from the host in Recorded
+	Quorum            int // configured quorum, without the amount that is added to disable failover (config.ReadOnlyQuorum)
 	DownAfterMS       int
 	Replicas          []KnownNode
 	NumOtherSentinels int
@@ -69,7 +69,7 @@ func ParseSentinel(host string, addressReply, primaryReply, replicasReply any) (
 	}
 	if s.Quorum > config.ReadOnlyQuorum {
 		s.Quorum -= config.ReadOnlyQuorum
-		// Sentinel reports a primary that replicates from a source as down, although it replies.
+		// A standby's primary has the replica role, so Sentinel flags it s_down. Ignore the flag while it answers PINGs.
 		if s.PongAgeMS < s.DownAfterMS {
 			s.Flags = slices.DeleteFunc(s.Flags, func(flag Flag) bool { return flag == flagDown })
 		}
@@ -96,7 +96,7 @@ func ParseKnownNodes(reply any) (nodes []KnownNode) {
 			SilentMS:   f.number("last-ping-sent"),
 		}
 		if slices.Contains(known.Flags, flagDown) {
-			// Sentinel sends no PING to a node that it cannot dial.
+			// Sentinel sends no PING to a node that it cannot connect to, so use the age of the last reply instead.
 			known.SilentMS = f.number("last-ok-ping-reply")
 		}
 		nodes = append(nodes, known)
@@ -116,7 +116,8 @@ func (s Sentinel) ReportsDown() bool { return slices.Contains(s.Flags, flagDown)
 
 func (s Sentinel) IsFailingOver() bool { return slices.Contains(s.Flags, flagFailingOver) }
 
-// LacksOnlyReadOnlyQuorum reports whether SENTINEL CKQUORUM failed only because the quorum is raised by config.ReadOnlyQuorum.
+// LacksOnlyReadOnlyQuorum reports whether a SENTINEL CKQUORUM that failed would have passed with the normal quorum. A read-only
+// application raises its quorum by config.ReadOnlyQuorum to disable automatic failover.
 func (s Sentinel) LacksOnlyReadOnlyQuorum(rejection string) bool {
 	var usable int
 	_, err := fmt.Sscanf(rejection, "NOQUORUM %d usable", &usable)
@@ -162,8 +163,8 @@ func (n KnownNode) IsEligible() bool { return n.Priority != config.NotEligible }
 
 func (n KnownNode) mayBePromoted() bool { return n.IsEligible() && n.IsUp() }
 
-// LatestEpoch returns the highest config epoch, that is, the number of the latest failover. A Sentinel that has lost its state
-// counts from 0 until it receives the epoch from the others, which override any failover that it runs meanwhile.
+// LatestEpoch returns the highest config epoch, which identifies the latest failover. A Sentinel that has lost its state restarts
+// at epoch 0. If it runs a failover before it has learnt the current epoch, the other Sentinels override the result.
 func LatestEpoch(sentinels []Sentinel) (latest int) {
 	for _, each := range sentinels {
 		latest = max(latest, each.Epoch)
@@ -176,8 +177,8 @@ func WithLatestEpoch(sentinels []Sentinel) Sentinel {
 	return slices.MaxFunc(sentinels, func(a, b Sentinel) int { return a.Epoch - b.Epoch })
 }
 
-// MajorityPrimary returns the primary that a majority of the Sentinels of voters advertises. A Sentinel that is failing over
-// advertises the new primary before it records it.
+// MajorityPrimary returns the primary that the Sentinels of more than half of voters name. It uses the reply to SENTINEL
+// GET-MASTER-ADDR-BY-NAME, which shows the new primary earlier in a failover than SENTINEL MASTER does.
 func MajorityPrimary(voters []string, sentinels []Sentinel) (primary string, isNamed bool) {
 	votes := map[string]int{}
 	for _, each := range sentinels {

@@ -15,12 +15,12 @@ type Capacity struct {
 	Modules     []string
 }
 
-// CheckFit returns an error unless the data of a source fits.
+// CheckFit returns an error if the local Redis lacks the memory, disk space, databases or modules for the source's data.
 func CheckFit(source Info, own Capacity) error {
 	if err := CheckMemory(source, own.MemoryBytes); err != nil {
 		return err
 	}
-	// Redis stores the received RDB file and then writes its AOF.
+	// The volume needs room for two copies: Redis stores the received RDB file and then writes its AOF.
 	if needed := 2 * source.DatasetMemory; needed > own.VolumeBytes {
 		return fmt.Errorf("its data needs up to %d MiB of the volume, which has room for %d", needed>>20, own.VolumeBytes>>20)
 	}

@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-func TestStandbyPrimaryIsNotMaster(t *testing.T) {
+func TestStandbyPrimaryCountsAsPrimaryButAcceptsNoWrites(t *testing.T) {
 	info := ParseInfo("role:slave\nmaster_host:127.0.0.1\nmaster_port:6381\nmaster_link_status:down\n")
 	if !info.IsPrimary() || info.IsReplica() || info.IsMaster() || info.AcceptsWrites(0) || info.SyncState() != Disconnected {
 		t.Errorf("%+v", info)

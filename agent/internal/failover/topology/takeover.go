@@ -23,8 +23,8 @@ const (
 	Stopping            Verdict = "stopping"
 )
 
-// EvaluateTarget decides whether the replica on host can take over from source. An eligible replica always has a complete AOF.
-// isStopping sends a request, so it is evaluated last.
+// EvaluateTarget decides whether the replica on host can take over from the primary, source. The AOF is not checked, because a
+// replica gets a non-zero priority only once its AOF is complete. isStopping sends a request, so it is called last.
 func EvaluateTarget(host string, info Info, source string, sentinels []Sentinel, isStopping func() bool) Verdict {
 	own := slices.IndexFunc(sentinels, func(s Sentinel) bool { return s.Host == host })
 	switch {
@@ -50,8 +50,8 @@ func EvaluateTarget(host string, info Info, source string, sentinels []Sentinel,
 	return Fit
 }
 
-// PromotesOnly reports whether target is the only replica that a Sentinel would promote. Other units must be ineligible. External
-// replicas, which the agent cannot configure, must rank after the target.
+// PromotesOnly reports whether target is the only replica that a Sentinel would promote. Other units must be down or have
+// replica-priority 0. External replicas, which the agent cannot configure, only need a higher priority number than the target.
 func PromotesOnly(c *config.Cluster, s Sentinel, target string) bool {
 	known, isKnown := s.Replica(target)
 	competes := func(r KnownNode) bool {
