@@ -24,7 +24,7 @@ class FakeClient:
     ):
         self.host, self.port, self.username, self.password = host, port, username, password
         self.connection_pool = SimpleNamespace()
-        """The charm sets the pool's connection class for TLS."""
+        """A placeholder on which the charm can set its connection class for TLS."""
         self.cluster = cluster
         cluster.open_clients += 1
 

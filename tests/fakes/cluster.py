@@ -194,7 +194,7 @@ class Cluster(CommandHandler):
         return set(self.redises[host].keys)
 
     def is_settled(self) -> bool:
-        """Whether all nodes are up, in sync and eligible, and Sentinels know the topology."""
+        """Whether all nodes are up, in sync and promotable, and Sentinels know the topology."""
         all_hosts = set(self.hosts)
         primaries = {self.sentinels[h].primary for h in self.hosts}
         if len(primaries) != 1:

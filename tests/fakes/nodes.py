@@ -17,7 +17,7 @@ class FakeRedis:
     host: str
     running: bool = False
     starting: bool = False
-    """The pod agent is looking for the primary before it starts Redis."""
+    """Whether the pod agent is still looking for the primary and has not started Redis yet."""
     frozen: bool = False
     primary: str | None = None
     keys: list[str] = field(default_factory=list)
@@ -33,7 +33,7 @@ class FakeRedis:
     """The hosts whose Sentinels the pod agent queries before it starts Redis."""
     may_start_empty: bool = False
     down_ticks: int = 0
-    """Clock ticks for which a starting node has seen the primary reported down."""
+    """How many clock ticks this node has waited to start while the primary is reported down."""
     version: str = "7.0.15"
     format: int = 10
 

@@ -156,7 +156,7 @@ class Processes:
             node.keys = list(source.keys)
 
     def _manage_settings(self, node: FakeRedis) -> None:
-        """Set the replica priority and the write guard as the pod agent does."""
+        """Set ``replica-priority`` and ``min-replicas-to-write`` as the pod agent does."""
         primary = node.primary or node.host
         if any(s[:2] == (primary, c.HANDOVER_CHANNEL) for s in self.subscriptions):
             return

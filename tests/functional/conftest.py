@@ -78,7 +78,7 @@ def timeouts(request: pytest.FixtureRequest, monkeypatch: pytest.MonkeyPatch) ->
 
 @pytest.fixture(scope="module")
 def _shared() -> Iterator[list[RealCluster]]:
-    """Hold the cluster between tests, because forming one takes seconds."""
+    """Keep the shared cluster running between tests, because forming one takes seconds."""
     kept: list[RealCluster] = []
     yield kept
     for cluster in kept:
@@ -92,7 +92,7 @@ def real_cluster(
     request: pytest.FixtureRequest,
     tmp_path_factory: pytest.TempPathFactory,
 ) -> Iterator[RealCluster]:
-    """Yield a settled cluster of three nodes, with no keys and empty logs.
+    """Yield a healthy cluster of three nodes, with no keys and empty logs.
 
     The tests of a file share it. It is replaced after a failed test.
     """
@@ -131,7 +131,7 @@ def shared_node(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Node]:
 def cluster(
     request: pytest.FixtureRequest, monkeypatch: pytest.MonkeyPatch
 ) -> Cluster | RealCluster:
-    """Return a settled cluster of three nodes; the test runs on a fake and on a real one."""
+    """Return a healthy cluster of three nodes; the test runs on a fake and on a real one."""
     if request.param == "fake":
         return Cluster(HOSTS).form().install(monkeypatch)
     return request.getfixturevalue("real_cluster")
@@ -142,7 +142,8 @@ def make_cluster(
     _shared: list[RealCluster], tmp_path: Path, timeouts: Timeouts, request: pytest.FixtureRequest
 ) -> Iterator[Callable[..., RealCluster]]:
     """Yield a factory of unstarted clusters that belong to this test alone."""
-    # Sentinels of the shared cluster would discover this one through a Redis at EXTERNAL_HOST.
+    # Stop the shared cluster first. Its Sentinels would otherwise discover the new cluster through
+    # a Redis that a test starts at EXTERNAL_HOST.
     while _shared:
         _shared.pop().close()
     made: list[RealCluster] = []

@@ -145,7 +145,8 @@ def test_client_cannot_block_handover(real_cluster: RealCluster, user: str):
     primary = real_cluster.primary
     client = login(primary)
     hidden = client.pubsub()
-    # A pattern is the only way for a client to subscribe to the handover channel.
+    # A subscription to the handover channel acts as the handover lock. Clients are denied
+    # SUBSCRIBE on it, and their pattern subscriptions must not count as a lock.
     hidden.psubscribe("*")
     hidden.psubscribe(c.HANDOVER_CHANNEL)
     with pytest.raises(NoPermissionError):

@@ -106,7 +106,9 @@ class TestRedis8Modules:
         with start(request.param) as client:
             yield client
 
-    def test_relation_users_get_module_commands_by_key_access(self, server: redis.Redis):
+    def test_module_commands_of_relation_user_depend_on_its_key_patterns(
+        self, server: redis.Redis
+    ):
         create(with_users())
         assert may_run(server, TENANT) == TENANT_COMMANDS
         assert may_run(server, ALL_KEYS_USER) == ALL - {"ft.config"}
@@ -123,12 +125,12 @@ class TestRedis8Modules:
             ("~* +get (~a:* +@all)", TENANT_COMMANDS),
             ("%W~* +@all", TENANT_COMMANDS),
             ("%R~* %W~a:* +@all", TENANT_COMMANDS | {"ft._list", "ft.cursor", "json.mget"}),
-            # The secret may have such rules from an earlier revision.
+            # An earlier charm revision may have stored rules like these in the Juju secret.
             ("~a:* +ft.create +json.mget +json.get", {"json.get"}),
             ("~a:* +@all +new.get", TENANT_COMMANDS | {"new.get"}),
         ],
     )
-    def test_custom_users_get_module_commands_by_key_access(
+    def test_module_commands_of_custom_user_depend_on_its_key_patterns(
         self, server: redis.Redis, rules: str, expected: set[str]
     ):
         create(with_users(chosen=rules))
@@ -249,7 +251,7 @@ KEYLESS = """
 
 @pytest.mark.parametrize("image", IMAGES)
 def test_every_keyless_command_allowed_to_tenant_is_reviewed(image: str):
-    """A new server may bring a command that uses keys without declaring them."""
+    """A new server version may add a command that bypasses ACLs by not declaring its keys."""
     with running(image) as server:
         create(with_users())
         keyless, found = set(), node_users.known_commands(HOST, ACCESS)

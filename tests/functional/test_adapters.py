@@ -36,7 +36,7 @@ def move_primary(cluster: AnyCluster, target: str) -> None:
 
 
 def make_eligible(cluster: AnyCluster, target: str | None) -> None:
-    """Make one replica, or none, eligible, and wait until all Sentinels have seen it."""
+    """Let Sentinel promote only ``target`` (or no replica), and wait until all Sentinels know."""
     cluster.pause_agent_checks()
     wanted = {h: 100 if h == target else 0 for h in cluster.replicas}
     for host, priority in wanted.items():
@@ -65,7 +65,7 @@ def test_primary_reports_its_role_and_its_synced_replicas(cluster: AnyCluster):
     assert view.version == "7.0.15" or isinstance(cluster, RealCluster)
 
 
-def test_primary_without_write_guard_still_counts_its_replicas(cluster: AnyCluster):
+def test_primary_counts_its_replicas_when_min_replicas_to_write_is_zero(cluster: AnyCluster):
     cluster.pause_agent_checks()
     cluster.redis(cluster.primary).set({"min-replicas-to-write": "0"})
     assert cluster.redis(cluster.primary).view().connected_replicas == 2
@@ -183,7 +183,7 @@ def test_writes_to_replica_are_refused(cluster: AnyCluster):
         cluster.write(cluster.replicas[0], "stray")
 
 
-def test_primary_reports_that_its_write_guard_refuses_writes(cluster: AnyCluster):
+def test_primary_reports_that_min_replicas_to_write_blocks_writes(cluster: AnyCluster):
     cluster.pause_agent_checks()
     primary = cluster.primary
     cluster.redis(primary).set({"min-replicas-to-write": "3"})
@@ -373,7 +373,11 @@ def test_forced_failover_needs_no_majority(cluster: AnyCluster):
     cluster.eventually(lambda: sentinel.view().primary_down_ms > 0, "the primary is down")
 
     def force() -> bool:
-        """Sentinel refuses while its own attempt, triggered by stale down reports, is running."""
+        """Send SENTINEL FAILOVER; this may need retries.
+
+        Sentinel refuses the command while it is attempting a failover of its own, which stale down
+        reports from its peers can trigger.
+        """
         sentinel.force_failover()
         return True
 
@@ -453,7 +457,7 @@ def test_consecutive_handovers_lose_no_writes(cluster: AnyCluster):
     assert writer.lost() == set()
 
 
-def test_cluster_settles_after_handover(cluster: AnyCluster):
+def test_cluster_becomes_healthy_after_handover(cluster: AnyCluster):
     target = cluster.replicas[-1]
     move_primary(cluster, target)
     cluster.settle()

@@ -223,7 +223,9 @@ def test_writes_are_refused_if_aof_cannot_be_written(make_cluster: ClusterFactor
         wait_until(lambda: FSYNC_FAILED in node.log("redis"), "the agent reports the failure")
 
 
-def test_primary_whose_volume_was_full_waits_for_sentinels(real_cluster: RealCluster):
+def test_primary_stays_fenced_after_full_volume_until_sentinels_see_it_up(
+    real_cluster: RealCluster,
+):
     """Sentinels treat MISCONF replies as downtime, so a failover may already be running."""
     primary = real_cluster.primary_node
     client = primary.client()
@@ -236,17 +238,18 @@ def test_primary_whose_volume_was_full_waits_for_sentinels(real_cluster: RealClu
     wait_until(lambda: not write_error(client), "writes are accepted again")
 
 
-def test_volume_that_recovers_during_handover_leaves_guard_raised(
+def test_primary_stays_fenced_if_full_volume_recovers_during_handover(
     real_cluster: RealCluster,
 ):
-    """A handover relies on the write guard if its CLIENT PAUSE ends early."""
+    """A handover relies on min-replicas-to-write to block writes if CLIENT PAUSE ends early."""
     primary = real_cluster.primary_node
     client = primary.client()
     with handover_lock(primary):
         with full_and_guarded(primary):
             pass
         wait_until(client.ping, "the AOF is writable again")
-        # Without the handover, the first check after these replies would lift the guard.
+        # The pod agent normally unblocks writes at its first check after the Sentinels get PING
+        # replies again. During a handover it must keep them blocked.
         primary.wait_for_check()
         wait_for_sentinel_pings(real_cluster, real_cluster.hosts)
         primary.wait_for_check()

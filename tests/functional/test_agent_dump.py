@@ -117,7 +117,7 @@ def test_dump_progress_rises_steadily_with_few_large_values(make_cluster: Cluste
     assert percents == pytest.approx([10, 20, 30], abs=5)
 
 
-def test_dump_aborted_by_redis_is_not_blamed_on_store(make_cluster: ClusterFactory):
+def test_error_of_dump_aborted_by_redis_does_not_blame_object_store(make_cluster: ClusterFactory):
     node = start_single(make_cluster(1))
     fill(node)
     node.client().config_set("rdb-key-save-delay", 10000)

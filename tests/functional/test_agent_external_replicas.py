@@ -1,7 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""An external Redis replicates from the primary, or a unit is pointed at it with REPLICAOF."""
+"""External Redis servers that replicate from the primary, or that a unit replicates from."""
 
 from __future__ import annotations
 
@@ -104,7 +104,7 @@ def test_failover_prefers_units_to_synced_external_replica(
     assert not was_external_promoted(real_cluster)
 
 
-def test_external_replica_does_not_satisfy_write_guard(
+def test_external_replica_does_not_count_towards_min_replicas_to_write(
     real_cluster: RealCluster, external: redis.Redis
 ):
     primary = real_cluster.primary_node

@@ -27,7 +27,7 @@ LOADED = "DB loaded from"
 
 @pytest.fixture
 def node(real_cluster: RealCluster) -> Iterator[Node]:
-    """Yield a killed replica whose dataset on the volume counts as large."""
+    """Yield a killed replica whose pod agent treats the dataset on its volume as large."""
     real_cluster.write(real_cluster.primary, "precious")
     node = real_cluster.nodes[real_cluster.replicas[0]]
     wait_until(lambda: "precious" in real_cluster.keys(node.host), "the data is replicated")
@@ -118,8 +118,8 @@ def test_replica_refuses_reads_until_full_sync_completes(node: Node):
     start_with_sync_blocked(node)
     with node.client() as client, pytest.raises(MasterDownError):
         client.get("precious")
-    # The replica keeps waiting while a primary exists. Otherwise the expired timeout would
-    # restart it at the second check.
+    # Set the timeout for finding a primary to zero. Without a primary, the pod agent would now
+    # restart Redis with its local data within two checks. Here one exists, so it must not.
     node.apply(source=0)
     node.wait_for_check()
     node.wait_for_check()

@@ -72,7 +72,8 @@ def test_stopping_primary_hands_over_without_losing_writes(real_cluster: RealClu
     node = real_cluster.primary_node
     with real_cluster.writer() as writer:
         assert stop_redis(node) == 0
-        # The remaining replica must be eligible already, in case the new primary dies next.
+        # Sentinel must already be able to promote the remaining replica, in case the new primary
+        # dies next.
         views = [
             real_cluster.redis(host).view() for host in real_cluster.hosts if host != node.host
         ]
@@ -121,7 +122,7 @@ def test_slow_handover_loses_no_writes(real_cluster: RealCluster):
     assert write_guard(node) == guard
 
 
-def test_aborted_handover_lowers_write_guard_again(real_cluster: RealCluster):
+def test_aborted_handover_restores_min_replicas_to_write(real_cluster: RealCluster):
     node = real_cluster.primary_node
     guard = write_guard(node)
 
@@ -135,7 +136,7 @@ def test_aborted_handover_lowers_write_guard_again(real_cluster: RealCluster):
     assert "NOGOODSLAVE No suitable replica" in node.log("hand-over").splitlines()[-1]
     assert {write_guard(each) for each in real_cluster.nodes.values()} == {guard}
     real_cluster.write_unpaused(node.host, "taken at once")
-    # Both replicas must be eligible again, in case the primary stops next.
+    # Both replicas must be promotable again, in case the primary stops next.
     assert {real_cluster.redis(host).view().priority for host in real_cluster.replicas} == {
         c.ELIGIBLE
     }
@@ -169,7 +170,7 @@ def test_remaining_replica_takes_over_if_another_pod_stops_too(
 
 
 def test_handover_waits_for_replica_that_is_about_to_be_eligible(real_cluster: RealCluster):
-    """After a full sync, a replica is ineligible until its AOF rewrite ends."""
+    """After a full sync, a replica keeps replica-priority 0 until its AOF rewrite ends."""
     node = real_cluster.primary_node
     real_cluster.pause_agent_checks()
     for host in real_cluster.replicas:
@@ -205,7 +206,8 @@ def test_handover_backs_off_if_lock_is_claimed_concurrently(real_cluster: RealCl
         with handover_lock(node):
             may_claim.set()
             assert has_claimed.wait(TIMEOUT_S)
-            # An agent that had taken the lock would hold it until the end of the handover.
+            # The count drops to the test's own lock only if the agent backs off. Otherwise the
+            # agent would keep its lock until the end of the handover.
             wait_until(lambda: node.redis.view().handover_locks == 1, "the agent backs off")
             assert FAILOVER_REQUESTED not in node.log("redis")
             node.client().replicaof(real_cluster.replicas[0], c.REDIS_PORT)
@@ -213,7 +215,7 @@ def test_handover_backs_off_if_lock_is_claimed_concurrently(real_cluster: RealCl
     assert FAILOVER_REQUESTED not in node.log("redis")
 
 
-def test_timed_out_lock_request_does_not_adopt_foreign_lock(
+def test_agent_whose_lock_request_times_out_does_not_use_lock_of_another_handover(
     real_cluster: RealCluster,
 ):
     node = real_cluster.primary_node
@@ -264,8 +266,14 @@ def test_stopping_replica_starts_no_handover(real_cluster: RealCluster):
     assert "handover:" not in node.log("redis")
 
 
-def test_primary_does_not_raise_its_guard_for_replicas_that_stop(real_cluster: RealCluster):
-    """The last stopping replica lowers the write guard, and stays connected briefly afterwards."""
+def test_primary_does_not_raise_min_replicas_to_write_for_stopping_replicas(
+    real_cluster: RealCluster,
+):
+    """The last replica to stop sets the primary's min-replicas-to-write to 0.
+
+    That replica stays connected briefly afterwards, which must not make the primary's pod agent
+    raise the setting again.
+    """
     primary = real_cluster.primary_node
     with seen_as_stopping(real_cluster.nodes[host] for host in real_cluster.replicas):
         primary.client().config_set("min-replicas-to-write", 0)
@@ -287,7 +295,7 @@ def test_primary_accepts_writes_after_its_last_replica_stops(real_cluster: RealC
         assert write_guard(primary) == 0, last.log("redis")
         broken.start_redis()
         wait_until(lambda: broken.redis.view().priority == c.ELIGIBLE, "the replica is eligible")
-        # The write guard is raised before the replica becomes eligible.
+        # min-replicas-to-write must be back at 1 by the time the replica can be promoted.
         assert write_guard(primary) == 1
     assert writer.lost() == set()
 
@@ -324,11 +332,12 @@ def test_stopping_primary_serves_until_stopped_replica_is_back(real_cluster: Rea
         writer.wait_for_writes()
         assert primary.redis.view().is_primary
         replicas[0].start_redis()
-        # Eligibility comes later than link-up, because the AOF is rewritten first.
+        # The replica becomes promotable some time after its link is up, because it rewrites its
+        # AOF first.
         wait_until(
             lambda: replicas[0].redis.view().priority == c.ELIGIBLE, "the replica is eligible"
         )
-        # Expire the primary's wait while the second replica is still down.
+        # Make the stopping primary give up waiting while the second replica is still down.
         primary.set(stayAsPrimary=0)
         wait_until(
             lambda: replicas[0].redis.view().is_primary, "the restarted replica is promoted"
@@ -364,10 +373,10 @@ def test_planned_failover_closes_client_connections(real_cluster: RealCluster, b
         )
 
 
-def test_last_stopping_replica_lowers_write_guard_despite_unresponsive_peer(
+def test_last_stopping_replica_lowers_min_replicas_to_write_despite_unresponsive_peer(
     real_cluster: RealCluster,
 ):
-    """A peer that does not reply delays each check, as when a rollback replaces its pod."""
+    """Each query to the peer times out, as happens while a rollback replaces the peer's pod."""
     primary = real_cluster.primary_node
     last, silent = (real_cluster.nodes[host] for host in real_cluster.replicas)
     real_cluster.pause_agent_checks()
@@ -386,7 +395,7 @@ def test_last_stopping_replica_lowers_write_guard_despite_unresponsive_peer(
     assert write_guard(primary) == 0, last.log("redis")
 
 
-def test_write_guard_stays_while_replica_could_still_be_promoted(
+def test_min_replicas_to_write_is_kept_while_replica_could_still_be_promoted(
     real_cluster: RealCluster,
 ):
     """A frozen or partitioned replica could still be promoted by a Sentinel majority."""
@@ -415,7 +424,8 @@ def test_stopping_primary_keeps_its_role_if_no_replica_is_in_sync(real_cluster: 
 def test_primary_that_refuses_writes_does_not_delay_its_stop(real_cluster: RealCluster):
     node = real_cluster.primary_node
     node.set(stay=2 * TIMEOUT_S, stayAsPrimary=2 * TIMEOUT_S)
-    # Frozen replicas look like a network partition, so the write guard stays raised.
+    # Frozen replicas look like a network partition, so the primary keeps its min-replicas-to-write
+    # and refuses writes.
     for host in real_cluster.replicas:
         real_cluster.nodes[host].freeze("redis")
     assert stop_redis(node) == 0
@@ -609,7 +619,8 @@ def test_handover_sends_its_commands_in_order(real_cluster: RealCluster):
             step = step.replace(host, name)
         if mutations.search(step) and step not in done[-3:]:
             done.append(step)
-    # The other replica becomes eligible concurrently with the demotion, so check that separately.
+    # The other replica's priority is restored concurrently with the demotion. The order of those
+    # commands varies, so check them separately.
     admission = [
         "new: CONFIG SET min-replicas-to-write 1",
         f"other: CONFIG SET replica-priority {c.ELIGIBLE}",
@@ -649,7 +660,7 @@ def test_handover_to_named_target_makes_other_replica_eligible_again(
 
 
 @pytest.mark.real_timing
-def test_replica_becomes_eligible_although_sentinel_sees_promotion_late(
+def test_replica_becomes_promotable_even_if_sentinel_sees_promotion_late(
     real_cluster: RealCluster,
 ):
     """The other replica follows the new primary only when the leading Sentinel reconfigures it."""
@@ -699,7 +710,7 @@ def test_concurrent_handovers_move_primary_once_and_lose_no_writes(real_cluster:
 
 @pytest.mark.parametrize("at", ["CLIENT PAUSE", "SENTINEL FAILOVER", "MULTI", "EXEC"])
 def test_agent_crash_during_handover_leaves_writable_primary(real_cluster: RealCluster, at: str):
-    """The agent dies in the pause, after SENTINEL FAILOVER, or around the demotion."""
+    """The agent dies during CLIENT PAUSE, after SENTINEL FAILOVER, or around the demotion."""
     node = real_cluster.primary_node
     processes: list[subprocess.Popen[bytes]] = []
 
@@ -727,8 +738,8 @@ def test_agent_crash_during_handover_leaves_writable_primary(real_cluster: RealC
         wait_until(lambda n=each: "0" not in max_lag(n), "the write guard is on")
 
 
-def test_pod_lost_during_handover_loses_lock(real_cluster: RealCluster):
-    """A lost pod's connections stay open, and a pod that was only frozen resumes later."""
+def test_handover_lock_is_released_if_its_pod_is_lost(real_cluster: RealCluster):
+    """The agent is frozen, so its connections stay open like a lost pod's. It resumes later."""
     node = real_cluster.primary_node
     node.set(claim=3600)
     processes: list[subprocess.Popen[bytes]] = []

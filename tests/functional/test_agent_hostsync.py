@@ -41,7 +41,7 @@ NEGATIVE_TTL_S = 5.0
 
 
 class HostSync:
-    """The keep-names service of one node, with its fake DNS zone and its /etc/hosts."""
+    """One node's service that updates /etc/hosts (keep-names), with a fake DNS zone."""
 
     def __init__(self, node: Node):
         self._node = node
@@ -102,7 +102,11 @@ class HostSync:
         fresh.replace(self._zone)
 
     def change(self, **changes: list[str] | str | None) -> None:
-        """Change the DNS records of ``own``, ``one``, ``two`` or ``node`` (the search domain)."""
+        """Set DNS records, or delete those given as None.
+
+        The keywords are ``own`` for this pod, ``one`` and ``two`` for its peers, and ``node`` for
+        any name in the Kubernetes node's search domain.
+        """
         hosts = {"own": OWN, "one": ONE, "two": TWO, "node": "*"}
         for key, answer in changes.items():
             self.names.pop(hosts[key], None)
@@ -150,7 +154,7 @@ class HostSync:
 
 @pytest.fixture
 def hostsync(make_cluster: Callable[..., RealCluster]) -> Iterator[HostSync]:
-    """Yield the unstarted keep-names service of one node out of three."""
+    """Yield the service that updates /etc/hosts, not yet started, for one of three nodes."""
     (node,) = make_cluster(1).nodes.values()
     hostsync = HostSync(node)
     yield hostsync
@@ -277,12 +281,13 @@ def test_connection_to_unreachable_address_is_refused_immediately():
                 client.connect((address, c.REDIS_PORT))
 
 
-def test_foreign_hosts_entries_come_first_and_stay(hostsync: HostSync):
+def test_unmanaged_hosts_entries_are_kept_and_listed_first(hostsync: HostSync):
     gone = f"10.9.9.9 redis-k8s-7.{DOMAIN} {MARK}"
     hostsync.change(one=["10.1.0.11"])
     hostsync.start(before=f"{gone}\n{KUBELET_ENTRIES}\n# of a user\n")
     hostsync.wait_for(one="10.1.0.11", two=UNREACHABLE[TWO])
-    # While Sentinel is unreachable, the departed unit's entry is kept.
+    # The departed unit's entry is kept, because Sentinel is unreachable and the agent cannot tell
+    # whether it still uses that name.
     assert hostsync.lines == [
         *KUBELET_ENTRIES.splitlines(),
         "# of a user",

@@ -37,7 +37,8 @@ def test_scheduled_notice_survives_restart_of_service(make_cluster: ClusterFacto
     (node,) = make_cluster(1).nodes.values()
     alarm = node.host_path(c.ALARM)
     with notice_service(node):
-        # Opening the pipe blocks until the service reads; a second read proves a full cycle.
+        # Replace the alarm file with a pipe, whose open() blocks until the service reads it. The
+        # second read proves that the service has finished processing the first.
         for _ in range(2):
             os.mkfifo(alarm)
             with alarm.open("w") as pipe:
@@ -91,7 +92,8 @@ def test_hosts_entries_survive_dns_outage_and_are_dropped_with_their_unit(
         return lambda: [line for line in hosts.read_text().splitlines() if line] == list(lines)
 
     try:
-        # While Sentinel is unreachable, the agent assumes that it still needs the departed unit.
+        # Sentinel is unreachable, so the agent keeps the departed unit's entry in case Sentinel
+        # still uses that name.
         wait_until(has(others, left, kept), "only the pod's own entry is dropped")
         node.write_sentinel_conf(node.host)
         node.start_sentinel()

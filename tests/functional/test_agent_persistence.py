@@ -35,7 +35,8 @@ def test_primary_that_comes_back_empty_does_not_wipe_its_replicas(make_cluster: 
     wait_until(
         lambda: all("kept" in cluster.keys(h) for h in cluster.replicas), "the data is replicated"
     )
-    # Imitate a hook that grants the permit based on state from before the first start.
+    # Imitate a hook that acts on outdated state and recreates the file that allows an empty Redis
+    # to start as primary.
     old.host_path(c.EMPTY_PRIMARY_PERMIT).touch()
     wait_until(
         lambda: not old.host_path(c.EMPTY_PRIMARY_PERMIT).exists(), "the permit is withdrawn"

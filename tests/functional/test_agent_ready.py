@@ -111,7 +111,10 @@ def test_stopping_pod_waits_until_others_have_data(real_cluster: RealCluster):
 def test_stopping_primary_hands_over_to_replica_that_it_waited_for(
     real_cluster: RealCluster, reason: str
 ):
-    """In other cases a primary waits only 1 s, which may be too short for a replica to start."""
+    """A stopping primary waits for a replica if it accepts writes or has no persistence.
+
+    Any other primary waits only 1 s, which may be too short for a replica to start.
+    """
     node = real_cluster.primary_node
     first, last = (real_cluster.nodes[host] for host in real_cluster.replicas)
     first.kill("redis")
@@ -120,7 +123,8 @@ def test_stopping_primary_hands_over_to_replica_that_it_waited_for(
         assert stop_redis(last) == 0
         wait_for_no_replicas(node)
     else:
-        # Pause the agent's checks, or it would lower the write guard for two dead replicas.
+        # Pause the agent's checks, or it would set min-replicas-to-write to 0 once both replicas
+        # are dead.
         node.apply(persistence="none", tend=0)
         last.kill("redis")
         wait_until(lambda: not is_writable_primary(node), "writes are refused")

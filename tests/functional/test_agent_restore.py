@@ -124,7 +124,7 @@ def test_restore_listens_on_each_address_of_its_pod(
         os.killpg(process.pid, signal.SIGKILL)
 
 
-def test_only_primary_gets_backup(single: Node):
+def test_restore_port_sends_no_data_to_client_with_wrong_password(single: Node):
     answers = []
 
     def connect_first(command):
@@ -160,7 +160,7 @@ def test_single_unit_persists_restored_data(single: Node):
     wait_until(lambda: single.client().dbsize() == KEYS + 1, "the AOF is loaded")
 
 
-def test_only_rewrite_after_restore_is_uncompressed(single: Node):
+def test_only_first_aof_rewrite_after_restore_is_uncompressed(single: Node):
     client, text = single.client(), "compressible " * 1000
     fill(single)
     client.set("text", text)

@@ -1,7 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""A file uploaded by an operator is restored completely, or refused with its type named."""
+"""Restoring an uploaded file either loads all of it, or fails and names the file's type."""
 
 from __future__ import annotations
 

@@ -90,7 +90,7 @@ def restore(make_cluster):
         "REPLICAOF",
     ],
 )
-def test_all_nodes_keep_old_data_if_restore_is_killed_before_command(restore, words, victim):
+def test_all_nodes_keep_old_data_if_pod_dies_early_in_restore(restore, words, victim):
     restore, writer = restore
     first, is_interrupted = threading.Lock(), threading.Event()
 
@@ -145,7 +145,7 @@ def test_primary_keeps_old_data_if_killed_before_backup_is_persisted(restore):
 
 
 @pytest.mark.parametrize("victims", ["primary", "restorer primary other"])
-def test_all_nodes_have_backup_if_killed_after_first_write(restore, victims):
+def test_all_nodes_keep_restored_data_if_killed_after_first_write(restore, victims):
     restore, writer = restore
     client = restore.primary.client()
     for replica in (restore.restorer, restore.other):

@@ -134,9 +134,14 @@ def test_outdated_switch_event_demotes_no_node(real_cluster: RealCluster):
 def test_stalled_primary_accepts_no_write_while_it_is_replaced(
     real_cluster: RealCluster,
 ):
-    """Replicas are reconfigured after the promotion, and satisfy the write guard until then."""
+    """The usual min-replicas-to-write is not enough to stop these writes.
+
+    Replicas stay connected to the old primary until Sentinel reconfigures them, which happens only
+    after the promotion.
+    """
     old = real_cluster.primary_node
-    # Otherwise the agent kills the frozen Redis a second after the election.
+    # Raise the agent's reply timeout, or it would kill the frozen Redis a second after the
+    # Sentinel election.
     old.apply(answer=TIMEOUT_S)
     with real_cluster.writer() as writer:
         old.freeze("redis")
@@ -147,7 +152,8 @@ def test_stalled_primary_accepts_no_write_while_it_is_replaced(
             ),
             "a Sentinel is elected",
         )
-        # Give the leader's pod agent time to send its fence to the frozen primary.
+        # Give the pod agent of the elected Sentinel time to send the command that blocks writes on
+        # the frozen primary.
         time.sleep(0.2)
         old.thaw()
         wait_until(lambda: real_cluster.named.isdisjoint({old.host}), "a new primary is reported")
@@ -194,7 +200,8 @@ def test_burst_of_events_notifies_charm_once(make_cluster: ClusterFactory):
             assert node.run(c.AGENT, event, f"slave {UNUSED_HOST}:6379") == 0
         notifier.send_signal(signal.SIGCONT)
         wait_until(lambda: node.notices == [NOTICE], "the charm is notified")
-        # The next notice is delayed by 1 s, so any duplicate for the burst would precede it.
+        # Send one more event, whose notice takes at least 1 s. A second notice that arrives any
+        # sooner must be a duplicate from the burst.
         begun_s = time.monotonic()
         assert node.run(c.AGENT, "+odown", f"slave {UNUSED_HOST}:6379") == 0
         wait_until(lambda: len(node.notices) > 1, "the charm is notified twice")
@@ -311,7 +318,7 @@ def test_primary_stays_writable_if_only_other_sentinels_are_lost(real_cluster: R
 
 
 @pytest.mark.real_timing
-def test_primary_lowers_write_guard_if_all_replicas_crash(real_cluster: RealCluster):
+def test_primary_lowers_min_replicas_to_write_if_all_replicas_crash(real_cluster: RealCluster):
     node, replicas = (
         real_cluster.primary_node,
         [real_cluster.nodes[host] for host in real_cluster.replicas],
@@ -362,7 +369,10 @@ def test_replica_with_info_500_ms_late_can_be_promoted(real_cluster: RealCluster
         return next(each["info-refresh"] for each in replicas if each["ip"] == survivor)
 
     def is_chosen_with_late_info() -> bool:
-        """Return False only if a stall of the machine made the request later than intended."""
+        """Force a failover while the replica's INFO reply is 500 ms overdue.
+
+        Returns False if the test machine stalled and missed that moment, so the caller can retry.
+        """
         node.thaw()
         wait_until(lambda: 700 <= info_age_ms() < 1000, "the next INFO is due")
         node.freeze("redis")

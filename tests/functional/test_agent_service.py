@@ -131,7 +131,7 @@ class Server:
         return self.report
 
     def expose(self, kind: str, **fields: Any) -> None:
-        """Request external Services of a type, as the leader does. An empty type closes them."""
+        """Request external Services of a type, as the leader does; "" turns them off."""
         exposure = ExposureView(ExposureRecord(kind, is_closing=not kind, **fields))
         self.node.write_files(is_leader=True, exposure=exposure)
         self.wanted = external_access.services(
@@ -357,7 +357,7 @@ def test_each_service_has_its_own_annotations_and_replicas_are_optional(server: 
     first = server.wait_for_external(lambda report: report.primary)
     assert names() == {PRIMARY: "write"} and not first.replicas
 
-    # Without trust the agent cannot delete the Service, and changes it to ClusterIP.
+    # Without `juju trust` the agent cannot delete the Service, so it changes it to ClusterIP.
     for is_trusted in (True, False):
         server.trusted = True
         server.expose("NodePort", annotations=annotations)
@@ -389,7 +389,7 @@ def test_service_of_earlier_application_is_reported_and_closed_on_request(server
     assert server.objects.get("services", PRIMARY)["spec"]["type"] == "ClusterIP"
 
 
-def test_orphans_are_adopted_only_by_new_statefulset(server: Server):
+def test_orphaned_services_are_adopted_only_by_new_statefulset(server: Server):
     def owners() -> dict[str, list[str]]:
         kinds = ("services", "poddisruptionbudgets")
         found = [each["metadata"] for kind in kinds for each in server.objects.list(kind)["items"]]

@@ -1,7 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""A handover that stalls or is abandoned during its pause loses no write."""
+"""No write is lost if a handover stalls or is abandoned while clients are paused."""
 
 from __future__ import annotations
 
@@ -26,7 +26,7 @@ from tests.functional.helpers.proxy import Command, proxy_for
 from tests.functional.helpers.real_cluster import TIMEOUT_S, RealCluster, wait_until
 
 FROZEN_S = 62
-"""Longer than the lifetime of the handover lock."""
+"""How long the pod stays frozen; longer than the lifetime of the handover lock."""
 
 
 def test_abort_after_long_pause_leaves_unfencing_to_local_agent(
@@ -57,7 +57,11 @@ def test_abort_after_long_pause_leaves_unfencing_to_local_agent(
 def test_abort_after_long_pause_unfences_primary_if_its_only_peer_is_lost(
     make_cluster: ClusterFactory,
 ):
-    """The local agent could not lower the write guard without a Sentinel majority."""
+    """The aborted handover must reset min-replicas-to-write itself.
+
+    The primary's pod agent normally does that, but only with a Sentinel majority, which is lost
+    when one of two units is down.
+    """
     cluster = make_cluster(2)
     cluster.form()
     node, target = cluster.nodes.values()
@@ -106,7 +110,11 @@ def test_abort_acknowledges_no_write_if_sentinels_of_two_units_have_failed_over(
 def test_old_primary_stays_ineligible_if_it_is_demoted_during_check_by_its_agent(
     real_cluster: RealCluster,
 ):
-    """The check has seen a primary, and then finds the handover lock released by the demotion."""
+    """The demotion races with the pod agent's periodic check.
+
+    The check reads the role before the demotion and the handover lock after it. It therefore sees
+    a primary with no handover running, but must still leave replica-priority at 0.
+    """
     node, target = real_cluster.primary_node, real_cluster.nodes[real_cluster.replicas[0]]
     is_checking, is_demoted = threading.Event(), threading.Event()
 
@@ -130,7 +138,7 @@ def test_old_primary_stays_ineligible_if_it_is_demoted_during_check_by_its_agent
 
 
 def test_no_replica_becomes_eligible_once_next_handover_has_begun(real_cluster: RealCluster):
-    """The new primary's pod may stop while clients are still redirected to it."""
+    """A second handover can overlap the first if the new primary's pod stops right away."""
     node, target = real_cluster.primary_node, real_cluster.nodes[real_cluster.replicas[0]]
     with contextlib.ExitStack() as next_handover:
 
@@ -148,7 +156,7 @@ def test_no_replica_becomes_eligible_once_next_handover_has_begun(real_cluster: 
 def test_old_primary_is_ineligible_and_other_replica_eligible_before_demotion(
     real_cluster: RealCluster,
 ):
-    """The old primary lacks the latest writes, so it must not win if the new one dies."""
+    """The old primary lacks the latest writes, so it must not be promoted if the new one dies."""
     node, (target, other) = real_cluster.primary_node, real_cluster.replicas
     priorities: list[str] = []
 

@@ -34,11 +34,11 @@ UPGRADES = {
     "valkey-8.1": ("valkey-8.1", "valkey-9"),
     "valkey-9": ("valkey-9",),
 }
-"""For each source image, the standby images that must match it. Others may refuse it."""
+"""For each source image, the standby images that must be able to replicate from it."""
 DEFECTS = dict.fromkeys(("redis-8.0", "redis-8.8"), UNSAFE_ON_REDIS_8)
 """The operations that each server fails to replicate correctly."""
 CAUSES = r"image|module|^\w+: ERR "
-"""A refusal names what the standby lacks, or the replicated command that has failed."""
+"""A pattern for valid refusal messages, which name an image, a module or a failed command."""
 
 Fault = Callable[[Pair], None]
 HARMLESS: tuple[Fault, ...] = (
@@ -50,7 +50,10 @@ HARMLESS: tuple[Fault, ...] = (
     Pair.fail_over_source,
 )
 RESTARTS: tuple[Fault, ...] = (Pair.restart_source, Pair.stop_source_for_long)
-"""Lossless faults. Redis 6.2 forgets its replication ID, so the standby cannot verify that."""
+"""Faults that restart the source without losing data.
+
+Redis 6.2 forgets its replication ID on restart, so its standby cannot tell that nothing was lost.
+"""
 LOSSY: tuple[Fault, ...] = (
     Pair.crash_source,
     Pair.crash_both,
@@ -60,7 +63,11 @@ FAULTS = (*HARMLESS, *RESTARTS, *LOSSY)
 
 
 def migrate(pair: Pair, source: str, faults: Sequence[Fault]) -> None:
-    """Replicate, inject the faults, and promote. Compare first, as a full sync hides errors."""
+    """Start replication, inject each fault, and promote the standby.
+
+    The data is compared before each fault, because a fault may cause a full sync that would erase
+    any earlier difference.
+    """
     pair.follow()
     for fault in faults:
         with pair.workload.running():

@@ -168,7 +168,8 @@ def test_source_failover_needs_no_confirmation_after_long_link_outage(
 ):
     old, new, third = servers = [make_source() for _ in range(3)]
     new.replicate(old)
-    # With this user and a write guard, the standby reads only from replicas.
+    # A standby that logs in as the charm's standby user syncs only from the source's replicas if
+    # the source has min-replicas-to-write set.
     secret = replace(Balancer.SOURCE, user=c.FOLLOWER_USER)
     rules = ("on", f">{SOURCE.password}", *acl.STANDBY_RULES.split())
     for each in servers:
@@ -210,7 +211,7 @@ def test_standby_does_not_sync_from_lagging_source_replica(
         assert_replicates(cluster, primary, "second")
 
 
-def test_standby_volume_from_revision_210abee_keeps_term_and_history(
+def test_standby_state_written_by_revision_210abee_is_still_honoured(
     make_cluster: ClusterFactory, source_server: SourceServer
 ):
     golden = ROOT / "tests/golden/210abee/standby"
@@ -222,7 +223,8 @@ def test_standby_volume_from_revision_210abee_keeps_term_and_history(
     for name in ("term", "source.json"):
         shutil.copy(golden / name, node.host_path(c.STORAGE_DIR))
     assert (read_report(node).link, read_report(node).in_sync_s) == (Link.UP, stored["inSync"])
-    # Only the stored replication history shows that the confirmed first sync has happened.
+    # The operator's confirmation covers only the first sync. The agent must see from the
+    # replication history on the volume that this sync is over, and refuse another.
     wanted = set_term(cluster, 1, confirmed=str(source_server.client.info()["run_id"]))
     node.start_redis()
     found = wait_for_report(node, lambda found: found.id == wanted and found.has_diverged)
@@ -249,7 +251,8 @@ def test_write_to_database_missing_on_standby_changes_no_other_database(
     assert "a replicated command has failed" in promote(node)
     assert source_server.guard == "0"
 
-    # The failure is still reported after its cause is gone, until the operator starts a new term.
+    # The failure is still reported after its cause is gone, until the operator sets up replication
+    # again.
     with redis.Redis(EXTERNAL_HOST, db=20) as high:
         high.flushdb()
     assert wait_for_report(node, lambda found: not found.problem).failure

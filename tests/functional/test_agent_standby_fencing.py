@@ -98,10 +98,10 @@ def repeating(act: Callable[[], object]) -> Iterator[None]:
 # Choice of the fencing method
 
 
-def test_write_guard_fence_is_verified_logged_and_monitored(
+def test_fencing_by_min_replicas_to_write_is_verified_logged_and_monitored(
     cluster: RealCluster, node: Node, source_server: SourceServer
 ):
-    source_server.client.config_set("min-replicas-max-lag", 0)  # Disables the write guard.
+    source_server.client.config_set("min-replicas-max-lag", 0)  # Disables min-replicas-to-write.
     follow(cluster, source_server, "+config", *PROBE_RULES)
     with counter_writer(source_server.client) as last:
         assert promote(node) == promoted(SourceFence.GUARDED)

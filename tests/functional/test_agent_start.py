@@ -1,7 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""The guarded start, with real Redis and Sentinel."""
+"""How the pod agent decides whether, and in which role, to start Redis; on real servers."""
 
 from __future__ import annotations
 
@@ -31,7 +31,7 @@ from tests.functional.helpers.real_cluster import (
 )
 
 
-def test_first_primary_starts_empty_and_consumes_permit(make_cluster: ClusterFactory):
+def test_first_primary_starts_empty_and_deletes_may_start_empty_file(make_cluster: ClusterFactory):
     cluster = make_cluster(3)
     cluster.form()
     first = cluster.nodes[cluster.hosts[0]]
@@ -40,7 +40,9 @@ def test_first_primary_starts_empty_and_consumes_permit(make_cluster: ClusterFac
     assert not first.host_path(c.EMPTY_PRIMARY_PERMIT).exists()
 
 
-def test_without_permit_no_empty_node_becomes_primary(make_cluster: ClusterFactory):
+def test_empty_node_does_not_become_primary_without_may_start_empty_file(
+    make_cluster: ClusterFactory,
+):
     cluster = make_cluster(1)
     (node,) = cluster.nodes.values()
     cluster.start_sentinels()
@@ -67,7 +69,7 @@ def test_start_waits_for_majority_of_sentinels(make_cluster: ClusterFactory):
     wait_for_log(second, f"replica primary={first.host}")
 
 
-def test_waiting_start_rereads_list_of_peers(make_cluster: ClusterFactory):
+def test_agent_rereads_peer_list_while_waiting_to_start_redis(make_cluster: ClusterFactory):
     cluster = make_cluster(3)
     first = next(iter(cluster.nodes.values()))
     first.write_sentinel_conf(first.host, planned=(first.host,))
@@ -75,7 +77,8 @@ def test_waiting_start_rereads_list_of_peers(make_cluster: ClusterFactory):
     first.start_redis()
     wait_for_log(first, "waiting: no majority")
     first.host_path(c.EMPTY_PRIMARY_PERMIT).touch()
-    # The permit works without a majority, because the first unit must not wait for its peers.
+    # This file lets Redis start as primary without a Sentinel majority, because the first unit
+    # must not wait for its peers.
     wait_until(lambda: first.redis.view().is_primary, "the node starts as primary")
     first.kill("redis")
     clear_log(first)
@@ -112,7 +115,7 @@ def test_partial_reply_of_starting_sentinel_is_ignored(real_cluster: RealCluster
 def test_remaining_unit_trusts_newer_sentinel_of_departing_unit(
     make_cluster: ClusterFactory, named: int, becomes: str
 ):
-    """The remaining unit's Sentinel is out of date, but is a majority of the planned units."""
+    """After a scale-down to one unit, its outdated Sentinel would be a majority by itself."""
     remaining, departing = make_cluster(2).nodes.values()
     remaining.write_sentinel_conf(remaining.host, planned=(remaining.host,))
     remaining.start_sentinel()
@@ -232,7 +235,7 @@ def test_restarted_primary_accepts_no_write_before_most_sentinels_reach_it(
 def test_restarted_primary_accepts_no_write_while_sentinel_reports_it_down(
     real_cluster: RealCluster,
 ):
-    """That Sentinel caches its peers' down reports for a while, and could win an election."""
+    """Even one such Sentinel could start a failover, using its peers' cached down reports."""
     node = real_cluster.primary_node
     locked_out = real_cluster.sentinel(real_cluster.replicas[0])
     # With no eligible replica, the primary restarts without a failover.
@@ -340,7 +343,10 @@ def test_primary_that_crashes_at_start_is_replaced_before_down_after_expires(
 
 
 def test_sentinel_without_its_state_is_not_asked_to_fail_over(real_cluster: RealCluster):
-    """Its epoch restarts at 0, so its peers would revert its failover and lose writes."""
+    """A Sentinel that lost its state restarts at epoch 0.
+
+    Its peers have a higher epoch, so they would revert its failover, which would lose writes.
+    """
     real_cluster.sentinel(real_cluster.replicas[0]).force_failover()
     real_cluster.settle()
     node = real_cluster.primary_node
@@ -399,10 +405,11 @@ def test_restarted_primary_accepts_writes_if_no_replica_can_replace_it(
 def test_replica_is_not_eligible_until_it_has_synced_with_restarted_primary(
     real_cluster: RealCluster,
 ):
-    """Its offset dates from before the restart and is higher, so Sentinel would prefer it."""
+    """An unsynced replica keeps its higher pre-restart offset, so Sentinel would prefer it."""
     node = real_cluster.primary_node
     prompt, late = real_cluster.replicas
-    # The replicas' agents would make both ineligible after 2 s without a link.
+    # Pause the checks of the replicas' pod agents, which would set replica-priority to 0 after 2 s
+    # without a replication link.
     for host in (prompt, late):
         real_cluster.nodes[host].apply(tend=0)
     real_cluster.redis(late).set({"masterauth": "wrong"})

@@ -216,7 +216,7 @@ def test_settings_left_by_interrupted_handover_are_reverted(real_cluster: RealCl
     wait_until(lambda: primary.redis.view(usual).settings == usual, "the ping period is restored")
 
 
-def test_departing_unit_is_not_promoted_and_guard_follows_unit_count(
+def test_departing_unit_is_not_promoted_and_min_replicas_to_write_follows_unit_count(
     real_cluster: RealCluster,
 ):
     primary, departing = (
@@ -244,7 +244,10 @@ def test_rogue_primary_is_demoted_to_replica_of_elected_primary(real_cluster: Re
 def test_fenced_stale_primary_is_demoted_by_its_agent(
     real_cluster: RealCluster,
 ):
-    """A freeze leaves this state. Sentinel would demote the node only after 8 s."""
+    """A primary that was frozen during a failover resumes as a second, fenced primary.
+
+    Sentinel would take 8 s to demote it.
+    """
     node = real_cluster.primary_node
     second = real_cluster.nodes[real_cluster.replicas[0]]
     clear_log(second)

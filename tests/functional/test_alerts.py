@@ -316,7 +316,7 @@ def test_alert_fires_for_alternative_cause(fault: str, tmp_path: Path):
 
 
 @pytest.mark.parametrize("alert", RULES)
-def test_alert_has_severity_fieldsand_valid_runbook_link(alert: str):
+def test_alert_has_severity_annotations_and_valid_runbook_link(alert: str):
     rule = RULES[alert]
     assert rule["labels"]["severity"] in ("info", "warning", "critical")
     fields = rule["annotations"]

@@ -157,7 +157,7 @@ def test_dns_error_reports_host_and_uri_style(closed, monkeypatch):
 @pytest.mark.parametrize(
     ("status", "code"), [(403, "AccessDenied"), (507, "StorageFull"), (404, "NoSuchBucket")]
 )
-def test_refusal_fails_immediately_with_message_of_store(fake, kind, status, code):
+def test_rejected_request_fails_immediately_with_store_error_message(fake, kind, status, code):
     fake.intercept = lambda _: error_reply(status, code, "Not for <you>,\n  not today.")
     store = store_at(fake, kind, retry_s=60)
     calls = [store.read, store.size, store.delete, lambda name: store.write(name, b"")]
@@ -214,7 +214,7 @@ def test_error_message_suggests_fix(fake, region, reply, end):
 
 
 @pytest.mark.parametrize("has_tls", [False, True])
-def test_quota_error_is_reported_although_request_body_is_unread(fake, tmp_path, has_tls):
+def test_quota_error_is_reported_even_if_store_does_not_read_request_body(fake, tmp_path, has_tls):
     chain = use_self_signed(fake, tmp_path) if has_tls else ""
     full = error_reply(403, "QuotaExceeded", "The bucket has 5 MB")
     fake.intercept = lambda request: full if request.query.get("partNumber") == "2" else None
@@ -257,7 +257,7 @@ def test_retried_multipart_completion_succeeds_only_if_object_is_complete(fake, 
         assert "NoSuchUpload" in error_of(store.write, NAME, iter(BLOCKS))
 
 
-def test_error_of_uploaded_stream_is_raised_and_leaves_no_object(fake):
+def test_read_error_during_upload_is_raised_and_leaves_no_object(fake):
     def blocks():
         yield from BLOCKS
         raise OSError("of the content")

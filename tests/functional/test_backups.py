@@ -145,7 +145,7 @@ def test_object_without_manifest_is_not_listed(store: Store):
 
 
 @pytest.mark.parametrize("about", [ORIGIN, OTHER_UNIT], ids=["same", "other"])
-def test_next_backup_removes_only_leftovers_of_killed_one(store, monkeypatch, about):
+def test_next_backup_removes_only_leftovers_of_killed_backup(store, monkeypatch, about):
     write = store.write
 
     def die_before_manifest(name, *more):
@@ -253,7 +253,7 @@ def test_failed_backup_still_applies_retention(store):
 
 
 @pytest.mark.parametrize("content", [b"", b'{"bytes": 1', b"7", b"{}", b"\xff"], ids=range(5))
-def test_damaged_manifest_is_reported_and_stops_no_other_backup(store, content):
+def test_corrupt_manifest_is_reported_and_does_not_block_other_backups(store, content):
     store.write(OLDER, b"x")
     store.write(f"{OLDER}.json", content)
     run_scheduled(store, NAME, FakeAgent([b"x"]), due=OLDER)
@@ -457,7 +457,7 @@ class FlakyProxy(BaseHTTPRequestHandler):
     def log_message(self, *_: object) -> None: ...
 
 
-def test_backup_completes_although_every_tenth_request_fails(
+def test_backup_completes_even_if_every_tenth_request_fails(
     info: dict[str, Any], store: Store, monkeypatch: pytest.MonkeyPatch
 ):
     monkeypatch.setattr(FlakyProxy, "store", info["endpoint"].partition("//")[2])

@@ -106,7 +106,7 @@ def test_ca_file_that_openssl_accepts_is_accepted(name: str, tmp_path: Path):
 
 
 @pytest.mark.parametrize("name", ca_files.BUNDLES)
-def test_system_bundle_admits_no_clients_of_other_cas(name: str):
+def test_system_bundle_as_ca_file_does_not_admit_clients_of_other_cas(name: str):
     ca = ca_files.BUNDLES[name]()
     assert from_file(ca) == ROOT.pem
     with pytest.raises(SecretError, match="keep only your own CAs"):
@@ -114,7 +114,7 @@ def test_system_bundle_admits_no_clients_of_other_cas(name: str):
 
 
 @pytest.mark.parametrize("setting", ["-addreject clientAuth", "-addtrust serverAuth"])
-def test_ca_that_file_distrusts_admits_no_client(setting: str, tmp_path: Path):
+def test_clients_of_ca_marked_as_distrusted_are_rejected(setting: str, tmp_path: Path):
     ca = ca_files.openssl_x509(ROOT.pem, *setting.split()) + OTHER.pem
     assert not is_trusted(BY_ROOT.cert, ca, tmp_path, "sslclient")
     assert client_cas({"tls-ca": ca}) == OTHER.pem

@@ -1,7 +1,10 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""No setting that ``redis-conf`` accepts breaks a guarantee, on the server of each image."""
+"""Checks on each image that the settings allowed in ``redis-conf`` are safe.
+
+They must not break the guarantees in docs/explanation/guarantees.md, such as durable writes.
+"""
 
 from __future__ import annotations
 
@@ -39,7 +42,7 @@ def test_every_setting_is_refused_or_reviewed(image: str):
         defaults = flat(ask(server, "CONFIG GET", "*"))
     free = {name for name in defaults if is_accepted(f"{name} another-value")}
     assert sorted(name for name in free if not REVIEWED.fullmatch(name)) == []
-    # A guarded setting is accepted with the server's default value.
+    # Some risky settings are accepted only if they are set to the server's default value.
     guarded = [n for n in defaults.keys() - free if is_accepted(f'{n} "{defaults[n]}"')]
     assert sorted(guarded) == [
         *["aof-load-corrupt-tail-max-size"] * (image == "redis-8.8"),

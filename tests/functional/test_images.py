@@ -63,7 +63,7 @@ def test_view_reports_server_version(name: str):
     assert NODE.view().version.startswith(VERSIONS[name][1])
 
 
-def test_image_has_no_ca_bundle_like_official_ones(name: str):
+def test_lab_image_lacks_ca_bundle_as_official_images_do(name: str):
     root = Path(image(name, cache()).root)
     assert [*root.glob("etc/ssl/**/*.pem"), *root.glob("etc/ssl/certs/*")] == []
 

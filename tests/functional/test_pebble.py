@@ -110,7 +110,9 @@ def test_charm_files_are_root_owned_and_readable_by_redis_user(configured: Conta
             assert configured.as_user(f"cat {inside} | wc -c").strip() == str(stat.st_size)
 
 
-def test_redis_user_cannot_change_charm_files_and_others_read_no_secret(configured: Container):
+def test_redis_user_cannot_change_charm_files_and_other_users_cannot_read_secrets(
+    configured: Container,
+):
     assert {OTHER_ID} == {
         int(configured.as_user("awk '/^Uid/ {print $2}' /proc/$$/status", "other"))
     }
@@ -136,7 +138,7 @@ def test_only_services_for_hosts_labels_and_notices_run_as_root(configured: Cont
     assert {plan[name].user for name in plan.keys() - by_root} == {"redis"}
 
 
-def test_redis_user_sends_notices_through_root(configured: Container):
+def test_redis_user_sends_pebble_notices_through_root_service(configured: Container):
     configured.as_root("mkdir -p /charm/bin; ln -sf /charm/pebble /charm/bin/pebble")
     configured.ops.start(c.WAKE_SERVICE)
     wait_until(
@@ -189,7 +191,7 @@ def test_sentinel_file_symlinked_to_root_file_is_not_read(configured: Container)
     assert configured.path("/vault/secret").read_text() == f"{SECRET}\n"
 
 
-def test_root_follows_no_symlink_in_runtime_directory(configured: Container):
+def test_root_does_not_follow_symlinks_in_runtime_directory(configured: Container):
     permit = c.EMPTY_PRIMARY_PERMIT
     configured.as_user(f"ln -s /vault/secret {permit}; ln -s /vault/new {permit}.new")
     with pytest.raises(WorkloadError):

@@ -67,7 +67,7 @@ def store(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[Store]:
 
 @pytest.fixture
 def recording(make_cluster: ClusterFactory, store: Store) -> Recording:
-    """Return a timeline of three one-key segments. Redis now holds only the key ``present``."""
+    """Return a continuous backup of three one-key segments; Redis has only the key ``present``."""
     node = start_single(make_cluster(1))
     node.client().set("base", 1)
     made = Recording(node, store)
@@ -192,7 +192,7 @@ def test_key_expired_in_base_backup_survives_if_ttl_was_removed_later(
 
 
 def test_writes_after_slow_flush_are_restored(make_cluster: ClusterFactory, store: Store):
-    """Redis 8 frees flushed keys in a thread. Meanwhile it reads the stream, but runs nothing."""
+    """While Redis 8 frees flushed keys in a thread, it reads commands but delays running them."""
     image_root = str(image("redis-8.0", cache()).root)
     node = start_single(make_cluster(1), image_root)
     client = node.client()
@@ -291,7 +291,8 @@ def test_replay_respects_memory_and_volume_limits(make_cluster: ClusterFactory, 
     node.client().flushall()
     node.client().set("present", 1)
     recording.cut()
-    # The limit is below the dataset's size, so it is exceeded however much Redis has freed.
+    # The restored dataset alone exceeds this limit, so the result does not depend on how much
+    # memory Redis has released since FLUSHALL.
     limit = 50_000_000
     recording.agent.before = f"mkdir -p /sys/fs/cgroup && echo {limit} >/sys/fs/cgroup/memory.max"
     assert re.search(r"more than \d+ MiB of memory", restore_error(recording, moment))

@@ -1,7 +1,10 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""Sources and log endpoints with a public certificate, in containers without a CA bundle."""
+"""TLS to replication sources and log endpoints whose certificates come from a public CA.
+
+The workload containers have no CA bundle of their own.
+"""
 
 import contextlib
 import sys
@@ -52,7 +55,7 @@ def test_public_certificate_of_source_must_match_host_name(
     public = node.directory / Path(c.PUBLIC_CAS).relative_to("/etc")
     public.parent.mkdir(parents=True)
     public.write_text(ROOT.pem)
-    # A CA in the trust store of a custom image is still private.
+    # A custom image may add a company CA to its trust store. It must not count as a public CA.
     public.with_name("company.pem").write_text(PRIVATE.pem)
     start_single(cluster)
     source = replace(SOURCE, address=f"{EXTERNAL_HOST}:6390", tls=True)
@@ -114,7 +117,7 @@ def test_log_forwarding_verifies_host_name_of_public_certificate(
     assert "/other" not in received.read_text()
 
 
-def test_agent_is_installed_although_trust_store_is_not_writable(
+def test_agent_installs_with_read_only_trust_store(
     caplog: pytest.LogCaptureFixture,
 ):
     with container() as pod:

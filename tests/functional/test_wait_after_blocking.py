@@ -1,7 +1,10 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""WAIT and WAITAOF miss the write of a command that was blocked, unless a SET follows it."""
+"""After a blocking pop, WAIT and WAITAOF succeed before the pop is replicated.
+
+Sending a SET between the pop and the WAIT works around this.
+"""
 
 from __future__ import annotations
 
@@ -52,7 +55,7 @@ class Servers:
         return info["slave0"]["offset"] == info["master_repl_offset"]
 
     def unblock(self, work: Callable[[], Any], push: str) -> Any:
-        """Run ``work``, push once it is blocked, and return its result."""
+        """Run ``work``, unblock it with the command ``push``, and return its result."""
         with ThreadPoolExecutor() as pool:
             result = pool.submit(work)
             wait_until(
@@ -80,7 +83,7 @@ def servers(request: pytest.FixtureRequest) -> Iterator[Servers]:
 
 
 @pytest.mark.parametrize("pop", PUSHES)
-def test_blocked_pop_is_confirmed_falsely_unless_set_follows(servers: Servers, pop: str):
+def test_wait_confirms_unreplicated_blocking_pop_unless_set_follows(servers: Servers, pop: str):
     def confirmations(timeout_ms: int) -> set[int]:
         counts = {ask(worker, "WAIT", 1, timeout_ms)}
         if servers.has_waitaof:
@@ -90,7 +93,8 @@ def test_blocked_pop_is_confirmed_falsely_unless_set_follows(servers: Servers, p
     with connect(HOST, c.REDIS_PORT, ACCESS) as worker:
         worker.set("earlier", "")
         wait_until(lambda: confirmations(100) == {1}, "the replica has all writes")
-        # Redis 7.0 would otherwise wait for the acknowledgement of its own last request.
+        # Let the replica acknowledge everything before it is frozen. Otherwise WAIT on Redis 7.0
+        # would also wait for the acknowledgement request that the previous WAIT sent.
         wait_until(servers.is_acknowledged, "the replica has acknowledged the whole stream")
         with servers.frozen_replica():
             assert servers.unblock(lambda: ask(worker, *pop.split()), PUSHES[pop])

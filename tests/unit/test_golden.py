@@ -127,7 +127,8 @@ class Refreshed:
         nodes = FakeUsers(juju, monkeypatch)
         acl = list(users(golden["settings"]["users.acl"]))
         for number in range(self.size):
-            # A user's second digest is a marker for the ACL rules that the charm applied.
+            # Besides its password hash, a user may have a dummy hash that identifies the ACL rules
+            # that the charm applied.
             known = {user: set(passwords_in(" ".join(rest).split())) for user, *rest in acl}
             nodes.users[host(number), "redis"] = known
             conf = golden["volumes"][f"{APP}/{number}"]["sentinel/sentinel.conf"]
@@ -256,8 +257,8 @@ def test_refresh_preserves_stored_state(name: str, refreshed: Refreshed):
 
 
 @pytest.mark.parametrize("name", [each for each in RECORDS if each.endswith("/failover-quorum")])
-def test_refresh_keeps_quorum_records_valid(refreshed: Refreshed):
-    """The pod agent deletes a quorum record whose activation number differs."""
+def test_refresh_keeps_failover_quorum_files_valid(refreshed: Refreshed):
+    """The pod agent deletes quorum.json if its ``Activation`` differs from the configured one."""
     for number, volume in enumerate(refreshed.golden["volumes"].values()):
         stored = json.loads(volume["quorum.json"])["Activation"]
         assert refreshed.juju.agent_config(number, c.REDIS)["failoverQuorum"] == stored
@@ -275,7 +276,7 @@ def test_refresh_preserves_standby_state(
     refreshed = Refreshed(golden, deploy, monkeypatch, tmp_path)
     juju = refreshed.juju
     assert juju.app_data[c.TERM_KEY] == stored["term"]
-    # The confirmation is cleared after the first sync.
+    # The operator's confirmation to replace the data is cleared after the first sync.
     order = json.loads(stored["follow"]) | {"confirmed": ""}
     assert order.items() <= json.loads(juju.app_data[c.ORDER_KEY]).items()
     expected = {
@@ -283,7 +284,7 @@ def test_refresh_preserves_standby_state(
         "user": login["username"],
         "password": login["password"],
         "replicas": login["replicas"].split(","),
-        # A different ID or term would invalidate the report on the volume.
+        # If either value changed, the pod agent's saved report on the source would be invalid.
         "id": report["id"],
         "term": report["term"],
     }

@@ -28,7 +28,7 @@ LAYERS = (
     {"actions"},
     {"charm"},
 )
-"""A module imports only from its own layer and from earlier ones."""
+"""The layers, lowest first. A module may import only from its own layer and lower ones."""
 
 PURE = sorted(name for name in MODULES if name.partition(".")[0] in ("core", "decisions"))
 PURE_IMPORTS = {
@@ -111,5 +111,5 @@ def test_imports_are_followed_transitively():
 
 
 @pytest.mark.parametrize("package", OWNERS)
-def test_third_party_package_is_imported_only_by_owners(package: str):
+def test_third_party_package_is_imported_only_by_allowed_modules(package: str):
     assert {name for name in MODULES if package in imports(name)} == OWNERS[package]

@@ -137,7 +137,7 @@ def test_unreadable_secret_is_read_later(ctx):
 
 
 @pytest.mark.parametrize("error", [ops.ModelError("permission denied"), ops.SecretNotFoundError()])
-def test_revoked_secret_is_no_error(ctx, monkeypatch, error):
+def test_revoked_secret_does_not_raise(ctx, monkeypatch, error):
     def refuse(*_: Any, **__: Any) -> ops.Secret:
         raise error
 
@@ -155,7 +155,7 @@ def test_secret_changed_delivers_and_confirms_new_password(ctx):
     assert published(after)["user-version"] == "5"
 
 
-def test_replace_password_publishes_unwanted_version(ctx):
+def test_replace_password_publishes_version_of_password_to_replace(ctx):
     user = secret(USER)
     relation = related({**APP, "user-secret": user.id})
     state = testing.State(relations={relation}, secrets={user})

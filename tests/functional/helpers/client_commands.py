@@ -72,7 +72,7 @@ REDIS_WITH_ALL_KEYS = (
     "CLIENT LIST TYPE normal",
     "RANDOMKEY",
 )
-"""Denied to a user that is restricted to a key prefix."""
+"""Commands that must be denied to a user that is restricted to a key prefix."""
 REDIS_DENIED = (
     "FLUSHALL",
     "SWAPDB 0 1",

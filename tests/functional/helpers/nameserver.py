@@ -56,7 +56,10 @@ def _serve(server: socket.socket, zone: Path) -> None:
 
 
 def _answer_as_redis(server: socket.socket, zone: Path) -> None:
-    """Act as a Redis that only answers PUBSUB NUMSUB for the stay channel."""
+    """Act as a Redis that only answers ``PUBSUB NUMSUB redis-k8s:stay``.
+
+    A subscriber to that channel means that the pod is delaying its shutdown.
+    """
     while True:
         client, _ = server.accept()
         with client:

@@ -1,7 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""A source under load and its standby, with the faults and checks of the differential test."""
+"""A standby and the Redis it replicates from, with fault injection and data comparison."""
 
 from __future__ import annotations
 
@@ -34,7 +34,7 @@ BACKLOG_BYTES = 1 << 20
 OPERATIONS = 300
 """The number of operations that the workload sends between two faults."""
 MARKS = "marks"
-"""A list in database 0 that only grows, unless the data is replaced by older data."""
+"""The key of a list that the test only appends to, so a missing entry reveals data loss."""
 
 
 class RefusedError(Exception):
@@ -46,7 +46,7 @@ class UnequalError(AssertionError):
 
 
 class ImageServer:
-    """The server of an image with a password and its default persistence."""
+    """Runs an image's Redis or Valkey server with a password and default persistence."""
 
     def __init__(self, name: str, folder: Path, port: int = c.REDIS_PORT):
         folder.mkdir()
@@ -92,7 +92,11 @@ def info(server: Server) -> dict[str, str]:
 
 
 def permanent_problem(found: SourceReport) -> str:
-    """Return the reported problem, unless it is transient or needs only a confirmation."""
+    """Return the problem that permanently stops replication from the source, or "".
+
+    A transient problem does not count. Nor does diverged data, which the operator can resolve by
+    confirming a full sync.
+    """
     return found.failure or ("" if found.is_transient or found.has_diverged else found.problem)
 
 
@@ -227,7 +231,7 @@ class Pair:
         )
 
     def check_equal(self) -> None:
-        """Assert that the standby equals the idle source, or raise the refusal that it reports."""
+        """Assert that standby and source have the same data; raise if replication is refused."""
         assert self.catches_up(), (
             f"the standby refuses an unchanged source: {read_report(self.node)}"
         )
@@ -263,7 +267,7 @@ class Pair:
         assert self.source.call("CLIENT", "KILL", "TYPE", "replica") == 1
 
     def overrun_backlog(self) -> None:
-        """The link breaks, and the source takes more writes than its backlog holds."""
+        """Break the replication link, and write more to the source than its backlog holds."""
         before = int(self.source.info("sync_full"))
         burst = [("SET", "burst", bytes(BACKLOG_BYTES // 64))] * 256
         with self._standby_frozen(), contextlib.closing(Connection(self.source.address)) as source:
@@ -318,7 +322,7 @@ class Pair:
         self.source.start()
 
     def crash_source(self) -> None:
-        """The source loads a dump that lacks writes which the standby has."""
+        """Crash the source, so that it restarts without some writes that the standby has."""
         self._outdate_dump()
         self.source.kill()
         self.source.start()
@@ -336,7 +340,7 @@ class Pair:
         self.catches_up()
 
     def fail_over_source(self) -> None:
-        """A replica that has every write takes over the source's address."""
+        """Replace the source, at the same address, with a replica that has every write."""
         replica = self._new_replica()
         self.source.call("CLIENT", "PAUSE", int(TIMEOUT_S * 1000), "WRITE")
         wait_until(
@@ -346,7 +350,7 @@ class Pair:
         self._replace_source(replica)
 
     def fail_over_source_with_loss(self) -> None:
-        """A replica that lacks writes which the standby has takes over the source's address."""
+        """Replace the source, at the same address, with a replica that is behind the standby."""
         replica = self._new_replica()
         replica.call("REPLICAOF", "NO", "ONE")
         self.work()

@@ -35,7 +35,7 @@ KEYS = 4000
 
 
 def last_start_message(node: Node) -> str:
-    """Return the last message that the guarded start has logged."""
+    """Return the last message that the pod agent logged while deciding how to start Redis."""
     return node.log("redis").rsplit("guarded start: ", 1)[-1].splitlines()[0]
 
 

@@ -52,7 +52,7 @@ IMAGE = Image(server="redis-server", user="redis", group="redis")
 ROOT = Path(__file__).parents[3]
 DOWN_AFTER_MS = Config().down_after_ms
 WAIT_S = 120.0
-"""The default limit of ``wait_until``, before scaling."""
+"""The default timeout of ``wait_until``, before it is scaled for a slow machine."""
 TIMEOUT_S = scaled(WAIT_S)
 """A generous timeout for operations that take seconds on an idle machine."""
 REPLY_TIMEOUT_S = scaled(10.0)
@@ -106,7 +106,7 @@ class Timeouts:
 
 PRODUCTION = Timeouts(DOWN_AFTER_MS, {})
 RELAXED = Timeouts(600_000, {"answer": scaled(3), "offsets": scaled(5), "sync": scaled(5)})
-"""No Sentinel reports a node as down, so a stall of the machine causes no failover."""
+"""Timeouts so long that a stall of the test machine causes no failover."""
 _GENERATIONS = itertools.count(1)
 
 
@@ -552,7 +552,7 @@ class RealCluster:
         wait_until(condition, description)
 
     def is_settled(self) -> bool:
-        """Return whether all replicas are in sync and eligible, and all Sentinels agree."""
+        """Return whether all replicas are in sync and promotable, and all Sentinels agree."""
         views = {h: self.sentinel(h).view() for h in self.hosts}
         primaries = {v.primary_host for v in views.values()}
         if len(primaries) != 1:
@@ -618,7 +618,7 @@ class RealCluster:
         wait_until(repair, "the cluster is settled", interval_s=0.3)
 
     def reset(self) -> None:
-        """Settle the cluster, and clear the keys, logs and notices of earlier tests."""
+        """Make the cluster healthy, and clear the keys, logs and notices of earlier tests."""
         self.settle()
         with self.nodes[self.primary].client() as client:
             wait_until(client.flushall, "the primary accepts writes")

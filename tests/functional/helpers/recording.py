@@ -91,7 +91,7 @@ class NodeAgent(BackupAgent):
 
 
 class Recording:
-    """A timeline that starts with a base backup of a node and uses a simulated clock."""
+    """A continuous backup of a node: a base backup plus stream segments, on a simulated clock."""
 
     def __init__(self, node: Node, store: Store, image_root: str = ""):
         self.node, self.store, self.agent = node, store, NodeAgent(node, image_root)
@@ -111,10 +111,15 @@ class Recording:
         return {"history": self.base.history, "offset": offset, "time-ms": self._now_ms}
 
     def mark(self, before: bytes = b"") -> str:
-        """Return a restore time after all writes, or at the last occurrence of ``before``."""
+        """Add a restore point at the current replication offset, and return its timestamp.
+
+        If ``before`` is given, the point is placed just before the last occurrence of those bytes
+        in the replication stream.
+        """
         offset = self.node.client().info("replication")["master_repl_offset"]
         if before:
-            # Search for the bytes, because Sentinel's hello messages may follow them.
+            # The bytes may not be at the end of the stream, because Sentinel's hello messages are
+            # replicated too. Search for them.
             first = self._from["offset"]
             offset = first + self._stream(first, offset).rindex(before)
         self._now_ms += 100

@@ -112,9 +112,11 @@ class Balancer:
 
 
 def set_term(cluster: RealCluster, term: int, source: Source = SOURCE, confirmed: str = "") -> str:
-    """Configure the nodes for a standby term, as the charm does, and return the source's ID.
+    """Configure the nodes as a standby of ``source``, as the charm does; return the source's ID.
 
-    Term 0 checks the source, an odd term replicates it, and an even term monitors it for writes.
+    ``term`` counts the switches into and out of standby mode. At 0 the pod agent only checks the
+    source. At an odd value it replicates from the source. At a later even value the standby has
+    been promoted, and the agent watches the former source for writes.
     """
     order = Order(term - 1 + term % 2, "secret:1", confirmed, is_ready=True) if term else None
     view = StandbyView(term, order, "secret:1", source)

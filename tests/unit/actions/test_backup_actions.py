@@ -275,7 +275,7 @@ def test_leader_starts_due_backup_in_any_hook(scheduled: Juju, jobs: FakeJobs):
         ("*/2 * * * *", True, "2026-07-20T02:04:00Z"),
     ],
 )
-def test_alarm_is_set_for_next_backup(scheduled: Juju, jobs: FakeJobs, cron, fails, again):
+def test_wake_up_is_scheduled_for_next_backup(scheduled: Juju, jobs: FakeJobs, cron, fails, again):
     scheduled.config["backup-schedule"] = cron
     scheduled.update_status(0)
     jobs.end((lambda report: failed(report, "no")) if fails else None)
@@ -287,7 +287,7 @@ def test_alarm_is_set_for_next_backup(scheduled: Juju, jobs: FakeJobs, cron, fai
     assert [request.name for request in jobs.started] == [NAME, again]
 
 
-def test_former_leader_clears_alarm(scheduled: Juju, jobs: FakeJobs):
+def test_former_leader_cancels_scheduled_wake_up(scheduled: Juju, jobs: FakeJobs):
     scheduled.update_status(0)
     jobs.end()
     scheduled.leader = 1

@@ -112,7 +112,7 @@ def test_base_backup_starts_once_per_archiver_request(juju, archivers, monkeypat
     assert len(jobs.archivers) == 2
 
 
-def test_gap_status_expires(juju: Juju, archivers, monkeypatch):
+def test_status_about_archive_gap_expires(juju: Juju, archivers, monkeypatch):
     jobs = FakeJobs(monkeypatch)
     juju.update_status(0)
     backup_process.save_archiver_report(ArchiverReport(gap_ms=jobs.now_s * 1000))

@@ -72,7 +72,7 @@ def test_paused_refresh_shows_resume_and_rollback_commands(juju: Juju):
     assert juju.update_status(1).unit_status == testing.ActiveStatus()
 
 
-def test_refreshed_leader_points_to_lowest_unit_for_rollback(juju: Juju):
+def test_refreshed_leader_refers_to_lowest_unit_for_rollback_command(juju: Juju):
     report(juju, refresh=refresh("copying"))
     juju.leader = 2
     progress = f"Refresh, 1 of 3 pods: {APP}/2 does not have the data yet. "
@@ -81,7 +81,7 @@ def test_refreshed_leader_points_to_lowest_unit_for_rollback(juju: Juju):
     assert shown == f"{progress}To roll back: juju refresh {APP} --path OLD_FILE"
 
 
-def test_next_unit_shows_rollback_if_lowest_refreshed_early(juju: Juju):
+def test_second_unit_shows_rollback_command_if_first_was_refreshed_out_of_order(juju: Juju):
     early = {"pod": f"{APP}-1", "ahead": [f"{APP}-0"]}
     report(juju, refresh=refresh("paused", (0, 2)) | early)
     progress = (
@@ -95,7 +95,7 @@ def test_next_unit_shows_rollback_if_lowest_refreshed_early(juju: Juju):
     assert shown == f"{progress}To roll back: juju refresh {APP} --path OLD_FILE"
 
 
-def test_highest_unit_lists_units_without_hooks(juju: Juju):
+def test_highest_unit_lists_units_on_which_juju_runs_no_hooks(juju: Juju):
     report(juju, refresh=refresh("paused"))
     assert juju.update_status(2).unit_status == testing.ActiveStatus()
     report(juju, refresh=refresh("paused") | {"withoutHooks": [f"{APP}-0", f"{APP}-1"]})
@@ -119,7 +119,7 @@ def test_broken_image_blocks_app_until_unit_starts(juju: Juju):
     assert juju.peers_changed(0, by=2).app_status.name == "active"
 
 
-def test_only_refresh_pause_needs_trust(juju: Juju):
+def test_only_pausing_refresh_requires_juju_trust(juju: Juju):
     report(juju, forbidden=True)
     assert juju.update_status(0).app_status == testing.ActiveStatus()
     juju.config = {PAUSE: " First"}

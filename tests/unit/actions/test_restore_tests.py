@@ -71,7 +71,7 @@ def restore_metrics(juju: Juju) -> dict[str, float]:
 
 
 @pytest.mark.parametrize("outcome", Outcome)
-def test_alarm_starts_next_restore_test_or_retry(juju, jobs, tester, outcome):
+def test_scheduled_wake_up_starts_next_restore_test_or_retry(juju, jobs, tester, outcome):
     tester.end(outcome)
     juju.update_status(0)
     alarm_s = int(juju.path(0, c.REDIS, c.ALARM).read_text())

@@ -69,7 +69,7 @@ def test_retried_upload_records_flush_once():
     assert archive.read_timelines(store)[0].flushes == (flush,)
 
 
-def test_routine_flushes_do_not_evict_rare_ones():
+def test_frequent_flushes_do_not_evict_rare_ones_from_flush_history():
     store = Store()
     accidents = (Flush("FLUSHDB", 1, 1, database=0), Flush("FLUSHALL", 2, 2))
     routine = [Flush("FLUSHDB", 150, n, database=5) for n in range(2 * MAX_FLUSHES)]
@@ -96,7 +96,7 @@ def test_base_backup_must_match_stream_and_application(changes):
 
 @pytest.mark.parametrize("key_id", ["", "old", "new"])
 @pytest.mark.parametrize("of_backup", ["", "old", None], ids=["plain", "old key", "unknown key"])
-def test_base_backup_must_match_segment_key(of_backup, key_id):
+def test_base_backup_must_use_same_encryption_key_as_segments(of_backup, key_id):
     store = Store()
     timeline = record(store, range(3)).timeline
     back_up(store, 1, Work.BASE, key_id=of_backup or "", encrypted=of_backup != "")

@@ -76,7 +76,8 @@ def test_age_limit_keeps_recovery_window_and_bounds_archive(every_days: int, kep
         assert retain(store, hour + 0.5, kept) == ""
 
         ((first, _),) = restorable_hours(store)
-        # A backup of exactly the maximum age is a second too new to cover the window.
+        # The oldest restorable time must be strictly before the retention window. A backup of
+        # exactly the maximum age misses the start of the window by a second.
         assert first == 0 or first < hour - window
         assert store.segment_count <= 2 * window + every + 2
         assert len(archive.listed(store)) <= (kept.number or window // every + 1) + 2
@@ -119,7 +120,7 @@ def two_timelines(work: Work, second: int, **of_second) -> tuple[Store, list[str
     return store, [back_up(store, 0, work), back_up(store, second, work, B, **of_second)]
 
 
-def test_timeline_expires_when_successor_covers_window():
+def test_old_timeline_expires_when_newer_one_covers_recovery_window():
     store, names = two_timelines(Work.SCHEDULE, 61)
 
     retain(store, 85, Retention(days=1))

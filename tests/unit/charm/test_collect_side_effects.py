@@ -1,7 +1,11 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""Steps, not collection, start a temporary Redis and track the source secret."""
+"""Collecting the cluster state has no side effects.
+
+Only reconcile steps may start a temporary Redis to validate settings, or track a new revision of
+the ``replicate-from`` secret.
+"""
 
 from unittest.mock import Mock
 
@@ -32,7 +36,9 @@ def test_status_action_starts_no_temporary_redis(juju: Juju, check_settings: Moc
     check_settings.assert_not_called()
 
 
-def test_check_slower_than_hook_budget_is_still_recorded(juju: Juju, check_settings: Mock):
+def test_settings_check_result_is_saved_even_if_it_exceeds_hook_time_budget(
+    juju: Juju, check_settings: Mock
+):
     def slow_check(*_: object) -> Verdict:
         juju.cluster.advance(2 * c.HOOK_BUDGET_S)
         return Verdict(SETTINGS)
@@ -42,7 +48,9 @@ def test_check_slower_than_hook_budget_is_still_recorded(juju: Juju, check_setti
     assert Setup.decode(juju.app_data[c.SETUP_KEY]).settings == SETTINGS
 
 
-def test_check_runs_before_other_steps_and_rejection_blocks(juju: Juju, check_settings: Mock):
+def test_settings_check_runs_first_and_rejection_sets_blocked_status(
+    juju: Juju, check_settings: Mock
+):
     check_settings.return_value = Verdict(faults=("bad hz",))
     juju.config["timeout"] = 77
     log = juju.context(0).juju_log
@@ -54,7 +62,7 @@ def test_check_runs_before_other_steps_and_rejection_blocks(juju: Juju, check_se
     assert c.SETUP_KEY not in juju.app_data
 
 
-def test_failed_check_does_not_block_other_steps(juju: Juju, check_settings: Mock):
+def test_failed_settings_check_does_not_prevent_other_steps(juju: Juju, check_settings: Mock):
     check_settings.side_effect = WorkloadError("timed out")
     juju.config["timeout"] = 77
     juju.update_status(0)

@@ -97,14 +97,21 @@ def chosen(juju: Juju, rollback: Rollback) -> Mapping[str, str]:
     return found
 
 
-def test_dropped_option_keeps_its_value(rollback: Rollback, chosen: Mapping[str, str]):
+def test_option_unknown_to_older_revision_keeps_its_value(
+    rollback: Rollback, chosen: Mapping[str, str]
+):
     for dropped in (*({name} for name in OPTIONS.keys() - SECRETS), set(OPTIONS)):
         rollback.dropped = dropped
         assert rollback.options_in_use() == chosen, dropped
 
 
-def test_options_survive_leader_of_each_release(rollback: Rollback, chosen: Mapping[str, str]):
-    """Also fails if a release lacks only secret options: a rollback would look like a reset."""
+def test_option_values_survive_when_leader_runs_any_older_release(
+    rollback: Rollback, chosen: Mapping[str, str]
+):
+    """This test also fails if all the options that a release lacks are of type secret.
+
+    The charm could not tell a rollback to that release from the operator resetting those options.
+    """
     releases, data = sorted(ROOT.glob("tests/golden/*/charm.tar.xz")), rollback.juju.app_data
     assert releases
     for release in releases:
@@ -121,7 +128,9 @@ def test_reset_secret_option_is_not_kept(rollback: Rollback, chosen: Mapping[str
     assert rollback.options_in_use() == {**chosen, **dict.fromkeys(SECRETS, "")}
 
 
-def test_safety_options_are_recovered_from_older_records(juju: Juju, rollback: Rollback):
+def test_safety_options_are_recovered_from_peer_data_of_older_release(
+    juju: Juju, rollback: Rollback
+):
     del juju.app_data[c.ALL_OPTIONS_KEY]
     juju.app_data |= {
         c.QUORUM_KEY: Activation(1, True).encode(),
@@ -185,7 +194,7 @@ def test_actions_are_unaffected_by_dropped_options(juju: Juju, rollback: Rollbac
     assert failure() == usual
 
 
-def test_refresh_ignores_quorum_record_left_by_rollback(juju: Juju):
+def test_refresh_ignores_stale_failover_quorum_state_left_by_rollback(juju: Juju):
     juju.app_data[c.QUORUM_KEY] = Activation(1, True).encode()
 
     def is_enforced() -> bool:

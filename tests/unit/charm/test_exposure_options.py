@@ -108,7 +108,7 @@ def test_services_wait_until_all_units_have_new_users(juju: Juju, monkeypatch: p
     assert record(juju)["type"] == "LoadBalancer"
 
 
-def test_invalid_option_does_not_delay_closing(juju: Juju, specs: list[dict]):
+def test_invalid_option_does_not_delay_disabling_external_access(juju: Juju, specs: list[dict]):
     configure(juju, EXPOSED)
     configure(juju, {**EXPOSED, SHARED: "?!", "expose-replicas": False})
     assert services(specs[-1]) == ("LoadBalancer", INTERNAL, None)
@@ -166,7 +166,8 @@ def test_refresh_keeps_existing_load_balancers(juju: Juju, specs: list[dict], op
 def test_units_keep_tls_while_exposed_services_need_it(
     juju: Juju, specs: list[dict], option: str, monkeypatch: pytest.MonkeyPatch
 ):
-    # A leader without a certificate would skip waiting for the Services.
+    # Pretend that the leader has a certificate. Without one it would disable TLS at once, without
+    # waiting for the external Services to change.
     monkeypatch.setattr(tls_rollout, "lacks_certificate", lambda _: False)
     configure(juju, EXPOSED)
     assert not wants_tls(juju, 1)

@@ -124,7 +124,7 @@ def test_repeated_secret_remove_removes_revision_once(deploy: Deploy, monkeypatc
     assert removed == [1]
 
 
-def test_unrecorded_unit_checks_whether_it_is_departing(juju: Juju):
+def test_unit_missing_from_peer_unit_list_checks_whether_it_is_departing(juju: Juju):
     juju.app_data["units"] = f"{host(0)} {host(1)}"
     juju.dying = {2}
     assert juju.update_status(2).unit_status == ops.MaintenanceStatus(messages.LEAVING)

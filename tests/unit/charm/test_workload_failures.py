@@ -135,7 +135,7 @@ def test_loading_redis_is_reported_as_not_running(juju: Juju):
 def test_failed_file_write_requeues_through_pebble_notice(
     juju: Juju, monkeypatch: pytest.MonkeyPatch
 ):
-    """The wake service cannot be used, since it is installed with the files."""
+    """The service that normally triggers the next hook needs the files that failed to write."""
     done: list[str] = []
     monkeypatch.setattr(Workload, "notify", lambda each: done.append(each.name))
 

@@ -54,7 +54,7 @@ def test_rotation_started_by_older_release_is_parsed():
     assert passwords.content(credentials) == content
 
 
-def test_secret_without_seal_falls_back_to_operator_password():
+def test_operator_password_is_used_as_derivation_key_if_secret_has_none():
     content = {key: f"{key}-text" for key in KEYS if key.endswith("-password")}
     credentials = passwords.parse(content)
     assert credentials.seal == "operator-password-text"
@@ -117,11 +117,11 @@ def test_rotate_action_lists_every_system_user():
     assert f"One of {', '.join(acl.NAMES)}." in action["params"]["user"]["description"]
 
 
-def test_missing_password_is_derived_from_seal():
+def test_missing_password_is_derived_from_application_key():
     whole = passwords.content(CREDENTIALS)
     before = {key: text for key, text in whole.items() if key != "exporter-password"}
     found = passwords.parse(before)
-    # All units derive the same password, and it depends on the secret seal.
+    # All units derive the same password from "seal", the application's random HMAC key.
     assert found[c.EXPORTER_USER] == passwords.parse(before)[c.EXPORTER_USER]
     other = passwords.parse({**before, "seal": "another"})
     assert found[c.EXPORTER_USER] not in {other[c.EXPORTER_USER], *whole.values()}

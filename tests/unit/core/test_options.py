@@ -190,7 +190,7 @@ def test_invalid_value_is_reported_and_last_valid_one_kept(option: str, value: A
     assert problem.startswith(f"{option} cannot be {shown}: set it to ")
 
 
-def test_invalid_value_without_record_falls_back_to_default():
+def test_invalid_value_falls_back_to_default_without_earlier_valid_value():
     wrong = {**DEFAULTS, "maxmemory": "lots", "persistence": "nonne"}
     accepted, problem = options.accept(wrong, {}, DEFAULTS)
     assert accepted == options.accept(DEFAULTS)[0]

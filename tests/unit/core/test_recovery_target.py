@@ -45,7 +45,7 @@ def chosen(periods, time_ms, **selectors) -> tuple[str, int]:
         (250, {"base": "shop-50"}, ("shop-50", 250)),
     ],
 )
-def test_newest_base_before_target_is_chosen(time_ms, selectors, expected):
+def test_newest_base_backup_before_target_time_is_chosen(time_ms, selectors, expected):
     assert chosen(ALL, time_ms, **selectors) == expected
 
 
@@ -61,13 +61,13 @@ def test_newest_base_before_target_is_chosen(time_ms, selectors, expected):
         (120, {"timeline": "other"}, messages.NO_SUCH_TIMELINE),
     ],
 )
-def test_target_outside_own_windows_is_rejected(time_ms, selectors, reason):
+def test_target_outside_own_recovery_windows_is_rejected(time_ms, selectors, reason):
     with pytest.raises(NoPointError) as refused:
         chosen(ALL, time_ms, **selectors)
     assert str(refused.value) == reason
 
 
-def test_new_application_uses_only_other_archive():
+def test_new_application_uses_archive_of_another_application_if_unambiguous():
     assert chosen([SHOP], None) == ("shop-50", 900)
     with pytest.raises(NoPointError, match=messages.MANY_SOURCES):
         chosen([SHOP, period("blog", 1, 2, application="blog")], None)
@@ -75,14 +75,14 @@ def test_new_application_uses_only_other_archive():
         chosen([], None)
 
 
-def test_latest_means_lost_timeline_until_it_is_restored():
+def test_latest_selects_timeline_before_data_loss_until_it_is_restored():
     assert chosen([OLD], None, lost_ms=250) == ("old-150", 200)
     assert chosen([OLD, NEW], None, lost_ms=250) == ("old-150", 200)
     assert chosen([OLD, NEW, period("restored", 500, 600)], None, lost_ms=250)[1] == 600
     assert chosen([OLD, NEW], None, lost_ms=250, timeline="new")[1] == 400
 
 
-def test_restore_to_flush_time_never_uses_later_base():
+def test_restore_to_flush_time_never_uses_later_base_backup():
     flushed = period("old", 100, 150, 200, flushes=[Flush("FLUSHALL", 140, 160)])
     assert chosen([flushed, period("twin", 155, 170)], 160) == ("old-100", 160)
     with pytest.raises(NoPointError, match="is newer than that time"):

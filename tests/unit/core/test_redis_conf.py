@@ -91,7 +91,7 @@ def test_invalid_conf_is_rejected_with_reason(text: str, words: str):
 )
 @pytest.mark.parametrize("persistence", ["durable", "fast", "none"])
 @pytest.mark.parametrize("quorum", [False, True])
-def test_setting_that_breaks_guarantee_is_rejected_and_reset(
+def test_unsafe_setting_is_rejected_and_reset_to_default(
     line: str, default: str, refused_with: str, persistence: str, quorum: bool
 ):
     guarantees = redis_conf.Guarantees(persistence, quorum)

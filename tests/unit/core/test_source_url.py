@@ -77,7 +77,7 @@ OTHER_WRAPPERS = (
 def cases(
     seed: int, forms: tuple[str, ...], wrappers: tuple[str, ...]
 ) -> Iterator[tuple[str, Source]]:
-    """Yield pasted texts, each with the expected source."""
+    """Yield strings that a user might paste, each with the ``Source`` it should parse to."""
     rng = random.Random(seed)
     letters = string.ascii_letters + string.digits + string.punctuation.replace("%", "") + " Ü"
     for _ in range(CASES):

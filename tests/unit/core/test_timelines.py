@@ -42,11 +42,11 @@ def test_corrupt_or_newer_timeline_is_ignored(text):
     ("history", "offset", "is_base"),
     [(A, 99, False), (A, 100, True), (A, 301, False), (B, 301, True), ("c" * 40, 200, False)],
 )
-def test_base_must_lie_on_timeline_stream(history, offset, is_base):
+def test_base_backup_must_match_replication_id_and_offsets_of_timeline(history, offset, is_base):
     assert LINE.has(Base("name", history, offset, 0, LINE.deployment)) is is_base
 
 
-def test_rewinding_segment_drops_later_history_and_flushes():
+def test_segment_from_earlier_offset_drops_later_replication_ids_and_flushes():
     line = replace(LINE, flushes=(Flush("FLUSHDB", 150, 1500), Flush("FLUSHALL", 250, 2500)))
 
     after = line.with_segment(segment(200, 400, "c" * 40))
@@ -55,7 +55,7 @@ def test_rewinding_segment_drops_later_history_and_flushes():
     assert after.flushes == line.flushes[:1]
 
 
-def test_windows_start_at_base_and_gaps_are_per_application():
+def test_recovery_windows_start_at_base_backup_and_gaps_are_per_application():
     places = [("1", A, 150, 1500), ("2", A, 250, 2500), ("3", B, 600, 6000)]
     bases = [Base(*each, LINE.deployment) for each in places]
     first = timelines.recovery_window(LINE, segment(300, 400), bases)
@@ -69,7 +69,7 @@ def test_windows_start_at_base_and_gaps_are_per_application():
     assert timelines.recovery_window(LINE, segment(100, 140), bases) is None
 
 
-def test_chain_skips_dead_ends_and_reports_gaps():
+def test_segment_chain_skips_abandoned_branches_and_reports_missing_segments():
     whole = [segment(100, 200), segment(200, 300), segment(300, 400), segment(400, 500)]
 
     assert timelines.chain([*whole, segment(200, 320, B)], 250, 3500) == whole[1:3]

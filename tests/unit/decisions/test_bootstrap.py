@@ -64,7 +64,7 @@ def test_no_steps_without_peer_relation():
         ({"is_leader": False, "trigger": Switchover(None)}, True),
     ],
 )
-def test_leader_departure_and_switchover_query_all_hosts(changes, asks_all):
+def test_all_hosts_are_queried_by_leader_by_departing_unit_and_for_switchover(changes, asks_all):
     assert needs_all_hosts(replace(at_rest(), **changes)) is asks_all
 
 
@@ -112,7 +112,7 @@ def test_lost_primary_record_is_rebuilt_from_sentinels():
 @pytest.mark.parametrize(
     "kept", [{"record_committed": False}, {"passwords": PasswordsView(are_committed=False)}]
 )
-def test_no_start_on_uncommitted_state(kept):
+def test_services_do_not_start_before_juju_commits_state(kept):
     state = replace(bootstrapping(), **kept)
     assert acting_steps(state) == ()
     assert reasons(state) == ["the leader is recording the first primary"]

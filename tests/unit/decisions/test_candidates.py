@@ -40,7 +40,7 @@ def state_of(case: dict[str, Any]) -> ClusterState:
 
 
 @pytest.mark.parametrize("case", TABLE["cases"], ids=lambda case: case["name"])
-def test_verdict_matches_pod_agent(case: dict[str, Any]):
+def test_charm_and_pod_agent_agree_on_handover_candidates(case: dict[str, Any]):
     state = state_of(case)
     assert candidates.verdict(state, SOURCE, HOST) is Verdict(case["verdict"])
     reason = candidates.why_others_cannot(state, SOURCE)
@@ -51,5 +51,5 @@ def test_verdict_matches_pod_agent(case: dict[str, Any]):
         assert "host/1" in reason
 
 
-def test_cases_cover_every_verdict():
+def test_shared_cases_cover_every_candidate_verdict():
     assert {Verdict(case["verdict"]) for case in TABLE["cases"]} == set(Verdict)

@@ -109,7 +109,7 @@ def publish_unit(relation: int, values: dict[str, str]) -> PublishUnitData:
 # The primary's address
 
 
-def test_served_client_needs_no_steps():
+def test_client_with_current_relation_data_needs_no_steps():
     for is_leader in (True, False):
         assert plan.next_steps(related(SERVED, is_leader=is_leader)) == ()
 
@@ -154,7 +154,7 @@ def test_departing_unit_publishes_nothing():
         (ServiceView(H1, "timeout"), NAME, (SetAppData(c.SERVICE_HOST_KEY, ""),)),
         (ServiceView("", "403", forbidden=True), NAME, (SetAppData(c.SERVICE_HOST_KEY, ""),)),
         (ServiceView(H1, "timeout"), "", ()),
-        # An inconclusive report does not withdraw the Service name.
+        # If the pod agent's report on the Service is inconclusive, clients keep the Service name.
         (ServiceView(H1), NAME, ()),
         (ServiceView("", "timeout"), NAME, ()),
         (ServiceView(), NAME, ()),
@@ -234,7 +234,8 @@ def test_user_changes_are_batched():
     (change,) = [step for step in steps if isinstance(step, ChangeRelationUsers)]
     assert [user.name for user in change.new] == [f"relation-{n}" for n in range(2, 12)]
     assert change.gone == ("relation-1",)
-    # Revoke first: once the user is removed, nothing refers to its secret.
+    # The secret must be revoked before its user is removed, because afterwards the charm has no
+    # reference to the secret.
     assert steps.index(RevokeSecret("relation-1")) < steps.index(change)
 
 
@@ -363,7 +364,7 @@ def test_custom_primary_name_is_published():
     ]
 
 
-def test_allow_list_opens_default_user_with_restricted_acl():
+def test_allow_list_makes_default_user_passwordless_with_restricted_acl():
     old = replace(OLD, app_data={}, unit_data={})
     state = related(old, credentials=CREDENTIALS, open_to=ALLOWED)
     (change,) = client_access.leader_steps(state)
@@ -452,7 +453,7 @@ def test_option_overrides_legacy_passwordless_access(
     assert SetAppData(c.OPEN_KEY, "") in client_access.leader_steps(state)
 
 
-def test_ended_relation_is_dropped_from_open_list():
+def test_ended_relation_is_dropped_from_passwordless_list():
     assert SetAppData(c.OPEN_KEY, "") in client_access.leader_steps(
         from_legacy(was_open=False, kept=(2,))
     )
@@ -466,7 +467,7 @@ def test_passwordless_client_is_rejected_with_tls():
     assert client_access.refused_clients(state) == messages.OLD_LIBRARY_TLS.format(apps="old")
 
 
-def test_admin_user_stays_separate_once_default_was_opened():
+def test_separate_admin_user_remains_after_passwordless_access_ends():
     assert CREDENTIALS.administrator(c.REDIS) == "default"
     opened = password_rotation.with_relation_users(
         CREDENTIALS, {}, (), AnonymousAccess(acl.REDIS_CLIENT_RULES, 0)

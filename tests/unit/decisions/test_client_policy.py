@@ -35,7 +35,7 @@ def is_recorded(state: ClusterState, before: ClientPolicy, chosen: ClientPolicy)
 
 
 @pytest.mark.parametrize(("before", "chosen", "widens"), CHANGES)
-def test_only_relaxing_policy_is_deferred(before, chosen, widens: bool):
+def test_client_auth_change_is_deferred_only_if_it_widens_access(before, chosen, widens: bool):
     invalid = replace(at_rest(), config=replace(at_rest().config, problem="wrong"))
     for state in (invalid, exposed(), reported(exposed("false")), exposed("false", CLOSING)):
         assert is_recorded(state, before, chosen) is not widens

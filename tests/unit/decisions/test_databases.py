@@ -55,7 +55,7 @@ def test_leader_records_database_count_once():
     assert leader_steps(disturbed) == [REQUEUE]
 
 
-def test_count_is_recorded_immediately_if_no_redis_can_start():
+def test_new_database_count_is_recorded_immediately_if_no_redis_can_start():
     more = Config(databases=16, more_databases=32)
     none = replace(state(16, 16, 16, to=16), redis={}, config=more)
     assert leader_steps(none) == [REQUEUE, SetAppData(c.DATABASES_KEY, "32")]
@@ -67,7 +67,7 @@ def test_count_is_recorded_immediately_if_no_redis_can_start():
     assert leader_steps(loading) == [REQUEUE]
 
 
-def test_restart_waits_until_replicas_panic_on_propagation_errors():
+def test_restart_waits_until_replicas_are_set_to_panic_on_propagation_errors():
     for host in (H0, H1, H2):
         (first, *_) = restarts.unit_steps(state(16, 16, 16, host=host, restarting=host))
         assert first == SetRedis(host, "propagation-error-behavior", "panic-on-replicas")

@@ -34,7 +34,7 @@ CLOSED = password_rotation.with_relation_users(OPENED, {}, (), AnonymousAccess("
 
 
 def recorded(state: ClusterState) -> ExposureRecord:
-    """Return the exposure record after the leader's steps."""
+    """Return the external access state that the leader's steps leave in the peer databag."""
     for step in external_access.leader_steps(state):
         assert isinstance(step, SetAppData) and step.key == c.EXPOSURE_KEY
         return ExposureRecord.decode(step.text)
@@ -75,7 +75,7 @@ def test_only_leader_agent_manages_services():
     assert pod_files.fingerprint(other) != pod_files.fingerprint(state)
 
 
-def test_uncommitted_record_creates_no_service():
+def test_no_service_is_created_before_peer_data_is_committed():
     state = exposed(record=ASKED, keepers=())
     state = replace(state, exposure=replace(state.exposure, is_committed=False))
     assert for_agent(state) is None
@@ -168,7 +168,7 @@ def test_disabling_tls_waits_for_services_to_match_spec():
 
 
 @pytest.mark.parametrize(("option", "after"), [("loadbalancer", OPEN), ("false", CLOSING)])
-def test_leader_without_certificate_disables_tls_without_report(
+def test_leader_without_certificate_disables_tls_without_waiting_for_services(
     option: str, after: ExposureRecord
 ):
     state = with_tls(exposed(option, replace(after, needs_tls=True)))
@@ -197,7 +197,7 @@ def test_reported_addresses_are_recorded_and_shown():
     }
 
 
-def test_addresses_stay_without_report():
+def test_external_addresses_are_kept_while_agent_report_is_missing():
     assert recorded(exposed()) == OPEN
     assert recorded(reported(exposed(), is_known=False, error="timeout")) == OPEN
 
@@ -213,7 +213,7 @@ def test_certificate_keeps_limited_number_of_former_node_addresses():
     assert fewer.names == record.names
 
 
-def test_closing_ends_when_agent_finds_no_service():
+def test_disabling_external_access_completes_when_agent_finds_no_service():
     assert recorded(exposed("false")) == CLOSING
     state = exposed("false", CLOSING)
     assert (for_agent(state) or {})["type"] == ""
@@ -222,7 +222,7 @@ def test_closing_ends_when_agent_finds_no_service():
     assert recorded(reported(state, is_closed=True)) == NONE
 
 
-def test_closing_waits_for_former_leader():
+def test_disabling_external_access_waits_for_former_leader():
     state = reported(exposed("false", CLOSING, keepers=(H1,)), is_closed=True)
     assert recorded(state) == CLOSING
     # The former leader's pod agent may have created a Service since the report.

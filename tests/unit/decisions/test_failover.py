@@ -107,7 +107,7 @@ def with_offsets(
 
 @pytest.mark.parametrize("times", [{}, {H2: 20.0}])
 def test_highest_offset_wins_among_running_replicas(times):
-    """The volume's timestamp is from the start of Redis, and ignores later replication."""
+    """Data timestamps are ignored: they date from before Redis started and miss later writes."""
     state = replace(after_outage(REVIVE_AFTER_MS), data_times=times)
     promotable = acting_steps(with_offsets(state, h1=("a", 101), h2=("a", 100)))
     assert promotable == (AllowPromotion(H1),)
@@ -232,7 +232,7 @@ def test_forced_failover_waits_for_all_sentinels_to_report_down():
     )
 
 
-def test_ineligible_replica_is_not_forced():
+def test_failover_is_not_forced_while_all_replicas_have_priority_zero():
     state = without_units(at_rest(5, host=H3), H0, H1, H2)
     unfit = replica(H0, link_up=False, priority=0, settings=with_priority(0))
     state = with_redis(state, h3=unfit, h4=unfit)

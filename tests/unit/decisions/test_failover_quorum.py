@@ -36,15 +36,16 @@ def test_disabled_option_has_no_steps_or_status():
     assert failover_quorum.action_results(at_rest()) == {}
 
 
-def test_each_activation_gets_new_number():
+def test_activation_number_increases_each_time_option_is_enabled():
     assert recorded(state(recorded=Activation())) == ON
     off = recorded(state(is_wanted=False))
     assert off == Activation(1, False)
     assert recorded(state(recorded=off)) == Activation(2, True)
 
 
-def test_activation_lasts_until_leader_ends_it():
-    # A unit that dropped its record early would look as if it had lost its volume.
+def test_failover_quorum_stays_on_until_leader_disables_it():
+    # Disabling makes the pod agent delete its quorum.json. A unit that did so before the others
+    # would look to them as if it had lost its volume.
     assert state(is_wanted=False).failover_quorum.activation == 1
     assert state(recorded=Activation(1, False)).failover_quorum.activation == 0
 
@@ -102,7 +103,7 @@ def test_force_failover_needs_waiting_primary_and_target_with_data():
     assert "has no data" in str(failover_quorum.why_not_force(seen, H2))
 
 
-def test_wait_count_includes_joining_units():
+def test_recommended_wait_argument_counts_joining_units():
     result = failover_quorum.action_results(state(size=5))["failover-quorum"]
     assert result == (
         "in effect: WAIT 2 confirms a write on a majority of 5 units; "

@@ -116,7 +116,7 @@ def test_unconfigured_sentinel_gets_no_quorum():
     assert not any(isinstance(s, SetQuorum) for s in next_steps(state))
 
 
-def test_one_of_three_sentinels_is_no_majority():
+def test_one_of_three_sentinels_is_not_a_majority():
     state = with_sentinels(at_rest(), h1=None, h2=None)
     assert state.agreed_primary is None
     assert "the Sentinels have no majority" in reasons(state)
@@ -130,7 +130,7 @@ def test_departing_sentinels_are_not_counted():
     assert state.agreed_primary == H4
 
 
-def test_leader_does_nothing_on_partial_view():
+def test_leader_does_nothing_unless_it_queried_all_units():
     state = all_sentinels(replace(at_rest(), queried_all=False), quorum=99)
     assert acting_steps(state) == ()
 
@@ -212,20 +212,20 @@ def test_stale_sentinel_entry_also_triggers_reset():
         "its Sentinel still runs",
     ],
 )
-def test_reset_waits_for_healthy_cluster(fault):
+def test_sentinel_reset_waits_for_healthy_cluster(fault):
     state = fault(with_stale_entries(at_rest(), H3))
     assert not any(isinstance(s, ResetSentinel) for s in next_steps(state))
     assert "Sentinels still list removed units: redis-k8s/3" in reasons(state)
 
 
-def test_reset_proceeds_if_removed_units_were_majority():
+def test_sentinel_reset_proceeds_if_removed_units_were_majority():
     """After an abrupt scale-down from 5 to 2, only a reset can restore the majority."""
     two = replace(at_rest(2), planned=(H0, H1))
     state = all_sentinels(with_stale_entries(two, H2, H3, H4, by=(H0, H1)), has_majority=False)
     assert acting_steps(state) == (ResetSentinel(H0, replicas=1, others=1),)
 
 
-def test_reset_without_majority_needs_all_remaining_units():
+def test_sentinel_reset_without_majority_requires_all_sentinels_reachable():
     state = all_sentinels(with_stale_entries(at_rest(), H3, H4), has_majority=False)
     assert not any(
         isinstance(s, ResetSentinel) for s in next_steps(with_sentinels(state, h2=None))

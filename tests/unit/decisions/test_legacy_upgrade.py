@@ -89,7 +89,7 @@ def test_last_seen_primary_outranks_timestamps():
     assert chosen(LegacyData(990), replace(one, time_s=0.0), two) == H2
 
 
-def test_data_older_than_clock_skew_is_excluded():
+def test_data_older_than_newest_by_more_than_clock_skew_is_not_chosen():
     old = 5000 - SKEW_S - 1
     assert (
         chosen(LegacyData(old, "x", 99), LegacyData(5000, "a", 10), LegacyData(4990, "a", 11))
@@ -106,7 +106,7 @@ def test_empty_unit_is_never_chosen(nothing: LegacyData):
     assert chosen(nothing, nothing, nothing) is None
 
 
-def test_choice_waits_for_all_units_to_report():
+def test_choice_of_primary_waits_for_all_units_to_report():
     state = after_refresh(h0=LegacyData(2000), h1=LegacyData(1500))
     steps = next_steps(state)
     assert not written(steps, c.PRIMARY_KEY) + written(steps, c.INITIALISED_KEY)

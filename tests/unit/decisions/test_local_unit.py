@@ -39,13 +39,13 @@ def test_charm_sets_max_lag_but_not_agent_managed_settings():
     assert acting_steps(state) == (SetRedis(H1, "min-replicas-max-lag", lag),)
 
 
-def test_write_guard_stays_off_during_handover():
+def test_min_replicas_max_lag_is_left_at_zero_during_handover():
     paused = {**SETTINGS, "min-replicas-max-lag": "0"}
     state = with_redis(at_rest(host=H1, is_leader=False), h1=replica(H0, settings=paused))
     assert acting_steps(state) == ()
 
 
-def test_ineligible_synced_replica_requeues():
+def test_hook_requeues_while_synced_replica_is_not_promotable():
     late = replica(
         H0, priority=0, settings={**SETTINGS, "replica-priority": "0"}, aof_enabled=False
     )
@@ -54,7 +54,7 @@ def test_ineligible_synced_replica_requeues():
 
 
 @pytest.mark.parametrize(("units", "fence"), [(1, 0), (2, 0), (3, 1), (4, 1), (5, 2), (9, 4)])
-def test_write_guard_follows_planned_units(units, fence):
+def test_min_replicas_to_write_follows_planned_units(units, fence):
     state = replace(at_rest(), planned=tuple(f"redis-k8s-{n}" for n in range(units)))
     assert min_replicas(state) == fence
 
@@ -139,7 +139,7 @@ def test_departing_sentinel_is_not_reconfigured():
 
 
 def test_non_leader_does_not_requeue_for_stale_recorded_primary():
-    """The leader may be down for long, and its update triggers a hook anyway."""
+    """The leader may be down for a long time, and its databag update triggers a hook anyway."""
     state = at_rest(host=H2, is_leader=False, of=H1)
     assert not reasons(replace(state, recorded_primary=H0))
 

@@ -161,7 +161,10 @@ def test_latest_failover_across_units_is_recorded():
 
 
 def test_failover_is_published_only_with_metrics_relation():
-    """Without the relation the peer databags are not read, so every hook would rewrite it."""
+    """Without the relation, the charm does not read past failovers from the peer databags.
+
+    It would therefore publish the same failover again in every hook.
+    """
     agent = SimpleNamespace(led_failover=lambda: "1797786020 2400")
     hook: Any = SimpleNamespace(sentinel_agent=agent)
     alone = replace(STATE, metrics=MetricsView(), redis={})
@@ -276,7 +279,7 @@ def test_collector_that_rejects_ca_key_keeps_jobs_without_it(covers_hostnames: b
 
 
 @pytest.mark.parametrize("before", [STATE, with_tls(True), with_tls(False)])
-def test_accepting_collector_gets_ca_key(before: ClusterState):
+def test_collector_that_accepts_ca_key_receives_it(before: ClusterState):
     collector = replace(NEW, app_data=metrics.application_data(before, NEW))
     assert "ca" in metrics.jobs(with_tls(True), collector)[0]["tls_config"]
 

@@ -122,8 +122,8 @@ def test_rotation_waits_for_departing_unit():
     assert not list(password_rotation.waiting_steps(state))
 
 
-def test_unreadable_acl_requeues():
-    """The node is otherwise healthy, so nothing else would requeue."""
+def test_hook_requeues_if_acl_cannot_be_read():
+    """The node is otherwise healthy, so nothing else would request a follow-up hook."""
     rested = at_rest()
     assert rested.credentials
     behind = replace(rested, credentials=replace(rested.credentials, serial=2))

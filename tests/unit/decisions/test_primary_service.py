@@ -50,7 +50,7 @@ def test_primary_is_known_for_any_cluster_size(size):
     assert primary_of(at_rest(size=size)) == H0
 
 
-def test_primary_recognises_itself_from_local_nodes():
+def test_primary_is_identified_from_local_redis_and_sentinel():
     state = at_rest(host=H1, of=H1)
     own = {"redis": {H1: state.redis[H1]}, "sentinels": {H1: state.sentinels[H1]}}
     assert primary_of(replace(state, queried_all=False, **own)) == H1

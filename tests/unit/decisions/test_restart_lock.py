@@ -1,7 +1,11 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""Redis and Sentinel share one restart lock, which waits for health but never forever."""
+"""The lock that serialises restarts of Redis and Sentinel.
+
+The leader waits for a healthy cluster before it grants the lock, but an overdue certificate
+renewal gets it regardless.
+"""
 
 from dataclasses import replace
 
@@ -72,7 +76,7 @@ def test_sentinels_get_lock_one_at_a_time():
 
 
 @pytest.mark.parametrize("fault", FAULTS)
-def test_renewal_waits_until_fault_clears(fault: str):
+def test_certificate_renewal_waits_until_cluster_is_healthy(fault: str):
     assert lock_updates(FAULTS[fault](renewing(H0))) == {c.SENTINEL_RESTART_KEY: DELAYED}
     delayed = renewing(H0, lock=DELAYED)
     assert [type(step) for step in restarts.leader_steps(FAULTS[fault](delayed))] == [Requeue]
@@ -80,7 +84,7 @@ def test_renewal_waits_until_fault_clears(fault: str):
 
 
 @pytest.mark.parametrize("fault", FAULTS)
-def test_overdue_renewal_gets_lock_exclusively(fault: str):
+def test_overdue_certificate_renewal_takes_restart_lock_despite_fault(fault: str):
     state = FAULTS[fault](renewing(H0, lock=DELAYED))
     later = replace(state.backups, now_s=restarts.MAX_SENTINEL_DELAY_S)
     lock = {c.REDIS_RESTART_KEY: state.restarting} | lock_updates(replace(state, backups=later))
@@ -103,7 +107,7 @@ def test_renewal_proceeds_when_all_peer_certificates_have_expired():
     assert lock_updates(state) == {c.SENTINEL_RESTART_KEY: H0}
 
 
-def test_new_ca_waits_for_handover_but_not_for_unreachable_unit():
+def test_restart_for_new_ca_waits_for_handover_but_not_for_unreachable_unit():
     state = renewing(H0, serves=ServedCertificate("old", digest("old ca")))
     assert lock_updates(FAULTS["handover"](state)) == {c.SENTINEL_RESTART_KEY: DELAYED}
     assert lock_updates(FAULTS["unit down"](state)) == {c.SENTINEL_RESTART_KEY: H0}

@@ -198,7 +198,7 @@ def test_replica_does_not_wait_for_departing_primary():
 
 
 @pytest.mark.parametrize("recorded", [H0, H1])
-def test_shutdown_waits_for_local_redis_without_other_primary(recorded: str):
+def test_shutdown_waits_for_local_redis_to_return_unless_another_unit_is_primary(recorded: str):
     state = stopping_primary(h0=None, h1=OUT_OF_SYNC, h2=OUT_OF_SYNC)
     # The recorded primary may be stale if the leader was down.
     state = replace(state, recorded_primary=recorded, initialised=True)
@@ -257,7 +257,8 @@ def test_shutdown_proceeds_after_timeout():
     assert ShutDown() not in acting_steps(
         replace(state, stalled_departure_s=DEPARTURE_TIMEOUT_S - 1)
     )
-    # The local Redis gets as long to return as other units give a lost primary.
+    # If the local Redis is down, shutdown waits 60 s for it. That is how long the other units wait
+    # for a lost primary.
     down = stopping_primary(2, h0=None, h1=OUT_OF_SYNC)
     assert ShutDown() in acting_steps(replace(down, stalled_departure_s=61))
     assert ShutDown() not in acting_steps(replace(down, stalled_departure_s=59))

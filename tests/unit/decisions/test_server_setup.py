@@ -35,7 +35,10 @@ def state(
     host: str = H0,
     **view: Any,
 ) -> ClusterState:
-    """Return a state with a recorded setup, in which each Redis has the modules ``has``."""
+    """Return a state with the given modules and settings stored in the peer databag.
+
+    ``has`` lists the modules that each Redis has loaded.
+    """
     rest = at_rest(host=host, is_leader=host == H0)
     more = {ON_ERROR: EXIT, **(settings or {})}
     redis = {
@@ -69,7 +72,7 @@ def test_image_without_required_module_is_unsuitable():
     assert with_missing_modules(state(JSON), replace(IMAGE, modules=SHIPPED)).missing == ()
 
 
-def test_module_waits_until_replicas_panic_on_unknown_commands():
+def test_new_module_waits_until_replicas_are_set_to_panic_on_unknown_commands():
     ready = state(None, request=JSON.request, checked=JSON)
     assert [*server_setup.leader_steps(ready)] == [SetAppData(c.SETUP_KEY, JSON.encode())]
     early = with_redis(ready, h1=at_rest().redis[H1])
@@ -92,7 +95,7 @@ def test_modules_and_static_settings_restart_primary_last():
         assert redis_config.due(behind) == {}
 
 
-def test_removed_setting_is_reset_then_dropped_from_record():
+def test_removed_setting_is_reset_then_dropped_from_peer_data():
     setup = Setup(settings=(Setting("hz", "10", is_removed=True),))
     before = state(setup, settings={"hz": "50"})
     assert (redis_config.due(before), pending_restart.hosts(before)) == ({"hz": "10"}, ())
@@ -102,7 +105,7 @@ def test_removed_setting_is_reset_then_dropped_from_record():
     assert [*server_setup.leader_steps(with_redis(after, h2=None))] == []
 
 
-def test_record_stays_while_setting_is_rejected():
+def test_stored_settings_are_unchanged_while_redis_conf_is_invalid():
     setup = Setup(settings=(Setting("hz", "10", is_removed=True),))
     refused = state(setup, settings={"hz": "10"}, request=None, problem="remove io-threads")
     assert [*server_setup.leader_steps(refused)] == []

@@ -54,7 +54,7 @@ def backed_up(state: JobState, began_s: float = 101.0) -> ClusterState:
     return replace(held(SAVES), backups=BackupsView(reports=(report,)))
 
 
-def test_empty_application_starts_after_source_check():
+def test_empty_application_starts_replicating_after_source_check():
     assert plan.next_steps(requested()) == ()
     assert plan.next_steps(reported(requested(), problem="it refuses")) == ()
     assert plan.next_steps(reported(requested())) == (SetAppData(c.TERM_KEY, "1"), records(ORDER))
@@ -113,7 +113,7 @@ def test_fenced_units_are_active(state: ClusterState, host: str):
     assert list(status.unit_statuses(state)) == [ops.ActiveStatus()]
 
 
-def test_leader_records_term_started_by_agent():
+def test_leader_records_standby_mode_change_made_by_agent():
     assert SetAppData(c.TERM_KEY, "1") in plan.next_steps(in_term(at_rest(), 1))
     assert SetAppData(c.TERM_KEY, "2") in plan.next_steps(in_term(following(), 2))
 
@@ -129,7 +129,7 @@ def test_promotion_stops_replication_and_restores_failover():
     assert list(status.app_statuses(state)) == [ops.ActiveStatus()]
 
 
-def test_report_on_former_source_does_not_count_as_check():
+def test_report_on_former_source_does_not_validate_new_source():
     state = with_view(with_keys(reported(promoted()), False), order=None)
     assert plan.next_steps(state) == ()
 

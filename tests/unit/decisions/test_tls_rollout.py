@@ -40,7 +40,10 @@ def enabling_tls() -> Application:
 
 
 def can_restart(app: Application, host: str) -> bool:
-    """Whether a unit already serves its certificate; a newer one may not be trusted yet."""
+    """Whether a unit already serves its latest certificate.
+
+    Otherwise a restart would switch it to a certificate that its peers may not trust yet.
+    """
     unit = app.units[host]
     return bool(unit.certificate) and unit.certificate.name in {
         e.cert for e in unit.served.values()
@@ -241,8 +244,8 @@ def test_replica_disconnects_sentinels_that_cannot_reach_live_primary():
     assert KillClients() not in tls_rollout.unit_steps(after_a_failover(hears=True))
 
 
-def test_unknown_served_certificate_requeues():
-    """The node is otherwise healthy, so nothing else would requeue."""
+def test_hook_requeues_if_served_certificate_is_unknown():
+    """The node is otherwise healthy, so nothing else would request a follow-up hook."""
     state = dataclasses.replace(at_rest(), tls=TlsView(wanted=True, active=True))
     assert Requeue(messages.WHY_NO_ANSWER) in tls_rollout.unit_steps(state)
     served = dataclasses.replace(state.tls, redis=PLAIN, sentinel=PLAIN)

@@ -83,7 +83,7 @@ def test_leader_starts_empty_if_configured():
     assert START_EMPTY not in next_steps(others)
 
 
-def test_memory_decides_emptiness_without_persistence():
+def test_unit_without_persistence_is_empty_if_it_has_no_keys_in_memory():
     container = ContainerView(ready=True, running=frozenset({"redis"}))
     state = replace(at_rest(host=H1), data_times={H1: 7.0}, config=Config()).with_pod(
         redis=container

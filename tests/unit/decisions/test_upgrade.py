@@ -139,7 +139,7 @@ def test_refresh_needs_healthy_cluster(state: ClusterState, reason: str | None):
         (None, "the data format is unknown"),
     ],
 )
-def test_outlook_lists_compatible_versions(written: int | None, readers: str):
+def test_pre_refresh_check_lists_compatible_versions(written: int | None, readers: str):
     known = versions.refresh_check_results(REST, written)
     assert readers in known["compatible-with"]
     assert known["may-go-to"] == known["compatible-with"]

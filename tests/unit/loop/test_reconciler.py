@@ -75,7 +75,7 @@ def test_different_plan_counts_as_progress():
     assert next_decision(second.loop, DRIFTED, NOW_S + 2).outcome is not Outcome.END
 
 
-def test_exhausted_budget_ends_hook_and_requeues():
+def test_exhausted_time_budget_ends_hook_and_requeues():
     decision = next_decision(RUNNING, DRIFTED, LATE_S)
     assert (decision.outcome, decision.act, decision.reasons) == (
         Outcome.END,
@@ -84,15 +84,15 @@ def test_exhausted_budget_ends_hook_and_requeues():
     )
 
 
-def test_first_pass_acts_even_after_budget():
+def test_first_pass_runs_steps_even_if_time_budget_is_spent():
     assert next_decision(INITIAL, DRIFTED, LATE_S).act == (CORRECTION,)
 
 
-def test_no_requeue_after_budget_if_stable():
+def test_stable_state_does_not_requeue_when_time_budget_is_spent():
     assert next_decision(RUNNING, at_rest(), LATE_S).reasons == ()
 
 
-def test_wait_reason_precedes_timeout_reason():
+def test_requeue_reasons_list_timeout_last():
     state = with_redis(at_rest(host=H1, is_leader=False), h1=OUT_OF_SYNC)
     early, late = next_decision(INITIAL, state, NOW_S), next_decision(RUNNING, state, LATE_S)
     assert early.reasons == ("Redis is not ready yet",)
@@ -113,12 +113,12 @@ def test_departing_primary_keeps_polling_without_steps(trigger: Trigger):
     assert decision.reasons == (messages.WHY_NOBODY_FIT.format(units=unfit),)
 
 
-def test_departed_hook_ends_at_budget():
+def test_departed_hook_ends_when_time_budget_is_spent():
     state = leaving_primary(Departure(H0), h1=OUT_OF_SYNC, h2=OUT_OF_SYNC)
     assert next_decision(RUNNING, state, LATE_S).outcome is Outcome.END
 
 
-def test_stop_hook_overruns_budget_with_longer_pauses():
+def test_stop_hook_keeps_polling_more_slowly_after_time_budget():
     state = leaving_primary(Stop(), h1=OUT_OF_SYNC, h2=OUT_OF_SYNC)
     decision = next_decision(RUNNING, state, LATE_S)
     assert decision.outcome is Outcome.OVERRUN and decision.act == ()
@@ -126,7 +126,7 @@ def test_stop_hook_overruns_budget_with_longer_pauses():
     assert decision.loop.deadline_s == LATE_S + c.HOOK_BUDGET_S
 
 
-def test_shutdown_gets_fresh_budget():
+def test_shutdown_gets_fresh_time_budget():
     needed = next_decision(INITIAL, leaving_primary(Stop(), h1=OUT_OF_SYNC), NOW_S)
     assert needed.loop.was_needed
     state = leaving_primary(Stop(), h0=replica(H1), h1=primary())
@@ -196,7 +196,10 @@ def with_stale_client(host: str, **changes: object) -> ClusterState:
 
 
 def test_hook_ends_after_publishing_new_primary():
-    """Juju publishes data only when the hook ends, and each pass waits for the lost unit."""
+    """Clients see the new address only when the hook ends.
+
+    Another reconcile pass would delay that, because its queries to the lost unit must time out.
+    """
     state = with_redis(with_stale_client(H0), h1=None)
     decision = next_decision(INITIAL, state, NOW_S)
     assert any(

@@ -978,7 +978,9 @@ def test_app_status_matches_state(severity: str, text: str, state: ClusterState)
     ],
     ids=["unit", "leaving unit", "application"],
 )
-def test_every_rule_wins_in_some_case(rules: status.Rules, cases: list[ClusterState]):
+def test_every_status_rule_is_displayed_in_some_test_case(
+    rules: status.Rules, cases: list[ClusterState]
+):
     of_all = [*status.COMMON, *status.UNIT_FAULTS]
     for rule in (*rules.problems, *rules.otherwise):
         if rule in of_all and rules is not status.UNIT_RULES:
@@ -1114,7 +1116,7 @@ def test_stable_state_is_active(host):
     assert app_status(at_rest()) == ops.ActiveStatus()
 
 
-def test_partial_view_does_not_report_lost_majority():
+def test_lost_majority_is_not_reported_unless_all_units_were_queried():
     partial = with_sentinels(replace(at_rest(), queried_all=False), h1=None, h2=None)
     assert app_status(partial) == ops.ActiveStatus()
 

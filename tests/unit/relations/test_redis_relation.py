@@ -211,7 +211,7 @@ def test_relation_removal_deletes_user_and_secret(juju: Juju, nodes: FakeUsers):
 
 
 def test_resumed_relation_gets_user_again(juju: Juju, nodes: FakeUsers):
-    """A suspended relation is broken for the charm, but keeps its ID and databags."""
+    """Suspending a relation fires relation-broken, but the relation keeps its ID and databags."""
     relate(juju)
     settle(juju)
     kept = juju.related[SHOP]

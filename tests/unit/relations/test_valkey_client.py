@@ -391,7 +391,10 @@ def test_obsolete_secret_revisions_are_removed(juju: Juju, nodes: FakeUsers):
 
 
 def test_leader_does_not_track_shared_secrets(juju: Juju, nodes: FakeUsers, monkeypatch):
-    """A revision that the leader tracked would never become obsolete, nor its password expire."""
+    """A secret revision tracked by the leader would never become obsolete.
+
+    The old password in that revision would then stay valid forever.
+    """
     read: list[str | None] = []
     get_secret = ops.Model.get_secret
 

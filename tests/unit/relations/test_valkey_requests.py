@@ -56,7 +56,7 @@ def test_v0_request_accepts_resource_aliases(alias: str):
 
 
 @pytest.mark.parametrize("bag", [{}, {"requested-secrets": "[]"}, {"database": ""}])
-def test_empty_databag_is_no_error(bag: dict[str, str]):
+def test_empty_databag_is_not_an_error(bag: dict[str, str]):
     assert valkey_client.parse_requests(bag) == ((), "")
 
 

@@ -143,7 +143,8 @@ class Application:
         clients = [*self.juju.redis_relations, *self.juju.valkey_relations]
         remaining, changes = None, 0
         for _ in range(MAX_HOOKS):
-            # Looking for remaining steps costs as much as a hook, so wait for an idle one.
+            # Planning for all units is as slow as running a hook, so check for remaining steps
+            # only after a hook that changed nothing.
             plans = (self._plan(self.collect(host))[0] for host in up)
             if not changes and not (remaining := next(filter(None, plans), None)):
                 return
@@ -252,7 +253,10 @@ class Application:
     # Invariants and inspection
 
     def check(self, required: logins.Required | None = None) -> None:
-        """Assert that published passwords work, access is closed, and TLS peers are trusted."""
+        """Assert that published passwords work and that TLS peers trust each other.
+
+        Also assert that every user needs a password, unless passwordless clients are allowed.
+        """
         logins.check(self.running_nodes(), required or logins.required_by(self.juju))
         assert self.passwordless_users() <= ({"default"} if self.passwordless_apps else set())
         with_tls = self.served_certificates() - {PLAIN}

@@ -49,7 +49,7 @@ class FencedStart:
     """A restarted primary that is still fenced."""
 
     guard: str
-    """The write guard to set when the fence is lifted."""
+    """The ``min-replicas-to-write`` to set once the primary may accept writes again."""
     heard_at: float | None = None
 
 

@@ -30,7 +30,11 @@ _NODE_LOGINS = (
 
 @dataclass
 class Node:
-    """Password digests of one Redis or Sentinel: accepted by user, and used by setting."""
+    """The password digests of one Redis or Sentinel.
+
+    ``accepted`` maps each ACL user to its valid digests. ``used`` maps each setting such as
+    ``masterauth`` to the digest with which this node logs in to others.
+    """
 
     accepted: dict[str, set[str]]
     used: dict[str, str]

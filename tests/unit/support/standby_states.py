@@ -38,7 +38,10 @@ def requested(has_keys: bool = False) -> ClusterState:
 
 
 def in_term(state: ClusterState, term: int) -> ClusterState:
-    """Set the term on each Redis, as the pod agent does; odd terms are read-only."""
+    """Set the counter of standby mode changes on each Redis, as the pod agent does.
+
+    An odd ``term`` means that the application is read-only, so writes are blocked too.
+    """
     settings = {c.TERM_SETTING: str(term)}
     if term % 2:
         settings["min-replicas-to-write"] = c.START_GUARD
@@ -47,7 +50,11 @@ def in_term(state: ClusterState, term: int) -> ClusterState:
 
 
 def held(order: Order | None = None, has_keys: bool = True) -> ClusterState:
-    """Return a fenced state in term 1: about to replicate, or fenced by a promoted standby."""
+    """Return a state in which writes are blocked and Sentinel failover is suspended.
+
+    With ``order``, the application is about to replicate from a source. Without it, the
+    application is a former source that its promoted standby has fenced.
+    """
     view = StandbyView(1, order, SECRET, SOURCE) if order else StandbyView(1)
     state = in_term(replace(at_rest(), standby=view), 1)
     return with_keys(all_sentinels(state, is_failover_suspended=True), has_keys)

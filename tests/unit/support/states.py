@@ -43,7 +43,7 @@ SETTINGS = {
 
 
 def primary(**changes: Any) -> RedisView:
-    """Return the view of a healthy primary with its write guard set."""
+    """Return the view of a healthy primary with ``min-replicas-to-write`` set."""
     view = RedisView(
         role="primary",
         offset_bytes=100,

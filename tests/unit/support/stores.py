@@ -52,7 +52,7 @@ class FakeJobs:
         self.started: list[JobRequest] = []
         self.runs = False
         self.finish = lambda report: done(replace(report, stored=report.name, stored_bytes=7))
-        """Finishes the job's report while an action waits; None leaves the job running."""
+        """A callback that completes the job while an action waits; None leaves it running."""
         self.now_s = NOW_S
         monkeypatch.setattr(collect_backups, "now_s", lambda: self.now_s)
         monkeypatch.setattr(JOB, "start", self._start)

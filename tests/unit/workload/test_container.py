@@ -79,18 +79,18 @@ def test_view_lists_services_and_matches_fingerprint():
     )
 
 
-def test_image_services_are_foreign_even_with_charm_names():
+def test_image_services_are_not_mistaken_for_charm_services_of_same_name():
     fake = container("print", {"redis", "agent"}, redis="redis-server", agent="/usr/bin/agent")
     view = Workload(fake).view("print")
     assert (view.running, view.services) == (frozenset(), frozenset({"wake"}))
     assert view.foreign == {"redis", "agent"}
 
 
-def test_other_fingerprint_is_not_current():
+def test_container_is_outdated_if_config_fingerprint_differs():
     assert not Workload(container("old", set())).view("new").current
 
 
-def test_view_without_fingerprint_is_current():
+def test_container_is_up_to_date_if_no_fingerprint_is_expected():
     assert Workload(container("old", set())).view(None).current
 
 

@@ -56,7 +56,7 @@ def test_redis_conf_announces_hostname_and_sets_no_role():
 
 
 @pytest.mark.parametrize(("size", "fence"), [(1, "0"), (2, "0"), (3, "1"), (5, "2")])
-def test_write_guard_follows_planned_units(size, fence):
+def test_min_replicas_to_write_follows_planned_units(size, fence):
     conf = by_path(pod_files.redis_files(at_rest(size), IMAGE))[c.REDIS_CONF]
     assert f"min-replicas-to-write {fence}" in lines(conf)
 

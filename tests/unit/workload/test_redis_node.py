@@ -37,5 +37,7 @@ def test_only_recent_aof_latency_counts_as_slow_write(name: str, ago_s: int, too
         ({"server_name": "other"}, "other 7.2.4"),
     ],
 )
-def test_fork_is_reported_with_own_name_and_version(more: dict[str, str], version: str):
+def test_redis_derivative_is_reported_with_own_name_and_version(
+    more: dict[str, str], version: str
+):
     assert _version({"redis_version": "7.2.4", **more}) == version
