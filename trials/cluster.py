@@ -314,7 +314,8 @@ class Cluster:
         deadline_s = time.monotonic() + IDLE_LIMIT_S
 
         def problems() -> list[str]:
-            # A wake-up event requested by a hook can arrive seconds later.
+            # Check repeatedly: a hook can request a Pebble notice that runs another hook seconds
+            # later.
             with suppress(LabTimeout):
                 self.model.wait_idle(max(0.1, deadline_s - time.monotonic()), hold_s=0.5)
             return [

@@ -33,9 +33,9 @@ BASELINE_S = 3.0
 """Duration of undisturbed writes at the start, as the chart's baseline."""
 STEP_LIMIT_S = 300.0
 SLOW_STEP_S = 60.0
-"""On an idle machine a step takes 20 s at most."""
+"""A step slower than this indicates a busy machine; on an idle one, none exceeds 20 s."""
 OUTAGE_S = 1.0
-"""Write gap that counts as an outage; a busy machine causes shorter pauses."""
+"""Time without a successful write that counts as an outage, rather than as a busy machine."""
 LINE_WIDTH = 120
 GAP_SHOWN_S = 0.25
 LOG_TAIL = 20
@@ -181,7 +181,7 @@ class Demo:
         with self._step("scale back to 3, removing the primary") as step:
             self._model.remove_unit(APP, 2)
             self._wait_until_healthy(step, units=3)
-        # Relate the store early, so that its hooks run while the actions do.
+        # Relate the S3 store early to save time: its hooks run in parallel with the actions.
         with object_store.related(self._model, APP, self._folder):
             self._run_read_only_actions()
             self._flush_and_restore()
@@ -207,7 +207,8 @@ class Demo:
         with self._step("FLUSHALL deletes all data") as step:
             cluster.ask(self._primary(), "redis", "FLUSHALL")
             self._wait_until_healthy(step, units=3, more=self._flush_not_listed)
-            # The first surviving number marks exactly which writes preceded FLUSHALL.
+            # Each client numbers its writes in order, so FLUSHALL has deleted exactly those below
+            # the first number still in Redis.
             left = self._writers.stored(cluster.access)
             first = {client: left[key][0] for client, key in self._writers.keys.items()}
             step.deletes = lambda client, *_: range(first[client])

@@ -29,19 +29,19 @@ class LogMarks:
 
     @classmethod
     def now(cls, model: Model) -> "LogMarks":
-        """Return marks at the current end of each log."""
+        """Return the current end position of each log."""
         _, lines = model.follow_log(sys.maxsize, 0.0)
         return cls(model, lines, {path: path.stat().st_size for path in _container_logs(model)})
 
     def printed(self) -> Iterator[tuple[Path, bytes]]:
-        """Yield each container log's path and its output since the mark."""
+        """Yield each container log's path and its output since the saved position."""
         for path in _container_logs(self.model):
             with path.open("rb") as file:
                 file.seek(self.sizes.get(path, 0))
                 yield path, file.read()
 
     def keep(self, folder: Path) -> None:
-        """Save the logs since the marks, and the current status, in a folder."""
+        """Write the logs since the saved positions, and the current status, to a folder."""
         folder.mkdir(parents=True, exist_ok=True)
         for path, data in self.printed():
             (folder / f"{path.parent.name}-{path.name}").write_bytes(data)

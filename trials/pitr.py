@@ -11,7 +11,7 @@ from trials.cluster import Cluster, ClusterError
 
 
 def listed(cluster: Cluster, result: str) -> list[dict[str, Any]]:
-    """Return the ``periods`` or the ``flushes`` that ``list-backups`` shows, the newest first.
+    """Return the recovery windows (``periods``) or ``flushes`` of ``list-backups``, newest first.
 
     Raises:
         ClusterError: the action has failed.
@@ -23,7 +23,10 @@ def listed(cluster: Cluster, result: str) -> list[dict[str, Any]]:
 
 
 def not_recorded(cluster: Cluster, timestamp: str) -> list[str]:
-    """Return a problem until a recovery window reaches the timestamp, which compares as text."""
+    """Return an error message, in a list, unless writes up to ``timestamp`` are archived.
+
+    Timestamps are compared as strings, so it must be in the format of ``list-backups``.
+    """
     if any(each["restorable"] and each["to"] >= timestamp for each in listed(cluster, "periods")):
         return []
     return [f"the store does not have {timestamp} yet"]
@@ -36,7 +39,7 @@ def moment_at(monotonic_s: float) -> str:
 
 
 def not_restored(cluster: Cluster, leader: str, timestamp: str) -> list[str]:
-    """Return the leader's status as a problem until it reports the restore as complete.
+    """Return the leader's status message, in a list, unless it says that the restore is done.
 
     Raises:
         ClusterError: the restore has failed.

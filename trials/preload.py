@@ -45,7 +45,8 @@ def fill(cluster: Cluster, keys: int, value_bytes: int) -> None:
         replies = cluster.ask(unit, "redis", script, f"WAIT {replicas} 10000")
         if replies[-1:] != [str(replicas)]:
             raise ClusterError(f"{unit} was not filled: {replies}")
-    # Redis replies while it loads a rewritten AOF, but rarely while it replays commands.
+    # Rewrite the AOF into RDB format. Redis keeps replying to clients while it loads that format,
+    # but only rarely while it replays logged commands.
     for each in cluster.alive():
         cluster.ask(each, "redis", "BGREWRITEAOF")
 

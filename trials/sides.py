@@ -1,7 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""The source and standby sides of a migration: bare servers, applications and their writers."""
+"""Helpers for migration tests: the source and the standby (the two "sides"), and their writers."""
 
 from __future__ import annotations
 
@@ -107,7 +107,7 @@ def source_secret(bare: Node) -> dict[str, str]:
 
 
 class Application:
-    """One of several applications in a model."""
+    """A Redis application in a model that may contain several, such as a source and a standby."""
 
     def __init__(self, model: Model, name: str):
         self.model = model
@@ -179,7 +179,7 @@ class Application:
         return [unit for unit in self.units() if unit != primary]
 
     def shows(self, current: str, words: str = "") -> list[str]:
-        """Return a problem unless the application status is ``current`` and contains ``words``."""
+        """Describe the application status unless it is ``current`` and contains ``words``."""
         status = self._status()["status"]
         if status["current"] == current and words in status["message"]:
             return []
@@ -240,7 +240,7 @@ class Application:
 
 @dataclass(frozen=True)
 class WritableInterval:
-    """An interval of monotonic time in which only one side acknowledged writes."""
+    """An interval in which only the source, or only the standby, acknowledged writes."""
 
     side: str
     first_s: float
@@ -248,7 +248,7 @@ class WritableInterval:
 
 
 class SideWriters:
-    """One continuous writer per side of a migration, to detect both being writable at once."""
+    """Writes continuously to a source and its standby, to detect both being writable at once."""
 
     def __init__(self, model: Model, folder: Path):
         self._model = model
@@ -272,12 +272,12 @@ class SideWriters:
         return [write.number for write in checker.acknowledged(self._logs[side].read())]
 
     def until_served(self, side: str) -> None:
-        """Wait until a side acknowledges another write."""
+        """Wait until the writer named ``side`` gets one more write acknowledged."""
         before, log = len(self.acknowledged(side)), self._logs[side]
         until(lambda: [] if self.acknowledged(side)[before:] else [f"{side}: {log.read()[-1:]}"])
 
     def turns(self) -> list[WritableInterval]:
-        """Return the intervals in which each side acknowledged writes, in order."""
+        """Return the intervals in which the source or the standby accepted writes, in order."""
         ends = sorted(
             (write.end_s, side)
             for side, log in self._logs.items()

@@ -3,8 +3,9 @@
 
 """Print the timeline of a trial from its saved logs: ``python -m trials.timeline FOLDER``.
 
-It shows when Pebble and its services started, the guarded start's decisions, when Redis was ready
-and in sync, and Sentinel's events. Logs are saved for failed trials, or with ``--keep``.
+It shows when Pebble and its services started, how the pod agent chose each Redis's role, when
+Redis was ready and in sync, and Sentinel's events. Logs are saved for failed trials, or with
+``--keep``.
 """
 
 import argparse
@@ -53,7 +54,7 @@ def read_events(folder: Path) -> Iterator[Event]:
 
 
 def _short(text: str) -> str:
-    """Shorten cluster FQDNs in a text to pod names."""
+    """Replace cluster FQDNs with pod names."""
     return re.sub(r"([\w-]+)(?:\.[\w-]+)+\.svc\.[\w.-]+", r"\1", text)
 
 

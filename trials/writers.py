@@ -21,7 +21,10 @@ from trials.clients.writer import Mode, Write, WriterProcess
 
 BY_SENTINEL: tuple[Mode, ...] = ("follow", "hold")
 BY_SERVICE: Mapping[str, Mode] = {"name": "stay", "keep": "keep"}
-"""The writer mode of each Service client."""
+"""The clients that connect through the Kubernetes Service, mapped to their reconnect behaviour.
+
+``stay`` reconnects after any error; ``keep`` reuses its connection after an error reply.
+"""
 TITLES = {
     "follow": "Sentinel client",
     "hold": "direct client",

@@ -89,7 +89,7 @@ LINES = (
 
 
 def show(results: Mapping[str, Sequence[Run]]) -> str:
-    """Return the tables of two charms, for each size: costs, hooks, and hook tools.
+    """Return tables that compare two charms' costs, hooks and hook tools for each unit count.
 
     Args:
         results: the runs by charm name; the targets apply to the first charm.

@@ -45,7 +45,7 @@ READ_ONLY_ACTION = "check-service"
 PASSWORD_ACTIONS = {"get-initial-admin-password", "get-sentinel-password"}
 """The actions that return the Redis and Sentinel passwords."""
 REPLICA_DISCOVERY_S = 12.0
-"""Sentinel discovers replicas every 10 s, and cannot fail over before it has."""
+"""Wait before a pod deletion, because Sentinel needs up to 10 s to discover replicas."""
 WRITE_PERIOD_S = 0.05
 
 
@@ -188,7 +188,10 @@ class Watch:
         return ""
 
     def until_idle_s(self, start_s: float) -> float | None:
-        """Return the time until all units were active and idle, minus time stuck, or None."""
+        """Return the time until all units were active and idle; None if that has not happened.
+
+        Time spent waiting for an update-status hook is excluded.
+        """
         if self._active_s is None or not self._done:
             return None
         return self._active_s - start_s - self._waited_s
@@ -533,7 +536,7 @@ def main() -> int:
             pack(charm, packed[name], cache())
         for units in sizes:
             for turn in range(turns):
-                # Alternate the order to cancel drift.
+                # Alternate the order, so that changes in machine load affect both charms equally.
                 for name in reversed(names) if turn % 2 else names:
                     print(f"{name}: {units} units ...", file=sys.stderr, flush=True)
                     app = read_meta(packed[name]).name

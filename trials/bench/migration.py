@@ -1,7 +1,10 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""Benchmark a live migration from a bare Redis against REPLICAOF: ``make bench-migration``."""
+"""Benchmark a live migration from a standalone Redis: ``make bench-migration``.
+
+The baseline is a full sync with a plain REPLICAOF.
+"""
 
 import argparse
 import sys
@@ -33,7 +36,7 @@ def wait_until_synced(replica: Node, keys: int) -> None:
 
 
 def plain_sync_s(model: Model, folder: Path, source: Node, keys: int) -> float:
-    """Return how long a full sync from the source takes a bare Redis with AOF."""
+    """Return how long a standalone Redis with AOF takes for a full sync from the source."""
     options = ("--appendonly", "yes", "--masterauth", source.password)
     with sides.bare_redis(model, folder, *options, port=PLAIN_PORT) as plain:
         began_s = time.monotonic()

@@ -3,8 +3,8 @@
 
 """Benchmark the overhead of ``failover-quorum``: ``make bench-quorum``.
 
-Two three-unit applications run side by side, one with the option. Single faults and
-``redis-benchmark`` alternate between them, so that one is always idle.
+Two three-unit applications run side by side, one with the option and one without. Each fault and
+each ``redis-benchmark`` run is applied to them in turn, so that they do not compete for CPU.
 """
 
 import argparse
@@ -23,7 +23,7 @@ TURNS = 11
 
 
 def compare_throughput(clusters: dict[bool, Cluster]) -> list[tuple[str, ...]]:
-    """Return a row for each command: the medians without and with the option."""
+    """Return the median SET and GET rates without and with ``failover-quorum``, as table rows."""
 
     def rates(is_on: bool) -> dict[str, float]:
         cluster = clusters[is_on]

@@ -29,7 +29,7 @@ class Sample(NamedTuple):
 
     at_s: float
     archived_s: float | None
-    """None while the leader's pod is down, because no archiver can run then."""
+    """Time of the last archived write; None while the leader, which archives, is down."""
 
 
 class Stall(NamedTuple):
@@ -71,13 +71,16 @@ def _archived_s(cluster: Cluster) -> float | None:
         return None
     progress = json.loads(text or "{}")
     if progress.get("gaps") is None:
-        # A new leader has not read the store yet.
+        # A new leader has not read the object store yet, so report no progress.
         return 0.0
     return progress["until-ms"] / 1000 - time.time() + time.monotonic()
 
 
 def longest_stall(samples: Sequence[Sample], writes: Sequence[Write]) -> Stall:
-    """Return the longest lag, counted from the end of the last outage of Redis or the leader."""
+    """Return the longest time by which the archive lagged behind the writes.
+
+    The lag restarts from zero whenever Redis accepts no writes or the leader's pod is down.
+    """
     served_s = [each.end_s for each in checker.acknowledged(writes)]
     longest, since_s = Stall(0.0, samples[0].at_s), samples[0].at_s
     for at_s, archived_s in samples:

@@ -47,7 +47,10 @@ _WEIGHTS = {
     "refresh": 0.2,
 }
 _WITHOUT_RESTART = ("cut-link", "isolate", "freeze", "switchover")
-"""Faults thwhen idleart nothing. After a lost volume, a restart may need an operator."""
+"""Faults that restart no Redis.
+
+Only these are combined with a wiped volume, because a restart could then need manual recovery.
+"""
 _ONCE = ("scale", "empty", "refresh")
 
 
@@ -57,7 +60,7 @@ class Fault:
 
     Attributes:
         at_s: offset from the start of the round.
-        verb: a key of ``_WEIGHTS``.
+        verb: the kind of fault, a key of ``_WEIGHTS``.
         unit: index of the target; 0 is the primary at the start of the round.
         other: index of the unit at the other end of a partitioned link.
         direction: the blocked direction: ``in``, ``out``, or None for both.
@@ -74,7 +77,7 @@ class Fault:
 
 @dataclass(frozen=True)
 class Round:
-    """Faults that overlap, and the number of units before and after them."""
+    """One round of concurrent faults, with the unit counts before and after it."""
 
     number: int
     units: int
@@ -127,7 +130,7 @@ def _stale_replica_faults(rng: random.Random, units: int) -> list[Fault]:
 
 def _allowed(done: set[str], units: int) -> dict[str, float]:
     """Return the weights of the faults that may follow those in ``done``."""
-    # Most rounds should have three units, where two faults are enough to lose a write.
+    # Make scaling back to three units more likely, because two faults can then lose a write.
     weights = {**_WEIGHTS, "scale": 4} if units > MIN_UNITS else _WEIGHTS
     verbs = set(_WITHOUT_RESTART) if "empty" in done else set(weights) - (done & set(_ONCE))
     if done - set(_WITHOUT_RESTART):

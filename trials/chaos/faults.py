@@ -39,13 +39,13 @@ SLOW_S = 12.0
 SLOW_WRITE_S = 2.5
 """Disk write delay; exceeds both Redis' tolerated AOF lag and Sentinel's ``down-after``."""
 BUSY_S = 2.0
-"""Range over which the runs vary the time between a hung fsync and the kill."""
+"""Spread of the delay between a hung fsync and the kill, across the ``busy-disk`` runs."""
 LOAD_KEYS = 20_000
 LOAD_BYTES = 100
 LOAD_S = 20.0
 """Time that Redis takes to load its data in the ``slow-load`` fault."""
 ROLL_BYTES = 2_000
-"""Value size for ``slow-refresh``: in total, too much for a replica to load before syncing."""
+"""Value size for ``slow-refresh``, large enough that a starting replica skips loading its AOF."""
 ROLL_LOAD_S = 8.0
 """Duration of a full sync in the ``slow-refresh`` fault."""
 FREEZE_S = 12.0
@@ -57,7 +57,7 @@ VOLUME_MB = 1024
 
 @dataclass(frozen=True)
 class Fault:
-    """A row of the matrix.
+    """A kind of fault, with the cluster sizes to test it on and the expected results.
 
     Attributes:
         name: the value for ``--fault``.
@@ -65,7 +65,7 @@ class Fault:
         sizes: the unit counts to which it applies.
         prepare: establishes its preconditions.
         after: maps the initial unit count to the expected final one.
-        target_s: targets for the median and, optionally, the worst write gap with three units.
+        target_s: limits for the median and, optionally, the worst write outage with three units.
         needs_detection: Sentinel must detect the fault, so ``down-after`` is added to the targets.
         may_lose: lost writes are counted, but do not fail the trial.
         silent: the primary drops off the network, as in a node failure, so each client's last
@@ -210,7 +210,7 @@ def _remove_several(injector: Injector) -> None:
 
 
 def _largest_minority(units: int) -> int:
-    # Remove a majority, including the primary.
+    # The units that remain when the smallest possible majority is removed.
     return (units - 1) // 2
 
 
@@ -269,7 +269,10 @@ HA_SIZES = (3, 5)
 PLANNED_TARGET_S = (0.6, 1.5)
 POD_TARGET_S = (1.3, None)
 PARTITION_TARGET_S = (2.3, None)
-"""Gap targets for partitions; clients detect dropped packets later than a deleted pod."""
+"""Limits for the write outage in a network partition, as (median, worst); None is no limit.
+
+The limit is higher than for a lost pod, because clients take longer to notice dropped packets.
+"""
 FAULTS = {
     fault.name: fault
     for fault in (
@@ -319,7 +322,7 @@ FAULTS = {
         Fault("short-cut", _partition_briefly, HA_SIZES, silent=True),
         Fault("cut-in", _partition_inbound),
         Fault("cut-out", _partition_outbound, silent=True),
-        # The "hold" client can still reach the old primary on the minority side.
+        # Writes may be lost, because a client can keep using the old primary on the minority side.
         Fault("cut-pair", _partition_pair, (5,), may_lose=True),
         Fault(
             "leader-in-removal",
@@ -465,7 +468,7 @@ def summary(trials: Sequence[Trial], down_after_s: float) -> str:
 
 
 def _gaps(gaps_s: Sequence[float | None]) -> list[str]:
-    """Return median and worst gap of a client, over the trials that have measured it."""
+    """Format a client's median and worst write outage, skipping trials without that client."""
     measured = [gap_s for gap_s in gaps_s if gap_s is not None]
     return [_seconds(gap_s, "-") for gap_s in median_and_worst(measured)]
 

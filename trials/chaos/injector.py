@@ -57,7 +57,7 @@ class Injector:
         self._numbers = itertools.count()
 
     def log(self, text: str) -> None:
-        """Log an event; the last one marks the end of the fault."""
+        """Log an event, and record its time as the end of the fault so far."""
         with self._lock:
             self.end_s = time.monotonic()
             self.events.append(f"{self.end_s - self.start_s:6.2f} s  {text}")
@@ -70,7 +70,10 @@ class Injector:
         return primary
 
     def partition(self, unit: str, seconds: float, direction: str | None = None) -> None:
-        """Partition a unit temporarily; a primary is isolated together with a local writer."""
+        """Cut a unit off from the network for ``seconds``.
+
+        If it is the primary, a writer in its pod measures how long it keeps accepting writes.
+        """
         status = self.cluster.units()[unit]
         # Departing units do not count towards min-replicas-to-write.
         alive_units = len(self.cluster.alive())

@@ -89,7 +89,11 @@ class Span:
 
 @dataclass(frozen=True)
 class Round:
-    """Faults that overlap. ``may_lose`` and ``silent`` are as for ``trial.run``."""
+    """One round of concurrent faults.
+
+    ``may_lose`` tolerates any lost writes, and ``silent`` only each client's last write before the
+    primary became unreachable. ``may_leave_gap`` tolerates a gap between recovery windows.
+    """
 
     text: str
     act: Callable[[Injector], None]
@@ -101,14 +105,15 @@ class Round:
 
 
 def _rounds(seed: int) -> Iterator[Round]:
-    """Yield the nemesis rounds, with a stale-replica failover before every third."""
+    """Yield rounds of random faults; before every third, add a failover with a stale replica."""
     for plan in nemesis.rounds(seed):
         units = plan.units, plan.units_after
         if plan.number % 3 == 1 and plan.units >= nemesis.INITIAL_UNITS:
             rng = random.Random(f"{seed}/stale/{plan.number}")
             act = functools.partial(_fail_over_with_stale_replica, rng)
             yield Round("a failover with a stale replica", act, plan.units, plan.units)
-        # If every Redis may stop, no replication backlog survives, so a gap is allowed.
+        # Allow a gap in the archive if all Redis servers may stop at once, because no replication
+        # backlog would be left to resume from.
         ends_all = 1 in units or any(event.verb == "kill-all" for event in plan.events)
         yield Round(plan.text(), nemesis.act(plan), *units, plan.may_lose, plan.silent, ends_all)
 
@@ -121,7 +126,8 @@ def _fail_over_with_stale_replica(rng: random.Random, injector: Injector) -> Non
     injector.log(f"partition {stale}")
     model.cut(stale)
     time.sleep(rng.uniform(3.0, 15.0))
-    # Keep the old primary down past the lag limit, because its return could hide a stall.
+    # Keep the old primary down for longer than the allowed archive lag. Otherwise its return could
+    # unblock a stalled archiver before the stall is detected.
     away_s = 2 * archive_lag.LIMIT_S
     back_s = time.monotonic() + away_s
     injector.log(f"kill the pod of {primary}, for {away_s:.0f} s")
@@ -188,7 +194,7 @@ def _pick_targets_s(
 ) -> list[float]:
     """Return a restorable time from each fifth of the run, shuffled.
 
-    Every restore after the first therefore reads from an old timeline.
+    Each restore starts a new timeline, so all but the first also test reading an earlier one.
     """
     rng = random.Random(seed)
     every_s = sorted(rng.uniform(began_s, ended_s) for _ in range(1000))

@@ -54,7 +54,8 @@ class Trial:
         lost_hold: lost acknowledged writes of the ``hold`` client.
         lost_name: lost acknowledged writes of the ``name`` client.
         lost_keep: lost acknowledged writes of the ``keep`` client.
-        unreplicated: losses of ``follow`` and ``hold`` that asynchronous replication explains.
+        unreplicated: how many lost writes of ``follow`` and ``hold`` were the last before the
+            primary became unreachable; see `checker.unreplicated`.
         lost_inside: lost acknowledged writes of clients in a partitioned primary's pod.
         inside_s: how long a partitioned primary kept acknowledging writes, if there was one.
         two_primaries_s: how long two hosts both acknowledged writes.
@@ -303,7 +304,7 @@ def _check_history(
     }
 
     def check_losses(key: str, records: Sequence[Write], lost: Sequence[int]) -> int:
-        """Record disallowed losses as a failure; return the number of unreplicated writes."""
+        """Fail the trial for unexpected losses; return how many replication lag explains."""
         unreplicated = len(checker.unreplicated(records, lost))
         count = len(lost) - (unreplicated if silent else 0)
         if count and not may_lose:
@@ -351,7 +352,8 @@ def _check_history(
             inside[partition.process.key], partition.host, partition.cut_s, partition.healed_s
         )
         trial.inside_s = max(length_s, trial.inside_s or 0.0)
-        # With fewer than three units there is no write guard, and no failover either.
+        # With fewer than three units, an isolated primary may keep accepting writes:
+        # min-replicas-to-write is 0, and no failover can replace it.
         if partition.units >= 3 and length_s > allowed_s:
             trial.wrong.append(
                 f"partitioned {partition.host} acknowledged writes for {length_s:.1f} s"

@@ -75,13 +75,13 @@ def acknowledged(writes: Iterable[Write]) -> list[Write]:
 
 
 def lost(writes: Iterable[Write], stored: Iterable[int]) -> list[int]:
-    """Return the numbers that were acknowledged and are not stored, in order."""
+    """Return the sequence numbers of acknowledged writes that are missing from Redis, sorted."""
     present = set(stored)
     return sorted(write.number for write in acknowledged(writes) if write.number not in present)
 
 
 def unreplicated(writes: Iterable[Write], lost: Iterable[int]) -> list[int]:
-    """Return the lost numbers that asynchronous replication explains, in order.
+    """Return the sequence numbers of the writes lost only because replication is asynchronous.
 
     Redis replies before it replicates. When a primary abruptly drops off the network, each
     client's last acknowledged write, but no earlier one, may not have reached a replica. In the
@@ -104,7 +104,7 @@ def unreplicated(writes: Iterable[Write], lost: Iterable[int]) -> list[int]:
 
 
 def newer_than(writes: Iterable[Write], stored: Iterable[int], backup_s: float) -> set[int]:
-    """Return the numbers thwhen idleoring a backup is expected to discard.
+    """Return the sequence numbers of the writes that restoring a backup is expected to discard.
 
     Args:
         writes: the records of one writer, until after the restore.
@@ -112,8 +112,9 @@ def newer_than(writes: Iterable[Write], stored: Iterable[int], backup_s: float) 
         backup_s: when the backup was requested.
 
     Returns:
-        The first contiguous run of missing writes since the backup, up to its last pause. The
-        primary pauses writes while it loads, and must keep all that it acknowledges afterwards.
+        The first consecutive missing writes after the backup, up to the last pause among them.
+        That pause is when the primary loaded the backup, so any write missing after it is a real
+        loss.
     """
     present = set(stored)
     since = [write for write in acknowledged(writes) if write.end_s >= backup_s]
@@ -125,7 +126,7 @@ def newer_than(writes: Iterable[Write], stored: Iterable[int], backup_s: float) 
 
 
 def never_written(writes: Iterable[Write], stored: Iterable[int]) -> list[int]:
-    """Return the stored numbers that were never sent or are duplicates, sorted."""
+    """Return the sequence numbers in Redis that were never sent or appear twice, sorted."""
     tried = {write.number for write in writes}
     seen: set[int] = set()
     unexpected = []
@@ -139,7 +140,7 @@ def never_written(writes: Iterable[Write], stored: Iterable[int]) -> list[int]:
 def gaps(
     writes: Iterable[Write], since_s: float, until_s: float, at_least_s: float = 0.0
 ) -> list[Gap]:
-    """Return one writer's gaps of ``at_least_s`` or more, clipped to the given interval."""
+    """Return one writer's outages of ``at_least_s`` or more, clipped to the given interval."""
     ends = [w.end_s for w in acknowledged(writes) if since_s <= w.end_s <= until_s]
     edges = [since_s, *sorted(ends), until_s]
     found = [Gap(a, b) for a, b in zip(edges, edges[1:], strict=False)]
@@ -147,7 +148,7 @@ def gaps(
 
 
 def moves(writes: Iterable[Write]) -> int:
-    """Return how often the acknowledging host changed."""
+    """Return how often a writer's acknowledged writes switched from one host to another."""
     return sum(a.host != b.host for a, b in itertools.pairwise(acknowledged(writes)))
 
 

@@ -16,9 +16,9 @@ Parts = dict[str, str]
 _COUNTERS = ("entries-added", "max-deleted-entry-id")
 _DANGLING = "pending entries of deleted messages"
 SINCE_REDIS_7 = (*_COUNTERS, _DANGLING)
-"""The parts of a stream that are not compared with Redis 6.2.
+"""Stream properties that are ignored when one of the compared servers is Redis 6.2.
 
-It has no such counters, and it keeps a deleted message pending where a later server drops it.
+Redis 6.2 lacks these counters, and keeps deleted messages pending where later versions drop them.
 """
 _HLL_REGISTERS = 16384
 _HLL_HEADER_BYTES = 16
@@ -79,7 +79,7 @@ def _set(connection: Connection, key: bytes) -> Parts:
 
 def _sorted_set(connection: Connection, key: bytes) -> Parts:
     scores = pairs(connection.call("ZRANGE", key, 0, -1, "WITHSCORES"))
-    # Versions print the same score with different digits.
+    # Compare scores as floats, because server versions format the same score differently.
     return {"value": fingerprint([(member, float(score)) for member, score in scores.items()])}
 
 
@@ -93,7 +93,7 @@ def _stream(connection: Connection, key: bytes) -> Parts:
     parts = {name: stream[name.encode()] for name in ("entries", "last-generated-id")}
     messages = {message_id for message_id, _ in stream[b"entries"]}
     dangling: list[Reply] = []
-    # Redis does not replicate when a consumer was last seen, nor always a group's entries-read.
+    # Omit seen-time and entries-read, because Redis does not replicate them reliably.
     for group in map(pairs, stream[b"groups"]):
         name = f"group {printable(group[b'name'])}"
         parts[f"{name} last-delivered-id"] = group[b"last-delivered-id"]
@@ -116,7 +116,7 @@ def _vector_set(connection: Connection, key: bytes) -> Parts:
 
 
 def _module_type(connection: Connection, key: bytes) -> Parts:
-    """Use the module's own serialization, without the RDB version and the checksum after it."""
+    """Fingerprint a module value by its DUMP payload, without the RDB version and checksum."""
     return {"value": fingerprint((connection.call("DUMP", key) or b"")[:-_DUMP_FOOTER_BYTES])}
 
 

@@ -18,7 +18,7 @@ from trials.clients.reader import Read
 from trials.clients.writer import Write
 
 MAX_PAUSE_S = 0.5
-"""Longest pause between acknowledgements during which a host must have stayed primary.
+"""Longest pause between two acknowledged writes that still proves a host stayed primary.
 
 Losing and regaining the role needs two failovers, which take longer.
 """
@@ -164,7 +164,10 @@ def acknowledged_after_s(
 
 
 def problems(verdict: Verdict) -> list[str]:
-    """Describe the anomalies that no fault excuses; the caller evaluates lost writes."""
+    """Describe unexpected stored values and invalid reads, which are errors under any fault.
+
+    Lost writes are left to the caller, because some faults are allowed to lose writes.
+    """
     found = []
     for client, numbers in verdict.unexpected.items():
         if numbers:

@@ -20,12 +20,12 @@ from trials.clients.raw import Command, Word
 SWAPPED = (1, 2)
 FLUSHED = 9
 DATABASES = (0, 0, 0, 0, 0, *SWAPPED, FLUSHED, 15)
-"""Database 0 is never swapped or flushed, so tests can keep their own keys in it."""
+"""Databases to pick from. Database 0 is never swapped or flushed, so tests can keep keys in it."""
 SHORT_TTL_MS = (20, 3000)
 LONG_TTL_MS = (86_400_000, 30 * 86_400_000)
 LARGE_BYTES = (70_000, 700_000)
 MANY = 600
-"""More elements than any compact encoding holds by default."""
+"""An element count above the default size limits of the listpack and intset encodings."""
 TYPES = ("string", "counter", "list", "set", "zset", "hash")
 UNSAFE_ON_REDIS_8 = ("vector_updates", "extended_field_ttls")
 """Operations that make a replica of Redis 8.0.2 or 8.8.0 diverge silently.
@@ -302,7 +302,7 @@ def conditional_expiry(rng: Randomizer) -> list[Command]:
 
 
 def _token(rng: Randomizer) -> tuple[bytes, str]:
-    """Return a hash and a new field, which no later operation changes."""
+    """Return a hash key and a unique field name, so that no later operation changes the field."""
     return rng.key("tokens"), f"t{rng.getrandbits(64):x}"
 
 

@@ -20,7 +20,8 @@ from typing import Any
 
 from trials.clients import wire
 
-# The last operation may include primary discovery, a failed DNS lookup and a timeout.
+# Time for a client to finish its current operation, which may include primary discovery, a failed
+# DNS lookup and a socket timeout.
 STOP_TIMEOUT_S = 60
 
 

@@ -72,7 +72,7 @@ class Connection:
                 except redis.ResponseError as e:
                     replies.append(e)
         except redis.RedisError:
-            # Pending replies would be mistaken for those of the next pipeline.
+            # Disconnect, or unread replies would be mistaken for those of the next pipeline.
             self.close()
             raise
         return replies

@@ -37,7 +37,7 @@ STYLES: dict[str, Sequence[str]] = {
     "pipelined": (_WRITE, f"GET {_KEY}", f"PUBLISH {_KEY}:unheard 1", _WRITE),
     "transactional": ("MULTI", _WRITE, _WRITE, "EXEC"),
 }
-"""The pipeline that each client style repeats. ``plain`` reconnects for every request."""
+"""The commands that each kind of client repeats. ``plain`` reconnects for every request."""
 
 Reply = str | list["Reply"] | None
 
@@ -47,7 +47,7 @@ class Observation(Record):
     """An error reply, a retry, or the first success of a client.
 
     Attributes:
-        client: its route and style, such as ``Service blocked``.
+        client: how it finds the primary and its key in ``STYLES``, such as ``Service blocked``.
         kind: the error code, such as ``READONLY``; empty without an error reply.
         retry_s: the duration of a request that succeeded at its second attempt.
         retry_error: why the second attempt of a request got no reply either.
@@ -141,7 +141,10 @@ def _by_sentinel(access: wire.Access) -> Callable[[], str]:
 
 
 class _Client:
-    """Repeats the commands of one style against the host that ``find`` returns."""
+    """Sends the same commands in a loop to the primary, whose host ``find`` returns.
+
+    ``style`` selects the commands: plain, blocked, subscribed, pipelined or transactional.
+    """
 
     def __init__(self, access: wire.Access, name: str, style: str, find: Callable[[], str]):
         self._access = access
@@ -197,7 +200,11 @@ class _Client:
 def running(
     access: wire.Access, service: str, record: Callable[[Observation], None]
 ) -> Iterator[None]:
-    """Run a client of each style through Sentinel, and through ``service`` if it is set."""
+    """Run one client thread for each command pattern in ``STYLES`` during the block.
+
+    These find the primary through Sentinel. If ``service`` is set, a second set of clients
+    connects to that Kubernetes Service.
+    """
     ended = threading.Event()
     with ExitStack() as threads:
         for style in STYLES:
@@ -235,7 +242,7 @@ def longest_retry_s(seen: Sequence[Observation]) -> float:
 
 
 class RepliesProcess(ClientProcess):
-    """Runs the clients of `running` in a subprocess on the model's network."""
+    """Runs the clients that record error replies, in a subprocess on the model's network."""
 
     def __init__(
         self, spawn: Callable[..., subprocess.Popen], access: wire.Access, service: str, log: Path

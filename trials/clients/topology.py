@@ -21,7 +21,8 @@ from redis.exceptions import RedisError, ResponseError
 from trials.clients import wire
 
 _USABLE = "OK"
-# Sentinel reports "disconnected" just after a failover: usable for clients, but not yet healthy.
+# Just after a failover, Sentinel flags nodes as "disconnected". Clients can already use them, but
+# the cluster does not count as healthy yet.
 _UNHEALTHY_FLAGS = (*wire.DOWN_FLAGS, "disconnected")
 
 
@@ -192,7 +193,7 @@ class Probe:
                     pipe.close()
 
     def query(self) -> tuple[dict[str, NodeView], int, list[str]]:
-        """Return the views by unit, the planned unit count, and a message per departing unit.
+        """Return each unit's node state, the planned unit count and a message per leaving unit.
 
         Raises:
             RuntimeError: the subprocess exited, or the application does not exist.
@@ -293,7 +294,7 @@ def columns(model: Lab, app: str) -> dict[str, dict[str, str]]:
 
 
 def as_columns(views: Mapping[str, NodeView]) -> dict[str, dict[str, str]]:
-    """Format the views as status columns by unit, with ``-`` for unreachable nodes."""
+    """Format each unit's Redis and Sentinel state as status columns; ``-`` if unreachable."""
     units = {view.host: unit for unit, view in views.items()}
     table = {}
     for unit, view in views.items():
@@ -402,7 +403,7 @@ def _try_query(query: Callable[[str], Any], host: str) -> tuple[Any, str]:
 
 
 def main() -> None:
-    """For each JSON line of hosts on stdin, print their views as a JSON line."""
+    """For each JSON line of hosts on stdin, print their Redis and Sentinel state as JSON."""
     reader = Reader(wire.Access.from_mapping(wire.read_settings()))
     for line in sys.stdin:
         views = reader.query(json.loads(line))

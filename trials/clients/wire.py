@@ -104,7 +104,7 @@ def _options(password: str | None) -> dict[str, Any]:
 
 
 class _TlsConnection(redis.SSLConnection):
-    """A TLS connection that skips loading the system CAs, which would inflate write gaps."""
+    """A TLS connection without the system CAs; loading them would add to measured outages."""
 
     def _wrap_socket_with_ssl(self, sock: socket.socket) -> ssl.SSLSocket:
         context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)

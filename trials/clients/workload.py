@@ -1,7 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""A client that sends those seeded operations of ``operations.py`` that its server supports.
+"""A client that sends random operations from ``operations.py``, skipping unsupported ones.
 
 The same seed gives the same commands for the same server version, except for absolute times.
 It keeps no model of the data: compare two servers, or two times, with ``digest.py``.
@@ -130,7 +130,7 @@ def _errors(reply: Reply) -> Iterator[str]:
 
 
 class WorkloadProcess(ClientProcess):
-    """The workload as a process, for a server that only the lab's network reaches."""
+    """Runs the workload in a subprocess, for a server reachable only from the lab's network."""
 
     def __init__(
         self,

@@ -10,7 +10,8 @@ Its mode determines how it handles errors:
 - ``stay`` reconnects to a fixed address after any error: the primary Service, or its own pod.
 - ``keep`` also has a fixed address, but keeps its connection after error replies, like redis-py.
 
-With ``replicas``, a write counts as acknowledged only when ``WAIT`` has returned that many.
+If ``replicas`` is set, a write counts as acknowledged only once ``WAIT`` reports that many
+replicas.
 Source: https://redis.io/docs/latest/develop/reference/sentinel-clients/
 """
 

@@ -185,7 +185,7 @@ def test_lost_write_is_detected(settled_cluster: Cluster, access: wire.Access, t
 
 
 @pytest.mark.parametrize(("mode", "stays"), [("follow", False), ("hold", True)])
-def test_only_hold_mode_stays_on_writable_old_primary(
+def test_only_sticky_writer_stays_on_writable_old_primary(
     settled_cluster: Cluster, access: wire.Access, tmp_path: Path, mode: Any, stays: bool
 ):
     # A forced failover promotes a replica while the old primary still accepts writes.
@@ -218,7 +218,9 @@ def test_only_hold_mode_stays_on_writable_old_primary(
         writer.stop()
 
 
-def test_keep_mode_reuses_connection_after_error_replies(cluster: Cluster, access: wire.Access):
+def test_pooled_writer_reuses_connection_after_error_replies(
+    cluster: Cluster, access: wire.Access
+):
     host = "127.0.73.2"
     wait_until(
         lambda: topology.Reader(access).query({"replica": host})["replica"].redis,
@@ -333,7 +335,7 @@ def test_stale_sentinel_entries_are_reported(settled_cluster: Cluster):
     assert f"{APP}/0: its Sentinel knows 2 of 1 replicas" in found
 
 
-def test_wrong_password_yields_error_instead_of_view(cluster: Cluster, access: wire.Access):
+def test_probe_reports_wrong_password_as_error(cluster: Cluster, access: wire.Access):
     wrong = replace(access, redis_password="wrong", sentinel_password="wrong")
     with topology.Probe(cluster, APP, wrong) as probe:
         views, _, _ = probe.query()
@@ -396,7 +398,7 @@ def test_gaps_are_clipped_to_interval():
     assert checker.longest_gap_s([], 1.0, 4.0) == 3.0
 
 
-def test_failed_write_does_not_end_gap():
+def test_failed_write_does_not_end_write_outage():
     failed = Write(9, 1.4, 1.5, "h0", "TimeoutError: Timeout")
     assert checker.longest_gap_s([*acknowledgements(1.0, 2.0), failed], 1.0, 2.0) == 1.0
 

@@ -177,7 +177,7 @@ def test_expired_keys_are_ignored_unless_persisted(start: Start):
     ]
 
 
-def test_expiry_times_may_differ_only_within_drift(start: Start):
+def test_expiry_times_may_differ_only_within_tolerance(start: Start):
     server = start("redis-7.0")
     run(server, f"SET near a PXAT {LATER_MS}; COPY near far; COPY near kept")
     before = digest.take(server)
@@ -197,7 +197,7 @@ def test_expiry_times_may_differ_only_within_drift(start: Start):
     ],
 )
 def test_native_replica_matches_primary_after_workload(start: Start, name: str):
-    """A control: differences found by other tests are not caused by Redis' own replication."""
+    """Show that Redis' own replication causes no differences, as a baseline for other tests."""
     primary, replica = start(name), start(name, "--replica-priority", "0")
     run(replica, f"REPLICAOF {primary.host} {primary.port}")
     wait_until(lambda: b"connected" in (try_call(replica, "ROLE") or ()), "the full sync", LIMIT_S)

@@ -1,4 +1,4 @@
-"""The history checker, on synthetic histories, and the nemesis planner."""
+"""Tests of the history checker on synthetic histories, and of the random fault generator."""
 
 import itertools
 
@@ -45,7 +45,7 @@ def test_only_acknowledged_writes_count_as_lost():
     assert history.check(history_of(*writes, stored=[1, 2, 3])).lost == {"c": []}
 
 
-def test_missing_list_loses_all_writes():
+def test_all_writes_count_as_lost_if_key_is_missing():
     verdict = history.check(History({"c": acks("h0", 0.0, 0.3)}, (), {}))
     assert verdict.lost == {"c": [1, 2, 3, 4]}
 
@@ -131,7 +131,7 @@ def test_writes_of_several_clients_merge_into_one_interval():
     assert (interval.host, interval.start_s) == ("h0", 0.01)
 
 
-def test_concurrent_overlaps_count_once():
+def test_overlapping_split_brain_intervals_count_once():
     primary_intervals = [
         PrimaryInterval("a", 0.0, 10.0),
         PrimaryInterval("b", 1.0, 4.0),
@@ -143,7 +143,7 @@ def test_concurrent_overlaps_count_once():
     assert verdict.two_primaries_s == pytest.approx(4.0)
 
 
-def test_overlap_needs_different_hosts_at_same_time():
+def test_split_brain_requires_two_hosts_at_same_time():
     assert history.overlaps([PrimaryInterval("a", 0.0, 3.0), PrimaryInterval("a", 1.0, 2.0)]) == []
     assert history.overlaps([PrimaryInterval("a", 0.0, 3.0), PrimaryInterval("b", 3.0, 4.0)]) == []
     assert history.overlaps([PrimaryInterval("a", 0, 3), PrimaryInterval("b", 2, 4)]) == [
@@ -193,7 +193,7 @@ def test_writes_started_outside_partition_are_ignored():
     assert history.acknowledged_after_s(writes, "h0", 3.0, 20.0) == 0.0
 
 
-# Nemesis planner
+# Random fault generator
 
 
 @pytest.mark.parametrize("seed", [*range(10), 61226])
@@ -202,7 +202,7 @@ def test_most_rounds_have_enough_units_for_failover(seed: int):
     assert sum(number >= 3 for number in units) > 70
 
 
-def test_seed_determines_plan():
+def test_same_seed_gives_same_faults():
     def plan(seed: int) -> list[nemesis.Round]:
         return list(itertools.islice(nemesis.rounds(seed), 50))
 
@@ -243,7 +243,7 @@ def test_planned_changes_and_kills_allow_no_loss():
     assert may_lose("kill-pod", "freeze")
 
 
-def test_missing_recovery_ranks_worse_than_any_time():
+def test_recovery_timeout_sorts_after_all_measured_times():
     assert median_and_worst([1.0, 3.0, 2.0]) == (2.0, 3.0)
     assert median_and_worst([1.0, None, 2.0]) == (2.0, None)
     assert median_and_worst([None, None, 2.0]) == (None, None)
@@ -259,7 +259,7 @@ def test_only_last_write_before_timeout_counts_as_unreplicated():
     assert checker.unreplicated(writes, []) == []
 
 
-def test_error_reply_or_timeout_on_other_host_does_not_excuse_loss():
+def test_loss_before_error_reply_or_other_host_timeout_is_not_replication_lag():
     refused = Write(4, 0.4, 0.41, "h0", "ReadOnlyError: not by a replica")
     assert checker.unreplicated([*acks("h0", 0.0, 0.2), refused], [3]) == []
     elsewhere = Write(4, 0.4, 0.9, "h1", ERROR)

@@ -98,7 +98,7 @@ def test_deliberately_deleted_writes_do_not_count_as_lost():
     assert step.cells()[3:] == ("1", "705", "2.0 s")
 
 
-def test_matrix_reports_both_service_clients():
+def test_fault_summary_shows_both_kubernetes_service_clients():
     trials = [
         Trial("freeze", number, 3, gap_name_s=name_s, gap_keep_s=keep_s, lost_keep=1)
         for number, (name_s, keep_s) in enumerate([(0.9, 2.6), (0.7, 3.3), (0.8, 2.8)])
@@ -111,7 +111,7 @@ def test_matrix_reports_both_service_clients():
     assert "0.80 0.90 2.80 3.30 none 0 0 0 3" in line_of(text, "freeze")
 
 
-def test_matrix_sums_error_replies_by_kind():
+def test_fault_summary_sums_error_replies_by_code():
     first = {
         "LOADING": {"Service plain": 1},
         "READONLY": {"Service plain": 2, "Service blocked": 3},
@@ -154,7 +154,7 @@ def test_costs_are_summed_by_hook_and_tool():
     assert found.by_tool == {"config-get": 6, "status-set": 3}
 
 
-def test_growth_is_computed_per_unit():
+def test_cpu_growth_from_three_to_nine_units_is_per_unit():
     runs = [run(3, [1.0] * 6, 0.2), run(9, [1.0] * 27, 0.3)]
     assert hook_cost.growth(runs) == pytest.approx({"deploy": 1.5, "rest": 1.5})
     assert hook_cost.growth(runs[:1]) == {}
@@ -214,7 +214,7 @@ def test_one_timed_out_run_misses_target():
     assert line_of(text, "deploy: until active").endswith("- <= 1.00 not met")
 
 
-def test_charm_without_check_service_has_no_after_action_costs():
+def test_comparison_shows_unmeasured_action_cost_as_missing():
     bare = run(3, [1.0], 0.2)
     bare.look = hook_cost.costs([])
     assert "none in 1 of 1" in line_of(

@@ -23,7 +23,7 @@ class CounterCharm(ops.CharmBase):
         framework.observe(self.on.count_action, self._on_count)
 
     def _on_redis_relation_updated(self, _: ops.EventBase) -> None:
-        """Restart the application with the new URL here; this charm connects in its action."""
+        """Do nothing. A real charm would restart its workload with the new Redis URL here."""
 
     def _on_collect_unit_status(self, event: ops.CollectStatusEvent) -> None:
         ready = self.redis.url is not None

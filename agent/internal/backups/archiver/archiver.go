@@ -26,22 +26,26 @@ import (
 )
 
 const (
-	// Segments are uploaded one at a time, so this size and the latency of the store limit the write rate.
+	// Size at which a segment is closed. Segments are uploaded one at a time, so this size and the latency of the object store
+	// limit the write rate that can be archived.
 	segmentBytes = 16 << 20
-	busyAge      = 2 * time.Second  // maximum age of a segment with writes
-	idleAge      = 10 * time.Second // maximum age of a segment without writes
-	// The first segments of a timeline use busyAge, so that its recovery window appears soon after the base backup.
+	busyAge      = 2 * time.Second  // a segment that contains writes is closed after this long
+	idleAge      = 10 * time.Second // a segment without writes is closed after this long
+	// Number of segments at the start of a timeline that are closed after busyAge even without writes, so that a point-in-time
+	// restore is possible soon after the base backup.
 	eagerSegments = 10
 	maxPositions  = 1000
 
 	pollInterval = 250 * time.Millisecond
-	// Fewer, larger reads use less CPU.
+	// Pause after a small read. It lets data accumulate, because fewer, larger reads use less CPU.
 	readPause = 5 * time.Millisecond
-	// After this much silence, stop waiting for a tick and reconsider the source.
+	// After this long without data, the archiver timestamps the buffered commands by their arrival, and checks whether to read
+	// from another Redis.
 	silenceLimit = time.Second
 	// How long to stay connected to an unresponsive source. It matches Redis's timeout for replicas.
 	unresponsiveTimeout = 10 * time.Second
-	// A link can be dead although its Redis replies on new connections. By default, even an idle stream has a PING every 10 s.
+	// After this long without data, the replication link counts as dead, even if its Redis replies on new connections. By
+	// default, even an idle stream has a PING every 10 s.
 	deadLinkLimit = 15 * time.Second
 	// Time for the charm to stop this process after continuous backup is turned off.
 	offPause = 5 * time.Second
@@ -55,7 +59,7 @@ type Request struct {
 
 // Frame is one JSON line of output. If Segment is set, Bytes bytes of segment data follow.
 type Frame struct {
-	Segment    *segment.Header `json:"segment,omitempty"` // header without marks
+	Segment    *segment.Header `json:"segment,omitempty"` // the segment's header, with the Marks field omitted
 	Bytes      int64           `json:"bytes,omitempty"`
 	WaitReason string          `json:"waits,omitempty"` // why archiving is blocked
 	Note       string          `json:"note,omitempty"`  // message for the charm to log
@@ -66,7 +70,7 @@ type archiver struct {
 	keys      []age.Identity
 	to        io.Writer
 	outputErr error      // error from writing the output
-	segmenter *segmenter // nil if there is no timeline
+	segmenter *segmenter // splits the current timeline into segments; nil until a timeline has started
 	positions []segment.Position
 	lastCut   time.Time
 	source    string
@@ -134,7 +138,8 @@ func (r *archiver) connectAndRead(ctx context.Context) error {
 	} else if err != nil {
 		return fmt.Errorf("%s: %w", redis, err)
 	} else if found.until != 0 && found.until >= found.info.Stream.Offset {
-		// Do not stay connected to a primary with min-replicas-to-write; poll it until a replica has the next byte.
+		// The archiver has caught up with a primary that has min-replicas-to-write set. Disconnect, because Redis counts the
+		// archiver as a replica, and poll until a real replica can serve the rest of the stream.
 		files.CloseQuietly(stream)
 		time.Sleep(pollInterval)
 	}
@@ -177,7 +182,8 @@ func (r *archiver) beginTimeline(ctx context.Context, s survey) error {
 	return nil
 }
 
-// read archives from one link. It returns nil when the source should be chosen again.
+// read archives the commands from one replication connection. It returns nil when the caller should choose again which Redis to
+// read from.
 func (r *archiver) read(ctx context.Context, stream *replication.Stream, source link) error {
 	block := make([]byte, 256<<10)
 	lastRead, lastAck, surveyed, confirmed := time.Now(), time.Now(), time.Now(), time.Now()
@@ -206,7 +212,8 @@ func (r *archiver) read(ctx context.Context, stream *replication.Stream, source 
 			}
 		}
 		if (isSilent || source.info.IsPrimary()) && time.Since(surveyed) > silenceLimit {
-			// Tolerate slow replies: Redis may be receiving a large value, which only this link can still deliver.
+			// Do not disconnect as soon as Redis is slow to reply. It may be receiving a value larger than its backlog, which a
+			// new connection could not fetch again.
 			if isBest, isCertain := r.isStillBest(ctx, source); isBest {
 				confirmed = time.Now()
 			} else if isCertain || time.Since(confirmed) > unresponsiveTimeout {

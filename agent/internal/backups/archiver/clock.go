@@ -17,13 +17,14 @@ const (
 	timeChannel = "redis-k8s:time"
 	// Published when continuous backup is turned off. Later commands have no timestamps, so the timeline must end there.
 	offMessage = "off"
-	// Redis reads the clock itself: a timestamp taken by the agent could be older than writes that precede it in the stream.
+	// Publishes the current time. The script reads the clock inside Redis, because a timestamp taken by the agent could be older
+	// than writes that precede it in the stream.
 	tickScript = `local now = redis.call('TIME')
 return redis.call('PUBLISH', ARGV[1], string.format('%.0f', now[1] * 1000 + math.ceil(now[2] / 1000)))`
 )
 
 // PublishTime publishes ticks (timestamp messages) into the replication stream while continuous backup is on, until Redis exits.
-// Replicas do not propagate their own ticks, but publish them so that there is no gap after a promotion.
+// It also publishes on a replica, where the ticks do not enter the stream, so that they continue at once after a promotion.
 func PublishTime(ctx context.Context, c *config.Cluster, exited <-chan struct{}) {
 	var failures errlog.Log
 	clock := node.Connect(node.LocalRedis(c).Server, c.Limits.SlowReplyTimeout, timeChannel)
@@ -57,7 +58,7 @@ func PublishTime(ctx context.Context, c *config.Cluster, exited <-chan struct{})
 	}
 }
 
-// parseTick returns the timestamp of a command that is a tick.
+// parseTick reports whether a command is a tick (a PUBLISH of the current time), and returns that time.
 func parseTick(command resp.Command) (timeMS int64, isTick bool) {
 	if !command.Is("PUBLISH") || string(command.Words[1]) != timeChannel {
 		return 0, false
@@ -70,7 +71,7 @@ func isOff(command resp.Command) bool {
 	return command.Is("PUBLISH") && string(command.Words[1]) == timeChannel && string(command.Words[2]) == offMessage
 }
 
-// encodeTick returns the RESP encoding of the tick for timeMS.
+// encodeTick returns the PUBLISH command for the timestamp timeMS, exactly as it appears in the replication stream.
 func encodeTick(timeMS int64) string {
 	text := strconv.FormatInt(timeMS, 10)
 	return fmt.Sprintf("*3\r\n$7\r\nPUBLISH\r\n$%d\r\n%s\r\n$%d\r\n%s\r\n", len(timeChannel), timeChannel, len(text), text)

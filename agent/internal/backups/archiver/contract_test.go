@@ -9,7 +9,7 @@ import (
 	"pod-agent/internal/backups/segment"
 )
 
-// The charm's tests use the same file.
+// The charm's tests read the same segments.json, so both sides are checked against one format.
 func TestFramesAndRequestsMatchCharm(t *testing.T) {
 	var shared struct {
 		Stream  []string

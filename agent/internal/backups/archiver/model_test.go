@@ -22,7 +22,7 @@ const (
 	maxWrites    = 3
 )
 
-// The model represents each write as a tick.
+// Size of one write in the model, which represents every write as a timestamp message (see encodeTick).
 var writeBytes = int64(len(encodeTick(1)))
 
 // writes is a replication stream. Writes are numbered from 1, and the number is also the timestamp.
@@ -34,14 +34,14 @@ func (w writes) upTo(offset int8) writes {
 }
 
 type modelUnit struct {
-	replID, former                   int8 // replication IDs; 0 if unset
+	replID, former                   int8 // current and previous replication ID; 0 if unset
 	offset, formerUntil, backlogFrom int8
 	isLinked                         bool
 }
 
 type state struct {
 	units   [3]modelUnit             // index 0 is the primary
-	streams [maxFailovers + 2]writes // indexed by replication ID
+	streams [maxFailovers + 2]writes // the writes made under each replication ID
 	written int8
 }
 
@@ -50,7 +50,7 @@ func (w state) successors() (all []state) {
 	add := func(i int, change func(*state, *modelUnit)) {
 		next := w
 		change(&next, &next.units[i])
-		// The replicas are interchangeable.
+		// Sort the replicas, so that states that differ only in their order are explored once.
 		slices.SortFunc(next.units[1:], func(a, b modelUnit) int {
 			return int(cmp.Or(a.replID-b.replID, a.offset-b.offset, a.backlogFrom-b.backlogFrom, a.former-b.former, a.formerUntil-b.formerUntil))
 		})
@@ -101,7 +101,7 @@ func (w *state) promote(i int) {
 	}
 }
 
-// resync follows the rules of PSYNC.
+// resync reconnects a replica as PSYNC would: with a partial resync if possible, and otherwise with a full sync.
 func (u *modelUnit) resync(primary modelUnit) {
 	isKnown := u.replID == primary.replID || u.replID == primary.former && u.offset <= primary.formerUntil
 	if !isKnown || u.offset < primary.backlogFrom {
@@ -129,7 +129,8 @@ type condition struct {
 
 func (c condition) acceptsWrites() bool { return !c.isSilent && c.goodReplicas >= c.guard }
 
-// The guard may be met by a replica that the archiver cannot reach.
+// The conditions of the primary under which each state is checked. goodReplicas is independent of the state, because a replica
+// that the archiver cannot reach may still satisfy min-replicas-to-write.
 var conditions = []condition{{guard: 0}, {guard: 1, goodReplicas: 1}, {guard: 1}, {guard: config.StartGuard, isSilent: true}}
 
 func (w state) survey(c condition) survey {
@@ -155,8 +156,9 @@ func (w state) survey(c condition) survey {
 // archive models the archived stream of one replication ID up to an offset, with one segment per write.
 type archive struct{ replID, end int8 }
 
-// resumable returns the latest offset of an archive that is in the stream of the primary and in a backlog; -1 if there is none.
-// If no unit remembers the replication ID, the write before the offset has to be in a backlog too.
+// resumable returns the highest archived offset from which archiving can resume, or -1. Up to that offset, the archive must match
+// the primary's stream, and some unit's backlog must reach back to it. If no unit remembers the archive's replication ID, the
+// backlog must also contain the preceding write, because the archiver then identifies the stream by comparing that write.
 func (w state) resumable(a archive) int8 {
 	primary := w.units[0]
 	for offset := min(a.end, primary.offset); offset >= 0; offset-- {

@@ -13,16 +13,17 @@ import (
 const (
 	markPeriodMS = 10
 	tickPeriodMS = 100
-	// After this much traffic without a tick, commands are timestamped by their arrival.
+	// If commands arrive for this long without a timestamp message from Redis, their arrival times are used instead.
 	maxUntimedMS = 2000
-	// Any client can publish a tick, so those further in the future are ignored.
+	// Timestamp messages more than this far in the future are ignored, because any client could have published them.
 	maxAheadMS = 60_000
 )
 
 // segmenter timestamps the replication stream and splits it into segments.
 //
-// A command's arrival time matches its execution time only if the archiver is not lagging, which the next tick reveals. Until
-// then its mark is pending; afterwards it is settled. Segments end at settled marks.
+// A mark pairs a stream offset with a time. New marks use the arrival time, which is too late if the archiver is lagging. They
+// are "pending" until the next tick (a timestamp that Redis publishes into the stream) confirms or corrects them, and "settled"
+// afterwards. A segment always ends at a settled mark.
 type segmenter struct {
 	timeline string
 	replID   string           // replication ID of the sending Redis
@@ -33,13 +34,13 @@ type segmenter struct {
 	parsed        int64 // bytes of complete commands
 	committed     int64 // bytes of complete commands, excluding an open transaction
 	inTransaction bool
-	flush         segment.Flush // flush in the open transaction; its mark is not set yet
+	flush         segment.Flush // FLUSHALL or FLUSHDB seen in the open transaction; gets its offset and time at EXEC
 	database      *int          // selected database; nil before the first SELECT
 	lastSelect    int64         // the offset before the last SELECT, or before its transaction
 	firstWrite    int64         // offset after the first write not yet in a segment, or 0
 	lastWrite     int64
 
-	pending   []segment.Flush // unsettled marks; Command is set only for flushes
+	pending   []segment.Flush // offsets whose times are still provisional; Command is set only for flushes
 	untimedMS int64
 	arrivalMS int64 // arrival time of the last complete command
 
@@ -132,7 +133,7 @@ func (c *segmenter) noteArrival(nowMS int64) {
 		if sinceMS < markPeriodMS {
 			return
 		}
-		// Cap the increment, so that one stall of this process does not look like missing ticks.
+		// Cap the increment, so that one stall of this process is not mistaken for Redis no longer publishing timestamps.
 		c.untimedMS += min(sinceMS, maxUntimedMS/4)
 	}
 	c.pending = append(c.pending, segment.Flush{Mark: segment.Mark{Offset: c.end().Offset, TimeMS: nowMS}})
@@ -144,14 +145,16 @@ func (c *segmenter) noteArrival(nowMS int64) {
 func (c *segmenter) tick(timeMS int64) {
 	last := c.settled()
 	isLate := len(c.pending) == 0 || c.pending[0].TimeMS >= timeMS
-	// Ticks pause during a failover, and the new primary's stream starts with SELECT. Commands before it ran before the pause.
+	// A long gap between two timestamps suggests a failover. A new primary starts its stream with SELECT, so the commands before
+	// the last SELECT came from the old primary. Date them at the start of the gap.
 	if isLate && timeMS-last.TimeMS > 3*tickPeriodMS && c.lastSelect > last.Offset {
 		c.settle(segment.Mark{Offset: c.lastSelect, TimeMS: last.TimeMS + tickPeriodMS})
 	}
 	c.settle(segment.Mark{Offset: c.end().Offset, TimeMS: timeMS})
 }
 
-// settleByArrival timestamps the pending commands by their arrival, for when no tick follows.
+// settleByArrival makes the arrival times of the pending commands their final timestamps. It is used when Redis publishes no
+// timestamp after them.
 func (c *segmenter) settleByArrival() {
 	if c.end().Offset > c.settled().Offset {
 		c.settle(segment.Mark{Offset: c.end().Offset, TimeMS: c.arrivalMS})
@@ -166,7 +169,8 @@ func (c *segmenter) settleEnd() {
 	}
 }
 
-// settle adds the mark until, and the earlier pending marks whose times are consistent with it.
+// settle finalises the timestamps up to until. It keeps the earlier pending marks (offset and time pairs) whose times are in
+// order, and appends until itself. A flush always keeps its mark, with a corrected time if necessary.
 func (c *segmenter) settle(until segment.Mark) {
 	for len(c.pending) > 0 && c.pending[0].Offset < until.Offset {
 		next := c.pending[0]
@@ -183,7 +187,7 @@ func (c *segmenter) settle(until segment.Mark) {
 	c.untimedMS = 0
 }
 
-// add appends a mark. It keeps times strictly increasing, even if a new primary's clock is behind.
+// add appends a mark (an offset and its time). It keeps times strictly increasing, even if a new primary's clock is behind.
 func (c *segmenter) add(mark segment.Mark) segment.Mark {
 	mark.TimeMS = max(mark.TimeMS, c.settled().TimeMS+1)
 	c.marks = append(c.marks, mark)
@@ -203,7 +207,8 @@ func (c *segmenter) settledBytes() int64 { return c.settled().Offset - c.from.Of
 // hasWrites reports whether the next segment would contain a write.
 func (c *segmenter) hasWrites() bool { return c.firstWrite != 0 && c.firstWrite <= c.settled().Offset }
 
-// cut passes the settled part of the stream to use as a segment. use must not retain it.
+// cut builds a segment from the commands whose timestamps are final, passes it to the callback, and removes those commands from
+// the buffer. The callback must not retain the segment.
 func (c *segmenter) cut(use func(segment.Segment) error) error {
 	size, last := c.settledBytes(), c.settled()
 	to := segment.Position{ReplID: c.replID, Offset: last.Offset, TimeMS: last.TimeMS}

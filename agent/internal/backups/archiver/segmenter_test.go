@@ -64,14 +64,14 @@ func wantAt(t *testing.T, s segment.Segment, timeMS int64, want string) {
 
 var setA, setB = commands("SET a 1"), commands("SET b 1")
 
-func TestPromptWritesUseArrivalTime(t *testing.T) {
+func TestWritesReadWithoutDelayGetArrivalTime(t *testing.T) {
 	s := cut(t, segmenterWith(t, arrival{1020, setA}, arrival{1060, setB}, arrival{1101, encodeTick(1100)}))
 	wantAt(t, s, 1019, "")
 	wantAt(t, s, 1059, setA)
 	wantAt(t, s, 1060, setA+setB)
 }
 
-func TestDelayedWritesUseNextTickTime(t *testing.T) {
+func TestWritesReadLateGetNextPublishedTimestamp(t *testing.T) {
 	s := cut(t, segmenterWith(t, arrival{9000, setA}, arrival{39000, encodeTick(1100) + setB}, arrival{39020, encodeTick(1200)}))
 	wantAt(t, s, 1099, "")
 	wantAt(t, s, 1100, setA+encodeTick(1100))
@@ -86,7 +86,7 @@ func TestOldPrimaryWritesAreDatedBeforeFailover(t *testing.T) {
 	wantAt(t, s, 7999, setA)
 }
 
-func TestFlushMarkPrecedesItsTransaction(t *testing.T) {
+func TestRestorePointOfFlushPrecedesItsTransaction(t *testing.T) {
 	for _, arrivalMS := range []int64{1000, 1050, 9000} {
 		transaction := commands("MULTI", "SET b 1", "flushdb", "FlushAll ASYNC", "EXEC")
 		s := cut(t, segmenterWith(t, arrival{arrivalMS, setA + transaction + commands("FLUSHDB", "SET flushall 1") + encodeTick(1100)}))
@@ -117,7 +117,7 @@ func TestSegmenterResumesAfterDisconnectAtAnyByte(t *testing.T) {
 	}
 }
 
-func TestStreamWithoutTicksUsesArrivalTime(t *testing.T) {
+func TestStreamWithoutTimestampsUsesArrivalTime(t *testing.T) {
 	var arrivals []arrival
 	for timeMS := int64(1100); timeMS < 4000; timeMS += 100 {
 		arrivals = append(arrivals, arrival{timeMS, setA})
@@ -125,7 +125,7 @@ func TestStreamWithoutTicksUsesArrivalTime(t *testing.T) {
 	wantAt(t, cut(t, segmenterWith(t, arrivals...)), 1250, setA+setA)
 }
 
-func TestMarkTimesIncreaseDespiteBadTicks(t *testing.T) {
+func TestTimesIncreaseDespitePastOrFutureTimestamps(t *testing.T) {
 	s := cut(t, segmenterWith(t, arrival{2000, encodeTick(1100) + encodeTick(900) + encodeTick(9_000_000) + encodeTick(1200)}))
 	var times []int64
 	for _, mark := range s.Marks {
@@ -147,7 +147,7 @@ func TestHasWritesIgnoresIdleTraffic(t *testing.T) {
 	}
 }
 
-func TestArchivingStopsAtOffMessage(t *testing.T) {
+func TestArchivingStopsWhereContinuousBackupWasDisabled(t *testing.T) {
 	c := segmenterWith(t)
 	stream := setA + encodeTick(1100) + commands("PUBLISH "+timeChannel+" off") + setB + encodeTick(8000)
 	if err := c.feed([]byte(stream), 9000); !errors.Is(err, errOff) {

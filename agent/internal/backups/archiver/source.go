@@ -21,13 +21,14 @@ type member struct {
 // survey is a snapshot of the primary and its in-sync replicas. They share a replication ID, so a position can be validated on
 // one of them and read from another.
 type survey struct {
-	primary     member   // according to Sentinel
+	primary     member   // the Redis that Sentinel reports as the primary
 	guard       int      // the primary's min-replicas-to-write
-	replicas    []member // the local replica comes first
+	replicas    []member // replicas that are in sync; the local one comes first
 	unavailable []string // hosts that are unreachable, loading or shutting down
 }
 
-// newSurvey groups members by role. The primary counts as fenced until the caller sets guard.
+// newSurvey groups members by role. The primary is assumed to refuse writes until the caller sets survey.guard to its actual
+// min-replicas-to-write.
 func newSurvey(primary string, members []member) survey {
 	s := survey{primary: member{host: primary}, guard: config.StartGuard}
 	for _, each := range members {
@@ -48,7 +49,8 @@ func newSurvey(primary string, members []member) survey {
 	return s
 }
 
-// isServing reports whether the primary accepts writes, from clients or from its source. Only then is its stream authoritative.
+// isServing reports whether the primary accepts client writes or, in a standby application, is replicating from the upstream
+// server. Only then is its replication stream authoritative.
 func (s *survey) isServing() bool {
 	info := &s.primary.info
 	if info.ReplicatesSource {
@@ -71,14 +73,14 @@ func (s *survey) outage() error {
 	return errors.New("the primary " + config.PodOf(s.primary.host) + " " + cause)
 }
 
-// isPrimaryUnguarded reports whether min-replicas-to-write has no effect on the primary. Otherwise the archiver, which Redis
-// counts as a replica, could satisfy it.
+// isPrimaryUnguarded reports whether min-replicas-to-write has no effect on the primary. Where it has, the archiver must not stay
+// connected: Redis would count it as a replica, and accept writes that no real replica receives.
 func (s *survey) isPrimaryUnguarded() bool {
 	info := &s.primary.info
 	return info.IsPrimary() && s.guard == 0 || info.Link == topology.LinkUp
 }
 
-// sources returns the members to which the archiver may stay connected, the best first.
+// sources returns the nodes that the archiver may replicate from indefinitely, in order of preference.
 func (s *survey) sources() []member {
 	if s.isPrimaryUnguarded() {
 		return append(slices.Clone(s.replicas), s.primary)
@@ -90,7 +92,7 @@ func (s *survey) sources() []member {
 // primary.
 func (s *survey) mayCatchUp() bool { return s.isServing() && len(s.replicas) >= max(1, s.guard) }
 
-// chooseStart returns the member at whose offset a new timeline starts.
+// chooseStart returns the Redis to start a new timeline from, preferably a replica. The timeline begins at its current offset.
 func (s *survey) chooseStart() (member, error) {
 	if !s.isServing() {
 		return member{}, s.outage()
@@ -109,7 +111,8 @@ type link struct {
 
 var errStreamLost = errors.New("no Redis has the stream any more")
 
-// prover reports whether a member's backlog contains the position's tick just before its offset.
+// prover reports whether an archived position belongs to a node's replication stream. It checks that the node's backlog has the
+// expected timestamp message just before that offset.
 type prover func(member, segment.Position) (bool, error)
 
 // choose returns a link for the newest position that is part of the primary's stream. positions is sorted newest first; falling
@@ -145,7 +148,8 @@ func (s *survey) linkAt(position segment.Position, proves prover) (link, error) 
 	return found, nil
 }
 
-// checkInStream returns errStreamLost unless a replication ID or a tick proves that position is part of the current stream.
+// checkInStream returns errStreamLost unless position is part of the current replication stream. It compares replication IDs
+// first, and then looks for the position's timestamp message in a backlog.
 func (s *survey) checkInStream(position segment.Position, proves prover) error {
 	includes := func(each member) bool {
 		return each.info.Stream.Includes(topology.Position{ReplID: position.ReplID, Offset: position.Offset})
@@ -153,7 +157,8 @@ func (s *survey) checkInStream(position segment.Position, proves prover) error {
 	if includes(s.primary) || slices.ContainsFunc(s.replicas, includes) {
 		return nil
 	}
-	// Only the promoted Redis knows where the former ID ended. A replica reports its own offset at the time.
+	// If the position has the primary's previous replication ID, it lies beyond the point of promotion, so the failover has
+	// discarded it. Only the primary can tell: a replica's second_repl_offset shows just how far that replica had got.
 	isUndone := s.primary.info.IsMaster() && position.ReplID == s.primary.info.Stream.FormerReplID
 	if isUndone || position.TimeMS == 0 {
 		return errStreamLost
@@ -180,7 +185,7 @@ func (s *survey) findInBacklog(first, last int64) (*member, error) {
 		return &s.primary, nil
 	}
 	for _, each := range s.replicas {
-		// This replica will either receive the bytes or lose its link.
+		// This replica is only lagging, so return a temporary error. It will either receive the bytes or lose its link.
 		if stream := each.info.Stream; s.isServing() && stream.HasBacklog && stream.BacklogFrom <= first && last <= s.primary.info.Stream.Offset {
 			return nil, fmt.Errorf("the replica %s has not received the next writes yet", config.PodOf(each.host))
 		}

@@ -15,7 +15,7 @@ func backlog(host string, role topology.Role, from int64, goodReplicas int) memb
 	return member{host, topology.Info{Role: role, Stream: stream, GoodReplicas: goodReplicas}}
 }
 
-func TestChoose(t *testing.T) {
+func TestChoosePicksNodeAndOffsetToResumeFrom(t *testing.T) {
 	primary, alone := backlog("primary", topology.RolePrimary, 1000, 1), backlog("primary", topology.RolePrimary, 1000, 0)
 	replica, fresh := backlog("replica", topology.RoleReplica, 1000, 0), backlog("fresh", topology.RoleReplica, 8000, 0)
 	stale := replica

@@ -18,7 +18,8 @@ import (
 func takeSurvey(ctx context.Context, c *config.Cluster) (survey, error) {
 	primary, err := node.FindPrimary(ctx, c)
 	if err != nil {
-		// With one of two units down there is no majority, but the other still accepts writes.
+		// Fall back to the local Sentinel. With one of two units down there is no Sentinel majority, but the remaining unit still
+		// accepts writes, which must be archived.
 		sentinel, localErr := node.LocalSentinel(c).State(ctx)
 		if localErr != nil {
 			return survey{}, fmt.Errorf("no primary is known: %w", err)
@@ -42,7 +43,8 @@ func takeSurvey(ctx context.Context, c *config.Cluster) (survey, error) {
 	return s, nil
 }
 
-// tickProver returns a prover that reads the bytes before a position and compares them with the expected tick.
+// tickProver returns a function that checks whether an archived position belongs to a node's stream. It reads the bytes before
+// the position with PSYNC, and compares them with the timestamp message that should be there.
 func tickProver(ctx context.Context, c *config.Cluster) prover {
 	return func(source member, position segment.Position) (bool, error) {
 		tick := encodeTick(position.TimeMS)

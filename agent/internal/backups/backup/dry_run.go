@@ -15,15 +15,17 @@ import (
 	"pod-agent/internal/util/poll"
 )
 
-// A dry run may be unattended, so it aborts for a real restore, or when Redis needs the memory or disk space.
+// A restore dry run may be unattended, so it must not get in the way. It aborts when a real restore starts, or when Redis needs
+// the memory or disk space.
 
 const (
 	dryRunCheckInterval = 100 * time.Millisecond
 	// The time that an aborted dry run gets to remove its files.
 	dryRunExitTimeout = 10 * time.Second
-	// A container may have no memory limit, and the kubelet evicts pods before a node is full.
+	// Share of the node's memory that must stay available. A container may have no memory limit, and the kubelet evicts pods
+	// before a node is full.
 	spareNodeMemoryPercent = 10
-	// An OOM kill would hit the whole container, including Sentinel.
+	// The dry run aborts above this share of the container's memory limit, because an OOM kill would also kill Sentinel.
 	maxContainerMemoryPercent = 90
 )
 
@@ -50,11 +52,13 @@ func watchDryRun(request RestoreRequest, caller io.Writer) (stop func()) {
 			}
 		}
 	}()
-	// This blocks during an abort, so that the removed files are not reported as the cause.
+	// During an abort, stop blocks until the process exits. Otherwise the caller could report the files that the abort has
+	// removed, instead of the real cause.
 	return func() { stopped <- struct{}{} }
 }
 
-// checkCaller sends a byte that the charm discards: after the end of the input, only a write detects a closed connection.
+// checkCaller returns an error if the charm has disconnected. Once all input has been read, only a write can detect that, so it
+// sends a newline, which the charm ignores.
 func checkCaller(caller io.Writer) error {
 	connection, isSocket := caller.(net.Conn)
 	if !isSocket {

@@ -29,7 +29,7 @@ import (
 // Summary describes a backup.
 type Summary struct {
 	Keys   int    `json:"keys"`
-	Format string `json:"format"` // such as REDIS0010
+	Format string `json:"format"` // RDB format, such as REDIS0010
 	Server string `json:"server"`
 	Host   string `json:"host"` // host that the backup was taken from
 
@@ -106,7 +106,8 @@ func (w *storeWriter) Write(block []byte) (written int, err error) {
 	return written, w.err
 }
 
-// Keys returns the keys from BACKUP_KEYS; the first encrypts new backups. An argument would be visible to other processes.
+// Keys returns the encryption keys from BACKUP_KEYS; the first encrypts new backups. They are passed in the environment because
+// other processes can see command-line arguments.
 func Keys() ([]age.Identity, error) {
 	text := os.Getenv("BACKUP_KEYS")
 	if text == "" {

@@ -14,7 +14,7 @@ import (
 // Dump progress is the larger of two estimates. Redis reports the share of keys written, but only every 1024 keys, which is too
 // coarse for large values. The ratio of bytes received to dataset memory is too low for small or compressible values.
 
-// progressFile holds the byte-based percentage of the dump running in this pod.
+// progressFile holds the progress of the dump running in this pod: the bytes received, as a percentage of the dataset's memory.
 const progressFile = config.LiveDir + "dump-progress"
 
 // Measurement is the result of Measure.
@@ -27,7 +27,7 @@ type Measurement struct {
 func Measure(ctx context.Context, c *config.Cluster) Measurement {
 	// Without a running dump the progress is 100: Redis has sent everything, but the end may still be in transit.
 	found := Measurement{Percent: 100}
-	// The file is read first: a dump that ends meanwhile removes it.
+	// Read the progress file before querying Redis, because a dump that finishes during the query removes the file.
 	byBytes := percentByBytes()
 	for _, info := range queryInfos(ctx, c, c.Peers, node.DefaultSections) {
 		found.Bytes = max(found.Bytes, info.UsedMemory)
@@ -38,8 +38,8 @@ func Measure(ctx context.Context, c *config.Cluster) Measurement {
 	return found
 }
 
-// percentByKeys returns the progress that Redis reports. It is 0 while the dump is queued, when current_fork_perc describes an
-// AOF rewrite.
+// percentByKeys returns the dump's progress according to current_fork_perc. It returns 0 while the dump is still queued, because
+// that field then shows the progress of an AOF rewrite.
 func percentByKeys(info topology.Info) int {
 	if !info.Saving {
 		return 0
@@ -84,6 +84,6 @@ func (p *progress) record(percent int) {
 }
 
 func (p *progress) end() {
-	// The next dump overwrites a leftover file.
+	// Ignore errors, because the next dump overwrites a leftover file.
 	_ = os.Remove(progressFile)
 }

@@ -22,9 +22,10 @@ import (
 	"pod-agent/internal/util/poll"
 )
 
-// The primary loads a backup through a full sync, so it keeps its process and its clients. The restore command makes the replicas
-// ineligible, makes the primary its replica, and sends the file. The primary's own agent does the rest, even if the command dies:
-// it makes Redis a primary again, with the backup or the old data, and lifts the write guard as after a start.
+// The primary loads a backup through a full sync, so it keeps its process and its clients. The restore command sets
+// replica-priority 0 on the replicas, makes the primary replicate from the command, and sends the file. The primary's own agent
+// does the rest, even if the command dies: it makes Redis a primary again, with the backup or the old data, and lowers
+// min-replicas-to-write to allow writes, as it does after a restart.
 
 // A backup's replication offset is this far ahead of the old data, so a node that has the backup counts as newer.
 const offsetLead = 1 << 30
@@ -76,7 +77,7 @@ func Restore(ctx context.Context, c *config.Cluster, request RestoreRequest, fro
 		return result, err
 	}
 
-	// From here on, the restore does not depend on the charm's process.
+	// The file is complete, so the restore no longer needs the charm. markFile shows that its outcome is pending.
 	if err := files.WriteAtomic(markFile, ""); err != nil {
 		return result, err
 	}
@@ -116,7 +117,7 @@ func replaceData(ctx context.Context, c *config.Cluster, port *net.TCPListener) 
 		return err
 	}
 	defer release()
-	// After one check interval, every agent has seen the lock.
+	// Wait one check interval, so that every pod's agent has noticed the handover lock.
 	time.Sleep(c.Limits.CheckInterval)
 	if err := makeReplicasIneligible(ctx, c, primary.Host); err != nil {
 		return err
@@ -145,7 +146,7 @@ func replaceData(ctx context.Context, c *config.Cluster, port *net.TCPListener) 
 // would fail over. Each replica makes itself eligible again after it has synced from a primary.
 func makeReplicasIneligible(ctx context.Context, c *config.Cluster, primary string) error {
 	others := c.Others(primary)
-	// A failure matters only if that replica may be promoted.
+	// Errors from setting the priority are reported below, and only for replicas that Sentinel might still promote.
 	failures := poll.All(others, func(host string) error { return node.RedisAt(c, host).SetPriority(ctx, config.NotEligible) })
 	for i, found := range guard.Eligibilities(ctx, c, others, primary) {
 		if found != topology.Unpromotable {

@@ -51,13 +51,13 @@ func CanRestore(ctx context.Context, c *config.Cluster, request RestoreRequest, 
 	if _, _, err := maxRDBSize(request.Bytes); err != nil {
 		return err
 	}
-	head, _ := io.ReadAll(io.LimitReader(content, rdb.PositionBytes)) // unwrap has already buffered these bytes.
+	head, _ := io.ReadAll(io.LimitReader(content, rdb.PositionBytes)) // Cannot fail: unwrap has buffered these bytes.
 	if request.IsDryRun {
 		if err := checkHeadroom(request, rdb.ParseUsedMemory(head), request.Bytes); err != nil {
 			return err
 		}
 	}
-	// Replayed writes may delete data, so a base backup may exceed maxmemory.
+	// A point-in-time restore does not check its base backup against maxmemory, because the replayed writes may delete data.
 	return checkMemory(ctx, c, rdb.ParseUsedMemory(head), request.Point == nil)
 }
 
@@ -158,7 +158,8 @@ func maxMatch(pattern *regexp.Regexp, text []byte) (maximum int) {
 	return maximum
 }
 
-// loadInHelper loads the file in a temporary Redis, because the checker accepts module values and duplicate keys.
+// loadInHelper test-loads the file in a temporary Redis. The RDB checker alone would miss duplicate keys, and values that need a
+// module that is not loaded.
 func loadInHelper(ctx context.Context, c *config.Cluster, path string, databases int) error {
 	modules, err := node.LocalRedis(c).Modules(ctx)
 	if err != nil {

@@ -63,7 +63,7 @@ func maxRDBSize(size int64) (room, free int64, err error) {
 	if _, free, err = files.Space(config.DataDir); err != nil {
 		return 0, 0, err
 	}
-	// A backup counts twice: each Redis stores the RDB file that it receives, then writes its AOF.
+	// A restore needs twice the backup's size, because each Redis stores the RDB file that it receives and then writes its AOF.
 	if room = (free - spareBytes) / 2; size > room {
 		return 0, 0, errlog.ResourceError("the volume has %d MiB free, %d are needed", free>>20, (2*size+spareBytes)>>20)
 	}

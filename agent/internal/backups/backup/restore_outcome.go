@@ -27,7 +27,8 @@ import (
 
 const (
 	markLibrary = "redis_k8s_restore"
-	// Exists until the outcome is known. The function name is written to it just before the last block of the backup is sent.
+	// This file exists while the outcome of a restore is unknown. It is empty until just before the last block of the backup is
+	// sent, and then holds the name of the Redis function that marks the old data.
 	markFile = config.DataDir + "restore-mark"
 )
 
@@ -40,7 +41,8 @@ func markOldData(ctx context.Context, c *config.Cluster, primary node.Redis) (st
 	defer files.CloseQuietly(client)
 	err := client.FunctionLoadReplace(ctx, code).Err()
 	if maximum, settingErr := primary.Setting(ctx, "maxmemory"); redis.IsOOMError(err) && settingErr == nil && maximum > 0 {
-		// A restore must also work at maxmemory. Redis receives these three commands in one packet.
+		// Redis rejects FUNCTION LOAD at maxmemory, so lift the limit for that one command. All three commands go in one packet,
+		// so the limit is put back at once.
 		batch := client.Pipeline()
 		batch.ConfigSet(ctx, "maxmemory", "0")
 		batch.FunctionLoadReplace(ctx, code)
@@ -65,8 +67,8 @@ func markOldData(ctx context.Context, c *config.Cluster, primary node.Redis) (st
 	})
 }
 
-// recordMark persists the marker's name just before the last block is sent. Until then the restore cannot have succeeded, even if
-// the marker is missing from Redis.
+// recordMark saves the name of the Redis function that marks the old data. It is called just before the last block of the backup
+// is sent, so a restore without a saved name is known to have failed, whether or not Redis has the function.
 func recordMark(name string) error {
 	return errlog.Join(
 		files.WriteAtomic(markFile, name), files.Sync(markFile), files.Sync(config.RestoreState), files.Sync(config.DataDir))
@@ -147,11 +149,13 @@ func outcome(ctx context.Context, c *config.Cluster, cause error) (isCertain boo
 	case !c.Persists() && info.Offset < offsetLead:
 		return true, errors.New("Redis was restarted, and has no persistence")
 	}
-	// Until a replica has the backup, the loss of one volume would bring the old data back.
+	// Report success only once a replica has the restored data. Until then, losing the primary's volume would bring the old data
+	// back.
 	return guard.Eligibilities(ctx, c, info.OnlineReplicas(), primary.Host).Count(topology.Promotable) > 0 || c.IsSingleUnit(), nil
 }
 
-// FinalizeKilledRestores records the outcome of each killed restore command in this pod, and removes its file. It never returns.
+// FinalizeKilledRestores watches for restore commands that were killed in this pod. It records whether each restore succeeded,
+// and removes its temporary files. It never returns.
 func FinalizeKilledRestores(ctx context.Context, c *config.Cluster) {
 	migrateStatus()
 	for range time.Tick(time.Second) {

@@ -27,7 +27,7 @@ const replayDir = config.DataDir + "restore-playback"
 type Point struct {
 	Timeline       string `json:"timeline"`
 	TimeMS         int64  `json:"time-ms"`
-	Settings       string `json:"settings"` // this unit's redis.conf, which exists only in the redis container
+	Settings       string `json:"settings"` // content of redis.conf, which this container cannot read itself
 	AllowsFailures bool   `json:"allows-failures"`
 }
 
@@ -61,7 +61,7 @@ func replayToPoint(ctx context.Context, c *config.Cluster, from *bufio.Reader, r
 	if failures, err = player.Save(ctx, request.Point.AllowsFailures); err != nil {
 		return failures, err
 	}
-	// As in receive, the volume must hold the data twice. One copy already exists.
+	// A restore needs space for two copies of the data. One is already on the volume, so check that another fits.
 	if _, free, err := files.Space(config.DataDir); err != nil {
 		return failures, err
 	} else if size := files.Size(path); size+spareBytes > free {

@@ -25,7 +25,7 @@ type Status struct {
 	Name   string `json:"name"`
 	BeganS int64  `json:"began-s"`
 	Phase  Phase  `json:"phase"`
-	Cause  string `json:"cause,omitempty"` // set if Phase is Failed
+	Cause  string `json:"cause,omitempty"` // error message; set only if Phase is Failed
 }
 
 // save writes the status. Errors are only logged, so that they do not fail the restore.
@@ -50,7 +50,7 @@ func advanceStatus(from, to Phase, cause string) {
 
 // migrateStatus converts a legacy status file, left by a restore that a refresh interrupted.
 func migrateStatus() {
-	text, _ := files.ReadIfExists(config.RestoreState) // advanceStatus logs a failure.
+	text, _ := files.ReadIfExists(config.RestoreState) // Read errors are logged later, by advanceStatus.
 	if status, isOld := parseOldStatus(text); isOld {
 		status.save()
 	}

@@ -132,7 +132,7 @@ func (p *Player) Apply(commands *io.SectionReader) error {
 }
 
 func (p *Player) send(stream io.Reader) error {
-	// Without the wrapper, the connection would allocate a buffer for each part of the stream.
+	// Hide the connection's ReadFrom method from io.Copy, because it would allocate a buffer for each part of the stream.
 	written, err := io.Copy(struct{ io.Writer }{p.link}, stream)
 	p.written += written
 	if err != nil {
@@ -145,7 +145,7 @@ func (p *Player) send(stream io.Reader) error {
 // allowsFailures is set: a replica only logs them, and its data may then differ from the primary's.
 func (p *Player) Save(ctx context.Context, allowsFailures bool) (Failures, error) {
 	if p.inTransaction {
-		// The applied offset does not advance inside a transaction.
+		// Abort the open transaction. Redis does not advance its offset inside one, so awaitApplied would never return.
 		if err := p.send(strings.NewReader(resp.Encode("DISCARD"))); err != nil {
 			return Failures{}, err
 		}

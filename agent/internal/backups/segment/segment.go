@@ -33,7 +33,8 @@ type Mark struct {
 	TimeMS int64 `json:"time-ms"`
 }
 
-// Flush is a FLUSHALL or FLUSHDB. Its mark is just before it, or before its transaction, and is one of the segment's marks.
+// Flush records a FLUSHALL or FLUSHDB. Mark is the restore point just before the command, or before its transaction, and is also
+// listed in Header.Marks.
 type Flush struct {
 	Mark
 	Command  string `json:"command"`
@@ -43,9 +44,9 @@ type Flush struct {
 // Header describes a segment.
 type Header struct {
 	Timeline string   `json:"timeline"`
-	From     Position `json:"from"` // equals the previous segment's To
+	From     Position `json:"from"` // start position; equals the previous segment's To
 	To       Position `json:"to"`
-	Marks    []Mark   `json:"marks,omitempty"` // times strictly increase, offsets never decrease; the last is at To
+	Marks    []Mark   `json:"marks,omitempty"` // restore points in stream order, with increasing times; the last is at To
 	Flushes  []Flush  `json:"flushes,omitempty"`
 }
 

@@ -64,7 +64,7 @@ func TestReadRejectsTruncatedOrCorruptSegment(t *testing.T) {
 	}
 }
 
-func TestMissingKeyErrorNamesOption(t *testing.T) {
+func TestDecryptionErrorMentionsBackupKeyOption(t *testing.T) {
 	for _, keys := range [][]age.Identity{nil, newKeys(t)} {
 		if _, err := Read(bytes.NewReader(stored(t, newKeys(t))), keys, new(spool.Buffer)); err == nil || !strings.Contains(err.Error(), "backup-key") {
 			t.Errorf("got %v", err)
@@ -72,7 +72,7 @@ func TestMissingKeyErrorNamesOption(t *testing.T) {
 	}
 }
 
-func TestOffsetAtUsesLastMarkUpToTime(t *testing.T) {
+func TestOffsetAtReturnsLastRestorePointAtOrBeforeTime(t *testing.T) {
 	for timeMS, want := range map[int64]string{1099: "", 1100: set, 1199: set, 5000: set + set} {
 		if got, _ := io.ReadAll(example.Between(0, example.OffsetAt(timeMS))); string(got) != want {
 			t.Errorf("at %d: %q", timeMS, got)

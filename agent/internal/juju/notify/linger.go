@@ -11,16 +11,17 @@ import (
 	"pod-agent/internal/util/poll"
 )
 
-// lingerLimit is shorter than Pebble's kill-delay.
+// lingerLimit is the longest wait for Juju's unit agent to exit. It is shorter than Pebble's kill-delay.
 const lingerLimit = 22 * time.Second
 
-// Linger keeps Pebble running after ctx is done, until Juju's unit agent has exited. The unit agent cannot exit while it polls
-// Pebble, and polling a stopped Pebble takes the whole interval, so the pod would often use up its grace period.
+// Linger keeps Pebble running after ctx is done, until Juju's unit agent has exited. The unit agent cannot exit in the middle of
+// a request to Pebble, and a request to a stopped Pebble lasts until the next one is due. If Pebble stopped first, the pod would
+// often use up its termination grace period.
 func Linger(ctx context.Context) error {
 	files.Discard(config.StoppingMarker)
 	<-ctx.Done()
 	if err := files.WriteAtomic(config.StoppingMarker, ""); err != nil {
-		// Do not linger without the marker: a hook would restart the services.
+		// Exit at once. Without the marker file, a hook would not know that the pod is stopping, and would restart the services.
 		return err
 	}
 	if !poll.Until(lingerLimit, 100*time.Millisecond, unitagent.HasExited) {

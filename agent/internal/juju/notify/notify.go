@@ -27,15 +27,15 @@ const (
 
 var failures errlog.Log
 
-// Charm requests a notice, or sends it directly if the wake-charm service is not running.
+// Charm triggers a charm hook. It asks the wake-charm service for a Pebble notice, or sends one itself if that service is down.
 func Charm(when When) {
 	if Request(string(when)) != nil {
 		sendNotice()
 	}
 }
 
-// Request sends a When, plus a unit count for OnceHealthy, to the wake-charm service. It fails immediately if the service is not
-// running.
+// Request asks the wake-charm service for a Pebble notice. words is a When value, followed by the expected unit count if that
+// value is OnceHealthy. It fails immediately if the service is not running.
 func Request(words ...string) error {
 	pipe, err := os.OpenFile(config.RequestPipe, os.O_WRONLY|syscall.O_NONBLOCK, 0)
 	if err != nil {

@@ -29,7 +29,7 @@ func parseRequest(line string) (r request) {
 		r.when = When(words[0])
 	}
 	if r.hasUnits = len(words) == 2; r.hasUnits {
-		r.units, _ = strconv.Atoi(words[1]) // 0 disables polling, so the notice is sent after the delay.
+		r.units, _ = strconv.Atoi(words[1]) // An invalid count gives 0, which disables health polling.
 	}
 	return r
 }
@@ -38,8 +38,8 @@ func parseRequest(line string) (r request) {
 type scheduler struct {
 	due         time.Time // time of the next notice; zero if none is requested
 	lastNotice  time.Time
-	lastRequest time.Time // last request from a hook
-	hooks       int       // requests from hooks; reset after a minute without any
+	lastRequest time.Time // time of the last request from a hook
+	hooks       int       // number of requests from hooks; reset after a minute without any
 	units       int       // expected unit count while polling the pod's health; 0 disables polling
 	baseline    string    // state of the pod when polling began
 }
@@ -107,7 +107,8 @@ func (w *scheduler) schedule(ctx context.Context, r request, now time.Time) {
 		pause := 2 * time.Second
 		w.units = 0
 		if r.when == OnceHealthy && r.hasUnits {
-			// Polling detects changes in this pod. The timeout covers a change between the hook's last check and now.
+			// Poll this pod's health, and notify the charm when it changes. Also notify after a timeout, in case the change
+			// happened between the hook's last check and now.
 			w.units = r.units
 			w.baseline, _ = observePod(ctx, w.units)
 			pause = time.Duration(8*(w.hooks+1)) * time.Second
@@ -115,7 +116,8 @@ func (w *scheduler) schedule(ctx context.Context, r request, now time.Time) {
 				pause = 30 * time.Second
 			}
 		} else if took := now.Sub(w.lastNotice); r.when == Again && took > pause && took <= 30*time.Second {
-			// A notice triggered that hook. Wait as long as the hook took, to leave time for other work.
+			// The requesting hook was triggered by the last notice, so took is its duration. Wait that long again, to leave time
+			// for other work.
 			pause = min(took, 15*time.Second)
 		}
 		if w.hooks >= 15 {
@@ -123,14 +125,14 @@ func (w *scheduler) schedule(ctx context.Context, r request, now time.Time) {
 		}
 		w.hooks++
 		w.lastRequest = now
-		// Keep an earlier notice: it also triggers a hook, which repeats the request.
+		// Never postpone a notice that is due sooner. The hook that it triggers repeats this request if necessary.
 		if due := now.Add(pause); w.due.IsZero() || due.Before(w.due) {
 			w.due = due
 		}
 	}
 }
 
-// checkPod makes the notice due once this pod is healthy, or has changed without becoming healthy in time.
+// checkPod schedules an immediate notice if this pod is healthy, or if its state has changed and the request is at least 4 s old.
 func (w *scheduler) checkPod(ctx context.Context) {
 	if w.units == 0 {
 		return

@@ -28,7 +28,7 @@ func (r *APIError) Error() string {
 	return "Kubernetes refuses " + r.text
 }
 
-// Is matches ErrForbidden for status 401 and 403.
+// Is makes errors.Is(err, ErrForbidden) true for HTTP status 401 and 403.
 func (r *APIError) Is(target error) bool {
 	return target == ErrForbidden && (r.Code == http.StatusUnauthorized || r.Code == http.StatusForbidden)
 }

@@ -14,9 +14,9 @@ var retryDelays = []time.Duration{3 * time.Second, 15 * time.Second, time.Minute
 
 // denialBackoff stops a loop from repeating forbidden requests, which would flood the cluster's audit log.
 type denialBackoff struct {
-	denial   error // nil if the last attempt was not denied
+	denial   error // error of the last attempt if it was denied; otherwise nil
 	deniedAt time.Time
-	denials  int       // number of denials since the last trust signal
+	denials  int       // consecutive denials; reset when "juju trust" may have changed
 	signal   time.Time // when the charm last signalled that trust may have changed
 }
 

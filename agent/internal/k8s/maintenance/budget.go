@@ -48,7 +48,7 @@ func reconcileBudget(ctx context.Context, api *kube.Client, c *config.Cluster, l
 		return api.CreateBudget(ctx, metadata, kube.Fields{
 			"selector":       kube.Fields{"matchLabels": labels},
 			"maxUnavailable": limit,
-			// Otherwise a broken unit could block the drain of its node.
+			// Allow unready pods to be evicted, so that a broken unit cannot block the drain of its node.
 			"unhealthyPodEvictionPolicy": "AlwaysAllow",
 		})
 	case budgets[own].Spec.MaxUnavailable != float64(limit):

@@ -18,8 +18,8 @@ import (
 )
 
 const (
-	// Polling interval of the lowest unit, which must raise the partition before the first refreshed pod is ready. All agents use
-	// it during a refresh.
+	// Polling interval of the lowest-numbered unit, and of all units during a refresh. It is short because the StatefulSet
+	// partition must be raised before the first refreshed pod is ready, or Kubernetes would replace the next pod.
 	activeInterval   = time.Second
 	observerInterval = 5 * time.Second
 	// Interval between checks of the nodes, the disruption budget and the owner references.
@@ -29,8 +29,8 @@ const (
 // Report is the maintenance state that the charm shows in its status.
 type Report struct {
 	Forbidden  bool        `json:"forbidden"`  // Kubernetes denies access to the StatefulSet
-	Refresh    *Refresh    `json:"refresh"`    // nil unless a partitioned refresh is in progress
-	SharedNode *SharedNode `json:"sharedNode"` // nil if no node has a majority of the units
+	Refresh    *Refresh    `json:"refresh"`    // progress of a refresh that the StatefulSet partition controls, or nil
+	SharedNode *SharedNode `json:"sharedNode"` // the Kubernetes node that runs a majority of the units, or nil
 }
 
 // controller holds the state of the maintenance loop.
@@ -99,15 +99,15 @@ func (k *controller) syncRefresh(ctx context.Context, report *Report) {
 		return err
 	})
 	if errors.Is(err, kube.ErrForbidden) {
-		// The application is not trusted, and works without a partition.
+		// Without "juju trust" the StatefulSet partition cannot be managed. That is a supported setup, not an error.
 		report.Forbidden, report.Refresh = true, nil
 		return
 	}
 	k.failures.Record(err, "refresh: the StatefulSet partition cannot be reconciled; trying again")
 }
 
-// syncBudget reconciles the disruption budget, normally only on the lowest unit. Every agent blocks and unblocks evictions,
-// because the lowest unit's pod may be the one being replaced.
+// syncBudget reconciles the PodDisruptionBudget. Normally only the lowest-numbered unit does this. During a refresh, any unit may
+// block or unblock evictions, because the lowest-numbered pod may be the one being replaced.
 func (k *controller) syncBudget(ctx context.Context, isDue bool) {
 	// While evictions are blocked, check on every pass, because an older agent may unblock them.
 	if !k.blocksEvictions && !k.hasBlocked && (!isDue || !isLowestUnit(k.cluster)) {

@@ -24,8 +24,8 @@ func restoreOwners(ctx context.Context, api *kube.Client, c *config.Cluster) err
 	if len(orphans) == 0 {
 		return listErr
 	}
-	// Kubernetes deletes an object whose owner is gone, and a load balancer loses its address then. So the owner is read after
-	// the orphans, and not from a pod, which may still name the old StatefulSet.
+	// Read the StatefulSet last, and from the API rather than from a pod's owner reference, which may be stale. If a deleted
+	// StatefulSet became the owner, Kubernetes would garbage-collect the Service, and a load balancer would lose its address.
 	owner, err := api.StatefulSet(ctx)
 	if err != nil || owner.Metadata.DeletionTimestamp != "" {
 		return err

@@ -18,11 +18,11 @@ const (
 
 // rollout is the state from which the StatefulSet partition is computed. Pods are indexed from 0, like the partition.
 type rollout struct {
-	partition  int  // equals the number of pods if isOnDelete
-	isOnDelete bool // the strategy is OnDelete, used to replace stranded pods
+	partition  int  // the StatefulSet's partition; the number of pods if isOnDelete
+	isOnDelete bool // the update strategy is OnDelete, set to replace pods that cannot start Redis
 	isFinished bool // Kubernetes has made the new revision the current one
 	pods       []podState
-	staying    int // units that are not being removed
+	staying    int // number of units that are not being removed
 	pause      config.PauseAfter
 	isResumed  bool // the operator has resumed the refresh to this revision
 }
@@ -32,23 +32,25 @@ type podState struct {
 	isRefreshed   bool
 	isMissing     bool
 	isTerminating bool
-	waitPhase     Phase // Starting, or Syncing for a refreshed pod; empty if the pod is healthy
+	waitPhase     Phase // why the refresh waits for this pod (Starting or Syncing); empty if it does not
 
-	// Juju's uniter exits on startup in a pod that predates the last refresh. So a pod held at the old revision runs no hooks
-	// once it is recreated, or once its unit agent reconnects to the controller.
+	// Whether Juju has stopped running hooks in this pod. Its uniter exits on startup in a pod that predates the last refresh.
+	// That happens when a pod at the old revision is recreated, or when its unit agent reconnects to the controller.
 	lacksHooks bool
-	// A stranded pod cannot start Redis until it gets the new revision, because it runs no hooks or its revision was rolled back.
+	// Whether the pod cannot start Redis until it gets the new revision, because it runs no hooks or its revision was rolled
+	// back.
 	isStranded bool
 }
 
-// strategy is the desired update strategy, with the phase and pod that explain it.
+// strategy is the desired update strategy of the StatefulSet, with the phase of the refresh and the pod that it is waiting for.
 type strategy struct {
 	partition int   // a partition, or the constant onDelete
-	phase     Phase // empty if no pod is left to replace
+	phase     Phase // stage of the refresh; empty if no pod is left to replace
 	pod       string
 }
 
-// onDelete is a pseudo-partition that selects the OnDelete strategy. A partition cannot update one pod without all pods above it.
+// onDelete is a special partition value that selects the OnDelete update strategy. It is needed to replace a single pod out of
+// order, because lowering the partition would also replace all higher-numbered pods.
 const onDelete = -1
 
 // next returns the index of the highest pod that is not refreshed, or -1.
@@ -61,9 +63,9 @@ func (r rollout) next() int {
 	return -1
 }
 
-// decide returns the desired update strategy. The highest pod is never held back, so a rollback starts immediately. Other pods
-// wait until the refreshed pods are in sync. They also wait for old pods that are down, unless they are down themselves, because
-// the refresh may be the fix.
+// decide returns the desired update strategy. The highest-numbered pod may always be replaced, so a rollback starts immediately.
+// Each further pod is replaced only when the refreshed pods are in sync and the old pods are up. If the next pod is down itself,
+// it does not wait for other old pods, because the refresh may be what fixes them.
 func (r rollout) decide() strategy {
 	for _, pod := range r.pods {
 		if pod.isStranded {
@@ -100,9 +102,10 @@ func (r rollout) isPausedAfterFirst() bool { return r.pause == config.PauseFirst
 
 // mayChange reports whether this pod's agent may change the update strategy.
 //
-// During a refresh all agents may, so that no single pod is required. They cannot conflict, because a released pod stays
-// released. However, a refreshed pod never starts holding others back, as it may be incompatible with the old revision. Outside a
-// refresh only the lowest unit may, because units see option changes at different times.
+// During a refresh all agents may, so that no single pod is required. They cannot conflict, because none raises the partition
+// again once it allows the next pod to be replaced. However, a refreshed pod is never the first to raise the partition, as its
+// agent may be incompatible with the old revision. Outside a refresh only the lowest-numbered unit may, because units see option
+// changes at different times.
 func (r rollout) mayChange(pod string, isLowest bool) bool {
 	at := slices.IndexFunc(r.pods, func(p podState) bool { return p.name == pod })
 	if at >= 0 && r.pods[at].isStranded {
@@ -113,7 +116,7 @@ func (r rollout) mayChange(pod string, isLowest bool) bool {
 	return isLowest || isOld || r.isOnDelete || !r.isFinished && r.partition > 0
 }
 
-// isAhead reports whether a pod has the new revision although the refresh has not released it.
+// isAhead reports whether a pod got the new revision out of turn: before a higher-numbered pod, or while the refresh is paused.
 func (r rollout) isAhead(index int) bool {
 	return r.pods[index].isRefreshed && (index < r.next() || r.isPausedAfterFirst() && index < len(r.pods)-1)
 }
@@ -121,12 +124,13 @@ func (r rollout) isAhead(index int) bool {
 func (r rollout) idlePartition() int {
 	switch {
 	case !r.isFinished:
-		// A pod below a higher partition would come back with the old revision.
+		// Keep the partition at 0 until Kubernetes has finished the rollout. Otherwise a pod below the partition would be
+		// recreated with the old revision.
 		return 0
 	case r.pause.Pauses():
 		// Set the partition in advance, so that the pause works even if no agent can reach the API when a refresh starts.
 		return max(0, r.staying-1)
 	}
-	// Leave no partition that would block a refresh after trust is revoked.
+	// Use 0, because a higher partition could not be lowered if "juju trust" were revoked, and would block the next refresh.
 	return 0
 }

@@ -13,8 +13,8 @@ import (
 	"pod-agent/internal/k8s/kube"
 )
 
-// podsOf takes a letter for each pod, the lowest first. Refreshed pods are n(ew and healthy), s(tarting), c(opying) or m(issing).
-// The others are o(ld and healthy), d(own), t(erminating) or x (stranded).
+// podsOf builds pod states from one letter per pod, starting with pod 0. Refreshed pods are n (healthy), s (starting), c
+// (syncing) or m (missing). Old pods are o (healthy), d (down), t (terminating) or x (unable to start Redis until refreshed).
 func podsOf(letters string) (pods []podState) {
 	for index, letter := range letters {
 		pod := podState{
@@ -31,7 +31,7 @@ func podsOf(letters string) (pods []podState) {
 	return pods
 }
 
-func TestDecide(t *testing.T) {
+func TestDecideChoosesPartitionForEachRefreshState(t *testing.T) {
 	const first, all = config.PauseFirst, config.PauseAll
 	for _, each := range []struct {
 		name, pods string
@@ -130,7 +130,7 @@ func TestRefreshIsDerivedFromStatefulSetAndPods(t *testing.T) {
 	}
 }
 
-func TestPodIsStrandedOnlyIfJujuCannotStartIt(t *testing.T) {
+func TestPodIsReplacedEarlyOnlyIfJujuCannotStartIt(t *testing.T) {
 	const before, after = `{"running": {"startedAt": "2026-01-01T10:00:00Z"}}`, `{"running": {"startedAt": "2026-01-01T12:00:00Z"}}`
 	const waiting = `{"waiting": {}}`
 	const labelled = before + " " // the container runs, and the pod has noHooksLabel

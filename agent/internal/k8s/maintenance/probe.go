@@ -15,10 +15,11 @@ import (
 type probe struct {
 	waitPhase                     Phase
 	redisRefuses, sentinelRefuses bool // the connection was refused
-	isNew                         bool // Redis has just started, so a handover avoids it
+	isNew                         bool // Redis has just started, so a switchover avoids promoting it
 }
 
-// canTakeOver reports whether the pod counts for the majority, and would be chosen in a handover.
+// canTakeOver reports whether the pod could become the primary: its Sentinel is up, and its Redis is in sync and has not just
+// started.
 func (p probe) canTakeOver() bool { return p.waitPhase == "" && !p.isNew }
 
 // probePod queries Redis and Sentinel directly, because Kubernetes marks a new pod ready before Redis has started.

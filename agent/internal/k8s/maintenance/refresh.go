@@ -16,7 +16,7 @@ import (
 )
 
 const (
-	// Pod label with the revision whose refresh the operator has resumed.
+	// Pod label that records that the operator has resumed a paused refresh. Its value is the target StatefulSet revision.
 	resumedLabel = "redis-k8s/resumed-revision"
 	// Label that an agent sets on its own pod when Juju's uniter has stopped permanently.
 	noHooksLabel   = "redis-k8s/hooks-stopped"
@@ -32,7 +32,7 @@ type Refresh struct {
 	Ahead        []string `json:"ahead,omitempty"` // pods refreshed out of order
 	WithoutHooks []string `json:"withoutHooks,omitempty"`
 	Pods         int      `json:"pods"`
-	OldImage     string   `json:"oldImage"` // empty if the refresh keeps the image
+	OldImage     string   `json:"oldImage"` // Redis image before the refresh; empty if it is unchanged
 }
 
 // observation is a rollout plus the Kubernetes objects and probes that it was derived from.
@@ -40,8 +40,8 @@ type observation struct {
 	rollout
 	set      kube.StatefulSet
 	oldImage string
-	listed   []kube.Pod // nil outside a refresh
-	probes   []probe    // nil outside a refresh
+	listed   []kube.Pod // the application's pods; nil outside a refresh
+	probes   []probe    // health of each pod; nil outside a refresh
 }
 
 // reconcilePartition updates the StatefulSet's update strategy and returns the observed state.
@@ -56,8 +56,9 @@ func reconcilePartition(ctx context.Context, api *kube.Client, c *config.Cluster
 	return seen, err
 }
 
-// blocksEvictions reports whether a refresh is in progress and some pod could not become primary. Kubernetes counts a new pod as
-// ready for 30 s even without Redis, so it would evict the next pod while a stranded one is still being replaced.
+// blocksEvictions reports whether evictions must be blocked, which is when a refresh is in progress and some pod could not become
+// primary. The usual disruption budget is not enough: Kubernetes counts a new pod as ready for 30 s even without Redis, and would
+// evict another pod meanwhile.
 func (o observation) blocksEvictions() bool {
 	return slices.ContainsFunc(o.probes, func(p probe) bool { return !p.canTakeOver() })
 }
@@ -65,7 +66,7 @@ func (o observation) blocksEvictions() bool {
 func (o *observation) apply(ctx context.Context, api *kube.Client) error {
 	switch wanted := o.decide(); {
 	case wanted.partition == onDelete && o.isOnDelete:
-		// Delete one pass after changing the strategy, so that the StatefulSet controller has seen the change.
+		// OnDelete was set in an earlier pass, so the StatefulSet controller has seen it, and the pods can now be deleted.
 		return o.deleteStranded(ctx, api)
 	case wanted.partition == onDelete:
 		if err := api.SetOnDelete(ctx, o.set); err != nil {
@@ -149,7 +150,7 @@ func Release(ctx context.Context, c *config.Cluster, resume bool) (pod string, e
 			}
 		}
 	}
-	// Apply the operator's request regardless of concurrent changes.
+	// Clear resourceVersion, so that the operator's request succeeds even if the StatefulSet has changed meanwhile.
 	seen.set.Metadata.ResourceVersion = ""
 	return seen.pods[next].name, api.SetPartition(ctx, seen.set, next)
 }
@@ -227,20 +228,20 @@ func newObservation(c *config.Cluster, set kube.StatefulSet, pods []kube.Pod, be
 			}
 			isSuperseded := exists && !state.isRefreshed && pod.Revision() != set.Status.CurrentRevision
 			isDown := hasNoRedis(pod, probes[index], began) || state.isTerminating && seen.isOnDelete
-			// The partition never holds back the highest pod.
+			// The highest-numbered pod is excluded, because the partition always lets Kubernetes replace it.
 			state.isStranded = (state.lacksHooks || isSuperseded) && isDown && index < set.Spec.Replicas-1
 		}
 		seen.pods = append(seen.pods, state)
 	}
-	// The new image is unknown until one pod has been refreshed.
+	// Report the old image only if the refresh may change it. newImage is empty until one pod has been refreshed.
 	if seen.oldImage == newImage {
 		seen.oldImage = ""
 	}
 	return seen
 }
 
-// refresh returns the refresh progress, or nil if no partition controls it, as when the lowest unit runs a revision that sets
-// none.
+// refresh returns the progress of the refresh. It returns nil if all pods are refreshed, or if the StatefulSet partition is not
+// pacing the rollout, as when the old charm revision does not set a partition.
 func (o observation) refresh() *Refresh {
 	wanted := o.decide()
 	if o.next() < 0 || o.partition < o.next() {

@@ -24,7 +24,7 @@ type ExternalReport struct {
 	Pending    string   `json:"pending"`    // a Service that has no address yet
 	NeedsTrust bool     `json:"needsTrust"` // the primary has no external Service, and creating one is forbidden
 	Error      string   `json:"error"`
-	IsRefused  bool     `json:"isRefused"` // the error is permanent
+	IsRefused  bool     `json:"isRefused"` // Kubernetes rejected the request, so a retry is unlikely to help
 }
 
 // externalController manages the external Services. They use the same selectors as the internal ones, so a failover does not change
@@ -33,9 +33,9 @@ type externalController struct {
 	file         *reportFile
 	id           string // ID of the last config.External, if any
 	dueAt        time.Time
-	failingSince time.Time // zero if the last reconcile succeeded
+	failingSince time.Time // when reconciling started to fail; zero after a success
 	failures     errlog.Log
-	hasSearched  bool // no search for leftover Services is needed
+	hasSearched  bool // true once findLeftovers no longer needs to run
 }
 
 func (k *externalController) run(ctx context.Context, c *config.Cluster) {

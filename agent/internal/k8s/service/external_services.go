@@ -73,19 +73,19 @@ func findExternal(ctx context.Context, c *config.Cluster) (bool, error) {
 	return e.isExposed(primaryRole) || e.isExposed(replicaRole), nil
 }
 
-// unexpose deletes the charm's external Services. They are reported as closed once a later pass no longer finds them.
+// unexpose deletes the charm's external Services. report.IsClosed becomes true only in a later call, which finds them gone.
 func (e *externalPass) unexpose(ctx context.Context, report *ExternalReport) error {
 	report.IsKnown, report.IsClosed = true, !e.isExposed(primaryRole) && !e.isExposed(replicaRole)
 	return cmp.Or(e.remove(ctx, primaryRole), e.remove(ctx, replicaRole))
 }
 
-// isExposed reports whether the charm's Service of a role exists and is reachable from outside.
+// isExposed reports whether the charm-created Service for a role exists and is reachable from outside the cluster.
 func (e *externalPass) isExposed(role string) bool {
 	service := e.own(role)
 	return service != nil && service.Spec.Type != clusterIP
 }
 
-// remove deletes the charm's Service of a role, if there is one.
+// remove deletes the charm-created external Service for a role (primary or replica), if there is one.
 func (e *externalPass) remove(ctx context.Context, role string) error {
 	service := e.own(role)
 	if service == nil || service.Metadata.DeletionTimestamp != "" {
@@ -97,7 +97,7 @@ func (e *externalPass) remove(ctx context.Context, role string) error {
 	case err == nil:
 		slog.Info("external Services: deleted a Service", "name", name)
 	case kube.IsRBACDenied(err) && e.isExposed(role):
-		// Trust was revoked, but patching the type to ClusterIP is still allowed.
+		// Without "juju trust" the Service cannot be deleted. Patching is still allowed, so make it internal instead.
 		inner := kube.Fields{"type": clusterIP, "loadBalancerSourceRanges": nil}
 		return e.api.Patch(ctx, "services/"+name, kube.Fields{"spec": inner})
 	case kube.IsRBACDenied(err) || kube.HasCode(err, http.StatusNotFound):
@@ -140,7 +140,7 @@ func (e *externalPass) expose(ctx context.Context, report *ExternalReport) error
 	} else if replicas != nil && len(report.Replicas) == 0 {
 		report.Pending = replicas.Metadata.Name
 	}
-	// Without trust, a user-created Service is sufficient.
+	// Without "juju trust" the Service cannot be created. Ask for trust only if the user has not created one either.
 	if kube.IsRBACDenied(primaryErr) {
 		report.NeedsTrust, primaryErr = primary == nil, nil
 	}

@@ -25,8 +25,8 @@ import (
 const (
 	roleLabel                = "role"
 	primaryRole, replicaRole = "primary", "replica"
-	// Juju's admission webhook delays each change of a pod by up to 10 s while the model operator is down, except for pods with
-	// this label. Setting it passes the webhook too, so each pod sets it as soon as it starts.
+	// This label exempts a pod from Juju's admission webhook, which delays each change by up to 10 s while the model operator is
+	// down. The request that adds the label can be delayed too, so each pod adds it at startup rather than during a failover.
 	noWebhookLabel = "model.juju.is/disable-webhook"
 
 	// Interval for polling the local Sentinel and retrying failed API requests.
@@ -42,7 +42,7 @@ const (
 // Report is the routing state of the primary Service, for the charm.
 type Report struct {
 	RoutesTo  string `json:"leadsTo"`   // host that the Service was last seen routing to, if any
-	Error     string `json:"error"`     // why the Service cannot be routed to the current primary, if so
+	Error     string `json:"error"`     // why the Service cannot be routed to the current primary; empty on success
 	Forbidden bool   `json:"forbidden"` // Kubernetes denies access
 }
 
@@ -53,7 +53,7 @@ type controller struct {
 	file         *reportFile
 	reconciledAt time.Time // time of the last successful reconcile
 	createdAt    time.Time // time of the last attempt to create Services
-	failingSince time.Time // zero if the last reconcile succeeded
+	failingSince time.Time // when reconciling started to fail; zero after a success
 	failures     errlog.Log
 }
 
@@ -107,7 +107,7 @@ func (k *controller) step(ctx context.Context) time.Duration {
 		return checkInterval
 	}
 	k.recordSuccess(ctx, primary)
-	// The primary may have changed again during a slow request.
+	// Check again at once, because the primary may have changed during a slow API request.
 	return 0
 }
 
@@ -129,12 +129,12 @@ func (k *controller) recordFailure(primary string, err error) {
 	}
 	isForbidden := errors.Is(err, kube.ErrForbidden)
 	if !isForbidden {
-		// The report must not change with each attempt.
+		// Keep only the root cause, so that details such as port numbers do not change the report on every attempt.
 		err = errlog.RootCause(err)
 	}
 	switch {
 	case primary == k.report.RoutesTo:
-		// The labels were correct when the API was last reachable.
+		// Report no error: the Service already routed to this primary when the API was last reachable.
 		k.publish(Report{RoutesTo: primary})
 	case isForbidden || time.Since(k.failingSince) >= reportDelay:
 		k.publish(Report{RoutesTo: k.report.RoutesTo, Error: err.Error(), Forbidden: isForbidden})
@@ -171,7 +171,7 @@ func (k *controller) reconcile(ctx context.Context, primary string) error {
 	}
 	pod, exists := pods[config.PodOf(primary)]
 	if !exists {
-		// A Service without a matching pod has no endpoints.
+		// Stop here, because selecting a pod that does not exist would leave the Service without endpoints.
 		return fmt.Errorf("the pod %s does not exist", config.PodOf(primary))
 	}
 	services, err := api.List(ctx, "services")
@@ -193,8 +193,8 @@ func (k *controller) reconcile(ctx context.Context, primary string) error {
 	return nil
 }
 
-// createServices creates APP-primary and APP-replicas, unless they exist. They have the owner of the pod, and so are deleted
-// with the application.
+// createServices creates APP-primary and APP-replicas, unless they exist. They get the pod's owner reference, so that they are
+// deleted with the application.
 func (k *controller) createServices(
 	ctx context.Context, c *config.Cluster, api *kube.Client, existing map[string]kube.Object, pod kube.Object,
 ) {
@@ -234,8 +234,8 @@ func IsOwn(c *config.Cluster, service kube.Metadata) bool {
 		isOwnExternal(c, service, primaryRole) || isOwnExternal(c, service, replicaRole)
 }
 
-// serviceSpec returns the spec of a Service for the pods of a role. No other pod can stand in for the primary, so its Service
-// does not wait for the next readiness probe.
+// serviceSpec returns the spec of a Service for the pods of a role. The primary's Service also routes to a pod that is not marked
+// ready: no other pod could take its traffic, so waiting for the next readiness probe would only prolong an outage.
 func serviceSpec(c *config.Cluster, role string) kube.Fields {
 	selector := kube.Fields{kube.NameLabel: c.App, roleLabel: role}
 	return kube.Fields{"selector": selector, "publishNotReadyAddresses": role == primaryRole}
@@ -245,8 +245,8 @@ func selectsPrimary(service kube.Object) bool {
 	return service.Spec.Selector[roleLabel] == primaryRole && service.Spec.PublishNotReadyAddresses
 }
 
-// label sets the roles of pods, the primary's first. Kubernetes may apply the second change a second after the first, and a
-// Service without an endpoint would refuse connections meanwhile.
+// label sets the role label of each pod. It labels the new primary before relabelling the old one, because the two changes may
+// take effect a second apart, and a Service without an endpoint refuses connections.
 func label(ctx context.Context, api *kube.Client, roles map[string]string) (err error) {
 	for _, role := range []string{primaryRole, replicaRole} {
 		patch := kube.Fields{"metadata": kube.Fields{"labels": kube.Fields{roleLabel: role, noWebhookLabel: "true"}}}
@@ -256,7 +256,8 @@ func label(ctx context.Context, api *kube.Client, roles map[string]string) (err 
 	return err
 }
 
-// newRoles returns the role of each pod whose labels have to change. Other replicas label their own pods, once they run.
+// newRoles returns the desired role of each pod that needs relabelling. It covers only the primary, former primaries and this
+// pod; the other replicas are labelled by their own agents.
 func newRoles(pods map[string]kube.Object, primary, own string) map[string]string {
 	roles := map[string]string{}
 	for name, pod := range pods {

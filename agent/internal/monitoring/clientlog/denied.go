@@ -35,7 +35,7 @@ type denial struct {
 
 func (d *ACLLogReader) read(ctx context.Context, server node.Server, now time.Time) error {
 	d.limiter.advance(now, deniedTopic)
-	// ACL LOG may be large, so it is read only after an error reply.
+	// ACL LOG may be large, so read it only if the count of error replies in INFO has changed.
 	replies, err := server.Query(ctx, node.Command{"INFO", "stats"})
 	errorReplies := topology.ParseInfo(at[string](replies, 0)).ErrorReplies
 	if err != nil || errorReplies == d.errorReplies {
@@ -47,7 +47,7 @@ func (d *ACLLogReader) read(ctx context.Context, server node.Server, now time.Ti
 	d.errorReplies = errorReplies
 	for _, each := range d.newDenials(at[[]any](replies, 0)) {
 		if each.client.User == config.FencedUser {
-			continue // Expected: failover-quorum has fenced this replica.
+			continue // The agent uses this invalid user on purpose, to stop a replica from replicating.
 		}
 		// An unknown user name may be a password typed in the wrong field.
 		if !slices.Contains(at[[]any](replies, 1), any(each.client.User)) {

@@ -92,7 +92,8 @@ func query(ctx context.Context, server node.Server, command node.Command) (any, 
 	return at[any](replies, 1), err
 }
 
-// isOwn reports whether this reader caused the entry. With many clients, its CLIENT LIST is slow and would cause a feedback loop.
+// isOwn reports whether a SLOWLOG entry is for one of this reader's own commands. Those are skipped: with many clients CLIENT
+// LIST is slow, and logging it would run CLIENT LIST again, endlessly.
 func isOwn(entry any) bool {
 	return at[string](entry, 5) == readerName && slices.Contains([]string{"client", "slowlog"}, commandOf(entry))
 }

@@ -9,8 +9,8 @@ import (
 	"pod-agent/internal/config"
 )
 
-// ownTargets returns the URLs of this pod's servers. The leader publishes one scrape job for all units, so while TLS changes,
-// a job can name the Sentinel by a URL that this unit does not use.
+// ownTargets returns the URLs that /scrape accepts: those of this pod's Redis and Sentinel. Sentinel's TLS URLs are always
+// included, because all units share one scrape job, which may not match this unit while TLS is being turned on or off.
 func ownTargets(cluster *config.Cluster) []string {
 	targets := append([]string{cluster.Metrics.Address}, cluster.Metrics.Sentinels...)
 	for _, host := range []string{"127.0.0.1", cluster.Host} {

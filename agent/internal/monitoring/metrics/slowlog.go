@@ -12,19 +12,19 @@ import (
 
 var slowlogLength = prometheus.NewDesc("redis_slowlog_length", "Number of entries in SLOWLOG", nil, nil)
 
-// slowlog replaces the library's collector, which also sends SLOWLOG GET. The exporter's ACL forbids that, and a denial on every
-// scrape would bury real denials and fire RedisAccessDenied.
+// slowlog collects redis_slowlog_length in place of redis_exporter, which would also send SLOWLOG GET. The exporter's ACL forbids
+// that command, and a denial on every scrape would hide real denials and fire the RedisAccessDenied alert.
 type slowlog struct {
 	cluster  *config.Cluster
 	failures errlog.Log
 }
 
-// Describe sends nothing, because the library has registered the name.
+// Describe sends nothing, because redis_exporter has already registered a metric with this name.
 func (*slowlog) Describe(chan<- *prometheus.Desc) {}
 
 func (s *slowlog) Collect(metrics chan<- prometheus.Metric) {
 	replies, err := node.LocalRedis(s.cluster).Query(context.Background(), node.Command{"SLOWLOG", "LEN"})
-	// The library logs an unreachable Redis and sets redis_up.
+	// Log only error replies. If Redis is unreachable, redis_exporter already logs that and sets redis_up to 0.
 	if err == nil || node.IsErrorReply(err) {
 		s.failures.Record(err, "metrics: redis_slowlog_length is missing")
 	}

@@ -59,7 +59,7 @@ func Write(peers map[string]string) error {
 	})
 	text := strings.TrimRight(strings.Join(others, "\n"), "\n") + "\n"
 	if text == "\n" {
-		// Kubernetes empties and rewrites the file whenever a container starts.
+		// The file is empty because Kubernetes is rewriting it, as it does whenever a container starts. Skip this update.
 		return nil
 	}
 	for _, host := range slices.Sorted(maps.Keys(peers)) {

@@ -15,8 +15,8 @@ import (
 )
 
 const (
-	// A multicast prefix: the kernel refuses such connections at once, on any network. Each peer gets its own blackhole address,
-	// because Sentinel distinguishes peers by address.
+	// Prefix of the placeholder addresses for peers that do not resolve. They are multicast addresses, so the kernel refuses
+	// connections at once, on any network. Each peer gets its own, because Sentinel distinguishes peers by address.
 	blackhole = "239.255."
 	// Consecutive NXDOMAIN answers, about one a second, after which a peer gets a blackhole address.
 	maxDenials = 3
@@ -38,16 +38,16 @@ func (a answer) isAddress() bool { return a != noAnswer && a != nxdomain }
 // entry is the DNS state of a peer.
 type entry struct {
 	address    string
-	denials    int // consecutive NXDOMAIN answers; negative during the grace period
+	denials    int // consecutive NXDOMAIN answers; starts below 0 after an address change, to tolerate more
 	lastAnswer answer
 }
 
-// decideNames returns the new entries. Kubernetes reuses addresses, and for a while the DNS returns the same address for the old
-// and the new pod. A shared address goes to this pod, or else to the peer that got it last. A Sentinel that reaches one node
-// under two names counts its vote twice, and may count itself as a peer.
+// decideNames returns the new /etc/hosts entries, in which no two hosts share an address. A Sentinel that reaches one node under
+// two names counts its vote twice, and may count itself as a peer. Kubernetes reuses addresses, so DNS may briefly return the
+// same one for two pods. That address is then assigned to this pod if it is its own, or else to the peer that got it last.
 func decideNames(ownHost string, ownAddresses, hosts []string, before map[string]entry,
 	answers map[string]answer) map[string]entry {
-	// A DNS server that has just started returns NXDOMAIN for every name.
+	// Trust NXDOMAIN only if some other name resolves, because a DNS server that has just started returns it for every name.
 	isServing := false
 	owner := map[string]string{}
 	rank := func(host string) int {

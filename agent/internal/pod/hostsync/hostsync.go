@@ -29,7 +29,8 @@ func Run(ctx context.Context, c *config.Cluster) error {
 	for host, address := range written {
 		names[host] = entry{address: address, lastAnswer: answer(address)}
 	}
-	// A previous run may have been killed during reconnectToPrimary. An error usually means that Redis has not started yet.
+	// Restore repl-timeout, in case a previous process was killed while reconnectToPrimary had lowered it. Errors are ignored,
+	// because they usually mean that Redis has not started yet.
 	go func(c *config.Cluster) { _ = resetReplTimeout(ctx, c) }(c)
 	for isStopped := false; !isStopped || node.LocalRedis(c).DelaysExit(ctx); {
 		c = c.Reload()
@@ -57,7 +58,7 @@ func Run(ctx context.Context, c *config.Cluster) error {
 		dropStaleLinks(ctx, c, changed)
 		select {
 		case <-stopped:
-			// Skip the delay only once after the stop signal.
+			// Set the closed channel to nil, so that later iterations wait for the timer instead of spinning.
 			isStopped, stopped = true, nil
 		case <-time.After(time.Second):
 		}
@@ -121,9 +122,10 @@ func reconnectToPrimary(ctx context.Context, c *config.Cluster, host, address, o
 		return nil
 	}
 	if isBlackhole(oldAddress) {
-		return nil // No connection attempt is pending.
+		return nil // Connections to the placeholder address fail at once, so none is pending.
 	}
-	// Only repl-timeout aborts a pending connection attempt. Always reset it: the change may apply despite an error.
+	// Lower repl-timeout briefly, because nothing else aborts a pending connection attempt. Restore it even if CONFIG SET returns
+	// an error, because Redis may still have applied the change.
 	shortenErr := own.Set(ctx, "repl-timeout", 1)
 	poll.Until(4*time.Second, poll.Long, func() bool {
 		info, err := own.Info(ctx, node.Replication)

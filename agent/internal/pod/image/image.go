@@ -44,7 +44,8 @@ func Inspect() Image {
 	return image
 }
 
-// Modules returns the files that the entry points of redis:8 and valkey/valkey-bundle load. Pebble runs no entry point.
+// Modules returns the module files bundled in the redis:8 and valkey/valkey-bundle images. The images' entry points would load
+// them, but Pebble does not run entry points.
 func Modules() (paths []string) {
 	for _, dir := range []string{"/usr/local/lib/redis/modules", "/usr/lib/valkey"} {
 		found, _ := filepath.Glob(dir + "/*.so") // Fails only for a malformed pattern.

@@ -25,7 +25,7 @@ import (
 
 // damage describes the corrupt data that made Redis exit.
 type damage struct {
-	bytes, total int64 // bytes is the size of the unreadable tail; it equals total if truncation cannot help
+	bytes, total int64 // sizes of the unreadable tail and of all data; equal if truncation cannot help
 	reason       string
 	modules      string // loadmodule lines at the time of the failure
 }

@@ -9,7 +9,8 @@ import (
 	"pod-agent/internal/util/files"
 )
 
-// StandbyEpoch returns the standby epoch stored on the volume, or 0 if there is none.
+// StandbyEpoch returns the stored standby epoch, which counts the application's switches between writable and read-only. It
+// returns 0 if the volume has none.
 func StandbyEpoch() (config.StandbyEpoch, error) {
 	text, err := files.ReadIfExists(config.StandbyEpochFile)
 	if err != nil || text == "" {
@@ -22,7 +23,7 @@ func StandbyEpoch() (config.StandbyEpoch, error) {
 	return config.StandbyEpoch(number), nil
 }
 
-// StoreStandbyEpoch durably writes the standby epoch to the volume.
+// StoreStandbyEpoch writes the standby epoch (the count of switches between writable and read-only) to the volume, with fsync.
 func StoreStandbyEpoch(epoch config.StandbyEpoch) error {
 	return files.WriteDurably(config.StandbyEpochFile, fmt.Sprintln(int(epoch)))
 }

@@ -24,7 +24,7 @@ const (
 // Volume is the state of this pod's data files.
 type Volume struct {
 	Server       rdb.Server
-	Incompatible rdb.Origin // set if this server cannot read the data
+	Incompatible rdb.Origin // format and server version of the data, set only if this server cannot read it
 	damage       *damage    // nil if no damage was detected
 }
 
@@ -46,7 +46,8 @@ func (v *Volume) Data() topology.Data {
 // IsIncompatible reports whether DetectIncompatible has found data that this server cannot read.
 func (v *Volume) IsIncompatible() bool { return v.Incompatible.Format != "" }
 
-// DetectIncompatible records the origin of the data on the volume if this server cannot read it. Redis would exit at every start.
+// DetectIncompatible checks whether this server can read the RDB format on the volume. If not, it sets v.Incompatible, because
+// Redis would exit every time it tried to load the data.
 func (v *Volume) DetectIncompatible() {
 	path := config.Snapshot
 	if aofEntryFile() != "" {
@@ -79,7 +80,8 @@ func globAOFDir(pattern string) []string {
 // aofEntryFile returns the manifest or the legacy AOF, which Redis reads first, or "" if there is neither.
 func aofEntryFile() string {
 	for _, path := range append(globAOFDir("*.manifest"), legacyAOF) {
-		// An empty manifest with non-empty AOF files is corruption, which Redis reports, not an empty volume.
+		// Return an empty manifest too if the AOF files contain data. The volume is then corrupt rather than empty, and Redis
+		// reports that when it loads the manifest.
 		if files.Size(path) > 0 || path != legacyAOF && AOFSize() > 0 {
 			return path
 		}

@@ -69,8 +69,8 @@ func (s Server) dialOver(ctx context.Context, dialTCP func(context.Context) (net
 	if err != nil {
 		return nil, err
 	}
-	// User-supplied certificates may lack host names, so verify checks only the chain. It skips the local certificate, which may
-	// have expired.
+	// Replace the default verification, because user-supplied certificates may lack host names. s.verify checks only the chain,
+	// and skips even that for this pod's own servers, whose certificate may have expired.
 	secure := tls.Client(connection, &tls.Config{InsecureSkipVerify: true, VerifyConnection: s.verify, Certificates: certificates})
 	if err := secure.HandshakeContext(ctx); err != nil {
 		files.CloseQuietly(connection)
@@ -83,7 +83,8 @@ func (s Server) dialOver(ctx context.Context, dialTCP func(context.Context) (net
 func (s Server) dialTCP(ctx context.Context) (net.Conn, error) {
 	dialer := net.Dialer{Timeout: 2 * time.Second}
 	for {
-		// Go would cache /etc/hosts for 5 s. The trailing dot keeps it from trying an unknown name in the search domains.
+		// Read /etc/hosts directly, because Go's resolver caches it for 5 s. Other names get a trailing dot, so that the resolver
+		// does not try the search domains.
 		address, isKnown := hosts.Address(s.Host)
 		if !isKnown {
 			address = s.Host + "."

@@ -31,12 +31,13 @@ func (r Redis) FsyncState(ctx context.Context) (info topology.Info, policy strin
 	return topology.ParseInfo(text), topology.ParsePairs(replies[1])[FsyncSetting], nil
 }
 
-// StartFsync makes a Redis with "appendfsync no" start one background fsync. WAITAOF counts only Redis's own fsyncs, and there is
-// no command for one. No background fsync may be pending. After an error, the caller must reset appendfsync.
+// StartFsync makes a Redis with "appendfsync no" start one background fsync. WAITAOF counts only fsyncs that Redis itself runs,
+// and no command triggers one. Do not call it while a background fsync is pending. After an error, the caller must reset
+// appendfsync.
 //
-// It sets "everysec" for exactly one iteration of the event loop, at whose end Redis writes the file and starts the fsync. In a
-// second iteration Redis would acknowledge writes, and postpone writing them until that fsync ends. Redis reads once from a
-// connection in each iteration, so both CONFIG SET commands arrive together, in a form that takes two reads.
+// It sets "everysec" for exactly one iteration of the event loop, at the end of which Redis writes the AOF and starts the fsync.
+// If the setting lasted longer, Redis would acknowledge writes but keep them in memory until that fsync ends. Redis reads from a
+// connection once per iteration, so the two CONFIG SET commands are sent together, laid out so that they need two reads.
 func (r Redis) StartFsync(ctx context.Context) error {
 	if err := r.toggleFsync(ctx); err != nil {
 		return r.wrapError(ConfigSet(FsyncSetting, "everysec"), err)
@@ -56,7 +57,8 @@ func (r Redis) toggleFsync(ctx context.Context) error {
 		return err
 	}
 	defer files.CloseQuietly(connection)
-	// Replies have no deadline: closing the connection of a stalled Redis could discard the second command.
+	// Read without a deadline. Closing the connection while Redis is stalled could discard the command that restores "appendfsync
+	// no".
 	replies := bufio.NewReader(connection)
 	if err := sendAndConfirm(connection, replies, resp.Encode("AUTH", r.cluster.User, r.cluster.Reload().Password)); err != nil {
 		return err
@@ -66,7 +68,7 @@ func (r Redis) toggleFsync(ctx context.Context) error {
 	if isPlain := connection == net.Conn(socket); isPlain {
 		return sendAndConfirm(connection, replies, on, readBoundary, off)
 	}
-	// With TLS each command is a record, and Redis reads one record at a time.
+	// TLS needs no padding between the commands: each is a separate TLS record, and Redis reads one record at a time.
 	return sendAndConfirm(connection, replies, on, off)
 }
 
@@ -92,7 +94,7 @@ func sendAndConfirm(connection net.Conn, replies *bufio.Reader, commands ...stri
 // batchedConn holds writes back from the start of a batch until the next Read, and sends them in one system call.
 type batchedConn struct {
 	net.Conn
-	batch *bytes.Buffer // nil when not batching
+	batch *bytes.Buffer // writes not sent yet; nil when not batching
 }
 
 func (c *batchedConn) Write(data []byte) (int, error) {

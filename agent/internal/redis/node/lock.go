@@ -18,7 +18,7 @@ import (
 // marked by a similar subscription on its own Redis.
 
 const (
-	// A subscriber sends a PING at this interval. After silenceLimit without one, its pod counts as lost.
+	// A lock holder sends a PING at this interval. After silenceLimit without one, its pod is assumed to be gone.
 	pingInterval = 500 * time.Millisecond
 	silenceLimit = 3 * time.Second
 )
@@ -38,7 +38,8 @@ func (r Redis) subscribers(ctx context.Context, channel string) (int, error) {
 	return int(number), nil
 }
 
-// IsStopping reports whether this Redis is delaying its exit in a stopping pod. It returns false if the request fails.
+// IsStopping reports whether this Redis's pod is terminating while its agent still keeps Redis running. It returns false if the
+// request fails.
 func (r Redis) IsStopping(ctx context.Context) bool {
 	subscribed, err := r.subscribers(ctx, config.StoppingChannel)
 	return err == nil && subscribed > 0
@@ -115,7 +116,7 @@ func (r Redis) LockHandover(ctx context.Context, except string) (release func(),
 	}
 	release, subscribeErr := r.Subscribe(ctx, config.HandoverChannel, config.HandoverChannel)
 	holders, err = r.LockHolders(ctx, except)
-	// Without a confirmed subscription, the one holder may be another agent.
+	// The lock is taken only if Redis confirmed this subscription. Otherwise the single holder could be another agent.
 	if subscribeErr == nil && err == nil && holders == 1 {
 		return release, nil
 	}

@@ -7,8 +7,9 @@ import (
 	"pod-agent/internal/config"
 )
 
-// handoverPause is effectively infinite; an agent always ends the pause. min-replicas-to-write is disabled during the pause, so
-// if it expired, a frozen primary could acknowledge writes after being replaced.
+// handoverPause is the CLIENT PAUSE timeout during a switchover. It is effectively infinite, and an agent always ends the pause.
+// min-replicas-to-write is disabled meanwhile, so if the pause expired, a frozen primary could wake up and acknowledge writes
+// after being replaced.
 const handoverPause = 365 * 24 * time.Hour
 
 // Pause returns a CLIENT PAUSE WRITE command that expires before Sentinel would report the node down.
@@ -19,9 +20,9 @@ func Unpause() Command { return Command{"CLIENT", "UNPAUSE"} }
 
 // Suspend blocks writes on a primary, without error replies, until Resume or Demote.
 //
-// Redis checks min-replicas-to-write before the pause, so Suspend disables that check with min-replicas-max-lag 0. This also
-// disables fences raised by other agents. It still raises min-replicas-to-write, so that the primary is fenced when any agent
-// ends the pause.
+// Redis checks min-replicas-to-write before CLIENT PAUSE, and would reply NOREPLICAS instead of blocking. Suspend therefore
+// disables that check with min-replicas-max-lag 0, even if another agent has raised min-replicas-to-write. It also raises that
+// setting itself, so that the primary refuses writes as soon as any agent calls Resume.
 func (r Redis) Suspend(ctx context.Context) error {
 	return r.Do(ctx,
 		ConfigSet(config.MaxLagSetting, 0),

@@ -138,7 +138,7 @@ func (r Redis) SetPriority(ctx context.Context, priority int) error {
 	return r.Set(ctx, config.PrioritySetting, priority)
 }
 
-// Priority returns the replica priority, which INFO shows only for a replica.
+// Priority returns replica-priority. It uses CONFIG GET, because INFO omits the value on a primary.
 func (r Redis) Priority(ctx context.Context) (int, error) {
 	return r.Setting(ctx, config.PrioritySetting)
 }
@@ -146,7 +146,7 @@ func (r Redis) Priority(ctx context.Context) (int, error) {
 // Guard returns min-replicas-to-write.
 func (r Redis) Guard(ctx context.Context) (int, error) { return r.Setting(ctx, config.GuardSetting) }
 
-// SetGuard sets min-replicas-to-write. While the application is read-only, Redis stays fenced.
+// SetGuard sets min-replicas-to-write. While the application is read-only, it keeps the value high enough to refuse all writes.
 func (r Redis) SetGuard(ctx context.Context, guard int) error {
 	if guard < config.StartGuard {
 		if epoch, err := r.StandbyEpoch(ctx); err != nil {
@@ -167,8 +167,8 @@ func (r Redis) RaiseGuard(ctx context.Context, minimum int) error {
 	return r.SetGuard(ctx, minimum)
 }
 
-// SwapGuard sets min-replicas-to-write on a Redis that may be stalled, and returns the previous value. It uses one pipeline,
-// because a stalled primary accepts writes again as soon as it replies.
+// SwapGuard sets min-replicas-to-write on a Redis that may be stalled, and returns the previous value. It pipelines CONFIG GET
+// and CONFIG SET, because a primary that wakes up would accept writes between two separate requests.
 func (r Redis) SwapGuard(ctx context.Context, guard int) (former int, err error) {
 	get := Command{"CONFIG", "GET", config.GuardSetting}
 	replies, err := r.queryWithin(ctx, r.cluster.Limits.SlowReplyTimeout, get, ConfigSet(config.GuardSetting, guard))
@@ -209,14 +209,15 @@ func (r Redis) Demote(ctx context.Context, primary string) error {
 	return r.Resume(ctx)
 }
 
-// StepDown demotes a replaced primary and makes it ineligible. Its offset includes writes that no replica received, so until it
-// has synced, Sentinel would prefer it to the replicas of the new primary.
+// StepDown demotes a replaced primary and sets its replica-priority to 0. Its offset includes writes that no replica received, so
+// until it has resynced, Sentinel would otherwise prefer it in the next failover.
 func (r Redis) StepDown(ctx context.Context, primary string) error {
 	demoteErr := r.Demote(ctx, primary)
 	return errlog.Join(demoteErr, r.SetPriority(ctx, config.NotEligible))
 }
 
-// TakeMasterRole runs REPLICAOF NO ONE, to detach a primary from its source or from a restore.
+// TakeMasterRole runs REPLICAOF NO ONE on a primary that has been replicating from an external server or from the restore
+// command.
 func (r Redis) TakeMasterRole(ctx context.Context) error {
 	return r.Do(ctx, Command{"REPLICAOF", "NO", "ONE"})
 }

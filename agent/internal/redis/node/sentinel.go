@@ -125,8 +125,8 @@ func querySentinel(ctx context.Context, c *config.Cluster, host string) sentinel
 	return sentinelReply{state, err}
 }
 
-// FindPrimary returns the primary as soon as a majority of Sentinels agrees on it, with or without the departing units. It does
-// not wait for the remaining Sentinels, which may be gone.
+// FindPrimary returns the primary as soon as a majority of Sentinels agrees on it. A majority of all units is enough, and so is a
+// majority of those that are not being removed. It does not wait for the other Sentinels, which may be gone.
 func FindPrimary(ctx context.Context, c *config.Cluster) (string, error) {
 	hosts := append(c.Others(c.Leaving...), c.Leaving...)
 	incoming := make(chan sentinelReply, len(hosts))

@@ -52,8 +52,9 @@ func (p *ServiceProbe) reachesSuccessor(ctx context.Context, connections int) bo
 	return true
 }
 
-// RoutesOnlyToSuccessor reports whether the Service has another primary as its only endpoint. A Service with two endpoints picks
-// one at random, so it passes these 20 probes once in a million times. Most checks fail, so the first batches are small.
+// RoutesOnlyToSuccessor reports whether the new primary is the Service's only endpoint, by opening 20 connections. If the old
+// primary were still an endpoint, the chance of all 20 missing it would be one in a million. Most calls return false, so the
+// first batches are small to keep those calls cheap.
 func (p *ServiceProbe) RoutesOnlyToSuccessor(ctx context.Context) bool {
 	for _, connections := range []int{1, 3, 16} {
 		if !p.reachesSuccessor(ctx, connections) {

@@ -6,14 +6,14 @@ import (
 	"pod-agent/internal/config"
 )
 
-// StandbyEpoch returns the standby epoch set on this Redis.
+// StandbyEpoch returns this Redis's standby epoch, which counts the application's switches between writable and read-only.
 func (r Redis) StandbyEpoch(ctx context.Context) (config.StandbyEpoch, error) {
 	number, err := r.Setting(ctx, config.StandbyEpochSetting)
 	return config.StandbyEpoch(number), err
 }
 
-// RaiseStandbyEpoch sets the standby epoch on this Redis, unless it already has that or a later one. The agent in its pod then persists
-// the epoch.
+// RaiseStandbyEpoch sets the standby epoch (the count of switches between writable and read-only) on this Redis, unless it is
+// already that high. The agent in that pod then saves it to the volume.
 func (r Redis) RaiseStandbyEpoch(ctx context.Context, epoch config.StandbyEpoch) error {
 	known, err := r.StandbyEpoch(ctx)
 	if err != nil || known >= epoch {
@@ -22,7 +22,8 @@ func (r Redis) RaiseStandbyEpoch(ctx context.Context, epoch config.StandbyEpoch)
 	return r.expectOK(ctx, append(Command{"CONFIG", "SET"}, r.cluster.StandbyEpochSettings(epoch)...))
 }
 
-// IsFenceRequested reports whether a standby has requested that this Redis be fenced.
+// IsFenceRequested reports whether a standby application has asked this Redis to stop accepting writes. The standby asks by
+// subscribing to config.FenceChannel.
 func (r Redis) IsFenceRequested(ctx context.Context) (bool, error) {
 	if subscribed, err := r.subscribers(ctx, config.FenceChannel); err != nil || subscribed == 0 {
 		return false, err

@@ -18,7 +18,7 @@ var (
 	version = regexp.MustCompile(`^(\w+) .*?v=(\S+)`)
 	// Some errors are prefixed with a location in the Redis source code.
 	checkerError = regexp.MustCompile(`--- RDB ERROR DETECTED ---\n\[offset (\d+)\] (?:Internal error in RDB reading .*? -> )?(.*)`)
-	// Command arguments are user data, so they are not captured.
+	// Matches the log line for a failed replicated command. The arguments are user data, so they are not captured.
 	failedCommand = regexp.MustCompile(`sending an error to its \w+: '-?(.*?)(?:, with args beginning .*)?' after processing the command '(.*?)'`)
 	logPrefix     = regexp.MustCompile(`^\d+:\w (\d+ \w+ \d+ )?[\d:.]+ [-.*#] `)
 )

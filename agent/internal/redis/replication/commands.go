@@ -16,7 +16,8 @@ import (
 // have the same length, which preserves offsets.
 const helloChannel, renamedChannel = config.HelloChannel, "__upstream__:hello"
 
-// Tail tracks the part of a relayed stream after its last write. The zero value is ready to use and safe for concurrent use.
+// Tail tracks the range of offsets relayed since the last write command, which holds only traffic such as PING. The zero value is
+// ready to use and safe for concurrent use.
 type Tail struct {
 	lock sync.Mutex
 	span topology.Span
@@ -77,7 +78,7 @@ func forwardCommands(to io.Writer, from io.Reader, databases int, tail *Tail) er
 // forwardedCommand summarises a forwarded command.
 type forwardedCommand struct {
 	size     int    // in bytes
-	name     string // one of nonWrites, or empty
+	name     string // command name if it is listed in nonWrites; otherwise empty
 	isBlank  bool
 	database int // argument of SELECT
 }
@@ -98,7 +99,7 @@ func forwardCommand(output *bufio.Writer, input *bufio.Reader) (command forwarde
 		if err != nil {
 			return command, err
 		}
-		// No argument of interest is longer than the channel name.
+		// Peek only at the start of the argument. Nothing that is matched below is longer than Sentinel's hello channel name.
 		word, err := input.Peek(min(length, len(helloChannel)+1))
 		if err != nil {
 			return command, err

@@ -19,10 +19,10 @@ const (
 	blockBytes = 1 << 20
 )
 
-// Source acts as a primary and sends a file in a full sync. A second Redis in that role would double the memory use.
+// Source poses as a primary and sends an RDB file in a full sync. Serving the file from a real Redis would double the memory use.
 type Source struct {
 	Port      *net.TCPListener
-	File      *os.File // closed as soon as it is sent
+	File      *os.File // the RDB file; closed as soon as it is sent
 	Size      int64
 	Offset    int64
 	Password  string      // the replica's masterauth

@@ -33,7 +33,7 @@ type Upstream struct {
 	link       primaryLink
 }
 
-// Handshake authenticates and performs the replica handshake. See Fetch for valkeyVersion.
+// Handshake authenticates and performs the replica handshake. valkeyVersion is the local Valkey's version, or "" for Redis.
 func Handshake(connection net.Conn, user, password, valkeyVersion string) (*Upstream, error) {
 	link := newPrimaryLink(connection, idleTimeout)
 	if err := link.handshake(handshakeOptions{

@@ -93,7 +93,7 @@ func (l primaryLink) handshake(g handshakeOptions) error {
 // markerPrefix introduces a diskless transfer, which ends with an EOF marker instead of having a known size.
 const markerPrefix = "$EOF:"
 
-// copyFile copies the RDB file announced by the header line size, without any EOF marker.
+// copyFile copies the RDB file of a full sync, without any EOF marker. size is the preceding line: "$LENGTH" or "$EOF:MARKER".
 func (l primaryLink) copyFile(to io.Writer, size string) error {
 	if marker, isMarker := strings.CutPrefix(size, markerPrefix); isMarker {
 		return copyUntil(to, l.replies, []byte(marker))

@@ -86,7 +86,7 @@ func (s *Stream) ReadWithin(block []byte, limit time.Duration) (int, error) {
 // Read implements io.Reader with the stream's default timeout.
 func (s *Stream) Read(block []byte) (int, error) { return s.ReadWithin(block, s.limit) }
 
-// Acknowledge keeps the link alive. WAIT counts this replica for the writes up to the offset.
+// Acknowledge sends REPLCONF ACK, which keeps the link alive. WAIT then counts this connection as having all writes up to offset.
 func (s *Stream) Acknowledge(offset int64) error {
 	_, err := io.WriteString(s.link.commands, resp.Encode("REPLCONF", "ACK", strconv.FormatInt(offset, 10)))
 	return err

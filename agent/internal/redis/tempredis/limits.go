@@ -12,7 +12,7 @@ import (
 	"pod-agent/internal/util/poll"
 )
 
-// The remaining memory is reserved for Sentinel, the agent, and growth between two checks.
+// Share of the container's memory that a temporary Redis may use. The rest is for Sentinel, the agent, and growth between checks.
 const memoryPercent = 85
 
 // MemoryBudget returns how many bytes a temporary Redis may use in this container, or 0 if unlimited.

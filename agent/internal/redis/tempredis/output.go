@@ -13,7 +13,7 @@ import (
 var (
 	// Warnings that a successful start also logs.
 	routine = regexp.MustCompile(`(?i)warning|oO0Oo|version=|configuration loaded|server initialized|maximum number of open files`)
-	// Startup milestones. Warnings before them were not fatal.
+	// Log lines that show that startup is progressing, so any earlier warning was not the cause of a failure.
 	progress      = regexp.MustCompile(`Server initialized|' loaded from|Ready to accept`)
 	moduleFailure = regexp.MustCompile(` # .*(?:[Mm]odule .* failed|module data)`)
 	// A rejected configuration line. The next line gives the reason.

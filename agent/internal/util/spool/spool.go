@@ -9,7 +9,7 @@ import (
 	"pod-agent/internal/util/files"
 )
 
-// memoryBytes is large enough that a typical segment never touches the disk.
+// memoryBytes is the size above which a Buffer spills to disk. A typical continuous backup segment is smaller.
 const memoryBytes = 24 << 20
 
 // dir is on the container's file system, so that spill files take no volume space from Redis.
@@ -17,7 +17,7 @@ var dir = config.LiveDir
 
 // Buffer is a queue of bytes. The zero value is empty.
 type Buffer struct {
-	file       *os.File // unlinked, so that a crash leaves nothing behind
+	file       *os.File // spill file; already unlinked, so that a crash leaves nothing behind
 	start, end int64    // range of file that holds the oldest bytes
 	memory     []byte   // newest bytes, not yet spilled
 	fileErr    error
