@@ -142,6 +142,7 @@ def test_pods_cannot_reach_the_outside_network() -> None:
     pod.start()
     # The pod's only link leads to the router, which drops all packets for other networks.
     command = [require("ip")["ip"], "route", "show", "default"]
-    routes = network._in_router(lambda: subprocess.check_output(command, text=True))
-    assert routes.split() == ["blackhole", "default"]
+    routes: list[str] = []
+    network._in_router(lambda: routes.extend(subprocess.check_output(command, text=True).split()))
+    assert routes == ["blackhole", "default"]
     assert shell(pod, "one", "ls /sys/class/net") == "eth0\nlo"

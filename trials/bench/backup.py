@@ -31,7 +31,7 @@ from trials.cluster import APP, Cluster, ClusterError
 
 UNIT = f"{APP}/0"
 TIMEOUT_S = 600.0
-JOB_REPORT = f"/var/lib/juju/agents/unit-{APP}-0/charm/job/backup.json"
+JOB_DIR = f"/var/lib/juju/agents/unit-{APP}-0/charm/job"
 SCRATCH = "/var/lib/redis/benchmark"
 BATCH_COMMANDS = 100_000
 COLUMNS = ("job", "charm s", "baseline s", "ratio", "worker MB", "agent MB")
@@ -67,10 +67,11 @@ def run_job(cluster: Cluster, action: str, params: dict[str, object]) -> Cost:
     result = model.run(UNIT, action, params, timeout_s=TIMEOUT_S)
     if result.status != "completed":
         raise ClusterError(f"{action} failed: {result.message}")
+    report_file = f"{JOB_DIR}/{action.removeprefix('create-')}.json"
 
     def ended_s() -> float:
         # Polling with list-backups would run a hook each time, and compete for the CPU.
-        report = json.loads(model.exec(UNIT, "charm", ["cat", JOB_REPORT]).stdout)
+        report = json.loads(model.exec(UNIT, "charm", ["cat", report_file]).stdout)
         if report["ended_s"] and report["state"] != "done":
             raise ClusterError(report["text"])
         return report["ended_s"]

@@ -95,7 +95,7 @@ def test_missing_store_blocks_and_lag_metric_follows_option(juju: Juju):
 def test_base_backup_starts_once_per_archiver_request(juju, archivers, monkeypatch):
     jobs = FakeJobs(monkeypatch)
     juju.update_status(0)
-    assert jobs.archivers == []
+    assert jobs.started == []
 
     backup_process.save_archiver_report(ArchiverReport(lacks_base_s=jobs.now_s - 1))
     juju.update_status(0)
@@ -104,12 +104,12 @@ def test_base_backup_starts_once_per_archiver_request(juju, archivers, monkeypat
         jobs.now_s += passed_s
         backup_process.save_archiver_report(ArchiverReport(lacks_base_s=jobs.now_s))
         juju.update_status(0)
-        assert [each.work for each in jobs.archivers] == [Work.BASE] * count
+        assert [each.work for each in jobs.started] == [Work.BASE] * count
 
     jobs.now_s += 5
     jobs.end()
     assert "ackup" not in juju.update_status(0).unit_status.message
-    assert len(jobs.archivers) == 2
+    assert len(jobs.started) == 2
 
 
 def test_status_about_archive_gap_expires(juju: Juju, archivers, monkeypatch):
