@@ -107,8 +107,9 @@ class RedisK8sCharm(ops.CharmBase):
         host = self._hook.hosts.of(unit.name) if unit else None
         self._hook.is_removed = unit == self.unit
         if self._hook.is_removed and not event.relation.units:
-            # This unit has lost its last peer. After a restart of Juju's unit agent the relation
-            # ends before `stop`, so this hook may be the last one that can hand over.
+            # This unit is being removed and has lost its last peer. If Juju's unit agent has
+            # restarted, the peer relation ends before the `stop` hook. So treat this hook like
+            # `stop`: it may be the last chance to hand over the primary role.
             self._reconcile(Stop())
         else:
             self._reconcile(Departure(host))
@@ -119,7 +120,8 @@ class RedisK8sCharm(ops.CharmBase):
             # The TLS library would try to remove a secret revision that is already removed, which
             # fails the hook on every retry.
             return False
-        # The library deletes its keys in relation-broken, where ops no longer lists the relation.
+        # The TLS library must also run in relation-broken, to delete its private keys. In that
+        # hook ops no longer lists the relation, so check the hook's name.
         is_last = name == f"{c.CERTIFICATES_RELATION}-relation-broken"
         return is_last or bool(self._hook.relations(c.CERTIFICATES_RELATION))
 
@@ -137,7 +139,10 @@ class RedisK8sCharm(ops.CharmBase):
         self.unit.set_ports(c.REDIS_PORT, c.SENTINEL_PORT, c.EXPORTER_PORT)
 
     def _signal_trust(self, _: ops.EventBase) -> None:
-        """Notify the pod agent, because ``juju trust`` shows up only as config-changed."""
+        """Tell the pod agent to retry the Kubernetes requests that were forbidden.
+
+        This runs on every config-changed, because ``juju trust`` has no event of its own.
+        """
         state = self._hook.state
         if state and c.SERVICE_KEEPER in state.pod.sentinel.running:
             try:
@@ -149,8 +154,9 @@ class RedisK8sCharm(ops.CharmBase):
         # No unit tracks this revision any more, so delete its passwords and keys from Juju.
         revision = f"{event.secret.id} {event.revision}"
         if valkey_client.confirm_password(self.model, event):
-            # The client has read its new password. Trigger another hook to revoke the old one:
-            # reconciling needs the TLS library, which secret-remove does not load.
+            # The client has read its new password, so the old password can be revoked. Trigger
+            # another hook for that. This hook cannot reconcile, because the charm does not load
+            # the TLS library in secret-remove.
             reconciler.wake_now(self._hook, c.REDIS)
         if self._memory.removed == revision:
             # Removing a revision twice would make Juju retry the hook.
@@ -187,8 +193,8 @@ class RedisK8sCharm(ops.CharmBase):
 
     def _on_collect_app_status(self, event: ops.CollectStatusEvent) -> None:
         state = self._hook.state
-        # Leave the application status unchanged while this pod restarts. Its agent no longer
-        # reports refresh progress, so a new status would hide a paused refresh.
+        # Leave the application status unchanged while this pod restarts. The pod agent has stopped
+        # reporting refresh progress, so a new status would not mention that a refresh is paused.
         if (
             state
             and not self._has_left_peers()

@@ -15,8 +15,8 @@ DATABASES_KEY = "databases"
 SETUP_KEY = "setup"
 """The modules and extra settings of each Redis (``Setup``)."""
 ALL_OPTIONS_KEY = "all-options"
-"""A copy of OPTIONS_KEY that survives a rollback. The leader of an older charm revision removes
-the options that it does not know from OPTIONS_KEY."""
+"""A second copy of the accepted option values, which survives a charm rollback. OPTIONS_KEY does
+not, because an older charm revision deletes unknown options from that key."""
 OPTIONS_KEY = "options"
 """The last accepted value of each option, as JSON."""
 UNITS_KEY = "units"
@@ -26,47 +26,50 @@ INITIALISED_KEY = "initialised"
 STARTED_EMPTY_KEY = "started-empty"
 """When the action ``start-empty`` last ran, in milliseconds since 1970."""
 SERVICE_HOST_KEY = "one-name"
-"""The hostname of the primary Service; empty if the Service is unusable."""
+"""The hostname of the Kubernetes Service that routes to the primary; empty if the Service is
+unusable."""
 EXPOSURE_KEY = "exposure"
 """The state of external access (``ExposureRecord``). In a unit databag, the key means that the
 unit may create external Services."""
 TERM_KEY = "term"
-"""The standby term: a counter of the application's switches between writable and read-only
-(docs/contribute/design/standby-protocol.md). Defaults to 0."""
+"""A counter, called the term, that increases each time the application switches between writable
+and read-only standby. Defaults to 0. See docs/contribute/design/standby-protocol.md."""
 QUORUM_KEY = "failover-quorum"
 """Whether ``failover-quorum`` is in effect (``Activation``)."""
 ORDER_KEY = "follow"
-"""The leader's latest order to replicate from a source (``Order``)."""
+"""The leader's latest request that this application replicate from an external Redis, as JSON (see
+the ``Order`` class)."""
 REDIS_RESTART_KEY = "restart"
-"""The host that holds the restart lock to restart Redis."""
+"""The host whose turn it is to restart Redis in a rolling restart."""
 SENTINEL_RESTART_KEY = "tls-turn"
-"""The host that holds the restart lock to restart Sentinel, or ``delayed-until:UNIX_TIME`` while
-the next Sentinel waits for it."""
+"""The host whose turn it is to restart Sentinel in a rolling restart. While the next restart is
+postponed, the value is ``delayed-until:UNIX_TIME``."""
 CLIENT_AUTH_KEY = "tls-auth-clients"
 """Whether client certificates are required, and their CAs (``ClientPolicy``)."""
 OPEN_KEY = "open-relations"
 """IDs of the relations for which Redis keeps allowing access without a password."""
 CLOSED_KEY = "enable-password"
-"""Legacy key: revision 41 sets it to ``false`` on its first ``redis`` relation."""
+"""Set to ``false`` by the legacy charm (Charmhub revision 41), which disabled the Redis password
+as soon as a client was related."""
 PLAIN_PASSWORD_KEYS = ("redis-password", "sentinel-password")
-"""Legacy keys under which revision 41 stored its passwords in plain text."""
+"""The keys under which the legacy charm (Charmhub revision 41) stored plain-text passwords."""
 
 # Keys used in both the application databag and the unit databags.
 SERIAL_KEY = "credentials-serial"
-"""The version number of the credentials secret. The application databag has the latest one, and a
-unit databag has the one that the unit has applied."""
+"""The version number of the credentials secret. The application databag has the latest version,
+and each unit databag has the version that the unit has applied."""
 FAILOVER_KEY = "last-failover"
-"""The latest failover, in the format of the FAILOVER file. A unit databag has the latest one led
-by that unit's Sentinel."""
+"""The end time and downtime of the latest failover. In a unit databag, only failovers led by that
+unit's Sentinel count."""
 RESTORE_TEST_KEY = "last-restore-test"
-"""The latest ``RestoreTest`` of the application."""
+"""The result of the latest scheduled restore test (``RestoreTest``)."""
 RESTORE_TESTS_SINCE_KEY = "restore-tests-since"
 """When ``backup-verify-schedule`` was turned on, in seconds since 1970."""
 BACKUP_KEY = "last-backup"
 """The last successful and last failed backup (``BackupRecord``), overall or per unit."""
 CHARM_KEY = "charm"
-"""The digest of the charm's code. A unit publishes its own digest only if it differs from the one
-in the application databag."""
+"""A hash of the charm's files, used to tell which units have been refreshed. A unit publishes its
+hash only if the application databag has a different hash."""
 
 # Keys of the unit databags.
 TLS_KEY = "tls"
@@ -80,7 +83,8 @@ RESTORING_KEY = "restoring"
 EMPTY_KEY = "empty"
 """``true`` if the unit's Redis is not serving and its volume has no data."""
 LEGACY_DATA_KEY = "found"
-"""The data that revision 41 left on the unit's volume (``LegacyData``)."""
+"""Describes the Redis data files found on the unit's volume after an upgrade from the legacy charm
+(Charmhub revision 41). See ``LegacyData``."""
 
 CERTIFICATES_RELATION = "certificates"
 CLIENT_RELATION = "redis"
@@ -97,18 +101,19 @@ SENTINEL = "sentinel"
 """Names of the containers and of the main service in each."""
 EXPORTER_SERVICE = "redis_exporter"
 MEMORY_MARK = "MEMORY_LIMIT"
-"""Environment variable of WAKE_SERVICE with the container's memory limit in bytes, if any."""
+"""The environment variable that stores the container's memory limit, in bytes. It is set on the
+Pebble service WAKE_SERVICE."""
 NAMES_SERVICE = "names"
 """Pebble service that syncs the peers' addresses into /etc/hosts."""
 SERVICE_KEEPER = "primary-service"
-"""Pebble service that maintains the pod labels that the primary Service selects."""
+"""Pebble service that updates pod labels, so that the Kubernetes Service routes to the primary."""
 DATA_CHECK = "data"
 """Pebble readiness check that passes once Redis has its data."""
 WAKE_SERVICE = "wake"
 """Pebble service that triggers hooks by sending notices. It runs as root, because some Juju
 versions ignore the notices of other users."""
 LINGER_SERVICE = "linger"
-"""Keeps Pebble running until the last hook of a stopping pod has ended."""
+"""Pebble service that keeps Pebble running until the last hook of a terminating pod has ended."""
 
 REDIS_PORT = 6379
 SENTINEL_PORT = 26379
@@ -118,7 +123,8 @@ QUORUM_PORT = 6382
 EXPORTER_PORT = 9121
 
 NOTICE_KEY = "charmhub.io/redis-k8s/look-again"
-"""One key for all notices, so that a burst becomes one event."""
+"""The key of all the charm's Pebble notices. With a single key, a burst of notices triggers only
+one Juju event."""
 
 REPL_TIMEOUT_S = 10
 MAX_LAG_SETTING = "min-replicas-max-lag"
@@ -132,32 +138,37 @@ SENTINEL_PERIODS_MS = {
     "slave-reconf-timeout": "100",
     "tilt-period": "5000",
 }
-"""Sentinel's internal timers, set with ``SENTINEL DEBUG``. A restart resets them to 10 s, 1 s, 15
-s, 10 s and 30 s. With the shorter values, Sentinel sees a change within a second and reports the
-new primary a second earlier.
+"""Sentinel's internal timers, which the charm shortens with ``SENTINEL DEBUG``.
 
-While the primary is down, Sentinel asks replicas for INFO once a second, whatever ``info-period``
-is. It does not promote a replica whose INFO is older than five times ``ping-period``, here 2 s. So
-a failover tolerates a reply that is 1 s late. If it is aborted, the next one starts 8 s later.
+With these values, Sentinel notices a change within a second and reports a new primary a second
+earlier. Restarting Sentinel restores the defaults: 10 s, 1 s, 15 s, 10 s and 30 s.
+
+A lower ``ping-period`` would be risky. Sentinel promotes a replica only if the replica's last INFO
+reply is newer than five ping periods, here 2 s. While the primary is down, Sentinel sends INFO
+once a second, so a reply may be at most 1 s late. An aborted failover is retried only after 8 s.
 """
 
 START_GUARD = "1000"
-"""A ``min-replicas-to-write`` value that blocks all writes. A restarted or partitioned primary
-keeps it until a majority of the Sentinels can reach it."""
+"""A ``min-replicas-to-write`` value so high that Redis rejects all writes. It is set on a
+restarted or partitioned primary until a majority of the Sentinels can reach that primary."""
 FAILOVER_GUARD = "1001"
-"""``min-replicas-to-write`` that fences the old primary, in case it was only stalled."""
+"""The ``min-replicas-to-write`` value set on the old primary in a failover. It blocks all writes,
+in case the old primary was only stalled and resumes."""
 
 TERM_SETTING = "cluster-link-sendbuf-limit"
-"""An otherwise unused Redis Cluster setting, repurposed to store the standby term (the counter of
-switches between writable and read-only; see TERM_KEY)."""
+"""The Redis setting in which the charm stores how often the application has switched between
+writable and read-only (see TERM_KEY). Redis itself ignores this setting outside cluster mode."""
 HELD_QUORUM = 1000
-"""Added to Sentinel's quorum to suspend automatic failover while the application is read-only."""
+"""Added to Sentinel's quorum while the application is read-only. The quorum then cannot be
+reached, which disables automatic failover."""
 RELAY_PORT = 6381
-"""The pod agent's local relay port, from which a standby's primary replicates."""
+"""The local port of the pod agent's replication proxy. In a standby application, the primary
+replicates from the external Redis through this port."""
 
 START_DOWN_AFTER_MS = 10_000
-"""``down-after-milliseconds`` of a freshly started Sentinel. When all pods start at once, an early
-failover would find no replica to promote and only delay the primary."""
+"""``down-after-milliseconds`` of a freshly started Sentinel. The value is high to give the primary
+time to start. When all pods start at once, a failover would find no replica to promote, and would
+only prolong the outage."""
 
 # Paths in the workload containers.
 STORAGE_DIR = "/var/lib/redis"
@@ -175,13 +186,15 @@ USERS_ACL = f"{CONFIG_DIR}/users.acl"
 CLUSTER_JSON = f"{CONFIG_DIR}/cluster.json"
 """The pod agent's configuration."""
 ALARM = f"{CONFIG_DIR}/alarm"
-"""Contains the Unix time at which WAKE_SERVICE triggers the next hook."""
+"""A file with the Unix time at which the pod agent should trigger the next hook."""
 STOPPING_MARKER = f"{CONFIG_DIR}/stopping"
 """Marker file that shows that the pod is stopping. LINGER_SERVICE writes it on termination."""
 ARCHIVE_PROGRESS = f"{CONFIG_DIR}/archive-progress.json"
-"""The last archived time and the gap count of continuous backup. Leader only."""
+"""A file with the metrics of continuous backup: the time up to which writes are archived, and the
+number of gaps in the archive. It exists only on the leader."""
 BACKUP_STATE = f"{STORAGE_DIR}/backup-state"
-"""Names the backup in progress, so that a replacement pod can detect an interrupted one."""
+"""A file with the name of the running backup. If the pod is replaced, the file shows that the
+backup was interrupted."""
 RESTORE_STATE = f"{STORAGE_DIR}/restore-state"
 """The ``RestoreStatus`` written by the pod agent. A hook logs the result and removes the file."""
 RESTORE_INCOMING = f"{STORAGE_DIR}/restore-incoming"
@@ -205,7 +218,7 @@ SERVICE_REPORT = f"{CONFIG_DIR}/service.json"
 REPLICAOF_REPORT = f"{LIVE_DIR}/replicaof.json"
 """The pod agent's report of the last manual ``REPLICAOF`` on the primary."""
 SENTINEL_SERVES = f"{LIVE_DIR}/sentinel-serves"
-"""The certificate that Sentinel was started with."""
+"""A file that identifies the TLS certificate with which Sentinel was started."""
 EMPTY_PRIMARY_PERMIT = f"{LIVE_DIR}/may-start-empty"
 REPAIR_PERMIT = f"{LIVE_DIR}/may-repair"
 """Contains the number of bytes that the pod agent may truncate from a corrupt AOF."""
@@ -217,15 +230,15 @@ SENTINEL_ENDED = f"{LIVE_DIR}/sentinel-ended"
 ENDED = f"{LIVE_DIR}/ended"
 """The last output of a Redis that exits on every start."""
 FAILOVER = f"{LIVE_DIR}/failover"
-"""The last failover that this Sentinel led: the Unix time of its end, and the primary's downtime
-in milliseconds."""
+"""A file about the last failover led by this unit's Sentinel. It contains the Unix time at which
+the failover ended, and the primary's downtime in milliseconds."""
 SNAPSHOT = "dump.rdb"
 DATABASES = 16
 """Redis's default number of databases."""
 OUTDATED = f"{STORAGE_DIR}/outdated"
 """Marker file: the data files on the volume predate the last full sync."""
 SOURCE_REPORT = f"{STORAGE_DIR}/source.json"
-"""The pod agent's report on a standby's source (``standby.Report``)."""
+"""The pod agent's report on replication from an external Redis (``standby.Report``)."""
 MIN_FREE_BYTES = 1 << 20
 """A volume with less free space counts as full."""
 
@@ -241,7 +254,8 @@ PEERS_USER = "peers"
 """The user with which Sentinels authenticate to each other."""
 EXPORTER_USER = "exporter"
 FOLLOWER_USER = "charmed-follower"
-"""The user for standby applications. The name also identifies the source as this charm."""
+"""The Redis user that standby applications log in as to replicate. From this name, a standby can
+also tell that its source runs this charm."""
 
 # Time budgets.
 HOOK_BUDGET_S = 5.0
@@ -249,31 +263,32 @@ ANSWER_BUDGET_S = 1.0
 """Total time for querying all hosts, which happens in parallel."""
 HANDOVER_LIMIT_S = 25.0
 RESTART_LIMIT_S = 40.0
-"""Timeout for Redis to hand over, stop and start."""
+"""Timeout for restarting Redis, including the switchover if Redis is the primary."""
 MODULE_OFF_LIMIT_S = 120.0
-"""Timeout for each step before a module is unloaded: the key scan and the AOF rewrite."""
+"""Timeout for the key scan, and again for the AOF rewrite, that precede unloading a module."""
 SOCKET_TIMEOUT_S = 0.8
-"""Timeout of Redis and Sentinel connections. It is shorter than ANSWER_BUDGET_S, so that the
-actual connection error is reported."""
+"""Timeout of Redis and Sentinel connections. It is shorter than the overall deadline
+(ANSWER_BUDGET_S), so that a failure is reported with the actual connection error."""
 PASS_PAUSE_S = 0.1
 """Pause between two passes of the reconcile loop."""
 LEAVE_PAUSE_S = 0.5
 """Pause between two passes while a departing unit waits for a handover."""
 RESET_BUDGET_S = 2.5
-"""Time for a Sentinel to rediscover all nodes after a reset: over two INFO periods."""
+"""How long to wait for a Sentinel to rediscover all nodes after ``SENTINEL RESET``. This allows
+for two of Sentinel's INFO polls."""
 PEBBLE_KILL_DELAY_S = 24
 """Time for Redis to shut down cleanly, within the pod's grace period of 30 s."""
 
 NOTICE_PAUSE_S = 2.0
 
-# RDB versions. Only Redis uses the versions between these two.
+# RDB file format versions. Versions 12 to 79 are used by Redis but not by Valkey.
 COMMON_FORMAT = 11
 """The last RDB version that Redis and Valkey share."""
 VALKEY_FORMAT = 80
 """The first Valkey-only RDB version."""
 
 DEFAULT_MEMORY_PERCENT = 60
-"""The default of ``maxmemory``."""
+"""The default ``maxmemory``, as a percentage of the container's memory limit."""
 
 # Sentinel.
 ELIGIBLE = 1
@@ -286,18 +301,20 @@ REACHABLE_MS = 1000
 
 # Handover.
 HANDOVER_CHANNEL = "redis-k8s:handover"
-"""A Pub/Sub channel on the primary that serves as the handover lock. A process holds the lock by
-subscribing."""
+"""A Pub/Sub channel on the primary, used as a lock against concurrent switchovers. A process holds
+the lock for as long as it is subscribed."""
 STAY_CHANNEL = "redis-k8s:stay"
-"""The agent of a stopping pod subscribes to this channel while it delays the shutdown of Redis. It
-also uses this string as its client name."""
+"""A Pub/Sub channel that signals that a pod is terminating. The pod agent stays subscribed while
+it delays the shutdown of Redis, and uses the same string as its client name."""
 PROBE_KEY = "redis-k8s:probe"
-"""A nonexistent key. Deleting it probes whether a source accepts writes."""
+"""A key that never exists. The pod agent sends ``DEL`` for this key to test whether an external
+Redis accepts writes, without changing any data."""
 YIELD_CHANNEL = "redis-k8s:yield"
-"""A standby subscribes to this channel during its promotion, to make the source fence itself."""
+"""A Pub/Sub channel on the Redis that a standby application replicates from. When the standby is
+promoted, it subscribes to this channel to ask that Redis to stop accepting writes."""
 CLAIM_LIMIT_S = 30
-"""The age after which a handover lock is ignored. The lock is a subscription, and TCP takes
-minutes to close the connection of a dead pod."""
+"""The age at which a switchover lock expires. The lock is a Pub/Sub subscription, so without this
+limit a dead pod would keep the lock for minutes, until its TCP connection times out."""
 
 CLIENTS_ROOM = 1000
 """Connections reserved on top of ``maxclients`` for replicas, Sentinels, the charm and probes."""
@@ -306,7 +323,8 @@ OWN_USERS = (OPERATOR_USER, REPLICATION_USER, SENTINEL_USER, PEERS_USER, EXPORTE
 REPLICAOF_SHOWN_S = 3600
 """How long the status reports a manual ``REPLICAOF``."""
 RECENT_S = 400
-"""How long a slow AOF write is reported. Longer than the update-status interval."""
+"""How long the unit status mentions a slow AOF write. This is longer than the update-status
+interval, so that at least one hook sees the slow write."""
 
 QUOTES = "\"'`\u00ab\u00bb\u2018\u2019\u201a\u201b\u201c\u201d\u201e\u201f\u2039\u203a"
 """Quotation marks that editors and chat clients may put around a value."""

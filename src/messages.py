@@ -144,7 +144,7 @@ MANY_CLIENTS = (
 REFUSED_SETTING = "Redis rejected an option: {reason}"
 REFUSED_SECRET = "Juju rejected a secret: {reason}"
 NO_FILES = "Not enough certificates found: attach {files} or relate certificates"
-"""Stable prefix: scripts match on it."""
+"""Do not change the start of this message: users' scripts match on it."""
 NOT_PEM = "{name} is not in PEM format: convert it with openssl"
 NOT_A_CERTIFICATE = "{name} is not a certificate in PEM format"
 NOT_A_KEY = "{name} is not an unencrypted private key in PEM format"
@@ -224,12 +224,12 @@ EXPOSE_FAILED = "Waiting for the Kubernetes API to update the expose-external Se
 NO_SENTINEL = "Waiting for Sentinel to answer on port {port}"
 SENTINEL_STOPPED = "Waiting for Sentinel to answer: its service is not running"
 NO_REDIS = "Waiting for Redis..."
-"""Stable text: scripts match on it."""
+"""Do not change this message: users' scripts match on it."""
 FEW_SENTINELS = (
     "Waiting for majority: {answer} of {all} Sentinels answer, {needed} are needed; "
     "no answer from {units}"
 )
-"""Stable prefix, shared with the next three messages: scripts match on it."""
+"""Keep the prefix "Waiting for majority" here and below: users' scripts match on it."""
 FEW_DISCOVERED = (
     "Waiting for majority: Sentinel of {unit} has discovered {met} of {all}, {needed} are needed"
 )
@@ -343,7 +343,8 @@ NO_ROLLBACK = "A rollback is no longer possible: the primary has the new data fo
 PAUSE_NEEDS_TRUST = (
     "pause-after-unit-refresh needs trust: run juju trust {app} --scope=cluster, or set it to none"
 )
-# Juju applies new constraints only when something else changes, such as the model's configuration.
+# Juju does not apply new constraints until something else changes, so the suggested command also
+# makes a dummy change to the model configuration.
 _spread = (
     "spread the units, which replaces all pods: juju set-constraints {app} "
     "$(juju constraints {app}) tags=anti-pod.app.kubernetes.io/name={app},"

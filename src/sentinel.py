@@ -36,7 +36,7 @@ class Sentinel:
         return connect(self.host, c.SENTINEL_PORT, self._access)
 
     def view(self) -> SentinelView:
-        """Run the master check: return the reported primary, known nodes and quorum state."""
+        """Query this Sentinel for the primary, the nodes that it knows and its quorum state."""
         with self._connect() as client:
             primary, replicas, others, majority, debug, info = pipelined(
                 client,
@@ -121,18 +121,19 @@ def _down_ms(primary: Mapping[str, str], is_failover_suspended: bool) -> int:
     if "s_down" not in primary["flags"].split(","):
         return 0
     if is_failover_suspended:
-        # A standby's primary reports the replica role, so Sentinel always flags it as down. Use
-        # the time since its last ping reply instead.
+        # In a standby application the primary replicates from an external Redis. Sentinel flags a
+        # primary with the replica role as down even if it is healthy, so use the time since the
+        # last ping reply instead.
         return max(0, int(primary["last-ok-ping-reply"]) - int(primary["down-after-milliseconds"]))
-    # The key exists only while the primary is down, and may be 0.
+    # s-down-time may be missing or 0. Return at least 1, because 0 would mean "up".
     return max(1, int(primary.get("s-down-time", 1)))
 
 
 def _has_majority(reply: object, quorum: int) -> bool:
-    """Return whether a ``SENTINEL CKQUORUM`` reply shows a majority and at least ``quorum``.
+    """Return whether the usable Sentinels are a majority and number at least ``quorum``.
 
-    The command always fails while the charm has raised Sentinel's quorum to suspend failover, so
-    the number of usable Sentinels is parsed from the error.
+    ``reply`` comes from ``SENTINEL CKQUORUM``. That command always fails while the charm disables
+    failover with an unreachable quorum, so the count is parsed from the error message.
     """
     if not isinstance(reply, Exception):
         return True

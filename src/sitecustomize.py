@@ -1,17 +1,18 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""Tunes the garbage collector. Python imports this at startup from the path in ``dispatch``.
+"""Makes garbage collection less frequent in hooks.
 
-Most objects in a hook are created by imports and live until it exits. With the default settings,
-garbage collection would take a quarter of the hook's CPU time.
+Python imports this module at startup, because ``dispatch`` puts its directory on the path. Most
+objects in a hook are created by imports and are never freed. With the default settings, garbage
+collection would take a quarter of the hook's CPU time.
 """
 
 import atexit
 import gc
 import os
 
-# Only in hooks: backup processes share this path and may run for hours.
+# Backup processes import this module too. They may run for hours, so they keep the defaults.
 if "JUJU_DISPATCH_PATH" in os.environ:
     gc.set_threshold(200_000)
     atexit.register(gc.freeze)

@@ -41,15 +41,16 @@ class PasswordsView:
     written: Credentials | None = field(default=None, repr=False)
     """The credentials that this hook has written to the secret."""
     serials: Mapping[str, int] = field(default_factory=dict)
-    """The ``Credentials.serial`` that each host has applied. A missing host counts as 1."""
+    """The version of the credentials secret that each host has applied; 1 if not listed."""
     are_in_databag: bool = False
-    """The peer relation still has the passwords of revision 41 or older, in plain text."""
+    """The peer databag still has plain-text passwords from the legacy charm (revision <= 41)."""
     wanted: Mapping[str, str] = field(default_factory=dict, repr=False)
     """The passwords from the ``system-users`` option, by user. Leader only."""
     problem: str | None = None
     """Why ``system-users`` is invalid."""
     operator_users: tuple[CustomUser, ...] | None = None
-    """The users from the ``users`` option; None keeps the current ones. Leader only."""
+    """The ACL users defined by the ``users`` option; None to leave the existing users unchanged.
+    Collected only on the leader."""
     users_problem: str | None = None
     redis_logins: Logins | None = None
     """The password hashes on the local Redis."""
@@ -66,13 +67,14 @@ class ClientsView:
     open_to: frozenset[str] = frozenset()
     """Applications that may connect without a password; empty if the option is unset."""
     was_open: bool = False
-    """Charm revision 41 allowed anonymous access, and the leader has not yet stored which
-    relations keep it (``kept_open``)."""
+    """The legacy charm (revision 41) allowed access without a password, and the leader has not yet
+    copied the affected relations to ``kept_open``."""
     kept_open: frozenset[int] = frozenset()
-    """IDs of the relations from charm revision 41 that keep anonymous access until
-    ``applications-without-password`` is set."""
+    """IDs of the relations that had passwordless access under the legacy charm (revision 41). They
+    keep that access until ``applications-without-password`` is set."""
     taken: frozenset[str] = frozenset()
-    """The users whose applications have the latest password. Leader only."""
+    """The relation users whose client application has picked up its latest password. Collected
+    only on the leader."""
 
 
 @dataclass(frozen=True)
@@ -82,8 +84,8 @@ class RolloutView:
     own: str = ""
     """The digest of the charm's files on this unit; empty if unknown."""
     recorded: str = ""
-    """The charm digest in the peer application databag, or empty. A unit that has not published
-    its own digest is assumed to run this charm."""
+    """The charm digest in the peer application databag, or empty. It is the default for units that
+    have not published their own digest."""
     published: Mapping[str, str] = field(default_factory=dict)
     """The charm digest that each unit has published in its peer databag, by host."""
 
@@ -115,8 +117,9 @@ class ClusterState:
     stored."""
     leaving: frozenset[str] = frozenset()
 
-    # Values that the leader stores in the peer application databag. Juju discards a failed hook's
-    # writes, so ``*_committed`` is true only if the value was there when this hook began.
+    # Values that the leader stores in the peer application databag. Each ``*_committed`` flag says
+    # that the value was already stored when this hook began. A newer value is not safe to act on,
+    # because Juju discards it if the hook fails.
     has_peer_relation: bool = True
     recorded_primary: str | None = None
     recorded_units: tuple[str, ...] = ()
@@ -154,7 +157,7 @@ class ClusterState:
     redis: Mapping[str, RedisView] = field(default_factory=dict)
     sentinels: Mapping[str, SentinelView] = field(default_factory=dict)
     queried_all: bool = False
-    """All planned and departing hosts were queried, so a missing one is unreachable."""
+    """Whether every unit was queried. If so, a host without a reply is known to be unreachable."""
     formats: Mapping[str, int] = field(default_factory=dict)
     """The RDB version of each host. Collected only if server versions differ."""
     redis_refusals: Mapping[str, ErrorKind] = field(default_factory=dict)
@@ -244,9 +247,10 @@ class ClusterState:
 
     @property
     def suspends_failover(self) -> bool:
-        """Whether automatic failover must be suspended because the application is read-only.
+        """Whether automatic failover must be disabled because the application is read-only.
 
-        A standby's primary replicates from another Redis, so Sentinel always flags it as down.
+        In a standby application, the primary replicates from an external Redis. Sentinel treats
+        such a primary as down, and would fail over although the primary is healthy.
         """
         return is_read_only_term(self.standby.term)
 
@@ -292,7 +296,7 @@ class ClusterState:
 
     @property
     def migration_pending(self) -> bool:
-        """Whether an upgrade from revision 41 still has to find the unit with the newest data."""
+        """Whether an upgrade from the legacy charm must still find the newest copy of the data."""
         if not self.passwords.are_in_databag or self.initialised:
             return False
         legacy_data = [self.legacy_data.get(host) for host in self.planned]
@@ -303,7 +307,7 @@ class ClusterState:
 
     @property
     def handing_over(self) -> bool:
-        """Whether a pod agent holds the handover lock."""
+        """Whether a switchover is in progress, that is, a pod agent holds the switchover lock."""
         return any(view.handover_locks for view in self.redis.values())
 
     @property

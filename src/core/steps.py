@@ -14,10 +14,11 @@ class Step:
     aborts_plan = False
     """If this step fails, the rest of the plan is skipped."""
     is_awaited = False
-    """A related application waits for this step's data, which Juju commits when the hook ends."""
+    """Whether a related application is waiting for the data that this step publishes. The hook
+    should then end soon, because Juju delivers relation data only after the hook ends."""
     needs_next_pass = False
-    """The step's result exists only in memory. So the reconcile loop must plan and act once more
-    in this hook, even if the hook's time budget is used up."""
+    """Whether the reconcile loop must run again after this step, even if the hook is out of time.
+    Set for steps whose result is kept only in memory and would be lost when the hook ends."""
 
 
 @dataclass(frozen=True)
@@ -30,7 +31,8 @@ class Requeue(Step):
 LOCAL_REASONS = frozenset(
     {messages.WHY_NO_ANSWER, messages.LOADING, messages.WHY_NOT_SERVING, messages.WHY_NOT_COMPLETE}
 )
-"""Requeue reasons that the pod agent can watch in its own pod, to trigger a hook once resolved."""
+"""Reasons to wait that concern only this pod. The pod agent watches these conditions, and triggers
+a hook as soon as they clear."""
 
 
 @dataclass(frozen=True)
@@ -50,7 +52,7 @@ class SetUnitData(Step):
 
 @dataclass(frozen=True)
 class InstallAgent(Step):
-    """Copy the pod agent into a container, so that the next pass can inspect its image."""
+    """Copy the pod agent into a container. The charm needs the agent to inspect the image."""
 
     container: str
 
@@ -198,7 +200,7 @@ class RelationView:
     id: int
     unit_data: Mapping[str, str] = field(default_factory=dict, kw_only=True)
     app_data: Mapping[str, str] = field(default_factory=dict, kw_only=True)
-    """This application's databag. Read only on the leader."""
+    """This application's databag. Collected only on the leader."""
 
 
 def publish_unit_data(

@@ -25,7 +25,7 @@ MIN_LENGTH, MAX_LENGTH = 12, 512
 PASSWORD_FORM = re.compile(r"[!#-&(-\[\]-~]+")
 """Printable ASCII that needs no quoting in Redis configuration files."""
 _MARK = "0" * 32
-"""Prefix of the dummy password hash that identifies custom ACL rules; see ``_marked``."""
+"""Prefix of the dummy password hashes with which the charm tags ACL users; see ``_marked``."""
 FITTED = "0" * 63 + "1"
 """A dummy password hash that marks a user's rules as adapted to the loaded modules."""
 
@@ -49,12 +49,14 @@ class User:
     secret_key: str = ""
     """The key of the password in the credentials secret, if not ``NAME-password``."""
     state_key: str = ""
-    """The user's key in the secret's ``next`` and ``previous`` password maps, if not ``name``."""
+    """The name under which the secret stores this user's next and previous password during a
+    rotation. Defaults to ``name``."""
     login: tuple[str, str] | None = None
-    """The server that logs in as this user and the setting that holds the password, such as Redis
-    and ``masterauth``. None if no server does."""
+    """The server (Redis or Sentinel) that logs in as this user, and its password setting, such as
+    ``("redis", "masterauth")``. None if neither server logs in as this user."""
     since: int = 0
-    """For a relation user, the ``Credentials.serial`` at which its current password was added."""
+    """The version of the credentials secret that introduced this user's current password. Set only
+    for relation users."""
     version: int = 1
     """For a relation user, the version number of its password. A client publishes this number to
     confirm that it has switched to the password."""
@@ -177,7 +179,7 @@ def is_valkey_user(name: str) -> bool:
 
 
 def logins(kind: str) -> dict[str, str]:
-    """Map each outgoing-password setting of a node kind, such as ``masterauth``, to its user."""
+    """Map the login settings of Redis or Sentinel, such as ``masterauth``, to their ACL users."""
     return {u.login[1]: u.name for u in TABLE if u.login and u.login[0] == kind}
 
 
@@ -218,10 +220,11 @@ def _without(rights: str, is_unwanted: Callable[[str], bool]) -> str:
 
 
 def _marked(rule: AclRule) -> AclRule:
-    """Tag a rule with a dummy password hash derived from its permissions.
+    """Tag an ACL user with a dummy password hash, derived from the user's permissions.
 
-    ACL LIST rewrites permissions but returns hashes verbatim. The extra hash, which matches no
-    known password, shows that the charm created the user, and with which permissions.
+    The tag lets the charm recognise its own users in ``ACL LIST`` and see whether their
+    permissions are up to date. Permissions cannot be compared directly, because Redis rewrites
+    them. No known password matches the dummy hash.
     """
     return replace(rule, digests=(*rule.digests, _MARK + digest(rule.rights)[len(_MARK) :]))
 
@@ -255,7 +258,7 @@ class AnonymousAccess:
     rights: str
     """The ACL rules for anonymous clients; empty once access is closed again."""
     since: int
-    """The ``Credentials.serial`` at which anonymous access was last enabled or disabled."""
+    """The version of the credentials secret that last enabled or disabled anonymous access."""
 
 
 @dataclass(frozen=True)
@@ -276,7 +279,7 @@ class Credentials:
     anonymous: AnonymousAccess | None = None
     """None if ``default`` has always required a password."""
     standby_password: str = field(default="", repr=False)
-    """The password that standby applications replicate with; empty if there is no such user."""
+    """The password that standby applications log in with; empty if no standby user exists."""
 
     def __getitem__(self, name: str) -> str:
         return self.passwords[name]
@@ -323,7 +326,7 @@ class Credentials:
         return tuple(rules.values())
 
     def acl_file(self) -> tuple[AclRule, ...]:
-        """Return the users with which a Redis without modules starts.
+        """Return the users to write to the ACL file of a Redis that has no modules.
 
         Redis does not start if the ACL file names an unknown command, as can happen after an image
         change. Version-specific commands are therefore granted only at run time.
@@ -337,16 +340,20 @@ class Credentials:
 # flush a database and list connections, as caches and job queues do. Functions and cached scripts
 # are shared by all clients, so no client may change them.
 #
-# ACL rules cannot deny channels, so clients get patterns that match all but the internal ones.
-# PSUBSCRIBE needs access to all channels. Users without a prefix get that for this command only,
-# which is safe because internal channels carry no secrets.
+# Redis ACLs cannot deny individual channels. So clients get patterns that match every channel
+# except the internal channels of Sentinel and the charm. PSUBSCRIBE needs access to all channels,
+# so users without a key prefix get that access for PSUBSCRIBE only. This is safe, because the
+# internal channels carry no secrets.
 
 CLUSTER_CHANNELS = ("__s", c.HANDOVER_CHANNEL.partition(":")[0] + ":")
 """Prefixes of the internal channels: Sentinel's ``__sentinel__:hello`` and the charm's."""
 
 
 def _patterns_excluding(excluded: Collection[str], so_far: str = "") -> Iterator[str]:
-    """Yield glob patterns for all names that start with ``so_far`` but with no excluded prefix."""
+    """Yield glob patterns that match every name except those with a prefix in ``excluded``.
+
+    ``so_far`` limits the patterns to names that start with that string.
+    """
     next_letters = sorted({each[len(so_far)] for each in excluded if each.startswith(so_far)})
     if so_far:
         yield so_far
@@ -394,7 +401,7 @@ def rules(resource: str) -> dict[str, str]:
 
 
 def resource_of(rights: str) -> str:
-    """Return the key pattern of ACL rules that ``rules`` generated."""
+    """Return the first key pattern in ACL rules, without its ``~``."""
     return next(word[1:] for word in rights.split() if word.startswith("~"))
 
 

@@ -37,7 +37,8 @@ _CHANNELS = re.compile(r"&[\w.:/@*?{}\[\]^#$%&+=|!<>-]+", re.ASCII)
 _WILDCARD = re.compile(r"[*?\[]")
 _SELECTOR = re.compile(r"\(([^()]*)\)")
 _PARENTHESIS_IN_PATTERN = re.compile(r"[~&]\S*(\(|\)\S)")
-"""Redis reads such a parenthesis as part of the pattern, not as a selector delimiter."""
+"""Matches a parenthesis inside a key or channel pattern. Redis reads it as part of the pattern,
+not as the start or end of a selector."""
 _DATABASES = re.compile(r"db[+-]?=.*|resetdbs")
 
 _CONNECTION_COMMANDS = ("+@connection", "+info", "+role")
@@ -48,7 +49,8 @@ _HARMLESS = {
     "sort": "@all @write @set @sortedset @list @slow @dangerous",
     "sort_ro": "@all @read @set @sortedset @list @slow @dangerous",
 }
-"""Commands that ``acl.LIMITS`` denies but any user may be granted, with their ACL categories."""
+"""Commands in ``@dangerous`` that are safe to grant to any user, mapped to their ACL
+categories."""
 _READ_ANY_KEY = {
     "keys": "@all @keyspace @read @slow @dangerous",
     "randomkey": "@all @keyspace @read @slow",
@@ -73,8 +75,8 @@ def parse(text: str, prefix: str | None = None) -> str:
     if _PARENTHESIS_IN_PATTERN.search(text):
         raise RulesError(messages.WHY_BAD_KEYS)
     root, *selectors = (_parse_group(words, prefix) for words in groups(text))
-    # The ``users`` option may define a user with only -@all. A related application may not,
-    # because the charm uses -@all for a request whose rules it has rejected.
+    # Rules that allow no command (-@all) are valid only in the ``users`` option. For related
+    # applications, the charm reserves -@all to lock out a client that requested invalid rules.
     is_revoked = prefix is None and NOTHING in root
     if not (is_revoked or any(w.startswith("+") for each in (root, *selectors) for w in each)):
         raise RulesError(messages.WHY_NO_COMMAND)
@@ -147,7 +149,11 @@ def _parse_word(word: str, prefix: str) -> str:
 
 
 def _channel_pattern(pattern: str) -> str:
-    """Reject a pattern that could match internal channels. Plain prefixes are narrowed later."""
+    """Reject a channel pattern that could match the internal channels of Sentinel or the charm.
+
+    A simple ``PREFIX*`` pattern that overlaps them is accepted, because ``_channels`` later
+    rewrites the pattern to exclude the internal channels.
+    """
     if pattern.startswith(acl.CLUSTER_CHANNELS):
         raise RulesError(messages.WHY_RESERVED.format(rule=f"&{pattern}"))
     start = _WILDCARD.split(pattern)[0]
@@ -181,14 +187,18 @@ def effective_rules(rules: str) -> dict[str, str]:
     limited = [_limited(root, always), *(_limited(words, ()) for words in selectors)]
     patterns = dict.fromkeys(each for words in parts for each in _narrowed_subscriptions(words))
     if patterns:
-        # Redis allows PSUBSCRIBE only if the ACL has exactly the same pattern, so add a selector
-        # with the original patterns. This is safe, because internal channels carry no secrets.
+        # The user's channel patterns were rewritten to exclude internal channels, but Redis allows
+        # PSUBSCRIBE only for a pattern that appears literally in the ACL. So allow the original
+        # patterns for PSUBSCRIBE only. Internal channels carry no secrets.
         limited.append([*(["&*"] if "&*" in patterns else patterns), "+psubscribe"])
     return {c.REDIS: join(limited), c.SENTINEL: acl.SENTINEL_CLIENT_RULES}
 
 
 def _narrowed_subscriptions(words: Sequence[str]) -> list[str]:
-    """Return the channel patterns that ``_channels`` narrows, if the rules allow PSUBSCRIBE."""
+    """Return the channel patterns that get rewritten to exclude the internal channels.
+
+    The result is empty if the rules do not allow PSUBSCRIBE.
+    """
     if not allows(words, _PSUBSCRIBE):
         return []
     given = {word: [*_channels([word])] for word in words}
@@ -204,8 +214,8 @@ def _limited(words: Sequence[str], always: Sequence[str]) -> list[str]:
             chosen = []
         elif word.startswith(("+", "-")):
             chosen.append(word)
-    # Ignore the categories that the charm adds itself. Otherwise +@connection would count as a
-    # request for a restricted command such as CLIENT LIST.
+    # Work out which commands the user asked for. Leave out the categories that the charm adds to
+    # every user: +@connection would otherwise grant restricted commands such as CLIENT LIST.
     asked = [*(word for word in always if "@" not in word), *chosen]
     exceptions = _exceptions(words).items()
     kept = [f"+{name}" for name, by in exceptions if allows(asked, {name, *by.split()})]
@@ -233,13 +243,16 @@ def _exceptions(words: Collection[str]) -> dict[str, str]:
 
 
 def allows(words: Sequence[str], names: Collection[str]) -> bool:
-    """Whether the last token that matches a command or one of its categories allows it."""
+    """Whether ACL tokens allow a command. The last matching token wins.
+
+    ``names`` contains the command's name and its ACL categories.
+    """
     signs = (word[0] for word in reversed(words) if word[0] in "+-" and word[1:] in names)
     return next(signs, "-") == "+"
 
 
 def request_user(name: str, resource: str, rules: str, version: int) -> acl.User:
-    """Return the user for a request. Without ``rules`` it has full access within its prefix."""
+    """Build the ACL user for a client's request. Empty ``rules`` select the default rules."""
     if not rules:
         return acl.User(name, "an application", acl.rules(resource), version=version)
     chosen = acl.CustomRules(resource, rules)

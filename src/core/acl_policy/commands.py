@@ -65,7 +65,7 @@ PORTABLE = frozenset(_CATEGORIES.split() + _CLIENT_COMMANDS.split()) | RESERVED
 ONE_DATABASE = "select|N"
 """Placeholder for rules such as ``select|0``, which Redis has deprecated and may remove."""
 BUILT_IN = ("vectorset", "lua")
-"""Built-in features that servers list as modules. Their commands declare all their keys."""
+"""Built-in features that appear in ``MODULE LIST``. Their commands respect ACL key patterns."""
 
 
 @dataclass(frozen=True)
@@ -82,7 +82,10 @@ class Module:
 
 @dataclass(frozen=True)
 class Server:
-    """The commands, categories and modules of one Redis. Defaults to those common to all."""
+    """The commands, ACL categories and modules of one Redis server.
+
+    The defaults describe the features that every supported server has.
+    """
 
     known: frozenset[str] = PORTABLE
     modules: tuple[Module, ...] = ()

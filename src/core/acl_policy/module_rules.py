@@ -3,10 +3,11 @@
 
 """Adapts clients' ACL rules to the modules that a Redis has loaded.
 
-Categories such as ``+@all`` include module commands, and ACL rules can only name commands that the
-server has. So the secret stores server-independent rules, which are extended for each Redis. A
-user restricted to some keys loses every module command that is not known to respect key patterns.
-A user with access to all keys gains the commands that manage search indexes.
+Categories such as ``+@all`` include module commands, some of which ignore ACL key patterns. A user
+limited to certain keys is therefore denied every module command that is not known to be safe. A
+user with access to all keys is also granted the commands that manage search indexes.
+
+The rules are adapted separately for each server, because Redis rejects rules for unknown commands.
 """
 
 from collections.abc import Collection, Iterator, Sequence
@@ -39,7 +40,8 @@ def fitted(rule: AclRule, server: Server) -> AclRule:
     text = acl_rules.join(
         [[*words, *_extra_rules(words, server, rule.is_from_operator)] for words in groups]
     )
-    # Adding the marker hash to a nopass user would make it require a password.
+    # Tag the user as adapted by adding a dummy password hash. Skip a nopass user, since any hash
+    # would make Redis require a password.
     return replace(rule, rights=text, digests=rule.digests and (*rule.digests, acl.FITTED))
 
 
@@ -53,9 +55,10 @@ def acl_file(credentials: Credentials, has_modules: bool, server: Server | None)
 
 
 def _locked(rule: AclRule) -> AclRule:
-    """Deny all commands in the root rules and selectors that can access only some keys.
+    """Deny all commands wherever a user's rules are limited to certain keys.
 
-    Used until the server's module commands are known, since those may ignore key patterns.
+    Module commands may ignore key patterns. This is the safe fallback until the charm knows which
+    module commands the server has.
     """
     groups = [
         [*words, acl_rules.NOTHING]

@@ -25,8 +25,8 @@ from core.acl_policy.acl import (
 
 # The credentials secret
 #
-# Users with custom rules are stored under separate keys, which older revisions ignore. If they
-# were under ``users``, an older revision would grant them full access within their prefix.
+# Users with custom ACL rules are stored under separate secret keys, which older charm revisions
+# ignore. An older revision would give any user in the ``users`` key full access to its key prefix.
 
 _CHOSEN, _CHOSEN_PREVIOUS, _CUSTOM_USERS = "chosen-users", "chosen-previous", "operator-users"
 _STANDBY_PASSWORD = "follower-password"
@@ -39,7 +39,7 @@ def new_password() -> str:
 def generate(kept: Mapping[str, str]) -> Credentials:
     """Generate the initial credentials, reusing the passwords in ``kept``.
 
-    ``kept`` maps secret keys to the passwords left by charm revision 41.
+    ``kept`` has the passwords inherited from the legacy charm, by their key in the secret.
     """
     return Credentials(
         passwords={user.name: kept.get(user.key) or new_password() for user in TABLE},
@@ -48,11 +48,11 @@ def generate(kept: Mapping[str, str]) -> Credentials:
 
 
 def parse(content: Mapping[str, str]) -> Credentials:
-    """Return the passwords in a secret, which an older revision may have written.
+    """Parse the content of the credentials secret.
 
-    The oldest format has no ``serial`` and no ``seal`` (the application's HMAC key), so the
-    password of the charm's own user serves as the key. A missing password is derived from that
-    key, so that all units compute the same one.
+    A secret written by an older charm revision may lack some passwords. Each missing password is
+    derived from the HMAC key in ``seal``, so that all units compute the same value. If ``seal`` is
+    missing too, the password of the ``operator`` user serves as the HMAC key.
     """
     relation_users = [
         User(
@@ -163,10 +163,11 @@ def problem(chosen: Mapping[str, str]) -> str | None:
 
 
 def sealed(chosen: Mapping[str, str], seal: str) -> dict[str, str]:
-    """Return the passwords to set, making those used between units unique to this application.
+    """Return ``chosen`` with each password that units use among themselves replaced by an HMAC.
 
-    Units connect to each other by IP address, and Kubernetes may reassign an address to a pod of
-    another application that is configured with the same passwords.
+    The HMAC key, ``seal``, is unique to this application. This keeps a unit from logging in to
+    another application that is configured with the same passwords, which could otherwise happen
+    when Kubernetes reassigns a pod's IP address.
     """
     return {
         user: _derive_password(seal, f"{user} {password}")

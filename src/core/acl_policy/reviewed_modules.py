@@ -1,10 +1,11 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""The commands of well-known modules that respect ACL key patterns, according to their source.
+"""Lists which commands of well-known Redis modules respect ACL key patterns.
 
-Redis checks only the keys that a command declares. A command is in ``own_keys`` if it declares
-all keys that it uses, or checks the others itself. docs/contribute/extend.md says how to add one.
+Redis checks ACLs only for the keys that a command declares. A command is listed in ``own_keys`` if
+its source code declares every key that it uses, or does its own ACL checks. To add a module, see
+docs/contribute/extend.md.
 """
 
 from collections.abc import Mapping
@@ -29,7 +30,8 @@ class Review:
     reads_others: str = ""
     """Commands that may read any key, but write only the keys that they declare to Redis."""
     beyond_limits: Mapping[str, str] = field(default_factory=dict[str, str], hash=False)
-    """``@admin`` or ``@dangerous`` commands that only touch data, with their categories."""
+    """Commands that clients may be granted despite being ``@admin`` or ``@dangerous``, because
+    they only touch data. Each maps to its ACL categories."""
 
 
 _REVIEWS = (
@@ -43,7 +45,7 @@ _REVIEWS = (
             json.strappend json.strlen json.toggle json.type
         """,
     ),
-    # RedisJSON declares only the first key of JSON.MGET.
+    # In RedisJSON, only the first key of JSON.MGET is checked against the ACL.
     Review(("ReJSON",), own_keys="json.debug", reads_others="json.mget"),
     Review(
         ("json",),
@@ -52,7 +54,8 @@ _REVIEWS = (
             json.debug|memory
         """,
     ),
-    # RedisBloom and valkey-bloom. Not all versions declare the sources of a merge.
+    # RedisBloom and valkey-bloom. In some versions, the source keys of the MERGE commands are not
+    # checked against the ACL.
     Review(
         ("bf",),
         own_keys="""
@@ -66,7 +69,8 @@ _REVIEWS = (
         """,
         reads_others="cms.merge tdigest.merge",
     ),
-    # RedisTimeSeries. Queries by label and compaction rules check keys since version 8.
+    # RedisTimeSeries. Before version 8, label queries and compaction rules ignore ACL key
+    # patterns.
     Review(
         ("timeseries",),
         own_keys="""
@@ -93,8 +97,8 @@ _REVIEWS = (
             ft.spellcheck ft.syndump ft.tagvals
         """,
     ),
-    # RediSearch 8 compares the prefixes of an index with the user's patterns in queries. It does
-    # not when an index is created or dropped, and FT.CURSOR reads the cursors of any index.
+    # RediSearch 8 allows a query only if the user may access the index's key prefixes. Creating an
+    # index, dropping an index and FT.CURSOR have no such check, so they are not listed.
     Review(
         ("search",),
         (_REDIS_8,),
@@ -115,7 +119,8 @@ _REVIEWS = (
             ),
         },
     ),
-    # Since 1.1 valkey-search requires access to all prefixes of an index; 1.0 accepts any one.
+    # Since 1.1, valkey-search requires access to all key prefixes of an index. Version 1.0 is
+    # unsafe, because access to a single prefix is enough.
     Review(
         ("search",),
         (_VALKEY_SEARCH_1_1,),

@@ -13,8 +13,8 @@ from core.parsers.timestamps import format_ms
 from errors import AdapterError
 
 AFTER_LOSS_MS = 24 * timelines.HOUR_MS
-"""For this long after ``start-empty``, a restore to ``latest`` recovers the data that was lost
-rather than the new, empty dataset."""
+"""For this long after the ``start-empty`` action, restoring to ``latest`` selects the data from
+before the action, not the new empty dataset."""
 
 
 class NoPointError(AdapterError):
@@ -33,7 +33,7 @@ class Target:
     base: str = ""
     """The name of the base backup, if the operator chose one."""
     lost_ms: int | None = None
-    """When ``start-empty`` ran, if that was within ``AFTER_LOSS_MS``."""
+    """When the ``start-empty`` action ran; None unless it ran in the last ``AFTER_LOSS_MS``."""
 
 
 @dataclass(frozen=True)
@@ -84,8 +84,9 @@ def _owner(period: RecoveryWindow) -> tuple[str, str]:
 
 
 def _latest(periods: Sequence[RecoveryWindow], lost_ms: int | None) -> RecoveryWindow:
-    # After a total data loss, the first new recovery window starts with an empty dataset, so skip
-    # it. If there is a second new window, the data has since been restored, so skip none.
+    # ``lost_ms`` is when the application restarted empty after losing all data. If exactly one
+    # recovery window began since then, that window lacks the lost data, so ignore it. A second new
+    # window means that the data was already restored, so all windows are candidates.
     earlier = [each for each in periods if lost_ms is not None and each.from_ms < lost_ms]
     if earlier and len(periods) - len(earlier) == 1:
         periods = earlier
@@ -94,7 +95,8 @@ def _latest(periods: Sequence[RecoveryWindow], lost_ms: int | None) -> RecoveryW
 
 def _containing(periods: Sequence[RecoveryWindow], time_ms: int) -> RecoveryWindow:
     if found := [each for each in periods if each.from_ms <= time_ms <= each.until_ms]:
-        # Windows overlap if two primaries were archived. Prefer one with a flush at this time.
+        # Recovery windows overlap if two primaries were archived at once. Prefer a window with a
+        # FLUSHALL or FLUSHDB at exactly this time, since the restore is likely meant to undo it.
         flushed = [each for each in found if any(f.time_ms == time_ms for f in each.flushes)]
         return (flushed or found)[-1]
     ends = [each.until_ms for each in periods if each.until_ms < time_ms]

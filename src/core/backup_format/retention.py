@@ -1,10 +1,11 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""Which backups and segments ``backup-retention`` deletes. Times are milliseconds since 1970.
+"""Decides which backups and replication stream segments ``backup-retention`` deletes.
 
-The *horizon* is the oldest time that must stay restorable. The last base backup before it, and all
-segments after that backup, are kept regardless of their age.
+The *horizon* is the oldest time that must stay restorable. Restoring to that time needs the last
+base backup before the horizon and all later segments, so these are kept regardless of their age.
+Times are milliseconds since 1970.
 """
 
 from collections.abc import Sequence
@@ -47,7 +48,8 @@ def plan(
     scheduled = [each for each in backups if each.made_by == Work.SCHEDULE.value]
     horizon_ms = _horizon_ms(retention, now_s, scheduled)
     bases = [each.base for each in backups if each.base]
-    # After total data loss, empty backups must not push out the last backups with data.
+    # Always keep the newest backups that contain keys. After a total data loss, retention could
+    # otherwise leave only backups of the empty dataset.
     last_with_keys = next((each.backup_id for each in backups if each.keys), None)
     needed = {last_with_keys, next((each.backup_id for each in scheduled if each.keys), None)}
     covered_ms = max((t for t in map(_time_ms, backups) if t <= horizon_ms), default=0)
@@ -63,8 +65,8 @@ def plan(
             expired.append((timeline, end))
         elif period:
             earlier = [each for each in period.bases if each.time_ms <= horizon_ms]
-            # Also keep the next base backup, which becomes the start of the recovery window when
-            # the current one expires.
+            # With an age limit, also keep the next base backup. The recovery window will start
+            # from that backup once the oldest base backup expires.
             later = period.bases[len(earlier) :] if retention.days else ()
             first = earlier[-1] if earlier else period.bases[0]
             needed |= {first.name, *(each.name for each in later[:1])}
@@ -88,7 +90,8 @@ def outdated(names: Sequence[str], retention: Retention, now_s: float) -> list[s
 def _horizon_ms(retention: Retention, now_s: float, scheduled: Sequence[Manifest]) -> int:
     """Return the oldest time that must stay restorable.
 
-    A count limit considers only scheduled backups, since any restart can trigger a base backup.
+    Only scheduled backups count towards ``retention.number``. Automatic base backups do not,
+    because any restart can create one.
     """
     if retention.days:
         return int(now_s * 1000) - retention.days * DAY_MS

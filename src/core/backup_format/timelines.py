@@ -130,7 +130,8 @@ class Timeline:
     first_ms: int
     """No segment of this timeline ends before this time."""
     last_hour_ms: int
-    """A time within the latest hour for which segments may exist. Segments are stored by hour."""
+    """A time within the last hour that may have segments. It identifies the newest of the hourly
+    folders in which segments are stored."""
     histories: tuple[History, ...] = ()
     flushes: tuple[Flush, ...] = ()
     gaps: int = 0
@@ -158,9 +159,12 @@ class Timeline:
         return False
 
     def with_segment(self, segment: Segment, flushes: Sequence[Flush] = ()) -> "Timeline":
-        """Return the metadata updated for a new segment. Upload it before the segment itself."""
-        # Drop the replication IDs and flushes after the segment's start offset. Either this
-        # segment adds them again, or they were lost in a failover.
+        """Return this timeline's metadata, updated to include a new segment.
+
+        The caller must upload the metadata before the segment.
+        """
+        # Drop the replication IDs and flushes recorded beyond the segment's start offset. Those
+        # that are still valid are added again from this segment; the rest were lost in a failover.
         histories = [each for each in self.histories if each.first <= segment.first]
         if not histories or histories[-1].id != segment.history:
             histories.append(History(segment.history, segment.first))
@@ -237,8 +241,8 @@ class RecoveryWindow:
     def base_for(self, time_ms: int) -> Base:
         """Return the base backup to use for a restore to ``time_ms``."""
         usable = [each for each in self.bases if each.time_ms <= time_ms]
-        # Skip backups taken after a flush that the restore should undo. Compare offsets rather
-        # than times, because clocks may be skewed.
+        # If a FLUSHALL or FLUSHDB ran at or after the target time, use only backups from before
+        # that command. Compare replication offsets, because clocks may be skewed.
         for flush in self.flushes:
             if flush.time_ms >= time_ms:
                 usable = [each for each in usable if each.offset <= flush.offset]
@@ -277,7 +281,7 @@ class WindowGap:
 
 
 def holes(periods: Iterable[RecoveryWindow]) -> list[WindowGap]:
-    """Return the gaps between recovery windows, oldest first. Each restore leaves a short one."""
+    """Return the gaps between recovery windows, oldest first. Every restore causes a short gap."""
     found: list[WindowGap] = []
     latest: dict[str, RecoveryWindow] = {}
     for period in sorted(periods, key=lambda each: each.from_ms):
@@ -301,10 +305,10 @@ class MissingSegments:
 def chain(
     segments: Iterable[Segment], offset: int, time_ms: int
 ) -> list[Segment] | MissingSegments:
-    """Return the ordered segments from an offset up to a time, or the missing range.
+    """Return the consecutive segments from ``offset`` up to ``time_ms``, or the missing range.
 
-    The chain is built backwards to skip dead ends: segments from a second archiver, and segments
-    whose writes a failover has undone.
+    The store may also contain segments that no later segment continues, such as duplicates from a
+    second archiver or writes lost in a failover. Searching backwards from ``time_ms`` skips them.
     """
     later = sorted((each for each in segments if each.last > offset), key=lambda s: s.until_ms)
     by_end = {each.last: each for each in later}

@@ -141,7 +141,8 @@ def _user(name: str, words: Sequence[str]) -> CustomUser | None:
     line.passwords.pop(acl.FITTED, None)
     rules = " ".join(line.rules)
     if not line.can_log_in():
-        # Check only the syntax: rejecting the line would leave the disabled user active.
+        # For a disabled user, check only the syntax of the rules. An error would make the charm
+        # keep the previous configuration, in which the user may still be enabled.
         acl_rules.check_form(rules)
         return None
     if not line.passwords:

@@ -33,7 +33,7 @@ class Config:
     """``durable``, ``fast`` or ``none``."""
     databases: int = 16
     more_databases: int = 0
-    """The ``databases`` option if it is higher than the number in the peer databag; else 0."""
+    """The requested number of databases while an increase is pending; otherwise 0."""
     primary_name: str | None = ""
     """Sentinel's master name; empty to use the application name. None if ``primary-name`` is
     invalid and the leader has not stored a name yet."""
@@ -77,14 +77,15 @@ _LABEL = r"[a-z0-9_]([a-z0-9_-]{0,61}[a-z0-9_])?"
 _DNS_NAME = re.compile(rf"(?=.{{1,253}}$)(\*\.)?({_LABEL}\.)*(?!\d+$){_LABEL}", re.ASCII | re.I)
 _APPLICATION = re.compile(r"[a-z][a-z0-9-]*")
 _SIZE = r"(\d{1,15}|\d{1,9}[.,]\d{1,2}(?= ?[KMGT])) ?([KMGT]?)I?B?"
-"""Allows at most two decimals, since three could follow a thousands separator."""
+"""Matches a size such as ``1.5G``. At most two decimals are allowed, because ``1,500M`` is
+ambiguous: the comma could be a thousands separator."""
 _POWERS = {"": 0, "K": 10, "M": 20, "G": 30, "T": 40}
 _MAX_BYTES = 2**60
 """Redis does not start with a number of more than 64 bits."""
 _MAX_SHOWN = 200
 """An invalid value is truncated to this length in a status."""
 _PRIMARY_NAME = re.compile(r"[a-z0-9][\w.-]{0,99}", re.ASCII | re.IGNORECASE)
-"""Sentinel's manual allows these characters."""
+"""Matches a master name with only the characters that the Sentinel documentation allows."""
 
 
 def plain(value: object) -> str:
@@ -167,14 +168,15 @@ def _primary_name(text: str) -> str | None:
 @dataclass(frozen=True)
 class Option:
     check: Callable[[str], str | None] | None = None
-    """Returns the value in its normal form, or None if it is invalid. Without a check, the value
-    is passed on unchanged: Juju or the server validates it."""
+    """A validator that returns the normalised value, or None for an invalid value. Options without
+    a validator are left for Juju or Redis to validate."""
     valid_values: str = ""
     """Describes the valid values in the status message."""
     setting: str = ""
     """The Redis setting that gets the value."""
     controls: str = ""
-    """A regex of other Redis settings that this option controls. ``redis-conf`` rejects them."""
+    """A regex of further Redis settings that this option controls. Users may not set these through
+    the ``redis-conf`` option."""
     is_recorded: bool = True
 
     def read(self, value: object) -> str | None:
@@ -205,8 +207,8 @@ OPTIONS: Mapping[str, Option] = {
     "maxmemory-policy": Option(
         _one_of(*POLICIES.split(", ")), f"one of {POLICIES}", setting="maxmemory-policy"
     ),
-    # Capped because Redis, if it cannot raise its open-file limit enough, blocks while it tries
-    # ever lower limits.
+    # The upper bound keeps Redis from hanging. If the OS refuses the open-file limit needed for
+    # maxclients, Redis blocks while it retries with gradually lower limits.
     "maxclients": Option(
         _number_from(100, 10**6), "a number from 100 to 1000000", setting="maxclients"
     ),
@@ -231,8 +233,8 @@ OPTIONS: Mapping[str, Option] = {
         controls="appendonly|appendfsync|save",
     ),
     "databases": Option(_number_from(1, 10000), "a number from 1 to 10000", controls="databases"),
-    # These two are stored in the peer databag only after a Redis has validated them (see
-    # ``Setup``), because a rejected line may contain a password.
+    # ``modules`` and ``redis-conf`` are copied to the peer databag only after Redis has validated
+    # them (see ``Setup``), because an invalid line might contain a password.
     "modules": Option(controls="loadmodule", is_recorded=False),
     "redis-conf": Option(is_recorded=False),
     "down-after": Option(
@@ -285,16 +287,16 @@ def option_for(setting: str) -> str | None:
 
 
 class Options:
-    """The effective value of every option, as a string. An unset secret option is empty.
+    """The effective value of every charm option, as a string. An unset secret option is empty.
 
-    During a rollback, Juju 4 shows the options of the older revision to the units that still run
-    this one. An option that Juju has dropped keeps its recorded value, as an invalid one does. The
-    default applies only if no value was ever recorded.
+    An invalid or missing option falls back to its last valid value from the peer databag, and then
+    to its default. Options can be missing during a rollback, when Juju 4 passes the older charm
+    revision's options to units that still run the newer revision.
     """
 
     def __init__(self, given: OptionValues, recorded: OptionValues, defaults: OptionValues):
-        # A missing option indicates a rollback only if it has a default, because Juju always omits
-        # unset options that have none, such as secrets.
+        # During a charm rollback, Juju omits the options that the older revision lacks. To detect
+        # this, look only at options with a default: other options are also omitted when unset.
         is_rollback = any(name not in given and defaults[name] is not None for name in OPTIONS)
         self.requested: OptionValues = {**defaults, **(recorded if is_rollback else {}), **given}
         """The option values before validation."""
@@ -320,7 +322,10 @@ class Options:
 
 
 def accept(*sources: OptionValues) -> tuple[dict[str, str], str | None]:
-    """Return each option's first valid value, and an error if the first source has a bad one."""
+    """Pick each option's value from the first of ``sources`` in which the value is valid.
+
+    Also return an error message if ``sources[0]`` has an invalid value.
+    """
     found, problem = {}, None
     for name, option in OPTIONS.items():
         values = [source[name] for source in sources if name in source]

@@ -12,7 +12,7 @@ _BLOCK = re.compile(rb"-----BEGIN ([A-Z0-9 ]+)-----((?:(?!-----).)*)-----END \1-
 SERVER_AUTH = bytes.fromhex("06082b06010505070301")
 CLIENT_AUTH = bytes.fromhex("06082b06010505070302")
 _ANY_USAGE = bytes.fromhex("0604551d2500")
-# The tags of the two lists of usages that may follow a TRUSTED CERTIFICATE.
+# DER tags of the trusted and rejected key usages in OpenSSL's TRUSTED CERTIFICATE format.
 _TRUSTED, _REJECTED = b"\x30", b"\xa0"
 
 
@@ -76,7 +76,7 @@ def decode(text: str) -> list[bytes]:
 
 
 def blocks_of_secret(text: str, label: bytes, usage: bytes = SERVER_AUTH) -> str:
-    """Return the blocks in a secret's value, which may be in base64, as Kubernetes shows it."""
+    """Return the PEM blocks in a secret value, which may be plain or base64-encoded PEM."""
     data = text.encode(errors="replace")
     try:
         return blocks(data, label, usage) or blocks(base64.b64decode(data), label, usage) or ""

@@ -23,7 +23,7 @@ _OWNED = (
     # Addresses and the process.
     "bind|bind-source-addr|port|protected-mode|unixsocket.*|rdma-.*|cluster-.*|sentinel",
     "daemonize|supervised|pidfile|logfile|log-format|log-timestamp-format|shutdown-.*",
-    # Users, and settings that could bypass ACLs or this list.
+    # Users, and settings such as ``include`` that could bypass ACLs or these restrictions.
     "user|aclfile|acl-pubsub-default|masteruser|include|rename-command|enable-.*",
     # Files.
     "dir|dbfilename|appendfilename|appenddirname|aof-use-rdb-preamble|aof-load-truncated",
@@ -33,7 +33,8 @@ _OWNED = (
     "repl-diskless-(sync|sync-delay|load)|repl-ping-replica-period|repl-timeout|repl-backlog-size",
     f"min-replicas-to-write|{BUFFER_LIMIT} replica|propagation-error-behavior|import-mode",
     "dual-channel-replication-enabled",
-    # Blocking deletes could trigger a failover, and the status relies on latency monitoring.
+    # Without lazy freeing, a large delete could block Redis long enough to trigger a failover. The
+    # charm needs the latency monitor to report slow AOF writes.
     "lazyfree-lazy-.*|latency-monitor-threshold",
 )
 """Patterns of the settings that the charm or the pod agent manage, or need at their defaults."""
@@ -64,7 +65,7 @@ class Guarantees:
 
 
 _GUARDED = {
-    # Redis 7 is not affected, but the image can change after the setting was accepted.
+    # io-threads is safe on Redis 7, but is rejected there too, since the image may be upgraded.
     "io-threads": _Guarded(
         "1",
         "it can lose writes despite persistence=durable or failover-quorum",
@@ -89,7 +90,8 @@ _WORD = re.compile(r"""(?:"((?:[^"\\]|\\["\\])*)"|'((?:[^'\\]|\\')*)'|([^\s"']+)
 _NAME = re.compile(r"[a-z][a-z0-9_.-]{0,99}")
 _MODULE = re.compile(r"[a-z0-9][a-z0-9_.-]*")
 _MAX_FAULTS = 5
-"""The maximum number of syntax errors to report. Pasting the wrong file causes one per line."""
+"""The maximum number of syntax errors to report. A wrong file would have an error on every
+line."""
 
 
 class OptionError(ValueError):
@@ -151,7 +153,8 @@ def _lines(text: str, guarantees: Guarantees) -> tuple[tuple[str, str], ...]:
     for number, line in enumerate(text.splitlines(), start=1):
         try:
             for name, value in _settings_in(line):
-                # Move the setting to the end, so that the last line also wins among aliases.
+                # Keep settings in the order of their last occurrence. If a setting appears under
+                # two alias names, the later line then wins, as in Redis.
                 settings.pop(name, None)
                 settings[name] = value
         except ValueError as e:

@@ -62,7 +62,7 @@ class Source:
     sentinel_password: str = field(default="", repr=False)
     tls: bool = False
     authorities: str = field(default="", repr=False)
-    """CAs in PEM format; empty to trust the public CAs and the image's."""
+    """The CAs to trust, in PEM format. If empty, the public CAs and the image's CAs are used."""
     cert: str = field(default="", repr=False)
     key: str = field(default="", repr=False)
 

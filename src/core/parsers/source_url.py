@@ -1,12 +1,12 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""Parses a source URL, and rejects text that contains more than one URL.
+"""Parses the URL of an external Redis, and rejects input that is more than a single URL.
 
-Passwords are accepted without percent-encoding, so almost any text before an ``@`` could be
-mistaken for credentials. A ``rediss://`` or ``--tls`` in that text would be ignored, silently
-disabling TLS. So credentials must not look like a URL, command line or connection string, and a
-query string that mentions TLS must clearly enable or disable it.
+Passwords need not be percent-encoded, so almost any text before an ``@`` could pass as a password.
+If that text contained ``rediss://`` or ``--tls``, the charm would silently connect without TLS.
+Credentials that look like a URL, command line or connection string are therefore rejected.
+Likewise, a query string that mentions TLS must clearly turn TLS on or off.
 """
 
 import enum
@@ -75,7 +75,8 @@ _NOT_A_BARE_LOGIN = re.compile(
     """,
     _FLAGS,
 )
-"""Rejects suspicious credentials when no scheme marks the start of the URL."""
+"""Matches text before the ``@`` that is unlikely to be ``user:password``. Used for URLs without a
+scheme, where it is unclear where the credentials start."""
 _TLS_SWITCH = re.compile(r"(?:use|enable)?[_-]?(?:tls|ssl)(?:[_-]?enabled?)?")
 _TLS_WORD = re.compile(r"tls|ssl|rediss|valkeys|cert|secure|verify", re.IGNORECASE)
 _LOGIN_PARAMETERS = ("username", "password")

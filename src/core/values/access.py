@@ -26,7 +26,7 @@ class ClientAuth(enum.Enum):
 
     OFF = ""
     PRESENTS = "presents"
-    """The node presents the ``InternalCertificate`` to other nodes."""
+    """The node presents a client certificate to other nodes, but does not require one itself."""
     REQUIRES = "requires"
     """The node presents a certificate and requires one from its clients."""
 
@@ -51,10 +51,10 @@ class Transport:
     """Verify hostnames, since the certificates were issued for the units."""
     own_host: str = ""
     certificate: InternalCertificate | None = None
-    """The client certificate. Always presented to the nodes on ``own_host``."""
+    """The charm's client certificate. It is always sent to the local Redis and Sentinel."""
     presents_to_all: bool = False
-    """Whether to present the client certificate to other units too. Off without mutual TLS,
-    because a Redis that still runs under the previous charm would reject the certificate."""
+    """Whether to send the client certificate to other units too. False without mutual TLS, because
+    a unit that still runs an older charm revision would reject the certificate."""
 
 
 @dataclass(frozen=True)
@@ -137,8 +137,8 @@ class TlsRecord:
     restart: bool = False
     """Sentinel needs a restart, and the unit requests the restart lock."""
     connections: Mode | None = None
-    """The mode (plain text or TLS) that all connections to Redis use, since those of the other
-    mode were closed. None if the unit has not published one, which counts as plain text."""
+    """Whether the open connections to Redis are plain text or TLS. Updated after a switch, once
+    the old connections have been closed. None counts as plain text."""
     expires: float = 0.0
     """The certificate's expiry, as Unix time."""
 
@@ -194,8 +194,8 @@ class ClientPolicy:
 class MutualTlsView:
     recorded: ClientPolicy = ClientPolicy()
     chosen: ClientPolicy = ClientPolicy()
-    """The mutual TLS policy that the options request. Non-leader units use the one that the leader
-    has stored (``recorded``)."""
+    """The mutual TLS policy that the charm options request. On non-leader units, this is a copy of
+    the policy in the peer databag (``recorded``)."""
     problem: str | None = None
     """Why the options are invalid."""
     internal: InternalCertificate | None = None
@@ -203,9 +203,10 @@ class MutualTlsView:
 
     @property
     def wanted(self) -> ClientPolicy:
-        """The policy to apply: the stored one if it enables mutual TLS, else the requested one.
+        """The mutual TLS policy to apply.
 
-        So the leader starts enabling mutual TLS before it has stored the policy in the databag.
+        The policy in the peer databag wins if it enables mutual TLS. Otherwise the charm options
+        apply, which lets the leader start enabling mutual TLS before it updates the databag.
         """
         return self.recorded if self.recorded.is_on else self.chosen
 

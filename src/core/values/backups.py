@@ -59,7 +59,8 @@ class Work(str, enum.Enum):
 class JobState(str, enum.Enum):
     RUNS = "runs"
     LOADS = "loads"
-    """The pod agent has received the backup, and finishes the restore even if the job dies."""
+    """The pod agent has received the backup. From here on, the agent finishes the restore even if
+    the charm's restore process dies."""
     DONE = "done"
     FAILED = "failed"
     CANCELLED = "cancelled"
@@ -79,7 +80,8 @@ class Report:
     retry_s: float | None = None
     """The earliest time for a scheduled retry."""
     stored: str = ""
-    """The backup that the job created, or the existing one that made it unnecessary."""
+    """The name of the backup that the job created. If the job was skipped because a suitable
+    backup already existed, the name of that backup."""
     stored_bytes: int = 0
     restores_keys: bool = False
     """The backup to restore is known to have keys."""
@@ -167,7 +169,7 @@ class BackupFiles:
 
     alarm_s: int | None = None
     has_progress: bool = False
-    """The progress file, from which the exporter serves continuous backup metrics, exists."""
+    """Whether the file with the continuous backup metrics (``ARCHIVE_PROGRESS``) exists."""
 
 
 @dataclass(frozen=True)
@@ -177,12 +179,13 @@ class ArchiverReport:
     store_problem: str = ""
     redis_problem: str = ""
     lacks_base_s: float | None = None
-    """When the archiver last checked the object store and found no base backup for the current
-    timeline; None if none is known to be missing."""
+    """The Unix time of the last check that found continuous backup to have no base backup. None
+    unless the base backup is known to be missing."""
     gap_ms: int = 0
     """When the latest gap in the archived writes ended, or 0 if there was no gap."""
     gap_stored_s: float = 0.0
-    """When this archiver uploaded the first segment after that gap; 0 if another archiver did."""
+    """When this process resumed uploading after the latest gap in the archive; 0 if a different
+    archiver process resumed it."""
     oldest_ms: int = 0
     """The time of the oldest stored segment, or 0 if unknown."""
 

@@ -119,7 +119,8 @@ class ExposureRecord:
     not store annotations, wrote this record."""
     is_primary_only: bool = False
     needs_tls: bool = False
-    """The Services were exposed with TLS, which stays on until the leader clears this flag."""
+    """TLS was on when the Services were exposed. While this flag is set, Redis keeps TLS on even
+    if ``enable-tls`` is false."""
 
     @property
     def may_be_open(self) -> bool:
@@ -184,5 +185,5 @@ class ExposureView:
     keepers: frozenset[str] = frozenset()
     """The hosts whose pod agents may create Services: the leader and, briefly, former leaders."""
     is_committed: bool = True
-    """``record`` already allowed external Services when this hook began. Otherwise none may be
-    created yet, since Juju would discard the record if the hook failed."""
+    """Whether external access was already enabled in the peer databag when this hook began.
+    Services are created only then, because Juju discards the databag changes of a failed hook."""

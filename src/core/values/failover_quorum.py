@@ -12,7 +12,8 @@ class Activation:
     """Whether ``failover-quorum`` is in effect, as stored by the leader in the peer databag."""
 
     number: int = 0
-    """How many times the option has taken effect. Units ignore quorum state from earlier times."""
+    """How many times ``failover-quorum`` has been turned on. Units ignore quorum state that was
+    saved under a lower number."""
     is_on: bool = False
 
     def encode(self) -> str:
@@ -30,21 +31,23 @@ class QuorumReport:
     """Whether the primary has quorum state on its volume. False until the pod agents first form a
     quorum, and on a new volume."""
     members: tuple[str, ...] = ()
-    """The quorum's hosts, a majority of which must confirm a write. Empty until the primary has
-    formed the quorum."""
+    """The hosts in the quorum. A write is confirmed once a majority of these hosts have it. Empty
+    until the primary has formed the quorum."""
     is_waiting: bool = False
-    """The primary rejects writes, because it may be missing some that a majority has confirmed."""
+    """The primary rejects new writes, because it may lack earlier writes that a majority of the
+    units confirmed."""
     silent: tuple[str, ...] = ()
     successor: str = ""
     """The host that is about to replace the primary while ``is_waiting`` is set; else empty."""
     unadmitted: tuple[str, ...] = ()
-    """Hosts with a new volume, which may not replicate until the unreachable hosts respond."""
+    """Hosts that have a new, empty volume. They may not replicate from the primary until the
+    unreachable hosts (``silent``) respond."""
 
 
 @dataclass(frozen=True)
 class ForcedFailover:
     at_risk: tuple[str, ...]
-    """The hosts that may have confirmed writes which the chosen unit lacks."""
+    """The hosts that may hold acknowledged writes that the unit being promoted does not have."""
     is_promoted: bool
     """The unit chosen with ``force-failover`` has been observed in the primary role."""
 
@@ -56,12 +59,13 @@ class QuorumView:
     recorded: Activation = Activation()
     report: QuorumReport | None = None
     is_refreshing: bool = False
-    """This unit runs a revision that not all units run yet."""
+    """A charm refresh is in progress: some units run a different revision than this unit."""
 
     @property
     def activation(self) -> int:
-        """The ``Activation.number`` for the pod agent; 0 if ``failover-quorum`` is inactive."""
-        # During a rollback to a revision without ``failover-quorum``, the peer databag still says
-        # that it is on, and a leader of that revision never clears it. Ignore that value.
+        """How many times ``failover-quorum`` has been turned on, or 0 while it is off."""
+        # Ignore the peer databag during a rollback to a charm revision without
+        # ``failover-quorum``. That revision never clears the flag, so the feature would appear to
+        # stay on.
         is_left_over = self.is_refreshing and not self.is_wanted
         return self.recorded.number if self.recorded.is_on and not is_left_over else 0

@@ -39,8 +39,8 @@ class Refresh:
     ahead: tuple[str, ...] = ()
     """The pods that were refreshed before their turn."""
     without_hooks: tuple[str, ...] = ()
-    """The unrefreshed pods that run no hooks because their unit agent has exited. Juju starts that
-    agent again only once the pod has the new revision."""
+    """The pods that cannot run hooks, because their Juju unit agent has exited. Juju restarts the
+    unit agent only when the pod is refreshed."""
 
 
 @dataclass(frozen=True)
@@ -50,7 +50,7 @@ class SharedNode:
     name: str
     pods: tuple[str, ...]
     is_only_node: bool
-    """No other node is known."""
+    """This is the only Kubernetes node that the charm can see."""
 
 
 @dataclass(frozen=True)

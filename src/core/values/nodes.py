@@ -25,8 +25,8 @@ class Logins:
 @dataclass(frozen=True)
 class RedisView:
     role: str
-    """``primary`` or ``replica``, within this application. A standby's primary counts as
-    ``primary``, although Redis reports it as a replica of the source."""
+    """``primary`` or ``replica``, within this application. In a standby application, the node that
+    replicates from the external Redis counts as ``primary``."""
     primary_host: str | None = None
     link_up: bool = False
     """The replica is connected to its primary and in sync."""

@@ -51,7 +51,7 @@ class Relabeling(TypedDict):
 class ScrapeTrust(TypedDict, total=False):
     ca: str
     ca_file: str
-    """In this relation, the CA certificates themselves rather than a path."""
+    """The CA certificates in PEM format. Despite the name, the relation expects no file path."""
     server_name: str
     insecure_skip_verify: bool
 
@@ -103,8 +103,8 @@ class MetricsView:
     alert_groups: tuple[AlertGroup, ...] = ()
     """The unmodified alert rules from the charm's files. Leader only."""
     led: str = ""
-    """The last failover led by this unit's Sentinel, as its Unix end time and the downtime in
-    ms."""
+    """The last failover led by this unit's Sentinel: the Unix time at which the failover ended,
+    and the downtime in milliseconds."""
     failovers: tuple[str, ...] = ()
     """The last failover that each unit has published."""
     last_failover: str = ""

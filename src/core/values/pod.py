@@ -42,16 +42,18 @@ class ServiceView:
     """The primary Service, as the pod agent of this unit reports it."""
 
     leads_to: str = ""
-    """The host that the Service last routed to; empty if none since this pod started."""
+    """The host that the Service last routed to; empty if the Service has not routed to any host
+    since this pod started."""
     error: str = ""
     """The error that keeps the Service from routing to the current primary, if any."""
     forbidden: bool = False
     """Kubernetes denies access."""
     external: ExternalReport | None = None
-    """The pod agent's report on the external Services; None if it manages none or has not checked
-    them yet."""
+    """The pod agent's report on the external Services. None if this agent does not manage external
+    Services, or has not checked them yet."""
     has_external: bool = False
-    """The pod agent manages no external Services, but found one that this charm created."""
+    """An external Service created by this charm exists, although this unit's pod agent is not
+    configured to manage external Services."""
 
 
 @dataclass(frozen=True)
@@ -107,7 +109,7 @@ class ContainerView:
 
 @dataclass(frozen=True)
 class LegacyData:
-    """Data that revision 41 or older left on the volume of a unit."""
+    """Describes the Redis data that the legacy charm (revision 41 or older) left on a volume."""
 
     time_s: float | None = None
     """The Unix time of the last write; None or 0 if there is no data."""
@@ -116,7 +118,7 @@ class LegacyData:
     offset: int = 0
     """The snapshot's replication offset."""
     primary: str = ""
-    """The primary that the first unit last reported; empty if unknown."""
+    """The last known primary before the upgrade from the legacy charm; empty if unknown."""
 
 
 @dataclass(frozen=True)

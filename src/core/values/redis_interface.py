@@ -3,7 +3,7 @@
 
 """Databag keys and client state of the ``redis`` relation.
 
-docs/contribute/design/security.md describes it, and lib/charms/redis_k8s/v0/redis.py reads it.
+See docs/contribute/design/security.md, and the client library in lib/charms/redis_k8s/v0/redis.py.
 """
 
 from collections.abc import Mapping
@@ -24,8 +24,8 @@ ROTATION_REQUEST = "user-unwanted"
 HOST = "hostname"
 PORT = "port"
 EPOCH = "epoch"
-"""The key for the Sentinel config epoch in which the published host became primary. Omitted if
-that host is the Kubernetes Service."""
+"""The databag key for Sentinel's config epoch at the time the published host became primary. The
+key is omitted if the published host is the Kubernetes Service."""
 LEADER_HOST = "leader-host"
 USER = "user-secret"
 TLS = "tls"

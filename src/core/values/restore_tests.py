@@ -28,7 +28,7 @@ class RestoreTest:
     began_s: float
     outcome: Outcome
     target: str = ""
-    """A backup ID or a point in time; empty if the test ended before choosing one."""
+    """The backup ID or point in time that was tested; empty if no target had been chosen yet."""
     duration_s: float = 0.0
     keys: int = 0
     data_bytes: int = 0
@@ -85,4 +85,4 @@ class RestoreTestsView:
     runs: bool = False
     """A test is running in this pod."""
     ended: RestoreTest | None = None
-    """The result of a test that finished in this pod, until a hook has logged it."""
+    """The result of a restore test that finished in this pod and has not been logged yet."""

@@ -17,7 +17,8 @@ from core.values.nodes import RedisView
 ALL, NONE = "all", "none"
 """Values of the option ``modules``."""
 NEW = "new"
-"""Stored in the peer databag instead of a ``Setup``, until a new deployment's primary responds."""
+"""A placeholder in the peer databag that marks a new deployment. It takes the place of the
+``Setup`` until the primary first responds."""
 _PREFIX = re.compile(r"^(lib)?(valkey[-_]?|redis[-_]|redi(?=search)|redis|re(?=json))?(?=.)")
 
 
@@ -80,7 +81,7 @@ class Setup:
     """The modules and settings that every Redis should have."""
 
     request: SetupRequest = SetupRequest()
-    """The request that produced this setup."""
+    """The values of the ``modules`` and ``redis-conf`` options that produced this setup."""
     modules: tuple[str, ...] = ()
     settings: tuple[Setting, ...] = ()
 
@@ -100,7 +101,7 @@ class Setup:
 
 @dataclass(frozen=True)
 class CheckResult:
-    """The result of validating a request. Both fields are None if it was inconclusive."""
+    """The result of validating ``modules`` and ``redis-conf``; all None if inconclusive."""
 
     accepted: Setup | None = None
     problem: str | None = None
@@ -119,7 +120,7 @@ class SetupView:
     """Why ``modules`` or ``redis-conf`` was rejected. The last valid setup stays in use."""
     is_marked_new: bool = False
     is_check_due: bool = False
-    """The request needs validation, and the container is ready to run it."""
+    """``modules`` or ``redis-conf`` needs validation, and the container is ready for the check."""
 
     @property
     def in_use(self) -> Setup:

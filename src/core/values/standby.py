@@ -20,23 +20,25 @@ def is_read_only_term(term: int) -> bool:
 
 @dataclass(frozen=True)
 class Order:
-    """The leader's instruction to all units to replicate from an external Redis.
+    """The leader's request that this application replicate from an external Redis.
 
-    It applies only while the standby term (a counter of demotions and promotions) equals ``term``.
+    ``term`` counts the application's switches between writable and read-only. The request is valid
+    only while the counter in the peer databag has the same value.
     """
 
     term: int
     secret: str
     """The value of the option ``replicate-from``."""
     confirmed: str
-    """The run ID of the verified source, whose data may replace the application's."""
+    """The ``run_id`` of the external Redis that the charm checked. A full sync from that server is
+    allowed to overwrite this application's data."""
     replaces_data: bool = False
-    """The operator has agreed that the source's data will replace the application's."""
+    """The operator has agreed to overwrite this application's data with the source's data."""
     saves: bool = False
     """Back up the existing data first."""
     held_s: float = 0.0
-    """When the leader saw that writes were blocked, or 0 if it has not yet. Only a backup started
-    after this time has all the existing data."""
+    """The Unix time at which the leader saw that writes were blocked; 0 until then. Only a backup
+    started after this time contains all the existing data."""
     is_ready: bool = False
     """The pod agent may start replicating."""
 
@@ -45,7 +47,7 @@ class Order:
 
     @classmethod
     def decode(cls, text: str) -> "Order | None":
-        """Parse an order, ignoring fields added by later revisions."""
+        """Parse the JSON from the peer databag, ignoring fields added by later charm revisions."""
         if not text:
             return None
         found = json.loads(text)
@@ -54,15 +56,17 @@ class Order:
 
 @dataclass(frozen=True)
 class AgentSource(Source):
-    """A source, as passed to the pod agent in ``cluster.json``."""
+    """The external Redis to replicate from, as passed to the pod agent in ``cluster.json``."""
 
     id: str = ""
-    """Identifies the source's settings. The pod agent echoes it in its report."""
+    """An ID of these connection settings. The pod agent copies the ID into its report."""
     term: int = 0
-    """The ``Order.term`` of the order to replicate; 0 to check the source without replicating."""
+    """The ``term`` counter of the leader's replication request (``Order``). If 0, the pod agent
+    only checks the source and does not replicate."""
     confirmed: str = ""
     is_former: bool = False
-    """The application was promoted, so the source is only watched for writes."""
+    """This application was promoted and no longer replicates. The pod agent only checks whether
+    the former source still accepts writes."""
 
 
 class Link(str, enum.Enum):
@@ -75,7 +79,7 @@ class Link(str, enum.Enum):
 
 @dataclass(frozen=True)
 class SourceReport:
-    """The pod agent's latest report on a source."""
+    """The pod agent's latest report on replication from an external Redis (the source)."""
 
     id: str
     term: int
@@ -99,7 +103,7 @@ class SourceReport:
 
 
 class SourceFence(str, enum.Enum):
-    """How the source was fenced for a promotion."""
+    """How writes to the source Redis were stopped before its standby was promoted."""
 
     NONE = "none"
     YIELDED = "yielded"
@@ -129,7 +133,7 @@ class Promotion:
 @dataclass(frozen=True)
 class StandbyView:
     term: int = 0
-    """The counter of demotions and promotions in the peer databag. Odd means read-only."""
+    """Counts the application's switches between writable and read-only. Odd means read-only."""
     order: Order | None = None
     secret: str = ""
     """The value of the option ``replicate-from``."""

@@ -18,12 +18,12 @@ REQUESTS = "requests"
 DATA = "data"
 """In v1, a copy of the answered requests, which the requirer's library reads."""
 SERVED = "served"
-"""A key that only this charm reads. It tells a new leader which password version and CAs each
-response's secrets contain."""
+"""A databag key for the charm's own bookkeeping. It stores the password version and the CAs last
+published to the client, so that a new leader knows them."""
 
 RESOURCE = "resource"
 ALIASES = ("database", "subject", "topic", "index", "plugin-url", "prefix")
-"""The v0 names for the resource. The first one present wins."""
+"""The keys that interface v0 accepts in place of ``resource``, in order of precedence."""
 REQUEST_ID = "request-id"
 SALT = "salt"
 EXTERNAL = "external-node-connectivity"
@@ -38,7 +38,7 @@ MODE = "mode"
 USER = "secret-user"
 TLS = "secret-tls"
 SECRETS = {USER: "user", TLS: "tls"}
-"""Maps each databag key that holds a secret ID to its part of the secret's label."""
+"""Maps each databag key that holds a secret ID to the word used in that secret's label."""
 
 
 @dataclass(frozen=True)
@@ -76,7 +76,7 @@ class ValkeyClient:
     app: str
     requests: tuple[ClientRequest, ...] = ()
     problem: str = ""
-    """Why some of the client's requests cannot be identified."""
+    """The error if the client's requests are malformed, too many, or lack valid IDs."""
     answers: Mapping[str, Answer] = field(default_factory=dict)
     """The published responses, by request ID."""
     confirmed: Mapping[str, int] = field(default_factory=dict)
