@@ -13,14 +13,14 @@ from core.steps import SetUnitData, Step
 from core.values.backups import BackupsView, JobState, Report, Work
 
 RESTORED_SHOWN_S, NOT_RESTORED_SHOWN_S = 120.0, 3600.0
-"""How long the status shows the result of a restore. The log keeps it afterwards."""
+"""How long the status shows the result of a restore. The result also goes to the Juju log."""
 GAP_SHOWN_S = 3600.0
 UNLIMITED_AFTER_DAYS = 7
-"""Warn about missing retention once the store holds this many days of writes."""
+"""Warn about missing retention once the object store holds this many days of archived writes."""
 
 
 def unit_steps(state: ClusterState) -> Iterator[Step]:
-    """Publish whether a restore is loading, since it affects clients on all units."""
+    """Tell the peers whether this unit is loading a backup, which affects clients on all units."""
     loads = _loads_own_backup(state)
     if loads != (state.host in state.backups.restoring):
         yield SetUnitData(c.RESTORING_KEY, "true" if loads else "")
@@ -68,9 +68,9 @@ def unlimited_stream(state: ClusterState) -> str | None:
 
 
 def loading(state: ClusterState) -> str | None:
-    """Return a status while any unit's restore is loading, and so affects clients."""
+    """Return a status message while any unit is loading a backup into Redis."""
     replicas = state.own_sentinel.replicas if state.own_sentinel else ()
-    # A unit that is down cannot publish that its restore has ended.
+    # Ignore units that are down, because they cannot clear their "restoring" flag in the databag.
     others = set(state.planned) - {state.host} - {each.host for each in replicas if each.down}
     is_elsewhere = not others.isdisjoint(state.backups.restoring)
     return messages.RESTORE_LOADS if is_elsewhere or _loads_own_backup(state) else None
@@ -91,7 +91,7 @@ def progress(report: Report) -> str:
 
 
 def shown_until_s(report: Report) -> float:
-    """Return when a job's result leaves the status. Backup results never expire."""
+    """Return the time until which the status shows a job's result; infinity for a backup."""
     if report.work is not Work.RESTORE:
         return float("inf")
     is_restored = report.state is JobState.DONE and not report.is_dry_run

@@ -1,9 +1,10 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""Plans backup jobs, the logging of their results, the archiver and the next wake-up.
+"""Plans backup jobs, the logging of their results, continuous backup and timer-driven hooks.
 
-Juju has no timer event, so each hook sets an alarm at which the pod agent triggers the next one.
+Juju has no timer event. Instead, the charm gives the pod agent a wake-up time (the "alarm"), and
+the agent triggers a hook at that time.
 """
 
 import math
@@ -20,7 +21,8 @@ from decisions import backup_progress, restore_tests
 
 BASE_RETRY_S = 60.0
 _STATUS_LIMIT_S = 24 * 3600
-"""An older restore status is ignored, so that it cannot delay scheduled backups."""
+"""The maximum age of a restore status file. An older file is ignored, so that an abandoned restore
+cannot delay scheduled backups."""
 _INITIAL_PAUSE_S, _PAUSE_S = 10, 60
 """Intervals between progress updates of a job: during its first minute, and afterwards."""
 _SOURCE_PAUSE_S = 30
@@ -32,7 +34,7 @@ class StartBackup(Step):
     leader_only = True
     work: Work = Work.BACKUP
     due_s: float = 0.0
-    """A scheduled backup is skipped if the store has one from this time or later."""
+    """When the backup became due. It is skipped if the object store has a backup made since."""
 
 
 @dataclass(frozen=True)
@@ -44,7 +46,7 @@ class EndJob(Step):
 
 @dataclass(frozen=True)
 class AwaitRestore(Step):
-    """Save the report of a restore that the pod agent is finishing after the job process died."""
+    """Mark a restore as still loading: its process died, but the pod agent is completing it."""
 
     report: Report = field(repr=False)
 
@@ -63,7 +65,7 @@ class StartArchiver(Step):
 
 @dataclass(frozen=True)
 class UpdateArchiver(Step):
-    """Give the running archiver the current credentials and keys. It keeps its buffer."""
+    """Send new credentials and keys to the running archiver, without losing buffered writes."""
 
     leader_only = True
 
@@ -80,7 +82,7 @@ class LogArchiver(Step):
 
 @dataclass(frozen=True)
 class StartLagMetric(Step):
-    """Start the lag metric now, so that it grows even if the archiver never uploads anything."""
+    """Initialise the continuous backup lag metric, so that lag shows even if no upload works."""
 
     leader_only = True
 
@@ -88,7 +90,7 @@ class StartLagMetric(Step):
 @dataclass(frozen=True)
 class SetAlarm(Step):
     time_s: int | None
-    """None clears the alarm."""
+    """The Unix time at which the pod agent should trigger a hook. None cancels the timer."""
 
 
 def unit_steps(state: ClusterState) -> Iterator[Step]:
@@ -169,15 +171,15 @@ def _is_active_leader(state: ClusterState) -> bool:
 
 
 def _schedule(state: ClusterState) -> str:
-    """Return the backup schedule if this unit runs it; otherwise empty."""
+    """Return ``backup-schedule`` if this unit is the leader and not departing; else empty."""
     return state.config.accepted.get("backup-schedule", "") if _is_active_leader(state) else ""
 
 
 def _next_start_s(state: ClusterState) -> float:
     """Return when the next scheduled backup is due.
 
-    If this pod has run no backup yet, one is due now. The job skips it if the store has it
-    already.
+    If this pod has not run a backup yet, a backup is due immediately. The backup job then checks
+    the object store, and does nothing if the latest scheduled backup is already there.
     """
     view, latest = state.backups, state.backups.latest_backup
     if view.is_store_awaited:
@@ -205,7 +207,7 @@ def _has_source(state: ClusterState) -> bool:
 
 
 def _scheduled_backup(state: ClusterState) -> Step | None:
-    """Start a scheduled backup if due. The job, not the hook, checks the store for a duplicate."""
+    """Start a scheduled backup if due. The job itself checks whether the backup already exists."""
     view, latest = state.backups, state.backups.latest_backup
     if not _schedule(state) or view.now_s < _next_start_s(state):
         return None
@@ -222,7 +224,7 @@ def _scheduled_backup(state: ClusterState) -> Step | None:
 
 
 def _base_backup(state: ClusterState) -> Step | None:
-    """Start a base backup if the archiver reports that its timeline has none."""
+    """Start a full backup if continuous backup has no base to replay its archived writes onto."""
     view, latest = state.backups, state.backups.latest_backup
     checked_s = view.archiver.report.lacks_base_s
     if checked_s is None or not (
@@ -273,7 +275,7 @@ def _archiver_steps(state: ClusterState) -> Iterator[Step]:
         yield StartArchiver()
 
 
-# The alarm
+# Scheduling of the next timer-driven hook
 
 
 def _next_hook_s(state: ClusterState) -> int | None:
@@ -289,8 +291,8 @@ def _next_hook_s(state: ClusterState) -> int | None:
             times.append(report.began_s + _next_multiple(age_s, pause_s))
     if all(each.is_logged for each in view.reports):
         backup_s = _next_start_s(state) if _schedule(state) else math.inf
-        # A restore test counts as due until it has a result. So hooks keep polling while it runs,
-        # and notice if its process dies.
+        # A start time in the past leads to polling. This includes a running restore test, which
+        # stays due until it has a result, so the charm notices if the test process dies.
         for start_s in (backup_s, restore_tests.next_start_s(state)):
             is_waiting = start_s <= view.now_s
             times.append(_next_multiple(view.now_s, _SOURCE_PAUSE_S) if is_waiting else start_s)
@@ -298,5 +300,5 @@ def _next_hook_s(state: ClusterState) -> int | None:
 
 
 def _next_multiple(seconds: float, period_s: int) -> float:
-    """Round up to the next multiple of a period, so that replanning gives the same alarm time."""
+    """Round up to the next multiple of a period, so that repeated calls agree on the result."""
     return (seconds // period_s + 1) * period_s

@@ -64,7 +64,8 @@ def workload_steps(state: ClusterState) -> Iterator[s.Step]:
             yield s.InstallAgent(name)
     if state.credentials is None or state.recorded_primary is None:
         return
-    # Juju retries an interrupted `stop` as the first hook of the replacement pod.
+    # Juju retries an interrupted `stop` hook in the replacement pod. That pod is not really
+    # stopping, so its services must start.
     is_new_pod = not (state.is_leaving or any(each.services for each in state.containers.values()))
     is_ending = state.stopping and not (is_new_pod or failover.is_needed(state))
     if failover.has_shut_down(state) or is_ending:
@@ -145,15 +146,15 @@ def own_sentinel_steps(state: ClusterState) -> Iterator[s.Step]:
 
 def _has_stale_primary(state: ClusterState, sentinel: SentinelView, agreed: str) -> bool:
     """Whether the local Sentinel is stuck on a primary that the majority has replaced."""
-    # A Sentinel only adopts a configuration with a higher epoch. After two quick failovers it can
-    # have the current epoch with the former primary, which never corrects itself.
+    # A Sentinel only adopts a configuration with a higher epoch. After two quick failovers, a
+    # Sentinel can have the latest epoch but the former primary, and then never catches up.
     epochs = [v.config_epoch for v in state.sentinels.values() if v.primary_host == agreed]
     is_settled = is_primary(state, agreed) and not state.failing_over
     return is_settled and sentinel.config_epoch >= max(epochs)
 
 
 def requeue_steps(state: ClusterState) -> Iterator[s.Step]:
-    """Requeue while this unit waits for a condition that triggers no event."""
+    """Schedule another hook while this unit waits for a change that triggers no Juju event."""
     if state.stopping or state.is_leaving or state.recorded_primary is None:
         return
     if c.REDIS not in state.pod.redis.running:

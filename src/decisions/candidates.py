@@ -3,8 +3,8 @@
 
 """Selects the replicas that can take over from a live primary.
 
-The pod agent applies the same rule before it pauses writes. Both are tested by the cases in
-tests/contract/take_over.json.
+The pod agent repeats these checks before it pauses writes for a handover. The cases in
+tests/contract/take_over.json test both implementations.
 """
 
 import enum
@@ -74,7 +74,7 @@ def candidates(state: ClusterState, source: str) -> list[str]:
 
 
 def why_others_cannot(state: ClusterState, source: str) -> str:
-    """Return the reasons of all planned replicas that cannot take over; empty if all can."""
+    """Return why each unfit replica cannot take over from ``source``; empty if all are fit."""
     reasons = [why_not(state, source, host) for host in state.planned if host != source]
     return ", ".join(reason for reason in reasons if reason)
 

@@ -3,10 +3,13 @@
 
 """Plans client access: relation users, published endpoints and anonymous access.
 
-Relation users are stored in the credentials secret, from which each unit creates them locally. A
-client receives its own secret once all nodes have its user. To save time, the leader creates a new
-user on all nodes and publishes it in the same hook. If that hook fails, Juju discards both writes,
-and the next hook generates another password.
+Each client relation has its own ACL user. The leader stores these users in the application's
+credentials secret, and each unit creates them on its own Redis and Sentinel. A client gets its
+password, in a separate secret, once its user exists on all nodes.
+
+To save time, the leader itself creates a new user on all nodes and shares the password in the same
+hook. If that hook fails, Juju discards the changes to both secrets, and the next hook generates
+another password.
 """
 
 from collections.abc import Iterator
@@ -59,7 +62,7 @@ class Reply(Step):
     relation: int
     answers: tuple[Answer, ...]
     secrets: tuple[tuple[str, str], ...]
-    """The secrets to write first, as pairs of request ID and databag key."""
+    """The secrets to write before the responses, as pairs of request ID and databag key."""
 
     @property
     def new_users(self) -> list[str]:
@@ -68,7 +71,7 @@ class Reply(Step):
 
 
 def _primary_data(state: ClusterState) -> dict[str, str] | None:
-    """Return the primary's endpoint, or None if unknown, which keeps the published one."""
+    """Return the databag fields with the primary's endpoint, or None if the primary is unknown."""
     host = state.clients.name or primary_of(state)
     if host is None:
         return None
@@ -92,7 +95,10 @@ def unit_steps(state: ClusterState) -> Iterator[Step]:
 
 
 def _may_connect(state: ClusterState, client: Client) -> bool:
-    """Whether to publish the endpoint. A passwordless client waits for anonymous access."""
+    """Whether to give a client the endpoint now.
+
+    A client that will connect without a password must wait until anonymous access is enabled.
+    """
     credentials = password_rotation.for_clients(state)
     has_user = (
         credentials and client.supports_credentials and credentials.relation_user(client.user)
@@ -120,8 +126,9 @@ def leader_steps(state: ClusterState) -> Iterator[Step]:
 def may_be_open(state: ClusterState, client: Client) -> bool:
     """Whether a client that does not support credentials may connect anonymously.
 
-    Revision 41 enabled anonymous access on its first relation. Relations from that time keep it
-    until the operator sets ``applications-without-password``.
+    The legacy charm (revision 41) enabled anonymous access as soon as a client was related.
+    Relations created under that charm keep anonymous access until the operator sets
+    ``applications-without-password``.
     """
     view = state.clients
     if view.open_to:
@@ -132,7 +139,7 @@ def may_be_open(state: ClusterState, client: Client) -> bool:
 def _record_steps(state: ClusterState) -> Iterator[Step]:
     view = state.clients
     if view.was_open and state.passwords.are_in_databag:
-        # Do not remove ``enable-password`` yet: units still on revision 41 may read it.
+        # Do not remove ``enable-password`` yet: units still on the legacy charm may read it.
         return
     wanted = {each.id for each in view.related if not view.open_to}
     if not view.was_open:
@@ -159,8 +166,8 @@ def _user_steps(state: ClusterState) -> Iterator[Step]:
     present = {user.name for user in credentials.relation_users if not is_valkey_user(user.name)}
     lacking = [each for each in related if each.user not in present]
     if any(each.supports_credentials for each in lacking):
-        # Also create users for clients whose units have not joined yet. Otherwise each client
-        # would need its own secret update, and wait for all earlier ones.
+        # Also create users for clients whose units have not joined yet. Batching is faster,
+        # because updates of the credentials secret roll out one at a time.
         new += tuple(
             User(each.user, "an application", acl.RULES, version=1 + each.published_version)
             for each in lacking
@@ -170,7 +177,7 @@ def _user_steps(state: ClusterState) -> Iterator[Step]:
     anonymous = None
     if bool(anonymous_apps(state)) != credentials.is_open:
         anonymous = AnonymousAccess("" if credentials.is_open else acl.REDIS_CLIENT_RULES, since=0)
-    # Revoke secrets before removing the users, from whose names the labels are derived.
+    # Revoke the clients' secrets first: the secret labels are derived from the user names.
     for name in gone:
         labels = valkey_interface.labels_of(name) if is_valkey_user(name) else [name]
         yield from (RevokeSecret(label) for label in labels)
@@ -227,7 +234,10 @@ def _client_steps(state: ClusterState, client: Client) -> Iterator[Step]:
 
 
 def _keeps_password(state: ClusterState, user: User, published_version: int) -> bool:
-    """Whether a client keeps its password: it is current, or the new one is still rolling out."""
+    """Whether to leave a client's published password unchanged.
+
+    True if that password is current, or is still valid while some node may lack the new one.
+    """
     if published_version == user.version:
         return True
     credentials = password_rotation.for_clients(state)
@@ -284,7 +294,7 @@ def _is_admissible(state: ClusterState, client: Client) -> bool:
 
 
 def _has_anonymous_access(state: ClusterState, client: Client) -> bool:
-    """Whether a client gets anonymous access. An invalid option neither grants nor revokes it."""
+    """Whether a client gets anonymous access, which is not turned on if any option is invalid."""
     was_open = state.clients.was_open or bool(state.credentials and state.credentials.is_open)
     return _is_admissible(state, client) and (
         was_open or not exposure_gate.has_invalid_option(state)
@@ -375,7 +385,7 @@ def _served_requests(client: ValkeyClient) -> Iterator[ClientRequest]:
     for request in client.requests:
         answer = client.answers.get(request.id)
         if answer and _request_problem(client, request):
-            # If the user has to be recreated, do not grant it unvalidated rules.
+            # The requested ACL rules are unvalidated. Do not grant them if the user is recreated.
             yield replace(_as_answered(answer), rules=acl_rules.NOTHING if request.rules else "")
         elif not request.problem:
             yield request

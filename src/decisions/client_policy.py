@@ -3,8 +3,8 @@
 
 """Stores the mutual TLS options in the peer databag.
 
-A change that admits more clients waits until all options are valid and the external Services match
-them.
+A change that lets more clients connect is delayed until every charm option is valid and the
+external Kubernetes Services are up to date.
 """
 
 from collections.abc import Iterator

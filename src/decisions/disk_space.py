@@ -21,7 +21,8 @@ def full(state: ClusterState) -> str | None:
 def rewrite_bytes(redis: RedisView) -> int:
     """Estimate the size of the AOF after a rewrite.
 
-    Both the dataset in memory and the current AOF can be much larger, so use the smaller one.
+    The dataset's size in memory and the current AOF size can both overestimate the result, so use
+    the smaller of the two.
     """
     return min(redis.dataset_bytes, redis.aof_bytes)
 

@@ -5,8 +5,8 @@
 
 Options are validated individually, and an invalid one keeps its last value. The resulting mix of
 old and new values may lack a protection that the operator intended. So while any option is
-invalid, external Services are neither created nor changed, TLS stays on behind them, and anonymous
-access is not enabled.
+invalid, the charm does not create or change external Services, disable TLS while such Services
+exist, or enable anonymous access.
 """
 
 from core.state import ClusterState
@@ -42,6 +42,6 @@ def pending_option(state: ClusterState) -> str | None:
     if is_due or passwords.written or password_rotation.hosts_behind(state):
         return "users"
     if state.setup.is_pending:
-        # The server has not validated the new setup yet.
+        # The new ``modules`` or ``redis-conf`` value has not been validated and stored yet.
         return "modules" if state.setup.changes_modules else "redis-conf"
     return None

@@ -3,9 +3,9 @@
 
 """Plans access from outside the cluster. The leader's pod agent manages the Services.
 
-External access and anonymous access are mutually exclusive, and whichever came first wins. The
-leader records a Service type only when every unit requires a password. It enables anonymous access
-only after its pod agent has reported that the Services are gone.
+External access and anonymous access are mutually exclusive: whichever is enabled first blocks the
+other. The leader enables external access only when every unit requires a password. It enables
+anonymous access only after its pod agent has reported that the external Services are gone.
 
 The Service type, the annotations and whether replicas are exposed are stored as one value in the
 peer databag. So they change together, once ``exposure_gate`` allows it.
@@ -24,7 +24,8 @@ from core.values.exposure import ExposureRecord, ExternalReport, ExternalService
 from decisions import client_access, exposure_gate, tls_rollout
 
 FORMER_NAMES = 16
-"""How many former addresses stay in certificates, so that moving a pod back needs no renewal."""
+"""How many former external addresses stay in the TLS certificates. A pod that returns to one of
+these addresses then needs no new certificate."""
 
 
 def services(state: ClusterState) -> ExternalServices | None:
@@ -37,8 +38,8 @@ def services(state: ClusterState) -> ExternalServices | None:
     primary = record.annotations.get(exposure.PRIMARY, {})
     replicas = record.annotations.get(exposure.REPLICAS, {})
     wanted = ExternalServices("", record.type, primary, replicas, record.is_primary_only)
-    # A former leader's pod agent may still be changing the Services. Include such units in the ID,
-    # so that reports made before they stopped are ignored afterwards.
+    # A former leader's pod agent may still be changing the Services. Hash the list of such units
+    # into the ID. The ID then changes when their agents stop, which invalidates earlier reports.
     return replace(wanted, id=digest(repr((wanted, sorted(_other_keepers(state)))))[:16])
 
 
@@ -55,8 +56,8 @@ def _report(state: ClusterState) -> ExternalReport | None:
 def record_steps(state: ClusterState) -> Iterator[Step]:
     """Add the load balancer annotations to an ``ExposureRecord`` from an earlier charm revision.
 
-    They are taken from the options stored in the peer databag, so this must run before the leader
-    updates those options.
+    The annotations are copied from the option values saved in the peer databag, so this function
+    must run before the leader overwrites those values.
     """
     record = state.exposure.record
     if state.is_leader and not state.is_leaving and record.annotations is None:
@@ -127,7 +128,8 @@ def _needs_update(state: ClusterState) -> bool:
 def _closed(state: ClusterState) -> ExposureRecord:
     """Return the next ``ExposureRecord`` while external access is off.
 
-    It stays ``is_closing`` until all external Services are gone, even an earlier deployment's.
+    The record keeps ``is_closing`` set until all external Services are deleted, including any left
+    by an earlier deployment.
     """
     record, report = state.exposure.record, _report(state)
     is_gone = record.is_closing and report and report.is_closed and not _other_keepers(state)
@@ -137,7 +139,7 @@ def _closed(state: ClusterState) -> ExposureRecord:
 
 
 def _needs_tls(state: ClusterState) -> bool:
-    """Whether TLS must stay on. It may be disabled only once the Services match the options."""
+    """Whether TLS must stay on, as it must until the external Services match the charm options."""
     if state.config.is_tls_kept:
         report = _report(state)
         is_confirmed = (report and not report.error) or _is_stuck(state)
@@ -171,14 +173,14 @@ def _may_widen(state: ClusterState) -> bool:
 
 def _all_need_passwords(state: ClusterState) -> bool:
     """Whether anonymous access is off and not about to be enabled."""
-    # A unit still on revision 41 may allow anonymous access.
+    # A unit still on the legacy charm (revision 41) may allow anonymous access.
     if state.credentials is None or state.passwords.are_in_databag or state.clients.was_open:
         return False
     return not (state.credentials.is_open or client_access.anonymous_apps(state))
 
 
 def _names(before: tuple[str, ...], addresses: tuple[str, ...]) -> tuple[str, ...]:
-    """Return the hosts for certificates, the newest first."""
+    """Return the external hosts to list in certificates: current ones, then recent former ones."""
     hosts = {address.rpartition(":")[0].strip("[]") for address in addresses}
     if hosts <= set(before):
         return before

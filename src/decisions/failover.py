@@ -3,8 +3,8 @@
 
 """Plans the primary role and Sentinel membership when units join, depart or fail.
 
-``leader_steps`` manages the whole application. ``leaving_steps`` runs on a departing unit, which
-hands over and delays its removal while it may have the only copy of some data.
+``leader_steps`` manages the whole application. ``leaving_steps`` runs on a departing unit. That
+unit hands over the primary role, and delays its removal while it may have the only copy of data.
 
 Juju's goal-state, not the event, determines which units remain (``planned``) and which are being
 removed (``leaving``). The ``quorum`` is a majority of the planned units. A unit is ``stopping`` in
@@ -50,14 +50,16 @@ def leader_steps(state: ClusterState) -> Iterator[s.Step]:
         # Without a majority, continue only to replace a departing primary.
         if primary is None or primary in state.planned:
             return
-    # Raise the quorum only after the majority check, or it could block a failover.
+    # Raise the quorum only after the majority check above. A quorum higher than the number of
+    # reachable Sentinels would block failovers.
     yield from _quorum_steps(state, {h: v for h, v in watching.items() if v.quorum < state.quorum})
     yield from _primary_steps(state, primary)
 
 
 def _quorum_steps(state: ClusterState, sentinels: Mapping[str, SentinelView]) -> Iterator[s.Step]:
     for host, view in sentinels.items():
-        # After a standby's promotion, keep failover suspended until Sentinel sees the new role.
+        # After a standby application is promoted, Sentinel briefly still sees its primary as a
+        # replica. Keep failover suspended until Sentinel notices the new role.
         is_suspended = state.suspends_failover or (
             view.is_failover_suspended and view.sees_replica
         )
@@ -71,7 +73,8 @@ def _no_majority_steps(state: ClusterState, primary: str | None) -> Iterator[s.S
     if state.ordered or not health.too_few_joined(state):
         yield s.Requeue(messages.WHY_NO_MAJORITY)
     if primary is not None and is_primary(state, primary) and not state.failing_over:
-        # The unreachable Sentinels may belong to removed units.
+        # Sentinels of removed units still count as voters. SENTINEL RESET forgets them, which may
+        # restore the majority.
         yield from reset_steps(state, primary)
 
 
@@ -194,7 +197,8 @@ def replace_steps(state: ClusterState, primary: str) -> Iterator[s.Step]:
         return
     best = best_replica(state)
     if len(state.planned) == 1 and is_primary(state, state.planned[0]):
-        # The last unit was promoted, but the Sentinel that did it left before announcing that.
+        # The only remaining unit is already primary: a departing Sentinel promoted it, but was
+        # removed before announcing the failover.
         best = state.planned[0]
     if primary in state.redis:
         yield from _finish_missed_handover(state, primary)
@@ -227,7 +231,8 @@ def revive_steps(state: ClusterState, primary: str) -> Iterator[s.Step]:
     lacks_majority = not all(view.has_majority for view in state.sentinels.values())
     is_suspended = any(view.is_failover_suspended for view in state.sentinels.values())
     if is_suspended and not (primary in state.redis or state.is_loading(primary) or waited_ms):
-        # Poll: Sentinel always flags a standby's primary as down, so its failure causes no event.
+        # In a standby application, Sentinel always flags the primary as down, since that Redis is
+        # itself a replica. A real failure therefore triggers no hook, so poll.
         yield s.Requeue(messages.WHY_NOT_NOTICED.format(units=state.units(state.sentinels)))
     if primary in state.redis or lacks_majority or waited_ms == 0:
         return
@@ -244,7 +249,7 @@ def revive_steps(state: ClusterState, primary: str) -> Iterator[s.Step]:
 
 
 def _finish_missed_handover(state: ClusterState, primary: str) -> Iterator[s.Step]:
-    """Fail over to the target of a handover whose promotion the Sentinels missed."""
+    """Complete a handover that promoted a replica without the Sentinels noticing."""
     # The target restarted right after its promotion, so it and the old primary replicate from each
     # other. The target has all the data, unless it restarted empty.
     old = state.redis.get(primary)
@@ -266,7 +271,7 @@ def _promote_newest_data(state: ClusterState) -> Iterator[s.Step]:
     if some_skipped or any(map(state.is_loading, state.planned)):
         yield s.Requeue(messages.WHY_NEWEST)
         return
-    # An application without data promotes its first unit.
+    # If the application has never had data, all units tie and the first unit is promoted.
     times = state.data_times if state.initialised else dict.fromkeys(state.planned, 0.0)
     if not state.config.persists:
         times = {h: float(view.has_keys and view.offset_bytes) for h, view in state.redis.items()}
@@ -329,8 +334,8 @@ def leaving_steps(state: ClusterState) -> Iterator[s.Step]:
 def is_needed(state: ClusterState) -> bool:
     """Whether this unit is departing and may have data that no remaining unit has.
 
-    True for a primary, even with Redis down, until its successor is confirmed. In the last hook
-    also true for a replica, while no remaining unit is the primary.
+    A primary is needed until another unit is confirmed as primary, even if the local Redis is
+    down. A replica is needed only in its pod's last hook, while no remaining unit is the primary.
     """
     if not (state.is_leaving and state.planned) or has_shut_down(state) or _is_replaced(state):
         return False
@@ -346,9 +351,9 @@ def is_needed(state: ClusterState) -> bool:
     followed = redis.primary_host
     if not leaves_no_primary or followed not in state.planned:
         return False
-    # This replica's primary is a remaining unit that did not report the primary role. If it
-    # replied with an error, it is up and has the data, so this unit can leave. The exception is
-    # LOADING, because that Redis may yet start as a replica.
+    # This replica follows a remaining unit that is not confirmed as primary. An error reply from
+    # that unit shows that its Redis is up and has the data, so this unit can leave. A LOADING
+    # error does not count, because a loading Redis may turn out to be a replica.
     return followed not in state.redis_refusals or state.is_loading(followed)
 
 

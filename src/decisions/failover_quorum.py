@@ -64,7 +64,10 @@ def why_not_force(state: ClusterState, host: str) -> str | None:
 
 
 def blocked_status(state: ClusterState) -> str | None:
-    """Return a status if all units respond but none provably has every confirmed write."""
+    """Return a status if failover is blocked: no unit is known to have all acknowledged writes.
+
+    This status applies only when all units are reachable, so that waiting would not help.
+    """
     report = _waiting(state)
     if report is None or report.silent or report.successor:
         return None
@@ -117,8 +120,8 @@ def action_results(state: ClusterState) -> dict[str, str]:
     view = state.failover_quorum
     if not view.is_wanted:
         return {}
-    # Also count the units that are not quorum members now. They can rejoin without notice, so the
-    # replica count that clients pass to WAIT must already allow for them.
+    # The result tells clients how many replicas to pass to WAIT. Include units that are not quorum
+    # members now, so that the number is still high enough when they rejoin.
     members = view.report.members if view.report else ()
     units = len({*state.planned, *members})
     in_effect = messages.QUORUM_IN_EFFECT.format(replicas=units // 2, units=units)

@@ -68,9 +68,10 @@ def is_stalled(state: ClusterState) -> bool:
 
 
 def has_start_guard(redis: RedisView) -> bool:
-    """Whether ``min-replicas-to-write`` fences a primary that may have been replaced.
+    """Whether a primary is fenced because Sentinel may have promoted another Redis.
 
-    The fence stays until a majority of Sentinels reach the primary, or fail over to another.
+    The fence is a ``min-replicas-to-write`` value too high to satisfy. It stays until a majority
+    of Sentinels either reach this primary or complete a failover.
     """
     guards = (c.START_GUARD, c.FAILOVER_GUARD)
     return redis.should_accept_writes and redis.settings.get("min-replicas-to-write") in guards

@@ -1,11 +1,11 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""Upgrades from revision 41, the previous charm, keeping its data.
+"""Upgrades from the legacy charm (Charmhub revision 41) without losing data.
 
-That charm does not record failovers, which may happen while its pods are replaced. So no service
-starts until every unit has published the state of its volume, and the leader has chosen the unit
-with the newest data as the primary.
+A failover may happen while the pods are replaced, and the legacy charm would not record the new
+primary. So no service starts until every unit has published the state of its volume, and the
+leader has chosen the unit with the newest data as the primary.
 """
 
 import json
@@ -47,14 +47,14 @@ def newest_data(legacy_data: Mapping[str, LegacyData], hosts: Sequence[str]) -> 
         return None
     recent = [h for h, time_s in times.items() if max(times.values()) - time_s <= SKEW_S]
     if not all(legacy_data[h].history for h in recent):
-        # Offsets cannot be compared, because a Redis that was killed did not save its own. Prefer
-        # the last known primary, and otherwise the latest write time.
+        # Some Redis was killed before saving its replication offset, so offsets cannot be
+        # compared. Prefer the last known primary, and otherwise the latest write time.
         last = next((legacy_data[h].primary for h in hosts if legacy_data[h].primary), None)
         if last in recent:
             return last
         return max(recent, key=lambda h: (times[h], -hosts.index(h)))
     # Offsets are comparable only within one replication ID, which each failover changes. Pods are
-    # replaced in descending order, so the lowest unit with data has the newest ID.
+    # replaced in descending order, so the lowest-numbered unit ran last and has the newest ID.
     latest = legacy_data[recent[0]].history
     recent = [h for h in recent if legacy_data[h].history == latest]
     return max(recent, key=lambda h: (legacy_data[h].offset, -hosts.index(h)))

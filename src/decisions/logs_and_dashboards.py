@@ -29,7 +29,7 @@ class SendLogs(Step):
 
 
 def unit_steps(state: ClusterState) -> Iterator[Step]:
-    """Forward logs to all Loki units, even from a departing unit, whose last lines matter."""
+    """Forward logs to all Loki units. A departing unit does too, so its last logs are not lost."""
     view = state.logs
     wanted = {
         # Hash the URL into the name: Pebble ignores a URL change of an existing target.

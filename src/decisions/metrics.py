@@ -4,7 +4,7 @@
 """The scrape jobs, alert rules and recording rules of the ``metrics-endpoint`` relation.
 
 Each pod's exporter serves Redis metrics at ``/metrics`` and Sentinel metrics at ``/scrape``. All
-units share the jobs, so they switch to ``https`` when the leader's unit does. Source:
+units share the same scrape jobs, which use ``https`` once the leader's Redis uses TLS. Source:
 https://charmhub.io/prometheus-k8s/libraries/prometheus_scrape
 """
 
@@ -37,7 +37,8 @@ from core.values.observability import (
 from decisions import restore_tests, tls_rollout
 
 MANY_CLIENTS = "> 9000"
-"""Placeholder in the alert rules for 90% of ``maxclients``, which no metric exposes."""
+"""Placeholder in the alert rules. The charm replaces the number with 90% of the client limit,
+because no metric exposes that limit."""
 FULL_MEMORY_ALERTS = frozenset({"RedisMemoryNearlyFull", "RedisEvictsKeys"})
 """Alerts that are omitted for a cache, where full memory is normal."""
 KIND_LABEL = "kind"
@@ -52,7 +53,7 @@ def _published_backup(state: ClusterState) -> BackupRecord:
 def _latest_backup(state: ClusterState) -> BackupRecord:
     """Return the latest backup results, from the peer databags and this pod's finished jobs.
 
-    Running jobs are ignored, since each change to the published value triggers hooks on all units.
+    Running jobs are ignored: publishing their progress would trigger hooks on all units.
     """
     own = [BackupRecord.of(each) for each in state.backups.reports if each.has_ended]
     return BackupRecord.latest([_published_backup(state), *own])
@@ -101,7 +102,7 @@ def application_data(state: ClusterState, collector: RelationView) -> dict[str, 
 
 
 def recorded_facts(state: ClusterState) -> RecordingGroup:
-    """Return recording rules that expose, as constants, values that only the charm knows."""
+    """Return Prometheus recording rules that turn values known only to the charm into metrics."""
     found: list[tuple[str, str | None, float]] = [
         ("redis_planned_units", None, len(state.planned))
     ]

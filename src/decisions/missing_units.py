@@ -21,10 +21,11 @@ def note(state: ClusterState) -> str | None:
 
 
 def _missing_hosts(state: ClusterState) -> set[str]:
-    """Return the hosts with an unreachable Redis, if a hook will run to clear the status later.
+    """Return the hosts to report in the status because their Redis is unreachable.
 
-    Sentinel triggers a hook when a replica comes back up, and Juju does when a unit joins. Once
-    all have joined, the charm requeues until Sentinel has discovered them.
+    A host is reported only if its recovery will lead to a hook that clears the status. Sentinel
+    triggers a hook when a replica comes back up, and Juju triggers one when a unit joins. Once all
+    units have joined, the charm polls until Sentinel has discovered them.
     """
     sentinel = state.own_sentinel
     if sentinel is None or not state.queried_all:

@@ -5,8 +5,8 @@
 
 Two rules keep the units connected while the option changes:
 
-- A node requires a certificate only when every node presents one.
-- A node presents one as long as any node requires it.
+- A node starts requiring client certificates only when every node presents a client certificate.
+- A node keeps presenting its client certificate as long as any node requires certificates.
 
 ``tls_rollout`` applies each stage to the nodes in the same way as a certificate renewal.
 """
@@ -16,7 +16,7 @@ from core.values.access import ClientAuth, Mode, ServedCertificate, TlsRecord
 
 
 def stage(state: ClusterState) -> ClientAuth:
-    """Return the mutual TLS stage that this unit's nodes should be in."""
+    """Return whether the local servers should require, only present, or not use client certs."""
     nodes = [node for host in (*state.planned, *state.leaving) for node in _nodes(state, host)]
     if state.tls.clients.wanted.is_on:
         all_present = all(node.client_auth is not ClientAuth.OFF for node in nodes)
@@ -45,7 +45,7 @@ def authorities(state: ClusterState) -> str:
 def pending(state: ClusterState, trusted: str) -> list[str]:
     """Return the hosts that have not applied the mutual TLS options yet.
 
-    ``trusted`` is the digest of the CAs that a node has when it requires certificates.
+    ``trusted`` is the digest of the CA bundle that each node must load when mutual TLS is on.
     """
 
     def is_done(node: ServedCertificate) -> bool:

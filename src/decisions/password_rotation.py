@@ -3,17 +3,16 @@
 
 """Rotates passwords across all units without rejecting a valid one.
 
-The secret has a serial number and, while passwords change, two passwords for some users. It goes
-through these states:
+The credentials secret has a serial number. During a rotation, the secret holds both the old and
+the new password of a user, and goes through these states:
 
-1. ``next``: every node accepts the current and the next password, and uses the current one.
-2. ``previous``: every node accepts the current and the previous one, and uses the current one,
-   which was the next one.
-3. Neither: the rotation is over.
+1. ``next`` holds the new password: every node accepts both, and logs in with the old password.
+2. ``previous`` holds the old password: every node accepts both, and logs in with the new password.
+3. Neither field is set: the rotation is over.
 
-Each unit brings its Redis and its Sentinel to the state in the secret, then publishes the serial.
-When all have, the leader writes the next state. So a node uses a password only after all accept
-it, and a password is dropped only after all nodes have stopped using it.
+Each unit applies the secret to its Redis and Sentinel, then publishes the serial number. When all
+units have done so, the leader writes the next state. So a password is used only after all nodes
+accept it, and is dropped only after all nodes have stopped using it.
 
 Nodes never authenticate as a relation user, so its rotation starts in the second state. The client
 gets the new password once all units have reached that state, and the previous password stays valid
@@ -85,7 +84,7 @@ class SetUser(Step):
     user: str
     """The ACL name."""
     disconnect: bool = False
-    """First close the user's connections, which may be unauthenticated."""
+    """Whether to close the user's connections first, since they may be anonymous."""
 
 
 @dataclass(frozen=True)
@@ -121,8 +120,9 @@ def is_behind(state: ClusterState) -> bool:
     credentials = state.credentials
     if credentials is None or not state.passwords.are_committed:
         return False
-    # After an upgrade from revision 41, each unit must publish even the initial serial. The leader
-    # waits for that before it deletes the plain-text passwords from the peer databag.
+    # After an upgrade from the legacy charm, each unit must publish a serial number even if no
+    # password has changed. Only then does the leader delete the plain-text passwords from the peer
+    # databag.
     is_unknown = state.passwords.are_in_databag and state.host not in state.passwords.serials
     return is_unknown or _published_serial(state, state.host) != credentials.serial
 
@@ -159,7 +159,7 @@ def changes_system_users(credentials: Credentials) -> bool:
 
 
 def is_settled(state: ClusterState) -> bool:
-    """Whether a rotation may start. Pending acknowledgements by clients do not prevent it."""
+    """Whether a new rotation may start, even if clients have yet to confirm earlier passwords."""
     credentials = state.credentials
     return (
         credentials is not None
@@ -229,8 +229,8 @@ def unit_steps(state: ClusterState) -> Iterator[Step]:
 def _incomplete_users(state: ClusterState) -> list[str]:
     """Return the local Redis users whose passwords are current but whose ACL rules are not.
 
-    The ACL file cannot always contain the full rules. Also, during a refresh, a leader on an
-    earlier revision creates users with that revision's rules.
+    This happens after a restart, because the ACL file cannot always contain the full rules. It
+    also happens during a refresh, when a leader on the old charm creates users with the old rules.
     """
     credentials, now = state.credentials, state.passwords.redis_logins
     if credentials is None or now is None:
@@ -351,7 +351,7 @@ def with_relation_users(
 
 
 def set_standby_password(credentials: Credentials, password: str) -> ChangeSecret:
-    """Return the step that replaces the standby password. An empty one removes the user.
+    """Return the step that sets the password for standby applications; empty removes their user.
 
     No node authenticates as this user, so a rotation in progress is unaffected.
     """
@@ -362,9 +362,9 @@ def set_standby_password(credentials: Credentials, password: str) -> ChangeSecre
 def for_clients(state: ClusterState) -> Credentials | None:
     """Return the passwords to give to clients.
 
-    Credentials written in this hook are used immediately, so clients need not wait for the next
-    hook. The exception is while a unit is still applying the previous revision of the secret,
-    since that unit would delete the new users.
+    Credentials written in this hook are normally returned, so clients need not wait for the next
+    hook. They are withheld while any unit is still applying the previous revision of the secret,
+    because that unit would delete the users that the previous revision lacks.
     """
     if state.passwords.written is None or hosts_behind(state):
         return state.credentials
@@ -398,7 +398,7 @@ def secret_unavailable_status(state: ClusterState) -> str | None:
 
 
 def login_rejected_status(state: ClusterState) -> str | None:
-    """Report units that reject the charm's password; another application may have their IP."""
+    """Report units that reject the charm's password, as when another Redis has reused their IP."""
     refusals = [*state.redis_refusals.items(), *state.sentinel_refusals.items()]
     hosts = {host for host, why in refusals if why is ErrorKind.LOGIN and host in state.planned}
     return messages.UNITS_REFUSE.format(units=state.units(hosts)) if hosts else None

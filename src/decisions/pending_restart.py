@@ -6,9 +6,10 @@
 Redis reads the number of databases, its modules and some settings only when it starts. The leader
 stores the desired values in the peer databag, and each Redis that differs needs a restart.
 
-Until all have restarted, one with more databases or modules may become the primary. A replica with
-fewer would put writes into the wrong database, or skip them. So before such a value is recorded,
-each Redis is set to exit on a write that it cannot apply; it then starts with the recorded value.
+During the rolling restart, a Redis with more databases or modules may become the primary. A
+replica that has not restarted would then skip writes, or apply them to the wrong database. To
+prevent that, each Redis is first configured to exit on a replicated write that it cannot apply.
+A Redis that exits restarts with the new values.
 """
 
 import messages
@@ -35,7 +36,7 @@ def options_of(state: ClusterState, redis: RedisView) -> set[str]:
 
 
 def hosts(state: ClusterState) -> tuple[str, ...]:
-    """Return the hosts with a pending restart in the order of the restarts, the primary last."""
+    """Return the hosts whose Redis needs a restart, replicas first and the primary last."""
     pending = [h for h in state.planned if h in state.redis and options_of(state, state.redis[h])]
     return tuple(sorted(pending, key=lambda host: is_primary(state, host)))
 
@@ -43,7 +44,7 @@ def hosts(state: ClusterState) -> tuple[str, ...]:
 def unrecorded_options(state: ClusterState) -> set[str]:
     """Return the changed options that the leader has not stored in the peer databag yet.
 
-    It first waits until every Redis has ``propagation-error-behavior panic-on-replicas``.
+    The leader stores them once every Redis has ``propagation-error-behavior panic-on-replicas``.
     """
     is_new = {"databases": state.config.more_databases, "modules": state.setup.changes_modules}
     return {option for option, changes in is_new.items() if changes}

@@ -8,13 +8,13 @@ from core.state import ClusterState
 
 
 def warning(state: ClusterState) -> str | None:
-    """Return the application status note, unless the cluster seems to have only one node."""
+    """Warn if most units share a Kubernetes node, unless that seems to be the only node."""
     node = state.maintenance.shared_node
     return None if node is None or node.is_only_node else note(state)
 
 
 def note(state: ClusterState) -> str | None:
-    """Return the note for the ``status`` action."""
+    """Return a note for the ``status`` action if most units share a Kubernetes node."""
     node = state.maintenance.shared_node
     if node is None:
         return None

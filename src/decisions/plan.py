@@ -69,7 +69,7 @@ DECISIONS = (
     metrics.leader_steps,
     logs_and_dashboards.leader_steps,
     upgrade.leader_steps,
-    # Backups matter less than any step that keeps Redis serving.
+    # Backups run late, so that they cannot delay the steps that keep Redis serving.
     backups.unit_steps,
     # Requeue for conditions that trigger no event.
     bootstrap.requeue_steps,

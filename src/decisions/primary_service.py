@@ -17,7 +17,7 @@ def service_host(state: ClusterState) -> str:
 
 
 def leader_steps(state: ClusterState) -> Iterator[Step]:
-    """Keep the Service's hostname in the peer databag as long as it routes to the primary."""
+    """Store the Service's hostname in the peer databag while the Service routes to the primary."""
     report, primary = state.service, primary_of(state)
     if primary is None:
         return

@@ -17,9 +17,9 @@ START_EMPTY = SetAppData(c.INITIALISED_KEY, "")
 
 
 def has_lost_all(state: ClusterState) -> bool:
-    """Whether the application has had data, and each unit has published that it has none."""
+    """Whether the application once had data, but every unit now reports an empty volume."""
     # Unreachable and departing units may have data. Also check each live Redis, which may have
-    # synced since its unit published.
+    # synced after its unit reported an empty volume.
     return (
         state.queried_all
         and state.initialised
@@ -65,7 +65,10 @@ def unit_steps(state: ClusterState) -> Iterator[Step]:
 
 
 def why_no_repair(state: ClusterState, confirmed: int) -> str | None:
-    """Return why ``confirmed`` bytes must not be truncated from the AOF, or None if they may."""
+    """Return why the corrupt AOF must not be truncated, or None if truncation is allowed.
+
+    ``confirmed`` is the number of bytes that the operator has agreed to lose.
+    """
     found = state.volume.damage
     if found is None:
         return messages.NOT_DAMAGED
@@ -109,7 +112,7 @@ def aof_write_status(state: ClusterState) -> str | None:
 
 
 def aof_rewrite_status(state: ClusterState) -> str | None:
-    """Return a status if a replica is ineligible because its AOF rewrite failed."""
+    """Return a status if the local replica cannot be promoted because its AOF rewrite failed."""
     redis = state.own_redis
     if redis is None or redis.is_primary or redis.priority != c.NOT_ELIGIBLE:
         return None

@@ -46,7 +46,8 @@ def start_down_after_ms(state: ClusterState) -> int:
 
 def keeps_startup_down_after(state: ClusterState, sentinel: SentinelView) -> bool:
     """Whether Sentinel should keep its longer startup ``down-after-milliseconds``."""
-    # A lower value applies retroactively, and could flag a starting primary as down at once.
+    # Sentinel compares a new value with the time it has already waited for a reply. Lowering the
+    # value too early could therefore flag a primary that is still starting as down.
     down_after = sentinel.options.get("down-after-milliseconds")
     redis = state.own_redis
     serves = is_serving(redis) and redis is not None and not has_start_guard(redis)
@@ -113,7 +114,8 @@ def _is_same(name: str, value: str, found: str | None) -> bool:
     if found is not None and name == "notify-keyspace-events":
         return set(value.replace("A", _ALL_EVENTS)) == set(found.replace("A", _ALL_EVENTS))
     if (name, value, found) == ("appendfsync", "no", "everysec"):
-        # The pod agent sets everysec briefly each second, and permanently after a failed fsync.
+        # Not a manual change: with appendfsync no, the pod agent briefly sets everysec once a
+        # second, and leaves everysec in place after a failed fsync.
         return True
     return value == found
 

@@ -39,8 +39,9 @@ def paused(state: ClusterState) -> str | None:
 def unit_note(state: ClusterState) -> str | None:
     """Return the refresh status if this is the lowest-numbered unit on the old revision.
 
-    Only a unit on the old revision knows the rollback command. While some old units run no hooks,
-    the highest-numbered unit shows the status too, since the leader may be among them.
+    Only a unit on the old revision knows the rollback command. If some old units have stopped
+    running hooks, the leader may be one of them and unable to update the application status. The
+    highest-numbered unit, which is refreshed first, then shows the refresh status too.
     """
     refresh = state.maintenance.refresh
     if refresh is None:
@@ -59,8 +60,9 @@ def status(state: ClusterState) -> str | None:
     return text.format(
         done=len(refresh.refreshed),
         all=refresh.pods,
-        # Suggest running the action on the highest unit, which is refreshed first. The leader may
-        # stop running hooks, and could then neither run the action nor correct this status.
+        # The message tells the operator where to run resume-refresh. Name the highest-numbered
+        # unit, which is already refreshed. A leader on the old revision may stop running hooks,
+        # and could then neither run the action nor update this message.
         unit=state.units(state.planned[-1:]),
         reason=_wait_reason(state, refresh),
         remarks=". ".join(_remarks(state, refresh)),

@@ -3,9 +3,11 @@
 
 """Rolling restarts. The leader grants one lock, to one Redis or one Sentinel at a time.
 
-Redis restarts to apply an option: the primary last, after a handover. Sentinel restarts to load
-new TLS settings (``tls_rollout``), and goes first. The holder is published under one of two peer
-keys, ``REDIS_RESTART_KEY`` or ``SENTINEL_RESTART_KEY``, which older revisions also understand.
+Redis restarts to apply an option. The primary restarts last, after handing over its role.
+Sentinel restarts to load new TLS settings (see ``tls_rollout``), and has priority over Redis.
+
+The leader writes the lock holder to the peer databag, under ``REDIS_RESTART_KEY`` or
+``SENTINEL_RESTART_KEY``. Older charm revisions understand both keys.
 """
 
 from collections.abc import Iterator
@@ -19,7 +21,8 @@ from decisions import pending_restart, server_setup, tls_rollout, upgrade
 from decisions.pending_restart import EXIT, ON_ERROR, exits_on_errors
 
 MAX_SENTINEL_DELAY_S = 300
-"""Limits each Sentinel's wait for health, or its certificate could expire while a unit is down."""
+"""How long a Sentinel restart waits for the application to become healthy. Without a limit, a unit
+that stays down could delay the restart until Sentinel's certificate expires."""
 _DELAYED_UNTIL = "delayed-until:"
 
 
@@ -88,7 +91,8 @@ def _is_only_sentinel_down(state: ClusterState, host: str) -> bool:
 def _sentinel_blocker(state: ClusterState, host: str) -> str | None:
     """Return why a host's Sentinel should not restart now, or None if it may."""
     if tls_rollout.is_switching(state):
-        # Sentinels in the old mode cannot reconnect to Redis, so a failover may need the restart.
+        # TLS is being turned on or off. Until Sentinel restarts, it cannot reconnect to Redis and
+        # may be unable to complete a failover, so do not delay the restart.
         return None
     if state.restarting in pending_restart.hosts(state):
         return pending_restart.reason(state)
@@ -96,7 +100,8 @@ def _sentinel_blocker(state: ClusterState, host: str) -> str | None:
         return messages.WHY_FAILING_OVER
     if state.handing_over:
         return messages.WHY_HANDOVER_RUNNING
-    # With an expired certificate or an untrusted CA, health returns only after the restart.
+    # Skip the health check if Sentinel may have an expired certificate or outdated CAs. Only the
+    # restart can make the application healthy in that case.
     may_have_expired = _is_only_sentinel_down(state, host) or state.agreed_primary is None
     if may_have_expired or tls_rollout.is_changing_trust(state):
         return None

@@ -3,7 +3,7 @@
 
 """When a restore test is due, and how its result is recorded and shown.
 
-``decisions.backups`` starts a due test when it has no backup to start.
+``decisions.backups`` starts the tests, and gives backups priority over them.
 """
 
 import math
@@ -28,7 +28,7 @@ class StartRestoreTest(Step):
 
 @dataclass(frozen=True)
 class StopRestoreTest(Step):
-    """Kill the running test, which then has no result."""
+    """Kill the running restore test without recording a result."""
 
 
 @dataclass(frozen=True)
@@ -113,7 +113,10 @@ def action_results(state: ClusterState) -> dict[str, str]:
 
 
 def facts(state: ClusterState) -> Iterator[tuple[str, float]]:
-    """Yield the restore test metrics. The due time lets the alert fire even if no hook runs."""
+    """Yield the restore test metrics.
+
+    They include the next due time, so Prometheus can detect an overdue test even if no hook runs.
+    """
     view = state.restore_tests
     if not (schedule_of(state) and view.enabled_s):
         return

@@ -3,7 +3,8 @@
 
 """Records modules, extra settings and the database count, and selects the modules to load.
 
-``redis_config`` applies the run-time settings, and ``restarts`` the rest.
+``redis_config`` applies the settings that can change at run time. ``restarts`` applies all other
+changes by restarting Redis.
 """
 
 from collections.abc import Iterator
@@ -26,7 +27,7 @@ class CheckSetup(Step):
     leader_only = True
     needs_next_pass = True
     inputs: tuple[object, ...] = field(repr=False)
-    """The parts of the state that the result depends on. A change repeats the check."""
+    """The state values that the validation depends on. If any changes, validation runs again."""
 
 
 def check_step(state: ClusterState) -> CheckSetup:
@@ -39,7 +40,7 @@ def check_step(state: ClusterState) -> CheckSetup:
 
 def is_new(state: ClusterState) -> bool:
     """Whether the application is being deployed, and its modules are not recorded yet."""
-    # ``initialised`` is unsuitable here: it is also false after start-empty.
+    # Do not test ``state.initialised``: start-empty resets that flag on an existing application.
     has_begun = state.recorded_primary or state.setup.recorded or state.passwords.are_in_databag
     return state.setup.is_marked_new or not has_begun
 
@@ -66,7 +67,7 @@ def chosen_modules(
     """Resolve a request to module names, given the files that the image ships."""
     recorded = state.setup.recorded
     if recorded is not None and request.modules in ("", recorded.request.modules):
-        # Even "all" is not resolved again, so that a new image does not change the modules.
+        # Reuse the stored list even for "all", so that a new image does not change the modules.
         return recorded.modules
     if request.modules == ALL or (not request.modules and is_new(state)):
         return tuple(sorted({module_name(file) for file in shipped}))
@@ -82,7 +83,7 @@ def drops_modules(state: ClusterState, host: str | None) -> bool:
 def needs_check(state: ClusterState) -> bool:
     """Whether the leader must validate ``modules`` and ``redis-conf`` now.
 
-    It does so when they change, and before each restart that is part of unloading a module.
+    Validation runs when either option changes, and before each restart that unloads a module.
     """
     if not state.is_leader or state.is_leaving or state.setup.request is None:
         return False
@@ -115,8 +116,9 @@ def leader_steps(state: ClusterState) -> Iterator[Step]:
     elif view.is_pending and view.problem is None:
         yield Requeue(messages.WHY_SETUP)
     elif not view.is_pending and _defaults_are_restored(state):
-        # Forget the removed settings, but not while ``redis-conf`` is rejected. ``in_use`` may
-        # then have an unsafe setting reset to its default, and that reset must not be stored.
+        # Every Redis has reverted the settings removed from ``redis-conf``, so stop tracking them.
+        # This branch must not run while ``redis-conf`` is invalid: ``in_use`` may then contain a
+        # temporary default in place of an unsafe value, and that default must not be stored.
         kept = tuple(each for each in view.in_use.settings if not each.is_removed)
         yield SetAppData(c.SETUP_KEY, replace(view.in_use, settings=kept).encode())
 
@@ -139,7 +141,7 @@ def database_steps(state: ClusterState) -> Iterator[Step]:
 def _may_add_databases(state: ClusterState) -> bool:
     if not (state.redis or state.redis_refusals) and state.sentinels.keys() >= {*state.planned}:
         # No Redis is running, perhaps because the data needs more databases. The change is safe,
-        # since all of them will start with the new number.
+        # since every Redis will start with the new number.
         return True
     if holds_restarts(state) or pending_restart.hosts(state) or upgrade.upgrade_blocker(state):
         return False

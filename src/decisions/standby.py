@@ -3,10 +3,13 @@
 
 """Turns an application into a standby, and reports its replication status.
 
-The leader's pod agent checks the source. The leader then stores an ``Order`` in the peer databag
-and raises the standby term, a counter whose odd values make all units reject writes. Once the
-existing data is backed up or may be discarded, the leader marks the order as ready, and the pod
-agents start replicating.
+A standby is a read-only application that replicates from another Redis, called the source.
+
+1. The leader's pod agent checks that replication from the source is possible.
+2. The leader stores a replication request (``Order``) in the peer databag. It also increases the
+   standby term, a counter. While that counter is odd, all units reject writes.
+3. Once the existing data is backed up or may be discarded, the leader marks the request as ready,
+   and the pod agents start replicating.
 """
 
 import hashlib
@@ -27,9 +30,10 @@ from decisions.health import primary_of
 
 
 def term(state: ClusterState) -> int:
-    """Return the latest standby term, the counter of demotions and promotions.
+    """Return the standby term, a counter that grows when the application is demoted or promoted.
 
-    A pod agent may have raised it on a Redis before the leader has updated the peer databag.
+    The term is stored in the peer databag and in each Redis. Use the highest value, because a pod
+    agent may update a Redis before the leader updates the databag.
     """
     return max([state.standby.term, *(view.term for view in state.redis.values())])
 
@@ -77,8 +81,8 @@ def agent_source(state: ClusterState) -> AgentSource | None:
     if order and is_ordered and order.is_ready:
         return replace(source, term=order.term, confirmed=order.confirmed)
     if state.is_leader and was_promoted(state):
-        # After a promotion, the pod agent only watches the former source for writes. Change the
-        # ID, so that its report is not mistaken for a check that replication is possible.
+        # After a promotion, the pod agent only checks whether the former source accepts writes.
+        # Use a different ID, so that the result is not mistaken for a passed replication check.
         return replace(source, id=f"former-{source.id}", is_former=True)
     return source if state.is_leader and (is_ordered or has_new_source(state)) else None
 
@@ -105,7 +109,7 @@ def has_data(primary: RedisView | None) -> bool:
 
 @dataclass(frozen=True)
 class TrackSourceSecret(Step):
-    """Track the latest revision of the ``replicate-from`` secret, which is valid.
+    """Make Juju track the latest revision of the ``replicate-from`` secret, once validated.
 
     The unit keeps using the tracked revision if a later one is invalid.
     """
@@ -137,7 +141,7 @@ def leader_steps(state: ClusterState) -> Iterator[Step]:
 def why_not_now(state: ClusterState) -> str | None:
     """Return why the application cannot become a standby now, regardless of the source."""
     if units := state.units(upgrade.hosts_not_refreshed(state)):
-        # Every pod's agent takes part, so all must run the same revision.
+        # Becoming a standby involves every pod's agent, so all units must run the same charm.
         return messages.WHY_REFRESHING.format(units=units)
     restores = any(r.work is Work.RESTORE and not r.has_ended for r in state.backups.reports)
     if restores or backup_progress.loading(state):
@@ -155,7 +159,7 @@ def begin_steps(
 
 
 def _begin_if_empty(state: ClusterState) -> Iterator[Step]:
-    # No requeue is needed: the pod agent triggers a hook whenever its check result changes.
+    # No requeue is needed: the pod agent checks the source, and triggers a hook on a new result.
     report, primary = current_report(state), primary_view(state)
     if report is None or report.problem or has_data(primary):
         return
@@ -232,8 +236,9 @@ def _lost_data_status(state: ClusterState, report: SourceReport) -> str | None:
     """Return why the application and its source have different data."""
     if report.accepts_writes and not is_read_only(state):
         return messages.SPLIT_BRAIN.format(source=_source_name(state))
-    # Do not report a failed command during a full sync, which repairs the data. Nor report it if
-    # the source has lost writes, which has its own status and remedy.
+    # ``report.failure`` is a replicated command that failed on this standby. Ignore it during a
+    # full sync, which repairs the data. Also ignore it if the source has lost writes, since a
+    # separate status covers that case.
     if not report.failure or report.link is Link.COPYING or report.has_diverged:
         return None
     remedy = report.warning if report.is_transient or not report.problem else report.problem
@@ -302,7 +307,10 @@ def warning_note(state: ClusterState) -> str | None:
 
 
 def relay_note(state: ClusterState) -> str | None:
-    """Show source problems on the primary's unit, whose pod agent alone sees sync errors."""
+    """Report problems with the standby's source on the primary's unit.
+
+    Only that unit's pod agent replicates from the source, so no other unit sees sync errors.
+    """
     is_primary = state.own_redis is not None and state.own_redis.is_primary
     return why_refused(state) if is_primary and follows(state) else None
 

@@ -35,11 +35,11 @@ class Phase(enum.IntEnum):
     """The phases of enabling or disabling TLS. All units finish one before the next starts."""
 
     PREPARE = enum.auto()
-    """Each unit obtains a certificate if needed, and publishes its CA and the desired mode."""
+    """Each unit obtains a certificate if needed, and publishes its CA and whether it wants TLS."""
     SWITCH_REDIS = enum.auto()
-    """Each Redis switches at run time, once all units trust its CA. Open connections survive."""
+    """Each Redis turns TLS on or off once all units trust its CA. Open connections survive."""
     RESTART_SENTINELS = enum.auto()
-    """The Sentinels restart in the new mode, one at a time."""
+    """The Sentinels restart one at a time to turn TLS on or off."""
     CLOSE_CONNECTIONS = enum.auto()
     """Each Redis closes the connections that still use the old mode (plain text or TLS). This is
     also the phase after the rollout has finished."""
@@ -72,7 +72,7 @@ class KillClients(Step):
     """Close the local Redis connections that predate a TLS change."""
 
     aborts_plan = True
-    """If this step fails, skip the later step that publishes that the connections are closed."""
+    """Stop the plan if this step fails, or the unit would report the connections as closed."""
 
 
 def wants(state: ClusterState) -> Mode:
@@ -105,7 +105,7 @@ def bundle(state: ClusterState) -> str:
 
 
 def node_bundle(state: ClusterState) -> str:
-    """Return the CA bundle of Redis and Sentinel, which use one file for servers and clients."""
+    """Return the CA bundle with which Redis and Sentinel verify both servers and clients."""
     of_units = bundle(state)
     return of_units + mutual_tls.authorities(state) if of_units else ""
 
@@ -160,7 +160,7 @@ def is_switching(state: ClusterState) -> bool:
 
 
 def changing(state: ClusterState) -> frozenset[str]:
-    """Return the hosts that have not published the desired mode for both Redis and Sentinel."""
+    """Return the hosts whose Redis or Sentinel has yet to report turning TLS on or off."""
     wanted = wants(state)
 
     def is_done(record: TlsRecord) -> bool:
@@ -181,7 +181,7 @@ def unit_steps(state: ClusterState) -> Iterator[Step]:
     if state.tls.material is not None and not state.tls.kept:
         yield KeepMaterial(state.tls.material)
     if not (state.pod.redis.current and state.pod.sentinel.current):
-        # The files come first, since a node that restarts reads its TLS settings from them.
+        # Wait until the config files are written, or a restart would load outdated TLS settings.
         return
     redis, sentinel = state.tls.redis, state.tls.sentinel
     if (redis is None and state.own_redis) or (sentinel is None and state.own_sentinel):
@@ -251,8 +251,8 @@ def _next_record(state: ClusterState) -> TlsRecord:
         for each in (redis, sentinel)
     )
     can_serve_tls = material is not None or Mode.TLS in (_mode(redis), _mode(old.redis))
-    # Report the old connections as closed only once Redis is seen to have switched between plain
-    # text and TLS. Until then it may accept more of them.
+    # Report the old connections as closed only after Redis has turned TLS on or off. Until then,
+    # clients can still open connections in the old mode.
     has_closed = _should_close_connections(state) and _mode(redis) is wanted
     return TlsRecord(
         wants=wanted if can_serve_tls else Mode.PLAIN,
@@ -273,9 +273,9 @@ def _requires_certificates(serves: ServedCertificate | None) -> bool:
 def _risks_false_failover(state: ClusterState) -> bool:
     """Whether Sentinels might promote the local replica although the primary is healthy.
 
-    A failover makes Sentinels reconnect. If the primary has already turned TLS on or off and they
-    have not, they cannot connect and flag it as down. Their existing connections to this replica
-    still work, so they could promote it.
+    This can happen while TLS is being turned on or off. A Sentinel that has not switched yet
+    cannot reconnect to a primary that has, as it must after a failover. That Sentinel flags the
+    primary as down, and could promote this replica over a connection that is still open.
     """
     redis = state.own_redis
     return (
@@ -322,7 +322,7 @@ def _own_cas(state: ClusterState) -> tuple[str, ...]:
     old = _own_record(state)
     material = state.tls.material
     served = {_mode(each) for each in (state.tls.redis, state.tls.sentinel)}
-    # Fall back to the published record if a node has not been queried.
+    # If the local Redis or Sentinel was not queried, use the TLS state from the unit databag.
     served |= {_mode(each) for each in (old.redis, old.sentinel) if None in served}
     if material is None:
         return old.authorities if Mode.TLS in (*served, wants(state)) else ()
@@ -377,8 +377,8 @@ def needs_certificate(state: ClusterState) -> bool:
 def _mode_at_start(state: ClusterState, node: str) -> Mode:
     """Return whether a node starts with TLS or in plain text.
 
-    It keeps the mode that it last used. A new node copies the primary's unit, or else follows
-    ``enable-tls``.
+    A node that has run before keeps its last mode. A new node uses the same mode as the primary's
+    unit, or follows ``enable-tls`` if that mode is unknown.
     """
     own = state.tls.records.get(state.host)
     primary = state.tls.records.get(state.recorded_primary or "")
@@ -391,7 +391,7 @@ def _at_start(state: ClusterState, node: str) -> ServedCertificate | None:
     if _mode_at_start(state, node) is Mode.PLAIN:
         return PLAIN
     if state.tls.material is None:
-        # While TLS is being disabled, a unit without a certificate switches ahead of the others.
+        # If TLS is being disabled anyway, start in plain text rather than wait for a certificate.
         return PLAIN if wants(state) is Mode.PLAIN else None
     return _latest(state, Mode.TLS)
 

@@ -4,7 +4,7 @@
 """Tracks which units run the refreshed charm, and whether a refresh or restart is safe.
 
 On deployment, the leader stores a digest of the charm's files in the peer databag. A unit
-publishes its own digest only if it differs, since each databag change triggers hooks.
+publishes its own digest only if the two differ, since each databag change triggers hooks.
 """
 
 from collections.abc import Iterator
@@ -100,7 +100,7 @@ def hosts_not_refreshed(state: ClusterState) -> tuple[str, ...]:
 
 
 def _started_hosts(state: ClusterState) -> tuple[str, ...]:
-    """Return the hosts that have joined. The others will start with the latest charm."""
+    """Return the hosts in the peer relation. Units that join later start with the latest charm."""
     return tuple(host for host in state.planned if host not in state.not_joined)
 
 

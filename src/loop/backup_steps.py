@@ -70,7 +70,7 @@ def _summary(report: Report) -> str:
 
 
 def end_jobs(hook: Hook) -> None:
-    """Finalise finished jobs without a full reconcile, so that an action sees its result."""
+    """Record the results of finished jobs now, so that an action need not run a full reconcile."""
     for step in backups.end_steps(collect_backups.jobs_view(hook)):
         try:
             EXECUTORS[type(step)](step, hook, None)
@@ -108,7 +108,7 @@ def _start_restore_test(
         is_dry_run=True,
         reserved_bytes=step.reserved_bytes,
     )
-    # Save a failure first. The process overwrites it unless it dies.
+    # Save a failed result in advance, in case the test process dies before writing its own result.
     names = request.origin.application, request.origin.model
     died = RestoreTest(*names, request.began_s, Outcome.FAILED, reason=messages.JOB_DIED)
     backup_process.save_restore_test(died)
@@ -151,7 +151,7 @@ def _update_archiver(_: backups.UpdateArchiver, hook: Hook, __: ClusterState) ->
 
 
 def _stop_archiver(*_: object) -> None:
-    """Kill the archiver. Its successor rereads any writes that were not uploaded."""
+    """Kill the archiver. The next archiver rereads from Redis any writes not yet uploaded."""
     ARCHIVER.signal(signal.SIGKILL)
     ARCHIVER.wait(_EXIT_LIMIT_S)
     if ARCHIVER.runs():

@@ -1,10 +1,10 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""Collects the ``ClusterState``. Anything with side effects belongs in a step.
+"""Collects the ``ClusterState`` without changing anything.
 
-The one exception: reading a secret for which only the latest revision matters also makes Juju
-track that revision.
+The one exception is that some secrets are read with ``refresh=True``, which makes Juju track their
+latest revision.
 """
 
 import logging
@@ -41,7 +41,7 @@ logger = logging.getLogger(__name__)
 T = TypeVar("T")
 
 _SNAPSHOT_TOLERANCE_S = 2.0
-"""A snapshot that predates the AOF by more than this was not written at shutdown."""
+"""An RDB file that is older than the AOF by more than this was not written at shutdown."""
 
 
 def collect(hook: Hook, trigger: Trigger = Routine()) -> ClusterState:  # noqa: B008  it is frozen
@@ -97,7 +97,7 @@ def _with_relations(hook: Hook, trigger: Trigger) -> ClusterState:
     own = first.tls.records.get(state.host, TlsRecord())
     return replace(
         state,
-        # The primary that revision 41 recorded may be outdated.
+        # During an upgrade from the legacy charm, the primary in the databag may be outdated.
         record_committed=first.recorded_primary is not None and not first.migration_pending,
         passwords=replace(state.passwords, are_committed=first.credentials is not None),
         restart_committed=first.restarting == state.restarting,
@@ -114,7 +114,8 @@ def _query_nodes(hook: Hook, state: ClusterState, query_all: bool) -> ClusterSta
     asked = collect_relations.add_logins(hook, seen)
     asked = collect_relations.add_served_certificates(hook, asked)
     if asked is not seen and pod_files.fingerprint(asked) != pod_files.fingerprint(state):
-        # The files depend on the nodes' live TLS configuration, so check them again.
+        # The desired config files depend on the TLS state that was just queried. Check again
+        # whether the files in the containers are up to date.
         asked = _with_images(hook, _with_containers(hook, asked))
     return asked
 
@@ -186,10 +187,10 @@ def _config(hook: Hook) -> Config:
 
 
 def _with_last_primary(hook: Hook, state: ClusterState) -> ClusterState:
-    """During a refresh from revision 41, ask the lowest unit's Redis which host is the primary.
+    """During an upgrade from the legacy charm, ask the first unit's Redis which host is primary.
 
     Pods are replaced in descending order, so only lower-numbered units still run the old
-    Sentinels. Once those have lost their majority, they cannot fail over and the answer is final.
+    Sentinels. Once the old Sentinels have lost their majority, the primary can no longer change.
     """
     legacy = state.volume.legacy_data
     if legacy is None or state.host not in state.planned:
@@ -300,7 +301,7 @@ def _with_files_before_start(hook: Hook, state: ClusterState) -> ClusterState:
 
 
 def _with_legacy_data(hook: Hook, state: ClusterState) -> ClusterState:
-    """Add the data that revision 41 or older left on the volume."""
+    """Add the write time and replication position of the data that the legacy charm left."""
     container = state.pod.redis
     if not container.ready or c.REDIS in container.running:
         return state
@@ -380,7 +381,7 @@ def _with_quorum_report(hook: Hook, state: ClusterState) -> ClusterState:
     try:
         report = hook.redis_agent.show_quorum(primary)
     except WorkloadError as e:
-        # The primary's unit may not have applied the option yet.
+        # The primary's unit may not have enabled ``failover-quorum`` yet.
         logger.info("%s", e)
         return state
     return replace(state, failover_quorum=replace(view, report=report))

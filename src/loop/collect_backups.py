@@ -27,13 +27,15 @@ def now_s() -> float:
 
 
 def jobs_view(hook: Hook) -> BackupsView:
-    """Return a view with only this pod's jobs."""
-    # Check for the process first, since it writes its final report before it exits.
+    """Return the state of this pod's backup and restore jobs, without the store settings."""
+    # Check whether the job is running before reading its report. In the opposite order, a job that
+    # finishes in between would appear to have died without a result.
     job_runs, reports = JOB.runs(), backup_process.reports()
     volume = None
     if not job_runs and (hook.stores or reports):
         try:
-            # Order matters: the pod agent writes the status before it removes the incoming file.
+            # Check for the downloaded backup before reading the restore status. The pod agent
+            # updates the status and then removes the file, so this order cannot miss both.
             has_incoming = hook.redis.exists(c.RESTORE_INCOMING)
             restore = hook.redis_agent.restore_status()
             volume = VolumeJobState(hook.redis.report(c.BACKUP_STATE), restore, has_incoming)
@@ -81,7 +83,7 @@ def restore_tests_view(hook: Hook) -> RestoreTestsView:
 
 def add_files(hook: Hook, state: ClusterState) -> ClusterState:
     if not state.pod.redis.services:
-        # The configuration directory is created together with the Pebble layer.
+        # Without a Pebble layer, the directory that holds these files does not exist yet.
         return state
     try:
         files = BackupFiles(hook.redis_agent.alarm(), hook.redis.exists(c.ARCHIVE_PROGRESS))

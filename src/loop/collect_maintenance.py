@@ -13,7 +13,7 @@ from core.values.maintenance import MaintenanceView
 
 
 def maintenance_view(hook: Hook, state: ClusterState) -> MaintenanceView:
-    """Return the pod agent's report."""
+    """Return the pod agent's report on pod placement and refresh progress."""
     if c.SERVICE_KEEPER not in state.pod.sentinel.running:
         return MaintenanceView()
     view = hook.sentinel_agent.maintenance_report()

@@ -38,7 +38,10 @@ def setup_view(hook: Hook, persistence: str) -> SetupView:
 
 
 def with_missing_modules(state: ClusterState, image: Image) -> Image:
-    """Mark modules that are in use but not in the image as missing: the data may need them."""
+    """Add to ``image.missing`` the enabled modules that the image lacks.
+
+    Redis must not start without these modules, since the data may depend on them.
+    """
     lacking = missing_modules(state.setup.in_use.modules, image)
     return replace(image, missing=(*image.missing, *(f"module {name}" for name in lacking)))
 

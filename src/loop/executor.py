@@ -78,7 +78,7 @@ def _renew_sentinel(step: s.RenewSentinel, hook: Hook, state: ClusterState) -> N
 
 
 def _hand_over(step: s.Handover, hook: Hook, state: ClusterState) -> None:
-    """The pod agent pauses writes, waits for the target, and sends SENTINEL FAILOVER."""
+    """Have the pod agent pause writes, let the target catch up, and send SENTINEL FAILOVER."""
     hook.any_agent(state).hand_over(step.source, step.target)
 
 
@@ -130,7 +130,7 @@ def _create_users(step: rotation.CreateUsersOnPeers, _: Hook, state: ClusterStat
 
     def create(node: tuple[str, str]) -> None:
         kind, host = node
-        # Only relation users go to Sentinel, where ``default`` is a different user.
+        # On Sentinel, create only relation users. Its ``default`` user is unrelated to Redis's.
         names = [n for n in step.users if kind == c.REDIS or acl.is_relation_user(n)]
         rules = [rule for rule in credentials.acl(kind) if rule.name in names]
         node_users.set_users(host, kind, rules, access)

@@ -3,8 +3,8 @@
 
 """The reconcile loop: collect, plan and execute, for as long as that makes progress.
 
-``next_decision`` is pure. ``run`` executes its decisions, both in the charm and in the unit tests'
-simulation.
+``next_decision`` is a pure function that plans one pass, and ``run`` executes the result. The
+charm and the simulation in the unit tests share both functions.
 """
 
 import enum
@@ -43,14 +43,13 @@ class LoopState:
 
     deadline_s: float
     handover_possible_s: float
-    """The last time at which another unit could still have taken over from this primary. A
-    departing unit measures its timeout from then."""
+    """When a handover from this unit last seemed possible. A departing unit's timeout for finding
+    a successor starts at this time."""
     first: ClusterState | None = None
     before: tuple[Step, ...] = ()
     """The steps of the last pass."""
     was_needed: bool = False
-    """Whether the previous pass delayed this unit's removal, because it may have data that no
-    remaining unit has."""
+    """Whether the previous pass found that this departing unit may have the only copy of data."""
     pause_s: float = c.PASS_PAUSE_S
 
 
@@ -100,7 +99,7 @@ def next_decision(loop: LoopState, state: ClusterState, now_s: float) -> Decisio
         # The unit may leave now; extend the deadline for a clean shutdown.
         loop = replace(loop, deadline_s=now_s + c.HOOK_BUDGET_S)
     loop = replace(loop, first=first, was_needed=needed)
-    # Always execute the first plan, or a slow unit would never act.
+    # Execute the first plan even after the deadline, or a slow unit would never make progress.
     must_act = is_first or any(step.needs_next_pass for step in loop.before)
     is_late = now_s > loop.deadline_s and not must_act
     if is_late and state.stopping and needed:
@@ -128,8 +127,8 @@ def next_decision(loop: LoopState, state: ClusterState, now_s: float) -> Decisio
 def _application_waits(act: Iterable[Step], state: ClusterState) -> bool:
     """Whether to end the hook early because a related application waits for these steps.
 
-    Juju commits databags when the hook ends, and each further pass would wait a second for an
-    unreachable unit.
+    The application sees databag changes only when the hook ends. Ending early matters only while
+    a unit is unreachable, because each further pass then spends a second on a connection timeout.
     """
     silent = {*state.planned} - state.redis.keys() - state.redis_refusals.keys()
     waits = state.queried_all and silent and isinstance(state.trigger, Routine)
@@ -147,7 +146,7 @@ def _has_switched_over(state: ClusterState, first: ClusterState) -> bool:
 
 
 def _waits_to_leave(state: ClusterState, needed: bool) -> bool:
-    """Whether a departing unit must keep polling in this hook, since it may get no later one."""
+    """Whether a departing unit must keep polling now, since this hook may be its last."""
     own = state.own_sentinel
     fails_over = state.is_leaving and own is not None and own.failing_over
     leaves = needed and (state.stopping or state.agreed_primary == state.host)
@@ -243,7 +242,8 @@ class HookDriver:
     def overrun(self, reasons: tuple[str, ...]) -> None:
         """Extend the last hook of a unit that must not leave yet.
 
-        Juju sets no limit for this hook. Meanwhile it may remove more units, even all of them.
+        Juju has no timeout for this hook. Reread goal-state, because more units, or even all of
+        them, may have been removed during the wait.
         """
         if reasons != self._logged_reasons:
             logger.info("This unit may not leave yet: %s", "; ".join(reasons))
@@ -282,7 +282,7 @@ def reconcile(hook: Hook, trigger: Trigger) -> ClusterState:
 
 
 def _handover_problem(hook: Hook, state: ClusterState) -> str | None:
-    """Return why a handover of this hook has failed, unless the primary has moved after all."""
+    """Return why a handover failed in this hook, or None if the primary has changed anyway."""
     failed = hook.failed_handover
     if failed is None or primary_of(state) not in (None, failed.primary):
         return None
@@ -300,7 +300,8 @@ def schedule_hook(hook: Hook, reasons: tuple[str, ...], state: ClusterState) -> 
     except WorkloadError as e:
         logger.info("The pod agent cannot wake the charm: %s", e)
         if state.passwords.are_in_databag or _UNFINISHED.intersection(reasons):
-            # The service that wakes the charm does not exist yet, and no other event may come.
+            # The pod agent's timer service does not exist yet, and Juju may send no other event.
+            # Send the Pebble notice directly instead.
             time.sleep(c.NOTICE_PAUSE_S)
             wake_now(hook, container)
 

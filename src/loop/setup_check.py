@@ -30,7 +30,7 @@ logger = logging.getLogger(__name__)
 def run(step: server_setup.CheckSetup, hook: Hook, state: ClusterState) -> None:
     """Check the ``modules`` and ``redis-conf`` options, and store the result for the next pass.
 
-    A result is stored even if the check fails, because no other step runs until there is one.
+    A result is stored even if the check fails, because a missing result blocks all other steps.
     """
     assert state.setup.request
     try:

@@ -3,9 +3,9 @@
 
 """Maps a ``ClusterState`` to unit and application statuses.
 
-Blocked means that the operator must act, waiting that the problem should resolve by itself, and
-maintenance that an operation is in progress. ops ranks maintenance above waiting, so progress is
-shown only if there is no problem that it could hide.
+Blocked means that the operator must act. Waiting means that the problem should resolve by itself.
+Maintenance means that an operation is in progress. ops ranks maintenance above waiting, so a
+maintenance status is reported only when it would not hide a fault.
 
 A departing unit's long-running hook sets its status directly (``waiting_to_leave``).
 """
@@ -66,7 +66,10 @@ class Rule:
 
 @dataclass(frozen=True)
 class Rules:
-    """The status rules of a unit or application. ops shows the first of the highest severity."""
+    """The status rules of a unit or application.
+
+    If several rules apply, ops shows the most severe status. Among equals, the first rule wins.
+    """
 
     problems: tuple[Rule, ...]
     """Faults, with causes listed before their effects."""
@@ -300,7 +303,7 @@ def _agreed_primary_down(state: ClusterState) -> str | None:
     return health.why_primary_is_down(state, primary, known)
 
 
-# Suppress faults that a restore or a TLS rollout explains
+# Suppression of faults that are expected during a restore or a TLS rollout
 
 
 def _primary_answers(state: ClusterState) -> bool:
@@ -310,7 +313,7 @@ def _primary_answers(state: ClusterState) -> bool:
 
 
 def _is_restoring(state: ClusterState) -> bool:
-    """Whether a restore explains that the primary refuses writes and the replicas are behind."""
+    """Whether a restore is loading, so that rejected writes and lagging replicas are expected."""
     return backup_progress.loading(state) is not None and _primary_answers(state)
 
 
