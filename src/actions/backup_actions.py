@@ -36,17 +36,22 @@ logger = logging.getLogger(__name__)
 WAIT_S = 10.0
 """How long an action waits for its job. No hook can run on the unit meanwhile."""
 BASE_WAIT_S = 20.0
-"""How long an action waits for a base backup that continuous backup has started."""
+"""How long an action waits for a running base backup to finish before starting its own job."""
 ASK_LIMIT_S = 100.0
-"""Timeout for listing backups. It outlasts the retries of store requests, so that the action
-reports the store's error and not a timeout."""
+"""Timeout for listing backups.
+
+It is longer than the time for which requests to the object store are retried. If the store is
+failing, the action can then report the store's error instead of a timeout.
+"""
 FINISHED = "finished"
 RESULT_LIMIT_BYTES = 130_000
 """The maximum size of an action result. Each result is one argument of action-set, and Linux
 limits an argument to 128 KiB."""
 MAX_HISTORY_ROWS = 300
-"""The maximum number of recovery windows or flushes to list. This many fit into an action result,
-even with the longest names."""
+"""The maximum number of rows in the ``periods`` and ``flushes`` results of ``list-backups``.
+
+The limit keeps each result below ``RESULT_LIMIT_BYTES``, even with the longest names.
+"""
 
 Row = dict[str, str | int]
 
@@ -173,8 +178,8 @@ class BackupActions(ops.Object):
             AdapterError: the job could not start, or failed.
         """
         if (latest := backup_process.latest_report(Work.BACKUP)) and latest.work is Work.BASE:
-            # Continuous backup started this job, not the operator, so wait for it instead of
-            # failing the action.
+            # The latest job is an automatic base backup, which the operator did not start. Give
+            # that backup time to finish, so that the action does not fail with a job conflict.
             JOB.wait(BASE_WAIT_S)
         if JOB.runs():
             raise JobError(messages.JOB_RUNS)
@@ -337,9 +342,10 @@ def _cells(row: Row) -> list[str]:
 def _render_within_limit(
     rows: Sequence[Row], render: Callable[[Sequence[Row]], str]
 ) -> tuple[str, str]:
-    """Render rows within the result size limit, and return a warning if any were cut.
+    """Render the backup list within ``RESULT_LIMIT_BYTES``; return the text and any warning.
 
-    The oldest rows lose their details first.
+    If the list is too long, backups are reduced to their ID and status, oldest first. If the list
+    is still too long, the oldest backups are omitted.
     """
     bare = [_bare_row(row["backup-id"]) for row in rows]
     detailed = listed = len(rows)

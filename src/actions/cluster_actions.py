@@ -110,8 +110,9 @@ class Actions(ops.Object):
             raise ActionError(messages.NO_SUCH_USER.format(user=user, users=names))
         elif user in chosen:
             raise ActionError(messages.CHOSEN_ELSEWHERE.format(user=user))
-        # Rotating again would lock out a client that has not acknowledged the last password.
-        # valkey-client has no explicit acknowledgement to wait for.
+        # Another rotation would lock out a client that still uses its previous password, so wait
+        # until the client acknowledges the current password. Clients of the valkey-client relation
+        # are exempt, because that interface has no explicit acknowledgement.
         is_taken = not credentials or user not in credentials.previous or acl.is_valkey_user(user)
         if not (is_taken and password_rotation.is_settled(state)):
             apps = (each.app for each in state.clients.related if each.user == user)
@@ -185,8 +186,8 @@ class Actions(ops.Object):
         reason = upgrade.why_not_now(state)
         if reason is not None:
             raise ActionError(messages.NOT_NOW.format(reason=state.with_unit_names(reason)))
-        # A refresh replaces the lowest-numbered pod last. If that unit is the primary, only one
-        # handover is needed.
+        # Make the lowest-numbered unit the primary. A refresh replaces that unit's pod last, so
+        # the primary then has to move only once during the refresh.
         last = state.planned[0]
         if state.agreed_primary != last:
             state = self._switch(state, last)

@@ -43,7 +43,10 @@ class RefreshActions(ops.Object):
         return self._release(state, ends_pause=False)
 
     def _collect(self) -> ClusterState:
-        """Return the state with live refresh progress, since the report file may be stale."""
+        """Return the cluster state, with the refresh progress read directly from Kubernetes.
+
+        The progress in the pod agent's report file may be out of date.
+        """
         state = collect(self._hook, Overview())
         return replace(state, maintenance=self._hook.sentinel_agent.show_refresh())
 

@@ -26,7 +26,7 @@ from relations import object_stores
 logger = logging.getLogger(__name__)
 
 CHECK_LIMIT_S = 30.0
-"""How long an action waits for the pod agent to check a source."""
+"""How long ``follow`` waits for the pod agent to check the Redis to replicate from."""
 
 _FENCE_MESSAGES = {
     SourceFence.NONE: messages.SOURCE_NOT_HELD,
@@ -55,8 +55,9 @@ class StandbyActions(ops.Object):
             return self._follow(event, state)
         except ActionError:
             if standby.was_promoted(state) and state.standby.order:
-                # Checking the source cleared the old replication order from the peer databag. Put
-                # it back, so that the former source is still monitored for writes.
+                # ``_check_source`` removed the previous replication request from the peer databag.
+                # Put the request back, so that this promoted application keeps monitoring its
+                # former source for writes.
                 execute(self._hook, SetAppData(c.ORDER_KEY, state.standby.order.encode()), state)
                 reconcile(self._hook, Routine())
             raise
@@ -71,7 +72,7 @@ class StandbyActions(ops.Object):
             raise ActionError(messages.NEEDS_CONSENT)
         saves = has_data and bool(self._hook.stores) and not event.params.get("skip-backup")
         if saves:
-            # Validate the store settings now, before writes are fenced.
+            # Fail now if the backup store is misconfigured, before Redis is made read-only.
             object_stores.request(self._hook, Work.BACKUP)
         for step in standby.begin_steps(state, report, replaces_data, saves):
             execute(self._hook, step, state)
@@ -81,12 +82,15 @@ class StandbyActions(ops.Object):
         return results | ({"warning": report.warning} if report.warning else {})
 
     def _check_source(self, state: ClusterState) -> tuple[ClusterState, SourceReport]:
-        """Wait for the pod agent's check of the source. Raises ActionError if it fails."""
+        """Wait until the pod agent has checked the Redis to replicate from.
+
+        Raises ActionError if the check fails or times out.
+        """
         if not state.standby.secret:
             raise ActionError(messages.NO_SOURCE)
         if state.standby.order and not standby.current_order(state):
-            # The peer databag has an outdated order to replicate. Clear it, so that the pod agent
-            # checks the source as a new one.
+            # The peer databag still has a replication request that no longer applies. Remove the
+            # request, so that the pod agent checks the source as if it were newly configured.
             execute(self._hook, SetAppData(c.ORDER_KEY, ""), state)
             state = reconcile(self._hook, Routine())
         deadline_s = time.monotonic() + CHECK_LIMIT_S
@@ -117,8 +121,9 @@ class StandbyActions(ops.Object):
             text = messages.NOT_PROMOTED.format(reason=state.with_unit_names(str(e)))
             logger.warning("%s", text)
             raise ActionError(text) from e
-        # The term counts switches between writable and read-only. The primary may not have seen
-        # the latest one in the peer databag yet, so make sure to exceed that too.
+        # The term is a counter of this application's switches between writable and read-only. The
+        # primary's counter may lag behind the counter in the peer databag, so make sure that the
+        # stored value increases.
         term = max(promotion.term, standby.term(state) + 1)
         execute(self._hook, SetAppData(c.TERM_KEY, str(term)), state)
         results = _results(state, promotion)

@@ -18,9 +18,11 @@ from loop.collect import collect
 from loop.reconciler import execute, schedule_hook
 
 NAMED_UNITS = 3
-"""How many unit hostnames a standby gets, starting at unit 0, whether or not those units exist.
-This list stays valid through failovers and scaling, and unlike a replica Service it does not need
-``juju trust``."""
+"""The number of unit hostnames in the ``replicas`` result of ``get-follower-credentials``.
+
+The hostnames start at unit 0, whether or not those units exist. A fixed list stays valid through
+failovers and scaling. A Kubernetes Service for the replicas would need ``juju trust``.
+"""
 
 
 class StandbyCredentialsActions(ops.Object):
@@ -62,7 +64,7 @@ class StandbyCredentialsActions(ops.Object):
         return f"{host}:{c.REDIS_PORT}"
 
     def _collect(self) -> tuple[ClusterState, str]:
-        """Return the state and the standby password, which is empty if none was issued."""
+        """Return the cluster state and the password that standbys log in with (empty if unset)."""
         require_leader(self._hook)
         state = collect(self._hook)
         if state.passwords.are_refused:

@@ -3,8 +3,8 @@
 
 """Reads backups and timelines from the object store.
 
-A timeline is an unbroken series of replication stream segments from continuous backup. Reading one
-takes few requests, however old it is.
+Continuous backup uploads the replication stream in pieces called segments. A timeline is a series
+of segments without gaps. Reading a timeline takes only a few requests, regardless of its age.
 """
 
 import logging
@@ -45,7 +45,10 @@ def read_manifest(store: Store, file: str) -> Manifest:
 def read_manifests(
     store: Store, names: Sequence[str], limit_s: float | None = None
 ) -> list[Manifest]:
-    """Return a manifest for each backup. One that was not read in time has only its name."""
+    """Return the manifest of each named backup.
+
+    If a manifest cannot be read within ``limit_s``, its entry contains only the backup ID.
+    """
     pool = futures.ThreadPoolExecutor(_READS_AT_ONCE)
     try:
         reads = {name: pool.submit(read_manifest, store, f"{name}{MANIFEST}") for name in names}
@@ -71,10 +74,10 @@ def read_manifests(
 
 
 def own_backups(store: Store, origin: Origin, since_s: float = 0) -> list[Manifest]:
-    """Return the backups of this application since a time, the newest first.
+    """Return this application's backups made since ``since_s``, the newest first.
 
-    Raises:
-        StoreError: even for one unreadable manifest, which retention would treat as deleted.
+    Raises StoreError if any manifest is unreadable. Skipping that manifest would make the
+    retention policy act as if the backup had been deleted.
     """
 
     def read(name: str) -> Manifest:
@@ -93,7 +96,7 @@ def own_backups(store: Store, origin: Origin, since_s: float = 0) -> list[Manife
 
 
 def read_restore_tests(store: Store) -> list[RestoreTest]:
-    """Return the latest result of each application, the newest first."""
+    """Return each application's latest restore test result, the newest first."""
     results = []
     for name in store.names(RESTORE_TESTS):
         path = f"{RESTORE_TESTS}/{name}"
@@ -149,7 +152,7 @@ def segments(store: Store, timeline: Timeline, from_ms: int, until_ms: int) -> l
 
 
 def latest_segments(store: Store, timeline: Timeline) -> list[Segment]:
-    """Return the segments of the last hour that has any, the oldest first."""
+    """Return the segments in the timeline's newest non-empty hourly folder, the oldest first."""
     folders = timelines.hour_folders(timeline.name, timeline.first_ms, timeline.last_hour_ms)
     for folder in reversed(folders):
         if found := segments_in(store, timeline, folder):
@@ -163,7 +166,7 @@ def last_segment(store: Store, timeline: Timeline) -> Segment | None:
 
 
 def periods(store: Store, manifests: Iterable[Manifest]) -> list[RecoveryWindow]:
-    """Return the recovery windows that start from these backups, oldest first."""
+    """Return the time ranges that can be restored from the given base backups, oldest first."""
     bases = [each.base for each in manifests if each.base]
 
     def recovery_window(timeline: Timeline) -> RecoveryWindow | None:
@@ -178,8 +181,12 @@ def periods(store: Store, manifests: Iterable[Manifest]) -> list[RecoveryWindow]
 def chain(
     store: Store, period: RecoveryWindow, base: Base, time_ms: int
 ) -> list[Segment] | MissingSegments:
-    """Return the segments from a base backup up to a time, or the missing range."""
-    # Start an hour early: a lagging replica's snapshot is older than its timestamp.
+    """Return the segments to replay on the backup ``base`` in order to reach ``time_ms``.
+
+    If the store lacks some of those segments, return the missing offset range instead.
+    """
+    # List from one hour before the base backup. If the backup was taken on a lagging replica, its
+    # data is older than its timestamp, so earlier segments are needed too.
     from_ms = max(period.timeline.first_ms, base.time_ms - timelines.HOUR_MS)
     # No segments are written during an outage, so the first one after ``time_ms`` may be over an
     # hour later. In that case, list up to the end of the recovery window.

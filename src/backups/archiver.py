@@ -1,10 +1,11 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""The continuous backup process, which uploads the segments that the pod agent produces.
+"""The continuous backup process, which uploads segments of the replication stream.
 
-It reads a request and runs until a hook kills it. Four threads buffer segments, upload them, check
-for a base backup, and receive new credentials and keys.
+The process reads a ``JobRequest`` from stdin and runs until a hook kills it. It has one thread for
+each of four tasks: reading segments from the pod agent, uploading segments, checking that a base
+backup exists, and receiving new credentials and encryption keys.
 """
 
 import collections
@@ -32,13 +33,19 @@ logger = logging.getLogger(__name__)
 BUFFER_BYTES = 64 << 20
 _MAX_POSITIONS = 1000
 _RETRY_S = 10.0
-"""How long a request is retried before the status shows the error. Retries then continue."""
+"""How long a failing object store request is retried before the unit status shows the error.
+
+The archiver keeps retrying afterwards.
+"""
 _PAUSE_S = 1.0
 _BASE_PAUSE_S = 2.0
 _PATIENCE_S = 30.0
-"""How long the stream may be unavailable, as in a failover, before the status shows it."""
+"""How long the replication stream may be unavailable before the unit status shows a problem.
+
+Short interruptions are normal, for example during a failover.
+"""
 _REMINDER_S = 10.0
-"""The interval between notices that request a base backup."""
+"""The interval between the Pebble notices that ask the charm to make a base backup."""
 
 
 class Pending(NamedTuple):
@@ -47,7 +54,10 @@ class Pending(NamedTuple):
 
 
 class Uploaded(NamedTuple):
-    """The store, timeline and key of the latest upload, which a base backup must match."""
+    """Where the latest segment was uploaded, and which key encrypted it.
+
+    A base backup is usable only if it has the same store, timeline and key.
+    """
 
     store: Store
     timeline: Timeline
@@ -95,7 +105,11 @@ class Archiver:
         self._stalled_since_s: float | None = None
 
     def run(self) -> None:
-        """Upload segments until a newly configured store lacks the last uploaded segment."""
+        """Upload segments continuously.
+
+        Returns if the store settings change and the new store does not end with the last uploaded
+        segment. The archiver then has to be restarted.
+        """
         _in_background(self._receive_requests)
         opened, uploader = self._open()
         self._latest.extend(uploader.found)
@@ -108,8 +122,8 @@ class Archiver:
             cut, key_id = self._buffer.oldest()
             if self.request.store != opened.store:
                 opened, uploader = self._open()
-                # Also accept the pending segment: its upload may have succeeded although the
-                # response was lost.
+                # The store should end with the last uploaded segment. It may also end with the
+                # pending segment, if that upload succeeded but the response was lost.
                 if uploader.last_found not in (last, cut.segment):
                     logger.info("The new store has a different stream; restarting")
                     self.stop()
@@ -163,7 +177,7 @@ class Archiver:
             logger.debug("%s", e)
 
     def _watch_base(self) -> None:
-        """Request a base backup from the charm whenever the timeline has none."""
+        """Ask the charm for a base backup whenever the current timeline lacks a usable one."""
         based, base, checked_s, reminded_s, problem = None, None, 0.0, 0.0, ""
         while not self._stopped.wait(_BASE_PAUSE_S):
             if self._uploaded is None or self._report.store_problem or JOB.runs():
@@ -222,7 +236,7 @@ class Archiver:
     # The report
 
     def _update(self, **changes: Any) -> None:
-        """Save the report if it changes, and wake the charm if a status changes with it."""
+        """Update the archiver's report file, and trigger a hook if the unit status is affected."""
         with self._lock:
             before = self._report
             self._report = report = replace(before, **changes)
@@ -246,7 +260,10 @@ def main() -> None:
     archiver = Archiver(process.start("%(asctime)s %(message)s"), agent)
 
     def crash(error: BaseException | None) -> None:
-        """Log the error and exit. The pod agent notices the stall and triggers a hook."""
+        """Log the error and exit.
+
+        The pod agent later notices that uploads have stopped, and triggers a hook.
+        """
         process.log_crash(error or RuntimeError(), archiver.request)
         os._exit(1)
 

@@ -43,7 +43,8 @@ def delete_outdated(store: Store, request: JobRequest) -> str:
 
 
 def _trim(store: Store, timeline: Timeline, base: Base) -> None:
-    # Update the metadata first, so that no listed recovery window lacks segments.
+    # Advance the timeline's start before deleting segments. Otherwise list-backups could show a
+    # recovery window whose segments are already gone.
     _move_start(store, timeline.name, base.offset, timeline.first_ms)
     count, kept_ms = _delete_segments(store, timeline, base.offset, base.time_ms)
     if count or kept_ms // timelines.HOUR_MS > timeline.first_ms // timelines.HOUR_MS:
@@ -70,10 +71,11 @@ def _move_start(store: Store, name: str, first: int, first_ms: int) -> None:
 def _delete_segments(
     store: Store, timeline: Timeline, offset: int | None, until_ms: int
 ) -> tuple[int, int]:
-    """Delete the segments up to ``offset`` (all if None) in the folders up to ``until_ms``.
+    """Delete the segments that end at or before replication offset ``offset`` (all if None).
 
-    Lists one hour at a time to bound memory. Returns the number deleted, and a lower bound on the
-    times of the remaining segments.
+    Only the hourly folders up to ``until_ms`` are searched, one at a time to limit memory use.
+    Returns the number of deleted segments, and the end time of the oldest remaining segment (at
+    most ``until_ms``).
     """
     count, kept_ms = 0, until_ms
     for folder in timelines.hour_folders(timeline.name, timeline.first_ms, until_ms):

@@ -1,7 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""The recovery windows and flushes that ``backups.worker`` returns to ``list-backups``."""
+"""The point-in-time recovery data for ``list-backups``: recovery windows and flush commands."""
 
 import json
 from collections.abc import Sequence
@@ -13,7 +13,7 @@ from core.backup_format.timelines import RecoveryWindow
 
 @dataclass(frozen=True)
 class Span:
-    """A recovery window, or a gap between two."""
+    """A time range that is either a recovery window or a gap between two recovery windows."""
 
     from_ms: int
     until_ms: int
@@ -25,7 +25,10 @@ class Span:
 
 @dataclass(frozen=True)
 class FlushEntry:
-    """A ``FLUSHALL`` or ``FLUSHDB``, with the restore time that undoes it."""
+    """A ``FLUSHALL`` or ``FLUSHDB`` command that continuous backup has recorded.
+
+    Restoring to ``time_ms`` recovers the data as it was just before the command.
+    """
 
     time_ms: int
     command: str

@@ -18,11 +18,14 @@ PROGRESS_PERIOD_S = 3.0
 
 
 class CancelledError(Exception):
-    """Raised by the SIGTERM handler on ``cancel-backup``, so it can occur anywhere."""
+    """The ``cancel-backup`` action has cancelled the job.
+
+    The SIGTERM handler raises this error, so it can interrupt any statement.
+    """
 
 
 class Reporter:
-    """Keeps the report of this process, and saves it for hooks if ``is_shown``."""
+    """Tracks a job's progress. With ``is_shown``, saves each update to a file that hooks read."""
 
     def __init__(self, request: JobRequest, is_shown: bool = True):
         self.report, self._is_shown = request.first_report, is_shown

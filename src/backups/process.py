@@ -33,14 +33,14 @@ def open_store(request: JobRequest, retry_s: float = RETRY_S) -> Store:
 
 
 def log_crash(error: BaseException, request: JobRequest) -> str:
-    """Log the traceback; return the reason to show."""
+    """Log the traceback with secrets redacted, and return a one-line message for the operator."""
     logger.error("%s", _without_secrets("".join(traceback.format_exception(error)), request))
     summary = " ".join(_without_secrets(f"{type(error).__name__}: {error}", request).split())
     return messages.JOB_CRASHED.format(error=summary[:200])
 
 
 def _without_secrets(text: str, request: JobRequest) -> str:
-    """Redact keys from text, since an unexpected error may quote its input."""
+    """Redact encryption keys and store credentials, which an unexpected error may quote."""
     info = request.store.info
     secrets = f"{request.keys} {info.get('secret-key', '')} {info.get('access-key', '')}"
     for word in sorted(secrets.split(), key=len, reverse=True):

@@ -31,26 +31,35 @@ class JobRequest:
     store: StoreSettings
     origin: Origin
     keys: str = field(default="", repr=False)
-    """The age identities that decrypt backups, one per line. The first also encrypts."""
+    """The private keys (``age`` format) that decrypt backups, one per line.
+
+    New backups are encrypted with the first key.
+    """
     began_s: float = 0.0
-    """The start time, which also names any backup that the job creates."""
+    """The job's start time. If the job creates a backup, the backup ID is derived from it."""
     restores: str = ""
-    """The backup to restore or, with ``to_time``, an optional base backup."""
+    """The ID of the backup to restore.
+
+    In a point-in-time restore (``to_time``), the ID is optional and selects the base backup.
+    """
     to_time: str = ""
-    """The time to restore, or ``latest``."""
+    """The target timestamp of a point-in-time restore, or ``latest``."""
     timeline: str = ""
     """The timeline for ``to_time``, if the operator chose one."""
     started_empty_ms: int = 0
     """When the action ``start-empty`` last ran."""
     saves: bool = True
-    """Back up the current data before restoring."""
+    """Whether to back up the current data before restoring."""
     is_dry_run: bool = False
     """Verify the restore without replacing any data."""
     reserved_bytes: int = 0
     """The disk space that a dry run must leave free for Redis."""
     allows_failed_commands: bool = False
     due_s: float = 0.0
-    """When a scheduled backup was due. It is skipped if the store has one from then or later."""
+    """When the scheduled backup was due.
+
+    The job makes no new backup if the store already has a backup from this time or later.
+    """
     retention: Retention = Retention()
 
     @property

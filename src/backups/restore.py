@@ -28,7 +28,10 @@ logger = logging.getLogger(__name__)
 
 _READS_AHEAD = 8
 _START_BYTES = 1 << 20
-"""Enough of a backup to read its header, even if it is encrypted and compressed."""
+"""How many bytes to read from the start of a backup in order to check its RDB header.
+
+This is enough even if the backup is encrypted and compressed.
+"""
 
 
 def restore(job: Job) -> None:
@@ -50,7 +53,8 @@ def run_plan(job: Job, plan: RestorePlan) -> None:
         exchange.send(_backup_blocks(job, plan))
         exchange.send(_segment_blocks(job, plan.segments))
         if not request.is_dry_run:
-            # Too late to cancel: the pod agent finishes the restore even without this process.
+            # Ignore cancel-backup from here on: the pod agent has all the data, and would finish
+            # the restore even if this process exited.
             signal.signal(signal.SIGTERM, signal.SIG_IGN)
             reporter.update(state=JobState.LOADS, text="")
             agent.notify()
@@ -103,7 +107,10 @@ def _segment_blocks(job: Job, segments: Sequence[Segment]) -> Iterator[bytes]:
 
 
 def _fetched(store: Store, segments: Sequence[Segment]) -> Iterator[Iterator[bytes]]:
-    """Prefetch segments in parallel: most are small, so request latency dominates."""
+    """Yield the content of each segment in order, downloading several segments in parallel.
+
+    Most segments are small, so sequential downloads would be limited by request latency.
+    """
     pool = futures.ThreadPoolExecutor(_READS_AHEAD)
     try:
         reads = (pool.submit(_read, store, each) for each in segments)

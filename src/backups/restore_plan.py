@@ -24,18 +24,18 @@ class RestorePlan:
     manifest: Manifest
     """The backup's metadata. For a manually uploaded file, only the size is known."""
     point: Point | None
-    """None unless this is a point-in-time restore."""
+    """The target of a point-in-time restore; None when restoring only a backup."""
     segments: Sequence[Segment]
     warning: str
 
     @property
     def name(self) -> str:
-        """The backup or the time, as the status shows it."""
+        """The backup ID or target timestamp that names this restore in the unit status."""
         return timestamps.format_ms(self.point.time_ms) if self.point else self.backup
 
 
 def make(store: Store, request: JobRequest) -> RestorePlan:
-    """Return the plan for a request. Raises AdapterError if the store cannot restore that."""
+    """Return the plan for a restore. Raises AdapterError if the data is not available."""
     backup, point, segments, warning = request.restores, None, [], ""
     if request.to_time:
         point, warning = _find_point(store, request)
@@ -100,7 +100,11 @@ def _target(request: JobRequest) -> Target:
 def _unusable(
     store: Store, periods: Sequence[RecoveryWindow], target: Target, after_ms: int
 ) -> str:
-    """Describe a relevant timeline that has no recovery window; empty if there is none."""
+    """Return a message about a timeline that cannot be restored; empty if none is found.
+
+    A timeline is reported if its metadata is unreadable. A timeline without a base backup is
+    reported if it belongs to the target application and starts after ``after_ms``.
+    """
     usable = {each.timeline.name for each in periods}
     for file in sorted(store.names(timelines.FOLDER), reverse=True):
         name = file.removesuffix(timelines.DESCRIPTION)

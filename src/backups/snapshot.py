@@ -3,9 +3,11 @@
 
 """Makes a full backup.
 
-Each backup has two objects: an RDB file named after the backup, and a manifest, which is written
-last. Only backups with a manifest are listed. A third object, ``NAME.UNIT.unfinished``, marks a
-backup in progress, and distinguishes a killed job's leftovers from an operator's file.
+A backup consists of two objects in the store: an RDB file and a manifest. The manifest is written
+last, and only backups with a manifest are listed.
+
+While a backup runs, the store also has a marker object, ``NAME.UNIT.unfinished``. If the job is
+killed, the marker shows that the RDB file is safe to delete and was not uploaded by an operator.
 """
 
 import json
@@ -31,14 +33,16 @@ def create(job: Job) -> None:
     """Upload a snapshot, named after the request's start time."""
     request, store = job.request, job.store
     name, origin = name_at(request.began_s), request.origin
-    # Access the store first, to fail before Redis starts a snapshot.
+    # List the store first, so that an unreachable store fails the job before Redis takes a
+    # snapshot.
     marks = [each for each in store.names() if each.endswith(UNFINISHED)]
     own = f".{origin.unit.replace('/', '-')}{UNFINISHED}"
-    # A unit makes one backup at a time, so its existing markers belong to interrupted backups.
-    # Delete those first, since they may have filled the store.
+    # A unit makes one backup at a time, so any in-progress marker of this unit was left by an
+    # interrupted backup. Delete interrupted backups first, since they may have filled the store.
     _remove_unfinished(store, origin, [each for each in marks if each.endswith(own)])
     expected_bytes, mark = job.agent.measure().bytes, name + own
-    # If two units start in the same second, at least one sees the other's marker.
+    # Two units that start in the same second would use the same backup name. Each unit writes its
+    # marker before listing the store, so at least one unit detects the conflict.
     store.write(mark, json.dumps(asdict(origin)).encode())
     if any(each.startswith(name) and each != mark for each in store.names()):
         store.delete(mark)
@@ -72,13 +76,17 @@ def show_progress(job: Job, rate: int) -> None:
     except AdapterError as e:
         logger.info("Cannot read the backup's progress: %s", e)
         return
-    # Redis reports 0 until it has an estimate, and 100 before the upload has finished.
+    # Hide 0%, which means that Redis has no estimate yet. Show at most 99%, because Redis reports
+    # 100% before the upload has finished.
     if percent:
         job.reporter.update(text=messages.BACKUP_RUNS.format(percent=min(percent, 99), rate=rate))
 
 
 def _remove_unfinished(store: Store, origin: Origin, marks: Sequence[str]) -> None:
-    """Remove this application's markers, and their uploads that have no manifest."""
+    """Delete the in-progress markers in ``marks`` that belong to this application.
+
+    If a marked backup has no manifest, it is incomplete, and its upload is deleted too.
+    """
     try:
         names = set(store.names() if marks else ())
         for mark in dict.fromkeys(marks):

@@ -29,7 +29,7 @@ from workload.backup_agent import BackupAgent
 logger = logging.getLogger(__name__)
 
 ARCHIVE_WAIT_S = 60.0
-"""How long a test waits for continuous backup to reach the test's start time."""
+"""How long a restore test waits for continuous backup to upload writes made before the test."""
 _ARCHIVE_PAUSE_S = 5.0
 
 
@@ -57,7 +57,7 @@ def _test(request: JobRequest, agent: BackupAgent) -> RestoreTest:
         else:
             request = replace(request, restores=_newest_backup(store, request))
         reporter.update(name=request.name)
-        # Exclude the wait for the archiver from the duration; a real restore has none.
+        # Restart the timer: a real restore would not wait for continuous backup to catch up.
         started_s = time.monotonic()
         _dry_run(Job(request, store, agent, reporter))
         outcome, reason = Outcome.PASSED, ""
@@ -113,8 +113,8 @@ def _dry_run(job: Job) -> None:
     except NoRoomError:
         raise
     except JobError:
-        # The pod agent's error can mislead: a corrupt header looks like a wrong key. Compare the
-        # size and checksum with the manifest, to report corruption as such.
+        # The pod agent may report a corrupt backup as a wrong encryption key. Check the backup's
+        # size and checksum, and raise a more accurate error if they differ from the manifest.
         _check_against_manifest(job.store, plan)
         raise
 

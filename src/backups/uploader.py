@@ -17,14 +17,17 @@ CHECK_PERIOD_S = 60.0
 
 
 class Uploader:
-    """Appends to an application's latest timeline. The constructor reads the store."""
+    """Appends segments to an application's latest timeline.
+
+    The constructor queries the object store to find that timeline.
+    """
 
     def __init__(self, store: Store, origin: Origin):
         self.store, self._origin = store, origin
         own = archive.own_timelines(store, origin)
         self.timeline = own[-1] if own else None
         self.oldest_ms = own[0].first_ms if own else 0
-        """The approximate end time of the oldest segment, or 0 if there is none."""
+        """The approximate end time of the oldest stored segment; 0 if no segment is stored."""
         self.found: list[Segment] = archive.latest_segments(store, own[-1]) if own else []
         """The latest segments that the store had at startup, oldest first."""
         self._checked_s = time.monotonic()
@@ -50,8 +53,8 @@ class Uploader:
     def _write_metadata(self, wanted: Timeline) -> Timeline:
         stored = archive.read_timeline(self.store, wanted.name)
         if stored:
-            # Keep the start position that is in the store: retention advances it when it deletes
-            # old segments.
+            # Do not overwrite the timeline's stored start position. The retention cleanup, which
+            # runs in another process, advances that position when it deletes old segments.
             wanted = replace(wanted, first=stored.first, first_ms=stored.first_ms)
         if wanted != stored:
             self.store.write(wanted.path, wanted.encode().encode())

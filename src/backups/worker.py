@@ -28,10 +28,12 @@ from workload.backup_agent import BackupAgent
 logger = logging.getLogger(__name__)
 
 _LIST_RETRY_S = 5.0
-"""How long store requests are retried for ``list-backups``. It is short, so that the action can
-report the error before it times out."""
+"""How long ``list-backups`` retries a failing object store request.
+
+The time is short, so that the action reports the store's error instead of timing out.
+"""
 _LIST_LIMIT_S = 40.0
-"""After this time, the remaining backups are listed without manifest details."""
+"""The time limit for reading manifests. A backup whose manifest is unread is listed by ID only."""
 
 
 def run(request: JobRequest, agent: BackupAgent) -> None:
@@ -61,7 +63,10 @@ def cancel(*_: object) -> None:
 
 
 def back_up(job: Job) -> None:
-    """Create a backup, unless the scheduled one already exists, then apply retention."""
+    """Create a backup, then delete expired backups.
+
+    A scheduled job does nothing if a backup has already been made since the job was due.
+    """
     request, store, agent, reporter = job
     if request.work is Work.SCHEDULE:
         if found := archive.own_backups(store, request.origin, request.due_s):
@@ -71,7 +76,7 @@ def back_up(job: Job) -> None:
     try:
         snapshot.create(job)
     except AdapterError:
-        # Apply retention anyway, in case the store is full.
+        # Delete expired backups anyway: this backup may have failed because the store is full.
         if problem := delete_outdated(store, request):
             logger.warning("%s", problem)
         raise
@@ -80,7 +85,10 @@ def back_up(job: Job) -> None:
 
 
 def _note_backup(agent: BackupAgent, name: str) -> None:
-    """Record the running backup on the volume. Best effort, since the volume may be full."""
+    """Write the running backup's name to the volume, so that an interruption can be detected.
+
+    Errors are only logged, because a full volume must not prevent a backup.
+    """
     try:
         agent.note_backup(name)
     except AdapterError as e:

@@ -1,13 +1,15 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""Secrets shared with related applications.
+"""Creates, grants and removes the Juju secrets that this charm shares with related applications.
 
-The leader never reads them, since tracking a revision would keep it from becoming obsolete.
+The leader never reads the content of these secrets. Reading would make the leader track a secret
+revision, and Juju does not report a tracked revision as obsolete.
 
-Juju rejects a grant to a dying relation when it commits the hook, and delivers relation-broken
-only after a successful hook. To avoid an endless retry, a secret is granted only until its ID is
-published, and at most once per ``HOLD_S``.
+Granting a secret to a dying relation makes the hook fail. If every retry of the hook repeated the
+grant, the unit would never get to relation-broken. Two rules prevent that loop. A secret is not
+granted again once its ID is in the relation databag. A failed grant is not repeated for ``HOLD_S``
+seconds.
 """
 
 import time
@@ -21,17 +23,23 @@ from context.peers import translate_secret_errors
 from errors import SecretError
 
 HOLD_S = 60.0
-"""Delay before repeating a grant; long enough for a dying relation to be removed."""
+"""The minimum time between two attempts to grant the same secret.
+
+A grant to a dying relation fails the hook. This delay gives Juju time to remove the relation.
+"""
 
 
 def grant(
     hook: Hook, relation: ops.Relation, contents: Mapping[str, Mapping[str, str]]
 ) -> dict[str, str]:
-    """Write secrets, grant them to a relation and return their IDs, all by label. Leader only.
+    """Write secrets and grant them to a relation. Leader only.
 
-    The caller publishes the IDs in the application databag of that relation. All secrets are
-    written before any is granted. Otherwise a failed write would leave a grant without a published
-    ID, which the next attempt would mistake for a grant that Juju rejected.
+    ``contents`` and the returned secret IDs are keyed by secret label. The caller must publish the
+    IDs in the relation's application databag: if an ID is missing there, the next call assumes
+    that Juju rejected the grant.
+
+    All secrets are written before any is granted, so that a failed write cannot leave a secret
+    granted with its ID unpublished.
 
     Raises:
         SecretError: a recent grant was not committed, so Juju may reject this one too.

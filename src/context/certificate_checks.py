@@ -19,17 +19,18 @@ from core.parsers import pem
 from core.values.access import Material, digest
 
 MAX_CA_KIB = 64
-"""The size above which a CA file counts as a general-purpose bundle.
+"""The size above which a CA file is treated as a general-purpose bundle of CAs.
 
-Such a bundle is never trusted as a whole, because Redis accepts client certificates from every CA
-that it trusts. The CAs also go into the peer relation, which every hook reads.
+The charm never trusts a whole bundle, for two reasons. Redis would accept client certificates from
+every CA in the bundle. The bundle would also be copied to the peer databag, which every hook
+reads.
 """
 _MIN_RSA_BITS = 2048
 """OpenSSL refuses shorter keys."""
 
 
 class MaterialError(Exception):
-    """There is no usable certificate. An empty message means that it is not issued yet."""
+    """There is no usable certificate. The message is empty if issuance is still pending."""
 
 
 class NoRootError(MaterialError):
@@ -50,8 +51,9 @@ def check(
 ) -> Material:
     """Check that a certificate, its key and its CAs are valid and match.
 
-    ``cert`` starts with the server certificate. ``names`` labels the three inputs in errors.
-    ``client_ca`` has the CAs trusted for clients, and defaults to ``ca``.
+    The first certificate in ``cert`` must be the server's. ``names`` gives the names to use for
+    ``cert``, ``key`` and ``ca`` in error messages. ``client_ca`` contains the CAs that may sign
+    client certificates, and defaults to ``ca``.
     """
     cert_name, key_name, ca_name = names
     own, *sent = _certificates(cert, cert_name)
@@ -77,8 +79,9 @@ def check(
     if is_bundle(ca) or is_bundle(client_ca):
         client_ca = ""
     if client_ca != ca:
-        # Redis verifies both servers and clients with one CA file. Besides the client CAs, include
-        # only the CAs of this unit's own chain, which are enough to verify the servers.
+        # Redis uses one CA file to verify both servers and clients, so every CA in the file can
+        # authenticate clients. Limit the file to the client CAs and the CAs in this unit's own
+        # chain, which are enough to verify the other servers.
         ca = _encode([each for each in path if each in trusted]) + client_ca
     return Material(
         cert=cert.strip() + "\n",
@@ -108,7 +111,10 @@ def intermediates(text: str, name: str) -> str:
 
 
 def issuers(chain: str, ca: str, name: str) -> str:
-    """Return the CA chain of the first certificate in ``chain``, completed from ``ca``."""
+    """Return the issuers of the first certificate in ``chain``, up to the root, in PEM format.
+
+    The issuers are looked up in ``ca`` and in the rest of ``chain``.
+    """
     own, *sent = _certificates(chain, name)
     return _encode(_path(own, _certificates(ca, name), sent)[1:])
 
@@ -140,8 +146,8 @@ def _certificates(text: str, name: str) -> list[x509.Certificate]:
                 warnings.simplefilter("ignore", CryptographyDeprecationWarning)
                 found.append(x509.load_der_x509_certificate(der))
         except (ValueError, x509.InvalidVersion) as e:
-            # Skip a certificate that only OpenSSL can parse. If OpenSSL cannot parse it either,
-            # Redis would reject the whole file.
+            # The cryptography library cannot parse this certificate. That is harmless if OpenSSL
+            # can parse it. Otherwise Redis would reject the whole file.
             if not _openssl_reads(der):
                 raise MaterialError(messages.DAMAGED_PEM.format(name=name, number=number)) from e
     if not found:
@@ -170,7 +176,7 @@ def _path(
         found = [e for e in (*trusted, *sent) if e not in path and _signed_by(path[-1], e)]
         if not found:
             break
-        # A CA that was renewed or cross-signed has several certificates.
+        # A renewed or cross-signed CA has several certificates. Prefer a trusted, unexpired one.
         path.append(max(found, key=lambda e: (e in trusted, _is_current(e), _is_root(e))))
     return path
 
@@ -214,7 +220,8 @@ def _is_root(certificate: x509.Certificate) -> bool:
     except InvalidSignature:
         return False
     except (ValueError, TypeError, UnsupportedAlgorithm):
-        # OpenSSL does not check the signature of a root. Old ones use digests such as SHA-1.
+        # The signature cannot be verified, for example because an old root CA uses SHA-1. Compare
+        # only the names, since OpenSSL does not check a root's signature either.
         return certificate.issuer == certificate.subject
     return True
 

@@ -26,23 +26,23 @@ _SERVICE_SUFFIXES = ("", "-endpoints", "-primary", "-replicas")
 
 @dataclass(frozen=True)
 class Answer:
-    """The best certificate that the provider has published for this unit, in PEM format."""
+    """The certificate that the provider has issued to this unit, with its key and CAs, as PEM."""
 
     cert: str = ""
     """Empty if no certificate has been issued."""
     key: str = field(default="", repr=False)
     ca: str = ""
     lacks_extra_name: bool = False
-    """The certificate predates a newly added SAN or external address."""
+    """Whether the certificate lacks a SAN or external address that was added after issuance."""
     refusal: str = ""
     """The status to show if the provider has refused the latest request."""
 
 
 def attributes(app: str, host: str, extra: Iterable[str]) -> CertificateRequestAttributes:
-    """Return the request for a unit's host, the Services, and ``extra`` names and addresses.
+    """Return CSR attributes that cover a unit's hostname, the Services and the ``extra`` SANs.
 
-    The charm's own names are fully qualified: a CA such as Vault rejects the whole request if any
-    name, even the common name, is outside its domains.
+    The charm generates only fully qualified names. A CA such as Vault rejects the whole request if
+    any name, even the common name, is outside the CA's allowed domains.
     """
     domain = host.split(".", 2)[2]
     names = {host, *(f"{app}{each}.{domain}" for each in _SERVICE_SUFFIXES), *extra}
@@ -108,9 +108,11 @@ class CertificateRequest(ops.Object):
         return ""
 
     def _requests(self) -> list[CertificateRequestAttributes]:
-        """Return the wanted request and, until that is signed, the previous one.
+        """Return the certificate requests to publish on the relation.
 
-        This keeps the current certificate renewable if the provider rejects a new name.
+        After the names change, the previous request stays published until the new request is
+        signed. The current certificate can then still be renewed if the provider rejects a new
+        name.
         """
         certificates, _ = self._library.get_assigned_certificates()
         signed = [_attributes_of(each.certificate_signing_request) for each in certificates]
@@ -123,9 +125,10 @@ class CertificateRequest(ops.Object):
         return [self._wanted]
 
     def _replace_unsigned_key(self, _: ops.EventBase) -> None:
-        """Replace the ECDSA key of an earlier revision, unless the provider has accepted it.
+        """Replace an ECDSA key from an earlier charm revision with an RSA key.
 
-        This does not wait for an error, because not every provider publishes one.
+        The ECDSA key is kept if the provider has issued a certificate for it. The charm cannot
+        wait for an explicit rejection, because some providers never publish errors.
         """
         key = self._library.private_key
         if key and key.algorithm is not KeyAlgorithm.RSA and not self._was_key_signed():

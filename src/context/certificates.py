@@ -26,7 +26,7 @@ _LABELS = (b"CERTIFICATE", b"PRIVATE KEY", b"CERTIFICATE")
 _SECRET = "certificate-files"
 """Label of this unit's own secret with the last usable certificate."""
 _NAMES_HOSTS = "names-hosts"
-"""A secret key that marks the certificate as issued for this unit."""
+"""A field of the unit's certificate secret, set if the certificate covers the unit's hostnames."""
 
 
 @dataclass(frozen=True)
@@ -35,7 +35,7 @@ class CertificateLookup:
     problem: str = ""
     """Why no new certificate is available. ``material`` may still be the last usable one."""
     kept: bool = True
-    """``material`` is already saved in the unit's secret, or needs no saving."""
+    """False if ``material`` still has to be saved in the unit's Juju secret."""
     awaits_issue: bool = False
 
 
@@ -66,7 +66,8 @@ class UnitCertificate:
 
     def find(self, known: TlsRecord) -> CertificateLookup:
         if self._found is None:
-            # In relation-broken the library is loaded only to clean up.
+            # During relation-broken, ignore the TLS library's certificate: the library is loaded
+            # only so that it can clean up.
             request = self._request if self._model.get_relation(CERTIFICATES_RELATION) else None
             self._found = find(self._model, request.answer() if request else None, known)
         return self._found
@@ -90,10 +91,13 @@ class UnitCertificate:
 
 
 def find(model: ops.Model, answer: Answer | None, known: TlsRecord) -> CertificateLookup:
-    """Return the certificate that this unit should serve. ``answer`` is None without a relation.
+    """Return the certificate that this unit should serve.
 
-    A unit that serves TLS falls back to its last usable certificate if the files are missing or
-    invalid. It also does during a renewal, when the library withdraws the old request first.
+    ``answer`` is the provider's response, or None if there is no ``certificates`` relation.
+
+    If no valid certificate is available, a unit that already serves TLS keeps its last usable
+    certificate. This happens when the attached files are missing or invalid. It also happens
+    during a renewal, because the TLS library withdraws the old request first.
     """
     served = known.redis.cert if known.redis else ""
     refusal = answer.refusal if answer else ""
@@ -118,7 +122,8 @@ def _from_relation(model: ops.Model, answer: Answer) -> Material:
     try:
         return check(chain, answer.key, answer.ca, names, True)
     except NoRootError as e:
-        # As an intermediate CA, the Vault charm does not send its root.
+        # The Vault charm omits the root certificate when Vault is an intermediate CA. Look for the
+        # root in the ca-cert-file resource.
         attached = pem.blocks(_attached(model, _CA_FILE), b"CERTIFICATE")
         if not attached:
             raise MaterialError(messages.ATTACH_ROOT.format(missing=e.missing)) from e

@@ -26,16 +26,18 @@ KEY = "tls-ca"
 
 @functools.cache
 def internal_certificate(seal: str) -> InternalCertificate:
-    """Return the client certificate with which the charm and the units connect to nodes.
+    """Return the client certificate that the charm and the units present to Redis and Sentinel.
 
-    It is derived from ``seal``, the application's permanent random key. It is self-signed and
-    never expires, so neither an expiry nor a CA change can lock the charm out of Redis. Nodes
-    trust these exact bytes, so every revision must derive the same ones; Ed25519 signatures are
-    deterministic.
+    The certificate is self-signed and never expires, so neither an expiry nor a CA change can lock
+    the charm out of Redis.
+
+    The certificate is derived from ``seal``, the application's permanent random key. The servers
+    trust only this exact certificate, so every charm revision must derive identical bytes. That is
+    possible because Ed25519 signatures are deterministic.
     """
     seed = hmac.digest(seal.encode(), b"internal client certificate", "sha256")
     key = ed25519.Ed25519PrivateKey.from_private_bytes(seed)
-    # OpenSSL looks certificates up by subject, so make it unique per application.
+    # Give each application a unique subject, because OpenSSL looks certificates up by subject.
     common_name = f"redis-k8s {key.public_key().public_bytes_raw().hex()[:16]}"
     name = x509.Name([x509.NameAttribute(x509.NameOID.COMMON_NAME, common_name)])
     certificate = (

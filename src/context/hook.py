@@ -28,14 +28,17 @@ logger = logging.getLogger(__name__)
 
 
 class Memory(Protocol):
-    """State that a later hook cannot read back from Juju or Redis. It is lost with the pod."""
+    """State kept between hooks, because it cannot be read back from Juju or Redis.
+
+    The state is lost when the pod is replaced.
+    """
 
     removed: str
     """The secret revision that was removed last."""
     given: dict[str, str]
     """The Redis settings applied so far (``ClusterState.applied_settings``)."""
     granted: dict[str, float]
-    """When ``app_secrets`` granted a secret, by label, in monotonic time."""
+    """Maps each secret label to the ``time.monotonic()`` of the secret's latest grant."""
 
 
 class StoreLibrary(Protocol):
@@ -47,7 +50,7 @@ class StoreLibrary(Protocol):
 @dataclass(frozen=True)
 class FailedHandover:
     primary: str | None
-    """The host that was to be replaced."""
+    """The host that was the primary when the handover was attempted."""
     cause: str
 
 
@@ -58,11 +61,17 @@ class Hook:
     """The current event announces this unit's removal."""
     has_shut_down = False
     first_state: ClusterState | None = None
-    """The state at the start of the hook, to which Juju reverts databags if the hook fails."""
+    """The cluster state at the start of the hook.
+
+    If the hook fails, Juju reverts the databags to their values in this state.
+    """
     state: ClusterState | None = None
     """The final state, used for the statuses; None if the event did not reconcile."""
     credentials: Credentials | None = None
-    """The credentials at the start of the hook. Changes apply only once it succeeds."""
+    """The credentials at the start of the hook.
+
+    Changes to the credentials take effect only after the hook has succeeded.
+    """
     credentials_written: Credentials | None = None
     failed_handover: FailedHandover | None = None
     refused: str | None = None
@@ -96,7 +105,7 @@ class Hook:
 
     @cached_property
     def units(self) -> UnitPlan | None:
-        """The units according to goal-state, or None if that fails."""
+        """The units that Juju's goal-state lists; None if the goal-state command fails."""
         try:
             return planned_units()
         except hookcmds.Error as e:
@@ -130,7 +139,10 @@ class Hook:
         return Options(self.charm.config, self.peers.options, defaults)
 
     def relations(self, endpoint: str) -> Sequence[ops.Relation]:
-        """Return an endpoint's relations, skipping the lookup if goal-state lists none."""
+        """Return an endpoint's relations.
+
+        To save a Juju call, the lookup is skipped if goal-state shows the endpoint as unrelated.
+        """
         related = self.units.related if self.units else None
         # goal-state may omit a relation during that relation's first and last hook.
         is_own = self.context.relation_name == endpoint

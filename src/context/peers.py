@@ -32,7 +32,8 @@ _RESOLV_CONF = pathlib.Path("/etc/resolv.conf")
 
 def services_domain(resolv_conf: str, model: str) -> str:
     """Return the domain of the model's namespace, such as ``demo.svc.cluster.local``."""
-    # The namespace may differ from the model name: ``controller`` uses ``controller-NAME``.
+    # Prefer the DNS search path, because the namespace may differ from the model name. For
+    # example, the ``controller`` model runs in the namespace ``controller-NAME``.
     for line in resolv_conf.splitlines():
         words = line.split()
         if words[:1] == ["search"]:
@@ -64,7 +65,7 @@ def ordinal(unit: str) -> int:
 
 @dataclass(frozen=True)
 class UnitPlan:
-    """The units, sorted by number."""
+    """The names of the staying and the departing units, each sorted by unit number."""
 
     staying: Sequence[str]
     leaving: Sequence[str]
@@ -74,15 +75,15 @@ class UnitPlan:
     """The endpoints that have a relation; None if unknown."""
 
 
-# goal-state fails briefly during a unit's removal, and permanently with a broken cross-model
-# relation.
+# Retry once, because goal-state can fail briefly while a unit is removed. More retries would not
+# help with a broken cross-model relation, which makes goal-state fail permanently.
 @tenacity.retry(
     retry=tenacity.retry_if_exception_type(hookcmds.Error),
     stop=tenacity.stop_after_attempt(2),
     reraise=True,
 )
 def planned_units() -> UnitPlan:
-    """Return the units from goal-state, which lists them before any pod or event exists."""
+    """Return the units from goal-state, which lists a new unit even before its pod exists."""
     found = hookcmds.goal_state()
     names = sorted(found.units, key=ordinal)
     leaving = [name for name in names if found.units[name].status == "dying"]
@@ -150,17 +151,20 @@ class Peers:
 
     @property
     def primary_name(self) -> str | None:
-        """Sentinel's master name; empty for the default, None before the first primary."""
+        """Sentinel's master name.
+
+        Empty if the default name is used. None until the leader has chosen the first primary.
+        """
         return None if self.primary is None else self.app_data(c.PRIMARY_NAME_KEY)
 
     @property
     def databases(self) -> int | None:
-        """The recorded number of databases; None before the first primary."""
+        """The Redis ``databases`` setting in the peer databag; None until a primary is chosen."""
         return None if self.primary is None else int(self.app_data(c.DATABASES_KEY) or c.DATABASES)
 
     @property
     def options(self) -> dict[str, str]:
-        """The last accepted value of each option that a leader has recorded."""
+        """The last accepted value of each config option, as saved in the peer databag."""
         setup = self.app_data(c.SETUP_KEY)
         request = SetupRequest() if setup in ("", NEW) else Setup.decode(setup).request
         return {
@@ -179,11 +183,11 @@ class Peers:
 
     @property
     def units(self) -> tuple[str, ...]:
-        """The recorded hosts of the planned units."""
+        """The hostnames of the planned units, as the leader saved them in the peer databag."""
         return tuple(self.app_data(c.UNITS_KEY).split())
 
     def legacy_data(self) -> dict[str, LegacyData]:
-        """Return the data that revision 41 left on each host's volume."""
+        """Describe, by host, the Redis data left on the volume by charm revision 41 or older."""
         found = self.unit_data(c.LEGACY_DATA_KEY)
         return {host: LegacyData(**json.loads(text)) for host, text in found.items()}
 
@@ -196,9 +200,9 @@ class Peers:
 
     @property
     def plain_passwords(self) -> dict[str, str]:
-        """The plain-text passwords that charm revision 41 keeps in the peer databag.
+        """The plain-text passwords that the legacy charm (revision 41) keeps in the peer databag.
 
-        Units that still run that revision generate new passwords if these are missing.
+        Units that still run the legacy charm generate new passwords if the databag has none.
         """
         return {key: text for key in c.PLAIN_PASSWORD_KEYS if (text := self.app_data(key))}
 
@@ -211,8 +215,8 @@ class Peers:
                 # Without ``refresh``, Juju returns the revision that this unit tracks.
                 content = secret.get_content(refresh=True)
         except ops.SecretNotFoundError as e:
-            # The leader creates the secret before it writes the unit list to the databag. If that
-            # list exists, "not found" is a Juju failure.
+            # The leader creates the secret before it writes the unit list to the peer databag. If
+            # the unit list is there, the secret must exist, and Juju's "not found" is wrong.
             if self.units:
                 raise CredentialsRefusedError(str(e)) from e
             return None
@@ -240,7 +244,7 @@ class Peers:
     def option_secret(
         self, option: str, secret_id: str, revision: Revision = Revision.LATEST
     ) -> dict[str, str]:
-        """Return the content of the secret that an option names."""
+        """Return the content of the Juju secret that a config option refers to."""
         try:
             secret = self._model.get_secret(id=secret_id)
             if revision is Revision.PEEKED:

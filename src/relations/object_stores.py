@@ -22,7 +22,7 @@ from errors import JobError
 logger = logging.getLogger(__name__)
 
 KINDS = {"s3-credentials": "s3", "azure-credentials": "azure", "gcs-credentials": "gcs"}
-"""The kind of store by relation."""
+"""Maps each relation endpoint to its type of object store."""
 NEEDED = {
     "s3": {"bucket", "access-key", "secret-key"},
     "azure": {"container", "storage-account", "secret-key"},
@@ -40,7 +40,7 @@ def observe(hook: Hook) -> None:
     related = [name for name in KINDS if hook.relations(name)]
     if not related:
         return
-    # Imported lazily: only applications with a store need it.
+    # Imported lazily: only applications with an object store need this library.
     import object_storage
 
     libraries = {
@@ -63,7 +63,7 @@ def request(hook: Hook, work: Work) -> JobRequest:
         model=model.name,
         unit=model.unit.name,
         revision=hook.version,
-        # The peer relation ID distinguishes a redeployment under the same name.
+        # The peer relation ID changes if the application is redeployed under the same name.
         deployment=f"{model.uuid}/{hook.peers.relation_id}",
     )
     return JobRequest(work, _store(hook), origin, _keys(hook))
@@ -93,7 +93,10 @@ def _store(hook: Hook) -> StoreSettings:
 
 
 def _keys(hook: Hook) -> str:
-    """Return the age identities of ``backup-key``, one per line. The first one encrypts."""
+    """Return the private keys (``age`` format) in the ``backup-key`` secret, one per line.
+
+    New backups are encrypted with the first key.
+    """
     secret_id = hook.options["backup-key"]
     if not secret_id:
         return ""

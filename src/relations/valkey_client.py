@@ -42,12 +42,16 @@ from core.values.valkey_interface import (
 
 _REQUEST_KEYS = (RESOURCE, REQUEST_ID, SALT)
 _KEYS = (*_REQUEST_KEYS, ENDPOINTS, READ_ONLY, USER, TLS, VERSION, SENTINELS, MODE)
-"""The keys of a response, in the interface library's order. Rewriting a databag that the library
-wrote then yields the same JSON."""
+"""The keys of a response, in the order in which the interface library writes them.
+
+Using the same order avoids changing the JSON in a databag that the library wrote.
+"""
 
 MAX_REQUESTS = 32
-"""The maximum number of requests per relation. Each creates a user, and all users must fit into
-one secret."""
+"""The maximum number of requests per relation.
+
+Each request creates an ACL user, and the credentials of all users must fit into one Juju secret.
+"""
 _PREFIX = re.compile(r"[A-Za-z0-9_.:/@-]{1,128}\*?|\*")
 """A valid key prefix. Except for a trailing ``*``, it has no special ACL pattern characters."""
 _ID = re.compile(r"[A-Za-z0-9_-]{1,64}")
@@ -118,7 +122,8 @@ def _rules(permissions: object, prefix: str) -> str:
         raise acl_rules.RulesError(messages.WHY_BAD_PERMISSIONS)
     if not entries:
         return ""
-    # Use selectors, so that one entry's commands do not apply to another's keys.
+    # Put each further entry in an ACL selector (parentheses), so that the commands of one entry
+    # are not allowed on the keys of another entry.
     first, *others = map(_privileges, entries)
     return acl_rules.parse(" ".join([first, *(f"({each})" for each in others)]), prefix)
 
@@ -194,9 +199,9 @@ def reply(
     answers: tuple[Answer, ...],
     secrets: Mapping[tuple[str, str], str],
 ) -> None:
-    """Replace the application databag with these responses.
+    """Replace the content of the application databag with ``answers``.
 
-    ``secrets`` has the IDs of the new secrets, by request and key.
+    ``secrets`` maps (request ID, databag key) to the ID of each new Juju secret.
     """
     data = relation.data[app]
     before, served = _entries(data), json.loads(data.get(SERVED, "{}"))

@@ -3,8 +3,9 @@
 
 """The hooks' interface to the pod agent: its commands and report files.
 
-Pebble runs as root, and would follow a symlink that the Redis user placed on the volume or in
-LIVE_DIR. So the charm accesses those paths through the pod agent, running as the Redis user.
+The charm accesses files on the volume and in LIVE_DIR through pod agent commands that run as the
+Redis user. Using Pebble's file API would be unsafe: Pebble runs as root, and would follow any
+symlink that the Redis user has placed there.
 """
 
 import io
@@ -36,20 +37,26 @@ _OWNER_MARK = f"{c.SENTINEL_DIR}/owner"
 _AGENT = pathlib.Path(__file__).parents[2] / "bin/pod-agent"
 """The pod agent binary, built by charmcraft.yaml for the charm's architecture."""
 _CA_BUNDLE = pathlib.Path("/etc/ssl/certs/ca-certificates.crt")
-"""The public CAs of the charm container. The official Redis images have none."""
+"""The charm container's bundle of public CAs.
+
+The bundle is copied to the workload containers, because the official Redis images lack one.
+"""
 _HELPER_LIMIT_S = 30.0
 """Timeout for a check that starts a temporary Redis."""
 _PROMOTION_LIMIT_S = 120.0
 """Timeout for a promotion. It exceeds the sum of the pod agent's own timeouts."""
 _KUBERNETES_LIMIT_S = 60.0
-"""Timeout for commands that call Kubernetes, where Juju's webhook may delay each change by 10
-s."""
+"""Timeout for pod agent commands that call the Kubernetes API.
+
+Juju's admission webhook may delay each change by 10 seconds.
+"""
 
 
 class PodAgent:
-    """The pod agent in one container. Methods raise WorkloadError if it or Pebble fails.
+    """Client for the pod agent in one container.
 
-    Command output is logged, unless it is returned as a result or raised as an error.
+    Methods raise WorkloadError if the pod agent or Pebble fails. The output of a command is
+    logged, unless the method returns that output or includes it in an error.
     """
 
     def __init__(self, container: ops.Container):
@@ -65,7 +72,10 @@ class PodAgent:
         return self._files.exists(c.AGENT)
 
     def install(self) -> None:
-        """Copy the public CAs, then the pod agent: a Go program loads its CAs only once."""
+        """Copy the public CA bundle and the pod agent binary into the container.
+
+        The bundle must be there before the agent starts, because Go loads system CAs only once.
+        """
         try:
             with pebble_errors(self._container) as container, _CA_BUNDLE.open("rb") as bundle:
                 container.push(c.PUBLIC_CAS, bundle, make_dirs=True, permissions=0o644)
@@ -78,7 +88,7 @@ class PodAgent:
             container.push(c.AGENT, program, make_dirs=True, permissions=0o755)
 
     def image(self) -> Image:
-        """Inspect the container for its server, user and memory limit."""
+        """Return the container's server program, Unix user and memory limit."""
         return agent_reports.image(self._commands.ask("inspect"))
 
     def check_settings(
@@ -92,7 +102,10 @@ class PodAgent:
     def check_modules_off(
         self, image: Image, primary: str, before: Sequence[str], after: Sequence[str]
     ) -> str:
-        """Return why the data needs modules that are not in ``after``; empty if it does not."""
+        """Check whether the loaded modules can be reduced from ``before`` to ``after``.
+
+        Returns the reason if the primary's data needs a removed module, or else an empty string.
+        """
         question = preflight.modules_request(primary, before, after)
         limit_s = c.MODULE_OFF_LIMIT_S + _HELPER_LIMIT_S
         return self._check("check-modules-off", question, image, limit_s).strip()
@@ -152,7 +165,7 @@ class PodAgent:
         """Make the replica ``target`` the primary.
 
         Raises:
-            RefusedError: the source is still the primary, or the outcome is unknown.
+            RefusedError: ``source`` is still the primary, or the outcome is unknown.
         """
         try:
             self._commands.order("hand-over", source, target, limit_s=c.HANDOVER_LIMIT_S)
@@ -163,7 +176,7 @@ class PodAgent:
         return agent_reports.quorum(primary, self._commands.ask("show-quorum", primary))
 
     def force_failover(self, primary: str, host: str, is_confirmed: bool) -> ForcedFailover:
-        """Report which writes promoting ``host`` may lose and, if confirmed, promote it.
+        """Report the writes that a failover to ``host`` may lose; fail over if confirmed.
 
         Raises:
             RefusedError: no failover is blocked, or ``host`` cannot take over.
@@ -203,21 +216,23 @@ class PodAgent:
         )
 
     def release_pod(self, ends_pause: bool) -> str:
-        """Let Kubernetes replace the next pod, and return its name."""
+        """Let Kubernetes replace the next pod in a refresh, and return that pod's name."""
         words = ("release-pod", "resume") if ends_pause else ("release-pod",)
         return self._commands.ask(*words, limit_s=_KUBERNETES_LIMIT_S).strip()
 
     def signal_trust(self) -> None:
-        """Make the pod agent retry the requests that Kubernetes has forbidden."""
+        """Make the pod agent retry Kubernetes requests that failed for lack of ``juju trust``."""
         with pebble_errors(self._container) as container:
             container.push(c.TRUST_SIGNAL, "", permissions=0o600)
 
     # Waking the charm
 
     def notify_later(self, units: int | None = None, again: bool = False) -> None:
-        """Request a hook once this pod has discovered ``units`` units, or after a delay.
+        """Ask the pod agent to trigger a hook later, by sending a Pebble notice.
 
-        Set ``again`` if a notice triggered the current hook too, so that the delay backs off.
+        With ``units``, the notice is sent once this pod is in sync and its Sentinel counts that
+        many units. Otherwise the notice is sent after a delay. Set ``again`` if a notice triggered
+        the current hook too; the delay is then as long as the last hook took.
         """
         if units is not None:
             self._commands.order("wake-later", "here", str(units))
@@ -229,7 +244,10 @@ class PodAgent:
         return int(text) if text.isdecimal() else None
 
     def set_alarm(self, time_s: int | None) -> None:
-        """Make the pod agent trigger hooks from ``time_s`` on, until the alarm is changed."""
+        """Set the Unix time from which the pod agent triggers hooks; None cancels the timer.
+
+        The pod agent keeps triggering hooks until the time is changed or cancelled.
+        """
         with pebble_errors(self._container) as container:
             container.push(c.ALARM, "" if time_s is None else str(time_s), permissions=0o600)
 
@@ -242,7 +260,7 @@ class PodAgent:
     # Report files
 
     def last_output(self) -> str | None:
-        """Return the last output of this container's server, if it exits on every start."""
+        """Return the last output of Redis or Sentinel if it is crash-looping; otherwise None."""
         path = c.SENTINEL_ENDED if self.name == c.SENTINEL else c.ENDED
         return agent_reports.last_output(self._files.report(path))
 

@@ -137,7 +137,9 @@ class AgentCommands:
 
 
 class Exchange:
-    """The connection to a running command. Methods raise JobError with the cause of its failure.
+    """The data connection to a running pod agent command.
+
+    If the command fails, methods raise JobError with the command's error message.
 
     Args:
         connection: carries the data. When it is closed early, the command fails.
@@ -156,8 +158,9 @@ class Exchange:
                 return
 
     def reader(self) -> io.BufferedReader:
-        """Close the input and return the output stream."""
-        # Shutdown fails if the command has exited; its result then reports the cause.
+        """Close the command's input, and return a stream of the command's output."""
+        # socket.shutdown fails if the command has already exited. Ignore that error, because
+        # ``result`` reports why the command exited.
         with contextlib.suppress(OSError):
             self._connection.shutdown(socket.SHUT_WR)
         return self._connection.makefile("rb")

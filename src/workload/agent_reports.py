@@ -44,15 +44,15 @@ class _Report:
         return value
 
     def optional(self, name: str, default: T) -> T:
-        """Return a field that earlier revisions omit, or the default."""
+        """Return the field ``name``, or ``default`` if it is absent, as in older reports."""
         return self.value(name, type(default)) if name in self._fields else default
 
     def optional_texts(self, name: str) -> tuple[str, ...]:
-        """Return a list, which the pod agent leaves out when it is empty."""
+        """Return the strings in the JSON array field ``name``; empty if the field is absent."""
         return tuple(map(str, self.value(name, list))) if name in self._fields else ()
 
     def optional_flag(self, name: str) -> bool:
-        """Return a boolean, which the pod agent leaves out when it is false."""
+        """Return the boolean field ``name``; False if the field is absent."""
         return name in self._fields and self.value(name, bool)
 
     def text(self, name: str, pattern: str) -> str:
@@ -74,7 +74,7 @@ class _Report:
 
 
 def image(text: str) -> Image:
-    """Parse the output of ``inspect``."""
+    """Parse the output of ``pod-agent inspect``."""
     report = _Report(text)
     return Image(
         server=report.value("server", str),
@@ -92,23 +92,26 @@ def last_output(text: str) -> str | None:
 
 
 def failover(text: str) -> str:
-    """Return the content of ``constants.FAILOVER`` if it is well-formed; otherwise empty."""
+    """Return ``text`` if it is a valid failover report, or else an empty string.
+
+    The report has two numbers: the Unix time at which the failover ended, and the downtime in ms.
+    """
     return text if re.fullmatch(r"\d{10} \d{1,9}", text) else ""
 
 
 def damage(text: str) -> AofDamage | None:
-    """Parse a ``DamageReport``."""
+    """Parse the pod agent's report on a corrupt AOF (Go type ``DamageReport``)."""
     if not text:
         return None
     report = _Report(text)
-    # Redis quotes the damaged bytes, which need not be printable.
+    # Cut the error message at the first unprintable character: it may quote corrupt AOF bytes.
     reason = re.split("[^ -~]", report.value("reason", str))[0][:_REASON_LIMIT]
     damaged, total = report.value("bytes", int), report.value("total", int)
     return AofDamage(damaged, total, report.text("file", _NAME), reason)
 
 
 def unsupported_data(text: str) -> UnsupportedData | None:
-    """Parse an ``UnreadableReport``."""
+    """Parse the report on data in a format that Redis cannot load (``UnreadableReport`` in Go)."""
     if not text:
         return None
     report = _Report(text)
@@ -118,7 +121,7 @@ def unsupported_data(text: str) -> UnsupportedData | None:
 
 
 def service(text: str) -> ServiceView:
-    """Parse a ``ServiceReport``."""
+    """Parse the pod agent's report on the Kubernetes Services (Go type ``ServiceReport``)."""
     if not text:
         return ServiceView()
     report = _Report(text)
@@ -147,7 +150,7 @@ def _external(report: _Report) -> ExternalReport:
 
 
 def maintenance(text: str) -> MaintenanceView:
-    """Parse a ``maintenance.Report``."""
+    """Parse the report on refresh progress and pod placement (Go type ``maintenance.Report``)."""
     if not text:
         return MaintenanceView()
     report = _Report(text)
@@ -177,7 +180,7 @@ def _shared_node(report: _Report) -> SharedNode:
 
 
 def source(text: str) -> SourceReport | None:
-    """Parse the pod agent's ``standby.Report``."""
+    """Parse the report on the Redis that a standby replicates from (``standby.Report`` in Go)."""
     if not text:
         return None
     report = _Report(text)
@@ -198,7 +201,7 @@ def source(text: str) -> SourceReport | None:
 
 
 def promotion(text: str) -> Promotion:
-    """Parse the ``standby.Promotion`` on the last line of a command's output."""
+    """Parse the last output line of ``pod-agent promote`` (Go type ``standby.Promotion``)."""
     report = _Report(text.rstrip().rpartition("\n")[2])
     return Promotion(
         term=report.value("term", int),
@@ -210,7 +213,7 @@ def promotion(text: str) -> Promotion:
 
 
 def quorum(primary: str, text: str) -> QuorumReport:
-    """Parse a ``quorum.Report``."""
+    """Parse the output of ``pod-agent show-quorum`` (Go type ``quorum.Report``)."""
     report = _Report(text)
     return QuorumReport(
         primary,
@@ -224,7 +227,7 @@ def quorum(primary: str, text: str) -> QuorumReport:
 
 
 def forced_failover(text: str) -> ForcedFailover:
-    """Parse the ``quorum.Forced`` on the last line of a command's output."""
+    """Parse the last output line of ``pod-agent force-failover`` (Go type ``quorum.Forced``)."""
     report = _Report(text.rstrip().rpartition("\n")[2])
     return ForcedFailover(report.optional_texts("units"), report.value("isPromoted", bool))
 
@@ -235,7 +238,7 @@ def _printable(text: str) -> str:
 
 
 def undone_replicaof(text: str) -> UndoneReplicaOf | None:
-    """Parse an ``UndoneReplicaOf``."""
+    """Parse the report on a ``REPLICAOF`` command that the pod agent has reverted."""
     if not text:
         return None
     report = _Report(text)
@@ -247,7 +250,10 @@ def undone_replicaof(text: str) -> UndoneReplicaOf | None:
 
 
 def restore_status(text: str) -> RestoreStatus | None:
-    """Parse ``RESTORE_STATE``. The older plain-text format is left to the pod agent to convert."""
+    """Parse the pod agent's restore status file (``RESTORE_STATE``).
+
+    Returns None for the older plain-text format, which the pod agent later converts to JSON.
+    """
     if not text.startswith("{"):
         return None
     report = _Report(text)

@@ -3,8 +3,9 @@
 
 """The backup jobs' interface to the pod agent.
 
-The Go side is agent/backup_commands.go. Commands run in the ``sentinel`` container, which has the
-same image, volume and memory limit as ``redis`` but leaves its memory unused.
+The commands are implemented in agent/backup_commands.go. They run in the ``sentinel`` container,
+which has the same image, volume and memory limit as the ``redis`` container. Sentinel needs little
+memory, so most of that limit is available to the commands.
 """
 
 import contextlib
@@ -22,7 +23,10 @@ from workload.container import translate_pebble_errors
 from workload.spool import Spool
 
 LARGE_SEGMENT_BYTES = 32 << 20
-"""Larger segments, caused by a huge command or transaction, are not held in memory."""
+"""The size above which a segment of the replication stream is not held in memory.
+
+Only a huge command or transaction produces such a segment.
+"""
 
 
 @dataclass(frozen=True)
@@ -93,7 +97,7 @@ class ArchiveProgress:
     """The data behind the continuous backup metrics."""
 
     until_ms: int
-    """The store has the writes up to this time."""
+    """The time up to which all writes have been uploaded to the object store."""
     gaps: int | None = None
     """The number of gaps in the archive; None until the store has been read."""
 
@@ -119,27 +123,34 @@ class BackupAgent:
         self._redis = _pebble_of(c.REDIS)
         self._commands = commands or AgentCommands(c.SENTINEL, _pebble_of(c.SENTINEL))
 
-    # Streaming commands. ``keys`` are the age identities of ``backup-key``.
+    # Streaming commands. ``keys`` contains the encryption keys from the ``backup-key`` secret.
 
     def dump(self, keys: str) -> contextlib.AbstractContextManager[Exchange]:
-        """Start a snapshot. The command streams the backup, then returns its manifest fields."""
+        """Start ``pod-agent dump``, which streams a snapshot and then returns its metadata."""
         return self._exchange("dump", keys)
 
     def check_restorable(self, keys: str, order: RestoreOrder, start: bytes) -> None:
-        """Check a restore against the backup's first bytes. Raises JobError if it would fail."""
+        """Raise JobError if a backup cannot be restored, given its first bytes in ``start``."""
         with self._exchange("can-restore", keys) as exchange:
             exchange.send([f"{encode(order)}\n".encode(), start])
             exchange.result()
 
     @contextlib.contextmanager
     def restore(self, keys: str, order: RestoreOrder) -> Iterator[Exchange]:
-        """Start a restore, which waits for the backup and then for its ``framed`` segments."""
+        """Start ``pod-agent restore``.
+
+        The caller must then send the backup, followed by any segments, each encoded by ``framed``.
+        """
         with self._exchange("restore", keys) as exchange:
             exchange.send([f"{encode(order)}\n".encode()])
             yield exchange
 
     def record(self, keys: str, latest: Sequence[Segment]) -> Iterator[CutSegment | StreamStatus]:
-        """Yield new segments, resuming after ``latest``, which is sorted oldest first."""
+        """Yield new segments of the replication stream, and status messages from the pod agent.
+
+        ``latest`` lists the segments already received, oldest first. The stream resumes after
+        them.
+        """
         with self._exchange("record", keys) as exchange:
             exchange.send([_record_order(latest)])
             with exchange.reader() as output, contextlib.suppress(ConnectionResetError):
@@ -161,7 +172,10 @@ class BackupAgent:
             return file.read()
 
     def note_backup(self, name: str) -> None:
-        """Write the running backup's name to a file on the volume; an empty name removes it."""
+        """Write the running backup's name to a file on the volume.
+
+        An empty ``name`` deletes the file.
+        """
         if name:
             self._commands.write_as_user(c.BACKUP_STATE, name)
             return

@@ -3,9 +3,13 @@
 
 """Manages the background backup processes and their report files.
 
-A process holds a file lock while it lives, so leftover files never make a dead one look alive.
-Requests contain keys, and so are passed through a pipe. A process cannot reach Juju, so it logs to
-a file that a later hook forwards.
+Each process holds a file lock while it runs. Hooks test that lock to see whether the process is
+alive, so files left by a dead process cannot mislead them.
+
+Requests are passed through a pipe, because they contain secret keys.
+
+A background process cannot call juju-log. It logs to a file, which a later hook copies to Juju's
+log.
 """
 
 import contextlib
@@ -30,13 +34,13 @@ from errors import JobError
 logger = logging.getLogger(__name__)
 
 FOLDER = pathlib.Path(__file__).parents[2] / "job"
-"""Holds the locks, logs and reports. Like the charm's directory, it is deleted with the pod."""
+"""The directory for the background processes' locks, logs and reports; lost with the pod."""
 _ARCHIVER_REPORT = "archiver.json"
 _ARCHIVER_DIGEST = "archiver.digest"
 _TEST_RESULT = "tester.json"
 _PAUSE_S = 0.1
 _LOG_LIMIT = 20_000
-"""Only this many characters from the end of a log are forwarded."""
+"""How many characters from the end of a background process's log are copied to Juju's log."""
 
 
 class LogEntry(NamedTuple):
@@ -45,7 +49,7 @@ class LogEntry(NamedTuple):
 
 
 class LogFormatter(logging.Formatter):
-    """Writes each record of a background process as one line that a hook reads as a LogEntry."""
+    """Formats each log record as one JSON line, which a hook later parses into a LogEntry."""
 
     def format(self, record: logging.LogRecord) -> str:
         return json.dumps(LogEntry(record.levelno, super().format(record)[-_LOG_LIMIT:]))
@@ -66,7 +70,7 @@ class Process:
         return False
 
     def start(self, request: str) -> None:
-        """Start the process, which outlives the hook. Raises JobError if one runs."""
+        """Start the process, which outlives the hook. Raises JobError if it is already running."""
         FOLDER.mkdir(mode=0o700, exist_ok=True)
         with self._file("lock").open("a") as lock, self._file("log").open("ab") as log:
             try:
@@ -80,19 +84,22 @@ class Process:
                 stdout=log,
                 stderr=log,
                 env=_environment(),
-                # Juju kills the hook's process group.
+                # Leave the hook's process group, which Juju kills.
                 start_new_session=True,
-                # The lock lasts as long as any process has the file open.
+                # The child inherits the locked file, and so holds the lock until the child exits.
                 pass_fds=[lock.fileno()],
             )
             lock.write(str(process.pid))
         assert process.stdin
-        # The process waits for its request, so it does nothing if the hook dies before this.
+        # The child blocks until it has read the request. If the hook dies before this write, the
+        # child does no work.
         with contextlib.suppress(BrokenPipeError), process.stdin:
             process.stdin.write(request.encode())
 
     def ask(self, request: str, limit_s: float) -> tuple[str, list[LogEntry]]:
-        """Run the module synchronously, without the lock, and return its output and log.
+        """Run the process in the foreground, and return its output and log entries.
+
+        This does not take the lock file, so it works while a background instance is running.
 
         Raises:
             JobError: the process failed or timed out.
@@ -122,7 +129,7 @@ class Process:
         try:
             pipe = os.open(self._file("requests"), os.O_WRONLY | os.O_NONBLOCK)
             with open(pipe, "w") as requests:
-                # The first newline ends a request that a killed hook has left unfinished.
+                # Start with a newline, in case a killed hook left a partial line in the pipe.
                 requests.write(f"\n{request}\n")
         except OSError as e:
             if e.errno in (errno.ENOENT, errno.ENXIO):
@@ -138,7 +145,7 @@ class Process:
             yield from (line for line in pipe if line.strip())
 
     def signal(self, number: signal.Signals) -> bool:
-        """Send the process a signal; return False if there is none."""
+        """Send a signal to the process; return False if the process is not running."""
         if not self.runs():
             return False
         if process_id := self._file("lock").read_text():
@@ -156,7 +163,7 @@ class Process:
         return self._file("log").exists() and self._file("log").stat().st_size > 0
 
     def take_log(self) -> list[LogEntry]:
-        """Return the latest entries of the log, and empty it."""
+        """Return the latest entries in the process's log file, and truncate the file."""
         if not self.has_log():
             return []
         with self._file("log").open("r+", errors="replace") as log:
@@ -177,13 +184,17 @@ ARCHIVER = Process("archiver", "backups.archiver")
 
 
 def _environment() -> dict[str, str]:
-    # Omit the hook's environment: hook tools stop working when the hook ends.
+    # Do not pass on Juju's environment variables. The background process outlives the hook, so it
+    # could not use the hook tools anyway.
     path = os.pathsep.join(os.path.abspath(each) for each in sys.path)
     return {"PYTHONPATH": path, "PATH": os.environ.get("PATH", os.defpath)}
 
 
 def _entries(text: str) -> list[LogEntry]:
-    """Parse the tail of a log. Unformatted lines come from a crash, and become one error entry."""
+    """Parse the last entries of a background process's log.
+
+    Lines that are not JSON are crash output, and are combined into one error entry.
+    """
     entries: list[LogEntry] = []
     unformatted = []
     for line in text.splitlines():
@@ -209,13 +220,13 @@ def save_report(report: Report) -> None:
 
 
 def latest_report(work: Work) -> Report | None:
-    """Return the report of the latest restore, or of the latest backup of any kind."""
+    """Return the latest restore report if ``work`` is RESTORE, else the latest backup report."""
     text = _load(_report_file(work))
     return None if text is None else Report.decode(text)
 
 
 def reports() -> tuple[Report, ...]:
-    """Return the reports of this pod, the oldest first."""
+    """Return the reports of this pod's latest backup and latest restore, the older first."""
     found = (latest_report(Work.BACKUP), latest_report(Work.RESTORE))
     return tuple(sorted((each for each in found if each), key=lambda each: each.began_s))
 

@@ -13,16 +13,18 @@ from core.values.standby import AgentSource
 
 @dataclass(frozen=True)
 class TlsFiles:
-    """The paths of a server's TLS files, which are None for plain text."""
+    """The paths of a server's TLS files. The paths are None if the server does not use TLS."""
 
     text: str
-    """The encoded ``ServedCertificate``. The pod agent reports it back, so that the charm knows
-    which certificate is in use."""
+    """The TLS configuration (``ServedCertificate``) as a string.
+
+    The pod agent reports this string back, so that the charm knows which certificate is in use.
+    """
     cert: str | None = None
     key: str | None = None
     authorities: str | None = None
     client_cert: str | None = None
-    """The client certificate and key; None to use ``cert``."""
+    """The path of the file with the client certificate and its key; None to use ``cert``."""
     requires_client_cert: bool | None = None
 
 
@@ -62,12 +64,16 @@ class ClusterJson:
     own_users: tuple[str, ...]
     clients_room: int
     tls: str
-    """``plain``, ``tls`` or ``either`` (during a switch); ``never`` if TLS is not in use."""
+    """How to connect to Redis and Sentinel: ``plain``, ``tls`` or ``either``.
+
+    ``either`` applies while TLS is being turned on or off. The value is ``never`` if the
+    application does not use TLS at all.
+    """
     authorities: str
     """The path of the CA bundle; empty if there is none."""
     persistence: str
     continuous_backup: bool | None
-    """Whether continuous backup is enabled; None, which omits the key, if it is not."""
+    """True if continuous backup is enabled. Otherwise None, which omits the key from the JSON."""
     min_replicas: int
     max_lag: int
     """``min-replicas-max-lag``, in seconds."""
@@ -80,10 +86,10 @@ class ClusterJson:
     external: ExternalServices | None
     metrics: ExporterSettings
     term: int | None = None
-    """The number of switches between writable and read-only (the standby term); None for 0."""
+    """How often the application has switched between writable and read-only; None if never."""
     source: AgentSource | None = None
     failover_quorum: str | None = None
-    """An ID that changes whenever ``failover-quorum`` takes effect; None while it is off."""
+    """An ID that is new each time the ``failover-quorum`` option is enabled; None if disabled."""
     client_cert: str | None = None
     """The path of the pod agent's client certificate and key, if it needs one."""
 

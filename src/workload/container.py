@@ -29,7 +29,10 @@ class File:
 
 
 _EMPTY_AOF_BYTES = 96
-"""An empty AOF base file has 88 to 90 bytes; with one key it has at least 98."""
+"""The size up to which an AOF counts as empty.
+
+An AOF base file has 88 to 90 bytes without keys, and at least 98 bytes with one key.
+"""
 
 
 @contextlib.contextmanager
@@ -70,8 +73,8 @@ class Workload:
             services = client.get_services()
             plan = client.get_plan()
             running = frozenset(s.name for s in services if s.is_running())
-            # On shutdown Pebble stops the wake service first. While that service runs, the pod is
-            # not stopping, and there is no need to look for the marker file.
+            # Look for STOPPING_MARKER only if WAKE_SERVICE is down. Pebble stops that service
+            # first on shutdown, so the pod cannot be stopping while the service runs.
             has_no_wake = c.WAKE_SERVICE in plan.services.keys() - running
             is_stopping = has_no_wake and self._container.exists(c.STOPPING_MARKER)
         except (pebble.Error, OSError) as e:
@@ -124,7 +127,10 @@ class Workload:
             container.pebble.restart_services(services, timeout=wait_s)
 
     def data_time(self) -> float | None:
-        """Return the data files' last write time: 0 for an empty AOF, None without files."""
+        """Return when the AOF or RDB files on the volume were last modified.
+
+        Returns 0 if the AOF is empty, and None if the files are missing or marked as outdated.
+        """
         with pebble_errors(self._container) as container:
             if container.exists(c.OUTDATED):
                 return None
@@ -151,7 +157,7 @@ class Workload:
             container.remove_path(path, recursive=True)
 
     def drop_sentinel_state(self) -> None:
-        """Remove Sentinel's state, since a later unit with this number may reuse the volume."""
+        """Delete Sentinel's files, so that a future unit on this volume does not inherit them."""
         with pebble_errors(self._container) as container:
             container.remove_path(c.SENTINEL_DIR, recursive=True)
 

@@ -20,9 +20,9 @@ from workload.redis_node import ask, connect, flat
 
 
 def read(host: str, kind: str, access: Access) -> Logins:
-    """Return the hashes of a node's accepted and outgoing passwords.
+    """Return hashes of the passwords that a node accepts, and of the one it sends to its peers.
 
-    Sentinel's ``auth-pass`` is omitted, since only its configuration file exposes it.
+    Sentinel's ``auth-pass`` is omitted, because that password can only be read from sentinel.conf.
     """
     with connect(host, NODE_PORTS[kind], access) as client:
         rules = [rule.split() for rule in ask(client, "ACL LIST")]
@@ -49,7 +49,7 @@ def _known_commands(client: redis.Redis) -> Server:
     def module(name: str, version: int) -> Module:
         return Module.of(name, version, ask(client, "COMMAND LIST", "FILTERBY", "MODULE", name))
 
-    # A replica refuses MODULE LIST during a full sync.
+    # Use INFO, because a replica refuses MODULE LIST during a full sync.
     loaded = ask(client, "INFO", "modules").get("modules", ())
     modules = [module(str(each["name"]), each["ver"]) for each in loaded]
     return Server.of(ask(client, "COMMAND LIST"), ask(client, "ACL CAT"), modules)

@@ -32,9 +32,10 @@ _TEMPLATES = pathlib.Path(__file__).parents[2] / "templates"
 
 
 def fingerprint(state: ClusterState) -> str:
-    """Return a digest of all inputs of the files and Pebble layers.
+    """Return a digest of all values from which the config files and Pebble layers are rendered.
 
-    The digest is visible in the Pebble plan, so it is an HMAC to prevent password guessing.
+    Those values include password hashes, and the digest is visible in the Pebble plan. An HMAC is
+    used so that the digest cannot help to guess a password.
     """
     credentials = _credentials(state)
     # These fields do not affect any file.
@@ -68,7 +69,7 @@ def fingerprint(state: ClusterState) -> str:
 
 
 def owner_mark(state: ClusterState) -> str:
-    """Return a marker that identifies a ``sentinel.conf`` as this unit's and application's."""
+    """Return a token that shows that a ``sentinel.conf`` belongs to this unit and deployment."""
     return _seal(state, state.host)
 
 
@@ -89,15 +90,16 @@ def redis_files(
         File(c.REDIS_CONF, _render("redis.conf.j2", state, serves=serves, modules=modules)),
         File(c.USERS_ACL, _render("users.acl.j2", state, users=users)),
         *_tls_files(state),
-        # Written last, since the pod agent acts on it immediately.
+        # Write cluster.json last, because the pod agent reacts to that file immediately.
         File(c.CLUSTER_JSON, _cluster_json(state, image)),
     )
 
 
 def sentinel_files(state: ClusterState, image: Image) -> tuple[File, ...]:
-    """Return the ``sentinel`` container's files, except the one that Sentinel rewrites.
+    """Return the ``sentinel`` container's files, except the ``sentinel.conf`` on the volume.
 
-    Sentinel starts with a longer down-after time, since the primary's pod may be starting too.
+    Sentinel starts with a longer ``down-after-milliseconds``, so that it does not fail over a
+    primary whose pod is also still starting.
     """
     startup = replace(state.config, down_after_ms=start_down_after_ms(state))
     base = sentinel_conf(replace(state, config=startup), state.recorded_primary or state.host)
@@ -118,8 +120,9 @@ def sentinel_conf(state: ClusterState, primary: str) -> File:
 def _likely_replicas(state: ClusterState, primary: str) -> list[str]:
     """Return the hosts to preconfigure as known replicas in a new Sentinel.
 
-    Sentinel discovers replicas through the primary. If that is down, it would find no replica to
-    promote, abort the failover, and delay the other Sentinels' attempts.
+    Sentinel normally discovers replicas by asking the primary. If the primary is down, a new
+    Sentinel would know no replica to promote. Its failover attempt would fail, and would delay the
+    attempts of the other Sentinels.
     """
     if not state.initialised:
         return []
@@ -166,7 +169,7 @@ def log_layer(state: ClusterState, step: SendLogs) -> LayerDict:
         "job": f"juju_{state.instance}",
         **{f"juju_{key}": text for key, text in topology.items()},
     }
-    # A layer cannot remove a target, only leave it without services.
+    # Pebble cannot remove a log target, so disable the existing targets with "-all" instead.
     targets: dict[str, LogTargetDict] = {
         name: {"override": "replace", "type": "loki", "location": url, "services": ["-all"]}
         for name, url in state.containers[step.container].log_targets.items()
@@ -184,7 +187,8 @@ def log_layer(state: ClusterState, step: SendLogs) -> LayerDict:
 
 def _layer(state: ClusterState, image: Image, services: dict[str, ServiceDict]) -> LayerDict:
     wake: ServiceDict = {
-        # The summary stores the fingerprint of this container's files.
+        # Store a digest of the configuration in the service's summary field, so that later hooks
+        # can tell whether this container's files are up to date.
         **_service(fingerprint(state), "wake-charm"),
         "environment": {c.MEMORY_MARK: str(image.memory_bytes or "")},
     }
@@ -203,7 +207,8 @@ def _service(summary: str, command: str, user: str = "root", group: str = "root"
         "group": group,
         "on-success": "restart",
         "on-failure": "restart",
-        # Restart quickly to limit downtime. The pod agent checks the role first, so this is safe.
+        # Restart quickly to limit downtime. This is safe because the pod agent checks whether
+        # Redis should be a primary or a replica before starting it.
         "backoff-delay": "100ms",
         "backoff-limit": "5s",
         "kill-delay": f"{c.PEBBLE_KILL_DELAY_S}s",
@@ -262,9 +267,9 @@ def _cluster_json(state: ClusterState, image: Image) -> str:
 
 
 def _quorum_activation(state: ClusterState) -> str | None:
-    """Return an ID for the current activation of ``failover-quorum``; None if it is off.
+    """Return an ID that is new each time ``failover-quorum`` is enabled; None if disabled.
 
-    The ID is unique across applications, because another application may reuse the volume.
+    The ID also differs between applications, because another application may reuse the volume.
     """
     number = state.failover_quorum.activation
     return _seal(state, f"failover-quorum {number}")[:8] if number else None
@@ -299,7 +304,7 @@ def _exporter_address(state: ClusterState) -> str:
 def _sentinel_addresses(state: ClusterState) -> tuple[str, ...]:
     """Return the URLs of the local Sentinel that the exporter may scrape.
 
-    Both schemes are allowed, because Sentinel switches modes later than Redis.
+    Both redis:// and rediss:// are allowed, because Sentinel turns TLS on or off later than Redis.
     """
     found = [f"redis://127.0.0.1:{c.SENTINEL_PORT}"]
     material = state.tls.material
@@ -316,7 +321,7 @@ def _client_certificate(state: ClusterState) -> str:
 
 
 def _tls_files(state: ClusterState) -> tuple[File, ...]:
-    """Return the files for the next certificate and key, and for the current CA bundles."""
+    """Return the TLS files to write: the CA bundles and this unit's certificates and keys."""
     bundles = dict.fromkeys((tls_rollout.node_bundle(state), tls_rollout.bundle(state)))
     files = [File(f"{c.TLS_DIR}/ca-{digest(each)}.pem", each) for each in bundles if each]
     if client := _client_certificate(state):

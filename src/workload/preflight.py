@@ -18,8 +18,11 @@ class Verdict:
     """The result of starting a temporary Redis with given modules and settings."""
 
     settings: tuple[Setting, ...] = ()
-    """The settings as Redis normalised them. A setting is omitted if it was removed from
-    ``redis-conf`` and this Redis does not support it."""
+    """The checked settings, with their values as Redis normalised them.
+
+    Settings that the operator has removed from ``redis-conf`` are included only if this Redis
+    version supports them.
+    """
     faults: tuple[str, ...] = ()
     module_fault: str = ""
 

@@ -38,7 +38,10 @@ K = TypeVar("K")
 T = TypeVar("T")
 
 BACKUP_PORT = 6380
-"""The pod agent's port from which the primary syncs a backup during a restore."""
+"""The port on which the pod agent serves a backup during a restore.
+
+The primary loads the backup by replicating from this port.
+"""
 
 
 def speaks_tls(host: str, port: int) -> bool:
@@ -71,12 +74,15 @@ def _tls_options(host: str, port: int, transport: Transport) -> dict[str, Any]:
     return {
         "ssl": True,
         "ssl_certfile": certificate and _file_in_memory(certificate.pem),
-        # redis-py would trust the system CAs too, so the `dispatch` script hides them.
+        # Only these CAs are trusted. redis-py also loads the system CAs, but the charm's
+        # `dispatch` script points SSL_CERT_FILE and SSL_CERT_DIR at /dev/null.
         "ssl_ca_data": transport.authorities,
-        # Skip verification locally, so that the charm can replace an expired certificate.
+        # Do not verify this unit's own certificate: the charm must still be able to connect in
+        # order to replace an expired certificate.
         "ssl_cert_reqs": "none" if host == transport.own_host else "required",
         "ssl_check_hostname": transport.covers_hostnames,
-        # Match Redis: the strict default of Python 3.13 rejects many private CAs.
+        # Turn off Python 3.13's strict X.509 checks, which reject many private CAs that Redis
+        # accepts.
         "ssl_exclude_verify_flags": [ssl.VERIFY_X509_STRICT],
     }
 
@@ -97,9 +103,9 @@ def connect(host: str, port: int, access: Access) -> Iterator[redis.Redis]:
         socket_timeout=c.SOCKET_TIMEOUT_S,
         socket_connect_timeout=c.SOCKET_TIMEOUT_S,
         protocol=2,
-        # One attempt: the next pass or hook tries again.
+        # Do not retry here: the next reconcile pass or hook tries again.
         retry=Retry(NoBackoff(), 0),
-        # No CLIENT SETINFO: Redis 7.0 does not know it.
+        # Do not send CLIENT SETINFO, which Redis 7.0 does not support.
         driver_info=None,
     )
     try:
@@ -143,8 +149,8 @@ def pipelined(client: redis.Redis, *commands: tuple[Any, ...]) -> list[Any]:
 
 
 def _failure(host: str, port: int, error: Exception) -> RedisClientError:
-    # redis-py raises ConnectionError for some error replies too. Unlike network errors, those have
-    # a status code.
+    # redis-py raises ConnectionError both for network failures and for some error replies. Only
+    # the error replies have a status code.
     code = getattr(error, "status_code", None)
     replies = (redis.ResponseError, redis.AuthenticationError, redis.BusyLoadingError)
     if not (code or isinstance(error, replies)):
@@ -178,15 +184,18 @@ def flat(reply: Any) -> dict[str, str]:
 
 def _is_full(info: Mapping[str, Any]) -> bool:
     limit = int(info.get("maxmemory", 0))
-    # Redis does not count the buffers of replicas and of the append-only file.
+    # Replica and AOF buffers do not count towards maxmemory.
     taken = int(info.get("used_memory", 0)) - int(info.get("mem_not_counted_for_evict", 0))
     return info.get("maxmemory_policy") == "noeviction" and 0 < limit < taken
 
 
 def _count_handover_locks(client: redis.Redis) -> int:
-    """Count the connections that hold the handover lock, without those of dead processes."""
-    # The lock is a subscription by the operator user. That user's only other subscription is to
-    # STAY_CHANNEL, which the client name identifies.
+    """Count the connections that hold the handover lock.
+
+    Connections older than ``CLAIM_LIMIT_S`` are ignored, because their process is presumed dead.
+    """
+    # A process holds the lock by subscribing to HANDOVER_CHANNEL as the operator user. The same
+    # user also subscribes to STAY_CHANNEL, so exclude those connections by their client name.
     found = ask(client, "CLIENT LIST", "TYPE", "pubsub")
     return sum(
         each["user"] == c.OPERATOR_USER
@@ -288,7 +297,8 @@ class RedisNode:
             has_modules = asks_modules and info.get("modules") and not info["loading"]
             modules = _modules(client) if has_modules else frozenset[str]()
         if info["loading"] or info.get("master_port") == BACKUP_PORT:
-            # While loading or restoring, Redis would appear empty or report the replica role.
+            # Report Redis as loading, because its replies would mislead. Redis looks empty while
+            # it loads data, and a primary reports the replica role while it restores a backup.
             text = messages.NODE_LOADS.format(host=self.host, port=c.REDIS_PORT)
             raise RefusedError(text, ErrorKind.LOADING)
         follows_source = _follows_source(info)
@@ -328,7 +338,7 @@ class RedisNode:
     def format(self) -> int:
         """Return the server's RDB version."""
         with self._connect() as client:
-            # A dump ends with two bytes for the format and a checksum of eight bytes.
+            # FUNCTION DUMP output ends with a 2-byte RDB version, followed by an 8-byte checksum.
             return int.from_bytes(client.function_dump()[-10:-8], "little")  # type: ignore
 
     def rewrite_aof(self) -> None:
@@ -378,12 +388,12 @@ def serve_certificate(host: str, serves: ServedCertificate, access: Access) -> N
 
 
 def close_connections(host: str, access: Access) -> None:
-    """Close the connections of clients and standbys, and the one to the primary."""
+    """Disconnect a Redis from its clients, its standbys and its primary."""
     with connect(host, c.REDIS_PORT, access) as client:
         for kind in ("master", "pubsub", "normal"):
             ask(client, "CLIENT KILL", "TYPE", kind, "SKIPME", "yes")
-        # Keep the connections of this application's own replicas. Each unit closes its own, so
-        # that the primary does not lose all replicas at once.
+        # Do not disconnect this application's own replicas. Each replica closes its link to the
+        # primary itself, so that the primary does not lose all replicas at once.
         users = {each["user"] for each in client.client_list("replica")}
         for user in sorted(users):
             if user.partition("/")[0] not in c.OWN_USERS:
