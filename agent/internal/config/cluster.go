@@ -38,19 +38,19 @@ type Cluster struct {
 	Sentinel        ServerCertificate
 	External        External
 	Metrics         Metrics
-	StandbyEpoch    StandbyEpoch `json:"term"` // latest epoch that the Juju leader has published
+	StandbyEpoch    StandbyEpoch `json:"term"` // latest standby epoch that the Juju leader has published
 	Source          *Source      // nil if no replication source is configured
 	Limits          Limits
 
 	ContinuousBackup bool
-	FailoverQuorum   string // ID that is new each time the failover-quorum option is enabled; empty while it is off
+	FailoverQuorum   string // empty while the failover-quorum option is off; a new ID each time the option is enabled
 }
 
 // ServerCertificate names the TLS files of a server. Empty paths mean plain text.
 type ServerCertificate struct {
 	Cert, Key          string
 	CAFile             string `json:"authorities"`
-	Text               string // the charm's description of the certificate; the agent only reports it back
+	Text               string // the charm's description of the certificate, reported back when Sentinel starts with it
 	ClientCert         string // path of the server's client certificate and key; defaults to Cert and Key
 	RequiresClientCert bool
 }
@@ -75,7 +75,7 @@ const (
 
 // External is the desired state of the external Services. It is set only on the leader unit.
 type External struct {
-	ID   string // identifies this version of the desired state; empty if this agent does not manage the Services
+	ID   string // version ID of this desired state; empty if this agent does not manage the external Services
 	Type string // Service type; empty to delete the Services
 
 	PrimaryAnnotations, ReplicasAnnotations map[string]string
@@ -101,8 +101,8 @@ type Limits struct {
 	CatchUpTimeout   time.Duration `json:"offsets"` // time allowed for a handover target to catch up
 	LockTTL          time.Duration `json:"claim"`   // maximum age of a handover lock
 
-	// How long a terminating replica and a terminating primary wait for the other units to sync. Both are shorter than Pebble's
-	// kill-delay, to leave time for a replica to set replica-priority 0, or for a primary to hand over.
+	// ShutdownWait is how long a stopping replica waits for the other units to sync. PrimaryShutdownWait is the same limit for a
+	// primary. Both are shorter than Pebble's kill-delay, to leave time to set replica-priority 0 or to hand over.
 	ShutdownWait        time.Duration `json:"stay"`
 	PrimaryShutdownWait time.Duration `json:"stayAsPrimary"`
 
@@ -113,7 +113,8 @@ type Limits struct {
 
 	// How long a standby's primary lets its replication link to the source stay down before it runs REPLICAOF NO ONE.
 	LinkDownTimeout time.Duration `json:"linkDown"`
-	// If the agent cannot block writes on the source, the source must receive none for this long before the standby is promoted.
+	// QuietPeriod is how long the source must go without writes before its standby is promoted. It applies only if the agent
+	// cannot block writes on the source.
 	QuietPeriod time.Duration `json:"quiet"`
 
 	// AOF size above which a restarting primary requests a failover, because that is faster than loading the file.

@@ -17,10 +17,10 @@ const (
 	ServiceReport   = Dir + "service.json"
 )
 
-// PublicCAs is the CA bundle of the charm container, which the charm adds to the trust store of this one.
+// PublicCAs is where the charm copies the charm container's CA bundle, so that the workload container trusts the same CAs.
 const PublicCAs = "/etc/ssl/certs/redis-k8s-public-cas.pem"
 
-// Files used by package maintenance.
+// Files used by the Go package "maintenance", which manages the PodDisruptionBudget and the StatefulSet partition.
 const (
 	MaintenanceReport = Dir + "maintenance.json"
 	TrustSignal       = Dir + "trust-signal" // written by the charm when "juju trust" may have been run
@@ -45,8 +45,8 @@ const (
 	ReplicaOfReport    = LiveDir + "replicaof.json"
 	SentinelCertReport = LiveDir + "sentinel-serves"
 
-	// QuorumWaiting exists while the failover-quorum option blocks the local primary, because too few units have confirmed that
-	// its data is complete. The exporter reads it.
+	// QuorumWaiting is a status file for the metrics exporter. It exists while the failover-quorum option blocks writes on the
+	// local primary, because too few units have confirmed that the primary's data is complete.
 	QuorumWaiting = LiveDir + "quorum-waiting.json"
 )
 
@@ -69,7 +69,8 @@ const (
 	SourceReport = DataDir + "source.json"
 )
 
-// Values of replica-priority. Sentinel prefers the lowest non-zero value, so units rank before external replicas (100).
+// Values of replica-priority. Sentinel promotes the replica with the lowest non-zero value, so it prefers units to external
+// replicas, which default to 100.
 const (
 	Eligible    = 1
 	NotEligible = 0
@@ -83,7 +84,8 @@ const (
 	// StartGuard is a min-replicas-to-write value that can never be met, so the primary refuses all writes. It is set after a
 	// restart, in a network partition and during a handover.
 	StartGuard = 1000
-	// FailoverGuard has the same effect, and is set on the old primary during a failover. The different value shows who set it.
+	// FailoverGuard is the min-replicas-to-write value that blocks writes on the old primary during a failover. It differs from
+	// StartGuard so that an agent can tell why writes are blocked.
 	FailoverGuard = 1001
 
 	PingSetting = "repl-ping-replica-period"
@@ -117,20 +119,21 @@ const (
 	QuorumPort = 6382
 	// ReplicationUser is the masteruser of replicas while failover-quorum is off.
 	ReplicationUser = "replication"
-	// GenerationUserPrefix starts the name of the ACL user that a primary creates for its replicas after each election. No other
-	// user name contains a slash.
+	// GenerationUserPrefix is the name prefix of the ACL users for replication. The primary creates a new such user after each
+	// election. The names cannot clash with other users, whose names never contain a slash.
 	GenerationUserPrefix = ReplicationUser + "/"
 	// FencedUser is a nonexistent user. Setting it as masteruser stops a replica from replicating.
 	FencedUser = GenerationUserPrefix + "fenced"
 )
 
 const (
-	// HandoverChannel implements the handover lock: the holder subscribes to it on the primary.
+	// HandoverChannel is a Pub/Sub channel on the primary that serves as the handover lock. Subscribing takes the lock.
 	HandoverChannel = "redis-k8s:handover"
-	// StoppingChannel marks a stopping pod: its agent subscribes to it on the local Redis while delaying shutdown.
+	// StoppingChannel is a Pub/Sub channel that shows other units that a pod is stopping. The pod's agent subscribes to the
+	// channel on the local Redis for as long as it delays the shutdown.
 	StoppingChannel = "redis-k8s:stay"
-	// WithdrawalName is the client name under which a stopping replica holds the handover lock. A stopping primary does not count
-	// such a client as a lock holder, so it can still hand over.
+	// WithdrawalName is the Redis client name that a stopping replica's agent uses when it takes the handover lock. A stopping
+	// primary ignores lock holders with this name, so that they cannot block its handover.
 	WithdrawalName = "redis-k8s:withdrawal"
 
 	// HelloChannel is the channel that Sentinels use to discover each other.

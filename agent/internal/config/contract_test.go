@@ -8,7 +8,7 @@ import (
 	"testing"
 )
 
-// The charm's tests use the same file, which maps the charm's constant names to string values.
+// constants.json maps the charm's constant names to their values. The charm's tests check against that file too.
 func TestConstantsMatchCharm(t *testing.T) {
 	own := map[string]any{
 		"CONFIG_DIR":           path.Clean(Dir),

@@ -1,11 +1,11 @@
 package config
 
-// Source is an external Redis that this application replicates from, or is configured to.
+// Source describes the external Redis that this application replicates from when it is a standby.
 type Source struct {
-	ID             string       // identifies this version of IsFormer and the fields below it
+	ID             string       // version ID that changes when IsFormer or a connection setting changes
 	StandbyEpoch   StandbyEpoch `json:"term"`      // epoch in which the application is a standby; 0 to only validate the source
-	ConfirmedRunID string       `json:"confirmed"` // run ID of the source that the operator allowed to overwrite the existing data
-	IsFormer       bool         // the application was promoted, so the source is only watched for writes
+	ConfirmedRunID string       `json:"confirmed"` // run ID of a source whose data may replace ours, as confirmed by the operator
+	IsFormer       bool         // this application is no longer a standby, and only monitors its former source for writes
 
 	Address     string // host and port; empty to discover the primary through Sentinels
 	Sentinels   []string
@@ -38,14 +38,15 @@ func (c *Cluster) IsStandbyIn(epoch StandbyEpoch) bool {
 // ReplTimeoutIn returns the repl-timeout for the given epoch, in seconds.
 func (c *Cluster) ReplTimeoutIn(epoch StandbyEpoch) int {
 	if epoch.IsReadOnly() {
-		// A standby only receives its source's PINGs, by default every 10 s, so use the Redis default.
+		// Use Redis's default timeout, because a standby relies on its source's PINGs, which by default come only every 10 s.
 		return 60
 	}
 	return c.ReplTimeout
 }
 
-// StandbyEpochSettings returns the Redis settings for an epoch, as name-value pairs. For a read-only epoch they block writes with
-// min-replicas-to-write. For a writable one they leave that setting alone: the primary's agent lowers it later.
+// StandbyEpochSettings returns the Redis settings for a standby epoch, as name-value pairs. A read-only epoch includes a
+// min-replicas-to-write value that blocks all writes. A writable epoch omits that setting, because the primary's agent decides
+// when to unblock writes.
 func (c *Cluster) StandbyEpochSettings(epoch StandbyEpoch) []any {
 	settings := []any{StandbyEpochSetting, int(epoch), "repl-timeout", c.ReplTimeoutIn(epoch)}
 	if epoch.IsReadOnly() {

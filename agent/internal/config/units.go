@@ -11,13 +11,13 @@ import (
 // Others returns the peers except the given hosts.
 func (c *Cluster) Others(hosts ...string) []string { return Without(c.Peers, hosts...) }
 
-// PeersAndLeaving returns the hosts of the planned units, then those of the departing units.
+// PeersAndLeaving returns the hosts of all units, with the units that are being removed last.
 func (c *Cluster) PeersAndLeaving() []string { return slices.Concat(c.Peers, c.Leaving) }
 
 // IsPlanned reports whether this unit is one of the planned units, that is, not being removed.
 func (c *Cluster) IsPlanned() bool { return slices.Contains(c.Peers, c.Host) }
 
-// IsSingleUnit reports whether this is the only planned unit.
+// IsSingleUnit reports whether this is the only unit, not counting units that are being removed.
 func (c *Cluster) IsSingleUnit() bool { return slices.Equal(c.Peers, []string{c.Host}) }
 
 // IsUnit reports whether host belongs to this application. That includes removed units, and new ones that the charm has not

@@ -1,7 +1,7 @@
 // Package guard lowers a primary's write guard (min-replicas-to-write) when that is safe.
 //
-// The setting stops a primary from accepting writes that a disconnected replica would lack if Sentinel promoted it. Replicas that
-// cannot be promoted pose no such risk, so the value need not exceed the number of promotable replicas.
+// min-replicas-to-write protects against Sentinel promoting a disconnected replica that lacks recent writes. A replica that
+// cannot be promoted poses no such risk, so the value need not exceed the number of promotable replicas.
 package guard
 
 import (
@@ -49,8 +49,10 @@ func Eligibilities(ctx context.Context, c *config.Cluster, hosts []string, prima
 	return poll.All(hosts, func(host string) topology.Eligibility { return eligibility(ctx, c, host, primary) })
 }
 
-// Lower sets the primary's min-replicas-to-write to number. One of hosts may have become promotable since the caller checked, so
-// it then counts the promotable ones and raises the setting to that count, up to limit. An error means that it was not lowered.
+// Lower sets the primary's min-replicas-to-write to number, and returns an error only if that fails.
+//
+// A replica may have become promotable since the caller chose number. So Lower then counts the promotable replicas among hosts.
+// If the count is higher than number, it raises the setting to the count, but not above limit.
 func Lower(ctx context.Context, c *config.Cluster, primary string, number, limit int, hosts []string) error {
 	redis := node.RedisAt(c, primary)
 	if err := redis.SetGuard(ctx, number); err != nil {

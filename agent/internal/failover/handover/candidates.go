@@ -12,8 +12,8 @@ import (
 	"pod-agent/internal/util/poll"
 )
 
-// Prepare finds the replicas that can take over from source, without changing anything. If wanted is not empty, only those hosts
-// become targets. If there is no target, the error gives the reason for each replica.
+// Prepare plans a handover from the primary on host source, without changing anything. It finds the replicas that can take over,
+// limited to the hosts in wanted if any are given. If no replica can, the error gives the reason for each replica.
 func Prepare(ctx context.Context, c *config.Cluster, source string, wanted ...string) (*Handover, error) {
 	sentinels, sentinelErrs := node.SurveySentinels(ctx, c, c.Peers)
 	h := &Handover{cluster: c, source: source, redis: sourceRedis(c, source), epoch: topology.LatestEpoch(sentinels)}

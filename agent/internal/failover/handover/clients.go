@@ -11,8 +11,8 @@ import (
 	"pod-agent/internal/util/poll"
 )
 
-// redirectLimit is the longest wait for clients to be routed to the new primary before the old one is demoted. Sentinel itself
-// would demote it after 8 s.
+// redirectLimit is how long a handover waits for clients to be routed to the new primary before it demotes the old primary. The
+// limit is below the 8 s after which Sentinel would demote the old primary itself.
 const redirectLimit = 5 * time.Second
 
 // redirect waits for the Sentinels and the primary Service to route clients to the new primary.
@@ -23,11 +23,11 @@ type redirect struct {
 	deadline time.Time
 }
 
-// redirectClients disconnects the old primary's clients. Many clients retry only once, so it first waits until the primary
-// Service and the Sentinels point to the new primary. That wait covers only the Sentinels in responsive, because an unreachable
-// host would delay every client by a timeout.
+// redirectClients disconnects the old primary's clients, so that they reconnect to the new primary. Many clients retry only
+// once, so it first waits until the primary Service and the Sentinels point to the new primary. This first wait covers only the
+// hosts listed in responsive, because a timeout on an unreachable host would delay every client.
 //
-// It returns once no clients are routed to the old primary, which would reply READONLY after its demotion.
+// It returns once no client is routed to the old primary, which can then be demoted without causing READONLY errors.
 func (h *Handover) redirectClients(ctx context.Context, primary string, responsive []string) {
 	service, err := h.redis.ProbeService(ctx)
 	errlog.Warn(err, "handover: the primary Service cannot be probed")
@@ -51,8 +51,8 @@ func (h *Handover) redirectClients(ctx context.Context, primary string, responsi
 	time.Sleep(poll.Short)
 }
 
-// waitForSentinels waits until SENTINEL MASTER, which some clients use for discovery, shows the new primary. The Sentinel that
-// runs the failover updates it only after reconfiguring the other replicas.
+// waitForSentinels waits until SENTINEL MASTER shows the new primary on each host. Some clients use that command for discovery.
+// On the Sentinel that runs the failover, the reply changes only after the other replicas have been reconfigured.
 func (r *redirect) waitForSentinels(ctx context.Context, hosts []string) {
 	poll.Each(hosts, func(host string) {
 		if !poll.Until(time.Until(r.deadline), poll.Fast, func() bool {
@@ -64,9 +64,11 @@ func (r *redirect) waitForSentinels(ctx context.Context, hosts []string) {
 	})
 }
 
-// waitForService polls the primary Service until check passes or the deadline expires. It stops early if the new primary fails,
-// so that the old primary is demoted promptly. Sentinel sees the old primary's replica-priority 0 only after that demotion, and
-// could otherwise promote it again although it lacks the latest writes.
+// waitForService polls the primary Service until check passes or the deadline expires.
+//
+// It stops early if the new primary fails, because the old primary must then be demoted quickly. The old primary lacks the
+// latest writes and has replica-priority 0. But Sentinel can read that priority only from a replica, so until the demotion
+// Sentinel could promote the old primary again.
 func (r *redirect) waitForService(ctx context.Context, check func(context.Context) bool) {
 	probing, cancel := context.WithDeadline(ctx, r.deadline)
 	defer cancel()

@@ -43,16 +43,17 @@ const (
 
 	guardNotRestored = "handover: the write guard of the target is not restored yet; its own agent will do that"
 
-	// noPing is a repl-ping-replica-period that effectively stops the primary's PINGs. They advance the replication offset, so
-	// another replica could get ahead of the one being promoted, and would then need a full sync.
+	// noPing is a repl-ping-replica-period so long that the primary stops sending PINGs. Each PING advances the replication
+	// offset. A replica that received one more PING than the promoted replica would be ahead of it and need a full sync.
 	noPing = 1_000_000_000
 
-	// Sentinel sends INFO to each replica once a second. The failover is requested when the target's last INFO reply is this old,
-	// so that the next INFO comes just after the promotion and Sentinel detects it at once.
+	// Sentinel detects a promotion through INFO, which it sends to each replica once a second. The handover requests the
+	// failover when the age of the target's last INFO reply is in this range. The next INFO then comes just after the promotion.
 	minInfoAgeMS, maxInfoAgeMS = 650, 800
 )
 
-// Execute takes the handover lock and hands over from source: to one of wanted, or to any replica if none is given.
+// Execute takes the handover lock and moves the primary role from host source to one of the hosts in wanted. If wanted is empty,
+// any replica may be chosen.
 func Execute(ctx context.Context, c *config.Cluster, source string, wanted ...string) error {
 	release, err := sourceRedis(c, source).LockHandover(ctx, config.StoppingChannel)
 	if err != nil {
@@ -94,8 +95,8 @@ func (h *Handover) Run(ctx context.Context) error {
 		} else if !info.IsPrimary() {
 			return fmt.Errorf("%s is no longer the primary", config.ShortName(h.source))
 		} else if info.ReplicatesSource {
-			// This is a standby. CLIENT PAUSE does not stop writes that arrive from its source, so stop replicating from the
-			// source. The new primary will reconnect to it.
+			// This application is a standby: its primary replicates from an external Redis. CLIENT PAUSE does not stop
+			// replicated writes, so stop replicating. The new primary will reconnect to the external Redis.
 			if err := h.redis.TakeMasterRole(ctx); err != nil {
 				return err
 			}
@@ -112,7 +113,8 @@ func (h *Handover) Run(ctx context.Context) error {
 		// stops.
 		h.restorePriorities(ctx, config.Without(h.candidates, target), h.source)
 		h.failures.Record(node.RedisAt(h.cluster, target).SetGuard(ctx, h.cluster.MinReplicas), guardNotRestored)
-		// The next attempt leaves out the executor if its Sentinel was unresponsive, and otherwise the target.
+		// Choose the host to leave out of the next attempt. If the Sentinel chosen for the failover did not respond, leave out
+		// that Sentinel's host. Otherwise leave out the target.
 		failed := target
 		if h.noReplies > 0 {
 			failed = executor
@@ -125,11 +127,11 @@ func (h *Handover) Run(ctx context.Context) error {
 	}
 }
 
-// chooseExecutor returns the host whose Sentinel will run the failover. That Sentinel is the last to show the new primary in
-// SENTINEL MASTER. Clients tend to query the first unit's Sentinel, so the last target is preferred.
+// chooseExecutor returns the host whose Sentinel will run the failover. It prefers the last host in targets, because clients
+// tend to query the first unit's Sentinel, and the Sentinel that runs a failover is the slowest to report the new primary.
 //
-// A Sentinel in TILT mode accepts SENTINEL FAILOVER but delays the failover, and writes are blocked meanwhile. If the preferred
-// Sentinel is in that mode, one on a candidate that has not been tried is used instead.
+// If the preferred Sentinel is in TILT mode, the Sentinel of another replica is used where possible. TILT mode would delay the
+// failover while writes are blocked.
 func (h *Handover) chooseExecutor(targets []string) string {
 	preferred := targets[len(targets)-1]
 	substitutes := config.Without(h.candidates, slices.Concat(h.tilted, h.tried)...)
@@ -157,7 +159,8 @@ func (h *Handover) tryTarget(ctx context.Context, target, executor string) error
 		return fmt.Errorf("the write guard cannot be read: %w", guardErr)
 	}
 	h.savedGuard, h.pausedAt = savedGuard, time.Time{}
-	// Set replica-priority 0 on the other replicas. Only those that reply are waited for later, while writes are paused.
+	// Set replica-priority 0 on the other replicas, and note which of them respond. The wait for replicas to catch up, below,
+	// skips the unresponsive ones, because writes are paused during that wait.
 	present := poll.Filter(c.Others(target, h.source), func(host string) bool { return h.makeIneligible(ctx, host) })
 	// Set min-replicas-to-write 0 on the target, or clients would get NOREPLICAS after the promotion until a replica connects.
 	// That is safe, because no other replica can be promoted until the setting is restored.
@@ -217,8 +220,9 @@ func (h *Handover) tryTarget(ctx context.Context, target, executor string) error
 	return nil
 }
 
-// finish turns the other nodes into promotable replicas of the new primary. The old primary is demoted last, after clients have
-// been redirected. It misses the new primary's writes until then, so it has replica-priority 0 until it has caught up.
+// finish completes a handover by making the other nodes promotable replicas of the new primary. The old primary is demoted last,
+// after clients have been redirected. Because the old primary misses new writes in the meantime, it gets replica-priority 0
+// until it has caught up.
 func (h *Handover) finish(ctx context.Context, primary string) {
 	priority, err := h.redis.Priority(ctx)
 	wasEligible := err == nil && priority != config.NotEligible
@@ -244,8 +248,9 @@ func (h *Handover) finish(ctx context.Context, primary string) {
 	}
 }
 
-// makeEligible restores a replica's priority once it replicates from the new primary, which can take a second. It first restores
-// the primary's min-replicas-to-write: while that is 0, a replica could miss any number of writes and must not be promotable.
+// makeEligible waits until the replica on host is in sync with the new primary, and then restores its replica-priority. The
+// primary's min-replicas-to-write is restored before the priority. While min-replicas-to-write is 0, a replica can miss any
+// number of writes, so promoting the replica would be unsafe.
 func (h *Handover) makeEligible(ctx context.Context, host, primary string) {
 	poll.Until(redirectLimit, poll.Fast, func() bool {
 		info, err := node.RedisAt(h.cluster, host).Info(ctx, node.Replication)
@@ -332,9 +337,11 @@ func (h *Handover) waitForSentinel(ctx context.Context, sentinel node.Sentinel, 
 	return err
 }
 
-// abort cancels the handover and keeps the current primary. A paused Redis may not reply to Sentinel, so a long pause can trigger
-// an automatic failover. After such a pause the primary keeps refusing writes until its agent has verified that none is under
-// way.
+// abort cancels the handover and keeps the current primary.
+//
+// Writes normally resume at once. But a paused Redis may not reply to Sentinel, so a long CLIENT PAUSE can trigger an automatic
+// failover. After a long pause, writes therefore stay blocked until the primary's agent has verified that no failover is
+// running.
 func (h *Handover) abort(ctx context.Context, cause error) error {
 	if !h.pausedAt.IsZero() && time.Since(h.pausedAt) > h.cluster.Pause() && h.mayBeReplaced(ctx) {
 		h.savedGuard = config.StartGuard
@@ -343,8 +350,8 @@ func (h *Handover) abort(ctx context.Context, cause error) error {
 	return cause
 }
 
-// mayBeReplaced reports whether an automatic failover is possible or has started. With two units, none can start while a Sentinel
-// is down. The caller must not fence the primary then, because writes would stay blocked until that Sentinel returns.
+// mayBeReplaced reports whether an automatic failover is possible or has started. With two units, a failover cannot start while
+// either Sentinel is down. Fencing the primary in that case would needlessly block writes until that Sentinel returns.
 func (h *Handover) mayBeReplaced(ctx context.Context) bool {
 	c := h.cluster
 	if len(c.Peers) > 2 {
@@ -355,7 +362,8 @@ func (h *Handover) mayBeReplaced(ctx context.Context) bool {
 	return len(sentinels) == len(c.Peers) || slices.ContainsFunc(sentinels, hasBegun)
 }
 
-// resumeWrites reverts the old primary's settings. If that fails, its own agent reverts them later.
+// resumeWrites unpauses the old primary and restores the settings that the handover changed. If a request fails, the agent in
+// the old primary's pod cleans up later.
 func (h *Handover) resumeWrites(ctx context.Context) {
 	if !h.pausedAt.IsZero() {
 		errlog.Warn(h.redis.SetGuard(ctx, h.savedGuard), "handover: the write guard cannot be restored")
@@ -389,9 +397,10 @@ func (h *Handover) checkOffset(ctx context.Context, host string, offset int) err
 	return nil
 }
 
-// haveCaughtUp reports whether the target and the other connected replicas have reached the primary's offset. The others matter
-// because Sentinel may pick one whose agent has just made it promotable. Targets of failed attempts are skipped, because they may
-// be down and a timeout would prolong the write pause.
+// haveCaughtUp reports whether the target and the other connected replicas have reached the primary's offset.
+//
+// The other replicas are checked because one of them could regain a non-zero priority at the last moment and be promoted
+// instead. Targets of earlier, failed attempts are skipped: they may be down, and a timeout would prolong the write pause.
 func (h *Handover) haveCaughtUp(ctx context.Context, target string, others []string) bool {
 	// Pause writes again. If this process stalled, the primary's agent may have taken the pause as abandoned and ended it.
 	if err := h.redis.Suspend(ctx); err != nil {
@@ -409,8 +418,9 @@ func (h *Handover) haveCaughtUp(ctx context.Context, target string, others []str
 	return !slices.Contains(poll.All(config.Without(others, h.tried...), lags), true)
 }
 
-// waitForOutcome returns the host that the Sentinel promoted, or the old primary if it aborted. The promoted host is the target,
-// unless another replica became eligible at the last moment.
+// waitForOutcome waits for the failover to end and returns the resulting primary. That is normally the handover's target, but
+// may be another replica that became promotable at the last moment. If Sentinel aborted the failover, it is the old primary.
+// isSettled is false if the wait timed out.
 func (h *Handover) waitForOutcome(ctx context.Context, sentinel node.Sentinel) (primary string, isSettled bool) {
 	isSettled = poll.Until(config.SentinelWait, poll.Fast, func() bool {
 		state, err := sentinel.State(ctx)
@@ -420,7 +430,7 @@ func (h *Handover) waitForOutcome(ctx context.Context, sentinel node.Sentinel) (
 			primary = chosen
 			return true
 		}
-		// The old primary's agent may have demoted it already.
+		// The failover is also over if the old primary has already been demoted by its own agent.
 		source, err := h.redis.Info(ctx, node.Replication)
 		primary = source.PrimaryHost
 		return err == nil && source.IsReplica()

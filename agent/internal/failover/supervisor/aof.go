@@ -17,10 +17,11 @@ import (
 
 // maintainAOF fsyncs the AOF once a second, and turns it off or on when the persistence option changes.
 //
-// Redis could fsync by itself, with "appendfsync everysec". But while the disk is busy, Redis then acknowledges writes before
-// they are in the file, and loses them if it is killed. With "appendfsync no", each write is in the kernel's page cache before it
-// is acknowledged, and this loop flushes the cache even while Redis is stalled. The loop then makes Redis fsync too, because
-// WAITAOF counts only Redis's own fsyncs.
+// The agent does this instead of setting "appendfsync everysec". With that setting and a busy disk, Redis acknowledges writes
+// that are still only in its memory, so a crash loses them. With "appendfsync no", each write reaches the kernel's page cache
+// before it is acknowledged. This loop flushes that cache, even while Redis is stalled.
+//
+// After each flush, the loop makes Redis run an fsync too, because WAITAOF counts only Redis's own fsyncs.
 func maintainAOF(ctx context.Context, server *process, voter *quorum.Unit) {
 	var failures errlog.Log
 	hasFailed := false // an fsync failed, and Redis is not yet set to fsync by itself
@@ -50,8 +51,8 @@ func maintainAOF(ctx context.Context, server *process, voter *quorum.Unit) {
 		}
 		if hasFailed {
 			voter.NoteFailedFsync()
-			// A failed fsync may have lost data, so Redis should refuse writes. It does that only when its own fsync fails, so
-			// let Redis do the fsyncs from now on.
+			// A failed fsync may have lost data, so Redis should refuse writes. Redis cannot see that the agent's fsync failed,
+			// so let Redis run the fsyncs from now on.
 			err := own.Set(ctx, node.FsyncSetting, "everysec")
 			failures.Record(err, "sync: Redis cannot be told to fsync")
 			hasFailed = err != nil
@@ -59,8 +60,10 @@ func maintainAOF(ctx context.Context, server *process, voter *quorum.Unit) {
 	}
 }
 
-// repeatFsync makes Redis run a background fsync of its own, which WAITAOF needs. It returns an error only if an fsync has
-// failed. That includes Redis's previous fsync, because the kernel does not report the same failure again to the agent.
+// repeatFsync makes Redis run a background fsync after the agent's fsync, because WAITAOF counts only Redis's own fsyncs.
+//
+// It returns an error only if an fsync has failed. Redis's previous fsync counts too, because the kernel reported that failure
+// to Redis and will not report it again to the agent.
 func repeatFsync(ctx context.Context, server *process, cluster *config.Cluster, failures *errlog.Log) error {
 	own := node.LocalRedis(cluster)
 	info, policy, err := own.FsyncState(ctx)
@@ -73,8 +76,8 @@ func repeatFsync(ctx context.Context, server *process, cluster *config.Cluster, 
 	}
 	err = own.StartFsync(ctx)
 	failures.Record(err, "sync: Redis cannot be told to fsync, so WAITAOF is delayed")
-	// StartFsync changes appendfsync, and may have overwritten an "always" that the charm has just set. The charm updates
-	// cluster.json before Redis, so that file has the correct value.
+	// StartFsync sets appendfsync to "everysec" and back to "no". If the charm has just set "always", that value was
+	// overwritten. Restore the value from cluster.json, which the charm updates before it configures Redis.
 	if err != nil || fsyncPolicy(cluster) != "no" {
 		return resetFsyncPolicy(ctx, server, cluster, failures)
 	}
@@ -99,7 +102,7 @@ func resetFsyncPolicy(ctx context.Context, server *process, cluster *config.Clus
 	return nil
 }
 
-// fsyncPolicy returns the appendfsync for the current value of the persistence option.
+// fsyncPolicy returns the appendfsync value that the charm's persistence option currently requires.
 func fsyncPolicy(cluster *config.Cluster) string {
 	if cluster.Reload().Persistence == config.Durable {
 		return "always"
@@ -123,7 +126,7 @@ func disableAOF(ctx context.Context, own node.Redis) error {
 	return nil
 }
 
-// enableAOF turns appendonly back on, and removes the outdated marker once the file has all data.
+// enableAOF turns appendonly back on. Once the AOF is complete, it deletes the file that marks the volume's data as outdated.
 func enableAOF(ctx context.Context, own node.Redis) error {
 	if !files.Exists(config.OutdatedMarker) {
 		return nil

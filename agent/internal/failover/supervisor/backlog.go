@@ -14,8 +14,8 @@ import (
 // The backlog counts against maxmemory, so it is capped at maxmemory divided by this value.
 const backlogsInMaxMemory = 8
 
-// backlogBytes returns a value for repl-backlog-size: 1/16 of the container's memory limit or, without a limit, of the size of
-// the data files. The result is clamped to a fixed range; resizeBacklog caps it further according to maxmemory.
+// backlogBytes returns a value for repl-backlog-size: 1/16 of the container's memory limit, clamped to a fixed range. If the
+// container has no limit, the size of the data files is used instead.
 func backlogBytes() int64 {
 	const mib = 1 << 20
 	minimum, maximum := int64(64*mib), int64(512*mib)
@@ -26,8 +26,9 @@ func backlogBytes() int64 {
 	return min(max(size, minimum), maximum)
 }
 
-// replicationBuffers returns the redis.conf lines for the backlog and the replica output buffer. The latter limits how far a
-// replica may lag before Redis drops it, and does not count against maxmemory. Redis allocates this memory on demand.
+// replicationBuffers returns the redis.conf lines that size the replication backlog and the replica output buffer. The output
+// buffer limits how far a replica may lag before it is disconnected, and does not count against maxmemory. Redis allocates both
+// buffers on demand.
 func replicationBuffers() []string {
 	size := backlogBytes()
 	return []string{

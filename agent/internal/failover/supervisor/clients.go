@@ -16,10 +16,11 @@ import (
 	"pod-agent/internal/util/poll"
 )
 
-// limitClients reserves connections on a Redis or Sentinel for other nodes, the charm and probes. Otherwise clients could use up
-// maxclients while a primary restarts, and the primary would refuse writes because no replica can connect. So maxclients is set
-// above the limit for clients, and this loop closes the newest client connections beyond that limit. The loop connects as soon as
-// the server listens and keeps its connection, because none may be free later.
+// limitClients keeps some connections of a Redis or Sentinel free for other nodes, the charm and probes. maxclients includes
+// this reserve. When applications start to use the reserve, this loop closes their newest connections.
+//
+// Without a reserve, applications could take every connection of a restarted primary. No replica could then connect, so the
+// primary would refuse writes. The loop opens its own connection early and keeps it, because the server may be full later.
 func limitClients(ctx context.Context, server *process, locate func(*config.Cluster) node.Server) {
 	var client *redis.Client
 	var failures errlog.Log
@@ -41,7 +42,8 @@ func limitClients(ctx context.Context, server *process, locate func(*config.Clus
 	}
 }
 
-// logErrorReply logs only error replies. Connection errors are expected whenever the server starts, stops or is demoted.
+// logErrorReply logs err if it is an error reply from the server. Connection errors are not logged, because they are expected
+// whenever the server starts, stops or is demoted.
 func logErrorReply(failures *errlog.Log, err error, message string) {
 	if err == nil || node.IsErrorReply(err) {
 		failures.Record(err, message)
@@ -103,7 +105,7 @@ func closeRefusedWriters(ctx context.Context, server *process, cluster *config.C
 	refused := 0 // the counter of READONLY errors at the last check
 	for server.isRunning() {
 		began, pause := time.Now(), writersCheckInterval
-		// The watcher logs an unreachable Redis, and the next check retries.
+		// Ignore an error here: watcher.step logs an unreachable Redis, and the next iteration retries.
 		text, err := client.Info(ctx, "errorstats").Result()
 		if now := topology.ParseInfo(text).ReadOnlyErrors; err == nil && now != refused {
 			err = closeWriters(ctx, client, cluster)
@@ -126,7 +128,7 @@ func closeWriters(ctx context.Context, client *redis.Client, cluster *config.Clu
 	if _, err := batch.Exec(ctx); err != nil {
 		return fmt.Errorf("list the clients that write: %w", err)
 	}
-	// During a restore the primary is a replica for a while, and keeps its clients.
+	// During a restore, the primary temporarily acts as a replica to receive the backup. Do not disconnect its clients.
 	if info := topology.ParseInfo(replication.Val()); !info.IsReplica() || info.IsRestoring(cluster) {
 		return nil
 	}

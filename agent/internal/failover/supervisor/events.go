@@ -18,8 +18,8 @@ import (
 	"pod-agent/internal/util/poll"
 )
 
-// Sentinel runs OnEvent and OnSwitch as scripts, and their output appears in its log. They never fail, because Sentinel would
-// retry 30 s later with stale arguments.
+// Sentinel runs OnEvent and OnSwitch as scripts, and their output appears in Sentinel's log. They never return an error, because
+// Sentinel would rerun a failed script 30 s later with stale arguments.
 
 // OnEvent is Sentinel's notification-script.
 func OnEvent(ctx context.Context, c *config.Cluster, kind, text string) {
@@ -49,8 +49,9 @@ func OnEvent(ctx context.Context, c *config.Cluster, kind, text string) {
 	}
 }
 
-// fenceDuringFailover fences the old primary, as soon as it responds, until it is demoted or the failover is aborted. Otherwise a
-// stalled primary could resume and acknowledge writes that are then lost.
+// fenceDuringFailover makes the old primary refuse writes during a failover, by raising its min-replicas-to-write. Otherwise a
+// stalled primary could resume and acknowledge writes that are then lost. The setting is restored once the old primary is
+// demoted or the failover is aborted.
 func fenceDuringFailover(ctx context.Context, c *config.Cluster, host string) {
 	primary := node.RedisAt(c, host)
 	before, err := primary.SwapGuard(ctx, config.FailoverGuard)
@@ -59,7 +60,8 @@ func fenceDuringFailover(ctx context.Context, c *config.Cluster, host string) {
 		return
 	}
 	after := before
-	// A primary that is restarting or handing over is already fenced, and the agent that fenced it will unfence it.
+	// The value StartGuard means that writes were already blocked, for a restart or a handover. In that case put the value back,
+	// and let the agent that set it unblock writes.
 	if before != config.StartGuard {
 		slog.Info("failover: the old primary answers, and refuses writes until the failover ends", "host", host)
 		after = c.MinReplicas
@@ -76,14 +78,15 @@ func fenceDuringFailover(ctx context.Context, c *config.Cluster, host string) {
 		err = primary.SetGuard(ctx, after)
 	}
 	errlog.Warn(err, "failover: the write guard of the old primary cannot be restored; its own agent will do that")
-	// The MinReplicas restored above may be too high, because min-replicas-to-write may have been lowered before the failover.
+	// If the failover was aborted, min-replicas-to-write is now back at its normal value. It may have been lower before the
+	// failover because replicas are down, so lower it again if necessary.
 	if primary.IsPrimary(ctx) && !primary.IsLocked(ctx) {
 		errlog.Warn(guard.Relax(ctx, c, host), "write guard: it cannot be lowered on the primary")
 	}
 }
 
-// A failover is timed from the old primary's last reply until the promotion. The leading Sentinel reports the two in separate
-// script calls, so this file keeps the start time until the failover has ended.
+// failoverSinceFile stores the time of the old primary's last reply, from which the duration of a failover is measured. A file
+// is needed because Sentinel runs a separate script process for the start of the failover and for the promotion.
 const failoverSinceFile = config.LiveDir + "failover-since"
 
 func recordLastReply(ctx context.Context, c *config.Cluster) error {
@@ -124,8 +127,8 @@ func OnSwitch(ctx context.Context, c *config.Cluster, oldPrimary, primary string
 	slog.Info("failover: the primary has changed", "from", oldPrimary, "to", primary)
 }
 
-// demoteLocal makes the local Redis a replica of the new primary. Writes that it acknowledges until then are lost, so this cannot
-// wait for a charm hook, which would run much later.
+// demoteLocal makes the local Redis a replica of the new primary. This cannot wait for a charm hook, because every write that
+// the local Redis acknowledges before its demotion is lost.
 func demoteLocal(ctx context.Context, c *config.Cluster, primary string) error {
 	relaxed := *c
 	relaxed.Limits.ReplyTimeout *= 2
@@ -142,7 +145,7 @@ func demoteLocal(ctx context.Context, c *config.Cluster, primary string) error {
 	case c.IsUnit(primary):
 		return own.StepDown(ctx, primary)
 	}
-	// Sentinel has promoted a Redis outside this application, so the agents will request another failover. Keep this node's
-	// replica-priority, because it has the most data and is the best candidate.
+	// Sentinel has promoted a Redis outside this application, so the agents will request another failover. This node has the
+	// most data and is the best candidate, so use Demote, which unlike StepDown does not set replica-priority 0.
 	return own.Demote(ctx, primary)
 }

@@ -25,8 +25,8 @@ type process struct {
 	last    lastLines
 }
 
-// launch starts the server in its own process group, so that Pebble's stop signal reaches only the agent. readLog gets its
-// output too.
+// launch starts the server in its own process group, so that Pebble's stop signal reaches only the agent. The server's output
+// goes to stdout and to the optional readLog callback.
 func launch(cluster *config.Cluster, readLog func(output string), conf string, options ...string) (*process, error) {
 	child := &process{started: time.Now(), exited: make(chan struct{})}
 	child.last.read = readLog
@@ -57,8 +57,8 @@ func (p *process) isRunning() bool {
 	}
 }
 
-// stop terminates the server and waits for its exit. It repeats SIGTERM, which Redis refuses while it writes its first AOF. On a
-// full volume Redis would refuse forever, so it is killed in the end.
+// stop terminates the server and waits for it to exit. SIGTERM is sent repeatedly, because Redis refuses to shut down while
+// writing its first AOF. On a full volume that write never finishes, so the server is killed after a timeout.
 func (p *process) stop() {
 	force := time.AfterFunc(config.DefaultLimits.SlowReplyTimeout, func() {
 		p.kill()
@@ -112,7 +112,7 @@ type lastLines struct {
 	lock sync.Mutex
 	text []byte
 	read func(output string) // optional callback for each chunk of output
-	sink io.Writer           // if set, receives all output instead
+	sink io.Writer           // if set, output goes only to this writer
 }
 
 func (l *lastLines) divert(sink io.Writer) {

@@ -29,8 +29,8 @@ func RunRedis(ctx context.Context, cluster *config.Cluster) error {
 	stopped := ctx.Done()
 	ctx = context.WithoutCancel(ctx)
 	syscall.Umask(0o077)
-	// Pdeathsig kills Redis when the OS thread that started it exits, so that Redis never outlives the agent. Keep that thread
-	// alive.
+	// Keep this OS thread alive. Redis is started with Pdeathsig so that it never outlives the agent, but the kernel sends that
+	// signal as soon as the thread that started Redis exits.
 	runtime.LockOSThread()
 	files.Discard(config.DamageReport, config.RepairPermit, config.UnreadableReport, config.RedisExitReport)
 	go backup.FinalizeKilledRestores(ctx, cluster)
@@ -94,11 +94,11 @@ func RunRedis(ctx context.Context, cluster *config.Cluster) error {
 	}
 }
 
-// syncedFile holds the run ID of the last local Redis process that was loaded or in sync.
+// syncedFile holds the run ID of the last local Redis process that passed the readiness check.
 const syncedFile = config.LiveDir + "synced"
 
-// CheckReady is the readiness check: Redis must be a loaded primary or a synced replica. A replica that loses its primary stays
-// ready, as long as it is the same process that was in sync.
+// CheckReady is the readiness check. Redis must be a primary that has loaded its data, or a replica that has synced. A synced
+// replica that loses the link to its primary stays ready, unless the replica restarts.
 func CheckReady(ctx context.Context, c *config.Cluster) error {
 	info, err := node.LocalRedis(c).Info(ctx, node.DefaultSections)
 	if err != nil {

@@ -58,7 +58,8 @@ func RunSentinel(ctx context.Context, c *config.Cluster) error {
 		return errlog.Join(fmt.Errorf("Sentinel exited: %s", sentinel.exitStatus()), dropRefusedLine(sentinel.lines()))
 	case <-stopped:
 	}
-	// Keep Sentinel running while the local Redis delays its shutdown. It must still answer clients and track replica priorities.
+	// The local Redis may keep running for a while after the stop signal. Keep Sentinel running for as long, so that it still
+	// answers clients and tracks replica priorities.
 	for node.LocalRedis(c).DelaysExit(ctx) {
 		time.Sleep(poll.Short)
 	}
@@ -69,8 +70,8 @@ func RunSentinel(ctx context.Context, c *config.Cluster) error {
 // An exit within this time counts as a failed start.
 const sentinelStartTime = 10 * time.Second
 
-// reportFailedStart reports a failed Sentinel start to the charm. The first failure writes an empty report; consecutive ones
-// write the cause.
+// reportFailedStart records a failed Sentinel start in a file for the charm. The first failure leaves the file empty. The cause
+// is written only when Sentinel fails again.
 func reportFailedStart(cause string) error {
 	if !files.Exists(config.SentinelExitReport) {
 		cause = ""

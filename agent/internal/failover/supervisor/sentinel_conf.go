@@ -32,7 +32,8 @@ func writeSentinelConf(c *config.Cluster) (path string, err error) {
 	return path, files.WriteAtomic(path, text)
 }
 
-// dropRefusedLine removes the line of sentinel.conf that made Sentinel exit, if the output quotes one.
+// dropRefusedLine looks in Sentinel's output for a configuration line that Sentinel rejected at startup, and removes that line
+// from sentinel.conf.
 func dropRefusedLine(output []string) error {
 	for _, line := range output {
 		quoted, isQuote := strings.CutPrefix(line, ">>> '")
@@ -55,8 +56,9 @@ var (
 	number     = regexp.MustCompile(`^\d{1,18}$`)
 )
 
-// mergeSentinelConf returns the charm's file plus Sentinel's saved state: its ID, the epochs, the primary and the other nodes. It
-// keeps only complete lines about hosts of this application.
+// mergeSentinelConf combines base, the charm's sentinel.conf, with the state that Sentinel saved in the previous file, before.
+// That state is Sentinel's ID, the epochs, the primary and the other nodes. Truncated lines and lines about hosts outside this
+// application are dropped.
 func mergeSentinelConf(c *config.Cluster, base, before string) string {
 	// kind returns the same value for host names that differ only in the unit number, and for all IP addresses.
 	kind := func(host string) string {
@@ -65,8 +67,9 @@ func mergeSentinelConf(c *config.Cluster, base, before string) string {
 		}
 		return config.WithoutUnitNumber(host)
 	}
-	// A file with known replicas but no Sentinel ID was written by the charm, for a new volume in a running application. Keep its
-	// down-after-milliseconds rather than the base file's longer one, because a failover may be waiting for this Sentinel's vote.
+	// If the previous file lists replicas but has no Sentinel ID, the charm wrote it for a new volume in a running application.
+	// A failover may be waiting for this Sentinel's vote. So keep down-after-milliseconds from the previous file, because the
+	// value in base is longer and would delay the vote.
 	keepsDownAfter := !strings.Contains(before, "sentinel myid ") && strings.Contains(before, "sentinel known-replica ")
 	primary, kept, known := "", []string{}, map[string]bool{}
 	keep := func(key, line string) {

@@ -17,8 +17,9 @@ import (
 	"pod-agent/internal/util/poll"
 )
 
-// shutdown stops Redis gracefully when its pod terminates. A rolling update may stop this pod before the previous one has synced,
-// so Redis keeps running until its peers are in sync, within the grace period. A primary then hands over to a replica.
+// shutdown stops Redis gracefully when its pod terminates. Redis keeps running until the other units are in sync or the grace
+// period is nearly over. The wait matters in a rolling update, where the previously restarted pod may still be syncing. After
+// the wait, a primary hands over to a replica.
 type shutdown struct {
 	cluster  *config.Cluster
 	server   *process
@@ -53,17 +54,19 @@ func shutDown(ctx context.Context, cluster *config.Cluster, server *process) {
 	server.stop()
 }
 
-// withdrawalTime returns the time to allow for a stopping replica's final steps; see shutdown.withdraw. An unreachable peer can
-// cause three timeouts: one in the last check of the peers, and two while lowering min-replicas-to-write. The extra seconds let
-// Sentinel, which polls once a second, see the new replica-priority.
+// withdrawalTime returns how long a stopping replica may need for its final steps; see shutdown.withdraw. It allows for three
+// requests to an unreachable unit: one to check whether that unit is in sync, and two while lowering min-replicas-to-write. Two
+// more seconds let Sentinel, which polls once a second, see the new replica-priority.
 func withdrawalTime(limits config.Limits) time.Duration { return 3*limits.ReplyTimeout + 2*time.Second }
 
 func (s *shutdown) local() node.Redis { return node.LocalRedis(s.cluster) }
 
-// waitForPeers waits until the other units no longer need this pod, or time is up. Meanwhile the Pebble service keep-names keeps
-// updating /etc/hosts, because the replica that will take over may come back with a new IP address.
+// waitForPeers waits until the other units are in sync and this Redis can safely exit, or until the time limit.
+//
+// A restarted unit may come back with a new IP address during the wait. It is still reachable, because a separate Pebble
+// service, "keep-names", continues to update /etc/hosts.
 func (s *shutdown) waitForPeers(ctx context.Context) {
-	// A unit that is being removed does not wait here, because the charm does the waiting for it.
+	// A unit that is being removed does not wait here, because on removal the charm itself waits for the other units.
 	if !s.cluster.IsPlanned() || !s.local().HasData(ctx) {
 		return
 	}
@@ -92,8 +95,8 @@ func (s *shutdown) mayWait(ctx context.Context) bool {
 	return s.server.isRunning() && c.IsPlanned() && len(c.Peers) > 1 && time.Since(s.since) < limit && !s.isWaitPointless(ctx)
 }
 
-// isWaitPointless reports whether this primary is refusing writes, in which case delaying its shutdown only prolongs the outage.
-// It returns false without persistence, because the recreated pod would start empty.
+// isWaitPointless reports whether this primary is refusing writes, so that delaying its shutdown would only prolong the outage.
+// With persistence off, waiting is never pointless, because the recreated pod would start empty.
 func (s *shutdown) isWaitPointless(ctx context.Context) bool {
 	// Ignore a brief refusal: a stopping replica may be about to lower min-replicas-to-write.
 	const grace = time.Second
@@ -117,8 +120,9 @@ func (s *shutdown) refusesWrites(ctx context.Context) bool {
 	return err == nil && !info.AcceptsWrites(required)
 }
 
-// checkMayExit returns an error unless all peers have the data and, if this is the primary, a replica can take over. The first
-// does not imply the second: a replica gets a non-zero priority a moment after it has synced, and not during a handover.
+// checkMayExit returns an error unless all other units have the data. On the primary, it also requires a replica that can be
+// promoted. A synced replica is not always promotable: its replica-priority stays 0 for a moment after the sync, and during a
+// handover.
 func (s *shutdown) checkMayExit(ctx context.Context) error {
 	c := s.cluster
 	others := c.Others(c.Host)
@@ -145,7 +149,8 @@ func (s *shutdown) findAbsent(ctx context.Context) (absent []string) {
 	return absent
 }
 
-// handOver makes a replica the primary. It retries the lock, because the pod that holds it may be stopping too.
+// handOver makes a replica the primary. If the handover lock is taken, it retries for a while, because the holder may be another
+// stopping pod that will soon release the lock.
 func (s *shutdown) handOver(ctx context.Context) {
 	var err error
 	poll.Until(10*time.Second, 50*time.Millisecond, func() bool {
@@ -167,11 +172,12 @@ func (s *shutdown) handOver(ctx context.Context) {
 	}
 }
 
-// withdraw sets replica-priority 0 on this stopping replica and waits until the primary's Sentinel has seen that. Once the pod is
-// gone, other agents can learn only from Sentinel that this replica cannot be promoted.
+// withdraw prepares this replica for shutdown. It sets replica-priority 0 and waits until the Sentinel in the primary's pod has
+// seen the new value. Once this pod is gone, only Sentinel can tell other agents that the replica cannot be promoted.
 //
-// If too few replicas remain for min-replicas-to-write, as in a slow rollout or when all pods stop, it lowers that setting. It
-// then holds the handover lock until release is called, so that the charm does not count this replica.
+// If too few replicas will remain, as in a slow rollout, withdraw also lowers the primary's min-replicas-to-write. In that case
+// it holds the handover lock until release is called. The lock keeps the charm from starting a restart or a handover while this
+// replica still looks available.
 func (s *shutdown) withdraw(ctx context.Context) (release func()) {
 	c := s.cluster
 	release = func() {}

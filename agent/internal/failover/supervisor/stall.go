@@ -17,11 +17,11 @@ import (
 	"pod-agent/internal/redis/node"
 )
 
-// A command that never finishes is not in SLOWLOG, and a stalled Redis cannot be queried. Its crash report, however, identifies
-// the client.
+// This file finds out which command has stalled Redis. A stalled Redis cannot be queried, and SLOWLOG lists only finished
+// commands. So the agent aborts Redis and reads the current client and its command from the crash report.
 
-// slowlogLimit is the timeout for reading SLOWLOG before a stalled Redis is killed. It is short because that Redis has been
-// replaced as primary: if it resumed meanwhile, it would acknowledge writes that are then lost.
+// slowlogLimit is the timeout for reading SLOWLOG from a stalled former primary before killing it. The timeout is short because
+// the former primary could resume during the wait and acknowledge writes that are then lost.
 const slowlogLimit = 100 * time.Millisecond
 
 // killStalled kills a stalled Redis and returns log fields that describe the cause of the stall. askedAt is when the unanswered
@@ -35,13 +35,13 @@ func (p *process) killStalled(ctx context.Context, redis node.Redis, askedAt tim
 	case "T", "t":
 		return []any{"cause", "its process is stopped"}
 	}
-	// If the slow command has just finished, only SLOWLOG shows it. Read that first, because it is lost when Redis is killed.
+	// The slow command may have just finished. It then appears only in SLOWLOG, so read SLOWLOG before killing Redis.
 	ctx, cancel := context.WithTimeout(ctx, slowlogLimit)
 	defer cancel()
 	if command, exists := clientlog.StallSince(ctx, redis.Server, askedAt); exists {
 		return append([]any{"cause", "a command"}, command...)
 	}
-	// A core dump would leave the data and the passwords on the volume.
+	// Disable core dumps, which would leave the data and the passwords on the volume.
 	if err := unix.Prlimit(pid, unix.RLIMIT_CORE, &unix.Rlimit{}, nil); err != nil {
 		return []any{"cause", "unknown", "error", err}
 	}
@@ -84,7 +84,7 @@ func (r *crashReport) Write(text []byte) (int, error) {
 			r.client <- client
 		}
 	}
-	// Keep only the tail, because the report first lists all clients.
+	// Keep only the tail to bound memory use: the report lists every client before it names the current client.
 	r.tail = bytes.Clone(r.tail[max(0, len(r.tail)-keptBytes):])
 	return len(text), nil
 }

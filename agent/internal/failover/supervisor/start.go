@@ -28,7 +28,7 @@ type startup struct {
 	voter       *quorum.Unit
 	crashed     *process            // previous Redis process, if it exited before it was ready
 	isSlow      bool                // the previous process loaded its data slowly, whatever the file size
-	yieldReason string              // why a replica should replace this node, or empty
+	yieldReason string              // why a failover is better than restarting as the primary; empty if it is not
 	waitReason  string              // last logged reason for waiting
 	unreadable  UnreadableReport    // last report to the charm about an unsupported RDB format
 	epoch       config.StandbyEpoch // standby epoch to start Redis with
@@ -104,8 +104,10 @@ func (s *startup) waitForRole(ctx context.Context, stopped <-chan struct{}) (r r
 	}
 }
 
-// repair truncates a damaged AOF if the operator has permitted that. Truncation may drop acknowledged writes, so it first deletes
-// this unit's failover-quorum state, according to which the unit has those writes.
+// repair truncates a damaged AOF if the operator has permitted that.
+//
+// It first deletes the election state that this unit saved for the failover-quorum option. That state tells other units which
+// writes this unit has, and would be wrong if the truncation drops some of those writes.
 func (s *startup) repair() error {
 	if s.volume.Data() == topology.Damaged && files.Exists(config.RepairPermit) {
 		if err := s.voter.Forget(); err != nil {
@@ -123,7 +125,7 @@ func (s *startup) examineVolume() {
 	if s.isLarge() {
 		s.yieldReason = "which has a large dataset to load and sync"
 	} else if s.cluster.ContinuousBackup {
-		// An AOF stores no replication ID or offset, so continuous backup could not resume from a primary that has loaded one.
+		// Continuous backup resumes by replication ID and offset. A primary that restarts from its AOF loses both.
 		s.yieldReason = "whose restart would leave a gap in continuous backup"
 	}
 	if s.crashed != nil && !s.volume.IsIncompatible() {
@@ -144,9 +146,11 @@ func (s *startup) logWait(reason string) {
 // isLarge reports whether the AOF is expected to load slowly.
 func (s *startup) isLarge() bool { return s.isSlow || volume.AOFSize() > s.cluster.Limits.LargeBytes }
 
-// asReplica configures Redis to start as a replica of host. A restarted replica always does a full sync, because an AOF stores no
-// replication offset, so its local data will be replaced anyway. If the AOF is large or has just failed to load, and the primary
-// has the data, Redis therefore starts empty. The old AOF stays on the volume until the synced data has been persisted.
+// asReplica configures Redis to start as a replica of host.
+//
+// If the local AOF is large or has just failed to load, Redis starts empty, provided that the primary has the data. Loading
+// would not avoid a full sync anyway, because an AOF stores no replication offset. The old AOF stays on the volume until the
+// synced data has been persisted.
 func (s *startup) asReplica(ctx context.Context, host string) (r role, isReady bool) {
 	primary := node.RedisAt(s.cluster, host)
 	if other, canRead := s.canReplicate(ctx, primary); !canRead {
@@ -193,9 +197,9 @@ func acceptsReplicas(ctx context.Context, c *config.Cluster, primary node.Redis)
 	return primary.IsPrimary(ctx) && quorum.AcceptsReplicas(ctx, c, primary.Host)
 }
 
-// canReplicate returns the primary's RDB format and whether this server can read it. A replica that cannot would drop its
-// in-memory data and retry the full sync forever, making the primary fork each time. On errors it returns true, so as not to
-// delay the start.
+// canReplicate returns the primary's RDB format and whether the local server can read that format. With an unreadable format, a
+// replica would drop its in-memory data and retry the full sync forever, making the primary fork each time. If the format cannot
+// be determined, canRead is true, so that the start is not delayed.
 func (s *startup) canReplicate(ctx context.Context, primary node.Redis) (other rdb.Origin, canRead bool) {
 	info, err := primary.Info(ctx, node.General)
 	if err != nil || s.volume.Server.HasVersion(info.Server) {
@@ -233,9 +237,10 @@ func (s *startup) configure(r role) bool {
 	return err == nil
 }
 
-// writeConf generates a writable copy of the charm's redis.conf for Redis. With appendonly on and no AOF, Redis would ignore the
-// snapshot, so appendonly stays off until the watcher enables it. An existing AOF is always loaded, even if persistence is now
-// off.
+// writeConf writes the file that Redis starts with: the charm's redis.conf plus the settings for role r.
+//
+// If the volume has only an RDB snapshot, appendonly starts off, because Redis would otherwise ignore the snapshot. ensureAOF
+// turns appendonly on later. If the volume has an AOF, Redis loads it even if the persistence option is now off.
 func (s *startup) writeConf(r role) error {
 	text, err := os.ReadFile(config.RedisBase)
 	if err != nil {
@@ -267,7 +272,7 @@ func (s *startup) writeConf(r role) error {
 	return files.WriteAtomic(config.RedisConf, strings.Join(lines, "\n")+"\n")
 }
 
-// requestReplacement asks the Sentinels of hosts, until one accepts, to promote a replica in place of this node.
+// requestReplacement requests a failover away from this node. It tries the Sentinel on each host until one accepts.
 func (s *startup) requestReplacement(ctx context.Context, hosts []string) (isAccepted bool) {
 	reason := s.yieldReason
 	if reason == "" {
@@ -291,7 +296,8 @@ type UnreadableReport struct {
 
 const ownVolume = "volume"
 
-// reportUnreadable reports to the charm, once, that this server cannot read the data of source: ownVolume or a host.
+// reportUnreadable tells the charm that the local server cannot read an RDB format. source says where the data is: ownVolume, or
+// the primary's host. An unchanged report is not sent again.
 func (s *startup) reportUnreadable(source string, other rdb.Origin) {
 	own, err := s.volume.Server.Version()
 	s.failures.Record(err, "guarded start: the version of the server is not known")

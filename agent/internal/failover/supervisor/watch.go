@@ -20,8 +20,8 @@ import (
 
 // watcher supervises one Redis process.
 //
-// During startup, it makes a synced replica eligible, requests a failover from a slowly loading primary, unfences a restarted
-// primary once no Sentinel reports it down, and enables the AOF if necessary.
+// During startup, it gives a synced replica a non-zero replica-priority, and requests a failover if a primary loads slowly. It
+// lets a restarted primary accept writes once no Sentinel reports that primary down. It also enables the AOF if necessary.
 //
 // Afterwards, it cleans up interrupted handovers, fences a primary that is partitioned or cannot write to its volume, kills a
 // stalled primary that was replaced, and adjusts min-replicas-to-write to the number of units.
@@ -40,8 +40,8 @@ type watcher struct {
 
 	isServing           bool
 	wasPrimary          bool      // role at the last successful INFO
-	aofComplete         bool      // the AOF has been complete since the last sync
-	lastDown            time.Time // when Redis was started or last fenced; Sentinels must have reached it since
+	aofComplete         bool      // the AOF rewrite that follows the last sync has finished
+	lastDown            time.Time // when Redis was started or last fenced; only later replies to Sentinel prove it is up
 	hasClosedLinks      bool      // the links of unresponsive replicas have already been closed
 	reachedSince        time.Time // since when a majority of Sentinels has been getting replies from Redis
 	lastFailoverRequest time.Time
@@ -51,21 +51,21 @@ type watcher struct {
 	noPrimarySince      time.Time
 	behindSince         time.Time // when this replica fell out of sync with a healthy primary
 
-	restoring      bool // Redis has synced from a backup and accepted no write since
+	restoring      bool // Redis is restoring a backup, or has restored one and does not accept writes yet
 	transfer       transfer
 	isUncompressed bool // rdbcompression is temporarily off, to speed up the AOF rewrite after a restore
 
 	standby       *standby.Controller
 	epoch         config.StandbyEpoch // latest known standby epoch
 	storedEpoch   config.StandbyEpoch
-	joinedEpoch   config.StandbyEpoch // epoch in which this primary last attached to the source
+	joinedEpoch   config.StandbyEpoch // standby epoch in which this primary last started replicating from the source
 	hadKeys       bool                // Redis had keys when it was last loaded or in sync
-	linkDownSince time.Time           // when the link to the source went down
+	linkDownSince time.Time           // when this standby's replication link to its source went down
 }
 
 const (
-	// After Redis has been loading for loadSampleTime, the remaining time is estimated. If that exceeds slowLoadTime, a failover
-	// to a replica is faster.
+	// After Redis has been loading for loadSampleTime, the agent estimates the remaining load time. If the estimate exceeds
+	// slowLoadTime, the agent requests a failover instead of waiting.
 	loadSampleTime = 400 * time.Millisecond
 	slowLoadTime   = 2 * time.Second
 )
@@ -88,8 +88,8 @@ func (w *watcher) run(ctx context.Context) {
 		}
 		if isServing {
 			w.isServing, w.restoring = true, false
-			// Remove the file that allows starting as an empty primary. A hook may have written it just after Redis started, and
-			// it must not apply to the next start.
+			// Remove the marker file that lets Redis start as an empty primary. A charm hook may have written the file just
+			// after Redis started, and a leftover file would wrongly apply to the next start.
 			files.Discard(config.EmptyPrimaryPermit)
 		}
 		time.Sleep(pause)
@@ -98,7 +98,7 @@ func (w *watcher) run(ctx context.Context) {
 
 func (w *watcher) local() node.Redis { return node.LocalRedis(w.cluster) }
 
-// succeeded reports whether err is nil, and logs repeated errors once. Use it for requests that a later step retries.
+// succeeded reports whether err is nil. It logs an error unless it is a repeat, so it suits requests that the loop retries.
 func (w *watcher) succeeded(err error, message string, fields ...any) bool {
 	w.failures.Record(err, message, fields...)
 	return err == nil
@@ -170,8 +170,8 @@ func (w *watcher) step(ctx context.Context) (pause time.Duration, isServing bool
 	return poll.Long, false
 }
 
-// endAbandonedPause ends the CLIENT PAUSE of a handover whose agent has died. A failover may still be running, so
-// min-replicas-to-write stays at the high value that the handover set, and the primary refuses writes for now.
+// endAbandonedPause ends a CLIENT PAUSE that was left behind when an agent died during a handover. The handover also raised
+// min-replicas-to-write to block writes. That setting is left as it is, because the failover may still be running.
 func (w *watcher) endAbandonedPause(ctx context.Context, info topology.Info) {
 	if info.IsPrimary() {
 		w.stepDownIfReplaced(ctx)
@@ -207,8 +207,9 @@ func (w *watcher) loadsSlowly(info topology.Info) bool {
 	return took >= loadSampleTime && info.HasLoadedPercent && took*(100-done) > slowLoadTime*done
 }
 
-// yieldToReplica asks a Sentinel to promote a replica in place of this loading Redis. That is safe, because the primary refuses
-// writes until a majority of Sentinels has reached it. Sentinel rejects the request if no replica is eligible.
+// yieldToReplica requests a failover while the local primary is still loading its data. No writes can be lost, because a
+// restarted primary refuses writes until a majority of Sentinels has reached it. Sentinel rejects the request if no replica can
+// be promoted.
 func (w *watcher) yieldToReplica(ctx context.Context) {
 	c := w.cluster
 	sentinels := node.QuerySentinels(ctx, c, c.Peers)

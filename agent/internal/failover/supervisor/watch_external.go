@@ -30,7 +30,7 @@ import (
 type UndoneReplicaOf struct {
 	Time    int64  `json:"time"`    // Unix time in seconds
 	Address string `json:"address"` // address given to REPLICAOF
-	Copied  bool   `json:"copied"`  // the external data has replaced the application's data
+	Copied  bool   `json:"copied"`  // Redis had already synced from Address, which replaced the application's data
 }
 
 // reportExternalReplicas logs changes to the set of external replicas and notifies the charm.
@@ -66,7 +66,8 @@ func (w *watcher) fenceIfExternalReplicasCount(ctx context.Context, info topolog
 		return nil
 	}
 	w.fenceUntilAccepted(ctx, "external replicas do not count for this primary", "units", unitsInSync, "required", required)
-	// Close the replication links. Otherwise units with stalled links would still count as online, and the fence would be lifted.
+	// Close the replication links. Otherwise INFO would still list stalled replicas as online, and allowWrites would let the
+	// primary accept writes again.
 	return w.local().Disconnect(ctx, node.ReplicaLinks)
 }
 
@@ -92,8 +93,8 @@ func (w *watcher) leaveExternalPrimary(ctx context.Context, info topology.Info) 
 }
 
 // replaceExternalPrimary requests another failover after Sentinel has promoted a Redis outside this application. To avoid
-// concurrent failovers, only the first unit with a non-zero replica-priority does so. If there is none, the charm makes a unit
-// promotable.
+// concurrent failovers, only the first unit with a non-zero replica-priority sends the request. If every unit has priority 0,
+// nothing happens until the charm makes a unit promotable.
 func (w *watcher) replaceExternalPrimary(ctx context.Context, external string, sentinels []topology.Sentinel) {
 	c := w.cluster
 	eligible := poll.Filter(c.Peers, func(host string) bool {
@@ -109,13 +110,13 @@ func (w *watcher) replaceExternalPrimary(ctx context.Context, external string, s
 	}
 }
 
-// undoReplicaOf reverts an operator's REPLICAOF on the primary. Redis keeps its own data until it has received the whole RDB
-// file.
+// undoReplicaOf runs REPLICAOF NO ONE on a primary that an operator has made a replica of an external Redis. The application's
+// data survives if the primary has not yet received the whole RDB file from the external Redis.
 func (w *watcher) undoReplicaOf(ctx context.Context, address string) {
-	// Sentinel reports a primary that has become a replica as down, and may be about to replace it.
+	// Block writes first, because a failover may be about to start: Sentinel treats a primary in the replica role as down.
 	w.fenceUntilAccepted(ctx, "this primary was made a replica")
 	before, err := w.local().Promote(ctx)
-	// Redis rejects the command while it loads the external data.
+	// Redis rejects REPLICAOF NO ONE while it loads the external data.
 	if !w.succeeded(err, "external Redis: REPLICAOF cannot be undone yet") {
 		return
 	}

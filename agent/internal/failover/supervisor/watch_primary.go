@@ -14,10 +14,11 @@ import (
 )
 
 const (
-	// How long a restarted primary waits for replicas before it checks whether any is promotable. Small datasets sync within this
-	// time.
+	// replicaWait is how long a restarted primary waits for its replicas to sync before it considers accepting writes without
+	// them. Small datasets sync within this time.
 	replicaWait = time.Second
-	// sdownGrace is how long a past sdown may still lead to a failover: Sentinel keeps its peers' sdown reports for 5 s.
+	// sdownGrace is how long a failover can still start after a primary has recovered. A Sentinel keeps counting the sdown
+	// reports of other Sentinels for 5 s.
 	sdownGrace = 6 * time.Second
 )
 
@@ -47,13 +48,13 @@ func (w *watcher) stepPrimary(ctx context.Context, info topology.Info) (pause ti
 	w.failures.Record(w.fenceIfExternalReplicasCount(ctx, info), "write guard: external replicas may count for it")
 	w.failures.Record(w.local().DropStaleLockHolders(ctx), "watch: the holders of the handover lock cannot be checked")
 	if w.role.isFenced {
-		// Keep refusing writes while a handover holds the lock, because the handover relies on that. A restore is the exception:
-		// it holds the same lock, but is waiting for the primary to accept writes again.
+		// Do not unblock writes while a handover is in progress. A restore holds the handover lock too, but is waiting for the
+		// primary to accept writes again, so ignore the lock during a restore.
 		if !w.restoring && w.isHandingOver(ctx) {
 			return poll.Short, false
 		}
-		// After a restore with two units, do not wait for the Sentinels. The other unit may be down, and its Sentinel cannot have
-		// run a failover on its own.
+		// After a restore in a two-unit application, allow writes without waiting for a majority of Sentinels. The other unit
+		// may be down, and its Sentinel cannot have run a failover alone.
 		if (w.restoring && len(w.cluster.Peers) == 2 || w.isAccepted(ctx)) && !w.voter.IsClosed() {
 			w.allowWrites(ctx)
 		} else {
@@ -66,7 +67,7 @@ func (w *watcher) stepPrimary(ctx context.Context, info topology.Info) (pause ti
 		return poll.Short, true
 	}
 	if mayBePartitioned {
-		// reconcilePrimary may wait for other nodes, and would delay the next check.
+		// Skip reconcilePrimary, whose requests to other nodes could time out and delay the next check for a partition.
 		return poll.Short, true
 	}
 	w.reconcilePrimary(ctx, info)
@@ -74,17 +75,19 @@ func (w *watcher) stepPrimary(ctx context.Context, info topology.Info) (pause ti
 	return w.cluster.Limits.CheckInterval, true
 }
 
-// isHandingOver reports whether the handover lock is known to be held, other than by a stopping replica.
+// isHandingOver reports whether a client holds the handover lock. Stopping replicas also take that lock, but are not counted. It
+// returns false on errors.
 func (w *watcher) isHandingOver(ctx context.Context) bool {
 	holders, err := w.local().LockHolders(ctx, config.WithdrawalName)
 	return err == nil && holders > 0
 }
 
-// fenceUntilAccepted fences the primary until a majority of Sentinels has reached it again and none is failing over.
+// fenceUntilAccepted makes the primary refuse writes by raising min-replicas-to-write. stepPrimary lowers the setting again once
+// a majority of Sentinels has reached the primary and no failover is running.
 func (w *watcher) fenceUntilAccepted(ctx context.Context, reason string, fields ...any) {
 	wasFenced := w.role.isFenced
 	w.role.isFenced, w.lastDown = true, time.Now()
-	// Otherwise, after a restore with two units, stepPrimary would unfence without consulting the Sentinels.
+	// Clear the flag, because with two units it lets stepPrimary allow writes again without consulting the Sentinels.
 	w.restoring = false
 	w.failures.Record(w.local().RaiseGuard(ctx, config.StartGuard), "write guard: it cannot be raised")
 	if !wasFenced {
@@ -100,11 +103,12 @@ func (w *watcher) fenceIfVolumeFails(ctx context.Context) {
 	}
 }
 
-// fenceIfPartitioned fences a primary that has been cut off from the other units for half of down-after-milliseconds. Otherwise,
-// if the partition healed during a failover, it could accept writes that the promoted replica never gets. The result is true if a
-// partition may be starting, so that the caller checks again soon.
+// fenceIfPartitioned blocks writes on a primary that has been cut off from the other units for half of down-after-milliseconds.
+// Otherwise, if the partition healed during a failover, the old primary could accept writes that the new primary never gets. It
+// returns true if a partition may be starting, so that the caller checks again soon.
 //
-// It also closes the links of replicas that are unresponsive for that long, even if no failover is possible.
+// If too many replicas are unresponsive for the same period, it also closes the replication links, even if no failover is
+// possible.
 func (w *watcher) fenceIfPartitioned(ctx context.Context) bool {
 	c, sentinel := w.cluster, node.LocalSentinel(w.cluster)
 	// If the local Sentinel is unreachable, min-replicas-to-write still stops writes, a few seconds later.
@@ -121,8 +125,8 @@ func (w *watcher) fenceIfPartitioned(ctx context.Context) bool {
 	}
 	hasLost := topology.HasLostReplicas(c, own, own.DownAfterMS/2)
 	if hasLost && !w.hasClosedLinks {
-		// Close the links. Otherwise, when the partition heals, a replica would count towards min-replicas-to-write while the
-		// data on its old connection still waits for a TCP retransmission.
+		// Make the replicas reconnect. After a partition heals, data on an old connection is stuck until TCP retransmits it. The
+		// replica would count towards min-replicas-to-write during that time, although it receives no writes.
 		if w.succeeded(w.local().Disconnect(ctx, node.ReplicaLinks), "write guard: the links of unresponsive replicas cannot be closed") {
 			slog.Warn("write guard: too many replicas are unresponsive; their links are closed")
 		}
@@ -132,9 +136,11 @@ func (w *watcher) fenceIfPartitioned(ctx context.Context) bool {
 	return topology.IsPartitioned(c, own, others, 1) || topology.HasLostReplicas(c, own, 1) && !hasLost
 }
 
-// isAccepted reports whether a majority of Sentinels has had a reply from this Redis since lastDown, and no failover is running
-// or imminent. If one Sentinel still reports sdown, it also requires sdownGrace to pass, because that Sentinel could start a
-// failover based on the others' earlier sdown reports.
+// isAccepted reports whether the Sentinels accept the local Redis as the primary. A majority of them must have had a reply from
+// Redis since w.lastDown, and no failover may be running or imminent.
+//
+// A Sentinel that still reports sdown could start a failover using old sdown reports from the other Sentinels. In that case
+// isAccepted returns false until those reports have expired (sdownGrace).
 func (w *watcher) isAccepted(ctx context.Context) bool {
 	c := w.cluster
 	upMS := int(time.Since(w.lastDown).Milliseconds())
@@ -147,9 +153,11 @@ func (w *watcher) isAccepted(ctx context.Context) bool {
 	return standing == topology.Accepted || standing == topology.ReportedDown && time.Since(w.reachedSince) >= sdownGrace
 }
 
-// allowWrites unfences a restarted primary once MinReplicas replicas are online. If no missing replica is promotable, as after a
-// restart of all pods, it lowers min-replicas-to-write instead of waiting for long syncs. An unreachable replica may be
-// promotable.
+// allowWrites lets a fenced primary accept writes once MinReplicas replicas are online.
+//
+// With fewer replicas online, it allows writes only if Sentinel cannot promote any of the missing replicas, as after a restart
+// of all pods. It then lowers min-replicas-to-write, so that clients need not wait for long syncs. Being unreachable is not
+// enough for a replica to count as unpromotable.
 func (w *watcher) allowWrites(ctx context.Context) {
 	c := w.cluster
 	info, _ := w.local().Info(ctx, node.Replication) // On error, no replica counts as online. The next step logs it.
@@ -182,17 +190,17 @@ func (w *watcher) unfence(ctx context.Context) bool {
 	return !w.role.isFenced
 }
 
-// withdrawReplica sets replica-priority 0 on a replica that has not yet synced from this restarted primary. The replica still has
-// its high offset from before the restart, so Sentinel would prefer it in a failover although it lacks all new writes. Its own
-// agent restores the priority after the sync.
+// withdrawReplica sets replica-priority 0 on a replica that has not yet synced from this restarted primary. Such a replica lacks
+// all new writes, but still has its high replication offset from before the restart, so Sentinel would prefer it in a failover.
+// The replica's agent restores the priority after the sync.
 func (w *watcher) withdrawReplica(ctx context.Context, host string) {
 	if replica := node.RedisAt(w.cluster, host); replica.IsReplica(ctx) {
 		w.failures.Record(replica.SetPriority(ctx, config.NotEligible), "watch: a replica cannot be made ineligible", "replica", host)
 	}
 }
 
-// reconcilePrimary corrects a primary's replica-priority, PING interval and min-replicas-to-write, and demotes it if it was
-// replaced.
+// reconcilePrimary corrects the local primary's replica-priority, PING interval and min-replicas-to-write. It demotes the local
+// Redis if Sentinel has promoted another node.
 func (w *watcher) reconcilePrimary(ctx context.Context, info topology.Info) {
 	c, own := w.cluster, w.local()
 	w.failures.Record(w.makePrimaryEligible(ctx), "watch: the priority cannot be set")
@@ -203,8 +211,8 @@ func (w *watcher) reconcilePrimary(ctx context.Context, info topology.Info) {
 	}
 	switch online := len(info.OnlineUnits(c)); {
 	case required >= config.StartGuard:
-		// Another agent fenced this primary and may have died. Take over the fence, so that stepPrimary lifts it when that is
-		// safe.
+		// Another agent raised min-replicas-to-write to block writes, and may have died before restoring it. Set isFenced, so
+		// that stepPrimary restores the setting once writes are safe.
 		slog.Info("write guard: it is raised, and no handover is in progress; it is lifted as after a start", "guard", required)
 		w.role.isFenced = true
 		return
@@ -228,24 +236,25 @@ func (w *watcher) makePrimaryEligible(ctx context.Context) error {
 	return w.local().SetPriority(ctx, config.Eligible)
 }
 
-// hasEnoughReplicas reports whether MinReplicas replicas are online and not stopping. A stopping replica lowers
-// min-replicas-to-write while it is still online, so counting it would make the caller undo that.
+// hasEnoughReplicas reports whether at least MinReplicas replicas are online and not stopping. The agent of a stopping replica
+// lowers the primary's min-replicas-to-write before the replica disconnects. If that replica were counted, the caller would
+// raise the setting again.
 func (w *watcher) hasEnoughReplicas(ctx context.Context) bool {
 	return len(guard.StayingReplicas(ctx, w.cluster, w.cluster.Host)) >= w.cluster.MinReplicas
 }
 
-// stepDownIfReplaced demotes a primary that was replaced, for example while it was stalled. Sentinel would demote it only after 8
-// s.
+// stepDownIfReplaced demotes the local primary if Sentinel has promoted another node, for example during a stall. Sentinel
+// itself would wait 8 s before demoting the old primary.
 func (w *watcher) stepDownIfReplaced(ctx context.Context) {
-	// Normally OnSwitch has done this already.
+	// This is a fallback. Normally Sentinel's client-reconfig-script, OnSwitch, has already demoted the local Redis.
 	successor, isReplaced := w.servingSuccessor(ctx)
 	if isReplaced && w.succeeded(w.local().StepDown(ctx, successor), "watch: this replaced primary cannot step down") {
 		slog.Warn("watch: another node is the primary; this Redis replicates from it", "primary", successor)
 	}
 }
 
-// killIfReplaced kills a stalled Redis that was the primary and has been replaced; RunRedis starts it again as a replica. It
-// cannot be demoted, and would acknowledge writes as soon as it continues.
+// killIfReplaced kills a stalled primary once Sentinel has promoted another node. A stalled Redis cannot process REPLICAOF, and
+// on resuming would acknowledge writes that are then lost. RunRedis restarts the killed Redis as a replica.
 func (w *watcher) killIfReplaced(ctx context.Context, askedAt time.Time) {
 	// Redis may have been promoted since its last reply.
 	w.wasPrimary = w.wasPrimary || node.LocalSentinel(w.cluster).Advertises(ctx, w.cluster.Host)
@@ -255,7 +264,8 @@ func (w *watcher) killIfReplaced(ctx context.Context, askedAt time.Time) {
 	}
 }
 
-// servingSuccessor returns the host that has replaced this one, if it is reachable and a primary.
+// servingSuccessor returns the primary that the Sentinels report. isReplaced is true only if that primary is another unit and
+// confirms its role when asked.
 func (w *watcher) servingSuccessor(ctx context.Context) (host string, isReplaced bool) {
 	c := w.cluster
 	if node.LocalSentinel(c).Advertises(ctx, c.Host) {

@@ -13,8 +13,8 @@ import (
 	"pod-agent/internal/util/poll"
 )
 
-// reconcileReplica makes a replica eligible once it is in sync, and reports whether it is in sync with the right priority. A replica
-// that is leaving or needs a full sync must not be promoted.
+// reconcileReplica sets the local replica's replica-priority: non-zero once the replica is in sync, and 0 if it needs a full
+// sync or its unit is being removed. It returns true if the replica is in sync and has the right priority.
 func (w *watcher) reconcileReplica(ctx context.Context, info topology.Info) bool {
 	// If this replica used to be a fenced primary, reset its min-replicas-to-write, so that it accepts writes when promoted
 	// again.
@@ -38,15 +38,16 @@ func (w *watcher) reconcileReplica(ctx context.Context, info topology.Info) bool
 		return false
 	}
 	w.behindSince = time.Time{}
-	// End a write pause that an interrupted handover left on the primary. The primary's own agent normally does that, but during
-	// a refresh it may be an older version that does not. min-replicas-to-write still blocks writes afterwards.
+	// End a CLIENT PAUSE that an interrupted handover left on the primary. This is normally the job of the primary's agent, but
+	// during a refresh that agent may be an older version without this cleanup. Ending the pause is safe, because
+	// min-replicas-to-write still blocks writes.
 	if primary.IsSuspended(ctx) && !primary.IsLocked(ctx) {
 		w.failures.Record(primary.Resume(ctx), "watch: the write pause of an interrupted handover cannot be lifted on the primary")
 	}
 	if !w.cluster.IsPlanned() {
 		return !info.IsEligible() || w.makeIneligible(ctx, info, "its unit is being removed")
 	}
-	// Compare exactly: an older revision may have set a different non-zero priority.
+	// Compare exactly: an older charm revision may have set a different non-zero priority.
 	if info.Priority == config.Eligible {
 		w.failures.Record(w.resetGuard(ctx, primary), "write guard: it cannot be set")
 		return true
@@ -57,19 +58,20 @@ func (w *watcher) reconcileReplica(ctx context.Context, info topology.Info) bool
 	if w.succeeded(w.local().SetPriority(ctx, config.Eligible), "watch: this replica cannot be made eligible") {
 		slog.Info("watch: this replica is in sync, and eligible", "primary", primary.Host)
 	}
-	// Repeat this: another agent may have seen priority 0 a moment ago, and lowered the primary's min-replicas-to-write.
+	// Raise the primary's min-replicas-to-write again. Another agent may have lowered it a moment ago, while this replica still
+	// had priority 0.
 	w.raisePrimaryGuard(ctx, primary)
 	return true
 }
 
-// resetGuard sets the normal min-replicas-to-write on a replica. It takes effect as soon as the replica is promoted.
+// resetGuard restores the normal min-replicas-to-write on the local replica, so that the value is right after a promotion.
 func (w *watcher) resetGuard(ctx context.Context, primary node.Redis) error {
 	required, err := w.local().Guard(ctx)
 	if err != nil || required == w.cluster.MinReplicas {
 		return err
 	}
 	if required == 0 && primary.IsLocked(ctx) {
-		return nil // A handover has set 0 on purpose, and is about to promote this replica.
+		return nil // A handover is about to promote this replica, and has set min-replicas-to-write 0 on purpose.
 	}
 	return w.local().SetGuard(ctx, w.cluster.MinReplicas)
 }
@@ -83,8 +85,8 @@ func (w *watcher) makeIneligible(ctx context.Context, info topology.Info, reason
 	return isDone
 }
 
-// isLeftBehind reports whether this replica receives nothing from the primary while another replica does. It must then not be
-// promotable: if the primary and the other replica both failed, Sentinel would promote it with stale data.
+// isLeftBehind reports whether the local replica has stopped receiving data while another replica still receives it. Such a
+// replica needs priority 0. Otherwise Sentinel would promote it with stale data if the primary and the other replica failed.
 func (w *watcher) isLeftBehind(ctx context.Context, info topology.Info) bool {
 	if !info.IsEligible() || !w.missesPings(info) {
 		return false
@@ -96,15 +98,15 @@ func (w *watcher) isLeftBehind(ctx context.Context, info topology.Info) bool {
 	return len(ahead) > 0
 }
 
-// missesPings reports whether the primary's PINGs are overdue. It is always false on a standby, whose primary sends no PINGs of
-// its own and forwards those of the source, which may be much less frequent.
+// missesPings reports whether the primary's replication PINGs are overdue. It always returns false in a standby application. A
+// standby's primary only forwards the PINGs of the Redis that it replicates from, and those may be much less frequent.
 func (w *watcher) missesPings(info topology.Info) bool {
 	return info.IsStale() && !w.epoch.IsReadOnly()
 }
 
-// withdrawIfBehind sets replica-priority 0 on a replica that stays out of sync with a healthy primary. It also lowers the
-// primary's min-replicas-to-write if that is safe, so that writes do not wait for a long full sync. A stalled former primary, for
-// example, needs a full sync because its offset is ahead of the new primary's.
+// withdrawIfBehind sets replica-priority 0 on the local replica if it stays out of sync although the primary is healthy. That
+// happens, for example, when a former primary needs a full sync. If it is safe, the primary's min-replicas-to-write is lowered
+// too, so that writes are not refused for the duration of the sync.
 func (w *watcher) withdrawIfBehind(ctx context.Context, info topology.Info, primary node.Redis) {
 	if !primary.IsPrimary(ctx) || !primary.HasData(ctx) || primary.IsLocked(ctx) {
 		w.behindSince = time.Time{}
@@ -119,8 +121,8 @@ func (w *watcher) withdrawIfBehind(ctx context.Context, info topology.Info, prim
 	}
 }
 
-// raisePrimaryGuard raises the primary's min-replicas-to-write to its number of online replicas, up to MinReplicas. It returns
-// true if this replica is one of them and the request succeeded.
+// raisePrimaryGuard raises the primary's min-replicas-to-write to the number of online replicas, up to MinReplicas. It returns
+// false if a request fails or the primary does not list the local replica as online.
 func (w *watcher) raisePrimaryGuard(ctx context.Context, primary node.Redis) bool {
 	info, err := primary.Info(ctx, node.Replication)
 	if !w.succeeded(err, "watch: the primary does not report whether this replica is online") {
@@ -134,8 +136,8 @@ func (w *watcher) raisePrimaryGuard(ctx context.Context, primary node.Redis) boo
 	return w.succeeded(err, "write guard: it cannot be raised on the primary")
 }
 
-// allowReadsAfterSync turns replica-serve-stale-data back on for a replica that started empty, once it has synced. From then on
-// it is an ordinary replica, even if its primary is already gone.
+// allowReadsAfterSync turns replica-serve-stale-data back on once a replica that started empty has synced. The replica then
+// serves reads even if it has lost the link to its primary.
 func (w *watcher) allowReadsAfterSync(ctx context.Context, info topology.Info) error {
 	hasSynced := info.Link == topology.LinkUp || info.HasKeys
 	if !w.role.skipsLoad || info.Loading || !hasSynced {

@@ -13,7 +13,7 @@ import (
 	"pod-agent/internal/util/files"
 )
 
-// The primary's agent runs these steps of a restore, even if the restore command dies.
+// This file has the steps of a backup restore that the primary's agent runs, even if the process that began the restore dies.
 
 // transfer records how many bytes of a backup Redis has received, and when that number last grew.
 type transfer struct {
@@ -40,7 +40,7 @@ func (w *watcher) endTransfer(ctx context.Context, info topology.Info) {
 		return
 	}
 	if !hasBackup && !hasOldData {
-		// The AOF still has the old data.
+		// Restart to reload the data from before the restore, which is still in the AOF.
 		w.restart("Redis has dropped its data, and has not loaded the backup")
 		return
 	}
@@ -51,8 +51,8 @@ func (w *watcher) endTransfer(ctx context.Context, info topology.Info) {
 	}
 }
 
-// adjustCompression turns compression off for the rewrite of the AOF that follows the load of a backup. Writes are refused until
-// that rewrite ends, and most of its time would go to compression.
+// adjustCompression turns rdbcompression off while Redis rewrites its AOF after loading a backup. Redis refuses writes until the
+// rewrite ends, and the rewrite is much faster without compression.
 func (w *watcher) adjustCompression(ctx context.Context, info topology.Info) error {
 	const setting = "rdbcompression"
 	if w.isUncompressed {
@@ -78,8 +78,9 @@ func (w *watcher) adjustCompression(ctx context.Context, info topology.Info) err
 	return w.local().Set(ctx, setting, "no")
 }
 
-// fitsUncompressed reports whether the volume can hold an uncompressed AOF. The file must fit next to the old AOF now. The volume
-// must also hold three times its size, because Redis lets an AOF double and then writes a new one beside it.
+// fitsUncompressed reports whether the volume has room for an uncompressed AOF of dataBytes. The new AOF must fit in the free
+// space now. The volume's capacity must also be three times dataBytes, because Redis lets an AOF double in size and then writes
+// a replacement beside it.
 func fitsUncompressed(dataBytes int64) (bool, error) {
 	const reserve = 64 << 20
 	_, free, err := files.Space(config.DataDir)
@@ -90,8 +91,8 @@ func fitsUncompressed(dataBytes int64) (bool, error) {
 	return err == nil && room >= 3*dataBytes, err
 }
 
-// dropUnwrittenBackup kills a Redis that cannot write a restored backup to its AOF, and so would never accept writes. The
-// existing file still has the old data.
+// dropUnwrittenBackup abandons a restore if Redis has loaded the backup but the AOF rewrite has failed. Redis would never accept
+// writes in that state, so it is killed. It restarts from the old AOF, which has the data from before the restore.
 func (w *watcher) dropUnwrittenBackup(info topology.Info) {
 	if w.restoring && info.LastAOFRewrite == topology.WriteFailed && !info.AOFRewriting {
 		slog.Error("restore: the backup cannot be written to the volume; starting again with the old data")

@@ -32,8 +32,8 @@ func (w *watcher) syncEpoch(ctx context.Context, info topology.Info) error {
 		return err
 	}
 	epoch := max(w.epoch, w.cluster.StandbyEpoch, redisEpoch)
-	// Ask the primary too. This replica may have been away when the standby application was promoted, and must learn the new
-	// epoch before Sentinel may fail over to it.
+	// Read the primary's epoch too. If this replica was down when the standby application was promoted, it still has the old,
+	// read-only epoch. The replica must have the new epoch before it can safely become the primary.
 	if info.IsReplica() && (epoch.IsReadOnly() || !info.IsEligible()) {
 		other, _ := node.RedisAt(w.cluster, info.PrimaryHost).StandbyEpoch(ctx) // If the primary is unreachable, this replica is not in sync anyway.
 		epoch = max(epoch, other)
@@ -52,8 +52,8 @@ func (w *watcher) syncEpoch(ctx context.Context, info topology.Info) error {
 	return w.enterEpoch(ctx, epoch, redisEpoch)
 }
 
-// enterEpoch persists a standby epoch and then sets it on Redis, whose current one is redisEpoch. It continues after a write
-// error, so that a full volume cannot prevent fencing.
+// enterEpoch saves a standby epoch on the volume and then sets it on Redis. redisEpoch is the epoch that Redis has now. Redis is
+// updated even if saving fails, so that a full volume cannot keep the application from becoming read-only.
 func (w *watcher) enterEpoch(ctx context.Context, epoch, redisEpoch config.StandbyEpoch) error {
 	if epoch > w.storedEpoch && w.succeeded(volume.StoreStandbyEpoch(epoch), "term: it cannot be stored") {
 		w.storedEpoch = epoch
@@ -101,8 +101,8 @@ func (w *watcher) stepReadOnly(ctx context.Context, info topology.Info) (pause t
 	if !own.IsLocked(ctx) {
 		w.failures.Record(own.SetPriority(ctx, config.Eligible), "watch: the priority cannot be set")
 		w.stepDownIfReplaced(ctx)
-		// Replicate from the source only once the Sentinels have accepted this primary. A failover to it cannot complete unless
-		// Sentinel sees it in the master role.
+		// Replicate from the source only once the Sentinels have accepted this node as the primary. Replicating makes the node
+		// report the replica role, and Sentinel cannot complete a failover until the promoted node reports the master role.
 		if !info.ReplicatesSource && c.IsStandbyIn(w.epoch) && w.standby.Admits(c.Source) && w.isAccepted(ctx) {
 			w.joinSource(ctx, info)
 		}
@@ -112,8 +112,8 @@ func (w *watcher) stepReadOnly(ctx context.Context, info topology.Info) (pause t
 	return 0, true
 }
 
-// waitForEpochChange sleeps between steps. It returns early if the standby epoch changes, because clients are waiting during a
-// promotion.
+// waitForEpochChange sleeps for half a second, or until the standby epoch in Redis changes. A change may mean that the standby
+// has been promoted and clients are waiting to write.
 func (w *watcher) waitForEpochChange(ctx context.Context) {
 	poll.Until(time.Second/2, poll.Short, func() bool {
 		redisEpoch, err := w.local().StandbyEpoch(ctx)
@@ -121,8 +121,10 @@ func (w *watcher) waitForEpochChange(ctx context.Context) {
 	})
 }
 
-// joinSource makes the primary replicate from the source, through the agent's local relay port. If a replicated command has
-// failed, it would probably fail again, so the primary reconnects only in a new standby epoch or after a restart.
+// joinSource makes a standby's primary replicate from the source, through the agent's local relay port.
+//
+// It does nothing if a command replicated from the source has failed, because the command would probably fail again. A new
+// standby epoch or a restart of Redis allows another attempt.
 func (w *watcher) joinSource(ctx context.Context, info topology.Info) {
 	if info.FailedCommands > 0 && w.joinedEpoch == w.epoch {
 		return
@@ -148,8 +150,8 @@ func (w *watcher) resetFailedCommands(ctx context.Context, info topology.Info) e
 // leaveSource makes a standby's primary stop replicating from the source. The primary still refuses writes.
 func (w *watcher) leaveSource(ctx context.Context, info topology.Info, reason string) {
 	if info.Link != topology.LinkUp && !info.HasKeys && w.hadKeys {
-		// Redis has flushed its data for a full sync that did not finish. As an empty master it would wipe its replicas, so
-		// restart it instead: the volume or a replica still has the data.
+		// Redis has flushed its data for a full sync that did not finish. After REPLICAOF NO ONE, its replicas would sync the
+		// empty dataset. Restart Redis instead, to recover the data from the volume or a replica.
 		w.restart("Redis has dropped its data, and has not loaded that of the source")
 		return
 	}
@@ -158,11 +160,11 @@ func (w *watcher) leaveSource(ctx context.Context, info topology.Info, reason st
 	}
 }
 
-// stepPromoted detaches a primary that still replicates from the source after a promotion.
+// stepPromoted makes the primary stop replicating from the source after the standby application has been promoted.
 func (w *watcher) stepPromoted(ctx context.Context, info topology.Info) (pause time.Duration, isServing bool) {
 	c := w.cluster
-	// Send the epoch to the replicas, so that none reattaches to the source after a failover. Unreachable ones fetch it when they
-	// return.
+	// Send the new, writable epoch to the replicas. A replica with the old epoch would replicate from the source again if it
+	// became the primary. Unreachable replicas read the epoch from the primary when they return.
 	poll.Each(info.OnlineUnits(c), func(host string) {
 		errlog.Warn(node.RedisAt(c, host).RaiseStandbyEpoch(ctx, w.epoch), "term: it cannot be sent to a replica", "replica", host)
 	})
@@ -171,8 +173,9 @@ func (w *watcher) stepPromoted(ctx context.Context, info topology.Info) (pause t
 	return poll.Fast, false
 }
 
-// fenceIfRequested makes this application read-only if one of its standbys is being promoted and has asked for that. It confirms
-// to the standby only once every promotable replica is read-only too, so that a failover cannot make the application writable.
+// fenceIfRequested makes this application read-only at the request of a standby application that is being promoted. The standby
+// gets a confirmation only after every promotable replica here has the read-only epoch too. Otherwise a failover could make this
+// application writable again.
 func (w *watcher) fenceIfRequested(ctx context.Context) error {
 	c := w.cluster
 	if isRequested, err := w.local().IsFenceRequested(ctx); err != nil || !isRequested {
@@ -198,8 +201,8 @@ func (w *watcher) fenceIfRequested(ctx context.Context) error {
 	return w.local().Do(ctx, node.Command{"PUBLISH", config.FenceChannel, int(w.epoch)})
 }
 
-// repointReplica repoints a replica that has missed a failover. Sentinel does not do that on a standby, whose primary is itself a
-// replica.
+// repointReplica points the local replica at the current primary if the replica has missed a failover. Sentinel does not do this
+// in a standby application, because the primary there reports the replica role.
 func (w *watcher) repointReplica(ctx context.Context, info topology.Info) {
 	if node.LocalSentinel(w.cluster).Advertises(ctx, info.PrimaryHost) {
 		return
