@@ -21,8 +21,8 @@ func userOf(activation string, g Generation) string {
 	return fmt.Sprintf("%s%s/%d", config.GenerationUserPrefix, activation, g.Number)
 }
 
-// grantUser creates or updates the ACL user with which replicas log in to an elected primary. It copies the passwords and
-// commands of the default replication user, whose password the charm rotates.
+// grantUser creates or updates the ACL user with which replicas log in to an elected primary. That user gets the same passwords
+// and allowed commands as config.ReplicationUser, whose password the charm rotates.
 func grantUser(ctx context.Context, redis node.Redis, name string) error {
 	replies, err := redis.Query(ctx, node.Command{"ACL", "GETUSER", config.ReplicationUser})
 	if err != nil {
@@ -40,7 +40,8 @@ func grantUser(ctx context.Context, redis node.Redis, name string) error {
 	return redis.SetUser(ctx, name, append(rules, strings.Fields(topology.ParsePairs(fields)["commands"])...))
 }
 
-// generationUsers returns the ACL users that were created on a Redis for its replicas, one for each election that it has won.
+// generationUsers lists the replication ACL users that failover-quorum has created on a Redis. One such user is created each time
+// that Redis is elected primary.
 func generationUsers(ctx context.Context, redis node.Redis) (names []string, err error) {
 	replies, err := redis.Query(ctx, node.Command{"ACL", "USERS"})
 	if err != nil {
@@ -55,8 +56,8 @@ func generationUsers(ctx context.Context, redis node.Redis) (names []string, err
 	return names, nil
 }
 
-// deleteUsers deletes the replication users that failover-quorum has created, which disconnects the replicas that use them. It
-// returns INFO replication as of just after that.
+// deleteUsers deletes the replication ACL users that failover-quorum has created, which disconnects the replicas. It returns the
+// INFO replication output read just after the deletion.
 func deleteUsers(ctx context.Context, redis node.Redis) (topology.Info, error) {
 	names, err := generationUsers(ctx, redis)
 	if err != nil {
@@ -80,8 +81,9 @@ func disableUsers(ctx context.Context, redis node.Redis) error {
 	return err
 }
 
-// logInAs sets masteruser on the local Redis and returns the resulting INFO replication. If Redis is a replica, it is made to
-// reconnect to primary, even during a handshake or full sync. Pass this unit's host as primary to keep the current primary.
+// logInAs sets masteruser on the local Redis and returns the resulting INFO replication. A replica is also forced to reconnect to
+// the given primary, so that the new user takes effect even during a handshake or full sync. If primary is this unit's own host,
+// the replica reconnects to its current primary.
 func logInAs(ctx context.Context, c *config.Cluster, user, primary string) (topology.Info, error) {
 	redis := node.LocalRedis(c)
 	info, err := redis.InfoAfter(ctx, node.ConfigSet(loginSetting, user))
@@ -94,7 +96,8 @@ func logInAs(ctx context.Context, c *config.Cluster, user, primary string) (topo
 	return redis.InfoAfter(ctx, node.Command{"REPLICAOF", primary, 0}, node.Command{"REPLICAOF", primary, c.RedisPort})
 }
 
-// usesReplicationUser reports whether a Redis is reachable and has the default masteruser, as without failover-quorum.
+// usesReplicationUser reports whether a Redis is reachable and its masteruser is the default, config.ReplicationUser. Such a
+// Redis is not enforcing failover-quorum.
 func usesReplicationUser(ctx context.Context, redis node.Redis) bool {
 	settings, err := redis.Settings(ctx, loginSetting)
 	return err == nil && settings[loginSetting] == config.ReplicationUser

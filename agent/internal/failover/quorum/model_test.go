@@ -41,7 +41,7 @@ type modelUnit struct {
 
 	record   uint16 // an index into model.records
 	progress uint16
-	won      uint16 // index into model.records for an election that it has won but not acted on yet; 0 if none
+	won      uint16 // index into model.records of an election that this unit won but has not yet acted on; 0 if none
 }
 
 type budget struct{ writes, promotions, elections, restarts, wipes int8 }
@@ -50,7 +50,7 @@ type state struct {
 	units     [maxUnits]modelUnit
 	left      budget
 	confirmed set
-	// The latest generation that has begun, and the writes of its primary.
+	// The number of the latest election whose winner became primary, and the set of writes that this primary has.
 	latest       int8
 	latestWrites set
 }
@@ -162,8 +162,8 @@ func (m *model) promise(w *state, i int, g Generation) (vote Vote, hasPromised b
 
 type visit func(next state, event string, units ...any)
 
-// sentinelEvents visits the states that Sentinel can cause for unit i: the unit is promoted, or it syncs from any unit that
-// accepts its masteruser.
+// sentinelEvents visits the states that Sentinel can cause for unit i. Either unit i is promoted, or it syncs from another unit
+// that accepts unit i's masteruser.
 func (m *model) sentinelEvents(w state, i int, visit visit) {
 	if u := w.units[i]; !u.isMaster && w.left.elections > 0 && w.left.promotions > 0 {
 		next := w
@@ -237,8 +237,8 @@ func (m *model) crashEvents(w state, i int, visit visit) {
 	}
 }
 
-// electionEvents visits the states in which master i runs an election, one for each subset of units that could reply. Taking
-// office after a win is a separate event, so that anything can happen in between.
+// electionEvents visits the states in which master i runs an election, one for each subset of units that could reply. The winner
+// starts accepting replicas in a separate event, so that other events can happen in between.
 func (m *model) electionEvents(w state, i int, visit visit) {
 	existing, u := set(1<<m.units-1).hosts(), w.units[i]
 	if u.won != 0 {
@@ -255,7 +255,7 @@ func (m *model) electionEvents(w state, i int, visit visit) {
 		return
 	}
 	for _, members := range m.memberships {
-		// Only the primary of a running generation changes the membership.
+		// Only a unit that is already the elected primary may propose a different set of voting members.
 		if u.user == 0 && !slices.Equal(members.hosts(), m.record(&u).Joined.Members) {
 			continue
 		}
@@ -313,8 +313,8 @@ func (m *model) joinEvents(w state, p int, visit visit) {
 	}
 }
 
-// admits reports whether primary p could let the unit blank, which has lost its volume, join g. It tries every subset of units
-// that could reply.
+// admits reports whether primary p could let a unit that has lost its volume join generation g. blank is the index of that unit.
+// Every subset of units that could reply to the primary is tried.
 func (m *model) admits(w state, p, blank int, g Generation) bool {
 	for answering := range set(1 << m.units) {
 		var votes Votes
@@ -330,8 +330,8 @@ func (m *model) admits(w state, p, blank int, g Generation) bool {
 	return false
 }
 
-// explore visits every reachable state. It returns the shortest trace that loses a confirmed write, the number of states, and the
-// highest generation started after a confirmed write.
+// explore visits every reachable state. It returns the shortest sequence of events that loses a majority-acknowledged write, the
+// number of states, and the highest generation (election number) that started after such a write was acknowledged.
 func (m *model) explore() (loss []string, states int, generations int8) {
 	m.records.number(Record{})
 	m.progresses.number(Progress{})

@@ -120,14 +120,14 @@ func (k *controller) isProven(all responses) bool {
 	return all.votes().Prove(k.cluster.Host, k.existing())
 }
 
-// isAdvertised reports whether the Sentinels consider this unit the primary. If they do not, it must not run an election, which
-// would disconnect the replicas from the real primary.
+// isAdvertised reports whether the Sentinels consider this unit the primary. Otherwise this unit must not run an election,
+// because voting would disconnect the replicas from the real primary.
 func (k *controller) isAdvertised(ctx context.Context) bool {
 	return topology.IsUndisputed(k.cluster, node.QuerySentinels(ctx, k.cluster, k.cluster.Peers))
 }
 
-// replicateIfUnchecked switches this replica to the default masteruser if its primary still has that masteruser too, which means
-// that the primary does not enforce failover-quorum yet. It is called for a disconnected replica with no saved election state.
+// replicateIfUnchecked lets a new replica connect to a primary that does not enforce failover-quorum yet. Such a primary is
+// recognised by its masteruser, which is still the default. The replica is then switched to the default masteruser too.
 func (k *controller) replicateIfUnchecked(ctx context.Context, primary string) error {
 	c := k.cluster
 	if usesReplicationUser(ctx, node.LocalRedis(c)) || !usesReplicationUser(ctx, node.RedisAt(c, primary)) {
@@ -136,25 +136,26 @@ func (k *controller) replicateIfUnchecked(ctx context.Context, primary string) e
 	return k.unit.replicateUnchecked(ctx, c)
 }
 
-// bootstrap runs on a primary that has no saved election state. It starts generation 1 once all units have replied that they have
-// none either. Until then, replication works as it does without failover-quorum.
+// bootstrap runs the first election, on a primary that has no saved election state. It starts generation 1 once every unit has
+// replied that it knows of no earlier election. Until then, replication works as it does without failover-quorum.
 func (k *controller) bootstrap(ctx context.Context, own Response, hasCompleteAOF bool) error {
 	c := k.cluster
 	all := k.survey(ctx, own, nil)
 	if all.votes().latest() > 0 {
 		return k.awaitQuorum(ctx, all)
 	}
-	// No election has fixed the members yet, so every unit counts as one.
+	// Before the first election there is no list of voting members, so treat every unit as a member.
 	members := k.existing()
 	k.report(&Status{Silent: all.votes().missing(members)})
-	// Require replies from a majority. This unit may have lost its volume, and the units that are silent may know of an earlier
-	// election.
+	// Require replies from a majority. There may have been an earlier election that this unit forgot when it lost its volume, and
+	// that only the unreachable units remember.
 	if !all.votes().isMajority(members, k.existing()) {
 		return nil
 	} else if err := k.unit.replicateUnchecked(ctx, c); err != nil {
 		return err
 	}
-	// Wait until all units are ready. A unit that does not join now saves no election state, so its vote would not count later.
+	// Wait until all units are ready. A unit that missed the first election would have no saved election state, and the votes of
+	// such units are ignored in a failover.
 	if !all.ready().votes().AllowFirstGeneration(k.existing()) || !hasCompleteAOF || !c.IsPlanned() || !k.isAdvertised(ctx) {
 		return nil
 	}
@@ -169,10 +170,11 @@ func (k *controller) bootstrap(ctx context.Context, own Response, hasCompleteAOF
 	})
 }
 
-// campaign runs an election to confirm the local Redis as the primary. That is needed after it was promoted, has restarted, or
-// has cast a binding vote in a newer election.
+// campaign runs an election to confirm the local Redis as the primary. An election is needed after Redis was promoted or
+// restarted, and after this unit has voted in a newer election, because voting disconnects its replicas.
 func (k *controller) campaign(ctx context.Context, own Response) error {
-	// Start with a non-binding poll, like Raft's pre-vote. The binding round disconnects the replicas from any other primary.
+	// First check that this unit would win, like Raft's pre-vote. The real vote is disruptive, because each voter disconnects
+	// from its current primary.
 	all := k.survey(ctx, own, k.isProven)
 	if !k.isProven(all) {
 		k.unit.noteLostElection()
@@ -181,9 +183,9 @@ func (k *controller) campaign(ctx context.Context, own Response) error {
 	return k.startGeneration(ctx, Generation{all.votes().latest() + 1, k.cluster.Host, own.Vote.Record.Joined.Members})
 }
 
-// startGeneration runs the binding round of an election. It asks every unit to stop replicating from earlier primaries and to
-// report its final offset. If the replies show that this unit has every write that a majority acknowledged, it becomes the
-// primary of g and lets the replicas connect.
+// startGeneration runs the election that makes this unit the primary for g, a new term. Every unit is asked to stop replicating
+// and to report its final offset. If the replies show that this unit has every write that a majority acknowledged, this unit wins
+// and lets the replicas connect.
 func (k *controller) startGeneration(ctx context.Context, g Generation) error {
 	began := time.Now()
 	own, err := k.unit.promise(ctx, k.cluster, g)
@@ -197,7 +199,7 @@ func (k *controller) startGeneration(ctx context.Context, g Generation) error {
 		return call(ctx, c, host, verbPromise, request{Generation: g})
 	}, k.isProven)
 	if !k.isProven(all) {
-		successor, _ := all.votes().Successor(k.existing()) // The next step hands over to the successor, if any.
+		successor, _ := all.votes().Successor(k.existing()) // A later awaitQuorum call fails over to this host, if any.
 		k.report(&Status{IsWaiting: true, Silent: all.votes().missing(k.existing()), Successor: successor})
 		return errors.New("the units that have promised are too few, or have more data")
 	}
@@ -211,8 +213,8 @@ func (k *controller) startGeneration(ctx context.Context, g Generation) error {
 	return nil
 }
 
-// maintainGeneration runs periodically on an elected primary. It lets new and restarted units join, and runs a new election if
-// units were added or removed, or if one has voted in a newer election.
+// maintainGeneration runs periodically on an elected primary, and lets new and restarted units join as replicas. It runs a new
+// election if units were added or removed, or if any unit has voted in a newer election.
 func (k *controller) maintainGeneration(ctx context.Context) error {
 	own, err := k.unit.refreshUser(ctx, k.cluster)
 	if err != nil || !own.IsOpen {
@@ -228,15 +230,15 @@ func (k *controller) maintainGeneration(ctx context.Context) error {
 		return nil
 	}
 	canRenew := k.isProven(all) && votes.coveredBy(own.Vote).isMajority(next.Members, k.existing())
-	// A departing primary is about to hand over anyway.
+	// Skip the election if this unit is being removed (not planned), because it will soon hand over the primary role anyway.
 	if !canRenew || !k.cluster.IsPlanned() || !k.isAdvertised(ctx) {
 		return nil
 	}
 	return k.whilePaused(ctx, func() error { return k.startGeneration(ctx, next) })
 }
 
-// attach polls the other units, and tells those that have not joined this primary's generation to do so. It skips units with no
-// saved election state, which admitBlank handles.
+// attach polls the other units and sends JOIN to each unit that has not yet accepted this unit as its elected primary. Units with
+// no saved election state are skipped; admitBlank handles those.
 func (k *controller) attach(ctx context.Context, own Response, isEnough func(responses) bool) responses {
 	g := own.Vote.Record.Joined
 	return k.broadcast(own, func(c *config.Cluster, host string) (Response, error) {
@@ -250,8 +252,8 @@ func (k *controller) attach(ctx context.Context, own Response, isEnough func(res
 	}, isEnough)
 }
 
-// admitBlank lets the units that are new or have lost their volume join g. If that is not safe yet, it returns their hosts
-// instead.
+// admitBlank sends JOIN for generation g to the "blank" units: those that are new or have lost their volume. If the replies
+// cannot rule out an election newer than g, it sends nothing and returns the hosts of the blank units.
 func (k *controller) admitBlank(ctx context.Context, all responses, g Generation) (unadmitted []string) {
 	c, blank := k.cluster, map[string]Response{}
 	for _, each := range all {
@@ -277,7 +279,8 @@ func (k *controller) admit(ctx context.Context, c *config.Cluster, other Respons
 	} else if !own.IsOpen || own.Vote.Record.Joined.Number != g.Number {
 		return Response{}, fmt.Errorf("generation %d has ended", g.Number)
 	}
-	// A stale link would make WAIT count this unit twice. That matters only if a majority needs more than one replica.
+	// If the joining unit's old replication connection is still open, WAIT would count that unit as two replicas. Double counting
+	// can fake a majority only if a majority needs more than one replica.
 	if replicasOfMajority := len(g.Members) / 2; replicasOfMajority > 1 {
 		if err := closeDeadLink(ctx, c, other.Vote.Host); err != nil {
 			return Response{}, err
@@ -286,8 +289,8 @@ func (k *controller) admit(ctx context.Context, c *config.Cluster, other Respons
 	return call(ctx, c, other.Vote.Host, verbJoin, request{Generation: g, Process: other.Process, Floor: own.Vote.Confirmed.Offset})
 }
 
-// closeDeadLink closes a stale link from a previous Redis process on host, which WAIT would count as a second replica. Redis
-// cannot close a link by replica name, so all replicas reconnect.
+// closeDeadLink closes a replication connection left over from a previous Redis process on host, because WAIT would count it as
+// an extra replica. CLIENT KILL cannot select a replica by host name, so all replicas are disconnected and reconnect.
 func closeDeadLink(ctx context.Context, c *config.Cluster, host string) error {
 	local := node.LocalRedis(c)
 	own, err := local.Info(ctx, node.Replication)
@@ -325,7 +328,8 @@ func (k *controller) whilePaused(ctx context.Context, change func() error) error
 			return len(now.OnlineUnits(c)) >= min(c.MinReplicas, len(info.OnlineUnits(c)))
 		})
 	}
-	// After a long pause the Sentinels may be failing over, so leave it to the supervisor to unfence the primary.
+	// Suspend raised min-replicas-to-write. Restore it only after a short pause. After a long pause the Sentinels may be failing
+	// over, so the agent's supervisor loop decides when writes are safe again.
 	if time.Since(pausedAt) < c.Pause() {
 		err = errlog.Join(err, redis.SetGuard(ctx, guard))
 	}

@@ -15,7 +15,7 @@ type storedRecord struct {
 }
 
 // loadRecord reads this unit's election state from the volume. activation is an ID that changes each time failover-quorum is
-// enabled. State saved under another ID is deleted, because it misses any failovers while the option was off.
+// enabled. State saved under another ID is deleted as outdated, because failovers may have happened while the option was off.
 func loadRecord(activation string) (Record, error) {
 	text, err := files.ReadIfExists(config.QuorumRecord)
 	if err != nil || text == "" {

@@ -146,7 +146,8 @@ func (u *Unit) listen(ctx context.Context, c *config.Cluster) (net.Listener, err
 	return port, nil
 }
 
-// serve handles one connection. Any pod may connect, so client misbehaviour is not an error.
+// serve handles one connection to the quorum port. Any pod can reach the port, so malformed requests and dropped connections are
+// not returned as errors.
 func (u *Unit) serve(ctx context.Context, c *config.Cluster, connection net.Conn) error {
 	if err := connection.SetDeadline(time.Now().Add(storeTimeoutFactor * c.Limits.ReplyTimeout)); err != nil {
 		return err
@@ -181,8 +182,8 @@ func (u *Unit) serve(ctx context.Context, c *config.Cluster, connection net.Conn
 	}
 }
 
-// isCharmPassword checks the charm's password. It also accepts any password that the local Redis accepts, because units rotate
-// it at different times.
+// isCharmPassword reports whether password is that of the charm's Redis user. Units learn a rotated password at different times,
+// so a password that differs from the configured one is still valid if the local Redis accepts it.
 func isCharmPassword(ctx context.Context, c *config.Cluster, password string) bool {
 	return subtle.ConstantTimeCompare([]byte(password), []byte(c.Password)) == 1 || node.LocalRedis(c).AcceptsPassword(ctx, password)
 }

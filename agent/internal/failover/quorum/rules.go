@@ -30,8 +30,8 @@ func (p Position) compare(other Position) int {
 	return cmp.Or(cmp.Compare(p.Generation, other.Generation), cmp.Compare(p.Offset, other.Offset))
 }
 
-// Vote is a unit's reply in an election. It says which writes the unit has now, and which it may have confirmed (acknowledged) in
-// the past. A write counts as confirmed overall once a majority of the units has acknowledged it.
+// Vote is a unit's reply in an election. It says which writes the unit has now, and which writes it may have acknowledged in the
+// past. The two can differ, for example after a restart. A write is "confirmed" once a majority of units has acknowledged it.
 type Vote struct {
 	Host      string
 	Record    Record
@@ -66,23 +66,25 @@ func (all Votes) latest() (number int) {
 	return number
 }
 
-// coveredBy returns the votes of the units whose acknowledged writes the candidate is certain to have. It excludes units with no
-// saved election state: they may have lost their volume, so it is unknown what they acknowledged.
+// coveredBy returns the votes of the units that are not ahead of the candidate: the candidate has every write that they
+// acknowledged. Units with no saved election state are excluded, because they may have acknowledged writes and then lost their
+// volume.
 func (all Votes) coveredBy(candidate Vote) Votes {
 	return slices.DeleteFunc(slices.Clone(all), func(each Vote) bool {
 		return each.Record.isBlank() || each.Confirmed.compare(candidate.Has) > 0
 	})
 }
 
-// isMajority reports whether the voters are a majority of members. Removed units can never vote, so if too few members remain for
-// a majority, all remaining ones are required.
+// isMajority reports whether a majority of members has voted. Members that are not in existing were removed from the application
+// and can never vote. If too few members remain to form a majority, all remaining members must have voted.
 func (all Votes) isMajority(members, existing []string) bool {
 	left := intersect(members, existing)
 	return len(left)-len(all.missing(left)) >= min(len(members)/2+1, len(left))
 }
 
-// Prove reports whether the votes show that host has every write that a majority has acknowledged. The result is final only for
-// replies to PROMISE, because until then the units may keep replicating from another primary.
+// Prove reports whether the votes show that host has every write that a majority has acknowledged. The result is final only if
+// the votes are replies to PROMISE, the request that stops a unit's replication. Otherwise the voters may still acknowledge more
+// writes from another primary.
 func (all Votes) Prove(host string, existing []string) bool {
 	candidate, _ := all.of(host) // A missing vote fails the check below.
 	covered := all.coveredBy(candidate)
@@ -91,8 +93,8 @@ func (all Votes) Prove(host string, existing []string) bool {
 	}
 	joined := candidate.Record.Joined
 	for _, each := range covered {
-		// This unit may have voted in a newer election with different members. That election may have succeeded, so require a
-		// majority of those members too.
+		// The voter may have taken part in a newer election that had different members. That election may have produced a primary
+		// that accepted writes, so require a majority of those members too.
 		for _, promised := range each.Record.Promised {
 			if promised.Number > joined.Number && !covered.isMajority(promised.Members, existing) {
 				return false
@@ -111,8 +113,9 @@ func (all Votes) Successor(existing []string) (host string, exists bool) {
 	return slices.MaxFunc(proven, func(a, b Vote) int { return a.Has.compare(b.Has) }).Host, true
 }
 
-// AdmitBlank reports whether a unit with no saved election state may join g. The unit may have voted for a newer generation and
-// then lost its volume. So enough members must have replied that one of them would know of such a generation.
+// AdmitBlank reports whether a unit with no saved election state may join generation g. Such a unit may have voted in a newer
+// election and then forgotten the vote by losing its volume. It may join only if enough members have replied to rule out an
+// election newer than g.
 func (all Votes) AdmitBlank(g Generation, existing []string) bool {
 	recorded := slices.DeleteFunc(slices.Clone(all), func(each Vote) bool { return each.Record.isBlank() })
 	isEnough := 2*len(recorded.missing(g.Members)) <= len(g.Members) || len(all.missing(intersect(g.Members, existing))) == 0

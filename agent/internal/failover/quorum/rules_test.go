@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-// The exhaustive model does not cover unit removal.
+// Unit removal is tested here because the exhaustive search in model_test.go does not cover it.
 func TestMajorityShrinksOnlyIfTooFewMembersRemain(t *testing.T) {
 	for _, each := range []struct {
 		members, existing, answering string

@@ -46,15 +46,15 @@ func (r Record) Join(g Generation) (Record, error) {
 
 func (r Record) errLater() error { return fmt.Errorf("it has promised generation %d", r.latest()) }
 
-// Progress tracks how far the running Redis has replicated from the elected primary. An AOF stores no replication offset, so a
-// restart resets it to the zero value.
+// Progress tracks how far the running Redis has replicated from the elected primary. Progress is reset when Redis restarts,
+// because the AOF stores no replication offset.
 type Progress struct {
-	HasJoined  bool  // the current Redis process has joined the generation
-	Floor      int64 // the primary's offset when this unit joined; an upper bound for writes acknowledged before a restart
+	HasJoined  bool  // this unit has accepted an election result since Redis last started
+	Floor      int64 // the primary's offset when this unit joined; earlier Redis processes here acknowledged nothing later
 	IsAttached bool  // masteruser is set so that Redis can replicate only from this generation's primary
 
 	Offset  int64
-	ReplID  string // the replication ID for which Offset is exact; empty if Offset is an upper bound
+	ReplID  string // replication ID of Redis when Offset was read; empty if Offset is only an upper bound
 	HasLeft bool   // Offset is final, because Redis was promoted or has disconnected its replicas
 }
 
@@ -65,7 +65,7 @@ func (p *Progress) Observe(info topology.Info) {
 	case p.IsAttached && info.IsReplica() && info.Link == topology.LinkUp:
 		p.Offset, p.ReplID, p.HasLeft = s.Offset, s.ReplID, false
 	case s.ReplID == p.ReplID && s.HasBacklog:
-		// The backlog shows that Redis still has its data: it is freed when Redis flushes the data for a full sync.
+		// Redis frees the backlog when it flushes its data for a full sync. The backlog still exists, so the data is intact.
 		if !p.HasLeft {
 			p.Offset = s.Offset
 		}
@@ -79,8 +79,8 @@ func (p *Progress) Observe(info topology.Info) {
 	}
 }
 
-// Leave fixes the final offset of a primary that has disconnected its replicas. Later offsets are ignored, because Sentinel's
-// Pub/Sub messages advance them even without writes.
+// Leave records the final offset of a primary that has disconnected its replicas. The offset that Redis reports afterwards is
+// ignored, because Sentinel's Pub/Sub messages keep increasing it even without writes.
 func (p *Progress) Leave(info topology.Info) {
 	p.Offset, p.ReplID, p.HasLeft = info.Stream.Offset, info.Stream.ReplID, true
 }
@@ -94,8 +94,9 @@ func voteOf(host string, r Record, p Progress, isLoaded bool) Vote {
 	}
 	switch {
 	case r.Joined.Primary == host && isLoaded:
-		// The generation's primary has all of its writes even after a restart, because Redis appends to the AOF before it replies
-		// or replicates. If an append had failed, the agent would have deleted the saved record; see Unit.mayLackWrites.
+		// An elected primary has all the writes of its term even after a restart, because Redis appends to the AOF before it
+		// replies or replicates. A primary that restarts after a failed AOF write never reaches this case, because the agent
+		// deletes its election state; see Unit.mayLackWrites.
 		vote.Has = Position{number, endOfGeneration}
 	case p.HasJoined && p.ReplID != "" && p.Offset >= p.Floor:
 		vote.Has = Position{number, p.Offset}

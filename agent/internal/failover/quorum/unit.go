@@ -29,7 +29,7 @@ type Unit struct {
 	host       string
 	activation string // ID that changes each time failover-quorum is enabled; empty while it is off
 	record     Record
-	isUnstored bool // record is deliberately not saved on the volume; see mayLackWrites
+	isUnstored bool // the election state is kept only in memory, because the AOF may be missing writes
 	redis      process
 
 	isClosed atomic.Bool
@@ -67,9 +67,9 @@ var (
 	errRestarted = errors.New("its Redis has restarted")
 )
 
-// Prepare must be called before Redis starts. With failover-quorum on, it returns a redis.conf line that blocks replication until
-// the primary admits this unit. If there is no AOF, it deletes the saved election state, because the data that it describes is
-// gone.
+// Prepare must be called before Redis starts. With failover-quorum on, it returns a redis.conf line that sets an unusable
+// masteruser, so that Redis cannot replicate until the elected primary lets this unit join. Without an AOF the unit has lost its
+// data, so Prepare also deletes the saved election state.
 func (u *Unit) Prepare(hasAOF, skipsLoad bool) (settings []string, err error) {
 	u.lock.Lock()
 	defer u.lock.Unlock()
@@ -95,8 +95,8 @@ func (u *Unit) NoteExit() {
 	u.lock.Lock()
 	defer u.lock.Unlock()
 	if u.isUnstored || u.mayLackWrites(u.record) {
-		// Writes that were missing from the AOF are now lost. Drop the in-memory election state too, or the next vote would save
-		// it to the volume again and this unit would claim to have those writes.
+		// Writes that were missing from the AOF are now lost, but the in-memory election state still claims that this unit has
+		// them. Clear that state, or the next vote would save it to the volume.
 		u.record, u.isUnstored = Record{}, false
 	}
 	u.reset(process{})
@@ -179,11 +179,11 @@ func (u *Unit) store(record Record, err error) error {
 	return nil
 }
 
-// syncStoredRecord deletes the election state from the volume while the primary's AOF is unreliable, and saves it again
-// afterwards.
+// syncStoredRecord deletes the election state file while the primary's AOF may be missing writes. It saves the file again once
+// the AOF is reliable.
 func (u *Unit) syncStoredRecord() {
 	var err error
-	// Do this even if the file was already deleted: a save that failed after its rename may have left a new file behind.
+	// Repeat the deletion even if the file was already deleted, because a save that failed halfway may have recreated the file.
 	if u.isUnstored || u.mayLackWrites(u.record) {
 		err = u.store(u.record, nil)
 	}
@@ -225,7 +225,7 @@ func (u *Unit) deactivate(ctx context.Context, c *config.Cluster) error {
 	return nil
 }
 
-// observe updates the process state from INFO. If the primary was demoted, it disconnects its replicas.
+// observe updates u.redis from INFO. If the local Redis was demoted from primary, observe also disconnects its replicas.
 func (u *Unit) observe(ctx context.Context, c *config.Cluster) error {
 	p := &u.redis
 	if p.id == "" {
@@ -236,7 +236,8 @@ func (u *Unit) observe(ctx context.Context, c *config.Cluster) error {
 	sections := []string{string(node.Replication), string(node.Persistence)}
 	text, err := p.client.Info(ctx, sections...).Result()
 	if errors.Is(err, io.EOF) {
-		// Sentinel closes all connections when it reconfigures a Redis, which is just when votes are needed.
+		// Retry at once. Sentinel kills client connections when it reconfigures a Redis in a failover, and a failover is exactly
+		// when this unit needs INFO in order to vote.
 		text, err = p.client.Info(ctx, sections...).Result()
 	}
 	if node.IsConnRefused(err) {
@@ -300,8 +301,8 @@ func (u *Unit) apply(ctx context.Context, c *config.Cluster, do change) (Respons
 		return Response{}, errors.New("the option does not apply on this unit yet")
 	}
 	p, err := &u.redis, u.observe(ctx, c)
-	// A Redis that has not joined a primary since it started cannot replicate, so it has acknowledged nothing new. Only in that
-	// case can the unit vote without a reply from Redis.
+	// If INFO failed, the current offset is unknown, so the unit normally cannot vote. The exception is a Redis that has not
+	// joined a primary since it started: it cannot replicate, so it has acknowledged no new writes.
 	if err != nil && p.progress.HasJoined {
 		return Response{}, err
 	}
@@ -328,7 +329,7 @@ func (u *Unit) inspect(ctx context.Context, c *config.Cluster) (own Response, lo
 	return own, local, err
 }
 
-// noteLostElection records a failed election. The next attempt requires the Sentinels to advertise this unit as the primary.
+// noteLostElection records that this unit lost an election. The unit will try again only if the Sentinels name it as the primary.
 func (u *Unit) noteLostElection() {
 	u.lock.Lock()
 	defer u.lock.Unlock()
@@ -350,9 +351,11 @@ func (u *Unit) promise(ctx context.Context, c *config.Cluster, g Generation) (Re
 	})
 }
 
-// join accepts the elected primary of g and, if this unit is a member of g, replicates from it. floor is an offset that the
-// primary read after the local Redis process, processID, had started. So no earlier process on this unit acknowledged a write
-// beyond it.
+// join accepts the elected primary of generation g. If this unit is a member of g, it also starts replicating from that primary.
+//
+// floor is the primary's offset when it sent the request. It serves as an upper bound for the writes that this unit acknowledged
+// before Redis last restarted. A restart after the request was sent would invalidate that bound, so join fails unless processID
+// identifies the running Redis.
 func (u *Unit) join(ctx context.Context, c *config.Cluster, g Generation, processID string, floor int64) (Response, error) {
 	return u.apply(ctx, c, func(isReady bool) error {
 		p := &u.redis
@@ -382,7 +385,8 @@ func (u *Unit) join(ctx context.Context, c *config.Cluster, g Generation, proces
 	})
 }
 
-// open starts generation g with the local Redis as primary. It fails if Redis has restarted or been demoted since it voted.
+// open makes the local Redis the elected primary of generation g, and creates the ACL user that lets replicas connect. It fails
+// if Redis has restarted or been demoted since this unit voted.
 func (u *Unit) open(ctx context.Context, c *config.Cluster, g Generation, voted Response) (Response, error) {
 	return u.apply(ctx, c, func(isReady bool) error {
 		p := &u.redis
@@ -417,8 +421,8 @@ func (u *Unit) refreshUser(ctx context.Context, c *config.Cluster) (Response, er
 	})
 }
 
-// replicateUnchecked sets the default masteruser on a unit with no election state, so that it can replicate before the first
-// election.
+// replicateUnchecked sets the default masteruser, so that the local Redis can replicate before the first election. It does
+// nothing if this unit already has election state.
 func (u *Unit) replicateUnchecked(ctx context.Context, c *config.Cluster) error {
 	_, err := u.apply(ctx, c, func(isReady bool) error {
 		if !isReady || !u.record.isBlank() {

@@ -32,7 +32,8 @@ func shortNames(hosts []string) (names []string) {
 	return names
 }
 
-// awaitQuorum handles a primary that may lack confirmed writes. If another unit provably has them, it fails over to that unit.
+// awaitQuorum reports that this primary is waiting for votes, because it may lack writes that a majority acknowledged. If the
+// votes show that another unit has all those writes, awaitQuorum fails over to that unit.
 func (k *controller) awaitQuorum(ctx context.Context, all responses) error {
 	successor, exists := all.votes().Successor(k.existing())
 	k.report(&Status{IsWaiting: true, Silent: all.ready().votes().missing(k.existing()), Successor: successor})
@@ -41,8 +42,8 @@ func (k *controller) awaitQuorum(ctx context.Context, all responses) error {
 		return err
 	}
 	sentinels := node.QuerySentinels(ctx, c, c.Peers)
-	// Wait until Sentinel has finished the failover that promoted this unit. That takes the whole failover-timeout, because
-	// Sentinel waits for the replicas to connect and they are locked out.
+	// Wait until Sentinel has finished the failover that promoted this unit. The failover lasts the whole failover-timeout,
+	// because Sentinel waits for the replicas to connect, and they cannot log in to a primary that has not won an election.
 	if !topology.IsUndisputed(c, sentinels) || slices.ContainsFunc(sentinels, topology.Sentinel.IsFailingOver) {
 		return nil
 	}
@@ -63,7 +64,7 @@ func (k *controller) keepBacklog(ctx context.Context) error {
 	return local.Set(ctx, backlogTTLSetting, 0)
 }
 
-// restoreBacklogTTL undoes keepBacklog once this unit no longer waits.
+// restoreBacklogTTL restores the original repl-backlog-ttl once this unit is no longer waiting for votes.
 func (k *controller) restoreBacklogTTL(ctx context.Context) error {
 	if k.backlogTTL == 0 || k.unit.IsWaiting() {
 		return nil
@@ -75,7 +76,8 @@ func (k *controller) restoreBacklogTTL(ctx context.Context) error {
 	return err
 }
 
-// failOverTo makes Sentinel promote successor. The handover lock stops the replicas' agents from changing their priorities.
+// failOverTo makes Sentinel promote successor, by setting replica-priority to 0 on all other replicas. It holds the handover lock
+// meanwhile, so that the agents of those replicas do not change the priority back.
 func failOverTo(ctx context.Context, c *config.Cluster, successor string, sentinels []topology.Sentinel) error {
 	own := node.LocalRedis(c)
 	release, err := own.LockHandover(ctx, config.WithdrawalName)
@@ -87,7 +89,8 @@ func failOverTo(ctx context.Context, c *config.Cluster, successor string, sentin
 		return err
 	}
 	poll.Each(config.Without(c.PeersAndLeaving(), c.Host, successor), func(host string) {
-		// Ignore errors. An unreachable replica is unlikely to be promoted, and would then have to win an election itself.
+		// Ignore errors. Sentinel is unlikely to promote an unreachable replica. Even if promoted, that replica must win an
+		// election before the other units replicate from it.
 		_ = node.RedisAt(c, host).SetPriority(ctx, config.NotEligible)
 	})
 	executor := node.SentinelAt(c, topology.WithLatestEpoch(sentinels).Host)
@@ -114,7 +117,7 @@ func failOverTo(ctx context.Context, c *config.Cluster, successor string, sentin
 // Report is the quorum status for the charm.
 type Report struct {
 	Status
-	HasRecord bool     `json:"hasRecord"`         // the primary has election state; false at first or on a new volume
+	HasRecord bool     `json:"hasRecord"`         // the primary has taken part in an election, and still has that state
 	Members   []string `json:"members,omitempty"` // hosts of the voting units; empty until the primary is elected
 }
 
@@ -140,8 +143,8 @@ func AcceptsReplicas(ctx context.Context, c *config.Cluster, primary string) boo
 	return err == nil && response.IsOpen
 }
 
-// forcedLead is added to the generation number in a forced promotion, so that it exceeds any number that unreachable units may
-// have.
+// forcedLead is added to the highest known generation (election number) in a forced promotion. The large jump ensures that the
+// new number also exceeds any generation known only to unreachable units.
 const forcedLead = 1 << 20
 
 // forceLimit is how long Force waits for the chosen unit to become the primary. It is long because Sentinel's previous failover

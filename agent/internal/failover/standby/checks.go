@@ -60,8 +60,9 @@ func checkNotSelf(ctx context.Context, c *config.Cluster, source topology.Info) 
 // fail too.
 type fullSyncError struct{ error }
 
-// checkReplication verifies that the source allows replication and sends a readable RDB format. Checking the format takes a full
-// sync, which forks the source, so it is skipped if the source's release is not newer than the local one.
+// checkReplication verifies that the source allows replication and sends an RDB format that the local Redis can read. Checking
+// the format requires a full sync, which makes the source fork. So the format is checked only if the source's version is not
+// known to be compatible.
 func checkReplication(ctx context.Context, c *config.Cluster, source remote, sender string) error {
 	upstream, end, err := connectUpstream(ctx, c, sender)
 	if err != nil {
@@ -82,7 +83,8 @@ func supports(c *config.Cluster, source topology.Info) bool {
 // checkFullSync returns an error if a full sync failed or its RDB format is unreadable.
 func checkFullSync(c *config.Cluster, source topology.Info, head []byte, err error) error {
 	if errors.Is(err, io.EOF) && !supports(c, source) {
-		// For an older replica, Valkey uses the older RDB format, and aborts the sync on a value that this format cannot encode.
+		// Valkey sends an older RDB format to an older replica, and closes the connection if a value cannot be encoded in that
+		// format.
 		return fmt.Errorf("it aborted the full sync, perhaps because its data needs a newer RDB format: %s", useImageOf(source))
 	} else if err != nil {
 		return err

@@ -46,7 +46,8 @@ func connect(source *config.Source, address, user, password string) *redis.Clien
 	})
 }
 
-// handshakeError is a TLS handshake failure. It has no Unwrap method, because go-redis would return only the cause.
+// handshakeError is a TLS handshake failure. It deliberately has no Unwrap method: go-redis unwraps dial errors, which would
+// discard this type and its message.
 type handshakeError struct{ cause error }
 
 func (e handshakeError) Error() string {
@@ -71,8 +72,8 @@ func dial(ctx context.Context, source *config.Source, address string) (net.Conn,
 	return nil, handshakeError{err}
 }
 
-// tlsSettings returns the TLS configuration for the source. It trusts the CAs in the secret, or else the container's trust store,
-// which includes the public CAs.
+// tlsSettings returns the TLS configuration for connecting to the source. It trusts the CAs under tls-ca in the source's Juju
+// secret. If tls-ca is not set, it uses the container's trust store, which includes the public CAs.
 func tlsSettings(source *config.Source, address string) (*tls.Config, error) {
 	host, _, err := net.SplitHostPort(address)
 	if err != nil {

@@ -20,10 +20,10 @@ import (
 const (
 	// Polling intervals for the source, and for cluster.json while no source is configured.
 	pollInterval, idleInterval = time.Second, 250 * time.Millisecond
-	// Polling interval after a promotion, when the source is only tested for accepting writes. It is longer, because each
-	// rejected test write shows up in the source's error statistics.
+	// Interval between the test writes that check, after a promotion, whether the former source is writable again. It is longer
+	// than pollInterval because each rejected write shows up in the source's error statistics.
 	formerInterval = 3 * time.Second
-	// Time allowed for the source to start the full sync that reveals its RDB format.
+	// Timeout for the trial full sync that the agent starts in order to read the source's RDB version.
 	sampleTimeout = 2 * time.Minute
 )
 
@@ -32,7 +32,7 @@ type Controller struct {
 	failures   errlog.Log
 	lag        lagMeter
 	former     writeWatch
-	sampledKey string // source ID and server version for which sampleErr is cached
+	sampledKey string // source ID and server version of the last replication test, whose result is cached in sampleErr
 	sampleErr  error
 	tail       replication.Tail
 
@@ -87,7 +87,7 @@ func (f *Controller) Admits(source *config.Source) bool {
 	return f.isListening && f.report.ID == source.ID && f.report.StandbyEpoch == source.StandbyEpoch && f.report.Problem == ""
 }
 
-// HasDiverged reports whether the source was last found to lack writes of this application.
+// HasDiverged reports whether the latest check found that the source may lack writes that this standby has.
 func (f *Controller) HasDiverged(source *config.Source) bool {
 	report := f.lastReport()
 	return report.ID == source.ID && report.StandbyEpoch == source.StandbyEpoch && report.IsDiverged
@@ -103,8 +103,8 @@ func (f *Controller) ReadLog(output string) {
 	f.failedCommand = cmp.Or(f.failedCommand, rdb.FailedCommand(output))
 }
 
-// withLineage calls the function use with f.lineage, while holding the lock. If the standby epoch has changed, it first resets
-// the lineage and the errors of the previous epoch.
+// withLineage locks f and passes f.lineage, the standby's replication progress, to the callback. The epoch changes when the
+// application becomes a standby or is promoted. On such a change, the progress and the recorded errors are reset first.
 func (f *Controller) withLineage(epoch config.StandbyEpoch, use func(*topology.Lineage)) {
 	f.lock.Lock()
 	defer f.lock.Unlock()

@@ -32,8 +32,8 @@ const (
 
 const (
 	selfFenceTimeout = 10 * time.Second
-	// Durations of CLIENT PAUSE on the source, before and after the standby has caught up. The first is short so that it expires
-	// by itself if the promotion is interrupted or the ACL forbids CLIENT UNPAUSE.
+	// Durations of CLIENT PAUSE on the source. firstPauseTime applies while the standby catches up, and pauseTime afterwards. The
+	// first pause is short, so that it soon expires if the promotion is interrupted or the ACL forbids CLIENT UNPAUSE.
 	firstPauseTime, pauseTime = 30 * time.Second, 24 * time.Hour
 	// The default of min-replicas-max-lag, in seconds. With 0, min-replicas-to-write has no effect.
 	defaultMaxLag = 10
@@ -55,15 +55,16 @@ func noFence(method FenceMethod) fence { return fence{method: method, verify: no
 
 func noop() error { return nil }
 
-// raiseFence fences the source's primary with the best method that its version and ACL allow. The returned fence must be lifted
-// even on error.
+// raiseFence stops writes on the source's primary, with the best method that the source's version and ACL allow. After an error
+// the source may be partly fenced, so the caller must still call lift on the result to undo that.
 func raiseFence(ctx context.Context, c *config.Cluster, source remote) (fence, error) {
 	if source.source.IsThisCharm() {
 		return requestSelfFence(ctx, source)
 	}
 	if source.info.RunsThisCharm {
-		// The source runs this charm, so its agent would undo min-replicas-to-write or CLIENT PAUSE within a second. Without
-		// standby credentials, the only option is to check that no writes arrive.
+		// The source runs this charm, so its agent would undo min-replicas-to-write or CLIENT PAUSE within a second. Asking that
+		// agent to fence the source needs the user from get-follower-credentials, which is not configured. So just check that no
+		// writes arrive.
 		return awaitQuiet(ctx, c, source, noFence(Quiet), useFollowerCredentials)
 	}
 	remedy := "give its user +config|get +config|set"
@@ -73,7 +74,7 @@ func raiseFence(ctx context.Context, c *config.Cluster, source remote) (fence, e
 			return raised, err
 		}
 	}
-	// Avoid CLIENT PAUSE if Sentinels may monitor the source: it would block them too, and they would fail over.
+	// Avoid CLIENT PAUSE if Sentinels may monitor the source. The pause would block the Sentinels too, and trigger a failover.
 	if !mayHaveSentinels(ctx, source) {
 		if raised, err := fenceWithPause(ctx, c, source); !node.IsErrorReply(err) {
 			return raised, err
@@ -93,17 +94,18 @@ func raiseFence(ctx context.Context, c *config.Cluster, source remote) (fence, e
 
 const useFollowerCredentials = "put the results of its action get-follower-credentials into the secret, since it runs this charm"
 
-// requestSelfFence makes a source that runs this charm fence itself, by subscribing to config.FenceChannel. The source's agent publishes a
-// reply once no failover can make it writable again.
+// requestSelfFence asks a source that runs this charm to make itself read-only. Subscribing to config.FenceChannel is the
+// request. The source's agent replies on that channel once all its units are read-only, so that a failover cannot undo the fence.
 func requestSelfFence(ctx context.Context, source remote) (fence, error) {
 	raised := noFence(SelfFenced)
-	// The source cannot know that the promotion failed, so only its operator can lift the fence.
+	// The source cannot be told that a promotion has failed, so lift only returns an error. The operator has to make the source
+	// writable again.
 	raised.lift = func() error { return errors.New("the source may be read-only now; see its status") }
 	client := connect(source.source, source.address, source.source.User, source.source.Password)
 	defer files.CloseQuietly(client)
 	subscription := client.Subscribe(ctx, config.FenceChannel)
 	defer files.CloseQuietly(subscription)
-	// The first reply confirms the subscription.
+	// Read two messages: Redis's confirmation of SUBSCRIBE, then the reply of the source's agent.
 	for range 2 {
 		if _, err := subscription.ReceiveTimeout(ctx, selfFenceTimeout); err != nil {
 			return raised, fmt.Errorf("it has not confirmed that all its units are read-only; see its status: %w", errlog.RootCause(err))
@@ -175,7 +177,8 @@ func fenceWithPause(ctx context.Context, c *config.Cluster, source remote) (rais
 	return raised, asPlainError(err)
 }
 
-// asPlainError converts an error reply to a plain error, because callers take an error reply to mean that the source is unchanged.
+// asPlainError converts a Redis error reply to an ordinary error. Use it once the source has been modified, because raiseFence
+// takes an error reply to mean that nothing was changed, and tries the next fencing method.
 func asPlainError(err error) error {
 	if node.IsErrorReply(err) {
 		return errors.New(err.Error())
@@ -183,8 +186,8 @@ func asPlainError(err error) error {
 	return err
 }
 
-// mayHaveSentinels reports whether Sentinels may be monitoring the source. It is false only if the hello channel is known to have
-// no subscribers.
+// mayHaveSentinels reports whether Sentinels may be monitoring the source. It returns false only if no Sentinels are configured
+// and the __sentinel__:hello channel is known to have no subscribers.
 func mayHaveSentinels(ctx context.Context, source remote) bool {
 	if len(source.source.Sentinels) > 0 {
 		return true
@@ -195,8 +198,8 @@ func mayHaveSentinels(ctx context.Context, source remote) bool {
 	return err != nil || subscribers[config.HelloChannel] > 0
 }
 
-// awaitQuiet is used when the fence, leaky, cannot block all writes. It watches the source for Limits.QuietPeriod and fails if a
-// write arrives. The verify function of the returned fence also fails if one arrives later.
+// awaitQuiet watches the source for Limits.QuietPeriod and fails if a write arrives. It is the fallback for a fence that cannot
+// block all writes, which is passed as leaky. It returns that fence with verify extended to fail on any later write.
 func awaitQuiet(ctx context.Context, c *config.Cluster, source remote, leaky fence, remedy string) (fence, error) {
 	noWrites, err := noWritesFromNow(ctx, c, source, "stop its writers, or "+remedy)
 	if err != nil {

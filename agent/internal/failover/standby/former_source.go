@@ -12,15 +12,15 @@ import (
 	"pod-agent/internal/util/files"
 )
 
-// writeWatch detects whether the former source of a promoted standby accepts writes. A restart or failover removes its fence, and
-// a forced promotion may not have set one.
+// writeWatch detects whether the former source of a promoted standby accepts writes. That can happen because a restart or
+// failover of the source removes the fence, or because a forced promotion never fenced the source.
 type writeWatch struct {
 	last       topology.Activity
 	hasWritten bool // writes were seen since the source was last down, a replica or fenced
 }
 
-// acceptsWrites reports whether the former source accepts writes. An unreachable source does not. An error means that this pod
-// cannot determine the result.
+// acceptsWrites reports whether the former source accepts writes. It returns false if the source is unreachable, and an error if
+// this pod cannot determine the answer.
 func (w *writeWatch) acceptsWrites(ctx context.Context, c *config.Cluster) (bool, error) {
 	source, err := findPrimary(ctx, c.Source)
 	if err != nil {
@@ -69,8 +69,8 @@ func replicatesApplication(ctx context.Context, c *config.Cluster, err error) bo
 	return err == nil && own.Stream.ReplID == found.replID
 }
 
-// writeCommands lists the write commands known to the local Redis. It omits blocking commands, because commandstats counts them
-// when they time out, possibly long after they were sent.
+// writeCommands lists the write commands known to the local Redis, so that writes can be detected in INFO commandstats. Blocking
+// commands such as BLPOP are omitted: Redis counts them when they time out, so an old call would look like a new write.
 func writeCommands(ctx context.Context, c *config.Cluster) (names []string, err error) {
 	replies, err := node.LocalRedis(c).Query(ctx, node.Command{"ACL", "CAT", "write"}, node.Command{"ACL", "CAT", "blocking"})
 	if err != nil {

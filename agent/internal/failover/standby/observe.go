@@ -33,7 +33,8 @@ func (f *Controller) observe(ctx context.Context, c *config.Cluster) Report {
 		err = cmp.Or(f.listen(ctx, c), f.measure(ctx, c, &report))
 	}
 	if errors.As(err, new(*node.RequestError)) {
-		// One of this application's own servers failed, which the supervisor logs. The source's state is unknown.
+		// The failed request went to this application's own Redis, so it says nothing about the source. Clear the ID to mark the
+		// report as outdated. The agent's supervisor loop logs such failures.
 		report.ID = ""
 		return report
 	}
@@ -103,7 +104,8 @@ func (f *Controller) measure(ctx context.Context, c *config.Cluster, report *Rep
 	if err != nil {
 		return err
 	} else if primaryErr != nil || primary.Loading {
-		// This is a local problem, which the supervisor logs. Keep reporting a known divergence until it can be rechecked.
+		// The standby's own primary is unavailable (logged by the supervisor), so it cannot be compared with the source. If the
+		// last comparison returned ErrDiverged, keep returning that error.
 		if report.RunID = source.info.RunID; f.HasDiverged(c.Source) {
 			return topology.ErrDiverged
 		}
@@ -133,7 +135,8 @@ func (f *Controller) measure(ctx context.Context, c *config.Cluster, report *Rep
 	return cmp.Or(err, f.lastLinkErr())
 }
 
-// saveState saves the replication state that the primary loses on restart. primary is zero if it was unreachable.
+// saveState copies the primary's replication position and any failed replicated command into saved, because Redis forgets both on
+// restart. primary is the zero Info if the primary was unreachable.
 func (f *Controller) saveState(epoch config.StandbyEpoch, primary topology.Info, saved *SavedState) {
 	f.withLineage(epoch, func(lineage *topology.Lineage) {
 		lineage.Observe(primary, f.tail.Span())
@@ -142,11 +145,12 @@ func (f *Controller) saveState(epoch config.StandbyEpoch, primary topology.Info,
 	f.lock.Lock()
 	defer f.lock.Unlock()
 	if primary.FailedCommands > 0 {
-		// The local log names the failed command even if this unit is a replica, because it applies the same commands as the
-		// primary.
+		// f.failedCommand comes from the local Redis log. That works on a replica too, because a replica applies the same
+		// commands as the primary and logs the same failure.
 		saved.Failure = cmp.Or(f.failedCommand, saved.Failure, "see the log of Redis on the primary")
 	} else if linkOf(primary) == LinkUp && saved.Failure != "" {
-		// After a failed command the primary reconnects only with a full sync. The link is up, so the data is correct again.
+		// After a replicated command fails, the standby's primary reconnects to the source only with a full sync. So a link that
+		// is up again means that the data has been replaced, and the failure can be cleared.
 		saved.Failure, f.failedCommand = "", ""
 	}
 }
@@ -163,8 +167,8 @@ func (f *Controller) admit(ctx context.Context, c *config.Cluster, source, prima
 	return cmp.Or(checkNotSelf(ctx, c, source), checkFit(ctx, c, source))
 }
 
-// ownPrimary returns the INFO of this application's primary: the local Redis or the one it replicates from. It fails during a
-// handover, or if the primary is in a different standby epoch.
+// ownPrimary returns the INFO of this application's primary, which is either the local Redis or the local Redis's master. It
+// fails if that server is no longer the primary, or if its standby epoch differs from the configured epoch.
 func ownPrimary(ctx context.Context, c *config.Cluster) (_ topology.Info, isLocal bool, _ error) {
 	primary := node.LocalRedis(c)
 	own, err := primary.Info(ctx, node.Replication)

@@ -32,8 +32,9 @@ type Promotion struct {
 	AcceptsWrites bool                `json:"serves"`  // whether the primary already accepts writes
 }
 
-// Promote makes a read-only application writable by starting a new standby epoch. Unless forced, the application must be a
-// standby, and its source is fenced first. On error it remains read-only, unless the message states otherwise.
+// Promote makes a read-only application writable. It does so by incrementing the standby epoch, the counter that determines
+// whether the application is read-only. Unless isForced is set, the application must be a standby, and writes to its source must
+// be stopped first. After an error the application is still read-only, unless the error says that the outcome is unknown.
 func Promote(ctx context.Context, c *config.Cluster, isForced bool) (Promotion, error) {
 	host, err := node.FindPrimary(ctx, c)
 	if err != nil {
@@ -68,8 +69,8 @@ func Promote(ctx context.Context, c *config.Cluster, isForced bool) (Promotion, 
 	return result, nil
 }
 
-// takeOver fences the source's primary, waits until this application has all its writes, and verifies the fence. All requests go
-// to the same server. It sets result.Fence and result.VerifiedAt.
+// takeOver fences the source's primary, waits until this application has all of the source's writes, and verifies the fence.
+// These steps share one connection, so that they reach the same source server. It sets result.Fence and result.VerifiedAt.
 func takeOver(ctx context.Context, c *config.Cluster, primary node.Redis, isForced bool, result *Promotion) error {
 	source, err := findPrimary(ctx, c.Source)
 	if err != nil {
@@ -78,7 +79,7 @@ func takeOver(ctx context.Context, c *config.Cluster, primary node.Redis, isForc
 	defer files.CloseQuietly(source)
 	slog.Info("promotion: found the primary of the source",
 		"address", source.address, "server", source.info.Server, "run_id", source.info.RunID, "offset", source.info.Offset)
-	// A forced promotion happens regardless, so fence the source even if the standby is not ready.
+	// Skip the readiness check in a forced promotion, which goes ahead anyway and should still try to fence the source.
 	if !isForced {
 		if err := retryTransient(readyTimeout, poll.Short, func() error { return checkReady(ctx, c, primary, source) }); err != nil {
 			return err
@@ -164,7 +165,7 @@ func checkReady(ctx context.Context, c *config.Cluster, primary node.Redis, sour
 	if err != nil {
 		return err
 	}
-	// Each request also keeps the connection from being closed as idle.
+	// Querying the source on every attempt also stops the source from closing this connection as idle.
 	now, err := source.queryInfo(ctx)
 	if err != nil {
 		return fmt.Errorf("the source cannot be queried: %s", err)
@@ -183,7 +184,8 @@ func checkReady(ctx context.Context, c *config.Cluster, primary node.Redis, sour
 	if err := topology.CheckMemory(info, info.MaxMemory); err != nil {
 		return fmt.Errorf("the source has grown: %w", err)
 	}
-	// Compare with the source's initial offset, because its current offset keeps moving.
+	// Compare with the offset that the source had at connection time. The source still accepts writes, so the standby might never
+	// reach its current offset.
 	return checkReached(info, topology.Position{ReplID: now.Stream.ReplID, Offset: source.info.Stream.Offset})
 }
 

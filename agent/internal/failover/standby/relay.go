@@ -20,7 +20,8 @@ import (
 	"pod-agent/internal/util/poll"
 )
 
-// Bounds of the exponential backoff after a full sync that Redis did not load. Each full sync forks the source.
+// Bounds of the exponential backoff after a full sync that Redis did not load. Retries are costly, because each full sync makes
+// the source fork.
 const minBackoff, maxBackoff = 2 * time.Second, 5 * time.Minute
 
 // link is the relay's connection to the source.
@@ -40,7 +41,8 @@ func (l *link) isOutdated(wanted *config.Source, source topology.Info, err error
 		// replicas, which may still have data to send.
 		return errors.Is(err, errUnreachable) && l.sender.IsPrimary()
 	case source.RunID == l.sender.RunID:
-		// Skip the replication ID check: a primary's ID changes when its first replica connects.
+		// The server is the same process, so do not compare replication IDs: a primary changes its ID when its first replica
+		// connects.
 		return wouldCountStandby(wanted, source, wasAlone)
 	}
 	return source.Stream.ReplID != l.sender.Stream.ReplID
@@ -96,7 +98,8 @@ func (f *Controller) serve(ctx context.Context, c *config.Cluster, connection ne
 	if err != nil {
 		return
 	}
-	// Wait rather than reject: Redis reconnects immediately after a lost link, but waits a second after a rejection.
+	// Keep the connection open until the relay may contact the source. Closing it would delay replication, because Redis waits a
+	// second before it retries a rejected connection.
 	if !poll.Until(replication.StallTimeout, poll.Short, func() bool { return f.mayLink(c.Reload().Source) }) {
 		return
 	}
@@ -127,7 +130,8 @@ func acceptReplica(ctx context.Context, c *config.Cluster, connection net.Conn) 
 	return replication.AcceptReplica(connection, password)
 }
 
-// open connects to the source and validates it again, because it may have changed since the last poll.
+// open connects to the source and returns a relay for its replication stream. The source is validated again, because it may have
+// changed since the last poll.
 func (f *Controller) open(ctx context.Context, c *config.Cluster, end context.CancelFunc) (*replication.Relay, error) {
 	if c.Source == nil {
 		return nil, transientf("the application no longer replicates from the source")
@@ -171,7 +175,7 @@ func (f *Controller) open(ctx context.Context, c *config.Cluster, end context.Ca
 	f.lock.Lock()
 	defer f.lock.Unlock()
 	if f.lineage.IsAheadOf(sender) || sender.Stream.ReplID == own.Stream.ReplID && sender.Offset < own.Offset {
-		// The sender would start a full sync, possibly with older data.
+		// The sending server is behind this standby, so it would answer PSYNC with a full sync that could replace newer data.
 		return nil, transientf("the server that sends its data is behind this application")
 	}
 	f.current, f.linkErr = &link{c.Source.ID, sender, end}, nil

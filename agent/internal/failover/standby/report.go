@@ -40,11 +40,12 @@ type Report struct {
 	SavedState
 }
 
-// SavedState is the replication state that Redis loses on restart. It is valid for one standby epoch.
+// SavedState is the replication state that the agent saves because Redis loses it on restart. It is reset whenever the standby
+// epoch changes, for example on promotion.
 type SavedState struct {
 	InSync int64 `json:"inSync"` // Unix time up to which the primary has all source writes; 0 if unknown
-	// Failure names a replicated command that has failed since the last full sync. If it is set, the data differs from the
-	// source's.
+	// Failure names a replicated command that has failed since the last full sync. If Failure is set, the standby's data differs
+	// from the source's data.
 	Failure string `json:"failure"`
 	// Known is the last observed position of the standby in the source's replication stream; see topology.Lineage.
 	Known struct {
@@ -86,11 +87,12 @@ type sample struct {
 // lagMeter tracks the time up to which a standby has all of the source's writes.
 type lagMeter struct{ pending []sample }
 
-// maxSamples limits the samples that a lagMeter keeps. Newer ones are dropped, which overstates the lag while a standby catches
-// up.
+// maxSamples limits the number of source offsets that a lagMeter keeps. At the limit, new samples are dropped, so the reported
+// lag can be too high until the standby has caught up.
 const maxSamples = 3600
 
-// add adds a sample of the source and returns the time of the newest sample that the standby's offset has reached, if any.
+// add records the source's current offset. It returns the timestamp of the newest recorded offset that the standby has
+// replicated. isReached is false if the standby has not reached any pending offset.
 func (m *lagMeter) add(source sample, standby int) (inSync time.Time, isReached bool) {
 	if len(m.pending) < maxSamples {
 		m.pending = append(m.pending, source)

@@ -47,8 +47,8 @@ type remote struct {
 
 func (r remote) Close() error { return r.client.Close() }
 
-// An address may be load-balanced over all servers of the source. maxTries limits the attempts to reach a specific one. If the
-// first singleServerTries attempts reach the same server, it is assumed to be the only one.
+// The source's address may be a load balancer, so reaching a specific server can take several connections. maxTries limits the
+// attempts. If the first singleServerTries attempts all reach the same server, the address is assumed to have no other servers.
 const maxTries, singleServerTries = 40, 6
 
 // findSource connects to the source's primary, through its Sentinels or its address. If the address reaches no primary, it
@@ -122,8 +122,8 @@ func (r remote) queryInfo(ctx context.Context) (topology.Info, error) {
 	return topology.ParseInfo(text), nil
 }
 
-// undo sends the commands that lift a fence. After a reconnect, it checks the run ID so that only the fenced server receives
-// them.
+// undo sends the commands that make a fenced source writable again. If the connection is lost, undo reconnects and checks the run
+// ID first, because the same address may lead to a different server.
 func (r remote) undo(ctx context.Context, commands ...node.Command) error {
 	for _, command := range commands {
 		err := r.client.Do(ctx, command...).Err()
@@ -156,8 +156,9 @@ func checkServes(source *config.Source, info topology.Info) error {
 	case info.Loading:
 		return transientf("it is loading its data")
 	case info.IsShuttingDown && source.IsThisCharm():
-		// A source that shuts down waits for its replicas to acknowledge its offset, which the relay never does. Report it as
-		// unreachable, so that the link is closed and the shutdown can proceed.
+		// During shutdown, Redis waits for its replicas to acknowledge the latest offset. This standby hides its offset from a
+		// primary that runs this charm, and so would delay the shutdown. Reporting the source as unreachable closes the
+		// replication link.
 		return transientf("%w: it is shutting down", errUnreachable)
 	case info.ReplicatesSource:
 		return errIsStandby
@@ -219,8 +220,9 @@ func querySentinels(ctx context.Context, source *config.Source) (address string,
 	return "", false, transientError{err}
 }
 
-// chooseSender returns the address to replicate from. That is the source's primary, unless the standby would count towards its
-// min-replicas-to-write; then it is one of the source's replicas. wasAlone is the last value of Report.IsAlone.
+// chooseSender returns the address to replicate from, normally that of the source's primary. If the primary would count this
+// standby towards min-replicas-to-write, one of the source's replicas is chosen instead. wasAlone says whether the source last
+// appeared to be a single unit.
 func chooseSender(ctx context.Context, primary remote, wasAlone bool) (string, error) {
 	if !wouldCountStandby(primary.source, primary.info, wasAlone) {
 		return primary.address, nil
@@ -255,9 +257,11 @@ func checkSender(found remote, sender topology.Info, wasAlone bool) error {
 	return nil
 }
 
-// wouldCountStandby reports whether server is a primary of this charm that would count the standby towards min-replicas-to-write.
-// It could then accept writes that none of its own replicas has. A single-unit source is exempt, because it uses the setting only
-// to become read-only, with a value that can never be met.
+// wouldCountStandby reports whether server is a primary that runs this charm and would count the standby towards
+// min-replicas-to-write. That is unsafe, because the primary could accept writes that none of its own replicas has.
+//
+// The result is false for a single-unit source. Such a source sets min-replicas-to-write only to become read-only, and uses a
+// value too high for a standby to satisfy.
 func wouldCountStandby(source *config.Source, server topology.Info, wasAlone bool) bool {
 	return source.IsThisCharm() && server.IsPrimary() && server.HasGuard && !isAlone(server, wasAlone)
 }

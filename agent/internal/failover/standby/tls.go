@@ -11,8 +11,8 @@ import (
 	"pod-agent/internal/config"
 )
 
-// publicCAs returns the public roots installed by the charm, or nil to use the image's trust store. That store is only a
-// fallback, because a custom image may include private CAs.
+// publicCAs returns the public root CAs that the charm installed. If they cannot be read, it returns nil, which selects the
+// image's trust store. The charm's list is preferred, because private CAs in a custom image would be mistaken for public CAs.
 var publicCAs = sync.OnceValue(func() *x509.CertPool {
 	text, err := os.ReadFile(config.PublicCAs)
 	if err != nil {
@@ -26,8 +26,9 @@ var publicCAs = sync.OnceValue(func() *x509.CertPool {
 
 // verifySource verifies the source's certificate chain against tls-ca.
 //
-// As in Redis, a private CA is trusted for any host, because Sentinels and replicas announce addresses that certificates rarely
-// include. Anyone can get a certificate from a public CA, so such a certificate must match the host or be pinned in tls-ca.
+// As in Redis, the host name is not checked for a certificate from a private CA, because Sentinels and replicas announce
+// addresses that certificates rarely include. A certificate from a public CA must match the host or itself be listed in tls-ca,
+// because anyone can obtain such a certificate.
 func verifySource(presented, trusted []*x509.Certificate, host string) error {
 	leaf := presented[0]
 	verify := func(roots, intermediates *x509.CertPool) ([][]*x509.Certificate, error) {
@@ -41,8 +42,8 @@ func verifySource(presented, trusted []*x509.Certificate, host string) error {
 	if mismatch == nil || slices.ContainsFunc(trusted, leaf.Equal) {
 		return nil
 	}
-	// Reject the host name mismatch if the certificate chains to a public root. Use the verified chain rather than the presented
-	// one, which a server could alter to hide its path to that root.
+	// A host name mismatch is an error only if the certificate comes from a public CA. Check that with the chain verified above.
+	// The chain that the server presented could have been altered to hide the public root.
 	if _, err := verify(publicCAs(), poolOf(slices.Concat(chains[0], trusted))); err == nil {
 		return mismatch
 	}

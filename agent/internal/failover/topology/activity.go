@@ -21,8 +21,9 @@ func ActivityOf(info Info, commandStats string, writes []string) Activity {
 	return activity
 }
 
-// HasWritesSince reports whether Redis has accepted a write since an earlier sample. It compares the calls of known write
-// commands. To catch other commands it also compares rdb_changes_since_last_save, unless a save has reset that counter.
+// HasWritesSince reports whether Redis has accepted a write since an earlier sample. It compares the commandstats call counts of
+// the known write commands. To catch other commands it also compares rdb_changes_since_last_save, unless a save has reset that
+// counter.
 func (a Activity) HasWritesSince(before Activity) bool {
 	return a.stream == before.stream && (a.calls > before.calls || a.lastSave == before.lastSave && a.changes > before.changes)
 }

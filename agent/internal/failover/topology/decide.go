@@ -51,8 +51,9 @@ type Decision struct {
 // FailoverRetry is the time between failover requests: about the duration of a failover.
 const FailoverRetry = 4 * time.Second
 
-// Decide chooses the role of a starting Redis. Normally a node becomes primary only if it has its data and a majority of
-// Sentinels names it as the primary; those of departing units do not count. If they name another node, it replicates from that.
+// Decide chooses the role of a starting Redis. Normally this node becomes primary only if it has its data and a majority of
+// Sentinels names it as the primary. If the majority names another node, this node becomes a replica of that node. The Sentinels
+// of departing units do not count towards the majority.
 func Decide(f Facts) Decision {
 	c := f.Cluster
 	isLeaving := func(s Sentinel) bool { return !slices.Contains(c.Peers, s.Host) }
@@ -69,7 +70,8 @@ func Decide(f Facts) Decision {
 
 	switch {
 	case isNamed && LatestEpoch(f.Sentinels) > LatestEpoch(majority):
-		// The majority will soon learn of the newer failover, which may have promoted this node.
+		// A Sentinel outside the majority knows of a newer failover, which may have promoted this node. Wait for the other
+		// Sentinels to learn of that failover.
 		return Decision{ToWait, nil, "a Sentinel knows of a later failover"}
 	case isNamed && primary != c.Host:
 		return Decision{ToReplicate, []string{primary}, ""}
@@ -84,7 +86,7 @@ func Decide(f Facts) Decision {
 		// without one there is no failover, and this node remains the primary.
 		return Decision{ToWait, nil, "the Sentinels have noticed the absence of this node"}
 	case f.Data == AOF && f.ShouldYield && isReplaceable && f.SinceRequest == 0 && !isDown && len(executors) > 0:
-		// Request the failover explicitly. A loading Redis still replies to PING, so Sentinel would start one late or never.
+		// Request the failover explicitly. A loading Redis still replies to PING, so Sentinel might never fail over by itself.
 		return Decision{ToRequestFailover, executors, ""}
 	case f.Data == AOF && f.ShouldYield && f.SinceRequest > 0 && f.SinceRequest < FailoverRetry:
 		return Decision{ToWait, nil, "a replica is about to replace this node"}

@@ -227,8 +227,8 @@ func (i Info) IsReplica() bool { return i.Role == RoleReplica }
 // IsMaster reports whether Redis itself has the master role, which it needs to accept writes.
 func (i Info) IsMaster() bool { return i.IsPrimary() && !i.ReplicatesSource }
 
-// MayBePrimaryOf reports whether this Redis may be the primary of the stream replID, which it sent after this INFO was taken.
-// That is so if it was already a primary, or if the ID has changed since, because a promotion changes the ID.
+// MayBePrimaryOf reports whether this Redis may have been a primary when it answered PSYNC with replID. This INFO was read before
+// the PSYNC, so a replica may have been promoted in between. A promotion shows as a changed replication ID.
 func (i Info) MayBePrimaryOf(replID string) bool {
 	return i.IsPrimary() || replID != i.Stream.ReplID
 }
@@ -255,8 +255,8 @@ func (i Info) IsBeingDumped() bool {
 	return slices.ContainsFunc(i.Replicas, func(r Replica) bool { return r.Port == config.DumpPort })
 }
 
-// HasFailedFsync reports whether Redis's last background fsync failed. aof_last_write_status is also "err" after a failed write,
-// but in that case the unwritten data is still in the AOF buffer.
+// HasFailedFsync reports whether Redis's last background fsync failed. aof_last_write_status is "err" after either a failed fsync
+// or a failed write. A failed write leaves data in the AOF buffer, so an empty buffer means that the fsync failed.
 func (i Info) HasFailedFsync() bool {
 	return i.AOFEnabled && i.LastAOFWrite == WriteFailed && i.AOFBufferBytes == 0
 }

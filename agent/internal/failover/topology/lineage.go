@@ -2,8 +2,9 @@ package topology
 
 import "errors"
 
-// A source may overwrite a standby's data only if it has every write that the standby has. This file checks that by replication
-// ID and offset; key counts would prove nothing about the contents.
+// A standby replicates from an external Redis, the source. A sync may overwrite the standby's data only if the source has every
+// write that the standby has. This file checks that by replication ID and offset, because key counts prove nothing about
+// contents.
 
 // ErrDiverged means that the source cannot be shown to have all of the standby's writes.
 var ErrDiverged = errors.New("it may lack writes that this application has, after a restart, a restore or a failover that lost some")
@@ -14,8 +15,8 @@ type Span struct {
 	From, To int64
 }
 
-// LastWrite moves p back to the start of the span if p lies within it. The span has no writes, so both positions have the same
-// data.
+// LastWrite returns the start of the span if p lies within the span, and otherwise p. The span contains no writes, so the dataset
+// is the same at both positions.
 func (s Span) LastWrite(p Position) Position {
 	if p.ReplID == s.ReplID && p.Offset <= s.To {
 		p.Offset = min(p.Offset, s.From)
@@ -26,24 +27,25 @@ func (s Span) LastWrite(p Position) Position {
 // Lineage tracks how far a standby has replicated its source's stream. The zero value means that the application has not synced
 // since it became a standby.
 type Lineage struct {
-	// ReplID is the replication ID of the source at the last sync. Redis forgets it when it restarts.
+	// ReplID is the replication ID of the source at the last sync. It is kept here because Redis loses the ID on restart.
 	ReplID string
 	// SeenOffset is the offset of the last write observed on the standby's primary. More writes may have arrived since.
 	SeenOffset int64
 
-	// lastWrite is the position of the last write that the Redis process lastWriteRunID received from the source. It is kept here
-	// because Redis remembers only one previous replication ID, and so forgets it after a second REPLICAOF NO ONE.
+	// lastWrite is the position of the last write received from the source, and lastWriteRunID is the run ID of the Redis that
+	// received the write. INFO cannot always supply the position: Redis remembers only one previous replication ID, so a second
+	// REPLICAOF NO ONE discards the source's ID.
 	lastWrite      Position
 	lastWriteRunID string
 
-	// admitted is the source's position when Admit accepted it, and admittedReplID is the replication ID that the standby's
-	// primary had then. As long as the primary keeps that ID, it has no writes beyond that position.
+	// admitted is the source's position when Admit allowed a sync. admittedReplID is the replication ID of the standby's primary
+	// at that time. While that ID is unchanged, the sync has not completed, so the standby has no writes beyond admitted.
 	admitted       Position
 	admittedReplID string
 }
 
-// Observe updates the lineage from the INFO of the standby's primary, which shares the source's replication ID once its link has
-// been up. tail is the part of the received stream that follows the last write.
+// Observe records how far the standby's primary has replicated the source, based on that primary's INFO. Once its link has been
+// up, the primary reports the source's replication ID as its own. tail is the part of the received stream after the last write.
 func (l *Lineage) Observe(primary Info, tail Span) {
 	own := primary.Stream
 	if primary.ReplicatesSource && !primary.LinkNeverUp && !primary.Loading {
@@ -63,12 +65,13 @@ func (l *Lineage) Observe(primary Info, tail Span) {
 	l.SeenOffset, l.lastWriteRunID = l.lastWrite.Offset, primary.RunID
 }
 
-// position returns an upper bound for the primary's last write in the source's stream.
+// position returns the position of the last write that the standby's primary received from the source. If the exact offset is
+// unknown, it returns an upper bound.
 func (l *Lineage) position(primary Info) Position {
 	if l.lastWrite.ReplID == l.ReplID && l.lastWriteRunID == primary.RunID {
 		return l.lastWrite
 	}
-	// The offset was not observed on this process, and an AOF does not store it. Assume the highest possible one.
+	// No offset was recorded for this Redis process, and an AOF stores no offset. To be safe, assume the highest possible offset.
 	const anyOffset = 1 << 62
 	return Position{l.ReplID, anyOffset}
 }
@@ -78,12 +81,13 @@ func (l *Lineage) IsAheadOf(server Info) bool {
 	return server.Stream.ReplID == l.ReplID && server.Stream.Offset < l.SeenOffset
 }
 
-// Admit checks that the standby's primary can sync from source without losing writes, and returns ErrDiverged otherwise.
-// confirmed is the run ID of a source that the operator has allowed to overwrite existing data in the first sync.
+// Admit checks that the standby's primary can sync from source without losing writes, and returns ErrDiverged otherwise. The
+// operator can allow the first sync to overwrite existing data; confirmed is then the run ID of the approved source.
 func (l *Lineage) Admit(source, primary Info, tail Span, confirmed string) error {
 	l.Observe(primary, tail)
 	isFirstSync := l.ReplID == ""
-	// A Redis that flushed its data for a full sync looks empty, but its volume and replicas still have data.
+	// An empty standby has nothing to lose. But a Redis that is resyncing may only look empty: it flushes its memory for a full
+	// sync, while its volume and its replicas still have the data.
 	hasNothing := !primary.HasKeys && primary.Libraries == 0 && (isFirstSync || primary.IsMaster())
 	switch {
 	case hasNothing, isFirstSync && confirmed != "" && source.RunID == confirmed:

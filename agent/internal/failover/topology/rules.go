@@ -57,8 +57,8 @@ func Successor(c *config.Cluster, sentinels []Sentinel) (host string, isReplaced
 	return "", false
 }
 
-// IsUndisputed reports whether a majority of Sentinels advertises this host as the primary, and none is replacing it or knows of
-// a newer failover.
+// IsUndisputed reports whether a majority of Sentinels names this host as the primary, and no Sentinel is failing over from this
+// host or knows of a newer failover.
 func IsUndisputed(c *config.Cluster, sentinels []Sentinel) bool {
 	named, _ := MajorityPrimary(c.Peers, sentinels)
 	latest := LatestEpoch(sentinels)
@@ -75,7 +75,7 @@ func IsLeftBehind(own, other Info) bool {
 }
 
 // HasLostReplicas reports whether fewer than MinReplicas replicas respond, and at least one unresponsive replica could be
-// promoted. A replica is unresponsive once the local Sentinel, own, has waited limitMS for its reply.
+// promoted. own is the local Sentinel. A replica is unresponsive once that Sentinel has waited limitMS for a PING reply.
 func HasLostReplicas(c *config.Cluster, own Sentinel, limitMS int) bool {
 	planned := slices.DeleteFunc(slices.Clone(own.Replicas), func(r KnownNode) bool { return !slices.Contains(c.Peers, r.Host) })
 	left := count(planned, func(r KnownNode) bool { return r.SilentMS < limitMS })
@@ -83,10 +83,11 @@ func HasLostReplicas(c *config.Cluster, own Sentinel, limitMS int) bool {
 	return left < c.MinReplicas && promotable > 0
 }
 
-// WithObservedPriorities returns a copy of replicas in which every priority other than config.Eligible is set to 0. Sentinel
-// reports the default priority, 100, for a replica that it has not reached since the last failover. Use this only while the
-// primary's min-replicas-to-write is 0. Such a replica cannot be promotable then, because its agent would have raised that
-// setting.
+// WithObservedPriorities returns a copy of replicas in which every priority other than config.Eligible is set to 0. This corrects
+// the placeholder priority, 100, that Sentinel reports for a replica it has not reached since the last failover.
+//
+// Use this only while the primary's min-replicas-to-write is 0. An agent raises that setting before making its replica
+// promotable, so while the setting is 0, an unreached replica must really have priority 0.
 func WithObservedPriorities(replicas []KnownNode) []KnownNode {
 	seen := slices.Clone(replicas)
 	for i := range seen {
@@ -98,7 +99,7 @@ func WithObservedPriorities(replicas []KnownNode) []KnownNode {
 }
 
 // IsPartitioned reports whether the other side of a network partition has the replicas and enough Sentinels to replace the local
-// primary. others are the peers of the local Sentinel, own.
+// primary. own is the local Sentinel, and others is its view of the other Sentinels.
 func IsPartitioned(c *config.Cluster, own Sentinel, others []KnownNode, limitMS int) bool {
 	lost := count(others, func(each KnownNode) bool { return each.SilentMS >= limitMS })
 	return HasLostReplicas(c, own, limitMS) && lost >= own.Quorum && 2*lost > len(others)
@@ -126,8 +127,8 @@ func (all Eligibilities) Count(wanted Eligibility) int {
 	return count(all, func(each Eligibility) bool { return each == wanted })
 }
 
-// NeededReplicas returns the min-replicas-to-write that hosts call for: the number of them that Sentinel might promote or that
-// are in sync. found[i] is the Eligibility of hosts[i].
+// NeededReplicas counts the hosts that are in sync or that Sentinel might promote. The count is used to choose the primary's
+// min-replicas-to-write. found[i] says whether Sentinel may promote hosts[i].
 func NeededReplicas(hosts []string, found Eligibilities, inSync []string) (number int) {
 	for i, host := range hosts {
 		if found[i] != Unpromotable || slices.Contains(inSync, host) {

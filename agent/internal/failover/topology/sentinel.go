@@ -29,7 +29,7 @@ type Sentinel struct {
 	Flags             []Flag
 	Epoch             int
 	PongAgeMS         int // time since the last valid PING reply from the host in Recorded
-	Quorum            int // configured quorum, without the amount that is added to disable failover (config.ReadOnlyQuorum)
+	Quorum            int // normal quorum; excludes config.ReadOnlyQuorum, which a read-only application adds to disable failover
 	DownAfterMS       int
 	Replicas          []KnownNode
 	NumOtherSentinels int
@@ -69,7 +69,8 @@ func ParseSentinel(host string, addressReply, primaryReply, replicasReply any) (
 	}
 	if s.Quorum > config.ReadOnlyQuorum {
 		s.Quorum -= config.ReadOnlyQuorum
-		// A standby's primary has the replica role, so Sentinel flags it s_down. Ignore the flag while it answers PINGs.
+		// A standby's primary reports the replica role, so Sentinel flags it s_down. Ignore the flag while that Redis answers
+		// PINGs.
 		if s.PongAgeMS < s.DownAfterMS {
 			s.Flags = slices.DeleteFunc(s.Flags, func(flag Flag) bool { return flag == flagDown })
 		}
@@ -163,8 +164,9 @@ func (n KnownNode) IsEligible() bool { return n.Priority != config.NotEligible }
 
 func (n KnownNode) mayBePromoted() bool { return n.IsEligible() && n.IsUp() }
 
-// LatestEpoch returns the highest config epoch, which identifies the latest failover. A Sentinel that has lost its state restarts
-// at epoch 0. If it runs a failover before it has learnt the current epoch, the other Sentinels override the result.
+// LatestEpoch returns the highest config epoch, which identifies the latest failover. Only a Sentinel with this epoch should be
+// asked to fail over. A Sentinel that has lost its state restarts at epoch 0, and the other Sentinels would override its
+// failover.
 func LatestEpoch(sentinels []Sentinel) (latest int) {
 	for _, each := range sentinels {
 		latest = max(latest, each.Epoch)
@@ -177,8 +179,8 @@ func WithLatestEpoch(sentinels []Sentinel) Sentinel {
 	return slices.MaxFunc(sentinels, func(a, b Sentinel) int { return a.Epoch - b.Epoch })
 }
 
-// MajorityPrimary returns the primary that the Sentinels of more than half of voters name. It uses the reply to SENTINEL
-// GET-MASTER-ADDR-BY-NAME, which shows the new primary earlier in a failover than SENTINEL MASTER does.
+// MajorityPrimary returns the primary on which a majority of Sentinels agrees. voters lists the hosts whose Sentinels count. The
+// votes come from SENTINEL GET-MASTER-ADDR-BY-NAME, which shows a new primary earlier than SENTINEL MASTER does.
 func MajorityPrimary(voters []string, sentinels []Sentinel) (primary string, isNamed bool) {
 	votes := map[string]int{}
 	for _, each := range sentinels {

@@ -1,6 +1,7 @@
 package topology
 
-// Stream holds the replication IDs, offsets and backlog range of a Redis. An offset is the number of bytes before a position.
+// Stream holds the replication IDs, offsets and backlog range of a Redis. All offsets count the bytes already in the stream, as
+// master_repl_offset does.
 type Stream struct {
 	ReplID       string
 	Offset       int64
@@ -37,8 +38,8 @@ type Position struct {
 	Offset int64
 }
 
-// Includes reports whether a primary with this stream has every write up to p, regardless of its backlog. The result does not
-// hold for a replica, which may lag.
+// Includes reports whether a primary with this stream has every write up to p in its dataset, even if p has left the backlog. Do
+// not use it for a replica, which may have the same replication ID but lag behind p.
 func (s Stream) Includes(p Position) bool {
 	return p.ReplID != "" && (p.ReplID == s.ReplID || p.ReplID == s.FormerReplID && p.Offset <= s.FormerUntil)
 }

@@ -6,8 +6,8 @@ import (
 	"pod-agent/internal/config"
 )
 
-// Verdict is either Fit or the first reason why a replica cannot take over. The charm implements the same rule;
-// tests/contract/take_over.json tests both.
+// Verdict says whether a replica can take over as primary: either Fit, or the first check that failed. The charm has the same
+// checks in Python, and both implementations are tested against tests/contract/take_over.json.
 type Verdict string
 
 const (
@@ -23,8 +23,9 @@ const (
 	Stopping            Verdict = "stopping"
 )
 
-// EvaluateTarget decides whether the replica on host can take over from the primary, source. The AOF is not checked, because a
-// replica gets a non-zero priority only once its AOF is complete. isStopping sends a request, so it is called last.
+// EvaluateTarget decides whether the replica on host can take over as primary. source is the host of the current primary. The AOF
+// is not checked, because a replica gets a non-zero priority only once its AOF is complete. isStopping is called last because it
+// costs a network request.
 func EvaluateTarget(host string, info Info, source string, sentinels []Sentinel, isStopping func() bool) Verdict {
 	own := slices.IndexFunc(sentinels, func(s Sentinel) bool { return s.Host == host })
 	switch {
