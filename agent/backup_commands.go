@@ -20,8 +20,8 @@ const exchangeHelp = `
 Data goes through PORT of this pod, or else through stdin and stdout. A request is a line of JSON before the data.
 On success, stderr has the result as JSON.`
 
-// exchange runs a command over a local TCP port, or over stdin and stdout if no port is given, and prints its result to stderr.
-// Pebble's streams are ten times slower than TCP.
+// exchange runs a command that transfers data to or from the charm, and prints the command's result to stderr. The data goes
+// through a local TCP port if one is given, because stdin and stdout are ten times slower through Pebble.
 func exchange[Result any](port []string, run func(from *bufio.Reader, to io.WriteCloser) (Result, error)) error {
 	var from io.Reader = os.Stdin
 	var to io.WriteCloser = os.Stdout

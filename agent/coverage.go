@@ -8,7 +8,7 @@ import (
 	"time"
 )
 
-// Go writes coverage counters when a process exits, but tests kill most services. `make coverage` writes them every second.
+// Write the coverage counters every second. Go normally writes them when a process exits, but the tests kill most services.
 func init() {
 	go func() {
 		for range time.Tick(time.Second) {

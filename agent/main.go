@@ -35,8 +35,8 @@ func setUpLogging() {
 }
 
 func run(ctx context.Context, args []string) error {
-	// Sentinel calls its scripts without a subcommand. A client-reconfig call starts with an arbitrary master name, so it is
-	// recognised by its role argument.
+	// Sentinel runs this binary as a script, without a subcommand. A notification-script call starts with an event such as
+	// "+sdown". A client-reconfig-script call starts with an arbitrary master name, followed by "leader" or "observer".
 	if len(args) == 2 && strings.ContainsAny(args[0][:min(1, len(args[0]))], "+-") {
 		return withCluster(onEvent)(ctx, args)
 	} else if len(args) == 7 && (args[1] == "leader" || args[1] == "observer") {

@@ -31,23 +31,23 @@ const (
 	segmentBytes = 16 << 20
 	busyAge      = 2 * time.Second  // a segment that contains writes is closed after this long
 	idleAge      = 10 * time.Second // a segment without writes is closed after this long
-	// Number of segments at the start of a timeline that are closed after busyAge even without writes, so that a point-in-time
-	// restore is possible soon after the base backup.
+	// When archiving starts, this many segments are closed after busyAge even if they contain no writes. A point-in-time restore
+	// needs an uploaded segment, so this makes one possible soon after the base backup.
 	eagerSegments = 10
 	maxPositions  = 1000
 
 	pollInterval = 250 * time.Millisecond
 	// Pause after a small read. It lets data accumulate, because fewer, larger reads use less CPU.
 	readPause = 5 * time.Millisecond
-	// After this long without data, the archiver timestamps the buffered commands by their arrival, and checks whether to read
-	// from another Redis.
+	// After this long without data, the archiver stops waiting for a timestamp from Redis and uses the arrival times of the
+	// buffered commands instead. The archiver then also checks whether to read from another Redis.
 	silenceLimit = time.Second
 	// How long to stay connected to an unresponsive source. It matches Redis's timeout for replicas.
 	unresponsiveTimeout = 10 * time.Second
 	// After this long without data, the replication link counts as dead, even if its Redis replies on new connections. By
 	// default, even an idle stream has a PING every 10 s.
 	deadLinkLimit = 15 * time.Second
-	// Time for the charm to stop this process after continuous backup is turned off.
+	// After continuous backup is turned off, the archiver sleeps this long, to give the charm time to stop the process.
 	offPause = 5 * time.Second
 )
 
@@ -77,7 +77,7 @@ type archiver struct {
 	packed    spool.Buffer
 }
 
-// Run archives the stream as frames until writing to the output fails.
+// Run reads the replication stream and writes segments and status messages to the output (see Frame), until a write fails.
 func Run(ctx context.Context, c *config.Cluster, request Request, keys []age.Identity, to io.Writer) error {
 	r := &archiver{cluster: c, keys: keys, to: to, positions: request.Positions}
 	if len(request.Positions) > 0 {
@@ -138,8 +138,8 @@ func (r *archiver) connectAndRead(ctx context.Context) error {
 	} else if err != nil {
 		return fmt.Errorf("%s: %w", redis, err)
 	} else if found.until != 0 && found.until >= found.info.Stream.Offset {
-		// The archiver has caught up with a primary that has min-replicas-to-write set. Disconnect, because Redis counts the
-		// archiver as a replica, and poll until a real replica can serve the rest of the stream.
+		// The archiver has caught up with a primary that has min-replicas-to-write set. Disconnect, because Redis would count the
+		// archiver towards that minimum. Wait a little before looking again for a replica to read from.
 		files.CloseQuietly(stream)
 		time.Sleep(pollInterval)
 	}
@@ -203,7 +203,8 @@ func (r *archiver) read(ctx context.Context, stream *replication.Stream, source 
 				return errors.New("its replication stream is silent")
 			}
 		}
-		// While the upload blocks, Redis buffers the stream, up to its output buffer limit and repl-timeout.
+		// This call blocks if the upload is slow. Redis buffers the stream meanwhile, within its output buffer limit and
+		// repl-timeout.
 		r.cutIfDue()
 		if time.Since(lastAck) > pollInterval {
 			lastAck = time.Now()
@@ -212,8 +213,8 @@ func (r *archiver) read(ctx context.Context, stream *replication.Stream, source 
 			}
 		}
 		if (isSilent || source.info.IsPrimary()) && time.Since(surveyed) > silenceLimit {
-			// Do not disconnect as soon as Redis is slow to reply. It may be receiving a value larger than its backlog, which a
-			// new connection could not fetch again.
+			// Stay connected for a while if Redis is slow to reply, because Redis may be busy receiving a very large value. If
+			// that value does not fit in the replication backlog, the archiver could not fetch it after reconnecting.
 			if isBest, isCertain := r.isStillBest(ctx, source); isBest {
 				confirmed = time.Now()
 			} else if isCertain || time.Since(confirmed) > unresponsiveTimeout {
@@ -230,8 +231,8 @@ func (r *archiver) read(ctx context.Context, stream *replication.Stream, source 
 	return nil
 }
 
-// acknowledge sends REPLCONF ACK. A primary gets offset 0, so that WAIT never counts the archiver. A replica gets the real
-// offset, or it would wait for the archiver on shutdown.
+// acknowledge sends REPLCONF ACK. To a primary it reports offset 0, so that WAIT never counts the archiver as a replica that has
+// a write. To a replica it reports the real offset, because the replica would otherwise delay its shutdown for the archiver.
 func (r *archiver) acknowledge(stream *replication.Stream, source link) error {
 	if source.info.MayBePrimaryOf(stream.ReplID) {
 		return stream.Acknowledge(0)
@@ -239,8 +240,8 @@ func (r *archiver) acknowledge(stream *replication.Stream, source link) error {
 	return stream.Acknowledge(r.segmenter.from.Offset + r.segmenter.stream.Len())
 }
 
-// isStillBest reports whether to keep reading from source. isCertain is false if source is unreachable and no other Redis has the
-// next byte.
+// isStillBest reports whether source is still the preferred Redis to read from. isCertain is false if the cluster state cannot
+// be read, or if source is unreachable and no other Redis can continue the stream.
 func (r *archiver) isStillBest(ctx context.Context, source link) (isBest, isCertain bool) {
 	r.cluster = r.cluster.Reload()
 	s, err := takeSurvey(ctx, r.cluster)
@@ -251,7 +252,7 @@ func (r *archiver) isStillBest(ctx context.Context, source link) (isBest, isCert
 	}
 	sources, end := s.sources(), r.segmenter.end()
 	best := slices.IndexFunc(sources, func(each member) bool {
-		// The open link can still deliver bytes that have left the backlog, such as the rest of a large value.
+		// The current source needs no backlog check: an open connection still delivers bytes that have left the backlog.
 		hasNextByte := each.host == source.host || each.info.Stream.BacklogFrom <= end.Offset
 		return each.info.Stream.ReplID == end.ReplID && hasNextByte
 	})

@@ -15,7 +15,7 @@ import (
 
 const (
 	timeChannel = "redis-k8s:time"
-	// Published when continuous backup is turned off. Later commands have no timestamps, so the timeline must end there.
+	// Message published when continuous backup is turned off. Archiving stops at this message, because no timestamps follow.
 	offMessage = "off"
 	// Publishes the current time. The script reads the clock inside Redis, because a timestamp taken by the agent could be older
 	// than writes that precede it in the stream.
@@ -24,7 +24,7 @@ return redis.call('PUBLISH', ARGV[1], string.format('%.0f', now[1] * 1000 + math
 )
 
 // PublishTime publishes ticks (timestamp messages) into the replication stream while continuous backup is on, until Redis exits.
-// It also publishes on a replica, where the ticks do not enter the stream, so that they continue at once after a promotion.
+// It runs on replicas too. Ticks published there are not replicated, but they enter the stream as soon as the replica is promoted.
 func PublishTime(ctx context.Context, c *config.Cluster, exited <-chan struct{}) {
 	var failures errlog.Log
 	clock := node.Connect(node.LocalRedis(c).Server, c.Limits.SlowReplyTimeout, timeChannel)
@@ -38,7 +38,7 @@ func PublishTime(ctx context.Context, c *config.Cluster, exited <-chan struct{})
 			if err == nil || node.IsErrorReply(err) && !node.HasErrorCode(err, "LOADING") {
 				failures.Record(err, "continuous backup: the time is not published")
 			} else if node.IsConnRefused(err) {
-				// Replace the client, which caches dial errors for a second; see node.Connect.
+				// Create a new client, because go-redis would keep returning the cached dial error for a second.
 				files.CloseQuietly(clock)
 				clock = node.Connect(node.LocalRedis(c).Server, c.Limits.SlowReplyTimeout, timeChannel)
 			}

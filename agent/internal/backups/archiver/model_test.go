@@ -86,7 +86,7 @@ func (w state) successors() (all []state) {
 	return all
 }
 
-// promote makes a replica the primary, or restarts the primary from its AOF, which the replicas do not notice at once.
+// promote makes unit i the primary. For i == 0, it models a restart of the primary that the replicas have not noticed yet.
 func (w *state) promote(i int) {
 	replID, u := w.units[0].replID+1, w.units[i]
 	if i == 0 {
@@ -129,8 +129,8 @@ type condition struct {
 
 func (c condition) acceptsWrites() bool { return !c.isSilent && c.goodReplicas >= c.guard }
 
-// The conditions of the primary under which each state is checked. goodReplicas is independent of the state, because a replica
-// that the archiver cannot reach may still satisfy min-replicas-to-write.
+// Each state is checked with each of these variants of the primary (guard is min-replicas-to-write). goodReplicas is not derived
+// from the state, because the primary also counts replicas that the archiver cannot reach.
 var conditions = []condition{{guard: 0}, {guard: 1, goodReplicas: 1}, {guard: 1}, {guard: config.StartGuard, isSilent: true}}
 
 func (w state) survey(c condition) survey {
@@ -156,9 +156,10 @@ func (w state) survey(c condition) survey {
 // archive models the archived stream of one replication ID up to an offset, with one segment per write.
 type archive struct{ replID, end int8 }
 
-// resumable returns the highest archived offset from which archiving can resume, or -1. Up to that offset, the archive must match
-// the primary's stream, and some unit's backlog must reach back to it. If no unit remembers the archive's replication ID, the
-// backlog must also contain the preceding write, because the archiver then identifies the stream by comparing that write.
+// resumable returns the highest archived offset from which PSYNC can resume, or -1. Such an offset meets these conditions:
+//   - The archive matches the primary's stream up to the offset.
+//   - The offset is still in some unit's replication backlog.
+//   - If no unit knows the archive's replication ID, the preceding write is in that backlog too, for comparison with the archive.
 func (w state) resumable(a archive) int8 {
 	primary := w.units[0]
 	for offset := min(a.end, primary.offset); offset >= 0; offset-- {

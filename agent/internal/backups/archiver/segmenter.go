@@ -21,9 +21,9 @@ const (
 
 // segmenter timestamps the replication stream and splits it into segments.
 //
-// A mark pairs a stream offset with a time. New marks use the arrival time, which is too late if the archiver is lagging. They
-// are "pending" until the next tick (a timestamp that Redis publishes into the stream) confirms or corrects them, and "settled"
-// afterwards. A segment always ends at a settled mark.
+// A mark pairs a stream offset with a time. A new mark is "pending": it has the time at which the archiver read the command,
+// which may be long after the command ran. Redis regularly publishes its own time into the stream (a "tick"). Each tick confirms
+// or corrects the pending marks, which then become "settled". A segment always ends at a settled mark.
 type segmenter struct {
 	timeline string
 	replID   string           // replication ID of the sending Redis
@@ -36,7 +36,7 @@ type segmenter struct {
 	inTransaction bool
 	flush         segment.Flush // FLUSHALL or FLUSHDB seen in the open transaction; gets its offset and time at EXEC
 	database      *int          // selected database; nil before the first SELECT
-	lastSelect    int64         // the offset before the last SELECT, or before its transaction
+	lastSelect    int64         // offset at which the last SELECT starts, or the enclosing MULTI if there is one
 	firstWrite    int64         // offset after the first write not yet in a segment, or 0
 	lastWrite     int64
 
@@ -133,7 +133,8 @@ func (c *segmenter) noteArrival(nowMS int64) {
 		if sinceMS < markPeriodMS {
 			return
 		}
-		// Cap the increment, so that one stall of this process is not mistaken for Redis no longer publishing timestamps.
+		// untimedMS measures how long Redis has published no timestamp. Cap each increment, so that a single stall of the
+		// archiver cannot push untimedMS over the limit.
 		c.untimedMS += min(sinceMS, maxUntimedMS/4)
 	}
 	c.pending = append(c.pending, segment.Flush{Mark: segment.Mark{Offset: c.end().Offset, TimeMS: nowMS}})
@@ -146,31 +147,32 @@ func (c *segmenter) tick(timeMS int64) {
 	last := c.settled()
 	isLate := len(c.pending) == 0 || c.pending[0].TimeMS >= timeMS
 	// A long gap between two timestamps suggests a failover. A new primary starts its stream with SELECT, so the commands before
-	// the last SELECT came from the old primary. Date them at the start of the gap.
+	// the last SELECT came from the old primary. Give those commands a timestamp from the start of the gap.
 	if isLate && timeMS-last.TimeMS > 3*tickPeriodMS && c.lastSelect > last.Offset {
 		c.settle(segment.Mark{Offset: c.lastSelect, TimeMS: last.TimeMS + tickPeriodMS})
 	}
 	c.settle(segment.Mark{Offset: c.end().Offset, TimeMS: timeMS})
 }
 
-// settleByArrival makes the arrival times of the pending commands their final timestamps. It is used when Redis publishes no
-// timestamp after them.
+// settleByArrival timestamps the buffered commands with the times at which the archiver read them. This is the fallback when no
+// timestamp message from Redis follows the commands.
 func (c *segmenter) settleByArrival() {
 	if c.end().Offset > c.settled().Offset {
 		c.settle(segment.Mark{Offset: c.end().Offset, TimeMS: c.arrivalMS})
 	}
 }
 
-// settleEnd timestamps the last commands of a timeline. It drops commands that were read late, as after a slow upload: their
-// arrival time would extend the recovery window over writes that were never read.
+// settleEnd timestamps the last buffered commands when the stream cannot be continued, using the time at which they were read.
+// Commands that were read much later than the last timestamp, as after a slow upload, are left out of the archive. Otherwise the
+// archive would claim to be complete up to that late time, although newer writes are missing.
 func (c *segmenter) settleEnd() {
 	if c.arrivalMS-c.settled().TimeMS <= maxUntimedMS {
 		c.settleByArrival()
 	}
 }
 
-// settle finalises the timestamps up to until. It keeps the earlier pending marks (offset and time pairs) whose times are in
-// order, and appends until itself. A flush always keeps its mark, with a corrected time if necessary.
+// settle moves the pending marks (offset and time pairs) before until.Offset to c.marks, and then appends the mark until. A mark
+// whose time is out of order is dropped. The exception is the mark of a FLUSHALL or FLUSHDB, whose time is corrected instead.
 func (c *segmenter) settle(until segment.Mark) {
 	for len(c.pending) > 0 && c.pending[0].Offset < until.Offset {
 		next := c.pending[0]
@@ -201,7 +203,7 @@ func (c *segmenter) settled() segment.Mark {
 	return c.marks[len(c.marks)-1]
 }
 
-// settledBytes is the size of the segment that cut would return.
+// settledBytes returns the size of the buffered commands whose timestamps are final. These commands form the next segment.
 func (c *segmenter) settledBytes() int64 { return c.settled().Offset - c.from.Offset }
 
 // hasWrites reports whether the next segment would contain a write.

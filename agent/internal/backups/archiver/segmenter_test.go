@@ -80,7 +80,7 @@ func TestWritesReadLateGetNextPublishedTimestamp(t *testing.T) {
 	}
 }
 
-func TestOldPrimaryWritesAreDatedBeforeFailover(t *testing.T) {
+func TestOldPrimaryWritesGetTimestampFromBeforeFailover(t *testing.T) {
 	s := cut(t, segmenterWith(t, arrival{90000, setA + commands("SELECT 0") + setB + encodeTick(8000)}))
 	wantAt(t, s, 1100, setA)
 	wantAt(t, s, 7999, setA)

@@ -12,14 +12,14 @@ import (
 
 // This file chooses the Redis to archive from. It does no I/O, and model_test.go checks it exhaustively.
 
-// member is a unit's Redis. info is zero if it is unreachable, loading or shutting down.
+// member is one unit's Redis. info is the zero value if that Redis is unreachable, loading or shutting down.
 type member struct {
 	host string
 	info topology.Info
 }
 
-// survey is a snapshot of the primary and its in-sync replicas. They share a replication ID, so a position can be validated on
-// one of them and read from another.
+// survey is the replication state of the primary and its in-sync replicas at one moment. They all have the same replication ID,
+// so an offset refers to the same data on each of them.
 type survey struct {
 	primary     member   // the Redis that Sentinel reports as the primary
 	guard       int      // the primary's min-replicas-to-write
@@ -50,7 +50,7 @@ func newSurvey(primary string, members []member) survey {
 }
 
 // isServing reports whether the primary accepts client writes or, in a standby application, is replicating from the upstream
-// server. Only then is its replication stream authoritative.
+// server. The archiver starts a new archive, or gives up on an archived position, only while this is true.
 func (s *survey) isServing() bool {
 	info := &s.primary.info
 	if info.ReplicatesSource {
@@ -73,8 +73,8 @@ func (s *survey) outage() error {
 	return errors.New("the primary " + config.PodOf(s.primary.host) + " " + cause)
 }
 
-// isPrimaryUnguarded reports whether min-replicas-to-write has no effect on the primary. Where it has, the archiver must not stay
-// connected: Redis would count it as a replica, and accept writes that no real replica receives.
+// isPrimaryUnguarded reports whether min-replicas-to-write has no effect on the primary. Only then may the archiver stay connected
+// to the primary. Otherwise Redis would count the archiver towards the minimum, and accept writes that no real replica receives.
 func (s *survey) isPrimaryUnguarded() bool {
 	info := &s.primary.info
 	return info.IsPrimary() && s.guard == 0 || info.Link == topology.LinkUp
@@ -92,7 +92,7 @@ func (s *survey) sources() []member {
 // primary.
 func (s *survey) mayCatchUp() bool { return s.isServing() && len(s.replicas) >= max(1, s.guard) }
 
-// chooseStart returns the Redis to start a new timeline from, preferably a replica. The timeline begins at its current offset.
+// chooseStart returns the Redis at whose current offset a new timeline (an unbroken run of segments) starts. It prefers a replica.
 func (s *survey) chooseStart() (member, error) {
 	if !s.isServing() {
 		return member{}, s.outage()
@@ -102,7 +102,8 @@ func (s *survey) chooseStart() (member, error) {
 	return s.primary, nil
 }
 
-// link is a Redis to read from and the position to start at. PSYNC uses the member's replication ID, not the position's.
+// link is a Redis to read from and the position to start at. PSYNC is sent with the current replication ID of that Redis, which
+// may differ from position.ReplID after a failover.
 type link struct {
 	member
 	position segment.Position
@@ -115,8 +116,9 @@ var errStreamLost = errors.New("no Redis has the stream any more")
 // expected timestamp message just before that offset.
 type prover func(member, segment.Position) (bool, error)
 
-// choose returns a link for the newest position that is part of the primary's stream. positions is sorted newest first; falling
-// back to an older one drops writes that a failover has undone. errStreamLost is permanent; other errors are transient.
+// choose returns the Redis and the position from which to resume archiving. It tries positions in order, newest first, and skips
+// those that are not in the primary's stream, for example because a failover lost the last writes. It returns errStreamLost if
+// resuming is impossible. Any other error is temporary.
 func (s *survey) choose(positions []segment.Position, proves prover) (link, error) {
 	for _, position := range positions {
 		if found, err := s.linkAt(position, proves); !errors.Is(err, errStreamLost) {
@@ -148,8 +150,8 @@ func (s *survey) linkAt(position segment.Position, proves prover) (link, error) 
 	return found, nil
 }
 
-// checkInStream returns errStreamLost unless position is part of the current replication stream. It compares replication IDs
-// first, and then looks for the position's timestamp message in a backlog.
+// checkInStream returns errStreamLost unless position is part of the current replication stream. If the replication IDs do not
+// decide this, it checks that a replication backlog has the same timestamp message at that offset as the archive.
 func (s *survey) checkInStream(position segment.Position, proves prover) error {
 	includes := func(each member) bool {
 		return each.info.Stream.Includes(topology.Position{ReplID: position.ReplID, Offset: position.Offset})
@@ -157,13 +159,14 @@ func (s *survey) checkInStream(position segment.Position, proves prover) error {
 	if includes(s.primary) || slices.ContainsFunc(s.replicas, includes) {
 		return nil
 	}
-	// If the position has the primary's previous replication ID, it lies beyond the point of promotion, so the failover has
-	// discarded it. Only the primary can tell: a replica's second_repl_offset shows just how far that replica had got.
+	// A position that has the primary's previous replication ID, but failed the check above, is past the offset at which the
+	// primary was promoted. The failover therefore lost that write. The same test would be wrong on a replica, whose
+	// second_repl_offset may be lower merely because the replica was lagging.
 	isUndone := s.primary.info.IsMaster() && position.ReplID == s.primary.info.Stream.FormerReplID
 	if isUndone || position.TimeMS == 0 {
 		return errStreamLost
 	}
-	// Redis remembers only one former ID, so after two failovers the backlog itself must be checked.
+	// Redis remembers only one previous replication ID. After two failovers, only the backlog's content can identify the stream.
 	witness, err := s.findInBacklog(position.Offset-int64(len(encodeTick(position.TimeMS))), position.Offset)
 	if err != nil {
 		return err
@@ -174,7 +177,8 @@ func (s *survey) checkInStream(position segment.Position, proves prover) error {
 	return errStreamLost
 }
 
-// findInBacklog returns the best member whose backlog has the bytes between two offsets, or errStreamLost if none has or will have them.
+// findInBacklog returns a Redis, preferably a replica, whose replication backlog covers the offsets first to last. It returns a
+// temporary error if a replica is still catching up to those offsets, and errStreamLost if no Redis can serve them.
 func (s *survey) findInBacklog(first, last int64) (*member, error) {
 	has := func(each member) bool {
 		return each.info.Stream.HasInBacklog(first) && each.info.Stream.HasInBacklog(last)

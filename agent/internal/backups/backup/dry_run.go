@@ -15,8 +15,8 @@ import (
 	"pod-agent/internal/util/poll"
 )
 
-// A restore dry run may be unattended, so it must not get in the way. It aborts when a real restore starts, or when Redis needs
-// the memory or disk space.
+// A dry run verifies a backup without replacing any data. It may run unattended, so it aborts when a real restore starts, or when
+// the live Redis needs the memory or disk space.
 
 const (
 	dryRunCheckInterval = 100 * time.Millisecond
@@ -36,7 +36,8 @@ var (
 	anonymousMemory = regexp.MustCompile(`(?m)^(?:anon|rss) (\d+)$`)
 )
 
-// watchDryRun exits the process, which kills the temporary Redis, when memory or disk space runs low or the caller disconnects.
+// watchDryRun aborts the dry run if memory or disk space runs low, or if the charm disconnects. It aborts by exiting this process,
+// which also kills the temporary Redis.
 func watchDryRun(request RestoreRequest, caller io.Writer) (stop func()) {
 	stopped := make(chan struct{})
 	go func() {
@@ -52,13 +53,13 @@ func watchDryRun(request RestoreRequest, caller io.Writer) (stop func()) {
 			}
 		}
 	}()
-	// During an abort, stop blocks until the process exits. Otherwise the caller could report the files that the abort has
-	// removed, instead of the real cause.
+	// The channel is unbuffered, so during an abort stop blocks until the process exits. This keeps Restore from reporting a
+	// misleading error about the files that the abort has just removed.
 	return func() { stopped <- struct{}{} }
 }
 
-// checkCaller returns an error if the charm has disconnected. Once all input has been read, only a write can detect that, so it
-// sends a newline, which the charm ignores.
+// checkCaller returns an error if the charm has disconnected. It tests the connection by sending a newline, which the charm
+// ignores. A read could not detect the disconnect once all input has been consumed.
 func checkCaller(caller io.Writer) error {
 	connection, isSocket := caller.(net.Conn)
 	if !isSocket {
@@ -94,8 +95,8 @@ func checkHeadroom(request RestoreRequest, memoryBytes, diskBytes int64) error {
 	return nil
 }
 
-// checkContainerMemory checks the memory use of the whole container. The temporary Redis's own limit excludes the RDB checker and
-// the archiver's buffers.
+// checkContainerMemory returns an error if the container is close to its memory limit. Limiting the temporary Redis is not enough,
+// because redis-check-rdb and continuous backup use memory in the same container.
 func checkContainerMemory() error {
 	limit := image.MemoryLimit()
 	for _, name := range []string{"memory.stat", "memory/memory.stat"} {
@@ -107,7 +108,7 @@ func checkContainerMemory() error {
 	return nil
 }
 
-// awaitEndOfDryRun returns when the backup port is free. A dry run that was just cancelled may still hold it.
+// awaitEndOfDryRun waits until config.BackupPort is free. A dry run that was just cancelled may still be listening on that port.
 func awaitEndOfDryRun(c *config.Cluster) error {
 	return poll.Retry(dryRunExitTimeout, poll.Fast, func() error {
 		port, err := openBackupPort(c)

@@ -39,8 +39,8 @@ type Summary struct {
 
 var keysRead = regexp.MustCompile(`(\d+) keys read`)
 
-// Dump writes the dataset as an RDB file and validates it with the RDB checker. It logs nothing, because stdout and stderr both
-// carry data.
+// Dump writes the dataset as an RDB file and validates the file with redis-check-rdb. Dump must not log, because stdout may carry
+// the file and stderr carries the JSON result.
 func Dump(ctx context.Context, c *config.Cluster, to io.WriteCloser) (Summary, error) {
 	stored, err := encrypted(to)
 	if err != nil {
@@ -89,7 +89,8 @@ func Dump(ctx context.Context, c *config.Cluster, to io.WriteCloser) (Summary, e
 	return found, nil
 }
 
-// An upload that blocks for this long is a likely cause of an aborted sync. It is shorter than repl-timeout.
+// If Redis aborts the sync and the upload had stalled for at least this long, the error blames the object store. The value is
+// shorter than repl-timeout.
 const storeStall = 5 * time.Second
 
 // storeWriter records upload errors and stalls, so that a failure can be attributed to the object store or to Redis.

@@ -11,8 +11,9 @@ import (
 	"pod-agent/internal/util/files"
 )
 
-// Dump progress is the larger of two estimates. Redis reports the share of keys written, but only every 1024 keys, which is too
-// coarse for large values. The ratio of bytes received to dataset memory is too low for small or compressible values.
+// The progress of a dump is the larger of two estimates, because each can be too low:
+//   - The share of keys written. Redis updates it only every 1024 keys, so it lags if the values are large.
+//   - The bytes received, divided by the dataset's memory. Small or compressible values take far less space in an RDB file.
 
 // progressFile holds the progress of the dump running in this pod: the bytes received, as a percentage of the dataset's memory.
 const progressFile = config.LiveDir + "dump-progress"
@@ -23,9 +24,10 @@ type Measurement struct {
 	Percent int `json:"percent"`
 }
 
-// Measure returns the data size, from which the charm derives the part size of an upload, and the progress of a dump.
+// Measure returns the size of the data and the progress of the running dump. The charm uses the size to choose the part size of
+// its multipart upload.
 func Measure(ctx context.Context, c *config.Cluster) Measurement {
-	// Without a running dump the progress is 100: Redis has sent everything, but the end may still be in transit.
+	// Report 100% if no Redis is dumping: Redis has then sent the whole file, even if the upload has not finished.
 	found := Measurement{Percent: 100}
 	// Read the progress file before querying Redis, because a dump that finishes during the query removes the file.
 	byBytes := percentByBytes()

@@ -22,12 +22,16 @@ import (
 	"pod-agent/internal/util/poll"
 )
 
-// The primary loads a backup through a full sync, so it keeps its process and its clients. The restore command sets
-// replica-priority 0 on the replicas, makes the primary replicate from the command, and sends the file. The primary's own agent
-// does the rest, even if the command dies: it makes Redis a primary again, with the backup or the old data, and lowers
-// min-replicas-to-write to allow writes, as it does after a restart.
+// A restore loads the backup into the primary through a full sync, so Redis does not restart and clients stay connected.
+//
+//  1. This process sets replica-priority 0 on the replicas, to prevent a failover.
+//  2. This process acts as a Redis master: it sends REPLICAOF with its own address to the primary, and serves the backup file.
+//  3. The agent in the primary's pod promotes Redis again and lowers min-replicas-to-write to allow writes.
+//
+// Step 3 happens even if this process dies. Redis then has either the backup or the old data.
 
-// A backup's replication offset is this far ahead of the old data, so a node that has the backup counts as newer.
+// Restored data gets the primary's replication offset plus offsetLead. When nodes are compared by offset, a node with the restored
+// data then ranks above a node with the old data.
 const offsetLead = 1 << 30
 
 // RestoreRequest describes a restore. The charm sends it before the backup data.
@@ -77,7 +81,8 @@ func Restore(ctx context.Context, c *config.Cluster, request RestoreRequest, fro
 		return result, err
 	}
 
-	// The file is complete, so the restore no longer needs the charm. markFile shows that its outcome is pending.
+	// The whole backup has arrived, so the restore can finish without the charm. Create markFile, so that the agent determines
+	// the outcome even if this process is killed.
 	if err := files.WriteAtomic(markFile, ""); err != nil {
 		return result, err
 	}
@@ -90,8 +95,8 @@ func Restore(ctx context.Context, c *config.Cluster, request RestoreRequest, fro
 
 // openBackupPort listens on config.BackupPort. The port also acts as a lock that allows one restore per pod.
 func openBackupPort(c *config.Cluster) (*net.TCPListener, error) {
-	// Like Redis, listen on all addresses unless the host is an IP address: in a dual-stack cluster the primary may use either
-	// family.
+	// If c.Host is a name, ParseIP returns nil and the port listens on all addresses, as Redis does. In a dual-stack cluster,
+	// the primary may connect over either IPv4 or IPv6.
 	port, err := net.ListenTCP("tcp", &net.TCPAddr{IP: net.ParseIP(c.Host), Port: config.BackupPort})
 	if errors.Is(err, syscall.EADDRINUSE) {
 		return nil, fmt.Errorf("another restore may be in progress: %w", err)
@@ -101,7 +106,8 @@ func openBackupPort(c *config.Cluster) (*net.TCPListener, error) {
 	return port, nil
 }
 
-// replaceData makes the primary sync from the backup. finalize determines later whether that succeeded.
+// replaceData makes the primary load the backup through a full sync from this process. A nil error does not prove that the backup
+// was loaded; finalize checks that afterwards.
 func replaceData(ctx context.Context, c *config.Cluster, port *net.TCPListener) error {
 	primary, err := findServingPrimary(ctx, c)
 	if err != nil {
@@ -142,8 +148,8 @@ func replaceData(ctx context.Context, c *config.Cluster, port *net.TCPListener) 
 	return nil
 }
 
-// makeReplicasIneligible makes sure that no replica can be promoted. Sentinel reports a primary that has become a replica as down, and
-// would fail over. Each replica makes itself eligible again after it has synced from a primary.
+// makeReplicasIneligible sets replica-priority 0 on all replicas, to prevent a failover during the restore. The primary runs as a
+// replica while it loads the backup, and Sentinel treats that as a failure. Each replica's priority is reset after its next sync.
 func makeReplicasIneligible(ctx context.Context, c *config.Cluster, primary string) error {
 	others := c.Others(primary)
 	// Errors from setting the priority are reported below, and only for replicas that Sentinel might still promote.
@@ -189,7 +195,7 @@ func newSource(ctx context.Context, c *config.Cluster, primary node.Redis, port 
 		TLSConfig: tlsConfig,
 		Timeout:   c.Limits.SlowReplyTimeout,
 	}
-	// Once unlinked, the file frees its space as soon as it is closed or this process is killed.
+	// Unlink the file right after opening it, so that its disk space is freed even if this process is killed.
 	defer files.Discard(config.RestoreIncoming)
 	source.File, err = os.Open(config.RestoreIncoming)
 	return source, err

@@ -61,8 +61,8 @@ func CanRestore(ctx context.Context, c *config.Cluster, request RestoreRequest, 
 	return checkMemory(ctx, c, rdb.ParseUsedMemory(head), request.Point == nil)
 }
 
-// checkMemory returns an error if a dataset with the given used_memory does not fit in Redis (if isForRedis) or in a temporary
-// Redis.
+// checkMemory returns an error if a dataset with the given used_memory is too large. If isForRedis is set, the limit is that of
+// this unit's Redis. Otherwise it is the memory available to a temporary Redis.
 func checkMemory(ctx context.Context, c *config.Cluster, used int64, isForRedis bool) error {
 	maximum := tempredis.MemoryBudget()
 	if isForRedis {
@@ -79,7 +79,7 @@ func checkMemory(ctx context.Context, c *config.Cluster, used int64, isForRedis 
 	return nil
 }
 
-// verify returns the number of keys in config.RestoreIncoming, and an error if the local Redis could not load and keep them.
+// verify checks that the received RDB file is valid and fits the local Redis's memory and databases. It returns the number of keys.
 func verify(ctx context.Context, c *config.Cluster, request RestoreRequest) (keys int, err error) {
 	const path = config.RestoreIncoming
 	output, err := runChecker(rdb.Server(c.Server), path)
@@ -97,15 +97,15 @@ func verify(ctx context.Context, c *config.Cluster, request RestoreRequest) (key
 	if err := checkMemory(ctx, c, used, true); err != nil {
 		return 0, err
 	}
-	// Skip the trial load if a temporary Redis has just written the file, or would not fit in memory. The checker has already
-	// loaded each value individually.
+	// Test-load the file in a temporary Redis, if there is enough memory. Skipping this is acceptable, because redis-check-rdb
+	// has parsed every value. A point-in-time restore needs no test, because a temporary Redis has just written the file.
 	if limit := image.MemoryLimit(); request.Point == nil && (limit == 0 || used <= limit*3/4) {
 		err = loadInHelper(ctx, c, path, databases)
 	}
 	return maxMatch(keysRead, output), err
 }
 
-// runChecker validates a file with the image's RDB checker and returns the checker's output.
+// runChecker runs redis-check-rdb (or its Valkey equivalent) on a file and returns the output.
 func runChecker(server rdb.Server, path string) ([]byte, error) {
 	origin, err := rdb.ReadOrigin(path)
 	if err != nil {
@@ -115,7 +115,7 @@ func runChecker(server rdb.Server, path string) ([]byte, error) {
 		return nil, err
 	}
 	checker := exec.Command(server.RDBChecker(), path)
-	// The kernel kills the checker when the thread that started it exits.
+	// Pdeathsig kills the child process when the parent thread exits, so keep this goroutine on its thread.
 	runtime.LockOSThread()
 	checker.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL}
 	output, err := checker.CombinedOutput()
@@ -127,7 +127,7 @@ func runChecker(server rdb.Server, path string) ([]byte, error) {
 	return output, checkEnd(path, int64(maxMatch(endOfData, output)))
 }
 
-// checkEnd returns an error if the file has trailing bytes after the RDB data, which the checker and Redis would ignore.
+// checkEnd returns an error if the file has trailing bytes after the RDB data. Redis and redis-check-rdb silently ignore such bytes.
 func checkEnd(path string, end int64) error {
 	if end == 0 {
 		return errors.New("it cannot be checked: the checker of this image does not say where the data ends")
@@ -158,8 +158,8 @@ func maxMatch(pattern *regexp.Regexp, text []byte) (maximum int) {
 	return maximum
 }
 
-// loadInHelper test-loads the file in a temporary Redis. The RDB checker alone would miss duplicate keys, and values that need a
-// module that is not loaded.
+// loadInHelper test-loads the file in a temporary Redis. This finds two problems that redis-check-rdb misses: duplicate keys, and
+// values that need a missing module.
 func loadInHelper(ctx context.Context, c *config.Cluster, path string, databases int) error {
 	modules, err := node.LocalRedis(c).Modules(ctx)
 	if err != nil {

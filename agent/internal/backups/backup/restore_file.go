@@ -58,7 +58,8 @@ var unsupportedFormats = []struct {
 	{0, "-----BEGIN AGE ENCRYPTED FILE-----", "encrypted with age --armor"},
 }
 
-// maxRDBSize returns the maximum size of the unpacked RDB file, or an error if the stored size already exceeds it.
+// maxRDBSize returns the size of the largest RDB file that the volume has room to restore, and the volume's free space. It returns
+// an error if the backup, at size bytes, is too large even before unpacking.
 func maxRDBSize(size int64) (room, free int64, err error) {
 	if _, free, err = files.Space(config.DataDir); err != nil {
 		return 0, 0, err

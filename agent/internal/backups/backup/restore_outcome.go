@@ -22,8 +22,9 @@ import (
 	"pod-agent/internal/util/poll"
 )
 
-// Any process may be killed during a restore, so the outcome is read from the data itself. The old dataset is marked with an
-// empty Redis function, which Redis replicates, persists and replaces along with the keys, but never evicts or flushes.
+// This file determines whether a restore succeeded, even if a process was killed halfway. Before the restore, an empty Redis
+// function is added to the old data as a marker. Loading the backup removes the marker. A function is used because Redis
+// replicates and persists it like a key, but neither eviction nor FLUSHALL removes it.
 
 const (
 	markLibrary = "redis_k8s_restore"
@@ -67,8 +68,8 @@ func markOldData(ctx context.Context, c *config.Cluster, primary node.Redis) (st
 	})
 }
 
-// recordMark saves the name of the Redis function that marks the old data. It is called just before the last block of the backup
-// is sent, so a restore without a saved name is known to have failed, whether or not Redis has the function.
+// recordMark writes to markFile the name of the Redis function that marks the old data. It is called just before the last block of
+// the backup is sent. An empty markFile therefore proves that Redis never received the whole backup.
 func recordMark(name string) error {
 	return errlog.Join(
 		files.WriteAtomic(markFile, name), files.Sync(markFile), files.Sync(config.RestoreState), files.Sync(config.DataDir))
@@ -93,7 +94,8 @@ func HasOldData(ctx context.Context, c *config.Cluster) (bool, error) {
 	return mark != "", err
 }
 
-// finalize waits until the outcome of a restore is certain, and records it. On failure it returns cause, or a generic error.
+// finalize waits until the outcome of a restore is known, and writes it to the status file. If the restore failed, finalize
+// returns cause, or a generic error if cause is nil.
 func finalize(ctx context.Context, c *config.Cluster, cause error) error {
 	isCertain, result := outcome(ctx, c, cause)
 	for !isCertain {
@@ -134,7 +136,7 @@ func outcome(ctx context.Context, c *config.Cluster, cause error) (isCertain boo
 	if name == "" {
 		return true, errlog.Join(cause, err)
 	}
-	// Errors mean that the primary is loading or being replaced, which its own agent logs.
+	// An error here means that the primary is loading or being replaced. The agent in the primary's pod already logs that.
 	primary, err := findServingPrimary(ctx, c)
 	if err != nil {
 		return false, nil

@@ -31,7 +31,8 @@ type Point struct {
 	AllowsFailures bool   `json:"allows-failures"`
 }
 
-// segmentInfo is the JSON line before each segment: its object name, the offsets in that name, and its size.
+// segmentInfo is the JSON line that the charm sends before each segment. Name is the segment's name in the object store, and First
+// and Last are the replication offsets parsed from that name.
 type segmentInfo struct {
 	Name  string `json:"name"`
 	First int64  `json:"first"`
@@ -41,7 +42,8 @@ type segmentInfo struct {
 
 // replayToPoint reads a base backup and segments, and writes the dataset at the target time to config.RestoreIncoming.
 func replayToPoint(ctx context.Context, c *config.Cluster, from *bufio.Reader, request RestoreRequest) (failures replay.Failures, err error) {
-	// The empty file shows the charm that a restore is running, and triggers cleanup if this process is killed.
+	// Create config.RestoreIncoming now, empty. Its presence tells the charm that a restore is running, and makes the agent clean
+	// up if this process is killed.
 	if err := errors.Join(os.WriteFile(config.RestoreIncoming, nil, 0o600), os.MkdirAll(replayDir, 0o700)); err != nil {
 		return failures, fmt.Errorf("it cannot be written to the volume: %w", err)
 	}
@@ -116,7 +118,8 @@ func playSegments(from *bufio.Reader, player *replay.Player, point Point) error 
 	}
 }
 
-// checkContinuity returns an error unless a segment continues the previous one or, if it is the first, the base backup.
+// checkContinuity checks that a segment starts where the previous segment ends. The first segment must instead contain the
+// replication offset of the base backup.
 func checkContinuity(next segment.Header, announced segmentInfo, before *segment.Header, player *replay.Player, timeline string) error {
 	hasBase := next.From.Offset <= player.Offset && player.Offset <= next.To.Offset &&
 		(player.ReplicationID == next.From.ReplID || player.ReplicationID == next.To.ReplID)

@@ -20,7 +20,8 @@ const (
 	Failed   Phase = "failed"
 )
 
-// Status is the content of config.RestoreState. Only the agent writes it; the charm reads it, even in a later pod.
+// Status is the state of the latest restore, which the agent reports to the charm in the file config.RestoreState. The file
+// survives a restart of the pod.
 type Status struct {
 	Name   string `json:"name"`
 	BeganS int64  `json:"began-s"`
@@ -48,7 +49,7 @@ func advanceStatus(from, to Phase, cause string) {
 	}
 }
 
-// migrateStatus converts a legacy status file, left by a restore that a refresh interrupted.
+// migrateStatus converts a restore status file written by an older agent. Such a file remains if `juju refresh` interrupted a restore.
 func migrateStatus() {
 	text, _ := files.ReadIfExists(config.RestoreState) // Read errors are logged later, by advanceStatus.
 	if status, isOld := parseOldStatus(text); isOld {
@@ -56,7 +57,8 @@ func migrateStatus() {
 	}
 }
 
-// parseOldStatus parses the format of release 210abee: a line with the start time and name, followed by the phase or an error.
+// parseOldStatus parses the status file of an older agent (commit 210abee). The first line has the start time and the backup's
+// name. The rest is the phase or an error message.
 func parseOldStatus(text string) (_ Status, isOld bool) {
 	line, state, _ := strings.Cut(text, "\n")
 	start, name, _ := strings.Cut(line, " ")

@@ -17,8 +17,8 @@ const farFutureMS = "16725225600000"
 // makeTimeIndependent rewrites commands so that their effect does not depend on when they are replayed. It calls observe for each
 // command.
 //
-// In Redis 8, HPERSIST skips fields that have expired by the current clock, even on a replica. HPEXPIREAT does not, so one is
-// inserted first to move the expiry into the future.
+// Only HPERSIST needs this. Redis 8 ignores HPERSIST for a hash field whose expiry time has passed by the time of the replay, even
+// on a replica. HPEXPIREAT still works on such a field, so each HPERSIST is preceded by an HPEXPIREAT with a far-future time.
 func makeTimeIndependent(commands *io.SectionReader, observe func(resp.Command)) (io.Reader, error) {
 	var parts []io.Reader
 	var passed, at int64

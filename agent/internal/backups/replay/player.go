@@ -1,7 +1,7 @@
 // Package replay applies an archived replication stream to an RDB file, using a temporary Redis that replicates from the agent.
 //
-// A replica never expires keys itself, so a key lives until the stream deletes it. It also applies transactions and script
-// effects only once they are complete.
+// The temporary Redis runs as a replica for two reasons. A replica never expires keys itself, so a key lives until the stream
+// deletes it. A replica also applies a transaction or a script's writes only once they have arrived completely.
 package replay
 
 import (
@@ -29,10 +29,12 @@ import (
 // File is the RDB file in a Player's directory. It holds the base backup at first, and the result after Save.
 const File = "dump.rdb"
 
-// TLS and authentication settings are removed rather than overridden, because some builds lack TLS support.
+// Matches the TLS and authentication lines of redis.conf, which are removed for the temporary Redis. Overriding them would not
+// work, because a Redis built without TLS rejects the tls-* settings.
 var accessSetting = regexp.MustCompile(`(?m)^(tls-\S+|aclfile|requirepass|masteruser|masterauth) .*\n`)
 
-// Timeouts are off because the object store may be slow. Eviction is off because the stream contains the primary's evictions.
+// Settings of the temporary Redis. Timeouts are off because downloads from the object store may stall. Eviction is off because the
+// replayed stream already deletes the keys that the primary evicted.
 const ownSettings = `
 dbfilename %s
 appendonly no
@@ -65,8 +67,9 @@ type Failures struct {
 	First string `json:"first-failure"` // name and error of the first failed command
 }
 
-// Start loads File from dir. settings is this unit's redis.conf, because modules and settings affect how commands behave. The
-// Player aborts if memory runs low or the volume has less than spareBytes free. The caller must call Stop.
+// Start starts a temporary Redis that loads the base backup from dir. settings must be this unit's redis.conf, so that commands
+// behave as they did originally. The Player aborts if memory runs low or the volume has less than spareBytes free. The caller
+// must call Stop.
 func Start(ctx context.Context, c *config.Cluster, dir, settings string, spareBytes int64) (*Player, error) {
 	port, err := net.ListenTCP("tcp", &net.TCPAddr{IP: net.IPv4(127, 0, 0, 1)})
 	if err != nil {
@@ -132,7 +135,7 @@ func (p *Player) Apply(commands *io.SectionReader) error {
 }
 
 func (p *Player) send(stream io.Reader) error {
-	// Hide the connection's ReadFrom method from io.Copy, because it would allocate a buffer for each part of the stream.
+	// The struct hides the connection's ReadFrom method from io.Copy. ReadFrom would allocate a buffer for each part of the stream.
 	written, err := io.Copy(struct{ io.Writer }{p.link}, stream)
 	p.written += written
 	if err != nil {
@@ -141,11 +144,11 @@ func (p *Player) send(stream io.Reader) error {
 	return nil
 }
 
-// Save writes File, without any incomplete transaction, and stops the temporary Redis. Failed commands are an error unless
-// allowsFailures is set: a replica only logs them, and its data may then differ from the primary's.
+// Save writes the replayed data to dump.rdb and stops the temporary Redis. An incomplete last transaction is discarded. Unless
+// allowsFailures is set, Save returns an error if any replayed command failed, because the data may then differ from the original.
 func (p *Player) Save(ctx context.Context, allowsFailures bool) (Failures, error) {
 	if p.inTransaction {
-		// Abort the open transaction. Redis does not advance its offset inside one, so awaitApplied would never return.
+		// Abort the open transaction. Redis does not advance its replication offset inside MULTI, so awaitApplied would hang.
 		if err := p.send(strings.NewReader(resp.Encode("DISCARD"))); err != nil {
 			return Failures{}, err
 		}

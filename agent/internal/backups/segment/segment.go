@@ -33,8 +33,8 @@ type Mark struct {
 	TimeMS int64 `json:"time-ms"`
 }
 
-// Flush records a FLUSHALL or FLUSHDB. Mark is the restore point just before the command, or before its transaction, and is also
-// listed in Header.Marks.
+// Flush records a FLUSHALL or FLUSHDB. Mark is the last restore point before the flush (before MULTI, if the flush is in a
+// transaction). The same Mark is also listed in Header.Marks.
 type Flush struct {
 	Mark
 	Command  string `json:"command"`
@@ -61,7 +61,7 @@ type firstLine struct {
 	Header
 }
 
-// OffsetAt returns the offset of the last mark at or before timeMS, or From.Offset if there is none.
+// OffsetAt returns the offset of the last restore point at or before timeMS. If all are later, it returns the segment's start.
 func (h Header) OffsetAt(timeMS int64) int64 {
 	offset := h.From.Offset
 	for _, mark := range h.Marks {
@@ -113,8 +113,8 @@ func compress(to io.Writer, s Segment) error {
 	return packed.Close()
 }
 
-// Read decodes and verifies one segment, reading until EOF and overwriting the commands buffer. Its errors are worded to follow
-// "segment NAME: ".
+// Read decodes and verifies one segment, reading until EOF. The segment's commands replace the content of the commands buffer.
+// The caller should prefix errors with the segment's name.
 func Read(from io.Reader, keys []age.Identity, commands *spool.Buffer) (Segment, error) {
 	plain, err := decrypted(bufio.NewReader(from), keys)
 	if err != nil {
@@ -160,7 +160,8 @@ func decompress(from io.Reader, commands *spool.Buffer) (Segment, error) {
 		return Segment{}, err
 	}
 	commands.Reset()
-	// gzip verifies its checksum at EOF. The wrapper hides WriteTo, so that it is not mixed with the earlier Read calls.
+	// Read to EOF, where gzip verifies its checksum. The struct makes io.Copy use Read instead of WriteTo, to avoid mixing the two
+	// methods on one gzip reader.
 	_, err = io.Copy(commands, struct{ io.Reader }{content})
 	switch size := first.To.Offset - first.From.Offset; {
 	case err != nil:

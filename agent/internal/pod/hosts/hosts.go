@@ -47,8 +47,8 @@ func Read(ownHost string) (peers map[string]string, ownAddresses []string, err e
 	return peers, ownAddresses, nil
 }
 
-// Write writes the peers after the other lines of /etc/hosts. Kubernetes mounts the file into all containers of the pod,
-// so it cannot be replaced by a rename. It is never truncated, so the other lines are always present, even on a full disk.
+// Write replaces the peer entries at the end of /etc/hosts. It overwrites the file in place, because a bind-mounted file cannot be
+// replaced by a rename. It pads with newlines instead of truncating, so that the other entries survive even if the disk is full.
 func Write(peers map[string]string) error {
 	before, err := os.ReadFile(file)
 	if err != nil {

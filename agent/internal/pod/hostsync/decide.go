@@ -1,11 +1,12 @@
 // Package hostsync keeps the peer entries in /etc/hosts in sync with the cluster DNS.
 //
-// Sentinel and Redis block while they resolve a name. The resolver also tries an unknown name in the node's search domains, which
-// can take seconds. Sentinel then enters TILT mode and does not fail over. So every peer always has an entry.
+// Every peer always has an entry, so that Sentinel and Redis never wait for DNS. Both block while they resolve a name. Resolving
+// an unknown name can take seconds, because each search domain is tried. Such a stall puts Sentinel in TILT mode, which prevents
+// failover.
 //
-// A new address is applied within a second or two. After several seconds of NXDOMAIN, the entry gets a blackhole address, because
-// the old address may now belong to another pod, which must not receive the password. If DNS is unavailable, the last known
-// address is kept.
+// A new address is applied within a second or two. After several seconds of NXDOMAIN, the peer gets an unreachable ("blackhole")
+// address. Its old address may now belong to another pod, and Redis must not send its password there. If DNS is unavailable,
+// the last known address is kept.
 package hostsync
 
 import (
@@ -16,7 +17,7 @@ import (
 
 const (
 	// Prefix of the placeholder addresses for peers that do not resolve. They are multicast addresses, so the kernel refuses
-	// connections at once, on any network. Each peer gets its own, because Sentinel distinguishes peers by address.
+	// connections at once, on any network. Each peer gets a different address, because Sentinel distinguishes peers by address.
 	blackhole = "239.255."
 	// Consecutive NXDOMAIN answers, about one a second, after which a peer gets a blackhole address.
 	maxDenials = 3
@@ -38,16 +39,18 @@ func (a answer) isAddress() bool { return a != noAnswer && a != nxdomain }
 // entry is the DNS state of a peer.
 type entry struct {
 	address    string
-	denials    int // consecutive NXDOMAIN answers; starts below 0 after an address change, to tolerate more
+	denials    int // count of consecutive NXDOMAIN answers; reset to -graceDenials when the address changes
 	lastAnswer answer
 }
 
-// decideNames returns the new /etc/hosts entries, in which no two hosts share an address. A Sentinel that reaches one node under
-// two names counts its vote twice, and may count itself as a peer. Kubernetes reuses addresses, so DNS may briefly return the
-// same one for two pods. That address is then assigned to this pod if it is its own, or else to the peer that got it last.
+// decideNames computes the new /etc/hosts entries from the DNS answers.
+//
+// Kubernetes reuses addresses, so DNS may briefly return the same address for two pods. Only one of them keeps the address. The
+// local pod has priority, followed by the peer whose DNS answer changed most recently. With a shared address, Sentinel could
+// count one peer's vote twice, or count itself as a peer.
 func decideNames(ownHost string, ownAddresses, hosts []string, before map[string]entry,
 	answers map[string]answer) map[string]entry {
-	// Trust NXDOMAIN only if some other name resolves, because a DNS server that has just started returns it for every name.
+	// Trust NXDOMAIN only if some other name resolves. A DNS server that has just started returns NXDOMAIN for every name.
 	isServing := false
 	owner := map[string]string{}
 	rank := func(host string) int {

@@ -103,8 +103,8 @@ func isMonitored(ctx context.Context, c *config.Cluster, host string) bool {
 	return err != nil || slices.ContainsFunc(known, func(each topology.KnownNode) bool { return each.Host == host })
 }
 
-// reconnectToPrimary makes the local Redis drop the old address of its primary, when the address has changed or the name is gone.
-// Redis would otherwise wait there for the whole repl-timeout.
+// reconnectToPrimary is called when the address of host changes. If host is the local Redis's primary, it makes Redis reconnect.
+// Redis would otherwise keep waiting on the old address until repl-timeout expires.
 func reconnectToPrimary(ctx context.Context, c *config.Cluster, host, address, oldAddress string) error {
 	own := node.LocalRedis(c)
 	info, err := own.Info(ctx, node.Replication)
@@ -124,8 +124,8 @@ func reconnectToPrimary(ctx context.Context, c *config.Cluster, host, address, o
 	if isBlackhole(oldAddress) {
 		return nil // Connections to the placeholder address fail at once, so none is pending.
 	}
-	// Lower repl-timeout briefly, because nothing else aborts a pending connection attempt. Restore it even if CONFIG SET returns
-	// an error, because Redis may still have applied the change.
+	// Lower repl-timeout briefly, because nothing else aborts a pending connection attempt. Restore the timeout even if CONFIG SET
+	// returns an error, because Redis may still have applied the change.
 	shortenErr := own.Set(ctx, "repl-timeout", 1)
 	poll.Until(4*time.Second, poll.Long, func() bool {
 		info, err := own.Info(ctx, node.Replication)
@@ -145,8 +145,8 @@ func resetReplTimeout(ctx context.Context, c *config.Cluster) error {
 	})
 }
 
-// dropStaleLinks makes Sentinel reconnect by name if it still gets replies from the former address of one of peers. Sentinel
-// keeps a connection as long as anything replies, even a node of another application that rejects the login.
+// dropStaleLinks makes Sentinel reconnect if it still gets replies from a peer's old address, which another pod may have taken.
+// Sentinel would not reconnect by itself: it keeps a connection as long as it gets any reply, even an authentication error.
 func dropStaleLinks(ctx context.Context, c *config.Cluster, peers []string) {
 	if len(peers) == 0 {
 		return
@@ -158,7 +158,7 @@ func dropStaleLinks(ctx context.Context, c *config.Cluster, peers []string) {
 			return slices.Contains(peers, each.Host) && each.ReplyAgeMS < 1500
 		})
 	}
-	// Setting the user makes Sentinel close its connections.
+	// Setting auth-user or sentinel-user, even to the current value, makes Sentinel close the affected connections.
 	closeLinks := func(kind string, command node.Command) {
 		err := own.Do(ctx, command)
 		failures.Record(err, "names: Sentinel keeps a link to the former address of a peer", "server", kind)

@@ -25,7 +25,7 @@ import (
 
 // damage describes the corrupt data that made Redis exit.
 type damage struct {
-	bytes, total int64 // sizes of the unreadable tail and of all data; equal if truncation cannot help
+	bytes, total int64 // bytes is the size of the unreadable end of the data, total of all data; equal if nothing can be salvaged
 	reason       string
 	modules      string // loadmodule lines at the time of the failure
 }
@@ -48,8 +48,8 @@ var (
 	nonPrintable    = regexp.MustCompile(`[^ -~]+`)
 )
 
-// RecordDamage finds in the output of Redis which file it failed to load, and measures the damage. A file that Redis rejects
-// counts as damaged even if the checker accepts it.
+// RecordDamage searches Redis's log lines for an error loading a data file, and reports to the charm how many bytes are unreadable.
+// A file that Redis rejects counts as damaged even if redis-check-aof accepts the file.
 func (v *Volume) RecordDamage(lines []string) (isDamaged bool) {
 	first := slices.IndexFunc(lines, loadError.MatchString)
 	if first < 0 {
@@ -57,7 +57,7 @@ func (v *Volume) RecordDamage(lines []string) (isDamaged bool) {
 	}
 	reason, path := rdb.LogText(lines[first]), rejectedFile(strings.Join(lines[first:], "\n"))
 	total, bytes := cmp.Or(AOFSize(), files.Size(path)), int64(0)
-	// Only the last incremental file can be truncated.
+	// Locate the damage only in the last incremental AOF file, because no other file can be repaired by truncation.
 	if path == aofPart(incrementalPart) {
 		bytes = v.damagedBytes(path, total)
 		if found := unknownCommand.FindStringSubmatch(reason); found != nil {
@@ -88,10 +88,10 @@ func rejectedFile(output string) string {
 	return append(globAOFDir("*.manifest"), config.Snapshot)[0]
 }
 
-// damagedBytes returns the number of bytes from the first damaged byte to the end, according to the AOF checker. It returns total
-// if the damage is not in the last part, and 0 if the checker finds none.
+// damagedBytes runs redis-check-aof and returns how many bytes at the end of the last AOF file are unreadable, or 0 if the AOF is
+// valid. If an earlier AOF file is damaged, it returns total, the size of the whole AOF.
 func (v *Volume) damagedBytes(last string, total int64) (bytes int64) {
-	// The checker exits with an error on corruption. If it cannot run, no damage is reported.
+	// Ignore the error, because redis-check-aof exits non-zero on corruption. If the tool cannot run, the result is 0.
 	output, _ := exec.Command(v.Server.AOFChecker(), aofEntryFile()).CombinedOutput()
 	for _, line := range analysed.FindAllString(string(output), -1) {
 		values := map[string]string{"filename": filepath.Base(last)}
@@ -110,8 +110,10 @@ func (v *Volume) damagedBytes(last string, total int64) (bytes int64) {
 	return bytes
 }
 
-// bytesFromCommand returns the number of bytes from the first command with this name to the end of the file. Redis rejects
-// unknown commands, but the checker accepts them. The log mangles non-printable bytes, so they are matched as wildcards.
+// bytesFromCommand returns the number of bytes from the first use of the named command to the end of an AOF file. It locates an
+// unknown command, which stops Redis from loading the file but which redis-check-aof does not detect.
+//
+// name comes from the Redis log, where non-printable bytes are garbled. Such bytes in name therefore match any non-printable bytes.
 func bytesFromCommand(name, path string) (int64, error) {
 	file, err := os.Open(path)
 	if err != nil {
@@ -139,8 +141,8 @@ func (v *Volume) ClearDamage() {
 	files.Discard(config.DamageReport)
 }
 
-// ModulesChanged reports whether the configured modules have changed since the load failed. A missing module looks like
-// corruption.
+// ModulesChanged reports whether the configured modules have changed since Redis failed to load the data. Another attempt may then
+// succeed, because a missing module causes the same errors as corrupt data.
 func (v *Volume) ModulesChanged() bool {
 	if v.damage == nil {
 		return false
@@ -149,7 +151,7 @@ func (v *Volume) ModulesChanged() bool {
 	return err == nil && now != v.damage.modules
 }
 
-// DatabasesChanged reports whether Redis exited because the data needs more databases, and that setting has changed since.
+// DatabasesChanged reports whether Redis failed to load the data because "databases" was too low, and the setting has since changed.
 func (v *Volume) DatabasesChanged() bool {
 	if v.damage == nil {
 		return false
@@ -162,7 +164,8 @@ func (v *Volume) DatabasesChanged() bool {
 	return err == nil && now != had[1]
 }
 
-// Repair truncates the unreadable end of the AOF if the operator has confirmed its size, and keeps a copy of it.
+// Repair truncates the unreadable end of the AOF, once the operator has confirmed how many bytes will be lost. It saves a copy of
+// the removed bytes.
 func (v *Volume) Repair() error {
 	confirmed, err := os.ReadFile(config.RepairPermit)
 	if errors.Is(err, fs.ErrNotExist) {

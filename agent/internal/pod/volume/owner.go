@@ -62,7 +62,7 @@ func Chown(name string) error {
 		return fmt.Errorf("read the IDs of %s: %w", name, err)
 	}
 	return walk(func(path string, _ bool) error {
-		_ = os.Lchown(path, id, group) // Some volumes deny chown even to root; FirstInaccessible finds whether that matters.
+		_ = os.Lchown(path, id, group) // Some volumes deny chown even to root. File access is checked separately, by FirstInaccessible.
 		return nil
 	})
 }

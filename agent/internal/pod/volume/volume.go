@@ -46,8 +46,8 @@ func (v *Volume) Data() topology.Data {
 // IsIncompatible reports whether DetectIncompatible has found data that this server cannot read.
 func (v *Volume) IsIncompatible() bool { return v.Incompatible.Format != "" }
 
-// DetectIncompatible checks whether this server can read the RDB format on the volume. If not, it sets v.Incompatible, because
-// Redis would exit every time it tried to load the data.
+// DetectIncompatible sets v.Incompatible if the data on the volume has an RDB format that this Redis version cannot read. Redis
+// would exit on every attempt to load such data.
 func (v *Volume) DetectIncompatible() {
 	path := config.Snapshot
 	if aofEntryFile() != "" {
@@ -59,7 +59,7 @@ func (v *Volume) DetectIncompatible() {
 	}
 }
 
-// FlushAOF syncs the incremental files to disk.
+// FlushAOF fsyncs the incremental AOF files.
 func FlushAOF() error {
 	for _, path := range globAOFDir("*.incr.aof") {
 		if err := files.Sync(path); err != nil {
@@ -69,7 +69,7 @@ func FlushAOF() error {
 	return nil
 }
 
-// MarkOutdated records that the files on the volume no longer track the data in memory.
+// MarkOutdated marks the AOF and RDB files as older than the data in memory, so that they are deleted instead of loaded again.
 func MarkOutdated() error { return os.WriteFile(config.OutdatedMarker, nil, 0o600) }
 
 func globAOFDir(pattern string) []string {
@@ -77,11 +77,11 @@ func globAOFDir(pattern string) []string {
 	return found
 }
 
-// aofEntryFile returns the manifest or the legacy AOF, which Redis reads first, or "" if there is neither.
+// aofEntryFile returns the path of the AOF manifest, or else of the single AOF file used before Redis 7, or "" if neither exists.
 func aofEntryFile() string {
 	for _, path := range append(globAOFDir("*.manifest"), legacyAOF) {
-		// Return an empty manifest too if the AOF files contain data. The volume is then corrupt rather than empty, and Redis
-		// reports that when it loads the manifest.
+		// An empty manifest counts if the AOF files contain data. Such a volume must be treated as corrupt, not as empty. Redis
+		// reports the corruption when it loads the manifest.
 		if files.Size(path) > 0 || path != legacyAOF && AOFSize() > 0 {
 			return path
 		}
@@ -124,8 +124,8 @@ func aofPart(kind partKind) string {
 	return part
 }
 
-// RemoveStaleFiles removes files that were marked as outdated, which Redis must not load again, and the temporary files of a
-// killed Redis, which can each be as large as the data.
+// RemoveStaleFiles removes the AOF and RDB files if MarkOutdated was called, so that Redis does not load old data. It also removes
+// the temp-* files left by a killed Redis, each of which can be as large as the dataset.
 func RemoveStaleFiles() {
 	if files.Exists(config.OutdatedMarker) {
 		files.Discard(aofDir, legacyAOF, config.Snapshot, config.OutdatedMarker)
@@ -135,8 +135,8 @@ func RemoveStaleFiles() {
 	files.Discard(left...)
 }
 
-// ExposeLostManifest writes an empty manifest if non-empty AOF files have none, so that Redis reports corruption. Without a
-// manifest, Redis would start empty and overwrite them.
+// ExposeLostManifest writes an empty AOF manifest if the manifest is missing but the AOF files contain data. Redis then refuses to
+// start and reports corruption. With no manifest at all, Redis would start empty and overwrite the AOF files.
 func ExposeLostManifest() error {
 	if aofEntryFile() != "" || AOFSize() <= emptyAOFBytes {
 		return nil
@@ -144,7 +144,8 @@ func ExposeLostManifest() error {
 	return os.WriteFile(aofDir+"/appendonly.aof.manifest", nil, 0o600)
 }
 
-// newQuarantineDir creates an empty directory for quarantined data. It removes earlier ones, which could fill the volume.
+// newQuarantineDir creates an empty directory for data that Redis cannot load. It first deletes previously quarantined data, which
+// could otherwise fill the volume.
 func newQuarantineDir(kind topology.Data) (string, error) {
 	folders := map[topology.Data]string{
 		topology.Damaged:      config.DataDir + "damaged-log",

@@ -9,7 +9,7 @@ import (
 	"sync"
 )
 
-// maxCauses limits the log lines for one failing step, whose error text may vary between attempts.
+// maxCauses is the maximum number of different errors logged for an operation that keeps failing.
 const maxCauses = 3
 
 // Log deduplicates the errors that a loop logs. The zero value is ready to use and safe for concurrent use.
@@ -18,8 +18,8 @@ type Log struct {
 	causes map[string][]string // logged causes, keyed by message and fields
 }
 
-// Record records the result of an attempt. It logs each distinct error once, until the step succeeds again. The message and fields
-// identify the step, so they must be the same for every attempt.
+// Record takes the result of one attempt at a repeated operation, and logs err unless the same error was already logged since the
+// last success. The message and fields identify the operation, so they must be the same for every attempt.
 func (l *Log) Record(err error, message string, fields ...any) {
 	step := fmt.Sprint(message, fields)
 	l.lock.Lock()

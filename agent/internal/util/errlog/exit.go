@@ -6,12 +6,13 @@ import (
 	"os"
 )
 
-// resourceExitCode is EX_TEMPFAIL. src/workload/agent_commands.py reads it.
+// resourceExitCode (EX_TEMPFAIL) tells the charm that memory or disk space ran out. See src/workload/agent_commands.py.
 const resourceExitCode = 75
 
 type resourceError struct{ error }
 
-// ResourceError returns an out-of-memory or out-of-space error. Its exit code lets the charm distinguish it from a corrupt backup.
+// ResourceError returns an out-of-memory or out-of-space error. Exit uses a separate exit code for such errors, so that the charm
+// does not mistake them for a corrupt backup.
 func ResourceError(format string, values ...any) error {
 	return resourceError{fmt.Errorf(format, values...)}
 }

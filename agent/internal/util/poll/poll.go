@@ -8,7 +8,7 @@ import (
 
 // Polling intervals.
 const (
-	// Fast is the interval for waits that may block clients.
+	// Fast is the polling interval to use when Redis clients may be blocked until the wait ends.
 	Fast = 20 * time.Millisecond
 	// Short and Long are the intervals for a server that is starting or changing state.
 	Short, Long = 100 * time.Millisecond, 200 * time.Millisecond

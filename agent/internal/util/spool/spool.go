@@ -35,7 +35,8 @@ func (b *Buffer) Append(block []byte) {
 		b.fileErr = b.spill()
 	}
 	if size := len(b.memory) + len(block); size > cap(b.memory) && size <= memoryBytes {
-		// Grow in large steps: append's gradual growth would leave several times the limit as garbage.
+		// Grow the capacity eightfold at a time. With append's smaller steps, the discarded arrays would add up to several times
+		// memoryBytes.
 		capacity := memoryBytes
 		for capacity/8 >= size {
 			capacity /= 8
