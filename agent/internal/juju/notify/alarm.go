@@ -10,8 +10,8 @@ import (
 	"pod-agent/internal/util/files"
 )
 
-// alarm notifies the charm at a scheduled time, which is kept in a file to survive restarts. It fires repeatedly until a hook
-// reschedules it, because a hook may be interrupted.
+// alarm triggers a charm hook at a scheduled time. The time is stored in a file, so that it survives restarts. Because a hook may
+// be interrupted, the alarm repeats until a hook changes or clears the time.
 type alarm struct {
 	firedAt time.Time
 }
@@ -29,8 +29,8 @@ func (a *alarm) fires(setting string, now time.Time) bool {
 	return true
 }
 
-// archiverDeadline returns the alarm time at which continuous backup counts as stalled. The archiver may have died, and only a
-// hook restarts it.
+// archiverDeadline returns the Unix time at which continuous backup counts as stalled unless more writes are uploaded, or "" if
+// progress is nil. A hook is triggered at that time, because the archiver process may have died and only a hook can restart it.
 func archiverDeadline(progress *archiver.Progress) string {
 	const grace = 15 * time.Second
 	if progress == nil {

@@ -14,9 +14,10 @@ import (
 // lingerLimit is the longest wait for Juju's unit agent to exit. It is shorter than Pebble's kill-delay.
 const lingerLimit = 22 * time.Second
 
-// Linger keeps Pebble running after ctx is done, until Juju's unit agent has exited. The unit agent cannot exit in the middle of
-// a request to Pebble, and a request to a stopped Pebble lasts until the next one is due. If Pebble stopped first, the pod would
-// often use up its termination grace period.
+// Linger keeps Pebble running while the pod terminates, by blocking until ctx is done and Juju's unit agent has exited.
+//
+// The unit agent polls Pebble and can exit only between polls. Once Pebble has stopped, each poll hangs for the whole polling
+// interval. The unit agent would then often keep the pod alive until the end of its termination grace period.
 func Linger(ctx context.Context) error {
 	files.Discard(config.StoppingMarker)
 	<-ctx.Done()

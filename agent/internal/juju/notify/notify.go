@@ -19,7 +19,7 @@ type When string
 
 const (
 	Now         When = "now"
-	Soon        When = "soon"  // coalesces events for one second, because hooks are expensive
+	Soon        When = "soon"  // in one second, or with a notice that is already scheduled, so that events share a hook
 	Later       When = "later" // after a delay
 	Again       When = "again" // after a delay equal to the last hook's duration
 	OnceHealthy When = "here"  // once this pod is healthy
@@ -34,8 +34,8 @@ func Charm(when When) {
 	}
 }
 
-// Request asks the wake-charm service for a Pebble notice. words is a When value, followed by the expected unit count if that
-// value is OnceHealthy. It fails immediately if the service is not running.
+// Request asks the wake-charm service to send a Pebble notice, and fails immediately if that service is not running. The first
+// argument is a When value. OnceHealthy takes the expected number of units as a second argument.
 func Request(words ...string) error {
 	pipe, err := os.OpenFile(config.RequestPipe, os.O_WRONLY|syscall.O_NONBLOCK, 0)
 	if err != nil {
@@ -46,7 +46,8 @@ func Request(words ...string) error {
 	return err
 }
 
-// sendNotice sends a Pebble notice, unless the pod is stopping: the hook would delay its termination.
+// sendNotice sends a Pebble notice, which triggers a hook. It does nothing in a stopping pod, where a hook would delay
+// termination.
 func sendNotice() {
 	if files.Exists(config.StoppingMarker) {
 		return

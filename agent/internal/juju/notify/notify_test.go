@@ -14,7 +14,7 @@ func TestSchedulerDelays(t *testing.T) {
 		w.schedule(t.Context(), parseRequest(line), now)
 		return w.due.Sub(now)
 	}
-	// first makes a request with no notice pending.
+	// The "first" helper clears any scheduled notice, makes a request, and returns the resulting delay.
 	first := func(w *scheduler, line string) time.Duration {
 		w.due = time.Time{}
 		return take(w, line)
@@ -34,14 +34,14 @@ func TestSchedulerDelays(t *testing.T) {
 	now = now.Add(61 * time.Second)
 	expect(first(&often, "later"), 2*time.Second)
 
-	// With back-to-back hooks, the delay is the duration of the last hook.
+	// An "again" request is delayed by the duration of the last hook, within limits. A "later" request ignores that duration.
 	for took, want := range map[int]int{1: 2, 9: 9, 20: 15, 40: 2} {
 		busy := scheduler{lastNotice: now.Add(-time.Duration(took) * time.Second)}
 		expect(first(&busy, "again"), time.Duration(want)*time.Second)
 		expect(first(&busy, "later"), 2*time.Second)
 	}
 
-	// A burst of requests yields one notice, and "soon" joins a pending notice.
+	// Several requests in a row produce one notice: a "soon" request reuses a notice that is already scheduled.
 	var burst scheduler
 	expect(take(&burst, "soon"), time.Second)
 	now = now.Add(500 * time.Millisecond)

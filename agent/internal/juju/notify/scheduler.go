@@ -91,7 +91,8 @@ func Serve(ctx context.Context) error {
 	}
 }
 
-// schedule sets the time of the next notice. The delay grows with repeated requests and slow hooks; a quiet minute resets it.
+// schedule sets the time of the next Pebble notice. The delay is longer after a slow hook or after many requests. The request
+// count is reset after a minute without requests.
 func (w *scheduler) schedule(ctx context.Context, r request, now time.Time) {
 	switch r.when {
 	case Now:
@@ -116,8 +117,8 @@ func (w *scheduler) schedule(ctx context.Context, r request, now time.Time) {
 				pause = 30 * time.Second
 			}
 		} else if took := now.Sub(w.lastNotice); r.when == Again && took > pause && took <= 30*time.Second {
-			// The requesting hook was triggered by the last notice, so took is its duration. Wait that long again, to leave time
-			// for other work.
+			// The last notice triggered the hook that is making this request, so the time since that notice is the hook's
+			// duration. Pause for the same duration, so that hooks leave time for other work.
 			pause = min(took, 15*time.Second)
 		}
 		if w.hooks >= 15 {
@@ -125,21 +126,23 @@ func (w *scheduler) schedule(ctx context.Context, r request, now time.Time) {
 		}
 		w.hooks++
 		w.lastRequest = now
-		// Never postpone a notice that is due sooner. The hook that it triggers repeats this request if necessary.
+		// If an earlier notice is already scheduled, keep it. The charm repeats this request in that notice's hook if necessary.
 		if due := now.Add(pause); w.due.IsZero() || due.Before(w.due) {
 			w.due = due
 		}
 	}
 }
 
-// checkPod schedules an immediate notice if this pod is healthy, or if its state has changed and the request is at least 4 s old.
+// checkPod polls the local Redis and Sentinel for a OnceHealthy request, and makes the notice due now if they are healthy. From 4
+// s after the request, any other change in their state also makes the notice due.
 func (w *scheduler) checkPod(ctx context.Context) {
 	if w.units == 0 {
 		return
 	}
 	state, isHealthy := observePod(ctx, w.units)
 	hasChanged, waited := state != w.baseline, time.Since(w.lastRequest)
-	// A pod that is healthy and unchanged may have become healthy before polling began.
+	// If the pod is healthy, notify after 2 s even without a change, because it may have become healthy just before polling
+	// began.
 	if isHealthy && (hasChanged || waited >= 2*time.Second) || hasChanged && waited >= 4*time.Second {
 		w.due = time.Now()
 	}

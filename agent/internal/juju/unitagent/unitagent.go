@@ -29,8 +29,8 @@ func HasExited() bool {
 	return errors.Is(err, syscall.ECONNREFUSED)
 }
 
-// RunsHooks reports whether the uniter, the worker that runs hooks and actions, is running. The unit agent outlives it, so
-// Kubernetes does not show when it stops.
+// RunsHooks reports whether the uniter, the Juju worker that runs hooks and actions, is running. The pod's status does not show
+// this, because the unit agent process keeps running after its uniter has stopped.
 func RunsHooks(ctx context.Context) (bool, error) { return runsHooks(ctx, "http://"+address) }
 
 func runsHooks(ctx context.Context, server string) (bool, error) {

@@ -28,7 +28,8 @@ const (
 
 	// Kept short, to reconnect quickly after an API outage.
 	connectTimeout = 2 * time.Second
-	// Kubernetes waits up to 10 s for Juju's admission webhook, and drops a change whose client has given up by then.
+	// Longer than the 10 s that Kubernetes may wait for Juju's admission webhook. If the client timed out during that wait,
+	// Kubernetes would discard the requested change.
 	requestTimeout = 15 * time.Second
 )
 
@@ -77,7 +78,7 @@ func Open(app string) (*Client, error) {
 	return &Client{app, fmt.Sprintf("https://%s/api/v1/namespaces/%s/", address, namespace), token, client}, nil
 }
 
-// List returns the objects of the application by name.
+// List returns the application's objects of a kind such as "pods", keyed by name.
 func (k *Client) List(ctx context.Context, kind string) (map[string]Object, error) {
 	var found struct{ Items []Object }
 	err := k.do(ctx, "GET", kind+"?labelSelector="+url.QueryEscape(NameLabel+"="+k.app), nil, &found)

@@ -128,7 +128,8 @@ type Selector struct {
 	}
 }
 
-// Matches reports whether an object with these labels is selected. A missing selector selects none, an empty one all.
+// Matches reports whether the selector matches these labels. A nil selector matches nothing; an empty selector matches
+// everything.
 func (s *Selector) Matches(labels map[string]string) bool {
 	if s == nil {
 		return false

@@ -9,7 +9,8 @@ import (
 	"pod-agent/internal/k8s/kube"
 )
 
-// Juju may report trust before RBAC is updated, so denied requests are retried after these delays.
+// Delays before retrying a request that Kubernetes denied. A retry can succeed, because the RBAC permissions from "juju trust"
+// may arrive after Juju has told the charm that it is trusted.
 var retryDelays = []time.Duration{3 * time.Second, 15 * time.Second, time.Minute}
 
 // denialBackoff stops a loop from repeating forbidden requests, which would flood the cluster's audit log.
@@ -20,7 +21,8 @@ type denialBackoff struct {
 	signal   time.Time // when the charm last signalled that trust may have changed
 }
 
-// try calls attempt, or returns the last denial while backing off.
+// try calls attempt, unless it is backing off after Kubernetes denied an earlier attempt. In that case it returns the earlier
+// error.
 func (p *denialBackoff) try(attempt func() error) error {
 	var signal time.Time
 	if info, err := os.Stat(config.TrustSignal); err == nil {

@@ -9,13 +9,13 @@ import (
 	"pod-agent/internal/k8s/kube"
 )
 
-// maxUnavailable returns how many units can be evicted at once without losing the majority, but at least one.
+// maxUnavailable returns how many units can be evicted at once while a majority of Sentinels stays up. The result is at least 1.
 func maxUnavailable(units int) int { return max(1, (units-1)/2) }
 
 func budgetName(c *config.Cluster) string { return c.App + "-majority" }
 
-// reconcileBudget creates or updates the application's PodDisruptionBudget. A user-created budget takes precedence, because Kubernetes
-// never evicts a pod that two budgets select.
+// reconcileBudget creates or updates the application's PodDisruptionBudget. If a user's own budget selects the same pods, the
+// charm's budget is deleted instead, because Kubernetes never evicts a pod that two budgets select.
 func reconcileBudget(ctx context.Context, api *kube.Client, c *config.Cluster, limit int) error {
 	pods, err := api.Pods(ctx)
 	if err != nil {
@@ -43,7 +43,7 @@ func reconcileBudget(ctx context.Context, api *kube.Client, c *config.Cluster, l
 		return nil
 	case own < 0:
 		labels := kube.Fields{kube.NameLabel: c.App}
-		// Share the pod's owner, so that the budget is deleted with the application.
+		// Copy the pod's owner reference (the StatefulSet), so that the budget is deleted with the application.
 		metadata := kube.Fields{"name": name, "labels": labels, "ownerReferences": pod.Metadata.OwnerReferences}
 		return api.CreateBudget(ctx, metadata, kube.Fields{
 			"selector":       kube.Fields{"matchLabels": labels},

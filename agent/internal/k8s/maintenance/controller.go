@@ -18,8 +18,8 @@ import (
 )
 
 const (
-	// Polling interval of the lowest-numbered unit, and of all units during a refresh. It is short because the StatefulSet
-	// partition must be raised before the first refreshed pod is ready, or Kubernetes would replace the next pod.
+	// How often the lowest-numbered unit polls the StatefulSet; during a refresh, all units poll this often. A new refresh must
+	// be noticed quickly: unless an agent raises the partition, Kubernetes replaces the second pod as soon as the first is ready.
 	activeInterval   = time.Second
 	observerInterval = 5 * time.Second
 	// Interval between checks of the nodes, the disruption budget and the owner references.
@@ -39,7 +39,7 @@ type controller struct {
 	api                                *kube.Client
 	statefulSet, budget, nodes, owners denialBackoff
 	published                          Report
-	blocksEvictions, hasBlocked        bool // whether evictions should be blocked, and whether the budget blocks them
+	blocksEvictions, hasBlocked        bool // whether pod evictions should be blocked, and whether this agent has blocked them
 	failures                           errlog.Log
 }
 
@@ -109,7 +109,7 @@ func (k *controller) syncRefresh(ctx context.Context, report *Report) {
 // syncBudget reconciles the PodDisruptionBudget. Normally only the lowest-numbered unit does this. During a refresh, any unit may
 // block or unblock evictions, because the lowest-numbered pod may be the one being replaced.
 func (k *controller) syncBudget(ctx context.Context, isDue bool) {
-	// While evictions are blocked, check on every pass, because an older agent may unblock them.
+	// While evictions are blocked, reconcile on every pass, because an agent of an older charm revision may reset the budget.
 	if !k.blocksEvictions && !k.hasBlocked && (!isDue || !isLowestUnit(k.cluster)) {
 		return
 	}
@@ -140,7 +140,7 @@ func (k *controller) syncNodes(ctx context.Context, report *Report) {
 	}
 }
 
-// syncOwners restores missing owner references. It runs in every pod, in case the lowest one is down.
+// syncOwners restores missing owner references. Every unit does this, because the lowest-numbered unit may be down.
 func (k *controller) syncOwners(ctx context.Context, report Report) {
 	if !report.Forbidden {
 		err := k.owners.try(func() error { return restoreOwners(ctx, k.api, k.cluster) })
@@ -148,7 +148,8 @@ func (k *controller) syncOwners(ctx context.Context, report Report) {
 	}
 }
 
-// isOnlyNode reports whether name is the only known node. Without trust, only nodes that run a pod of this model are visible.
+// isOnlyNode reports whether the named Kubernetes node is the only node in the cluster. Without "juju trust" nodes cannot be
+// listed, so it reports instead whether all pods of the Juju model run on that node.
 func (k *controller) isOnlyNode(ctx context.Context, name string, pods []kube.Pod, isTrusted bool) (bool, error) {
 	if !allRunOn(name, pods) {
 		return false, nil

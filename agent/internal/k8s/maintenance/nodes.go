@@ -7,7 +7,7 @@ import (
 	"pod-agent/internal/k8s/kube"
 )
 
-// SharedNode is a node whose loss would leave no majority of Sentinels.
+// SharedNode is a Kubernetes node that runs a majority of the units. If that node fails, too few Sentinels remain for a failover.
 type SharedNode struct {
 	Name       string   `json:"name"`
 	Pods       []string `json:"pods"`

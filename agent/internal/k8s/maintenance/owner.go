@@ -17,15 +17,16 @@ type orphan struct {
 	adopt    func(context.Context, kube.Metadata, kube.StatefulSet) error
 }
 
-// restoreOwners makes the StatefulSet the owner of the charm's Services and budget where they have none. "juju
-// application-storage" recreates the StatefulSet, which orphans them, and they would outlive the application.
+// restoreOwners adds a missing owner reference to the charm's Services and PodDisruptionBudget, with the StatefulSet as the
+// owner. The references are lost when "juju application-storage" recreates the StatefulSet. Without an owner, these objects would
+// remain after the application is removed.
 func restoreOwners(ctx context.Context, api *kube.Client, c *config.Cluster) error {
 	orphans, listErr := findOrphans(ctx, api, c)
 	if len(orphans) == 0 {
 		return listErr
 	}
-	// Read the StatefulSet last, and from the API rather than from a pod's owner reference, which may be stale. If a deleted
-	// StatefulSet became the owner, Kubernetes would garbage-collect the Service, and a load balancer would lose its address.
+	// Fetch the StatefulSet just before using it; a pod's owner reference could still point to the deleted StatefulSet.
+	// Kubernetes would garbage-collect a Service whose owner is deleted, and the Service's load balancer address would be lost.
 	owner, err := api.StatefulSet(ctx)
 	if err != nil || owner.Metadata.DeletionTimestamp != "" {
 		return err
@@ -34,14 +35,15 @@ func restoreOwners(ctx context.Context, api *kube.Client, c *config.Cluster) err
 		switch failed := each.adopt(ctx, each.metadata, owner); {
 		case failed == nil:
 			slog.Info("owner: restored", "name", each.metadata.Name)
-		case !kube.HasCode(failed, http.StatusConflict): // On conflict, another agent has done it or the next pass retries.
+		case !kube.HasCode(failed, http.StatusConflict): // Ignore a conflict: the next pass retries if the owner is still missing.
 			err = cmp.Or(err, failed)
 		}
 	}
 	return cmp.Or(listErr, err)
 }
 
-// findOrphans lists the charm's Services and budget that have no owner. On error it returns partial results.
+// findOrphans lists the charm's Services and PodDisruptionBudget that have no owner reference. On error it returns partial
+// results.
 func findOrphans(ctx context.Context, api *kube.Client, c *config.Cluster) ([]orphan, error) {
 	var found []orphan
 	services, servicesErr := api.AllServices(ctx)

@@ -34,15 +34,16 @@ type podState struct {
 	isTerminating bool
 	waitPhase     Phase // why the refresh waits for this pod (Starting or Syncing); empty if it does not
 
-	// Whether Juju has stopped running hooks in this pod. Its uniter exits on startup in a pod that predates the last refresh.
-	// That happens when a pod at the old revision is recreated, or when its unit agent reconnects to the controller.
+	// Whether Juju has stopped running hooks in this pod. After "juju refresh", Juju's uniter cannot restart in a pod that still
+	// has the old revision. Hooks therefore stop if such a pod is recreated, or if its unit agent reconnects to the controller.
 	lacksHooks bool
 	// Whether the pod cannot start Redis until it gets the new revision, because it runs no hooks or its revision was rolled
 	// back.
 	isStranded bool
 }
 
-// strategy is the desired update strategy of the StatefulSet, with the phase of the refresh and the pod that it is waiting for.
+// strategy is the desired update strategy of the StatefulSet, plus the phase of the refresh and the pod that the refresh waits
+// for.
 type strategy struct {
 	partition int   // a partition, or the constant onDelete
 	phase     Phase // stage of the refresh; empty if no pod is left to replace
@@ -53,7 +54,8 @@ type strategy struct {
 // order, because lowering the partition would also replace all higher-numbered pods.
 const onDelete = -1
 
-// next returns the index of the highest pod that is not refreshed, or -1.
+// next returns the index of the next pod to refresh, which is the highest-numbered pod with an old revision, or -1 if no pod is
+// left.
 func (r rollout) next() int {
 	for index, pod := range slices.Backward(r.pods) {
 		if !pod.isRefreshed {
@@ -63,9 +65,11 @@ func (r rollout) next() int {
 	return -1
 }
 
-// decide returns the desired update strategy. The highest-numbered pod may always be replaced, so a rollback starts immediately.
-// Each further pod is replaced only when the refreshed pods are in sync and the old pods are up. If the next pod is down itself,
-// it does not wait for other old pods, because the refresh may be what fixes them.
+// decide returns the desired update strategy of the StatefulSet.
+//
+// The highest-numbered pod may always be replaced, so that a rollback starts immediately. Each further pod is replaced only when
+// the refreshed pods are in sync and the old pods are up. As an exception, a pod that is already down is replaced even if other
+// old pods are down too, because the new revision may be the fix.
 func (r rollout) decide() strategy {
 	for _, pod := range r.pods {
 		if pod.isStranded {
@@ -83,7 +87,8 @@ func (r rollout) decide() strategy {
 		return strategy{partition: min(r.idlePartition(), highest)}
 	}
 	released := strategy{next, Replacing, r.pods[next].name}
-	// A pod that is terminating would come back with the old revision if the partition rose above it.
+	// Skip the health checks for the highest-numbered pod and for a pod whose replacement has begun. Raising the partition above
+	// a terminating pod would make Kubernetes recreate that pod with the old revision.
 	if next == highest || next == r.partition || next > r.partition && r.pods[next].isTerminating {
 		return released
 	}
@@ -102,14 +107,17 @@ func (r rollout) isPausedAfterFirst() bool { return r.pause == config.PauseFirst
 
 // mayChange reports whether this pod's agent may change the update strategy.
 //
-// During a refresh all agents may, so that no single pod is required. They cannot conflict, because none raises the partition
-// again once it allows the next pod to be replaced. However, a refreshed pod is never the first to raise the partition, as its
-// agent may be incompatible with the old revision. Outside a refresh only the lowest-numbered unit may, because units see option
-// changes at different times.
+// Outside a refresh, only the lowest-numbered unit changes the strategy. Units see a config change at different times, and would
+// otherwise undo each other's updates.
+//
+// During a refresh, every agent may change the strategy, so that the refresh does not depend on one pod. The agents cannot
+// conflict, because no agent takes back the permission to replace the next pod. However, an agent in a refreshed pod waits until
+// another agent has raised the partition above 0, because the new agent may be incompatible with the old charm revision.
 func (r rollout) mayChange(pod string, isLowest bool) bool {
 	at := slices.IndexFunc(r.pods, func(p podState) bool { return p.name == pod })
 	if at >= 0 && r.pods[at].isStranded {
-		// The agent would delete its own pod, possibly leaving no agent to revert OnDelete.
+		// This pod must be deleted to recover. If its own agent did that, there might be no agent left to switch the strategy
+		// from OnDelete back to RollingUpdate.
 		return false
 	}
 	isOld := at >= 0 && !r.pods[at].isRefreshed
@@ -128,9 +136,11 @@ func (r rollout) idlePartition() int {
 		// recreated with the old revision.
 		return 0
 	case r.pause.Pauses():
-		// Set the partition in advance, so that the pause works even if no agent can reach the API when a refresh starts.
+		// Raise the partition before any refresh starts. The next refresh then pauses after the first pod, even if no agent can
+		// reach the Kubernetes API at that time.
 		return max(0, r.staying-1)
 	}
-	// Use 0, because a higher partition could not be lowered if "juju trust" were revoked, and would block the next refresh.
+	// No pause is configured, so leave the partition at 0. If "juju trust" were revoked, the agent could not lower a higher
+	// partition, and the next refresh would be stuck.
 	return 0
 }

@@ -112,7 +112,7 @@ func TestRefreshIsDerivedFromStatefulSetAndPods(t *testing.T) {
 	set := parse[kube.StatefulSet](t, `{
 		"spec": {"replicas": 3, "updateStrategy": {"rollingUpdate": {"partition": 2}}},
 		"status": {"currentRevision": "old", "updateRevision": "new"}}`)
-	// The pod in the middle is missing, and comes back with the old revision.
+	// Pod db-1 is missing. It is below the partition, so Kubernetes will recreate it with the old revision.
 	pods := parse[[]kube.Pod](t, `[
 		{"metadata": {"name": "db-0", "labels": {"controller-revision-hash": "old", "redis-k8s/resumed-revision": "old"}},
 		 "spec": {"containers": [{"name": "charm", "image": "base"}, {"name": "redis", "image": "redis:7.2"}]}},
@@ -133,7 +133,7 @@ func TestRefreshIsDerivedFromStatefulSetAndPods(t *testing.T) {
 func TestPodIsReplacedEarlyOnlyIfJujuCannotStartIt(t *testing.T) {
 	const before, after = `{"running": {"startedAt": "2026-01-01T10:00:00Z"}}`, `{"running": {"startedAt": "2026-01-01T12:00:00Z"}}`
 	const waiting = `{"waiting": {}}`
-	const labelled = before + " " // the container runs, and the pod has noHooksLabel
+	const labelled = before + " " // same JSON as the "before" state; the space tells the loop below to add noHooksLabel
 	began := time.Date(2026, 1, 1, 11, 0, 0, 0, time.UTC)
 	set := parse[kube.StatefulSet](t, `{
 		"spec": {"replicas": 2, "template": {"spec": {"initContainers": [{"args": ["init", "--charm-modified-version", "2"]}]}}},

@@ -39,8 +39,8 @@ func probePod(ctx context.Context, c *config.Cluster, pods []kube.Pod, name stri
 	return probe{isNew: info.Uptime < c.Limits.ReadinessDelay}
 }
 
-// hasNoRedis reports whether Redis is definitely down and no agent is about to restart it. Timeouts and error replies do not
-// count, because a true result can get the pod deleted.
+// hasNoRedis reports whether the pod's Redis is definitely down and no agent is about to restart it. The pod may be deleted as a
+// result, so only a stopped container or a refused connection counts as down. A timeout or an error reply does not.
 func hasNoRedis(pod kube.Pod, found probe, began time.Time) bool {
 	if pod.IsTerminating() {
 		return false

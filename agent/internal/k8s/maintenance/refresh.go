@@ -35,7 +35,7 @@ type Refresh struct {
 	OldImage     string   `json:"oldImage"` // Redis image before the refresh; empty if it is unchanged
 }
 
-// observation is a rollout plus the Kubernetes objects and probes that it was derived from.
+// observation is the state of a refresh, together with the Kubernetes objects and health probes that the state was derived from.
 type observation struct {
 	rollout
 	set      kube.StatefulSet
@@ -48,7 +48,7 @@ type observation struct {
 func reconcilePartition(ctx context.Context, api *kube.Client, c *config.Cluster) (observation, error) {
 	seen, err := observe(ctx, api, c)
 	if err == nil && seen.mayChange(config.PodOf(c.Host), isLowestUnit(c)) {
-		// On a conflict with another agent, the next pass sees that agent's change.
+		// Ignore a conflict: another agent has updated the StatefulSet first, and the next pass reads the new state.
 		if err = seen.apply(ctx, api); kube.IsOutdated(err) {
 			err = nil
 		}
@@ -56,9 +56,9 @@ func reconcilePartition(ctx context.Context, api *kube.Client, c *config.Cluster
 	return seen, err
 }
 
-// blocksEvictions reports whether evictions must be blocked, which is when a refresh is in progress and some pod could not become
-// primary. The usual disruption budget is not enough: Kubernetes counts a new pod as ready for 30 s even without Redis, and would
-// evict another pod meanwhile.
+// blocksEvictions reports whether all pod evictions must be blocked. That is the case during a refresh, while any pod is not
+// ready to become primary. The usual PodDisruptionBudget would not prevent a second pod from going down, because Kubernetes
+// counts a new pod as ready for 30 s even if its Redis is not running.
 func (o observation) blocksEvictions() bool {
 	return slices.ContainsFunc(o.probes, func(p probe) bool { return !p.canTakeOver() })
 }
@@ -100,7 +100,8 @@ func (o observation) predatesRefresh(pod kube.Pod) bool {
 	return pod.Spec.CharmVersion() != o.set.Spec.Template.Spec.CharmVersion()
 }
 
-// labelStoppedHooks labels this pod if its uniter has stopped, which other pods cannot detect themselves.
+// labelStoppedHooks sets noHooksLabel on this pod if Juju's uniter has stopped here. Agents in other pods rely on the label,
+// because they cannot check this pod's uniter.
 func (o observation) labelStoppedHooks(ctx context.Context, api *kube.Client, name string) error {
 	pod, exists := find(o.listed, name)
 	if !exists || pod.IsTerminating() || !o.predatesRefresh(pod) || pod.Metadata.Labels[noHooksLabel] != "" {
@@ -109,7 +110,7 @@ func (o observation) labelStoppedHooks(ctx context.Context, api *kube.Client, na
 	if runs, err := unitagent.RunsHooks(ctx); runs || err != nil {
 		return err
 	}
-	// resourceVersion prevents labelling a replacement pod.
+	// With resourceVersion, the patch fails if the pod has been recreated meanwhile, so the new pod is not labelled by mistake.
 	metadata := kube.Fields{"resourceVersion": pod.Metadata.ResourceVersion, "labels": kube.Fields{noHooksLabel: "true"}}
 	if err := api.Patch(ctx, "pods/"+name, kube.Fields{"metadata": metadata}); kube.IsOutdated(err) {
 		return nil
@@ -131,8 +132,8 @@ func Show(ctx context.Context, c *config.Cluster) (Report, error) {
 	return Report{Refresh: seen.refresh()}, nil
 }
 
-// Release lets Kubernetes replace the next pod unconditionally, and returns its name. resume also ends the pause after the first
-// unit.
+// Release lowers the StatefulSet partition so that Kubernetes refreshes the next pod, without any health check, and returns that
+// pod's name. If resume is true, a refresh that is set to pause after the first unit also continues with the remaining pods.
 func Release(ctx context.Context, c *config.Cluster, resume bool) (pod string, err error) {
 	api, seen, err := openAndObserve(ctx, c)
 	if err != nil {
@@ -228,20 +229,21 @@ func newObservation(c *config.Cluster, set kube.StatefulSet, pods []kube.Pod, be
 			}
 			isSuperseded := exists && !state.isRefreshed && pod.Revision() != set.Status.CurrentRevision
 			isDown := hasNoRedis(pod, probes[index], began) || state.isTerminating && seen.isOnDelete
-			// The highest-numbered pod is excluded, because the partition always lets Kubernetes replace it.
+			// The highest-numbered pod never counts as stranded, because the partition always lets Kubernetes replace that pod.
 			state.isStranded = (state.lacksHooks || isSuperseded) && isDown && index < set.Spec.Replicas-1
 		}
 		seen.pods = append(seen.pods, state)
 	}
-	// Report the old image only if the refresh may change it. newImage is empty until one pod has been refreshed.
+	// Omit the old Redis image if the refresh is known to keep the same image. Until a pod has been refreshed, the new image is
+	// unknown (empty), so the old image is reported.
 	if seen.oldImage == newImage {
 		seen.oldImage = ""
 	}
 	return seen
 }
 
-// refresh returns the progress of the refresh. It returns nil if all pods are refreshed, or if the StatefulSet partition is not
-// pacing the rollout, as when the old charm revision does not set a partition.
+// refresh returns the progress of the refresh, or nil if all pods are refreshed. It also returns nil if no agent is controlling
+// the rollout through the StatefulSet partition, for example because the old charm revision never sets a partition.
 func (o observation) refresh() *Refresh {
 	wanted := o.decide()
 	if o.next() < 0 || o.partition < o.next() {

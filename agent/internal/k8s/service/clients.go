@@ -11,12 +11,12 @@ import (
 
 const probeInterval = 200 * time.Millisecond
 
-// closeClientsAfterSwitch closes all client connections of a former primary once the primary Service routes to the new one,
-// however long that takes. An open connection stays with its pod, and a client that only reads or publishes gets no error from a
-// replica, so it would not notice the change.
+// closeClientsAfterSwitch runs on a former primary. It waits, with no time limit, until the primary Service routes to the new
+// primary, and then disconnects all clients so that they reconnect there. Changing a Service does not move open connections. A
+// client that only reads or publishes gets no error from a replica, so it would otherwise stay on this pod.
 func closeClientsAfterSwitch(ctx context.Context, c *config.Cluster) {
 	own := node.LocalRedis(c)
-	// An unresponsive Redis gets restarted, which disconnects its clients anyway.
+	// It is safe to give up if the local Redis does not reply: an unresponsive Redis is restarted, which disconnects its clients.
 	probe, err := own.ProbeService(ctx)
 	if probe == nil {
 		errlog.Warn(err, "primary Service: the former primary does not answer; its clients are not disconnected")

@@ -16,26 +16,26 @@ const pendingInterval = 2 * time.Second
 
 // ExternalReport tells the charm how clients outside the cluster reach the application.
 type ExternalReport struct {
-	ID         string   `json:"id"`       // ID of the config.External that was reconciled
+	ID         string   `json:"id"`       // identifies the desired state (config.External) that this report is for
 	IsKnown    bool     `json:"isKnown"`  // false if listing the Services failed; only Error is valid then
 	IsClosed   bool     `json:"isClosed"` // none of the charm's Services is exposed
 	Primary    []string `json:"primary"`  // addresses as HOST:PORT
 	Replicas   []string `json:"replicas"`
 	Pending    string   `json:"pending"`    // a Service that has no address yet
-	NeedsTrust bool     `json:"needsTrust"` // the primary has no external Service, and creating one is forbidden
+	NeedsTrust bool     `json:"needsTrust"` // the primary's external Service is missing; creating it needs "juju trust"
 	Error      string   `json:"error"`
 	IsRefused  bool     `json:"isRefused"` // Kubernetes rejected the request, so a retry is unlikely to help
 }
 
-// externalController manages the external Services. They use the same selectors as the internal ones, so a failover does not change
-// them. It runs in a separate loop, so that a slow admission webhook cannot delay pod labels.
+// externalController manages the NodePort and LoadBalancer Services. These select pods by role label, so they need no update
+// after a failover. The controller has its own loop, so that a slow admission webhook on a Service cannot delay relabelling pods.
 type externalController struct {
 	file         *reportFile
-	id           string // ID of the last config.External, if any
+	id           string // ID of the desired state (config.External) last seen; empty if there is none
 	dueAt        time.Time
 	failingSince time.Time // when reconciling started to fail; zero after a success
 	failures     errlog.Log
-	hasSearched  bool // true once findLeftovers no longer needs to run
+	hasSearched  bool // whether the search for leftover external Services is finished or unnecessary
 }
 
 func (k *externalController) run(ctx context.Context, c *config.Cluster) {
@@ -59,8 +59,9 @@ func (k *externalController) run(ctx context.Context, c *config.Cluster) {
 	}
 }
 
-// findLeftovers reports exposed Services that this agent does not manage. They may be left over from a removed application of the same
-// name, and only the leader knows whether they are wanted.
+// findLeftovers tells the charm if a charm-created external Service exists that this agent has not been told to manage. Such a
+// Service may be left over from a removed application of the same name. It is not deleted here, because only the leader unit
+// knows whether the Service is still wanted.
 func (k *externalController) findLeftovers(ctx context.Context, c *config.Cluster) {
 	isFound, err := findExternal(ctx, c)
 	k.failures.Record(stableError(err), "external Services: they cannot be listed; trying again")

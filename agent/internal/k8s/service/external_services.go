@@ -18,8 +18,8 @@ import (
 
 const (
 	clusterIP, nodePort, loadBalancer = "ClusterIP", "NodePort", "LoadBalancer"
-	// ownAnnotation marks a Service as charm-managed. It lists the annotations set through the charm option, so that they can be
-	// removed without touching those of a load balancer controller.
+	// ownAnnotation marks a Service as managed by the charm. Its value lists the annotation keys that came from the charm's
+	// config. The agent removes only listed keys, so annotations added by a load balancer controller are preserved.
 	ownAnnotation = "redis-k8s/annotations"
 )
 
@@ -73,7 +73,8 @@ func findExternal(ctx context.Context, c *config.Cluster) (bool, error) {
 	return e.isExposed(primaryRole) || e.isExposed(replicaRole), nil
 }
 
-// unexpose deletes the charm's external Services. report.IsClosed becomes true only in a later call, which finds them gone.
+// unexpose deletes the charm's external Services. It sets report.IsClosed only if no Service was exposed before this call, so a
+// deletion is confirmed by the next call.
 func (e *externalPass) unexpose(ctx context.Context, report *ExternalReport) error {
 	report.IsKnown, report.IsClosed = true, !e.isExposed(primaryRole) && !e.isExposed(replicaRole)
 	return cmp.Or(e.remove(ctx, primaryRole), e.remove(ctx, replicaRole))
@@ -115,7 +116,7 @@ func (e *externalPass) expose(ctx context.Context, report *ExternalReport) error
 	}
 	primaryErr := e.ensure(ctx, primaryRole)
 	if !isPrimaryOnly {
-		// Without trust, the replicas' Service is optional.
+		// The replicas' Service is optional, so it is not an error if creating it is denied for lack of "juju trust".
 		if replicasErr = e.ensure(ctx, replicaRole); kube.IsRBACDenied(replicasErr) {
 			replicasErr = nil
 		}
@@ -140,7 +141,8 @@ func (e *externalPass) expose(ctx context.Context, report *ExternalReport) error
 	} else if replicas != nil && len(report.Replicas) == 0 {
 		report.Pending = replicas.Metadata.Name
 	}
-	// Without "juju trust" the Service cannot be created. Ask for trust only if the user has not created one either.
+	// Without "juju trust" the agent cannot create the primary's Service. Ask for trust, unless the user has created such a
+	// Service.
 	if kube.IsRBACDenied(primaryErr) {
 		report.NeedsTrust, primaryErr = primary == nil, nil
 	}
@@ -173,7 +175,7 @@ func (e *externalPass) ensure(ctx context.Context, role string) error {
 		"name":        name,
 		"labels":      kube.Fields{kube.NameLabel: c.App, noWebhookLabel: "true"},
 		"annotations": desiredAnnotations(c, role),
-		// Share the pod's owner, so that the Service is deleted with the application.
+		// Copy the pod's owner reference (the StatefulSet), so that the Service is deleted with the application.
 		"ownerReferences": e.pods[0].Metadata.OwnerReferences,
 	}
 	err := e.api.Create(ctx, "services", service)
@@ -247,8 +249,8 @@ func (e *externalPass) addresses(ctx context.Context, service *kube.Service) ([]
 	return slices.Compact(found), nil
 }
 
-// nodeAddress returns the external address of a pod's node, or else its internal one, which needs no trust. It is empty while
-// the pod has no node.
+// nodeAddress returns the external IP of the pod's node. It falls back to the node's internal IP, which can be read without "juju
+// trust". It returns "" if the pod is not scheduled yet.
 func (e *externalPass) nodeAddress(ctx context.Context, pod kube.ScheduledPod) (string, error) {
 	if pod.Spec.NodeName == "" {
 		return "", nil

@@ -9,13 +9,14 @@ import (
 	"pod-agent/internal/util/files"
 )
 
-// reportFile is the report to the charm, shared by the internal and external Service loops.
+// reportFile is the file that tells the charm the state of the Services. The loops for internal and external Services both write
+// it.
 type reportFile struct {
 	lock    sync.Mutex
 	content struct {
 		Report
 		External *ExternalReport `json:"external,omitempty"`
-		// HasExternal is true if a charm-created Service is exposed but not managed by this agent.
+		// HasExternal is true if this agent has found a charm-created external Service that it has not been told to manage.
 		HasExternal bool `json:"hasExternal,omitempty"`
 	}
 }

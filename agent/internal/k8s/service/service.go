@@ -25,17 +25,19 @@ import (
 const (
 	roleLabel                = "role"
 	primaryRole, replicaRole = "primary", "replica"
-	// This label exempts a pod from Juju's admission webhook, which delays each change by up to 10 s while the model operator is
-	// down. The request that adds the label can be delayed too, so each pod adds it at startup rather than during a failover.
+	// This label exempts a pod from Juju's admission webhook. While Juju's model operator is down, the webhook delays every pod
+	// update by up to 10 s. The update that adds this label can be delayed too, so agents add it at startup, before any failover.
 	noWebhookLabel = "model.juju.is/disable-webhook"
 
 	// Interval for polling the local Sentinel and retrying failed API requests.
 	checkInterval = time.Second
 	// Reconcile interval while the primary is unchanged, to revert outside changes to labels and Services.
 	resyncInterval = 10 * time.Second
-	// Retry interval for creating the Services that require trust. Each denial adds to the cluster's audit log.
+	// Interval between attempts to create the APP-primary and APP-replicas Services. It is long because without "juju trust"
+	// every attempt is denied and adds an entry to the Kubernetes audit log.
 	createInterval = time.Minute
-	// How long a failure must last before it is reported, because the charm then publishes a different address to clients.
+	// How long Service updates must keep failing before the charm is told. Brief failures are not reported, because the charm
+	// reacts by giving clients a different address.
 	reportDelay = 5 * time.Second
 )
 
@@ -72,7 +74,8 @@ func Run(ctx context.Context, cluster *config.Cluster) error {
 }
 
 func (k *controller) run(ctx context.Context) {
-	// The Sentinel that leads a failover publishes the first event, the others the second.
+	// Wake up as soon as the primary changes. The Sentinel that leads a failover announces the change with
+	// +failover-state-reconf-slaves, and the other Sentinels with +switch-master.
 	sentinel := node.Connect(node.LocalSentinel(k.cluster).Server, k.cluster.Limits.ReplyTimeout, "")
 	switches := sentinel.Subscribe(ctx, "+failover-state-reconf-slaves", "+switch-master").Channel()
 	for {
@@ -187,7 +190,7 @@ func (k *controller) reconcile(ctx context.Context, primary string) error {
 	}
 	if primary == c.Host && time.Since(k.createdAt) >= createInterval {
 		k.createdAt = time.Now()
-		// Create them in the background, because the admission webhook may be slow.
+		// Create missing Services in the background, because Juju's admission webhook may be slow.
 		go k.createServices(ctx, c, api, services, pod)
 	}
 	return nil
@@ -216,7 +219,7 @@ func (k *controller) createServices(
 			"spec": spec,
 		})
 		if errors.Is(err, kube.ErrForbidden) {
-			return // These Services are optional without trust.
+			return // Creating Services needs "juju trust", and the charm works without these two.
 		}
 		k.failures.Record(err, "primary Service: a Service cannot be created", "name", name)
 	}
@@ -227,7 +230,7 @@ func internalRoles(c *config.Cluster) map[string]string {
 	return map[string]string{c.App + "-primary": primaryRole, c.App + "-replicas": replicaRole}
 }
 
-// IsOwn reports whether the agent created a Service, which must then be deleted with the application.
+// IsOwn reports whether a Service is one that the agent creates. Such Services must be deleted with the application.
 func IsOwn(c *config.Cluster, service kube.Metadata) bool {
 	_, isInternal := internalRoles(c)[service.Name]
 	return isInternal && service.Labels[kube.NameLabel] == c.App ||

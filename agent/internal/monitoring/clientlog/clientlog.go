@@ -24,7 +24,7 @@ type Reader interface {
 	read(ctx context.Context, server node.Server, now time.Time) error
 }
 
-// Copy polls each reader until the server exits.
+// Copy logs the server's new SLOWLOG or ACL LOG entries by polling each reader, until the server exits.
 func Copy(ctx context.Context, server node.Server, exited <-chan struct{}, readers ...Reader) {
 	failures := make([]errlog.Log, len(readers))
 	for {
@@ -33,7 +33,8 @@ func Copy(ctx context.Context, server node.Server, exited <-chan struct{}, reade
 			return
 		case now := <-time.After(pollInterval):
 			for i, each := range readers {
-				// The supervisor already logs an unreachable, loading or busy server.
+				// Ignore errors from an unreachable, loading or busy server, because the agent's supervisor already logs those
+				// states.
 				if err := each.read(ctx, server, now); err == nil || isPersistent(err) {
 					failures[i].Record(err, "clients: slow or denied commands cannot be logged")
 				}
@@ -73,7 +74,7 @@ func (l *rateLimiter) allows(events int) bool {
 	return true
 }
 
-// at returns an element of a reply, or the zero value if there is none of that type.
+// at returns the element at index in an array reply, or the zero value if the element is missing or is not a T.
 func at[T any](reply any, index int) (value T) {
 	if list, _ := reply.([]any); index < len(list) {
 		value, _ = list[index].(T)

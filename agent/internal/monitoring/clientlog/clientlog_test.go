@@ -18,7 +18,7 @@ func TestEachDenialIsCountedOnce(t *testing.T) {
 		{[]any{entry(2, "a")}, 2},
 		{[]any{entry(2, "a")}, 0},
 		{[]any{entry(1, "b"), entry(5, "a")}, 4},
-		// After a minute Redis starts another entry of the same kind.
+		// User "a" is denied again over a minute later, so Redis adds a new ACL LOG entry instead of updating the old one.
 		{[]any{entry(1, "a"), entry(1, "b"), entry(5, "a")}, 1},
 		// The operator runs ACL LOG RESET.
 		{nil, 0},

@@ -22,8 +22,8 @@ type ACLLogReader struct {
 	limiter      rateLimiter
 }
 
-// kind is a hash of the fields that Redis groups denials by: reason, context, object and user. Entries have no ID before Redis
-// 7.2.
+// kind identifies an ACL LOG entry, since entries have no ID before Redis 7.2. It is a hash of the fields by which Redis groups
+// denials: reason, context, object and user.
 type kind [sha256.Size]byte
 
 type denial struct {
@@ -49,7 +49,7 @@ func (d *ACLLogReader) read(ctx context.Context, server node.Server, now time.Ti
 		if each.client.User == config.FencedUser {
 			continue // The agent uses this invalid user on purpose, to stop a replica from replicating.
 		}
-		// An unknown user name may be a password typed in the wrong field.
+		// Do not log a user name that Redis does not know, because it may be a password typed in the wrong field.
 		if !slices.Contains(at[[]any](replies, 1), any(each.client.User)) {
 			each.client.User = "(unknown)"
 		}

@@ -14,7 +14,8 @@ import (
 
 const (
 	slowTopic = "slow command"
-	// Commands this slow bypass the rate limit: they may cause a failover, and occur at most once a second.
+	// Commands that take at least this long are always logged, regardless of the rate limit, because they may cause a failover.
+	// They cannot flood the log, since Redis can run at most one of them per second.
 	stallThreshold = time.Second
 	// Client name of the connections that read SLOWLOG.
 	readerName = "pod-agent-slowlog"
@@ -54,7 +55,8 @@ func (s *SlowlogReader) read(ctx context.Context, server node.Server, now time.T
 	return err
 }
 
-// StallSince returns slog fields for a command that stalled Redis and finished after since. exists is false if the request fails.
+// StallSince searches SLOWLOG for a command that took at least stallThreshold and finished after the given time, and returns log
+// fields that describe the command. The bool is false if there is no such command or SLOWLOG cannot be read.
 func StallSince(ctx context.Context, server node.Server, since time.Time) (fields []any, exists bool) {
 	reply, _ := query(ctx, server, node.Command{"SLOWLOG", "GET", maxEntries})
 	entries, _ := reply.([]any)
@@ -92,8 +94,8 @@ func query(ctx context.Context, server node.Server, command node.Command) (any, 
 	return at[any](replies, 1), err
 }
 
-// isOwn reports whether a SLOWLOG entry is for one of this reader's own commands. Those are skipped: with many clients CLIENT
-// LIST is slow, and logging it would run CLIENT LIST again, endlessly.
+// isOwn reports whether a SLOWLOG entry is for a command that SlowlogReader itself sent. Such entries are not logged. Logging an
+// entry runs CLIENT LIST, which can be slow enough to create another entry, causing an endless loop.
 func isOwn(entry any) bool {
 	return at[string](entry, 5) == readerName && slices.Contains([]string{"client", "slowlog"}, commandOf(entry))
 }

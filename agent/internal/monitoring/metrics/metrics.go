@@ -36,7 +36,7 @@ func Serve(cluster *config.Cluster) error {
 		User:        m.User,
 		PasswordMap: passwords,
 		Namespace:   "redis",
-		// The exporter must not read the configuration, which contains passwords.
+		// "-" stops the exporter from sending CONFIG GET, whose reply contains passwords.
 		ConfigCommandName:            "-",
 		CaCertFile:                   m.Certificate.CAFile,
 		ClientCertFile:               m.Certificate.ClientCert,

@@ -10,7 +10,7 @@ import (
 var failoverWaiting = prometheus.NewDesc(
 	"redis_failover_waiting", "1 if this primary refuses writes because it may lack some that WAIT has confirmed.", nil, nil)
 
-// failoverQuorum collects the failover-quorum metric.
+// failoverQuorum collects the redis_failover_waiting metric.
 type failoverQuorum struct{}
 
 func (failoverQuorum) Describe(names chan<- *prometheus.Desc) { names <- failoverWaiting }

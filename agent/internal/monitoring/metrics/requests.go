@@ -9,8 +9,9 @@ import (
 	"pod-agent/internal/config"
 )
 
-// ownTargets returns the URLs that /scrape accepts: those of this pod's Redis and Sentinel. Sentinel's TLS URLs are always
-// included, because all units share one scrape job, which may not match this unit while TLS is being turned on or off.
+// ownTargets returns the target URLs that /scrape accepts, which are those of this pod's Redis and Sentinel. Sentinel's rediss://
+// URLs are accepted even if this unit has TLS off. All units share one Prometheus scrape job, so while TLS is being turned on or
+// off, the job may use rediss:// when this unit does not.
 func ownTargets(cluster *config.Cluster) []string {
 	targets := append([]string{cluster.Metrics.Address}, cluster.Metrics.Sentinels...)
 	for _, host := range []string{"127.0.0.1", cluster.Host} {
@@ -19,8 +20,8 @@ func ownTargets(cluster *config.Cluster) []string {
 	return targets
 }
 
-// restrict passes only /metrics, and /scrape with one of the targets, to the exporter library. The port needs no password, and
-// the library would connect to any address and read any key that a request names.
+// restrict wraps redis_exporter's handler to allow only two requests: /metrics, and /scrape for one of the given targets. The
+// metrics port has no authentication, so anyone could otherwise make redis_exporter connect to any address or read any key.
 func restrict(library http.Handler, targets []string) http.Handler {
 	mux := http.NewServeMux()
 	mux.HandleFunc("GET /metrics", func(w http.ResponseWriter, r *http.Request) {

@@ -12,8 +12,9 @@ import (
 
 var slowlogLength = prometheus.NewDesc("redis_slowlog_length", "Number of entries in SLOWLOG", nil, nil)
 
-// slowlog collects redis_slowlog_length in place of redis_exporter, which would also send SLOWLOG GET. The exporter's ACL forbids
-// that command, and a denial on every scrape would hide real denials and fire the RedisAccessDenied alert.
+// slowlog collects redis_slowlog_length. It replaces redis_exporter's own collector, which sends SLOWLOG GET although the
+// exporter's ACL user may not run that command. A denial on every scrape would hide real denials and fire the RedisAccessDenied
+// alert.
 type slowlog struct {
 	cluster  *config.Cluster
 	failures errlog.Log

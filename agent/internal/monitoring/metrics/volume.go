@@ -13,7 +13,8 @@ var (
 	volumeFree = prometheus.NewDesc("redis_volume_free_bytes", "Space on that volume that Redis can still use", nil, nil)
 )
 
-// volumeSpace collects volume usage. It works while Redis is down, which a full volume can cause.
+// volumeSpace collects the size and free space of the data volume. It does not query Redis, which may be down if the volume is
+// full.
 type volumeSpace struct{ failures errlog.Log }
 
 func (*volumeSpace) Describe(names chan<- *prometheus.Desc) {

@@ -20,8 +20,8 @@ func clientCertificates(c *config.Cluster) ([]tls.Certificate, error) {
 	return []tls.Certificate{certificate}, nil
 }
 
-// ServerTLS returns the TLS configuration for a port that the agent listens on. Only units connect to it, so with mutual TLS it
-// accepts only the units' client certificate.
+// ServerTLS returns the TLS configuration for a port that the agent listens on. With mutual TLS, only the units' own client
+// certificate is accepted, because no other client needs to connect to the agent.
 func ServerTLS(c *config.Cluster, certFile, keyFile string) (*tls.Config, error) {
 	certificate, err := tls.LoadX509KeyPair(certFile, keyFile)
 	if err != nil {

@@ -20,7 +20,8 @@ import (
 // Connect returns a client with one lazily opened connection. The client caches a dial error for up to a second, so use a new
 // client for each attempt when waiting for a server to start.
 //
-// Connect is not a method of Server, because exposing the client's type adds seconds to the compile time of each importer.
+// Connect is deliberately not a method of Server. A method that returns *redis.Client would add seconds to the compile time of
+// every package that imports this one.
 func Connect(s Server, timeout time.Duration, name string) *redis.Client {
 	return redis.NewClient(&redis.Options{
 		ClientName: name,
@@ -30,7 +31,7 @@ func Connect(s Server, timeout time.Duration, name string) *redis.Client {
 			defer cancel()
 			return s.Dial(ctx)
 		},
-		// The password may have changed since the command started.
+		// Reload the password for each connection, because it may have been rotated since this process started.
 		CredentialsProvider: func() (string, string) { return s.cluster.User, s.cluster.Reload().Password },
 		Protocol:            2,
 		PoolSize:            1,
@@ -45,8 +46,8 @@ func Connect(s Server, timeout time.Duration, name string) *redis.Client {
 	})
 }
 
-// Dial opens a connection, with TLS if the server uses it. Callers send the password next, so it rejects hosts that are not
-// units.
+// Dial opens a connection, with TLS if the server uses TLS. Dial refuses hosts outside this application, because callers go on to
+// send the charm's password.
 func (s Server) Dial(ctx context.Context) (net.Conn, error) { return s.dialOver(ctx, s.dialTCP) }
 
 func (s Server) dialOver(ctx context.Context, dialTCP func(context.Context) (net.Conn, error)) (net.Conn, error) {
@@ -69,8 +70,8 @@ func (s Server) dialOver(ctx context.Context, dialTCP func(context.Context) (net
 	if err != nil {
 		return nil, err
 	}
-	// Replace the default verification, because user-supplied certificates may lack host names. s.verify checks only the chain,
-	// and skips even that for this pod's own servers, whose certificate may have expired.
+	// Use s.verify instead of Go's verification, because user-supplied certificates may lack host names. s.verify checks only the
+	// certificate chain. For this pod's own servers it checks nothing, so they stay reachable with an expired certificate.
 	secure := tls.Client(connection, &tls.Config{InsecureSkipVerify: true, VerifyConnection: s.verify, Certificates: certificates})
 	if err := secure.HandshakeContext(ctx); err != nil {
 		files.CloseQuietly(connection)
@@ -79,12 +80,13 @@ func (s Server) dialOver(ctx context.Context, dialTCP func(context.Context) (net
 	return secure, nil
 }
 
-// dialTCP resolves the host again for each short attempt, because a lost pod's address may be reassigned to an unrelated pod.
+// dialTCP connects to the server, retrying after each 2 s timeout until ctx is done. Each attempt resolves the host name again,
+// because the IP address of a lost pod may be reassigned to an unrelated pod.
 func (s Server) dialTCP(ctx context.Context) (net.Conn, error) {
 	dialer := net.Dialer{Timeout: 2 * time.Second}
 	for {
-		// Read /etc/hosts directly, because Go's resolver caches it for 5 s. Other names get a trailing dot, so that the resolver
-		// does not try the search domains.
+		// Read /etc/hosts directly, because Go's resolver caches the file for 5 s. A name that is not in the file gets a trailing
+		// dot, so that the DNS lookup skips the search domains.
 		address, isKnown := hosts.Address(s.Host)
 		if !isKnown {
 			address = s.Host + "."

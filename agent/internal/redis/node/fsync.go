@@ -17,11 +17,11 @@ import (
 // FsyncSetting is the Redis setting for the AOF fsync policy.
 const FsyncSetting = "appendfsync"
 
-// readBoundary is a no-op command, hidden from MONITOR, that pads a pipeline so that Redis needs exactly two reads (16 to 20 KiB
-// each).
+// readBoundary is 24 KiB of padding to send between two commands. Redis reads 16 to 20 KiB from a socket at a time, so the two
+// commands arrive in consecutive reads. The padding is a CONFIG GET, which has no effect and does not appear in MONITOR.
 var readBoundary = resp.Encode("CONFIG", "GET", strings.Repeat("x", 24<<10))
 
-// FsyncState returns the persistence section and the value of appendfsync.
+// FsyncState returns the parsed INFO persistence and the value of appendfsync.
 func (r Redis) FsyncState(ctx context.Context) (info topology.Info, policy string, err error) {
 	replies, err := r.Query(ctx, Command{"INFO", string(Persistence)}, Command{"CONFIG", "GET", FsyncSetting})
 	if err != nil {
@@ -31,13 +31,15 @@ func (r Redis) FsyncState(ctx context.Context) (info topology.Info, policy strin
 	return topology.ParseInfo(text), topology.ParsePairs(replies[1])[FsyncSetting], nil
 }
 
-// StartFsync makes a Redis with "appendfsync no" start one background fsync. WAITAOF counts only fsyncs that Redis itself runs,
-// and no command triggers one. Do not call it while a background fsync is pending. After an error, the caller must reset
-// appendfsync.
+// StartFsync makes a Redis with "appendfsync no" start one background fsync. Do not call StartFsync while a background fsync is
+// pending. After an error, the caller must set appendfsync back to "no".
 //
-// It sets "everysec" for exactly one iteration of the event loop, at the end of which Redis writes the AOF and starts the fsync.
-// If the setting lasted longer, Redis would acknowledge writes but keep them in memory until that fsync ends. Redis reads from a
-// connection once per iteration, so the two CONFIG SET commands are sent together, laid out so that they need two reads.
+// WAITAOF counts only fsyncs that Redis itself runs, but Redis has no fsync command. StartFsync therefore sets "appendfsync
+// everysec" for exactly one iteration of Redis's event loop, which is enough to start an fsync. If "everysec" stayed on longer,
+// Redis would acknowledge new writes but not append them to the AOF until the fsync ends.
+//
+// To get this timing, the CONFIG SET commands for "everysec" and "no" are sent together, in a form that takes Redis two socket
+// reads. Redis reads from a connection once per iteration.
 func (r Redis) StartFsync(ctx context.Context) error {
 	if err := r.toggleFsync(ctx); err != nil {
 		return r.wrapError(ConfigSet(FsyncSetting, "everysec"), err)
@@ -91,7 +93,7 @@ func sendAndConfirm(connection net.Conn, replies *bufio.Reader, commands ...stri
 	return nil
 }
 
-// batchedConn holds writes back from the start of a batch until the next Read, and sends them in one system call.
+// batchedConn is a connection that buffers writes while batch is set. The next Read sends the buffer in one system call.
 type batchedConn struct {
 	net.Conn
 	batch *bytes.Buffer // writes not sent yet; nil when not batching

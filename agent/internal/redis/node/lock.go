@@ -14,11 +14,13 @@ import (
 	"pod-agent/internal/util/poll"
 )
 
-// The handover lock is a Pub/Sub subscription on the primary, so Redis releases it when the holder disconnects. A stopping pod is
-// marked by a similar subscription on its own Redis.
+// The handover lock prevents concurrent switchovers. An agent holds the lock by subscribing to a Pub/Sub channel on the primary,
+// so Redis releases the lock when that agent disconnects. Similarly, an agent marks its pod as stopping by subscribing to another
+// channel on the local Redis.
 
 const (
-	// A lock holder sends a PING at this interval. After silenceLimit without one, its pod is assumed to be gone.
+	// The holder of the handover lock sends a PING every pingInterval. If no PING arrives for silenceLimit, the holder's pod is
+	// assumed to be gone.
 	pingInterval = 500 * time.Millisecond
 	silenceLimit = 3 * time.Second
 )
@@ -45,8 +47,8 @@ func (r Redis) IsStopping(ctx context.Context) bool {
 	return err == nil && subscribed > 0
 }
 
-// DelaysExit is like IsStopping, but polls for up to a second unless Redis has exited. Other services of the pod use it, because
-// they may receive SIGTERM before the Redis service does.
+// DelaysExit reports whether the agent is keeping this Redis running while the pod terminates. The pod's other Pebble services
+// call DelaysExit after SIGTERM. The Redis service may get its SIGTERM slightly later, so DelaysExit polls for up to a second.
 func (r Redis) DelaysExit(ctx context.Context) (isStopping bool) {
 	poll.Until(time.Second, poll.Short, func() bool {
 		err := r.Ping(ctx)
@@ -57,7 +59,7 @@ func (r Redis) DelaysExit(ctx context.Context) (isStopping bool) {
 }
 
 // Subscribe subscribes to a channel under the given client name until release is called. An error means that Redis has not
-// confirmed the subscription yet. It keeps retrying, so always call release.
+// confirmed the subscription yet. Call release even after an error, because the client keeps retrying in the background.
 func (r Redis) Subscribe(ctx context.Context, channel, name string) (release func(), err error) {
 	client := Connect(r.Server, r.cluster.Limits.ReplyTimeout, name)
 	subscription := client.Subscribe(ctx, channel)
@@ -77,8 +79,8 @@ func (r Redis) Subscribe(ctx context.Context, channel, name string) (release fun
 	}, err
 }
 
-// LockHolders counts the holders of the handover lock on this Redis. It ignores clients named except, and holders older than
-// Limits.LockTTL.
+// LockHolders counts the clients that hold the handover lock on this Redis. A client is not counted if its name equals the except
+// argument, or if its connection is older than Limits.LockTTL.
 func (r Redis) LockHolders(ctx context.Context, except string) (int, error) {
 	if subscribed, err := r.subscribers(ctx, config.HandoverChannel); err != nil || subscribed == 0 {
 		return 0, err
@@ -105,7 +107,8 @@ func (r Redis) IsLocked(ctx context.Context) bool {
 	return err != nil || holders > 0
 }
 
-// LockHandover takes the handover lock on this Redis, unless it is held. Two concurrent attempts may both fail.
+// LockHandover takes the handover lock on this Redis, or fails if the lock is already held. Two concurrent attempts may both
+// fail.
 func (r Redis) LockHandover(ctx context.Context, except string) (release func(), err error) {
 	errHeld := fmt.Errorf("another handover from %s is in progress", r.Host)
 	holders, err := r.LockHolders(ctx, except)
@@ -116,7 +119,8 @@ func (r Redis) LockHandover(ctx context.Context, except string) (release func(),
 	}
 	release, subscribeErr := r.Subscribe(ctx, config.HandoverChannel, config.HandoverChannel)
 	holders, err = r.LockHolders(ctx, except)
-	// The lock is taken only if Redis confirmed this subscription. Otherwise the single holder could be another agent.
+	// A count of one holder proves that this agent has the lock only if Redis confirmed this agent's subscription. Without that
+	// confirmation, the one holder could be another agent.
 	if subscribeErr == nil && err == nil && holders == 1 {
 		return release, nil
 	}

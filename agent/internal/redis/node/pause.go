@@ -7,9 +7,9 @@ import (
 	"pod-agent/internal/config"
 )
 
-// handoverPause is the CLIENT PAUSE timeout during a switchover. It is effectively infinite, and an agent always ends the pause.
-// min-replicas-to-write is disabled meanwhile, so if the pause expired, a frozen primary could wake up and acknowledge writes
-// after being replaced.
+// handoverPause is the CLIENT PAUSE timeout during a switchover. It is effectively infinite, so that only an agent ends the
+// pause. During a switchover, nothing but the pause stops writes on the old primary. If the pause could expire, an old primary
+// that had frozen could wake up and acknowledge writes after being replaced.
 const handoverPause = 365 * 24 * time.Hour
 
 // Pause returns a CLIENT PAUSE WRITE command that expires before Sentinel would report the node down.
@@ -20,9 +20,11 @@ func Unpause() Command { return Command{"CLIENT", "UNPAUSE"} }
 
 // Suspend blocks writes on a primary, without error replies, until Resume or Demote.
 //
-// Redis checks min-replicas-to-write before CLIENT PAUSE, and would reply NOREPLICAS instead of blocking. Suspend therefore
-// disables that check with min-replicas-max-lag 0, even if another agent has raised min-replicas-to-write. It also raises that
-// setting itself, so that the primary refuses writes as soon as any agent calls Resume.
+// Redis checks min-replicas-to-write before it checks for a pause, so clients could get NOREPLICAS instead of blocking. Suspend
+// disables that check by setting min-replicas-max-lag to 0, which works whatever value another agent gives min-replicas-to-write.
+//
+// Suspend also raises min-replicas-to-write. If any agent then calls Resume, the primary refuses writes instead of accepting
+// them.
 func (r Redis) Suspend(ctx context.Context) error {
 	return r.Do(ctx,
 		ConfigSet(config.MaxLagSetting, 0),
@@ -37,7 +39,7 @@ func (r Redis) IsSuspended(ctx context.Context) bool {
 	return err == nil && maxLag == 0
 }
 
-// Resume re-enables min-replicas-to-write at its current value and unpauses writes.
+// Resume ends CLIENT PAUSE and restores min-replicas-max-lag, so that Redis enforces min-replicas-to-write again.
 func (r Redis) Resume(ctx context.Context) error {
 	return r.Do(ctx, ConfigSet(config.MaxLagSetting, r.cluster.MaxLag), Unpause())
 }

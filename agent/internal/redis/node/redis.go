@@ -167,8 +167,8 @@ func (r Redis) RaiseGuard(ctx context.Context, minimum int) error {
 	return r.SetGuard(ctx, minimum)
 }
 
-// SwapGuard sets min-replicas-to-write on a Redis that may be stalled, and returns the previous value. It pipelines CONFIG GET
-// and CONFIG SET, because a primary that wakes up would accept writes between two separate requests.
+// SwapGuard sets min-replicas-to-write on a Redis that may be stalled, and returns the previous value. CONFIG GET and CONFIG SET
+// are sent in one pipeline. With two separate requests, a primary that recovers from its stall could accept writes in between.
 func (r Redis) SwapGuard(ctx context.Context, guard int) (former int, err error) {
 	get := Command{"CONFIG", "GET", config.GuardSetting}
 	replies, err := r.queryWithin(ctx, r.cluster.Limits.SlowReplyTimeout, get, ConfigSet(config.GuardSetting, guard))
@@ -184,8 +184,10 @@ func (r Redis) IsUnfenced(ctx context.Context) bool {
 	return err == nil && guard < config.StartGuard
 }
 
-// Demote makes a Redis a replica, closes its client connections, and ends any pause. A client that only publishes or subscribes
-// would otherwise stay on the replica without noticing. It is one transaction, so that no client gets UNBLOCKED or READONLY.
+// Demote makes this Redis a replica, closes its client connections, and ends any CLIENT PAUSE.
+//
+// The connections are closed because Pub/Sub clients get no error from a replica and would never move to the new primary. CLIENT
+// KILL and REPLICAOF run in one transaction, so that no client gets an UNBLOCKED or READONLY error.
 func (r Redis) Demote(ctx context.Context, primary string) error {
 	info, err := r.Info(ctx, Replication)
 	if err != nil {
@@ -193,7 +195,7 @@ func (r Redis) Demote(ctx context.Context, primary string) error {
 	}
 	if !info.IsReplica() || info.PrimaryHost != primary {
 		follow := Command{"REPLICAOF", primary, r.cluster.RedisPort}
-		// A Redis above maxmemory refuses every transaction, unless it is paused.
+		// Send CLIENT PAUSE first, because a Redis that is over maxmemory accepts a transaction only while paused.
 		commands := []Command{Pause(r.cluster), {"MULTI"}, kill(NormalClients), kill(Subscribers), follow, {"EXEC"}}
 		replies, err := r.Query(ctx, commands...)
 		if err != nil {
@@ -209,15 +211,16 @@ func (r Redis) Demote(ctx context.Context, primary string) error {
 	return r.Resume(ctx)
 }
 
-// StepDown demotes a replaced primary and sets its replica-priority to 0. Its offset includes writes that no replica received, so
-// until it has resynced, Sentinel would otherwise prefer it in the next failover.
+// StepDown demotes an old primary after a failover, and sets its replica-priority to 0 so that Sentinel cannot promote it. Until
+// the old primary has resynced, its offset includes writes that no replica received. Sentinel prefers the highest offset, and
+// would otherwise choose this outdated Redis in the next failover.
 func (r Redis) StepDown(ctx context.Context, primary string) error {
 	demoteErr := r.Demote(ctx, primary)
 	return errlog.Join(demoteErr, r.SetPriority(ctx, config.NotEligible))
 }
 
-// TakeMasterRole runs REPLICAOF NO ONE on a primary that has been replicating from an external server or from the restore
-// command.
+// TakeMasterRole runs REPLICAOF NO ONE. It is used when the primary unit's Redis has temporarily been a replica, either to follow
+// an external server or to receive a backup during a restore.
 func (r Redis) TakeMasterRole(ctx context.Context) error {
 	return r.Do(ctx, Command{"REPLICAOF", "NO", "ONE"})
 }
@@ -259,7 +262,8 @@ func (r Redis) Disconnect(ctx context.Context, kinds ...ClientType) error {
 
 func kill(kind ClientType) Command { return Command{"CLIENT", "KILL", "TYPE", string(kind)} }
 
-// CloseAppClients is like CloseClients, but keeps agents and Sentinels connected, which preserves the handover lock.
+// CloseAppClients disconnects application clients. Replicas, Sentinels and agents stay connected, because an agent would lose the
+// handover lock along with its connection.
 func (r Redis) CloseAppClients(ctx context.Context) error {
 	var commands []Command
 	for _, kind := range []ClientType{NormalClients, Subscribers} {

@@ -111,7 +111,7 @@ func SurveySentinels(ctx context.Context, c *config.Cluster, hosts []string) ([]
 
 // QuerySentinels is like SurveySentinels, but discards the errors.
 func QuerySentinels(ctx context.Context, c *config.Cluster, hosts []string) []topology.Sentinel {
-	replies, _ := SurveySentinels(ctx, c, hosts) // An unreachable Sentinel has no vote.
+	replies, _ := SurveySentinels(ctx, c, hosts) // Callers count only the Sentinels that reply.
 	return replies
 }
 
@@ -125,8 +125,8 @@ func querySentinel(ctx context.Context, c *config.Cluster, host string) sentinel
 	return sentinelReply{state, err}
 }
 
-// FindPrimary returns the primary as soon as a majority of Sentinels agrees on it. A majority of all units is enough, and so is a
-// majority of those that are not being removed. It does not wait for the other Sentinels, which may be gone.
+// FindPrimary queries all Sentinels and returns the primary as soon as a majority agrees, without waiting for the remaining
+// replies. During a scale-down, either majority is enough: a majority of all units, or a majority of the units that stay.
 func FindPrimary(ctx context.Context, c *config.Cluster) (string, error) {
 	hosts := append(c.Others(c.Leaving...), c.Leaving...)
 	incoming := make(chan sentinelReply, len(hosts))

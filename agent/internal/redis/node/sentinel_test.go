@@ -12,7 +12,7 @@ import (
 	"pod-agent/internal/util/files"
 )
 
-// serveFakeSentinel names the given primary in every reply, until the connection closes.
+// serveFakeSentinel acts as a Sentinel that reports the given host as the primary, until the connection closes.
 func serveFakeSentinel(connection net.Conn, primary string) {
 	lines := bufio.NewReader(connection)
 	line := func() string {

@@ -9,9 +9,11 @@ import (
 )
 
 const (
-	// The kube-proxy of a client's node may apply a change a little later than that of this node.
+	// Extra wait after a Service change is seen on this Kubernetes node, because kube-proxy on other nodes may be a little
+	// slower.
 	nodeSkew = 100 * time.Millisecond
-	// kube-proxy delays the second of two quick changes by up to 1.2 s, so another node may lag this one by that much.
+	// Time for a Service change to reach every Kubernetes node. kube-proxy delays a change by up to 1.2 s if it closely follows
+	// another change.
 	serviceSettleTime = 1300 * time.Millisecond
 )
 
@@ -19,10 +21,11 @@ const (
 type ServiceProbe struct {
 	service Redis
 	former  string    // run ID of the old primary
-	since   time.Time // start of the current streak of probes that reached the new primary
+	since   time.Time // since when every probe has reached the new primary; zero if the last probe did not
 }
 
-// ProbeService returns a probe that treats this Redis as the old primary, or nil if there is no primary Service.
+// ProbeService returns a probe that detects when the primary Service stops routing to this Redis and reaches a new primary. It
+// returns nil outside Kubernetes, where there is no Service.
 func (r Redis) ProbeService(ctx context.Context) (*ServiceProbe, error) {
 	host, exists := r.cluster.ServiceHost()
 	if !exists {
@@ -35,8 +38,8 @@ func (r Redis) ProbeService(ctx context.Context) (*ServiceProbe, error) {
 	return &ServiceProbe{service: RedisAt(r.cluster, host), former: info.RunID}, nil
 }
 
-// reachesSuccessor opens connections to the Service concurrently, and reports whether all reach another primary. It returns false
-// if the request fails.
+// reachesSuccessor opens several connections to the Service at once, and reports whether all of them reach the new primary. It
+// returns false if any request fails.
 func (p *ServiceProbe) reachesSuccessor(ctx context.Context, connections int) bool {
 	misses := poll.Filter(slices.Repeat([]string{p.service.Host}, connections), func(string) bool {
 		info, err := p.service.Info(ctx, DefaultSections)
@@ -53,8 +56,8 @@ func (p *ServiceProbe) reachesSuccessor(ctx context.Context, connections int) bo
 }
 
 // RoutesOnlyToSuccessor reports whether the new primary is the Service's only endpoint, by opening 20 connections. If the old
-// primary were still an endpoint, the chance of all 20 missing it would be one in a million. Most calls return false, so the
-// first batches are small to keep those calls cheap.
+// primary were still an endpoint, all 20 would reach the new primary only once in a million tries. The connections are opened in
+// growing batches, so that the usual result, false, costs only a few connections.
 func (p *ServiceProbe) RoutesOnlyToSuccessor(ctx context.Context) bool {
 	for _, connections := range []int{1, 3, 16} {
 		if !p.reachesSuccessor(ctx, connections) {

@@ -12,8 +12,8 @@ func (r Redis) StandbyEpoch(ctx context.Context) (config.StandbyEpoch, error) {
 	return config.StandbyEpoch(number), err
 }
 
-// RaiseStandbyEpoch sets the standby epoch (the count of switches between writable and read-only) on this Redis, unless it is
-// already that high. The agent in that pod then saves it to the volume.
+// RaiseStandbyEpoch sets the standby epoch (the count of switches between writable and read-only) on this Redis, but never lowers
+// it. The agent that runs next to this Redis then saves the epoch to its volume.
 func (r Redis) RaiseStandbyEpoch(ctx context.Context, epoch config.StandbyEpoch) error {
 	known, err := r.StandbyEpoch(ctx)
 	if err != nil || known >= epoch {
@@ -28,7 +28,8 @@ func (r Redis) IsFenceRequested(ctx context.Context) (bool, error) {
 	if subscribed, err := r.subscribers(ctx, config.FenceChannel); err != nil || subscribed == 0 {
 		return false, err
 	}
-	// Check the user and age: any client can subscribe, and a lost pod's connection stays open for minutes.
+	// Count only recent connections of the standby's ACL user. Any other client could subscribe to the channel too, and the
+	// connection of a lost standby pod stays open for minutes.
 	clients, err := r.Clients(ctx, Subscribers)
 	for _, each := range clients {
 		if each.User == config.StandbyUser && each.Age <= r.cluster.Limits.LockTTL {

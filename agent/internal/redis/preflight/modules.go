@@ -24,8 +24,9 @@ type ModulesRequest struct {
 	LimitS  int      `json:"limitS"` // time limit for scanning all keys, in seconds
 }
 
-// CheckModulesOff returns why the primary's data cannot be loaded with only the modules q.After, or "" if it can. Redis does not
-// report which module owns a type, so one value of each type is restored into a temporary Redis.
+// CheckModulesOff checks whether modules can be removed safely. It returns the reason why a Redis with only the modules in
+// q.After could not load the primary's data, or "" if the data would load. Redis does not report which module owns a data type,
+// so the check copies one value of each module type into a temporary Redis.
 func CheckModulesOff(ctx context.Context, c *config.Cluster, q ModulesRequest) (reason string, err error) {
 	dir, err := newDir()
 	if err != nil {
@@ -53,7 +54,7 @@ func CheckModulesOff(ctx context.Context, c *config.Cluster, q ModulesRequest) (
 	return s.scanAll(ctx)
 }
 
-// saveEmpty writes a snapshot without keys to dir. It contains only the modules' auxiliary data.
+// saveEmpty writes an RDB file without keys to dir. The file contains only the auxiliary data that the modules always save.
 func saveEmpty(ctx context.Context, dir string, modules []string) error {
 	before, err := startHelper(ctx, dir, modules, nil)
 	if err != nil {

@@ -18,7 +18,7 @@ type SettingsRequest struct {
 	Settings []Setting `json:"settings"`
 }
 
-// Setting is a setting to validate. If Line is empty, only its default value is looked up.
+// Setting is a Redis setting to validate. An empty Line asks for the setting's default value instead.
 type Setting struct {
 	Name  string `json:"name"`
 	Value string `json:"value"`
@@ -32,7 +32,7 @@ type SettingsResult struct {
 	ModuleFault string                     `json:"moduleFault,omitempty"`
 }
 
-// AcceptedSetting is a setting's effective value after a start with all settings.
+// AcceptedSetting describes a valid setting. Value is what CONFIG GET returns once Redis has started with all requested settings.
 type AcceptedSetting struct {
 	Value  string `json:"value"`
 	IsLive bool   `json:"isLive"` // can be changed with CONFIG SET
@@ -43,8 +43,9 @@ var (
 	setPrefix   = regexp.MustCompile(`^ERR (CONFIG SET failed \(.*?\) - )?`)
 )
 
-// CheckSettings first applies each setting with CONFIG SET on a temporary Redis, to report all errors rather than only the first.
-// It then starts a second one with all settings, as a unit would.
+// CheckSettings validates Redis settings in two steps. First it tries each setting with CONFIG SET on a temporary Redis, which
+// finds every invalid setting rather than only the first. Then it starts another temporary Redis with all the settings in its
+// configuration, as a unit would.
 func CheckSettings(ctx context.Context, q SettingsRequest) (SettingsResult, error) {
 	dir, err := newDir()
 	if err != nil {

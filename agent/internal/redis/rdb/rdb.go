@@ -54,7 +54,8 @@ func ParseOrigin(head []byte) Origin {
 	return Origin{string(found[1]), strings.ToUpper(name[:1]) + name[1:] + " " + string(found[3])}
 }
 
-// SyncHeadBytes is the prefix length that ParseOrigin and ParseStreamDatabase need. Every full sync is longer.
+// SyncHeadBytes is how many leading bytes of an RDB file ParseOrigin and ParseStreamDatabase need. A full sync always sends more
+// than this, so it is safe to wait for this many bytes.
 const SyncHeadBytes = 128
 
 // ParseStreamDatabase returns repl-stream-db, the database selected after a full sync, from the start of an RDB file. It defaults to

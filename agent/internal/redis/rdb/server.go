@@ -16,7 +16,7 @@ type Server string
 
 var (
 	version = regexp.MustCompile(`^(\w+) .*?v=(\S+)`)
-	// Some errors are prefixed with a location in the Redis source code.
+	// Captures the offset and message of a redis-check-rdb error, without the source code location that precedes some messages.
 	checkerError = regexp.MustCompile(`--- RDB ERROR DETECTED ---\n\[offset (\d+)\] (?:Internal error in RDB reading .*? -> )?(.*)`)
 	// Matches the log line for a failed replicated command. The arguments are user data, so they are not captured.
 	failedCommand = regexp.MustCompile(`sending an error to its \w+: '-?(.*?)(?:, with args beginning .*)?' after processing the command '(.*?)'`)
@@ -57,8 +57,11 @@ func (s Server) RDBChecker() string { return strings.TrimSuffix(string(s), "-ser
 // AOFChecker returns the executable that checks AOFs.
 func (s Server) AOFChecker() string { return strings.TrimSuffix(string(s), "-server") + "-check-aof" }
 
-// CanRead reports whether this server can load an RDB format, by running its checker on an empty file. Valkey's checker accepts
-// more formats than its server, and prints a hint in that case. If the check cannot run, CanRead returns true.
+// CanRead reports whether this server can load an RDB format. It runs redis-check-rdb or valkey-check-rdb on an RDB file of that
+// format with no keys. If the tool cannot be run, CanRead returns true.
+//
+// valkey-check-rdb also accepts formats that the Valkey server rejects. It then prints "rdb-version-check relaxed", so that
+// output counts as a failure.
 func (s Server) CanRead(format string) bool {
 	checker, err := exec.LookPath(s.RDBChecker())
 	if err != nil {
@@ -72,16 +75,17 @@ func (s Server) CanRead(format string) bool {
 	return err == nil && !strings.Contains(string(output), "rdb-version-check relaxed")
 }
 
-// CheckReadable is like CanRead, but returns an error that names both servers.
+// CheckReadable returns an error if this server cannot load data of the given origin. The error names this server and the server
+// that wrote the data.
 func (s Server) CheckReadable(origin Origin) error {
 	if s.CanRead(origin.Format) {
 		return nil
 	}
-	version, _ := s.Version() // Falls back to the executable's name.
+	version, _ := s.Version() // On error, the message uses the executable's name instead.
 	return fmt.Errorf("%s cannot read the data of %s", cmp.Or(version, string(s)), origin)
 }
 
-// CheckerCause extracts the error from the RDB checker's output, where it follows a heading and precedes the statistics.
+// CheckerCause extracts the error message from the output of redis-check-rdb. It falls back to the last line and the exit status.
 func CheckerCause(output string, exit error) string {
 	if found := checkerError.FindStringSubmatch(output); found != nil {
 		return fmt.Sprintf("%s, at byte %s", strings.TrimSpace(found[2]), found[1])

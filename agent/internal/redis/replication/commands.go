@@ -12,12 +12,13 @@ import (
 	"pod-agent/internal/redis/resp"
 )
 
-// Sentinel hello messages are replicated, so the relay renames their channel to keep the two sets of Sentinels apart. Both names
-// have the same length, which preserves offsets.
+// The source's replication stream includes the hello messages of the source's Sentinels. The relay renames their Pub/Sub channel,
+// so that this application's Sentinels do not discover the source's. Both names have the same length, so replication offsets do
+// not change.
 const helloChannel, renamedChannel = config.HelloChannel, "__upstream__:hello"
 
-// Tail tracks the range of offsets relayed since the last write command, which holds only traffic such as PING. The zero value is
-// ready to use and safe for concurrent use.
+// Tail tracks the range of replication offsets relayed since the last write command. That range contains only commands that
+// change no data, such as PING. The zero value is ready to use, and Tail is safe for concurrent use.
 type Tail struct {
 	lock sync.Mutex
 	span topology.Span
@@ -46,8 +47,8 @@ func (t *Tail) advance(size int, mayWrite bool) {
 
 // forwardCommands copies a replication stream byte for byte, except that it renames the Sentinel hello channel.
 //
-// It stops forwarding after a SELECT of a nonexistent database, because Redis would apply later commands to the previous
-// database. The failed SELECT then appears in INFO like any other failed command.
+// If the stream selects a database that the local Redis does not have, that SELECT is the last command forwarded. Redis would
+// otherwise apply the following writes to the wrong database. Redis counts the failed SELECT in INFO, like any other error.
 func forwardCommands(to io.Writer, from io.Reader, databases int, tail *Tail) error {
 	output := bufio.NewWriterSize(to, bufferBytes)
 	input := bufio.NewReaderSize(flushingReader{from, output}, bufferBytes)
@@ -62,12 +63,14 @@ func forwardCommands(to io.Writer, from io.Reader, databases int, tail *Tail) er
 			continue
 		}
 		if isInTransaction {
-			// The SELECT was only queued. Run it outside the transaction, because EXEC would also run the other commands.
+			// Inside MULTI, Redis has only queued the invalid SELECT. Discard the transaction and resend the SELECT alone, so
+			// that Redis records the error without running the transaction's other commands.
 			if _, err := output.WriteString(resp.Encode("DISCARD") + resp.Encode("SELECT", strconv.Itoa(command.database))); err != nil {
 				return err
 			}
 		}
-		// Keep the link open so that Redis reads the SELECT. The supervisor then stops replication.
+		// Drop the rest of the stream, but keep the connection open so that Redis reads the invalid SELECT. The agent's
+		// supervisor notices the resulting error and stops replication.
 		for err == nil {
 			_, err = input.Discard(bufferBytes)
 		}
@@ -132,7 +135,8 @@ func nonWriteNamed(word []byte) string {
 	return ""
 }
 
-// forwardHeader copies a line such as "*3", and returns its number and its size. An empty line has the number 0.
+// forwardHeader copies a RESP header line such as "*3". It returns the number in the line (0 for an empty line) and the line's
+// length in bytes.
 func forwardHeader(output *bufio.Writer, input *bufio.Reader, kind byte) (number, size int, err error) {
 	line, err := input.ReadSlice('\n')
 	if err != nil {
@@ -160,7 +164,7 @@ func forwardBytes(output *bufio.Writer, input *bufio.Reader, count int) error {
 	return nil
 }
 
-// flushingReader flushes output before each read, which may block.
+// flushingReader flushes output before each read, so that buffered data is not delayed while the read blocks.
 type flushingReader struct {
 	from   io.Reader
 	output *bufio.Writer

@@ -9,8 +9,9 @@ import (
 	"pod-agent/internal/redis/node"
 )
 
-// PrimaryLogin returns the password and TLS configuration (nil for plain text) needed to act as the primary of replica. It uses
-// the local Redis's certificate, because other units' certificate files are not in this pod.
+// PrimaryLogin returns what the agent needs to act as a primary for the given replica: the password that the replica will send,
+// and a server TLS configuration (nil for plain text). The certificate is always the local Redis's, because this pod does not
+// have other units' certificate files.
 func PrimaryLogin(ctx context.Context, c *config.Cluster, replica node.Redis) (password string, _ *tls.Config, err error) {
 	settings, err := replica.Settings(ctx, "masterauth", "tls-replication")
 	if err != nil || settings["tls-replication"] != "yes" {

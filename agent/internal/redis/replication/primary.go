@@ -13,7 +13,8 @@ import (
 )
 
 const (
-	// StallTimeout is how long Redis may take to connect. If a transfer stalls for this long, Redis keeps its old data.
+	// StallTimeout is how long the agent, acting as a primary, waits for Redis to connect. A restore is also abandoned if its
+	// transfer makes no progress for this long, and Redis then keeps its old data.
 	StallTimeout = 5 * time.Second
 
 	blockBytes = 1 << 20
@@ -30,7 +31,8 @@ type Source struct {
 	Timeout   time.Duration
 }
 
-// Serve sends the file once, to the first client with the password. It sends the last block only if beforeLastBlock succeeds.
+// Serve sends the RDB file to the first replica that authenticates. It calls beforeLastBlock just before the end of the file, and
+// aborts the transfer if that call fails.
 func (s *Source) Serve(beforeLastBlock func() error) error {
 	if err := s.Port.SetDeadline(time.Now().Add(StallTimeout)); err != nil {
 		return err

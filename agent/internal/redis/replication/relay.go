@@ -19,7 +19,7 @@ import (
 )
 
 const (
-	// Longer than repl-timeout, so Redis closes an idle link first.
+	// Read and write timeout of relayed connections. It is longer than repl-timeout, so that Redis closes an idle link first.
 	idleTimeout = 2 * time.Minute
 	bufferBytes = 64 << 10
 	// Size limits for commands from a replica.
@@ -27,7 +27,7 @@ const (
 	maxInfoBytes           = 1 << 20
 )
 
-// Upstream is a connection on which the agent acts as a replica of the source.
+// Upstream is a connection to the source (the external Redis that this application replicates), with the agent acting as replica.
 type Upstream struct {
 	connection net.Conn
 	link       primaryLink
@@ -65,7 +65,8 @@ func (u *Upstream) Info() (topology.Info, error) {
 	return topology.ParseInfo(string(text)), nil
 }
 
-// CheckPermission returns an error if the user may not run PSYNC. It sends an invalid offset, so Redis 7 and later start no full sync.
+// CheckPermission returns an error if the ACL user may not run PSYNC. The test PSYNC has an invalid offset, so that Redis 7 and
+// later reject it instead of starting a full sync.
 func (u *Upstream) CheckPermission() error {
 	if _, err := u.link.query("PSYNC", "?", "none"); err != nil && !strings.Contains(err.Error(), "not an integer") {
 		return err
@@ -152,7 +153,8 @@ type Relay struct {
 	To   *Downstream
 	// CheckFullSync can reject a full sync before any of it is forwarded.
 	CheckFullSync FullSyncCheck
-	// HidesOffset reports whether to always acknowledge offset 0 for this replication ID, so that WAIT never counts the relay.
+	// HidesOffset reports whether the relay should send REPLCONF ACK 0 instead of the real offset for this replication ID. WAIT
+	// on the source then never counts the relay as a replica that has received a write.
 	HidesOffset func(replID string) bool
 	// Databases is the number of databases of the local Redis.
 	Databases int
@@ -199,7 +201,7 @@ func startOf(psync []string, reply string) topology.Position {
 	if _, err := fmt.Sscanf(strings.Join(psync[1:], " ")+reply, "%s %d+CONTINUE %s", new(string), &start.Offset, &start.ReplID); err != nil {
 		return topology.Position{}
 	}
-	start.Offset-- // The PSYNC offset is that of the next byte.
+	start.Offset-- // PSYNC carries the offset of the next byte wanted, which is one past the last byte received.
 	return start
 }
 
@@ -223,8 +225,8 @@ func (r *Relay) forwardFullSync(replica io.Writer) error {
 	return err
 }
 
-// forwardAcks forwards the local Redis's REPLCONF ACKs upstream. When Redis disconnects, it closes the upstream
-// connection, which makes Run return an error.
+// forwardAcks forwards the local Redis's REPLCONF ACKs to the source. When the local Redis disconnects, forwardAcks closes the
+// connection to the source, which makes Run return an error.
 func (r *Relay) forwardAcks() {
 	defer files.CloseQuietly(r.From.connection)
 	for {
@@ -232,7 +234,7 @@ func (r *Relay) forwardAcks() {
 		if err != nil {
 			return
 		}
-		// Redis sends empty lines while it loads.
+		// While Redis loads an RDB file, it sends empty lines as keepalives. Forward those too.
 		text := "\n"
 		if len(words) > 0 {
 			r.hasAcknowledged.Store(true)

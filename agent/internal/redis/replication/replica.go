@@ -58,7 +58,7 @@ func newPrimaryLink(connection net.Conn, limit time.Duration) primaryLink {
 // handshakeOptions holds the parameters of the replica handshake.
 type handshakeOptions struct {
 	user, password string
-	port           int      // announced port, which identifies this kind of replica in INFO
+	port           int      // sent as REPLCONF listening-port; distinguishes this connection from real replicas in INFO
 	options        []string // REPLCONF arguments
 	valkeyVersion  string
 }
@@ -81,8 +81,8 @@ func (l primaryLink) handshake(g handshakeOptions) error {
 		}
 	}
 	if g.valkeyVersion != "" {
-		// Without REPLCONF version, Valkey 9 sends the Valkey 7 format and fails on values that it cannot encode. Servers that
-		// reject the option have only one format.
+		// Without REPLCONF version, Valkey 9 sends the RDB format of Valkey 7, which cannot encode all values. An error reply is
+		// harmless: a server that does not know this option always sends its own format.
 		if _, err := l.query("REPLCONF", "version", g.valkeyVersion); err != nil && !IsErrorReply(err) {
 			return err
 		}

@@ -5,7 +5,7 @@ import "bytes"
 const (
 	// Maximum length of a header line such as "*3".
 	maxHeaderBytes = 24
-	// Longer than any command name, channel or number that callers match.
+	// How many bytes of an argument the scanner keeps. This is enough for any command name, channel or number that callers check.
 	keptWordBytes = 32
 )
 
@@ -24,11 +24,12 @@ func (c Command) Is(name string) bool {
 type Scanner struct {
 	command        Command
 	header         []byte // the start of a line that continues in the next block
-	words, started int    // number of arguments, and of argument headers read so far
+	words, started int    // how many arguments the current command has, and how many of them have begun
 	left           int    // unread bytes of the current argument, including CRLF
 }
 
-// Scan consumes a block and calls use for each completed command. use must not retain Command.Words.
+// Scan parses the next block of the stream and passes each completed command to the callback, which must not retain
+// Command.Words.
 func (s *Scanner) Scan(block []byte, use func(Command) error) (err error) {
 	for len(block) > 0 {
 		var size int

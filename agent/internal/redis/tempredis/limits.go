@@ -12,14 +12,15 @@ import (
 	"pod-agent/internal/util/poll"
 )
 
-// Share of the container's memory that a temporary Redis may use. The rest is for Sentinel, the agent, and growth between checks.
+// Percentage of the container's memory that a temporary Redis may use. The rest is left for Sentinel and the agent, and as a
+// margin because memory use is only checked periodically.
 const memoryPercent = 85
 
 // MemoryBudget returns how many bytes a temporary Redis may use in this container, or 0 if unlimited.
 func MemoryBudget() int64 { return image.MemoryLimit() * memoryPercent / 100 }
 
-// EnforceLimits kills the server before it exhausts the container's memory or the volume, and returns when it exits. An OOM kill
-// would hit the whole container, and a full volume makes Redis refuse writes.
+// EnforceLimits watches the temporary Redis until it exits, and kills it if memory or disk space runs low. Otherwise an OOM kill
+// would hit the whole container, or a full volume would make the unit's real Redis refuse writes.
 func (s *Server) EnforceLimits(spareBytes int64) {
 	for budget := MemoryBudget(); !s.HasExited(); time.Sleep(poll.Fast) {
 		if budget > 0 && residentBytes(s.process.Pid) > budget {
@@ -31,7 +32,7 @@ func (s *Server) EnforceLimits(spareBytes int64) {
 	}
 }
 
-// abort kills the server and records the reason for Failure.
+// abort kills the server and stores the reason, which the Failure method later returns.
 func (s *Server) abort(reason error) {
 	s.abortReason.Store(&reason)
 	s.kill()

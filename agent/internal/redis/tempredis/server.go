@@ -67,7 +67,8 @@ func Start(o Options) (*Server, error) {
 		return nil, err
 	}
 	command.Stderr = command.Stdout
-	// Pdeathsig fires when the parent thread exits, so pin the thread.
+	// Linux sends Pdeathsig to Redis when the thread that started Redis exits. Lock this goroutine to its thread to keep that
+	// thread alive.
 	runtime.LockOSThread()
 	command.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL}
 	if err := command.Start(); err != nil {
@@ -77,7 +78,7 @@ func Start(o Options) (*Server, error) {
 	s.Client = s.connect()
 	go func() {
 		s.cause = findCause(output)
-		_ = command.Wait() // The output explains any failure.
+		_ = command.Wait() // The exit status is not needed: findCause has taken any error from the output.
 		close(s.exited)
 	}()
 	return s, nil
@@ -127,8 +128,8 @@ func (s *Server) kill() {
 	_ = s.process.Kill() // Fails only once the server has exited.
 }
 
-// Failure stops the server and returns the most specific explanation of err. task describes the failed operation, such as "load
-// it".
+// Failure stops the server and returns the most specific explanation of err. task is a verb phrase that completes the message "a
+// helper Redis cannot ...".
 func (s *Server) Failure(task string, err error) error {
 	cause := s.Stop()
 	if reason := s.abortReason.Load(); reason != nil {
