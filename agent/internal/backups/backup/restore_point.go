@@ -2,6 +2,7 @@ package backup
 
 import (
 	"bufio"
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -9,6 +10,8 @@ import (
 	"io"
 	"os"
 	"path/filepath"
+
+	"golang.org/x/sync/errgroup"
 
 	"pod-agent/internal/backups/replay"
 	"pod-agent/internal/backups/segment"
@@ -84,15 +87,21 @@ func receiveBase(c *config.Cluster, from io.Reader, path string, request Restore
 }
 
 // playSegments reads all segments and applies the commands between the base backup and the target time.
-func playSegments(from *bufio.Reader, player *replay.Player, point Point) error {
+func playSegments(from *bufio.Reader, player *replay.Player, point Point) (err error) {
 	keys, err := Keys()
 	if err != nil {
 		return err
 	}
-	var commands spool.Buffer
-	defer commands.Reset()
+	// With two buffers, the next segment is decompressed while Redis applies the previous segment.
+	commands, spare := new(spool.Buffer), new(spool.Buffer)
+	var applying errgroup.Group
+	defer func() {
+		err = cmp.Or(applying.Wait(), err)
+		commands.Reset()
+		spare.Reset()
+	}()
 	var before *segment.Header
-	for {
+	for ; ; commands, spare = spare, commands {
 		line, err := from.ReadBytes('\n')
 		if err == io.EOF && len(line) == 0 && before != nil && before.To.TimeMS >= point.TimeMS {
 			return nil
@@ -103,7 +112,7 @@ func playSegments(from *bufio.Reader, player *replay.Player, point Point) error 
 		if err := json.Unmarshal(line, &announced); err != nil {
 			return fmt.Errorf("read the name of a segment: %w", err)
 		}
-		next, err := segment.Read(io.LimitReader(from, announced.Bytes), keys, &commands)
+		next, err := segment.Read(io.LimitReader(from, announced.Bytes), keys, commands)
 		errlog.Warn(commands.FileError(), "restore: a large segment is kept in memory")
 		if err == nil {
 			err = checkContinuity(next.Header, announced, before, player, point.Timeline)
@@ -111,9 +120,10 @@ func playSegments(from *bufio.Reader, player *replay.Player, point Point) error 
 		if err != nil {
 			return fmt.Errorf("segment %s: %w", announced.Name, err)
 		}
-		if err := player.Apply(next.Between(player.Offset, next.OffsetAt(point.TimeMS))); err != nil {
+		if err := applying.Wait(); err != nil {
 			return err
 		}
+		applying.Go(func() error { return player.Apply(next.Between(player.Offset, next.OffsetAt(point.TimeMS))) })
 		before = &next.Header
 	}
 }
