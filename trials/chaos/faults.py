@@ -39,7 +39,7 @@ SLOW_S = 12.0
 SLOW_WRITE_S = 2.5
 """Disk write delay; exceeds both Redis' tolerated AOF lag and Sentinel's ``down-after``."""
 BUSY_S = 2.0
-"""Spread of the delay between a hung fsync and the kill, across the ``busy-disk`` runs."""
+"""``busy-disk`` kills Redis during a hung fsync. The delay varies by this much between runs."""
 LOAD_KEYS = 20_000
 LOAD_BYTES = 100
 LOAD_S = 20.0

@@ -3,9 +3,9 @@
 
 """Inject random faults with continuous backup on, then restore to five points in time.
 
-``make chaos-pitr`` injects faults for ten minutes; ``ARGS="--seconds 60 --seed 7"`` for one. Each
-restore must contain exactly the writes acknowledged before its target time, within a second,
-and archiving must not stall. Exits with 1 if a check fails.
+``make chaos-pitr`` injects faults for ten minutes, or as long as ``--seconds`` says. Each restore
+must contain exactly the writes acknowledged before its target time, within a second, and
+archiving must not stall. Exits with 1 if a check fails.
 """
 
 import argparse
@@ -41,8 +41,9 @@ class Verdict:
 
     Attributes:
         missing: absent writes that were acknowledged more than ``TOLERANCE_S`` before the target.
-        too_new: restored writes sent over ``TOLERANCE_S`` after it, never sent, or duplicated.
-        off_s: the largest distance from the target of a wrongly included or omitted write.
+        too_new: restored writes that were never sent, are duplicated, or were sent more than
+            ``TOLERANCE_S`` after the target.
+        off_s: the longest time between the target and a write that was wrongly kept or omitted.
     """
 
     missing: int
