@@ -89,6 +89,23 @@ def test_self_signed_certificate_in_chain_is_trusted(fake, tmp_path):
     assert b"".join(store.stream(NAME)) == b"".join(BLOCKS)
 
 
+def is_unsigned(request) -> bool:
+    return request.headers["x-amz-content-sha256"] == "UNSIGNED-PAYLOAD"
+
+
+def test_payloads_are_signed_without_tls(fake):
+    store_at(fake).write(NAME, iter(BLOCKS))
+    assert not any(map(is_unsigned, fake.requests))
+
+
+def test_parts_are_sent_again_with_signature_if_store_rejects_unsigned_payloads(fake, tmp_path):
+    store = store_at(fake, tls_ca_chain=json.dumps([use_self_signed(fake, tmp_path)]))
+    fake.intercept = lambda each: error_reply(403, "AccessDenied") if is_unsigned(each) else None
+    store.write(NAME, iter(BLOCKS))
+    assert any(map(is_unsigned, fake.requests))
+    assert b"".join(store.stream(NAME)) == b"".join(BLOCKS)
+
+
 @pytest.mark.parametrize("kind", ["s3", "azure"])
 def test_ca_files_that_openssl_accepts_are_trusted(fake, tmp_path, kind):
     use_issued(fake, tmp_path, ca_files.ROOT.issue("127.0.0.1"))

@@ -65,6 +65,8 @@ class S3Bucket:
         self._retries = retries
         self._transport = Transport(settings.route)
         self._address = settings.route.address
+        # With TLS and a signed Content-MD5, a SHA-256 of each part would only cost CPU time.
+        self._signs_parts = settings.route.url.scheme != "https"
 
     def keys(self, prefix: str) -> Iterator[str]:
         """Yield the keys that begin with a prefix and have no further slash."""
@@ -195,12 +197,17 @@ class S3Bucket:
 
         def attempt() -> Response:
             now = datetime.now(timezone.utc)
+            signs_body = self._signs_parts or "partNumber" not in request.query
             signed = signed_headers(
-                request, settings.access_key, settings.secret_key, self._region, now
+                request, settings.access_key, settings.secret_key, self._region, now, signs_body
             )
             response = self._transport.send(
                 method, request.target, signed, body, silence_s or transport.SILENCE_S
             )
+            if not signs_body and response.status in (400, 403, 501):
+                # The store or a bucket policy may require signed payloads.
+                self._signs_parts = True
+                return attempt()
             # S3 sends the status 200 before it knows whether it can complete an upload.
             has_failed_late = method == "POST" and b"<Error>" in response.body
             if has_failed_late or (response.status >= 300 and response.status != accepted):

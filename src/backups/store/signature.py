@@ -33,11 +33,16 @@ class HttpRequest:
 
 
 def signed_headers(
-    request: HttpRequest, access_key: str, secret_key: str, region: str, now_utc: datetime
+    request: HttpRequest,
+    access_key: str,
+    secret_key: str,
+    region: str,
+    now_utc: datetime,
+    signs_body: bool = True,
 ) -> dict[str, str]:
     """Return the request's headers with the signature headers added."""
     time = f"{now_utc:%Y%m%dT%H%M%SZ}"
-    body_digest = hashlib.sha256(request.body).hexdigest()
+    body_digest = hashlib.sha256(request.body).hexdigest() if signs_body else "UNSIGNED-PAYLOAD"
     headers = {**request.headers, "x-amz-content-sha256": body_digest, "x-amz-date": time}
 
     names = ";".join(sorted(headers))
