@@ -98,7 +98,7 @@ class RedisK8sCharm(ops.CharmBase):
         self._on_event(event)
 
     def _on_peers_departed(self, event: ops.RelationDepartedEvent) -> None:
-        """Reconcile: the leader adjusts the quorum, and a departing primary is replaced.
+        """Reconcile to adjust the Sentinel quorum, and to replace the primary if it is leaving.
 
         Once the unit is gone, possibly in a later hook, the leader resets the Sentinels. See
         ``decisions.failover``.
@@ -107,9 +107,9 @@ class RedisK8sCharm(ops.CharmBase):
         host = self._hook.hosts.of(unit.name) if unit else None
         self._hook.is_removed = unit == self.unit
         if self._hook.is_removed and not event.relation.units:
-            # This unit is being removed and has lost its last peer. If Juju's unit agent has
-            # restarted, the peer relation ends before the `stop` hook. So treat this hook like
-            # `stop`: it may be the last chance to hand over the primary role.
+            # This unit is being removed and has no peers left. Treat this hook like `stop`, which
+            # hands over the primary role. The real `stop` hook may come too late: after a restart
+            # of Juju's unit agent, `stop` runs when the peer relation is already gone.
             self._reconcile(Stop())
         else:
             self._reconcile(Departure(host))
@@ -135,7 +135,10 @@ class RedisK8sCharm(ops.CharmBase):
         return reconciler.reconcile(self._hook, trigger)
 
     def _open_ports(self, _: ops.EventBase) -> None:
-        """Open the ports before any hook starts Redis; Juju applies them when the hook ends."""
+        """Open the ports in an early hook, so that they are open before Redis starts.
+
+        Juju applies port changes only when a hook ends.
+        """
         self.unit.set_ports(c.REDIS_PORT, c.SENTINEL_PORT, c.EXPORTER_PORT)
 
     def _signal_trust(self, _: ops.EventBase) -> None:
@@ -154,9 +157,9 @@ class RedisK8sCharm(ops.CharmBase):
         # No unit tracks this revision any more, so delete its passwords and keys from Juju.
         revision = f"{event.secret.id} {event.revision}"
         if valkey_client.confirm_password(self.model, event):
-            # The client has read its new password, so the old password can be revoked. Trigger
-            # another hook for that. This hook cannot reconcile, because the charm does not load
-            # the TLS library in secret-remove.
+            # The client has read its new password. Trigger another hook to revoke the old one.
+            # Revoking is part of reconciling, which needs the TLS library, and the charm does not
+            # load that library in secret-remove.
             reconciler.wake_now(self._hook, c.REDIS)
         if self._memory.removed == revision:
             # Removing a revision twice would make Juju retry the hook.

@@ -11,12 +11,12 @@ PRIMARY_KEY = "leader-host"
 PRIMARY_NAME_KEY = "primary-name"
 """The master name in Sentinel. Defaults to the application name."""
 DATABASES_KEY = "databases"
-"""The number of databases of each Redis. Defaults to DATABASES."""
+"""The number of databases in each Redis server. Defaults to DATABASES."""
 SETUP_KEY = "setup"
-"""The modules and extra settings of each Redis (``Setup``)."""
+"""The modules and extra settings of each Redis server (``Setup``)."""
 ALL_OPTIONS_KEY = "all-options"
-"""A second copy of the accepted option values, which survives a charm rollback. OPTIONS_KEY does
-not, because an older charm revision deletes unknown options from that key."""
+"""A copy of the option values in OPTIONS_KEY. After a rollback, the older charm revision deletes
+unknown options from OPTIONS_KEY, but it leaves this copy intact."""
 OPTIONS_KEY = "options"
 """The last accepted value of each option, as JSON."""
 UNITS_KEY = "units"
@@ -24,13 +24,13 @@ UNITS_KEY = "units"
 INITIALISED_KEY = "initialised"
 """``true`` once the application has had a primary, and so may have data."""
 STARTED_EMPTY_KEY = "started-empty"
-"""When the action ``start-empty`` last ran, in milliseconds since 1970."""
+"""The Unix time at which the ``start-empty`` action last ran, in milliseconds."""
 SERVICE_HOST_KEY = "one-name"
 """The hostname of the Kubernetes Service that routes to the primary; empty if the Service is
 unusable."""
 EXPOSURE_KEY = "exposure"
-"""The state of external access (``ExposureRecord``). In a unit databag, the key means that the
-unit may create external Services."""
+"""In the application databag, the state of external access (``ExposureRecord``). In a unit
+databag, a flag that says that the unit's pod agent may create external Services."""
 TERM_KEY = "term"
 """A counter, called the term, that increases each time the application switches between writable
 and read-only standby. Defaults to 0. See docs/contribute/design/standby-protocol.md."""
@@ -64,9 +64,10 @@ unit's Sentinel count."""
 RESTORE_TEST_KEY = "last-restore-test"
 """The result of the latest scheduled restore test (``RestoreTest``)."""
 RESTORE_TESTS_SINCE_KEY = "restore-tests-since"
-"""When ``backup-verify-schedule`` was turned on, in seconds since 1970."""
+"""The Unix time at which ``backup-verify-schedule`` was turned on."""
 BACKUP_KEY = "last-backup"
-"""The last successful and last failed backup (``BackupRecord``), overall or per unit."""
+"""The last successful and the last failed backup (``BackupRecord``). A unit databag covers that
+unit's backups, and the application databag covers all units."""
 CHARM_KEY = "charm"
 """A hash of the charm's files, used to tell which units have been refreshed. A unit publishes its
 hash only if the application databag has a different hash."""
@@ -140,17 +141,17 @@ SENTINEL_PERIODS_MS = {
 }
 """Sentinel's internal timers, which the charm shortens with ``SENTINEL DEBUG``.
 
-With these values, Sentinel notices a change within a second and reports a new primary a second
-earlier. Restarting Sentinel restores the defaults: 10 s, 1 s, 15 s, 10 s and 30 s.
+With these values, Sentinel notices a change within a second. It also reports a new primary one
+second sooner than by default. A restart restores the defaults (in order: 10, 1, 15, 10 and 30 s).
 
-A lower ``ping-period`` would be risky. Sentinel promotes a replica only if the replica's last INFO
-reply is newer than five ping periods, here 2 s. While the primary is down, Sentinel sends INFO
-once a second, so a reply may be at most 1 s late. An aborted failover is retried only after 8 s.
+Do not lower ``ping-period`` further. Sentinel does not promote a replica whose last INFO reply is
+older than five ping periods (2 s here). During a failover Sentinel sends INFO once a second, which
+leaves a margin of only 1 s. If no replica qualifies, the failover aborts and is retried after 8 s.
 """
 
 START_GUARD = "1000"
-"""A ``min-replicas-to-write`` value so high that Redis rejects all writes. It is set on a
-restarted or partitioned primary until a majority of the Sentinels can reach that primary."""
+"""A ``min-replicas-to-write`` value so high that Redis rejects all writes. After a restart or a
+network partition, the primary keeps this value until a majority of the Sentinels can reach it."""
 FAILOVER_GUARD = "1001"
 """The ``min-replicas-to-write`` value set on the old primary in a failover. It blocks all writes,
 in case the old primary was only stalled and resumes."""
@@ -200,8 +201,8 @@ RESTORE_STATE = f"{STORAGE_DIR}/restore-state"
 RESTORE_INCOMING = f"{STORAGE_DIR}/restore-incoming"
 """Exists while the pod agent works on a restore."""
 PUBLIC_CAS = "/etc/ssl/certs/redis-k8s-public-cas.pem"
-"""The bundle of public CAs. Pebble and the pod agent, like all Go programs, trust every file in
-its directory."""
+"""The bundle of public CAs. Pebble and the pod agent trust these CAs, because Go programs load
+every file in /etc/ssl/certs."""
 AGENT = "/opt/redis-k8s/pod-agent"
 """The binary built from ``agent/``. It handles work that cannot wait for a hook."""
 TLS_DIR = f"{CONFIG_DIR}/tls"
@@ -224,11 +225,12 @@ REPAIR_PERMIT = f"{LIVE_DIR}/may-repair"
 """Contains the number of bytes that the pod agent may truncate from a corrupt AOF."""
 DAMAGED = f"{LIVE_DIR}/damaged"
 UNREAD = f"{LIVE_DIR}/unread"
-"""Reports of why Redis cannot start: corrupt data (DAMAGED) or an unsupported format."""
+"""Files that report why Redis cannot start. DAMAGED reports corrupt data, and UNREAD reports an
+unsupported data format."""
 SENTINEL_ENDED = f"{LIVE_DIR}/sentinel-ended"
-"""Exit status and last output of a Sentinel that exits on every start."""
+"""A file with Sentinel's exit status and last output, written when Sentinel is in a crash loop."""
 ENDED = f"{LIVE_DIR}/ended"
-"""The last output of a Redis that exits on every start."""
+"""A file with the Redis server's last output, written when the server is in a crash loop."""
 FAILOVER = f"{LIVE_DIR}/failover"
 """A file about the last failover led by this unit's Sentinel. It contains the Unix time at which
 the failover ended, and the primary's downtime in milliseconds."""
@@ -240,7 +242,7 @@ OUTDATED = f"{STORAGE_DIR}/outdated"
 SOURCE_REPORT = f"{STORAGE_DIR}/source.json"
 """The pod agent's report on replication from an external Redis (``standby.Report``)."""
 MIN_FREE_BYTES = 1 << 20
-"""A volume with less free space counts as full."""
+"""A volume counts as full when its free space falls below this size."""
 
 SECRET_LABEL = "credentials"
 OPERATOR_SECRET_KEY = "operator-password"
@@ -265,7 +267,8 @@ HANDOVER_LIMIT_S = 25.0
 RESTART_LIMIT_S = 40.0
 """Timeout for restarting Redis, including the switchover if Redis is the primary."""
 MODULE_OFF_LIMIT_S = 120.0
-"""Timeout for the key scan, and again for the AOF rewrite, that precede unloading a module."""
+"""Before the charm unloads a module, it scans the keys and rewrites the AOF. This timeout applies
+to each of the two steps."""
 SOCKET_TIMEOUT_S = 0.8
 """Timeout of Redis and Sentinel connections. It is shorter than the overall deadline
 (ANSWER_BUDGET_S), so that a failure is reported with the actual connection error."""
@@ -293,7 +296,7 @@ DEFAULT_MEMORY_PERCENT = 60
 # Sentinel.
 ELIGIBLE = 1
 NOT_ELIGIBLE = 0
-"""``replica-priority`` of a replica that may be promoted, and of one that may not."""
+"""Values of ``replica-priority``. Sentinel never promotes a replica that has NOT_ELIGIBLE."""
 DOWN_AFTER_LIMITS_MS = (1000, 60000)
 
 REACHABLE_MS = 1000
@@ -304,14 +307,14 @@ HANDOVER_CHANNEL = "redis-k8s:handover"
 """A Pub/Sub channel on the primary, used as a lock against concurrent switchovers. A process holds
 the lock for as long as it is subscribed."""
 STAY_CHANNEL = "redis-k8s:stay"
-"""A Pub/Sub channel that signals that a pod is terminating. The pod agent stays subscribed while
-it delays the shutdown of Redis, and uses the same string as its client name."""
+"""A Pub/Sub channel that shows that a pod is terminating. The pod agent subscribes while it delays
+the shutdown of Redis. The pod agent also uses the channel's name as its Redis client name."""
 PROBE_KEY = "redis-k8s:probe"
 """A key that never exists. The pod agent sends ``DEL`` for this key to test whether an external
 Redis accepts writes, without changing any data."""
 YIELD_CHANNEL = "redis-k8s:yield"
-"""A Pub/Sub channel on the Redis that a standby application replicates from. When the standby is
-promoted, it subscribes to this channel to ask that Redis to stop accepting writes."""
+"""A Pub/Sub channel used when a standby application is promoted. The standby subscribes to the
+channel on its replication source. The subscription asks the source to stop accepting writes."""
 CLAIM_LIMIT_S = 30
 """The age at which a switchover lock expires. The lock is a Pub/Sub subscription, so without this
 limit a dead pod would keep the lock for minutes, until its TCP connection times out."""

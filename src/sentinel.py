@@ -130,10 +130,11 @@ def _down_ms(primary: Mapping[str, str], is_failover_suspended: bool) -> int:
 
 
 def _has_majority(reply: object, quorum: int) -> bool:
-    """Return whether the usable Sentinels are a majority and number at least ``quorum``.
+    """Return whether enough Sentinels are usable to reach both a majority and ``quorum``.
 
-    ``reply`` comes from ``SENTINEL CKQUORUM``. That command always fails while the charm disables
-    failover with an unreachable quorum, so the count is parsed from the error message.
+    ``reply`` comes from ``SENTINEL CKQUORUM``. The charm sometimes disables failover by setting a
+    very high quorum, which makes that command fail. In that case, read the number of usable
+    Sentinels from the error message.
     """
     if not isinstance(reply, Exception):
         return True

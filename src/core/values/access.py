@@ -48,7 +48,7 @@ class Transport:
     mode: Mode = Mode.PLAIN
     authorities: str = ""
     covers_hostnames: bool = False
-    """Verify hostnames, since the certificates were issued for the units."""
+    """Whether to verify hostnames. True if the certificates name the units' hosts."""
     own_host: str = ""
     certificate: InternalCertificate | None = None
     """The charm's client certificate. It is always sent to the local Redis and Sentinel."""
@@ -132,13 +132,13 @@ class TlsRecord:
     trusts: tuple[str, ...] = field(default=(), repr=False)
     """Digests of the CAs that both Redis and Sentinel trust."""
     redis: ServedCertificate | None = None
-    """The TLS configuration of Redis; None if it has never run."""
+    """The TLS configuration of the unit's Redis server; None if Redis has never run."""
     sentinel: ServedCertificate | None = None
     restart: bool = False
     """Sentinel needs a restart, and the unit requests the restart lock."""
     connections: Mode | None = None
-    """Whether the open connections to Redis are plain text or TLS. Updated after a switch, once
-    the old connections have been closed. None counts as plain text."""
+    """Whether the open connections to Redis use TLS. When TLS is turned on or off, this value
+    changes only after the old connections are closed. None means plain text."""
     expires: float = 0.0
     """The certificate's expiry, as Unix time."""
 
@@ -178,7 +178,7 @@ class ClientPolicy:
     """The clients' CAs, in PEM format."""
 
     def admits_more_than(self, other: "ClientPolicy") -> bool:
-        """Return whether some client passes this policy, but not the other."""
+        """Return whether this policy accepts any client that ``other`` rejects."""
         has_new_ca = not set(pem.decode(self.authorities)) <= set(pem.decode(other.authorities))
         return other.is_on and (has_new_ca or not self.is_on)
 
@@ -205,8 +205,8 @@ class MutualTlsView:
     def wanted(self) -> ClientPolicy:
         """The mutual TLS policy to apply.
 
-        The policy in the peer databag wins if it enables mutual TLS. Otherwise the charm options
-        apply, which lets the leader start enabling mutual TLS before it updates the databag.
+        If the peer databag enables mutual TLS, use the databag's policy. Otherwise use the charm
+        options, so that the leader can prepare for mutual TLS before it updates the databag.
         """
         return self.recorded if self.recorded.is_on else self.chosen
 
@@ -225,8 +225,8 @@ class TlsView:
     """The CA has not issued the requested certificate yet."""
     records: Mapping[str, TlsRecord] = field(default_factory=dict)
     sentinel_lock: str | None = None
-    """The host that holds the lock to restart its Sentinel, or ``delayed-until:UNIX_TIME`` while
-    the next restart is postponed."""
+    """The host whose turn it is to restart Sentinel. While the next restart is postponed, the
+    value is ``delayed-until:UNIX_TIME``."""
     is_restart_requested: bool = False
     """This unit published its restart request in an earlier hook, so the leader can see it."""
     redis: ServedCertificate | None = None
@@ -247,7 +247,8 @@ def tls_settings(serves: ServedCertificate) -> dict[str, str]:
         return {"tls-replication": "no", "tls-port": "0", "port": str(c.REDIS_PORT)}
     client_cert = "" if serves.client_auth is ClientAuth.OFF else c.CLIENT_CERT
     return {
-        # Setting this, even to the same path, also invalidates resumable TLS sessions.
+        # Setting tls-cert-file stops clients from resuming old TLS sessions, even if the path is
+        # unchanged.
         "tls-cert-file": f"{serves.cert_dir}/cert.pem",
         "tls-key-file": f"{serves.cert_dir}/key.pem",
         "tls-ca-cert-file": f"{c.TLS_DIR}/ca-{serves.authorities}.pem",

@@ -12,7 +12,8 @@ import messages
 from core.parsers import timestamps
 
 RETRY_S = 3600.0
-"""A failed scheduled backup is retried after this delay, unless the next is due sooner."""
+"""The delay before a failed scheduled backup is retried. There is no retry if the next scheduled
+backup is due first."""
 _NAME = "%Y-%m-%dT%H:%M:%SZ"
 
 
@@ -51,7 +52,7 @@ class Work(str, enum.Enum):
     BACKUP = "create-backup"
     SCHEDULE = "schedule"
     BASE = "continuous-backup"
-    """A base backup, started automatically for a timeline that has none."""
+    """A full backup that starts automatically when continuous backup needs a base backup."""
     RESTORE = "restore"
     LIST = "list"
 
@@ -80,11 +81,11 @@ class Report:
     retry_s: float | None = None
     """The earliest time for a scheduled retry."""
     stored: str = ""
-    """The name of the backup that the job created. If the job was skipped because a suitable
-    backup already existed, the name of that backup."""
+    """The name of the backup in the object store. If the job was skipped because a suitable backup
+    already existed, this field names the existing backup."""
     stored_bytes: int = 0
     restores_keys: bool = False
-    """The backup to restore is known to have keys."""
+    """Whether the restore is expected to load at least one Redis key."""
     warning: str = ""
     """A problem that did not fail the job, such as old backups not being deleted."""
     is_logged: bool = False
@@ -179,15 +180,15 @@ class ArchiverReport:
     store_problem: str = ""
     redis_problem: str = ""
     lacks_base_s: float | None = None
-    """The Unix time of the last check that found continuous backup to have no base backup. None
-    unless the base backup is known to be missing."""
+    """The Unix time at which the archiver last found the base backup missing. None if a base
+    backup exists, or if the archiver has not checked yet."""
     gap_ms: int = 0
     """When the latest gap in the archived writes ended, or 0 if there was no gap."""
     gap_stored_s: float = 0.0
-    """When this process resumed uploading after the latest gap in the archive; 0 if a different
-    archiver process resumed it."""
+    """The Unix time at which uploads resumed after the latest gap in the archive. 0 if they
+    resumed before this archiver process started."""
     oldest_ms: int = 0
-    """The time of the oldest stored segment, or 0 if unknown."""
+    """The Unix time of the oldest archived writes, in milliseconds; 0 if unknown."""
 
     def encode(self) -> str:
         return json.dumps(asdict(self))
@@ -205,7 +206,7 @@ class ArchiverReport:
 class ArchiverView:
     runs: bool = False
     is_current: bool = False
-    """The archiver is running with the current credentials and keys."""
+    """The continuous backup process is running with the current credentials and keys."""
     has_log: bool = False
     report: ArchiverReport = ArchiverReport()
 

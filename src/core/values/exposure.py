@@ -21,7 +21,7 @@ ANNOTATIONS_OF = {
     PRIMARY: "loadbalancer-primary-annotations",
     REPLICAS: "loadbalancer-replicas-annotations",
 }
-"""The option that adds annotations to each Service, on top of the shared ones."""
+"""Maps each Service to the charm option that sets annotations for that Service only."""
 
 Annotations = Mapping[str, Mapping[str, str]]
 """Annotations by Service (``PRIMARY`` or ``REPLICAS``). Services without any are omitted."""
@@ -46,8 +46,8 @@ def parse_annotations(text: str) -> str | None:
         return None
     if not all(re.fullmatch(_KEY, key, re.ASCII | re.IGNORECASE) for key in annotations):
         return None
-    # Check the length of the JSON too. It may be longer than the input, and it has to pass this
-    # validation again when it is read back from the peer databag.
+    # The JSON may be longer than the input, so check its length too. The charm saves the JSON in
+    # the peer databag and later validates it against the same limit.
     recorded = json.dumps(annotations, sort_keys=True, separators=(",", ":"))
     return recorded if len(recorded) <= MAX_ANNOTATION_LENGTH else None
 
@@ -66,16 +66,16 @@ def _parse_object(text: str) -> dict[str, str] | None:
 def _parse_list(text: str) -> dict[str, str] | None:
     """Parse ``key=value,key=value``.
 
-    Ambiguous values are rejected: a cloud would ignore ``internal=true other=1`` and create a
-    public load balancer. The JSON form can express any value.
+    Ambiguous input is rejected. For example, ``internal=true other=1`` lacks a comma, so the cloud
+    would ignore ``internal`` and create a public load balancer. Unusual values need JSON syntax.
     """
     found: dict[str, str] = {}
     pairs = [pair.strip() for pair in text.split(",") if pair.strip()]
     for number, pair in enumerate(pairs, start=1):
         key, equals, typed = (part.strip() for part in pair.partition("="))
         key, value = key.strip(QUOTES), typed.strip(QUOTES)
-        # Detect a quoted value that was split at a comma. Skip the last pair, whose closing quote
-        # the caller has already stripped.
+        # A missing closing quote means that a quoted value was split at a comma. The last pair is
+        # exempt, because the caller strips quotes from the end of the input.
         is_cut = number < len(pairs) and typed and typed[0] in QUOTES and typed[-1] not in QUOTES
         is_one_word = re.fullmatch(rf"(?!=)[^\s;\\{QUOTES}]*|\{{[^\s;]*\}}", value)
         if not equals or is_cut or not is_one_word or found.setdefault(key, value) != value:
@@ -165,7 +165,7 @@ class ExternalReport:
 
     id: str
     is_known: bool = True
-    """False if listing the Services failed, in which case only the error is meaningful."""
+    """Whether the pod agent could list the Services. If False, only ``error`` is meaningful."""
     is_closed: bool = False
     """None of the charm's Services is exposed externally."""
     primary: tuple[str, ...] = ()
@@ -185,5 +185,5 @@ class ExposureView:
     keepers: frozenset[str] = frozenset()
     """The hosts whose pod agents may create Services: the leader and, briefly, former leaders."""
     is_committed: bool = True
-    """Whether external access was already enabled in the peer databag when this hook began.
-    Services are created only then, because Juju discards the databag changes of a failed hook."""
+    """Whether an earlier hook enabled external access in the peer databag. A change made in this
+    hook is not enough to create Services, because Juju discards that change if the hook fails."""

@@ -28,8 +28,8 @@ class Activation:
 class QuorumReport:
     primary: str
     has_record: bool = True
-    """Whether the primary has quorum state on its volume. False until the pod agents first form a
-    quorum, and on a new volume."""
+    """Whether the primary has saved quorum state on its volume. False if the volume is new, or if
+    the pod agents have never formed a quorum."""
     members: tuple[str, ...] = ()
     """The hosts in the quorum. A write is confirmed once a majority of these hosts have it. Empty
     until the primary has formed the quorum."""
@@ -40,14 +40,15 @@ class QuorumReport:
     successor: str = ""
     """The host that is about to replace the primary while ``is_waiting`` is set; else empty."""
     unadmitted: tuple[str, ...] = ()
-    """Hosts that have a new, empty volume. They may not replicate from the primary until the
-    unreachable hosts (``silent``) respond."""
+    """Hosts with a new, empty volume that are not allowed to replicate yet. They must wait until
+    the unreachable hosts (listed in ``silent``) respond."""
 
 
 @dataclass(frozen=True)
 class ForcedFailover:
     at_risk: tuple[str, ...]
-    """The hosts that may hold acknowledged writes that the unit being promoted does not have."""
+    """The hosts that may be ahead of the unit being promoted. Their extra writes could be lost,
+    even if those writes were acknowledged."""
     is_promoted: bool
     """The unit chosen with ``force-failover`` has been observed in the primary role."""
 
@@ -64,8 +65,8 @@ class QuorumView:
     @property
     def activation(self) -> int:
         """How many times ``failover-quorum`` has been turned on, or 0 while it is off."""
-        # Ignore the peer databag during a rollback to a charm revision without
-        # ``failover-quorum``. That revision never clears the flag, so the feature would appear to
-        # stay on.
+        # A refresh may be a rollback to a charm revision without ``failover-quorum``. Such a
+        # revision never clears ``is_on`` in the peer databag. So during a refresh, trust ``is_on``
+        # only if the option is still enabled.
         is_left_over = self.is_refreshing and not self.is_wanted
         return self.recorded.number if self.recorded.is_on and not is_left_over else 0

@@ -15,7 +15,7 @@ class Phase(enum.Enum):
     """The phase of one pod's refresh."""
 
     REPLACING = "replacing"
-    """Kubernetes may replace the pod."""
+    """Kubernetes is now allowed to recreate the pod with the new revision."""
     STARTING = "starting"
     """Redis or Sentinel does not answer in the pod."""
     COPYING = "copying"
@@ -30,14 +30,14 @@ class Refresh:
 
     phase: Phase
     pod: str
-    """The pod that the phase is about."""
+    """The name of the pod to which ``phase`` applies."""
     refreshed: tuple[str, ...]
     """The pods that have the new revision, or get it when they start."""
     pods: int
     old_image: str = ""
     """The Redis image from before the refresh; empty if the refresh does not change the image."""
     ahead: tuple[str, ...] = ()
-    """The pods that were refreshed before their turn."""
+    """The pods that got the new revision out of order, or while the refresh was paused."""
     without_hooks: tuple[str, ...] = ()
     """The pods that cannot run hooks, because their Juju unit agent has exited. Juju restarts the
     unit agent only when the pod is refreshed."""

@@ -1,7 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""The observed state of a Redis or Sentinel."""
+"""The observed state of Redis servers and Sentinels."""
 
 from collections.abc import Mapping
 from dataclasses import dataclass, field
@@ -12,12 +12,12 @@ from core.values.standby import is_read_only_term
 
 @dataclass(frozen=True)
 class Logins:
-    """The password hashes of one Redis or Sentinel."""
+    """The password hashes of one Redis server or Sentinel."""
 
     accepted: Mapping[str, frozenset[str]] = field(repr=False)
     """The accepted passwords, by ACL user."""
     used: Mapping[str, str] = field(repr=False)
-    """The passwords for outgoing connections, by setting (such as ``masterauth``)."""
+    """Maps each setting for outgoing logins, such as ``masterauth``, to its password hash."""
     fitted: frozenset[str] = frozenset()
     """The users whose ACL rules have been adapted to the loaded modules."""
 
@@ -31,7 +31,8 @@ class RedisView:
     link_up: bool = False
     """The replica is connected to its primary and in sync."""
     follows_source: bool = False
-    """This is a standby's primary: it replicates from an external Redis through the pod agent."""
+    """Whether this node replicates from a Redis server outside this application, through the pod
+    agent. Only the primary of a standby application does so."""
     offset_bytes: int = 0
     history: str = ""
     """The replication ID. Offsets are comparable only between nodes that share it."""
@@ -42,7 +43,7 @@ class RedisView:
     replicas: frozenset[str] = frozenset()
     """The hosts of all connected replicas, including external ones."""
     handover_locks: int = 0
-    """The number of processes that hold the handover lock on this Redis."""
+    """How many processes hold this server's lock against concurrent switchovers."""
     is_stopping: bool = False
     """The pod is terminating, and the pod agent is delaying the shutdown of Redis."""
     persists: bool = True
@@ -125,7 +126,7 @@ class SentinelView:
     is_failover_suspended: bool = False
     """The charm has suspended automatic failover by setting the quorum unreachably high."""
     sees_replica: bool = False
-    """The primary last reported the replica role, so Sentinel flags it as down."""
+    """The monitored primary reports that it is a replica, so Sentinel flags it as down."""
     unusual_flags: frozenset[str] = frozenset()
     """The primary's flags other than ``master``, such as ``s_down``."""
     failing_over: bool = False

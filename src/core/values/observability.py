@@ -51,7 +51,7 @@ class Relabeling(TypedDict):
 class ScrapeTrust(TypedDict, total=False):
     ca: str
     ca_file: str
-    """The CA certificates in PEM format. Despite the name, the relation expects no file path."""
+    """The CA certificates as PEM text. Despite the key's name, the value is not a file path."""
     server_name: str
     insecure_skip_verify: bool
 

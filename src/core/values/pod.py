@@ -28,7 +28,7 @@ class AofDamage:
 
 @dataclass(frozen=True)
 class UnsupportedData:
-    """Data that the server of this unit's image cannot read."""
+    """Describes data in a format that this unit's Redis version cannot read."""
 
     primary: str | None
     """The primary that has the data; None if the data is on this unit's volume."""
@@ -52,8 +52,8 @@ class ServiceView:
     """The pod agent's report on the external Services. None if this agent does not manage external
     Services, or has not checked them yet."""
     has_external: bool = False
-    """An external Service created by this charm exists, although this unit's pod agent is not
-    configured to manage external Services."""
+    """Whether the pod agent found an external Service that this charm created. Reported only
+    while this pod agent does not manage the external Services."""
 
 
 @dataclass(frozen=True)
@@ -69,7 +69,7 @@ class UndoneReplicaOf:
 
 @dataclass(frozen=True)
 class Image:
-    """The result of inspecting a container's image. Names are empty if not found."""
+    """What the charm found in a container's image. A name is empty if the item is missing."""
 
     server: str = ""
     user: str = ""
@@ -100,7 +100,7 @@ class ContainerView:
     """The result of inspecting the image. None if the inspection was skipped, because the
     container's files are up to date or the pod agent is not installed."""
     ended: str | None = None
-    """The last output of the main service, if it exits on every start."""
+    """The last output of Redis or Sentinel if the process is in a crash loop; otherwise None."""
     memory_bytes: int | None = None
     """The container's memory limit, or None if unlimited."""
     log_targets: Mapping[str, str] = field(default_factory=dict)

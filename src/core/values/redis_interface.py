@@ -13,19 +13,20 @@ from core.acl_policy.acl import RELATION_USER_PREFIX
 from core.steps import RelationView
 
 SUPPORTS_SECRETS = "user-secrets"
-"""The key with which a client unit, or this charm, announces support for credentials in
-secrets."""
+"""The databag key that announces support for credentials in Juju secrets. Both this charm and
+its client units set the key."""
 PROTOCOL_VERSION = "1"
 USER_VERSION = "user-version"
 """The key for the credentials version. This charm publishes the latest version, and each client
 unit publishes the one that it uses."""
 ROTATION_REQUEST = "user-unwanted"
-"""The credentials version that a client unit wants rotated."""
+"""The databag key for a client's request to rotate its credentials. The value is the version of
+the credentials to replace."""
 HOST = "hostname"
 PORT = "port"
 EPOCH = "epoch"
-"""The databag key for Sentinel's config epoch at the time the published host became primary. The
-key is omitted if the published host is the Kubernetes Service."""
+"""The databag key for the Sentinel config epoch in which the primary was elected. The charm omits
+this key when it gives clients the hostname of the Kubernetes Service."""
 LEADER_HOST = "leader-host"
 USER = "user-secret"
 TLS = "tls"

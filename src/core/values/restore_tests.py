@@ -1,7 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""The results of scheduled restore tests. Times are seconds since 1970."""
+"""The results of scheduled restore tests. Timestamps are in Unix time."""
 
 import enum
 import json
@@ -59,7 +59,7 @@ class RestoreTest:
         """Parse a result from JSON, ignoring unknown keys; return None if it is invalid."""
         try:
             found = json.loads(text)
-            name_at(found["began_s"])  # Raises unless it is a valid time.
+            name_at(found["began_s"])  # Raises if began_s is not a valid timestamp.
             return cls(
                 str(found["application"]),
                 str(found["model"]),

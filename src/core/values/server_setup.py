@@ -17,8 +17,8 @@ from core.values.nodes import RedisView
 ALL, NONE = "all", "none"
 """Values of the option ``modules``."""
 NEW = "new"
-"""A placeholder in the peer databag that marks a new deployment. It takes the place of the
-``Setup`` until the primary first responds."""
+"""Marks a new deployment. The peer databag stores this string instead of a ``Setup`` until the
+primary responds for the first time."""
 _PREFIX = re.compile(r"^(lib)?(valkey[-_]?|redis[-_]|redi(?=search)|redis|re(?=json))?(?=.)")
 
 
@@ -40,11 +40,11 @@ class SetupRequest:
     modules: str = ""
     """ALL, NONE or comma-separated names; empty to keep the current modules."""
     lines: tuple[tuple[str, str], ...] = ()
-    """Names and values of settings."""
+    """The settings in ``redis-conf``, as (name, value) pairs."""
 
     @property
     def conf(self) -> str:
-        """``lines``, formatted as a value of ``redis-conf``."""
+        """The requested settings, in the syntax of the ``redis-conf`` option."""
         return "\n".join(f"{name} {json.dumps(value)}" for name, value in self.lines)
 
 
@@ -58,7 +58,7 @@ class Setting:
     """The setting can be changed at run time with ``CONFIG SET``."""
     is_removed: bool = False
     """The setting was removed from ``redis-conf``, and ``value`` is the server's default. The
-    entry is kept until every Redis is back at that default."""
+    entry is kept until every Redis server uses the default again."""
 
     @property
     def line(self) -> str:
@@ -72,13 +72,13 @@ class Setting:
         return f'{setting} "{escaped}"'
 
     def differs_on(self, redis: RedisView) -> bool:
-        """Whether a Redis knows this setting and has a different value."""
+        """Whether the given Redis server reports a different value for this setting."""
         return redis.settings.get(self.name, self.value) != self.value
 
 
 @dataclass(frozen=True)
 class Setup:
-    """The modules and settings that every Redis should have."""
+    """The modules and settings that every Redis server should have."""
 
     request: SetupRequest = SetupRequest()
     """The values of the ``modules`` and ``redis-conf`` options that produced this setup."""
@@ -115,7 +115,7 @@ class SetupView:
     """The validated setup in the peer databag; None if no module or setting was ever
     configured."""
     checked: Setup | None = None
-    """The setup that the server validated in this hook. Leader only."""
+    """The modules and settings that passed validation in this hook. Set only on the leader."""
     problem: str | None = None
     """Why ``modules`` or ``redis-conf`` was rejected. The last valid setup stays in use."""
     is_marked_new: bool = False

@@ -35,10 +35,10 @@ class Order:
     replaces_data: bool = False
     """The operator has agreed to overwrite this application's data with the source's data."""
     saves: bool = False
-    """Back up the existing data first."""
+    """Whether to back up this application's data before replication overwrites it."""
     held_s: float = 0.0
-    """The Unix time at which the leader saw that writes were blocked; 0 until then. Only a backup
-    started after this time contains all the existing data."""
+    """The Unix time at which the leader saw that this application had stopped accepting writes,
+    or 0 if it has not seen that yet. A backup that started earlier may lack the last writes."""
     is_ready: bool = False
     """The pod agent may start replicating."""
 
@@ -61,8 +61,8 @@ class AgentSource(Source):
     id: str = ""
     """An ID of these connection settings. The pod agent copies the ID into its report."""
     term: int = 0
-    """The ``term`` counter of the leader's replication request (``Order``). If 0, the pod agent
-    only checks the source and does not replicate."""
+    """Counts the application's switches between writable and read-only (see ``Order.term``).
+    A value of 0 tells the pod agent to check the source without replicating from it."""
     confirmed: str = ""
     is_former: bool = False
     """This application was promoted and no longer replicates. The pod agent only checks whether
@@ -91,7 +91,8 @@ class SourceReport:
     has_diverged: bool = False
     """Replication is refused, because the source may lack writes that this application has."""
     failure: str = ""
-    """A replicated command that has failed, so that the data differs from that of the source."""
+    """A replicated command that failed on this standby. After such a failure, the standby's data
+    no longer matches the source."""
     warning: str = ""
     """A condition that may break replication later."""
     accepts_writes: bool = False
@@ -126,8 +127,8 @@ class Promotion:
     serves: bool
     """The primary accepts writes."""
     checked_s: int = field(default=0, compare=False)
-    """The Unix time at which the pod agent verified that the source had accepted no new writes. 0
-    if a forced promotion skipped that check."""
+    """The Unix time at which the pod agent confirmed that the source had no new writes. The value
+    is 0 if a forced promotion skipped the check."""
 
 
 @dataclass(frozen=True)
@@ -138,8 +139,8 @@ class StandbyView:
     secret: str = ""
     """The value of the option ``replicate-from``."""
     source: Source | None = None
-    """The Redis to replicate from, per the last valid revision of the ``replicate-from``
-    secret."""
+    """The Redis server to replicate from. The charm reads it from the last valid revision of the
+    ``replicate-from`` secret."""
     problem: str | None = None
     """Why the secret is invalid."""
     report: SourceReport | None = None

@@ -16,7 +16,8 @@ VERSION = "version"
 """In a request, the interface version (``v0`` or ``v1``); in a response, the server version."""
 REQUESTS = "requests"
 DATA = "data"
-"""In v1, a copy of the answered requests, which the requirer's library reads."""
+"""The databag key under which the charm echoes the requests that it has answered. The client's
+library reads this key in interface v1."""
 SERVED = "served"
 """A databag key for the charm's own bookkeeping. It stores the password version and the CAs last
 published to the client, so that a new leader knows them."""
@@ -29,7 +30,7 @@ SALT = "salt"
 EXTERNAL = "external-node-connectivity"
 PERMISSIONS = "entity-permissions"
 CUSTOM_CREDENTIAL_KEYS = ("requested-entity-secret", "secret-requested-entity")
-"""Keys with which a request tries to choose its own username or password."""
+"""The request keys that a client sets to ask for a specific username or password."""
 
 ENDPOINTS = "endpoints"
 READ_ONLY = "read-only-endpoints"
@@ -51,7 +52,7 @@ class ClientRequest:
     problem: str = ""
     """Why the request is rejected."""
     rules: str = ""
-    """Custom ACL rules; empty for full access within the prefix."""
+    """Custom ACL rules. If empty, the client gets full access to the keys under its key prefix."""
     is_external: bool = False
     """The client is outside the Kubernetes cluster."""
 
