@@ -38,8 +38,8 @@ def grant(
     IDs in the relation's application databag: if an ID is missing there, the next call assumes
     that Juju rejected the grant.
 
-    All secrets are written before any is granted, so that a failed write cannot leave a secret
-    granted with its ID unpublished.
+    All writes happen before the first grant. Otherwise a write could fail after a grant, and the
+    caller would never publish the ID of the granted secret.
 
     Raises:
         SecretError: a recent grant was not committed, so Juju may reject this one too.

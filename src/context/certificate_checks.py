@@ -80,8 +80,8 @@ def check(
         client_ca = ""
     if client_ca != ca:
         # Redis uses one CA file to verify both servers and clients, so every CA in the file can
-        # authenticate clients. Limit the file to the client CAs and the CAs in this unit's own
-        # chain, which are enough to verify the other servers.
+        # authenticate clients. Therefore keep only the client CAs and the CAs in this unit's own
+        # chain. That chain is enough to verify the other servers.
         ca = _encode([each for each in path if each in trusted]) + client_ca
     return Material(
         cert=cert.strip() + "\n",

@@ -29,11 +29,11 @@ class Answer:
     """The certificate that the provider has issued to this unit, with its key and CAs, as PEM."""
 
     cert: str = ""
-    """Empty if no certificate has been issued."""
+    """The unit's certificate; empty if the provider has not issued one."""
     key: str = field(default="", repr=False)
     ca: str = ""
     lacks_extra_name: bool = False
-    """Whether the certificate lacks a SAN or external address that was added after issuance."""
+    """Whether an extra SAN or external address is requested but missing from the certificate."""
     refusal: str = ""
     """The status to show if the provider has refused the latest request."""
 
@@ -64,7 +64,10 @@ class CertificateRequest(ops.Object):
         events: list[ops.BoundEvent],
         kept_key: Callable[[], str],
     ):
-        """``kept_key`` returns the private key of the unit's last usable certificate."""
+        """Set up the TLS library.
+
+        ``kept_key`` is a callback that returns the private key of the last usable certificate.
+        """
         super().__init__(charm, CERTIFICATES_RELATION)
         self._wanted = attributes(charm.app.name, host, extra)
         self._extra = extra
@@ -116,7 +119,8 @@ class CertificateRequest(ops.Object):
         """
         certificates, _ = self._library.get_assigned_certificates()
         signed = [_attributes_of(each.certificate_signing_request) for each in certificates]
-        # During a renewal no request has a certificate, so fall back to the published requests.
+        # Find the previous request among the signed requests. During a renewal there are no signed
+        # requests, so search the requests in the relation databag instead.
         previous = [
             e for e in signed or map(_attributes_of, self._published()) if e != self._wanted
         ]

@@ -24,16 +24,18 @@ FILES = ("cert-file", "key-file", _CA_FILE)
 _LABELS = (b"CERTIFICATE", b"PRIVATE KEY", b"CERTIFICATE")
 """The PEM label suffix expected in each of ``FILES``."""
 _SECRET = "certificate-files"
-"""Label of this unit's own secret with the last usable certificate."""
+"""The label of the Juju secret in which this unit saves its last usable certificate."""
 _NAMES_HOSTS = "names-hosts"
-"""A field of the unit's certificate secret, set if the certificate covers the unit's hostnames."""
+"""A key in the unit's certificate secret. It is set if the certificate is valid for the unit's
+hostnames."""
 
 
 @dataclass(frozen=True)
 class CertificateLookup:
     material: Material | None
     problem: str = ""
-    """Why no new certificate is available. ``material`` may still be the last usable one."""
+    """The reason why no new certificate is available. Even if this is set, ``material`` may
+    contain the last usable certificate."""
     kept: bool = True
     """False if ``material`` still has to be saved in the unit's Juju secret."""
     awaits_issue: bool = False
@@ -51,8 +53,8 @@ class UnitCertificate:
     ) -> None:
         """Set up the TLS library to request a certificate.
 
-        ``extra`` has the operator's comma-separated SANs. ``external`` has the external addresses
-        that the leader recorded, or is None if the application was never exposed.
+        ``extra`` is a comma-separated list of additional SANs. ``external`` lists the
+        application's external addresses; it is None if the application was never exposed.
         """
         names = {*extra.split(","), *(external or ())} - {""}
         on = charm.on

@@ -66,7 +66,8 @@ class Hook:
     If the hook fails, Juju reverts the databags to their values in this state.
     """
     state: ClusterState | None = None
-    """The final state, used for the statuses; None if the event did not reconcile."""
+    """The cluster state after reconciliation, from which the charm computes its statuses. None if
+    this hook did not run the reconcile loop."""
     credentials: Credentials | None = None
     """The credentials at the start of the hook.
 

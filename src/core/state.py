@@ -47,7 +47,7 @@ class PasswordsView:
     wanted: Mapping[str, str] = field(default_factory=dict, repr=False)
     """The passwords from the ``system-users`` option, by user. Leader only."""
     problem: str | None = None
-    """Why ``system-users`` is invalid."""
+    """The validation error for the ``system-users`` option, if any."""
     operator_users: tuple[CustomUser, ...] | None = None
     """The ACL users defined by the ``users`` option; None to leave the existing users unchanged.
     Collected only on the leader."""
@@ -65,16 +65,16 @@ class ClientsView:
     name: str = ""
     """The hostname of the primary Service; empty if the Service is unusable."""
     open_to: frozenset[str] = frozenset()
-    """Applications that may connect without a password; empty if the option is unset."""
+    """The applications listed in the ``applications-without-password`` option."""
     was_open: bool = False
-    """The legacy charm (revision 41) allowed access without a password, and the leader has not yet
-    copied the affected relations to ``kept_open``."""
+    """Whether the legacy charm (revision 41) allowed access without a password. The leader clears
+    this flag after it has saved the IDs of the affected relations in ``kept_open``."""
     kept_open: frozenset[int] = frozenset()
     """IDs of the relations that had passwordless access under the legacy charm (revision 41). They
     keep that access until ``applications-without-password`` is set."""
     taken: frozenset[str] = frozenset()
-    """The relation users whose client application has picked up its latest password. Collected
-    only on the leader."""
+    """The relation users whose latest password has reached the client application. Collected only
+    on the leader."""
 
 
 @dataclass(frozen=True)
@@ -84,8 +84,8 @@ class RolloutView:
     own: str = ""
     """The digest of the charm's files on this unit; empty if unknown."""
     recorded: str = ""
-    """The charm digest in the peer application databag, or empty. It is the default for units that
-    have not published their own digest."""
+    """The digest of the charm's files, as stored in the peer application databag, or empty. A unit
+    that has not published a digest is assumed to run this version."""
     published: Mapping[str, str] = field(default_factory=dict)
     """The charm digest that each unit has published in its peer databag, by host."""
 
@@ -117,9 +117,9 @@ class ClusterState:
     stored."""
     leaving: frozenset[str] = frozenset()
 
-    # Values that the leader stores in the peer application databag. Each ``*_committed`` flag says
-    # that the value was already stored when this hook began. A newer value is not safe to act on,
-    # because Juju discards it if the hook fails.
+    # The leader stores these values in the peer application databag. A ``*_committed`` flag is
+    # false if the current hook wrote the value. The charm must not act on such a value yet,
+    # because Juju discards the write if the hook fails.
     has_peer_relation: bool = True
     recorded_primary: str | None = None
     recorded_units: tuple[str, ...] = ()
@@ -143,7 +143,7 @@ class ClusterState:
     """The settings that the charm has applied to the local Redis. A live value that differs from
     these was changed manually."""
     refused: str | None = None
-    """The error from a setting or secret that Redis or Juju rejected in this hook."""
+    """The error message if Redis rejected a setting, or Juju rejected a secret, in this hook."""
 
     # Published by the units about their data
     data_times: Mapping[str, float] = field(default_factory=dict)
@@ -166,7 +166,7 @@ class ClusterState:
     """Error replies, by node kind and host."""
     transport: Transport = Transport()
     stalled_departure_s: float = 0.0
-    """How long this departing unit has waited while no other unit could take over as primary."""
+    """How long this departing unit has been waiting without a candidate for the new primary."""
     handover_problem: str | None = None
     """Why a handover or failover requested in this hook failed."""
 
@@ -249,8 +249,9 @@ class ClusterState:
     def suspends_failover(self) -> bool:
         """Whether automatic failover must be disabled because the application is read-only.
 
-        In a standby application, the primary replicates from an external Redis. Sentinel treats
-        such a primary as down, and would fail over although the primary is healthy.
+        A standby application is read-only, and its primary replicates from another deployment.
+        Sentinel considers a primary down if it reports the replica role. Sentinel would therefore
+        start a failover even though the primary is healthy.
         """
         return is_read_only_term(self.standby.term)
 
@@ -273,7 +274,7 @@ class ClusterState:
 
     @property
     def missing(self) -> Mapping[str, tuple[str, ...]]:
-        """The requirements that each container's image lacks."""
+        """Map each container to the charm's requirements that its image does not meet."""
         views = self.containers.items()
         return {name: v.image.missing for name, v in views if v.image and v.image.missing}
 
@@ -296,7 +297,10 @@ class ClusterState:
 
     @property
     def migration_pending(self) -> bool:
-        """Whether an upgrade from the legacy charm must still find the newest copy of the data."""
+        """Whether the charm must still find the unit with the newest data.
+
+        This applies only during an upgrade from the legacy charm (revision 41).
+        """
         if not self.passwords.are_in_databag or self.initialised:
             return False
         legacy_data = [self.legacy_data.get(host) for host in self.planned]

@@ -12,7 +12,7 @@ import messages
 class Step:
     leader_only = False
     aborts_plan = False
-    """If this step fails, the rest of the plan is skipped."""
+    """Whether to skip the remaining steps if this step fails."""
     is_awaited = False
     """Whether a related application is waiting for the data that this step publishes. The hook
     should then end soon, because Juju delivers relation data only after the hook ends."""
@@ -141,7 +141,7 @@ class SetQuorum(Step):
 
 @dataclass(frozen=True)
 class ResetSentinel(Step):
-    """Reset one Sentinel to drop removed nodes, and wait until it rediscovers the rest."""
+    """Run SENTINEL RESET to forget removed nodes, then wait until live nodes are rediscovered."""
 
     leader_only = True
     host: str

@@ -45,15 +45,16 @@ class User:
     rights: Mapping[str, str] = field(hash=False)
     """ACL rules without passwords, by node kind (Redis or Sentinel)."""
     acl_name: str = ""
-    """The user's name in the ACL, if not ``name``. Both administrators are called ``default``."""
+    """The user's name in the ACL, if it differs from ``name``. For example, the administrator's
+    ACL name is ``default`` on both Redis and Sentinel."""
     secret_key: str = ""
     """The key of the password in the credentials secret, if not ``NAME-password``."""
     state_key: str = ""
-    """The name under which the secret stores this user's next and previous password during a
-    rotation. Defaults to ``name``."""
+    """During a password rotation, the credentials secret stores the user's next and previous
+    passwords under this key. Defaults to ``name``."""
     login: tuple[str, str] | None = None
-    """The server (Redis or Sentinel) that logs in as this user, and its password setting, such as
-    ``("redis", "masterauth")``. None if neither server logs in as this user."""
+    """Which server logs in as this user, and which setting contains the password. For example,
+    ``("redis", "masterauth")``. None if neither Redis nor Sentinel logs in as this user."""
     since: int = 0
     """The version of the credentials secret that introduced this user's current password. Set only
     for relation users."""
@@ -61,10 +62,11 @@ class User:
     """For a relation user, the version number of its password. A client publishes this number to
     confirm that it has switched to the password."""
     chosen: CustomRules | None = None
-    """A relation user's custom rules; None grants full access within its prefix."""
+    """The custom ACL rules of a relation user. If None, the user gets full access to the keys
+    under its prefix."""
 
     def serves(self, resource: str) -> bool:
-        """Whether this relation user has the key prefix of ``resource``, such as ``shop:*``."""
+        """Whether this user's key prefix matches ``resource``, a pattern such as ``shop:*``."""
         own = self.chosen.resource if self.chosen else resource_of(self.rights[c.REDIS])
         return prefix(own) == prefix(resource)
 
@@ -96,7 +98,7 @@ class CustomUser:
 
 ADMIN = "default"
 ADMIN_ALIAS = "admin"
-"""The Redis administrator's name once ``default`` has been opened to anonymous clients."""
+"""The Redis administrator is renamed to this when anonymous clients get the ``default`` user."""
 SENTINEL_ADMIN = "sentinel-default"
 
 TABLE = (
@@ -179,7 +181,7 @@ def is_valkey_user(name: str) -> bool:
 
 
 def logins(kind: str) -> dict[str, str]:
-    """Map the login settings of Redis or Sentinel, such as ``masterauth``, to their ACL users."""
+    """Map each password setting, such as ``masterauth``, to the user whose password it holds."""
     return {u.login[1]: u.name for u in TABLE if u.login and u.login[0] == kind}
 
 
@@ -199,7 +201,7 @@ class AclRule:
     """Hashes of the valid passwords, the current one first."""
     rights: str
     is_from_operator: bool = False
-    """The rules come from the ``users`` option, not from a related application."""
+    """True if the rules come from the ``users`` option rather than from a related application."""
 
     def known_part(self, known: Collection[str]) -> "AclRule":
         """Return the rule without the commands and categories that are not in ``known``."""
@@ -240,13 +242,13 @@ def is_marked(digests: Iterable[str]) -> bool:
 
 
 def _portable(rule: AclRule) -> AclRule:
-    """Reduce a rule to one that every supported server accepts, without widening access."""
+    """Remove version-specific commands from a user's ACL rules, without widening its access."""
     if not is_marked(rule.digests):
         return rule
     rights = rule.known_part(commands.PORTABLE).rights
     if any(is_unknown(w, commands.PORTABLE) and w[0] == "-" for w in rule.rights.split()):
-        # A rule that denied a command was dropped, so an allowed category might now grant that
-        # command. Remove all grants to be safe.
+        # Removing the version-specific commands also removed a ``-command`` rule. A ``+@category``
+        # rule might now allow that command, so remove all ``+`` rules too.
         rights = _without(rights, lambda word: word.startswith("+"))
     return _marked(replace(rule, digests=rule.digests[:-1], rights=rights))
 
@@ -256,7 +258,7 @@ class AnonymousAccess:
     """Passwordless access to Redis through the ``default`` user."""
 
     rights: str
-    """The ACL rules for anonymous clients; empty once access is closed again."""
+    """The ACL rules for anonymous clients; empty after anonymous access is disabled."""
     since: int
     """The version of the credentials secret that last enabled or disabled anonymous access."""
 
@@ -277,7 +279,7 @@ class Credentials:
     relation_users: tuple[User, ...] = ()
     operator_users: tuple[CustomUser, ...] = ()
     anonymous: AnonymousAccess | None = None
-    """None if ``default`` has always required a password."""
+    """The state of passwordless access; None if it has never been enabled."""
     standby_password: str = field(default="", repr=False)
     """The password that standby applications log in with; empty if no standby user exists."""
 
@@ -326,7 +328,7 @@ class Credentials:
         return tuple(rules.values())
 
     def acl_file(self) -> tuple[AclRule, ...]:
-        """Return the users to write to the ACL file of a Redis that has no modules.
+        """Return the users to write to the ACL file of a Redis server without modules.
 
         Redis does not start if the ACL file names an unknown command, as can happen after an image
         change. Version-specific commands are therefore granted only at run time.
@@ -336,9 +338,9 @@ class Credentials:
 
 # ACL rules of relation users
 #
-# A user may access the keys and channels under its prefix. Without a prefix it may also list keys,
-# flush a database and list connections, as caches and job queues do. Functions and cached scripts
-# are shared by all clients, so no client may change them.
+# A user may access the keys and channels under its prefix. A user without a prefix may also run
+# KEYS, FLUSHDB and CLIENT LIST, because caches and job queues use these commands. Functions and
+# cached scripts are shared by all clients, so no client may change them.
 #
 # Redis ACLs cannot deny individual channels. So clients get patterns that match every channel
 # except the internal channels of Sentinel and the charm. PSUBSCRIBE needs access to all channels,
@@ -346,7 +348,7 @@ class Credentials:
 # internal channels carry no secrets.
 
 CLUSTER_CHANNELS = ("__s", c.HANDOVER_CHANNEL.partition(":")[0] + ":")
-"""Prefixes of the internal channels: Sentinel's ``__sentinel__:hello`` and the charm's."""
+"""Prefixes of the Pub/Sub channels that Sentinel (``__sentinel__:hello``) and the charm use."""
 
 
 def _patterns_excluding(excluded: Collection[str], so_far: str = "") -> Iterator[str]:

@@ -56,7 +56,7 @@ _READ_ANY_KEY = {
     "randomkey": "@all @keyspace @read @slow",
     "client|list": "@all @admin @slow @dangerous @connection client",
 }
-"""Commands that ignore key patterns, so only a user that can read all keys may be granted them."""
+"""Commands that ignore ACL key patterns. A user needs read access to all keys to get them."""
 _WRITE_ANY_KEY = {"flushdb": "@all @keyspace @write @slow @dangerous"}
 _PSUBSCRIBE = ("psubscribe", "@all", "@pubsub", "@slow")
 
@@ -75,8 +75,8 @@ def parse(text: str, prefix: str | None = None) -> str:
     if _PARENTHESIS_IN_PATTERN.search(text):
         raise RulesError(messages.WHY_BAD_KEYS)
     root, *selectors = (_parse_group(words, prefix) for words in groups(text))
-    # Rules that allow no command (-@all) are valid only in the ``users`` option. For related
-    # applications, the charm reserves -@all to lock out a client that requested invalid rules.
+    # Only the ``users`` option may define a user with no commands (-@all). A related application
+    # may not, because the charm itself uses -@all to lock out clients that request invalid rules.
     is_revoked = prefix is None and NOTHING in root
     if not (is_revoked or any(w.startswith("+") for each in (root, *selectors) for w in each)):
         raise RulesError(messages.WHY_NO_COMMAND)
@@ -115,7 +115,7 @@ def _parse_group(typed: Sequence[str], prefix: str | None) -> list[str]:
     for each in map(plain, typed):
         if each.lower() in _RESETS:
             words = [word for word in words if not word.startswith(_RESETS[each.lower()])]
-        elif each.lower() != "alldbs":  # Valkey lists it, and every user has all databases.
+        elif each.lower() != "alldbs":  # Skip Valkey's "alldbs" rule, which is the default.
             words.append(_parse_word(_SYNONYMS.get(each.lower(), each), prefix or ""))
     if prefix is not None and not any("~" in word for word in words):
         words.append(f"~{prefix}*")
@@ -187,9 +187,10 @@ def effective_rules(rules: str) -> dict[str, str]:
     limited = [_limited(root, always), *(_limited(words, ()) for words in selectors)]
     patterns = dict.fromkeys(each for words in parts for each in _narrowed_subscriptions(words))
     if patterns:
-        # The user's channel patterns were rewritten to exclude internal channels, but Redis allows
-        # PSUBSCRIBE only for a pattern that appears literally in the ACL. So allow the original
-        # patterns for PSUBSCRIBE only. Internal channels carry no secrets.
+        # Redis allows PSUBSCRIBE only if the exact pattern appears in the ACL. The charm has
+        # rewritten the user's patterns to exclude internal channels, which would break PSUBSCRIBE.
+        # So add a selector that allows PSUBSCRIBE with the original patterns. This is safe,
+        # because the internal channels carry no secrets.
         limited.append([*(["&*"] if "&*" in patterns else patterns), "+psubscribe"])
     return {c.REDIS: join(limited), c.SENTINEL: acl.SENTINEL_CLIENT_RULES}
 
@@ -233,7 +234,7 @@ def _channels(words: Sequence[str]) -> Iterator[str]:
 
 
 def _exceptions(words: Collection[str]) -> dict[str, str]:
-    """Return the restricted commands that a user with these key patterns may still be granted."""
+    """Return the ``@dangerous`` and similar commands that are safe with these key patterns."""
     found = dict(_HARMLESS)
     if reads_all_keys(words):
         found |= _READ_ANY_KEY

@@ -32,7 +32,8 @@ def fitted(rule: AclRule, server: Server) -> AclRule:
     """Adapt a user's rule to the commands and modules of a server."""
     if not is_client_rule(rule):
         return rule
-    # Custom rules may have been validated against a server with more commands.
+    # Drop the commands that this server does not know. The rules may have been validated on
+    # another server that has more commands.
     rule = rule.known_part(server.known)
     if not server.modules:
         return rule
@@ -40,8 +41,8 @@ def fitted(rule: AclRule, server: Server) -> AclRule:
     text = acl_rules.join(
         [[*words, *_extra_rules(words, server, rule.is_from_operator)] for words in groups]
     )
-    # Tag the user as adapted by adding a dummy password hash. Skip a nopass user, since any hash
-    # would make Redis require a password.
+    # Add a dummy password hash to mark that the user's rules now cover the loaded modules. Do not
+    # mark a nopass user, because any hash would make Redis require a password.
     return replace(rule, rights=text, digests=rule.digests and (*rule.digests, acl.FITTED))
 
 
@@ -55,10 +56,10 @@ def acl_file(credentials: Credentials, has_modules: bool, server: Server | None)
 
 
 def _locked(rule: AclRule) -> AclRule:
-    """Deny all commands wherever a user's rules are limited to certain keys.
+    """Append ``-@all`` to the root rules and to each selector, unless they allow all keys.
 
-    Module commands may ignore key patterns. This is the safe fallback until the charm knows which
-    module commands the server has.
+    Module commands may ignore key patterns. So a user that is limited to certain keys stays locked
+    out until the charm knows which module commands the server has.
     """
     groups = [
         [*words, acl_rules.NOTHING]

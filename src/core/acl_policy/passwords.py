@@ -25,8 +25,9 @@ from core.acl_policy.acl import (
 
 # The credentials secret
 #
-# Users with custom ACL rules are stored under separate secret keys, which older charm revisions
-# ignore. An older revision would give any user in the ``users`` key full access to its key prefix.
+# Users with custom ACL rules are not stored under the secret's ``users`` key. An older charm
+# revision would ignore their rules there, and give each user full access to its key prefix. They
+# are stored under the following keys, which older revisions do not read.
 
 _CHOSEN, _CHOSEN_PREVIOUS, _CUSTOM_USERS = "chosen-users", "chosen-previous", "operator-users"
 _STANDBY_PASSWORD = "follower-password"
@@ -163,11 +164,13 @@ def problem(chosen: Mapping[str, str]) -> str | None:
 
 
 def sealed(chosen: Mapping[str, str], seal: str) -> dict[str, str]:
-    """Return ``chosen`` with each password that units use among themselves replaced by an HMAC.
+    """Make the passwords for unit-to-unit connections unique to this application.
 
-    The HMAC key, ``seal``, is unique to this application. This keeps a unit from logging in to
-    another application that is configured with the same passwords, which could otherwise happen
-    when Kubernetes reassigns a pod's IP address.
+    Each such password is replaced by its HMAC, with ``seal`` as the key. Other passwords are
+    returned unchanged.
+
+    When Kubernetes reuses a pod's IP address, a unit may connect to another application by
+    mistake. The HMAC makes that login fail even if both applications configure the same passwords.
     """
     return {
         user: _derive_password(seal, f"{user} {password}")

@@ -30,8 +30,8 @@ class Review:
     reads_others: str = ""
     """Commands that may read any key, but write only the keys that they declare to Redis."""
     beyond_limits: Mapping[str, str] = field(default_factory=dict[str, str], hash=False)
-    """Commands that clients may be granted despite being ``@admin`` or ``@dangerous``, because
-    they only touch data. Each maps to its ACL categories."""
+    """Commands in ``@admin`` or ``@dangerous`` that only affect data, so clients may use them.
+    Maps each command to its ACL categories."""
 
 
 _REVIEWS = (

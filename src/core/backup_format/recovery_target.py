@@ -13,8 +13,8 @@ from core.parsers.timestamps import format_ms
 from errors import AdapterError
 
 AFTER_LOSS_MS = 24 * timelines.HOUR_MS
-"""For this long after the ``start-empty`` action, restoring to ``latest`` selects the data from
-before the action, not the new empty dataset."""
+"""A grace period after the ``start-empty`` action. During this period, a restore to ``latest``
+recovers the data from before the action instead of the new, empty dataset."""
 
 
 class NoPointError(AdapterError):
@@ -33,7 +33,7 @@ class Target:
     base: str = ""
     """The name of the base backup, if the operator chose one."""
     lost_ms: int | None = None
-    """When the ``start-empty`` action ran; None unless it ran in the last ``AFTER_LOSS_MS``."""
+    """The time of the ``start-empty`` action, if it ran less than ``AFTER_LOSS_MS`` ago."""
 
 
 @dataclass(frozen=True)
@@ -59,7 +59,7 @@ def choose(periods: Sequence[RecoveryWindow], target: Target) -> Point:
 
 
 def _candidates(periods: Sequence[RecoveryWindow], target: Target) -> Sequence[RecoveryWindow]:
-    """Return the recovery windows that match the target: at least one, all of one application."""
+    """Return one application's recovery windows that match the target, or raise NoPointError."""
     if not periods:
         raise NoPointError(messages.NO_PERIOD)
     if target.timeline:
@@ -84,9 +84,9 @@ def _owner(period: RecoveryWindow) -> tuple[str, str]:
 
 
 def _latest(periods: Sequence[RecoveryWindow], lost_ms: int | None) -> RecoveryWindow:
-    # ``lost_ms`` is when the application restarted empty after losing all data. If exactly one
-    # recovery window began since then, that window lacks the lost data, so ignore it. A second new
-    # window means that the data was already restored, so all windows are candidates.
+    # At ``lost_ms``, the application lost all data and restarted empty. That restart opened a new
+    # recovery window without the old data, so prefer the earlier windows. The exception is when a
+    # second window has opened since then: this means that the data has already been restored.
     earlier = [each for each in periods if lost_ms is not None and each.from_ms < lost_ms]
     if earlier and len(periods) - len(earlier) == 1:
         periods = earlier

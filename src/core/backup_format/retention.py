@@ -5,7 +5,7 @@
 
 The *horizon* is the oldest time that must stay restorable. Restoring to that time needs the last
 base backup before the horizon and all later segments, so these are kept regardless of their age.
-Times are milliseconds since 1970.
+Times are Unix times in milliseconds.
 """
 
 from collections.abc import Sequence
@@ -25,7 +25,7 @@ class Cleanup:
     """The segments, timelines and backups to delete."""
 
     trimmed: tuple[tuple[Timeline, Base], ...]
-    """Timelines to trim, each with the base backup before which segments are deleted."""
+    """Pairs of a timeline and a base backup. Segments older than the base backup are deleted."""
     expired: tuple[tuple[Timeline, Segment | None], ...]
     """Timelines to delete entirely, each with its last segment."""
     backups: tuple[str, ...]
@@ -40,10 +40,10 @@ def plan(
     """Apply the retention policy to one application's backups and timelines.
 
     Args:
-        retention: the value of the option.
+        retention: the parsed ``backup-retention`` option.
         now_s: when the latest backup started.
         backups: the application's backups, newest first.
-        ends: its timelines, the oldest first, each with its last segment.
+        ends: pairs of a timeline and its last segment, oldest first.
     """
     scheduled = [each for each in backups if each.made_by == Work.SCHEDULE.value]
     horizon_ms = _horizon_ms(retention, now_s, scheduled)
@@ -57,16 +57,16 @@ def plan(
     for timeline, end in ends:
         period = timelines.recovery_window(timeline, end, bases)
         has_last_keys = period is not None and any(b.name == last_with_keys for b in period.bases)
-        # The latest timeline may still be in use, with its newest segments not uploaded yet. So it
-        # expires only if it ended more than a day before the retention period began.
+        # The latest timeline may still be active, and its newest segments may not be uploaded yet.
+        # So keep that timeline for one day longer than the retention period.
         limit_ms = horizon_ms - DAY_MS if timeline is ends[-1][0] else covered_ms
         end_ms = end.until_ms if end else timeline.first_ms
         if end_ms < limit_ms and not has_last_keys:
             expired.append((timeline, end))
         elif period:
             earlier = [each for each in period.bases if each.time_ms <= horizon_ms]
-            # With an age limit, also keep the next base backup. The recovery window will start
-            # from that backup once the oldest base backup expires.
+            # If retention is by age, also keep the first base backup inside the retention period.
+            # Restores will need that backup when the base backup before it expires.
             later = period.bases[len(earlier) :] if retention.days else ()
             first = earlier[-1] if earlier else period.bases[0]
             needed |= {first.name, *(each.name for each in later[:1])}
@@ -78,9 +78,9 @@ def plan(
 
 
 def outdated(names: Sequence[str], retention: Retention, now_s: float) -> list[str]:
-    """Return the backups that exceed the count or age limit, except for the newest one.
+    """Return the backups that exceed the count or age limit.
 
-    ``names`` must be sorted newest first.
+    The newest backup is never returned. ``names`` must be sorted newest first.
     """
     kept = set(names[: retention.number])
     oldest = name_at(now_s - retention.days * DAY_MS / 1000) if retention.days else ""

@@ -3,7 +3,7 @@
 
 """The continuous backup format: timelines, segments and recovery windows.
 
-docs/contribute/design/continuous-backup.md has the format. Times are milliseconds since 1970.
+See docs/contribute/design/continuous-backup.md. Times are Unix times in milliseconds.
 """
 
 import collections
@@ -84,10 +84,11 @@ class Flush:
 
 
 def thin_flushes(flushes: Sequence[T], most: int, kind_of: Callable[[T], Hashable]) -> list[T]:
-    """Reduce a list of flushes, sorted oldest first, to at most ``most`` entries.
+    """Shorten a list of FLUSHALL and FLUSHDB commands (oldest first) to ``most`` entries.
 
-    The oldest entries of the most frequent kind are dropped first, so that routine flushes of one
-    database do not push out an accidental flush of another.
+    ``kind_of`` groups the entries, for example by database. The largest group loses its oldest
+    entries first. That way, routine flushes of one database cannot evict the entry for an
+    accidental flush of another database.
     """
     counts: collections.Counter[Hashable] = collections.Counter()
     ranks = []
@@ -119,7 +120,7 @@ class Base:
 
 @dataclass(frozen=True)
 class Timeline:
-    """Metadata of an unbroken archive of the replication stream."""
+    """The metadata of a timeline, which is a gapless archive of the replication stream."""
 
     name: str
     application: str
@@ -130,8 +131,7 @@ class Timeline:
     first_ms: int
     """No segment of this timeline ends before this time."""
     last_hour_ms: int
-    """A time within the last hour that may have segments. It identifies the newest of the hourly
-    folders in which segments are stored."""
+    """Segments are stored in one folder per hour. This is the start time of the newest folder."""
     histories: tuple[History, ...] = ()
     flushes: tuple[Flush, ...] = ()
     gaps: int = 0
@@ -163,8 +163,8 @@ class Timeline:
 
         The caller must upload the metadata before the segment.
         """
-        # Drop the replication IDs and flushes recorded beyond the segment's start offset. Those
-        # that are still valid are added again from this segment; the rest were lost in a failover.
+        # The metadata may already list replication IDs and flushes past the start of this segment.
+        # A failover may have invalidated those entries, so replace them with the segment's own.
         histories = [each for each in self.histories if each.first <= segment.first]
         if not histories or histories[-1].id != segment.history:
             histories.append(History(segment.history, segment.first))
@@ -307,8 +307,8 @@ def chain(
 ) -> list[Segment] | MissingSegments:
     """Return the consecutive segments from ``offset`` up to ``time_ms``, or the missing range.
 
-    The store may also contain segments that no later segment continues, such as duplicates from a
-    second archiver or writes lost in a failover. Searching backwards from ``time_ms`` skips them.
+    Some stored segments are dead ends, such as duplicates from a second archiver or writes lost in
+    a failover. To avoid them, the search runs backwards from ``time_ms``.
     """
     later = sorted((each for each in segments if each.last > offset), key=lambda s: s.until_ms)
     by_end = {each.last: each for each in later}

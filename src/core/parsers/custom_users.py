@@ -117,9 +117,9 @@ class _Line:
 
     def can_log_in(self) -> bool:
         """Whether the user could authenticate. Raises RulesError if the line is ambiguous."""
-        # Reject a password without "on", and "off" followed by "on". Earlier charm revisions and
-        # Redis disagree on whether such a user is enabled, and a wrong guess would silently lock a
-        # client out or let one in.
+        # Two kinds of line are ambiguous: a line with a password but no "on", and a line with
+        # "off" before "on". Earlier charm revisions and Redis disagree on whether such a user is
+        # enabled. Reject both, because a wrong guess would silently deny or grant access.
         if self.passwords and not (self.switches or self.is_reset):
             raise RulesError(messages.WHY_NOT_ON)
         is_on = self.switches[-1:] == ["on"]
@@ -155,7 +155,7 @@ def _user(name: str, words: Sequence[str]) -> CustomUser | None:
 
 
 def _is_accepted(word: str) -> bool:
-    """Whether a token adds a valid password. Passwords are never normalised."""
+    """Whether an ACL token has the form ``>password``, with a password that is valid as typed."""
     sign, password = word[0], word[1:]
     has_length = acl.MIN_LENGTH <= len(password) <= acl.MAX_LENGTH
     return sign == ">" and has_length and bool(acl.PASSWORD_FORM.fullmatch(password))

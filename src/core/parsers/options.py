@@ -23,12 +23,12 @@ class Config:
     tls: bool = False
     """Whether to use TLS: ``enable-tls`` is set, or the external Services still need TLS."""
     is_tls_kept: bool = False
-    """``enable-tls`` is false, but the external Services still need TLS."""
+    """True if TLS stays on for the external Services even though ``enable-tls`` is false."""
     expose_replicas: bool = True
     settings: tuple[tuple[str, str], ...] = ()
     """Names and values as in ``redis.conf``, such as ``client-output-buffer-limit pubsub``."""
     memory_percent: int | None = None
-    """``maxmemory`` as a percentage of the memory limit; None if ``settings`` has a size."""
+    """``maxmemory`` as a percentage of the memory limit; None if it is an absolute size."""
     persistence: str = "fast"
     """``durable``, ``fast`` or ``none``."""
     databases: int = 16
@@ -38,8 +38,8 @@ class Config:
     """Sentinel's master name; empty to use the application name. None if ``primary-name`` is
     invalid and the leader has not stored a name yet."""
     is_recorded: bool = False
-    """This hook changed the number of databases in the peer databag. Juju commits the change only
-    when the hook ends."""
+    """Whether this hook wrote a new ``databases`` value to the peer databag. Juju does not commit
+    that value until the hook ends."""
     start_empty: bool = False
     """True if ``start-empty`` is set or persistence is off."""
     continuous_backup: bool = False
@@ -67,7 +67,8 @@ POLICIES = (
     "volatile-lru, volatile-lfu, volatile-random, volatile-ttl"
 )
 MIN_MEMORY_BYTES = 4 * 2**20
-"""Below this, even an empty Redis with a few replicas rejects all writes."""
+"""The minimum ``maxmemory``. With less, a primary with a few replicas rejects all writes even if
+it has no keys."""
 MAX_PERCENT = 90
 PERSISTENCE = {"durable": "always", "fast": "no", "none": "no"}
 """``appendfsync`` for each persistence mode. With ``fast`` the pod agent syncs the AOF."""
@@ -81,7 +82,7 @@ _SIZE = r"(\d{1,15}|\d{1,9}[.,]\d{1,2}(?= ?[KMGT])) ?([KMGT]?)I?B?"
 ambiguous: the comma could be a thousands separator."""
 _POWERS = {"": 0, "K": 10, "M": 20, "G": 30, "T": 40}
 _MAX_BYTES = 2**60
-"""Redis does not start with a number of more than 64 bits."""
+"""The maximum value of a size option. Redis fails to start if a size overflows 64 bits."""
 _MAX_SHOWN = 200
 """An invalid value is truncated to this length in a status."""
 _PRIMARY_NAME = re.compile(r"[a-z0-9][\w.-]{0,99}", re.ASCII | re.IGNORECASE)
@@ -89,7 +90,7 @@ _PRIMARY_NAME = re.compile(r"[a-z0-9][\w.-]{0,99}", re.ASCII | re.IGNORECASE)
 
 
 def plain(value: object) -> str:
-    """Normalise typed text: full-width letters, dashes, quotes around it, odd spaces."""
+    """Normalise Unicode letters, dashes and spaces in user input, and strip surrounding quotes."""
     kinds = {"Pd": "-", "Cf": ""}
     text = unicodedata.normalize("NFKC", str(value))
     text = "".join(kinds.get(unicodedata.category(each), each) for each in text)
@@ -120,7 +121,8 @@ def _one_of(*words: str) -> Callable[[str], str | None]:
 def _events(text: str) -> str | None:
     value = re.sub("[ ,]", "", text)
     kinds, classes = set(value) & set("KE"), set(value) & set(EVENT_CLASSES)
-    # Redis accepts K or E without an event class, and vice versa, but then publishes nothing.
+    # Require both a channel type (K or E) and an event class. If either is missing, Redis accepts
+    # the setting but publishes no notifications.
     is_whole = bool(kinds) and bool(classes)
     return value if not value or (is_whole and set(value) == kinds | classes) else None
 
@@ -173,7 +175,7 @@ class Option:
     valid_values: str = ""
     """Describes the valid values in the status message."""
     setting: str = ""
-    """The Redis setting that gets the value."""
+    """The name of the Redis setting that this option sets."""
     controls: str = ""
     """A regex of further Redis settings that this option controls. Users may not set these through
     the ``redis-conf`` option."""
@@ -295,8 +297,9 @@ class Options:
     """
 
     def __init__(self, given: OptionValues, recorded: OptionValues, defaults: OptionValues):
-        # During a charm rollback, Juju omits the options that the older revision lacks. To detect
-        # this, look only at options with a default: other options are also omitted when unset.
+        # During a charm rollback, Juju omits the options that the older revision lacks. So a
+        # missing option indicates a rollback. Options without a default do not count, because Juju
+        # also omits them when they are unset.
         is_rollback = any(name not in given and defaults[name] is not None for name in OPTIONS)
         self.requested: OptionValues = {**defaults, **(recorded if is_rollback else {}), **given}
         """The option values before validation."""
@@ -347,7 +350,7 @@ def _invalid_message(name: str, value: object, valid_values: str) -> str:
 def primary_name(
     options: OptionValues, app: str, kept: str | None
 ) -> tuple[str | None, str | None]:
-    """Return Sentinel's master name, and an error if the option tries to change it.
+    """Return Sentinel's master name, plus an error if ``primary-name`` asks for a rename.
 
     ``kept`` is the name in use, or None before the first start. An empty name stands for the
     application name. The result is None if the option is invalid and no name is in use yet.
@@ -371,7 +374,7 @@ def config(accepted: Mapping[str, str], databases: int | None) -> Config:
     if accepted["maxmemory"].endswith("%"):
         percent = int(settings.pop("maxmemory")[:-1])
     chosen = int(accepted["databases"])
-    # Never lower the number: Redis does not start if a removed database contains data.
+    # Never reduce ``databases``: Redis does not start if a removed database contains data.
     present = databases or chosen
     problem = None
     if chosen < present:

@@ -19,8 +19,9 @@ _TRUSTED, _REJECTED = b"\x30", b"\xa0"
 def blocks(data: bytes, label: bytes, usage: bytes = SERVER_AUTH) -> str | None:
     """Return the blocks whose labels end with ``label``, or None if the data is not PEM.
 
-    Everything else is dropped: comments, a byte order mark, or a private key that must not be
-    published with the certificate. A CA that the file distrusts for ``usage`` is omitted too.
+    Everything else is dropped, including comments and byte order marks. This also keeps a private
+    key in a certificate file from being published. A CA is dropped too if its OpenSSL trust
+    settings do not allow ``usage``.
     """
     # Remove the NUL bytes of UTF-16, and unescape JSON newlines.
     plain = data.replace(b"\0", b"").replace(b"\\r", b"").replace(b"\\n", b"\n")

@@ -13,11 +13,11 @@ from core.parsers.options import option_for, plain
 from core.values.server_setup import ALL, NONE, Setting, Setup, SetupRequest, module_name
 
 MAX_BYTES = 256 * 1024
-"""Size limit of ``redis-conf``: twice that of the sample ``redis.conf`` with its comments."""
+"""The maximum size of ``redis-conf``. It is twice the size of Redis's sample ``redis.conf``."""
 MAX_SETTINGS = 300
 MAX_MODULES_LENGTH = 1000
 BUFFER_LIMIT = "client-output-buffer-limit"
-"""The one setting that has a value for each class of clients."""
+"""This setting is special: it has a separate value per client class (normal, replica, pubsub)."""
 
 _OWNED = (
     # Addresses and the process.
@@ -37,7 +37,8 @@ _OWNED = (
     # charm needs the latency monitor to report slow AOF writes.
     "lazyfree-lazy-.*|latency-monitor-threshold",
 )
-"""Patterns of the settings that the charm or the pod agent manage, or need at their defaults."""
+"""Regexes of reserved Redis settings. The charm or the pod agent either sets them or relies on
+their default values."""
 _SECRET = re.compile("passw|secret")
 
 
@@ -53,7 +54,7 @@ class _Guarded:
     persistence: tuple[str, ...] = ("durable", "fast", "none")
     """The persistence modes in which a non-default value is unsafe."""
     defeats_quorum: bool = False
-    """A non-default value is also unsafe with ``failover-quorum``."""
+    """Whether a non-default value is also unsafe when ``failover-quorum`` is enabled."""
 
 
 @dataclass(frozen=True)
@@ -65,7 +66,8 @@ class Guarantees:
 
 
 _GUARDED = {
-    # io-threads is safe on Redis 7, but is rejected there too, since the image may be upgraded.
+    # Reject io-threads even on Redis 7, where it is safe. The image may later be upgraded to a
+    # version where it is unsafe.
     "io-threads": _Guarded(
         "1",
         "it can lose writes despite persistence=durable or failover-quorum",

@@ -47,7 +47,10 @@ _HOST_NAME = re.compile(r"(?:[\w-]{1,63}\.)*(?![0-9]+\.?$)[\w-]{1,63}\.?", re.AS
 
 @dataclass(frozen=True)
 class Source:
-    """The Redis that a standby replicates from. Addresses are ``host:port``, IPv6 in brackets."""
+    """The external Redis server that a standby application replicates from.
+
+    Addresses have the form ``host:port``, or ``[address]:port`` for IPv6.
+    """
 
     address: str = ""
     """The address of the source; empty if it is discovered through Sentinel."""

@@ -75,8 +75,8 @@ _NOT_A_BARE_LOGIN = re.compile(
     """,
     _FLAGS,
 )
-"""Matches text before the ``@`` that is unlikely to be ``user:password``. Used for URLs without a
-scheme, where it is unclear where the credentials start."""
+"""Detects when the text before ``@`` is probably not ``user:password``. URLs without a scheme need
+this check, because no ``://`` marks the start of the credentials."""
 _TLS_SWITCH = re.compile(r"(?:use|enable)?[_-]?(?:tls|ssl)(?:[_-]?enabled?)?")
 _TLS_WORD = re.compile(r"tls|ssl|rediss|valkeys|cert|secure|verify", re.IGNORECASE)
 _LOGIN_PARAMETERS = ("username", "password")
@@ -111,9 +111,9 @@ def parse(text: str, key: str, has_password: bool) -> Url:
     """Return the parts of a URL, or of a bare address.
 
     Args:
-        text: the value, which may be quoted, assigned to a name, or follow ``redis-cli -u``.
-        key: the secret key, for error messages.
-        has_password: the secret has the password under its own key.
+        text: the URL. It may be quoted, or be prefixed with ``NAME=`` or ``redis-cli -u``.
+        key: the key of the URL in the Juju secret, for error messages.
+        has_password: whether the secret also has a separate key for the password.
 
     Raises:
         SecretError: with the status to show.
