@@ -20,7 +20,7 @@ UNLIMITED_AFTER_DAYS = 7
 
 
 def unit_steps(state: ClusterState) -> Iterator[Step]:
-    """Tell the peers whether this unit is loading a backup, which affects clients on all units."""
+    """Publish whether this unit is restoring a backup. A restore affects clients on all units."""
     loads = _loads_own_backup(state)
     if loads != (state.host in state.backups.restoring):
         yield SetUnitData(c.RESTORING_KEY, "true" if loads else "")
@@ -91,7 +91,7 @@ def progress(report: Report) -> str:
 
 
 def shown_until_s(report: Report) -> float:
-    """Return the time until which the status shows a job's result; infinity for a backup."""
+    """Return when a job's result disappears from the status. Only restore results expire."""
     if report.work is not Work.RESTORE:
         return float("inf")
     is_restored = report.state is JobState.DONE and not report.is_dry_run

@@ -34,7 +34,8 @@ class StartBackup(Step):
     leader_only = True
     work: Work = Work.BACKUP
     due_s: float = 0.0
-    """When the backup became due. It is skipped if the object store has a backup made since."""
+    """Unix time at which the backup became due. The job does nothing if the object store already
+    has a backup made since that time."""
 
 
 @dataclass(frozen=True)
@@ -46,7 +47,10 @@ class EndJob(Step):
 
 @dataclass(frozen=True)
 class AwaitRestore(Step):
-    """Mark a restore as still loading: its process died, but the pod agent is completing it."""
+    """Mark a restore as still loading after the charm's restore process has died.
+
+    The pod agent finishes the restore without that process.
+    """
 
     report: Report = field(repr=False)
 
@@ -111,7 +115,7 @@ def can_start(state: ClusterState) -> bool:
     """Whether no job is running on this unit, and all earlier results are logged."""
     view = state.backups
     is_busy = view.job_runs or not all(each.is_logged for each in view.reports)
-    # A state file that cannot be removed, as on a read-only volume, must not block backups.
+    # Do not wait for RemoveFile steps. On a read-only volume they would block backups forever.
     return not is_busy and all(isinstance(step, RemoveFile) for step in end_steps(view))
 
 
@@ -218,7 +222,7 @@ def _scheduled_backup(state: ClusterState) -> Step | None:
         return None
     due_s = schedule.last_due_s(_schedule(state), view.now_s)
     if latest is not None and latest.state is JobState.FAILED:
-        # When retrying, skip the backup only if the store has one made since the failed attempt.
+        # This is a retry. Backups from before the failed attempt must not cause it to be skipped.
         due_s = max(due_s, latest.began_s)
     return StartBackup(Work.SCHEDULE, due_s)
 
@@ -291,8 +295,8 @@ def _next_hook_s(state: ClusterState) -> int | None:
             times.append(report.began_s + _next_multiple(age_s, pause_s))
     if all(each.is_logged for each in view.reports):
         backup_s = _next_start_s(state) if _schedule(state) else math.inf
-        # A start time in the past leads to polling. This includes a running restore test, which
-        # stays due until it has a result, so the charm notices if the test process dies.
+        # Poll while a backup or restore test is overdue. A running restore test counts as overdue
+        # until it has a result, so polling also detects a test process that has died.
         for start_s in (backup_s, restore_tests.next_start_s(state)):
             is_waiting = start_s <= view.now_s
             times.append(_next_multiple(view.now_s, _SOURCE_PAUSE_S) if is_waiting else start_s)

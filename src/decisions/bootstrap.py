@@ -146,8 +146,8 @@ def own_sentinel_steps(state: ClusterState) -> Iterator[s.Step]:
 
 def _has_stale_primary(state: ClusterState, sentinel: SentinelView, agreed: str) -> bool:
     """Whether the local Sentinel is stuck on a primary that the majority has replaced."""
-    # A Sentinel only adopts a configuration with a higher epoch. After two quick failovers, a
-    # Sentinel can have the latest epoch but the former primary, and then never catches up.
+    # After two quick failovers, a Sentinel can have the latest epoch but still name the former
+    # primary. It never corrects itself, because it only adopts configurations with a higher epoch.
     epochs = [v.config_epoch for v in state.sentinels.values() if v.primary_host == agreed]
     is_settled = is_primary(state, agreed) and not state.failing_over
     return is_settled and sentinel.config_epoch >= max(epochs)

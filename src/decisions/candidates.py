@@ -74,7 +74,7 @@ def candidates(state: ClusterState, source: str) -> list[str]:
 
 
 def why_others_cannot(state: ClusterState, source: str) -> str:
-    """Return why each unfit replica cannot take over from ``source``; empty if all are fit."""
+    """Return why replicas cannot take over from the primary ``source``; empty if all can."""
     reasons = [why_not(state, source, host) for host in state.planned if host != source]
     return ", ".join(reason for reason in reasons if reason)
 

@@ -236,7 +236,8 @@ def _client_steps(state: ClusterState, client: Client) -> Iterator[Step]:
 def _keeps_password(state: ClusterState, user: User, published_version: int) -> bool:
     """Whether to leave a client's published password unchanged.
 
-    True if that password is current, or is still valid while some node may lack the new one.
+    The current password always stays. During a rotation, the previous password stays until every
+    Redis and Sentinel server accepts the new password.
     """
     if published_version == user.version:
         return True
@@ -248,7 +249,7 @@ def _keeps_password(state: ClusterState, user: User, published_version: int) -> 
 
 
 def _create_on_peers(state: ClusterState, steps: list[Step]) -> Iterator[Step]:
-    """Create on all nodes the users whose credentials ``steps`` will publish."""
+    """Create ACL users on every server before ``steps`` give their credentials to clients."""
     credentials = password_rotation.for_clients(state)
     assert credentials is not None
     names = {step.user for step in steps if isinstance(step, ShareCredentials)}
@@ -261,8 +262,8 @@ def _create_on_peers(state: ClusterState, steps: list[Step]) -> Iterator[Step]:
 
 
 def _application_data(state: ClusterState, client: Client) -> dict[str, str]:
-    # If an earlier charm release set up this relation, announce support for credentials only once
-    # the secret with the client's credentials exists.
+    # An earlier charm release may have set up this relation without ``SUPPORTS_SECRETS``. In that
+    # case, add the field only after the client's credentials have been shared.
     published = client.app_data
     is_served = (
         redis_interface.LEADER_HOST in published
@@ -294,7 +295,10 @@ def _is_admissible(state: ClusterState, client: Client) -> bool:
 
 
 def _has_anonymous_access(state: ClusterState, client: Client) -> bool:
-    """Whether a client gets anonymous access, which is not turned on if any option is invalid."""
+    """Whether a client may connect without a password.
+
+    While any charm option is invalid, anonymous access can stay on but cannot be turned on.
+    """
     was_open = state.clients.was_open or bool(state.credentials and state.credentials.is_open)
     return _is_admissible(state, client) and (
         was_open or not exposure_gate.has_invalid_option(state)
@@ -318,7 +322,8 @@ def refused(state: ClusterState) -> tuple[str, ...]:
 
 def refused_clients(state: ClusterState) -> str | None:
     if state.exposure.record.is_closing:
-        # Legacy clients may be admitted once the external Services are gone.
+        # Report nothing while the external Services are being deleted. Clients without a password
+        # may be allowed to connect afterwards.
         return None
     apps = ", ".join(refused(state))
     text = messages.OLD_LIBRARY_TLS if state.config.tls else messages.OLD_LIBRARY
@@ -385,7 +390,8 @@ def _served_requests(client: ValkeyClient) -> Iterator[ClientRequest]:
     for request in client.requests:
         answer = client.answers.get(request.id)
         if answer and _request_problem(client, request):
-            # The requested ACL rules are unvalidated. Do not grant them if the user is recreated.
+            # The request is invalid, so replace its ACL rules with rules that grant nothing.
+            # Otherwise the charm would apply unchecked rules if it had to recreate the ACL user.
             yield replace(_as_answered(answer), rules=acl_rules.NOTHING if request.rules else "")
         elif not request.problem:
             yield request
@@ -413,7 +419,7 @@ def _request_problem(client: ValkeyClient, request: ClientRequest) -> str:
 
 
 def _replies(state: ClusterState) -> Iterator[Reply]:
-    """Yield the responses that differ from the published ones, once their users exist."""
+    """Update outdated ``valkey-client`` responses. A request is answered once its user exists."""
     credentials = password_rotation.for_clients(state)
     assert credentials
     for client in state.clients.valkey:

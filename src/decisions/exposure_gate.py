@@ -14,7 +14,10 @@ from decisions import password_rotation, tls_rollout
 
 
 def has_invalid_option(state: ClusterState) -> bool:
-    """Whether an option, or a secret or certificate that it needs, is invalid. Leader only."""
+    """Whether a charm option is invalid or relies on an invalid secret or certificate.
+
+    Call this only on the leader.
+    """
     return bool(
         state.config.problem
         or state.setup.problem

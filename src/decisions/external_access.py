@@ -38,8 +38,9 @@ def services(state: ClusterState) -> ExternalServices | None:
     primary = record.annotations.get(exposure.PRIMARY, {})
     replicas = record.annotations.get(exposure.REPLICAS, {})
     wanted = ExternalServices("", record.type, primary, replicas, record.is_primary_only)
-    # A former leader's pod agent may still be changing the Services. Hash the list of such units
-    # into the ID. The ID then changes when their agents stop, which invalidates earlier reports.
+    # The pod agents of former leaders (``_other_keepers``) may still be changing the Services, so
+    # a report on the Services can become wrong. Include those units in the ID. When one of their
+    # pod agents stops, the ID changes, and the charm ignores reports that carry the old ID.
     return replace(wanted, id=digest(repr((wanted, sorted(_other_keepers(state)))))[:16])
 
 
@@ -139,7 +140,10 @@ def _closed(state: ClusterState) -> ExposureRecord:
 
 
 def _needs_tls(state: ClusterState) -> bool:
-    """Whether TLS must stay on, as it must until the external Services match the charm options."""
+    """Whether TLS must stay on to protect the external Services.
+
+    If the operator disables TLS, the change waits until those Services match the charm options.
+    """
     if state.config.is_tls_kept:
         report = _report(state)
         is_confirmed = (report and not report.error) or _is_stuck(state)

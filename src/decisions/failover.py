@@ -128,10 +128,10 @@ def reset_steps(state: ClusterState, primary: str) -> Iterator[s.Step]:
     stale = _stale_nodes(state) if state.units_known else {}
     if not stale:
         return
-    # A reset Sentinel cannot fail over until it has rediscovered all nodes, so reset one at a time
-    # and only with a healthy primary.
+    # After SENTINEL RESET, a Sentinel cannot run a failover until it has rediscovered all nodes.
+    # So reset one Sentinel at a time, and only while the primary is healthy.
     is_stable = all(_is_stable(state, host, primary) for host in state.planned)
-    # Sentinel would immediately rediscover a departing node that is still replicating.
+    # Wait until departing nodes have stopped. Otherwise Sentinel would rediscover them at once.
     gone = all(h not in state.redis and h not in state.sentinels for h in state.leaving)
     if is_stable and gone:
         peers = len(state.planned) - 1
@@ -178,7 +178,8 @@ def handover_steps(state: ClusterState, source: str) -> Iterator[s.Step]:
         why = candidates.why_not(state, source, ordered) or messages.UNFIT_NOBODY
         yield s.Requeue(messages.WHY_NOBODY_FIT.format(units=why))
     elif targets:
-        # Any candidate will do: it catches up while writes are paused.
+        # Replication lag does not affect the choice. The handover pauses writes until the chosen
+        # replica has caught up.
         yield s.Handover(source, targets[0])
     else:
         why = candidates.why_others_cannot(state, source) or messages.UNFIT_NOBODY
@@ -188,8 +189,9 @@ def handover_steps(state: ClusterState, source: str) -> Iterator[s.Step]:
 def replace_steps(state: ClusterState, primary: str) -> Iterator[s.Step]:
     """Replace a primary whose unit is being removed."""
     if is_primary(state, primary):
-        # A departing primary runs its own handover, but its hooks may be stuck or finished. So the
-        # leader steps in on relation-departed, or once Juju no longer lists the unit.
+        # A departing unit normally hands over the primary role itself, but it may no longer be
+        # running hooks. So the leader also starts the handover, either on relation-departed or
+        # once Juju no longer lists the unit.
         if state.trigger == Departure(primary) or primary not in state.leaving:
             yield from handover_steps(state, source=primary)
         elif primary != state.host:
@@ -197,14 +199,14 @@ def replace_steps(state: ClusterState, primary: str) -> Iterator[s.Step]:
         return
     best = best_replica(state)
     if len(state.planned) == 1 and is_primary(state, state.planned[0]):
-        # The only remaining unit is already primary: a departing Sentinel promoted it, but was
-        # removed before announcing the failover.
+        # The only remaining unit is already the primary. This happens when a departing unit's
+        # Sentinel promotes it, and then stops before announcing the failover.
         best = state.planned[0]
     if primary in state.redis:
         yield from _finish_missed_handover(state, primary)
         yield s.Requeue(messages.WHY_NOT_NAMED)
     elif best is None and primary in state.leaving and down_ms(state) < REVIVE_AFTER_MS:
-        # The primary's pod may return as long as its unit exists.
+        # The primary's unit still exists, so Kubernetes may bring its pod back. Wait for the pod.
         yield s.Requeue(messages.WHY_NO_OTHER)
     elif best is None and all(host in state.redis for host in state.planned):
         yield from _promote_newest_data(state)
@@ -250,8 +252,9 @@ def revive_steps(state: ClusterState, primary: str) -> Iterator[s.Step]:
 
 def _finish_missed_handover(state: ClusterState, primary: str) -> Iterator[s.Step]:
     """Complete a handover that promoted a replica without the Sentinels noticing."""
-    # The target restarted right after its promotion, so it and the old primary replicate from each
-    # other. The target has all the data, unless it restarted empty.
+    # If the promoted replica (``target``) restarts right after the handover, it comes back as a
+    # replica of the old primary. The two servers then replicate from each other. Promote
+    # ``target`` again, unless it lost its data in the restart.
     old = state.redis.get(primary)
     if old is None or old.primary_host not in state.planned or state.failing_over:
         return
@@ -284,7 +287,8 @@ def _promote_newest_data(state: ClusterState) -> Iterator[s.Step]:
 
 def _highest_offset_replica(state: ClusterState) -> str | None:
     """Return the replica with the highest offset, or None if offsets are not comparable."""
-    # A replica that restarted, or never synced with the last primary, has another replication ID.
+    # Offsets are comparable only if all replicas share one replication ID (``history``). The ID
+    # differs on a replica that has restarted or has never synced with the last primary.
     replicas = [h for h in state.planned if h != state.agreed_primary]
     views = {h: state.redis[h] for h in replicas if h in state.redis}
     histories = {view.history for view in views.values()}
@@ -323,7 +327,8 @@ def leaving_steps(state: ClusterState) -> Iterator[s.Step]:
             yield s.Requeue(messages.WHY_NO_SUCCESSOR)
         return
     if state.stopping and state.own_sentinel is not None and state.own_sentinel.failing_over:
-        # An interrupted failover would leave replicas attached to the old primary.
+        # Let the local Sentinel finish its failover. Stopping it now would leave replicas attached
+        # to the old primary.
         yield s.Requeue(messages.WHY_STILL_FAILS_OVER)
     elif state.stopping and (
         c.REDIS in state.pod.redis.running or c.SENTINEL in state.pod.sentinel.running
@@ -351,16 +356,17 @@ def is_needed(state: ClusterState) -> bool:
     followed = redis.primary_host
     if not leaves_no_primary or followed not in state.planned:
         return False
-    # This replica follows a remaining unit that is not confirmed as primary. An error reply from
-    # that unit shows that its Redis is up and has the data, so this unit can leave. A LOADING
-    # error does not count, because a loading Redis may turn out to be a replica.
+    # The local Redis replicates from ``followed``, which is not confirmed as the primary. If
+    # ``followed`` answered the charm with an error, it is at least running and has the data, so
+    # this unit can leave. The exception is LOADING: that server may turn out to be a replica.
     return followed not in state.redis_refusals or state.is_loading(followed)
 
 
 def _departure_timeout_s(state: ClusterState) -> float:
     """Return how long a departing unit delays its removal while no unit can take over."""
     if state.own_redis is None and any(h in state.redis for h in state.planned):
-        # After this time the remaining units choose a primary without this one.
+        # The local Redis is down. The remaining units wait only this long for it before they
+        # choose another primary.
         return REVIVE_AFTER_MS / 1000
     return DEPARTURE_TIMEOUT_S
 

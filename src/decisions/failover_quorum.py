@@ -64,9 +64,9 @@ def why_not_force(state: ClusterState, host: str) -> str | None:
 
 
 def blocked_status(state: ClusterState) -> str | None:
-    """Return a status if failover is blocked: no unit is known to have all acknowledged writes.
+    """Return a status if failover is blocked because every unit may lack acknowledged writes.
 
-    This status applies only when all units are reachable, so that waiting would not help.
+    Return None while any unit is unreachable, since that unit may come back with all the writes.
     """
     report = _waiting(state)
     if report is None or report.silent or report.successor:
@@ -89,7 +89,10 @@ def waiting_status(state: ClusterState) -> str | None:
 
 
 def unit_status(state: ClusterState) -> str | None:
-    """Show a blocked failover on the primary's unit too, since the leader may be down."""
+    """Return the status of a blocked failover, if this unit hosts the primary.
+
+    This repeats the application status, which is not updated while the leader is down.
+    """
     report = _waiting(state)
     is_own = report is not None and report.primary == state.host
     return blocked_status(state) or waiting_status(state) if is_own else None

@@ -94,7 +94,8 @@ def roles_disagree(state: ClusterState) -> bool:
         return True
     if redis is None or not redis.is_primary:
         return False
-    # Only the other Sentinels can show whether the local Redis will remain the primary.
+    # The local Redis acts as a primary. It may have been replaced if the local Sentinel names
+    # another host, or if its writes are fenced. The other Sentinels must be asked to find out.
     return sentinel.primary_host != state.host or has_start_guard(redis)
 
 
@@ -105,7 +106,8 @@ def down_ms(state: ClusterState) -> int:
 
 def knows_latest_epoch(state: ClusterState, host: str) -> bool:
     """Whether a host's Sentinel has the latest config epoch."""
-    # A new Sentinel starts at epoch 0, so the others would revert a failover that it led.
+    # A new Sentinel starts at epoch 0. If it led a failover before catching up, the other
+    # Sentinels would revert that failover, because the higher epoch wins.
     sentinel = state.sentinels.get(host)
     latest = max((view.config_epoch for view in state.sentinels.values()), default=0)
     return sentinel is not None and sentinel.config_epoch >= latest

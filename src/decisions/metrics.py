@@ -40,7 +40,7 @@ MANY_CLIENTS = "> 9000"
 """Placeholder in the alert rules. The charm replaces the number with 90% of the client limit,
 because no metric exposes that limit."""
 FULL_MEMORY_ALERTS = frozenset({"RedisMemoryNearlyFull", "RedisEvictsKeys"})
-"""Alerts that are omitted for a cache, where full memory is normal."""
+"""Alerts to omit when ``maxmemory-policy`` is ``allkeys-*``. Full memory is normal for a cache."""
 KIND_LABEL = "kind"
 """The label whose value is ``redis`` or ``sentinel``."""
 
@@ -138,8 +138,8 @@ def _backup_facts(state: ClusterState) -> Iterator[tuple[str, int]]:
         yield "redis_last_backup_timestamp_seconds", backup.made_s
         yield "redis_last_backup_size_bytes", backup.size_bytes
     if cron := state.config.accepted.get("backup-schedule"):
-        # Export the due time, so that the overdue alert fires even if no hook runs. If there is no
-        # backup yet, 0 makes it due immediately.
+        # Export the time of the next backup. Prometheus can then alert on an overdue backup even
+        # if no hook runs. Before the first backup, export 0, which means that a backup is due now.
         due_s = schedule.next_due_s(cron, backup.made_s) if backup.made_s else 0
         yield "redis_next_backup_timestamp_seconds", due_s
 
@@ -195,12 +195,13 @@ def _tls_config(state: ClusterState, collector: RelationView) -> ScrapeTrust:
 
 
 def _takes_ca_key(state: ClusterState, collector: RelationView) -> bool:
-    """Return whether a collector gets the CA under the key ``ca``, and not ``ca_file``.
+    """Whether this collector's scrape jobs pass the CA as ``ca`` instead of ``ca_file``.
 
-    opentelemetry-collector-k8s reads only ``ca``. A prometheus-k8s built before December 2025
-    rejects that key and reports the error, and no collector accepts a job with both keys. If TLS
-    jobs were already published without ``ca``, they stay that way, so that a charm refresh does
-    not break a working Prometheus.
+    No collector accepts both keys in one job. opentelemetry-collector-k8s reads only ``ca``.
+    Builds of prometheus-k8s from before December 2025 reject ``ca`` and report an error.
+
+    TLS jobs that were published without ``ca`` never switch to it. Otherwise a charm refresh could
+    break a working Prometheus.
     """
     published: list[ScrapeJob] = json.loads(collector.app_data.get("scrape_jobs", "[]"))
     return collector.id not in state.metrics.rejected_by and all(

@@ -16,7 +16,11 @@ from core.values.access import ClientAuth, Mode, ServedCertificate, TlsRecord
 
 
 def stage(state: ClusterState) -> ClientAuth:
-    """Return whether the local servers should require, only present, or not use client certs."""
+    """Return the mutual TLS stage for the local Redis and Sentinel.
+
+    At ``PRESENTS``, a server sends a client certificate when it connects to another server. At
+    ``REQUIRES``, it also demands a certificate from its own clients.
+    """
     nodes = [node for host in (*state.planned, *state.leaving) for node in _nodes(state, host)]
     if state.tls.clients.wanted.is_on:
         all_present = all(node.client_auth is not ClientAuth.OFF for node in nodes)
@@ -26,7 +30,7 @@ def stage(state: ClusterState) -> ClientAuth:
 
 
 def _nodes(state: ClusterState, host: str) -> list[ServedCertificate]:
-    """Return the TLS configurations of a host's Redis and Sentinel, if they have ever run."""
+    """Return the TLS settings of a host's Redis and Sentinel. Omit a server that has never run."""
     record = state.tls.records.get(host, TlsRecord())
     redis, sentinel = record.redis, record.sentinel
     if host == state.host:

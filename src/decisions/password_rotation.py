@@ -60,7 +60,7 @@ class ChangeRelationUsers(Step):
     new: tuple[User, ...] = ()
     gone: tuple[str, ...] = ()
     anonymous: AnonymousAccess | None = None
-    """None leaves anonymous access unchanged."""
+    """The new setting for anonymous access, or None to keep the current setting."""
 
 
 @dataclass(frozen=True)
@@ -120,9 +120,9 @@ def is_behind(state: ClusterState) -> bool:
     credentials = state.credentials
     if credentials is None or not state.passwords.are_committed:
         return False
-    # After an upgrade from the legacy charm, each unit must publish a serial number even if no
-    # password has changed. Only then does the leader delete the plain-text passwords from the peer
-    # databag.
+    # The legacy charm left plain-text passwords in the peer databag. The leader deletes them only
+    # after every unit has acknowledged the credentials secret by publishing its serial number. So
+    # this unit must publish the number even if no password has changed.
     is_unknown = state.passwords.are_in_databag and state.host not in state.passwords.serials
     return is_unknown or _published_serial(state, state.host) != credentials.serial
 
@@ -159,7 +159,10 @@ def changes_system_users(credentials: Credentials) -> bool:
 
 
 def is_settled(state: ClusterState) -> bool:
-    """Whether a new rotation may start, even if clients have yet to confirm earlier passwords."""
+    """Whether a new password rotation may start.
+
+    Clients that have not acknowledged an earlier password do not delay the rotation.
+    """
     credentials = state.credentials
     return (
         credentials is not None
@@ -183,7 +186,7 @@ def expected(credentials: Credentials, kind: str) -> Logins:
 
 
 def logins_in_conf(text: str) -> dict[str, str]:
-    """Return the hashes of the outgoing passwords in a ``sentinel.conf``, by setting."""
+    """Map each login setting in ``sentinel.conf``, such as ``auth-pass``, to its value's hash."""
     lines = (line.split()[1:] for line in text.splitlines() if line.startswith("sentinel "))
     settings = acl.logins(c.SENTINEL)
     return {words[0]: digest(words[-1]) for words in lines if words[1:] and words[0] in settings}
@@ -255,8 +258,9 @@ def _node_steps(credentials: Credentials, kind: str, now: Logins | None) -> Iter
     for user, digests in wanted.accepted.items():
         has = now.accepted.get(user)
         if has != digests:
-            # A user with neither nopass nor a password means that a hook was interrupted while it
-            # disabled anonymous access. Anonymous clients may still be connected.
+            # ``has`` is empty if the user has neither nopass nor a password. That happens when a
+            # hook is interrupted while disabling anonymous access, so anonymous clients may still
+            # be connected.
             was_open = has is not None and (NO_PASSWORD in has or not has)
             yield SetUser(kind, user, disconnect=was_open and NO_PASSWORD not in digests)
     for user in sorted(now.accepted.keys() - wanted.accepted):
@@ -351,9 +355,10 @@ def with_relation_users(
 
 
 def set_standby_password(credentials: Credentials, password: str) -> ChangeSecret:
-    """Return the step that sets the password for standby applications; empty removes their user.
+    """Return the step that sets the password with which standby applications log in.
 
-    No node authenticates as this user, so a rotation in progress is unaffected.
+    An empty password removes the standby ACL user. This application's own servers never log in as
+    that user, so the step is safe during a password rotation.
     """
     serial = credentials.serial + 1
     return ChangeSecret(replace(credentials, serial=serial, standby_password=password))
@@ -362,9 +367,9 @@ def set_standby_password(credentials: Credentials, password: str) -> ChangeSecre
 def for_clients(state: ClusterState) -> Credentials | None:
     """Return the passwords to give to clients.
 
-    Credentials written in this hook are normally returned, so clients need not wait for the next
-    hook. They are withheld while any unit is still applying the previous revision of the secret,
-    because that unit would delete the users that the previous revision lacks.
+    If this hook has updated the credentials secret, return the new content, so that clients need
+    not wait for the next hook. But return the previous content if some unit has yet to apply it.
+    When that unit catches up, it will delete any ACL user that exists only in the new content.
     """
     if state.passwords.written is None or hosts_behind(state):
         return state.credentials
@@ -398,7 +403,10 @@ def secret_unavailable_status(state: ClusterState) -> str | None:
 
 
 def login_rejected_status(state: ClusterState) -> str | None:
-    """Report units that reject the charm's password, as when another Redis has reused their IP."""
+    """Return a status naming the units that reject the charm's password.
+
+    One possible cause is that an unrelated Redis server has taken over a unit's IP address.
+    """
     refusals = [*state.redis_refusals.items(), *state.sentinel_refusals.items()]
     hosts = {host for host, why in refusals if why is ErrorKind.LOGIN and host in state.planned}
     return messages.UNITS_REFUSE.format(units=state.units(hosts)) if hosts else None

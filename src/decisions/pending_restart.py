@@ -19,7 +19,8 @@ from decisions.health import is_primary
 
 ON_ERROR, EXIT = "propagation-error-behavior", "panic-on-replicas"
 SETTINGS_READ = frozenset({"databases", ON_ERROR})
-"""The settings queried to detect pending restarts, besides those of ``redis-conf``."""
+"""Settings that the charm reads from Redis to detect a pending restart. The charm also reads the
+settings listed in ``redis-conf``."""
 
 
 def options_of(state: ClusterState, redis: RedisView) -> set[str]:

@@ -25,8 +25,9 @@ def leader_steps(state: ClusterState) -> Iterator[Step]:
         if state.clients.name != service_host(state):
             yield SetAppData(c.SERVICE_HOST_KEY, service_host(state))
     elif report.error:
-        # Stop giving clients the Service's name, unless this is a new pod that merely cannot reach
-        # Kubernetes. In that case the Service may well still route to the primary.
+        # The pod agent could not update the Service, so stop giving its hostname to clients. The
+        # exception is a new pod that has not reached the Kubernetes API yet. In that case the
+        # Service may still route to the primary.
         if state.clients.name and (report.leads_to or report.forbidden):
             yield SetAppData(c.SERVICE_HOST_KEY, "")
     elif not state.clients.name and c.SERVICE_KEEPER in state.pod.sentinel.running:

@@ -22,15 +22,15 @@ one would take an extra second per replica."""
 
 def min_replicas(state: ClusterState) -> int:
     """Return how many replicas must be in sync for the primary to accept writes."""
-    # Require just enough replicas that a primary in a minority partition rejects writes. With two
-    # units, require none, or losing the only replica would stop all writes.
+    # The number is just high enough to make a primary in a minority partition reject writes. With
+    # two units it is 0, because losing the only replica would otherwise stop all writes.
     return len(state.planned) - state.quorum if len(state.planned) >= 3 else 0
 
 
 def max_lag_s(state: ClusterState) -> int:
     """Return ``min-replicas-max-lag``."""
-    # Replicas acknowledge once a second and Redis counts whole seconds, so 1 would reject some
-    # writes in a healthy cluster.
+    # Never use 1 second. Replicas acknowledge once a second and Redis measures lag in whole
+    # seconds, so even a healthy primary would sometimes reject writes.
     return 3 if state.config.down_after_ms >= 5000 else 2
 
 
@@ -46,8 +46,8 @@ def start_down_after_ms(state: ClusterState) -> int:
 
 def keeps_startup_down_after(state: ClusterState, sentinel: SentinelView) -> bool:
     """Whether Sentinel should keep its longer startup ``down-after-milliseconds``."""
-    # Sentinel compares a new value with the time it has already waited for a reply. Lowering the
-    # value too early could therefore flag a primary that is still starting as down.
+    # A new down-after-milliseconds also applies to a PING that is already waiting for a reply. If
+    # the charm lowered the value while the primary is starting, Sentinel could mark it as down.
     down_after = sentinel.options.get("down-after-milliseconds")
     redis = state.own_redis
     serves = is_serving(redis) and redis is not None and not has_start_guard(redis)
@@ -114,8 +114,9 @@ def _is_same(name: str, value: str, found: str | None) -> bool:
     if found is not None and name == "notify-keyspace-events":
         return set(value.replace("A", _ALL_EVENTS)) == set(found.replace("A", _ALL_EVENTS))
     if (name, value, found) == ("appendfsync", "no", "everysec"):
-        # Not a manual change: with appendfsync no, the pod agent briefly sets everysec once a
-        # second, and leaves everysec in place after a failed fsync.
+        # The pod agent causes this difference, not the operator. With ``appendfsync no``, the
+        # agent switches briefly to ``everysec`` once a second. If the fsync fails, the agent does
+        # not switch back.
         return True
     return value == found
 

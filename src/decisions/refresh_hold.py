@@ -37,11 +37,13 @@ def paused(state: ClusterState) -> str | None:
 
 
 def unit_note(state: ClusterState) -> str | None:
-    """Return the refresh status if this is the lowest-numbered unit on the old revision.
+    """Return the refresh status if this unit should show it.
 
-    Only a unit on the old revision knows the rollback command. If some old units have stopped
-    running hooks, the leader may be one of them and unable to update the application status. The
-    highest-numbered unit, which is refreshed first, then shows the refresh status too.
+    The lowest-numbered unit on the old charm revision shows it, because only old units know the
+    rollback command.
+
+    If old units have stopped running hooks, the highest-numbered unit (already refreshed) shows it
+    too. The leader may be among the stopped units, so the application status may be outdated.
     """
     refresh = state.maintenance.refresh
     if refresh is None:

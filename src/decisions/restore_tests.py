@@ -73,7 +73,7 @@ def _due_s(state: ClusterState) -> int:
 
 
 def next_start_s(state: ClusterState) -> float:
-    """Return when this unit starts the next test, or infinity if it will not."""
+    """Return the Unix time of this unit's next restore test, or infinity if none is scheduled."""
     view, latest = state.backups, state.restore_tests.latest
     if (
         not (_is_active_leader(state) and schedule_of(state))

@@ -64,7 +64,7 @@ def files_to_load(state: ClusterState, shipped: tuple[str, ...]) -> tuple[str, .
 def chosen_modules(
     state: ClusterState, request: SetupRequest, shipped: tuple[str, ...]
 ) -> tuple[str, ...]:
-    """Resolve a request to module names, given the files that the image ships."""
+    """Return the module names that ``request`` selects. ``shipped`` lists the image's files."""
     recorded = state.setup.recorded
     if recorded is not None and request.modules in ("", recorded.request.modules):
         # Reuse the stored list even for "all", so that a new image does not change the modules.
@@ -106,7 +106,7 @@ def leader_steps(state: ClusterState) -> Iterator[Step]:
         return
     view = state.setup
     if view.is_marked_new and is_primary(state, state.recorded_primary):
-        # Pin the loaded modules, so that a new image does not change them.
+        # Store the list of loaded modules, so that the list stays the same with a new image.
         loaded = tuple(sorted(state.redis[str(state.recorded_primary)].modules))
         yield SetAppData(c.SETUP_KEY, Setup(modules=loaded).encode() if loaded else "")
     elif view.is_pending and view.checked and _may_record(state, view.checked):
@@ -116,9 +116,10 @@ def leader_steps(state: ClusterState) -> Iterator[Step]:
     elif view.is_pending and view.problem is None:
         yield Requeue(messages.WHY_SETUP)
     elif not view.is_pending and _defaults_are_restored(state):
-        # Every Redis has reverted the settings removed from ``redis-conf``, so stop tracking them.
-        # This branch must not run while ``redis-conf`` is invalid: ``in_use`` may then contain a
-        # temporary default in place of an unsafe value, and that default must not be stored.
+        # Stop tracking the settings that were removed from ``redis-conf``: every Redis server has
+        # reset them. The ``is_pending`` check skips this while ``redis-conf`` is invalid. In that
+        # case ``in_use`` may hold a temporary substitute for an unsafe value, and the substitute
+        # must not be stored.
         kept = tuple(each for each in view.in_use.settings if not each.is_removed)
         yield SetAppData(c.SETUP_KEY, replace(view.in_use, settings=kept).encode())
 
@@ -151,9 +152,10 @@ def _may_add_databases(state: ClusterState) -> bool:
 def _may_record(state: ClusterState, setup: Setup) -> bool:
     if {*setup.modules} <= {*state.setup.in_use.modules}:
         return True
-    # Once a new module is stored, any Redis may restart with it and become the primary. So first,
-    # replicas must be set to exit on commands that they cannot apply. Also wait for a refresh to
-    # finish, since some images may lack the module.
+    # ``setup`` adds a module. A server that restarts with the module could become the primary and
+    # replicate commands that the other servers do not know. So wait until every server is set to
+    # exit on such a command. Also wait until all servers run the same version, because during a
+    # refresh one of the images may lack the module.
     versions = {redis.version for redis in state.redis.values()}
     return len(versions) <= 1 and all(exits_on_errors(redis) for redis in state.redis.values())
 

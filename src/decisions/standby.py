@@ -64,13 +64,13 @@ def has_new_source(state: ClusterState) -> bool:
 
 
 def was_promoted(state: ClusterState) -> bool:
-    """Whether the application is writable while ``replicate-from`` names its former source."""
+    """Whether this application was promoted from standby and ``replicate-from`` is unchanged."""
     view = state.standby
     return bool(view.secret) and not has_new_source(state) and not is_read_only_term(view.term)
 
 
 def agent_source(state: ClusterState) -> AgentSource | None:
-    """Return the source for the pod agent to replicate from, check or monitor."""
+    """Return the pod agent's settings for the source, the Redis server in ``replicate-from``."""
     view, order = state.standby, state.standby.order
     if view.source is None or state.credentials is None:
         return None
@@ -88,7 +88,7 @@ def agent_source(state: ClusterState) -> AgentSource | None:
 
 
 def current_report(state: ClusterState) -> SourceReport | None:
-    """Return the pod agent's report on the source, unless it is for outdated settings."""
+    """Return the pod agent's report on the replication source, or None if the report is stale."""
     source, report = agent_source(state), state.standby.report
     is_current = source and report and (report.id, report.term) == (source.id, source.term)
     return report if is_current else None
@@ -133,8 +133,8 @@ def leader_steps(state: ClusterState) -> Iterator[Step]:
     elif (order := current_order(state)) and not order.is_ready:
         yield from _prepare_steps(state, order)
     elif order and order.confirmed and (report := current_report(state)) and report.in_sync_s:
-        # The first sync is done, so withdraw the permission for this source to overwrite the data.
-        # Otherwise a unit with a new volume would use that permission again.
+        # ``confirmed`` allows a full sync from the source to overwrite existing data. Clear it
+        # after the first sync. Otherwise a unit with a new volume would reuse that permission.
         yield SetAppData(c.ORDER_KEY, replace(order, confirmed="").encode())
 
 
@@ -307,9 +307,10 @@ def warning_note(state: ClusterState) -> str | None:
 
 
 def relay_note(state: ClusterState) -> str | None:
-    """Report problems with the standby's source on the primary's unit.
+    """Report a problem with replication from the ``replicate-from`` source.
 
-    Only that unit's pod agent replicates from the source, so no other unit sees sync errors.
+    Only the primary's unit shows this note. Its pod agent does the replication, so no other unit
+    sees sync errors.
     """
     is_primary = state.own_redis is not None and state.own_redis.is_primary
     return why_refused(state) if is_primary and follows(state) else None

@@ -24,7 +24,10 @@ def unit_steps(state: ClusterState) -> Iterator[Step]:
 
 
 def _cause(state: ClusterState) -> str:
-    """Return why Redis or Sentinel cannot start; empty if they can or the volume is at fault."""
+    """Return why Redis or Sentinel cannot start, or an empty string if no cause is found.
+
+    Problems with the volume or its data are left out.
+    """
     for names in state.missing.values():
         return messages.WHY_IMAGE_LACKS.format(names="; no ".join(names))
     volume_checks = (recovery.damaged, disk_space.full, recovery.unusable)

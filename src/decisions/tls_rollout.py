@@ -41,8 +41,8 @@ class Phase(enum.IntEnum):
     RESTART_SENTINELS = enum.auto()
     """The Sentinels restart one at a time to turn TLS on or off."""
     CLOSE_CONNECTIONS = enum.auto()
-    """Each Redis closes the connections that still use the old mode (plain text or TLS). This is
-    also the phase after the rollout has finished."""
+    """Each Redis server closes the connections that still use the old mode (plain text or TLS).
+    The application stays in this phase once the rollout is complete."""
 
 
 @dataclass(frozen=True)
@@ -72,7 +72,7 @@ class KillClients(Step):
     """Close the local Redis connections that predate a TLS change."""
 
     aborts_plan = True
-    """Stop the plan if this step fails, or the unit would report the connections as closed."""
+    """Stop the plan on failure. Otherwise a later step would report the connections as closed."""
 
 
 def wants(state: ClusterState) -> Mode:
@@ -181,7 +181,7 @@ def unit_steps(state: ClusterState) -> Iterator[Step]:
     if state.tls.material is not None and not state.tls.kept:
         yield KeepMaterial(state.tls.material)
     if not (state.pod.redis.current and state.pod.sentinel.current):
-        # Wait until the config files are written, or a restart would load outdated TLS settings.
+        # Wait until the config files are written. A restart now would load outdated TLS settings.
         return
     redis, sentinel = state.tls.redis, state.tls.sentinel
     if (redis is None and state.own_redis) or (sentinel is None and state.own_sentinel):
@@ -229,8 +229,8 @@ def _should_close_connections(state: ClusterState) -> bool:
 
 def _publish_steps(state: ClusterState) -> Iterator[Step]:
     if state.tls.sentinel is None and c.SENTINEL in state.pod.sentinel.running:
-        # Sentinel is restarting. Keep the restart request published, or the leader would give the
-        # restart lock to the next unit.
+        # Sentinel is restarting, so leave its restart request in the unit databag. Without the
+        # request, the leader would pass the restart lock to the next unit too early.
         return
     old, record = _own_record(state), _next_record(state)
     if old.redis and _requires_certificates(record.redis) and not old.redis.requires_client_cert:
@@ -273,9 +273,10 @@ def _requires_certificates(serves: ServedCertificate | None) -> bool:
 def _risks_false_failover(state: ClusterState) -> bool:
     """Whether Sentinels might promote the local replica although the primary is healthy.
 
-    This can happen while TLS is being turned on or off. A Sentinel that has not switched yet
-    cannot reconnect to a primary that has, as it must after a failover. That Sentinel flags the
-    primary as down, and could promote this replica over a connection that is still open.
+    This can happen while TLS is being turned on or off. After a failover, each Sentinel opens a
+    new connection to the primary. The connection fails if the primary has switched TLS mode and
+    the Sentinel has not. The Sentinel then flags the primary as down, and could promote this
+    replica over an older connection that is still open.
     """
     redis = state.own_redis
     return (
@@ -424,12 +425,12 @@ def no_certificate(state: ClusterState) -> str | None:
 
 
 def cannot_start(state: ClusterState) -> str | None:
-    """Report a pending certificate only if it keeps Redis from starting."""
+    """Return a status if Redis cannot start because its TLS certificate has not arrived."""
     return None if state.own_redis or state.tls.material else no_certificate(state)
 
 
 def changes(state: ClusterState) -> str | None:
-    """Report the planned units that have yet to switch TLS or mutual TLS."""
+    """Return a status naming the units that are still turning TLS or mutual TLS on or off."""
     late = changing(state).intersection(state.planned)
     if not state.tls.active or not late:
         units = state.units(changing_client_auth(state))

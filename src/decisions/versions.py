@@ -30,7 +30,7 @@ def server(version: str) -> str:
 
 
 def unsupported_data(state: ClusterState) -> str | None:
-    """Return a status if the local Redis cannot read its volume's or its primary's data."""
+    """Return a status if this Redis version cannot read the data on disk or from the primary."""
     found = state.volume.unsupported_data
     if found is not None:
         text = messages.OTHER_PRIMARY if found.primary else messages.OTHER_VERSION

@@ -41,7 +41,7 @@ logger = logging.getLogger(__name__)
 T = TypeVar("T")
 
 _SNAPSHOT_TOLERANCE_S = 2.0
-"""An RDB file that is older than the AOF by more than this was not written at shutdown."""
+"""How much older than the AOF an RDB file may be and still count as saved at shutdown."""
 
 
 def collect(hook: Hook, trigger: Trigger = Routine()) -> ClusterState:  # noqa: B008  it is frozen
@@ -217,7 +217,7 @@ def _with_nodes(state: ClusterState, query_all: bool) -> ClusterState:
     settings |= {each.name for each in state.setup.in_use.settings}
     asks_modules = state.setup.recorded is not None or server_setup.is_new(state)
     if not (state.pod.redis.running or state.pod.sentinel.running or state.is_leaving):
-        # Nothing is running locally yet, so no reply could affect the plan.
+        # Skip the queries. Their results cannot affect the plan until a local service is running.
         return state
     access = state.access
 
@@ -291,7 +291,7 @@ def _with_images(hook: Hook, state: ClusterState) -> ClusterState:
 
 
 def _with_files_before_start(hook: Hook, state: ClusterState) -> ClusterState:
-    """Add the state of the volume for services that are not running yet."""
+    """Check the volume for ``sentinel.conf`` and Redis data before each server starts."""
     if state.pod.sentinel.ready and c.SENTINEL not in state.pod.sentinel.running:
         present = hook.sentinel_agent.has_sentinel_conf(pod_files.owner_mark(state))
         state = state.with_volume(has_sentinel_conf=present)

@@ -34,8 +34,9 @@ def jobs_view(hook: Hook) -> BackupsView:
     volume = None
     if not job_runs and (hook.stores or reports):
         try:
-            # Check for the downloaded backup before reading the restore status. The pod agent
-            # updates the status and then removes the file, so this order cannot miss both.
+            # Check for the downloaded backup file first, and read the restore status second. The
+            # pod agent updates the status before it removes the file. So if the file is already
+            # gone, the status read here includes that update.
             has_incoming = hook.redis.exists(c.RESTORE_INCOMING)
             restore = hook.redis_agent.restore_status()
             volume = VolumeJobState(hook.redis.report(c.BACKUP_STATE), restore, has_incoming)
@@ -83,7 +84,7 @@ def restore_tests_view(hook: Hook) -> RestoreTestsView:
 
 def add_files(hook: Hook, state: ClusterState) -> ClusterState:
     if not state.pod.redis.services:
-        # Without a Pebble layer, the directory that holds these files does not exist yet.
+        # The pod agent's directory does not exist until the charm has added its Pebble layer.
         return state
     try:
         files = BackupFiles(hook.redis_agent.alarm(), hook.redis.exists(c.ARCHIVE_PROGRESS))

@@ -121,8 +121,8 @@ def add_certificates(hook: Hook, state: ClusterState) -> ClusterState:
     if tls_rollout.needs_certificate(state):
         found = hook.certificate.find(records.get(state.host, TlsRecord()))
         view = replace(view, material=found.material, kept=found.kept)
-        # The operator may have disabled TLS while external Services still require it. The last
-        # usable certificate is then enough, so do not report that a new one is missing.
+        # ``is_tls_kept`` means that the operator has disabled TLS, but external Services still
+        # need it. The existing certificate is enough for that, so report no certificate problem.
         if view.wanted and not (state.config.is_tls_kept and found.material):
             view = replace(view, problem=found.problem or None, awaits_issue=found.awaits_issue)
         state = replace(state, tls=view)

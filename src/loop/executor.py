@@ -52,7 +52,10 @@ def _write_files(step: s.WriteFiles, hook: Hook, state: ClusterState) -> None:
 
 
 def _commands_at_start(hook: Hook, state: ClusterState, image: Image) -> Server | None:
-    """Return the commands that Redis will have with its modules; None if unneeded or unknown."""
+    """Return the commands that Redis will support once it has started and loaded its modules.
+
+    Return None if no ACL rule needs the list, or if the pod agent cannot provide it.
+    """
     assert state.credentials
     modules = server_setup.files_to_load(state, image.modules)
     if not (modules and any(map(module_rules.is_client_rule, state.credentials.acl(c.REDIS)))):

@@ -43,8 +43,8 @@ class LoopState:
 
     deadline_s: float
     handover_possible_s: float
-    """When a handover from this unit last seemed possible. A departing unit's timeout for finding
-    a successor starts at this time."""
+    """The last time at which this unit seemed able to hand over the primary role. The timeout of a
+    departing unit counts from this time."""
     first: ClusterState | None = None
     before: tuple[Step, ...] = ()
     """The steps of the last pass."""
@@ -109,7 +109,7 @@ def next_decision(loop: LoopState, state: ClusterState, now_s: float) -> Decisio
         unfinished = (*reasons, messages.WHY_OUT_OF_TIME) if steps else ()
         return Decision(Outcome.END, state, loop, reasons=unfinished)
 
-    # The same plan twice: its steps have had no effect.
+    # If the plan is the same as in the previous pass, its steps have had no effect.
     stuck = bool(act) and steps == loop.before
     if stuck:
         reasons = (*reasons, messages.WHY_STUCK)
@@ -199,7 +199,7 @@ def execute_all(
 
 
 _UNFINISHED = frozenset({messages.WHY_OUT_OF_TIME, messages.WHY_STUCK})
-"""Requeue reasons for which no other unit will trigger the next hook."""
+"""Requeue reasons that mean this unit has work left. The unit must trigger its own next hook."""
 
 
 class HookDriver:
@@ -275,8 +275,8 @@ def reconcile(hook: Hook, trigger: Trigger) -> ClusterState:
     problem = _handover_problem(hook, decision.state)
     state = replace(decision.state, handover_problem=problem, refused=hook.refused)
     if state.units_known or state.planned:
-        # Statuses are computed from ``hook.state``. If the units are unknown, it stays unset and
-        # the statuses do not change.
+        # Statuses are computed from ``hook.state``. Set it only if the list of units is known.
+        # Otherwise the previous statuses stay in place.
         hook.state = state
     return state
 

@@ -303,7 +303,7 @@ def _agreed_primary_down(state: ClusterState) -> str | None:
     return health.why_primary_is_down(state, primary, known)
 
 
-# Suppression of faults that are expected during a restore or a TLS rollout
+# Helpers that hide expected faults during a restore or a TLS rollout
 
 
 def _primary_answers(state: ClusterState) -> bool:
@@ -318,7 +318,7 @@ def _is_restoring(state: ClusterState) -> bool:
 
 
 def _is_switching_tls(state: ClusterState) -> bool:
-    """Whether a TLS rollout explains why Sentinel is restarting or cannot reach live nodes."""
+    """Whether Sentinel faults are expected right now because TLS is being turned on or off."""
     answers = len(state.sentinels.keys() & set(state.planned))
     are_down = state.queried_all and answers + (state.own_sentinel is None) < state.quorum
     return tls_rollout.is_switching(state) and _primary_answers(state) and not are_down
@@ -347,7 +347,7 @@ def _leaving_waits(state: ClusterState) -> str | None:
 
 
 def waiting_to_leave(reasons: Sequence[str]) -> ops.StatusBase:
-    """Return the status of a unit that may not leave yet, with the first reason."""
+    """Return the status of a unit whose removal is delayed. Only the first reason is shown."""
     text = messages.LEAVING_WAITS.format(reason=reasons[0]) if reasons else messages.LEAVING
     return ops.WaitingStatus(text)
 
