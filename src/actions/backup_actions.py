@@ -40,8 +40,8 @@ BASE_WAIT_S = 20.0
 ASK_LIMIT_S = 100.0
 """Timeout for listing backups.
 
-It is longer than the time for which requests to the object store are retried. If the store is
-failing, the action can then report the store's error instead of a timeout.
+Retries of object store requests end before this timeout. If the store is failing, the action
+therefore reports the store's error instead of a timeout.
 """
 FINISHED = "finished"
 RESULT_LIMIT_BYTES = 130_000
@@ -146,7 +146,7 @@ class BackupActions(ops.Object):
         def request() -> JobRequest:
             state = collect(self._hook)
             if units := state.units(upgrade.hosts_not_refreshed(state)):
-                # The agents of all pods take part in a restore, so they must run the same
+                # Every pod agent takes part in a restore, so all units must run the same charm
                 # revision.
                 raise JobError(messages.WHY_REFRESHING.format(units=units))
             if standby.is_read_only(state) and not is_dry_run:
@@ -194,7 +194,7 @@ class BackupActions(ops.Object):
             self.model.unit.status = ops.MaintenanceStatus(backup_progress.progress(report))
             JOB.wait(WAIT_S)
             backup_steps.end_jobs(self._hook)
-        # Read the report before reconciling, which may start a scheduled job.
+        # Read the report first. Reconciling may start a scheduled job, which overwrites it.
         report = backup_process.latest_report(report.work) or report
         self._reconcile()
         if report.state in (JobState.FAILED, JobState.CANCELLED):

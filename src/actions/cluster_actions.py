@@ -110,9 +110,9 @@ class Actions(ops.Object):
             raise ActionError(messages.NO_SUCH_USER.format(user=user, users=names))
         elif user in chosen:
             raise ActionError(messages.CHOSEN_ELSEWHERE.format(user=user))
-        # Another rotation would lock out a client that still uses its previous password, so wait
-        # until the client acknowledges the current password. Clients of the valkey-client relation
-        # are exempt, because that interface has no explicit acknowledgement.
+        # Refuse to rotate again until the client acknowledges its current password. Otherwise a
+        # client that still uses the previous password would be locked out. Skip this check for the
+        # valkey-client relation, which has no explicit acknowledgement.
         is_taken = not credentials or user not in credentials.previous or acl.is_valkey_user(user)
         if not (is_taken and password_rotation.is_settled(state)):
             apps = (each.app for each in state.clients.related if each.user == user)

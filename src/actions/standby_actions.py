@@ -26,7 +26,7 @@ from relations import object_stores
 logger = logging.getLogger(__name__)
 
 CHECK_LIMIT_S = 30.0
-"""How long ``follow`` waits for the pod agent to check the Redis to replicate from."""
+"""How long the ``follow`` action waits for the pod agent to check the replication source."""
 
 _FENCE_MESSAGES = {
     SourceFence.NONE: messages.SOURCE_NOT_HELD,
@@ -55,9 +55,9 @@ class StandbyActions(ops.Object):
             return self._follow(event, state)
         except ActionError:
             if standby.was_promoted(state) and state.standby.order:
-                # ``_check_source`` removed the previous replication request from the peer databag.
-                # Put the request back, so that this promoted application keeps monitoring its
-                # former source for writes.
+                # This application is a promoted standby. It monitors its former source for writes
+                # only while the old replication request is in the peer databag. ``_check_source``
+                # removed that request, so put it back.
                 execute(self._hook, SetAppData(c.ORDER_KEY, state.standby.order.encode()), state)
                 reconcile(self._hook, Routine())
             raise
@@ -82,7 +82,7 @@ class StandbyActions(ops.Object):
         return results | ({"warning": report.warning} if report.warning else {})
 
     def _check_source(self, state: ClusterState) -> tuple[ClusterState, SourceReport]:
-        """Wait until the pod agent has checked the Redis to replicate from.
+        """Wait until the pod agent has checked the replication source (another Redis deployment).
 
         Raises ActionError if the check fails or times out.
         """
@@ -121,9 +121,9 @@ class StandbyActions(ops.Object):
             text = messages.NOT_PROMOTED.format(reason=state.with_unit_names(str(e)))
             logger.warning("%s", text)
             raise ActionError(text) from e
-        # The term is a counter of this application's switches between writable and read-only. The
-        # primary's counter may lag behind the counter in the peer databag, so make sure that the
-        # stored value increases.
+        # The term counts this application's switches between writable and read-only, so a
+        # promotion must increase it. The primary may report an outdated term. Use at least the
+        # peer databag's term plus one.
         term = max(promotion.term, standby.term(state) + 1)
         execute(self._hook, SetAppData(c.TERM_KEY, str(term)), state)
         results = _results(state, promotion)

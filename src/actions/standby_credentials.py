@@ -20,8 +20,8 @@ from loop.reconciler import execute, schedule_hook
 NAMED_UNITS = 3
 """The number of unit hostnames in the ``replicas`` result of ``get-follower-credentials``.
 
-The hostnames start at unit 0, whether or not those units exist. A fixed list stays valid through
-failovers and scaling. A Kubernetes Service for the replicas would need ``juju trust``.
+The result always names units 0, 1 and 2, even if some do not exist. This fixed list stays valid
+through failovers and scaling. The alternative, a Kubernetes Service, would need ``juju trust``.
 """
 
 

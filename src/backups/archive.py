@@ -188,8 +188,8 @@ def chain(
     # List from one hour before the base backup. If the backup was taken on a lagging replica, its
     # data is older than its timestamp, so earlier segments are needed too.
     from_ms = max(period.timeline.first_ms, base.time_ms - timelines.HOUR_MS)
-    # No segments are written during an outage, so the first one after ``time_ms`` may be over an
-    # hour later. In that case, list up to the end of the recovery window.
+    # Listing up to one hour past ``time_ms`` is usually enough. After an outage, the next segment
+    # may be later than that. In that case, list again up to the end of the recovery window.
     for until_ms in (min(time_ms + timelines.HOUR_MS, period.until_ms), period.until_ms):
         listed = segments(store, period.timeline, from_ms, until_ms)
         if listed and listed[-1].until_ms >= time_ms:

@@ -54,9 +54,9 @@ class Pending(NamedTuple):
 
 
 class Uploaded(NamedTuple):
-    """Where the latest segment was uploaded, and which key encrypted it.
+    """The store, timeline and encryption key of the most recently uploaded segment.
 
-    A base backup is usable only if it has the same store, timeline and key.
+    The archiver looks for a base backup that matches all three.
     """
 
     store: Store
@@ -65,7 +65,7 @@ class Uploaded(NamedTuple):
 
 
 class Buffer:
-    """A bounded queue of segments to upload. Adding blocks while it is full."""
+    """A bounded queue of segments to upload. The producer waits while the queue is full."""
 
     def __init__(self, most_bytes: int):
         self._pending: collections.deque[Pending] = collections.deque()
@@ -107,8 +107,9 @@ class Archiver:
     def run(self) -> None:
         """Upload segments continuously.
 
-        Returns if the store settings change and the new store does not end with the last uploaded
-        segment. The archiver then has to be restarted.
+        The store settings may change meanwhile. Uploading continues if the newest segment in the
+        new store is the one uploaded last. Otherwise this method returns, and the archiver must
+        be restarted.
         """
         _in_background(self._receive_requests)
         opened, uploader = self._open()
@@ -122,8 +123,8 @@ class Archiver:
             cut, key_id = self._buffer.oldest()
             if self.request.store != opened.store:
                 opened, uploader = self._open()
-                # The store should end with the last uploaded segment. It may also end with the
-                # pending segment, if that upload succeeded but the response was lost.
+                # Continue only if the store's newest segment is the one uploaded last. Accept the
+                # pending segment too: its upload may have succeeded without a response.
                 if uploader.last_found not in (last, cut.segment):
                     logger.info("The new store has a different stream; restarting")
                     self.stop()
@@ -173,7 +174,8 @@ class Archiver:
         try:
             self._agent.publish(ArchiveProgress(last.until_ms, timeline.gaps))
         except AdapterError as e:
-            # The workload container is down, so no exporter is running to report the progress.
+            # Ignore the error. Only the metrics exporter needs the progress, and the exporter's
+            # container is down.
             logger.debug("%s", e)
 
     def _watch_base(self) -> None:

@@ -21,7 +21,7 @@ logger = logging.getLogger(__name__)
 
 
 def delete_outdated(store: Store, request: JobRequest) -> str:
-    """Delete what the retention policy has expired. Return an error message, or "" on success."""
+    """Delete expired backups and segments. Return an error message, or "" on success."""
     if request.retention == Retention():
         return ""
     try:
@@ -71,11 +71,13 @@ def _move_start(store: Store, name: str, first: int, first_ms: int) -> None:
 def _delete_segments(
     store: Store, timeline: Timeline, offset: int | None, until_ms: int
 ) -> tuple[int, int]:
-    """Delete the segments that end at or before replication offset ``offset`` (all if None).
+    """Delete a timeline's segments up to a replication offset; delete all if ``offset`` is None.
 
-    Only the hourly folders up to ``until_ms`` are searched, one at a time to limit memory use.
-    Returns the number of deleted segments, and the end time of the oldest remaining segment (at
-    most ``until_ms``).
+    The store keeps segments in one folder per hour. This function searches the folders up to
+    ``until_ms``, one at a time to limit memory use.
+
+    Returns the number of deleted segments and the end time of the oldest remaining segment.
+    That time is capped at ``until_ms``.
     """
     count, kept_ms = 0, until_ms
     for folder in timelines.hour_folders(timeline.name, timeline.first_ms, until_ms):

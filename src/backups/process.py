@@ -44,7 +44,7 @@ def _without_secrets(text: str, request: JobRequest) -> str:
     info = request.store.info
     secrets = f"{request.keys} {info.get('secret-key', '')} {info.get('access-key', '')}"
     for word in sorted(secrets.split(), key=len, reverse=True):
-        # A GCS key is a JSON document. Its short words, such as braces, are not secret.
+        # Skip short words. A GCS key is JSON, so splitting it also yields harmless words like "{".
         if len(word) > 5:
             text = text.replace(word, "***")
     return text

@@ -36,7 +36,7 @@ class JobRequest:
     New backups are encrypted with the first key.
     """
     began_s: float = 0.0
-    """The job's start time. If the job creates a backup, the backup ID is derived from it."""
+    """The Unix time at which the job started. A new backup is named after this time."""
     restores: str = ""
     """The ID of the backup to restore.
 

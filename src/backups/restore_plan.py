@@ -102,8 +102,10 @@ def _unusable(
 ) -> str:
     """Return a message about a timeline that cannot be restored; empty if none is found.
 
-    A timeline is reported if its metadata is unreadable. A timeline without a base backup is
-    reported if it belongs to the target application and starts after ``after_ms``.
+    Two kinds of timeline are reported:
+
+    - any timeline with unreadable metadata;
+    - a timeline of the target application that starts after ``after_ms`` and has no base backup.
     """
     usable = {each.timeline.name for each in periods}
     for file in sorted(store.names(timelines.FOLDER), reverse=True):

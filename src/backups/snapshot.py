@@ -7,7 +7,8 @@ A backup consists of two objects in the store: an RDB file and a manifest. The m
 last, and only backups with a manifest are listed.
 
 While a backup runs, the store also has a marker object, ``NAME.UNIT.unfinished``. If the job is
-killed, the marker shows that the RDB file is safe to delete and was not uploaded by an operator.
+killed, a later job finds the marker and deletes the leftover RDB file. An RDB file without a
+marker is left alone, because an operator may have uploaded it.
 """
 
 import json
@@ -41,8 +42,8 @@ def create(job: Job) -> None:
     # interrupted backup. Delete interrupted backups first, since they may have filled the store.
     _remove_unfinished(store, origin, [each for each in marks if each.endswith(own)])
     expected_bytes, mark = job.agent.measure().bytes, name + own
-    # Two units that start in the same second would use the same backup name. Each unit writes its
-    # marker before listing the store, so at least one unit detects the conflict.
+    # Two backups that start in the same second get the same name. Each unit writes its in-progress
+    # marker first and then lists the store. At least one unit therefore sees the other's marker.
     store.write(mark, json.dumps(asdict(origin)).encode())
     if any(each.startswith(name) and each != mark for each in store.names()):
         store.delete(mark)

@@ -34,7 +34,7 @@ _ARCHIVE_PAUSE_S = 5.0
 
 
 class NothingToTestError(JobError):
-    """The store has no current data of this application."""
+    """The store has no backup or up-to-date recovery window for the restore test to use."""
 
 
 def run(request: JobRequest, agent: BackupAgent) -> RestoreTest:
@@ -94,7 +94,7 @@ def _newest_backup(store: Store, request: JobRequest) -> str:
 
 
 def _current_timeline(store: Store, request: JobRequest) -> str:
-    """Wait for a recovery window that reaches the present, and return its timeline."""
+    """Wait until a recovery window reaches the test's start time; return the window's timeline."""
     deadline_s = time.monotonic() + ARCHIVE_WAIT_S
     backups = archive.own_backups(store, request.origin)
     while True:

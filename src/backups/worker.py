@@ -33,7 +33,7 @@ _LIST_RETRY_S = 5.0
 The time is short, so that the action reports the store's error instead of timing out.
 """
 _LIST_LIMIT_S = 40.0
-"""The time limit for reading manifests. A backup whose manifest is unread is listed by ID only."""
+"""How long ``list-backups`` may read manifests. It lists the remaining backups by ID only."""
 
 
 def run(request: JobRequest, agent: BackupAgent) -> None:
@@ -65,7 +65,7 @@ def cancel(*_: object) -> None:
 def back_up(job: Job) -> None:
     """Create a backup, then delete expired backups.
 
-    A scheduled job does nothing if a backup has already been made since the job was due.
+    A scheduled job does nothing if the store already has a backup from the due time or later.
     """
     request, store, agent, reporter = job
     if request.work is Work.SCHEDULE:

@@ -110,20 +110,20 @@ def _request(request_id: str, entry: Mapping[str, object], alias: str = RESOURCE
         rules = _rules(entry.get(PERMISSIONS) or [], acl.prefix(resource))
     except acl_rules.RulesError as e:
         rules, problem = acl_rules.NOTHING, problem or str(e)
-    # The flag is a boolean in v1 and a string in v0.
+    # Version 1 of the interface sends this flag as a boolean; version 0 sends a string.
     is_external = str(entry.get(EXTERNAL)).lower() == "true"
     return ClientRequest(request_id, resource, salt, alias, problem, rules, is_external)
 
 
 def _rules(permissions: object, prefix: str) -> str:
-    """Convert ``entity-permissions``, a JSON string in v0, to ACL rules."""
+    """Convert ``entity-permissions`` to ACL rules. Interface v0 sends it as a JSON string."""
     entries = _from_json(permissions) if isinstance(permissions, str) else permissions
     if not isinstance(entries, list):
         raise acl_rules.RulesError(messages.WHY_BAD_PERMISSIONS)
     if not entries:
         return ""
-    # Put each further entry in an ACL selector (parentheses), so that the commands of one entry
-    # are not allowed on the keys of another entry.
+    # Wrap every entry after the first in parentheses, which makes it an ACL selector. Each
+    # entry's commands then apply only to that entry's keys.
     first, *others = map(_privileges, entries)
     return acl_rules.parse(" ".join([first, *(f"({each})" for each in others)]), prefix)
 

@@ -42,7 +42,7 @@ _CA_BUNDLE = pathlib.Path("/etc/ssl/certs/ca-certificates.crt")
 The bundle is copied to the workload containers, because the official Redis images lack one.
 """
 _HELPER_LIMIT_S = 30.0
-"""Timeout for a check that starts a temporary Redis."""
+"""Timeout for a check that starts a temporary Redis server."""
 _PROMOTION_LIMIT_S = 120.0
 """Timeout for a promotion. It exceeds the sum of the pod agent's own timeouts."""
 _KUBERNETES_LIMIT_S = 60.0
@@ -80,7 +80,7 @@ class PodAgent:
             with pebble_errors(self._container) as container, _CA_BUNDLE.open("rb") as bundle:
                 container.push(c.PUBLIC_CAS, bundle, make_dirs=True, permissions=0o644)
         except WorkloadError as e:
-            # Some clusters mount a read-only trust store into every container.
+            # Tolerate a failed copy: some Kubernetes clusters mount the trust store read-only.
             if not isinstance(e.__cause__, ops.pebble.PathError | FileNotFoundError):
                 raise
             logger.warning("Cannot add the public CAs to the trust store: %s", e)
@@ -94,7 +94,7 @@ class PodAgent:
     def check_settings(
         self, image: Image, modules: Sequence[str], settings: Sequence[Setting]
     ) -> preflight.Verdict:
-        """Validate module files and settings by starting a temporary Redis with them."""
+        """Validate module files and settings by starting a temporary Redis server with them."""
         question = preflight.settings_request(modules, settings)
         answer = self._check("check-settings", question, image, _HELPER_LIMIT_S)
         return preflight.verdict(answer, settings)
@@ -102,9 +102,9 @@ class PodAgent:
     def check_modules_off(
         self, image: Image, primary: str, before: Sequence[str], after: Sequence[str]
     ) -> str:
-        """Check whether the loaded modules can be reduced from ``before`` to ``after``.
+        """Check that it is safe to unload the modules that are in ``before`` but not in ``after``.
 
-        Returns the reason if the primary's data needs a removed module, or else an empty string.
+        Returns an error message if the primary's data needs such a module; otherwise returns "".
         """
         question = preflight.modules_request(primary, before, after)
         limit_s = c.MODULE_OFF_LIMIT_S + _HELPER_LIMIT_S
@@ -113,7 +113,7 @@ class PodAgent:
     def list_commands(
         self, image: Image, modules: Sequence[str], settings: Sequence[Setting]
     ) -> Server:
-        """Return the commands and ACL categories of a Redis with these modules and settings."""
+        """Return the commands and ACL categories available with these modules and settings."""
         question = preflight.commands_request(modules, settings)
         return preflight.server(self._check("list-commands", question, image, _HELPER_LIMIT_S))
 
@@ -152,7 +152,7 @@ class PodAgent:
     # The role of Redis
 
     def permit_empty_primary(self) -> None:
-        """Allow the pod agent to start a primary without data, once."""
+        """Give the pod agent one-time permission to start Redis as an empty primary."""
         self._commands.write_as_user(c.EMPTY_PRIMARY_PERMIT, "")
 
     def permit_repair(self, size_bytes: int) -> None:
@@ -228,11 +228,13 @@ class PodAgent:
     # Waking the charm
 
     def notify_later(self, units: int | None = None, again: bool = False) -> None:
-        """Ask the pod agent to trigger a hook later, by sending a Pebble notice.
+        """Ask the pod agent to send a Pebble notice after a delay. The notice triggers a hook.
 
-        With ``units``, the notice is sent once this pod is in sync and its Sentinel counts that
-        many units. Otherwise the notice is sent after a delay. Set ``again`` if a notice triggered
-        the current hook too; the delay is then as long as the last hook took.
+        Args:
+            units: replaces the delay with a condition. The pod agent waits until the local Redis
+                server is in sync and the local Sentinel knows this many units.
+            again: whether a notice also triggered the current hook. If so, the delay equals the
+                duration of the last hook.
         """
         if units is not None:
             self._commands.order("wake-later", "here", str(units))
@@ -244,9 +246,9 @@ class PodAgent:
         return int(text) if text.isdecimal() else None
 
     def set_alarm(self, time_s: int | None) -> None:
-        """Set the Unix time from which the pod agent triggers hooks; None cancels the timer.
+        """Make the pod agent trigger a hook at Unix time ``time_s``; None cancels the alarm.
 
-        The pod agent keeps triggering hooks until the time is changed or cancelled.
+        After that time, the pod agent keeps triggering hooks until the alarm is moved or cleared.
         """
         with pebble_errors(self._container) as container:
             container.push(c.ALARM, "" if time_s is None else str(time_s), permissions=0o600)

@@ -36,7 +36,7 @@ class CommandError(WorkloadError):
         super().__init__(f"pod-agent {command} in container {container}: {cause}")
         self.cause = cause
         self.has_crashed = exit_code != 1
-        """The agent was killed or panicked, so the command's effect is unknown."""
+        """Whether the pod agent was killed or panicked. If so, the command's effect is unknown."""
 
 
 class AgentCommands:
@@ -57,7 +57,7 @@ class AgentCommands:
         self.order("write", path, run_as=self.server_user(), stdin=text)
 
     def ask(self, *words: str, run_as: User | None = None, limit_s: float = LIMIT_S) -> str:
-        """Run a command and return its output, which may have passwords and is never logged."""
+        """Run a command and return its output. The output is not logged: it may hold passwords."""
         result = io.StringIO()
         self.run(words, result, run_as, None, limit_s)
         return result.getvalue()

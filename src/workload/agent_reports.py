@@ -111,7 +111,7 @@ def damage(text: str) -> AofDamage | None:
 
 
 def unsupported_data(text: str) -> UnsupportedData | None:
-    """Parse the report on data in a format that Redis cannot load (``UnreadableReport`` in Go)."""
+    """Parse the report on an unsupported data format (Go type ``UnreadableReport``)."""
     if not text:
         return None
     report = _Report(text)
@@ -180,7 +180,7 @@ def _shared_node(report: _Report) -> SharedNode:
 
 
 def source(text: str) -> SourceReport | None:
-    """Parse the report on the Redis that a standby replicates from (``standby.Report`` in Go)."""
+    """Parse the report on a standby's replication source (Go type ``standby.Report``)."""
     if not text:
         return None
     report = _Report(text)

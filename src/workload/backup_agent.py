@@ -32,7 +32,7 @@ Only a huge command or transaction produces such a segment.
 @dataclass(frozen=True)
 class Measurement:
     bytes: int
-    """The memory that the data uses."""
+    """The size of the Redis dataset in memory."""
     percent: int
     """The progress of the running dump."""
 
@@ -99,7 +99,7 @@ class ArchiveProgress:
     until_ms: int
     """The time up to which all writes have been uploaded to the object store."""
     gaps: int | None = None
-    """The number of gaps in the archive; None until the store has been read."""
+    """The number of gaps in continuous backup; None until the object store has been read."""
 
 
 def encode(value: RestoreOrder | ArchiveProgress) -> str:
@@ -130,7 +130,7 @@ class BackupAgent:
         return self._exchange("dump", keys)
 
     def check_restorable(self, keys: str, order: RestoreOrder, start: bytes) -> None:
-        """Raise JobError if a backup cannot be restored, given its first bytes in ``start``."""
+        """Check a backup's first bytes (``start``). Raise JobError if it cannot be restored."""
         with self._exchange("can-restore", keys) as exchange:
             exchange.send([f"{encode(order)}\n".encode(), start])
             exchange.result()
@@ -139,7 +139,8 @@ class BackupAgent:
     def restore(self, keys: str, order: RestoreOrder) -> Iterator[Exchange]:
         """Start ``pod-agent restore``.
 
-        The caller must then send the backup, followed by any segments, each encoded by ``framed``.
+        The caller must then send the backup, and then any segments. Use ``framed`` to encode each
+        segment.
         """
         with self._exchange("restore", keys) as exchange:
             exchange.send([f"{encode(order)}\n".encode()])

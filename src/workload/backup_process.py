@@ -137,7 +137,7 @@ class Process:
             raise JobError(f"the {self.name} cannot be reached: {e}") from e
 
     def requests(self) -> Iterator[str]:
-        """Yield the requests from ``send`` forever. Called by the background process."""
+        """In the background process, yield each request that a hook passes to ``send``."""
         with contextlib.suppress(FileExistsError):
             os.mkfifo(self._file("requests"), 0o600)
         # Open for writing too, so that there is no EOF when a hook closes the pipe.

@@ -44,11 +44,14 @@ class ExporterSettings:
 
 @dataclass(frozen=True)
 class ClusterJson:
-    """Read by the pod agent's ``config`` package. The JSON keys are these names in camel case."""
+    """The content of ``cluster.json``, which the pod agent's ``config`` package reads.
+
+    The JSON keys are the field names in camel case.
+    """
 
     app: str
     server: str
-    """The program, such as ``redis-server``."""
+    """The server executable, such as ``redis-server``."""
     host: str
     peers: tuple[str, ...]
     """The hosts of the planned units."""
@@ -86,7 +89,7 @@ class ClusterJson:
     external: ExternalServices | None
     metrics: ExporterSettings
     term: int | None = None
-    """How often the application has switched between writable and read-only; None if never."""
+    """A counter of the application's switches between writable and read-only; None if zero."""
     source: AgentSource | None = None
     failover_quorum: str | None = None
     """An ID that is new each time the ``failover-quorum`` option is enabled; None if disabled."""

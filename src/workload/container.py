@@ -73,14 +73,15 @@ class Workload:
             services = client.get_services()
             plan = client.get_plan()
             running = frozenset(s.name for s in services if s.is_running())
-            # Look for STOPPING_MARKER only if WAKE_SERVICE is down. Pebble stops that service
-            # first on shutdown, so the pod cannot be stopping while the service runs.
+            # On shutdown, Pebble stops WAKE_SERVICE first. If that service is still running, the
+            # pod is not stopping, and there is no need to look for STOPPING_MARKER.
             has_no_wake = c.WAKE_SERVICE in plan.services.keys() - running
             is_stopping = has_no_wake and self._container.exists(c.STOPPING_MARKER)
         except (pebble.Error, OSError) as e:
             logger.debug("Pebble of %s does not answer: %s", self.name, e)
             return ContainerView()
-        # Identify the charm's services by command, since the image may use the same names.
+        # Recognise the charm's services by their command. The image may define its own services
+        # with the same names.
         own = {n: s for n, s in plan.services.items() if s.command.startswith(f"{c.AGENT} ")}
         wake = own.get(c.WAKE_SERVICE)
         memory = wake.environment.get(c.MEMORY_MARK) if wake else None
@@ -115,7 +116,7 @@ class Workload:
 
     def start(self, service: str) -> None:
         with pebble_errors(self._container) as container:
-            # With a timeout, Pebble would wait a second to see whether the service stays up.
+            # timeout=0 returns at once. Otherwise Pebble would watch the service for a second.
             container.pebble.start_services([service], timeout=0)
 
     def stop(self, *services: str) -> None:

@@ -20,7 +20,7 @@ from workload.redis_node import ask, connect, flat
 
 
 def read(host: str, kind: str, access: Access) -> Logins:
-    """Return hashes of the passwords that a node accepts, and of the one it sends to its peers.
+    """Return hashes of a node's ACL passwords and of its ``masterauth`` or ``sentinel-pass``.
 
     Sentinel's ``auth-pass`` is omitted, because that password can only be read from sentinel.conf.
     """
@@ -40,7 +40,7 @@ def read(host: str, kind: str, access: Access) -> Logins:
 
 
 def known_commands(host: str, access: Access) -> Server:
-    """Return the commands, ACL categories and modules of a Redis."""
+    """Return the commands, ACL categories and modules of a Redis server."""
     with connect(host, NODE_PORTS[REDIS], access) as client:
         return _known_commands(client)
 
@@ -92,6 +92,6 @@ def use(host: str, kind: str, setting: str, password: str, access: Access) -> No
 
 
 def _save(client: redis.Redis, kind: str) -> None:
-    """Persist Sentinel's configuration. For Redis, the charm writes the ACL file itself."""
+    """Make Sentinel save its configuration. Skip Redis, whose ACL file the charm writes."""
     if kind != REDIS:
         ask(client, "SENTINEL", "FLUSHCONFIG")

@@ -98,8 +98,8 @@ def redis_files(
 def sentinel_files(state: ClusterState, image: Image) -> tuple[File, ...]:
     """Return the ``sentinel`` container's files, except the ``sentinel.conf`` on the volume.
 
-    Sentinel starts with a longer ``down-after-milliseconds``, so that it does not fail over a
-    primary whose pod is also still starting.
+    At startup, Sentinel uses a longer ``down-after-milliseconds`` than configured. The primary's
+    pod may be starting at the same time, and that must not cause a failover.
     """
     startup = replace(state.config, down_after_ms=start_down_after_ms(state))
     base = sentinel_conf(replace(state, config=startup), state.recorded_primary or state.host)
@@ -152,7 +152,7 @@ def redis_layer(state: ClusterState, image: Image) -> LayerDict:
 def sentinel_layer(state: ClusterState, image: Image) -> LayerDict:
     services: dict[str, ServiceDict] = {
         c.SENTINEL: _service("Sentinel", "run-sentinel", image.user, image.group),
-        # Runs as root to write /etc/hosts, and reads only files that root owns.
+        # This service needs root to write /etc/hosts. For safety, it reads only root-owned files.
         c.NAMES_SERVICE: _service("Addresses of the peers in /etc/hosts", "keep-names"),
         # Runs as root, since other users may be unable to read the service account token.
         c.SERVICE_KEEPER: _service("Labels for the primary Service", "keep-service"),
@@ -226,8 +226,8 @@ def _cluster_json(state: ClusterState, image: Image) -> str:
         password=_credentials(state)[c.EXPORTER_USER],
         sentinels=_sentinel_addresses(state),
         serves=replace(_files_of(_served(state)), authorities=authorities),
-        # Skip hostname verification on loopback: an attached certificate may not cover this host,
-        # and the traffic stays in the pod.
+        # Skip hostname verification on loopback, where traffic never leaves the pod. A certificate
+        # supplied by the operator may not include this host's name.
         skip_names=address.startswith("rediss://127"),
     )
     cluster = ClusterJson(

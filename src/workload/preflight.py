@@ -15,7 +15,7 @@ from errors import WorkloadError
 
 @dataclass(frozen=True)
 class Verdict:
-    """The result of starting a temporary Redis with given modules and settings."""
+    """The result of starting a temporary Redis server to validate modules and settings."""
 
     settings: tuple[Setting, ...] = ()
     """The checked settings, with their values as Redis normalised them.

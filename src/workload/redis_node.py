@@ -155,7 +155,7 @@ def _failure(host: str, port: int, error: Exception) -> RedisClientError:
     replies = (redis.ResponseError, redis.AuthenticationError, redis.BusyLoadingError)
     if not (code or isinstance(error, replies)):
         return UnreachableError(messages.NODE_SILENT.format(host=host, port=port, error=error))
-    # The error of an unknown command repeats its arguments, which may be a password.
+    # Redis's "unknown command" error quotes the arguments. Drop them: one may be a password.
     reply = str(error).partition(", with args")[0]
     if code not in (None, "ERR"):
         reply = f"{code} {reply}"
@@ -224,7 +224,8 @@ def replicas_in_sync(info: Mapping[str, Any]) -> int:
 
 def _listed_replicas(info: Mapping[str, Any]) -> list[Mapping[str, Any]]:
     replicas = (info.get(f"slave{number}") for number in range(int(info["connected_slaves"])))
-    # Skip backups and standbys, which connect as replicas but announce an invalid port.
+    # Backup processes and standby deployments also connect as replicas. They announce an invalid
+    # port, so use the port to filter them out.
     return [each for each in replicas if isinstance(each, dict) and 0 < int(each["port"]) < 2**16]
 
 
@@ -388,7 +389,7 @@ def serve_certificate(host: str, serves: ServedCertificate, access: Access) -> N
 
 
 def close_connections(host: str, access: Access) -> None:
-    """Disconnect a Redis from its clients, its standbys and its primary."""
+    """Close a Redis server's connections to clients, to standby deployments and to its primary."""
     with connect(host, c.REDIS_PORT, access) as client:
         for kind in ("master", "pubsub", "normal"):
             ask(client, "CLIENT KILL", "TYPE", kind, "SKIPME", "yes")

@@ -1,9 +1,9 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""The object store of backups: S3, Azure Blob Storage or Google Cloud Storage.
+"""Client for the object store that holds backups: S3, Azure Blob Storage or Google Cloud Storage.
 
-docs/reference/object-stores.md has the settings, and each failure with its remedy.
+See docs/reference/object-stores.md for the settings and for troubleshooting.
 """
 
 import contextlib
@@ -17,8 +17,10 @@ from backups.store.s3 import S3Bucket
 __all__ = ["PART_BYTES", "MissingError", "Store", "StoreError", "part_bytes"]
 
 PART_BYTES = 5 << 20
-"""The default size of an upload part, which is S3's minimum. Larger parts could block the snapshot
-stream for so long that Redis times out."""
+"""The default size of an upload part. This is the smallest size that S3 allows.
+
+Reading the snapshot pauses while parts upload. With larger parts, Redis could time out.
+"""
 _MOST_PARTS_ANYWHERE, _MOST_PARTS = 1000, 10_000
 """The maximum parts per upload: 1,000 on Scaleway and Swift, and 10,000 on Amazon S3."""
 _LARGE_PART_BYTES = 64 << 20
@@ -53,7 +55,7 @@ class Store:
             self._bucket = AzureOrGcsBucket(parsed, Retries(retry_s))
 
     def names(self, folder: str = "") -> list[str]:
-        """List the objects in the path or one of its folders, non-recursively."""
+        """List the objects directly in ``folder``, which is relative to the configured path."""
         prefix = f"{self._prefix}{folder}/" if folder else self._prefix
         names = [key.removeprefix(prefix) for key in self._bucket.keys(prefix)]
         return [name for name in names if name and "/" not in name]
@@ -87,12 +89,15 @@ class Store:
             self._bucket.delete(self._prefix + name)
 
     def abort(self, name: str) -> None:
-        """Remove the parts of an unfinished upload to S3; obstore cannot for the other stores."""
+        """Abort an unfinished S3 upload. The Azure and GCS client cannot abort uploads."""
         if isinstance(self._bucket, S3Bucket):
             self._bucket.abort_uploads(self._prefix + name)
 
 
 def part_bytes(expected_bytes: int) -> int:
-    """Return a part size that lets the object grow to twice its expected size."""
+    """Return the part size for a multipart upload.
+
+    Stores limit the number of parts. The returned size allows for twice ``expected_bytes``.
+    """
     anywhere = min(2 * expected_bytes // _MOST_PARTS_ANYWHERE + 1, _LARGE_PART_BYTES)
     return max(PART_BYTES, anywhere, 2 * expected_bytes // _MOST_PARTS + 1)

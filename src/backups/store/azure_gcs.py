@@ -32,8 +32,8 @@ class AzureOrGcsBucket:
         self._settings = settings
         self._retries = retries
         self._address = settings.route.address
-        # Enable obstore's own retries only for streamed uploads, whose parts the caller cannot
-        # resend. Elsewhere they are off, because obstore also retries certificate errors.
+        # The caller cannot resend the parts of a streamed upload, so let obstore retry them. For
+        # other requests, disable obstore's retries: it would retry even on certificate errors.
         part_retries: RetryConfig = {
             "max_retries": 10_000,
             "retry_timeout": timedelta(seconds=retries.limit_s),
@@ -53,7 +53,8 @@ class AzureOrGcsBucket:
 
     def keys(self, prefix: str) -> Iterator[str]:
         found = self._request(lambda: self._client.list_with_delimiter(prefix or None))
-        # Skip folder placeholder objects, whose trailing slash obstore strips.
+        # Skip the placeholder object for the folder itself. The obstore library strips the
+        # placeholder's trailing slash, so its path does not start with ``prefix``.
         return (each["path"] for each in found["objects"] if each["path"].startswith(prefix))
 
     def read(self, key: str) -> bytes:
@@ -63,7 +64,7 @@ class AzureOrGcsBucket:
         return self._request(lambda: bytes(self._client.get_range(key, start=start, end=end)))
 
     def size(self, key: str) -> int:
-        # Use GET without reading the content: a HEAD error has no body to explain it.
+        # Use GET but do not download the content. A failed HEAD would carry no error message.
         return self._request(lambda: self._client.get(key).meta["size"])
 
     def delete(self, key: str) -> None:
@@ -93,7 +94,7 @@ class AzureOrGcsBucket:
             raise self._error(str(e)) from e
 
     def _error(self, text: str) -> StoreError:
-        """Classify an obstore error by its message, the only place that has the cause."""
+        """Convert an obstore error to a StoreError. Only the error's text reveals the cause."""
         summary, _, details = text.partition("\n\nDebug source")
         if refused := _STATUS.search(summary):
             refusal = Refusal.parse(int(refused[1]), refused[2], [self._settings.secret_key])
@@ -123,7 +124,8 @@ def _client(
 ) -> AzureStore | GCSStore:
     options = _client_options(settings.route)
     if not has_large_requests:
-        # The read timeout also covers sending, so it would abort large uploads.
+        # Set a read timeout only for small requests. The timeout includes the time spent sending,
+        # so it would abort large uploads.
         options["read_timeout"] = timedelta(seconds=transport.SILENCE_S)
     if isinstance(settings, GcsSettings):
         return GCSStore(

@@ -19,7 +19,7 @@ logger = logging.getLogger(__name__)
 RETRY_S = 60.0
 LONGEST_PAUSE_S = 3.0
 _MESSAGE_CHARACTERS = 240
-"""Truncates errors for the status, since a gateway may return a whole HTML page."""
+"""The maximum length of a store error in the unit status. A gateway may send a whole HTML page."""
 _TRANSIENT_STATUSES = {408, 429, 500, 502, 503, 504}
 _TRANSIENT_CODES = {"InternalError", "RequestTimeout", "SlowDown"}
 """S3 may return these error codes with HTTP status 200 or 400."""
@@ -45,7 +45,7 @@ class Refusal:
 
     status: int
     code: str
-    """Such as ``AccessDenied``; empty if the body has another format."""
+    """The store's error code, such as ``AccessDenied``; empty if the response has no code."""
     message: str
 
     @classmethod
@@ -78,8 +78,8 @@ def element(body: str, name: str) -> str:
 class Retries:
     """Retries each request on ``TransientError`` for up to ``limit_s``.
 
-    After a request exhausts its retries, later ones get a single attempt until one succeeds.
-    Otherwise every cleanup step would delay the failure report by another ``limit_s``.
+    If a request still fails after ``limit_s``, retries are disabled until some request succeeds.
+    A failed job sends several cleanup requests, and retrying each would delay the failure report.
     """
 
     def __init__(self, limit_s: float):

@@ -1,11 +1,12 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""A minimal S3 client that uses only the requests that all compatible stores support.
+"""A minimal S3 client. It uses only requests that every S3-compatible store supports.
 
-No library fits. obstore rejects a self-signed certificate that is marked as a CA, fails a whole
-listing for one key with ``//``, and cannot abort an upload. botocore and minio would add hundreds
-of files, which Juju writes to disk whenever a pod starts.
+The existing libraries are unsuitable. The obstore library rejects self-signed server certificates
+that are marked as a CA. It also fails to list objects if any key contains ``//``, and it cannot
+abort an upload. The botocore and minio libraries would add hundreds of files to the charm, and
+Juju writes every charm file to disk whenever a pod starts.
 """
 
 import base64
@@ -65,7 +66,8 @@ class S3Bucket:
         self._retries = retries
         self._transport = Transport(settings.route)
         self._address = settings.route.address
-        # With TLS and a signed Content-MD5, a SHA-256 of each part would only cost CPU time.
+        # Over HTTPS, save CPU time by not computing a SHA-256 of each upload part. TLS and the
+        # signed Content-MD5 header already protect the content.
         self._signs_parts = settings.route.url.scheme != "https"
 
     def keys(self, prefix: str) -> Iterator[str]:
@@ -134,7 +136,7 @@ class S3Bucket:
     def _send_parts(
         self, key: str, upload: str, parts: Iterable[bytes], at_once: int
     ) -> list[_SentPart]:
-        """Upload parts in parallel, reading ahead only as far as needed to bound memory."""
+        """Upload parts in parallel. To limit memory use, send at most ``at_once`` at a time."""
         sent: list[_SentPart] = []
         sending: deque[Future[_SentPart]] = deque()
         with ThreadPoolExecutor(at_once) as pool:
@@ -161,7 +163,9 @@ class S3Bucket:
                 "POST", key, {"uploadId": upload}, body=body, silence_s=_COMPLETION_SILENCE_S
             )
         except MissingError:
-            # If the response was lost and the request repeated, MinIO answers NoSuchUpload.
+            # An earlier attempt may have completed the upload, although its response was lost.
+            # MinIO then answers the retry with NoSuchUpload. Treat that error as success if the
+            # object exists and has the expected size.
             with contextlib.suppress(MissingError):
                 if self.size(key) == sum(each.size for each in sent):
                     return
@@ -185,7 +189,7 @@ class S3Bucket:
         accepted: int | None = None,
         silence_s: float | None = None,
     ) -> Response:
-        """Send a signed request with retries. Error statuses other than ``accepted`` raise."""
+        """Send a signed request with retries. Raise on HTTP errors other than ``accepted``."""
         settings, url = self._settings, self._settings.route.url
         headers = {**(headers or {}), "host": url.netloc}
         if method == "PUT":
@@ -248,14 +252,20 @@ class S3Bucket:
 
 
 def _xml_character(found: re.Match[str]) -> str:
-    """Replace a character that is valid in keys but not in XML; some stores send them raw."""
+    """Return U+FFFD if the matched character is invalid in XML; otherwise keep the character.
+
+    Object keys may contain such characters, and some stores include them in XML responses.
+    """
     number = int(found[1], 16) if found[1] else int(found[2] or 0)
     is_allowed = 0x20 <= number < 0xD800 or 0xE000 <= number < 0xFFFE or 0xFFFF < number < 0x110000
     return found[0] if is_allowed else "\ufffd"
 
 
 def _split(blocks: Iterable[bytes], part_bytes: int) -> Iterator[bytes]:
-    """Yield equal-sized parts, as some stores require, followed by the remainder."""
+    """Split a stream into parts of ``part_bytes``. Only the last part may be smaller.
+
+    Some stores require upload parts of equal size.
+    """
     # Use memoryviews, so that each byte is copied only once.
     pieces: list[memoryview] = []
     missing_bytes = part_bytes

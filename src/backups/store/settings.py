@@ -86,7 +86,7 @@ class Route:
 @dataclass(frozen=True)
 class S3Settings:
     route: Route
-    """The route to the bucket's URL."""
+    """The bucket's URL, with the CAs and proxy needed to reach it."""
     path: str
     region: str
     """The S3 region; empty if not configured."""
@@ -156,7 +156,8 @@ def _aws_host_and_region(host: str, bucket: str, region: str) -> tuple[str, str]
     if host.startswith(f"{bucket}.s3"):
         host = host.removeprefix(f"{bucket}.")
     if host == _AWS.host:
-        # s3-integrator's default endpoint serves only one region, so use the regional one.
+        # s3-integrator defaults to AWS's global endpoint, which serves only one region. Use the
+        # endpoint of the configured region instead.
         return f"s3.{region or DEFAULT_REGION}.amazonaws.com", region
     in_host = re.search(rf"[.-]({_AWS_REGION})\.", host)
     return host, region or (in_host[1] if in_host else "")
@@ -188,7 +189,8 @@ def _azure(info: Info, proxies: Mapping[str, str]) -> AzureSettings:
 def _gcs(info: Info, proxies: Mapping[str, str]) -> GcsSettings:
     text = _required(info, "secret-key")
     try:
-        # Not strict: a shell may have expanded each \n in the private key to a newline.
+        # strict=False allows raw newlines in strings. A shell may have turned each \n in the
+        # private key into a real newline.
         key_file = json.loads(_from_base64(text) or text, strict=False)
     except ValueError:
         key_file = None
@@ -232,7 +234,8 @@ def _bucket(info: Info, setting: str) -> str:
 
 
 def _path(info: Info) -> str:
-    # Strip only ASCII whitespace: the path of existing backups may end in an invisible character.
+    # Do not strip invisible Unicode characters. Existing backups may be stored under a path that
+    # ends in such a character, and would no longer be found.
     text = str(info.get("path") or "").strip(f"/{string.whitespace}")
     folders = [each for each in text.split("/") if each not in ("", ".")]
     if ".." in folders or re.search("[\x00-\x1f\x7f]", text):

@@ -30,7 +30,10 @@ class Response:
 
 
 class Transport:
-    """Opens a connection for each request, so threads share nothing. Follows no redirect."""
+    """An HTTP client that does not follow redirects.
+
+    Each request opens its own connection, so the client is thread-safe.
+    """
 
     def __init__(self, route: Route):
         self._url, self._proxy = route.url, route.proxy
@@ -54,7 +57,8 @@ class Transport:
                 connection.connect()
                 # A store may reject a request and close early; still read its error response.
                 with contextlib.suppress(ConnectionError, ssl.SSLEOFError):
-                    # Send the body as a file, so that the timeout applies per block.
+                    # A file object is sent in blocks. The timeout then applies to each block
+                    # instead of the whole body.
                     connection.request(method, target, io.BytesIO(body) if body else None, headers)
                 response = connection.getresponse()
                 return Response(response.status, response.headers, response.read())
