@@ -43,14 +43,14 @@ type Cluster struct {
 	Limits          Limits
 
 	ContinuousBackup bool
-	FailoverQuorum   string // empty while the failover-quorum option is off; a new ID each time the option is enabled
+	FailoverQuorum   string // ID that changes each time the failover-quorum option is enabled; empty while the option is off
 }
 
 // ServerCertificate names the TLS files of a server. Empty paths mean plain text.
 type ServerCertificate struct {
 	Cert, Key          string
 	CAFile             string `json:"authorities"`
-	Text               string // the charm's description of the certificate, reported back when Sentinel starts with it
+	Text               string // description of the certificate; tells the charm which certificate Sentinel started with
 	ClientCert         string // path of the server's client certificate and key; defaults to Cert and Key
 	RequiresClientCert bool
 }
@@ -86,7 +86,7 @@ type External struct {
 type Metrics struct {
 	Listen      string
 	Address     string   // URL of the local Redis
-	Sentinels   []string // addresses that Prometheus may use for the local Sentinel
+	Sentinels   []string // addresses of the local Sentinel that are allowed as scrape targets
 	User        string
 	Password    string
 	Certificate ServerCertificate `json:"serves"`    // the TLS files that Redis uses
@@ -111,10 +111,11 @@ type Limits struct {
 	ReadinessDelay time.Duration `json:"ready"`   // time from the start of Redis until Kubernetes marks its pod ready
 	PrimaryWait    time.Duration `json:"source"`  // how long a replica waits for a primary before it loads its own data
 
-	// How long a standby's primary lets its replication link to the source stay down before it runs REPLICAOF NO ONE.
+	// LinkDownTimeout applies to a primary that replicates from another deployment. If the replication link is down for this
+	// long, the pod agent runs REPLICAOF NO ONE.
 	LinkDownTimeout time.Duration `json:"linkDown"`
-	// QuietPeriod is how long the source must go without writes before its standby is promoted. It applies only if the agent
-	// cannot block writes on the source.
+	// QuietPeriod applies when a standby is promoted and the pod agent cannot block writes on the source deployment. The
+	// promotion then requires that the source receives no writes for this long.
 	QuietPeriod time.Duration `json:"quiet"`
 
 	// AOF size above which a restarting primary requests a failover, because that is faster than loading the file.

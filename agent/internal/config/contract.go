@@ -23,13 +23,14 @@ const PublicCAs = "/etc/ssl/certs/redis-k8s-public-cas.pem"
 // Files used by the Go package "maintenance", which manages the PodDisruptionBudget and the StatefulSet partition.
 const (
 	MaintenanceReport = Dir + "maintenance.json"
-	TrustSignal       = Dir + "trust-signal" // written by the charm when "juju trust" may have been run
+	// The charm writes TrustSignal when "juju trust" may have been run. The pod agent then retries forbidden Kubernetes requests.
+	TrustSignal = Dir + "trust-signal"
 )
 
-// The Redis user can write here, so root trusts nothing in this directory.
+// Files that the Redis user can write. Processes that run as root must not trust them.
 const (
 	LiveDir = Dir + "live/"
-	// RedisConf is Redis's own copy of RedisBase.
+	// RedisConf is the file that Redis starts with: RedisBase plus the settings for the primary or replica role.
 	RedisConf = LiveDir + "redis.conf"
 
 	// Marker files with which the charm authorises an operation.
@@ -100,7 +101,8 @@ const (
 	StandbyEpochSetting = "cluster-link-sendbuf-limit"
 	// ReadOnlyQuorum is added to the Sentinel quorum of a read-only application, to disable automatic failover.
 	ReadOnlyQuorum = 1000
-	// RelayPort is the local port on which the agent relays the source's stream to the standby's primary.
+	// RelayPort is a local port of the pod agent. In a standby application, the primary replicates from this port, and the agent
+	// relays the connection to the source deployment.
 	RelayPort = 6381
 	// StandbyPort is the listening port that a standby announces to its source. It is deliberately out of range, so that the
 	// source's Sentinels do not monitor the standby as a replica.

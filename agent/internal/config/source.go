@@ -2,10 +2,12 @@ package config
 
 // Source describes the external Redis that this application replicates from when it is a standby.
 type Source struct {
-	ID             string       // version ID that changes when IsFormer or a connection setting changes
-	StandbyEpoch   StandbyEpoch `json:"term"`      // epoch in which the application is a standby; 0 to only validate the source
-	ConfirmedRunID string       `json:"confirmed"` // run ID of a source whose data may replace ours, as confirmed by the operator
-	IsFormer       bool         // this application is no longer a standby, and only monitors its former source for writes
+	ID string // version ID that changes when IsFormer or a connection setting changes
+	// StandbyEpoch is the epoch in which the application replicates from this source. If it is 0, the source is only validated.
+	StandbyEpoch StandbyEpoch `json:"term"`
+	// ConfirmedRunID is the run_id of a source server. The operator has allowed that server to overwrite the local data.
+	ConfirmedRunID string `json:"confirmed"`
+	IsFormer       bool   // this application is no longer a standby, and only monitors its former source for writes
 
 	Address     string // host and port; empty to discover the primary through Sentinels
 	Sentinels   []string

@@ -15,8 +15,8 @@ import (
 	"pod-agent/internal/util/poll"
 )
 
-// eligibility determines whether Sentinel may promote the Redis on host. An unreachable Redis is unpromotable if its last known
-// priority is 0, or if it refuses connections and its own Sentinel reports it down.
+// eligibility determines whether Sentinel may promote the Redis server on host. An unreachable server is unpromotable in two
+// cases: its last known replica-priority is 0, or it refuses connections and the Sentinel in its pod reports it down.
 func eligibility(ctx context.Context, c *config.Cluster, host, primary string) topology.Eligibility {
 	info, err := node.RedisAt(c, host).Info(ctx, node.Replication)
 	if err == nil {
@@ -29,7 +29,7 @@ func eligibility(ctx context.Context, c *config.Cluster, host, primary string) t
 		return topology.Promotable
 	}
 	seenBy := func(sentinel string) (topology.KnownNode, bool) {
-		state, _ := node.SentinelAt(c, sentinel).State(ctx) // On error, the replica is unknown.
+		state, _ := node.SentinelAt(c, sentinel).State(ctx) // On error, state lists no replicas.
 		return state.Replica(host)
 	}
 	if seen, isKnown := seenBy(host); isKnown {
@@ -49,10 +49,10 @@ func Eligibilities(ctx context.Context, c *config.Cluster, hosts []string, prima
 	return poll.All(hosts, func(host string) topology.Eligibility { return eligibility(ctx, c, host, primary) })
 }
 
-// Lower sets the primary's min-replicas-to-write to number, and returns an error only if that fails.
+// Lower sets the primary's min-replicas-to-write to the given number. Only a failure of this first step is returned.
 //
-// A replica may have become promotable since the caller chose number. So Lower then counts the promotable replicas among hosts.
-// If the count is higher than number, it raises the setting to the count, but not above limit.
+// It then counts the promotable replicas among hosts, because a replica may have become promotable in the meantime. If the count
+// is higher than the new setting, Lower raises the setting to min(count, limit).
 func Lower(ctx context.Context, c *config.Cluster, primary string, number, limit int, hosts []string) error {
 	redis := node.RedisAt(c, primary)
 	if err := redis.SetGuard(ctx, number); err != nil {

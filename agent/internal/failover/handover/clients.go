@@ -23,9 +23,10 @@ type redirect struct {
 	deadline time.Time
 }
 
-// redirectClients disconnects the old primary's clients, so that they reconnect to the new primary. Many clients retry only
-// once, so it first waits until the primary Service and the Sentinels point to the new primary. This first wait covers only the
-// hosts listed in responsive, because a timeout on an unreachable host would delay every client.
+// redirectClients disconnects the old primary's clients, so that they reconnect to the new primary.
+//
+// Many clients retry only once. So before disconnecting them, it waits until the primary Service and the Sentinels point to the
+// new primary. It waits only for Sentinels on the responsive hosts at this stage, because a timeout would delay every client.
 //
 // It returns once no client is routed to the old primary, which can then be demoted without causing READONLY errors.
 func (h *Handover) redirectClients(ctx context.Context, primary string, responsive []string) {
@@ -66,9 +67,8 @@ func (r *redirect) waitForSentinels(ctx context.Context, hosts []string) {
 
 // waitForService polls the primary Service until check passes or the deadline expires.
 //
-// It stops early if the new primary fails, because the old primary must then be demoted quickly. The old primary lacks the
-// latest writes and has replica-priority 0. But Sentinel can read that priority only from a replica, so until the demotion
-// Sentinel could promote the old primary again.
+// It stops early if the new primary fails, so that the caller can demote the old primary quickly. The old primary lacks the
+// latest writes and must not be promoted again. It has replica-priority 0, but Sentinel sees that only after the demotion.
 func (r *redirect) waitForService(ctx context.Context, check func(context.Context) bool) {
 	probing, cancel := context.WithDeadline(ctx, r.deadline)
 	defer cancel()

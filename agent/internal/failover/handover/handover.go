@@ -34,7 +34,7 @@ type Handover struct {
 	failures   errlog.Log
 }
 
-// ErrOutcomeUnknown means that Sentinel was asked to fail over, and has neither promoted a replica nor given up in time.
+// ErrOutcomeUnknown means that the handover timed out waiting for Sentinel to complete or abort the failover.
 var ErrOutcomeUnknown = errors.New("the outcome of the handover is not known yet")
 
 const (
@@ -47,8 +47,8 @@ const (
 	// offset. A replica that received one more PING than the promoted replica would be ahead of it and need a full sync.
 	noPing = 1_000_000_000
 
-	// Sentinel detects a promotion through INFO, which it sends to each replica once a second. The handover requests the
-	// failover when the age of the target's last INFO reply is in this range. The next INFO then comes just after the promotion.
+	// The handover requests the failover only when Sentinel's last INFO reply from the target is between these two ages. Sentinel
+	// sends INFO once a second, so the next INFO comes just after the promotion, and Sentinel detects the promotion at once.
 	minInfoAgeMS, maxInfoAgeMS = 650, 800
 )
 
@@ -77,8 +77,8 @@ func AllowPromotion(ctx context.Context, c *config.Cluster, host string) error {
 	return node.RedisAt(c, host).SetPriority(ctx, config.Eligible)
 }
 
-// Run tries to hand over to each target in turn. Low unit numbers come first, because a rolling update restarts them last. An
-// attempt can fail if an update or a node drain stops the pod of the target, or of the Sentinel that runs the failover.
+// Run tries each target until a handover succeeds. Low unit numbers come first, because a rolling update restarts them last.
+// Several attempts may be needed, because an update or a node drain can stop a pod that takes part in the failover.
 //
 // The caller holds the handover lock and logs the error. Run ignores the cancellation of ctx, because stopping halfway would
 // leave writes blocked on the primary.
@@ -127,8 +127,8 @@ func (h *Handover) Run(ctx context.Context) error {
 	}
 }
 
-// chooseExecutor returns the host whose Sentinel will run the failover. It prefers the last host in targets, because clients
-// tend to query the first unit's Sentinel, and the Sentinel that runs a failover is the slowest to report the new primary.
+// chooseExecutor returns the host whose Sentinel will run the failover. That Sentinel will be the slowest to report the new
+// primary. Clients tend to query the first unit's Sentinel, so the last host in targets is preferred.
 //
 // If the preferred Sentinel is in TILT mode, the Sentinel of another replica is used where possible. TILT mode would delay the
 // failover while writes are blocked.
@@ -141,13 +141,13 @@ func (h *Handover) chooseExecutor(targets []string) string {
 	return preferred
 }
 
-// isNew reports whether the Redis of a host has just started. It returns true if the request fails.
+// isNew reports whether the Redis server on host has just started. It returns true if the request fails.
 func (h *Handover) isNew(ctx context.Context, host string) bool {
 	info, _ := node.RedisAt(h.cluster, host).Info(ctx, node.General) // On error, the uptime is 0.
 	return info.Uptime < h.cluster.Limits.ReadinessDelay
 }
 
-// tryTarget hands over to one replica. Any error but ErrOutcomeUnknown guarantees that the primary is unchanged.
+// tryTarget hands over to one replica. If it fails, the primary has not changed, unless the error is ErrOutcomeUnknown.
 func (h *Handover) tryTarget(ctx context.Context, target, executor string) error {
 	c := h.cluster
 	sentinel := node.SentinelAt(c, executor)
@@ -159,8 +159,8 @@ func (h *Handover) tryTarget(ctx context.Context, target, executor string) error
 		return fmt.Errorf("the write guard cannot be read: %w", guardErr)
 	}
 	h.savedGuard, h.pausedAt = savedGuard, time.Time{}
-	// Set replica-priority 0 on the other replicas, and note which of them respond. The wait for replicas to catch up, below,
-	// skips the unresponsive ones, because writes are paused during that wait.
+	// Set replica-priority 0 on the other replicas, and note which of them respond. The handover later waits only for these
+	// replicas to catch up. Waiting for an unresponsive replica would prolong the write pause.
 	present := poll.Filter(c.Others(target, h.source), func(host string) bool { return h.makeIneligible(ctx, host) })
 	// Set min-replicas-to-write 0 on the target, or clients would get NOREPLICAS after the promotion until a replica connects.
 	// That is safe, because no other replica can be promoted until the setting is restored.
@@ -350,8 +350,9 @@ func (h *Handover) abort(ctx context.Context, cause error) error {
 	return cause
 }
 
-// mayBeReplaced reports whether an automatic failover is possible or has started. With two units, a failover cannot start while
-// either Sentinel is down. Fencing the primary in that case would needlessly block writes until that Sentinel returns.
+// mayBeReplaced reports whether an automatic failover is possible or has started. If so, the caller keeps writes blocked.
+//
+// With two units, no failover can start while either Sentinel is down, so writes need not wait for that Sentinel to return.
 func (h *Handover) mayBeReplaced(ctx context.Context) bool {
 	c := h.cluster
 	if len(c.Peers) > 2 {
@@ -402,7 +403,7 @@ func (h *Handover) checkOffset(ctx context.Context, host string, offset int) err
 // The other replicas are checked because one of them could regain a non-zero priority at the last moment and be promoted
 // instead. Targets of earlier, failed attempts are skipped: they may be down, and a timeout would prolong the write pause.
 func (h *Handover) haveCaughtUp(ctx context.Context, target string, others []string) bool {
-	// Pause writes again. If this process stalled, the primary's agent may have taken the pause as abandoned and ended it.
+	// Renew the write pause. If this process stalled, the primary's pod agent may have assumed it was dead and unpaused writes.
 	if err := h.redis.Suspend(ctx); err != nil {
 		h.failures.Record(err, "handover: the pause cannot be renewed")
 		return false

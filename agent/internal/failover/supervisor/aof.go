@@ -15,11 +15,11 @@ import (
 	"pod-agent/internal/util/poll"
 )
 
-// maintainAOF fsyncs the AOF once a second, and turns it off or on when the persistence option changes.
+// maintainAOF fsyncs the AOF once a second. It also turns appendonly off or on when the persistence option changes.
 //
-// The agent does this instead of setting "appendfsync everysec". With that setting and a busy disk, Redis acknowledges writes
-// that are still only in its memory, so a crash loses them. With "appendfsync no", each write reaches the kernel's page cache
-// before it is acknowledged. This loop flushes that cache, even while Redis is stalled.
+// The pod agent runs the fsyncs because "appendfsync everysec" is unsafe on a busy disk. Redis then acknowledges writes that are
+// only in its memory, and a crash loses them. With "appendfsync no", each write reaches the kernel's page cache before it is
+// acknowledged. This loop flushes that cache, even while Redis is stalled.
 //
 // After each flush, the loop makes Redis run an fsync too, because WAITAOF counts only Redis's own fsyncs.
 func maintainAOF(ctx context.Context, server *process, voter *quorum.Unit) {
@@ -51,8 +51,8 @@ func maintainAOF(ctx context.Context, server *process, voter *quorum.Unit) {
 		}
 		if hasFailed {
 			voter.NoteFailedFsync()
-			// A failed fsync may have lost data, so Redis should refuse writes. Redis cannot see that the agent's fsync failed,
-			// so let Redis run the fsyncs from now on.
+			// A failed fsync may have lost data. Redis refuses writes when its own fsync fails, but cannot see a failure of the
+			// pod agent's fsync. So let Redis run the fsyncs from now on.
 			err := own.Set(ctx, node.FsyncSetting, "everysec")
 			failures.Record(err, "sync: Redis cannot be told to fsync")
 			hasFailed = err != nil
@@ -62,8 +62,8 @@ func maintainAOF(ctx context.Context, server *process, voter *quorum.Unit) {
 
 // repeatFsync makes Redis run a background fsync after the agent's fsync, because WAITAOF counts only Redis's own fsyncs.
 //
-// It returns an error only if an fsync has failed. Redis's previous fsync counts too, because the kernel reported that failure
-// to Redis and will not report it again to the agent.
+// It returns an error only if an fsync has failed. It also checks the result of Redis's previous fsync, because the kernel does
+// not report that failure a second time to the pod agent.
 func repeatFsync(ctx context.Context, server *process, cluster *config.Cluster, failures *errlog.Log) error {
 	own := node.LocalRedis(cluster)
 	info, policy, err := own.FsyncState(ctx)

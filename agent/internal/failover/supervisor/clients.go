@@ -74,7 +74,7 @@ func closeNewest(ctx context.Context, client *redis.Client, cluster *config.Clus
 		return soon, fmt.Errorf("CLIENT LIST: %w", err)
 	}
 	clients := slices.DeleteFunc(topology.ParseClients(list), func(each topology.Client) bool {
-		// A connection that has sent nothing yet may be a replica.
+		// Do not close a connection that has sent no command yet, because it may belong to a replica.
 		return each.IsNew() || slices.Contains(cluster.SystemUsers, each.User)
 	})
 	slices.SortFunc(clients, func(a, b topology.Client) int { return a.ID - b.ID })

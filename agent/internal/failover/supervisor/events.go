@@ -60,8 +60,8 @@ func fenceDuringFailover(ctx context.Context, c *config.Cluster, host string) {
 		return
 	}
 	after := before
-	// The value StartGuard means that writes were already blocked, for a restart or a handover. In that case put the value back,
-	// and let the agent that set it unblock writes.
+	// If min-replicas-to-write was StartGuard, a restart or a handover had already blocked writes. In that case restore
+	// StartGuard. The pod agent that blocked the writes will unblock them.
 	if before != config.StartGuard {
 		slog.Info("failover: the old primary answers, and refuses writes until the failover ends", "host", host)
 		after = c.MinReplicas
@@ -145,7 +145,7 @@ func demoteLocal(ctx context.Context, c *config.Cluster, primary string) error {
 	case c.IsUnit(primary):
 		return own.StepDown(ctx, primary)
 	}
-	// Sentinel has promoted a Redis outside this application, so the agents will request another failover. This node has the
-	// most data and is the best candidate, so use Demote, which unlike StepDown does not set replica-priority 0.
+	// Sentinel has promoted a server outside this application, so the pod agents will request another failover. This node has the
+	// most data and should stay promotable. Demote keeps its replica-priority, whereas StepDown would set it to 0.
 	return own.Demote(ctx, primary)
 }

@@ -58,8 +58,8 @@ func RunSentinel(ctx context.Context, c *config.Cluster) error {
 		return errlog.Join(fmt.Errorf("Sentinel exited: %s", sentinel.exitStatus()), dropRefusedLine(sentinel.lines()))
 	case <-stopped:
 	}
-	// The local Redis may keep running for a while after the stop signal. Keep Sentinel running for as long, so that it still
-	// answers clients and tracks replica priorities.
+	// The local Redis may keep running for a while after the stop signal. Keep Sentinel running during that time, so that it
+	// still answers clients and tracks replica priorities.
 	for node.LocalRedis(c).DelaysExit(ctx) {
 		time.Sleep(poll.Short)
 	}

@@ -56,20 +56,22 @@ var (
 	number     = regexp.MustCompile(`^\d{1,18}$`)
 )
 
-// mergeSentinelConf combines base, the charm's sentinel.conf, with the state that Sentinel saved in the previous file, before.
-// That state is Sentinel's ID, the epochs, the primary and the other nodes. Truncated lines and lines about hosts outside this
-// application are dropped.
+// mergeSentinelConf adds Sentinel's saved state to the configuration from the charm. The argument "base" is the charm's
+// configuration, and "before" is the previous sentinel.conf.
+//
+// The saved state consists of Sentinel's ID, the epochs, the primary and the other nodes. Truncated lines are dropped, and so are
+// lines about hosts outside this application.
 func mergeSentinelConf(c *config.Cluster, base, before string) string {
-	// kind returns the same value for host names that differ only in the unit number, and for all IP addresses.
+	// kind groups hosts for comparison. All IP addresses form one group. Host names are grouped by ignoring the unit number.
 	kind := func(host string) string {
 		if net.ParseIP(host) != nil {
 			return "address"
 		}
 		return config.WithoutUnitNumber(host)
 	}
-	// If the previous file lists replicas but has no Sentinel ID, the charm wrote it for a new volume in a running application.
-	// A failover may be waiting for this Sentinel's vote. So keep down-after-milliseconds from the previous file, because the
-	// value in base is longer and would delay the vote.
+	// When a unit with a new volume joins a running application, the charm writes a file with replicas but no Sentinel ID. Keep
+	// that file's down-after-milliseconds, which is shorter than the value in base. A failover may be waiting for this Sentinel's
+	// vote, and the longer value would delay the vote.
 	keepsDownAfter := !strings.Contains(before, "sentinel myid ") && strings.Contains(before, "sentinel known-replica ")
 	primary, kept, known := "", []string{}, map[string]bool{}
 	keep := func(key, line string) {

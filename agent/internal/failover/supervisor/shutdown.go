@@ -54,9 +54,10 @@ func shutDown(ctx context.Context, cluster *config.Cluster, server *process) {
 	server.stop()
 }
 
-// withdrawalTime returns how long a stopping replica may need for its final steps; see shutdown.withdraw. It allows for three
-// requests to an unreachable unit: one to check whether that unit is in sync, and two while lowering min-replicas-to-write. Two
-// more seconds let Sentinel, which polls once a second, see the new replica-priority.
+// withdrawalTime returns the time that a stopping replica reserves for its final steps; see shutdown.withdraw.
+//
+// Three requests may time out: one checks whether another unit is in sync, and two are part of lowering min-replicas-to-write.
+// Sentinel polls once a second, and gets two extra seconds to see the new replica-priority.
 func withdrawalTime(limits config.Limits) time.Duration { return 3*limits.ReplyTimeout + 2*time.Second }
 
 func (s *shutdown) local() node.Redis { return node.LocalRedis(s.cluster) }
@@ -98,7 +99,7 @@ func (s *shutdown) mayWait(ctx context.Context) bool {
 // isWaitPointless reports whether this primary is refusing writes, so that delaying its shutdown would only prolong the outage.
 // With persistence off, waiting is never pointless, because the recreated pod would start empty.
 func (s *shutdown) isWaitPointless(ctx context.Context) bool {
-	// Ignore a brief refusal: a stopping replica may be about to lower min-replicas-to-write.
+	// Tolerate refused writes for this long. The pod agent of a stopping replica may be about to lower min-replicas-to-write.
 	const grace = time.Second
 	if !s.refusesWrites(ctx) {
 		s.served = time.Now()
@@ -173,7 +174,7 @@ func (s *shutdown) handOver(ctx context.Context) {
 }
 
 // withdraw prepares this replica for shutdown. It sets replica-priority 0 and waits until the Sentinel in the primary's pod has
-// seen the new value. Once this pod is gone, only Sentinel can tell other agents that the replica cannot be promoted.
+// seen the new value. The wait is needed because the other pod agents read the priority from Sentinel once this pod is gone.
 //
 // If too few replicas will remain, as in a slow rollout, withdraw also lowers the primary's min-replicas-to-write. In that case
 // it holds the handover lock until release is called. The lock keeps the charm from starting a restart or a handover while this

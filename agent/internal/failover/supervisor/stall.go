@@ -84,7 +84,7 @@ func (r *crashReport) Write(text []byte) (int, error) {
 			r.client <- client
 		}
 	}
-	// Keep only the tail to bound memory use: the report lists every client before it names the current client.
+	// Keep only the last bytes, to limit memory use. The crash report can be large, because it lists every client.
 	r.tail = bytes.Clone(r.tail[max(0, len(r.tail)-keptBytes):])
 	return len(text), nil
 }

@@ -27,7 +27,7 @@ type startup struct {
 	volume      volume.Volume
 	voter       *quorum.Unit
 	crashed     *process            // previous Redis process, if it exited before it was ready
-	isSlow      bool                // the previous process loaded its data slowly, whatever the file size
+	isSlow      bool                // the previous Redis process was slow to load its data
 	yieldReason string              // why a failover is better than restarting as the primary; empty if it is not
 	waitReason  string              // last logged reason for waiting
 	unreadable  UnreadableReport    // last report to the charm about an unsupported RDB format
@@ -125,7 +125,7 @@ func (s *startup) examineVolume() {
 	if s.isLarge() {
 		s.yieldReason = "which has a large dataset to load and sync"
 	} else if s.cluster.ContinuousBackup {
-		// Continuous backup resumes by replication ID and offset. A primary that restarts from its AOF loses both.
+		// Continuous backup needs the replication ID and offset to resume. A primary loses both when it restarts from its AOF.
 		s.yieldReason = "whose restart would leave a gap in continuous backup"
 	}
 	if s.crashed != nil && !s.volume.IsIncompatible() {
@@ -148,9 +148,9 @@ func (s *startup) isLarge() bool { return s.isSlow || volume.AOFSize() > s.clust
 
 // asReplica configures Redis to start as a replica of host.
 //
-// If the local AOF is large or has just failed to load, Redis starts empty, provided that the primary has the data. Loading
-// would not avoid a full sync anyway, because an AOF stores no replication offset. The old AOF stays on the volume until the
-// synced data has been persisted.
+// Redis skips the local AOF and starts empty if the AOF is large or has just failed to load. It does so only if the primary has
+// the data. Skipping the AOF causes no extra sync: an AOF stores no replication offset, so a full sync is needed either way. The
+// old AOF stays on the volume until the synced data has been persisted.
 func (s *startup) asReplica(ctx context.Context, host string) (r role, isReady bool) {
 	primary := node.RedisAt(s.cluster, host)
 	if other, canRead := s.canReplicate(ctx, primary); !canRead {
@@ -192,7 +192,7 @@ func (s *startup) asReplica(ctx context.Context, host string) (r role, isReady b
 	return r, isReady
 }
 
-// acceptsReplicas reports whether a Redis is a primary from which replicas may sync. It returns false if the request fails.
+// acceptsReplicas reports whether the given server is a primary and allows replicas to sync. It returns false on errors.
 func acceptsReplicas(ctx context.Context, c *config.Cluster, primary node.Redis) bool {
 	return primary.IsPrimary(ctx) && quorum.AcceptsReplicas(ctx, c, primary.Host)
 }
@@ -288,10 +288,10 @@ func (s *startup) requestReplacement(ctx context.Context, hosts []string) (isAcc
 
 // UnreadableReport reports an unsupported RDB format to the charm.
 type UnreadableReport struct {
-	Source string `json:"source"` // ownVolume, or the host of the primary
+	Source string `json:"source"` // where the unreadable data is: ownVolume, or the primary's host
 	Format string `json:"format"`
 	Theirs string `json:"theirs"` // the server that wrote the data
-	Own    string `json:"own"`    // the server of this image
+	Own    string `json:"own"`    // version of the Redis server in this pod
 }
 
 const ownVolume = "volume"

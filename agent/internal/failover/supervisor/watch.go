@@ -35,15 +35,15 @@ type watcher struct {
 	notifiesCharm bool // notify the charm when Redis becomes ready
 	failures      errlog.Log
 
-	hasLoaded atomic.Bool // Redis got past loading, or was stopped on purpose, so its exit does not indicate damaged data
+	hasLoaded atomic.Bool // Redis finished loading or was stopped on purpose; if false, an exit may mean damaged data
 	isSlow    atomic.Bool // Redis was replaced as primary because it loads slowly
 
 	isServing           bool
 	wasPrimary          bool      // role at the last successful INFO
 	aofComplete         bool      // the AOF rewrite that follows the last sync has finished
-	lastDown            time.Time // when Redis was started or last fenced; only later replies to Sentinel prove it is up
+	lastDown            time.Time // when Redis was started or last fenced; isAccepted ignores older PING replies
 	hasClosedLinks      bool      // the links of unresponsive replicas have already been closed
-	reachedSince        time.Time // since when a majority of Sentinels has been getting replies from Redis
+	reachedSince        time.Time // when a majority of Sentinels began to get replies from Redis
 	lastFailoverRequest time.Time
 	externalReplicas    []string // the external replicas that were last reported
 	relaxed             bool
@@ -58,7 +58,7 @@ type watcher struct {
 	standby       *standby.Controller
 	epoch         config.StandbyEpoch // latest known standby epoch
 	storedEpoch   config.StandbyEpoch
-	joinedEpoch   config.StandbyEpoch // standby epoch in which this primary last started replicating from the source
+	joinedEpoch   config.StandbyEpoch // value of epoch when joinSource last succeeded
 	hadKeys       bool                // Redis had keys when it was last loaded or in sync
 	linkDownSince time.Time           // when this standby's replication link to its source went down
 }
@@ -98,7 +98,7 @@ func (w *watcher) run(ctx context.Context) {
 
 func (w *watcher) local() node.Redis { return node.LocalRedis(w.cluster) }
 
-// succeeded reports whether err is nil. It logs an error unless it is a repeat, so it suits requests that the loop retries.
+// succeeded reports whether err is nil, and logs err otherwise. A repeated error is logged only once.
 func (w *watcher) succeeded(err error, message string, fields ...any) bool {
 	w.failures.Record(err, message, fields...)
 	return err == nil
@@ -201,7 +201,7 @@ func (w *watcher) ensureAOF(ctx context.Context, info topology.Info) bool {
 	return isComplete
 }
 
-// loadsSlowly estimates from the progress so far whether promoting a replica is faster than loading the rest.
+// loadsSlowly reports whether Redis needs more than slowLoadTime to finish loading, judging by its progress so far.
 func (w *watcher) loadsSlowly(info topology.Info) bool {
 	took, done := time.Since(w.redis.started), time.Duration(info.LoadedPercent)
 	return took >= loadSampleTime && info.HasLoadedPercent && took*(100-done) > slowLoadTime*done

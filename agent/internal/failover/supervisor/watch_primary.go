@@ -48,13 +48,13 @@ func (w *watcher) stepPrimary(ctx context.Context, info topology.Info) (pause ti
 	w.failures.Record(w.fenceIfExternalReplicasCount(ctx, info), "write guard: external replicas may count for it")
 	w.failures.Record(w.local().DropStaleLockHolders(ctx), "watch: the holders of the handover lock cannot be checked")
 	if w.role.isFenced {
-		// Do not unblock writes while a handover is in progress. A restore holds the handover lock too, but is waiting for the
-		// primary to accept writes again, so ignore the lock during a restore.
+		// Keep writes blocked while a handover holds the handover lock. Ignore the lock during a restore: the restore itself
+		// holds the lock while it waits for writes to be unblocked.
 		if !w.restoring && w.isHandingOver(ctx) {
 			return poll.Short, false
 		}
-		// After a restore in a two-unit application, allow writes without waiting for a majority of Sentinels. The other unit
-		// may be down, and its Sentinel cannot have run a failover alone.
+		// After a restore in a two-unit application, do not wait for a majority of Sentinels, because the other unit may be down.
+		// This is safe, because the other unit's Sentinel cannot run a failover alone.
 		if (w.restoring && len(w.cluster.Peers) == 2 || w.isAccepted(ctx)) && !w.voter.IsClosed() {
 			w.allowWrites(ctx)
 		} else {
@@ -75,8 +75,8 @@ func (w *watcher) stepPrimary(ctx context.Context, info topology.Info) (pause ti
 	return w.cluster.Limits.CheckInterval, true
 }
 
-// isHandingOver reports whether a client holds the handover lock. Stopping replicas also take that lock, but are not counted. It
-// returns false on errors.
+// isHandingOver reports whether a handover holds the handover lock. It ignores replicas that take the lock during their shutdown,
+// and returns false on errors.
 func (w *watcher) isHandingOver(ctx context.Context) bool {
 	holders, err := w.local().LockHolders(ctx, config.WithdrawalName)
 	return err == nil && holders > 0
@@ -87,7 +87,7 @@ func (w *watcher) isHandingOver(ctx context.Context) bool {
 func (w *watcher) fenceUntilAccepted(ctx context.Context, reason string, fields ...any) {
 	wasFenced := w.role.isFenced
 	w.role.isFenced, w.lastDown = true, time.Now()
-	// Clear the flag, because with two units it lets stepPrimary allow writes again without consulting the Sentinels.
+	// Clear restoring. Otherwise, in a two-unit application, stepPrimary would unblock writes without asking the Sentinels.
 	w.restoring = false
 	w.failures.Record(w.local().RaiseGuard(ctx, config.StartGuard), "write guard: it cannot be raised")
 	if !wasFenced {
@@ -95,8 +95,8 @@ func (w *watcher) fenceUntilAccepted(ctx context.Context, reason string, fields 
 	}
 }
 
-// fenceIfVolumeFails fences a primary that cannot write to its volume. Such a Redis answers PING with MISCONF, so Sentinel fails
-// over. If the volume recovered during that failover, the primary would otherwise accept writes that are then lost.
+// fenceIfVolumeFails blocks writes on a primary that cannot write to its volume. Such a primary answers PING with MISCONF, which
+// triggers a failover. The volume may recover during the failover, and any write that the primary then accepted would be lost.
 func (w *watcher) fenceIfVolumeFails(ctx context.Context) {
 	if err := w.local().Ping(ctx); node.HasErrorCode(err, "MISCONF") && !w.cluster.IsSingleUnit() {
 		w.fenceUntilAccepted(ctx, "this primary cannot write to its volume", "error", err)
@@ -104,11 +104,12 @@ func (w *watcher) fenceIfVolumeFails(ctx context.Context) {
 }
 
 // fenceIfPartitioned blocks writes on a primary that has been cut off from the other units for half of down-after-milliseconds.
-// Otherwise, if the partition healed during a failover, the old primary could accept writes that the new primary never gets. It
-// returns true if a partition may be starting, so that the caller checks again soon.
+// The partition may heal during a failover, and any write that the old primary then accepted would be lost.
 //
-// If too many replicas are unresponsive for the same period, it also closes the replication links, even if no failover is
-// possible.
+// It also closes the replication links if too many replicas have been unresponsive for that long. It closes them whether or not a
+// failover is possible.
+//
+// It returns true if a partition may be starting. The caller then checks again soon.
 func (w *watcher) fenceIfPartitioned(ctx context.Context) bool {
 	c, sentinel := w.cluster, node.LocalSentinel(w.cluster)
 	// If the local Sentinel is unreachable, min-replicas-to-write still stops writes, a few seconds later.
@@ -125,14 +126,14 @@ func (w *watcher) fenceIfPartitioned(ctx context.Context) bool {
 	}
 	hasLost := topology.HasLostReplicas(c, own, own.DownAfterMS/2)
 	if hasLost && !w.hasClosedLinks {
-		// Make the replicas reconnect. After a partition heals, data on an old connection is stuck until TCP retransmits it. The
-		// replica would count towards min-replicas-to-write during that time, although it receives no writes.
+		// Force the replicas to open new connections. After a partition heals, an old connection stays stalled until TCP
+		// retransmits. A replica on a stalled connection receives no writes, but still counts towards min-replicas-to-write.
 		if w.succeeded(w.local().Disconnect(ctx, node.ReplicaLinks), "write guard: the links of unresponsive replicas cannot be closed") {
 			slog.Warn("write guard: too many replicas are unresponsive; their links are closed")
 		}
 	}
 	w.hasClosedLinks = hasLost
-	// With a limit of 1 ms, any unanswered PING counts as a possible partition and makes the caller check again soon.
+	// Repeat both checks with a 1 ms threshold, to detect the first unanswered PING of a possible partition.
 	return topology.IsPartitioned(c, own, others, 1) || topology.HasLostReplicas(c, own, 1) && !hasLost
 }
 
@@ -155,12 +156,13 @@ func (w *watcher) isAccepted(ctx context.Context) bool {
 
 // allowWrites lets a fenced primary accept writes once MinReplicas replicas are online.
 //
-// With fewer replicas online, it allows writes only if Sentinel cannot promote any of the missing replicas, as after a restart
-// of all pods. It then lowers min-replicas-to-write, so that clients need not wait for long syncs. Being unreachable is not
-// enough for a replica to count as unpromotable.
+// Fewer replicas are enough if Sentinel cannot promote any of the missing ones, for example after all pods have restarted. In
+// that case allowWrites lowers min-replicas-to-write, so that clients need not wait for long syncs. A replica that is merely
+// unreachable may still be promotable.
 func (w *watcher) allowWrites(ctx context.Context) {
 	c := w.cluster
-	info, _ := w.local().Info(ctx, node.Replication) // On error, no replica counts as online. The next step logs it.
+	// On error, no replica counts as online. The watcher's next iteration logs an unreachable Redis.
+	info, _ := w.local().Info(ctx, node.Replication)
 	online := info.OnlineUnits(c)
 	missing := config.Without(c.Others(c.Host), online...)
 	if len(online) >= c.MinReplicas {

@@ -98,8 +98,10 @@ func (w *watcher) isLeftBehind(ctx context.Context, info topology.Info) bool {
 	return len(ahead) > 0
 }
 
-// missesPings reports whether the primary's replication PINGs are overdue. It always returns false in a standby application. A
-// standby's primary only forwards the PINGs of the Redis that it replicates from, and those may be much less frequent.
+// missesPings reports whether the primary's replication PINGs are overdue.
+//
+// It always returns false in a standby application, where the primary replicates from another deployment. Such a primary sends no
+// PINGs of its own, and the PINGs that it forwards may be much less frequent.
 func (w *watcher) missesPings(info topology.Info) bool {
 	return info.IsStale() && !w.epoch.IsReadOnly()
 }

@@ -13,7 +13,8 @@ import (
 	"pod-agent/internal/util/files"
 )
 
-// This file has the steps of a backup restore that the primary's agent runs, even if the process that began the restore dies.
+// This file holds the restore steps that run in the primary's pod agent. They run even if the process that started the restore
+// has died.
 
 // transfer records how many bytes of a backup Redis has received, and when that number last grew.
 type transfer struct {

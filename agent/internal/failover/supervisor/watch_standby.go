@@ -43,7 +43,7 @@ func (w *watcher) syncEpoch(ctx context.Context, info topology.Info) error {
 		// commands.
 		if info.ReplicatesSource {
 			w.leaveSource(ctx, info, "a new term has started")
-			return nil // The next step enters the new epoch, once Redis is a master.
+			return nil // The watcher's next iteration applies the new epoch, after Redis has stopped replicating.
 		}
 		if err := w.resetFailedCommands(ctx, info); err != nil {
 			return err
@@ -52,15 +52,16 @@ func (w *watcher) syncEpoch(ctx context.Context, info topology.Info) error {
 	return w.enterEpoch(ctx, epoch, redisEpoch)
 }
 
-// enterEpoch saves a standby epoch on the volume and then sets it on Redis. redisEpoch is the epoch that Redis has now. Redis is
-// updated even if saving fails, so that a full volume cannot keep the application from becoming read-only.
+// enterEpoch saves a standby epoch on the volume and then sets it on Redis. redisEpoch is the epoch that Redis has now.
+//
+// The epoch is set on Redis even if saving fails. The application must be able to become read-only when its volume is full.
 func (w *watcher) enterEpoch(ctx context.Context, epoch, redisEpoch config.StandbyEpoch) error {
 	if epoch > w.storedEpoch && w.succeeded(volume.StoreStandbyEpoch(epoch), "term: it cannot be stored") {
 		w.storedEpoch = epoch
 	}
 	if epoch > w.epoch {
 		slog.Info("term: a new term has started", "term", epoch, "holds_writes", epoch.IsReadOnly())
-		// The charm already knows the epoch in cluster.json, so notify it only of a later one.
+		// Notify the charm only if this epoch is newer than the one that the charm wrote to cluster.json.
 		if epoch > w.cluster.StandbyEpoch {
 			notify.Charm(notify.Soon)
 		}
@@ -85,8 +86,8 @@ func (w *watcher) stepReadOnly(ctx context.Context, info topology.Info) (pause t
 	if info.ReplicatesSource && !c.IsStandbyIn(w.epoch) {
 		w.leaveSource(ctx, info, "the application is read-only, and not a standby")
 	} else if info.ReplicatesSource && info.FailedCommands > 0 {
-		// The data now differs from the source's. REPLICAOF NO ONE changes the replication ID, so the next sync will be a full
-		// one.
+		// A replicated command failed, so the local data differs from the source's data. REPLICAOF NO ONE changes the replication
+		// ID, which forces a full sync on the next connection.
 		w.leaveSource(ctx, info, "a replicated command has failed")
 	} else if info.SyncState() == topology.Disconnected && w.standby.HasDiverged(c.Source) {
 		w.leaveSource(ctx, info, "it may lack writes that this application has")
@@ -101,8 +102,8 @@ func (w *watcher) stepReadOnly(ctx context.Context, info topology.Info) (pause t
 	if !own.IsLocked(ctx) {
 		w.failures.Record(own.SetPriority(ctx, config.Eligible), "watch: the priority cannot be set")
 		w.stepDownIfReplaced(ctx)
-		// Replicate from the source only once the Sentinels have accepted this node as the primary. Replicating makes the node
-		// report the replica role, and Sentinel cannot complete a failover until the promoted node reports the master role.
+		// Wait until the Sentinels accept this node as the primary before replicating from the source deployment. Sentinel
+		// completes a failover only when the promoted node reports role:master, and a replicating node reports role:slave.
 		if !info.ReplicatesSource && c.IsStandbyIn(w.epoch) && w.standby.Admits(c.Source) && w.isAccepted(ctx) {
 			w.joinSource(ctx, info)
 		}
@@ -121,7 +122,7 @@ func (w *watcher) waitForEpochChange(ctx context.Context) {
 	})
 }
 
-// joinSource makes a standby's primary replicate from the source, through the agent's local relay port.
+// joinSource makes the local primary replicate from another Redis deployment, the source. The pod agent relays the connection.
 //
 // It does nothing if a command replicated from the source has failed, because the command would probably fail again. A new
 // standby epoch or a restart of Redis allows another attempt.
@@ -147,7 +148,7 @@ func (w *watcher) resetFailedCommands(ctx context.Context, info topology.Info) e
 	return w.local().Do(ctx, node.Command{"CONFIG", "RESETSTAT"})
 }
 
-// leaveSource makes a standby's primary stop replicating from the source. The primary still refuses writes.
+// leaveSource makes the local primary stop replicating from the source deployment. The primary continues to refuse writes.
 func (w *watcher) leaveSource(ctx context.Context, info topology.Info, reason string) {
 	if info.Link != topology.LinkUp && !info.HasKeys && w.hadKeys {
 		// Redis has flushed its data for a full sync that did not finish. After REPLICAOF NO ONE, its replicas would sync the
@@ -173,9 +174,11 @@ func (w *watcher) stepPromoted(ctx context.Context, info topology.Info) (pause t
 	return poll.Fast, false
 }
 
-// fenceIfRequested makes this application read-only at the request of a standby application that is being promoted. The standby
-// gets a confirmation only after every promotable replica here has the read-only epoch too. Otherwise a failover could make this
-// application writable again.
+// fenceIfRequested makes this application read-only if a standby application has asked for that. A standby replicates from this
+// application, and sends the request when it is being promoted.
+//
+// The request is confirmed only after every promotable replica has been told that the application is read-only. Otherwise a
+// failover could make this application writable again.
 func (w *watcher) fenceIfRequested(ctx context.Context) error {
 	c := w.cluster
 	if isRequested, err := w.local().IsFenceRequested(ctx); err != nil || !isRequested {
@@ -201,8 +204,10 @@ func (w *watcher) fenceIfRequested(ctx context.Context) error {
 	return w.local().Do(ctx, node.Command{"PUBLISH", config.FenceChannel, int(w.epoch)})
 }
 
-// repointReplica points the local replica at the current primary if the replica has missed a failover. Sentinel does not do this
-// in a standby application, because the primary there reports the replica role.
+// repointReplica points the local replica at the current primary if the replica has missed a failover.
+//
+// Sentinel normally does this, but only while the primary reports role:master. In a standby application, the primary replicates
+// from another deployment and reports role:slave.
 func (w *watcher) repointReplica(ctx context.Context, info topology.Info) {
 	if node.LocalSentinel(w.cluster).Advertises(ctx, info.PrimaryHost) {
 		return
