@@ -40,8 +40,8 @@ func grantUser(ctx context.Context, redis node.Redis, name string) error {
 	return redis.SetUser(ctx, name, append(rules, strings.Fields(topology.ParsePairs(fields)["commands"])...))
 }
 
-// generationUsers lists the replication ACL users that failover-quorum has created on a Redis. One such user is created each time
-// that Redis is elected primary.
+// generationUsers lists the replication ACL users that failover-quorum has created on a Redis server. The server gets a new user
+// each time it wins an election.
 func generationUsers(ctx context.Context, redis node.Redis) (names []string, err error) {
 	replies, err := redis.Query(ctx, node.Command{"ACL", "USERS"})
 	if err != nil {
@@ -81,9 +81,10 @@ func disableUsers(ctx context.Context, redis node.Redis) error {
 	return err
 }
 
-// logInAs sets masteruser on the local Redis and returns the resulting INFO replication. A replica is also forced to reconnect to
-// the given primary, so that the new user takes effect even during a handshake or full sync. If primary is this unit's own host,
-// the replica reconnects to its current primary.
+// logInAs sets masteruser on the local Redis, and then returns the output of INFO replication.
+//
+// If the local Redis is a replica, logInAs also reconnects it to the given primary. The new user thus takes effect even during a
+// handshake or full sync. If the primary argument names this unit, Redis reconnects to its current master instead.
 func logInAs(ctx context.Context, c *config.Cluster, user, primary string) (topology.Info, error) {
 	redis := node.LocalRedis(c)
 	info, err := redis.InfoAfter(ctx, node.ConfigSet(loginSetting, user))
@@ -96,8 +97,8 @@ func logInAs(ctx context.Context, c *config.Cluster, user, primary string) (topo
 	return redis.InfoAfter(ctx, node.Command{"REPLICAOF", primary, 0}, node.Command{"REPLICAOF", primary, c.RedisPort})
 }
 
-// usesReplicationUser reports whether a Redis is reachable and its masteruser is the default, config.ReplicationUser. Such a
-// Redis is not enforcing failover-quorum.
+// usesReplicationUser reports whether a Redis server has the default masteruser, config.ReplicationUser. The default means that
+// the server does not enforce failover-quorum. The result is false if the server is unreachable.
 func usesReplicationUser(ctx context.Context, redis node.Redis) bool {
 	settings, err := redis.Settings(ctx, loginSetting)
 	return err == nil && settings[loginSetting] == config.ReplicationUser

@@ -41,7 +41,7 @@ type modelUnit struct {
 
 	record   uint16 // an index into model.records
 	progress uint16
-	won      uint16 // index into model.records of an election that this unit won but has not yet acted on; 0 if none
+	won      uint16 // index into model.records; set from winning an election until accepting replicas, otherwise 0
 }
 
 type budget struct{ writes, promotions, elections, restarts, wipes int8 }
@@ -50,7 +50,7 @@ type state struct {
 	units     [maxUnits]modelUnit
 	left      budget
 	confirmed set
-	// The number of the latest election whose winner became primary, and the set of writes that this primary has.
+	// latest is the number of the last election that produced a primary. latestWrites holds that primary's writes.
 	latest       int8
 	latestWrites set
 }
@@ -330,8 +330,8 @@ func (m *model) admits(w state, p, blank int, g Generation) bool {
 	return false
 }
 
-// explore visits every reachable state. It returns the shortest sequence of events that loses a majority-acknowledged write, the
-// number of states, and the highest generation (election number) that started after such a write was acknowledged.
+// explore visits every reachable state. loss is the shortest sequence of events that loses a majority-acknowledged write. states
+// is the number of states. generations is the highest election number reached after a majority acknowledged a write.
 func (m *model) explore() (loss []string, states int, generations int8) {
 	m.records.number(Record{})
 	m.progresses.number(Progress{})
@@ -366,7 +366,7 @@ func (m *model) explore() (loss []string, states int, generations int8) {
 		}
 		mayOpen := w.left.elections > 0 || slices.ContainsFunc(w.units[:], func(u modelUnit) bool { return u.won != 0 })
 		if w.left.writes == 0 && (w.confirmed == 0 || !mayOpen) {
-			continue // Nothing can be lost any more.
+			continue // No event from this state can lose a majority-acknowledged write.
 		}
 		for i := range m.units {
 			for _, events := range []func(state, int, visit){m.sentinelEvents, m.writeEvents, m.crashEvents, m.electionEvents, m.joinEvents} {

@@ -120,14 +120,14 @@ func (k *controller) isProven(all responses) bool {
 	return all.votes().Prove(k.cluster.Host, k.existing())
 }
 
-// isAdvertised reports whether the Sentinels consider this unit the primary. Otherwise this unit must not run an election,
-// because voting would disconnect the replicas from the real primary.
+// isAdvertised reports whether the Sentinels consider this unit the primary. Only then may this unit run an election. An election
+// run by any other unit would disconnect the replicas from the real primary.
 func (k *controller) isAdvertised(ctx context.Context) bool {
 	return topology.IsUndisputed(k.cluster, node.QuerySentinels(ctx, k.cluster, k.cluster.Peers))
 }
 
-// replicateIfUnchecked lets a new replica connect to a primary that does not enforce failover-quorum yet. Such a primary is
-// recognised by its masteruser, which is still the default. The replica is then switched to the default masteruser too.
+// replicateIfUnchecked lets a new replica connect to a primary that does not enforce failover-quorum yet. If the primary still
+// has the default masteruser, the local Redis gets the default masteruser too.
 func (k *controller) replicateIfUnchecked(ctx context.Context, primary string) error {
 	c := k.cluster
 	if usesReplicationUser(ctx, node.LocalRedis(c)) || !usesReplicationUser(ctx, node.RedisAt(c, primary)) {
@@ -147,8 +147,8 @@ func (k *controller) bootstrap(ctx context.Context, own Response, hasCompleteAOF
 	// Before the first election there is no list of voting members, so treat every unit as a member.
 	members := k.existing()
 	k.report(&Status{Silent: all.votes().missing(members)})
-	// Require replies from a majority. There may have been an earlier election that this unit forgot when it lost its volume, and
-	// that only the unreachable units remember.
+	// Require replies from a majority. This unit may have lost its volume, and with it the state of an earlier election. The
+	// unreachable units might be the only ones that still know of that election.
 	if !all.votes().isMajority(members, k.existing()) {
 		return nil
 	} else if err := k.unit.replicateUnchecked(ctx, c); err != nil {
@@ -170,8 +170,8 @@ func (k *controller) bootstrap(ctx context.Context, own Response, hasCompleteAOF
 	})
 }
 
-// campaign runs an election to confirm the local Redis as the primary. An election is needed after Redis was promoted or
-// restarted, and after this unit has voted in a newer election, because voting disconnects its replicas.
+// campaign runs an election to confirm the local Redis as the primary. An election is needed after Redis is promoted or
+// restarted. A primary that has voted in a newer election must also be re-elected, because voting locks out its replicas.
 func (k *controller) campaign(ctx context.Context, own Response) error {
 	// First check that this unit would win, like Raft's pre-vote. The real vote is disruptive, because each voter disconnects
 	// from its current primary.
@@ -279,8 +279,8 @@ func (k *controller) admit(ctx context.Context, c *config.Cluster, other Respons
 	} else if !own.IsOpen || own.Vote.Record.Joined.Number != g.Number {
 		return Response{}, fmt.Errorf("generation %d has ended", g.Number)
 	}
-	// If the joining unit's old replication connection is still open, WAIT would count that unit as two replicas. Double counting
-	// can fake a majority only if a majority needs more than one replica.
+	// The joining unit may still have an old replication connection, which WAIT would count as a second replica. Close that
+	// connection. If a majority needs only one replica, the double count is harmless.
 	if replicasOfMajority := len(g.Members) / 2; replicasOfMajority > 1 {
 		if err := closeDeadLink(ctx, c, other.Vote.Host); err != nil {
 			return Response{}, err
@@ -328,16 +328,16 @@ func (k *controller) whilePaused(ctx context.Context, change func() error) error
 			return len(now.OnlineUnits(c)) >= min(c.MinReplicas, len(info.OnlineUnits(c)))
 		})
 	}
-	// Suspend raised min-replicas-to-write. Restore it only after a short pause. After a long pause the Sentinels may be failing
-	// over, so the agent's supervisor loop decides when writes are safe again.
+	// Suspend raised min-replicas-to-write. If the pause was short, restore the old value now. A long pause may have triggered a
+	// Sentinel failover. In that case writes stay blocked until the agent's supervisor loop finds them safe.
 	if time.Since(pausedAt) < c.Pause() {
 		err = errlog.Join(err, redis.SetGuard(ctx, guard))
 	}
 	return errlog.Join(err, redis.Resume(ctx))
 }
 
-// report stores the primary's quorum status; found is nil on a replica. It informs the charm and the exporter when the primary or
-// a new unit starts or stops waiting for votes.
+// report stores found as the current quorum status. Replicas pass nil. The charm and the exporter are informed when the primary
+// starts or stops waiting for votes. The charm is also notified about new units that wait to join.
 func (k *controller) report(found *Status) {
 	before := k.unit.status.Swap(found)
 	if reflect.DeepEqual(before, found) || !before.needsAttention() && !found.needsAttention() {

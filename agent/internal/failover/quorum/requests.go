@@ -182,8 +182,8 @@ func (u *Unit) serve(ctx context.Context, c *config.Cluster, connection net.Conn
 	}
 }
 
-// isCharmPassword reports whether password is that of the charm's Redis user. Units learn a rotated password at different times,
-// so a password that differs from the configured one is still valid if the local Redis accepts it.
+// isCharmPassword reports whether password is valid for the charm's Redis user. It accepts the configured password, and any
+// password that the local Redis accepts. The second check is needed because units learn a rotated password at different times.
 func isCharmPassword(ctx context.Context, c *config.Cluster, password string) bool {
 	return subtle.ConstantTimeCompare([]byte(password), []byte(c.Password)) == 1 || node.LocalRedis(c).AcceptsPassword(ctx, password)
 }

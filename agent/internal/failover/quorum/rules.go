@@ -23,7 +23,7 @@ type Position struct {
 	Offset     int64
 }
 
-// endOfGeneration is an offset after every write of a generation.
+// endOfGeneration is an offset higher than any real one. It stands for all the writes of a generation (one primary's term).
 const endOfGeneration = math.MaxInt64
 
 func (p Position) compare(other Position) int {
@@ -36,7 +36,7 @@ type Vote struct {
 	Host      string
 	Record    Record
 	Confirmed Position // upper bound for the writes that this unit has acknowledged
-	Has       Position // the unit has every majority-acknowledged write up to here; zero if unknown
+	Has       Position // position up to which the unit has all majority-acknowledged writes; zero if unknown
 }
 
 // Votes holds one Vote per unit that replied.

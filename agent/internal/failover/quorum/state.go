@@ -11,7 +11,7 @@ import (
 // Record is the election state that a unit saves on its volume.
 type Record struct {
 	Joined   Generation   // latest generation joined, as primary or replica; zero if none
-	Promised []Generation // newer generations that the unit has voted for; only the latest is kept for each set of members
+	Promised []Generation // elections after Joined in which the unit voted; holds only the latest election per member list
 }
 
 // isBlank reports whether the unit is new or has lost its volume.
@@ -50,7 +50,7 @@ func (r Record) errLater() error { return fmt.Errorf("it has promised generation
 // because the AOF stores no replication offset.
 type Progress struct {
 	HasJoined  bool  // this unit has accepted an election result since Redis last started
-	Floor      int64 // the primary's offset when this unit joined; earlier Redis processes here acknowledged nothing later
+	Floor      int64 // the primary's offset when this unit joined; an upper bound for offsets acknowledged before a restart
 	IsAttached bool  // masteruser is set so that Redis can replicate only from this generation's primary
 
 	Offset  int64
@@ -65,7 +65,7 @@ func (p *Progress) Observe(info topology.Info) {
 	case p.IsAttached && info.IsReplica() && info.Link == topology.LinkUp:
 		p.Offset, p.ReplID, p.HasLeft = s.Offset, s.ReplID, false
 	case s.ReplID == p.ReplID && s.HasBacklog:
-		// Redis frees the backlog when it flushes its data for a full sync. The backlog still exists, so the data is intact.
+		// The backlog still exists, so no full sync has flushed the data: a full sync would have freed the backlog too.
 		if !p.HasLeft {
 			p.Offset = s.Offset
 		}
@@ -94,9 +94,9 @@ func voteOf(host string, r Record, p Progress, isLoaded bool) Vote {
 	}
 	switch {
 	case r.Joined.Primary == host && isLoaded:
-		// An elected primary has all the writes of its term even after a restart, because Redis appends to the AOF before it
-		// replies or replicates. A primary that restarts after a failed AOF write never reaches this case, because the agent
-		// deletes its election state; see Unit.mayLackWrites.
+		// An elected primary keeps all its writes across a restart, because Redis appends each write to the AOF before it replies
+		// or replicates. If an AOF write fails, the agent deletes the election state, so this case does not match after the
+		// restart. See Unit.mayLackWrites.
 		vote.Has = Position{number, endOfGeneration}
 	case p.HasJoined && p.ReplID != "" && p.Offset >= p.Floor:
 		vote.Has = Position{number, p.Offset}

@@ -67,9 +67,10 @@ var (
 	errRestarted = errors.New("its Redis has restarted")
 )
 
-// Prepare must be called before Redis starts. With failover-quorum on, it returns a redis.conf line that sets an unusable
-// masteruser, so that Redis cannot replicate until the elected primary lets this unit join. Without an AOF the unit has lost its
-// data, so Prepare also deletes the saved election state.
+// Prepare must be called before Redis starts. If failover-quorum is on, Prepare returns a redis.conf line that sets an unusable
+// masteruser. Redis then cannot replicate until the elected primary lets this unit join.
+//
+// A missing AOF means that the unit has lost its data. In that case Prepare also deletes the saved election state.
 func (u *Unit) Prepare(hasAOF, skipsLoad bool) (settings []string, err error) {
 	u.lock.Lock()
 	defer u.lock.Unlock()
@@ -179,8 +180,8 @@ func (u *Unit) store(record Record, err error) error {
 	return nil
 }
 
-// syncStoredRecord deletes the election state file while the primary's AOF may be missing writes. It saves the file again once
-// the AOF is reliable.
+// syncStoredRecord deletes the election state file if this unit is the primary and its AOF may be missing writes. Without the
+// file, the unit cannot claim after a restart to have all writes. The file is saved again once the AOF is reliable.
 func (u *Unit) syncStoredRecord() {
 	var err error
 	// Repeat the deletion even if the file was already deleted, because a save that failed halfway may have recreated the file.
@@ -263,7 +264,7 @@ func (u *Unit) observe(ctx context.Context, c *config.Cluster) error {
 	return err
 }
 
-// close disconnects and locks out a primary's replicas, so that no more writes can be confirmed.
+// close disconnects this primary's replicas and deletes their ACL user. No replica can acknowledge a write afterwards.
 func (u *Unit) close(ctx context.Context, c *config.Cluster) error {
 	if !u.redis.isOpen {
 		return nil
@@ -301,8 +302,8 @@ func (u *Unit) apply(ctx context.Context, c *config.Cluster, do change) (Respons
 		return Response{}, errors.New("the option does not apply on this unit yet")
 	}
 	p, err := &u.redis, u.observe(ctx, c)
-	// If INFO failed, the current offset is unknown, so the unit normally cannot vote. The exception is a Redis that has not
-	// joined a primary since it started: it cannot replicate, so it has acknowledged no new writes.
+	// A vote needs the current offset, so a failed INFO is normally an error. But if Redis has not joined a primary since it
+	// started, it has replicated nothing, and the unit can vote without the offset.
 	if err != nil && p.progress.HasJoined {
 		return Response{}, err
 	}
@@ -353,9 +354,9 @@ func (u *Unit) promise(ctx context.Context, c *config.Cluster, g Generation) (Re
 
 // join accepts the elected primary of generation g. If this unit is a member of g, it also starts replicating from that primary.
 //
-// floor is the primary's offset when it sent the request. It serves as an upper bound for the writes that this unit acknowledged
-// before Redis last restarted. A restart after the request was sent would invalidate that bound, so join fails unless processID
-// identifies the running Redis.
+// After a restart, Redis no longer knows which offset it last acknowledged. floor is an upper bound for that offset: it is the
+// primary's offset at the time of the request. Another restart would make floor outdated, so join fails unless processID matches
+// the running Redis process.
 func (u *Unit) join(ctx context.Context, c *config.Cluster, g Generation, processID string, floor int64) (Response, error) {
 	return u.apply(ctx, c, func(isReady bool) error {
 		p := &u.redis
@@ -434,8 +435,8 @@ func (u *Unit) replicateUnchecked(ctx context.Context, c *config.Cluster) error 
 	return err
 }
 
-// volunteer makes this replica promotable. Sentinel does not promote a replica whose link has been down for ten times
-// down-after-milliseconds, so Redis is briefly made a master, which resets that timer.
+// volunteer makes this replica promotable. Sentinel skips a replica whose link has been down for longer than 10 *
+// down-after-milliseconds. To reset the link's downtime, volunteer briefly makes Redis a master.
 func (u *Unit) volunteer(ctx context.Context, c *config.Cluster, primary string) (Response, error) {
 	return u.apply(ctx, c, func(isReady bool) error {
 		if !isReady {

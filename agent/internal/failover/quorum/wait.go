@@ -20,7 +20,7 @@ type Status struct {
 	IsWaiting  bool     `json:"isWaiting"`            // the primary may lack confirmed writes, and is fenced
 	Silent     []string `json:"silent,omitempty"`     // units that did not reply, or whose Redis is not ready
 	Successor  string   `json:"successor,omitempty"`  // unit that provably has every confirmed write
-	Unadmitted []string `json:"unadmitted,omitempty"` // units with a new volume that may not replicate yet
+	Unadmitted []string `json:"unadmitted,omitempty"` // units with a new volume that are not yet allowed to replicate
 }
 
 func (f *Status) needsAttention() bool { return f != nil && (f.IsWaiting || len(f.Unadmitted) > 0) }
@@ -117,7 +117,7 @@ func failOverTo(ctx context.Context, c *config.Cluster, successor string, sentin
 // Report is the quorum status for the charm.
 type Report struct {
 	Status
-	HasRecord bool     `json:"hasRecord"`         // the primary has taken part in an election, and still has that state
+	HasRecord bool     `json:"hasRecord"`         // the primary has election state (a Record that is not blank)
 	Members   []string `json:"members,omitempty"` // hosts of the voting units; empty until the primary is elected
 }
 

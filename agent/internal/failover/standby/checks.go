@@ -99,9 +99,9 @@ func useImageOf(source topology.Info) string {
 	return fmt.Sprintf("use the image %s or a later one", topology.ReleaseOf(source.Server).Image(false))
 }
 
-// checkStreamDatabase returns an error if the RDB header says that the replication stream continues in a database that the local
-// Redis lacks. Redis would silently apply those commands to database 0. The check is needed only if the sender is a replica,
-// because a primary begins its stream with an explicit SELECT.
+// checkStreamDatabase returns an error if the replication stream writes to a database number that the local Redis lacks. Redis
+// would silently apply those writes to database 0. The number comes from the RDB header. The header matters only if the sender is
+// a replica, because a primary begins its stream with an explicit SELECT.
 func checkStreamDatabase(sender topology.Info, head []byte, databases int) error {
 	if database := rdb.ParseStreamDatabase(head); !sender.IsPrimary() && database >= databases {
 		return fullSyncError{fmt.Errorf("it writes to database %d: raise the option databases to %d", database, database+1)}

@@ -18,10 +18,11 @@ import (
 )
 
 const (
-	// Polling intervals for the source, and for cluster.json while no source is configured.
+	// pollInterval is the time between polls of the source. While no source is configured, the agent only rereads cluster.json,
+	// once per idleInterval.
 	pollInterval, idleInterval = time.Second, 250 * time.Millisecond
-	// Interval between the test writes that check, after a promotion, whether the former source is writable again. It is longer
-	// than pollInterval because each rejected write shows up in the source's error statistics.
+	// Interval between test writes to the former source after a promotion. These writes detect a source that is writable again.
+	// The interval is longer than pollInterval because each rejected write shows up in the source's error statistics.
 	formerInterval = 3 * time.Second
 	// Timeout for the trial full sync that the agent starts in order to read the source's RDB version.
 	sampleTimeout = 2 * time.Minute
@@ -32,7 +33,7 @@ type Controller struct {
 	failures   errlog.Log
 	lag        lagMeter
 	former     writeWatch
-	sampledKey string // source ID and server version of the last replication test, whose result is cached in sampleErr
+	sampledKey string // cache key for sampleErr, the result of the last trial sync; made of source ID and server version
 	sampleErr  error
 	tail       replication.Tail
 
@@ -103,8 +104,8 @@ func (f *Controller) ReadLog(output string) {
 	f.failedCommand = cmp.Or(f.failedCommand, rdb.FailedCommand(output))
 }
 
-// withLineage locks f and passes f.lineage, the standby's replication progress, to the callback. The epoch changes when the
-// application becomes a standby or is promoted. On such a change, the progress and the recorded errors are reset first.
+// withLineage calls use with the standby's replication progress, while holding f.lock. If epoch has changed since the last call,
+// it first resets the progress and the recorded errors. The epoch changes when the application becomes a standby or is promoted.
 func (f *Controller) withLineage(epoch config.StandbyEpoch, use func(*topology.Lineage)) {
 	f.lock.Lock()
 	defer f.lock.Unlock()

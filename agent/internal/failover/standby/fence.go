@@ -25,7 +25,7 @@ const (
 	Guarded    FenceMethod = "guarded" // fenced with min-replicas-to-write
 	Paused     FenceMethod = "paused"  // fenced with CLIENT PAUSE
 
-	// With the following methods, writes remain possible but none was observed.
+	// The following methods do not block all writes. The agent only checks that no write arrives.
 	PartlyGuarded FenceMethod = "partly-guarded" // min-replicas-to-write is set, but does not apply to scripts
 	Quiet         FenceMethod = "quiet"          // the source is idle but not fenced
 )
@@ -39,7 +39,7 @@ const (
 	defaultMaxLag = 10
 )
 
-// fence stops the writes of one server.
+// fence represents a block on writes to one source server.
 type fence struct {
 	method FenceMethod
 	// verify checks that the server has accepted no write since it was fenced.
@@ -62,9 +62,9 @@ func raiseFence(ctx context.Context, c *config.Cluster, source remote) (fence, e
 		return requestSelfFence(ctx, source)
 	}
 	if source.info.RunsThisCharm {
-		// The source runs this charm, so its agent would undo min-replicas-to-write or CLIENT PAUSE within a second. Asking that
-		// agent to fence the source needs the user from get-follower-credentials, which is not configured. So just check that no
-		// writes arrive.
+		// This source cannot be fenced, so only check that no writes arrive. The source runs this charm, and its pod agent would
+		// undo min-replicas-to-write or CLIENT PAUSE within a second. That agent can fence the source on request, but only for
+		// the user from the get-follower-credentials action. This standby logs in as a different user.
 		return awaitQuiet(ctx, c, source, noFence(Quiet), useFollowerCredentials)
 	}
 	remedy := "give its user +config|get +config|set"
@@ -177,8 +177,8 @@ func fenceWithPause(ctx context.Context, c *config.Cluster, source remote) (rais
 	return raised, asPlainError(err)
 }
 
-// asPlainError converts a Redis error reply to an ordinary error. Use it once the source has been modified, because raiseFence
-// takes an error reply to mean that nothing was changed, and tries the next fencing method.
+// asPlainError converts a Redis error reply to an ordinary error. raiseFence treats an error reply as "the source is unchanged",
+// and tries the next fencing method. So a method that has already changed the source must convert its errors.
 func asPlainError(err error) error {
 	if node.IsErrorReply(err) {
 		return errors.New(err.Error())
@@ -198,8 +198,8 @@ func mayHaveSentinels(ctx context.Context, source remote) bool {
 	return err != nil || subscribers[config.HelloChannel] > 0
 }
 
-// awaitQuiet watches the source for Limits.QuietPeriod and fails if a write arrives. It is the fallback for a fence that cannot
-// block all writes, which is passed as leaky. It returns that fence with verify extended to fail on any later write.
+// awaitQuiet watches the source for Limits.QuietPeriod and fails if a write arrives. leaky is a fence that cannot block all
+// writes. The result is a copy of leaky whose verify function also fails if a write arrives later.
 func awaitQuiet(ctx context.Context, c *config.Cluster, source remote, leaky fence, remedy string) (fence, error) {
 	noWrites, err := noWritesFromNow(ctx, c, source, "stop its writers, or "+remedy)
 	if err != nil {

@@ -12,11 +12,11 @@ import (
 	"pod-agent/internal/util/files"
 )
 
-// writeWatch detects whether the former source of a promoted standby accepts writes. That can happen because a restart or
-// failover of the source removes the fence, or because a forced promotion never fenced the source.
+// writeWatch detects whether the former source of a promoted standby accepts writes. Promotion normally blocks writes on the
+// source, but a restart or failover of the source unblocks them. A forced promotion may not have blocked them at all.
 type writeWatch struct {
 	last       topology.Activity
-	hasWritten bool // writes were seen since the source was last down, a replica or fenced
+	hasWritten bool // a write was seen on the source; reset when the source is down, is a replica or rejects writes
 }
 
 // acceptsWrites reports whether the former source accepts writes. It returns false if the source is unreachable, and an error if

@@ -128,8 +128,8 @@ func (f *Controller) measure(ctx context.Context, c *config.Cluster, report *Rep
 	case !primary.ReplicatesSource:
 		return err
 	case !isLocal && errors.Is(err, topology.ErrDiverged):
-		// This may be a false alarm, because only the primary's agent knows the exact offset of the last write. That agent stops
-		// the replication if the source has really diverged.
+		// Ignore ErrDiverged on a replica, where it may be a false alarm. Only the primary's pod agent knows the exact offset of
+		// the last write. That agent stops the replication if the source has really diverged.
 		return nil
 	}
 	return cmp.Or(err, f.lastLinkErr())
@@ -145,8 +145,8 @@ func (f *Controller) saveState(epoch config.StandbyEpoch, primary topology.Info,
 	f.lock.Lock()
 	defer f.lock.Unlock()
 	if primary.FailedCommands > 0 {
-		// f.failedCommand comes from the local Redis log. That works on a replica too, because a replica applies the same
-		// commands as the primary and logs the same failure.
+		// f.failedCommand is read from the local Redis log, even if this unit is not the primary. A replica applies the same
+		// commands as the primary, so its log shows the same failure.
 		saved.Failure = cmp.Or(f.failedCommand, saved.Failure, "see the log of Redis on the primary")
 	} else if linkOf(primary) == LinkUp && saved.Failure != "" {
 		// After a replicated command fails, the standby's primary reconnects to the source only with a full sync. So a link that

@@ -17,7 +17,8 @@ import (
 )
 
 const (
-	// Timeouts for the standby to catch up before and after the source is fenced.
+	// readyTimeout limits the wait for the standby to catch up while the source still accepts writes. lastByteTimeout limits the
+	// wait for the remaining writes once the source is fenced.
 	readyTimeout, lastByteTimeout = 20 * time.Second, 5 * time.Second
 	// Timeout for the promoted primary to accept writes.
 	serveTimeout = 15 * time.Second
@@ -32,9 +33,12 @@ type Promotion struct {
 	AcceptsWrites bool                `json:"serves"`  // whether the primary already accepts writes
 }
 
-// Promote makes a read-only application writable. It does so by incrementing the standby epoch, the counter that determines
-// whether the application is read-only. Unless isForced is set, the application must be a standby, and writes to its source must
-// be stopped first. After an error the application is still read-only, unless the error says that the outcome is unknown.
+// Promote makes a read-only application writable. It increments the standby epoch, a counter that determines whether the
+// application is read-only.
+//
+// The application must be a standby, and Promote first stops writes on the standby's source. If isForced is set, Promote
+// continues even if these conditions are not met. After an error the application is still read-only, unless the error says that
+// the outcome is unknown.
 func Promote(ctx context.Context, c *config.Cluster, isForced bool) (Promotion, error) {
 	host, err := node.FindPrimary(ctx, c)
 	if err != nil {
@@ -222,7 +226,7 @@ func waitForLastByte(ctx context.Context, c *config.Cluster, primary node.Redis,
 	return err
 }
 
-// checkReached returns an error unless a Redis has replicated the source's stream up to the given position.
+// checkReached returns an error unless a Redis server has replicated the source's stream up to the given position.
 func checkReached(own topology.Info, source topology.Position) error {
 	if own.Stream.ReplID != source.ReplID {
 		return transientf("the application is not in sync with the source")
@@ -255,7 +259,7 @@ func verify(ctx context.Context, fenced remote, raised fence) error {
 	return nil
 }
 
-// acceptsWrites reports whether a Redis would acknowledge a write. It returns false if the request fails.
+// acceptsWrites reports whether a Redis server would acknowledge a write. It returns false if the request fails.
 func acceptsWrites(ctx context.Context, primary node.Redis) bool {
 	guard, err := primary.Guard(ctx)
 	if err != nil {

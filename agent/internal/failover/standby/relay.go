@@ -37,8 +37,8 @@ func (l *link) isOutdated(wanted *config.Source, source topology.Info, err error
 	case wanted.ID != l.sourceID:
 		return true
 	case err != nil:
-		// Close the link to an unreachable primary now, instead of waiting for repl-timeout. Keep a link to one of the source's
-		// replicas, which may still have data to send.
+		// If the link goes to a primary that is now unreachable, close the link without waiting for repl-timeout. If the link
+		// goes to one of the source's replicas, keep it open, because that replica may still have data to send.
 		return errors.Is(err, errUnreachable) && l.sender.IsPrimary()
 	case source.RunID == l.sender.RunID:
 		// The server is the same process, so do not compare replication IDs: a primary changes its ID when its first replica
@@ -98,8 +98,8 @@ func (f *Controller) serve(ctx context.Context, c *config.Cluster, connection ne
 	if err != nil {
 		return
 	}
-	// Keep the connection open until the relay may contact the source. Closing it would delay replication, because Redis waits a
-	// second before it retries a rejected connection.
+	// Wait until the relay is allowed to contact the source, and keep the local Redis connected meanwhile. If disconnected, Redis
+	// would wait a second before it retries, which would delay replication.
 	if !poll.Until(replication.StallTimeout, poll.Short, func() bool { return f.mayLink(c.Reload().Source) }) {
 		return
 	}
@@ -146,7 +146,7 @@ func (f *Controller) open(ctx context.Context, c *config.Cluster, end context.Ca
 	if err != nil {
 		return nil, err
 	}
-	upstream, _, err := connectUpstream(ctx, c, address) // Closed when ctx is cancelled.
+	upstream, _, err := connectUpstream(ctx, c, address) // Cancelling ctx closes this connection.
 	if err != nil {
 		return nil, err
 	}

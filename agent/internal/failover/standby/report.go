@@ -21,8 +21,8 @@ const (
 
 // Report is the standby status for the charm and the exporter. It is stored on the volume, so that SavedState survives the pod.
 type Report struct {
-	ID           string              `json:"id"`   // copied from config.Source
-	StandbyEpoch config.StandbyEpoch `json:"term"` // copied from config.Source
+	ID           string              `json:"id"`   // ID of the config.Source that this report describes
+	StandbyEpoch config.StandbyEpoch `json:"term"` // standby epoch of the config.Source that this report describes
 	Link         Link                `json:"link"`
 	Problem      string              `json:"problem"`   // why replication is impossible, or empty
 	IsTransient  bool                `json:"mayPass"`   // Problem may resolve without intervention
@@ -33,8 +33,7 @@ type Report struct {
 
 	// AcceptsWrites is true if the former source accepts writes after a promotion.
 	AcceptsWrites bool `json:"acceptsWrites"`
-	// IsAlone is true if the source appears to be a single unit: its primary was seen with min-replicas-to-write off, and has had
-	// no replica since.
+	// IsAlone is true if the source appears to be a single-unit deployment. See isAlone for the criteria.
 	IsAlone bool `json:"isAlone"`
 
 	SavedState
@@ -43,7 +42,7 @@ type Report struct {
 // SavedState is the replication state that the agent saves because Redis loses it on restart. It is reset whenever the standby
 // epoch changes, for example on promotion.
 type SavedState struct {
-	InSync int64 `json:"inSync"` // Unix time up to which the primary has all source writes; 0 if unknown
+	InSync int64 `json:"inSync"` // the standby has every write that the source accepted before this Unix time; 0 if unknown
 	// Failure names a replicated command that has failed since the last full sync. If Failure is set, the standby's data differs
 	// from the source's data.
 	Failure string `json:"failure"`
@@ -84,15 +83,15 @@ type sample struct {
 	time   time.Time
 }
 
-// lagMeter tracks the time up to which a standby has all of the source's writes.
+// lagMeter measures a standby's replication lag in time. It keeps timestamped source offsets until the standby reaches them.
 type lagMeter struct{ pending []sample }
 
 // maxSamples limits the number of source offsets that a lagMeter keeps. At the limit, new samples are dropped, so the reported
 // lag can be too high until the standby has caught up.
 const maxSamples = 3600
 
-// add records the source's current offset. It returns the timestamp of the newest recorded offset that the standby has
-// replicated. isReached is false if the standby has not reached any pending offset.
+// add queues a sample of the source's offset. It then removes the samples that the standby's offset has reached, and returns the
+// time of the newest removed sample. isReached is false if no sample was removed.
 func (m *lagMeter) add(source sample, standby int) (inSync time.Time, isReached bool) {
 	if len(m.pending) < maxSamples {
 		m.pending = append(m.pending, source)

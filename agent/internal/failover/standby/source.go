@@ -37,7 +37,7 @@ func transientf(format string, values ...any) error {
 
 func isTransient(err error) bool { return errors.As(err, new(transientError)) }
 
-// remote is a connection to one Redis of the source. The caller must close it.
+// remote is a connection to one Redis server of the source deployment. The caller must close it.
 type remote struct {
 	source  *config.Source
 	address string
@@ -156,9 +156,9 @@ func checkServes(source *config.Source, info topology.Info) error {
 	case info.Loading:
 		return transientf("it is loading its data")
 	case info.IsShuttingDown && source.IsThisCharm():
-		// During shutdown, Redis waits for its replicas to acknowledge the latest offset. This standby hides its offset from a
-		// primary that runs this charm, and so would delay the shutdown. Reporting the source as unreachable closes the
-		// replication link.
+		// Report the source as unreachable, so that the replication link is closed. An open link would delay the shutdown: Redis
+		// waits for its replicas to acknowledge the latest offset, and a standby never reports its real offset to a primary that
+		// runs this charm.
 		return transientf("%w: it is shutting down", errUnreachable)
 	case info.ReplicatesSource:
 		return errIsStandby
@@ -257,8 +257,8 @@ func checkSender(found remote, sender topology.Info, wasAlone bool) error {
 	return nil
 }
 
-// wouldCountStandby reports whether server is a primary that runs this charm and would count the standby towards
-// min-replicas-to-write. That is unsafe, because the primary could accept writes that none of its own replicas has.
+// wouldCountStandby reports whether server would count this standby towards min-replicas-to-write. The server could then accept
+// writes that reach none of its own replicas. Only primaries that run this charm are checked.
 //
 // The result is false for a single-unit source. Such a source sets min-replicas-to-write only to become read-only, and uses a
 // value too high for a standby to satisfy.
@@ -266,8 +266,8 @@ func wouldCountStandby(source *config.Source, server topology.Info, wasAlone boo
 	return source.IsThisCharm() && server.IsPrimary() && server.HasGuard && !isAlone(server, wasAlone)
 }
 
-// isAlone reports whether a primary appears to be a single unit: it was seen with min-replicas-to-write off, and has had no
-// replica since. wasAlone is the previous result.
+// isAlone reports whether the source appears to be a single-unit deployment. The result becomes true when the primary has no
+// replicas and min-replicas-to-write is off. It stays true until a replica connects. wasAlone is the previous result.
 func isAlone(primary topology.Info, wasAlone bool) bool {
 	return !primary.HasReplicas() && (wasAlone || !primary.HasGuard)
 }

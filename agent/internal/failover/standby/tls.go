@@ -42,8 +42,8 @@ func verifySource(presented, trusted []*x509.Certificate, host string) error {
 	if mismatch == nil || slices.ContainsFunc(trusted, leaf.Equal) {
 		return nil
 	}
-	// A host name mismatch is an error only if the certificate comes from a public CA. Check that with the chain verified above.
-	// The chain that the server presented could have been altered to hide the public root.
+	// A host name mismatch is an error only if the certificate comes from a public CA. To detect a public CA, use the verified
+	// chain rather than the presented chain. The server could have altered the presented chain to hide the public root.
 	if _, err := verify(publicCAs(), poolOf(slices.Concat(chains[0], trusted))); err == nil {
 		return mismatch
 	}

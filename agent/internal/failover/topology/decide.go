@@ -15,7 +15,7 @@ const (
 	Snapshot     Data = "snapshot" // only dump.rdb, put there by an operator to restore it
 	AOF          Data = "log"      // a loadable AOF
 	Damaged      Data = "damaged"  // an AOF that Redis cannot load
-	Incompatible Data = "foreign"  // data of another version, which Redis cannot read
+	Incompatible Data = "foreign"  // data written by another Redis version, in a format that this version cannot read
 )
 
 // Facts are the input of Decide.
@@ -82,8 +82,8 @@ func Decide(f Facts) Decision {
 	case slices.ContainsFunc(f.Sentinels, func(s Sentinel) bool { return s.Recorded == c.Host && s.IsFailingOver() }):
 		return Decision{ToWait, nil, "a failover from this node is under way"}
 	case hasData && isDown && f.DownFor <= c.Limits.FailoverWait && isReplaceable:
-		// Wait, because Sentinel is about to fail over and would demote this node. This case requires a promotable replica:
-		// without one there is no failover, and this node remains the primary.
+		// Wait, because Sentinel is about to fail over and would demote this node. If no replica is promotable, Sentinel cannot
+		// fail over, and there is no need to wait.
 		return Decision{ToWait, nil, "the Sentinels have noticed the absence of this node"}
 	case f.Data == AOF && f.ShouldYield && isReplaceable && f.SinceRequest == 0 && !isDown && len(executors) > 0:
 		// Request the failover explicitly. A loading Redis still replies to PING, so Sentinel might never fail over by itself.
@@ -93,8 +93,8 @@ func Decide(f Facts) Decision {
 	case f.Data == AOF && c.IsSingleUnit():
 		return Decision{ToBePrimary, nil, "named by a majority, with its data"}
 	case hasData:
-		// Refuse writes at first, because Sentinel may still fail over in reaction to the previous process's downtime. Also, a
-		// Redis that starts from dump.rdb has no AOF yet in which to persist new writes.
+		// Refuse writes at first. Sentinel may have seen Redis down during the restart, and may still fail over. Also, if Redis
+		// starts from dump.rdb, it has no AOF yet and cannot persist new writes.
 		return Decision{ToBeFencedPrimary, nil, "named by a majority, with its data"}
 	case f.Data == NoData && f.MayStartEmpty:
 		return Decision{ToBePrimary, nil, "the first in this application"}

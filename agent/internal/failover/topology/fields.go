@@ -8,7 +8,7 @@ import (
 // fields holds the raw name-value pairs of a reply.
 type fields map[string]string
 
-// splitFields parses items of the form name, separator, value.
+// splitFields splits each item into a name and a value at the first separator. It skips items without a separator.
 func splitFields(items []string, separator string) fields {
 	found := fields{}
 	for _, item := range items {

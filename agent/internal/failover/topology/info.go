@@ -12,8 +12,8 @@ import (
 	"pod-agent/internal/config"
 )
 
-// Role is the role of a Redis within its application. It matches the role in INFO, except that a standby's primary is RolePrimary
-// although Redis reports it as a replica.
+// Role is the role of a Redis server within its application. It normally matches the role in INFO. The exception is the primary
+// of a standby, which replicates from another deployment: INFO calls it a replica, but its Role is RolePrimary.
 type Role string
 
 const (
@@ -21,7 +21,7 @@ const (
 	RoleReplica Role = "slave"
 )
 
-// Link is the master_link_status of a replica, or of a standby's primary.
+// Link is the value of master_link_status in INFO.
 type Link string
 
 const (
@@ -82,10 +82,10 @@ type Info struct {
 
 	// INFO replication
 	Role             Role
-	ReplicatesSource bool // true for a standby's primary while it replicates from the external source
+	ReplicatesSource bool // this server is the primary of a standby, and is replicating from another deployment
 	Offset           int
 	Stream           Stream
-	Replicas         []Replica // connected replicas, without the agent's connection for continuous backup
+	Replicas         []Replica // connected replicas; excludes the pod agent, which connects as a replica for continuous backup
 	HasGuard         bool
 	GoodReplicas     int // only reported while min-replicas-to-write is set
 
@@ -120,8 +120,8 @@ type Replica struct {
 	LagSeconds int
 }
 
-// HasValidPort reports whether the replica is a real Redis. An agent that connects as a replica, for a backup or on behalf of a
-// standby, announces an out-of-range port.
+// HasValidPort reports whether the replica is a real Redis server. Pod agents also connect as replicas, to take backups or to
+// feed a standby, but they announce an out-of-range port.
 func (r Replica) HasValidPort() bool { return r.Port < 1<<16 }
 
 // ParseInfo parses the reply to INFO.
@@ -227,8 +227,8 @@ func (i Info) IsReplica() bool { return i.Role == RoleReplica }
 // IsMaster reports whether Redis itself has the master role, which it needs to accept writes.
 func (i Info) IsMaster() bool { return i.IsPrimary() && !i.ReplicatesSource }
 
-// MayBePrimaryOf reports whether this Redis may have been a primary when it answered PSYNC with replID. This INFO was read before
-// the PSYNC, so a replica may have been promoted in between. A promotion shows as a changed replication ID.
+// MayBePrimaryOf reports whether the server may have been a primary when it answered PSYNC. replID comes from the PSYNC reply,
+// and i was read earlier. If their replication IDs differ, the server may have been promoted in between.
 func (i Info) MayBePrimaryOf(replID string) bool {
 	return i.IsPrimary() || replID != i.Stream.ReplID
 }
@@ -244,8 +244,8 @@ func (i Info) IsInSyncWith(primary string) bool {
 // IsStale reports whether this replica has missed several PINGs of its primary.
 func (i Info) IsStale() bool { return i.SilentSeconds >= 3*config.PingSeconds }
 
-// IsRestoring reports whether this Redis is restoring a backup, which it does by replicating from an agent's BackupPort. The host
-// is checked too, because an external Redis could use the same port.
+// IsRestoring reports whether this server is restoring a backup. During a restore, Redis replicates from a pod agent on
+// config.BackupPort. The master's host must be a unit, because an external Redis server could use the same port.
 func (i Info) IsRestoring(c *config.Cluster) bool {
 	return i.PrimaryPort == config.BackupPort && c.IsUnit(i.PrimaryHost)
 }
@@ -270,7 +270,7 @@ func (i Info) IsPersisted(c *config.Cluster) bool { return !c.Persists() || i.Ha
 // AcceptsWrites reports whether this Redis is a master with enough replicas in sync. guard is its min-replicas-to-write.
 func (i Info) AcceptsWrites(guard int) bool { return i.IsMaster() && i.GoodReplicas >= guard }
 
-// HasReplicas reports whether any Redis replicates from this one, or is about to.
+// HasReplicas reports whether another Redis server is connected as a replica, even if its sync has not finished.
 func (i Info) HasReplicas() bool { return slices.ContainsFunc(i.Replicas, Replica.HasValidPort) }
 
 // OnlineReplicas returns the hosts of all online replicas, including external ones.
@@ -299,7 +299,7 @@ func (i Info) ExternalReplicas(c *config.Cluster) (addresses []string) {
 	return addresses
 }
 
-// SyncState is the loading or sync state of a Redis.
+// SyncState is the loading or sync state of a Redis server.
 type SyncState int
 
 const (

@@ -15,8 +15,8 @@ type Span struct {
 	From, To int64
 }
 
-// LastWrite returns the start of the span if p lies within the span, and otherwise p. The span contains no writes, so the dataset
-// is the same at both positions.
+// LastWrite moves p back to the start of the span, if p lies within the span. Any other position is returned unchanged. The span
+// contains no writes, so the result describes the same dataset as p.
 func (s Span) LastWrite(p Position) Position {
 	if p.ReplID == s.ReplID && p.Offset <= s.To {
 		p.Offset = min(p.Offset, s.From)
@@ -32,20 +32,20 @@ type Lineage struct {
 	// SeenOffset is the offset of the last write observed on the standby's primary. More writes may have arrived since.
 	SeenOffset int64
 
-	// lastWrite is the position of the last write received from the source, and lastWriteRunID is the run ID of the Redis that
-	// received the write. INFO cannot always supply the position: Redis remembers only one previous replication ID, so a second
-	// REPLICAOF NO ONE discards the source's ID.
+	// lastWrite is the position of the last write received from the source. lastWriteRunID identifies the Redis process that
+	// received the write. The position is stored here because it can disappear from INFO: Redis keeps only one previous
+	// replication ID, so it forgets the source's ID after a second REPLICAOF NO ONE.
 	lastWrite      Position
 	lastWriteRunID string
 
-	// admitted is the source's position when Admit allowed a sync. admittedReplID is the replication ID of the standby's primary
-	// at that time. While that ID is unchanged, the sync has not completed, so the standby has no writes beyond admitted.
+	// These fields are set when Admit allows a sync. admitted is the source's position, and admittedReplID is the standby's own
+	// replication ID. A completed sync changes the standby's ID. Until then, the standby has no writes newer than admitted.
 	admitted       Position
 	admittedReplID string
 }
 
-// Observe records how far the standby's primary has replicated the source, based on that primary's INFO. Once its link has been
-// up, the primary reports the source's replication ID as its own. tail is the part of the received stream after the last write.
+// Observe records how far this standby deployment has replicated from its source. primary is the INFO of the standby's primary,
+// which adopts the source's replication ID when it syncs. tail is the part of the received stream that follows the last write.
 func (l *Lineage) Observe(primary Info, tail Span) {
 	own := primary.Stream
 	if primary.ReplicatesSource && !primary.LinkNeverUp && !primary.Loading {
@@ -81,13 +81,13 @@ func (l *Lineage) IsAheadOf(server Info) bool {
 	return server.Stream.ReplID == l.ReplID && server.Stream.Offset < l.SeenOffset
 }
 
-// Admit checks that the standby's primary can sync from source without losing writes, and returns ErrDiverged otherwise. The
-// operator can allow the first sync to overwrite existing data; confirmed is then the run ID of the approved source.
+// Admit returns ErrDiverged if a sync from source could erase writes that the standby has. The operator can waive this check for
+// the first sync. In that case, confirmed holds the run ID of the source that the operator approved.
 func (l *Lineage) Admit(source, primary Info, tail Span, confirmed string) error {
 	l.Observe(primary, tail)
 	isFirstSync := l.ReplID == ""
-	// An empty standby has nothing to lose. But a Redis that is resyncing may only look empty: it flushes its memory for a full
-	// sync, while its volume and its replicas still have the data.
+	// An empty standby has nothing to lose. But during a resync the standby may only look empty: Redis flushes its memory for a
+	// full sync, while its volume and its replicas still have the data.
 	hasNothing := !primary.HasKeys && primary.Libraries == 0 && (isFirstSync || primary.IsMaster())
 	switch {
 	case hasNothing, isFirstSync && confirmed != "" && source.RunID == confirmed:

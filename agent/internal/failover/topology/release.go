@@ -38,8 +38,8 @@ func (r Release) GuardsScripts() bool {
 	return r.isAtLeast(7) || r.isAtLeast(6, 2, 7) && !r.isAtLeast(6, 3)
 }
 
-// Image returns the official image for this release series. With withModules, it returns the earliest compatible image that ships
-// modules.
+// Image returns the official container image for this release series. If withModules is true, it returns the earliest compatible
+// image that includes modules.
 func (r Release) Image(withModules bool) string {
 	series := fmt.Sprintf("%d.%d", r.Version[0], r.Version[1])
 	switch isValkey := r.Server == "Valkey"; {

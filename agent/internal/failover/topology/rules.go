@@ -12,7 +12,7 @@ import (
 type Acceptance int
 
 const (
-	Unreached    Acceptance = iota // a majority of Sentinels has not reached this process yet
+	Unreached    Acceptance = iota // fewer than a majority of Sentinels have reached the primary since its restart
 	Contested                      // a Sentinel is failing over, or names a newer primary
 	ReportedDown                   // a Sentinel still reports the primary as down
 	Accepted
@@ -44,8 +44,8 @@ func AcceptanceOf(c *config.Cluster, sentinels []Sentinel, upMS int) Acceptance 
 	return Accepted
 }
 
-// Successor returns the host that has replaced this host as primary, once that is certain. A majority of Sentinels is not enough,
-// because just after a failover to this host most may still name the former primary. So config epochs are checked too.
+// Successor returns the host that has definitely replaced this host as primary. A majority of Sentinels must name that host. The
+// majority can be out of date just after this host was promoted, so Successor also compares config epochs.
 func Successor(c *config.Cluster, sentinels []Sentinel) (host string, isReplaced bool) {
 	latest := LatestEpoch(sentinels)
 	isUnsettled := slices.ContainsFunc(sentinels, func(s Sentinel) bool {
@@ -57,8 +57,8 @@ func Successor(c *config.Cluster, sentinels []Sentinel) (host string, isReplaced
 	return "", false
 }
 
-// IsUndisputed reports whether a majority of Sentinels names this host as the primary, and no Sentinel is failing over from this
-// host or knows of a newer failover.
+// IsUndisputed reports whether the Sentinels agree that this host is the primary. A majority must name this host, and so must at
+// least one Sentinel with the highest config epoch. No Sentinel may be running a failover to replace this host.
 func IsUndisputed(c *config.Cluster, sentinels []Sentinel) bool {
 	named, _ := MajorityPrimary(c.Peers, sentinels)
 	latest := LatestEpoch(sentinels)
@@ -74,8 +74,9 @@ func IsLeftBehind(own, other Info) bool {
 	return own.IsStale() && isCurrent && other.Stream.ReplID == own.Stream.ReplID && other.Offset > own.Offset
 }
 
-// HasLostReplicas reports whether fewer than MinReplicas replicas respond, and at least one unresponsive replica could be
-// promoted. own is the local Sentinel. A replica is unresponsive once that Sentinel has waited limitMS for a PING reply.
+// HasLostReplicas reports whether the primary has lost contact with replicas that could replace it. Two conditions must hold:
+// fewer than MinReplicas replicas respond, and at least one unresponsive replica is promotable. A replica is unresponsive if the
+// local Sentinel, own, has waited limitMS for its PING reply.
 func HasLostReplicas(c *config.Cluster, own Sentinel, limitMS int) bool {
 	planned := slices.DeleteFunc(slices.Clone(own.Replicas), func(r KnownNode) bool { return !slices.Contains(c.Peers, r.Host) })
 	left := count(planned, func(r KnownNode) bool { return r.SilentMS < limitMS })
@@ -83,11 +84,11 @@ func HasLostReplicas(c *config.Cluster, own Sentinel, limitMS int) bool {
 	return left < c.MinReplicas && promotable > 0
 }
 
-// WithObservedPriorities returns a copy of replicas in which every priority other than config.Eligible is set to 0. This corrects
-// the placeholder priority, 100, that Sentinel reports for a replica it has not reached since the last failover.
+// WithObservedPriorities returns a copy of replicas with Sentinel's placeholder priorities corrected. After a failover, Sentinel
+// reports priority 100 for each replica until it reaches that replica. In the copy, every priority except config.Eligible is 0.
 //
-// Use this only while the primary's min-replicas-to-write is 0. An agent raises that setting before making its replica
-// promotable, so while the setting is 0, an unreached replica must really have priority 0.
+// The correction is valid only while the primary's min-replicas-to-write is 0. Pod agents raise that setting before they make a
+// replica promotable. So while the setting is 0, the real priority of an unreached replica is 0.
 func WithObservedPriorities(replicas []KnownNode) []KnownNode {
 	seen := slices.Clone(replicas)
 	for i := range seen {
@@ -98,8 +99,8 @@ func WithObservedPriorities(replicas []KnownNode) []KnownNode {
 	return seen
 }
 
-// IsPartitioned reports whether the other side of a network partition has the replicas and enough Sentinels to replace the local
-// primary. own is the local Sentinel, and others is its view of the other Sentinels.
+// IsPartitioned reports whether the other side of a network partition could replace the local primary. That takes a promotable
+// replica and enough Sentinels. own is the local Sentinel, and others lists the other Sentinels as own sees them.
 func IsPartitioned(c *config.Cluster, own Sentinel, others []KnownNode, limitMS int) bool {
 	lost := count(others, func(each KnownNode) bool { return each.SilentMS >= limitMS })
 	return HasLostReplicas(c, own, limitMS) && lost >= own.Quorum && 2*lost > len(others)
@@ -110,7 +111,7 @@ func UnitsInSync(c *config.Cluster, primary Info, maxLagSeconds int) int {
 	return count(primary.Replicas, func(r Replica) bool { return c.IsUnit(r.Host) && r.Online && r.LagSeconds <= maxLagSeconds })
 }
 
-// Eligibility is whether Sentinel may promote a Redis.
+// Eligibility says whether Sentinel may promote a Redis server.
 type Eligibility int
 
 const (

@@ -28,15 +28,15 @@ type Sentinel struct {
 	Recorded          string // the primary according to SENTINEL MASTER, which lags behind Advertised during a failover
 	Flags             []Flag
 	Epoch             int
-	PongAgeMS         int // time since the last valid PING reply from the host in Recorded
-	Quorum            int // normal quorum; excludes config.ReadOnlyQuorum, which a read-only application adds to disable failover
+	PongAgeMS         int // time since the monitored primary (Recorded) last sent a valid PING reply
+	Quorum            int // quorum without config.ReadOnlyQuorum, the amount added to disable failover while read-only
 	DownAfterMS       int
 	Replicas          []KnownNode
 	NumOtherSentinels int
 	NumReplicas       int
 }
 
-// KnownNode is a Sentinel's view of a Redis or of another Sentinel.
+// KnownNode is a Sentinel's view of a Redis server or of another Sentinel.
 type KnownNode struct {
 	Host       string
 	Priority   int
@@ -69,8 +69,8 @@ func ParseSentinel(host string, addressReply, primaryReply, replicasReply any) (
 	}
 	if s.Quorum > config.ReadOnlyQuorum {
 		s.Quorum -= config.ReadOnlyQuorum
-		// A standby's primary reports the replica role, so Sentinel flags it s_down. Ignore the flag while that Redis answers
-		// PINGs.
+		// The primary of a standby replicates from another deployment, so it reports role:slave. Sentinel flags such a master as
+		// s_down even if it is healthy. Ignore the flag as long as the server answers PINGs.
 		if s.PongAgeMS < s.DownAfterMS {
 			s.Flags = slices.DeleteFunc(s.Flags, func(flag Flag) bool { return flag == flagDown })
 		}
@@ -117,8 +117,8 @@ func (s Sentinel) ReportsDown() bool { return slices.Contains(s.Flags, flagDown)
 
 func (s Sentinel) IsFailingOver() bool { return slices.Contains(s.Flags, flagFailingOver) }
 
-// LacksOnlyReadOnlyQuorum reports whether a SENTINEL CKQUORUM that failed would have passed with the normal quorum. A read-only
-// application raises its quorum by config.ReadOnlyQuorum to disable automatic failover.
+// LacksOnlyReadOnlyQuorum reports whether SENTINEL CKQUORUM failed only because the quorum was raised on purpose. A read-only
+// application adds config.ReadOnlyQuorum to its quorum to disable automatic failover.
 func (s Sentinel) LacksOnlyReadOnlyQuorum(rejection string) bool {
 	var usable int
 	_, err := fmt.Sscanf(rejection, "NOQUORUM %d usable", &usable)

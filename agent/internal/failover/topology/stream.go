@@ -1,7 +1,7 @@
 package topology
 
-// Stream holds the replication IDs, offsets and backlog range of a Redis. All offsets count the bytes already in the stream, as
-// master_repl_offset does.
+// Stream holds the replication IDs, offsets and backlog range of a Redis server. All offsets count the bytes already in the
+// stream, as master_repl_offset does.
 type Stream struct {
 	ReplID       string
 	Offset       int64
@@ -27,7 +27,7 @@ func (s Stream) CanResume(replID string, offset int64) bool {
 	return s.HasInBacklog(offset) && (replID == s.ReplID || replID == s.FormerReplID && offset <= s.FormerUntil)
 }
 
-// HasInBacklog reports whether PSYNC with the current replication ID would continue from an offset, without a full sync.
+// HasInBacklog reports whether offset is within the replication backlog, as a partial resync requires.
 func (s Stream) HasInBacklog(offset int64) bool {
 	return s.HasBacklog && s.BacklogFrom <= offset && offset <= s.Offset
 }
@@ -38,8 +38,8 @@ type Position struct {
 	Offset int64
 }
 
-// Includes reports whether a primary with this stream has every write up to p in its dataset, even if p has left the backlog. Do
-// not use it for a replica, which may have the same replication ID but lag behind p.
+// Includes reports whether the server's dataset has every write up to position p. p need not be in the backlog. The result is
+// valid only for a primary, because a replica can have the same replication ID and still lag behind p.
 func (s Stream) Includes(p Position) bool {
 	return p.ReplID != "" && (p.ReplID == s.ReplID || p.ReplID == s.FormerReplID && p.Offset <= s.FormerUntil)
 }
