@@ -21,7 +21,7 @@ Data goes through PORT of this pod, or else through stdin and stdout. A request 
 On success, stderr has the result as JSON.`
 
 // exchange runs a command that transfers data to or from the charm, and prints the command's result to stderr. The data goes
-// through a local TCP port if one is given, because stdin and stdout are ten times slower through Pebble.
+// through a local TCP port if one is given. The fallback is stdin and stdout, which are ten times slower under Pebble exec.
 func exchange[Result any](port []string, run func(from *bufio.Reader, to io.WriteCloser) (Result, error)) error {
 	var from io.Reader = os.Stdin
 	var to io.WriteCloser = os.Stdout

@@ -31,21 +31,21 @@ const (
 	segmentBytes = 16 << 20
 	busyAge      = 2 * time.Second  // a segment that contains writes is closed after this long
 	idleAge      = 10 * time.Second // a segment without writes is closed after this long
-	// When archiving starts, this many segments are closed after busyAge even if they contain no writes. A point-in-time restore
-	// needs an uploaded segment, so this makes one possible soon after the base backup.
+	// Number of initial segments that are closed early (after busyAge), even without writes. A point-in-time restore is
+	// impossible until a segment has been uploaded, so the first uploads should follow the base backup quickly.
 	eagerSegments = 10
 	maxPositions  = 1000
 
 	pollInterval = 250 * time.Millisecond
 	// Pause after a small read. It lets data accumulate, because fewer, larger reads use less CPU.
 	readPause = 5 * time.Millisecond
-	// After this long without data, the archiver stops waiting for a timestamp from Redis and uses the arrival times of the
-	// buffered commands instead. The archiver then also checks whether to read from another Redis.
+	// If no data arrives for this long, the archiver timestamps the buffered commands with their arrival times. It also checks
+	// whether to switch to another Redis server.
 	silenceLimit = time.Second
 	// How long to stay connected to an unresponsive source. It matches Redis's timeout for replicas.
 	unresponsiveTimeout = 10 * time.Second
-	// After this long without data, the replication link counts as dead, even if its Redis replies on new connections. By
-	// default, even an idle stream has a PING every 10 s.
+	// If no data arrives for this long, the replication link is considered dead, even if Redis is still reachable. A healthy
+	// link is never silent for this long, because Redis sends a PING every 10 s by default.
 	deadLinkLimit = 15 * time.Second
 	// After continuous backup is turned off, the archiver sleeps this long, to give the charm time to stop the process.
 	offPause = 5 * time.Second
@@ -77,7 +77,7 @@ type archiver struct {
 	packed    spool.Buffer
 }
 
-// Run reads the replication stream and writes segments and status messages to the output (see Frame), until a write fails.
+// Run reads the replication stream and outputs segments and status messages (see Frame). It returns only if the output fails.
 func Run(ctx context.Context, c *config.Cluster, request Request, keys []age.Identity, to io.Writer) error {
 	r := &archiver{cluster: c, keys: keys, to: to, positions: request.Positions}
 	if len(request.Positions) > 0 {
@@ -138,8 +138,8 @@ func (r *archiver) connectAndRead(ctx context.Context) error {
 	} else if err != nil {
 		return fmt.Errorf("%s: %w", redis, err)
 	} else if found.until != 0 && found.until >= found.info.Stream.Offset {
-		// The archiver has caught up with a primary that has min-replicas-to-write set. Disconnect, because Redis would count the
-		// archiver towards that minimum. Wait a little before looking again for a replica to read from.
+		// The archiver has caught up, so disconnect from the primary. While connected, the archiver wrongly counts as a replica
+		// for min-replicas-to-write. Then pause before looking for a replica to read from.
 		files.CloseQuietly(stream)
 		time.Sleep(pollInterval)
 	}
@@ -203,8 +203,8 @@ func (r *archiver) read(ctx context.Context, stream *replication.Stream, source 
 				return errors.New("its replication stream is silent")
 			}
 		}
-		// This call blocks if the upload is slow. Redis buffers the stream meanwhile, within its output buffer limit and
-		// repl-timeout.
+		// This call blocks if the upload is slow. Meanwhile Redis buffers the stream, until client-output-buffer-limit or
+		// repl-timeout is exceeded.
 		r.cutIfDue()
 		if time.Since(lastAck) > pollInterval {
 			lastAck = time.Now()
@@ -231,8 +231,9 @@ func (r *archiver) read(ctx context.Context, stream *replication.Stream, source 
 	return nil
 }
 
-// acknowledge sends REPLCONF ACK. To a primary it reports offset 0, so that WAIT never counts the archiver as a replica that has
-// a write. To a replica it reports the real offset, because the replica would otherwise delay its shutdown for the archiver.
+// acknowledge sends REPLCONF ACK. If the source is a primary, the offset sent is 0, so that the archiver never counts towards a
+// client's WAIT. If the source is a replica, the real offset is sent. Otherwise that replica would delay its shutdown, waiting
+// for the archiver to catch up.
 func (r *archiver) acknowledge(stream *replication.Stream, source link) error {
 	if source.info.MayBePrimaryOf(stream.ReplID) {
 		return stream.Acknowledge(0)
@@ -252,7 +253,7 @@ func (r *archiver) isStillBest(ctx context.Context, source link) (isBest, isCert
 	}
 	sources, end := s.sources(), r.segmenter.end()
 	best := slices.IndexFunc(sources, func(each member) bool {
-		// The current source needs no backlog check: an open connection still delivers bytes that have left the backlog.
+		// Skip the backlog check for the current source. Redis keeps all unsent data for a replica that stays connected.
 		hasNextByte := each.host == source.host || each.info.Stream.BacklogFrom <= end.Offset
 		return each.info.Stream.ReplID == end.ReplID && hasNextByte
 	})

@@ -23,8 +23,8 @@ const (
 return redis.call('PUBLISH', ARGV[1], string.format('%.0f', now[1] * 1000 + math.ceil(now[2] / 1000)))`
 )
 
-// PublishTime publishes ticks (timestamp messages) into the replication stream while continuous backup is on, until Redis exits.
-// It runs on replicas too. Ticks published there are not replicated, but they enter the stream as soon as the replica is promoted.
+// PublishTime regularly publishes a timestamp into the replication stream while continuous backup is on. It returns when Redis
+// exits. It also runs on replicas, where PUBLISH is not replicated, so that timestamps resume immediately after a promotion.
 func PublishTime(ctx context.Context, c *config.Cluster, exited <-chan struct{}) {
 	var failures errlog.Log
 	clock := node.Connect(node.LocalRedis(c).Server, c.Limits.SlowReplyTimeout, timeChannel)
@@ -34,7 +34,7 @@ func PublishTime(ctx context.Context, c *config.Cluster, exited <-chan struct{})
 		if c.ContinuousBackup {
 			pause = tickPeriodMS * time.Millisecond
 			err := clock.Eval(ctx, tickScript, nil, timeChannel).Err()
-			// The supervisor already logs an unreachable or loading Redis.
+			// Do not log that Redis is unreachable or loading, because package supervisor already does.
 			if err == nil || node.IsErrorReply(err) && !node.HasErrorCode(err, "LOADING") {
 				failures.Record(err, "continuous backup: the time is not published")
 			} else if node.IsConnRefused(err) {

@@ -25,7 +25,7 @@ const (
 // Size of one write in the model, which represents every write as a timestamp message (see encodeTick).
 var writeBytes = int64(len(encodeTick(1)))
 
-// writes is a replication stream. Writes are numbered from 1, and the number is also the timestamp.
+// writes models a replication stream as a list of write numbers, starting at 1. A write's number doubles as its timestamp.
 type writes [maxWrites]int8
 
 func (w writes) upTo(offset int8) writes {
@@ -86,7 +86,8 @@ func (w state) successors() (all []state) {
 	return all
 }
 
-// promote makes unit i the primary. For i == 0, it models a restart of the primary that the replicas have not noticed yet.
+// promote makes unit i the primary. Unit 0 is already the primary, so promote(0) models a restart: the primary comes back empty,
+// and the replicas have not noticed yet.
 func (w *state) promote(i int) {
 	replID, u := w.units[0].replID+1, w.units[i]
 	if i == 0 {
@@ -129,8 +130,8 @@ type condition struct {
 
 func (c condition) acceptsWrites() bool { return !c.isSilent && c.goodReplicas >= c.guard }
 
-// Each state is checked with each of these variants of the primary (guard is min-replicas-to-write). goodReplicas is not derived
-// from the state, because the primary also counts replicas that the archiver cannot reach.
+// conditions lists the variants of the primary to test in every model state. guard is min-replicas-to-write. goodReplicas is
+// min_slaves_good_slaves. It is set independently of the state, because it can include replicas that the archiver cannot reach.
 var conditions = []condition{{guard: 0}, {guard: 1, goodReplicas: 1}, {guard: 1}, {guard: config.StartGuard, isSilent: true}}
 
 func (w state) survey(c condition) survey {
@@ -153,7 +154,7 @@ func (w state) survey(c condition) survey {
 	return s
 }
 
-// archive models the archived stream of one replication ID up to an offset, with one segment per write.
+// archive models the uploaded segments: the stream of replID, up to offset end. Each segment holds one write.
 type archive struct{ replID, end int8 }
 
 // resumable returns the highest archived offset from which PSYNC can resume, or -1. Such an offset meets these conditions:

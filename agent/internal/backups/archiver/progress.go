@@ -10,7 +10,7 @@ import (
 // Progress is the continuous backup status that the charm writes to config.ArchiveProgress.
 type Progress struct {
 	UntilMS int64  `json:"until-ms"` // writes up to this time have been uploaded
-	Gaps    *int64 `json:"gaps"`     // number of gaps between recovery windows; nil until the store has been read
+	Gaps    *int64 `json:"gaps"`     // number of gaps between recovery windows; nil until the charm has read the object store
 }
 
 // ReadProgress returns the continuous backup status, or nil if this pod does not run the archiver.

@@ -34,13 +34,13 @@ type segmenter struct {
 	parsed        int64 // bytes of complete commands
 	committed     int64 // bytes of complete commands, excluding an open transaction
 	inTransaction bool
-	flush         segment.Flush // FLUSHALL or FLUSHDB seen in the open transaction; gets its offset and time at EXEC
+	flush         segment.Flush // FLUSHALL or FLUSHDB in the open transaction; its offset and time are filled in at EXEC
 	database      *int          // selected database; nil before the first SELECT
-	lastSelect    int64         // offset at which the last SELECT starts, or the enclosing MULTI if there is one
-	firstWrite    int64         // offset after the first write not yet in a segment, or 0
+	lastSelect    int64         // start offset of the last SELECT, or of its MULTI if the SELECT was in a transaction
+	firstWrite    int64         // end offset of an early buffered write, used by hasWrites; 0 if no write is buffered
 	lastWrite     int64
 
-	pending   []segment.Flush // offsets whose times are still provisional; Command is set only for flushes
+	pending   []segment.Flush // stream offsets with provisional timestamps; Command is set only for FLUSHALL and FLUSHDB
 	untimedMS int64
 	arrivalMS int64 // arrival time of the last complete command
 
@@ -133,8 +133,8 @@ func (c *segmenter) noteArrival(nowMS int64) {
 		if sinceMS < markPeriodMS {
 			return
 		}
-		// untimedMS measures how long Redis has published no timestamp. Cap each increment, so that a single stall of the
-		// archiver cannot push untimedMS over the limit.
+		// untimedMS is the time since Redis last published a timestamp. Cap each increment, so that a single stall of the
+		// archiver cannot push untimedMS past maxUntimedMS.
 		c.untimedMS += min(sinceMS, maxUntimedMS/4)
 	}
 	c.pending = append(c.pending, segment.Flush{Mark: segment.Mark{Offset: c.end().Offset, TimeMS: nowMS}})
@@ -162,17 +162,18 @@ func (c *segmenter) settleByArrival() {
 	}
 }
 
-// settleEnd timestamps the last buffered commands when the stream cannot be continued, using the time at which they were read.
-// Commands that were read much later than the last timestamp, as after a slow upload, are left out of the archive. Otherwise the
-// archive would claim to be complete up to that late time, although newer writes are missing.
+// settleEnd is called when the replication stream cannot be resumed. It timestamps the remaining commands with their arrival times.
+//
+// If the commands arrived late, for example after a slow upload, they are not archived. Redis may have accepted more writes
+// during the delay, so a late timestamp would wrongly suggest that the archive includes those writes.
 func (c *segmenter) settleEnd() {
 	if c.arrivalMS-c.settled().TimeMS <= maxUntimedMS {
 		c.settleByArrival()
 	}
 }
 
-// settle moves the pending marks (offset and time pairs) before until.Offset to c.marks, and then appends the mark until. A mark
-// whose time is out of order is dropped. The exception is the mark of a FLUSHALL or FLUSHDB, whose time is corrected instead.
+// settle finalizes the timestamps up to until.Offset. It moves the earlier entries of c.pending to c.marks, then appends `until`.
+// An entry with an out-of-order time is dropped. FLUSHALL and FLUSHDB entries are always kept, with a corrected time if needed.
 func (c *segmenter) settle(until segment.Mark) {
 	for len(c.pending) > 0 && c.pending[0].Offset < until.Offset {
 		next := c.pending[0]

@@ -27,8 +27,8 @@ type survey struct {
 	unavailable []string // hosts that are unreachable, loading or shutting down
 }
 
-// newSurvey groups members by role. The primary is assumed to refuse writes until the caller sets survey.guard to its actual
-// min-replicas-to-write.
+// newSurvey groups members by role. The caller should then set survey.guard to the primary's min-replicas-to-write. Until then,
+// the survey treats the primary as refusing writes.
 func newSurvey(primary string, members []member) survey {
 	s := survey{primary: member{host: primary}, guard: config.StartGuard}
 	for _, each := range members {
@@ -44,13 +44,14 @@ func newSurvey(primary string, members []member) survey {
 	if replID == "" && len(s.replicas) > 0 {
 		replID = s.replicas[0].info.Stream.ReplID
 	}
-	// A replica may not have noticed yet that its primary has restarted.
+	// Drop replicas with a different replication ID. Such a replica has not yet noticed that the primary restarted.
 	s.replicas = slices.DeleteFunc(s.replicas, func(each member) bool { return each.info.Stream.ReplID != replID })
 	return s
 }
 
-// isServing reports whether the primary accepts client writes or, in a standby application, is replicating from the upstream
-// server. The archiver starts a new archive, or gives up on an archived position, only while this is true.
+// isServing reports whether the primary accepts client writes. A standby replicates from another deployment, so for a standby
+// isServing reports whether that replication link is up. While the result is false, the archiver waits: it neither starts a new
+// archive nor concludes that the stream is lost.
 func (s *survey) isServing() bool {
 	info := &s.primary.info
 	if info.ReplicatesSource {
@@ -88,11 +89,12 @@ func (s *survey) sources() []member {
 	return s.replicas
 }
 
-// mayCatchUp reports whether real replicas already satisfy min-replicas-to-write, so that the archiver can safely read from the
-// primary.
+// mayCatchUp reports whether the archiver may temporarily read from the primary. Redis counts the archiver towards
+// min-replicas-to-write, so this is safe only if the real replicas already meet that minimum.
 func (s *survey) mayCatchUp() bool { return s.isServing() && len(s.replicas) >= max(1, s.guard) }
 
-// chooseStart returns the Redis at whose current offset a new timeline (an unbroken run of segments) starts. It prefers a replica.
+// chooseStart picks the Redis server, preferably a replica, for a new timeline (an unbroken run of segments). The timeline starts
+// at that server's current offset.
 func (s *survey) chooseStart() (member, error) {
 	if !s.isServing() {
 		return member{}, s.outage()
@@ -102,12 +104,12 @@ func (s *survey) chooseStart() (member, error) {
 	return s.primary, nil
 }
 
-// link is a Redis to read from and the position to start at. PSYNC is sent with the current replication ID of that Redis, which
-// may differ from position.ReplID after a failover.
+// link specifies which Redis server to read from and where in the stream to start. PSYNC uses the server's current replication
+// ID, which may differ from position.ReplID after a failover.
 type link struct {
 	member
 	position segment.Position
-	until    int64 // offset at which to disconnect from a primary with min-replicas-to-write; 0 for no limit
+	until    int64 // disconnect at this offset, or never if 0; set when reading from a primary that uses min-replicas-to-write
 }
 
 var errStreamLost = errors.New("no Redis has the stream any more")
@@ -150,8 +152,8 @@ func (s *survey) linkAt(position segment.Position, proves prover) (link, error) 
 	return found, nil
 }
 
-// checkInStream returns errStreamLost unless position is part of the current replication stream. If the replication IDs do not
-// decide this, it checks that a replication backlog has the same timestamp message at that offset as the archive.
+// checkInStream returns errStreamLost if position is not part of the current replication stream. It first compares replication
+// IDs. If that is inconclusive, it looks for the position's timestamp message in a server's replication backlog.
 func (s *survey) checkInStream(position segment.Position, proves prover) error {
 	includes := func(each member) bool {
 		return each.info.Stream.Includes(topology.Position{ReplID: position.ReplID, Offset: position.Offset})
@@ -159,9 +161,9 @@ func (s *survey) checkInStream(position segment.Position, proves prover) error {
 	if includes(s.primary) || slices.ContainsFunc(s.replicas, includes) {
 		return nil
 	}
-	// A position that has the primary's previous replication ID, but failed the check above, is past the offset at which the
-	// primary was promoted. The failover therefore lost that write. The same test would be wrong on a replica, whose
-	// second_repl_offset may be lower merely because the replica was lagging.
+	// Detect a write that was lost in a failover. Its position has the primary's previous replication ID (master_replid2), but
+	// lies beyond the offset of the promotion (second_repl_offset). Test only the primary: a replica's second_repl_offset may be
+	// too low because of replication lag.
 	isUndone := s.primary.info.IsMaster() && position.ReplID == s.primary.info.Stream.FormerReplID
 	if isUndone || position.TimeMS == 0 {
 		return errStreamLost
@@ -189,7 +191,7 @@ func (s *survey) findInBacklog(first, last int64) (*member, error) {
 		return &s.primary, nil
 	}
 	for _, each := range s.replicas {
-		// This replica is only lagging, so return a temporary error. It will either receive the bytes or lose its link.
+		// If a replica is merely lagging, return a temporary error. The replica will soon either catch up or disconnect.
 		if stream := each.info.Stream; s.isServing() && stream.HasBacklog && stream.BacklogFrom <= first && last <= s.primary.info.Stream.Offset {
 			return nil, fmt.Errorf("the replica %s has not received the next writes yet", config.PodOf(each.host))
 		}

@@ -20,10 +20,10 @@ import (
 
 const (
 	dryRunCheckInterval = 100 * time.Millisecond
-	// The time that an aborted dry run gets to remove its files.
+	// How long to wait for an aborted dry run to remove its files and exit.
 	dryRunExitTimeout = 10 * time.Second
-	// Share of the node's memory that must stay available. A container may have no memory limit, and the kubelet evicts pods
-	// before a node is full.
+	// Percentage of the Kubernetes node's memory that a dry run must leave available. Otherwise a dry run in a container with
+	// no memory limit could make the kubelet evict pods.
 	spareNodeMemoryPercent = 10
 	// The dry run aborts above this share of the container's memory limit, because an OOM kill would also kill Sentinel.
 	maxContainerMemoryPercent = 90
@@ -32,7 +32,7 @@ const (
 var (
 	totalMemory     = regexp.MustCompile(`MemTotal: +(\d+) kB`)
 	availableMemory = regexp.MustCompile(`MemAvailable: +(\d+) kB`)
-	// Matches memory.stat of cgroup v2 or v1. It excludes the page cache, which is reclaimable.
+	// Matches the anonymous memory in memory.stat (cgroup v2 or v1). This figure excludes the reclaimable page cache.
 	anonymousMemory = regexp.MustCompile(`(?m)^(?:anon|rss) (\d+)$`)
 )
 
@@ -53,8 +53,8 @@ func watchDryRun(request RestoreRequest, caller io.Writer) (stop func()) {
 			}
 		}
 	}()
-	// The channel is unbuffered, so during an abort stop blocks until the process exits. This keeps Restore from reporting a
-	// misleading error about the files that the abort has just removed.
+	// If the goroutine is already aborting, this send blocks until the process exits. That is intended: Restore would otherwise
+	// report a misleading error about the files that the goroutine has just removed.
 	return func() { stopped <- struct{}{} }
 }
 

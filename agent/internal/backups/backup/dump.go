@@ -89,8 +89,8 @@ func Dump(ctx context.Context, c *config.Cluster, to io.WriteCloser) (Summary, e
 	return found, nil
 }
 
-// If Redis aborts the sync and the upload had stalled for at least this long, the error blames the object store. The value is
-// shorter than repl-timeout.
+// An upload that blocks for this long counts as stalled. If Redis then aborts the dump, the error message names the object store
+// as the cause. The value is below repl-timeout, after which Redis drops a stalled connection.
 const storeStall = 5 * time.Second
 
 // storeWriter records upload errors and stalls, so that a failure can be attributed to the object store or to Redis.
@@ -130,8 +130,8 @@ func encrypted(to io.WriteCloser) (io.WriteCloser, error) {
 	return age.Encrypt(to, keys[0].(*age.X25519Identity).Recipient())
 }
 
-// findDumpSource returns a replica in sync, preferably the local one. A dump costs memory and time, so the primary is the source
-// only if no replica replies.
+// findDumpSource picks the Redis server to dump. A dump costs memory and time, so it prefers an in-sync replica, ideally the local
+// one. It falls back to the primary.
 func findDumpSource(ctx context.Context, c *config.Cluster) (node.Redis, error) {
 	sentinel, sentinelErr := node.LocalSentinel(c).State(ctx)
 	primary := sentinel.Recorded

@@ -15,7 +15,7 @@ import (
 //   - The share of keys written. Redis updates it only every 1024 keys, so it lags if the values are large.
 //   - The bytes received, divided by the dataset's memory. Small or compressible values take far less space in an RDB file.
 
-// progressFile holds the progress of the dump running in this pod: the bytes received, as a percentage of the dataset's memory.
+// progressFile holds the estimated progress of this pod's running dump, in percent: bytes received over dataset size in memory.
 const progressFile = config.LiveDir + "dump-progress"
 
 // Measurement is the result of Measure.
@@ -27,7 +27,7 @@ type Measurement struct {
 // Measure returns the size of the data and the progress of the running dump. The charm uses the size to choose the part size of
 // its multipart upload.
 func Measure(ctx context.Context, c *config.Cluster) Measurement {
-	// Report 100% if no Redis is dumping: Redis has then sent the whole file, even if the upload has not finished.
+	// Default to 100%. If no server is still dumping, the whole RDB file has been sent, although the upload may still be running.
 	found := Measurement{Percent: 100}
 	// Read the progress file before querying Redis, because a dump that finishes during the query removes the file.
 	byBytes := percentByBytes()
@@ -40,8 +40,8 @@ func Measure(ctx context.Context, c *config.Cluster) Measurement {
 	return found
 }
 
-// percentByKeys returns the dump's progress according to current_fork_perc. It returns 0 while the dump is still queued, because
-// that field then shows the progress of an AOF rewrite.
+// percentByKeys returns the dump's progress from the INFO field current_fork_perc. If the dump has not started yet, it returns 0,
+// because the field may then describe a running AOF rewrite.
 func percentByKeys(info topology.Info) int {
 	if !info.Saving {
 		return 0

@@ -30,8 +30,8 @@ import (
 //
 // Step 3 happens even if this process dies. Redis then has either the backup or the old data.
 
-// Restored data gets the primary's replication offset plus offsetLead. When nodes are compared by offset, a node with the restored
-// data then ranks above a node with the old data.
+// offsetLead is how far a restore advances the primary's replication offset. The jump ensures that servers with the restored data
+// have higher offsets than servers with the old data, and so count as more up to date.
 const offsetLead = 1 << 30
 
 // RestoreRequest describes a restore. The charm sends it before the backup data.
@@ -152,7 +152,7 @@ func replaceData(ctx context.Context, c *config.Cluster, port *net.TCPListener) 
 // replica while it loads the backup, and Sentinel treats that as a failure. Each replica's priority is reset after its next sync.
 func makeReplicasIneligible(ctx context.Context, c *config.Cluster, primary string) error {
 	others := c.Others(primary)
-	// Errors from setting the priority are reported below, and only for replicas that Sentinel might still promote.
+	// A failure to set the priority matters only if Sentinel could still promote that replica. The loop below checks this.
 	failures := poll.All(others, func(host string) error { return node.RedisAt(c, host).SetPriority(ctx, config.NotEligible) })
 	for i, found := range guard.Eligibilities(ctx, c, others, primary) {
 		if found != topology.Unpromotable {

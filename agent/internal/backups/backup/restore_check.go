@@ -61,8 +61,8 @@ func CanRestore(ctx context.Context, c *config.Cluster, request RestoreRequest, 
 	return checkMemory(ctx, c, rdb.ParseUsedMemory(head), request.Point == nil)
 }
 
-// checkMemory returns an error if a dataset with the given used_memory is too large. If isForRedis is set, the limit is that of
-// this unit's Redis. Otherwise it is the memory available to a temporary Redis.
+// checkMemory returns an error if a dataset of `used` bytes does not fit in memory. isForRedis selects the limit: true for this
+// unit's Redis server, false for the temporary server that replays a point-in-time restore.
 func checkMemory(ctx context.Context, c *config.Cluster, used int64, isForRedis bool) error {
 	maximum := tempredis.MemoryBudget()
 	if isForRedis {
@@ -72,7 +72,7 @@ func checkMemory(ctx context.Context, c *config.Cluster, used int64, isForRedis 
 		}
 		maximum = cmp.Or(int64(memory.MaxMemory), image.MemoryLimit())
 	}
-	// Allow 10% for buffers, which used_memory includes.
+	// Subtract 10%, because used_memory includes buffers as well as data.
 	if maximum > 0 && used*9/10 > maximum {
 		return errlog.ResourceError("its data needs %d MiB of memory, and Redis is limited to %d", used>>20, maximum>>20)
 	}
@@ -97,8 +97,8 @@ func verify(ctx context.Context, c *config.Cluster, request RestoreRequest) (key
 	if err := checkMemory(ctx, c, used, true); err != nil {
 		return 0, err
 	}
-	// Test-load the file in a temporary Redis, if there is enough memory. Skipping this is acceptable, because redis-check-rdb
-	// has parsed every value. A point-in-time restore needs no test, because a temporary Redis has just written the file.
+	// Test-load the file in a temporary Redis server. Skip the test if memory is short; redis-check-rdb has at least parsed every
+	// value. Also skip it for a point-in-time restore, where Redis itself has just written the file.
 	if limit := image.MemoryLimit(); request.Point == nil && (limit == 0 || used <= limit*3/4) {
 		err = loadInHelper(ctx, c, path, databases)
 	}

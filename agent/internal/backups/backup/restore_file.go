@@ -58,8 +58,8 @@ var unsupportedFormats = []struct {
 	{0, "-----BEGIN AGE ENCRYPTED FILE-----", "encrypted with age --armor"},
 }
 
-// maxRDBSize returns the size of the largest RDB file that the volume has room to restore, and the volume's free space. It returns
-// an error if the backup, at size bytes, is too large even before unpacking.
+// maxRDBSize returns the maximum RDB file size that can be restored on this volume, and the volume's free space. size is the
+// backup's size before unpacking. If size already exceeds the maximum, maxRDBSize returns an error.
 func maxRDBSize(size int64) (room, free int64, err error) {
 	if _, free, err = files.Space(config.DataDir); err != nil {
 		return 0, 0, err

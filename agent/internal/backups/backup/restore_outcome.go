@@ -42,8 +42,8 @@ func markOldData(ctx context.Context, c *config.Cluster, primary node.Redis) (st
 	defer files.CloseQuietly(client)
 	err := client.FunctionLoadReplace(ctx, code).Err()
 	if maximum, settingErr := primary.Setting(ctx, "maxmemory"); redis.IsOOMError(err) && settingErr == nil && maximum > 0 {
-		// Redis rejects FUNCTION LOAD at maxmemory, so lift the limit for that one command. All three commands go in one packet,
-		// so the limit is put back at once.
+		// Redis rejects FUNCTION LOAD when maxmemory is reached. Disable maxmemory, load the function, and restore maxmemory. The
+		// three commands are pipelined, so the limit is off only for an instant.
 		batch := client.Pipeline()
 		batch.ConfigSet(ctx, "maxmemory", "0")
 		batch.FunctionLoadReplace(ctx, code)
@@ -68,8 +68,8 @@ func markOldData(ctx context.Context, c *config.Cluster, primary node.Redis) (st
 	})
 }
 
-// recordMark writes to markFile the name of the Redis function that marks the old data. It is called just before the last block of
-// the backup is sent. An empty markFile therefore proves that Redis never received the whole backup.
+// recordMark saves the marker's name in markFile. The marker is an empty Redis function that identifies the pre-restore data.
+// recordMark runs just before the last block of the backup is sent. So if markFile is empty, Redis never got the whole backup.
 func recordMark(name string) error {
 	return errlog.Join(
 		files.WriteAtomic(markFile, name), files.Sync(markFile), files.Sync(config.RestoreState), files.Sync(config.DataDir))

@@ -14,7 +14,7 @@ import (
 type Phase string
 
 const (
-	Fetching Phase = "fetching" // the charm is sending the backup, and reports failures itself
+	Fetching Phase = "fetching" // the charm is sending the backup to the agent; the charm reports any failure in this phase
 	Loading  Phase = "loading"  // the agent has the whole file, and no longer depends on the charm
 	Restored Phase = "restored"
 	Failed   Phase = "failed"
@@ -38,7 +38,7 @@ func (s Status) save() {
 	errlog.Warn(err, "restore: its status cannot be recorded for the charm")
 }
 
-// advanceStatus moves the restore to a new phase, provided that its current phase equals from.
+// advanceStatus changes the restore's phase from `from` to `to`. It does nothing if the restore is in any other phase.
 func advanceStatus(from, to Phase, cause string) {
 	text, err := files.ReadIfExists(config.RestoreState)
 	errlog.Warn(err, "restore: its status cannot be read")

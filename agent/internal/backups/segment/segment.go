@@ -27,7 +27,7 @@ type Position struct {
 	TimeMS int64  `json:"time-ms"` // Unix time in milliseconds
 }
 
-// Mark records that all commands before Offset had run by TimeMS. It is never inside a transaction.
+// Mark is a restore point: all commands before Offset had run by TimeMS. Offset is never inside a transaction.
 type Mark struct {
 	Offset int64 `json:"offset"`
 	TimeMS int64 `json:"time-ms"`
@@ -50,7 +50,7 @@ type Header struct {
 	Flushes  []Flush  `json:"flushes,omitempty"`
 }
 
-// Segment is the stream from one position to another.
+// Segment is a contiguous chunk of the replication stream.
 type Segment struct {
 	Header
 	Commands io.ReaderAt // raw stream, including PING, PUBLISH and REPLCONF
@@ -113,7 +113,7 @@ func compress(to io.Writer, s Segment) error {
 	return packed.Close()
 }
 
-// Read decodes and verifies one segment, reading until EOF. The segment's commands replace the content of the commands buffer.
+// Read decodes and verifies one segment, reading until EOF. It clears the given buffer and stores the segment's commands there.
 // The caller should prefix errors with the segment's name.
 func Read(from io.Reader, keys []age.Identity, commands *spool.Buffer) (Segment, error) {
 	plain, err := decrypted(bufio.NewReader(from), keys)

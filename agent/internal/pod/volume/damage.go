@@ -25,7 +25,7 @@ import (
 
 // damage describes the corrupt data that made Redis exit.
 type damage struct {
-	bytes, total int64 // bytes is the size of the unreadable end of the data, total of all data; equal if nothing can be salvaged
+	bytes, total int64 // sizes of the unreadable tail and of all the data; they are equal if nothing can be salvaged
 	reason       string
 	modules      string // loadmodule lines at the time of the failure
 }
@@ -110,10 +110,11 @@ func (v *Volume) damagedBytes(last string, total int64) (bytes int64) {
 	return bytes
 }
 
-// bytesFromCommand returns the number of bytes from the first use of the named command to the end of an AOF file. It locates an
-// unknown command, which stops Redis from loading the file but which redis-check-aof does not detect.
+// bytesFromCommand finds the first use of a command in an AOF file, and returns the number of bytes from there to the end. It is
+// needed when Redis rejects the AOF because of an unknown command, since redis-check-aof does not detect unknown commands.
 //
-// name comes from the Redis log, where non-printable bytes are garbled. Such bytes in name therefore match any non-printable bytes.
+// The command's name comes from the Redis log, which garbles non-printable bytes. The search therefore does not distinguish one
+// non-printable byte from another.
 func bytesFromCommand(name, path string) (int64, error) {
 	file, err := os.Open(path)
 	if err != nil {

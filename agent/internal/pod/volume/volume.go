@@ -69,7 +69,7 @@ func FlushAOF() error {
 	return nil
 }
 
-// MarkOutdated marks the AOF and RDB files as older than the data in memory, so that they are deleted instead of loaded again.
+// MarkOutdated records that the AOF and RDB files are stale. RemoveStaleFiles later deletes them, so that Redis does not load them.
 func MarkOutdated() error { return os.WriteFile(config.OutdatedMarker, nil, 0o600) }
 
 func globAOFDir(pattern string) []string {
@@ -80,7 +80,7 @@ func globAOFDir(pattern string) []string {
 // aofEntryFile returns the path of the AOF manifest, or else of the single AOF file used before Redis 7, or "" if neither exists.
 func aofEntryFile() string {
 	for _, path := range append(globAOFDir("*.manifest"), legacyAOF) {
-		// An empty manifest counts if the AOF files contain data. Such a volume must be treated as corrupt, not as empty. Redis
+		// Return even an empty manifest if the AOF files contain data, because such a volume is corrupt, not empty. Redis
 		// reports the corruption when it loads the manifest.
 		if files.Size(path) > 0 || path != legacyAOF && AOFSize() > 0 {
 			return path
@@ -108,7 +108,8 @@ const (
 	incrementalPart partKind = "i"
 )
 
-// aofPart returns the manifest's last file of the given type, or the legacy AOF, or "" if there is neither.
+// aofPart returns the last file of the given type that the AOF manifest lists. If there is no manifest, it returns the single AOF
+// file used before Redis 7. It returns "" if no file is found.
 func aofPart(kind partKind) string {
 	entry := aofEntryFile()
 	if !strings.HasSuffix(entry, ".manifest") {

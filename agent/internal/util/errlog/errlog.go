@@ -18,8 +18,8 @@ type Log struct {
 	causes map[string][]string // logged causes, keyed by message and fields
 }
 
-// Record takes the result of one attempt at a repeated operation, and logs err unless the same error was already logged since the
-// last success. The message and fields identify the operation, so they must be the same for every attempt.
+// Record logs err, unless the operation has already logged the same error. A nil err means success, and clears the operation's
+// remembered errors. The message and fields identify the operation, so they must be the same for every attempt.
 func (l *Log) Record(err error, message string, fields ...any) {
 	step := fmt.Sprint(message, fields)
 	l.lock.Lock()
@@ -46,7 +46,7 @@ func Warn(err error, message string, fields ...any) {
 	}
 }
 
-// RootCause returns the innermost error, which is free of addresses and ports that change with each attempt.
+// RootCause returns the innermost wrapped error. The outer errors may contain addresses and ports that change with each attempt.
 func RootCause(err error) error {
 	for inner := errors.Unwrap(err); inner != nil; inner = errors.Unwrap(err) {
 		err = inner

@@ -14,7 +14,7 @@ import (
 	"pod-agent/internal/util/errlog"
 )
 
-// failures deduplicates errors, because loops write and remove the same files repeatedly.
+// failures avoids logging the same error repeatedly when a caller keeps writing or removing the same file.
 var failures errlog.Log
 
 // WriteAtomic replaces a file, so that a reader sees the old text or the new one.

@@ -8,9 +8,9 @@ import (
 
 // Polling intervals.
 const (
-	// Fast is the polling interval to use when Redis clients may be blocked until the wait ends.
+	// Fast is for urgent waits, during which Redis clients may be blocked.
 	Fast = 20 * time.Millisecond
-	// Short and Long are the intervals for a server that is starting or changing state.
+	// Short and Long are for waiting until a server has started or changed state.
 	Short, Long = 100 * time.Millisecond, 200 * time.Millisecond
 )
 

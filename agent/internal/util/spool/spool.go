@@ -18,7 +18,7 @@ var dir = config.LiveDir
 // Buffer is a queue of bytes. The zero value is empty.
 type Buffer struct {
 	file       *os.File // spill file; already unlinked, so that a crash leaves nothing behind
-	start, end int64    // range of file that holds the oldest bytes
+	start, end int64    // byte range in use in the spill file, which holds the oldest data
 	memory     []byte   // newest bytes, not yet spilled
 	fileErr    error
 }
