@@ -18,7 +18,8 @@ type alarm struct {
 
 const alarmRepeat = 30 * time.Second
 
-// fires reports whether a notice is due. setting is a Unix time in seconds, or empty to disable the alarm.
+// fires reports whether a Pebble notice is due. The setting argument is the alarm time in Unix seconds. An empty setting disables
+// the alarm.
 func (a *alarm) fires(setting string, now time.Time) bool {
 	seconds, err := strconv.ParseInt(strings.TrimSpace(setting), 10, 64)
 	due := time.Unix(seconds, 0)
@@ -29,8 +30,8 @@ func (a *alarm) fires(setting string, now time.Time) bool {
 	return true
 }
 
-// archiverDeadline returns the Unix time at which continuous backup counts as stalled unless more writes are uploaded, or "" if
-// progress is nil. A hook is triggered at that time, because the archiver process may have died and only a hook can restart it.
+// archiverDeadline returns the Unix time by which continuous backup must make more progress. It returns "" if progress is nil. A
+// missed deadline triggers a hook, because the archiver process may have died and only a hook can restart it.
 func archiverDeadline(progress *archiver.Progress) string {
 	const grace = 15 * time.Second
 	if progress == nil {

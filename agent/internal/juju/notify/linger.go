@@ -14,10 +14,11 @@ import (
 // lingerLimit is the longest wait for Juju's unit agent to exit. It is shorter than Pebble's kill-delay.
 const lingerLimit = 22 * time.Second
 
-// Linger keeps Pebble running while the pod terminates, by blocking until ctx is done and Juju's unit agent has exited.
+// Linger keeps Pebble running while the pod terminates. It waits until ctx is done, and then waits for Juju's unit agent to exit.
 //
-// The unit agent polls Pebble and can exit only between polls. Once Pebble has stopped, each poll hangs for the whole polling
-// interval. The unit agent would then often keep the pod alive until the end of its termination grace period.
+// Pebble must outlive the unit agent, which polls Pebble and cannot exit during a poll. If Pebble stopped first, each poll would
+// hang until the next poll was due. The unit agent would rarely get a chance to exit, and the pod would often run until the end
+// of its termination grace period.
 func Linger(ctx context.Context) error {
 	files.Discard(config.StoppingMarker)
 	<-ctx.Done()

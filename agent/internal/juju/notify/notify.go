@@ -19,7 +19,7 @@ type When string
 
 const (
 	Now         When = "now"
-	Soon        When = "soon"  // in one second, or with a notice that is already scheduled, so that events share a hook
+	Soon        When = "soon"  // in one second; coalesced with any notice that is already scheduled
 	Later       When = "later" // after a delay
 	Again       When = "again" // after a delay equal to the last hook's duration
 	OnceHealthy When = "here"  // once this pod is healthy
@@ -27,7 +27,8 @@ const (
 
 var failures errlog.Log
 
-// Charm triggers a charm hook. It asks the wake-charm service for a Pebble notice, or sends one itself if that service is down.
+// Charm triggers a charm hook. It asks the wake-charm service to send a Pebble notice. If that service is down, Charm sends the
+// notice directly.
 func Charm(when When) {
 	if Request(string(when)) != nil {
 		sendNotice()

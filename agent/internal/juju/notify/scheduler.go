@@ -40,7 +40,7 @@ type scheduler struct {
 	lastNotice  time.Time
 	lastRequest time.Time // time of the last request from a hook
 	hooks       int       // number of requests from hooks; reset after a minute without any
-	units       int       // expected unit count while polling the pod's health; 0 disables polling
+	units       int       // number of units that the health check expects; 0 disables the check
 	baseline    string    // state of the pod when polling began
 }
 
@@ -108,8 +108,8 @@ func (w *scheduler) schedule(ctx context.Context, r request, now time.Time) {
 		pause := 2 * time.Second
 		w.units = 0
 		if r.when == OnceHealthy && r.hasUnits {
-			// Poll this pod's health, and notify the charm when it changes. Also notify after a timeout, in case the change
-			// happened between the hook's last check and now.
+			// Start polling this pod's health, so that checkPod can notify the charm of a change. Polling can miss a change that
+			// has already happened, so also schedule a fallback notice.
 			w.units = r.units
 			w.baseline, _ = observePod(ctx, w.units)
 			pause = time.Duration(8*(w.hooks+1)) * time.Second
@@ -117,8 +117,8 @@ func (w *scheduler) schedule(ctx context.Context, r request, now time.Time) {
 				pause = 30 * time.Second
 			}
 		} else if took := now.Sub(w.lastNotice); r.when == Again && took > pause && took <= 30*time.Second {
-			// The last notice triggered the hook that is making this request, so the time since that notice is the hook's
-			// duration. Pause for the same duration, so that hooks leave time for other work.
+			// Wait as long as the requesting hook has run, so that hooks leave time for other work. The last notice triggered
+			// that hook, so lastNotice serves as the hook's start time.
 			pause = min(took, 15*time.Second)
 		}
 		if w.hooks >= 15 {
@@ -126,15 +126,15 @@ func (w *scheduler) schedule(ctx context.Context, r request, now time.Time) {
 		}
 		w.hooks++
 		w.lastRequest = now
-		// If an earlier notice is already scheduled, keep it. The charm repeats this request in that notice's hook if necessary.
+		// Never postpone a scheduled notice. If the notice arrives too early, the charm requests another.
 		if due := now.Add(pause); w.due.IsZero() || due.Before(w.due) {
 			w.due = due
 		}
 	}
 }
 
-// checkPod polls the local Redis and Sentinel for a OnceHealthy request, and makes the notice due now if they are healthy. From 4
-// s after the request, any other change in their state also makes the notice due.
+// checkPod polls the local Redis and Sentinel while a OnceHealthy request is pending. It schedules an immediate Pebble notice if
+// both are healthy. It also does so if their state has changed and the request is at least 4 s old.
 func (w *scheduler) checkPod(ctx context.Context) {
 	if w.units == 0 {
 		return
@@ -148,7 +148,8 @@ func (w *scheduler) checkPod(ctx context.Context) {
 	}
 }
 
-// observePod returns a fingerprint of the local Redis and Sentinel, and whether both are healthy for this number of units.
+// observePod checks the local Redis and Sentinel. It returns a summary of their state, for detecting changes, and whether both
+// are healthy. A healthy Sentinel must know units-1 replicas and units-1 other Sentinels.
 func observePod(ctx context.Context, units int) (state string, isHealthy bool) {
 	cluster, err := config.Load()
 	if err != nil {

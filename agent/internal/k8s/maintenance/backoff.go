@@ -21,8 +21,8 @@ type denialBackoff struct {
 	signal   time.Time // when the charm last signalled that trust may have changed
 }
 
-// try calls attempt, unless it is backing off after Kubernetes denied an earlier attempt. In that case it returns the earlier
-// error.
+// try calls attempt and returns the result. After Kubernetes denies a request, try backs off: it skips the call and returns the
+// last error.
 func (p *denialBackoff) try(attempt func() error) error {
 	var signal time.Time
 	if info, err := os.Stat(config.TrustSignal); err == nil {

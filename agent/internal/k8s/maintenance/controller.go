@@ -18,8 +18,9 @@ import (
 )
 
 const (
-	// How often the lowest-numbered unit polls the StatefulSet; during a refresh, all units poll this often. A new refresh must
-	// be noticed quickly: unless an agent raises the partition, Kubernetes replaces the second pod as soon as the first is ready.
+	// Interval at which the lowest-numbered unit polls the StatefulSet. During a refresh, all units use this interval. The
+	// interval is short because an agent must raise the partition soon after a refresh starts. Otherwise Kubernetes replaces the
+	// second pod as soon as the first pod is ready.
 	activeInterval   = time.Second
 	observerInterval = 5 * time.Second
 	// Interval between checks of the nodes, the disruption budget and the owner references.

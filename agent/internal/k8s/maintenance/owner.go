@@ -17,16 +17,16 @@ type orphan struct {
 	adopt    func(context.Context, kube.Metadata, kube.StatefulSet) error
 }
 
-// restoreOwners adds a missing owner reference to the charm's Services and PodDisruptionBudget, with the StatefulSet as the
-// owner. The references are lost when "juju application-storage" recreates the StatefulSet. Without an owner, these objects would
-// remain after the application is removed.
+// restoreOwners makes the StatefulSet the owner of the charm's Services and PodDisruptionBudget again. These objects lose their
+// owner references when "juju application-storage" recreates the StatefulSet. Without an owner, they would remain after the
+// application is removed.
 func restoreOwners(ctx context.Context, api *kube.Client, c *config.Cluster) error {
 	orphans, listErr := findOrphans(ctx, api, c)
 	if len(orphans) == 0 {
 		return listErr
 	}
-	// Fetch the StatefulSet just before using it; a pod's owner reference could still point to the deleted StatefulSet.
-	// Kubernetes would garbage-collect a Service whose owner is deleted, and the Service's load balancer address would be lost.
+	// Fetch the current StatefulSet instead of copying a pod's owner reference, which may point to a deleted StatefulSet. With
+	// such a stale reference, Kubernetes would garbage-collect the Service and release its load balancer address.
 	owner, err := api.StatefulSet(ctx)
 	if err != nil || owner.Metadata.DeletionTimestamp != "" {
 		return err

@@ -18,13 +18,13 @@ const (
 
 // rollout is the state from which the StatefulSet partition is computed. Pods are indexed from 0, like the partition.
 type rollout struct {
-	partition  int  // the StatefulSet's partition; the number of pods if isOnDelete
-	isOnDelete bool // the update strategy is OnDelete, set to replace pods that cannot start Redis
-	isFinished bool // Kubernetes has made the new revision the current one
+	partition  int  // the StatefulSet's partition; set to the number of pods when the update strategy is OnDelete
+	isOnDelete bool // the update strategy is OnDelete, which agents use to replace pods that cannot start Redis
+	isFinished bool // the rollout is complete: the StatefulSet's currentRevision equals its updateRevision
 	pods       []podState
 	staying    int // number of units that are not being removed
 	pause      config.PauseAfter
-	isResumed  bool // the operator has resumed the refresh to this revision
+	isResumed  bool // the operator has resumed the current refresh after a pause
 }
 
 type podState struct {
@@ -37,8 +37,8 @@ type podState struct {
 	// Whether Juju has stopped running hooks in this pod. After "juju refresh", Juju's uniter cannot restart in a pod that still
 	// has the old revision. Hooks therefore stop if such a pod is recreated, or if its unit agent reconnects to the controller.
 	lacksHooks bool
-	// Whether the pod cannot start Redis until it gets the new revision, because it runs no hooks or its revision was rolled
-	// back.
+	// Whether Redis is down and will stay down until the pod is replaced. This happens if Juju no longer runs hooks in the pod,
+	// or if the pod has a revision that was rolled back.
 	isStranded bool
 }
 
@@ -67,9 +67,8 @@ func (r rollout) next() int {
 
 // decide returns the desired update strategy of the StatefulSet.
 //
-// The highest-numbered pod may always be replaced, so that a rollback starts immediately. Each further pod is replaced only when
-// the refreshed pods are in sync and the old pods are up. As an exception, a pod that is already down is replaced even if other
-// old pods are down too, because the new revision may be the fix.
+// The highest-numbered pod may always be replaced, so that a rollback starts immediately. Each further pod waits until all pods
+// are healthy. If the next pod is itself unhealthy, the new revision may fix it, so only the refreshed pods need to be healthy.
 func (r rollout) decide() strategy {
 	for _, pod := range r.pods {
 		if pod.isStranded {
@@ -87,8 +86,8 @@ func (r rollout) decide() strategy {
 		return strategy{partition: min(r.idlePartition(), highest)}
 	}
 	released := strategy{next, Replacing, r.pods[next].name}
-	// Skip the health checks for the highest-numbered pod and for a pod whose replacement has begun. Raising the partition above
-	// a terminating pod would make Kubernetes recreate that pod with the old revision.
+	// Skip the health checks if the next pod is the highest-numbered pod or is already being replaced. A failed check would raise
+	// the partition, and Kubernetes would then recreate a terminating pod with the old revision.
 	if next == highest || next == r.partition || next > r.partition && r.pods[next].isTerminating {
 		return released
 	}
@@ -105,19 +104,21 @@ func (r rollout) decide() strategy {
 
 func (r rollout) isPausedAfterFirst() bool { return r.pause == config.PauseFirst && !r.isResumed }
 
-// mayChange reports whether this pod's agent may change the update strategy.
+// mayChange reports whether this pod's agent may change the StatefulSet's update strategy.
 //
-// Outside a refresh, only the lowest-numbered unit changes the strategy. Units see a config change at different times, and would
-// otherwise undo each other's updates.
+// Outside a refresh, only the lowest-numbered unit changes the strategy. Units see a config change at different times, so several
+// writers would undo each other's updates.
 //
-// During a refresh, every agent may change the strategy, so that the refresh does not depend on one pod. The agents cannot
-// conflict, because no agent takes back the permission to replace the next pod. However, an agent in a refreshed pod waits until
-// another agent has raised the partition above 0, because the new agent may be incompatible with the old charm revision.
+// During a refresh, any pod may be down, so the other agents may change the strategy too. They do not conflict: once one agent
+// has lowered the partition to the next pod, no agent raises it again for that pod.
+//
+// An agent in a refreshed pod acts only after another agent has raised the partition above 0. The reason is that the new agent
+// may be incompatible with the old charm revision.
 func (r rollout) mayChange(pod string, isLowest bool) bool {
 	at := slices.IndexFunc(r.pods, func(p podState) bool { return p.name == pod })
 	if at >= 0 && r.pods[at].isStranded {
-		// This pod must be deleted to recover. If its own agent did that, there might be no agent left to switch the strategy
-		// from OnDelete back to RollingUpdate.
+		// This pod cannot start Redis until it is deleted and recreated. Leave that to another pod's agent, which will still be
+		// running afterwards and can switch the strategy from OnDelete back to RollingUpdate.
 		return false
 	}
 	isOld := at >= 0 && !r.pods[at].isRefreshed

@@ -133,7 +133,7 @@ func TestRefreshIsDerivedFromStatefulSetAndPods(t *testing.T) {
 func TestPodIsReplacedEarlyOnlyIfJujuCannotStartIt(t *testing.T) {
 	const before, after = `{"running": {"startedAt": "2026-01-01T10:00:00Z"}}`, `{"running": {"startedAt": "2026-01-01T12:00:00Z"}}`
 	const waiting = `{"waiting": {}}`
-	const labelled = before + " " // same JSON as the "before" state; the space tells the loop below to add noHooksLabel
+	const labelled = before + " " // The trailing space marks the test cases in which the pod has noHooksLabel.
 	began := time.Date(2026, 1, 1, 11, 0, 0, 0, time.UTC)
 	set := parse[kube.StatefulSet](t, `{
 		"spec": {"replicas": 2, "template": {"spec": {"initContainers": [{"args": ["init", "--charm-modified-version", "2"]}]}}},

@@ -15,7 +15,7 @@ import (
 type probe struct {
 	waitPhase                     Phase
 	redisRefuses, sentinelRefuses bool // the connection was refused
-	isNew                         bool // Redis has just started, so a switchover avoids promoting it
+	isNew                         bool // Redis started too recently to be a preferred switchover target
 }
 
 // canTakeOver reports whether the pod could become the primary: its Sentinel is up, and its Redis is in sync and has not just
@@ -28,7 +28,7 @@ func probePod(ctx context.Context, c *config.Cluster, pods []kube.Pod, name stri
 		return probe{waitPhase: Starting}
 	}
 	host := name + strings.TrimPrefix(c.Host, config.PodOf(c.Host))
-	// Errors are reported as the Starting phase.
+	// If either request fails, treat the pod as still starting.
 	info, redisErr := node.RedisAt(c, host).Info(ctx, node.DefaultSections)
 	if _, sentinelErr := node.SentinelAt(c, host).State(ctx); redisErr != nil || sentinelErr != nil {
 		return probe{waitPhase: Starting, redisRefuses: node.IsConnRefused(redisErr), sentinelRefuses: node.IsConnRefused(sentinelErr)}
@@ -39,8 +39,9 @@ func probePod(ctx context.Context, c *config.Cluster, pods []kube.Pod, name stri
 	return probe{isNew: info.Uptime < c.Limits.ReadinessDelay}
 }
 
-// hasNoRedis reports whether the pod's Redis is definitely down and no agent is about to restart it. The pod may be deleted as a
-// result, so only a stopped container or a refused connection counts as down. A timeout or an error reply does not.
+// hasNoRedis reports whether the pod's Redis is down and will not be restarted by the pod agent. A true result can cause the pod
+// to be deleted, so the check is strict. It requires a stopped container or a refused connection; a timeout or an error reply is
+// not enough.
 func hasNoRedis(pod kube.Pod, found probe, began time.Time) bool {
 	if pod.IsTerminating() {
 		return false

@@ -16,7 +16,7 @@ import (
 )
 
 const (
-	// Pod label that records that the operator has resumed a paused refresh. Its value is the target StatefulSet revision.
+	// Pods get this label when the operator resumes a paused refresh. The value is the StatefulSet revision being rolled out.
 	resumedLabel = "redis-k8s/resumed-revision"
 	// Label that an agent sets on its own pod when Juju's uniter has stopped permanently.
 	noHooksLabel   = "redis-k8s/hooks-stopped"
@@ -56,9 +56,11 @@ func reconcilePartition(ctx context.Context, api *kube.Client, c *config.Cluster
 	return seen, err
 }
 
-// blocksEvictions reports whether all pod evictions must be blocked. That is the case during a refresh, while any pod is not
-// ready to become primary. The usual PodDisruptionBudget would not prevent a second pod from going down, because Kubernetes
-// counts a new pod as ready for 30 s even if its Redis is not running.
+// blocksEvictions reports whether all pod evictions must be blocked. During a refresh, evictions are blocked unless every pod is
+// ready to become primary.
+//
+// The usual PodDisruptionBudget is not enough. Kubernetes counts a new pod as ready for 30 s even if Redis is not running, and
+// could evict a second pod during that time.
 func (o observation) blocksEvictions() bool {
 	return slices.ContainsFunc(o.probes, func(p probe) bool { return !p.canTakeOver() })
 }
@@ -66,7 +68,8 @@ func (o observation) blocksEvictions() bool {
 func (o *observation) apply(ctx context.Context, api *kube.Client) error {
 	switch wanted := o.decide(); {
 	case wanted.partition == onDelete && o.isOnDelete:
-		// OnDelete was set in an earlier pass, so the StatefulSet controller has seen it, and the pods can now be deleted.
+		// Delete the pods that cannot start Redis. An earlier call set the OnDelete strategy, so the StatefulSet controller has
+		// had time to see that change.
 		return o.deleteStranded(ctx, api)
 	case wanted.partition == onDelete:
 		if err := api.SetOnDelete(ctx, o.set); err != nil {
@@ -132,8 +135,8 @@ func Show(ctx context.Context, c *config.Cluster) (Report, error) {
 	return Report{Refresh: seen.refresh()}, nil
 }
 
-// Release lowers the StatefulSet partition so that Kubernetes refreshes the next pod, without any health check, and returns that
-// pod's name. If resume is true, a refresh that is set to pause after the first unit also continues with the remaining pods.
+// Release lowers the StatefulSet partition, so that Kubernetes refreshes the next pod. It returns that pod's name, and runs no
+// health checks. If resume is true, Release also ends the pause after the first unit, so the remaining pods follow automatically.
 func Release(ctx context.Context, c *config.Cluster, resume bool) (pod string, err error) {
 	api, seen, err := openAndObserve(ctx, c)
 	if err != nil {
@@ -192,8 +195,8 @@ func podNames(c *config.Cluster, set kube.StatefulSet) (names []string) {
 	return names
 }
 
-// newObservation derives the rollout state. began is the start time of the refresh. Outside a refresh, pods, began and probes are
-// zero.
+// newObservation computes the state of a refresh from the StatefulSet and its pods. The began argument is the time when the
+// refresh started. If no refresh is in progress, the last three arguments are zero values.
 func newObservation(c *config.Cluster, set kube.StatefulSet, pods []kube.Pod, began time.Time, probes []probe) observation {
 	revision := set.Status.UpdateRevision
 	seen := observation{set: set, listed: pods, probes: probes}
@@ -229,13 +232,13 @@ func newObservation(c *config.Cluster, set kube.StatefulSet, pods []kube.Pod, be
 			}
 			isSuperseded := exists && !state.isRefreshed && pod.Revision() != set.Status.CurrentRevision
 			isDown := hasNoRedis(pod, probes[index], began) || state.isTerminating && seen.isOnDelete
-			// The highest-numbered pod never counts as stranded, because the partition always lets Kubernetes replace that pod.
+			// Exclude the highest-numbered pod. The partition always lets Kubernetes replace that pod, so it cannot get stuck.
 			state.isStranded = (state.lacksHooks || isSuperseded) && isDown && index < set.Spec.Replicas-1
 		}
 		seen.pods = append(seen.pods, state)
 	}
-	// Omit the old Redis image if the refresh is known to keep the same image. Until a pod has been refreshed, the new image is
-	// unknown (empty), so the old image is reported.
+	// Omit the old Redis image if the refresh does not change the image. Until the first pod is refreshed, newImage is empty, so
+	// the image is assumed to change.
 	if seen.oldImage == newImage {
 		seen.oldImage = ""
 	}

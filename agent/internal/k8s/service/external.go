@@ -16,12 +16,12 @@ const pendingInterval = 2 * time.Second
 
 // ExternalReport tells the charm how clients outside the cluster reach the application.
 type ExternalReport struct {
-	ID         string   `json:"id"`       // identifies the desired state (config.External) that this report is for
+	ID         string   `json:"id"`       // ID of the config.External settings that this report refers to
 	IsKnown    bool     `json:"isKnown"`  // false if listing the Services failed; only Error is valid then
-	IsClosed   bool     `json:"isClosed"` // none of the charm's Services is exposed
+	IsClosed   bool     `json:"isClosed"` // no charm-created Service is reachable from outside the cluster
 	Primary    []string `json:"primary"`  // addresses as HOST:PORT
 	Replicas   []string `json:"replicas"`
-	Pending    string   `json:"pending"`    // a Service that has no address yet
+	Pending    string   `json:"pending"`    // name of a Service that has no address yet
 	NeedsTrust bool     `json:"needsTrust"` // the primary's external Service is missing; creating it needs "juju trust"
 	Error      string   `json:"error"`
 	IsRefused  bool     `json:"isRefused"` // Kubernetes rejected the request, so a retry is unlikely to help
@@ -59,9 +59,9 @@ func (k *externalController) run(ctx context.Context, c *config.Cluster) {
 	}
 }
 
-// findLeftovers tells the charm if a charm-created external Service exists that this agent has not been told to manage. Such a
-// Service may be left over from a removed application of the same name. It is not deleted here, because only the leader unit
-// knows whether the Service is still wanted.
+// findLeftovers looks for unexpected external Services that carry the charm's annotation, and tells the charm if any exist. A
+// removed application of the same name may have left them behind. findLeftovers deletes nothing, because only the leader unit
+// knows whether the Services are still wanted.
 func (k *externalController) findLeftovers(ctx context.Context, c *config.Cluster) {
 	isFound, err := findExternal(ctx, c)
 	k.failures.Record(stableError(err), "external Services: they cannot be listed; trying again")

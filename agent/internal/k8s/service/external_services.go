@@ -18,8 +18,8 @@ import (
 
 const (
 	clusterIP, nodePort, loadBalancer = "ClusterIP", "NodePort", "LoadBalancer"
-	// ownAnnotation marks a Service as managed by the charm. Its value lists the annotation keys that came from the charm's
-	// config. The agent removes only listed keys, so annotations added by a load balancer controller are preserved.
+	// ownAnnotation marks a Service as managed by the charm. Its value lists the annotations that were set from the charm's
+	// config. The agent never removes any other annotation, such as one added by a load balancer controller.
 	ownAnnotation = "redis-k8s/annotations"
 )
 
@@ -73,8 +73,8 @@ func findExternal(ctx context.Context, c *config.Cluster) (bool, error) {
 	return e.isExposed(primaryRole) || e.isExposed(replicaRole), nil
 }
 
-// unexpose deletes the charm's external Services. It sets report.IsClosed only if no Service was exposed before this call, so a
-// deletion is confirmed by the next call.
+// unexpose deletes the charm's external Services. report.IsClosed describes the state before the deletion, so it becomes true
+// only when a later call finds no exposed Service.
 func (e *externalPass) unexpose(ctx context.Context, report *ExternalReport) error {
 	report.IsKnown, report.IsClosed = true, !e.isExposed(primaryRole) && !e.isExposed(replicaRole)
 	return cmp.Or(e.remove(ctx, primaryRole), e.remove(ctx, replicaRole))
@@ -220,7 +220,8 @@ func (e *externalPass) serviceFor(role string) (found *kube.Service) {
 	return found
 }
 
-// addresses returns a Service's load balancer addresses, or its node port on each node that runs a unit.
+// addresses returns a Service's external addresses as HOST:PORT. For a NodePort Service, it returns one address for each
+// Kubernetes node that runs a unit.
 func (e *externalPass) addresses(ctx context.Context, service *kube.Service) ([]string, error) {
 	found := []string{}
 	if service == nil {
@@ -300,8 +301,8 @@ func desiredAnnotations(c *config.Cluster, role string) map[string]string {
 	return wanted
 }
 
-// externalFields returns the merge patch for the desired Service. Kubernetes preserves the node port as long as the port name is
-// unchanged.
+// externalFields returns a merge patch that brings an external Service to the desired state. The patch omits nodePort, because
+// Kubernetes keeps the assigned node port as long as the port name is unchanged.
 func externalFields(c *config.Cluster, role string, before *kube.Service) kube.Fields {
 	annotations, selector := kube.Fields{}, kube.Fields{}
 	for key := range strings.FieldsFuncSeq(before.Metadata.Annotations[ownAnnotation], func(r rune) bool { return r == ',' }) {

@@ -16,7 +16,7 @@ type reportFile struct {
 	content struct {
 		Report
 		External *ExternalReport `json:"external,omitempty"`
-		// HasExternal is true if this agent has found a charm-created external Service that it has not been told to manage.
+		// HasExternal is true if a charm-created external Service exists, although the charm has not asked this agent for one.
 		HasExternal bool `json:"hasExternal,omitempty"`
 	}
 }

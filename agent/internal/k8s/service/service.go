@@ -1,7 +1,7 @@
 // Package service manages the pods' role labels and the internal and external Services.
 //
-// The primary Service selects the pod labelled role=primary. Every agent reconciles labels and Services with the primary that a
-// majority of Sentinels advertises, so one pod with API access is enough.
+// The primary Service selects the pod labelled role=primary. Every pod agent asks the Sentinels which pod is the primary, and
+// updates the labels and Services to match the majority. Routing therefore works as long as one pod can reach the Kubernetes API.
 package service
 
 import (
@@ -31,7 +31,7 @@ const (
 
 	// Interval for polling the local Sentinel and retrying failed API requests.
 	checkInterval = time.Second
-	// Reconcile interval while the primary is unchanged, to revert outside changes to labels and Services.
+	// Interval between periodic reconciles, which undo changes that others have made to the labels and Services.
 	resyncInterval = 10 * time.Second
 	// Interval between attempts to create the APP-primary and APP-replicas Services. It is long because without "juju trust"
 	// every attempt is denied and adds an entry to the Kubernetes audit log.
@@ -137,7 +137,7 @@ func (k *controller) recordFailure(primary string, err error) {
 	}
 	switch {
 	case primary == k.report.RoutesTo:
-		// Report no error: the Service already routed to this primary when the API was last reachable.
+		// Do not report the error. An earlier update already pointed the Service at this primary.
 		k.publish(Report{RoutesTo: primary})
 	case isForbidden || time.Since(k.failingSince) >= reportDelay:
 		k.publish(Report{RoutesTo: k.report.RoutesTo, Error: err.Error(), Forbidden: isForbidden})
@@ -219,7 +219,7 @@ func (k *controller) createServices(
 			"spec": spec,
 		})
 		if errors.Is(err, kube.ErrForbidden) {
-			return // Creating Services needs "juju trust", and the charm works without these two.
+			return // Creating Services needs "juju trust". The APP-primary and APP-replicas Services are optional.
 		}
 		k.failures.Record(err, "primary Service: a Service cannot be created", "name", name)
 	}

@@ -1,6 +1,7 @@
 // Package clientlog copies SLOWLOG and ACL LOG entries to the service log, so that they survive a restart.
 //
-// It never logs arguments or keys, which may be secret. slog quotes client-controlled values such as the client name.
+// It never logs command arguments or keys, which may be secret. Values that a client chooses, such as its name, are safe to log
+// because slog quotes them.
 package clientlog
 
 import (

@@ -22,8 +22,8 @@ type ACLLogReader struct {
 	limiter      rateLimiter
 }
 
-// kind identifies an ACL LOG entry, since entries have no ID before Redis 7.2. It is a hash of the fields by which Redis groups
-// denials: reason, context, object and user.
+// kind is a hash of an ACL LOG entry's reason, context, object and user. Redis groups denials by these four fields. The hash
+// serves as the entry's ID, because Redis provides no ID before version 7.2.
 type kind [sha256.Size]byte
 
 type denial struct {
@@ -47,7 +47,7 @@ func (d *ACLLogReader) read(ctx context.Context, server node.Server, now time.Ti
 	d.errorReplies = errorReplies
 	for _, each := range d.newDenials(at[[]any](replies, 0)) {
 		if each.client.User == config.FencedUser {
-			continue // The agent uses this invalid user on purpose, to stop a replica from replicating.
+			continue // This denial is expected: the agent stops replication by making the replica log in as this invalid user.
 		}
 		// Do not log a user name that Redis does not know, because it may be a password typed in the wrong field.
 		if !slices.Contains(at[[]any](replies, 1), any(each.client.User)) {

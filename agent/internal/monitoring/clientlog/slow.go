@@ -55,8 +55,8 @@ func (s *SlowlogReader) read(ctx context.Context, server node.Server, now time.T
 	return err
 }
 
-// StallSince searches SLOWLOG for a command that took at least stallThreshold and finished after the given time, and returns log
-// fields that describe the command. The bool is false if there is no such command or SLOWLOG cannot be read.
+// StallSince searches SLOWLOG for a command that blocked Redis for at least stallThreshold. It ignores commands that finished
+// before the given time. It returns log fields that describe the command, or false if it finds no command or cannot read SLOWLOG.
 func StallSince(ctx context.Context, server node.Server, since time.Time) (fields []any, exists bool) {
 	reply, _ := query(ctx, server, node.Command{"SLOWLOG", "GET", maxEntries})
 	entries, _ := reply.([]any)
@@ -94,8 +94,8 @@ func query(ctx context.Context, server node.Server, command node.Command) (any, 
 	return at[any](replies, 1), err
 }
 
-// isOwn reports whether a SLOWLOG entry is for a command that SlowlogReader itself sent. Such entries are not logged. Logging an
-// entry runs CLIENT LIST, which can be slow enough to create another entry, causing an endless loop.
+// isOwn reports whether SlowlogReader itself sent the command in a SLOWLOG entry. The reader skips such entries to avoid an
+// endless loop: it runs CLIENT LIST to log an entry, and a slow CLIENT LIST creates another entry.
 func isOwn(entry any) bool {
 	return at[string](entry, 5) == readerName && slices.Contains([]string{"client", "slowlog"}, commandOf(entry))
 }

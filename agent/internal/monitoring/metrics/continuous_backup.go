@@ -22,7 +22,7 @@ func (continuousBackup) Describe(names chan<- *prometheus.Desc) {
 }
 
 func (continuousBackup) Collect(metrics chan<- prometheus.Metric) {
-	progress, _ := archiver.ReadProgress() // The wake-charm service logs this error.
+	progress, _ := archiver.ReadProgress() // The wake-charm service reads the same file and logs any error.
 	if progress == nil {
 		return
 	}

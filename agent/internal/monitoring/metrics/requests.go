@@ -9,9 +9,10 @@ import (
 	"pod-agent/internal/config"
 )
 
-// ownTargets returns the target URLs that /scrape accepts, which are those of this pod's Redis and Sentinel. Sentinel's rediss://
-// URLs are accepted even if this unit has TLS off. All units share one Prometheus scrape job, so while TLS is being turned on or
-// off, the job may use rediss:// when this unit does not.
+// ownTargets returns the URLs of this pod's Redis and Sentinel. /scrape accepts only these targets.
+//
+// The list includes Sentinel's rediss:// URLs even if TLS is off on this unit. All units share one Prometheus scrape job, so the
+// job and this unit can disagree while TLS is being turned on or off.
 func ownTargets(cluster *config.Cluster) []string {
 	targets := append([]string{cluster.Metrics.Address}, cluster.Metrics.Sentinels...)
 	for _, host := range []string{"127.0.0.1", cluster.Host} {

@@ -12,9 +12,9 @@ import (
 
 var slowlogLength = prometheus.NewDesc("redis_slowlog_length", "Number of entries in SLOWLOG", nil, nil)
 
-// slowlog collects redis_slowlog_length. It replaces redis_exporter's own collector, which sends SLOWLOG GET although the
-// exporter's ACL user may not run that command. A denial on every scrape would hide real denials and fire the RedisAccessDenied
-// alert.
+// slowlog collects redis_slowlog_length in place of redis_exporter's built-in collector. The built-in collector sends SLOWLOG
+// GET, which the exporter's ACL user is not allowed to run. Every scrape would then cause an ACL denial, which would hide real
+// denials and fire the RedisAccessDenied alert.
 type slowlog struct {
 	cluster  *config.Cluster
 	failures errlog.Log

@@ -70,8 +70,9 @@ func (s Server) dialOver(ctx context.Context, dialTCP func(context.Context) (net
 	if err != nil {
 		return nil, err
 	}
-	// Use s.verify instead of Go's verification, because user-supplied certificates may lack host names. s.verify checks only the
-	// certificate chain. For this pod's own servers it checks nothing, so they stay reachable with an expired certificate.
+	// Replace Go's certificate verification with s.verify, because user-supplied certificates may lack host names. For a remote
+	// server, s.verify checks only the certificate chain. For a server in this pod, s.verify accepts any certificate, so that the
+	// agent can still connect after the certificate expires.
 	secure := tls.Client(connection, &tls.Config{InsecureSkipVerify: true, VerifyConnection: s.verify, Certificates: certificates})
 	if err := secure.HandshakeContext(ctx); err != nil {
 		files.CloseQuietly(connection)

@@ -31,15 +31,15 @@ func (r Redis) FsyncState(ctx context.Context) (info topology.Info, policy strin
 	return topology.ParseInfo(text), topology.ParsePairs(replies[1])[FsyncSetting], nil
 }
 
-// StartFsync makes a Redis with "appendfsync no" start one background fsync. Do not call StartFsync while a background fsync is
-// pending. After an error, the caller must set appendfsync back to "no".
+// StartFsync starts one background fsync on a Redis server that runs with "appendfsync no". Do not call StartFsync while a
+// background fsync is pending. After an error, the caller must set appendfsync back to "no".
 //
 // WAITAOF counts only fsyncs that Redis itself runs, but Redis has no fsync command. StartFsync therefore sets "appendfsync
 // everysec" for exactly one iteration of Redis's event loop, which is enough to start an fsync. If "everysec" stayed on longer,
 // Redis would acknowledge new writes but not append them to the AOF until the fsync ends.
 //
-// To get this timing, the CONFIG SET commands for "everysec" and "no" are sent together, in a form that takes Redis two socket
-// reads. Redis reads from a connection once per iteration.
+// Redis reads from a connection once per iteration. StartFsync sends both CONFIG SET commands at once, but separates them so that
+// one read gets "everysec" and the next read gets "no".
 func (r Redis) StartFsync(ctx context.Context) error {
 	if err := r.toggleFsync(ctx); err != nil {
 		return r.wrapError(ConfigSet(FsyncSetting, "everysec"), err)
@@ -59,8 +59,8 @@ func (r Redis) toggleFsync(ctx context.Context) error {
 		return err
 	}
 	defer files.CloseQuietly(connection)
-	// Read without a deadline. Closing the connection while Redis is stalled could discard the command that restores "appendfsync
-	// no".
+	// Wait for the replies without a timeout. A timeout would close the connection, and a stalled Redis server might then never
+	// run the final "CONFIG SET appendfsync no".
 	replies := bufio.NewReader(connection)
 	if err := sendAndConfirm(connection, replies, resp.Encode("AUTH", r.cluster.User, r.cluster.Reload().Password)); err != nil {
 		return err

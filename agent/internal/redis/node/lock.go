@@ -40,15 +40,15 @@ func (r Redis) subscribers(ctx context.Context, channel string) (int, error) {
 	return int(number), nil
 }
 
-// IsStopping reports whether this Redis's pod is terminating while its agent still keeps Redis running. It returns false if the
-// request fails.
+// IsStopping reports whether this server is still running in a terminating pod. It returns false if the request fails.
 func (r Redis) IsStopping(ctx context.Context) bool {
 	subscribed, err := r.subscribers(ctx, config.StoppingChannel)
 	return err == nil && subscribed > 0
 }
 
-// DelaysExit reports whether the agent is keeping this Redis running while the pod terminates. The pod's other Pebble services
-// call DelaysExit after SIGTERM. The Redis service may get its SIGTERM slightly later, so DelaysExit polls for up to a second.
+// DelaysExit reports whether the pod agent is delaying Redis's shutdown in a terminating pod. Other Pebble services call
+// DelaysExit when they get SIGTERM. The Redis service may get SIGTERM slightly later than the caller, so DelaysExit polls for up
+// to a second.
 func (r Redis) DelaysExit(ctx context.Context) (isStopping bool) {
 	poll.Until(time.Second, poll.Short, func() bool {
 		err := r.Ping(ctx)
@@ -119,8 +119,8 @@ func (r Redis) LockHandover(ctx context.Context, except string) (release func(),
 	}
 	release, subscribeErr := r.Subscribe(ctx, config.HandoverChannel, config.HandoverChannel)
 	holders, err = r.LockHolders(ctx, except)
-	// A count of one holder proves that this agent has the lock only if Redis confirmed this agent's subscription. Without that
-	// confirmation, the one holder could be another agent.
+	// This agent has the lock if it is the only subscriber. Check subscribeErr too: if the subscription failed, the only
+	// subscriber could be another agent.
 	if subscribeErr == nil && err == nil && holders == 1 {
 		return release, nil
 	}

@@ -7,9 +7,9 @@ import (
 	"pod-agent/internal/config"
 )
 
-// handoverPause is the CLIENT PAUSE timeout during a switchover. It is effectively infinite, so that only an agent ends the
-// pause. During a switchover, nothing but the pause stops writes on the old primary. If the pause could expire, an old primary
-// that had frozen could wake up and acknowledge writes after being replaced.
+// handoverPause is the CLIENT PAUSE timeout during a switchover. It is effectively infinite, because only the pause stops writes
+// on the old primary. With a short timeout, the pause could expire while the old primary's pod is frozen. That server could then
+// wake up and accept writes after it has been replaced.
 const handoverPause = 365 * 24 * time.Hour
 
 // Pause returns a CLIENT PAUSE WRITE command that expires before Sentinel would report the node down.
@@ -18,13 +18,12 @@ func Pause(c *config.Cluster) Command { return Command{"CLIENT", "PAUSE", c.Paus
 // Unpause returns the CLIENT UNPAUSE command.
 func Unpause() Command { return Command{"CLIENT", "UNPAUSE"} }
 
-// Suspend blocks writes on a primary, without error replies, until Resume or Demote.
+// Suspend pauses writes on a primary until Resume or Demote is called. Clients wait instead of getting errors.
 //
-// Redis checks min-replicas-to-write before it checks for a pause, so clients could get NOREPLICAS instead of blocking. Suspend
-// disables that check by setting min-replicas-max-lag to 0, which works whatever value another agent gives min-replicas-to-write.
+// Suspend also raises min-replicas-to-write as a safeguard. If any agent calls Resume, the primary still accepts no writes.
 //
-// Suspend also raises min-replicas-to-write. If any agent then calls Resume, the primary refuses writes instead of accepting
-// them.
+// Redis enforces min-replicas-to-write even during a pause, so clients would get NOREPLICAS errors. To prevent that, Suspend sets
+// min-replicas-max-lag to 0. This turns the check off until Resume, even if another agent changes min-replicas-to-write.
 func (r Redis) Suspend(ctx context.Context) error {
 	return r.Do(ctx,
 		ConfigSet(config.MaxLagSetting, 0),

@@ -146,7 +146,8 @@ func (r Redis) Priority(ctx context.Context) (int, error) {
 // Guard returns min-replicas-to-write.
 func (r Redis) Guard(ctx context.Context) (int, error) { return r.Setting(ctx, config.GuardSetting) }
 
-// SetGuard sets min-replicas-to-write. While the application is read-only, it keeps the value high enough to refuse all writes.
+// SetGuard sets min-replicas-to-write. If the application is read-only, SetGuard uses at least config.StartGuard, a value so high
+// that Redis refuses all writes.
 func (r Redis) SetGuard(ctx context.Context, guard int) error {
 	if guard < config.StartGuard {
 		if epoch, err := r.StandbyEpoch(ctx); err != nil {
@@ -167,8 +168,8 @@ func (r Redis) RaiseGuard(ctx context.Context, minimum int) error {
 	return r.SetGuard(ctx, minimum)
 }
 
-// SwapGuard sets min-replicas-to-write on a Redis that may be stalled, and returns the previous value. CONFIG GET and CONFIG SET
-// are sent in one pipeline. With two separate requests, a primary that recovers from its stall could accept writes in between.
+// SwapGuard sets min-replicas-to-write and returns the previous value. It is meant for a primary that may be stalled. It
+// pipelines CONFIG GET and CONFIG SET, so that the primary cannot accept writes between the two commands when it recovers.
 func (r Redis) SwapGuard(ctx context.Context, guard int) (former int, err error) {
 	get := Command{"CONFIG", "GET", config.GuardSetting}
 	replies, err := r.queryWithin(ctx, r.cluster.Limits.SlowReplyTimeout, get, ConfigSet(config.GuardSetting, guard))
@@ -195,7 +196,7 @@ func (r Redis) Demote(ctx context.Context, primary string) error {
 	}
 	if !info.IsReplica() || info.PrimaryHost != primary {
 		follow := Command{"REPLICAOF", primary, r.cluster.RedisPort}
-		// Send CLIENT PAUSE first, because a Redis that is over maxmemory accepts a transaction only while paused.
+		// Send CLIENT PAUSE first. Without the pause, Redis rejects the transaction if memory use exceeds maxmemory.
 		commands := []Command{Pause(r.cluster), {"MULTI"}, kill(NormalClients), kill(Subscribers), follow, {"EXEC"}}
 		replies, err := r.Query(ctx, commands...)
 		if err != nil {
@@ -211,16 +212,16 @@ func (r Redis) Demote(ctx context.Context, primary string) error {
 	return r.Resume(ctx)
 }
 
-// StepDown demotes an old primary after a failover, and sets its replica-priority to 0 so that Sentinel cannot promote it. Until
-// the old primary has resynced, its offset includes writes that no replica received. Sentinel prefers the highest offset, and
-// would otherwise choose this outdated Redis in the next failover.
+// StepDown demotes an old primary after a failover. It also sets replica-priority to 0, so that Sentinel cannot promote this
+// server again before it has resynced. The server's data is stale, but unreplicated writes may give it the highest replication
+// offset, and Sentinel prefers the highest offset.
 func (r Redis) StepDown(ctx context.Context, primary string) error {
 	demoteErr := r.Demote(ctx, primary)
 	return errlog.Join(demoteErr, r.SetPriority(ctx, config.NotEligible))
 }
 
-// TakeMasterRole runs REPLICAOF NO ONE. It is used when the primary unit's Redis has temporarily been a replica, either to follow
-// an external server or to receive a backup during a restore.
+// TakeMasterRole runs REPLICAOF NO ONE on the primary unit. That unit's Redis runs as a replica while it replicates from an
+// external server or receives a backup during a restore. TakeMasterRole makes it a master again afterwards.
 func (r Redis) TakeMasterRole(ctx context.Context) error {
 	return r.Do(ctx, Command{"REPLICAOF", "NO", "ONE"})
 }
@@ -272,7 +273,7 @@ func (r Redis) CloseAppClients(ctx context.Context) error {
 			return err
 		}
 		for _, each := range clients {
-			// A connection that has not authenticated yet may belong to an agent.
+			// Keep connections that have not authenticated yet, because they may belong to a pod agent.
 			if !each.IsNew() && !slices.Contains(r.cluster.SystemUsers, each.User) {
 				commands = append(commands, Command{"CLIENT", "KILL", "ID", each.ID})
 			}

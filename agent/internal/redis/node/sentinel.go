@@ -125,8 +125,8 @@ func querySentinel(ctx context.Context, c *config.Cluster, host string) sentinel
 	return sentinelReply{state, err}
 }
 
-// FindPrimary queries all Sentinels and returns the primary as soon as a majority agrees, without waiting for the remaining
-// replies. During a scale-down, either majority is enough: a majority of all units, or a majority of the units that stay.
+// FindPrimary queries all Sentinels and returns the primary as soon as a majority agrees. During a scale-down, it also accepts a
+// majority of only the remaining units.
 func FindPrimary(ctx context.Context, c *config.Cluster) (string, error) {
 	hosts := append(c.Others(c.Leaving...), c.Leaving...)
 	incoming := make(chan sentinelReply, len(hosts))

@@ -21,7 +21,7 @@ const (
 type ServiceProbe struct {
 	service Redis
 	former  string    // run ID of the old primary
-	since   time.Time // since when every probe has reached the new primary; zero if the last probe did not
+	since   time.Time // time when probes began to reach the new primary; reset to zero when a probe does not
 }
 
 // ProbeService returns a probe that detects when the primary Service stops routing to this Redis and reaches a new primary. It
@@ -55,9 +55,9 @@ func (p *ServiceProbe) reachesSuccessor(ctx context.Context, connections int) bo
 	return true
 }
 
-// RoutesOnlyToSuccessor reports whether the new primary is the Service's only endpoint, by opening 20 connections. If the old
-// primary were still an endpoint, all 20 would reach the new primary only once in a million tries. The connections are opened in
-// growing batches, so that the usual result, false, costs only a few connections.
+// RoutesOnlyToSuccessor reports whether the new primary is the Service's only endpoint. It opens 20 connections and checks that
+// all of them reach the new primary. The chance of a false positive is about one in a million. Most calls return false, so the
+// check starts with small batches and stops at the first batch that fails.
 func (p *ServiceProbe) RoutesOnlyToSuccessor(ctx context.Context) bool {
 	for _, connections := range []int{1, 3, 16} {
 		if !p.reachesSuccessor(ctx, connections) {
@@ -68,8 +68,8 @@ func (p *ServiceProbe) RoutesOnlyToSuccessor(ctx context.Context) bool {
 	return true
 }
 
-// HasSettled probes once, and reports whether the Service has routed to the new primary long enough for every node's kube-proxy
-// to catch up.
+// HasSettled reports whether the Service has routed to the new primary for at least serviceSettleTime. By then, kube-proxy should
+// have applied the change on every Kubernetes node. Each call opens one test connection.
 func (p *ServiceProbe) HasSettled(ctx context.Context) bool {
 	return p.reachesSuccessor(ctx, 1) && time.Since(p.since) >= serviceSettleTime
 }

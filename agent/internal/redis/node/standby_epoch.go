@@ -12,8 +12,8 @@ func (r Redis) StandbyEpoch(ctx context.Context) (config.StandbyEpoch, error) {
 	return config.StandbyEpoch(number), err
 }
 
-// RaiseStandbyEpoch sets the standby epoch (the count of switches between writable and read-only) on this Redis, but never lowers
-// it. The agent that runs next to this Redis then saves the epoch to its volume.
+// RaiseStandbyEpoch sets this server's standby epoch, unless the current value is already as high. The epoch counts the
+// application's switches between writable and read-only. The agent in the server's pod then saves the new value to disk.
 func (r Redis) RaiseStandbyEpoch(ctx context.Context, epoch config.StandbyEpoch) error {
 	known, err := r.StandbyEpoch(ctx)
 	if err != nil || known >= epoch {
@@ -28,8 +28,8 @@ func (r Redis) IsFenceRequested(ctx context.Context) (bool, error) {
 	if subscribed, err := r.subscribers(ctx, config.FenceChannel); err != nil || subscribed == 0 {
 		return false, err
 	}
-	// Count only recent connections of the standby's ACL user. Any other client could subscribe to the channel too, and the
-	// connection of a lost standby pod stays open for minutes.
+	// Check each subscriber's ACL user, because clients other than the standby could subscribe to the channel. Ignore old
+	// connections, because a connection stays open for minutes after its pod is lost.
 	clients, err := r.Clients(ctx, Subscribers)
 	for _, each := range clients {
 		if each.User == config.StandbyUser && each.Age <= r.cluster.Limits.LockTTL {

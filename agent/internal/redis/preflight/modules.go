@@ -24,9 +24,11 @@ type ModulesRequest struct {
 	LimitS  int      `json:"limitS"` // time limit for scanning all keys, in seconds
 }
 
-// CheckModulesOff checks whether modules can be removed safely. It returns the reason why a Redis with only the modules in
-// q.After could not load the primary's data, or "" if the data would load. Redis does not report which module owns a data type,
-// so the check copies one value of each module type into a temporary Redis.
+// CheckModulesOff checks whether Redis could load the primary's data with only the modules in q.After. It returns "" if so, and
+// the reason otherwise.
+//
+// Redis does not report which module owns a data type. The check therefore starts a temporary Redis server with those modules,
+// and tries to restore one value of each module-defined type.
 func CheckModulesOff(ctx context.Context, c *config.Cluster, q ModulesRequest) (reason string, err error) {
 	dir, err := newDir()
 	if err != nil {

@@ -18,7 +18,7 @@ type SettingsRequest struct {
 	Settings []Setting `json:"settings"`
 }
 
-// Setting is a Redis setting to validate. An empty Line asks for the setting's default value instead.
+// Setting is a Redis setting to validate. If Line is empty, CheckSettings only looks up the setting's default value.
 type Setting struct {
 	Name  string `json:"name"`
 	Value string `json:"value"`

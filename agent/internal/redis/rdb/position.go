@@ -10,7 +10,7 @@ const PositionBytes = 512
 
 // Position is the replication position at which an RDB file was created.
 type Position struct {
-	ReplID    string `json:"history"`  // empty if the file does not record it
+	ReplID    string `json:"history"`  // replication ID; empty if the file has none
 	Offset    int64  `json:"offset"`   // replication offset
 	Database  int64  `json:"database"` // database selected in the stream at Offset
 	CreatedAt int64  `json:"copied"`   // creation time, in Unix seconds

@@ -12,9 +12,9 @@ import (
 	"pod-agent/internal/redis/resp"
 )
 
-// The source's replication stream includes the hello messages of the source's Sentinels. The relay renames their Pub/Sub channel,
-// so that this application's Sentinels do not discover the source's. Both names have the same length, so replication offsets do
-// not change.
+// Sentinels discover each other through helloChannel, and Redis replicates the messages on that channel. When the agent relays
+// the stream of an external Redis server, it renames the channel. Otherwise this application's Sentinels would discover the
+// external Sentinels. Both names have the same length, so replication offsets do not change.
 const helloChannel, renamedChannel = config.HelloChannel, "__upstream__:hello"
 
 // Tail tracks the range of replication offsets relayed since the last write command. That range contains only commands that
@@ -47,8 +47,8 @@ func (t *Tail) advance(size int, mayWrite bool) {
 
 // forwardCommands copies a replication stream byte for byte, except that it renames the Sentinel hello channel.
 //
-// If the stream selects a database that the local Redis does not have, that SELECT is the last command forwarded. Redis would
-// otherwise apply the following writes to the wrong database. Redis counts the failed SELECT in INFO, like any other error.
+// Forwarding stops after a SELECT of a database that the local Redis does not have. Redis would otherwise apply later writes to
+// the wrong database. The SELECT itself is forwarded, so that the failure shows up in the error counts of INFO.
 func forwardCommands(to io.Writer, from io.Reader, databases int, tail *Tail) error {
 	output := bufio.NewWriterSize(to, bufferBytes)
 	input := bufio.NewReaderSize(flushingReader{from, output}, bufferBytes)
@@ -63,8 +63,8 @@ func forwardCommands(to io.Writer, from io.Reader, databases int, tail *Tail) er
 			continue
 		}
 		if isInTransaction {
-			// Inside MULTI, Redis has only queued the invalid SELECT. Discard the transaction and resend the SELECT alone, so
-			// that Redis records the error without running the transaction's other commands.
+			// The SELECT is out of range, but inside MULTI it is only queued and has not failed yet. Discard the transaction and
+			// resend the SELECT alone. Redis then records the error and runs none of the other queued commands.
 			if _, err := output.WriteString(resp.Encode("DISCARD") + resp.Encode("SELECT", strconv.Itoa(command.database))); err != nil {
 				return err
 			}
@@ -102,7 +102,7 @@ func forwardCommand(output *bufio.Writer, input *bufio.Reader) (command forwarde
 		if err != nil {
 			return command, err
 		}
-		// Peek only at the start of the argument. Nothing that is matched below is longer than Sentinel's hello channel name.
+		// The start of the argument is enough, because helloChannel is the longest string that the switch below looks for.
 		word, err := input.Peek(min(length, len(helloChannel)+1))
 		if err != nil {
 			return command, err

@@ -9,9 +9,9 @@ import (
 	"pod-agent/internal/redis/node"
 )
 
-// PrimaryLogin returns what the agent needs to act as a primary for the given replica: the password that the replica will send,
-// and a server TLS configuration (nil for plain text). The certificate is always the local Redis's, because this pod does not
-// have other units' certificate files.
+// PrimaryLogin returns the password and TLS configuration that the agent needs to accept a connection from the given replica. The
+// configuration is nil if replication does not use TLS. The agent presents the local Redis server's certificate, because it
+// cannot read the certificate files of other units.
 func PrimaryLogin(ctx context.Context, c *config.Cluster, replica node.Redis) (password string, _ *tls.Config, err error) {
 	settings, err := replica.Settings(ctx, "masterauth", "tls-replication")
 	if err != nil || settings["tls-replication"] != "yes" {

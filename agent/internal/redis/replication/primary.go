@@ -13,14 +13,15 @@ import (
 )
 
 const (
-	// StallTimeout is how long the agent, acting as a primary, waits for Redis to connect. A restore is also abandoned if its
-	// transfer makes no progress for this long, and Redis then keeps its old data.
+	// StallTimeout limits how long the agent waits for Redis to connect as a replica. It also limits how long the RDB transfer of
+	// a restore may stall. After a timeout, the restore is abandoned and Redis keeps its old data.
 	StallTimeout = 5 * time.Second
 
 	blockBytes = 1 << 20
 )
 
-// Source poses as a primary and sends an RDB file in a full sync. Serving the file from a real Redis would double the memory use.
+// Source acts as a primary and sends an RDB file to a replica as a full sync. The alternative, loading the file into a second
+// Redis server, would double the memory use.
 type Source struct {
 	Port      *net.TCPListener
 	File      *os.File // the RDB file; closed as soon as it is sent
@@ -45,7 +46,7 @@ func (s *Source) Serve(beforeLastBlock func() error) error {
 		if s.TLSConfig != nil {
 			connection = tls.Server(connection, s.TLSConfig)
 		}
-		// Any pod may connect, so ignore failed handshakes.
+		// An unrelated client may connect to this port. If the handshake fails, wait for the next connection.
 		if _, err := AcceptReplica(connection, s.Password); err == nil {
 			defer files.CloseQuietly(connection)
 			return s.send(connection, beforeLastBlock)
@@ -60,7 +61,8 @@ func (s *Source) send(connection net.Conn, beforeLastBlock func() error) error {
 	if err != nil {
 		return err
 	}
-	// Wait for Redis to disconnect when it becomes a primary again. Closing first could drop data in transit.
+	// Let Redis close the connection, because closing it here could drop data in transit. Redis disconnects when it is promoted
+	// back to primary.
 	_, _ = io.Copy(io.Discard, timedConnection{connection, s.Timeout})
 	return nil
 }

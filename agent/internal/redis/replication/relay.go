@@ -27,7 +27,8 @@ const (
 	maxInfoBytes           = 1 << 20
 )
 
-// Upstream is a connection to the source (the external Redis that this application replicates), with the agent acting as replica.
+// Upstream is the agent's replication connection to the source. The source is the external Redis server that this application
+// replicates from.
 type Upstream struct {
 	connection net.Conn
 	link       primaryLink
@@ -48,7 +49,8 @@ func Handshake(connection net.Conn, user, password, valkeyVersion string) (*Upst
 // IsErrorReply reports whether err is an error reply, as opposed to a connection failure.
 func IsErrorReply(err error) bool { return errors.As(err, new(errorReply)) }
 
-// Info runs INFO on this connection. Behind a load balancer, a new connection could reach a different server.
+// Info runs INFO on the source. It reuses the replication connection, because a load balancer could route a new connection to a
+// different server.
 func (u *Upstream) Info() (topology.Info, error) {
 	header, err := u.link.query("INFO")
 	if err != nil {
@@ -74,7 +76,8 @@ func (u *Upstream) CheckPermission() error {
 	return nil
 }
 
-// FullSyncCheck validates the first bytes of a full sync. If reading them failed, err is set and the check must return an error.
+// FullSyncCheck validates head, the first bytes of a full sync. The err argument is any error from reading those bytes. If err is
+// not nil, the check must fail.
 type FullSyncCheck func(head []byte, err error) error
 
 // Sample starts a full sync only to validate its header.
@@ -153,12 +156,12 @@ type Relay struct {
 	To   *Downstream
 	// CheckFullSync can reject a full sync before any of it is forwarded.
 	CheckFullSync FullSyncCheck
-	// HidesOffset reports whether the relay should send REPLCONF ACK 0 instead of the real offset for this replication ID. WAIT
-	// on the source then never counts the relay as a replica that has received a write.
+	// HidesOffset reports whether to hide the replication offset from the source, given the stream's replication ID. If so, the
+	// relay always sends REPLCONF ACK 0, so that WAIT on the source does not count this replica.
 	HidesOffset func(replID string) bool
 	// Databases is the number of databases of the local Redis.
 	Databases int
-	// Tail tracks the last relayed write across reconnects.
+	// Tail tracks the offsets relayed since the last write command. The same Tail is reused after a reconnect.
 	Tail *Tail
 
 	isFullSync      bool

@@ -10,7 +10,7 @@ import (
 
 func TestCopyUntilStopsAtMarker(t *testing.T) {
 	marker := strings.Repeat("0123456789", 4)
-	// The data may contain a prefix of the marker, or the whole marker anywhere but at the end of a read.
+	// The data contains the first bytes of the marker. copyUntil must not mistake them for the whole marker.
 	data := strings.Repeat("some data 0123456789 ", 30_000)
 	sources := map[string]io.Reader{
 		"at once":      strings.NewReader(data + marker),

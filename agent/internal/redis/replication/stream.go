@@ -41,7 +41,8 @@ func Continue(ctx context.Context, c *config.Cluster, from node.Redis, replID st
 	return s, nil
 }
 
-// StartBacklog requests an empty full sync, so that a Redis that has never had a replica creates its backlog.
+// StartBacklog makes Redis create its replication backlog. Redis does that only when the first replica syncs, so StartBacklog
+// requests a full sync with all data filtered out.
 func StartBacklog(ctx context.Context, c *config.Cluster, from node.Redis) error {
 	s, err := openStream(ctx, c, from, "capa", "eof", "rdb-only", "1", "rdb-filter-only", "")
 	if err != nil {

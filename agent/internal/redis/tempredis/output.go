@@ -11,9 +11,9 @@ import (
 )
 
 var (
-	// Warnings that a successful start also logs.
+	// Matches harmless warnings, which Redis logs even when it starts successfully.
 	routine = regexp.MustCompile(`(?i)warning|oO0Oo|version=|configuration loaded|server initialized|maximum number of open files`)
-	// Log lines that show that startup is progressing, so any earlier warning was not the cause of a failure.
+	// Matches log lines that report a successful startup step. A warning logged before such a line was not fatal.
 	progress      = regexp.MustCompile(`Server initialized|' loaded from|Ready to accept`)
 	moduleFailure = regexp.MustCompile(` # .*(?:[Mm]odule .* failed|module data)`)
 	// A rejected configuration line. The next line gives the reason.

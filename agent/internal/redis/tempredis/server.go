@@ -125,7 +125,7 @@ func (s *Server) Stop() (cause string) {
 }
 
 func (s *Server) kill() {
-	_ = s.process.Kill() // Fails only once the server has exited.
+	_ = s.process.Kill() // Kill fails only if the server has already exited.
 }
 
 // Failure stops the server and returns the most specific explanation of err. task is a verb phrase that completes the message "a
