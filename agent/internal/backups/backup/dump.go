@@ -131,7 +131,7 @@ func encrypted(to io.WriteCloser) (io.WriteCloser, error) {
 }
 
 // findDumpSource picks the Redis server to dump. A dump costs memory and time, so it prefers an in-sync replica, ideally the local
-// one. It falls back to the primary.
+// one. It uses the primary only if no replica responds at all.
 func findDumpSource(ctx context.Context, c *config.Cluster) (node.Redis, error) {
 	sentinel, sentinelErr := node.LocalSentinel(c).State(ctx)
 	primary := sentinel.Recorded

@@ -16,6 +16,7 @@ import (
 	"pod-agent/internal/backups/replay"
 	"pod-agent/internal/backups/segment"
 	"pod-agent/internal/config"
+	"pod-agent/internal/pod/image"
 	"pod-agent/internal/redis/rdb"
 	"pod-agent/internal/util/errlog"
 	"pod-agent/internal/util/files"
@@ -86,6 +87,9 @@ func receiveBase(c *config.Cluster, from io.Reader, path string, request Restore
 	return rdb.Server(c.Server).CheckReadable(origin)
 }
 
+// In a container with a lower memory limit, a second segment buffer might not fit beside the temporary Redis.
+const readAheadMinMemory = 1 << 30
+
 // playSegments reads all segments and applies the commands between the base backup and the target time.
 func playSegments(from *bufio.Reader, player *replay.Player, point Point) (err error) {
 	keys, err := Keys()
@@ -94,6 +98,8 @@ func playSegments(from *bufio.Reader, player *replay.Player, point Point) (err e
 	}
 	// With two buffers, the next segment is decompressed while Redis applies the previous segment.
 	commands, spare := new(spool.Buffer), new(spool.Buffer)
+	limit := image.MemoryLimit()
+	readsAhead := limit == 0 || limit >= readAheadMinMemory
 	var applying errgroup.Group
 	defer func() {
 		err = cmp.Or(applying.Wait(), err)
@@ -101,7 +107,7 @@ func playSegments(from *bufio.Reader, player *replay.Player, point Point) (err e
 		spare.Reset()
 	}()
 	var before *segment.Header
-	for ; ; commands, spare = spare, commands {
+	for {
 		line, err := from.ReadBytes('\n')
 		if err == io.EOF && len(line) == 0 && before != nil && before.To.TimeMS >= point.TimeMS {
 			return nil
@@ -124,6 +130,11 @@ func playSegments(from *bufio.Reader, player *replay.Player, point Point) (err e
 			return err
 		}
 		applying.Go(func() error { return player.Apply(next.Between(player.Offset, next.OffsetAt(point.TimeMS))) })
+		if readsAhead {
+			commands, spare = spare, commands
+		} else if err := applying.Wait(); err != nil {
+			return err
+		}
 		before = &next.Header
 	}
 }
