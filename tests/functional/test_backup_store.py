@@ -98,9 +98,10 @@ def test_payloads_are_signed_without_tls(fake):
     assert not any(map(is_unsigned, fake.requests))
 
 
-def test_parts_are_sent_again_with_signature_if_store_rejects_unsigned_payloads(fake, tmp_path):
+@pytest.mark.parametrize("rejection", [error_reply(403, "AccessDenied"), HANG_UP])
+def test_parts_are_signed_if_store_rejects_unsigned_payloads(fake, tmp_path, rejection):
     store = store_at(fake, tls_ca_chain=json.dumps([use_self_signed(fake, tmp_path)]))
-    fake.intercept = lambda each: error_reply(403, "AccessDenied") if is_unsigned(each) else None
+    fake.intercept = lambda each: rejection if is_unsigned(each) else None
     store.write(NAME, iter(BLOCKS))
     assert any(map(is_unsigned, fake.requests))
     assert b"".join(store.stream(NAME)) == b"".join(BLOCKS)

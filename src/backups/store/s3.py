@@ -199,25 +199,27 @@ class S3Bucket:
         path = f"{url.path}/{quote(key)}" if key else url.path or "/"
         request = HttpRequest(method, path, query or {}, headers, body)
 
-        def attempt() -> Response:
+        def attempt(signs_body: bool = True) -> Response:
             now = datetime.now(timezone.utc)
-            signs_body = self._signs_parts or "partNumber" not in request.query
             signed = signed_headers(
                 request, settings.access_key, settings.secret_key, self._region, now, signs_body
             )
             response = self._transport.send(
                 method, request.target, signed, body, silence_s or transport.SILENCE_S
             )
-            if not signs_body and response.status in (400, 403, 501):
-                # The store or a bucket policy may require signed payloads.
-                self._signs_parts = True
-                return attempt()
             # S3 sends the status 200 before it knows whether it can complete an upload.
             has_failed_late = method == "POST" and b"<Error>" in response.body
             if has_failed_late or (response.status >= 300 and response.status != accepted):
                 raise self._error(response)
             return response
 
+        if "partNumber" in request.query and not self._signs_parts:
+            try:
+                return attempt(signs_body=False)
+            except StoreError as e:
+                # The store or a bucket policy may require signed payloads.
+                logger.info("An unsigned part failed, so all parts are now signed: %s", e)
+                self._signs_parts = True
         return self._retries.run(attempt)
 
     def _error(self, response: Response) -> StoreError:
