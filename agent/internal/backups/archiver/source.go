@@ -49,9 +49,8 @@ func newSurvey(primary string, members []member) survey {
 	return s
 }
 
-// isServing reports whether the primary accepts client writes. A standby replicates from another deployment, so for a standby
-// isServing reports whether that replication link is up. While the result is false, the archiver waits: it neither starts a new
-// archive nor concludes that the stream is lost.
+// isServing reports whether the primary accepts client writes. For a standby, it reports whether the link to the source is up.
+// While the result is false, the archiver neither starts a new timeline nor concludes that the stream is lost.
 func (s *survey) isServing() bool {
 	info := &s.primary.info
 	if info.ReplicatesSource {

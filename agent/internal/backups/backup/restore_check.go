@@ -33,7 +33,7 @@ var (
 	transferMarker = regexp.MustCompile(`^[0-9a-f]{40}$`)
 )
 
-// CanRestore reads the start of a backup and returns an error if Restore would reject it.
+// CanRestore runs the checks that need only the start of a backup. Restore may still reject a backup that passes them.
 func CanRestore(ctx context.Context, c *config.Cluster, request RestoreRequest, from io.Reader) error {
 	if files.Exists(markFile) {
 		return errors.New("another restore is in progress")

@@ -151,8 +151,8 @@ func outcome(ctx context.Context, c *config.Cluster, cause error) (isCertain boo
 	case !c.Persists() && info.Offset < offsetLead:
 		return true, errors.New("Redis was restarted, and has no persistence")
 	}
-	// Report success only once a replica has the restored data. Until then, losing the primary's volume would bring the old data
-	// back.
+	// With several units, report success only once a replica has the restored data. Until then, losing the primary's volume
+	// would bring the old data back.
 	return guard.Eligibilities(ctx, c, info.OnlineReplicas(), primary.Host).Count(topology.Promotable) > 0 || c.IsSingleUnit(), nil
 }
 

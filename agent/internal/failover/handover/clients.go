@@ -28,7 +28,8 @@ type redirect struct {
 // Many clients retry only once. So before disconnecting them, it waits until the primary Service and the Sentinels point to the
 // new primary. It waits only for Sentinels on the responsive hosts at this stage, because a timeout would delay every client.
 //
-// It returns once no client is routed to the old primary, which can then be demoted without causing READONLY errors.
+// It then waits until no client is routed to the old primary, so that the demotion causes no READONLY errors. All waits share one
+// deadline, redirectLimit.
 func (h *Handover) redirectClients(ctx context.Context, primary string, responsive []string) {
 	service, err := h.redis.ProbeService(ctx)
 	errlog.Warn(err, "handover: the primary Service cannot be probed")

@@ -47,8 +47,8 @@ const (
 	// offset. A replica that received one more PING than the promoted replica would be ahead of it and need a full sync.
 	noPing = 1_000_000_000
 
-	// The handover requests the failover only when Sentinel's last INFO reply from the target is between these two ages. Sentinel
-	// sends INFO once a second, so the next INFO comes just after the promotion, and Sentinel detects the promotion at once.
+	// The handover tries to request the failover when Sentinel's last INFO reply from the target is between these two ages.
+	// Sentinel sends INFO once a second, so the next INFO comes just after the promotion and detects it at once.
 	minInfoAgeMS, maxInfoAgeMS = 650, 800
 )
 
@@ -77,8 +77,9 @@ func AllowPromotion(ctx context.Context, c *config.Cluster, host string) error {
 	return node.RedisAt(c, host).SetPriority(ctx, config.Eligible)
 }
 
-// Run tries each target until a handover succeeds. Low unit numbers come first, because a rolling update restarts them last.
-// Several attempts may be needed, because an update or a node drain can stop a pod that takes part in the failover.
+// Run tries the targets in order until a handover succeeds. Targets with the primary's Redis version come first. Within that
+// order, low unit numbers are preferred, because a rolling update restarts them last. Several attempts may be needed, because an
+// update or a node drain can stop a pod that takes part in the failover.
 //
 // The caller holds the handover lock and logs the error. Run ignores the cancellation of ctx, because stopping halfway would
 // leave writes blocked on the primary.
@@ -268,7 +269,7 @@ func (h *Handover) makeIneligible(ctx context.Context, host string) bool {
 }
 
 // restoreGuard raises the new primary's min-replicas-to-write to its number of online replicas, up to MinReplicas. It first waits
-// for the other candidates and the old primary to connect.
+// up to SyncTimeout for enough replicas to connect.
 func (h *Handover) restoreGuard(ctx context.Context, primary string) error {
 	c, redis, online := h.cluster, node.RedisAt(h.cluster, primary), 0
 	var err error

@@ -26,7 +26,7 @@ const (
 	surveyInterval = 500 * time.Millisecond
 )
 
-// controller runs the quorum protocol on this unit. Only the primary's agent sends requests; the others respond.
+// controller runs the quorum protocol on this unit. Only a primary runs elections; the other units respond.
 type controller struct {
 	unit     *Unit
 	cluster  *config.Cluster
@@ -120,8 +120,8 @@ func (k *controller) isProven(all responses) bool {
 	return all.votes().Prove(k.cluster.Host, k.existing())
 }
 
-// isAdvertised reports whether the Sentinels consider this unit the primary. Only then may this unit run an election. An election
-// run by any other unit would disconnect the replicas from the real primary.
+// isAdvertised reports whether the Sentinels consider this unit the primary. An election by any other unit would disconnect the
+// replicas from the real primary. A Redis that was just promoted, or started as the primary, skips this check in nextStep.
 func (k *controller) isAdvertised(ctx context.Context) bool {
 	return topology.IsUndisputed(k.cluster, node.QuerySentinels(ctx, k.cluster, k.cluster.Peers))
 }

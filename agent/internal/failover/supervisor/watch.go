@@ -21,7 +21,7 @@ import (
 // watcher supervises one Redis process.
 //
 // During startup, it gives a synced replica a non-zero replica-priority, and requests a failover if a primary loads slowly. It
-// lets a restarted primary accept writes once no Sentinel reports that primary down. It also enables the AOF if necessary.
+// lets a restarted primary accept writes once the Sentinels accept it; see isAccepted. It also enables the AOF if necessary.
 //
 // Afterwards, it cleans up interrupted handovers, fences a primary that is partitioned or cannot write to its volume, kills a
 // stalled primary that was replaced, and adjusts min-replicas-to-write to the number of units.

@@ -38,8 +38,8 @@ func (r Release) GuardsScripts() bool {
 	return r.isAtLeast(7) || r.isAtLeast(6, 2, 7) && !r.isAtLeast(6, 3)
 }
 
-// Image returns the official container image for this release series. If withModules is true, it returns the earliest compatible
-// image that includes modules.
+// Image returns the official container image for this release series. If withModules is true, it returns an image that includes
+// modules, which may belong to a later series.
 func (r Release) Image(withModules bool) string {
 	series := fmt.Sprintf("%d.%d", r.Version[0], r.Version[1])
 	switch isValkey := r.Server == "Valkey"; {

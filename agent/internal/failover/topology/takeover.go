@@ -24,8 +24,8 @@ const (
 )
 
 // EvaluateTarget decides whether the replica on host can take over as primary. source is the host of the current primary. The AOF
-// is not checked, because a replica gets a non-zero priority only once its AOF is complete. isStopping is called last because it
-// costs a network request.
+// is not checked, because a replica normally gets a non-zero priority only once its AOF is complete. isStopping is called last
+// because it costs a network request.
 func EvaluateTarget(host string, info Info, source string, sentinels []Sentinel, isStopping func() bool) Verdict {
 	own := slices.IndexFunc(sentinels, func(s Sentinel) bool { return s.Host == host })
 	switch {

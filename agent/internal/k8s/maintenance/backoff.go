@@ -22,7 +22,7 @@ type denialBackoff struct {
 }
 
 // try calls attempt and returns the result. After Kubernetes denies a request, try backs off: it skips the call and returns the
-// last error.
+// last error. Once retryDelays is used up, it retries only after the charm writes config.TrustSignal.
 func (p *denialBackoff) try(attempt func() error) error {
 	var signal time.Time
 	if info, err := os.Stat(config.TrustSignal); err == nil {

@@ -68,7 +68,8 @@ func (r rollout) next() int {
 // decide returns the desired update strategy of the StatefulSet.
 //
 // The highest-numbered pod may always be replaced, so that a rollback starts immediately. Each further pod waits until all pods
-// are healthy. If the next pod is itself unhealthy, the new revision may fix it, so only the refreshed pods need to be healthy.
+// respond and the refreshed pods are in sync. If the next pod is itself down, the new revision may fix it, so only the refreshed
+// pods are checked.
 func (r rollout) decide() strategy {
 	for _, pod := range r.pods {
 		if pod.isStranded {
@@ -112,8 +113,8 @@ func (r rollout) isPausedAfterFirst() bool { return r.pause == config.PauseFirst
 // During a refresh, any pod may be down, so the other agents may change the strategy too. They do not conflict: once one agent
 // has lowered the partition to the next pod, no agent raises it again for that pod.
 //
-// An agent in a refreshed pod acts only after another agent has raised the partition above 0. The reason is that the new agent
-// may be incompatible with the old charm revision.
+// An agent in a refreshed pod may be incompatible with the old charm revision. So it waits until another agent has raised the
+// partition above 0 or set OnDelete. The lowest-numbered unit does not wait for this.
 func (r rollout) mayChange(pod string, isLowest bool) bool {
 	at := slices.IndexFunc(r.pods, func(p podState) bool { return p.name == pod })
 	if at >= 0 && r.pods[at].isStranded {

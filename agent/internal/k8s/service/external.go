@@ -17,7 +17,7 @@ const pendingInterval = 2 * time.Second
 // ExternalReport tells the charm how clients outside the cluster reach the application.
 type ExternalReport struct {
 	ID         string   `json:"id"`       // ID of the config.External settings that this report refers to
-	IsKnown    bool     `json:"isKnown"`  // false if listing the Services failed; only Error is valid then
+	IsKnown    bool     `json:"isKnown"`  // false if the Services or their addresses could not be read
 	IsClosed   bool     `json:"isClosed"` // no charm-created Service is reachable from outside the cluster
 	Primary    []string `json:"primary"`  // addresses as HOST:PORT
 	Replicas   []string `json:"replicas"`

@@ -134,7 +134,7 @@ func reconnectToPrimary(ctx context.Context, c *config.Cluster, host, address, o
 	return errlog.Join(shortenErr, resetReplTimeout(ctx, c))
 }
 
-// resetReplTimeout restores the configured repl-timeout, retrying until Redis accepts it.
+// resetReplTimeout restores the configured repl-timeout. It retries for up to 50 s.
 func resetReplTimeout(ctx context.Context, c *config.Cluster) error {
 	return poll.Retry(50*time.Second, 500*time.Millisecond, func() error {
 		epoch, err := node.LocalRedis(c).StandbyEpoch(ctx)

@@ -273,7 +273,7 @@ func (r Redis) CloseAppClients(ctx context.Context) error {
 			return err
 		}
 		for _, each := range clients {
-			// Keep connections that have not authenticated yet, because they may belong to a pod agent.
+			// Keep new connections that have sent no command yet, because they may belong to a pod agent.
 			if !each.IsNew() && !slices.Contains(r.cluster.SystemUsers, each.User) {
 				commands = append(commands, Command{"CLIENT", "KILL", "ID", each.ID})
 			}

@@ -58,7 +58,7 @@ func (s Server) RDBChecker() string { return strings.TrimSuffix(string(s), "-ser
 func (s Server) AOFChecker() string { return strings.TrimSuffix(string(s), "-server") + "-check-aof" }
 
 // CanRead reports whether this server can load an RDB format. It runs redis-check-rdb or valkey-check-rdb on an RDB file of that
-// format with no keys. If the tool cannot be run, CanRead returns true.
+// format with no keys. If the tool is missing or the file cannot be written, CanRead returns true.
 //
 // valkey-check-rdb also accepts formats that the Valkey server rejects. It then prints "rdb-version-check relaxed", so that
 // output counts as a failure.

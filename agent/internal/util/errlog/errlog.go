@@ -18,8 +18,9 @@ type Log struct {
 	causes map[string][]string // logged causes, keyed by message and fields
 }
 
-// Record logs err, unless the operation has already logged the same error. A nil err means success, and clears the operation's
-// remembered errors. The message and fields identify the operation, so they must be the same for every attempt.
+// Record logs err, unless the operation has already logged the same root cause, or maxCauses different ones. A nil err means
+// success, and clears the remembered causes. The message and fields identify the operation, so they must be the same for every
+// attempt.
 func (l *Log) Record(err error, message string, fields ...any) {
 	step := fmt.Sprint(message, fields)
 	l.lock.Lock()
