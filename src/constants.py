@@ -62,9 +62,9 @@ FAILOVER_KEY = "last-failover"
 """The end time and downtime of the latest failover. In a unit databag, only failovers led by that
 unit's Sentinel count."""
 RESTORE_TEST_KEY = "last-restore-test"
-"""The result of the latest scheduled restore test (``RestoreTest``)."""
+"""The latest scheduled restore test (``RestoreTest``). Only in the application databag."""
 RESTORE_TESTS_SINCE_KEY = "restore-tests-since"
-"""The Unix time at which ``backup-verify-schedule`` was turned on."""
+"""Unix time at which ``backup-verify-schedule`` was set. Only in the application databag."""
 BACKUP_KEY = "last-backup"
 """The last successful and the last failed backup (``BackupRecord``). A unit databag covers that
 unit's backups, and the application databag covers all units."""
@@ -114,7 +114,8 @@ WAKE_SERVICE = "wake"
 """Pebble service that triggers hooks by sending notices. It runs as root, because some Juju
 versions ignore the notices of other users."""
 LINGER_SERVICE = "linger"
-"""Pebble service that keeps Pebble running until the last hook of a terminating pod has ended."""
+"""Pebble service that keeps Pebble running in a terminating pod until Juju's unit agent exits, for
+at most 22 s."""
 
 REDIS_PORT = 6379
 SENTINEL_PORT = 26379
@@ -215,7 +216,7 @@ TRUST_SIGNAL = f"{CONFIG_DIR}/trust-signal"
 """The charm writes this file when ``juju trust`` may have been run. The pod agent then retries the
 Kubernetes requests that were forbidden."""
 SERVICE_REPORT = f"{CONFIG_DIR}/service.json"
-"""The pod agent's report on the primary Service (``ServiceReport``)."""
+"""The pod agent's report on the primary Service and the external Services (``ServiceView``)."""
 REPLICAOF_REPORT = f"{LIVE_DIR}/replicaof.json"
 """The pod agent's report of the last manual ``REPLICAOF`` on the primary."""
 SENTINEL_SERVES = f"{LIVE_DIR}/sentinel-serves"
@@ -233,7 +234,7 @@ ENDED = f"{LIVE_DIR}/ended"
 """A file with the Redis server's last output, written when the server is in a crash loop."""
 FAILOVER = f"{LIVE_DIR}/failover"
 """A file about the last failover led by this unit's Sentinel. It contains the Unix time at which
-the failover ended, and the primary's downtime in milliseconds."""
+the replica was promoted, and the primary's downtime in milliseconds."""
 SNAPSHOT = "dump.rdb"
 DATABASES = 16
 """Redis's default number of databases."""

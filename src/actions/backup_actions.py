@@ -87,7 +87,7 @@ class BackupActions(ops.Object):
         report = backup_process.reports()[-1]
         is_late = report.state in (JobState.DONE, JobState.LOADS)
         if not is_late:
-            # The job cannot handle SIGTERM while it is blocked on an unresponsive store.
+            # The job may not react to SIGTERM while it is blocked on an unresponsive store.
             JOB.signal(signal.SIGKILL)
             JOB.wait(WAIT_S)
             if not report.has_ended:

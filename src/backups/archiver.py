@@ -3,9 +3,9 @@
 
 """The continuous backup process, which uploads segments of the replication stream.
 
-The process reads a ``JobRequest`` from stdin and runs until a hook kills it. It has one thread for
-each of four tasks: reading segments from the pod agent, uploading segments, checking that a base
-backup exists, and receiving new credentials and encryption keys.
+The process reads a ``JobRequest`` from stdin. It runs until a hook kills it, or until a newly
+configured store turns out to have a different stream. Its four threads read segments from the pod
+agent, upload them, check that a base backup exists, and receive new credentials and keys.
 """
 
 import collections

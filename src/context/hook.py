@@ -71,7 +71,7 @@ class Hook:
     credentials: Credentials | None = None
     """The credentials at the start of the hook.
 
-    Changes to the credentials take effect only after the hook has succeeded.
+    If this hook updates the secret, the new credentials are in ``credentials_written``.
     """
     credentials_written: Credentials | None = None
     failed_handover: FailedHandover | None = None

@@ -31,8 +31,8 @@ class Requeue(Step):
 LOCAL_REASONS = frozenset(
     {messages.WHY_NO_ANSWER, messages.LOADING, messages.WHY_NOT_SERVING, messages.WHY_NOT_COMPLETE}
 )
-"""Reasons to wait that concern only this pod. The pod agent watches these conditions, and triggers
-a hook as soon as they clear."""
+"""Reasons to wait that concern only this pod. The pod agent polls the local Redis and Sentinel,
+and triggers a hook early if they recover."""
 
 
 @dataclass(frozen=True)

@@ -30,7 +30,7 @@ class Switchover:
 
 @dataclass(frozen=True)
 class Overview:
-    """A read-only action that queries all units."""
+    """An action that needs the state of all units."""
 
 
 Trigger = Routine | Departure | Stop | Switchover | Overview

@@ -21,8 +21,8 @@ from decisions import backup_progress, restore_tests
 
 BASE_RETRY_S = 60.0
 _STATUS_LIMIT_S = 24 * 3600
-"""The maximum age of a restore status file. An older file is ignored, so that an abandoned restore
-cannot delay scheduled backups."""
+"""A new pod ignores the status file of a restore that began longer ago than this, so that an
+abandoned restore cannot delay scheduled backups."""
 _INITIAL_PAUSE_S, _PAUSE_S = 10, 60
 """Intervals between progress updates of a job: during its first minute, and afterwards."""
 _SOURCE_PAUSE_S = 30

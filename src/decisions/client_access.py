@@ -249,7 +249,7 @@ def _keeps_password(state: ClusterState, user: User, published_version: int) -> 
 
 
 def _create_on_peers(state: ClusterState, steps: list[Step]) -> Iterator[Step]:
-    """Create ACL users on every server before ``steps`` give their credentials to clients."""
+    """Create ACL users on the reachable servers before ``steps`` share their credentials."""
     credentials = password_rotation.for_clients(state)
     assert credentials is not None
     names = {step.user for step in steps if isinstance(step, ShareCredentials)}

@@ -5,8 +5,8 @@
 
 Options are validated individually, and an invalid one keeps its last value. The resulting mix of
 old and new values may lack a protection that the operator intended. So while any option is
-invalid, the charm does not create or change external Services, disable TLS while such Services
-exist, or enable anonymous access.
+invalid, the charm does not create external Services or change their type or annotations. Nor does
+it disable TLS while such Services exist, or enable anonymous access.
 """
 
 from core.state import ClusterState

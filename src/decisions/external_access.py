@@ -8,7 +8,8 @@ other. The leader enables external access only when every unit requires a passwo
 anonymous access only after its pod agent has reported that the external Services are gone.
 
 The Service type, the annotations and whether replicas are exposed are stored as one value in the
-peer databag. So they change together, once ``exposure_gate`` allows it.
+peer databag. They change together, once ``exposure_gate`` allows it. Closing a Service does not
+wait for that.
 """
 
 from collections.abc import Iterator

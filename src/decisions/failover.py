@@ -25,7 +25,7 @@ from decisions.health import down_ms, is_primary, knows_latest_epoch
 REVIVE_AFTER_MS = 60_000
 """How long to wait for a lost primary's pod to return."""
 DEPARTURE_TIMEOUT_S = 600
-"""How long a departing unit waits while all remaining units are unreachable."""
+"""How long a departing unit waits while no handover seems possible."""
 
 
 def leader_steps(state: ClusterState) -> Iterator[s.Step]:

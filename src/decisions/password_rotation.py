@@ -368,8 +368,8 @@ def for_clients(state: ClusterState) -> Credentials | None:
     """Return the passwords to give to clients.
 
     If this hook has updated the credentials secret, return the new content, so that clients need
-    not wait for the next hook. But return the previous content if some unit has yet to apply it.
-    When that unit catches up, it will delete any ACL user that exists only in the new content.
+    not wait for the next hook. But return the old content if a unit is departing or has yet to
+    apply the old content. Applying it would delete the ACL users that only the new content has.
     """
     if state.passwords.written is None or hosts_behind(state):
         return state.credentials
@@ -377,7 +377,7 @@ def for_clients(state: ClusterState) -> Credentials | None:
 
 
 def create_user_steps(state: ClusterState, since: Mapping[str, int]) -> Iterator[Step]:
-    """Create users on all nodes before their clients get the passwords.
+    """Create users on the reachable nodes before their clients get the passwords.
 
     ``since`` maps each Redis ACL name to the ``Credentials.serial`` that added the user.
     """

@@ -151,7 +151,7 @@ def _update_archiver(_: backups.UpdateArchiver, hook: Hook, __: ClusterState) ->
 
 
 def _stop_archiver(*_: object) -> None:
-    """Kill the archiver. The next archiver rereads from Redis any writes not yet uploaded."""
+    """Kill the archiver. The next one rereads unsent writes if Redis's backlog still has them."""
     ARCHIVER.signal(signal.SIGKILL)
     ARCHIVER.wait(_EXIT_LIMIT_S)
     if ARCHIVER.runs():

@@ -375,7 +375,7 @@ def _with_reports(hook: Hook, state: ClusterState) -> ClusterState:
 
 def _with_quorum_report(hook: Hook, state: ClusterState) -> ClusterState:
     view, primary = state.failover_quorum, primary_of(state)
-    # ``queried_all`` is true on the leader, on a fenced primary and in actions.
+    # ``queried_all`` is true on the leader, on a fenced primary and in actions such as ``status``.
     if not (view.activation and state.queried_all and state.pod.redis.current) or primary is None:
         return state
     try:

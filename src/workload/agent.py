@@ -3,9 +3,9 @@
 
 """The hooks' interface to the pod agent: its commands and report files.
 
-The charm accesses files on the volume and in LIVE_DIR through pod agent commands that run as the
-Redis user. Using Pebble's file API would be unsafe: Pebble runs as root, and would follow any
-symlink that the Redis user has placed there.
+The charm writes files on the volume and in LIVE_DIR through pod agent commands that run as the
+Redis user. Pebble runs as root, and would follow any symlink that the Redis user has placed there.
+Report files are read through Pebble, so their content must not be trusted.
 """
 
 import io
@@ -231,10 +231,10 @@ class PodAgent:
         """Ask the pod agent to send a Pebble notice after a delay. The notice triggers a hook.
 
         Args:
-            units: replaces the delay with a condition. The pod agent waits until the local Redis
-                server is in sync and the local Sentinel knows this many units.
-            again: whether a notice also triggered the current hook. If so, the delay equals the
-                duration of the last hook.
+            units: if given, the pod agent polls this pod. It sends the notice once Redis serves
+                and Sentinel knows this many units, when their state changes, or within 30 s.
+            again: whether a notice also triggered the current hook. If so, a slow hook can
+                lengthen the delay.
         """
         if units is not None:
             self._commands.order("wake-later", "here", str(units))

@@ -121,7 +121,7 @@ def unsupported_data(text: str) -> UnsupportedData | None:
 
 
 def service(text: str) -> ServiceView:
-    """Parse the pod agent's report on the Kubernetes Services (Go type ``ServiceReport``)."""
+    """Parse the pod agent's report on the Kubernetes Services (Go type ``service.reportFile``)."""
     if not text:
         return ServiceView()
     report = _Report(text)

@@ -150,7 +150,7 @@ class BackupAgent:
         """Yield new segments of the replication stream, and status messages from the pod agent.
 
         ``latest`` lists the segments already received, oldest first. The stream resumes after
-        them.
+        them if possible. Otherwise a new timeline starts.
         """
         with self._exchange("record", keys) as exchange:
             exchange.send([_record_order(latest)])

@@ -73,8 +73,8 @@ class Workload:
             services = client.get_services()
             plan = client.get_plan()
             running = frozenset(s.name for s in services if s.is_running())
-            # On shutdown, Pebble stops WAKE_SERVICE first. If that service is still running, the
-            # pod is not stopping, and there is no need to look for STOPPING_MARKER.
+            # On shutdown, Pebble stops WAKE_SERVICE at once. So look for STOPPING_MARKER only if
+            # that service is not running. This saves a request in most hooks.
             has_no_wake = c.WAKE_SERVICE in plan.services.keys() - running
             is_stopping = has_no_wake and self._container.exists(c.STOPPING_MARKER)
         except (pebble.Error, OSError) as e:

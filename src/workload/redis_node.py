@@ -239,7 +239,7 @@ def _follows_source(info: Mapping[str, Any]) -> bool:
 
 
 def _slow_write_ms(latest: Iterable[Any], now_s: int) -> int:
-    """Return the duration of the slowest recent AOF write, or 0 if none was slow."""
+    """Return the duration of a recent slow AOF write, or 0 if none was slow."""
     recent = (each for each in latest if now_s - int(each[1]) < c.RECENT_S)
     return max((int(ms) for name, _, ms, *_ in recent if name.startswith("aof-write")), default=0)
 

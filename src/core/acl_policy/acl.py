@@ -340,7 +340,7 @@ class Credentials:
 #
 # A user may access the keys and channels under its prefix. A user without a prefix may also run
 # KEYS, FLUSHDB and CLIENT LIST, because caches and job queues use these commands. Functions and
-# cached scripts are shared by all clients, so no client may change them.
+# cached scripts are shared by all clients, so no client may run FUNCTION or SCRIPT FLUSH.
 #
 # Redis ACLs cannot deny individual channels. So clients get patterns that match every channel
 # except the internal channels of Sentinel and the charm. PSUBSCRIBE needs access to all channels,

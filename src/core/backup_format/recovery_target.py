@@ -86,7 +86,7 @@ def _owner(period: RecoveryWindow) -> tuple[str, str]:
 def _latest(periods: Sequence[RecoveryWindow], lost_ms: int | None) -> RecoveryWindow:
     # At ``lost_ms``, the application lost all data and restarted empty. That restart opened a new
     # recovery window without the old data, so prefer the earlier windows. The exception is when a
-    # second window has opened since then: this means that the data has already been restored.
+    # second window has opened since then: the data has probably been restored already.
     earlier = [each for each in periods if lost_ms is not None and each.from_ms < lost_ms]
     if earlier and len(periods) - len(earlier) == 1:
         periods = earlier

@@ -171,7 +171,7 @@ def _primary_name(text: str) -> str | None:
 class Option:
     check: Callable[[str], str | None] | None = None
     """A validator that returns the normalised value, or None for an invalid value. Options without
-    a validator are left for Juju or Redis to validate."""
+    a validator are checked by Juju, or where the charm uses them."""
     valid_values: str = ""
     """Describes the valid values in the status message."""
     setting: str = ""

@@ -161,7 +161,7 @@ class VolumeJobState:
     """The name of a backup that has started and not finished."""
     restore: RestoreStatus | None = None
     has_incoming: bool = False
-    """The pod agent has received a backup to restore."""
+    """The file ``RESTORE_INCOMING`` exists. It may still be empty or incomplete."""
 
 
 @dataclass(frozen=True)
@@ -214,8 +214,8 @@ class ArchiverView:
 @dataclass(frozen=True)
 class BackupsView:
     is_wanted: bool = False
-    """Backups are in use: an object store is related, or ``backup-schedule`` or
-    ``continuous-backup`` is set."""
+    """Backups are in use: an object store is related, or ``backup-schedule``,
+    ``backup-verify-schedule`` or ``continuous-backup`` is set."""
     problem: str | None = None
     """A configuration error that blocks all backups."""
     is_store_awaited: bool = False

@@ -119,8 +119,8 @@ class ExposureRecord:
     not store annotations, wrote this record."""
     is_primary_only: bool = False
     needs_tls: bool = False
-    """TLS was on when the Services were exposed. While this flag is set, Redis keeps TLS on even
-    if ``enable-tls`` is false."""
+    """TLS has been on while the Services were exposed. While this flag is set, Redis keeps TLS on
+    even if ``enable-tls`` is false."""
 
     @property
     def may_be_open(self) -> bool:

@@ -60,7 +60,8 @@ class QuorumView:
     recorded: Activation = Activation()
     report: QuorumReport | None = None
     is_refreshing: bool = False
-    """A charm refresh is in progress: some units run a different revision than this unit."""
+    """This unit's charm digest differs from the one in the application databag, as in a
+    refresh."""
 
     @property
     def activation(self) -> int:

@@ -49,7 +49,7 @@ class RedisView:
     persists: bool = True
     """The last AOF write succeeded."""
     slow_write_ms: int = 0
-    """The duration of the slowest recent AOF write, or 0 if none was slow."""
+    """The duration of a recent slow AOF write, or 0 if none was slow."""
     aof_enabled: bool = True
     is_rewriting_aof: bool = False
     """An AOF rewrite is running or scheduled. After a full sync, the AOF is incomplete until the
