@@ -137,8 +137,8 @@ class TlsRecord:
     restart: bool = False
     """Sentinel needs a restart, and the unit requests the restart lock."""
     connections: Mode | None = None
-    """Whether the open connections to Redis use TLS. When TLS is turned on or off, this value
-    changes only after the old connections are closed. None means plain text."""
+    """The mode of the open connections to Redis. When TLS is turned on or off, this value
+    changes only after the old connections are closed. None counts as ``Mode.PLAIN``."""
     expires: float = 0.0
     """The certificate's expiry, as Unix time."""
 

@@ -21,7 +21,7 @@ const (
 	Now         When = "now"
 	Soon        When = "soon"  // in one second; coalesced with any notice that is already scheduled
 	Later       When = "later" // after a delay
-	Again       When = "again" // after a delay equal to the last hook's duration
+	Again       When = "again" // like Later, but a slow hook lengthens the delay
 	OnceHealthy When = "here"  // once this pod is healthy
 )
 

@@ -39,7 +39,7 @@ type scheduler struct {
 	due         time.Time // time of the next notice; zero if none is requested
 	lastNotice  time.Time
 	lastRequest time.Time // time of the last request from a hook
-	hooks       int       // number of requests from hooks; reset after a minute without any
+	hooks       int       // number of notices that hooks have requested; reset after a minute without any
 	units       int       // number of units that the health check expects; 0 disables the check
 	baseline    string    // state of the pod when polling began
 }
