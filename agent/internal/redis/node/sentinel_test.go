@@ -76,8 +76,10 @@ func TestFindPrimarySkipsUnresponsiveSentinel(t *testing.T) {
 	if named, err := FindPrimary(t.Context(), cluster); err != nil || named != hosts[2] {
 		t.Errorf("FindPrimary = %q, %v", named, err)
 	}
-	cluster.Peers, cluster.Leaving = hosts[:2], hosts[2:]
-	if named, err := FindPrimary(t.Context(), cluster); err != nil || named != hosts[2] {
+	// Change a copy, because the request to the unresponsive Sentinel still reads the original.
+	shrinking := *cluster
+	shrinking.Peers, shrinking.Leaving = hosts[:2], hosts[2:]
+	if named, err := FindPrimary(t.Context(), &shrinking); err != nil || named != hosts[2] {
 		t.Errorf("with a departing unit, FindPrimary = %q, %v", named, err)
 	}
 	if took := time.Since(started); took > 15*time.Second {
