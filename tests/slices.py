@@ -1,7 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""The pytest option ``--slice``, with which each CI run takes a part of the long tests."""
+"""The pytest option ``--slice``, which runs one part of the long tests."""
 
 import time
 from collections.abc import Sequence
