@@ -86,9 +86,9 @@ def test_only_application_cas_are_trusted(
     charm.parent.mkdir()
     charm.write_text(
         f"#!{sys.executable}\nimport sys\nsys.path += {sys.path}\n"
-        "from tests.functional.test_tls_trust import Authority, node\n"
+        "from tests.functional.test_tls_trust import CertificateAuthority, node\n"
         # Pass the host, because the subprocess reserves a different address block.
-        f"node(Authority('another').pem, host={HOST!r}).view()\n"
+        f"node(CertificateAuthority('another').pem, host={HOST!r}).view()\n"
     )
     charm.chmod(0o755)
     env = {**os.environ, "SSL_CERT_FILE": str(system)}
