@@ -81,7 +81,10 @@ parts:
       sed -i '$a __path__.append(__path__[0].replace("packages.zip/", ""))' cryptography/hazmat/bindings/__init__.py
       sed -i '1i __path__.append(__path__[0].replace("packages.zip/", ""))' yaml/__init__.py
       cd ..
-      # Keep the charm's own source, for tracebacks and for debugging in a pod. Dependencies keep only bytecode.
+      # An __init__.py of up to 512 bytes has only a docstring, so its bytecode is enough.
+      find src -name __init__.py -size -513c -exec python3 -m compileall -q --invalidation-mode unchecked-hash -b {} +
+      find src -name __init__.py -size -513c -delete
+      # Keep the charm's other source, for tracebacks and for debugging in a pod. Dependencies keep only bytecode.
       python3 -m compileall -q --invalidation-mode checked-hash src
       python3 -m compileall -q --invalidation-mode unchecked-hash -b venv
       find venv -name "*.py" -delete

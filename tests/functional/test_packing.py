@@ -5,6 +5,7 @@
 
 from __future__ import annotations
 
+import ast
 import os
 import re
 import shutil
@@ -136,10 +137,16 @@ def _checkers() -> list[linters.BaseChecker]:
     return [checker() for checker in linters.CHECKERS]
 
 
+def is_empty_init(path: Path) -> bool:
+    """Return whether a file is an ``__init__.py`` with only a docstring."""
+    return path.name == "__init__.py" and len(ast.parse((ROOT / path).read_text()).body) == 1
+
+
 def test_every_charm_file_is_primed(packed: Packed, checkout: Path):
     for name in ("src", "templates"):
         files = {p.relative_to(checkout) for p in (checkout / name).rglob("*") if p.is_file()}
-        assert [path for path in sorted(files) if not (packed.charm / path).exists()] == []
+        shipped = [path.with_suffix(".pyc") if is_empty_init(path) else path for path in files]
+        assert [path for path in shipped if not (packed.charm / path).exists()] == []
     # lib/ holds the library for client charms; this charm does not import it.
     left_out = {"lab", "lib", "trials", "tests", "docs", "scripts", ".git"}
     assert left_out.isdisjoint(path.name for path in packed.charm.iterdir())
