@@ -31,7 +31,7 @@ class Manifest(Origin):
 
     backup_id: str = ""
     made_by: str = ""
-    """What started the backup, as a ``Work`` value such as ``schedule`` or ``create-backup``."""
+    """The backup's trigger, as a ``Work`` value such as ``schedule`` or ``create-backup``."""
     bytes: int | None = None
     sha256: str = ""
     keys: int | None = None

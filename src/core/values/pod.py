@@ -69,7 +69,7 @@ class UndoneReplicaOf:
 
 @dataclass(frozen=True)
 class Image:
-    """What the charm found in a container's image. A name is empty if the item is missing."""
+    """The result of inspecting a container's image. A name is empty if the item is missing."""
 
     server: str = ""
     user: str = ""
