@@ -21,6 +21,7 @@ from tests.functional.helpers.pod_agent import (
     clear_log,
     delay_next_load,
     fill,
+    handover_lock,
     is_up,
     remove_load_delay,
     start_single,
@@ -239,6 +240,26 @@ def test_rogue_primary_is_demoted_to_replica_of_elected_primary(real_cluster: Re
     wait_until(
         lambda: node.redis.view().primary_host == real_cluster.primary, "the node is demoted"
     )
+
+
+@pytest.mark.parametrize(
+    "fence",
+    [(c.MAX_LAG_SETTING, 0), ("min-replicas-to-write", c.FAILOVER_GUARD)],
+    ids=["handover", "failover"],
+)
+def test_promoted_replica_does_not_step_down_to_primary_that_it_replaces(
+    real_cluster: RealCluster, fence: tuple[str, int]
+):
+    """No Sentinel reports the promotion, as when the one that runs the failover is stalled."""
+    old, new = real_cluster.primary_node, real_cluster.nodes[real_cluster.replicas[0]]
+    with handover_lock(old):
+        old.wait_for_check()
+        old.client().config_set(*fence)
+        new.client().replicaof("NO", "ONE")
+        new.wait_for_check()
+        assert "this Redis replicates from it" not in new.log("redis")
+    wait_until(lambda: new.redis.view().primary_host == old.host, "the promotion is undone")
+    wait_until(lambda: write_guard(old) == 1, "writes are accepted again")
 
 
 def test_fenced_stale_primary_is_demoted_by_its_agent(

@@ -268,11 +268,14 @@ func (w *watcher) killIfReplaced(ctx context.Context, askedAt time.Time) {
 
 // servingSuccessor returns the primary that the Sentinels report. isReplaced is true only if that primary is another unit and
 // confirms its role when asked.
+//
+// A primary that is being replaced is no successor. At first only the Sentinel that runs a failover knows of it. If that Sentinel
+// misses a request, the others still name the old primary, and stepping down would lose the new primary's writes.
 func (w *watcher) servingSuccessor(ctx context.Context) (host string, isReplaced bool) {
 	c := w.cluster
 	if node.LocalSentinel(c).Advertises(ctx, c.Host) {
 		return "", false
 	}
 	host, isReplaced = topology.Successor(c, node.QuerySentinels(ctx, c, c.Peers))
-	return host, isReplaced && node.RedisAt(c, host).IsPrimary(ctx)
+	return host, isReplaced && node.RedisAt(c, host).RemainsPrimary(ctx)
 }
