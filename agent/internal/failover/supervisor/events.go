@@ -90,11 +90,15 @@ func fenceDuringFailover(ctx context.Context, c *config.Cluster, host string) {
 const failoverSinceFile = config.LiveDir + "failover-since"
 
 func recordLastReply(ctx context.Context, c *config.Cluster) error {
-	state, err := node.LocalSentinel(c).State(ctx)
+	askedAt := time.Now()
+	// Sentinel syncs its configuration file at the start of a failover, so it may be slow to reply.
+	patient := *c
+	patient.Limits.ReplyTimeout = config.SentinelWait
+	state, err := node.LocalSentinel(&patient).State(ctx)
 	if err != nil {
 		return err
 	}
-	sinceMS := time.Now().UnixMilli() - int64(state.PongAgeMS)
+	sinceMS := min(askedAt.UnixMilli(), time.Now().UnixMilli()-int64(state.PongAgeMS))
 	return files.WriteAtomic(failoverSinceFile, strconv.FormatInt(sinceMS, 10))
 }
 
