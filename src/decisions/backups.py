@@ -15,9 +15,9 @@ import constants as c
 import messages
 from core.parsers import schedule
 from core.state import ClusterState
-from core.steps import Step
+from core.steps import Step, WriteFiles
 from core.values.backups import BackupsView, JobState, Report, RestorePhase, Work, name_at, time_of
-from decisions import backup_progress, restore_tests
+from decisions import backup_progress, bootstrap, restore_tests
 
 BASE_RETRY_S = 60.0
 _STATUS_LIMIT_S = 24 * 3600
@@ -196,13 +196,9 @@ def _next_start_s(state: ClusterState) -> float:
     return min(due_s, latest.retry_s)
 
 
-def _is_set_up(state: ClusterState) -> bool:
-    return state.pod.redis.current and state.pod.sentinel.current
-
-
 def _has_source(state: ClusterState) -> bool:
     """Whether a Redis is available to back up. False in a new pod and during a failover."""
-    if not _is_set_up(state) or state.own_sentinel is None:
+    if not (state.pod.redis.current and state.pod.sentinel.current) or state.own_sentinel is None:
         return False
     replicas = [each for each in state.redis.values() if not each.is_primary]
     if replicas or any(map(state.is_loading, state.planned)):
@@ -275,7 +271,8 @@ def _archiver_steps(state: ClusterState) -> Iterator[Step]:
         return
     if archiver.runs:
         yield UpdateArchiver()
-    elif _is_set_up(state):
+    elif state.pod.sentinel.current or WriteFiles(c.SENTINEL) in bootstrap.workload_steps(state):
+        # Start in the plan that writes the files, since a slow hook has no time for another.
         yield StartArchiver()
 
 

@@ -20,6 +20,7 @@ from core.values.backups import ArchiverReport, Work
 from tests.unit.support.juju import Juju
 from tests.unit.support.stores import KEYS, S3, FakeJobs, failed, relate
 from workload import backup_process
+from workload.agent import PodAgent
 from workload.backup_process import ARCHIVER
 
 
@@ -56,6 +57,14 @@ def test_archiver_gets_new_credentials_without_restart(juju, archivers, monkeypa
         juju.update_status(0)
     assert [json.loads(each)["store"]["info"]["secret-key"] for each in sent] == ["another"]
     assert [each.poll() for each in archivers] == [None]
+
+
+def test_archiver_starts_in_slow_hook_that_also_writes_files(juju: Juju, archivers, monkeypatch):
+    monkeypatch.setattr(c, "HOOK_BUDGET_S", -1.0)
+    monkeypatch.setattr(PodAgent, "is_installed", lambda _: True)
+    juju.update_status(0)
+    assert juju.agent_config(0, c.SENTINEL)["continuousBackup"]
+    assert len(archivers) == 1
 
 
 def test_dead_archiver_is_restarted(juju: Juju, archivers):
