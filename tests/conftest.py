@@ -4,6 +4,7 @@
 """Order, parallelism and time limits of all test runs."""
 
 import gc
+import statistics
 import subprocess
 import sys
 import time
@@ -31,7 +32,8 @@ pytest.register_assert_rewrite(
 LAB = "tests/lab/"
 UNIT = "tests/unit/"
 BARRIER = pytest.StashKey[Barrier]()
-SLOW_STARTUP_S = 0.3
+WORKERS = ((0.1, 5), (0.4, 3))
+"""The number of xdist workers, by the longest time that Python may take to start; otherwise 2."""
 
 
 def pytest_addoption(parser: pytest.Parser) -> None:
@@ -43,11 +45,12 @@ def pytest_xdist_auto_num_workers() -> int:
 
     Tests mostly wait, so five fit. A slow machine is CPU-bound, and more workers cause timeouts.
     """
-    return 5 if min(_python_startup_s() for _ in range(3)) < SLOW_STARTUP_S else 2
+    startup_s = statistics.median(_python_startup_s() for _ in range(5))
+    return next((workers for limit_s, workers in WORKERS if startup_s < limit_s), 2)
 
 
 def _python_startup_s() -> float:
-    """Measure the start of a Python process: 0.1 s on a fast machine, 0.8 s on a slow one."""
+    """Measure the start of a Python process, which is also the main cost of a hook."""
     begun_s = time.perf_counter()
     subprocess.run([sys.executable, "-c", "import asyncio, ssl"], check=True)
     return time.perf_counter() - begun_s

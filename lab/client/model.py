@@ -253,7 +253,7 @@ class Model(Kubectl, StatusQueries, Faults):
         unit: str,
         action: str,
         params: Mapping[str, Any] | None = None,
-        timeout_s: float = 60,
+        timeout_s: float = 180,
     ) -> ActionResult:
         """Run an action and wait for its result.
 

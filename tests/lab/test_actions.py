@@ -290,7 +290,7 @@ def test_cache_keeps_data_when_primary_restarts_empty(trio: Cluster):
     trio.until(lambda: aof_mismatch(0))
     trio.model.config(APP, {"persistence": "nothing"})
     trio.wait_for_status(APP, "blocked", 'persistence cannot be "nothing"')
-    trio.model.wait_idle(60)
+    trio.model.wait_idle()
     assert aof_mismatch(0) == []
     trio.model.config(APP, {"persistence": "None"})
     trio.settle()

@@ -38,7 +38,7 @@ def cluster(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Cluster]:
     try:
         cluster.form(3)
         with object_store.related(cluster.model, APP, folder, CertificateAuthority("store CA")):
-            cluster.model.wait_idle(60, hold_s=1.0)
+            cluster.model.wait_idle()
             yield cluster
     finally:
         cluster.destroy()
@@ -69,7 +69,7 @@ def test_wrong_s3_credentials_fail_backup_and_show_in_status(cluster: Cluster):
     cluster.model.config(
         object_store.APP, {"info": json.dumps({**json.loads(valid), "secret-key": "no"})}
     )
-    cluster.model.wait_idle(60, hold_s=0.5)
+    cluster.model.wait_idle(hold_s=0.5)
     result = cluster.model.run(unit, "create-backup")
     assert result.status == "failed"
     assert "SignatureDoesNotMatch" in result.message
@@ -77,7 +77,7 @@ def test_wrong_s3_credentials_fail_backup_and_show_in_status(cluster: Cluster):
     cluster.tick(unit)
     assert len(log_lines(cluster, "WARNING", result.message)) == 1
     cluster.model.config(object_store.APP, {"info": valid})
-    cluster.model.wait_idle(60, hold_s=0.5)
+    cluster.model.wait_idle(hold_s=0.5)
     run_action(cluster, unit, "create-backup")
     cluster.settle()
 
@@ -122,7 +122,7 @@ def test_scheduled_backup_runs_without_juju_event(cluster: Cluster):
         cluster.until(lambda: [] if log_lines(cluster, due, "finished:") else [due], limit_s=150)
 
     cluster.model.config(APP, {"backup-schedule": "* * * * *"})
-    cluster.model.wait_idle(60, hold_s=1.0)
+    cluster.model.wait_idle()
     cluster.model.kill_process(cluster.leader(), "redis", "wake-charm")
     wait_for_next_backup()
     lost = cluster.leader()
@@ -139,7 +139,7 @@ def test_scheduled_backup_runs_without_juju_event(cluster: Cluster):
 def test_retention_keeps_last_seven_nightly_backups(cluster: Cluster):
     manual = run_action(cluster, cluster.leader(), "create-backup")["backup-id"]
     cluster.model.config(APP, {"backup-schedule": "0 2 * * *", "backup-retention": "7, 30d"})
-    cluster.model.wait_idle(60, hold_s=1.0)
+    cluster.model.wait_idle()
     today, started_s = datetime.now(timezone.utc), time.monotonic()
 
     def retention_problems(until: int) -> list[str]:
@@ -323,7 +323,7 @@ def test_no_unit_is_active_while_primary_loads_backup(cluster: Cluster):
 @pytest.mark.long
 @pytest.mark.parametrize("phase", [".", "loading", "restored"])
 def test_status_reports_outcome_of_restore_interrupted_by_pod_kill(cluster: Cluster, phase: str):
-    cluster.model.wait_idle(90, hold_s=3.0)
+    cluster.model.wait_idle(hold_s=3.0)
     unit = cluster.leader()
     assert cluster.ask(cluster.primary(), "redis", "FLUSHALL", "SET order:backup 1") == ["OK"] * 2
     backup = run_action(cluster, unit, "create-backup")["backup-id"]
@@ -357,7 +357,7 @@ def test_new_application_with_newer_server_restores_backup(cluster: Cluster):
     model.wait(
         lambda status: workload_status(status)["current"] == "active", 120, "the new application"
     )
-    model.wait_idle(60, hold_s=1.0)
+    model.wait_idle()
     password = run_action(cluster, unit, "get-initial-admin-password")["redis-password"]
     assert APP in run_action(cluster, unit, "restore", **{"backup-id": backup})["warning"]
     model.wait(
@@ -405,7 +405,7 @@ def test_single_unit_with_unreadable_aof_recovers_from_backup(tmp_path):
     try:
         cluster.form(1)
         with object_store.related(cluster.model, APP, tmp_path):
-            cluster.model.wait_idle(60, hold_s=1.0)
+            cluster.model.wait_idle()
             cluster.ask(unit, "redis", "SET order:1 paid")
             backup = run_action(cluster, unit, "create-backup")["backup-id"]
 

@@ -32,7 +32,7 @@ def test_manually_changed_relation_password_blocks_until_rotated(pair: Cluster, 
     shop = Shop(pair, "shop", charm(tmp_path))
     shop.integrate()
     pair.until(shop.not_served)
-    pair.model.wait_idle(120)
+    pair.model.wait_idle()
     unit = pair.replicas()[0]
     (user,) = [name for name in pair.ask(unit, "redis", "ACL USERS") if "relation" in name]
     pair.ask(unit, "redis", f"ACL SETUSER {user} resetpass >set-by-hand")

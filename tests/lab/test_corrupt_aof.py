@@ -9,6 +9,7 @@ from collections.abc import Iterator
 
 import pytest
 
+from lab.waiting import wait_until
 from tests.lab.helpers.aof_damage import FIND_AOF, KILL, TRUNCATE_BASE, sh
 from tests.lab.helpers.lab_cluster import wait_until_active, wait_with_log
 from tests.lab.helpers.manual import how_to_text
@@ -34,6 +35,15 @@ def cluster() -> Iterator[Cluster]:
         yield cluster
     finally:
         cluster.destroy()
+
+
+def damage(cluster: Cluster, unit: str, script: str) -> None:
+    """Run a script once all writes are in the AOF; Redis postpones them during an fsync."""
+    wait_until(
+        lambda: "aof_buffer_length:0" in cluster.ask(unit, "redis", "INFO persistence"),
+        "the AOF has all writes",
+    )
+    sh(cluster, unit, script)
 
 
 def not_in_sync(cluster: Cluster, unit: str) -> list[str]:
@@ -62,7 +72,7 @@ def test_unit_with_corrupt_aof_resyncs_from_peers(cluster: Cluster, script: str)
     assert cluster.ask(primary, "redis", *keys, "WAIT 2 5000")[-1] == "2"
     replica = next(unit for unit in cluster.alive() if unit != primary)
     for unit in (replica, primary):
-        sh(cluster, unit, script)
+        damage(cluster, unit, script)
         wait_with_log(cluster, lambda u=unit: not_in_sync(cluster, u), REPLICA_LIMIT_S)
         wait_until_active(cluster)
         assert cluster.ask(unit, "redis", "DBSIZE") == ["200"]
@@ -72,14 +82,15 @@ def test_unit_with_corrupt_aof_resyncs_from_peers(cluster: Cluster, script: str)
 
 def wait_for_corrupt_bytes(cluster: Cluster, unit: str) -> int:
     """Wait until the unit's status reports a corrupt AOF; return the number of corrupt bytes."""
+    status: dict[str, str] = {}
 
     def problems() -> list[str]:
-        status = cluster.units()[unit]["workload"]
+        status.update(cluster.units()[unit]["workload"])
         at = status["current"], " bytes are corrupt in appendonly" in status["message"]
         return [] if at == ("blocked", True) else [str(status)]
 
     wait_with_log(cluster, problems)
-    return int(cluster.units()[unit]["workload"]["message"].split()[0])
+    return int(status["message"].split()[0])
 
 
 def repair(cluster: Cluster, unit: str, size: int) -> None:
@@ -96,7 +107,7 @@ def test_repair_data_truncates_corrupt_aof_and_keeps_tail_for_replay(cluster: Cl
     early = cluster.model.run(unit, "repair-data", {"bytes": 512})
     assert (early.status, "Nothing to repair" in early.message) == ("failed", True)
     assert cluster.ask(unit, "redis", "SET key value") == ["OK"]
-    sh(cluster, unit, APPEND_ZEROS)
+    damage(cluster, unit, APPEND_ZEROS)
     assert wait_for_corrupt_bytes(cluster, unit) == 512
     wrong = cluster.model.run(unit, "repair-data", {"bytes": 1})
     assert (wrong.status, "bytes=512" in wrong.message) == ("failed", True)
@@ -108,7 +119,7 @@ def test_repair_data_truncates_corrupt_aof_and_keeps_tail_for_replay(cluster: Cl
     assert cluster.ask(unit, "redis", "DEL key") == ["1"]
     sh(cluster, unit, "rm /var/lib/redis/damaged-log/*.end")
     cluster.ask(unit, "redis", *(f"SET key-{n} {'x' * 64}" for n in range(200)))
-    sh(cluster, unit, CORRUPT_COMMAND)
+    damage(cluster, unit, CORRUPT_COMMAND)
     repair(cluster, unit, wait_for_corrupt_bytes(cluster, unit))
     assert cluster.ask(unit, "redis", "DBSIZE") == ["100"]
     assert EXTRACT_COMMANDS in how_to_text()

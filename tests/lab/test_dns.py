@@ -259,7 +259,7 @@ def test_other_application_with_same_passwords_is_not_mistaken_for_primary(make_
 def test_few_hooks_run_while_pod_is_down(trio: Cluster):
     away = trio.replicas()[0]
     trio.model.elect(trio.primary())
-    trio.model.wait_idle(60)
+    trio.model.wait_idle()
     since = len(trio.model.hooks())
     with pod_down(trio, away, hold_s=60):
         time.sleep(30)

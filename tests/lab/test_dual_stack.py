@@ -44,7 +44,7 @@ def test_backup_and_restore_work_on_dual_stack(
 ):
     cluster = make_cluster(3, ip_families=families)
     with object_store.related(cluster.model, APP, tmp_path):
-        cluster.model.wait_idle(60, hold_s=1.0)
+        cluster.model.wait_idle()
         leader = cluster.leader()
         cluster.ask(cluster.primary(), "redis", "SET colour blue")
         backup = cluster.model.run(leader, "create-backup").results["backup-id"]

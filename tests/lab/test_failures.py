@@ -171,7 +171,7 @@ def test_sentinels_stay_consistent_after_ten_pod_kills(trio: Cluster):
 def test_new_leader_repairs_sentinel_quorum(trio: Cluster):
     leader = next(unit for unit in trio.replicas() if unit != trio.leader())
     trio.model.elect(leader)
-    trio.model.wait_idle(60, hold_s=0.3)
+    trio.model.wait_idle(hold_s=0.3)
     for unit, quorum in zip(trio.units(), (1, 3, 9), strict=True):
         assert trio.ask(unit, "sentinel", f"SENTINEL SET {PRIMARY_NAME} quorum {quorum}") == ["OK"]
     trio.tick(leader)

@@ -8,8 +8,8 @@ from __future__ import annotations
 import json
 import re
 import subprocess
-from collections.abc import Iterator
-from concurrent.futures import ThreadPoolExecutor
+from collections.abc import Callable, Iterator
+from concurrent.futures import ThreadPoolExecutor, wait
 from pathlib import Path
 
 import pytest
@@ -20,6 +20,7 @@ from lab.kubernetes.objects import partition_of
 from lab.timeouts import scaled
 from tests.lab.helpers.lab_cluster import APP, ROOT, Cluster
 from trials.chaos import rollouts
+from trials.cluster import TRIAL_ERRORS
 
 UNITS = [f"{APP}/{number}" for number in range(3)]
 PAUSE = "pause-after-unit-refresh"
@@ -73,18 +74,29 @@ def wait_for_end_of_refresh(cluster: Cluster) -> None:
     cluster.settle()
 
 
+def fewest_sentinels(cluster: Cluster, change: Callable[[], object]) -> int:
+    """Return the lowest number of running Sentinels during a change. A slow reply counts."""
+
+    def is_running(unit: str) -> bool:
+        try:
+            return cluster.ask(unit, "sentinel", "PING") == ["PONG"]
+        except TRIAL_ERRORS:
+            return False
+
+    fewest = len(UNITS)
+    with ThreadPoolExecutor() as pool:
+        changing = pool.submit(change)
+        while wait([changing], timeout=0.5).not_done:
+            fewest = min(fewest, sum(pool.map(is_running, UNITS)))
+        changing.result()
+    return fewest
+
+
 def test_draining_two_nodes_evicts_pods_one_by_one(cluster: Cluster):
     assert "nodes" not in cluster.model.run(UNITS[1], "status").results
     trust(cluster)
-    fewest = len(UNITS)
 
-    with ThreadPoolExecutor() as pool:
-        drain = pool.submit(cluster.model.drain, "node-0", "node-1")
-        while not drain.done():
-            fewest = min(fewest, sum(v.sentinel is not None for v in cluster.views().values()))
-        drain.result()
-
-    assert fewest == 2
+    assert fewest_sentinels(cluster, lambda: cluster.model.drain("node-0", "node-1")) == 2
     cluster.settle()
     warning = "shares the node node-2; spread the units"
     cluster.wait_for_status(APP, "active", warning)
@@ -241,7 +253,6 @@ def test_drains_during_pause_keep_majority(tmp_path: Path):
     try:
         cluster.form(3)
         start_paused_refresh(cluster)
-        fewest = len(UNITS)
 
         def drain_in_turn() -> None:
             for number in (0, 1):
@@ -249,13 +260,7 @@ def test_drains_during_pause_keep_majority(tmp_path: Path):
                 cluster.model.drain(node)
                 cluster.model.uncordon(node)
 
-        with ThreadPoolExecutor() as pool:
-            drains = pool.submit(drain_in_turn)
-            while not drains.done():
-                fewest = min(fewest, sum(v.sentinel is not None for v in cluster.views().values()))
-            drains.result()
-
-        assert fewest == 2
+        assert fewest_sentinels(cluster, drain_in_turn) == 2
         wait_for_end_of_refresh(cluster)
         assert cluster.primary() == UNITS[0]
         cluster.until(lambda: differs(budgets(cluster), {BUDGET: 1}))

@@ -69,7 +69,7 @@ def check_prefix_user(cluster: Cluster, unit: str) -> None:
     cluster.model.grant_secret(secret, APP)
     cluster.model.config(APP, {"users": secret})
     wait_for_reply(cluster, "ACL USERS", "shop")
-    cluster.model.wait_idle(120, hold_s=1.0)
+    cluster.model.wait_idle()
     for before in ("PING", "ACL LOAD"):
         assert cluster.ask(unit, "redis", before) in (["PONG"], ["OK"])
         commands = ("FT.SUGLEN shop:words", "FT.DROP shop:index")
@@ -81,7 +81,7 @@ def check_prefix_user(cluster: Cluster, unit: str) -> None:
 def test_module_data_blocks_unloading_and_needs_module_to_restore(form: Form, tmp_path: Path):
     cluster = form(3, {})
     with object_store.related(cluster.model, APP, tmp_path):
-        cluster.model.wait_idle(120, hold_s=1.0)
+        cluster.model.wait_idle()
         assert cluster.ask(cluster.primary(), "redis", ADD) == ["1"]
         assert_config_blocks(
             cluster, {"modules": "JSON, search"}, "the image lacks json; it has search"
@@ -128,7 +128,7 @@ def test_single_unit_applies_redis_conf_and_unloads_module(form: Form):
     wait_for_reply(cluster, f"CONFIG GET {skips_fsync}", f"{skips_fsync} yes")
     assert_config_blocks(cluster, {"persistence": "durable"}, f"remove {skips_fsync}, since")
     wait_for_reply(cluster, "CONFIG GET io-threads", "io-threads 1", "blocked")
-    cluster.model.wait_idle(120, hold_s=1.0)
+    cluster.model.wait_idle()
     assert cluster.ask(unit, "redis", f"CONFIG GET {skips_fsync}") == [skips_fsync, "no"]
     cluster.model.config(APP, {"persistence": "fast"})
     wait_for_reply(cluster, "CONFIG GET io-threads", "io-threads 2")

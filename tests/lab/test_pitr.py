@@ -129,10 +129,10 @@ def test_other_application_with_newer_server_restores_point_in_time(cluster: Clu
         lambda status: unit_status(status)["current"] == "active", LIMIT_S, "the application"
     )
     model.config("copy", {"backup-key": grant_backup_key(cluster, "copy", OTHER_KEY)})
-    model.wait_idle(60, hold_s=1.0)
+    model.wait_idle()
     assert "does not decrypt it" in model.run(unit, "restore", params).message
     model.config("copy", {"backup-key": grant_backup_key(cluster, "copy")})
-    model.wait_idle(60, hold_s=1.0)
+    model.wait_idle()
     assert APP in run_action(cluster, unit, "restore", **params)["warning"]
     model.wait(
         lambda status: "was restored" in unit_status(status)["message"], LIMIT_S, "the restore"

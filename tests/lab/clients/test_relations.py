@@ -269,7 +269,7 @@ def run_unauthenticated(cluster: Cluster, host: str, *commands: str) -> str:
 def test_many_relations_are_added_and_removed_while_leader_dies(trio: Cluster, number: int):
     hooks = len(trio.model.hooks())
     trio.model.deploy(STUB_CLIENT, app="stub")
-    trio.model.wait_idle(120)
+    trio.model.wait_idle()
     for endpoint in REDIS_ENDPOINTS[:number]:
         trio.model.integrate(f"{APP}:redis", f"stub:{endpoint}")
     replace_leader(trio)
@@ -430,7 +430,7 @@ def test_service_follows_switchover_without_model_operator(pair: Cluster, client
 
 def test_hook_on_healthy_cluster_changes_nothing_in_kubernetes(pair: Cluster):
     pair.until(lambda: routing_problems(pair))
-    pair.model.wait_idle(60, hold_s=0.5)
+    pair.model.wait_idle(hold_s=0.5)
     before = len(pair.model.api_requests())
     for unit in pair.units():
         pair.tick(unit)

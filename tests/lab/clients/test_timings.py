@@ -77,7 +77,7 @@ def shops(
 def relate(cluster: Cluster, shop: Shop, timings: Timings) -> None:
     """Relate a client to an idle cluster, and record the time to its first write."""
     cluster.settle()
-    cluster.model.wait_idle(60, hold_s=0.5)
+    cluster.model.wait_idle(hold_s=0.5)
     related_s = shop.integrate()
     cluster.until(lambda: shop.not_served(related_s))
     timings.record("first write", shop.name, shop.first_write_s(related_s))
@@ -92,7 +92,7 @@ def change_primary(cluster: Cluster, number: int) -> tuple[float, str]:
     data, so notification is delayed if the killed pod was the leader's.
     """
     cluster.settle()
-    cluster.model.wait_idle(60, hold_s=0.5)
+    cluster.model.wait_idle(hold_s=0.5)
     since_s, notification = time.monotonic(), NOTIFIED
     if number % 2:
         cluster.switch_to(cluster.replicas()[0])

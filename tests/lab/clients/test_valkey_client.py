@@ -81,7 +81,7 @@ def test_many_relations_are_added_and_removed_while_leader_dies(trio: Cluster, n
 def test_invalid_request_shows_in_status_and_keeps_existing_users(trio: Cluster):
     hooks = len(trio.model.hooks())
     trio.model.deploy(STUB_CLIENT, app="stub")
-    trio.model.wait_idle(120)
+    trio.model.wait_idle()
     trio.model.integrate(f"{APP}:valkey-client", "stub:valkey-1")
     trio.until(
         lambda: [] if len(valkey_secrets(trio)) == 4 else ["the client lacks its two users"]
@@ -149,7 +149,7 @@ def add_and_remove_relations(cluster: Cluster, number: int) -> None:
     """Add many relations at once, then remove them, killing the leader during both steps."""
     hooks = len(cluster.model.hooks())
     cluster.model.deploy(STUB_CLIENT, app="stub")
-    cluster.model.wait_idle(120)
+    cluster.model.wait_idle()
     for endpoint in VALKEY_ENDPOINTS[:number]:
         cluster.model.integrate(f"{APP}:valkey-client", f"stub:{endpoint}")
     replace_leader(cluster)

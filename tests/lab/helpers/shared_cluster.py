@@ -54,7 +54,7 @@ def healthy_cluster(
         return
     try:
         cluster.settle()
-        cluster.model.wait_idle(60, hold_s=0.3)
+        cluster.model.wait_idle(hold_s=0.3)
     except BaseException:
         request.session.stash[FAILED] = True
         raise

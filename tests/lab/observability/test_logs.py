@@ -100,7 +100,7 @@ def logs_missing(cluster: Cluster, services: Callable[[], set[tuple[str, str]]])
 def wait_for_log_flush(cluster: Cluster) -> None:
     """Wait until the units are idle and Pebble, which flushes every second, has sent its logs."""
     cluster.settle()
-    cluster.model.wait_idle(60, hold_s=2.0)
+    cluster.model.wait_idle(hold_s=2.0)
 
 
 @pytest.mark.long
@@ -111,7 +111,7 @@ def test_hooks_are_traced_without_secrets(cluster: Cluster, receive: Callable[..
     cluster.model.integrate(f"{APP}:receive-ca-cert", "watcher:receive-ca-cert")
     cluster.model.integrate(f"{APP}:charm-tracing", "watcher:charm-tracing")
     cluster.settle()
-    cluster.model.wait_idle(60, hold_s=0.3)
+    cluster.model.wait_idle(hold_s=0.3)
     # A rotation runs many steps, and handles passwords that must not appear in spans.
     cluster.model.run(cluster.leader(), "rotate-passwords", {"user": "operator"})
     wanted = {
@@ -128,11 +128,11 @@ def test_hooks_are_traced_without_secrets(cluster: Cluster, receive: Callable[..
     # Hooks send no more spans after the relation is removed.
     cluster.model.remove_relation(f"{APP}:charm-tracing", "watcher:charm-tracing")
     cluster.settle()
-    cluster.model.wait_idle(60, hold_s=0.3)
+    cluster.model.wait_idle(hold_s=0.3)
     after = len(traces.received())
     cluster.model.config(APP, {"timeout": 600})
     cluster.settle()
-    cluster.model.wait_idle(60, hold_s=0.3)
+    cluster.model.wait_idle(hold_s=0.3)
     assert len(traces.received()) == after
 
 

@@ -73,7 +73,7 @@ def test_custom_user_survives_refresh_and_restore_of_older_backup(
     cluster = make_cluster(2)
     model = cluster.model
     with object_store.related(model, APP, tmp_path):
-        model.wait_idle(60, hold_s=1.0)
+        model.wait_idle()
         cluster.ask(cluster.primary(), "redis", "SET a:colour blue")
         backup = model.run(cluster.leader(), "create-backup").results["backup-id"]
         secret = model.add_secret({"acl": f"user reports on >{PASSWORD} ~a:* +@read"})

@@ -124,7 +124,7 @@ print(json.dumps([status, len(select.select([listener], [], [], 0)[0])]))
 def test_observability_relations_open_no_port_and_leak_no_secret(cluster: RelatedCluster):
     cluster.relate(OBSERVABILITY)
     cluster.settle()
-    cluster.model.wait_idle(60, hold_s=1.0)
+    cluster.model.wait_idle()
     assert {name.partition(":")[0] for name in cluster.model.databags(APP)} >= dict(
         OBSERVABILITY
     ).keys()

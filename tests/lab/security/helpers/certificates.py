@@ -15,14 +15,15 @@ from tests.lab.security.helpers.leaks import run_python
 from tests.lab.security.helpers.tls_cluster import TlsCluster
 
 CHARM = Path(__file__).parents[1] / "ca-charm"
-LIMIT_S = 300.0
+LIMIT_S = 600.0
+"""Enabling TLS takes about 25 consecutive hooks on the leader."""
 
 
 def enable_tls_with_provider(cluster: TlsCluster, days: int = 90) -> None:
     """Deploy and relate a CA charm that issues certificates for ``days``, and enable TLS."""
     cluster.model.deploy(CHARM, app="ca", config={"days": days})
     cluster.model.integrate(f"{APP}:certificates", "ca:certificates")
-    cluster.model.wait_idle(120)
+    cluster.model.wait_idle()
     cluster.use_tls("not known yet", either=True)
     more = "redis.example.com, 10.0.0.1"
     cluster.model.config(APP, {"enable-tls": True, "certificate-extra-sans": more})

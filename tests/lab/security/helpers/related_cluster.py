@@ -51,7 +51,7 @@ class RelatedCluster(TlsCluster):
             )
             self.settle(units)
             # Let the last unit publish that it has created the new users.
-            self.model.wait_idle(60, hold_s=0.3)
+            self.model.wait_idle(hold_s=0.3)
 
     def relate(self, endpoints: EndpointPairs) -> None:
         """Add relations to the stub client without waiting for them."""
