@@ -66,7 +66,7 @@ def test_write_confirmed_by_waitaof_survives_power_loss_of_all_units():
         primary = str(cluster.primary())
         confirming, stale = (unit for unit in cluster.alive() if unit != primary)
         wait_until(
-            lambda: "in effect" in str(model.run(cluster.leader(), "status").results),
+            lambda: "in effect: WAIT" in str(model.run(cluster.leader(), "status").results),
             "quorum",
             WAIT_S,
             interval_s=0.2,
