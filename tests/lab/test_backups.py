@@ -137,20 +137,25 @@ def test_scheduled_backup_runs_without_juju_event(cluster: Cluster):
 @pytest.mark.long
 @pytest.mark.very_long
 def test_retention_keeps_last_seven_nightly_backups(cluster: Cluster):
+    # Start the hooks' clock at noon, so that it passes neither midnight nor 02:00 by itself.
+    now, one_day = datetime.now(timezone.utc), timedelta(days=1)
+    noon = now.replace(hour=12, minute=0) + one_day
+    offset_days = (noon - now) / one_day
+    cluster.model.settings({"days_ahead": offset_days})
     manual = run_action(cluster, cluster.leader(), "create-backup")["backup-id"]
     cluster.model.config(APP, {"backup-schedule": "0 2 * * *", "backup-retention": "7, 30d"})
     cluster.model.wait_idle()
-    today, started_s = datetime.now(timezone.utc), time.monotonic()
+    started_s = time.monotonic()
 
     def retention_problems(until: int) -> list[str]:
         """Return a problem unless exactly the last seven nightly backups exist."""
-        days = [f"{today + timedelta(days=day):%Y-%m-%d}" for day in range(until, 0, -1)]
+        days = [f"{noon + timedelta(days=day):%Y-%m-%d}" for day in range(until, 0, -1)]
         found = backup_ids(cluster)
         created = [name[:10] for name in found[: found.index(manual)]]
         return [] if created == days[:7] else [f"there are backups of {created}"]
 
     for night in range(1, 31):
-        run_nightly_backup(cluster, night)
+        run_nightly_backup(cluster, offset_days + night)
         # Checking every sixth night is enough, because each listing covers seven.
         if night % 6 == 0:
             assert retention_problems(night) == []
@@ -158,7 +163,7 @@ def test_retention_keeps_last_seven_nightly_backups(cluster: Cluster):
     for night in (31, 32, 33):
         # The next leader must redo the backup that the pod kill interrupts.
         lost = cluster.leader()
-        cluster.model.settings({"days_ahead": night})
+        cluster.model.settings({"days_ahead": offset_days + night})
         cluster.tick(lost)
         cluster.model.kill_pod(lost)
         cluster.model.elect(next(unit for unit in cluster.units() if unit != lost))
@@ -171,10 +176,10 @@ def test_retention_keeps_last_seven_nightly_backups(cluster: Cluster):
     cluster.settle()
 
 
-def run_nightly_backup(cluster: Cluster, night: int) -> None:
-    """Advance the clock to the given night, and wait for the leader's backup job to finish."""
+def run_nightly_backup(cluster: Cluster, days_ahead: float) -> None:
+    """Advance the clock past the next night, and wait for the leader's backup job to finish."""
     leader = cluster.leader()
-    cluster.model.settings({"days_ahead": night})
+    cluster.model.settings({"days_ahead": days_ahead})
     cluster.tick(leader)
     wait_command = ["flock", "--shared", job_lock_path(leader), "true"]
     assert cluster.model.exec(leader, "charm", wait_command).returncode == 0
