@@ -149,7 +149,7 @@ def _has_stale_primary(state: ClusterState, sentinel: SentinelView, agreed: str)
     # After two quick failovers, a Sentinel can have the latest epoch but still name the former
     # primary. It never corrects itself, because it only adopts configurations with a higher epoch.
     epochs = [v.config_epoch for v in state.sentinels.values() if v.primary_host == agreed]
-    is_settled = is_primary(state, agreed) and not state.failing_over
+    is_settled = is_primary(state, agreed) and not (state.failing_over or state.handing_over)
     return is_settled and sentinel.config_epoch >= max(epochs)
 
 

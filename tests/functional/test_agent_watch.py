@@ -21,7 +21,6 @@ from tests.functional.helpers.pod_agent import (
     clear_log,
     delay_next_load,
     fill,
-    handover_lock,
     is_up,
     remove_load_delay,
     start_single,
@@ -242,24 +241,24 @@ def test_rogue_primary_is_demoted_to_replica_of_elected_primary(real_cluster: Re
     )
 
 
-@pytest.mark.parametrize(
-    "fence",
-    [(c.MAX_LAG_SETTING, 0), ("min-replicas-to-write", c.FAILOVER_GUARD)],
-    ids=["handover", "failover"],
-)
-def test_promoted_replica_does_not_step_down_to_primary_that_it_replaces(
-    real_cluster: RealCluster, fence: tuple[str, int]
+def test_promoted_replica_does_not_step_down_at_once_while_one_sentinel_is_silent(
+    real_cluster: RealCluster,
 ):
-    """No Sentinel reports the promotion, as when the one that runs the failover is stalled."""
-    old, new = real_cluster.primary_node, real_cluster.nodes[real_cluster.replicas[0]]
-    with handover_lock(old):
-        old.wait_for_check()
-        old.client().config_set(*fence)
-        new.client().replicaof("NO", "ONE")
-        new.wait_for_check()
-        assert "this Redis replicates from it" not in new.log("redis")
-    wait_until(lambda: new.redis.view().primary_host == old.host, "the promotion is undone")
-    wait_until(lambda: write_guard(old) == 1, "writes are accepted again")
+    """The silent Sentinel may be running the failover that promoted the replica."""
+    old, (promoted, silent) = real_cluster.primary, real_cluster.replicas
+    node = real_cluster.nodes[promoted]
+    real_cluster.kill(silent, "sentinel")
+    node.wait_for_check()
+    node.client().replicaof("NO", "ONE")
+    node.wait_for_check()
+    assert "this Redis replicates from it" not in node.log("redis")
+
+    def reported_roles(host: str) -> set[str]:
+        with real_cluster.nodes[host].client(c.SENTINEL_PORT) as sentinel:
+            return {each["role-reported"] for each in sentinel.sentinel_slaves(real_cluster.app)}
+
+    wait_until(lambda: node.redis.view().primary_host == old, "the promotion is undone")
+    wait_until(lambda: reported_roles(old) == reported_roles(promoted) == {"slave"}, "all see it")
 
 
 def test_fenced_stale_primary_is_demoted_by_its_agent(

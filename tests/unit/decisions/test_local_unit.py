@@ -84,6 +84,13 @@ def test_unconfigured_sentinel_falls_back_to_recorded_primary():
     assert acting_steps(state) == (RenewSentinel(H0),)
 
 
+@pytest.mark.parametrize("locks", [0, 1])
+def test_sentinel_that_names_another_primary_is_reset_except_during_handover(locks):
+    state = with_sentinels(at_rest(), h0=sentinel(H0, (H0, H1, H2), of=H1, config_epoch=2))
+    state = with_redis(state, h0=replace(state.redis[H0], handover_locks=locks))
+    assert (RenewSentinel(H0) in next_steps(state)) == (not locks)
+
+
 def test_sentinel_options_follow_config():
     state = replace(at_rest(), config=Config(down_after_ms=3000))
     assert SetSentinel(H0, "down-after-milliseconds", "3000") in next_steps(state)

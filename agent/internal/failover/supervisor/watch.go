@@ -40,6 +40,8 @@ type watcher struct {
 
 	isServing           bool
 	wasPrimary          bool      // role at the last successful INFO
+	lastPrimary         string    // the host that Redis last replicated from
+	lastReplicated      time.Time // when Redis was last seen as a replica
 	aofComplete         bool      // the AOF rewrite that follows the last sync has finished
 	lastDown            time.Time // when Redis was started or last fenced; isAccepted ignores older PING replies
 	hasClosedLinks      bool      // the links of unresponsive replicas have already been closed
@@ -123,6 +125,9 @@ func (w *watcher) step(ctx context.Context) (pause time.Duration, isServing bool
 		return poll.Long, false
 	}
 	w.wasPrimary = info.IsPrimary()
+	if info.IsReplica() {
+		w.lastPrimary, w.lastReplicated = info.PrimaryHost, time.Now()
+	}
 	w.resizeBacklog(ctx, info)
 	w.failures.Record(w.adjustCompression(ctx, info), "restore: compression cannot be changed")
 	if info.IsRestoring(w.cluster) {

@@ -20,6 +20,8 @@ const (
 	// sdownGrace is how long a failover can still start after a primary has recovered. A Sentinel keeps counting the sdown
 	// reports of other Sentinels for 5 s.
 	sdownGrace = 6 * time.Second
+	// promotionGrace is how long a promotion may remain unknown to most Sentinels. By then they undo it themselves.
+	promotionGrace = 10 * time.Second
 )
 
 // stepPrimary runs one check of a primary that has loaded its data, and decides whether it may accept writes.
@@ -268,14 +270,18 @@ func (w *watcher) killIfReplaced(ctx context.Context, askedAt time.Time) {
 
 // servingSuccessor returns the primary that the Sentinels report. isReplaced is true only if that primary is another unit and
 // confirms its role when asked.
-//
-// A primary that is being replaced is no successor. At first only the Sentinel that runs a failover knows of it. If that Sentinel
-// misses a request, the others still name the old primary, and stepping down would lose the new primary's writes.
 func (w *watcher) servingSuccessor(ctx context.Context) (host string, isReplaced bool) {
 	c := w.cluster
 	if node.LocalSentinel(c).Advertises(ctx, c.Host) {
 		return "", false
 	}
-	host, isReplaced = topology.Successor(c, node.QuerySentinels(ctx, c, c.Peers))
-	return host, isReplaced && node.RedisAt(c, host).RemainsPrimary(ctx)
+	hosts := c.PeersAndLeaving()
+	sentinels := node.QuerySentinels(ctx, c, hosts)
+	host, isReplaced = topology.Successor(c, sentinels)
+	// Right after a promotion, only the Sentinel that runs the failover knows of it, and that may be the one that has not replied.
+	// Stepping down to the old primary would lose the writes since the promotion.
+	if len(sentinels) < len(hosts) && host == w.lastPrimary && time.Since(w.lastReplicated) < promotionGrace {
+		return "", false
+	}
+	return host, isReplaced && node.RedisAt(c, host).IsPrimary(ctx)
 }

@@ -62,14 +62,6 @@ func (r Redis) IsPrimary(ctx context.Context) bool {
 	return err == nil && info.IsPrimary()
 }
 
-// RemainsPrimary reports whether this Redis is a reachable primary that neither a handover nor a failover is replacing.
-func (r Redis) RemainsPrimary(ctx context.Context) bool {
-	// Read the role last, because both settings are reset after a demotion.
-	settings, err := r.Settings(ctx, config.MaxLagSetting, config.GuardSetting)
-	isOutgoing := settings[config.MaxLagSetting] == "0" || settings[config.GuardSetting] == strconv.Itoa(config.FailoverGuard)
-	return err == nil && !isOutgoing && r.IsPrimary(ctx)
-}
-
 // IsReplica reports whether this Redis is reachable and a replica.
 func (r Redis) IsReplica(ctx context.Context) bool {
 	info, err := r.Info(ctx, Replication)
