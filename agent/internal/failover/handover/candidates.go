@@ -17,13 +17,13 @@ import (
 func Prepare(ctx context.Context, c *config.Cluster, source string, wanted ...string) (*Handover, error) {
 	sentinels, sentinelErrs := node.SurveySentinels(ctx, c, c.Peers)
 	h := &Handover{cluster: c, source: source, redis: sourceRedis(c, source), epoch: topology.LatestEpoch(sentinels)}
-	for _, each := range sentinels {
-		h.responsive = append(h.responsive, each.Host)
-	}
 	others := c.Others(source)
 	obstacles := poll.All(others, func(host string) error { return h.checkCandidate(ctx, host, sentinels, sentinelErrs[host]) })
 	var rejection error
 	for i, host := range others {
+		if sentinelErrs[host] == nil {
+			h.responsive = append(h.responsive, host)
+		}
 		if obstacles[i] == nil {
 			h.candidates = append(h.candidates, host)
 		}

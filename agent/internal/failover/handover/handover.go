@@ -26,7 +26,7 @@ type Handover struct {
 	candidates []string   // replicas that could take over
 	targets    []string   // the candidates to try
 	tilted     []string   // the candidates whose Sentinels are in TILT mode
-	responsive []string   // the hosts whose Sentinels replied to Prepare
+	responsive []string   // the other hosts whose Sentinels replied to Prepare
 	epoch      int        // latest Sentinel config epoch
 	tried      []string
 	noReplies  int       // consecutive unanswered requests to the Sentinel that runs the failover
@@ -236,7 +236,7 @@ func (h *Handover) finish(ctx context.Context, primary string) {
 	for _, host := range others {
 		group.Go(func() { h.makeEligible(ctx, host, primary) })
 	}
-	h.redirectClients(ctx, primary, append(config.Without(h.responsive, h.tried...), primary))
+	h.redirectClients(ctx, primary, append(config.Without(h.responsive, h.tried...), primary, h.source))
 	errlog.Warn(h.redis.Demote(ctx, primary), "handover: the old primary cannot be demoted")
 	if h.redis.IsReplica(ctx) {
 		h.resumeWrites(ctx)
