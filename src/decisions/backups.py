@@ -200,10 +200,16 @@ def _has_source(state: ClusterState) -> bool:
     """Whether a Redis is available to back up. False in a new pod and during a failover."""
     if not (state.pod.redis.current and state.pod.sentinel.current) or state.own_sentinel is None:
         return False
-    replicas = [each for each in state.redis.values() if not each.is_primary]
-    if replicas or any(map(state.is_loading, state.planned)):
-        return any(each.link_up for each in replicas)
-    return bool(state.redis)
+    replicas = {host for host, each in state.redis.items() if not each.is_primary}
+    if any(state.redis[host].link_up for host in replicas):
+        return True
+    primary = next((each for each in state.redis.values() if each.is_primary), None)
+    if primary is None or any(map(state.is_loading, state.planned)):
+        return False
+    # A backup of the primary would delay a full sync. Wait for a replica that is catching up or is
+    # needed for writes, but not for one that may never connect.
+    needs_replica = primary.connected_replicas < primary.write_guard
+    return not (replicas if needs_replica else replicas & primary.replicas)
 
 
 def _scheduled_backup(state: ClusterState) -> Step | None:

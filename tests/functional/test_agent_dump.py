@@ -15,7 +15,13 @@ from typing import Any
 import pytest
 
 import constants as c
-from tests.functional.helpers.pod_agent import KEYS, ClusterFactory, fill, start_single
+from tests.functional.helpers.pod_agent import (
+    KEYS,
+    ClusterFactory,
+    fill,
+    start_single,
+    wait_for_no_replicas,
+)
 from tests.functional.helpers.real_cluster import TIMEOUT_S, Node, RealCluster, wait_until
 
 DUMP_FILE = "copy.rdb"
@@ -186,12 +192,20 @@ def test_dump_fails_if_no_redis_has_data(make_cluster: ClusterFactory):
     assert output.endswith("connection refused\n")
 
 
-def test_primary_is_not_dumped_while_its_replica_catches_up(make_cluster: ClusterFactory):
+def test_primary_is_dumped_unless_its_replica_is_catching_up(make_cluster: ClusterFactory):
     cluster = make_cluster(2)
     cluster.form()
     primary, replica = cluster.nodes.values()
-    replica.client().config_set("masterauth", "wrong")
-    replica.client().client_kill_filter(_type="master")
+    primary.client().config_set(SYNC_DELAY, 600, "repl-diskless-sync-max-replicas", 0)
+    replica.kill("redis")
+    wait_for_no_replicas(primary)
+    replica.start_redis()
+    wait_until(lambda: primary.redis.view().replicas, "the replica waits for its full sync")
     assert run_dump(primary) == (1, "no replica is in sync now\n")
+
+    replica.client().config_set("masterauth", "wrong")
+    primary.client().client_kill_filter(_type="slave")
+    primary.client().config_set(SYNC_DELAY, 0)
+    assert dump_report(primary)["host"] == primary.host
     replica.kill("redis")
     assert dump_report(primary)["host"] == primary.host

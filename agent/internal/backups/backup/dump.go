@@ -131,12 +131,12 @@ func encrypted(to io.WriteCloser) (io.WriteCloser, error) {
 }
 
 // findDumpSource picks the Redis server to dump. A dump costs memory and time, so it prefers an in-sync replica, ideally the local
-// one. It uses the primary only if no replica responds at all.
+// one. Otherwise it uses the primary, unless that would delay a replica's full sync; see shouldAwaitReplica.
 func findDumpSource(ctx context.Context, c *config.Cluster) (node.Redis, error) {
 	sentinel, sentinelErr := node.LocalSentinel(c).State(ctx)
 	primary := sentinel.Recorded
 	hosts := append([]string{c.Host}, c.Others(c.Host)...)
-	infos := queryInfos(ctx, c, hosts, node.Replication)
+	infos := queryInfos(ctx, c, hosts, node.DefaultSections)
 	if slices.ContainsFunc(infos, topology.Info.IsBeingDumped) {
 		return node.Redis{}, errors.New("another backup is in progress")
 	} else if sentinelErr != nil {
@@ -149,10 +149,24 @@ func findDumpSource(ctx context.Context, c *config.Cluster) (node.Redis, error) 
 	}
 	if !node.RedisAt(c, primary).IsPrimary(ctx) {
 		return node.Redis{}, errors.New("no Redis has the data now")
-	} else if slices.ContainsFunc(infos, topology.Info.IsReplica) {
+	} else if shouldAwaitReplica(ctx, node.RedisAt(c, primary), hosts, infos) {
 		return node.Redis{}, errors.New("no replica is in sync now")
 	}
 	return node.RedisAt(c, primary), nil
+}
+
+// shouldAwaitReplica reports whether an out-of-sync replica is catching up, or the primary needs it to accept writes. A replica
+// that cannot connect may never catch up, and must not prevent backups of a primary that works. infos[i] describes hosts[i].
+func shouldAwaitReplica(ctx context.Context, primary node.Redis, hosts []string, infos []topology.Info) bool {
+	own, _ := primary.Info(ctx, node.Replication) // On error, the primary does not count as accepting writes.
+	guard, err := primary.Guard(ctx)
+	for i, info := range infos {
+		isConnected := slices.ContainsFunc(own.Replicas, func(r topology.Replica) bool { return r.Host == hosts[i] })
+		if info.IsReplica() && (isConnected || info.Loading || err != nil || !own.AcceptsWrites(guard)) {
+			return true
+		}
+	}
+	return false
 }
 
 func queryInfos(ctx context.Context, c *config.Cluster, hosts []string, section node.Section) []topology.Info {
