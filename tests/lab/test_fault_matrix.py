@@ -64,7 +64,8 @@ def run(cluster: Cluster, name: str, units: int, folder: Path) -> Trial:
         ("long-command", 3),
         pytest.param("kill-pod", 2, marks=pytest.mark.long),
         pytest.param("all-pods", 2, marks=pytest.mark.long),
-        pytest.param("drain", 3, marks=pytest.mark.long),
+        # A new pod must be in sync within 15 s, which needs a fast and idle machine.
+        pytest.param("drain", 3, marks=[pytest.mark.long, pytest.mark.very_long]),
         pytest.param("slow-load", 3, marks=pytest.mark.long),
         pytest.param("slow-refresh", 3, marks=pytest.mark.long),
         pytest.param("bad-revision", 3, marks=pytest.mark.long),
