@@ -6,6 +6,7 @@ from __future__ import annotations
 import functools
 import itertools
 import os
+import socket
 import tempfile
 from collections.abc import Callable, Iterator
 from pathlib import Path
@@ -36,6 +37,19 @@ def _isolate_files(monkeypatch: pytest.MonkeyPatch, _scratch: Path) -> None:
     # Avoid tmp_path here: creating one lists all earlier ones, which is slow for thousands.
     monkeypatch.setattr(tempfile, "tempdir", str(_scratch))
     monkeypatch.setattr(backup_process, "FOLDER", _scratch / f"job-{next(_test_numbers)}")
+
+
+@pytest.fixture(autouse=True)
+def _resolve_only_loopback(monkeypatch: pytest.MonkeyPatch) -> None:
+    """Fail lookups of the fake pods at once. The machine's DNS server could take seconds."""
+    resolve = socket.getaddrinfo
+
+    def getaddrinfo(host: str, *args, **kwargs):
+        if host != "localhost" and not host.startswith("127."):
+            raise socket.gaierror(socket.EAI_NONAME, "Name or service not known")
+        return resolve(host, *args, **kwargs)
+
+    monkeypatch.setattr(socket, "getaddrinfo", getaddrinfo)
 
 
 @pytest.fixture
