@@ -22,7 +22,7 @@ jobs:
   lab:
     name: Functional and lab tests
     runs-on: ubuntu-24.04
-    timeout-minutes: 60
+    timeout-minutes: 90
     env:
       # The lab builds its images from Debian's packages; see lab/README.md.
       LAB_DEBIAN_MIRROR: ${{ vars.LAB_DEBIAN_MIRROR }}
@@ -31,7 +31,7 @@ jobs:
         with:
           persist-credentials: false
       # Run as root, because Ubuntu restricts unprivileged user namespaces.
-      - run: sudo --preserve-env=LAB_DEBIAN_MIRROR make test
+      - run: sudo --preserve-env=LAB_DEBIAN_MIRROR .ci/run
 
   integration:
     name: Integration tests on MicroK8s
