@@ -208,8 +208,10 @@ def _has_source(state: ClusterState) -> bool:
         return False
     # A backup of the primary would delay a full sync. Wait for a replica that is catching up or is
     # needed for writes, but not for one that may never connect.
-    needs_replica = primary.connected_replicas < primary.write_guard
-    return not (replicas if needs_replica else replicas & primary.replicas)
+    is_changing = state.failing_over or state.handing_over
+    if is_changing or primary.connected_replicas < primary.write_guard:
+        return not replicas
+    return replicas.isdisjoint(primary.replicas)
 
 
 def _scheduled_backup(state: ClusterState) -> Step | None:

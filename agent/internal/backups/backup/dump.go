@@ -46,7 +46,7 @@ func Dump(ctx context.Context, c *config.Cluster, to io.WriteCloser) (Summary, e
 	if err != nil {
 		return Summary{}, err
 	}
-	source, err := findDumpSource(ctx, c)
+	source, err := findDumpSource(ctx, c, reconnectWait)
 	if err != nil {
 		return Summary{}, err
 	}
@@ -130,9 +130,13 @@ func encrypted(to io.WriteCloser) (io.WriteCloser, error) {
 	return age.Encrypt(to, keys[0].(*age.X25519Identity).Recipient())
 }
 
+// A replica tries to connect to its primary once a second.
+const reconnectWait = 2 * time.Second
+
 // findDumpSource picks the Redis server to dump. A dump costs memory and time, so it prefers an in-sync replica, ideally the local
 // one. Otherwise it uses the primary, unless that would delay a replica's full sync; see shouldAwaitReplica.
-func findDumpSource(ctx context.Context, c *config.Cluster) (node.Redis, error) {
+// wait is how long a disconnected replica may take to connect.
+func findDumpSource(ctx context.Context, c *config.Cluster, wait time.Duration) (node.Redis, error) {
 	sentinel, sentinelErr := node.LocalSentinel(c).State(ctx)
 	primary := sentinel.Recorded
 	hosts := append([]string{c.Host}, c.Others(c.Host)...)
@@ -151,6 +155,9 @@ func findDumpSource(ctx context.Context, c *config.Cluster) (node.Redis, error) 
 		return node.Redis{}, errors.New("no Redis has the data now")
 	} else if shouldAwaitReplica(ctx, node.RedisAt(c, primary), hosts, infos) {
 		return node.Redis{}, errors.New("no replica is in sync now")
+	} else if wait > 0 && slices.ContainsFunc(infos, topology.Info.IsReplica) {
+		time.Sleep(wait)
+		return findDumpSource(ctx, c, 0)
 	}
 	return node.RedisAt(c, primary), nil
 }
@@ -162,7 +169,8 @@ func shouldAwaitReplica(ctx context.Context, primary node.Redis, hosts []string,
 	guard, err := primary.Guard(ctx)
 	for i, info := range infos {
 		isConnected := slices.ContainsFunc(own.Replicas, func(r topology.Replica) bool { return r.Host == hosts[i] })
-		if info.IsReplica() && (isConnected || info.Loading || err != nil || !own.AcceptsWrites(guard)) {
+		hasOtherPrimary := info.Link == topology.LinkUp // The local Sentinel may have missed a failover.
+		if info.IsReplica() && (isConnected || hasOtherPrimary || info.Loading || err != nil || !own.AcceptsWrites(guard)) {
 			return true
 		}
 	}

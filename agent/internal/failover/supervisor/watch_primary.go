@@ -20,7 +20,7 @@ const (
 	// sdownGrace is how long a failover can still start after a primary has recovered. A Sentinel keeps counting the sdown
 	// reports of other Sentinels for 5 s.
 	sdownGrace = 6 * time.Second
-	// promotionGrace is how long a promotion may remain unknown to most Sentinels. By then they undo it themselves.
+	// promotionGrace is how long a promotion may remain unknown to most Sentinels. They undo it themselves after 8 to 10 s.
 	promotionGrace = 10 * time.Second
 )
 
