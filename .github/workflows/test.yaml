@@ -31,7 +31,7 @@ jobs:
         with:
           persist-credentials: false
       # Run as root, because Ubuntu restricts unprivileged user namespaces.
-      - run: sudo --preserve-env=LAB_DEBIAN_MIRROR .ci/run
+      - run: sudo --preserve-env=LAB_DEBIAN_MIRROR make test long-slice
 
   integration:
     name: Integration tests on MicroK8s
