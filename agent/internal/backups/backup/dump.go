@@ -151,26 +151,34 @@ func findDumpSource(ctx context.Context, c *config.Cluster, wait time.Duration) 
 			return node.RedisAt(c, hosts[i]), nil
 		}
 	}
-	if !node.RedisAt(c, primary).IsPrimary(ctx) {
+	source := node.RedisAt(c, primary)
+	own, err := source.Info(ctx, node.Replication)
+	if err != nil {
+		return node.Redis{}, fmt.Errorf("no Redis has the data now: %w", err)
+	} else if !own.IsPrimary() {
 		return node.Redis{}, errors.New("no Redis has the data now")
-	} else if shouldAwaitReplica(ctx, node.RedisAt(c, primary), hosts, infos) {
+	}
+	guard, err := source.Guard(ctx)
+	if err != nil {
+		return node.Redis{}, fmt.Errorf("read the write guard of the primary: %w", err)
+	} else if shouldAwaitReplica(own, guard, hosts, infos) {
 		return node.Redis{}, errors.New("no replica is in sync now")
 	} else if wait > 0 && slices.ContainsFunc(infos, topology.Info.IsReplica) {
 		time.Sleep(wait)
 		return findDumpSource(ctx, c, 0)
 	}
-	return node.RedisAt(c, primary), nil
+	return source, nil
 }
 
 // shouldAwaitReplica reports whether an out-of-sync replica is catching up, or the primary needs it to accept writes. A replica
 // that cannot connect may never catch up, and must not prevent backups of a primary that works. infos[i] describes hosts[i].
-func shouldAwaitReplica(ctx context.Context, primary node.Redis, hosts []string, infos []topology.Info) bool {
-	own, _ := primary.Info(ctx, node.Replication) // On error, the primary does not count as accepting writes.
-	guard, err := primary.Guard(ctx)
+//
+// The charm's _has_source predicts this result, so that it postpones an automatic backup that would fail here.
+func shouldAwaitReplica(primary topology.Info, guard int, hosts []string, infos []topology.Info) bool {
 	for i, info := range infos {
-		isConnected := slices.ContainsFunc(own.Replicas, func(r topology.Replica) bool { return r.Host == hosts[i] })
+		isConnected := slices.ContainsFunc(primary.Replicas, func(r topology.Replica) bool { return r.Host == hosts[i] })
 		hasOtherPrimary := info.Link == topology.LinkUp // The local Sentinel may have missed a failover.
-		if info.IsReplica() && (isConnected || hasOtherPrimary || info.Loading || err != nil || !own.AcceptsWrites(guard)) {
+		if info.IsReplica() && (isConnected || hasOtherPrimary || info.Loading || primary.GoodReplicas < guard) {
 			return true
 		}
 	}
