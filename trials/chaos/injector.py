@@ -52,6 +52,7 @@ class Injector:
         self.events: list[str] = []
         self.failures: list[str] = []
         self.partitions: list[Partition] = []
+        self._initial_units = cluster.alive()
         self._folder = folder
         self._lock = threading.Lock()
         self._numbers = itertools.count()
@@ -75,8 +76,7 @@ class Injector:
         If it is the primary, a writer in its pod measures how long it keeps accepting writes.
         """
         status = self.cluster.units()[unit]
-        # Departing units do not count towards min-replicas-to-write.
-        alive_units = len(self.cluster.alive())
+        members = self._count_members()
         client = self._start_local_writer(unit, status) if self.cluster.primary() == unit else None
         self.log(f"partition {unit} " + (f"one way, {direction}" if direction else "both ways"))
         self.model.cut(unit, direction=direction)
@@ -86,7 +86,15 @@ class Injector:
         self.model.heal(unit)
         self.log(f"heal {unit}")
         if client is not None:
-            self.partitions.append(Partition(status["host"], client, cut_s, healed_s, alive_units))
+            self.partitions.append(Partition(status["host"], client, cut_s, healed_s, members))
+
+    def _count_members(self) -> int:
+        """Count the units that min-replicas-to-write must reflect: none that joins or departs."""
+        return sum(
+            name in self._initial_units or unit["workload"]["current"] == "active"
+            for name, unit in self.cluster.units().items()
+            if unit["life"] == "alive"
+        )
 
     def partition_pair(self, unit: str, companion: str, seconds: float) -> None:
         """Partition two units from the rest temporarily; external clients reach both sides."""
