@@ -11,6 +11,7 @@ archiving must not stall. Exits with 1 if a check fails.
 import argparse
 import functools
 import random
+import re
 import sys
 import time
 from collections.abc import Callable, Iterator, Sequence
@@ -93,7 +94,7 @@ class Round:
     """One round of concurrent faults.
 
     ``may_lose`` tolerates any lost writes, and ``silent`` only each client's last write before the
-    primary became unreachable. ``may_leave_gap`` tolerates a gap between recovery windows.
+    primary became unreachable.
     """
 
     text: str
@@ -102,7 +103,6 @@ class Round:
     units_after: int
     may_lose: bool = True
     silent: bool = True
-    may_leave_gap: bool = False
 
 
 def _rounds(seed: int) -> Iterator[Round]:
@@ -113,10 +113,7 @@ def _rounds(seed: int) -> Iterator[Round]:
             rng = random.Random(f"{seed}/stale/{plan.number}")
             act = functools.partial(_fail_over_with_stale_replica, rng)
             yield Round("a failover with a stale replica", act, plan.units, plan.units)
-        # Allow a gap in the archive if all Redis servers may stop at once, because no replication
-        # backlog would be left to resume from.
-        ends_all = 1 in units or any(event.verb == "kill-all" for event in plan.events)
-        yield Round(plan.text(), nemesis.act(plan), *units, plan.may_lose, plan.silent, ends_all)
+        yield Round(plan.text(), nemesis.act(plan), *units, plan.may_lose, plan.silent)
 
 
 def _fail_over_with_stale_replica(rng: random.Random, injector: Injector) -> None:
@@ -141,6 +138,26 @@ def _fail_over_with_stale_replica(rng: random.Random, injector: Injector) -> Non
     injector.log(f"the pod of {primary} returns")
 
 
+def is_stream_lost(replication_id: str, log: str) -> bool:
+    """Whether Redis's logs show that no unit kept the replication stream, which excuses a gap.
+
+    A primary without the stream creates a new backlog. Any replica that still has the stream then
+    asks to continue it, and the primary logs the refusal.
+
+    Args:
+        replication_id: the ID of the stream before the faults.
+        log: the output of all units since then.
+    """
+    stream_ids = {replication_id, *re.findall(r"New replication ID is (\w+)", log)}
+    refused_ids = re.findall(r"Replication ID mismatch \(Replica asked for '(\w+)'", log)
+    return "Replication backlog created" in log and stream_ids.isdisjoint(refused_ids)
+
+
+def _replication_id(cluster: Cluster) -> str:
+    lines = cluster.ask(cluster.alive()[0], "redis", "INFO replication")
+    return re.findall(r"master_replid:(\w+)", "\n".join(lines))[0]
+
+
 def _inject_faults(
     cluster: Cluster, seconds: float, seed: int, folder: Path
 ) -> tuple[list[str], list[Span]]:
@@ -152,6 +169,7 @@ def _inject_faults(
         print(plan.text, flush=True)
         cluster.restore(plan.units)
         began = pitr.moment_at(time.monotonic())
+        logs, replication_id = LogMarks.now(cluster.model), _replication_id(cluster)
         found = trial.run(
             cluster,
             plan.act,
@@ -167,7 +185,8 @@ def _inject_faults(
         failures += [f"trial {number}: {text}" for text in found.wrong]
         # Wait for the archive now, because the next round could clear a stall and hide it.
         _wait_until_archived(cluster, time.monotonic())
-        if plan.may_leave_gap:
+        log = b"\n".join(output for _, output in logs.printed()).decode(errors="replace")
+        if is_stream_lost(replication_id, log):
             allowed_gaps.append(Span(began, pitr.moment_at(time.monotonic())))
     return failures, allowed_gaps
 

@@ -6,7 +6,7 @@
 import pytest
 
 from trials.chaos.archive_lag import Sample, longest_stall
-from trials.chaos.pitr_restores import Verdict, check
+from trials.chaos.pitr_restores import Verdict, check, is_stream_lost
 from trials.clients.writer import Write
 
 WRITES = [Write(number, number, number, "host") for number in range(1, 10)]
@@ -43,3 +43,26 @@ def test_lag_counts_only_while_redis_and_leader_are_up(archived_s, served_s, len
     writes = [Write(each, each, each, "host") for each in served_s]
 
     assert longest_stall(samples, writes).length_s == length_s
+
+
+CREATED = "Replication backlog created, my new replication IDs are 'cc' and '00'"
+PROMOTED = (
+    "Setting secondary replication ID to aa, valid up to offset: 9. New replication ID is bb"
+)
+REFUSED = (
+    "Partial resynchronization not accepted: Replication ID mismatch (Replica asked for '{}',"
+)
+
+
+@pytest.mark.parametrize(
+    ("lines", "is_lost"),
+    [
+        pytest.param([PROMOTED], False, id="a failover"),
+        pytest.param([CREATED], True, id="all servers restarted"),
+        pytest.param([CREATED, REFUSED.format("aa")], False, id="a replica has the stream"),
+        pytest.param([PROMOTED, CREATED, REFUSED.format("bb")], False, id="under a later ID"),
+        pytest.param([CREATED, REFUSED.format("dd")], True, id="a replica has another stream"),
+    ],
+)
+def test_gap_is_excused_only_if_no_unit_kept_the_stream(lines, is_lost):
+    assert is_stream_lost("aa", "\n".join(lines)) == is_lost
