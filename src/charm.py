@@ -172,10 +172,11 @@ class RedisK8sCharm(ops.CharmBase):
             logger.warning("Cannot remove secret revision %s: %s", event.revision, e)
 
     def _on_stop(self, _: ops.StopEvent) -> None:
-        if self.model.get_relation(c.PEER_RELATION):
+        has_peer_relation = self.model.get_relation(c.PEER_RELATION) is not None
+        if has_peer_relation:
             self._reconcile(Stop())
-        if self._is_being_removed():
-            backup_steps.log_abandoned()
+        if not has_peer_relation or self._is_being_removed():
+            backup_steps.end_before_removal()
 
     def _is_being_removed(self) -> bool:
         units = self._hook.units

@@ -31,7 +31,10 @@ def _loads_own_backup(state: ClusterState) -> bool:
 
 
 def problem(state: ClusterState) -> str | None:
-    return state.backups.problem
+    """Return why the application's backup settings are unusable, if they are."""
+    # A departing unit leaves the store's relation, although the application keeps it.
+    has_left_store = state.is_leaving and state.backups.problem == messages.NO_STORE
+    return None if has_left_store else state.backups.problem
 
 
 def store_awaited(state: ClusterState) -> str | None:

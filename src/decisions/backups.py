@@ -235,9 +235,9 @@ def _base_backup(state: ClusterState) -> Step | None:
     """Start a full backup if continuous backup has no base to replay its archived writes onto."""
     view, latest = state.backups, state.backups.latest_backup
     checked_s = view.archiver.report.lacks_base_s
-    if checked_s is None or not (
-        _should_archive(state) and _has_store(view) and _has_source(state)
-    ):
+    if checked_s is None or state.is_leaving:
+        return None
+    if not (_should_archive(state) and _has_store(view) and _has_source(state)):
         return None
     if latest:
         has_failed = latest.work is Work.BASE and latest.state is not JobState.DONE
@@ -255,7 +255,8 @@ def _restore_test(state: ClusterState) -> Step | None:
 
 
 def _should_archive(state: ClusterState) -> bool:
-    return _is_active_leader(state) and state.config.continuous_backup
+    # A departing leader archives too: Juju elects no other leader until the unit is gone.
+    return state.is_leader and state.config.continuous_backup
 
 
 def _has_store(view: BackupsView) -> bool:
@@ -267,7 +268,7 @@ def _archiver_steps(state: ClusterState) -> Iterator[Step]:
     if archiver.has_log:
         yield LogArchiver()
     # Keep archiving while store settings are missing, which may be a transient Juju error.
-    if archiver.runs and (view.problem or not _should_archive(state)):
+    if archiver.runs and (backup_progress.problem(state) or not _should_archive(state)):
         yield StopArchiver()
     if not _should_archive(state):
         if files and files.has_progress:

@@ -16,6 +16,7 @@ from tests.lab.helpers.archive_reader import ArchivedWindow, read_windows
 from tests.lab.helpers.backups import run_action
 from tests.lab.helpers.lab_cluster import APP, Cluster
 from trials import object_store, pitr
+from trials.chaos import archive_lag
 from trials.preload import fill
 
 pytestmark = pytest.mark.long
@@ -165,6 +166,24 @@ def test_pod_kill_of_leader_and_primary_leaves_no_gap(cluster: Cluster, window: 
     cluster.settle(limit_s=LIMIT_S)
 
     assert_has_every_write(cluster, window)
+
+
+def test_removed_leader_archives_until_its_stop_hook(cluster: Cluster, window: ArchivedWindow):
+    leaving = cluster.alive()[-1]
+    cluster.model.elect(leaving)
+    for unit in cluster.alive():
+        cluster.tick(unit)
+    cluster.move_primary(leaving)
+    lines = len(cluster.model.log())
+    with archive_lag.sampled(cluster) as samples:
+        cluster.restore(2)
+        assert_has_every_write(cluster, window)
+
+    stall = archive_lag.longest_stall(samples, cluster.writers.written()["follow"])
+    print(f"Longest lag of the archive: {stall.length_s:.1f} s")
+    assert stall.length_s < archive_lag.LIMIT_S
+    order = ["Emitting Juju event stop", "Continuous backup stopped", "Continuous backup started"]
+    assert [each for line in cluster.model.log(lines) for each in order if each in line] == order
 
 
 def test_killed_primary_process_leaves_no_gap(cluster: Cluster, window: ArchivedWindow):

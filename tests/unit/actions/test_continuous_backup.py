@@ -91,6 +91,42 @@ def test_archiver_stops_when_disabled_or_leadership_is_lost(juju: Juju, archiver
     assert not juju.path(0, c.REDIS, c.ARCHIVE_PROGRESS).exists()
 
 
+@pytest.mark.parametrize("has_peer_relation", [True, False])
+def test_departing_leader_archives_until_its_stop_hook(juju: Juju, archivers, has_peer_relation):
+    juju.update_status(0)
+    juju.dying.add(0)
+    juju.update_status(0)
+    juju.related.clear()
+    assert juju.update_status(0).app_status != testing.BlockedStatus(messages.NO_STORE)
+    assert [each.poll() for each in archivers] == [None]
+    assert juju.path(0, c.REDIS, c.ARCHIVE_PROGRESS).exists()
+
+    changes = {} if has_peer_relation else {"relations": []}
+    juju.run(0, lambda on, _: on.stop(), **changes)
+    assert archivers[0].wait(30) < 0
+
+    juju.update_status(0)
+    assert len(archivers) == 1
+
+
+def test_departing_leader_starts_archiver_but_no_base_backup(juju: Juju, archivers, monkeypatch):
+    jobs = FakeJobs(monkeypatch)
+    juju.dying.add(0)
+    juju.update_status(0)
+    backup_process.save_archiver_report(ArchiverReport(lacks_base_s=jobs.now_s - 1))
+    juju.update_status(0)
+
+    assert [each.poll() for each in archivers] == [None]
+    assert jobs.started == []
+
+
+def test_archiver_stops_when_store_relation_is_removed(juju: Juju, archivers):
+    juju.update_status(0)
+    juju.related.clear()
+    juju.update_status(0)
+    assert archivers[0].wait(30) < 0
+
+
 def test_missing_store_blocks_and_lag_metric_follows_option(juju: Juju):
     juju.config["continuous-backup"] = True
     assert juju.update_status(0).app_status == testing.BlockedStatus(messages.NO_STORE)
