@@ -104,7 +104,7 @@ def test_replica_does_not_sync_from_primary_with_newer_rdb_format(real_cluster: 
         # Replace two replies with those of Redis 8.0.
         if is_newer and command.words == "FUNCTION DUMP":
             return b"$10\r\n\x0c\0\x96\xedh\x80\xf5U<\x93\r\n"
-        if is_newer and command.words == "INFO server":
+        if is_newer and command.words == "INFO default":
             return b"$19\r\nredis_version:8.0.2\r\n"
         return answer
 

@@ -46,6 +46,8 @@ const (
 	ReplicaOfReport    = LiveDir + "replicaof.json"
 	SentinelCertReport = LiveDir + "sentinel-serves"
 
+	// FenceReport lists the reasons for which the local primary refuses writes; see control.Reason.
+	FenceReport = LiveDir + "fence.json"
 	// QuorumWaiting is a status file for the metrics exporter. It exists while the failover-quorum option blocks writes on the
 	// local primary, because too few units have confirmed that the primary's data is complete.
 	QuorumWaiting = LiveDir + "quorum-waiting.json"
@@ -88,6 +90,9 @@ const (
 	// FailoverGuard is the min-replicas-to-write value that blocks writes on the old primary during a failover. It differs from
 	// StartGuard so that an agent can tell why writes are blocked.
 	FailoverGuard = 1001
+
+	StaleDataSetting   = "replica-serve-stale-data"
+	CompressionSetting = "rdbcompression"
 
 	PingSetting = "repl-ping-replica-period"
 	// PingSeconds is the normal value of repl-ping-replica-period. A handover raises the setting temporarily.
@@ -156,6 +161,9 @@ const (
 	// FirstValkeyFormat is the first RDB version that exists only in Valkey.
 	FirstValkeyFormat = 80
 
+	// TransferTimeout limits how long the agent waits for Redis to connect as a replica, and how long the RDB transfer of a
+	// restore may stall. After a timeout, the restore is abandoned and Redis keeps its old data.
+	TransferTimeout = 5 * time.Second
 	// SentinelWait is how long to wait for a Sentinel to report a change.
 	SentinelWait = 3 * time.Second
 )

@@ -13,8 +13,7 @@ import (
 
 	"pod-agent/internal/backups/replay"
 	"pod-agent/internal/config"
-	"pod-agent/internal/failover/guard"
-	"pod-agent/internal/failover/topology"
+	"pod-agent/internal/failover/control"
 	"pod-agent/internal/redis/node"
 	"pod-agent/internal/redis/replication"
 	"pod-agent/internal/util/errlog"
@@ -154,9 +153,10 @@ func makeReplicasIneligible(ctx context.Context, c *config.Cluster, primary stri
 	others := c.Others(primary)
 	// A failure to set the priority matters only if Sentinel could still promote that replica. The loop below checks this.
 	failures := poll.All(others, func(host string) error { return node.RedisAt(c, host).SetPriority(ctx, config.NotEligible) })
-	for i, found := range guard.Eligibilities(ctx, c, others, primary) {
-		if found != topology.Unpromotable {
-			return errlog.Join(fmt.Errorf("%s does not answer as a replica", config.ShortName(others[i])), failures[i])
+	peers := node.Survey(ctx, c, others, append(c.Others(primary), primary), nil)
+	for i, host := range others {
+		if control.EligibilityOf(host, peers, peers.SentinelAt(primary)) != control.Unpromotable {
+			return errlog.Join(fmt.Errorf("%s does not answer as a replica", config.ShortName(host)), failures[i])
 		}
 	}
 	return nil

@@ -13,7 +13,6 @@ import (
 	"github.com/redis/go-redis/v9"
 
 	"pod-agent/internal/config"
-	"pod-agent/internal/failover/guard"
 	"pod-agent/internal/failover/topology"
 	"pod-agent/internal/juju/notify"
 	"pod-agent/internal/redis/node"
@@ -153,7 +152,8 @@ func outcome(ctx context.Context, c *config.Cluster, cause error) (isCertain boo
 	}
 	// With several units, report success only once a replica has the restored data. Until then, losing the primary's volume
 	// would bring the old data back.
-	return guard.Eligibilities(ctx, c, info.OnlineReplicas(), primary.Host).Count(topology.Promotable) > 0 || c.IsSingleUnit(), nil
+	isPromotable := func(each topology.Redis) bool { return each.IsReplica() && each.IsEligible() }
+	return slices.ContainsFunc(node.Survey(ctx, c, info.OnlineUnits(c), nil, nil).Redis, isPromotable) || c.IsSingleUnit(), nil
 }
 
 // FinalizeKilledRestores watches for restore commands that were killed in this pod. It records whether each restore succeeded,

@@ -16,7 +16,7 @@ import (
 // limited to the hosts in wanted if any are given. If no replica can, the error gives the reason for each replica.
 func Prepare(ctx context.Context, c *config.Cluster, source string, wanted ...string) (*Handover, error) {
 	sentinels, sentinelErrs := node.SurveySentinels(ctx, c, c.Peers)
-	h := &Handover{cluster: c, source: source, redis: sourceRedis(c, source), epoch: topology.LatestEpoch(sentinels)}
+	h := &Handover{cluster: c, source: source, redis: sourceRedis(c, source), sentinels: sentinels}
 	others := c.Others(source)
 	obstacles := poll.All(others, func(host string) error { return h.checkCandidate(ctx, host, sentinels, sentinelErrs[host]) })
 	var rejection error
@@ -37,7 +37,6 @@ func Prepare(ctx context.Context, c *config.Cluster, source string, wanted ...st
 	}
 	if len(h.targets) > 0 {
 		h.preferSameVersion(ctx)
-		h.tilted = poll.Filter(h.candidates, func(host string) bool { return node.SentinelAt(c, host).IsInTilt(ctx) })
 		return h, nil
 	}
 	for _, host := range config.Without(wanted, others...) {

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"pod-agent/internal/config"
+	"pod-agent/internal/failover/control"
 	"pod-agent/internal/failover/topology"
 	"pod-agent/internal/redis/node"
 	"pod-agent/internal/util/errlog"
@@ -21,13 +22,12 @@ import (
 // up, sends SENTINEL FAILOVER, redirects the clients, and demotes the old primary. See tryTarget.
 type Handover struct {
 	cluster    *config.Cluster
-	source     string     // host of the current primary
-	redis      node.Redis // client for the current primary
-	candidates []string   // replicas that could take over
-	targets    []string   // the candidates to try
-	tilted     []string   // the candidates whose Sentinels are in TILT mode
-	responsive []string   // the other hosts whose Sentinels replied to Prepare
-	epoch      int        // latest Sentinel config epoch
+	source     string              // host of the current primary
+	redis      node.Redis          // client for the current primary
+	candidates []string            // replicas that could take over
+	targets    []string            // the candidates to try
+	responsive []string            // the other hosts whose Sentinels replied to Prepare
+	sentinels  []topology.Sentinel // the replies to Prepare
 	tried      []string
 	noReplies  int       // consecutive unanswered requests to the Sentinel that runs the failover
 	savedGuard int       // the primary's min-replicas-to-write before the handover
@@ -67,7 +67,7 @@ func Execute(ctx context.Context, c *config.Cluster, source string, wanted ...st
 	}
 	// A Sentinel in TILT mode would delay the failover, so fail and let the caller retry later. A stopping pod cannot retry, so
 	// it skips this check by calling Run directly.
-	if len(h.tilted) == len(h.candidates) {
+	if h.isInTilt(h.chooseExecutor(h.targets)) {
 		return errors.New("the Sentinel of each replica that could take over is in TILT mode")
 	}
 	return h.Run(ctx)
@@ -104,7 +104,7 @@ func (h *Handover) Run(ctx context.Context) error {
 			}
 		}
 		target, executor := remaining[0], h.chooseExecutor(remaining)
-		if slices.Contains(h.tilted, executor) {
+		if h.isInTilt(executor) {
 			slog.Warn("handover: the only usable Sentinel is in TILT mode; the failover may be delayed", "sentinel", executor)
 		}
 		err := h.tryTarget(ctx, target, executor)
@@ -131,16 +131,14 @@ func (h *Handover) Run(ctx context.Context) error {
 
 // chooseExecutor returns the host whose Sentinel will run the failover. That Sentinel will be the slowest to report the new
 // primary. Clients tend to query the first unit's Sentinel, so the last host in targets is preferred.
-//
-// If the preferred Sentinel is in TILT mode, the Sentinel of another replica is used where possible. TILT mode would delay the
-// failover while writes are blocked.
 func (h *Handover) chooseExecutor(targets []string) string {
-	preferred := targets[len(targets)-1]
-	substitutes := config.Without(h.candidates, slices.Concat(h.tilted, h.tried)...)
-	if slices.Contains(h.tilted, preferred) && len(substitutes) > 0 {
-		return substitutes[len(substitutes)-1]
-	}
-	return preferred
+	hosts := append(config.Without(h.candidates, h.tried...), targets[len(targets)-1])
+	slices.Reverse(hosts)
+	return control.Executors(hosts, h.sentinels)[0] // The Sentinel of every candidate has the latest epoch.
+}
+
+func (h *Handover) isInTilt(host string) bool {
+	return slices.ContainsFunc(h.sentinels, func(s topology.Sentinel) bool { return s.Host == host && s.IsInTilt })
 }
 
 // isNew reports whether the Redis server on host has just started. It returns true if the request fails.
@@ -297,8 +295,8 @@ func (h *Handover) checkPromotesOnly(s topology.Sentinel, target string) error {
 func (h *Handover) checkReady(s topology.Sentinel, target string) error {
 	if !s.IsSteady(h.source) {
 		return fmt.Errorf("it records the primary %s with the flags %v", config.ShortName(s.Recorded), s.Flags)
-	} else if s.Epoch != h.epoch {
-		return fmt.Errorf("it has epoch %d, not %d", s.Epoch, h.epoch)
+	} else if epoch := topology.LatestEpoch(h.sentinels); s.Epoch != epoch {
+		return fmt.Errorf("it has epoch %d, not %d", s.Epoch, epoch)
 	}
 	return h.checkPromotesOnly(s, target)
 }

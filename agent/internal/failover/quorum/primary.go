@@ -5,12 +5,12 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
-	"net"
 	"reflect"
 	"slices"
 	"time"
 
 	"pod-agent/internal/config"
+	"pod-agent/internal/failover/control"
 	"pod-agent/internal/failover/topology"
 	"pod-agent/internal/juju/notify"
 	"pod-agent/internal/redis/node"
@@ -19,116 +19,34 @@ import (
 	"pod-agent/internal/util/poll"
 )
 
-const (
-	// Interval between checks of the local Redis. It is short, because clients are blocked until the agent notices a promotion.
-	pollInterval = 50 * time.Millisecond
-	// Interval at which a primary polls the other units, so that restarted ones can rejoin.
-	surveyInterval = 500 * time.Millisecond
-)
-
-// controller runs the quorum protocol on this unit. Only a primary runs elections; the other units respond.
-type controller struct {
-	unit     *Unit
-	cluster  *config.Cluster
-	port     net.Listener
-	surveyed time.Time
-	failures *errlog.Log
-
-	backlogTTL int // original repl-backlog-ttl while keepBacklog has disabled it; otherwise 0
-}
-
-// Run runs the quorum protocol for this unit. It never returns.
-func (u *Unit) Run(ctx context.Context) {
-	k := controller{unit: u, failures: &errlog.Log{}}
-	files.Discard(config.QuorumWaiting)
-	for {
-		pause := surveyInterval
-		c, err := u.applyOption(ctx)
-		k.failures.Record(err, "quorum: the option cannot be applied")
-		if err == nil {
-			k.cluster = c
-			k.failures.Record(k.reconcilePort(ctx), "quorum: the port cannot be opened")
-			if c.FailoverQuorum == "" {
-				k.report(nil)
-			} else {
-				pause = pollInterval
-				if step := k.nextStep(ctx); step != nil {
-					k.failures.Record(step(), "quorum: this primary cannot get replicas yet")
-				}
-			}
-			k.failures.Record(k.restoreBacklogTTL(ctx), "quorum: repl-backlog-ttl cannot be restored")
-		}
-		time.Sleep(pause)
-	}
-}
-
-func (k *controller) reconcilePort(ctx context.Context) (err error) {
-	if isDesired := k.cluster.FailoverQuorum != ""; isDesired && k.port == nil {
-		k.port, err = k.unit.listen(ctx, k.cluster)
-	} else if !isDesired && k.port != nil {
-		files.CloseQuietly(k.port)
-		k.port = nil
-	}
-	return err
-}
-
-// nextStep returns this unit's next action, or nil if none is due.
-func (k *controller) nextStep(ctx context.Context) func() error {
-	own, local, err := k.unit.inspect(ctx, k.cluster)
-	switch isBlank := own.Vote.Record.isBlank(); {
-	case err != nil || !own.IsReady:
-		// The supervisor or Unit.observe logs the cause.
-	case !local.info.IsMaster():
-		k.report(nil)
-		if isBlank && local.info.Link != topology.LinkUp && k.isDue(poll.Long) {
-			return func() error { return k.replicateIfUnchecked(ctx, local.info.PrimaryHost) }
-		}
-	case own.IsOpen && k.isDue(surveyInterval):
-		return func() error { return k.maintainGeneration(ctx) }
-	case isBlank && k.isDue(surveyInterval):
-		return func() error { return k.bootstrap(ctx, own, local.hasCompleteAOF) }
-	case !own.IsOpen && !isBlank && local.hasCompleteAOF && (local.isChosen || k.isDue(poll.Long) && k.isAdvertised(ctx)):
-		return func() error { return k.campaign(ctx, own) }
-	}
-	return nil
-}
-
-func (k *controller) isDue(interval time.Duration) bool {
-	if time.Since(k.surveyed) < interval {
-		return false
-	}
-	k.surveyed = time.Now()
-	return true
-}
-
-func (k *controller) existing() []string { return k.cluster.PeersAndLeaving() }
+func (k *task) existing() []string { return k.cluster.PeersAndLeaving() }
 
 // broadcast sends a request to the other units and returns their responses together with own.
-func (k *controller) broadcast(own Response, send func(c *config.Cluster, host string) (Response, error), isEnough func(responses) bool) responses {
+func (k *task) broadcast(own Response, send func(c *config.Cluster, host string) (Response, error), isEnough func(responses) bool) responses {
 	c := k.cluster
 	others := config.Without(k.existing(), c.Host)
-	return gather(responses{own}, others, k.failures, func(host string) (Response, error) { return send(c, host) }, isEnough)
+	return gather(responses{own}, others, &k.unit.failures, func(host string) (Response, error) { return send(c, host) }, isEnough)
 }
 
-func (k *controller) survey(ctx context.Context, own Response, isEnough func(responses) bool) responses {
+func (k *task) survey(ctx context.Context, own Response, isEnough func(responses) bool) responses {
 	return k.broadcast(own, func(c *config.Cluster, host string) (Response, error) {
 		return call(ctx, c, host, verbVote, request{})
 	}, isEnough)
 }
 
-func (k *controller) isProven(all responses) bool {
+func (k *task) isProven(all responses) bool {
 	return all.votes().Prove(k.cluster.Host, k.existing())
 }
 
 // isAdvertised reports whether the Sentinels consider this unit the primary. An election by any other unit would disconnect the
-// replicas from the real primary. A Redis that was just promoted, or started as the primary, skips this check in nextStep.
-func (k *controller) isAdvertised(ctx context.Context) bool {
-	return topology.IsUndisputed(k.cluster, node.QuerySentinels(ctx, k.cluster, k.cluster.Peers))
+// replicas from the real primary.
+func (k *task) isAdvertised(ctx context.Context) bool {
+	return control.IsUndisputed(k.cluster, node.QuerySentinels(ctx, k.cluster, k.cluster.Peers))
 }
 
 // replicateIfUnchecked lets a new replica connect to a primary that does not enforce failover-quorum yet. If the primary still
 // has the default masteruser, the local Redis gets the default masteruser too.
-func (k *controller) replicateIfUnchecked(ctx context.Context, primary string) error {
+func (k *task) replicateIfUnchecked(ctx context.Context, primary string) error {
 	c := k.cluster
 	if usesReplicationUser(ctx, node.LocalRedis(c)) || !usesReplicationUser(ctx, node.RedisAt(c, primary)) {
 		return nil
@@ -138,7 +56,7 @@ func (k *controller) replicateIfUnchecked(ctx context.Context, primary string) e
 
 // bootstrap runs the first election, on a primary that has no saved election state. It starts generation 1 once every unit has
 // replied that it knows of no earlier election. Until then, replication works as it does without failover-quorum.
-func (k *controller) bootstrap(ctx context.Context, own Response, hasCompleteAOF bool) error {
+func (k *task) bootstrap(ctx context.Context, own Response, hasCompleteAOF bool) error {
 	c := k.cluster
 	all := k.survey(ctx, own, nil)
 	if all.votes().latest() > 0 {
@@ -172,7 +90,7 @@ func (k *controller) bootstrap(ctx context.Context, own Response, hasCompleteAOF
 
 // campaign runs an election to confirm the local Redis as the primary. An election is needed after Redis is promoted or
 // restarted. A primary that has voted in a newer election must also be re-elected, because voting locks out its replicas.
-func (k *controller) campaign(ctx context.Context, own Response) error {
+func (k *task) campaign(ctx context.Context, own Response) error {
 	// First check that this unit would win, like Raft's pre-vote. The real vote is disruptive, because each voter disconnects
 	// from its current primary.
 	all := k.survey(ctx, own, k.isProven)
@@ -186,7 +104,7 @@ func (k *controller) campaign(ctx context.Context, own Response) error {
 // startGeneration runs the election that makes this unit the primary for g, a new term. Every unit is asked to stop replicating
 // and to report its final offset. If the replies show that this unit has every write that a majority acknowledged, this unit wins
 // and lets the replicas connect.
-func (k *controller) startGeneration(ctx context.Context, g Generation) error {
+func (k *task) startGeneration(ctx context.Context, g Generation) error {
 	began := time.Now()
 	own, err := k.unit.promise(ctx, k.cluster, g)
 	if err != nil {
@@ -215,7 +133,7 @@ func (k *controller) startGeneration(ctx context.Context, g Generation) error {
 
 // maintainGeneration runs periodically on an elected primary, and lets new and restarted units join as replicas. It runs a new
 // election if units were added or removed, or if any unit has voted in a newer election.
-func (k *controller) maintainGeneration(ctx context.Context) error {
+func (k *task) maintainGeneration(ctx context.Context) error {
 	own, err := k.unit.refreshUser(ctx, k.cluster)
 	if err != nil || !own.IsOpen {
 		return err
@@ -239,7 +157,7 @@ func (k *controller) maintainGeneration(ctx context.Context) error {
 
 // attach polls the other units and sends JOIN to each unit that has not yet accepted this unit as its elected primary. Units with
 // no saved election state are skipped; admitBlank handles those.
-func (k *controller) attach(ctx context.Context, own Response, isEnough func(responses) bool) responses {
+func (k *task) attach(ctx context.Context, own Response, isEnough func(responses) bool) responses {
 	g := own.Vote.Record.Joined
 	return k.broadcast(own, func(c *config.Cluster, host string) (Response, error) {
 		response, err := call(ctx, c, host, verbVote, request{})
@@ -254,7 +172,7 @@ func (k *controller) attach(ctx context.Context, own Response, isEnough func(res
 
 // admitBlank sends JOIN for generation g to the "blank" units: those that are new or have lost their volume. If the replies
 // cannot rule out an election newer than g, it sends nothing and returns the hosts of the blank units.
-func (k *controller) admitBlank(ctx context.Context, all responses, g Generation) (unadmitted []string) {
+func (k *task) admitBlank(ctx context.Context, all responses, g Generation) (unadmitted []string) {
 	c, blank := k.cluster, map[string]Response{}
 	for _, each := range all {
 		if host := each.Vote.Host; host != c.Host && each.IsReady && each.Vote.Record.isBlank() {
@@ -267,12 +185,12 @@ func (k *controller) admitBlank(ctx context.Context, all responses, g Generation
 	}
 	poll.Each(unadmitted, func(host string) {
 		_, err := k.admit(ctx, c, blank[host], g)
-		k.failures.Record(err, "quorum: a new unit cannot join", "unit", config.ShortName(host))
+		k.unit.failures.Record(err, "quorum: a new unit cannot join", "unit", config.ShortName(host))
 	})
 	return nil
 }
 
-func (k *controller) admit(ctx context.Context, c *config.Cluster, other Response, g Generation) (Response, error) {
+func (k *task) admit(ctx context.Context, c *config.Cluster, other Response, g Generation) (Response, error) {
 	own, err := k.unit.vote(ctx, c)
 	if err != nil {
 		return Response{}, err
@@ -306,7 +224,7 @@ func closeDeadLink(ctx context.Context, c *config.Cluster, host string) error {
 }
 
 // whilePaused pauses writes during a change that reconnects the replicas, so that clients block instead of getting NOREPLICAS.
-func (k *controller) whilePaused(ctx context.Context, change func() error) error {
+func (k *task) whilePaused(ctx context.Context, change func() error) error {
 	c, redis := k.cluster, node.LocalRedis(k.cluster)
 	release, err := redis.LockHandover(ctx, config.WithdrawalName)
 	if err != nil {
@@ -338,7 +256,7 @@ func (k *controller) whilePaused(ctx context.Context, change func() error) error
 
 // report stores found as the current quorum status. Replicas pass nil. The charm and the exporter are informed when the primary
 // starts or stops waiting for votes. The charm is also notified about new units that wait to join.
-func (k *controller) report(found *Status) {
+func (k *task) report(found *Status) {
 	before := k.unit.status.Swap(found)
 	if reflect.DeepEqual(before, found) || !before.needsAttention() && !found.needsAttention() {
 		return

@@ -4,14 +4,10 @@ import (
 	"context"
 	"crypto/rand"
 	"errors"
-	"fmt"
-	"io"
 	"log/slog"
 	"slices"
 	"sync"
 	"sync/atomic"
-
-	"github.com/redis/go-redis/v9"
 
 	"pod-agent/internal/config"
 	"pod-agent/internal/failover/topology"
@@ -40,14 +36,13 @@ type Unit struct {
 // process is the known state of the running Redis process.
 type process struct {
 	id       string // random ID of this run of Redis; empty if Redis is not running
-	client   *redis.Client
 	progress Progress
+	aof      topology.AOFProgress
 	info     topology.Info // latest INFO reply
 
-	isLoaded       bool // false if Redis skipped loading its data and has not synced yet
-	hasCompleteAOF bool // the AOF contains the whole dataset
-	isOpen         bool // Redis is the elected primary, and has the ACL user that its replicas log in as
-	isChosen       bool // Redis was just promoted, or started as the primary
+	isLoaded bool // false if Redis skipped loading its data and has not synced yet
+	isOpen   bool // Redis is the elected primary, and has the ACL user that its replicas log in as
+	isChosen bool // Redis was just promoted, or started as the primary
 
 	hasFailedFsync bool // an fsync has failed, so Redis may acknowledge writes that are not in the AOF
 }
@@ -129,9 +124,6 @@ func (u *Unit) IsWaiting() bool {
 }
 
 func (u *Unit) reset(next process) {
-	if u.redis.client != nil {
-		files.CloseQuietly(u.redis.client)
-	}
 	u.redis = next
 	u.publish()
 }
@@ -231,27 +223,12 @@ func (u *Unit) observe(ctx context.Context, c *config.Cluster) error {
 	p := &u.redis
 	if p.id == "" {
 		return errNotReady
-	} else if p.client == nil {
-		p.client = node.Connect(node.LocalRedis(c).Server, c.Limits.ReplyTimeout, "")
 	}
-	sections := []string{string(node.Replication), string(node.Persistence)}
-	text, err := p.client.Info(ctx, sections...).Result()
-	if errors.Is(err, io.EOF) {
-		// Retry at once. Sentinel kills client connections when it reconfigures a Redis in a failover, and a failover is exactly
-		// when this unit needs INFO in order to vote.
-		text, err = p.client.Info(ctx, sections...).Result()
-	}
-	if node.IsConnRefused(err) {
-		// Replace the client, which caches dial errors for a second; see node.Connect.
-		files.CloseQuietly(p.client)
-		p.client = nil
-	}
+	info, err := node.LocalRedis(c).Info(ctx, node.Replication, node.Persistence)
 	if err != nil {
-		return fmt.Errorf("INFO to the local Redis: %w", err)
+		return err
 	}
-	info := topology.ParseInfo(text)
-	hasNewData := info.Loading || info.Syncing || info.IsReplica() && info.Stream.ReplID != p.info.Stream.ReplID
-	p.hasCompleteAOF = info.AOFEnabled && (p.hasCompleteAOF && !hasNewData || info.HasCompleteAOF() && !info.Loading && !info.Syncing)
+	p.aof.Observe(&info)
 	p.isLoaded = p.isLoaded || info.Link == topology.LinkUp
 	p.isChosen = info.IsMaster() && (p.isChosen || !p.info.IsMaster())
 	p.info = info
@@ -396,7 +373,7 @@ func (u *Unit) open(ctx context.Context, c *config.Cluster, g Generation, voted 
 			return errRestarted
 		case !p.info.IsMaster() || u.record.Joined.Number != voted.Vote.Record.Joined.Number:
 			return errors.New("this Redis is no longer the primary")
-		case !p.hasCompleteAOF:
+		case !p.aof.IsComplete:
 			return errors.New("its append-only file is not complete")
 		}
 		if err := u.fence(ctx, c, c.Host); err != nil {
@@ -465,7 +442,7 @@ func (u *Unit) volunteer(ctx context.Context, c *config.Cluster, primary string)
 // newer generation in which this unit is the primary and the only member.
 func (u *Unit) force(ctx context.Context, c *config.Cluster, number int, primary string) (Response, error) {
 	return u.apply(ctx, c, func(isReady bool) error {
-		if !isReady || !u.redis.isLoaded || !u.redis.hasCompleteAOF {
+		if !isReady || !u.redis.isLoaded || !u.redis.aof.IsComplete {
 			return errors.New("its Redis has not loaded its data, or its append-only file is not complete")
 		} else if err := u.fence(ctx, c, primary); err != nil {
 			return err

@@ -36,7 +36,6 @@ func TestObserveConnectsAsSoonAsRedisListens(t *testing.T) {
 		if err := u.observe(t.Context(), c); !node.IsConnRefused(err) {
 			t.Fatalf("before it listens: %v", err)
 		}
-		time.Sleep(pollInterval)
 	}
 
 	if port, err = net.ListenTCP("tcp", address); err != nil {

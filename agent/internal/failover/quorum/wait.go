@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"pod-agent/internal/config"
+	"pod-agent/internal/failover/control"
 	"pod-agent/internal/failover/topology"
 	"pod-agent/internal/redis/node"
 	"pod-agent/internal/util/errlog"
@@ -34,7 +35,7 @@ func shortNames(hosts []string) (names []string) {
 
 // awaitQuorum reports that this primary is waiting for votes, because it may lack writes that a majority acknowledged. If the
 // votes show that another unit has all those writes, awaitQuorum fails over to that unit.
-func (k *controller) awaitQuorum(ctx context.Context, all responses) error {
+func (k *task) awaitQuorum(ctx context.Context, all responses) error {
 	successor, exists := all.votes().Successor(k.existing())
 	k.report(&Status{IsWaiting: true, Silent: all.ready().votes().missing(k.existing()), Successor: successor})
 	c := k.cluster
@@ -44,7 +45,7 @@ func (k *controller) awaitQuorum(ctx context.Context, all responses) error {
 	sentinels := node.QuerySentinels(ctx, c, c.Peers)
 	// Wait until Sentinel has finished the failover that promoted this unit. The failover lasts the whole failover-timeout,
 	// because Sentinel waits for the replicas to connect, and they cannot log in to a primary that has not won an election.
-	if !topology.IsUndisputed(c, sentinels) || slices.ContainsFunc(sentinels, topology.Sentinel.IsFailingOver) {
+	if !control.IsUndisputed(c, sentinels) || slices.ContainsFunc(sentinels, topology.Sentinel.IsFailingOver) {
 		return nil
 	}
 	return failOverTo(ctx, c, successor, sentinels)
@@ -54,24 +55,24 @@ const backlogTTLSetting = "repl-backlog-ttl"
 
 // keepBacklog sets repl-backlog-ttl to 0 while this primary waits without replicas. If the TTL expired, Redis would change its
 // replication ID, and its offset could no longer be compared with those of the other units.
-func (k *controller) keepBacklog(ctx context.Context) error {
+func (k *task) keepBacklog(ctx context.Context) error {
 	local := node.LocalRedis(k.cluster)
 	ttl, err := local.Setting(ctx, backlogTTLSetting)
 	if err != nil || ttl == 0 {
 		return err
 	}
-	k.backlogTTL = ttl
+	k.unit.backlogTTL = ttl
 	return local.Set(ctx, backlogTTLSetting, 0)
 }
 
 // restoreBacklogTTL restores the original repl-backlog-ttl once this unit is no longer waiting for votes.
-func (k *controller) restoreBacklogTTL(ctx context.Context) error {
-	if k.backlogTTL == 0 || k.unit.IsWaiting() {
+func (k *task) restoreBacklogTTL(ctx context.Context) error {
+	if k.unit.backlogTTL == 0 || k.unit.IsWaiting() {
 		return nil
 	}
-	err := node.LocalRedis(k.cluster).Set(ctx, backlogTTLSetting, k.backlogTTL)
+	err := node.LocalRedis(k.cluster).Set(ctx, backlogTTLSetting, k.unit.backlogTTL)
 	if err == nil {
-		k.backlogTTL = 0
+		k.unit.backlogTTL = 0
 	}
 	return err
 }
@@ -93,7 +94,7 @@ func failOverTo(ctx context.Context, c *config.Cluster, successor string, sentin
 		// election before the other units replicate from it.
 		_ = node.RedisAt(c, host).SetPriority(ctx, config.NotEligible)
 	})
-	executor := node.SentinelAt(c, topology.WithLatestEpoch(sentinels).Host)
+	executor := node.SentinelAt(c, control.Executors(c.Peers, sentinels)[0])
 	// Wait until Sentinel has refreshed the successor's INFO.
 	err = poll.Retry(config.SentinelWait, poll.Short, func() error {
 		state, err := executor.State(ctx)
@@ -108,7 +109,7 @@ func failOverTo(ctx context.Context, c *config.Cluster, successor string, sentin
 		return err
 	}
 	slog.Info("quorum: a Sentinel was asked to promote another unit in place of this one", "successor", successor)
-	if !poll.Until(topology.FailoverRetry, poll.Short, func() bool { return own.IsReplica(ctx) }) {
+	if !poll.Until(control.FailoverRetry, poll.Short, func() bool { return own.IsReplica(ctx) }) {
 		return errors.New("Sentinel has not promoted the successor")
 	}
 	return nil

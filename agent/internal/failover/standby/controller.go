@@ -18,9 +18,8 @@ import (
 )
 
 const (
-	// pollInterval is the time between polls of the source. While no source is configured, the agent only rereads cluster.json,
-	// once per idleInterval.
-	pollInterval, idleInterval = time.Second, 250 * time.Millisecond
+	// pollInterval is the time between polls of the source.
+	pollInterval = time.Second
 	// Interval between test writes to the former source after a promotion. These writes detect a source that is writable again.
 	// The interval is longer than pollInterval because each rejected write shows up in the source's error statistics.
 	formerInterval = 3 * time.Second
@@ -31,6 +30,8 @@ const (
 // Controller monitors the source, reports its state, and relays its stream to the local Redis. The zero value is ready to use.
 type Controller struct {
 	failures   errlog.Log
+	polled     config.Source
+	polledAt   time.Time
 	lag        lagMeter
 	former     writeWatch
 	sampledKey string // cache key for sampleErr, the result of the last trial sync; made of source ID and server version
@@ -49,8 +50,8 @@ type Controller struct {
 	notBefore     time.Time // earliest time for the next connection to the source
 }
 
-// Run polls the source and publishes reports. It never returns.
-func (f *Controller) Run(ctx context.Context, c *config.Cluster) {
+// Load reads the saved state from the volume. Call it before Poll.
+func (f *Controller) Load() {
 	report, err := ReadReport()
 	errlog.Warn(err, "source: its saved state cannot be read")
 	f.setReport(report)
@@ -58,27 +59,25 @@ func (f *Controller) Run(ctx context.Context, c *config.Cluster) {
 		lineage.ReplID, lineage.SeenOffset = report.Known.ReplID, report.Known.SeenOffset
 	})
 	f.invalidateReport()
-	for {
-		c = c.Reload()
-		if c.Source == nil {
-			f.dropLinkIf(func(*link) bool { return true })
-			f.invalidateReport()
-			time.Sleep(idleInterval)
-			continue
-		}
-		f.publish(f.observe(ctx, c))
-		interval := pollInterval
-		if c.Source.IsFormer {
-			interval = formerInterval
-		}
-		for began := time.Now(); time.Since(began) < interval && isSameSource(c.Source, c.Reload().Source); {
-			time.Sleep(idleInterval)
-		}
-	}
 }
 
-func isSameSource(a, b *config.Source) bool {
-	return b != nil && a.ID == b.ID && a.StandbyEpoch == b.StandbyEpoch
+// Poll checks the source and publishes a report, unless it has just done so. It may take minutes, and must not run concurrently
+// with itself.
+func (f *Controller) Poll(ctx context.Context, c *config.Cluster) {
+	if c.Source == nil {
+		f.polled = config.Source{}
+		f.dropLinkIf(func(*link) bool { return true })
+		f.invalidateReport()
+		return
+	}
+	interval := pollInterval
+	if c.Source.IsFormer {
+		interval = formerInterval
+	}
+	if c.Source.ID != f.polled.ID || c.Source.StandbyEpoch != f.polled.StandbyEpoch || time.Since(f.polledAt) >= interval {
+		f.polled, f.polledAt = *c.Source, time.Now()
+		f.publish(f.observe(ctx, c))
+	}
 }
 
 // Admits reports whether the local Redis may start to replicate from the source.

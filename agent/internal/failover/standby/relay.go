@@ -100,7 +100,7 @@ func (f *Controller) serve(ctx context.Context, c *config.Cluster, connection ne
 	}
 	// Wait until the relay is allowed to contact the source, and keep the local Redis connected meanwhile. If disconnected, Redis
 	// would wait a second before it retries, which would delay replication.
-	if !poll.Until(replication.StallTimeout, poll.Short, func() bool { return f.mayLink(c.Reload().Source) }) {
+	if !poll.Until(config.TransferTimeout, poll.Short, func() bool { return f.mayLink(c.Reload().Source) }) {
 		return
 	}
 	ctx, end := context.WithCancel(ctx)

@@ -1,11 +1,9 @@
 package supervisor
 
 import (
-	"context"
 	"fmt"
 
 	"pod-agent/internal/config"
-	"pod-agent/internal/failover/topology"
 	"pod-agent/internal/pod/image"
 	"pod-agent/internal/pod/volume"
 	"pod-agent/internal/util/files"
@@ -37,16 +35,10 @@ func replicationBuffers() []string {
 	}
 }
 
-// resizeBacklog resizes the replication backlog whenever maxmemory changes.
-func (w *watcher) resizeBacklog(ctx context.Context, info topology.Info) {
-	if info.MaxMemory == w.backlogMaxMemory {
-		return
+// backlogBytesWithin is like backlogBytes, but leaves room for the data within maxMemory, unless that is 0.
+func backlogBytesWithin(maxMemory int) int {
+	if maxMemory == 0 {
+		return int(backlogBytes())
 	}
-	size := int(backlogBytes())
-	if info.MaxMemory > 0 {
-		size = min(size, max(1, info.MaxMemory/backlogsInMaxMemory))
-	}
-	if w.succeeded(w.local().Set(ctx, "repl-backlog-size", size), "watch: the replication backlog cannot be resized") {
-		w.backlogMaxMemory = info.MaxMemory
-	}
+	return min(int(backlogBytes()), max(1, maxMemory/backlogsInMaxMemory))
 }

@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"pod-agent/internal/config"
-	"pod-agent/internal/failover/guard"
+	"pod-agent/internal/failover/control"
 	"pod-agent/internal/juju/notify"
 	"pod-agent/internal/redis/node"
 	"pod-agent/internal/util/errlog"
@@ -29,10 +29,7 @@ func OnEvent(ctx context.Context, c *config.Cluster, kind, text string) {
 		if about := strings.Fields(text); len(about) > 2 {
 			fenceDuringFailover(ctx, c, about[2])
 		}
-	case "+sdown", "-sdown":
-		notify.Charm(notify.Soon)
-		errlog.Warn(guard.RelaxLocal(ctx, c), "write guard: it cannot be lowered")
-	case "+odown", "-odown":
+	case "+sdown", "-sdown", "+odown", "-odown":
 		notify.Charm(notify.Soon)
 	case "+try-failover":
 		errlog.Warn(recordLastReply(ctx, c), "failover: its start cannot be recorded")
@@ -49,39 +46,15 @@ func OnEvent(ctx context.Context, c *config.Cluster, kind, text string) {
 	}
 }
 
-// fenceDuringFailover makes the old primary refuse writes during a failover, by raising its min-replicas-to-write. Otherwise a
-// stalled primary could resume and acknowledge writes that are then lost. The setting is restored once the old primary is
-// demoted or the failover is aborted.
+// fenceDuringFailover makes the old primary refuse writes. Otherwise a stalled primary could resume and acknowledge writes that
+// are then lost. Its own agent lowers the fence once it is demoted or the failover is aborted.
 func fenceDuringFailover(ctx context.Context, c *config.Cluster, host string) {
-	primary := node.RedisAt(c, host)
-	before, err := primary.SwapGuard(ctx, config.FailoverGuard)
-	if err != nil {
+	patient := *c
+	patient.Limits.ReplyTimeout = c.Limits.SlowReplyTimeout
+	if err := node.RedisAt(&patient, host).SetGuard(ctx, config.FailoverGuard); err != nil {
 		slog.Info("failover: the old primary is unreachable, and gets no write guard", "error", err)
-		return
-	}
-	after := before
-	// If min-replicas-to-write was StartGuard, a restart or a handover had already blocked writes. In that case restore
-	// StartGuard. The pod agent that blocked the writes will unblock them.
-	if before != config.StartGuard {
+	} else {
 		slog.Info("failover: the old primary answers, and refuses writes until the failover ends", "host", host)
-		after = c.MinReplicas
-		poll.Until(20*time.Second, poll.Short, func() bool {
-			if primary.IsReplica(ctx) {
-				return true
-			}
-			state, err := node.LocalSentinel(c).State(ctx)
-			return err == nil && state.IsSteady(host)
-		})
-	}
-	now, err := primary.Guard(ctx)
-	if err == nil && now == config.FailoverGuard {
-		err = primary.SetGuard(ctx, after)
-	}
-	errlog.Warn(err, "failover: the write guard of the old primary cannot be restored; its own agent will do that")
-	// If the failover was aborted, min-replicas-to-write is now back at its normal value. It may have been lower before the
-	// failover because replicas are down, so lower it again if necessary.
-	if primary.IsPrimary(ctx) && !primary.IsLocked(ctx) {
-		errlog.Warn(guard.Relax(ctx, c, host), "write guard: it cannot be lowered on the primary")
 	}
 }
 
@@ -131,25 +104,15 @@ func OnSwitch(ctx context.Context, c *config.Cluster, oldPrimary, primary string
 	slog.Info("failover: the primary has changed", "from", oldPrimary, "to", primary)
 }
 
-// demoteLocal makes the local Redis a replica of the new primary. This cannot wait for a charm hook, because every write that
-// the local Redis acknowledges before its demotion is lost.
 func demoteLocal(ctx context.Context, c *config.Cluster, primary string) error {
-	relaxed := *c
-	relaxed.Limits.ReplyTimeout *= 2
-	own := node.LocalRedis(&relaxed)
-	switch {
-	case own.IsReplica(ctx):
-		// Unpause writes, in case a handover was interrupted between demoting this Redis and unpausing it.
-		return own.Resume(ctx)
-	case !own.IsPrimary(ctx):
-		return nil
-	case own.IsSuspended(ctx) && own.IsLocked(ctx):
-		// Writes are paused. The handover will demote this Redis once clients are redirected.
-		return nil
-	case c.IsUnit(primary):
-		return own.StepDown(ctx, primary)
+	patient := *c
+	patient.Limits.ReplyTimeout *= 2
+	own := node.LocalRedis(&patient)
+	seen, _ := own.Observe(ctx) // The control loop logs and handles a Redis that does not answer.
+	for _, a := range control.AfterSwitch(c, &seen, primary) {
+		if err := send(ctx, c, own, &seen, a); err != nil {
+			return err
+		}
 	}
-	// Sentinel has promoted a server outside this application, so the pod agents will request another failover. This node has the
-	// most data and should stay promotable. Demote keeps its replica-priority, whereas StepDown would set it to 0.
-	return own.Demote(ctx, primary)
+	return nil
 }

@@ -7,17 +7,14 @@ import (
 	"fmt"
 	"log/slog"
 	"runtime"
+	"sync"
 	"syscall"
 	"time"
 
-	"pod-agent/internal/backups/archiver"
 	"pod-agent/internal/backups/backup"
 	"pod-agent/internal/config"
-	"pod-agent/internal/failover/quorum"
-	"pod-agent/internal/failover/standby"
+	"pod-agent/internal/failover/control"
 	"pod-agent/internal/failover/topology"
-	"pod-agent/internal/monitoring/clientlog"
-	"pod-agent/internal/pod/volume"
 	"pod-agent/internal/redis/node"
 	"pod-agent/internal/util/errlog"
 	"pod-agent/internal/util/files"
@@ -33,65 +30,66 @@ func RunRedis(ctx context.Context, cluster *config.Cluster) error {
 	// signal as soon as the thread that started Redis exits.
 	runtime.LockOSThread()
 	files.Discard(config.DamageReport, config.RepairPermit, config.UnreadableReport, config.RedisExitReport)
+	files.Discard(config.FenceReport, config.QuorumWaiting)
 	go backup.FinalizeKilledRestores(ctx, cluster)
-	standby := &standby.Controller{}
-	go standby.Run(ctx, cluster)
-	voter := &quorum.Unit{}
-	go voter.Run(ctx)
-	s := &startup{cluster: cluster, voter: voter}
 	// Notify the charm only of restarts. The first start in a pod happens during a hook, which checks the result itself.
-	notifiesCharm := files.Exists(config.RedisConf)
-	pause := time.Duration(0)
-	for {
-		volume.RemoveStaleFiles()
-		if err := volume.ExposeLostManifest(); err != nil {
-			return fmt.Errorf("the append-only file has no manifest: %w", err)
-		}
-		role, isReady := s.waitForRole(ctx, stopped)
-		if !isReady {
-			return nil
-		}
-		redis, err := launch(s.cluster, standby.ReadLog, config.RedisConf)
-		if err != nil {
+	l := &loop{cluster: cluster, notifiesCharm: files.Exists(config.RedisConf), replied: make(signal, 1), logged: make(signal, 1)}
+	l.standby.Load()
+	var crashed *process
+	for backoff := time.Duration(0); ; {
+		if err := l.examineVolume(crashed); err != nil {
 			return err
-		}
-		w := &watcher{
-			cluster: s.cluster, redis: redis, role: role, notifiesCharm: notifiesCharm, standby: standby, epoch: s.epoch, voter: voter,
-		}
-		notifiesCharm = true
-		go w.run(ctx)
-		go limitClients(ctx, redis, func(c *config.Cluster) node.Server { return node.LocalRedis(c).Server })
-		go closeRefusedWriters(ctx, redis, s.cluster)
-		go clientlog.Copy(ctx, node.LocalRedis(s.cluster).Server, redis.exited, &clientlog.SlowlogReader{}, &clientlog.ACLLogReader{})
-		go maintainAOF(ctx, redis, voter)
-		go archiver.PublishTime(ctx, s.cluster, redis.exited)
-		select {
-		case <-stopped:
-			shutDown(ctx, s.cluster, redis)
+		} else if isStopped := l.runUntilExit(ctx, stopped); isStopped {
 			return nil
-		case <-redis.exited:
 		}
-		slog.Warn("watch: Redis exited; restarting it", "status", redis.exitStatus())
-		voter.NoteExit()
-		s = &startup{cluster: s.cluster.Reload(), voter: voter, isSlow: w.isSlow.Load()}
-		if w.hasLoaded.Load() && time.Since(redis.started) > time.Second {
-			pause = 0
-			continue
-		}
-		if !w.hasLoaded.Load() {
-			s.crashed = redis
-			if pause > 0 {
-				// Redis has failed more than once in a row.
-				errlog.Warn(files.WriteAtomic(config.RedisExitReport, redis.lastLogLine()), "watch: the charm cannot be told why Redis exits")
-			}
-		}
-		pause = min(2*pause+100*time.Millisecond, 5*time.Second)
+		crashed, backoff = l.noteExit(backoff)
 		select {
 		case <-stopped:
 			return nil
-		case <-time.After(pause):
+		case <-time.After(backoff):
 		}
 	}
+}
+
+// runUntilExit runs the control loop for one Redis process, from the choice of its role to its exit. The loop keeps running
+// during a graceful shutdown.
+func (l *loop) runUntilExit(ctx context.Context, stopped <-chan struct{}) (isStopped bool) {
+	var shutdown sync.WaitGroup
+	defer shutdown.Wait()
+	for l.redis == nil || l.redis.isRunning() {
+		l.sleep(l.tick(ctx), stopped)
+		select {
+		case <-stopped:
+			if l.redis == nil {
+				return true
+			}
+			l.process.IsStopping, stopped = true, nil
+			cluster := l.cluster
+			shutdown.Go(func() { shutDown(ctx, cluster, l.redis) })
+		default:
+		}
+	}
+	return l.process.IsStopping
+}
+
+// noteExit resets the loop after Redis has exited. It returns that process if it had not loaded its data, and the time to wait
+// before the next start.
+func (l *loop) noteExit(lastBackoff time.Duration) (crashed *process, backoff time.Duration) {
+	slog.Warn("watch: Redis exited; restarting it", "status", l.redis.exitStatus())
+	if !l.memory.HasLoaded {
+		crashed = l.redis
+	}
+	if crashed != nil || time.Since(l.redis.started) <= time.Second {
+		backoff = min(2*lastBackoff+100*time.Millisecond, 5*time.Second)
+	}
+	if crashed != nil && lastBackoff > 0 {
+		errlog.Warn(files.WriteAtomic(config.RedisExitReport, crashed.lastLogLine()), "watch: the charm cannot be told why Redis exits")
+	}
+	l.voter.NoteExit()
+	l.remember(l.memory.AfterExit(), false)
+	l.isRefused.Store(false)
+	l.redis, l.process, l.notifiesCharm = nil, control.Process{HasCrashed: crashed != nil}, true
+	return crashed, backoff
 }
 
 // syncedFile holds the run ID of the last local Redis process that passed the readiness check.
@@ -117,14 +115,4 @@ func CheckReady(ctx context.Context, c *config.Cluster) error {
 		return errors.New("Redis is doing a full sync")
 	}
 	return errors.New("Redis is waiting for its data")
-}
-
-// requestFailover sends SENTINEL FAILOVER to host and logs the result. Repeated errors are logged once.
-func requestFailover(ctx context.Context, c *config.Cluster, host, reason string, failures *errlog.Log) (isAccepted bool) {
-	err := node.SentinelAt(c, host).FailOver(ctx)
-	failures.Record(err, reason+"; a Sentinel does not fail over", "sentinel", host)
-	if err == nil {
-		slog.Info(reason+"; a Sentinel was asked to fail over", "sentinel", host, "answer", "OK")
-	}
-	return err == nil
 }

@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"pod-agent/internal/config"
-	"pod-agent/internal/failover/guard"
+	"pod-agent/internal/failover/control"
 	"pod-agent/internal/failover/handover"
 	"pod-agent/internal/redis/node"
 	"pod-agent/internal/util/errlog"
@@ -200,11 +200,30 @@ func (s *shutdown) withdraw(ctx context.Context) (release func()) {
 	}) {
 		slog.Warn("shutdown: the Sentinel of the primary still considers this replica eligible")
 	}
-	if staying := guard.StayingReplicas(ctx, c, primary.Host, c.Host); len(staying) < c.MinReplicas {
+	info, _ = primary.Info(ctx, node.Replication) // On error, no replica counts as online.
+	online := config.Without(info.OnlineUnits(c), c.Host)
+	staying := poll.Filter(online, func(host string) bool { return !node.RedisAt(c, host).IsStopping(ctx) })
+	if len(staying) < c.MinReplicas {
 		release, err = primary.Subscribe(ctx, config.HandoverChannel, config.WithdrawalName)
 		errlog.Warn(err, "shutdown: the handover lock cannot be taken")
-		gone := append(config.Without(s.absent, staying...), c.Host)
-		errlog.Warn(guard.Relax(ctx, c, primary.Host, gone...), "write guard: it cannot be lowered on the primary")
+		errlog.Warn(s.lowerGuard(ctx, primary, staying), "write guard: it cannot be lowered on the primary")
 	}
 	return release
+}
+
+// lowerGuard lowers the primary's min-replicas-to-write to what it needs without this replica. The primary's agent would do that
+// only after clients have got errors.
+func (s *shutdown) lowerGuard(ctx context.Context, primary node.Redis, staying []string) error {
+	c := s.cluster
+	gone := append(config.Without(s.absent, staying...), c.Host)
+	hosts := config.Without(c.PeersAndLeaving(), gone...)
+	peers := node.Survey(ctx, c, hosts, hosts, &s.failures)
+	seen := peers.RedisAt(primary.Host)
+	online := config.Without(seen.OnlineUnits(c), c.Host)
+	_, most := control.GuardRange(c, config.Without(hosts, primary.Host), online, peers, peers.SentinelAt(primary.Host))
+	if seen.IsFenced() || seen.Guard <= most {
+		return nil
+	}
+	slog.Info("write guard: lowering it, since no more replicas could replace the primary", "primary", primary.Host, "guard", most)
+	return primary.ChangeGuard(ctx, seen.Guard, most)
 }

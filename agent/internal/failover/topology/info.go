@@ -1,4 +1,4 @@
-// Package topology parses Redis and Sentinel replies and makes decisions from them, without any I/O. An unreachable server is
+// Package topology parses and interprets the replies of Redis and Sentinel, without any I/O. An unreachable server is
 // represented by a zero value, which never counts as a primary, a replica or a vote.
 package topology
 

@@ -3,7 +3,13 @@ package topology
 import (
 	"slices"
 	"testing"
+
+	"pod-agent/internal/config"
 )
+
+const a, b, c = "host-0", "host-1", "host-2"
+
+var threeUnits = &config.Cluster{Host: a, Peers: []string{a, b, c}}
 
 func TestInfoSeparatesUnitsFromExternalReplicas(t *testing.T) {
 	info := ParseInfo("connected_slaves:4\r\n" +

@@ -34,6 +34,10 @@ type Sentinel struct {
 	Replicas          []KnownNode
 	NumOtherSentinels int
 	NumReplicas       int
+
+	// Only node.Sentinel.Observe reads these two.
+	Others   []KnownNode // the other Sentinels
+	IsInTilt bool
 }
 
 // KnownNode is a Sentinel's view of a Redis server or of another Sentinel.
@@ -162,11 +166,10 @@ func (n KnownNode) IsUp() bool {
 
 func (n KnownNode) IsEligible() bool { return n.Priority != config.NotEligible }
 
-func (n KnownNode) mayBePromoted() bool { return n.IsEligible() && n.IsUp() }
+// MayBePromoted reports whether the node is eligible and up.
+func (n KnownNode) MayBePromoted() bool { return n.IsEligible() && n.IsUp() }
 
-// LatestEpoch returns the highest config epoch, which identifies the latest failover. Only a Sentinel with this epoch should be
-// asked to fail over. A Sentinel that has lost its state restarts at epoch 0, and the other Sentinels would override its
-// failover.
+// LatestEpoch returns the highest config epoch, which identifies the latest failover.
 func LatestEpoch(sentinels []Sentinel) (latest int) {
 	for _, each := range sentinels {
 		latest = max(latest, each.Epoch)
@@ -174,22 +177,18 @@ func LatestEpoch(sentinels []Sentinel) (latest int) {
 	return latest
 }
 
-// WithLatestEpoch returns the first Sentinel with the highest config epoch. sentinels must not be empty.
-func WithLatestEpoch(sentinels []Sentinel) Sentinel {
-	return slices.MaxFunc(sentinels, func(a, b Sentinel) int { return a.Epoch - b.Epoch })
-}
-
 // MajorityPrimary returns the primary on which a majority of Sentinels agrees. voters lists the hosts whose Sentinels count. The
 // votes come from SENTINEL GET-MASTER-ADDR-BY-NAME, which shows a new primary earlier than SENTINEL MASTER does.
 func MajorityPrimary(voters []string, sentinels []Sentinel) (primary string, isNamed bool) {
-	votes := map[string]int{}
-	for _, each := range sentinels {
-		if each.Advertised == "" || !slices.Contains(voters, each.Host) {
-			continue
+	for _, candidate := range sentinels {
+		votes := 0
+		for i := range sentinels {
+			if sentinels[i].Advertised == candidate.Advertised && slices.Contains(voters, sentinels[i].Host) {
+				votes++
+			}
 		}
-		votes[each.Advertised]++
-		if 2*votes[each.Advertised] > len(voters) {
-			return each.Advertised, true
+		if candidate.Advertised != "" && 2*votes > len(voters) {
+			return candidate.Advertised, true
 		}
 	}
 	return "", false

@@ -56,7 +56,7 @@ func EvaluateTarget(host string, info Info, source string, sentinels []Sentinel,
 func PromotesOnly(c *config.Cluster, s Sentinel, target string) bool {
 	known, isKnown := s.Replica(target)
 	competes := func(r KnownNode) bool {
-		return r.Host != target && r.mayBePromoted() && (c.IsUnit(r.Host) || r.Priority <= known.Priority)
+		return r.Host != target && r.MayBePromoted() && (c.IsUnit(r.Host) || r.Priority <= known.Priority)
 	}
-	return isKnown && known.mayBePromoted() && !slices.ContainsFunc(s.Replicas, competes)
+	return isKnown && known.MayBePromoted() && !slices.ContainsFunc(s.Replicas, competes)
 }

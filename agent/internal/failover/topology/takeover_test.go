@@ -77,3 +77,19 @@ func TestPromotesOnly(t *testing.T) {
 		}
 	}
 }
+
+func reports(host, primary string, change ...func(*Sentinel)) Sentinel {
+	found := Sentinel{Host: host, Advertised: primary, Recorded: primary, Flags: []Flag{"master"}}
+	for _, each := range change {
+		each(&found)
+	}
+	return found
+}
+
+func flags(words ...Flag) func(*Sentinel) { return func(s *Sentinel) { s.Flags = words } }
+func epoch(number int) func(*Sentinel)    { return func(s *Sentinel) { s.Epoch = number } }
+func withReplica(host string, priority int, flags ...Flag) func(*Sentinel) {
+	return func(s *Sentinel) {
+		s.Replicas = append(s.Replicas, KnownNode{Host: host, Priority: priority, Flags: append(flags, "slave")})
+	}
+}

@@ -3,12 +3,12 @@ package node
 import (
 	"context"
 	"fmt"
-	"log/slog"
 	"time"
 
 	"github.com/redis/go-redis/v9"
 
 	"pod-agent/internal/config"
+	"pod-agent/internal/failover/topology"
 	"pod-agent/internal/util/errlog"
 	"pod-agent/internal/util/files"
 	"pod-agent/internal/util/poll"
@@ -91,14 +91,17 @@ func (r Redis) LockHolders(ctx context.Context, except string) (int, error) {
 	} else if len(clients) == 0 {
 		return 0, fmt.Errorf("the holders of the lock on %s changed while they were counted", r)
 	}
-	holders := 0
+	return r.countHolders(clients, except), nil
+}
+
+func (r Redis) countHolders(clients []topology.Client, except string) (holders int) {
 	for _, each := range clients {
 		counts := each.Name != config.StoppingChannel && each.Name != except
 		if each.User == r.cluster.User && counts && each.Age <= r.cluster.Limits.LockTTL {
 			holders++
 		}
 	}
-	return holders, nil
+	return holders
 }
 
 // IsLocked reports whether the handover lock is held. It returns true if the request fails.
@@ -131,23 +134,14 @@ func (r Redis) LockHandover(ctx context.Context, except string) (release func(),
 	return nil, errHeld
 }
 
-// DropStaleLockHolders disconnects lock holders that have stopped sending PINGs, because a lost pod's connection stays open for
-// minutes. It skips unnamed holders: older agents set no client name and send no PINGs.
-func (r Redis) DropStaleLockHolders(ctx context.Context) error {
-	if subscribed, err := r.subscribers(ctx, config.HandoverChannel); err != nil || subscribed == 0 {
-		return err
-	}
-	clients, err := r.Clients(ctx, Subscribers)
+// staleHolders returns the lock holders that have stopped sending PINGs: a lost pod's connection stays open for minutes. It skips
+// unnamed holders, because older agents set no client name and send no PINGs.
+func (r Redis) staleHolders(clients []topology.Client) (stale []topology.Client) {
 	for _, each := range clients {
 		isAgent := each.Name == config.HandoverChannel || each.Name == config.WithdrawalName
-		if each.User != r.cluster.User || !isAgent || each.Idle <= silenceLimit {
-			continue
+		if each.User == r.cluster.User && isAgent && each.Idle > silenceLimit {
+			stale = append(stale, each)
 		}
-		if killErr := r.Do(ctx, Command{"CLIENT", "KILL", "ID", each.ID}); killErr != nil {
-			err = errlog.Join(err, killErr)
-			continue
-		}
-		slog.Warn("handover: the holder of the lock is unresponsive; the lock is released", "holder", each.Address)
 	}
-	return err
+	return stale
 }

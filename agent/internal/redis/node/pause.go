@@ -32,12 +32,6 @@ func (r Redis) Suspend(ctx context.Context) error {
 	)
 }
 
-// IsSuspended reports whether Suspend is in effect. It returns false if the request fails.
-func (r Redis) IsSuspended(ctx context.Context) bool {
-	maxLag, err := r.Setting(ctx, config.MaxLagSetting)
-	return err == nil && maxLag == 0
-}
-
 // Resume ends CLIENT PAUSE and restores min-replicas-max-lag, so that Redis enforces min-replicas-to-write again.
 func (r Redis) Resume(ctx context.Context) error {
 	return r.Do(ctx, ConfigSet(config.MaxLagSetting, r.cluster.MaxLag), Unpause())

@@ -33,9 +33,12 @@ const (
 	Replication     Section = "replication"
 )
 
-// Info returns a parsed INFO section. On error it returns the zero Info, which package topology treats as unreachable.
-func (r Redis) Info(ctx context.Context, section Section) (topology.Info, error) {
-	command := Command{"INFO", string(section)}
+// Info returns parsed INFO sections. On error it returns the zero Info, which package topology treats as unreachable.
+func (r Redis) Info(ctx context.Context, sections ...Section) (topology.Info, error) {
+	command := Command{"INFO"}
+	for _, each := range sections {
+		command = append(command, string(each))
+	}
 	text, err := r.text(ctx, command)
 	if err == nil && text == "" {
 		err = r.wrapError(command, errUnexpected)
@@ -165,18 +168,22 @@ func (r Redis) RaiseGuard(ctx context.Context, minimum int) error {
 	if err != nil || guard >= minimum {
 		return err
 	}
-	return r.SetGuard(ctx, minimum)
+	return r.ChangeGuard(ctx, guard, minimum)
 }
 
-// SwapGuard sets min-replicas-to-write and returns the previous value. It is meant for a primary that may be stalled. It
-// pipelines CONFIG GET and CONFIG SET, so that the primary cannot accept writes between the two commands when it recovers.
-func (r Redis) SwapGuard(ctx context.Context, guard int) (former int, err error) {
+// ChangeGuard sets min-replicas-to-write, which the caller has read as seen. Redis has no conditional CONFIG SET. So ChangeGuard
+// reads the value that it replaces in the same round trip, and puts a fence back if one has been raised meanwhile.
+func (r Redis) ChangeGuard(ctx context.Context, seen, guard int) error {
 	get := Command{"CONFIG", "GET", config.GuardSetting}
-	replies, err := r.queryWithin(ctx, r.cluster.Limits.SlowReplyTimeout, get, ConfigSet(config.GuardSetting, guard))
+	replies, err := r.Query(ctx, get, ConfigSet(config.GuardSetting, guard))
 	if err != nil {
-		return 0, err
+		return err
 	}
-	return r.parseSetting(get, replies[0], config.GuardSetting)
+	replaced, err := r.parseSetting(get, replies[0], config.GuardSetting)
+	if err != nil || replaced == seen || replaced < config.StartGuard {
+		return err
+	}
+	return r.SetGuard(ctx, replaced)
 }
 
 // IsUnfenced reports whether Redis is reachable and not fenced by min-replicas-to-write.

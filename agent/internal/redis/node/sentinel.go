@@ -30,15 +30,32 @@ func (s Sentinel) command(name string) Command {
 // State returns this Sentinel's view of the primary and replicas. On error it returns the zero value, which package topology
 // treats as unreachable. An incomplete reply, as during startup, is an error.
 func (s Sentinel) State(ctx context.Context) (topology.Sentinel, error) {
-	replies, err := s.Query(ctx, s.command("GET-MASTER-ADDR-BY-NAME"), s.command("MASTER"), s.command("REPLICAS"))
+	state, _, err := s.stateWith(ctx)
+	return state, err
+}
+
+// Observe is like State, but also reads the other Sentinels and the TILT mode.
+func (s Sentinel) Observe(ctx context.Context) (topology.Sentinel, error) {
+	state, replies, err := s.stateWith(ctx, s.command("SENTINELS"), Command{"INFO", "sentinel"})
+	if err == nil {
+		info, _ := replies[1].(string)
+		state.Others, state.IsInTilt = topology.ParseKnownNodes(replies[0]), topology.IsInTilt(info)
+	}
+	return state, err
+}
+
+// stateWith returns the state, and the replies to further commands of the same round trip.
+func (s Sentinel) stateWith(ctx context.Context, more ...Command) (topology.Sentinel, []any, error) {
+	commands := []Command{s.command("GET-MASTER-ADDR-BY-NAME"), s.command("MASTER"), s.command("REPLICAS")}
+	replies, err := s.Query(ctx, append(commands, more...)...)
 	if err != nil {
-		return topology.Sentinel{}, err
+		return topology.Sentinel{}, nil, err
 	}
 	state, err := topology.ParseSentinel(s.Host, replies[0], replies[1], replies[2])
 	if err != nil {
-		return topology.Sentinel{}, s.wrapError(s.command("MASTER"), err)
+		return topology.Sentinel{}, nil, s.wrapError(s.command("MASTER"), err)
 	}
-	return state, nil
+	return state, replies[len(commands):], nil
 }
 
 // Advertises reports whether this Sentinel is reachable and returns host as the primary's address.
@@ -85,13 +102,6 @@ func (s Sentinel) HasQuorum(ctx context.Context) bool {
 	return err == nil && state.LacksOnlyReadOnlyQuorum(errlog.RootCause(rejection).Error())
 }
 
-// IsInTilt reports whether this Sentinel is in TILT mode, as after a stall or a clock jump. It returns false if the request
-// fails.
-func (s Sentinel) IsInTilt(ctx context.Context) bool {
-	info, err := s.text(ctx, Command{"INFO", "sentinel"})
-	return err == nil && topology.IsInTilt(info)
-}
-
 // FailOver sends SENTINEL FAILOVER. After a timeout or connection error, the failover may still happen.
 func (s Sentinel) FailOver(ctx context.Context) error { return s.expectOK(ctx, s.command("FAILOVER")) }
 
@@ -121,7 +131,7 @@ type sentinelReply struct {
 }
 
 func querySentinel(ctx context.Context, c *config.Cluster, host string) sentinelReply {
-	state, err := SentinelAt(c, host).State(ctx)
+	state, err := SentinelAt(c, host).Observe(ctx)
 	return sentinelReply{state, err}
 }
 

@@ -21,20 +21,3 @@ func (r Redis) RaiseStandbyEpoch(ctx context.Context, epoch config.StandbyEpoch)
 	}
 	return r.expectOK(ctx, append(Command{"CONFIG", "SET"}, r.cluster.StandbyEpochSettings(epoch)...))
 }
-
-// IsFenceRequested reports whether a standby application has asked this Redis to stop accepting writes. The standby asks by
-// subscribing to config.FenceChannel.
-func (r Redis) IsFenceRequested(ctx context.Context) (bool, error) {
-	if subscribed, err := r.subscribers(ctx, config.FenceChannel); err != nil || subscribed == 0 {
-		return false, err
-	}
-	// Check each subscriber's ACL user, because clients other than the standby could subscribe to the channel. Ignore old
-	// connections, because a connection stays open for minutes after its pod is lost.
-	clients, err := r.Clients(ctx, Subscribers)
-	for _, each := range clients {
-		if each.User == config.StandbyUser && each.Age <= r.cluster.Limits.LockTTL {
-			return true, nil
-		}
-	}
-	return false, err
-}

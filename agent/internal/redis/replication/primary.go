@@ -9,14 +9,11 @@ import (
 	"os"
 	"time"
 
+	"pod-agent/internal/config"
 	"pod-agent/internal/util/files"
 )
 
 const (
-	// StallTimeout limits how long the agent waits for Redis to connect as a replica. It also limits how long the RDB transfer of
-	// a restore may stall. After a timeout, the restore is abandoned and Redis keeps its old data.
-	StallTimeout = 5 * time.Second
-
 	blockBytes = 1 << 20
 )
 
@@ -35,7 +32,7 @@ type Source struct {
 // Serve sends the RDB file to the first replica that authenticates. It calls beforeLastBlock just before the end of the file, and
 // aborts the transfer if that call fails.
 func (s *Source) Serve(beforeLastBlock func() error) error {
-	if err := s.Port.SetDeadline(time.Now().Add(StallTimeout)); err != nil {
+	if err := s.Port.SetDeadline(time.Now().Add(config.TransferTimeout)); err != nil {
 		return err
 	}
 	for {

@@ -125,7 +125,7 @@ type Downstream struct {
 
 // AcceptReplica performs the primary's side of the handshake (PING, AUTH, REPLCONF), until the replica sends PSYNC.
 func AcceptReplica(connection net.Conn, password string) (*Downstream, error) {
-	if err := connection.SetDeadline(time.Now().Add(StallTimeout / 2)); err != nil {
+	if err := connection.SetDeadline(time.Now().Add(config.TransferTimeout / 2)); err != nil {
 		return nil, err
 	}
 	d := &Downstream{connection: connection, commands: bufio.NewReader(connection)}

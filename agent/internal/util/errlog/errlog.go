@@ -12,7 +12,8 @@ import (
 // maxCauses is the maximum number of different errors logged for an operation that keeps failing.
 const maxCauses = 3
 
-// Log deduplicates the errors that a loop logs. The zero value is ready to use and safe for concurrent use.
+// Log deduplicates the errors that a loop logs. The zero value is ready to use and safe for concurrent use. A nil Log
+// logs nothing.
 type Log struct {
 	lock   sync.Mutex
 	causes map[string][]string // logged causes, keyed by message and fields
@@ -22,6 +23,9 @@ type Log struct {
 // success, and clears the remembered causes. The message and fields identify the operation, so they must be the same for every
 // attempt.
 func (l *Log) Record(err error, message string, fields ...any) {
+	if l == nil {
+		return
+	}
 	step := fmt.Sprint(message, fields)
 	l.lock.Lock()
 	defer l.lock.Unlock()

@@ -1,0 +1,195 @@
+// Package control decides when this unit refuses writes, gives up the primary role, and may be promoted. It does no I/O. Package
+// supervisor takes a Snapshot for each tick, calls Decide, and applies the actions.
+//
+//	start.go     the role in which Redis starts
+//	fence.go     when a primary refuses writes, and reasons.go for the names
+//	guard.go     how many replicas a primary needs otherwise
+//	primary.go   when a primary gives up its role
+//	replica.go   when a replica may be promoted
+//
+// election.go, standby.go, restore.go and external.go add the rules of one feature each. A planned switchover is not decided
+// here: while the handover lock is held, these rules lower no fence and make no replica eligible.
+package control
+
+import (
+	"cmp"
+	"time"
+
+	"pod-agent/internal/config"
+	"pod-agent/internal/failover/topology"
+)
+
+// Pauses between ticks, besides Limits.CheckInterval.
+const (
+	urgent  = 50 * time.Millisecond  // clients are waiting
+	soon    = 100 * time.Millisecond // to see the effect of an action
+	waiting = 200 * time.Millisecond // Redis is not ready
+)
+
+// tick holds the input and the result of one decision.
+type tick struct {
+	*Snapshot
+	Decision
+	now time.Time
+}
+
+// Decide returns the actions for a snapshot, and the memory for the next call. It does not change its arguments.
+func Decide(s *Snapshot, m Memory, now time.Time) Decision {
+	t := tick{s, Decision{Memory: m, Pause: cmp.Or(s.Cluster.Limits.CheckInterval, waiting)}, now}
+	t.Memory.StandbyEpoch = max(m.StandbyEpoch, s.Cluster.StandbyEpoch, s.Volume.StandbyEpoch)
+	switch {
+	case s.Process.Started.IsZero():
+		t.start()
+		t.again(waiting)
+	case s.Redis.Reply != topology.Replied:
+		t.killIfReplaced()
+		t.Memory.restore.progressAt = time.Time{}
+		t.again(waiting)
+	case t.supervise():
+		t.reportReady()
+	default:
+		t.again(waiting)
+	}
+	return t.Decision
+}
+
+// supervise decides for a Redis that replies, and reports whether it is ready.
+func (t *tick) supervise() (isReady bool) {
+	r := &t.Redis
+	t.remember()
+	t.elect()
+	t.adjustCompression()
+	if r.MaxMemory != t.Process.BacklogMaxMemory {
+		t.emit(Action{Kind: ResizeBacklog, Value: r.MaxMemory})
+	}
+	switch {
+	case r.IsRestoring(t.Cluster):
+		t.receiveBackup()
+	case r.IsSuspended() && !r.IsLocked:
+		t.endAbandonedPause()
+	case !t.syncEpoch():
+	case r.Loading:
+		t.yieldIfSlow()
+	case t.Memory.IsEmpty:
+		t.awaitFirstSync()
+	case r.IsPrimary():
+		t.ensureAOF()
+		return t.supervisePrimary()
+	default:
+		t.ensureAOF()
+		return t.superviseReplica()
+	}
+	return false
+}
+
+// remember notes the facts about the local Redis that later snapshots no longer show.
+func (t *tick) remember() {
+	r, m := &t.Redis, &t.Memory
+	if local := (localState{r.Role, r.PrimaryHost, r.Guard, r.Priority, r.IsLocked}); local != m.local {
+		m.local, m.ChangedAt = local, t.now
+	}
+	m.aof.Observe(&r.Info)
+	m.HasLoaded = m.HasLoaded || !r.Loading
+	if r.IsReplica() {
+		m.Reasons = 0
+		m.primary = primaryMemory{predecessor: r.PrimaryHost, replicatedAt: t.now}
+	} else {
+		m.replica = replicaMemory{}
+	}
+	if r.SyncState() == topology.HasData {
+		m.standby.hadKeys = r.HasKeys
+	}
+	if !r.IsRestoring(t.Cluster) {
+		m.restore.progressAt = time.Time{}
+	}
+}
+
+func (t *tick) reportReady() {
+	if !t.Memory.HasServed {
+		t.emit(Action{Kind: ReportReady})
+	}
+	t.Memory.HasServed, t.Memory.restore.isActive = true, false
+	// A hook may have written the permit just after Redis started, and it must not apply to the next start.
+	if t.Volume.MayStartEmpty {
+		t.emit(Action{Kind: DiscardPermit})
+	}
+}
+
+func (t *tick) ensureAOF() {
+	if t.Cluster.Persists() && !t.Redis.AOFEnabled {
+		t.do(Action{Kind: EnableAOF})
+	}
+}
+
+// isPersisted reports whether the AOF has all data, or persistence is off.
+func (t *tick) isPersisted() bool { return !t.Cluster.Persists() || t.Memory.aof.IsComplete }
+
+// peers returns the state of the other pods. If the snapshot lacks it, peers asks for it and returns nil.
+func (t *tick) peers() *topology.Survey {
+	if t.isCurrent(t.Peers) {
+		return t.Peers
+	}
+	t.NeedsPeers = true
+	t.again(waiting)
+	return nil
+}
+
+// primary is like peers, for the Redis that the local replica replicates from.
+func (t *tick) primary() *topology.Redis {
+	if t.isCurrent(t.Primary) {
+		return t.Primary.RedisAt(t.Redis.PrimaryHost)
+	}
+	t.NeedsPrimary = true
+	t.again(waiting)
+	return nil
+}
+
+// isCurrent reports whether a survey is recent, and the local Redis was in its present state both before and after the survey.
+// Otherwise a replica that was just promoted could step down because of replies from before the failover.
+func (t *tick) isCurrent(s *topology.Survey) bool {
+	return s != nil && !s.Began.Before(t.Memory.ChangedAt) && t.since(s.Ended) <= t.Cluster.Limits.ReplyTimeout
+}
+
+func (t *tick) since(moment time.Time) time.Duration { return t.now.Sub(moment) }
+
+// again shortens the pause before the next tick.
+func (t *tick) again(pause time.Duration) { t.Pause = min(t.Pause, pause) }
+
+func (t *tick) emit(a Action) { t.Actions = append(t.Actions, a) }
+
+// do emits an action whose effect the next tick should check.
+func (t *tick) do(a Action) {
+	t.emit(a)
+	t.again(soon)
+}
+
+// wait logs a message unless it is the same as the last one.
+func (t *tick) wait(message string) {
+	if message != t.Memory.waitsFor {
+		t.Memory.waitsFor = message
+		t.emit(Action{Kind: Log}.info(message))
+	}
+}
+
+// restart stops Redis, so that its role is decided again.
+func (t *tick) restart(reason string) {
+	t.Memory.HasLoaded = true
+	t.do(Action{Kind: Stop}.warn("guarded start: " + reason + "; restarting"))
+}
+
+// requestFailover asks the Sentinels on hosts to fail over, unless an earlier request may still be running.
+func (t *tick) requestFailover(hosts []string, reason string) {
+	interval := FailoverRetry
+	if t.Process.IsFailoverRefused {
+		interval = time.Second // Sentinel has refreshed its view of the replicas by then.
+	}
+	if len(hosts) > 0 && t.since(t.Memory.requestedAt) >= interval {
+		t.Memory.requestedAt = t.now
+		t.do(Action{Kind: RequestFailover, Hosts: hosts}.info(reason))
+	}
+}
+
+// otherUnits returns the hosts of all other units, including those that are being removed.
+func (t *tick) otherUnits() []string {
+	return config.Without(t.Cluster.PeersAndLeaving(), t.Cluster.Host)
+}

@@ -1,0 +1,183 @@
+package control
+
+import (
+	"slices"
+	"time"
+
+	"pod-agent/internal/config"
+	"pod-agent/internal/failover/topology"
+)
+
+// A fence is a min-replicas-to-write that cannot be met. Anyone may raise it: these rules, the start of Redis, a handover, a
+// restore, or the Sentinel that runs a failover. Only these rules and the holder of the handover lock lower it.
+
+const (
+	// replicaWait is how long a fenced primary waits for its replicas before it considers accepting writes without them. Small
+	// datasets sync within this time.
+	replicaWait = time.Second
+	// sdownGrace is how long a failover can still start after a primary has recovered. A Sentinel keeps counting the sdown
+	// reports of other Sentinels for 5 s.
+	sdownGrace = 6 * time.Second
+)
+
+// fence derives the primary's min-replicas-to-write from the reasons to refuse writes.
+func (t *tick) fence() {
+	r := &t.Redis
+	reasons := t.reasonsToFence()
+	switch {
+	case reasons != 0 && !r.IsFenced():
+		t.do(Action{Kind: SetGuard, Value: config.StartGuard})
+	case reasons != 0:
+		t.again(soon)
+	case r.IsFenced():
+		if reasons = t.reasonToStayFenced(); reasons == 0 {
+			_, most := t.guardRange(t.peers())
+			t.emit(Action{Kind: SetGuard, Value: most})
+			reasons = t.Memory.Reasons // until a snapshot shows that the fence is gone
+		}
+		t.again(urgent)
+	default:
+		t.Memory.primary.reached = stopwatch{}
+		t.adjustGuard()
+		if r.GoodReplicas < r.Guard {
+			reasons = TooFewReplicas
+		}
+	}
+	if t.Volume.IsFailing {
+		reasons |= VolumeFails // Redis refuses writes even if it is not fenced.
+	}
+	t.Memory.Reasons = reasons
+}
+
+// reasonsToFence returns the reasons that raise the fence. They need no reply from another pod.
+func (t *tick) reasonsToFence() (found Reasons) {
+	if t.Memory.StandbyEpoch.IsReadOnly() || t.Redis.ReplicatesSource {
+		return ReadOnly
+	}
+	if t.Quorum.IsWaiting {
+		found |= NoQuorum
+	}
+	// Sentinel treats MISCONF as no reply. The volume may recover during the failover, and later writes would be lost.
+	if t.Volume.IsFailing && !t.Cluster.IsSingleUnit() {
+		found |= VolumeFails
+	}
+	if t.checkPartition() {
+		found |= Partitioned
+	}
+	if t.checkExternalReplicas() {
+		found |= ExternalReplicas
+	}
+	if found != 0 {
+		t.Memory.primary.doubtedAt, t.Memory.primary.reached = t.now, stopwatch{}
+		t.Memory.restore.isActive = false
+	}
+	return found
+}
+
+// checkPartition reports whether the primary has been cut off from the other units for half of down-after-milliseconds. The
+// partition may heal during a failover, and any write that the old primary then accepted would be lost.
+//
+// If the local Sentinel is down, min-replicas-to-write still stops writes, a few seconds later.
+func (t *tick) checkPartition() bool {
+	c, own, m := t.Cluster, t.Sentinel, &t.Memory.primary
+	if t.Redis.Guard == 0 {
+		own.Replicas = withObservedPriorities(own.Replicas)
+	}
+	hasLost := hasLostReplicas(c, own, own.DownAfterMS/2)
+	if hasLost && !m.hasLostReplicas {
+		// After a partition heals, an old connection stays stalled until TCP retransmits. A replica on a stalled connection
+		// receives no writes, but still counts towards min-replicas-to-write.
+		t.do(Action{Kind: CloseReplicaLinks}.warn("write guard: too many replicas are unresponsive; their links are closed"))
+	}
+	m.hasLostReplicas = hasLost
+	// The first unanswered PING may be the start of a partition.
+	if isPartitioned(c, own, 1) || hasLostReplicas(c, own, 1) && !hasLost {
+		t.again(soon)
+	}
+	return isPartitioned(c, own, own.DownAfterMS/2)
+}
+
+// reasonToStayFenced returns the first reason against lowering the fence, or 0.
+func (t *tick) reasonToStayFenced() Reasons {
+	isRestoring := t.Memory.restore.isActive
+	switch {
+	case isRestoring && !t.isPersisted():
+		return Restoring
+	case !t.isPersisted():
+		return IncompleteAOF
+	case t.Redis.IsHandingOver && !isRestoring: // A restore holds the lock while it waits for writes to resume.
+		return HandingOver
+	}
+	peers := t.peers()
+	if peers == nil {
+		if last := t.Memory.Reasons & (FailingOver | NoQuorum | TooFewReplicas); last != 0 {
+			return last
+		}
+		return Unconfirmed
+	}
+	// After a restore with two units, the other may be down. Its Sentinel cannot run a failover alone.
+	if reason := t.sentinelsObject(peers); reason != 0 && !(isRestoring && len(t.Cluster.Peers) == 2) {
+		return reason
+	}
+	switch {
+	case t.Quorum.IsClosed:
+		return NoQuorum
+	case !t.prepareReplicas(peers):
+		return TooFewReplicas
+	}
+	return 0
+}
+
+// sentinelsObject returns 0 if the Sentinels accept the local Redis as the primary. A majority must have had a reply from it
+// since it started or was last in doubt, and no failover may be running or imminent.
+func (t *tick) sentinelsObject(peers *topology.Survey) Reasons {
+	m := &t.Memory.primary
+	upFor := min(peers.Began.Sub(t.Process.Started), peers.Began.Sub(m.doubtedAt))
+	standing := acceptanceOf(t.Cluster, peers.Sentinels, int(upFor.Milliseconds()))
+	reachedFor := m.reached.measure(standing != unreached, t.now)
+	switch {
+	case standing == contested:
+		return FailingOver
+	case standing == unreached:
+		return Unconfirmed
+	case standing == reportedDown && reachedFor < sdownGrace:
+		return FailingOver
+	case t.lacksSentinel(peers) && t.showsFailover(peers):
+		return FailingOver
+	}
+	return 0
+}
+
+// lacksSentinel reports whether a Sentinel has not replied. At first, only the Sentinel that runs a failover knows of it.
+func (t *tick) lacksSentinel(peers *topology.Survey) bool {
+	return len(peers.Sentinels) < len(t.Cluster.Peers)+len(t.Cluster.Leaving)
+}
+
+// showsFailover reports whether the Redis servers show a failover: a Sentinel has just fenced this one, or another is promoted.
+func (t *tick) showsFailover(peers *topology.Survey) bool {
+	isPromoted := func(other topology.Redis) bool { return other.IsPrimary() && !other.IsFenced() }
+	return t.Redis.Guard == config.FailoverGuard && t.since(t.Memory.ChangedAt) < sdownGrace || slices.ContainsFunc(peers.Redis, isPromoted)
+}
+
+// prepareReplicas reports whether the replicas are ready for the primary to accept writes.
+//
+// MinReplicas of them must be online. Fewer are enough if Sentinel cannot promote the others, as after a restart of all pods, so
+// that clients need not wait for long syncs.
+func (t *tick) prepareReplicas(peers *topology.Survey) (areReady bool) {
+	c, online := t.Cluster, t.Redis.OnlineUnits(t.Cluster)
+	if _, needed := t.guardRange(peers); len(online) < needed {
+		return false
+	} else if len(online) < c.MinReplicas && t.since(t.Memory.primary.reached.since) < replicaWait {
+		return false
+	}
+	areReady = t.spreadEpoch(peers)
+	for _, host := range config.Without(c.Others(c.Host), online...) {
+		// This replica will lack the new writes. After a restart of the primary it also has a higher replication offset than the
+		// replicas that have synced, so Sentinel would prefer it. Its own agent makes it eligible again.
+		if other := peers.RedisAt(host); other.IsReplica() && other.IsEligible() {
+			t.do(Action{Kind: WithdrawReplica, Host: host})
+			areReady = false
+		}
+	}
+	return areReady
+}

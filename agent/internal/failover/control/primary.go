@@ -1,0 +1,160 @@
+package control
+
+import (
+	"slices"
+	"time"
+
+	"pod-agent/internal/config"
+	"pod-agent/internal/failover/topology"
+)
+
+const (
+	// promotionGrace is how long a promotion may remain unknown to most Sentinels. They undo it themselves after 8 to 10 s.
+	promotionGrace = 10 * time.Second
+	// After Redis has been loading for loadSampleTime, the agent estimates the remaining time. If that exceeds slowLoadTime, a
+	// failover is faster.
+	loadSampleTime, slowLoadTime = 400 * time.Millisecond, 2 * time.Second
+)
+
+type primaryMemory struct {
+	predecessor      string    // the host that Redis last replicated from
+	replicatedAt     time.Time // when Redis was last seen as a replica
+	doubtedAt        time.Time // when there was last a reason to fence; older PING replies to Sentinel prove nothing
+	reached          stopwatch // a majority of the Sentinels gets replies from the fenced primary
+	hasLostReplicas  bool
+	externalReplicas string // as last reported
+}
+
+// supervisePrimary decides for a primary that has loaded its data, and reports whether it is ready.
+func (t *tick) supervisePrimary() (isReady bool) {
+	r, m := &t.Redis, &t.Memory
+	t.dropUnwrittenBackup()
+	t.fence()
+	for _, each := range r.StaleLockHolders {
+		t.do(Action{Kind: CloseClient, Value: each.ID}.
+			warn("handover: the holder of the lock is unresponsive; the lock is released", "holder", each.Address))
+	}
+	if r.ReplicatesSource {
+		t.superviseSourceLink()
+	}
+	// A handover demotes the old primary itself, once it has redirected the clients.
+	isInCharge := (!r.IsHandingOver || m.restore.isActive || t.Quorum.IsWaiting) && t.keepsRole()
+	isReady = m.StandbyEpoch.IsReadOnly() || !r.IsFenced() && t.isPersisted()
+	if r.IsLocked {
+		t.again(soon)
+	} else if isInCharge && isReady {
+		t.undoHandoverSettings()
+		t.reportExternalReplicas()
+		t.joinSource()
+		t.fenceIfRequested()
+	}
+	return isReady
+}
+
+func (t *tick) undoHandoverSettings() {
+	if t.Redis.Priority != config.Eligible {
+		t.do(Action{Kind: SetPriority, Value: config.Eligible})
+	}
+	if t.Redis.PingSeconds != config.PingSeconds {
+		t.do(Action{Kind: ResumePings})
+	}
+}
+
+// endAbandonedPause ends the CLIENT PAUSE of a handover whose agent has died. The fence stays, because the failover may still be
+// running.
+func (t *tick) endAbandonedPause() {
+	if t.Redis.IsReplica() || t.keepsRole() {
+		t.do(Action{Kind: Resume}.info("watch: no handover is in progress; writes are unpaused"))
+	}
+}
+
+// keepsRole demotes the local primary if Sentinel has promoted another unit. Sentinel itself would wait 8 s. It returns false
+// in that case, and until the other pods have been asked.
+//
+// This is a fallback for AfterSwitch.
+func (t *tick) keepsRole() bool {
+	if t.Sentinel.Advertised == t.Cluster.Host {
+		return true
+	}
+	peers := t.peers()
+	if peers == nil {
+		return false
+	}
+	host, isReplaced := t.servingSuccessor(peers)
+	if isReplaced {
+		t.do(Action{Kind: StepDown, Host: host}.warn("watch: another node is the primary; this Redis replicates from it", "primary", host))
+	}
+	return !isReplaced
+}
+
+// AfterSwitch decides for a Redis whose own Sentinel has just replaced it by primary. It runs as Sentinel's script and not in the
+// next tick, because every write that the old primary acknowledges before its demotion is lost.
+func AfterSwitch(c *config.Cluster, r *topology.Redis, primary string) []Action {
+	switch {
+	case r.IsReplica():
+		return []Action{{Kind: Resume}} // A handover may have been interrupted just after the demotion.
+	case !r.IsPrimary(), r.IsSuspended() && r.IsLocked:
+		return nil
+	case c.IsUnit(primary):
+		return []Action{{Kind: StepDown, Host: primary}}
+	}
+	// The agents will replace an external primary. This unit has the most data, so it stays eligible.
+	return []Action{{Kind: Follow, Host: primary}}
+}
+
+// killIfReplaced kills a stalled primary once Sentinel has promoted another unit. A stalled Redis cannot process REPLICAOF, and
+// on resuming would acknowledge writes that are then lost.
+func (t *tick) killIfReplaced() {
+	if t.Redis.Reply != topology.Stalled {
+		return
+	}
+	peers, local := t.peers(), &t.Memory.local
+	switch {
+	case peers == nil:
+	case peers.SentinelAt(t.Cluster.Host).Advertised == t.Cluster.Host:
+		local.role = topology.RolePrimary // Redis may have been promoted since its last reply.
+	case local.role == topology.RolePrimary:
+		if host, isReplaced := t.servingSuccessor(peers); isReplaced {
+			t.do(Action{Kind: KillStalled}.warn("watch: another node is the primary; this Redis is stalled, and is killed", "primary", host))
+		}
+	}
+}
+
+// servingSuccessor returns the other unit that the Sentinels name as the primary, if it confirms that role.
+func (t *tick) servingSuccessor(peers *topology.Survey) (host string, exists bool) {
+	host, exists = successor(t.Cluster, peers.Sentinels)
+	other, m := peers.RedisAt(host), &t.Memory.primary
+	if !exists || !other.IsPrimary() {
+		return "", false
+	}
+	// The Sentinel that has just promoted this Redis may be missing from the survey. Stepping down to the old primary would lose
+	// the writes since the promotion.
+	isFailoverPossible := t.lacksSentinel(peers) || other.Guard == config.FailoverGuard || other.IsHandingOver
+	if host == m.predecessor && t.since(m.replicatedAt) < promotionGrace && isFailoverPossible {
+		t.wait("watch: most Sentinels still name the former primary; waiting for the failover to end")
+		return "", false
+	}
+	return host, true
+}
+
+// yieldIfSlow requests a failover while the local primary is loading a large dataset. No write can be lost, because the primary
+// is fenced. Sentinel rejects the request if no replica can be promoted.
+func (t *tick) yieldIfSlow() {
+	c, r := t.Cluster, &t.Redis
+	took, done := t.since(t.Process.Started), time.Duration(r.LoadedPercent)
+	isSlow := took >= loadSampleTime && r.HasLoadedPercent && took*(100-done) > slowLoadTime*done
+	if !isSlow || !r.IsMaster() || !r.IsFenced() {
+		return
+	}
+	peers := t.peers()
+	if peers == nil {
+		return
+	}
+	isUnsettled := func(s topology.Sentinel) bool { return s.Advertised != c.Host || s.IsFailingOver() || s.ReportsDown() }
+	if named, isNamed := topology.MajorityPrimary(c.Peers, peers.Sentinels); isNamed && named != c.Host {
+		t.Memory.isSlow = true
+		t.restart("another node is primary, and this one would take long to load")
+	} else if !slices.ContainsFunc(peers.Sentinels, isUnsettled) {
+		t.requestFailover(Executors(c.Others(c.Host), peers.Sentinels), "guarded start: it takes long to load")
+	}
+}

@@ -1,0 +1,157 @@
+package control
+
+import (
+	"slices"
+	"time"
+
+	"pod-agent/internal/config"
+	"pod-agent/internal/failover/topology"
+)
+
+const (
+	// A replica stays eligible for this long without a link to a healthy primary, so that a reconnect changes nothing.
+	reconnectGrace = 2 * time.Second
+	// A healthy replica queries its primary once in this many check intervals.
+	primaryCheckIntervals = 5
+)
+
+type replicaMemory struct {
+	behind    stopwatch // the replica has no link, although the primary is healthy
+	noPrimary stopwatch // the empty replica has no primary to sync from
+	checkedAt time.Time // when it last looked for an abandoned pause
+}
+
+// superviseReplica decides whether Sentinel may promote the local replica, and reports whether the replica is ready. A missing
+// reply never makes it eligible: a wrong priority 0 delays a failover, but a wrong 1 can lose data.
+func (t *tick) superviseReplica() (isReady bool) {
+	c, r := t.Cluster, &t.Redis
+	if !c.IsUnit(r.PrimaryHost) {
+		t.leaveExternalPrimary()
+		return false
+	}
+	t.Memory.standby.joinedEpoch = 0
+	t.repointReplica()
+	t.resumePrimary()
+	hasUsualGuard := t.resetGuard()
+	if reason := t.reasonToWithdraw(); reason != "" {
+		t.do(Action{Kind: SetPriority, Value: config.NotEligible}.info("watch: this replica is no longer eligible: " + reason))
+		return false
+	}
+	switch {
+	case r.Link != topology.LinkUp || !t.isPersisted():
+		return false
+	case !c.IsPlanned() || r.Priority == config.Eligible: // An older revision may have set another non-zero priority.
+		return true
+	case hasUsualGuard && !t.Process.IsStopping && !t.missesPings() && t.isCounted():
+		t.do(Action{Kind: SetPriority, Value: config.Eligible}.info("watch: this replica is in sync, and eligible", "primary", r.PrimaryHost))
+	}
+	return false
+}
+
+// isCounted reports whether the primary's min-replicas-to-write counts this replica, and no handover is choosing among the
+// replicas. An uncounted replica could be promoted across a partition while the old primary still accepts writes.
+func (t *tick) isCounted() bool {
+	primary := t.primary()
+	if primary == nil || !primary.IsPrimary() || primary.IsLocked {
+		return false
+	}
+	online := primary.OnlineUnits(t.Cluster)
+	return slices.Contains(online, t.Cluster.Host) && primary.Guard >= min(len(online), t.Cluster.MinReplicas)
+}
+
+// reasonToWithdraw returns why an eligible replica must no longer be promoted, or "".
+func (t *tick) reasonToWithdraw() string {
+	r, behind := &t.Redis, &t.Memory.replica.behind
+	if r.Link == topology.LinkUp || !r.IsEligible() {
+		*behind = stopwatch{}
+	}
+	switch {
+	case !r.IsEligible():
+		return ""
+	case r.Link == topology.LinkUp && !t.Cluster.IsPlanned():
+		return "its unit is being removed"
+	case t.missesPings() && t.isLeftBehind():
+		// Sentinel would promote it with stale data if the primary and the other replica failed.
+		return "it gets no data, and another replica does"
+	case r.Link == topology.LinkUp:
+		return ""
+	}
+	// It may need a full sync. Once it is ineligible, the primary can lower its guard and need not wait for that.
+	if primary := t.primary(); primary != nil {
+		isHealthy := primary.IsPrimary() && primary.SyncState() == topology.HasData && !primary.IsLocked
+		if behind.measure(isHealthy, t.now) >= reconnectGrace || isHealthy && !t.Memory.HasServed {
+			return "it is not in sync"
+		}
+	}
+	return ""
+}
+
+func (t *tick) isLeftBehind() bool {
+	peers := t.peers()
+	return peers != nil && slices.ContainsFunc(peers.Redis, func(other topology.Redis) bool { return isLeftBehind(t.Redis.Info, other.Info) })
+}
+
+// isLeftBehind reports whether a replica has received nothing from its primary for several seconds, while another is in sync.
+func isLeftBehind(own, other topology.Info) bool {
+	isCurrent := other.IsInSyncWith(own.PrimaryHost) && other.SilentSeconds <= 1 && other.IsEligible()
+	return own.IsStale() && isCurrent && other.Stream.ReplID == own.Stream.ReplID && other.Offset > own.Offset
+}
+
+// missesPings reports whether the primary's replication PINGs are overdue. The primary of a standby sends none of its own, and
+// those that it forwards may be much less frequent.
+func (t *tick) missesPings() bool { return t.Redis.IsStale() && !t.Memory.StandbyEpoch.IsReadOnly() }
+
+// resetGuard gives the replica the min-replicas-to-write that it needs after a promotion, and reports whether it has that.
+func (t *tick) resetGuard() (isSet bool) {
+	r, usual := &t.Redis, t.Cluster.MinReplicas
+	if t.Memory.StandbyEpoch.IsReadOnly() {
+		usual = config.StartGuard
+	}
+	if r.Guard == usual {
+		return true
+	}
+	if r.Guard == 0 && r.IsEligible() {
+		// A handover sets 0 on its target, so that the first clients need not wait for a replica.
+		if primary := t.primary(); primary == nil || primary.IsLocked {
+			return false
+		}
+	}
+	t.do(Action{Kind: SetGuard, Value: usual})
+	return false
+}
+
+// resumePrimary ends a CLIENT PAUSE that an interrupted handover has left on the primary. During a refresh, the primary's own
+// agent may be too old to do that. The fence stays.
+func (t *tick) resumePrimary() {
+	m := &t.Memory.replica
+	if t.Redis.Link != topology.LinkUp || t.since(m.checkedAt) < primaryCheckIntervals*t.Cluster.Limits.CheckInterval {
+		return
+	}
+	if primary := t.primary(); primary != nil {
+		m.checkedAt = t.now
+		if primary.IsSuspended() && !primary.IsLocked {
+			t.emit(Action{Kind: ResumePrimary, Host: primary.Host})
+		}
+	}
+}
+
+// awaitFirstSync decides for a Redis that started without loading its AOF. If it finds no primary, it restarts and loads the AOF,
+// which may be the only copy of the data.
+func (t *tick) awaitFirstSync() {
+	r, m := &t.Redis, &t.Memory
+	switch hasSynced := r.Link == topology.LinkUp || r.HasKeys; {
+	case hasSynced && !r.ServesStaleData:
+		t.do(Action{Kind: ServeStaleData})
+	case hasSynced:
+		m.IsEmpty = false
+		t.again(urgent)
+	case r.IsPrimary():
+		t.restart("this node has no data in memory, and was promoted")
+	case r.Syncing:
+		m.replica.noPrimary = stopwatch{}
+	case t.peers() != nil && m.replica.noPrimary.measure(!t.Upstream.AcceptsReplicas, t.now) > t.Cluster.Limits.PrimaryWait:
+		t.restart("this node has no data in memory, and finds no primary to sync from")
+	default:
+		t.superviseReplica()
+	}
+}

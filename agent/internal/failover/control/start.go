@@ -1,0 +1,147 @@
+package control
+
+import (
+	"fmt"
+	"slices"
+
+	"pod-agent/internal/failover/topology"
+)
+
+type startMemory struct {
+	down     stopwatch // a Sentinel reports this unit, as the primary, down
+	requests int       // failovers requested although this unit has its data
+}
+
+// start chooses the role of a Redis that is not running. Normally it becomes the primary only if it has its data and a majority
+// of the Sentinels names it. The Sentinels of departing units do not count towards the majority.
+func (t *tick) start() {
+	peers := t.peers()
+	if peers == nil {
+		return
+	}
+	c, sentinels := t.Cluster, peers.Sentinels
+	primary, isNamed := topology.MajorityPrimary(c.Peers, sentinels)
+	latest := topology.LatestEpoch(sentinels)
+	isCurrent := func(s topology.Sentinel) bool {
+		return s.Advertised == primary && s.Epoch == latest && slices.Contains(c.Peers, s.Host)
+	}
+	isDown := slices.ContainsFunc(sentinels, func(s topology.Sentinel) bool {
+		return s.Recorded == c.Host && s.ReportsDown() && !s.IsFailingOver()
+	})
+	t.Memory.start.down.measure(isDown, t.now)
+
+	switch {
+	case isNamed && !slices.ContainsFunc(sentinels, isCurrent):
+		// That failover may have promoted this unit.
+		t.waitToStart("a Sentinel knows of a later failover")
+	case isNamed && primary != c.Host:
+		t.startAsReplica(primary, peers)
+	case !isNamed && t.Volume.MayStartEmpty && t.Volume.Data == topology.NoData:
+		t.startAsPrimary(StartPrimary, "the first in this application")
+	case !isNamed:
+		t.waitToStart("no majority of the Sentinels names a primary")
+	case isBeingReplaced(c.Host, sentinels):
+		t.waitToStart("a failover from this node is under way")
+	case t.Volume.Data == topology.AOF || t.Volume.Data == topology.Snapshot:
+		t.startWithData(sentinels, isDown)
+	default:
+		t.startWithoutData(sentinels, isDown)
+	}
+}
+
+// startWithData decides for a unit that the Sentinels name as the primary, and that can load its data.
+func (t *tick) startWithData(sentinels []topology.Sentinel, isDown bool) {
+	c, m := t.Cluster, &t.Memory
+	isReplaceable := slices.ContainsFunc(sentinels, func(s topology.Sentinel) bool {
+		return slices.ContainsFunc(s.Replicas, topology.KnownNode.MayBePromoted)
+	})
+	executors, reason := Executors(c.Others(c.Host), sentinels), t.reasonToYield()
+	yields := reason != "" && t.Volume.Data == topology.AOF && !t.Process.IsFailoverRefused
+	switch {
+	case isDown && isReplaceable && t.since(m.start.down.since) <= c.Limits.FailoverWait:
+		// Sentinel is about to fail over, and would demote this unit.
+		t.waitToStart("the Sentinels have noticed the absence of this node")
+	case yields && t.since(m.requestedAt) < FailoverRetry:
+		t.waitToStart("a replica is about to replace this node")
+	case yields && isReplaceable && len(executors) > 0 && (m.start.requests == 0 || isDown && m.start.requests == 1):
+		// A loading Redis still replies to PING, so Sentinel might never fail over by itself. If the chosen replica dies, Sentinel
+		// is slow to try another, so ask a second time.
+		m.start.requests++
+		t.requestFailover(executors, "guarded start: the Sentinels name this node, "+reason)
+	case t.Volume.Data == topology.AOF && c.IsSingleUnit():
+		t.startAsPrimary(StartPrimary, "named by a majority, with its data")
+	default:
+		// Sentinel may have seen Redis down, and may still fail over. With only a snapshot, new writes would not be persisted yet.
+		t.startAsPrimary(StartFencedPrimary, "named by a majority, with its data")
+	}
+}
+
+// reasonToYield returns why a failover is better than restarting as the primary, or "".
+func (t *tick) reasonToYield() string {
+	switch {
+	case t.Process.HasCrashed:
+		return "whose Redis exited before it was ready"
+	case t.Volume.IsLarge || t.Memory.isSlow:
+		return "which has a large dataset to load and sync"
+	case t.Cluster.ContinuousBackup:
+		// A primary that restarts from its AOF loses the replication ID and offset.
+		return "whose restart would leave a gap in continuous backup"
+	}
+	return ""
+}
+
+// startWithoutData decides for a unit that the Sentinels name as the primary, but that would erase the data of its replicas.
+func (t *tick) startWithoutData(sentinels []topology.Sentinel, isDown bool) {
+	c, data := t.Cluster, t.Volume.Data
+	switch executors := Executors(c.Others(c.Host), sentinels); {
+	case data == topology.NoData && t.Volume.MayStartEmpty:
+		t.startAsPrimary(StartPrimary, "the first in this application")
+	case data == topology.NoData && !c.Persists() && c.IsSingleUnit() && len(sentinels) == 1:
+		t.startAsPrimary(StartPrimary, "alone, and without persistence")
+	case len(executors) > 0 && !isDown && t.since(t.Memory.requestedAt) >= FailoverRetry:
+		t.requestFailover(executors, fmt.Sprintf("guarded start: the Sentinels name this node, which has no data that it can load (%s)", data))
+	case data == topology.NoData:
+		t.waitToStart("this node is empty and must not be primary")
+	case data == topology.Damaged:
+		t.waitToStart("the append-only file of this node is damaged")
+	default:
+		t.emit(Action{Kind: ReportUnreadable})
+	}
+}
+
+// startAsReplica starts Redis as an ineligible replica of host.
+func (t *tick) startAsReplica(host string, peers *topology.Survey) {
+	data, upstream := t.Volume.Data, t.Upstream
+	isUnloadable := data == topology.Damaged || data == topology.Incompatible
+	switch {
+	case data == topology.Incompatible && (upstream.IsUnreadable || !upstream.AcceptsReplicas):
+		t.emit(Action{Kind: ReportUnreadable})
+	case upstream.IsUnreadable:
+		// Redis would drop its data and repeat the full sync forever.
+		t.emit(Action{Kind: ReportUnreadable, Host: host})
+	case isUnloadable && !upstream.AcceptsReplicas:
+		t.waitToStart("Redis cannot load the data of this node, and the primary does not answer as a primary")
+	case isUnloadable:
+		t.do(Action{Kind: Quarantine, Host: host})
+	case (t.Volume.IsLarge || t.Memory.isSlow || t.Process.HasCrashed) &&
+		upstream.AcceptsReplicas && peers.RedisAt(host).SyncState() == topology.HasData:
+		// An AOF stores no replication offset, so a full sync is needed anyway. The AOF stays until the new data is persisted.
+		t.launch(Action{Kind: StartEmptyReplica, Host: host}.
+			info("guarded start: replica, by full sync without loading local data", "primary", host))
+	default:
+		t.launch(Action{Kind: StartReplica, Host: host}.info("guarded start: replica", "primary", host))
+	}
+}
+
+func (t *tick) startAsPrimary(kind Kind, reason string) {
+	t.launch(Action{Kind: kind}.info("guarded start: primary, " + reason))
+}
+
+// launch emits an action that starts Redis, and resets the memory for the new process.
+func (t *tick) launch(a Action) {
+	t.Memory = Memory{StandbyEpoch: t.Memory.StandbyEpoch, IsEmpty: a.Kind == StartEmptyReplica}
+	a.Value = int(t.Memory.StandbyEpoch)
+	t.do(a)
+}
+
+func (t *tick) waitToStart(reason string) { t.wait("guarded start: waiting: " + reason) }

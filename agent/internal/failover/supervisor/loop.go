@@ -1,0 +1,111 @@
+package supervisor
+
+import (
+	"context"
+	"log/slog"
+	"sync/atomic"
+	"time"
+
+	"pod-agent/internal/config"
+	"pod-agent/internal/failover/control"
+	"pod-agent/internal/failover/quorum"
+	"pod-agent/internal/failover/standby"
+	"pod-agent/internal/failover/topology"
+	"pod-agent/internal/pod/volume"
+	"pod-agent/internal/redis/rdb"
+	"pod-agent/internal/util/errlog"
+	"pod-agent/internal/util/files"
+	"pod-agent/internal/util/poll"
+)
+
+// loop is the control loop of the local Redis: observe, decide, apply. Package control makes all decisions.
+type loop struct {
+	cluster  *config.Cluster
+	memory   control.Memory
+	voter    quorum.Elector
+	standby  standby.Controller
+	failures errlog.Log
+
+	redis         *process // nil until Redis has a role
+	process       control.Process
+	isRefused     atomic.Bool // becomes control.Process.IsFailoverRefused
+	notifiesCharm bool        // when Redis becomes ready
+	askedAt       time.Time   // when the local Redis was last queried
+	revision      int         // of the limits, as last logged
+
+	volume         volume.Volume
+	storedEpoch    config.StandbyEpoch
+	upstreamFormat rdb.Origin       // of the primary's data, if the local server cannot read it
+	unreadable     UnreadableReport // as last reported
+
+	// Queries that may be slow run in the background.
+	peers        query[peersReply]
+	primary      query[*topology.Survey]
+	sentinel     query[topology.Sentinel]
+	election     query[control.Quorum]
+	source       query[struct{}]
+	lastSentinel topology.Sentinel
+
+	// A reply of another pod or a log line of Redis starts the next tick early. Redis logs each change of role or replication.
+	replied, logged signal
+	loggedAt        time.Time
+}
+
+// tick runs the loop once, and returns the longest time until the next tick.
+func (l *loop) tick(ctx context.Context) time.Duration {
+	l.cluster = l.cluster.Reload()
+	if limits := l.cluster.Limits; limits.Revision > l.revision {
+		l.revision = limits.Revision
+		slog.Info("watch: new limits apply", "generation", l.revision)
+	}
+	if l.memory.HasServed && l.cluster.Limits.CheckInterval == 0 {
+		return poll.Long
+	}
+
+	snapshot := l.observe(ctx)
+	decision := control.Decide(snapshot, l.memory, time.Now())
+	l.applyAll(ctx, snapshot, decision.Actions)
+
+	l.remember(decision.Memory, snapshot.Redis.IsMaster())
+	l.queryOtherPods(ctx, snapshot, decision)
+	return decision.Pause
+}
+
+// remember keeps the memory for the next tick, and reports a change of the reasons to refuse writes.
+func (l *loop) remember(memory control.Memory, isMaster bool) {
+	before, reasons := l.memory.Reasons, memory.Reasons
+	l.memory = memory
+	switch {
+	case reasons == before:
+		return
+	case reasons != 0:
+		slog.Warn("fence: this primary refuses writes", "reasons", reasons.String())
+	case isMaster:
+		slog.Info("fence: this primary accepts writes")
+	}
+	files.WriteReport(config.FenceReport, reasons.List())
+}
+
+// sleep waits for the next tick.
+func (l *loop) sleep(pause time.Duration, stopped <-chan struct{}) {
+	var exited <-chan struct{}
+	if l.redis != nil {
+		exited = l.redis.exited
+	}
+	select {
+	case <-time.After(pause):
+	case <-stopped:
+	case <-exited:
+	case <-l.replied:
+	case <-l.logged:
+		// Limit the rate, because a script or a module can make Redis log without pause.
+		time.Sleep(minInterval - time.Since(l.loggedAt))
+		l.loggedAt = time.Now()
+	}
+}
+
+// readLog receives the output of Redis.
+func (l *loop) readLog(output string) {
+	l.standby.ReadLog(output)
+	l.logged.send()
+}
