@@ -18,7 +18,9 @@ from lab import images
 from lab.client import cache
 from lab.kubernetes.objects import partition_of
 from lab.timeouts import scaled
+from tests.lab.helpers import quorum
 from tests.lab.helpers.lab_cluster import APP, ROOT, Cluster
+from tests.lab.helpers.releases import PREVIOUS, unpack
 from trials.chaos import rollouts
 from trials.cluster import TRIAL_ERRORS
 
@@ -210,6 +212,42 @@ def resume(cluster: Cluster) -> None:
     assert cluster.model.run(unit, "resume-refresh").status == "completed"
     wait_for_end_of_refresh(cluster)
     cluster.model.config(APP, {PAUSE: "none"})
+
+
+@pytest.mark.long
+@pytest.mark.parametrize("has_quorum", [False, True], ids=["default", "failover-quorum"])
+def test_old_and_new_agents_fail_over_together_and_roll_back(has_quorum: bool, tmp_path: Path):
+    cluster = Cluster("mixed", tmp_path, nodes=3)
+    cluster.charm = unpack(PREVIOUS, tmp_path)
+
+    def wait_until_healthy() -> None:
+        cluster.until(lambda: cluster.problems(3) + cluster.not_served(), hold_s=3.0)
+        cluster.assert_no_loss_or_error()
+
+    try:
+        cluster.form(3)
+        quorum.set_enabled(cluster, has_quorum)
+        start_paused_refresh(cluster)
+        for primary in (UNITS[0], UNITS[2]):  # the old agent, then the new one
+            if cluster.primary() != primary:
+                cluster.switch_to(primary)
+            wait_until_healthy()
+            cluster.until(lambda unit=primary: differs(cluster.recorded_primary(), unit))
+            cluster.model.elect(UNITS[1])
+            cluster.model.freeze(primary, "redis")
+            cluster.until(
+                lambda unit=primary: ["no failover"] * (cluster.recorded_primary() == unit)
+            )
+            cluster.until(cluster.not_served)
+            cluster.model.thaw(primary, "redis")
+            wait_until_healthy()
+        cluster.model.config(APP, {PAUSE: "none"})
+        wait_for_end_of_refresh(cluster)
+
+        cluster.model.refresh(APP, cluster.charm)
+        wait_for_end_of_refresh(cluster)
+    finally:
+        cluster.destroy()
 
 
 def test_pebble_outlives_stop_hook_and_sends_no_notice_during_shutdown(cluster: Cluster):
