@@ -1,0 +1,195 @@
+package control
+
+import (
+	"slices"
+	"testing"
+	"time"
+
+	"pod-agent/internal/config"
+	"pod-agent/internal/failover/topology"
+)
+
+// unit drives Decide for unit a of three. It applies no action; a test changes the snapshot itself.
+type unit struct {
+	*testing.T
+	Snapshot
+	others topology.Survey
+	memory Memory
+	now    time.Time
+}
+
+func healthyRedis(host, primary string) topology.Redis {
+	r := topology.Redis{Host: host, Reply: topology.Replied, Guard: 1, MaxLag: 2, PingSeconds: 1, Compresses: true}
+	r.Info = topology.Info{Role: topology.RoleReplica, Priority: config.Eligible, AOFEnabled: true, HasKeys: true}
+	if host != primary {
+		r.PrimaryHost, r.Link = primary, topology.LinkUp
+		return r
+	}
+	r.Role, r.GoodReplicas = topology.RolePrimary, 2
+	for _, each := range config.Without([]string{a, b, c}, host) {
+		r.Replicas = append(r.Replicas, topology.Replica{Host: each, Online: true})
+	}
+	return r
+}
+
+func healthyUnit(t *testing.T, primary string) *unit {
+	u := &unit{T: t, now: time.Unix(1e9, 0)}
+	u.Cluster = &config.Cluster{Host: a, Peers: []string{a, b, c}, MinReplicas: 1, Limits: config.DefaultLimits}
+	u.Process.Started, u.Redis, u.Sentinel = u.now.Add(-time.Hour), healthyRedis(a, primary), reports(a, primary)
+	u.others.Redis = []topology.Redis{healthyRedis(b, primary), healthyRedis(c, primary)}
+	u.others.Sentinels = []topology.Sentinel{reports(a, primary), reports(b, primary), reports(c, primary)}
+	u.expect(ReportReady)
+	return u
+}
+
+// tick decides once, with or without replies of the other pods.
+func (u *unit) tick(replies *topology.Survey) Decision {
+	u.now = u.now.Add(time.Millisecond)
+	u.Peers, u.Primary = replies, replies
+	d := Decide(&u.Snapshot, u.memory, u.now)
+	u.memory = d.Memory
+	return d
+}
+
+// expect decides, answers any query to other pods, and checks the actions.
+func (u *unit) expect(want ...Kind) {
+	u.Helper()
+	d := u.tick(nil)
+	if d.NeedsPeers || d.NeedsPrimary {
+		u.others.Began, u.others.Ended = u.now, u.now
+		d.Actions = append(d.Actions, u.tick(&u.others).Actions...)
+	}
+	var kinds []Kind
+	for _, each := range d.Actions {
+		if each.Kind != Log && !slices.Contains(kinds, each.Kind) {
+			kinds = append(kinds, each.Kind)
+		}
+	}
+	if !slices.Equal(kinds, want) {
+		u.Fatalf("actions %q, want %q", kinds, want)
+	}
+}
+
+func (u *unit) expectReasons(want Reasons) {
+	u.Helper()
+	if u.memory.Reasons != want {
+		u.Fatalf("reasons %q, want %q", u.memory.Reasons, want)
+	}
+}
+
+func TestIdleUnitNeitherActsNorQueriesOtherPods(t *testing.T) {
+	for _, primary := range []string{a, b} {
+		if d := healthyUnit(t, primary).tick(nil); len(d.Actions) > 0 || d.NeedsPeers || d.NeedsPrimary || d.Pause != time.Second {
+			t.Errorf("with the primary %s: %+v", primary, d)
+		}
+	}
+}
+
+func TestFenceIsRaisedWithoutRepliesOfOtherPods(t *testing.T) {
+	silent := []topology.KnownNode{{Host: b, Priority: 1, SilentMS: 1000}, {Host: c, Priority: 1, SilentMS: 1000}}
+	for reason, cause := range map[Reasons]func(*unit){
+		NoQuorum:         func(u *unit) { u.Quorum.IsWaiting = true },
+		VolumeFails:      func(u *unit) { u.Volume.IsFailing = true },
+		ReadOnly:         func(u *unit) { u.Redis.StandbyEpoch = 1 },
+		Partitioned:      func(u *unit) { u.Sentinel.Replicas, u.Sentinel.Others, u.Sentinel.DownAfterMS = silent, silent, 2000 },
+		ExternalReplicas: func(u *unit) { u.Redis.Replicas = []topology.Replica{{Host: "10.0.0.1", Online: true}} },
+	} {
+		u := healthyUnit(t, a)
+		cause(u)
+		if !slices.ContainsFunc(u.tick(nil).Actions, func(a Action) bool { return a.Kind == SetGuard && a.Value == config.StartGuard }) {
+			t.Errorf("no fence for %s", reason)
+		}
+		u.expectReasons(reason)
+	}
+}
+
+func TestFenceStaysUntilNoReasonIsLeft(t *testing.T) {
+	u := healthyUnit(t, a)
+	replicas := u.Redis.Replicas
+	u.Redis.Guard, u.Redis.IsHandingOver, u.Redis.Replicas, u.Quorum.IsClosed = config.StartGuard, true, nil, true
+	u.others.Sentinels = u.others.Sentinels[:1]
+	for _, step := range []struct {
+		reason Reasons
+		end    func()
+	}{
+		{HandingOver, func() { u.Redis.IsHandingOver = false }},
+		{Unconfirmed, func() {
+			u.others.Sentinels = append(u.others.Sentinels, reports(b, a), reports(c, a, flags("failover_in_progress")))
+		}},
+		{FailingOver, func() { u.others.Sentinels[2] = reports(c, a) }},
+		{NoQuorum, func() { u.Quorum.IsClosed = false }},
+		{TooFewReplicas, func() { u.Redis.Replicas = replicas }},
+	} {
+		u.expect()
+		u.expectReasons(step.reason)
+		step.end()
+	}
+	u.expect(SetGuard)
+}
+
+func TestRepliesFromBeforeAPromotionAreIgnored(t *testing.T) {
+	u := healthyUnit(t, b)
+	u.Redis = healthyRedis(a, a)
+	if d := u.tick(&u.others); len(d.Actions) > 0 || !d.NeedsPeers {
+		t.Errorf("%+v", d)
+	}
+	u.expect(StepDown)
+}
+
+func TestReplicaBecomesEligibleOnlyOnceThePrimaryCountsIt(t *testing.T) {
+	u := healthyUnit(t, b)
+	u.Redis.Priority, u.others.Redis[0].Guard = config.NotEligible, 0
+	u.expect()
+	u.others.Redis[0].Guard = 1
+	u.expect(SetPriority)
+}
+
+func TestStalledRestoreEndsWithTheOldData(t *testing.T) {
+	for found, want := range map[Restore][]Kind{{}: nil, {HasOldData: true}: {EndTransfer}, {HasDroppedOldData: true}: {Stop}} {
+		u := healthyUnit(t, a)
+		u.Redis, u.Restore = healthyRedis(a, b), found
+		u.Redis.Guard, u.Redis.PrimaryPort, u.Redis.Link, u.Redis.LinkNeverUp = config.StartGuard, config.BackupPort, topology.LinkDown, true
+		u.expect()
+		u.expectReasons(Restoring)
+		u.now = u.now.Add(config.TransferTimeout)
+		u.expect(want...)
+	}
+}
+
+func TestFenceIsConfirmedToStandbyOnlyWhenStoredAndSpread(t *testing.T) {
+	u := healthyUnit(t, a)
+	u.Redis.IsFenceRequested = true
+	u.expect(StoreEpoch, NotifyCharm, SetEpoch)
+	u.Redis.StandbyEpoch, u.Redis.Guard = 1, config.StartGuard
+	u.expect(StoreEpoch)
+	u.Volume.StandbyEpoch = 1
+	u.expect(SendEpoch)
+	u.others.Redis[0].StandbyEpoch, u.others.Redis[1] = 1, topology.Redis{Host: c, Reply: topology.Stalled}
+	u.expect()
+	u.others.Redis[1] = healthyRedis(c, a)
+	u.others.Redis[1].StandbyEpoch = 1
+	u.expect(ConfirmFence)
+}
+
+func TestStandbyLetsItsReplicasSyncBeforeItJoinsTheSourceAgain(t *testing.T) {
+	u := healthyUnit(t, a)
+	u.Cluster.StandbyEpoch, u.Cluster.Source, u.Standby.IsAdmitted = 1, &config.Source{StandbyEpoch: 1}, true
+	u.Volume.StandbyEpoch, u.Redis.StandbyEpoch, u.Redis.Guard = 1, 1, config.StartGuard
+	u.expect(JoinSource)
+	u.Redis.ReplicatesSource, u.Redis.Link = true, topology.LinkDown
+	u.expect()
+	u.now = u.now.Add(u.Cluster.Limits.LinkDownTimeout)
+	u.expect(LeaveSource)
+	u.Redis.ReplicatesSource = false
+	u.expect()
+	u.now = u.now.Add(rejoinDelay)
+	u.expect(JoinSource)
+}
+
+func TestExecutorsNeedTheLatestEpochAndAvoidTilt(t *testing.T) {
+	inTilt := func(s *topology.Sentinel) { s.IsInTilt = true }
+	sentinels := []topology.Sentinel{reports(a, a, epoch(2), inTilt), reports(b, a, epoch(1)), reports(c, a, epoch(2))}
+	if found := Executors([]string{a, b, c, d}, sentinels); !slices.Equal(found, []string{c, a}) {
+		t.Error(found)
+	}
+}
