@@ -123,6 +123,8 @@ NODE_PORTS = {REDIS: REDIS_PORT, SENTINEL: SENTINEL_PORT}
 QUORUM_PORT = 6382
 """The port on which pod agents exchange votes for ``failover-quorum``."""
 EXPORTER_PORT = 9121
+FENCE_PATH = "/fence"
+"""The URL path at which the exporter reports why the primary in its pod refuses writes."""
 
 NOTICE_KEY = "charmhub.io/redis-k8s/look-again"
 """The key of all the charm's Pebble notices. With a single key, a burst of notices triggers only

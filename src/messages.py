@@ -581,6 +581,11 @@ LOST_SINCE = "what the source took after {time} UTC, if anything: {reason}"
 LOST_UNKNOWN = "not known, since this unit has not seen the application in sync: {reason}"
 NOT_SERVING_YET = "the primary does not accept writes yet: see the status"
 
+# The status action's writes-refused, if the primary's pod agent gives no reason.
+REFUSES_FOR_REPLICAS = "replicas ({synced} in sync, {needed} needed)"
+REFUSES_UNEXPLAINED = "unknown (it is fenced; {cause})"
+NO_REASON_REPORTED = "its pod agent reports no reason"
+
 # Why a replica cannot take over.
 
 UNFIT_LOADING = "{unit} is loading its data"

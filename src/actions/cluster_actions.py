@@ -11,7 +11,13 @@ import ops
 import constants as c
 import messages
 from actions.handling import action, require_leader
-from actions.overview import service_results, status_rows, status_table
+from actions.overview import (
+    possible_primaries,
+    refusal_results,
+    service_results,
+    status_rows,
+    status_table,
+)
 from context.hook import Hook
 from core.acl_policy import acl, passwords
 from core.parsers.options import plain
@@ -34,7 +40,7 @@ from decisions.recovery import START_EMPTY, has_lost_all, why_no_repair, why_not
 from errors import ActionError, CredentialsRefusedError, RefusedError, SecretRefusedError
 from loop.collect import collect
 from loop.reconciler import execute, reconcile, schedule_hook
-from workload.redis_node import formats
+from workload.redis_node import fence_reasons, formats, query_all
 
 
 class Actions(ops.Object):
@@ -69,6 +75,8 @@ class Actions(ops.Object):
             results["nodes"] = note
         if note := disk_space.too_small_for_maxmemory(state):
             results["volume"] = note
+        replies = query_all(possible_primaries(state), lambda h: fence_reasons(h, state.transport))
+        results |= refusal_results(state, replies)
         results |= restore_tests.action_results(state)
         results |= failover_quorum.action_results(state)
         results |= standby.action_results(state, time.time())

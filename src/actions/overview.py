@@ -7,10 +7,12 @@ import time
 from collections.abc import Mapping, Sequence
 
 import constants as c
+import messages
 from core.state import ClusterState
 from core.values.nodes import RedisView
 from decisions import health
 from decisions.health import is_serving, sentinel_matches_topology
+from errors import RedisClientError
 
 
 def service_results(state: ClusterState) -> dict[str, str]:
@@ -118,3 +120,35 @@ def status_table(found: Sequence[Row]) -> str:
         "  ".join(text.ljust(width) for text, width in zip(line, widths, strict=True)).rstrip()
         for line in lines
     )
+
+
+FenceReply = tuple[str, ...] | RedisClientError
+"""A pod agent's reasons to refuse writes, or the error of the request for them."""
+
+
+def possible_primaries(state: ClusterState) -> list[str]:
+    """Return the hosts to ask why they refuse writes. During a restore, Redis is a replica."""
+    return [
+        host
+        for host in (*state.planned, *sorted(state.leaving))
+        if host == state.agreed_primary or (host in state.redis and state.redis[host].is_primary)
+    ]
+
+
+def refusal_results(state: ClusterState, replies: Mapping[str, FenceReply]) -> dict[str, str]:
+    """Return ``writes-refused``, with one line for each primary that refuses writes."""
+    found = {state.unit(host): _why_refused(state, host, reply) for host, reply in replies.items()}
+    lines = [f"{unit}: {text}" for unit, text in found.items() if text]
+    return {"writes-refused": "\n".join(lines)} if lines else {}
+
+
+def _why_refused(state: ClusterState, host: str, reply: FenceReply) -> str | None:
+    if isinstance(reply, tuple) and reply:
+        return "; ".join(reply)
+    redis = state.redis.get(host)
+    if redis is None or not redis.is_primary or redis.connected_replicas >= redis.write_guard:
+        return None
+    if not redis.is_guarded:
+        synced, needed = redis.connected_replicas, redis.write_guard
+        return messages.REFUSES_FOR_REPLICAS.format(synced=synced, needed=needed)
+    return messages.REFUSES_UNEXPLAINED.format(cause=reply or messages.NO_REASON_REPORTED)

@@ -24,6 +24,7 @@ T = TypeVar("T")
 _NAME = r"[\w.-]{1,253}"
 _SERVER = r"(Redis|Valkey) [\w.]{1,20}"
 _ADDRESS = r"[\w.:\[\]-]{1,300}"
+_PHRASE = r"[ -~]{1,200}"
 _REASON_LIMIT = 200
 _PROBLEM_LIMIT = 400
 
@@ -260,3 +261,9 @@ def restore_status(text: str) -> RestoreStatus | None:
     phase = RestorePhase(report.text("phase", "|".join(each.value for each in RestorePhase)))
     name, cause = report.value("name", str), report.optional("cause", "")
     return RestoreStatus(name[:1024], report.value("began-s", int), phase, cause[:2000])
+
+
+def fence_reasons(text: str) -> tuple[str, ...]:
+    """Return the reasons for which a primary refuses writes, each as ``name (explanation)``."""
+    reasons = (_Report(json.dumps(each)) for each in _Report(text).value("reasons", list))
+    return tuple(f"{each.text('name', _NAME)} ({each.text('text', _PHRASE)})" for each in reasons)

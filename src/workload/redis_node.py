@@ -8,6 +8,7 @@ Functions raise UnreachableError if there is no reply, and RefusedError for an e
 
 import contextlib
 import functools
+import http.client
 import logging
 import os
 import re
@@ -30,12 +31,15 @@ from core.state import ClusterState
 from core.values.access import Access, Mode, ServedCertificate, Transport, served_by, tls_settings
 from core.values.nodes import RedisView
 from core.values.server_setup import module_name
-from errors import ErrorKind, RedisClientError, RefusedError, UnreachableError
+from errors import ErrorKind, RedisClientError, RefusedError, UnreachableError, WorkloadError
+from workload import agent_reports
 
 logger = logging.getLogger(__name__)
 
 K = TypeVar("K")
 T = TypeVar("T")
+
+_REPORT_LIMIT_BYTES = 8192
 
 BACKUP_PORT = 6380
 """The port on which the pod agent serves a backup during a restore.
@@ -114,6 +118,31 @@ def connect(host: str, port: int, access: Access) -> Iterator[redis.Redis]:
         raise _failure(host, port, e) from e
     finally:
         client.close()
+
+
+def fence_reasons(host: str, transport: Transport) -> tuple[str, ...]:
+    """Ask the exporter on ``host`` why its Redis refuses writes. An older one reports nothing."""
+    try:
+        with contextlib.closing(_connect_to_exporter(host, transport)) as connection:
+            connection.request("GET", c.FENCE_PATH)
+            with connection.getresponse() as response:
+                text = response.read(_REPORT_LIMIT_BYTES).decode(errors="replace")
+        return agent_reports.fence_reasons(text) if response.status == http.client.OK else ()
+    except (OSError, http.client.HTTPException, WorkloadError) as e:
+        raise _failure(host, c.EXPORTER_PORT, e) from e
+
+
+def _connect_to_exporter(host: str, transport: Transport) -> http.client.HTTPConnection:
+    # The exporter serves the certificate of its Redis, and asks for no client certificate.
+    options, port = _tls_options(host, c.REDIS_PORT, transport), c.EXPORTER_PORT
+    if not options:
+        return http.client.HTTPConnection(host, port, timeout=c.SOCKET_TIMEOUT_S)
+    verifies = options["ssl_cert_reqs"] == "required"
+    context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
+    context.load_verify_locations(cadata=transport.authorities)
+    context.check_hostname = verifies and transport.covers_hostnames
+    context.verify_mode = ssl.CERT_REQUIRED if verifies else ssl.CERT_NONE
+    return http.client.HTTPSConnection(host, port, timeout=c.SOCKET_TIMEOUT_S, context=context)
 
 
 def query_all(

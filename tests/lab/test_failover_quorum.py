@@ -46,9 +46,13 @@ def dedicated(tmp_path: Path) -> Iterator[TlsCluster]:
         yield cluster
 
 
-def is_waiting(cluster: Cluster, unit: str) -> bool:
+def metrics(cluster: Cluster, unit: str) -> list[str]:
     text = servers.ask(cluster.model.spawn, f"http://{cluster.host(unit)}:9121/metrics")
-    return "redis_failover_waiting 1" in text.splitlines()
+    return text.splitlines()
+
+
+def is_waiting(cluster: Cluster, unit: str) -> bool:
+    return "redis_failover_waiting 1" in metrics(cluster, unit)
 
 
 def write_errors(cluster: Cluster, since_s: float) -> list[str]:
@@ -64,6 +68,10 @@ def test_promoted_stale_replica_refuses_writes_until_old_primary_returns(cluster
     cluster.wait_for_status(APP, "waiting", f"Failover waits for {roles.primary}:")
     assert is_waiting(cluster, roles.stale)
     assert cluster.ask(roles.stale, "redis", "SET a 1")[0].startswith("NOREPLICAS")
+    assert 'redis_writes_refused{reason="quorum"} 1' in metrics(cluster, roles.stale)
+    for unit in (roles.stale, roles.confirming):
+        reasons = cluster.model.run(unit, "status").results["writes-refused"]
+        assert f"{roles.stale}: quorum (too few units have confirmed" in reasons
     unconfirmed = cluster.model.run(roles.stale, "force-failover")
     assert unconfirmed.status == "failed"
     assert risk_warning(roles.primary, roles.confirming) in unconfirmed.message
@@ -73,6 +81,8 @@ def test_promoted_stale_replica_refuses_writes_until_old_primary_returns(cluster
     assert cluster.primary() == roles.primary
     assert quorum.count_keys(cluster) == ALL_KEYS_ON_ALL_UNITS
     assert not is_waiting(cluster, roles.stale)
+    assert 'redis_writes_refused{reason="quorum"} 0' in metrics(cluster, roles.stale)
+    assert "writes-refused" not in cluster.model.run(roles.stale, "status").results
     assert cluster.ask(roles.stale, "redis", "CONFIG GET repl-backlog-ttl")[1] == "3600"
 
 

@@ -53,6 +53,9 @@ const (
 	QuorumWaiting = LiveDir + "quorum-waiting.json"
 )
 
+// FencePath is the URL path at which the exporter serves FenceReport to the charm of any unit.
+const FencePath = "/fence"
+
 // Paths on the persistent volume.
 const (
 	DataDir      = "/var/lib/redis/"

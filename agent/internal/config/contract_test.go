@@ -40,6 +40,7 @@ func TestConstantsMatchCharm(t *testing.T) {
 		"NOT_ELIGIBLE":         NotEligible,
 		"START_GUARD":          StartGuard,
 		"FAILOVER_GUARD":       FailoverGuard,
+		"FENCE_PATH":           FencePath,
 		"MAX_LAG_SETTING":      MaxLagSetting,
 		"PING_SETTING":         PingSetting,
 		"PING_S":               PingSeconds,

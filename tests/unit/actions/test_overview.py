@@ -1,16 +1,18 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""The table of the ``status`` action."""
+"""The results of the ``status`` action."""
 
 from __future__ import annotations
 
 from dataclasses import replace
 
+import pytest
+
 from actions import overview
 from core.state import ClusterState
 from core.values.access import PLAIN, ServedCertificate, TlsRecord, TlsView
-from errors import ErrorKind
+from errors import ErrorKind, UnreachableError
 from tests.unit.support.states import (
     H0,
     H1,
@@ -91,3 +93,26 @@ def test_table_has_header_and_one_row_per_unit():
     assert len(lines[0].split()) == len(overview.COLUMNS)
     at = lines[0].index("memory")
     assert [line[at:].split()[0] for line in lines[1:]] == ["1000", "2000", "-"]
+
+
+def test_every_possible_primary_is_asked_for_reasons():
+    assert overview.possible_primaries(at_rest()) == [H0]
+    assert overview.possible_primaries(with_redis(at_rest(), h0=None, h2=primary())) == [H0, H2]
+
+
+@pytest.mark.parametrize(
+    ("guard", "reply", "text"),
+    [
+        (1, (), None),
+        (1, UnreachableError("timed out"), None),
+        (0, ("volume (full)",), "volume (full)"),
+        (1000, ("quorum (no votes)", "volume (full)"), "quorum (no votes); volume (full)"),
+        (1000, (), "unknown (it is fenced; its pod agent reports no reason)"),
+        (1001, UnreachableError("timed out"), "unknown (it is fenced; timed out)"),
+        (2, UnreachableError("timed out"), "replicas (1 in sync, 2 needed)"),
+    ],
+)
+def test_refusal_states_only_known_facts(guard: int, reply: overview.FenceReply, text: str | None):
+    view = primary(connected_replicas=1, settings={"min-replicas-to-write": str(guard)})
+    results = overview.refusal_results(with_redis(at_rest(), h0=view), {H0: reply})
+    assert results == ({"writes-refused": f"redis-k8s/0: {text}"} if text else {})

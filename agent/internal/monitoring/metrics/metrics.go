@@ -2,6 +2,7 @@
 package metrics
 
 import (
+	"context"
 	"fmt"
 	"log/slog"
 	"net/http"
@@ -14,6 +15,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"pod-agent/internal/config"
+	"pod-agent/internal/redis/node"
 )
 
 // Serve runs the exporter. It exits when the charm changes the exporter's settings, so that Pebble restarts it.
@@ -31,6 +33,8 @@ func Serve(cluster *config.Cluster) error {
 	}()
 	registry := prometheus.NewRegistry()
 	registry.MustRegister(&sourceCollector{cluster: cluster}, continuousBackup{}, &volumeSpace{}, failoverQuorum{}, &slowlog{cluster: cluster})
+	reasons := &fence{report: config.FenceReport, ping: func(ctx context.Context) error { return node.LocalRedis(cluster.Reload()).Ping(ctx) }}
+	registry.MustRegister(reasons)
 	handler, err := exporter.NewRedisExporter(m.Address, exporter.Options{
 		Registry:    registry,
 		User:        m.User,
@@ -52,7 +56,9 @@ func Serve(cluster *config.Cluster) error {
 	if err != nil {
 		return fmt.Errorf("set up the exporter: %w", err)
 	}
-	server := http.Server{Addr: m.Listen, Handler: restrict(handler, ownTargets(cluster)), ReadHeaderTimeout: 10 * time.Second}
+	mux := restrict(handler, ownTargets(cluster))
+	mux.Handle("GET "+config.FencePath, reasons)
+	server := http.Server{Addr: m.Listen, Handler: mux, ReadHeaderTimeout: 10 * time.Second}
 	if m.Certificate.Cert == "" {
 		return server.ListenAndServe()
 	}

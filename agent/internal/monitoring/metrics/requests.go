@@ -23,7 +23,7 @@ func ownTargets(cluster *config.Cluster) []string {
 
 // restrict wraps redis_exporter's handler to allow only two requests: /metrics, and /scrape for one of the given targets. The
 // metrics port has no authentication, so anyone could otherwise make redis_exporter connect to any address or read any key.
-func restrict(library http.Handler, targets []string) http.Handler {
+func restrict(library http.Handler, targets []string) *http.ServeMux {
 	mux := http.NewServeMux()
 	mux.HandleFunc("GET /metrics", func(w http.ResponseWriter, r *http.Request) {
 		if r.URL.RawQuery != "" {
