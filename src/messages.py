@@ -262,7 +262,7 @@ OUTSIDE_PRIMARY = (
 )
 NO_LINK = "Waiting for the replica to sync with {unit}"
 TOO_FEW_IN_SYNC = "Primary rejects writes: {synced} of {needed} required replicas in sync"
-PRIMARY_FENCED = "Primary rejects writes until a majority of Sentinels can connect to it"
+PRIMARY_FENCED = "Primary rejects writes; the status action says why"
 PRIMARY_MISMATCH = (
     "Sentinel of {unit} reports {named} as primary, but the leader expects {recorded}"
 )

@@ -243,7 +243,7 @@ def _refuses_writes(state: ClusterState) -> str | None:
     redis = state.own_redis
     if redis is None or not redis.refuses_writes:
         return None
-    if redis.write_guard == int(c.START_GUARD):
+    if redis.is_guarded:
         return messages.PRIMARY_FENCED
     return messages.TOO_FEW_IN_SYNC.format(
         synced=redis.connected_replicas, needed=redis.write_guard

@@ -535,7 +535,7 @@ UNIT_CASES: list[tuple[str, str, ClusterState]] = [
     ),
     (
         "waiting",
-        "Primary rejects writes until a majority of Sentinels can connect to it",
+        "Primary rejects writes; the status action says why",
         with_redis(at_rest(), h0=primary(settings={"min-replicas-to-write": c.START_GUARD})),
     ),
     (
