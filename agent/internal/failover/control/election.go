@@ -9,6 +9,9 @@ import (
 // admissionInterval is the time between two polls of the other units by a primary that lacks a replica.
 const admissionInterval = 500 * time.Millisecond
 
+// Redis logs at most one failed AOF write in this time.
+const aofErrorLogInterval = 30 * time.Second
+
 // elect starts the next task of failover-quorum. Only a primary runs elections; see package quorum.
 func (t *tick) elect() {
 	c, r, q := t.Cluster, &t.Redis, t.Quorum
@@ -16,7 +19,8 @@ func (t *tick) elect() {
 		return
 	}
 	// Clients wait from a promotion to the end of the election. The log line of the promotion triggers a tick, if there is one.
-	if r.IsMaster() && q.IsClosed || !r.LogsNotices {
+	// So does a failed AOF write, after which the primary must at once stop claiming that it has every write.
+	if r.IsMaster() && q.IsClosed || !r.LogsNotices || t.since(t.Memory.primary.doubtedAt) < aofErrorLogInterval {
 		t.again(urgent)
 	} else if !q.IsIdle || q.IsBlank || r.IsMaster() && len(r.OnlineUnits(c)) < len(c.Peers)-1 {
 		t.again(waiting)

@@ -26,7 +26,8 @@ func (t *tick) fence() {
 	reasons := t.reasonsToFence()
 	switch {
 	case reasons != 0 && !r.IsFenced():
-		t.do(Action{Kind: SetGuard, Value: config.StartGuard})
+		t.Actions = slices.Insert(t.Actions, 0, Action{Kind: SetGuard, Value: config.StartGuard})
+		t.again(soon)
 	case reasons != 0:
 		t.again(soon)
 	case r.IsFenced():
@@ -39,9 +40,14 @@ func (t *tick) fence() {
 	default:
 		t.Memory.primary.reached = stopwatch{}
 		t.adjustGuard()
-		if r.GoodReplicas < r.Guard {
+		if r.GoodReplicas < r.Guard && t.Quorum.IsClosed {
+			reasons = NoQuorum
+		} else if r.GoodReplicas < r.Guard {
 			reasons = TooFewReplicas
 		}
+	}
+	if reasons&TooFewReplicas != 0 && len(r.ExternalReplicas(t.Cluster)) > 0 {
+		reasons |= ExternalReplicas
 	}
 	if t.Volume.IsFailing {
 		reasons |= VolumeFails // Redis refuses writes even if it is not fenced.
@@ -69,7 +75,8 @@ func (t *tick) reasonsToFence() (found Reasons) {
 	}
 	if found != 0 {
 		t.Memory.primary.doubtedAt, t.Memory.primary.reached = t.now, stopwatch{}
-		t.Memory.restore.isActive = false
+		// From here on, a finished restore needs the Sentinels like any other fence.
+		t.Memory.restore.isActive = t.Memory.restore.isActive && !t.isPersisted()
 	}
 	return found
 }
@@ -112,6 +119,8 @@ func (t *tick) reasonToStayFenced() Reasons {
 	if peers == nil {
 		if last := t.Memory.Reasons & (FailingOver | NoQuorum | TooFewReplicas); last != 0 {
 			return last
+		} else if t.Redis.Guard == config.FailoverGuard && t.Memory.Reasons&Unconfirmed == 0 {
+			return FailingOver
 		}
 		return Unconfirmed
 	}

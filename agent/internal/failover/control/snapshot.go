@@ -84,17 +84,17 @@ type Memory struct {
 	IsEmpty      bool                // Redis started without loading its AOF, and has not synced yet
 	ChangedAt    time.Time           // when local last changed; older replies of other pods are ignored
 
-	local       localState
-	aof         topology.AOFProgress
-	isSlow      bool      // the previous process was replaced because it loaded slowly
-	waitsFor    string    // the last message of tick.wait
-	requestedAt time.Time // of the last RequestFailover
-	electedAt   time.Time // of the last election task
-	start       startMemory
-	primary     primaryMemory
-	replica     replicaMemory
-	standby     standbyMemory
-	restore     restoreMemory
+	local        localState
+	aof          topology.AOFProgress
+	isSlow       bool      // the previous process was replaced because it loaded slowly
+	waitsFor     string    // the last message of tick.wait
+	requestedAt  time.Time // of the last RequestFailover
+	electedAt    time.Time // of the last election task
+	reportedDown stopwatch // Redis is not running, and a Sentinel reports it down as the primary
+	primary      primaryMemory
+	replica      replicaMemory
+	standby      standbyMemory
+	restore      restoreMemory
 }
 
 // AfterExit returns the memory with which the agent starts Redis again.

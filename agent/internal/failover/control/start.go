@@ -3,14 +3,13 @@ package control
 import (
 	"fmt"
 	"slices"
+	"time"
 
 	"pod-agent/internal/failover/topology"
 )
 
-type startMemory struct {
-	down     stopwatch // a Sentinel reports this unit, as the primary, down
-	requests int       // failovers requested although this unit has its data
-}
+// sentinelRetry is how long Sentinel waits before it repeats an aborted failover: twice its failover-timeout.
+const sentinelRetry = 8 * time.Second
 
 // start chooses the role of a Redis that is not running. Normally it becomes the primary only if it has its data and a majority
 // of the Sentinels names it. The Sentinels of departing units do not count towards the majority.
@@ -28,7 +27,7 @@ func (t *tick) start() {
 	isDown := slices.ContainsFunc(sentinels, func(s topology.Sentinel) bool {
 		return s.Recorded == c.Host && s.ReportsDown() && !s.IsFailingOver()
 	})
-	t.Memory.start.down.measure(isDown, t.now)
+	t.Memory.reportedDown.measure(isDown, t.now)
 
 	switch {
 	case isNamed && !slices.ContainsFunc(sentinels, isCurrent):
@@ -57,17 +56,19 @@ func (t *tick) startWithData(sentinels []topology.Sentinel, isDown bool) {
 	})
 	executors, reason := Executors(c.Others(c.Host), sentinels), t.reasonToYield()
 	yields := reason != "" && t.Volume.Data == topology.AOF && !t.Process.IsFailoverRefused
+	failoverWait := c.Limits.FailoverWait
+	if c.ContinuousBackup {
+		failoverWait += sentinelRetry // The first replica that Sentinel chooses may die.
+	}
 	switch {
-	case isDown && isReplaceable && t.since(m.start.down.since) <= c.Limits.FailoverWait:
+	case isDown && isReplaceable && t.since(m.reportedDown.since) <= failoverWait:
 		// Sentinel is about to fail over, and would demote this unit.
 		t.waitToStart("the Sentinels have noticed the absence of this node")
+	case yields && isReplaceable && m.requestedAt.IsZero() && !isDown && len(executors) > 0:
+		// A loading Redis still replies to PING, so Sentinel might never fail over by itself.
+		t.requestFailover(executors, "guarded start: the Sentinels name this node, "+reason)
 	case yields && t.since(m.requestedAt) < FailoverRetry:
 		t.waitToStart("a replica is about to replace this node")
-	case yields && isReplaceable && len(executors) > 0 && (m.start.requests == 0 || isDown && m.start.requests == 1):
-		// A loading Redis still replies to PING, so Sentinel might never fail over by itself. If the chosen replica dies, Sentinel
-		// is slow to try another, so ask a second time.
-		m.start.requests++
-		t.requestFailover(executors, "guarded start: the Sentinels name this node, "+reason)
 	case t.Volume.Data == topology.AOF && c.IsSingleUnit():
 		t.startAsPrimary(StartPrimary, "named by a majority, with its data")
 	default:
@@ -141,7 +142,7 @@ func (t *tick) startAsPrimary(kind Kind, reason string) {
 func (t *tick) launch(a Action) {
 	t.Memory = Memory{StandbyEpoch: t.Memory.StandbyEpoch, IsEmpty: a.Kind == StartEmptyReplica}
 	a.Value = int(t.Memory.StandbyEpoch)
-	t.do(a)
+	t.emit(a)
 }
 
 func (t *tick) waitToStart(reason string) { t.wait("guarded start: waiting: " + reason) }

@@ -133,7 +133,7 @@ func TestStartupRole(t *testing.T) {
 		"yields":                        {able, Facts{ShouldYield: true}, nil, asks},
 		"yields, recent request":        {able, Facts{ShouldYield: true, SinceRequest: lately}, nil, yielded},
 		"yields, request had no effect": {able, Facts{ShouldYield: true, SinceRequest: again}, nil, guarded},
-		"yields, failover was aborted":  {missed, Facts{ShouldYield: true, SinceRequest: again, DownFor: again + 1}, nil, "ask [host-1]"},
+		"sdown with continuous backup":  {missed, Facts{Cluster: &config.Cluster{ContinuousBackup: true}, DownFor: 2 * again}, nil, noticed},
 		"yields, no eligible replica":   {all, Facts{ShouldYield: true}, nil, guarded},
 		"yields, snapshot only":         {able, Facts{ShouldYield: true, Data: topology.Snapshot}, nil, guarded},
 		"yields, single unit":           {all[:1], Facts{ShouldYield: true}, alone, back},
@@ -179,9 +179,9 @@ type Facts struct {
 
 func decideStart(cluster *config.Cluster, f Facts, sentinels []topology.Sentinel) Action {
 	now, memory := time.Unix(1e9, 0), Memory{}
-	memory.start.down.since = now.Add(-f.DownFor)
+	memory.reportedDown.since = now.Add(-f.DownFor)
 	if f.SinceRequest > 0 {
-		memory.requestedAt, memory.start.requests = now.Add(-f.SinceRequest), 1
+		memory.requestedAt = now.Add(-f.SinceRequest)
 	}
 	return Decide(&Snapshot{
 		Cluster:  cluster,

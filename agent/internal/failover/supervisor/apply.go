@@ -17,6 +17,7 @@ import (
 
 // applyAll applies the actions of one tick in order, and logs their results.
 func (l *loop) applyAll(ctx context.Context, s *control.Snapshot, actions []control.Action) {
+	isOutdated := false // a request has timed out since the snapshot
 	for _, a := range actions {
 		switch a.Kind {
 		case control.Stop:
@@ -38,10 +39,13 @@ func (l *loop) applyAll(ctx context.Context, s *control.Snapshot, actions []cont
 			go func() { l.record(a, send(ctx, s.Cluster, node.RedisAt(s.Cluster, a.Host), nil, a)) }()
 		case control.Bootstrap, control.Campaign, control.Maintain, control.JoinUnchecked:
 			l.voter.Start(ctx, s.Cluster, a, func(err error) { l.record(a, err) })
+		case control.ReportReady, control.NotifyCharm, control.Log:
+			l.record(a, l.apply(ctx, s, a))
 		default:
-			err := l.apply(ctx, s, a)
-			if l.record(a, err); node.IsTimeout(err) {
-				return // The snapshot is out of date by now.
+			if !isOutdated {
+				err := l.apply(ctx, s, a)
+				l.record(a, err)
+				isOutdated = node.IsTimeout(err)
 			}
 		}
 	}

@@ -78,6 +78,8 @@ func (l *loop) remember(memory control.Memory, isMaster bool) {
 	switch {
 	case reasons == before:
 		return
+	case reasons == control.HandingOver:
+		slog.Info("fence: this primary pauses writes", "reasons", reasons.String())
 	case reasons != 0:
 		slog.Warn("fence: this primary refuses writes", "reasons", reasons.String())
 	case isMaster:

@@ -76,7 +76,7 @@ func (l *loop) observeBeforeStart(ctx context.Context, s *control.Snapshot) {
 }
 
 func (l *loop) observeSentinel(ctx context.Context, c *config.Cluster) topology.Sentinel {
-	if state, isReady := l.sentinel.await(localWait, func() topology.Sentinel {
+	if state, isReady := l.sentinel.await(localWait, l.replied, func() topology.Sentinel {
 		state, err := node.LocalSentinel(c).Observe(ctx)
 		l.failures.Record(err, "watch: a Sentinel does not answer", "sentinel", c.Host)
 		return state
@@ -87,7 +87,7 @@ func (l *loop) observeSentinel(ctx context.Context, c *config.Cluster) topology.
 }
 
 func (l *loop) observeQuorum(ctx context.Context) control.Quorum {
-	state, _ := l.election.await(localWait, func() control.Quorum { return l.voter.Observe(ctx) })
+	state, _ := l.election.await(localWait, nil, func() control.Quorum { return l.voter.Observe(ctx) })
 	state.IsClosed, state.IsWaiting = l.voter.IsClosed(), l.voter.IsWaiting()
 	return state
 }

@@ -22,12 +22,16 @@ type query[T any] struct {
 }
 
 // start runs a request, and sends done when its result is ready. The result of an earlier request is dropped.
-func (q *query[T]) start(done signal, request func() T) {
-	result := make(chan T, 1)
-	q.result, q.began = result, time.Now()
+func (q *query[T]) start(done signal, request func() T) { q.run(done, 0, request) }
+
+func (q *query[T]) run(done signal, ifSlowerThan time.Duration, request func() T) {
+	result, began := make(chan T, 1), time.Now()
+	q.result, q.began = result, began
 	go func() {
 		result <- request()
-		done.send()
+		if time.Since(began) >= ifSlowerThan {
+			done.send()
+		}
 	}()
 }
 
@@ -44,10 +48,10 @@ func (q *query[T]) take() (result T) {
 	return result
 }
 
-// await starts a request unless one is running, and waits a limited time for the result.
-func (q *query[T]) await(limit time.Duration, request func() T) (result T, isReady bool) {
+// await starts a request unless one is running, and waits a limited time for the result. A slower request sends late when it ends.
+func (q *query[T]) await(limit time.Duration, late signal, request func() T) (result T, isReady bool) {
 	if q.result == nil {
-		q.start(nil, request)
+		q.run(late, limit, request)
 	}
 	select {
 	case result = <-q.result:
