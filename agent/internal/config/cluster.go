@@ -2,10 +2,14 @@
 package config
 
 import (
+	"bytes"
 	"encoding/json"
 	"fmt"
+	"maps"
 	"os"
+	"slices"
 	"strings"
+	"sync/atomic"
 	"time"
 )
 
@@ -101,6 +105,9 @@ type Limits struct {
 	CatchUpTimeout   time.Duration `json:"offsets"` // time allowed for a handover target to catch up
 	LockTTL          time.Duration `json:"claim"`   // maximum age of a handover lock
 
+	// ConnectionTTL is how long a connection is reused. A server that accepts no new clients is noticed within this time.
+	ConnectionTTL time.Duration
+
 	// ShutdownWait is how long a stopping replica waits for the other units to sync. PrimaryShutdownWait is the same limit for a
 	// primary. Both are shorter than Pebble's kill-delay, to leave time to set replica-priority 0 or to hand over.
 	ShutdownWait        time.Duration `json:"stay"`
@@ -133,6 +140,7 @@ var DefaultLimits = Limits{
 	SyncTimeout:         time.Second,
 	CatchUpTimeout:      500 * time.Millisecond,
 	LockTTL:             30 * time.Second,
+	ConnectionTTL:       30 * time.Second,
 	ShutdownWait:        17 * time.Second,
 	PrimaryShutdownWait: 15 * time.Second,
 	CheckInterval:       time.Second,
@@ -144,17 +152,44 @@ var DefaultLimits = Limits{
 	LargeBytes:          32 << 20,
 }
 
-// Load reads cluster.json.
+type parsedFile struct {
+	text    []byte
+	cluster *Cluster
+}
+
+// lastParsed saves parsing an unchanged file. It compares the text, because two quick rewrites can leave a file with the same
+// inode, size and modification time.
+var lastParsed atomic.Pointer[parsedFile]
+
+// Load reads cluster.json. The caller may modify the result.
 func Load() (*Cluster, error) {
 	text, err := os.ReadFile(ClusterJSON)
 	if err != nil {
 		return nil, err
 	}
+	if last := lastParsed.Load(); last != nil && bytes.Equal(text, last.text) {
+		return last.cluster.clone(), nil
+	}
 	cluster := &Cluster{Limits: DefaultLimits}
 	if err := json.Unmarshal(text, cluster); err != nil {
 		return nil, fmt.Errorf("parse %s: %w", ClusterJSON, err)
 	}
-	return cluster, nil
+	lastParsed.Store(&parsedFile{text, cluster})
+	return cluster.clone(), nil
+}
+
+// clone returns a deep copy.
+func (c *Cluster) clone() *Cluster {
+	d := *c
+	d.Peers, d.Leaving, d.SystemUsers = slices.Clone(c.Peers), slices.Clone(c.Leaving), slices.Clone(c.SystemUsers)
+	d.Metrics.Sentinels = slices.Clone(c.Metrics.Sentinels)
+	d.External.PrimaryAnnotations = maps.Clone(c.External.PrimaryAnnotations)
+	d.External.ReplicasAnnotations = maps.Clone(c.External.ReplicasAnnotations)
+	if c.Source != nil {
+		d.Source = new(*c.Source)
+		d.Source.Sentinels, d.Source.Replicas = slices.Clone(c.Source.Sentinels), slices.Clone(c.Source.Replicas)
+	}
+	return &d
 }
 
 // Reload reads cluster.json again. It returns c on failure, for example while the charm is writing the file.

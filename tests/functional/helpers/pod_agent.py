@@ -13,17 +13,22 @@ import subprocess
 import time
 from collections.abc import Callable, Iterable, Iterator
 from dataclasses import replace
+from itertools import chain
 from pathlib import Path
 from typing import Any
+
+import redis
 
 import constants as c
 from tests.functional.helpers.real_cluster import (
     ACCESS,
+    CREDENTIALS,
     TIMEOUT_S,
     Node,
     RealCluster,
     wait_until,
 )
+from trials.ca import CertificateAuthority
 from workload.redis_node import connect
 
 NOTICE = f"notify {c.NOTICE_KEY}"
@@ -58,6 +63,26 @@ def start_single(cluster: RealCluster, image_root: str = "") -> Node:
     node.start_redis(image_root)
     wait_until(lambda: is_writable_primary(node), "the primary accepts writes")
     return node
+
+
+def switch_to_tls(node: Node) -> redis.Redis:
+    """Turn TLS on for a running Redis and its agent, and return a client."""
+    folder = f"{c.CONFIG_DIR}/served"
+    paths = CertificateAuthority("ca").issue(node.host).write(node.host_path(folder))
+    settings = {f"tls-{name}": f"{folder}/{Path(path).name}" for name, path in paths.items()}
+    # Sentinel would keep connecting without TLS, and start a failover.
+    node.kill("sentinel")
+    with node.client() as plain:
+        plain.config_set("port", 0, "tls-auth-clients", "no", *chain(*settings.items()))
+        plain.config_set("tls-port", c.REDIS_PORT)
+    node.set(tls="tls")
+    return redis.Redis(
+        node.host,
+        password=CREDENTIALS["default"],
+        ssl=True,
+        ssl_cert_reqs="none",
+        socket_timeout=TIMEOUT_S,
+    )
 
 
 def wait_for_sentinel_pings(cluster: RealCluster, hosts: Iterable[str]) -> None:

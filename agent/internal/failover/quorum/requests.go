@@ -149,7 +149,10 @@ func (u *Unit) listen(ctx context.Context, c *config.Cluster) (net.Listener, err
 // serve handles one connection to the quorum port. Any pod can reach the port, so malformed requests and dropped connections are
 // not returned as errors.
 func (u *Unit) serve(ctx context.Context, c *config.Cluster, connection net.Conn) error {
-	if err := connection.SetDeadline(time.Now().Add(storeTimeoutFactor * c.Limits.ReplyTimeout)); err != nil {
+	extendDeadline := func() error {
+		return connection.SetDeadline(time.Now().Add(storeTimeoutFactor * c.Limits.ReplyTimeout))
+	}
+	if err := extendDeadline(); err != nil {
 		return err
 	}
 	if served := c.Metrics.Certificate; served.Cert != "" {
@@ -170,7 +173,14 @@ func (u *Unit) serve(ctx context.Context, c *config.Cluster, connection net.Conn
 				reply = "+OK"
 			}
 		case len(words) == 2 && isAuthenticated:
-			if text, err := u.handle(ctx, c, verb(words[0]), words[1]); err != nil {
+			// Keep a connection in use open, unless the password or the certificate has changed since it was accepted.
+			current := c.Reload()
+			if current.Password == c.Password && current.Metrics.Certificate == c.Metrics.Certificate {
+				if err := extendDeadline(); err != nil {
+					return err
+				}
+			}
+			if text, err := u.handle(ctx, current, verb(words[0]), words[1]); err != nil {
 				reply = "-ERR " + strings.Join(strings.Fields(err.Error()), " ")
 			} else {
 				reply = "+" + string(text)

@@ -21,6 +21,7 @@ import (
 //
 // Without a reserve, applications could take every connection of a restarted primary. No replica could then connect, so the
 // primary would refuse writes. The loop opens its own connection early and keeps it, because the server may be full later.
+// A pooled connection would expire.
 func limitClients(ctx context.Context, server *process, locate func(*config.Cluster) node.Server) {
 	var client *redis.Client
 	var failures errlog.Log

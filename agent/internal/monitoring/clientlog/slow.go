@@ -90,8 +90,8 @@ func (s *SlowlogReader) newEntries(ctx context.Context, server node.Server) ([]a
 }
 
 func query(ctx context.Context, server node.Server, command node.Command) (any, error) {
-	replies, err := server.Query(ctx, node.Command{"CLIENT", "SETNAME", readerName}, command)
-	return at[any](replies, 1), err
+	replies, err := server.WithClientName(readerName).Query(ctx, command)
+	return at[any](replies, 0), err
 }
 
 // isOwn reports whether SlowlogReader itself sent the command in a SLOWLOG entry. The reader skips such entries to avoid an

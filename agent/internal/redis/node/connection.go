@@ -35,6 +35,10 @@ func Connect(s Server, timeout time.Duration, name string) *redis.Client {
 		CredentialsProvider: func() (string, string) { return s.cluster.User, s.cluster.Reload().Password },
 		Protocol:            2,
 		PoolSize:            1,
+		// By default, pipelines would open further connections, each with 256 KiB of buffers.
+		PipelinePoolSize: -1,
+		ReadBufferSize:   8 << 10,
+		WriteBufferSize:  16 << 10,
 		// No retries: the caller decides how to handle a missing reply.
 		MaxRetries:            -1,
 		DialerRetries:         1,

@@ -8,6 +8,7 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"slices"
 	"strings"
 	"syscall"
 	"time"
@@ -24,6 +25,14 @@ type Server struct {
 	kind    string
 	port    int
 	cluster *config.Cluster
+
+	clientName string
+}
+
+// WithClientName returns a client whose connections have the given name in CLIENT LIST and SLOWLOG.
+func (s Server) WithClientName(name string) Server {
+	s.clientName = name
+	return s
 }
 
 // AgentAt returns a client for the pod agent on host, which listens only while failover-quorum is on.
@@ -74,15 +83,45 @@ func IsTimeout(err error) bool {
 func IsConnRefused(err error) bool { return errors.Is(err, syscall.ECONNREFUSED) }
 
 // Query pipelines commands over one connection and returns their replies, or the first error.
+//
+// A read-only request reuses an open connection, and is repeated on a new one if the server has closed it, as Redis does in every
+// failover. Any other request gets a new connection, and is sent at most once.
 func (s Server) Query(ctx context.Context, commands ...Command) ([]any, error) {
 	return s.queryWithin(ctx, s.cluster.Limits.ReplyTimeout, commands...)
 }
 
 func (s Server) queryWithin(ctx context.Context, timeout time.Duration, commands ...Command) ([]any, error) {
-	client := Connect(s, timeout, "")
-	defer files.CloseQuietly(client)
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
+	key, isPoolable := s.poolKey(timeout)
+	if !isPoolable || slices.ContainsFunc(commands, Command.mayHaveEffect) {
+		client := Connect(s, timeout, s.clientName)
+		defer files.CloseQuietly(client)
+		return send(ctx, s, client, commands)
+	}
+	if pooled := connections.take(key); pooled != nil {
+		replies, err := send(ctx, s, pooled.client, commands)
+		if err == nil {
+			connections.put(pooled)
+			return replies, nil
+		}
+		connections.discard(key, pooled.client, err)
+		if IsErrorReply(err) || IsTimeout(err) {
+			return nil, err
+		}
+	}
+	client := Connect(s, timeout, s.clientName)
+	replies, err := send(ctx, s, client, commands)
+	if err != nil {
+		connections.discard(key, client, err)
+		return nil, err
+	}
+	connections.add(key, client)
+	return replies, nil
+}
+
+// send pipelines commands over the connection of client. It is not a method, for the same reason as Connect.
+func send(ctx context.Context, s Server, client *redis.Client, commands []Command) ([]any, error) {
 	batch := client.Pipeline()
 	sent := make([]*redis.Cmd, len(commands))
 	for i, command := range commands {
