@@ -13,7 +13,6 @@ import time
 from collections.abc import Iterator
 from contextlib import AbstractContextManager
 from dataclasses import astuple
-from itertools import chain
 from pathlib import Path
 
 import pytest
@@ -26,17 +25,16 @@ from tests.functional.helpers.pod_agent import (
     ClusterFactory,
     handover_lock,
     start_single,
+    switch_to_tls,
     wait_for_sentinel_pings,
     write_guard,
 )
 from tests.functional.helpers.real_cluster import (
-    CREDENTIALS,
     TIMEOUT_S,
     Node,
     RealCluster,
     wait_until,
 )
-from trials.ca import CertificateAuthority
 from workload import agent_reports
 
 FSYNC_FAILED = "cannot be fsynced"
@@ -108,26 +106,6 @@ def fsync_policy(client: redis.Redis) -> str:
     return client.config_get("appendfsync")["appendfsync"]
 
 
-def switch_to_tls(node: Node) -> redis.Redis:
-    """Turn TLS on for a running Redis and its agent, and return a client."""
-    folder = f"{c.CONFIG_DIR}/served"
-    paths = CertificateAuthority("ca").issue(node.host).write(node.host_path(folder))
-    settings = {f"tls-{name}": f"{folder}/{Path(path).name}" for name, path in paths.items()}
-    # Sentinel would keep connecting without TLS, and start a failover.
-    node.kill("sentinel")
-    with node.client() as plain:
-        plain.config_set("port", 0, "tls-auth-clients", "no", *chain(*settings.items()))
-        plain.config_set("tls-port", c.REDIS_PORT)
-    node.set(tls="tls")
-    return redis.Redis(
-        node.host,
-        password=CREDENTIALS["default"],
-        ssl=True,
-        ssl_cert_reqs="none",
-        socket_timeout=TIMEOUT_S,
-    )
-
-
 def unwritten_bytes_during_slow_fsyncs(node: Node, client: redis.Redis) -> int:
     """Write during two slow fsyncs; return the peak of acknowledged bytes not yet in the AOF."""
     peak, pending = 0, ""
@@ -185,6 +163,29 @@ def test_waitaof_confirms_and_no_write_is_postponed(
     assert unwritten_bytes_during_slow_fsyncs(node, client) == 0
     if name != "redis-7.0":
         assert client.waitaof(1, 0, 0) == [1, 0]
+
+
+def test_idle_servers_get_few_fsync_requests_until_a_client_waits(make_cluster: ClusterFactory):
+    cluster = make_cluster(2)
+    cluster.start_sentinels()
+    cluster.nodes[cluster.hosts[0]].host_path(c.EMPTY_PRIMARY_PERMIT).touch()
+    for node in cluster.nodes.values():
+        node.start_redis(image("redis-8.8", cache()).root)
+    cluster.settle()
+    primary, replica = (node.client(timeout_s=TIMEOUT_S) for node in cluster.nodes.values())
+    counts: list[list[int]] = []
+
+    def are_idle() -> bool:
+        stats = [each.info("commandstats") for each in (primary, replica)]
+        counts.append([each["cmdstat_config|set"]["calls"] for each in stats])
+        return counts.count(counts[-1]) > 4
+
+    wait_until(are_idle, "neither Redis gets an fsync request for 2 s", interval_s=0.5)
+    # PUBLISH advances the offset that WAITAOF waits for, but adds nothing to the AOF.
+    # Redis 7.2 never confirms such an offset, even with everysec.
+    primary.publish("channel", "message")
+    # The timeout ends before the next periodic request.
+    assert primary.waitaof(1, 1, 6000) == [1, 1]
 
 
 def test_everysec_postpones_acknowledged_writes(make_cluster: ClusterFactory):

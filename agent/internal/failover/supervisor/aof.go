@@ -24,6 +24,7 @@ import (
 // After each flush, the loop makes Redis run an fsync too, because WAITAOF counts only Redis's own fsyncs.
 func maintainAOF(ctx context.Context, server *process, voter *quorum.Unit) {
 	var failures errlog.Log
+	var schedule fsyncSchedule
 	hasFailed := false // an fsync failed, and Redis is not yet set to fsync by itself
 	for server.isRunning() {
 		time.Sleep(time.Second)
@@ -44,7 +45,7 @@ func maintainAOF(ctx context.Context, server *process, voter *quorum.Unit) {
 		if !hasFailed {
 			err := volume.FlushAOF()
 			if err == nil {
-				err = repeatFsync(ctx, server, cluster, &failures)
+				err = repeatFsync(ctx, server, cluster, &schedule, &failures)
 			}
 			failures.Record(err, "sync: the append-only file cannot be fsynced; leaving that to Redis")
 			hasFailed = err != nil
@@ -60,19 +61,46 @@ func maintainAOF(ctx context.Context, server *process, voter *quorum.Unit) {
 	}
 }
 
+// fsyncSchedule spares an idle Redis most fsync requests, each of which needs a new connection.
+type fsyncSchedule struct {
+	activity              string
+	activeAt, requestedAt time.Time
+}
+
+const (
+	// Requests continue for this long after the last activity, because Redis ignores one that closely follows another fsync.
+	fsyncIdleAfter = 3 * time.Second
+	// Interval between the requests to an idle Redis.
+	idleFsyncInterval = 10 * time.Second
+)
+
+// advance records the state of Redis, and reports whether to request an fsync now.
+func (s *fsyncSchedule) advance(state node.FsyncState, now time.Time) (isDue bool) {
+	if state.HasBlockedClients || state.Activity != s.activity {
+		s.activity, s.activeAt = state.Activity, now
+	}
+	if isDue = now.Sub(s.activeAt) < fsyncIdleAfter || now.Sub(s.requestedAt) >= idleFsyncInterval; isDue {
+		s.requestedAt = now
+	}
+	return isDue
+}
+
 // repeatFsync makes Redis run a background fsync after the agent's fsync, because WAITAOF counts only Redis's own fsyncs.
 //
 // It returns an error only if an fsync has failed. It also checks the result of Redis's previous fsync, because the kernel does
 // not report that failure a second time to the pod agent.
-func repeatFsync(ctx context.Context, server *process, cluster *config.Cluster, failures *errlog.Log) error {
+func repeatFsync(ctx context.Context, server *process, cluster *config.Cluster, schedule *fsyncSchedule, failures *errlog.Log) error {
 	own := node.LocalRedis(cluster)
-	info, policy, err := own.FsyncState(ctx)
+	state, err := own.FsyncState(ctx)
 	// An unreachable Redis is logged elsewhere. Unless appendfsync is "no", Redis already fsyncs by itself.
-	if err != nil || policy != "no" || !info.AOFEnabled || info.PendingFsyncs > 0 {
+	if err != nil || state.Policy != "no" || !state.AOFEnabled || state.PendingFsyncs > 0 {
 		return nil
 	}
-	if info.HasFailedFsync() {
+	if state.HasFailedFsync() {
 		return errors.New("the background fsync of Redis has failed")
+	}
+	if !schedule.advance(state, time.Now()) {
+		return nil
 	}
 	err = own.StartFsync(ctx)
 	failures.Record(err, "sync: Redis cannot be told to fsync, so WAITAOF is delayed")

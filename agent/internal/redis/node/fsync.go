@@ -21,14 +21,46 @@ const FsyncSetting = "appendfsync"
 // commands arrive in consecutive reads. The padding is a CONFIG GET, which has no effect and does not appear in MONITOR.
 var readBoundary = resp.Encode("CONFIG", "GET", strings.Repeat("x", 24<<10))
 
-// FsyncState returns the parsed INFO persistence and the value of appendfsync.
-func (r Redis) FsyncState(ctx context.Context) (info topology.Info, policy string, err error) {
-	replies, err := r.Query(ctx, Command{"INFO", string(Persistence)}, Command{"CONFIG", "GET", FsyncSetting})
+// FsyncState is the state of a Redis that determines whether it needs an fsync.
+type FsyncState struct {
+	topology.Info
+	Policy            string // the value of appendfsync
+	HasBlockedClients bool   // a client may be waiting in WAITAOF
+	// Activity changes when the AOF grows, when a fork starts or ends, and when WAITAOF is called here or blocks on the primary.
+	// The replication offset would not do, because PINGs and the messages of the Sentinels advance it.
+	Activity string
+}
+
+// FsyncState reads the FsyncState.
+func (r Redis) FsyncState(ctx context.Context) (FsyncState, error) {
+	replies, err := r.Query(ctx,
+		Command{"INFO", string(Persistence)},
+		Command{"INFO", "clients", string(Replication), "commandstats"},
+		Command{"CONFIG", "GET", FsyncSetting},
+	)
 	if err != nil {
-		return topology.Info{}, "", err
+		return FsyncState{}, err
 	}
-	text, _ := replies[0].(string)
-	return topology.ParseInfo(text), topology.ParsePairs(replies[1])[FsyncSetting], nil
+	persistence, _ := replies[0].(string)
+	others, _ := replies[1].(string)
+	state := FsyncState{
+		Info:              topology.ParseInfo(persistence),
+		Policy:            topology.ParsePairs(replies[2])[FsyncSetting],
+		HasBlockedClients: infoField(others, "blocked_clients") != "0",
+		Activity:          persistence + infoField(others, "cmdstat_waitaof"),
+	}
+	if topology.Role(infoField(others, "role")) == topology.RoleReplica {
+		// When a client blocks in WAITAOF, the primary sends REPLCONF GETACK to its replicas.
+		state.Activity += infoField(others, "cmdstat_replconf")
+	}
+	return state, nil
+}
+
+// infoField returns one value of an INFO reply, or "" if it is missing.
+func infoField(text, name string) string {
+	_, rest, _ := strings.Cut(text, "\n"+name+":")
+	value, _, _ := strings.Cut(rest, "\r")
+	return value
 }
 
 // StartFsync starts one background fsync on a Redis server that runs with "appendfsync no". Do not call StartFsync while a
@@ -39,7 +71,8 @@ func (r Redis) FsyncState(ctx context.Context) (info topology.Info, policy strin
 // Redis would acknowledge new writes but not append them to the AOF until the fsync ends.
 //
 // Redis reads from a connection once per iteration. StartFsync sends both CONFIG SET commands at once, but separates them so that
-// one read gets "everysec" and the next read gets "no".
+// one read gets "everysec" and the next read gets "no". Each call needs a new connection, because the padding enlarges the
+// connection's query buffer, and one read would then get both commands.
 func (r Redis) StartFsync(ctx context.Context) error {
 	if err := r.toggleFsync(ctx); err != nil {
 		return r.wrapError(ConfigSet(FsyncSetting, "everysec"), err)
