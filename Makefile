@@ -207,6 +207,9 @@ bench-throughput: $(setup_done) ## Requests per second, compared with a bare Red
 bench-quorum: $(setup_done) ## Failover time and throughput with and without failover-quorum (ARGS)
 	@$(PYTHON_M) trials.bench.quorum $(ARGS)
 
+bench-idle: $(setup_done) ## CPU time, memory and connections of three idle units (BESIDE, ARGS=--production)
+	@$(PYTHON_M) trials.bench.idle $(if $(BESIDE),--beside $(BESIDE)) $(ARGS)
+
 bench-stalls: $(setup_done) ## How long slow commands block Redis, and the down-after that they need (ARGS)
 	@$(PYTHON_M) trials.bench.stalls $(ARGS)
 
