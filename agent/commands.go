@@ -37,11 +37,12 @@ type command struct {
 type runner func(ctx context.Context, arguments []string) error
 
 var commands = []command{
+	// The second CPU keeps the replication relay of a standby from delaying the control loop.
 	{"run-redis", "", `Starts Redis in the role that a majority of Sentinels gives it, and supervises it. Until there is
 a role, it waits and logs the reason. On SIGTERM it first waits until the other units have the data, and hands the
-primary over to one of them.`, asService(supervisor.RunRedis)},
+primary over to one of them.`, withSmallRuntime(2, asService(supervisor.RunRedis))},
 	{"run-sentinel", "", `Starts Sentinel with the charm's settings and Sentinel's saved state. On SIGTERM it keeps
-Sentinel running until the Redis of this pod has exited.`, asService(supervisor.RunSentinel)},
+Sentinel running until the Redis of this pod has exited.`, withSmallRuntime(1, asService(supervisor.RunSentinel))},
 	{"hand-over", "SOURCE [TARGET]", `Replaces the primary on host SOURCE with a replica (TARGET, if given),
 without losing a write. Prints its steps to stdout. If it fails, or its outcome is not known yet,
 it says why on stderr.`, withCluster(handOver)},
@@ -67,16 +68,16 @@ with the result. The backup may be encrypted with any key in BACKUP_KEYS, and co
 	{"can-restore", "[PORT]", `Reads a request and the start of a backup, and fails if these show that "restore" would.
 ` + exchangeHelp, withCluster(canRestore)},
 	{"is-ready", "", `Exits with 0 if the Redis of this pod has the data.`, withCluster(isReady)},
-	{"keep-names", "", `Keeps a line for each peer in /etc/hosts, in sync with the cluster DNS.`, asService(hostsync.Run)},
+	{"keep-names", "", `Keeps a line for each peer in /etc/hosts, in sync with the cluster DNS.`, withSmallRuntime(1, asService(hostsync.Run))},
 	{"keep-service", "", `Keeps the label role=primary on the pod of the primary, and the application's Service selecting
 it. Creates APP-primary and APP-replicas if permitted. Also reports shared nodes, and with trust keeps the
-disruption budget and the partition of the StatefulSet.`, asService(runKubernetesControllers)},
+disruption budget and the partition of the StatefulSet.`, withSmallRuntime(1, asService(runKubernetesControllers))},
 	{"show-refresh", "", `Prints as JSON the state of a refresh. Needs trust.`, withCluster(showRefresh)},
 	{"release-pod", "[resume]", `Lets Kubernetes replace the next pod of a refresh, whatever blocks it, and prints its name.
 "resume" also ends the pause after the first unit. Needs trust.`, withCluster(releasePod)},
-	{"serve-metrics", "", `Serves the metrics of Redis at /metrics and those of Sentinel at /scrape.`, withCluster(serveMetrics)},
+	{"serve-metrics", "", `Serves the metrics of Redis at /metrics and those of Sentinel at /scrape.`, withSmallRuntime(1, withCluster(serveMetrics))},
 	{"wake-charm", "", `Sends the charm a Pebble notice when another command requests one. Runs as root, because
-some Juju versions read only root's notices.`, wakeCharm},
+some Juju versions read only root's notices.`, withSmallRuntime(1, wakeCharm)},
 	{"linger", "", `On SIGTERM, marks this container as stopping, and keeps its Pebble running until Juju's unit
 agent has exited.`, linger},
 	{"wake-later", "WHEN [UNITS]", `Asks "wake-charm" for a delayed notice. WHEN is "later" (after a pause),

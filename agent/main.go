@@ -8,6 +8,8 @@ import (
 	"log"
 	"os"
 	"os/signal"
+	"runtime"
+	"runtime/debug"
 	"strings"
 	"syscall"
 
@@ -74,6 +76,16 @@ func withCluster(run func(ctx context.Context, c *config.Cluster, arguments []st
 			return err
 		}
 		return run(ctx, cluster, arguments)
+	}
+}
+
+// withSmallRuntime wraps a command that mostly waits, and limits it to the given number of CPUs. By default, Go lets even a tiny
+// heap grow to 4 MiB, keeps an allocation cache for each CPU of the node, and wakes a second thread for each timer.
+func withSmallRuntime(cpus int, run runner) runner {
+	return func(ctx context.Context, arguments []string) error {
+		runtime.GOMAXPROCS(min(cpus, runtime.GOMAXPROCS(0)))
+		debug.SetGCPercent(50)
+		return run(ctx, arguments)
 	}
 }
 

@@ -10,7 +10,7 @@ type fields map[string]string
 
 // splitFields splits each item into a name and a value at the first separator. It skips items without a separator.
 func splitFields(items []string, separator string) fields {
-	found := fields{}
+	found := make(fields, len(items))
 	for _, item := range items {
 		if name, value, isField := strings.Cut(strings.TrimSpace(item), separator); isField {
 			found[name] = value
@@ -22,7 +22,7 @@ func splitFields(items []string, separator string) fields {
 // ParsePairs parses a reply in which names and values alternate.
 func ParsePairs(reply any) map[string]string {
 	words, _ := reply.([]any)
-	pairs := map[string]string{}
+	pairs := make(map[string]string, len(words)/2)
 	for i := 0; i+1 < len(words); i += 2 {
 		name, _ := words[i].(string)
 		pairs[name], _ = words[i+1].(string)
@@ -32,7 +32,11 @@ func ParsePairs(reply any) map[string]string {
 
 // number returns the integer part of a field, or 0 if it is missing or not numeric.
 func (f fields) number(name string) int {
-	number, err := strconv.ParseFloat(f[name], 64)
+	text, exists := f[name]
+	if !exists {
+		return 0 // Most fields are missing from a single INFO section, and each parse error would allocate.
+	}
+	number, err := strconv.ParseFloat(text, 64)
 	if err != nil {
 		return 0
 	}
