@@ -60,7 +60,7 @@ func closeNewest(ctx context.Context, client *redis.Client, cluster *config.Clus
 	}
 	info := topology.ParseInfo(text)
 	if info.MaxClients == 0 {
-		return usual, nil // This server does not report maxclients.
+		return poll.Aligned(usual), nil // This server does not report maxclients.
 	}
 	// If maxclients is small (changed at runtime, or capped by the open-file limit), reserve half of it.
 	maximum := info.MaxClients - cluster.ReservedClients
@@ -68,7 +68,7 @@ func closeNewest(ctx context.Context, client *redis.Client, cluster *config.Clus
 		maximum = info.MaxClients / 2
 	}
 	if info.Clients <= maximum+cluster.ReservedClients/10 {
-		return usual, nil
+		return poll.Aligned(usual), nil
 	}
 	list, err := client.ClientList(ctx).Result()
 	if err != nil {
@@ -105,9 +105,10 @@ func closeRefusedWriters(ctx context.Context, server *process, cluster *config.C
 	var failures errlog.Log
 	refused := 0 // the counter of READONLY errors at the last check
 	for server.isRunning() {
-		began, pause := time.Now(), writersCheckInterval
+		began := time.Now()
 		// Ignore an error here: watcher.step logs an unreachable Redis, and the next iteration retries.
 		text, err := client.Info(ctx, "errorstats").Result()
+		pause := poll.Aligned(writersCheckInterval)
 		if now := topology.ParseInfo(text).ReadOnlyErrors; err == nil && now != refused {
 			err = closeWriters(ctx, client, cluster)
 			logErrorReply(&failures, err, "clients: those that write to this replica cannot be disconnected")

@@ -15,6 +15,7 @@ import (
 	"pod-agent/internal/k8s/kube"
 	"pod-agent/internal/util/errlog"
 	"pod-agent/internal/util/files"
+	"pod-agent/internal/util/poll"
 )
 
 const (
@@ -71,9 +72,9 @@ func Run(ctx context.Context, cluster *config.Cluster) {
 		}
 		k.publish(report)
 		if isLowestUnit(k.cluster) || report.Refresh != nil {
-			time.Sleep(activeInterval)
+			time.Sleep(poll.Aligned(activeInterval))
 		} else {
-			time.Sleep(observerInterval)
+			time.Sleep(poll.Aligned(observerInterval))
 		}
 	}
 }

@@ -9,6 +9,7 @@ import (
 	"pod-agent/internal/config"
 	"pod-agent/internal/k8s/kube"
 	"pod-agent/internal/util/errlog"
+	"pod-agent/internal/util/poll"
 )
 
 // Reconcile interval while a Service is waiting for an address or being deleted.
@@ -39,7 +40,7 @@ type externalController struct {
 }
 
 func (k *externalController) run(ctx context.Context, c *config.Cluster) {
-	for ; ; time.Sleep(checkInterval) {
+	for ; ; time.Sleep(poll.Aligned(checkInterval)) {
 		c = c.Reload()
 		if c.External.ID != k.id {
 			k.id, k.dueAt, k.failingSince = c.External.ID, time.Time{}, time.Time{}

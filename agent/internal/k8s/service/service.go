@@ -95,7 +95,7 @@ func (k *controller) step(ctx context.Context) time.Duration {
 	}
 	own, _ := node.LocalSentinel(c).State(ctx) // On error, fall through to querying all Sentinels.
 	if isCurrent(own.Advertised) {
-		return checkInterval
+		return poll.Aligned(checkInterval)
 	}
 	primary, err := node.FindPrimary(ctx, c)
 	k.failures.Record(err, "primary Service: it stays as it is until the primary is known")

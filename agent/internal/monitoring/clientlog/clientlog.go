@@ -11,6 +11,7 @@ import (
 
 	"pod-agent/internal/redis/node"
 	"pod-agent/internal/util/errlog"
+	"pod-agent/internal/util/poll"
 )
 
 const (
@@ -32,7 +33,7 @@ func Copy(ctx context.Context, server node.Server, exited <-chan struct{}, reade
 		select {
 		case <-exited:
 			return
-		case now := <-time.After(pollInterval):
+		case now := <-time.After(poll.Aligned(pollInterval)):
 			for i, each := range readers {
 				// Ignore errors from an unreachable, loading or busy server, because the agent's supervisor already logs those
 				// states.

@@ -14,6 +14,14 @@ const (
 	Short, Long = 100 * time.Millisecond, 200 * time.Millisecond
 )
 
+var processStart = time.Now()
+
+// Aligned returns the time until the next multiple of interval since the process started. Loops that sleep for this time wake up
+// together, and waking an idle process costs more than a request.
+func Aligned(interval time.Duration) time.Duration {
+	return interval - time.Since(processStart)%interval
+}
+
 // Until repeats check until it returns true, and returns false if timeout expires first.
 func Until(timeout, interval time.Duration, check func() bool) bool {
 	deadline := time.Now().Add(timeout)
