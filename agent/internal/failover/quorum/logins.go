@@ -24,20 +24,35 @@ func userOf(activation string, g Generation) string {
 // grantUser creates or updates the ACL user with which replicas log in to an elected primary. That user gets the same passwords
 // and allowed commands as config.ReplicationUser, whose password the charm rotates.
 func grantUser(ctx context.Context, redis node.Redis, name string) error {
-	replies, err := redis.Query(ctx, node.Command{"ACL", "GETUSER", config.ReplicationUser})
+	wanted, err := rulesOf(ctx, redis, config.ReplicationUser)
 	if err != nil {
 		return err
 	}
-	rules := []string{"reset", "on"}
+	if found, err := rulesOf(ctx, redis, name); err == nil && slices.Equal(found, wanted) {
+		return nil
+	}
+	return redis.SetUser(ctx, name, wanted)
+}
+
+// rulesOf returns the ACL rules that copy the state, the passwords and the commands of a user. It fails if there is no such user.
+func rulesOf(ctx context.Context, redis node.Redis, name string) ([]string, error) {
+	replies, err := redis.Query(ctx, node.Command{"ACL", "GETUSER", name})
+	if err != nil {
+		return nil, err
+	}
+	rules := []string{"reset"}
 	fields, _ := replies[0].([]any)
 	for pair := range slices.Chunk(fields, 2) {
-		if digests, isList := pair[len(pair)-1].([]any); isList && pair[0] == "passwords" {
-			for _, each := range digests {
+		values, _ := pair[len(pair)-1].([]any)
+		for _, each := range values {
+			if pair[0] == "passwords" {
 				rules = append(rules, fmt.Sprint("#", each))
+			} else if pair[0] == "flags" && each == "on" {
+				rules = append(rules, "on")
 			}
 		}
 	}
-	return redis.SetUser(ctx, name, append(rules, strings.Fields(topology.ParsePairs(fields)["commands"])...))
+	return append(rules, strings.Fields(topology.ParsePairs(fields)["commands"])...), nil
 }
 
 // generationUsers lists the replication ACL users that failover-quorum has created on a Redis server. The server gets a new user

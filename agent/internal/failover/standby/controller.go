@@ -18,8 +18,8 @@ import (
 )
 
 const (
-	// pollInterval is the time between polls of the source.
-	pollInterval = time.Second
+	// pollInterval is the shortest time between polls of the source: just under the interval of an idle control loop.
+	pollInterval = 900 * time.Millisecond
 	// Interval between test writes to the former source after a promotion. These writes detect a source that is writable again.
 	// The interval is longer than pollInterval because each rejected write shows up in the source's error statistics.
 	formerInterval = 3 * time.Second

@@ -94,6 +94,9 @@ func (l *loop) sleep(pause time.Duration, stopped <-chan struct{}) {
 	if l.redis != nil {
 		exited = l.redis.exited
 	}
+	if pause >= time.Second {
+		pause = poll.Aligned(pause)
+	}
 	select {
 	case <-time.After(pause):
 	case <-stopped:

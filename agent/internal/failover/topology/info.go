@@ -206,7 +206,10 @@ func ParseInfo(text string) Info {
 		info.Role, info.ReplicatesSource = RolePrimary, true
 	}
 	for name, value := range f {
-		if number, err := strconv.Atoi(strings.TrimPrefix(name, "db")); err == nil && strings.HasPrefix(value, "keys=") {
+		if !strings.HasPrefix(value, "keys=") {
+			continue
+		}
+		if number, err := strconv.Atoi(strings.TrimPrefix(name, "db")); err == nil {
 			info.HasKeys, info.Keys = true, info.Keys+f.nested(name).number("keys")
 			info.LastDatabase = max(info.LastDatabase, number)
 		}
