@@ -44,7 +44,7 @@ func (e *Elector) Observe(ctx context.Context) control.Quorum {
 	}
 	return control.Quorum{
 		IsIdle:         isIdle && isReady,
-		IsBlank:        own.Vote.Record.isBlank(),
+		IsBlank:        own.Vote.Record.IsBlank(),
 		IsOpen:         own.IsOpen,
 		IsChosen:       local.isChosen,
 		HasCompleteAOF: local.aof.IsComplete,
@@ -79,7 +79,7 @@ func (k *task) run(ctx context.Context, a control.Action) error {
 	}
 	// A request of another unit may have changed the state since the decision.
 	own, local, err := k.unit.inspect(ctx, k.cluster)
-	switch isBlank := own.Vote.Record.isBlank(); {
+	switch isBlank := own.Vote.Record.IsBlank(); {
 	case err != nil || !own.IsReady || !local.info.IsMaster():
 	case a.Kind == control.Bootstrap && isBlank:
 		return k.bootstrap(ctx, own, local.aof.IsComplete)

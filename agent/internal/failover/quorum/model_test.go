@@ -113,7 +113,7 @@ func (m *model) observe(u *modelUnit) { m.change(u, func(p *Progress) { p.Observ
 func (m *model) vote(w *state, i int) Vote {
 	u := &w.units[i]
 	m.observe(u)
-	vote := voteOf(strconv.Itoa(i), m.record(u), m.progresses.values[u.progress], true)
+	vote := VoteOf(strconv.Itoa(i), m.record(u), m.progresses.values[u.progress], true)
 	if m.distort != nil {
 		m.distort(&vote)
 	}
@@ -251,7 +251,7 @@ func (m *model) electionEvents(w state, i int, visit visit) {
 		}
 		visit(next, "%d opens generation %d", i, g.Number)
 	}
-	if !u.isMaster || w.left.elections == 0 || m.record(&u).isBlank() {
+	if !u.isMaster || w.left.elections == 0 || m.record(&u).IsBlank() {
 		return
 	}
 	for _, members := range m.memberships {
@@ -267,7 +267,7 @@ func (m *model) electionEvents(w state, i int, visit visit) {
 			next.left.elections--
 			for j := range m.units {
 				if asked.has(j) {
-					g.Number = max(g.Number, m.record(&w.units[j]).latest()+1)
+					g.Number = max(g.Number, m.record(&w.units[j]).Latest()+1)
 				}
 			}
 			var votes Votes
@@ -295,7 +295,7 @@ func (m *model) joinEvents(w state, p int, visit visit) {
 	for i, u := range w.units[:m.units] {
 		record, err := m.record(&u).Join(g)
 		hasJoined := m.record(&u).Joined.Number == g.Number && m.progresses.values[u.progress].IsAttached
-		if i == p || err != nil || hasJoined || m.record(&u).isBlank() && !m.admits(w, p, i, g) {
+		if i == p || err != nil || hasJoined || m.record(&u).IsBlank() && !m.admits(w, p, i, g) {
 			continue
 		}
 		next := w

@@ -59,7 +59,7 @@ func (k *task) replicateIfUnchecked(ctx context.Context, primary string) error {
 func (k *task) bootstrap(ctx context.Context, own Response, hasCompleteAOF bool) error {
 	c := k.cluster
 	all := k.survey(ctx, own, nil)
-	if all.votes().latest() > 0 {
+	if all.votes().Latest() > 0 {
 		return k.awaitQuorum(ctx, all)
 	}
 	// Before the first election there is no list of voting members, so treat every unit as a member.
@@ -67,7 +67,7 @@ func (k *task) bootstrap(ctx context.Context, own Response, hasCompleteAOF bool)
 	k.report(&Status{Silent: all.votes().missing(members)})
 	// Require replies from a majority. This unit may have lost its volume, and with it the state of an earlier election. The
 	// unreachable units might be the only ones that still know of that election.
-	if !all.votes().isMajority(members, k.existing()) {
+	if !all.votes().IsMajority(members, k.existing()) {
 		return nil
 	} else if err := k.unit.replicateUnchecked(ctx, c); err != nil {
 		return err
@@ -98,7 +98,7 @@ func (k *task) campaign(ctx context.Context, own Response) error {
 		k.unit.noteLostElection()
 		return k.awaitQuorum(ctx, all)
 	}
-	return k.startGeneration(ctx, Generation{all.votes().latest() + 1, k.cluster.Host, own.Vote.Record.Joined.Members})
+	return k.startGeneration(ctx, Generation{all.votes().Latest() + 1, k.cluster.Host, own.Vote.Record.Joined.Members})
 }
 
 // startGeneration runs the election that makes this unit the primary for g, a new term. Every unit is asked to stop replicating
@@ -125,7 +125,7 @@ func (k *task) startGeneration(ctx context.Context, g Generation) error {
 		return err
 	}
 	k.report(&Status{})
-	k.attach(ctx, own, func(all responses) bool { return all.votes().isMajority(g.Members, k.existing()) })
+	k.attach(ctx, own, func(all responses) bool { return all.votes().IsMajority(g.Members, k.existing()) })
 	slog.Info("quorum: a generation has started, with this unit as its primary",
 		"generation", g.Number, "members", len(g.Members), "took", time.Since(began).Round(time.Millisecond))
 	return nil
@@ -143,11 +143,11 @@ func (k *task) maintainGeneration(ctx context.Context) error {
 	k.report(&Status{Silent: votes.missing(intersect(g.Members, k.existing())), Unadmitted: k.admitBlank(ctx, all, g)})
 
 	// A unit that has voted in a newer election rejects all older generations, so pick a number above any that a unit has seen.
-	next := Generation{votes.latest() + 1, g.Primary, votes.NextMembers(g, k.existing())}
-	if votes.latest() == g.Number && slices.Equal(next.Members, g.Members) {
+	next := Generation{votes.Latest() + 1, g.Primary, votes.NextMembers(g, k.existing())}
+	if votes.Latest() == g.Number && slices.Equal(next.Members, g.Members) {
 		return nil
 	}
-	canRenew := k.isProven(all) && votes.coveredBy(own.Vote).isMajority(next.Members, k.existing())
+	canRenew := k.isProven(all) && votes.CoveredBy(own.Vote).IsMajority(next.Members, k.existing())
 	// Skip the election if this unit is being removed (not planned), because it will soon hand over the primary role anyway.
 	if !canRenew || !k.cluster.IsPlanned() || !k.isAdvertised(ctx) {
 		return nil
@@ -163,7 +163,7 @@ func (k *task) attach(ctx context.Context, own Response, isEnough func(responses
 		response, err := call(ctx, c, host, verbVote, request{})
 		record := response.Vote.Record
 		hasJoined := response.IsAttached && record.Joined.Number == g.Number
-		if err != nil || hasJoined || !response.IsReady || record.isBlank() || record.latest() > g.Number {
+		if err != nil || hasJoined || !response.IsReady || record.IsBlank() || record.Latest() > g.Number {
 			return response, err
 		}
 		return k.admit(ctx, c, response, g)
@@ -175,12 +175,12 @@ func (k *task) attach(ctx context.Context, own Response, isEnough func(responses
 func (k *task) admitBlank(ctx context.Context, all responses, g Generation) (unadmitted []string) {
 	c, blank := k.cluster, map[string]Response{}
 	for _, each := range all {
-		if host := each.Vote.Host; host != c.Host && each.IsReady && each.Vote.Record.isBlank() {
+		if host := each.Vote.Host; host != c.Host && each.IsReady && each.Vote.Record.IsBlank() {
 			blank[host], unadmitted = each, append(unadmitted, host)
 		}
 	}
 	votes := all.votes()
-	if votes.latest() > 0 && !votes.AdmitBlank(g, k.existing()) {
+	if votes.Latest() > 0 && !votes.AdmitBlank(g, k.existing()) {
 		return slices.Sorted(slices.Values(unadmitted))
 	}
 	poll.Each(unadmitted, func(host string) {

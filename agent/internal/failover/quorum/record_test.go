@@ -22,7 +22,7 @@ func TestGoldenRecordsRoundTrip(t *testing.T) {
 		}
 		for _, each := range found {
 			var stored storedRecord
-			if err := json.Unmarshal(each[1], &stored); err != nil || stored.Record.isBlank() {
+			if err := json.Unmarshal(each[1], &stored); err != nil || stored.Record.IsBlank() {
 				t.Fatalf("%s is read as %+v: %v", each[1], stored, err)
 			}
 			if again, err := json.Marshal(stored); err != nil || string(again) != string(each[1]) {

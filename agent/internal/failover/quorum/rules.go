@@ -58,26 +58,26 @@ func (all Votes) missing(hosts []string) []string {
 	})
 }
 
-// latest returns the highest generation number that any of the units has voted for or joined, or 0 if there is none.
-func (all Votes) latest() (number int) {
+// Latest returns the highest generation number that any of the units has voted for or joined, or 0 if there is none.
+func (all Votes) Latest() (number int) {
 	for _, each := range all {
-		number = max(number, each.Record.latest())
+		number = max(number, each.Record.Latest())
 	}
 	return number
 }
 
-// coveredBy returns the votes of the units that are not ahead of the candidate: the candidate has every write that they
+// CoveredBy returns the votes of the units that are not ahead of the candidate: the candidate has every write that they
 // acknowledged. Units with no saved election state are excluded, because they may have acknowledged writes and then lost their
 // volume.
-func (all Votes) coveredBy(candidate Vote) Votes {
+func (all Votes) CoveredBy(candidate Vote) Votes {
 	return slices.DeleteFunc(slices.Clone(all), func(each Vote) bool {
-		return each.Record.isBlank() || each.Confirmed.compare(candidate.Has) > 0
+		return each.Record.IsBlank() || each.Confirmed.compare(candidate.Has) > 0
 	})
 }
 
-// isMajority reports whether a majority of members has voted. Members that are not in existing were removed from the application
+// IsMajority reports whether a majority of members has voted. Members that are not in existing were removed from the application
 // and can never vote. If too few members remain to form a majority, all remaining members must have voted.
-func (all Votes) isMajority(members, existing []string) bool {
+func (all Votes) IsMajority(members, existing []string) bool {
 	left := intersect(members, existing)
 	return len(left)-len(all.missing(left)) >= min(len(members)/2+1, len(left))
 }
@@ -87,7 +87,7 @@ func (all Votes) isMajority(members, existing []string) bool {
 // writes from another primary.
 func (all Votes) Prove(host string, existing []string) bool {
 	candidate, _ := all.of(host) // A missing vote fails the check below.
-	covered := all.coveredBy(candidate)
+	covered := all.CoveredBy(candidate)
 	if _, isCovered := covered.of(host); !isCovered {
 		return false
 	}
@@ -96,12 +96,12 @@ func (all Votes) Prove(host string, existing []string) bool {
 		// The voter may have taken part in a newer election that had different members. That election may have produced a primary
 		// that accepted writes, so require a majority of those members too.
 		for _, promised := range each.Record.Promised {
-			if promised.Number > joined.Number && !covered.isMajority(promised.Members, existing) {
+			if promised.Number > joined.Number && !covered.IsMajority(promised.Members, existing) {
 				return false
 			}
 		}
 	}
-	return covered.isMajority(joined.Members, existing)
+	return covered.IsMajority(joined.Members, existing)
 }
 
 // Successor returns the most up-to-date unit that provably has every confirmed write.
@@ -117,14 +117,14 @@ func (all Votes) Successor(existing []string) (host string, exists bool) {
 // election and then forgotten the vote by losing its volume. It may join only if enough members have replied to rule out an
 // election newer than g.
 func (all Votes) AdmitBlank(g Generation, existing []string) bool {
-	recorded := slices.DeleteFunc(slices.Clone(all), func(each Vote) bool { return each.Record.isBlank() })
+	recorded := slices.DeleteFunc(slices.Clone(all), func(each Vote) bool { return each.Record.IsBlank() })
 	isEnough := 2*len(recorded.missing(g.Members)) <= len(g.Members) || len(all.missing(intersect(g.Members, existing))) == 0
-	return isEnough && all.latest() == g.Number
+	return isEnough && all.Latest() == g.Number
 }
 
 // AllowFirstGeneration reports whether all units have replied and none knows of an earlier election.
 func (all Votes) AllowFirstGeneration(existing []string) bool {
-	return all.latest() == 0 && len(all.missing(existing)) == 0
+	return all.Latest() == 0 && len(all.missing(existing)) == 0
 }
 
 // NextMembers returns the members for the generation after g: removed units are dropped, and new units that have joined g are

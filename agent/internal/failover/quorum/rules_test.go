@@ -9,7 +9,7 @@ import (
 func TestMajorityShrinksOnlyIfTooFewMembersRemain(t *testing.T) {
 	for _, each := range []struct {
 		members, existing, answering string
-		isMajority                   bool
+		IsMajority                   bool
 	}{
 		{"a b c d e", "a b c d", "a b c", true},
 		{"a b c d e", "a b c d", "a b", false},
@@ -24,7 +24,7 @@ func TestMajorityShrinksOnlyIfTooFewMembersRemain(t *testing.T) {
 		for host := range strings.FieldsSeq(each.answering) {
 			votes = append(votes, Vote{Host: host})
 		}
-		if votes.isMajority(strings.Fields(each.members), strings.Fields(each.existing)) != each.isMajority {
+		if votes.IsMajority(strings.Fields(each.members), strings.Fields(each.existing)) != each.IsMajority {
 			t.Errorf("%+v", each)
 		}
 	}

@@ -14,10 +14,10 @@ type Record struct {
 	Promised []Generation // elections after Joined in which the unit voted; holds only the latest election per member list
 }
 
-// isBlank reports whether the unit is new or has lost its volume.
-func (r Record) isBlank() bool { return r.Joined.Number == 0 }
+// IsBlank reports whether the unit is new or has lost its volume.
+func (r Record) IsBlank() bool { return r.Joined.Number == 0 }
 
-func (r Record) latest() int {
+func (r Record) Latest() int {
 	if len(r.Promised) == 0 {
 		return r.Joined.Number
 	}
@@ -27,9 +27,9 @@ func (r Record) latest() int {
 // Promise returns the record with a binding vote for g added. As in Paxos, the unit thereby promises not to acknowledge any more
 // writes from the primaries of earlier generations.
 func (r Record) Promise(g Generation) (Record, error) {
-	if r.isBlank() {
+	if r.IsBlank() {
 		return r, errors.New("it has no record of the writes that it has confirmed")
-	} else if g.Number <= r.latest() {
+	} else if g.Number <= r.Latest() {
 		return r, r.errLater()
 	}
 	others := slices.DeleteFunc(slices.Clone(r.Promised), func(each Generation) bool { return slices.Equal(each.Members, g.Members) })
@@ -38,13 +38,13 @@ func (r Record) Promise(g Generation) (Record, error) {
 
 // Join returns the record of a unit that has accepted the elected primary of g. It fails if the unit knows of a newer generation.
 func (r Record) Join(g Generation) (Record, error) {
-	if g.Number < r.latest() {
+	if g.Number < r.Latest() {
 		return r, r.errLater()
 	}
 	return Record{Joined: g}, nil
 }
 
-func (r Record) errLater() error { return fmt.Errorf("it has promised generation %d", r.latest()) }
+func (r Record) errLater() error { return fmt.Errorf("it has promised generation %d", r.Latest()) }
 
 // Progress tracks how far the running Redis has replicated from the elected primary. Progress is reset when Redis restarts,
 // because the AOF stores no replication offset.
@@ -85,8 +85,8 @@ func (p *Progress) Leave(info topology.Info) {
 	p.Offset, p.ReplID, p.HasLeft = info.Stream.Offset, info.Stream.ReplID, true
 }
 
-// voteOf builds a unit's vote. isLoaded is true if Redis has loaded the data from its volume.
-func voteOf(host string, r Record, p Progress, isLoaded bool) Vote {
+// VoteOf builds a unit's vote. isLoaded is true if Redis has loaded the data from its volume.
+func VoteOf(host string, r Record, p Progress, isLoaded bool) Vote {
 	number := r.Joined.Number
 	vote := Vote{Host: host, Record: r, Confirmed: Position{number, endOfGeneration}}
 	if p.HasJoined {

@@ -128,7 +128,7 @@ func (u *Unit) reset(next process) {
 	u.publish()
 }
 
-func (u *Unit) publish() { u.isClosed.Store(!u.record.isBlank() && !u.redis.isOpen) }
+func (u *Unit) publish() { u.isClosed.Store(!u.record.IsBlank() && !u.redis.isOpen) }
 
 func (u *Unit) forget() error {
 	u.record, u.isUnstored = Record{}, false
@@ -148,7 +148,7 @@ func (u *Unit) activate(c *config.Cluster) error {
 // The election state is then kept only in memory, so that after a restart the unit does not claim to have all writes.
 func (u *Unit) mayLackWrites(record Record) bool {
 	isUnreliable := u.redis.info.LastAOFWrite == topology.WriteFailed || u.redis.hasFailedFsync
-	return isUnreliable && !record.isBlank() && record.Joined.Primary == u.host
+	return isUnreliable && !record.IsBlank() && record.Joined.Primary == u.host
 }
 
 func (u *Unit) store(record Record, err error) error {
@@ -290,7 +290,7 @@ func (u *Unit) apply(ctx context.Context, c *config.Cluster, do change) (Respons
 			return Response{}, err
 		}
 	}
-	vote := voteOf(c.Host, u.record, p.progress, isReady && p.isLoaded)
+	vote := VoteOf(c.Host, u.record, p.progress, isReady && p.isLoaded)
 	return Response{vote, p.id, isReady, p.progress.IsAttached, p.isOpen, u.status.Load()}, nil
 }
 
@@ -403,7 +403,7 @@ func (u *Unit) refreshUser(ctx context.Context, c *config.Cluster) (Response, er
 // nothing if this unit already has election state.
 func (u *Unit) replicateUnchecked(ctx context.Context, c *config.Cluster) error {
 	_, err := u.apply(ctx, c, func(isReady bool) error {
-		if !isReady || !u.record.isBlank() {
+		if !isReady || !u.record.IsBlank() {
 			return nil
 		}
 		_, err := logInAs(ctx, c, config.ReplicationUser, c.Host)

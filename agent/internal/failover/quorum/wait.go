@@ -125,7 +125,7 @@ type Report struct {
 // Show fetches the quorum status from the primary's agent.
 func Show(ctx context.Context, c *config.Cluster, primary string) (report Report, err error) {
 	response, err := call(ctx, c, primary, verbVote, request{})
-	report.HasRecord = !response.Vote.Record.isBlank()
+	report.HasRecord = !response.Vote.Record.IsBlank()
 	if response.Status != nil {
 		report.Status = *response.Status
 	}
@@ -172,11 +172,11 @@ func Force(ctx context.Context, c *config.Cluster, primary, host string, isConfi
 	} else if !hasVoted {
 		return ForceResult{}, fmt.Errorf("%s does not answer", config.ShortName(host))
 	}
-	forced := ForceResult{Units: config.Without(all.votes().coveredBy(chosen).missing(existing), host)}
+	forced := ForceResult{Units: config.Without(all.votes().CoveredBy(chosen).missing(existing), host)}
 	if !isConfirmed {
 		return forced, nil
 	}
-	g := Generation{Number: all.votes().latest() + forcedLead, Primary: primary}
+	g := Generation{Number: all.votes().Latest() + forcedLead, Primary: primary}
 	_, err := call(ctx, c, host, verbForce, request{Generation: g})
 	if node.IsErrorReply(err) || node.IsConnRefused(err) {
 		return ForceResult{}, err
