@@ -91,6 +91,7 @@ type Memory struct {
 	requestedAt  time.Time // of the last RequestFailover
 	electedAt    time.Time // of the last election task
 	reportedDown stopwatch // Redis is not running, and a Sentinel reports it down as the primary
+	unsure       stopwatch // Redis is not running, and a silent Sentinel may have promoted it
 	primary      primaryMemory
 	replica      replicaMemory
 	standby      standbyMemory

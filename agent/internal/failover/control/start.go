@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"pod-agent/internal/config"
 	"pod-agent/internal/failover/topology"
 )
 
@@ -28,11 +29,16 @@ func (t *tick) start() {
 		return s.Recorded == c.Host && s.ReportsDown() && !s.IsFailingOver()
 	})
 	t.Memory.reportedDown.measure(isDown, t.now)
+	mayBePromoted := t.Volume.Data == topology.AOF && t.lacksSentinel(peers) && isYielding(peers.RedisAt(primary), c.Host)
+	unsureFor := t.Memory.unsure.measure(mayBePromoted, t.now)
 
 	switch {
 	case isNamed && !slices.ContainsFunc(sentinels, isCurrent):
 		// That failover may have promoted this unit.
 		t.waitToStart("a Sentinel knows of a later failover")
+	case mayBePromoted && unsureFor < promotionGrace:
+		// As a replica of the old primary, this unit would lose the writes since its promotion.
+		t.waitToStart("the primary is being replaced, and a Sentinel that may have promoted this node does not answer")
 	case isNamed && primary != c.Host:
 		t.startAsReplica(primary, peers)
 	case !isNamed && t.Volume.MayStartEmpty && t.Volume.Data == topology.NoData:
@@ -46,6 +52,11 @@ func (t *tick) start() {
 	default:
 		t.startWithoutData(sentinels, isDown)
 	}
+}
+
+// isYielding reports whether a primary is paused or fenced for a failover, or already replicates from host.
+func isYielding(primary *topology.Redis, host string) bool {
+	return primary.IsSuspended() || primary.Guard == config.FailoverGuard || primary.PrimaryHost == host
 }
 
 // startWithData decides for a unit that the Sentinels name as the primary, and that can load its data.
