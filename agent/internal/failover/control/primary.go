@@ -155,6 +155,6 @@ func (t *tick) yieldIfSlow() {
 		t.Memory.isSlow = true
 		t.restart("another node is primary, and this one would take long to load")
 	} else if !slices.ContainsFunc(peers.Sentinels, isUnsettled) {
-		t.requestFailover(Executors(c.Others(c.Host), peers.Sentinels), "guarded start: it takes long to load")
+		t.requestFailover(executorsToYield(c, peers.Sentinels), "guarded start: it takes long to load")
 	}
 }

@@ -129,6 +129,15 @@ func Executors(hosts []string, sentinels []topology.Sentinel) []string {
 	return append(ready, tilted...)
 }
 
+// executorsToYield returns the Executors that may replace a primary which has its data: those that see an eligible unit. Any
+// other could promote a former primary that lacks writes, because Sentinel assumes priority 100 until it sees that as a replica.
+func executorsToYield(c *config.Cluster, sentinels []topology.Sentinel) []string {
+	isEligible := func(r topology.KnownNode) bool { return r.Priority == config.Eligible && r.IsUp() }
+	return slices.DeleteFunc(Executors(c.Others(c.Host), sentinels), func(host string) bool {
+		return !slices.ContainsFunc(sentinels, func(s topology.Sentinel) bool { return s.Host == host && slices.ContainsFunc(s.Replicas, isEligible) })
+	})
+}
+
 // isBeingReplaced reports whether a Sentinel is running a failover away from host.
 func isBeingReplaced(host string, sentinels []topology.Sentinel) bool {
 	return slices.ContainsFunc(sentinels, func(s topology.Sentinel) bool { return s.Recorded == host && s.IsFailingOver() })

@@ -65,7 +65,7 @@ func (t *tick) startWithData(sentinels []topology.Sentinel, isDown bool) {
 	isReplaceable := slices.ContainsFunc(sentinels, func(s topology.Sentinel) bool {
 		return slices.ContainsFunc(s.Replicas, topology.KnownNode.MayBePromoted)
 	})
-	executors, reason := Executors(c.Others(c.Host), sentinels), t.reasonToYield()
+	executors, reason := executorsToYield(c, sentinels), t.reasonToYield()
 	yields := reason != "" && t.Volume.Data == topology.AOF && !t.Process.IsFailoverRefused
 	failoverWait := c.Limits.FailoverWait
 	if c.ContinuousBackup {

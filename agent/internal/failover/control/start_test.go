@@ -40,7 +40,8 @@ func TestStartupRole(t *testing.T) {
 	down, failingOver := flags("s_down", "master"), flags("master", "failover_in_progress")
 	all := []topology.Sentinel{reports(a, a), reports(b, a), reports(c, a)}
 	missed := []topology.Sentinel{reports(a, a), reports(b, a, down, withReplica(c, 100))}
-	able := append(slices.Clone(all[:2]), reports(c, a, withReplica(c, 100)))
+	able := []topology.Sentinel{reports(a, a), reports(b, a, withReplica(c, 1)), reports(c, a, withReplica(c, 1))}
+	unseen := append(slices.Clone(all[:2]), reports(c, a, withReplica(c, 100)))
 	const (
 		back       = "primary: named by a majority, with its data"
 		guarded    = "guarded primary: named by a majority, with its data"
@@ -135,6 +136,7 @@ func TestStartupRole(t *testing.T) {
 		"yields, request had no effect": {able, Facts{ShouldYield: true, SinceRequest: again}, nil, guarded},
 		"sdown with continuous backup":  {missed, Facts{Cluster: &config.Cluster{ContinuousBackup: true}, DownFor: 2 * again}, nil, noticed},
 		"yields, no eligible replica":   {all, Facts{ShouldYield: true}, nil, guarded},
+		"yields, priority not seen yet": {unseen, Facts{ShouldYield: true}, nil, guarded},
 		"yields, snapshot only":         {able, Facts{ShouldYield: true, Data: topology.Snapshot}, nil, guarded},
 		"yields, single unit":           {all[:1], Facts{ShouldYield: true}, alone, back},
 		"yields, another node is primary": {
