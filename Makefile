@@ -187,6 +187,9 @@ soak-faults: $(setup_done) ## An hour of random faults (IMAGE, SEED, ARGS)
 soak-quorum: $(setup_done) ## An hour of overlapping faults under writers that use WAIT (IMAGE, SEED, OFF, ARGS)
 	@$(PYTHON_M) trials.chaos.confirmed_writes $(IMAGE_FLAG) $(SEED_FLAG) $(if $(OFF),--off) $(ARGS)
 
+soak-simulation: $(setup_done) ## A million simulated histories of faults (HISTORIES, SEED)
+	cd agent && $(GO) test ./internal/failover/simulation -timeout 0 -histories $(or $(HISTORIES),1000000) -seed $(or $(SEED),0)
+
 soak-operations: $(setup_done) ## Routine operations, during which no alert may fire (MINUTES, PICTURE)
 	LIFE_MINUTES=$(or $(MINUTES),60) LIFE_PICTURE=$(PICTURE) $(PYTEST) tests/lab/observability/test_normal_operation.py -s
 
