@@ -1,0 +1,266 @@
+# Copyright 2026 The redis-k8s Authors
+# See LICENSE file for licensing details.
+
+"""Tests the rules of the agent's simulation against plain Redis and Sentinel, without an agent.
+
+A name in brackets is a rule in docs/contribute/design/simulation.md.
+"""
+
+import resource
+import signal
+import socket
+import subprocess
+import time
+from collections.abc import Callable, Iterator
+from pathlib import Path
+from typing import Any
+
+import pytest
+import redis
+
+from tests.functional.helpers.real_cluster import wait_until
+
+HOST = "127.0.0.1"
+REDIS_CONF = ("appendonly yes", "appendfsync no", 'save ""', "repl-diskless-sync-delay 0")
+
+
+class Server:
+    """A Redis or a Sentinel on a free local port."""
+
+    def __init__(self, directory: Path, lines: tuple[str, ...]):
+        with socket.socket() as probe:
+            probe.bind((HOST, 0))
+            self.port = probe.getsockname()[1]
+        directory.mkdir()
+        conf = directory / "server.conf"
+        conf.write_text(
+            "\n".join([f"bind {HOST}", f"port {self.port}", f"dir {directory}", *lines])
+        )
+        mode = ["--sentinel"] if lines[0].startswith("sentinel") else []
+        self.argv = ["redis-server", str(conf), *mode]
+        self.client: Any = redis.Redis(HOST, self.port, decode_responses=True, socket_timeout=10)
+
+    def start(self) -> None:
+        # Python ignores SIGXFSZ. If Redis does too, a file size limit acts like a full volume.
+        self.process = subprocess.Popen(
+            self.argv, stdout=subprocess.DEVNULL, restore_signals=False
+        )
+        wait_until(self.client.ping, "the server answers")
+
+    def kill(self) -> None:
+        self.process.kill()
+        self.process.wait()
+
+    def do(self, command: str) -> Any:
+        return self.client.execute_command(*command.split())
+
+    def info(self, field: str) -> Any:
+        return self.client.info().get(field)
+
+    def wait_for(self, field: str, value: object) -> None:
+        wait_until(lambda: self.info(field) == value, f"{field} is {value}")
+
+    def follow(self, primary: "Server") -> None:
+        self.do(f"REPLICAOF {HOST} {primary.port}")
+        self.wait_for("master_link_status", "up")
+
+    def wait_for_view(self, server: "Server", field: str, value: object) -> None:
+        """Wait until this Sentinel reports a value for a Redis."""
+
+        def is_reported() -> bool:
+            views = [self.client.sentinel_master("m"), *self.client.sentinel_slaves("m")]
+            return any(v["port"] == server.port and v.get(field) == value for v in views)
+
+        wait_until(is_reported, f"Sentinel reports {field} as {value}")
+
+
+Start = Callable[..., Server]
+
+
+@pytest.fixture
+def start(tmp_path: Path) -> Iterator[Start]:
+    servers: list[Server] = []
+
+    def start_server(*lines: str) -> Server:
+        servers.append(Server(tmp_path / str(len(servers)), lines or REDIS_CONF))
+        servers[-1].start()
+        return servers[-1]
+
+    yield start_server
+    for server in servers:
+        server.kill()
+
+
+def start_replicated(start: Start, size: int) -> list[Server]:
+    servers = [start() for _ in range(size)]
+    for replica in servers[1:]:
+        replica.do("CONFIG SET replica-priority 1")
+        replica.follow(servers[0])
+    servers[0].do("SET key 1")
+    assert servers[0].do(f"WAIT {size - 1} 5000") == size - 1
+    return servers
+
+
+def start_sentinel(start: Start, primary: Server, *lines: str) -> Server:
+    """Start a Sentinel whose quorum is too high for an automatic failover."""
+    sentinel = start(
+        f"sentinel monitor m {HOST} {primary.port} 9",
+        "sentinel down-after-milliseconds m 1000",
+        "sentinel failover-timeout m 4000",
+        *lines,
+    )
+    sentinel.do("SENTINEL DEBUG INFO-PERIOD 500 PING-PERIOD 400 TILT-PERIOD 1000")
+    return sentinel
+
+
+def test_guard_counts_only_recent_acknowledgements(start: Start):
+    """[guard]."""
+    primary, replica = start_replicated(start, 2)
+    primary.do("CONFIG SET min-replicas-to-write 1 min-replicas-max-lag 2")
+    replica.process.send_signal(signal.SIGSTOP)
+    assert primary.do("SET key 2")
+    primary.wait_for("min_slaves_good_slaves", 0)
+    assert primary.info("slave0")["state"] == "online"
+    with pytest.raises(redis.ResponseError, match="NOREPLICAS"):
+        primary.do("SET key 3")
+
+
+def test_only_diverged_server_needs_full_sync(start: Start):
+    """[psync], [chain]."""
+    old, new, other = start_replicated(start, 3)
+    other.do(f"REPLICAOF {HOST} 0")
+    with pytest.raises(redis.ResponseError, match="NOMASTERLINK"):
+        other.do("PSYNC ? -1")
+    new.do("REPLICAOF NO ONE")
+    assert new.info("master_replid2") == old.info("master_replid") != new.info("master_replid")
+    other.follow(new)
+    assert new.info("sync_full") == 0
+    old.do("SET key 2")
+    old.follow(other)
+    assert (other.info("sync_full"), old.do("GET key")) == (1, "1")
+
+
+def test_restart_during_rewrite_loads_old_data_without_offset(start: Start):
+    """[restart], [rewrite]."""
+    primary, replica = start(), start()
+    primary.do("SET key new")
+    replica.do("SET key old")
+    replica.do("CONFIG SET rdb-key-save-delay 3000000")
+    replica.follow(primary)
+    replica.wait_for("aof_rewrite_in_progress", 1)
+    replica.kill()
+    replica.start()
+    assert (replica.do("GET key"), replica.info("master_repl_offset")) == ("old", 0)
+    assert replica.info("master_replid") != primary.info("master_replid")
+
+
+def test_replica_is_locked_out_when_its_user_is_deleted(start: Start):
+    """[login]."""
+    primary, replica = start(), start()
+    primary.do("ACL SETUSER first on >secret +@all")
+    replica.do("CONFIG SET masteruser first masterauth secret")
+    replica.follow(primary)
+    primary.do("ACL DELUSER first")
+    wait_until(lambda: primary.do("ACL LOG"), "the replica's login is refused")
+    assert replica.info("master_link_status") == "down"
+
+
+@pytest.mark.parametrize("rule", ["sdown", "pause", "misconf", "wrong-role"])
+def test_sentinel_reports_primary_down(start: Start, rule: str):
+    primary = start()
+    sentinel = start_sentinel(start, primary)
+    sentinel.wait_for_view(primary, "flags", "master")
+    if rule == "sdown":
+        primary.process.send_signal(signal.SIGSTOP)
+    elif rule == "pause":
+        primary.do("CLIENT PAUSE 60000 WRITE")
+    elif rule == "misconf":
+        resource.prlimit(primary.process.pid, resource.RLIMIT_FSIZE, (0, 0))
+        primary.do("SET key 1")
+        with pytest.raises(redis.ResponseError, match="MISCONF"):
+            primary.do("SET key 2")
+    else:
+        primary.do(f"REPLICAOF {HOST} 0")
+    sentinel.wait_for_view(primary, "is_sdown", True)
+
+
+def test_sentinel_votes_once_in_each_epoch(start: Start):
+    """[vote]."""
+    primary = start()
+    sentinel = start_sentinel(start, primary)
+    ask = f"SENTINEL IS-MASTER-DOWN-BY-ADDR {HOST} {primary.port}"
+    assert [sentinel.do(f"{ask} {each}")[1] for each in ("1 a", "1 b", "2 b")] == ["a", "a", "b"]
+
+
+def test_stalled_sentinel_delays_failover(start: Start):
+    """[tilt]."""
+    primary, replica = start_replicated(start, 2)
+    sentinel = start_sentinel(start, primary)
+    sentinel.wait_for_view(replica, "slave-priority", 1)
+    sentinel.do("SENTINEL DEBUG TILT-PERIOD 60000 INFO-PERIOD 10000 PING-PERIOD 1000")
+    sentinel.process.send_signal(signal.SIGSTOP)
+    time.sleep(2.1)
+    sentinel.process.send_signal(signal.SIGCONT)
+    sentinel.wait_for("sentinel_tilt", 1)
+    wait_until(lambda: sentinel.do("SENTINEL FAILOVER m"), "the request is accepted")
+    time.sleep(0.5)
+    assert sentinel.client.sentinel_master("m")["failover-state"] == "wait_start"
+
+
+def test_forced_failover_spreads_and_demotes_old_primary_late(start: Start, tmp_path: Path):
+    """[forced], [selection], [hello], [scripts], [correction]."""
+    old, new, other = start_replicated(start, 3)
+    other.do("CONFIG SET replica-priority 0")
+    script, calls = tmp_path / "script", tmp_path / "calls"
+    script.write_text(f'#!/bin/sh\necho "$@" >> {calls}\n')
+    script.chmod(0o700)
+    scripts = [
+        f"sentinel {kind}-script m {script}" for kind in ("notification", "client-reconfig")
+    ]
+    leader, observer = (start_sentinel(start, old, *scripts) for _ in range(2))
+    leader.wait_for_view(new, "slave-priority", 1)
+    leader.wait_for_view(other, "slave-priority", 0)
+    leader.do("SENTINEL FAILOVER m")
+    observer.wait_for_view(new, "config-epoch", 1)
+    other.wait_for("master_port", new.port)
+    assert old.do("SET key 2")
+    observer.do("SENTINEL DEBUG PUBLISH-PERIOD 200")
+    old.wait_for("master_port", new.port)
+    expected = ("+elected-leader", "m leader start", "m observer start")
+    wait_until(lambda: all(each in calls.read_text() for each in expected), "the scripts have run")
+
+
+def test_sentinel_promotes_replica_that_restarted_since_last_info(start: Start):
+    """[stale-info]."""
+    primary, replica = start_replicated(start, 2)
+    sentinel = start_sentinel(start, primary, "sentinel down-after-milliseconds m 10000")
+    sentinel.wait_for_view(replica, "slave-priority", 1)
+
+    def is_promoted_after_restart() -> bool:
+        """Race against the next INFO, which a failover requests once a second."""
+        replica.do("CONFIG SET replica-priority 1")
+        replica.follow(primary)
+        sentinel.do("SENTINEL DEBUG INFO-PERIOD 100")
+        sentinel.wait_for_view(replica, "slave-priority", 1)
+        sentinel.do("SENTINEL DEBUG INFO-PERIOD 1000")
+        replica.kill()
+        replica.start()
+        sentinel.wait_for_view(replica, "flags", "slave")
+        sentinel.do("SENTINEL FAILOVER m")
+        time.sleep(1)
+        return replica.info("role") == "master"
+
+    replica.argv += ["--replicaof", HOST, "0", "--replica-priority", "0"]
+    wait_until(is_promoted_after_restart, "the ineligible replica is promoted")
+
+
+def test_sentinel_ignores_priority_of_undemoted_primary(start: Start):
+    """[stale-info]: the INFO of a primary has no priority."""
+    old, new = start_replicated(start, 2)
+    old.do("CONFIG SET replica-priority 0")
+    sentinel = start_sentinel(start, old)
+    sentinel.wait_for_view(new, "slave-priority", 1)
+    sentinel.do("SENTINEL FAILOVER m")
+    sentinel.wait_for_view(new, "config-epoch", 1)
+    wait_until(lambda: sentinel.do("SENTINEL FAILOVER m"), "the request is accepted")
+    sentinel.wait_for_view(old, "config-epoch", 2)
