@@ -113,6 +113,26 @@ def test_sentinel_requires_password_even_if_its_file_is_damaged(node: Node, dama
     assert ACCESS.password not in node.log("sentinel")
 
 
+def test_returning_sentinel_drops_promotion_that_no_other_knows(real_cluster: RealCluster):
+    """Its pod was lost between saving the promotion of its Redis and announcing it."""
+    primary, lost = real_cluster.primary, real_cluster.nodes[real_cluster.replicas[0]]
+    epoch = lost.sentinel.view().config_epoch + 1
+    sentinel_id = lost.client(c.SENTINEL_PORT).execute_command("SENTINEL", "MYID")
+    lost.kill()
+    lost.write_sentinel_conf(lost.host, initialised=True)
+    with lost.host_path(c.SENTINEL_CONF).open("a") as conf:
+        conf.write(f"sentinel myid {sentinel_id}\nsentinel current-epoch {epoch}\n")
+        conf.write(f"sentinel config-epoch {APP} {epoch}\n")
+    real_cluster.write(primary, "meanwhile")
+
+    start(lost)
+    assert lost.sentinel.view().primary_host == primary
+    lost.start_redis()
+    wait_until(lambda: "meanwhile" in real_cluster.keys(lost.host), "the unit has synced")
+    assert real_cluster.named == {primary}
+    lost.kill("sentinel")  # Later tests expect Sentinel without its agent.
+
+
 def test_only_line_rejected_by_sentinel_is_dropped(node: Node):
     conf = node.host_path(c.SENTINEL_CONF)
     same_id = f"sentinel known-sentinel {APP} {PRIMARY} 26379 {OTHER_ID}\n"

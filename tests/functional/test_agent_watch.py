@@ -144,7 +144,7 @@ def test_slowly_loading_primary_keeps_its_role_if_no_replica_can_take_over(
     clear_log(old)
     old.kill("redis")
     old.start_redis()
-    wait_until(lambda: "NOGOODSLAVE" in old.log("redis"), "a failover is attempted")
+    wait_for_log(old, "it takes long to load, and no replica can take over")
     remove_load_delay(old)
     # Wait for the role rather than a notice, because Sentinel events send notices too.
     wait_until(

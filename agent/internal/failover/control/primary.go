@@ -138,7 +138,7 @@ func (t *tick) servingSuccessor(peers *topology.Survey) (host string, exists boo
 }
 
 // yieldIfSlow requests a failover while the local primary is loading a large dataset. No write can be lost, because the primary
-// is fenced. Sentinel rejects the request if no replica can be promoted.
+// is fenced.
 func (t *tick) yieldIfSlow() {
 	c, r := t.Cluster, &t.Redis
 	took, done := t.since(t.Process.Started), time.Duration(r.LoadedPercent)
@@ -154,7 +154,11 @@ func (t *tick) yieldIfSlow() {
 	if named, isNamed := topology.MajorityPrimary(c.Peers, peers.Sentinels); isNamed && named != c.Host {
 		t.Memory.isSlow = true
 		t.restart("another node is primary, and this one would take long to load")
-	} else if !slices.ContainsFunc(peers.Sentinels, isUnsettled) {
-		t.requestFailover(executorsToYield(c, peers.Sentinels), "guarded start: it takes long to load")
+	} else if slices.ContainsFunc(peers.Sentinels, isUnsettled) {
+		return
+	} else if executors := executorsToYield(c, peers.Sentinels); len(executors) > 0 {
+		t.requestFailover(executors, "guarded start: it takes long to load")
+	} else {
+		t.wait("guarded start: it takes long to load, and no replica can take over")
 	}
 }

@@ -54,6 +54,17 @@ func (t *tick) start() {
 	}
 }
 
+// AbandonedPromotion decides for a starting Sentinel whose saved state names this unit as the primary, with savedEpoch.
+//
+// If the pod was lost before Sentinel told the others of that promotion, the old primary resumes. The higher epoch would
+// replace it, and lose all writes since. In that case AbandonedPromotion returns the primary for Sentinel to monitor instead.
+func AbandonedPromotion(c *config.Cluster, savedEpoch int, peers *topology.Survey) (primary string, isAbandoned bool) {
+	primary, _ = topology.MajorityPrimary(c.Peers, peers.Sentinels)
+	other := peers.RedisAt(primary)
+	mayResume := !other.IsFenced() || !other.IsHandingOver && !peers.RedisAt(c.Host).IsPrimary()
+	return primary, primary != c.Host && other.IsPrimary() && mayResume && topology.LatestEpoch(peers.Sentinels) <= savedEpoch
+}
+
 // isYielding reports whether a primary is paused or fenced for a failover, or already replicates from host.
 func isYielding(primary *topology.Redis, host string) bool {
 	return primary.IsSuspended() || primary.Guard == config.FailoverGuard || primary.PrimaryHost == host

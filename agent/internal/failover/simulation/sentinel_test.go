@@ -5,6 +5,8 @@ import (
 	"slices"
 	"time"
 
+	"pod-agent/internal/config"
+	"pod-agent/internal/failover/control"
 	"pod-agent/internal/failover/topology"
 )
 
@@ -66,6 +68,13 @@ type peer struct {
 func (u *unit) startSentinel() {
 	if u.volume.sentinel.named == nil {
 		u.writeSentinelConf(u.lastWriter)
+	}
+	if saved := &u.volume.sentinel; saved.named == u && saved.configEpoch > 0 {
+		others := config.Without(u.cluster.PeersAndLeaving(), u.host)
+		if primary, isAbandoned := control.AbandonedPromotion(u.cluster, saved.configEpoch, u.startQuery(u.cluster.PeersAndLeaving(), others).read()); isAbandoned {
+			u.note("Sentinel drops its promotion")
+			saved.named, saved.configEpoch = u.at(primary), 0
+		}
 	}
 	u.sentinel = &sentinel{unit: u, sentinelConf: &u.volume.sentinel, ranAt: u.now - u.upTo(step), helloAt: u.now + u.upTo(helloPeriod)}
 	u.sentinel.monitor(u.sentinel.named)

@@ -28,7 +28,7 @@ func RunSentinel(ctx context.Context, c *config.Cluster) error {
 	runtime.LockOSThread()
 	// Sentinel resolves its peers at startup, and each unknown name may block it for seconds.
 	poll.Until(3*time.Second, poll.Short, func() bool { return hasHostsEntries(c) })
-	conf, err := writeSentinelConf(c)
+	conf, err := writeSentinelConf(ctx, c)
 	if err != nil {
 		return fmt.Errorf("configure Sentinel: %w", err)
 	}

@@ -1,6 +1,8 @@
 package supervisor
 
 import (
+	"context"
+	"fmt"
 	"log/slog"
 	"net"
 	"os"
@@ -9,20 +11,22 @@ import (
 	"strings"
 
 	"pod-agent/internal/config"
+	"pod-agent/internal/failover/control"
+	"pod-agent/internal/redis/node"
 	"pod-agent/internal/util/errlog"
 	"pod-agent/internal/util/files"
 )
 
 // writeSentinelConf regenerates sentinel.conf. Settings, users and passwords come from the charm; only Sentinel's discovered
 // state comes from the old file. So a damaged file cannot keep Sentinel from starting, or start it without a password.
-func writeSentinelConf(c *config.Cluster) (path string, err error) {
+func writeSentinelConf(ctx context.Context, c *config.Cluster) (path string, err error) {
 	base, err := os.ReadFile(config.SentinelBase)
 	if err != nil {
 		return "", err
 	}
 	before, err := files.ReadIfExists(config.SentinelConf)
 	errlog.Warn(err, "sentinel: its saved state cannot be read; starting without it")
-	text := mergeSentinelConf(c, string(base), before)
+	text := mergeSentinelConf(c, string(base), dropAbandonedPromotion(ctx, c, before))
 	if err = files.WriteAtomic(config.SentinelConf, text); err == nil {
 		return config.SentinelConf, nil
 	}
@@ -30,6 +34,29 @@ func writeSentinelConf(c *config.Cluster) (path string, err error) {
 	errlog.Warn(err, "sentinel: its state cannot be saved on the volume; using a file outside it")
 	path = config.LiveDir + "sentinel.conf"
 	return path, files.WriteAtomic(path, text)
+}
+
+var savedEpoch = regexp.MustCompile(`(?m)^sentinel config-epoch \S+ ([1-9]\d{0,17})\n`)
+
+// dropAbandonedPromotion applies control.AbandonedPromotion to Sentinel's saved state.
+func dropAbandonedPromotion(ctx context.Context, c *config.Cluster, saved string) string {
+	line := func(key, host string) string { return fmt.Sprintf("sentinel %s %s %s ", key, c.MasterName, host) }
+	found := savedEpoch.FindStringSubmatch(saved)
+	if found == nil || !strings.Contains(saved, line("monitor", c.Host)) {
+		return saved
+	}
+	epoch, _ := strconv.Atoi(found[1]) // The pattern admits only numbers.
+	others := config.Without(c.PeersAndLeaving(), c.Host)
+	primary, isAbandoned := control.AbandonedPromotion(c, epoch, node.Survey(ctx, c, c.PeersAndLeaving(), others, nil))
+	if !isAbandoned {
+		return saved
+	}
+	slog.Warn("sentinel: no other Sentinel knows that this unit was promoted; that failover is dropped", "primary", primary)
+	return strings.NewReplacer(
+		found[0], "",
+		line("monitor", c.Host), line("monitor", primary),
+		line("known-replica", primary), line("known-replica", c.Host),
+	).Replace(saved)
 }
 
 // dropRefusedLine looks in Sentinel's output for a configuration line that Sentinel rejected at startup, and removes that line
