@@ -188,8 +188,8 @@ func TestStandbyLetsItsReplicasSyncBeforeItJoinsTheSourceAgain(t *testing.T) {
 
 func TestExecutorsNeedTheLatestEpochAndAvoidTilt(t *testing.T) {
 	inTilt := func(s *topology.Sentinel) { s.IsInTilt = true }
-	sentinels := []topology.Sentinel{reports(a, a, epoch(2), inTilt), reports(b, a, epoch(1)), reports(c, a, epoch(2))}
-	if found := Executors([]string{a, b, c, d}, sentinels); !slices.Equal(found, []string{c, a}) {
+	sentinels := []topology.Sentinel{reports(a, a, epoch(2), inTilt), reports(b, a, epoch(1)), reports(c, a, epoch(2)), reports(d, b, epoch(2))}
+	if found := Executors(a, []string{a, b, c, d}, sentinels); !slices.Equal(found, []string{c, a}) {
 		t.Error(found)
 	}
 }

@@ -59,7 +59,7 @@ func (t *tick) leaveExternalPrimary() {
 		// If no unit is eligible, nothing happens until the charm chooses one.
 		first := slices.IndexFunc(c.Peers, func(host string) bool { return host == c.Host || peers.RedisAt(host).IsEligible() })
 		if r.IsEligible() && first >= 0 && c.Peers[first] == c.Host {
-			t.requestFailover(Executors(c.Peers, peers.Sentinels), "external Redis: the Sentinels have promoted "+named)
+			t.requestFailover(Executors(named, c.Peers, peers.Sentinels), "external Redis: the Sentinels have promoted "+named)
 		}
 	case hasOtherPrimary:
 		t.do(Action{Kind: StepDown, Host: named}.

@@ -110,16 +110,16 @@ func isPartitioned(c *config.Cluster, own topology.Sentinel, limitMS int) bool {
 // FailoverRetry is the time between failover requests: about the duration of a failover.
 const FailoverRetry = 4 * time.Second
 
-// Executors returns those of hosts whose Sentinels may be asked to fail over, best first.
+// Executors returns those of hosts whose Sentinels may be asked to replace primary, best first.
 //
 // A Sentinel needs the latest config epoch: one that has lost its state restarts at epoch 0, and the others would override its
 // failover. A Sentinel in TILT mode comes last, because it accepts the request but delays the failover.
-func Executors(hosts []string, sentinels []topology.Sentinel) []string {
+func Executors(primary string, hosts []string, sentinels []topology.Sentinel) []string {
 	var ready, tilted []string
 	latest := topology.LatestEpoch(sentinels)
 	for _, host := range hosts {
 		switch i := slices.IndexFunc(sentinels, func(s topology.Sentinel) bool { return s.Host == host }); {
-		case i < 0 || sentinels[i].Epoch != latest:
+		case i < 0 || sentinels[i].Epoch != latest || sentinels[i].Advertised != primary:
 		case sentinels[i].IsInTilt:
 			tilted = append(tilted, host)
 		default:
@@ -133,7 +133,7 @@ func Executors(hosts []string, sentinels []topology.Sentinel) []string {
 // other could promote a former primary that lacks writes, because Sentinel assumes priority 100 until it sees that as a replica.
 func executorsToYield(c *config.Cluster, sentinels []topology.Sentinel) []string {
 	isEligible := func(r topology.KnownNode) bool { return r.Priority == config.Eligible && r.IsUp() }
-	return slices.DeleteFunc(Executors(c.Others(c.Host), sentinels), func(host string) bool {
+	return slices.DeleteFunc(Executors(c.Host, c.Others(c.Host), sentinels), func(host string) bool {
 		return !slices.ContainsFunc(sentinels, func(s topology.Sentinel) bool { return s.Host == host && slices.ContainsFunc(s.Replicas, isEligible) })
 	})
 }

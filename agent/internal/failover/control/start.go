@@ -116,7 +116,7 @@ func (t *tick) reasonToYield() string {
 // startWithoutData decides for a unit that the Sentinels name as the primary, but that would erase the data of its replicas.
 func (t *tick) startWithoutData(sentinels []topology.Sentinel, isDown bool) {
 	c, data := t.Cluster, t.Volume.Data
-	switch executors := Executors(c.Others(c.Host), sentinels); {
+	switch executors := Executors(c.Host, c.Others(c.Host), sentinels); {
 	case data == topology.NoData && t.Volume.MayStartEmpty:
 		t.startAsPrimary(StartPrimary, "the first in this application")
 	case data == topology.NoData && !c.Persists() && c.IsSingleUnit() && len(sentinels) == 1:

@@ -134,7 +134,7 @@ func (h *Handover) Run(ctx context.Context) error {
 func (h *Handover) chooseExecutor(targets []string) string {
 	hosts := append(config.Without(h.candidates, h.tried...), targets[len(targets)-1])
 	slices.Reverse(hosts)
-	return control.Executors(hosts, h.sentinels)[0] // The Sentinel of every candidate has the latest epoch.
+	return append(control.Executors(h.source, hosts, h.sentinels), hosts[0])[0] // tryTarget checks the Sentinel again.
 }
 
 func (h *Handover) isInTilt(host string) bool {

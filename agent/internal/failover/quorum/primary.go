@@ -140,6 +140,12 @@ func (k *task) maintainGeneration(ctx context.Context) error {
 	}
 	g, all := own.Vote.Record.Joined, k.attach(ctx, own, nil)
 	votes := all.votes()
+	if votes.Supersede(g) {
+		// Sentinel may have aborted the failover after that election. Once closed, this primary must win another or yield.
+		slog.Warn("quorum: another unit has won a later election", "generation", g.Number)
+		_, err := k.unit.apply(ctx, k.cluster, func(bool) error { return k.unit.close(ctx, k.cluster) })
+		return err
+	}
 	k.report(&Status{Silent: votes.missing(intersect(g.Members, k.existing())), Unadmitted: k.admitBlank(ctx, all, g)})
 
 	// A unit that has voted in a newer election rejects all older generations, so pick a number above any that a unit has seen.

@@ -122,6 +122,11 @@ func (all Votes) AdmitBlank(g Generation, existing []string) bool {
 	return isEnough && all.Latest() == g.Number
 }
 
+// Supersede reports whether a unit has joined a generation after g. That unit never replicates in g again.
+func (all Votes) Supersede(g Generation) bool {
+	return slices.ContainsFunc(all, func(each Vote) bool { return each.Record.Joined.Number > g.Number })
+}
+
 // AllowFirstGeneration reports whether all units have replied and none knows of an earlier election.
 func (all Votes) AllowFirstGeneration(existing []string) bool {
 	return all.Latest() == 0 && len(all.missing(existing)) == 0

@@ -94,7 +94,7 @@ func failOverTo(ctx context.Context, c *config.Cluster, successor string, sentin
 		// election before the other units replicate from it.
 		_ = node.RedisAt(c, host).SetPriority(ctx, config.NotEligible)
 	})
-	executor := node.SentinelAt(c, control.Executors(c.Peers, sentinels)[0])
+	executor := node.SentinelAt(c, control.Executors(c.Host, c.Peers, sentinels)[0])
 	// Wait until Sentinel has refreshed the successor's INFO.
 	err = poll.Retry(config.SentinelWait, poll.Short, func() error {
 		state, err := executor.State(ctx)

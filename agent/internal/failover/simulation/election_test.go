@@ -91,6 +91,10 @@ func (e election) admit(r *redis, g quorum.Generation) {
 func (e election) maintain() {
 	g := e.redis.record.Joined
 	votes := e.attach(g)
+	if votes.Supersede(g) {
+		e.redis.close()
+		return
+	}
 	for _, vote := range votes {
 		if vote.Record.IsBlank() && votes.AdmitBlank(g, e.voters) {
 			e.onRedis(e.at(vote.Host), func(r *redis) { e.admit(r, g) })
@@ -114,7 +118,7 @@ func (e election) maintain() {
 
 func (e election) failOverTo(successor *unit) {
 	c, sentinels := e.cluster, e.survey().Sentinels
-	executors := control.Executors(c.Peers, sentinels)
+	executors := control.Executors(e.host, c.Peers, sentinels)
 	if len(executors) == 0 || !control.IsUndisputed(c, sentinels) || slices.ContainsFunc(sentinels, topology.Sentinel.IsFailingOver) {
 		return
 	}

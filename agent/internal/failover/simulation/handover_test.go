@@ -51,7 +51,7 @@ func (t *task) prepareHandover(source *unit) *handover {
 		return nil
 	}
 	slices.Reverse(h.candidates)
-	h.target, h.executor = t.at(oneOf(t.world, h.candidates...)), t.at(control.Executors(h.candidates, sentinels)[0])
+	h.target, h.executor = t.at(oneOf(t.world, h.candidates...)), t.at(control.Executors(source.host, h.candidates, sentinels)[0])
 	return h
 }
 
