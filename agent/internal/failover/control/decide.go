@@ -7,8 +7,11 @@
 //	primary.go   when a primary gives up its role
 //	replica.go   when a replica may be promoted
 //
-// election.go, standby.go, restore.go and external.go add the rules of one feature each. A planned switchover is not decided
-// here: while the handover lock is held, these rules lower no fence and make no replica eligible.
+// election.go, standby.go, restore.go and external.go add the rules of one feature each.
+//
+// Planned changes are sequences outside this package: a switchover (package handover), a stopping pod (supervisor/shutdown.go),
+// and a primary that yields after a lost election (quorum/wait.go). They hold the handover lock. Meanwhile these rules make no
+// replica eligible, and lower a fence only if the holder is a restore or a stopping replica.
 package control
 
 import (
@@ -69,6 +72,9 @@ func (t *tick) supervise() (isReady bool) {
 		t.endAbandonedPause()
 	case !t.syncEpoch():
 	case r.Loading:
+		if r.IsPrimary() {
+			t.Memory.Reasons = Loading
+		}
 		t.yieldIfSlow()
 	case t.Memory.IsEmpty:
 		t.awaitFirstSync()

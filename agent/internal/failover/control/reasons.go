@@ -20,7 +20,8 @@ const (
 	FailingOver
 	Unconfirmed
 
-	// Redis enforces this one itself, also without a fence.
+	// Redis enforces these itself, also without a fence.
+	Loading
 	TooFewReplicas
 )
 
@@ -44,6 +45,7 @@ var reasons = []struct {
 	{HandingOver, Reason{"handover", "a switchover, a restore or a change of members holds the handover lock"}},
 	{FailingOver, Reason{"failover", "a failover may be replacing this primary"}},
 	{Unconfirmed, Reason{"sentinels", "a majority of the Sentinels has not confirmed this primary yet"}},
+	{Loading, Reason{"loading", "Redis is loading its data"}},
 	{TooFewReplicas, Reason{"replicas", "too few replicas are in sync"}},
 }
 

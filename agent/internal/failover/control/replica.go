@@ -42,21 +42,31 @@ func (t *tick) superviseReplica() (isReady bool) {
 		return false
 	case !c.IsPlanned() || r.Priority == config.Eligible: // An older revision may have set another non-zero priority.
 		return true
-	case hasUsualGuard && !t.Process.IsStopping && !t.missesPings() && t.isCounted():
+	case !hasUsualGuard || t.primary() == nil:
+	case t.reasonToStayIneligible() != "":
+		t.wait("watch: this replica is in sync, but not eligible: " + t.reasonToStayIneligible())
+	default:
+		t.Memory.waitsFor = ""
 		t.do(Action{Kind: SetPriority, Value: config.Eligible}.info("watch: this replica is in sync, and eligible", "primary", r.PrimaryHost))
 	}
 	return false
 }
 
-// isCounted reports whether the primary's min-replicas-to-write counts this replica, and no handover is choosing among the
-// replicas. An uncounted replica could be promoted across a partition while the old primary still accepts writes.
-func (t *tick) isCounted() bool {
+// reasonToStayIneligible returns why a replica that has all data on its volume must not be promoted yet, or "".
+func (t *tick) reasonToStayIneligible() string {
 	primary := t.primary()
-	if primary == nil || !primary.IsPrimary() || primary.IsLocked {
-		return false
+	switch online := primary.OnlineUnits(t.Cluster); {
+	case t.Process.IsStopping:
+		return "its pod is stopping"
+	case t.missesPings() || !primary.IsPrimary() || !slices.Contains(online, t.Cluster.Host):
+		return "the primary does not confirm the link"
+	case primary.IsLocked:
+		return "the handover lock is held"
+	case primary.Guard < min(len(online), t.Cluster.MinReplicas):
+		// It could be promoted across a partition while the old primary still accepts writes.
+		return "the write guard of the primary does not count it yet"
 	}
-	online := primary.OnlineUnits(t.Cluster)
-	return slices.Contains(online, t.Cluster.Host) && primary.Guard >= min(len(online), t.Cluster.MinReplicas)
+	return ""
 }
 
 // reasonToWithdraw returns why an eligible replica must no longer be promoted, or "".

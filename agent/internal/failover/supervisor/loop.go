@@ -29,6 +29,7 @@ type loop struct {
 	redis         *process // nil until Redis has a role
 	process       control.Process
 	isRefused     atomic.Bool // becomes control.Process.IsFailoverRefused
+	isStopping    atomic.Bool // becomes control.Process.IsStopping
 	notifiesCharm bool        // when Redis becomes ready
 	askedAt       time.Time   // when the local Redis was last queried
 	revision      int         // of the limits, as last logged
@@ -89,18 +90,13 @@ func (l *loop) remember(memory control.Memory, isMaster bool) {
 }
 
 // sleep waits for the next tick.
-func (l *loop) sleep(pause time.Duration, stopped <-chan struct{}) {
-	var exited <-chan struct{}
-	if l.redis != nil {
-		exited = l.redis.exited
-	}
+func (l *loop) sleep(pause time.Duration) {
 	if pause >= time.Second {
 		pause = poll.Aligned(pause)
 	}
 	select {
 	case <-time.After(pause):
-	case <-stopped:
-	case <-exited:
+	case <-l.redis.exited:
 	case <-l.replied:
 	case <-l.logged:
 		// Limit the rate, because a script or a module can make Redis log without pause.

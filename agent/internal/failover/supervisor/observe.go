@@ -37,7 +37,7 @@ func (l *loop) observe(ctx context.Context) *control.Snapshot {
 		Quorum:   l.observeQuorum(ctx),
 		Volume:   control.Volume{MayStartEmpty: files.Exists(config.EmptyPrimaryPermit), StandbyEpoch: l.storedEpoch},
 	}
-	s.Process.IsFailoverRefused = l.isRefused.Load()
+	s.Process.IsFailoverRefused, s.Process.IsStopping = l.isRefused.Load(), l.isStopping.Load()
 	if l.redis == nil {
 		l.observeBeforeStart(ctx, s)
 		return s

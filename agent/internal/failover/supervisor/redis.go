@@ -54,22 +54,31 @@ func RunRedis(ctx context.Context, cluster *config.Cluster) error {
 // runUntilExit runs the control loop for one Redis process, from the choice of its role to its exit. The loop keeps running
 // during a graceful shutdown.
 func (l *loop) runUntilExit(ctx context.Context, stopped <-chan struct{}) (isStopped bool) {
-	var shutdown sync.WaitGroup
-	defer shutdown.Wait()
-	for l.redis == nil || l.redis.isRunning() {
-		l.sleep(l.tick(ctx), stopped)
-		select {
-		case <-stopped:
-			if l.redis == nil {
+	for l.redis == nil {
+		if pause := l.tick(ctx); l.redis == nil {
+			select {
+			case <-stopped:
 				return true
+			case <-time.After(pause):
 			}
-			l.process.IsStopping, stopped = true, nil
-			cluster := l.cluster
-			shutdown.Go(func() { shutDown(ctx, cluster, l.redis) })
-		default:
 		}
 	}
-	return l.process.IsStopping
+	// The shutdown must not wait for a tick, because the other services of the pod exit unless they see it begin.
+	var shutdown sync.WaitGroup
+	cluster, redis := l.cluster, l.redis
+	shutdown.Go(func() {
+		select {
+		case <-stopped:
+			l.isStopping.Store(true)
+			shutDown(ctx, cluster, redis)
+		case <-redis.exited:
+		}
+	})
+	for redis.isRunning() {
+		l.sleep(l.tick(ctx))
+	}
+	shutdown.Wait()
+	return l.isStopping.Load()
 }
 
 // noteExit resets the loop after Redis has exited. It returns that process if it had not loaded its data, and the time to wait

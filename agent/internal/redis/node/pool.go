@@ -96,10 +96,10 @@ func (p *pool) put(c *pooledClient) {
 	p.closeIf((*pooledClient).hasExpired)
 }
 
-// discard closes a client whose request has failed. Unless the server has replied, the other connections to it are suspect too.
+// discard closes a client. If the server has not replied to it, or has refused it, the other connections are suspect too.
 func (p *pool) discard(key poolKey, client *redis.Client, err error) {
 	files.CloseQuietly(client)
-	if !IsErrorReply(err) {
+	if err != nil && !IsErrorReply(err) || redis.IsAuthError(err) || redis.IsMaxClientsError(err) {
 		p.closeIf(func(each *pooledClient) bool { return each.key.host == key.host && each.key.port == key.port })
 	}
 }

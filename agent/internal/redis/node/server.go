@@ -16,7 +16,6 @@ import (
 	"github.com/redis/go-redis/v9"
 
 	"pod-agent/internal/config"
-	"pod-agent/internal/util/files"
 )
 
 // Server is a Redis, a Sentinel, or the agent of another pod.
@@ -96,8 +95,9 @@ func (s Server) queryWithin(ctx context.Context, timeout time.Duration, commands
 	key, isPoolable := s.poolKey(timeout)
 	if !isPoolable || slices.ContainsFunc(commands, Command.mayHaveEffect) {
 		client := Connect(s, timeout, s.clientName)
-		defer files.CloseQuietly(client)
-		return send(ctx, s, client, commands)
+		replies, err := send(ctx, s, client, commands)
+		connections.discard(key, client, err)
+		return replies, err
 	}
 	if pooled := connections.take(key); pooled != nil {
 		replies, err := send(ctx, s, pooled.client, commands)
