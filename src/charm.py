@@ -175,8 +175,12 @@ class RedisK8sCharm(ops.CharmBase):
         has_peer_relation = self.model.get_relation(c.PEER_RELATION) is not None
         if has_peer_relation:
             self._reconcile(Stop())
-        if not has_peer_relation or self._is_being_removed():
-            backup_steps.end_before_removal()
+        is_removed = not has_peer_relation or self._is_being_removed()
+        # Without goal-state, a removal looks like a restart of the pod.
+        if is_removed or not (self._hook.state and self._hook.state.units_known):
+            backup_steps.kill_archiver()
+        if is_removed:
+            backup_steps.log_abandoned()
 
     def _is_being_removed(self) -> bool:
         units = self._hook.units

@@ -356,6 +356,7 @@ ONLY_NODE = (
     "All units run on {node}, the only node that the charm can see. If the cluster has more, "
     + _spread
 )
+WHY_LEADER_DEPARTS = "the leader is being removed, and has no access to a store"
 ARCHIVER_STALLED = "Continuous backup is stalled: {reason}"
 BACKUP_GAP = "Continuous backup has a gap before {time}; see list-backups"
 STREAM_UNLIMITED = (

@@ -32,9 +32,13 @@ def _loads_own_backup(state: ClusterState) -> bool:
 
 def problem(state: ClusterState) -> str | None:
     """Return why the application's backup settings are unusable, if they are."""
+    return None if _may_have_left_store(state) else state.backups.problem
+
+
+def _may_have_left_store(state: ClusterState) -> bool:
     # A departing unit leaves the store's relation, although the application keeps it.
-    has_left_store = state.is_leaving and state.backups.problem == messages.NO_STORE
-    return None if has_left_store else state.backups.problem
+    may_be_leaving = state.is_leaving or (not state.units_known and state.backups.archiver.runs)
+    return may_be_leaving and state.backups.problem == messages.NO_STORE
 
 
 def store_awaited(state: ClusterState) -> str | None:
@@ -43,6 +47,9 @@ def store_awaited(state: ClusterState) -> str | None:
 
 def archiver_stalled(state: ClusterState) -> str | None:
     reason = state.backups.archiver.report.problem
+    is_due = state.is_leader and state.config.continuous_backup
+    if is_due and not state.backups.archiver.runs and _may_have_left_store(state):
+        reason = messages.WHY_LEADER_DEPARTS
     return messages.ARCHIVER_STALLED.format(reason=reason) if reason else None
 
 

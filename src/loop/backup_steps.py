@@ -78,14 +78,15 @@ def end_jobs(hook: Hook) -> None:
             logger.debug("The loop repeats %s: %s", step, e)
 
 
-def end_before_removal() -> None:
-    """Kill the archiver and log running jobs as failed, since a removed unit gets no later hook.
-
-    The pod can outlive its unit, and must not archive beside the next leader.
-    """
+def kill_archiver() -> None:
+    """Kill the archiver of a removed unit, whose pod must not archive beside the next leader."""
     _log_archiver()
     if ARCHIVER.signal(signal.SIGKILL):
         logger.info("Continuous backup stopped on this unit")
+
+
+def log_abandoned() -> None:
+    """Log running jobs as failed, since a removed unit gets no later hook."""
     for report in backup_process.reports():
         if report.state is JobState.RUNS:
             ended = report.failed(messages.JOB_UNFINISHED, collect_backups.now_s())

@@ -187,6 +187,7 @@ def _inject_faults(
         _wait_until_archived(cluster, time.monotonic())
         log = b"\n".join(output for _, output in logs.printed()).decode(errors="replace")
         if is_stream_lost(replication_id, log):
+            print("no replica offered the replication stream, so a gap is allowed", flush=True)
             allowed_gaps.append(Span(began, pitr.moment_at(time.monotonic())))
     return failures, allowed_gaps
 

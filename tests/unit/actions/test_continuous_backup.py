@@ -12,7 +12,7 @@ from collections.abc import Iterator
 from types import SimpleNamespace
 
 import pytest
-from ops import testing
+from ops import hookcmds, testing
 
 import constants as c
 import messages
@@ -107,6 +107,28 @@ def test_departing_leader_archives_until_its_stop_hook(juju: Juju, archivers, ha
 
     juju.update_status(0)
     assert len(archivers) == 1
+
+
+def test_archiver_of_departing_leader_runs_until_stop_even_without_goal_state(
+    juju: Juju, archivers, monkeypatch
+):
+    def fail():
+        raise hookcmds.Error(returncode=1, cmd=["goal-state"], stderr="connection lost")
+
+    juju.update_status(0)
+    monkeypatch.setattr(hookcmds, "goal_state", fail)
+    juju.related.clear()
+    juju.update_status(0)
+    assert archivers[0].poll() is None
+    juju.run(0, lambda on, _: on.stop())
+    assert archivers[0].wait(30) < 0
+
+
+def test_departing_leader_without_archiver_or_store_reports_stall(juju: Juju, archivers):
+    juju.dying.add(0)
+    juju.related.clear()
+    assert messages.WHY_LEADER_DEPARTS in juju.update_status(0).app_status.message
+    assert archivers == []
 
 
 def test_departing_leader_starts_archiver_but_no_base_backup(juju: Juju, archivers, monkeypatch):
