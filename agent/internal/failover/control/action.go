@@ -60,6 +60,7 @@ const (
 	CloseClient        Kind = "close a connection"           // with the ID Value
 	Follow             Kind = "replicate from the primary"   // Host
 	StepDown           Kind = "step down"                    // like Follow, and sets replica-priority 0
+	Promote            Kind = "become the primary again"     // REPLICAOF NO ONE
 	UndoReplicaOf      Kind = "undo REPLICAOF"               // and tells the charm; Host is the address that was given
 	JoinSource         Kind = "replicate from the source"    // through the relay
 	LeaveSource        Kind = "disconnect from the source"   // REPLICAOF NO ONE

@@ -162,10 +162,12 @@ func (t *tick) lacksSentinel(peers *topology.Survey) bool {
 	return len(peers.Sentinels) < len(t.Cluster.Peers)+len(t.Cluster.Leaving)
 }
 
-// showsFailover reports whether the Redis servers show a failover: a Sentinel has just fenced this one, or another is promoted.
+// showsFailover reports whether the Redis servers show a failover: a Sentinel has just fenced this one, a handover was
+// interrupted, or another is promoted.
 func (t *tick) showsFailover(peers *topology.Survey) bool {
 	isPromoted := func(other topology.Redis) bool { return other.IsPrimary() && !other.IsFenced() }
-	return t.Redis.Guard == config.FailoverGuard && t.since(t.Memory.ChangedAt) < sdownGrace || slices.ContainsFunc(peers.Redis, isPromoted)
+	isJustFenced := t.Redis.Guard == config.FailoverGuard && t.since(t.Memory.ChangedAt) < sdownGrace
+	return isJustFenced || t.since(t.Memory.primary.abandonedAt) < sdownGrace || slices.ContainsFunc(peers.Redis, isPromoted)
 }
 
 // prepareReplicas reports whether the replicas are ready for the primary to accept writes.

@@ -20,6 +20,7 @@ type primaryMemory struct {
 	predecessor      string    // the host that Redis last replicated from
 	replicatedAt     time.Time // when Redis was last seen as a replica
 	doubtedAt        time.Time // when there was last a reason to fence; older PING replies to Sentinel prove nothing
+	abandonedAt      time.Time // when the pause of an interrupted handover was last seen
 	reached          stopwatch // a majority of the Sentinels gets replies from the fenced primary
 	hasLostReplicas  bool
 	externalReplicas string // as last reported
@@ -63,6 +64,7 @@ func (t *tick) undoHandoverSettings() {
 // endAbandonedPause ends the CLIENT PAUSE of a handover whose agent has died. The fence stays, because the failover may still be
 // running.
 func (t *tick) endAbandonedPause() {
+	t.Memory.primary.abandonedAt = t.now
 	if t.Redis.IsReplica() || t.keepsRole() {
 		t.do(Action{Kind: Resume}.info("watch: no handover is in progress; writes are unpaused"))
 	}
@@ -85,6 +87,31 @@ func (t *tick) keepsRole() bool {
 		t.do(Action{Kind: StepDown, Host: host}.warn("watch: another node is the primary; this Redis replicates from it", "primary", host))
 	}
 	return !isReplaced
+}
+
+// takeRoleBack makes a former primary the primary again, and reports whether it is doing so. Its successor has lost its volume
+// before any other Sentinel knew of the handover, so the two replicate from each other. If the successor has data, the charm
+// promotes that instead.
+func (t *tick) takeRoleBack() bool {
+	c, r := t.Cluster, &t.Redis
+	if r.Link == topology.LinkUp || !r.HasKeys || t.Sentinel.Advertised != c.Host {
+		return false
+	}
+	peers := t.peers()
+	if peers == nil {
+		return r.IsFenced()
+	}
+	other := peers.RedisAt(r.PrimaryHost)
+	isEmpty := !other.HasKeys && !other.Loading && other.ServesStaleData // It has not just skipped loading its AOF.
+	switch {
+	case other.PrimaryHost != c.Host || !isEmpty || !IsUndisputed(c, peers.Sentinels):
+		return false
+	case !r.IsFenced():
+		t.do(Action{Kind: SetGuard, Value: config.StartGuard})
+	default:
+		t.do(Action{Kind: Promote}.warn("watch: the successor has lost its data; this Redis is the primary again", "successor", other.Host))
+	}
+	return true
 }
 
 // AfterSwitch decides for a Redis whose own Sentinel has just replaced it by primary. It runs as Sentinel's script and not in the

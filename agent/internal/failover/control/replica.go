@@ -28,6 +28,8 @@ func (t *tick) superviseReplica() (isReady bool) {
 	if !c.IsUnit(r.PrimaryHost) {
 		t.leaveExternalPrimary()
 		return false
+	} else if t.takeRoleBack() {
+		return false
 	}
 	t.Memory.standby.joinedEpoch = 0
 	t.repointReplica()

@@ -79,8 +79,8 @@ func (t *tick) startWithData(sentinels []topology.Sentinel, isDown bool) {
 	executors, reason := executorsToYield(c, sentinels), t.reasonToYield()
 	yields := reason != "" && t.Volume.Data == topology.AOF && !t.Process.IsFailoverRefused
 	failoverWait := c.Limits.FailoverWait
-	if c.ContinuousBackup {
-		failoverWait += sentinelRetry // The first replica that Sentinel chooses may die.
+	if c.ContinuousBackup && yields && !m.requestedAt.IsZero() {
+		failoverWait += sentinelRetry // The replica that Sentinel chose for that request may have died.
 	}
 	switch {
 	case isDown && isReplaceable && t.since(m.reportedDown.since) <= failoverWait:

@@ -146,6 +146,8 @@ func (r *redis) apply(seen *topology.Redis, a control.Action) {
 		r.closeLinks()
 	case control.CloseClient:
 		r.locks = slices.DeleteFunc(r.locks, func(l *lock) bool { return l.id == a.Value })
+	case control.Promote:
+		r.promote()
 	case control.Follow:
 		r.demote(r.at(a.Host))
 	case control.StepDown:

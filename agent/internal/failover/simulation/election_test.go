@@ -92,6 +92,7 @@ func (e election) maintain() {
 	g := e.redis.record.Joined
 	votes := e.attach(g)
 	if votes.Supersede(g) {
+		e.note("closes its superseded generation")
 		e.redis.close()
 		return
 	}

@@ -99,6 +99,21 @@ func TestHistoriesKeepGuarantees(t *testing.T) {
 	}
 }
 
+// These histories are too rare for the default run.
+func TestRareHistories(t *testing.T) {
+	for seed, what := range map[int]string{
+		110127: "Sentinel drops its promotion",
+		200329: "closes its superseded generation",
+		225469: string(control.Promote),
+	} {
+		if w := simulate(seed); w.violation != "" {
+			t.Errorf("seed %d: %s\n%s", seed, w.violation, w.trace(*traceLines))
+		} else if !slices.ContainsFunc(w.events, func(e event) bool { return e.what == what }) {
+			t.Errorf("seed %d no longer contains %q; choose another", seed, what)
+		}
+	}
+}
+
 func TestSeedDeterminesHistory(t *testing.T) {
 	for seed := range 12 {
 		if simulate(seed).trace(1000) != simulate(seed).trace(1000) {

@@ -136,7 +136,7 @@ func send(ctx context.Context, c *config.Cluster, to node.Redis, seen *topology.
 		return to.StepDown(ctx, a.Host)
 	case control.JoinSource:
 		return to.Do(ctx, node.Command{"REPLICAOF", c.Local, config.RelayPort})
-	case control.LeaveSource:
+	case control.Promote, control.LeaveSource:
 		return to.TakeMasterRole(ctx)
 	case control.ConfirmFence:
 		return to.Do(ctx, node.Command{"PUBLISH", config.FenceChannel, a.Value})
