@@ -7,10 +7,10 @@ import (
 
 // Limits for lost writes, from docs/explanation/guarantees.md. A client writes once in each step.
 const (
-	unreplicated = step
-	untilFenced  = 1600 * ms
-	fewSeconds   = 4 * second
-	anyLoss      = time.Hour
+	unreplicated  = step
+	untilFenced   = 1600 * ms
+	untilReplaced = 4 * second
+	anyLoss       = time.Hour
 )
 
 type fault struct {
@@ -32,8 +32,8 @@ var (
 			u.killRedis()
 			u.startAgent()
 		}},
-		{"Redis stalls", fewSeconds, func(u *unit, d time.Duration) { u.redis.stalledUntil = u.lasting(d) }},
-		{"pod freezes", fewSeconds, func(u *unit, d time.Duration) { u.frozenUntil = u.lasting(d) }},
+		{"Redis stalls", untilReplaced, func(u *unit, d time.Duration) { u.redis.stalledUntil = u.lasting(d) }},
+		{"pod freezes", untilReplaced, func(u *unit, d time.Duration) { u.frozenUntil = u.lasting(d) }},
 		{"volume is full", unreplicated, func(u *unit, d time.Duration) {
 			u.volume.fullUntil = u.lasting(d)
 			u.redis.log()
@@ -49,7 +49,7 @@ var (
 				other.cut(u, d)
 			}
 		}},
-		{"one-way partition", fewSeconds, func(u *unit, d time.Duration) {
+		{"one-way partition", untilReplaced, func(u *unit, d time.Duration) {
 			for _, other := range u.plannedUnits() {
 				if from, to := oneOf(u.world, u, other), oneOf(u.world, u, other); from != to {
 					from.note("cannot send to", to)

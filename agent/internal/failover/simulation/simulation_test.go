@@ -116,7 +116,7 @@ func TestRareHistories(t *testing.T) {
 
 func TestSeedDeterminesHistory(t *testing.T) {
 	for seed := range 12 {
-		if simulate(seed).trace(1000) != simulate(seed).trace(1000) {
+		if first, again := simulate(seed), simulate(seed); first.trace(1000) != again.trace(1000) {
 			t.Errorf("seed %d gives two histories", seed)
 		}
 	}
