@@ -125,7 +125,7 @@ func (t *tick) reasonToStayFenced() Reasons {
 		return Unconfirmed
 	}
 	// After a restore with two units, the other may be down. Its Sentinel cannot run a failover alone.
-	if reason := t.sentinelsObject(peers); reason != 0 && !(isRestoring && len(t.Cluster.Peers) == 2) {
+	if reason := t.checkSentinels(peers); reason != 0 && !(isRestoring && len(t.Cluster.Peers) == 2) {
 		return reason
 	}
 	switch {
@@ -137,9 +137,9 @@ func (t *tick) reasonToStayFenced() Reasons {
 	return 0
 }
 
-// sentinelsObject returns 0 if the Sentinels accept the local Redis as the primary. A majority must have had a reply from it
+// checkSentinels returns 0 if the Sentinels accept the local Redis as the primary. A majority must have had a reply from it
 // since it started or was last in doubt, and no failover may be running or imminent.
-func (t *tick) sentinelsObject(peers *topology.Survey) Reasons {
+func (t *tick) checkSentinels(peers *topology.Survey) Reasons {
 	m := &t.Memory.primary
 	upFor := min(peers.Began.Sub(t.Process.Started), peers.Began.Sub(m.doubtedAt))
 	standing := acceptanceOf(t.Cluster, peers.Sentinels, int(upFor.Milliseconds()))

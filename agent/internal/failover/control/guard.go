@@ -47,7 +47,7 @@ func (t *tick) guardRange(peers *topology.Survey) (least, most int) {
 // GuardRange returns the bounds for the min-replicas-to-write of a primary whose possible replicas are on hosts.
 //
 // least counts the replicas that are eligible, or online and about to become so, unless they are stopping. most also counts
-// every other planned unit that may be eligible. So an absent unit never lowers the guard, and never raises it either, as in a scale-up.
+// every other planned unit that may be eligible. So a unit in an unknown state, as in a scale-up, leaves the guard as it is.
 func GuardRange(c *config.Cluster, hosts, online []string, peers *topology.Survey, witness topology.Sentinel) (least, most int) {
 	for _, host := range hosts {
 		other, found := peers.RedisAt(host), EligibilityOf(host, peers, witness)

@@ -50,7 +50,7 @@ type Upstream struct {
 	IsUnreadable    bool // the local server cannot read its RDB format
 }
 
-// Quorum is this unit's state in the protocol of failover-quorum. It is zero while the option is off.
+// Quorum is this unit's state in the protocol of failover-quorum. It is ignored while the option is off.
 type Quorum struct {
 	IsClosed  bool // the local Redis must win an election before replicas can connect to it
 	IsWaiting bool // it is a primary that could not prove that it has every confirmed write

@@ -76,7 +76,7 @@ func (t *tick) joinSource() {
 	}
 	// Sentinel completes a failover only while the promoted node reports role:master.
 	switch peers := t.peers(); {
-	case peers == nil || t.sentinelsObject(peers) != 0:
+	case peers == nil || t.checkSentinels(peers) != 0:
 	case r.FailedCommands > 0:
 		t.do(Action{Kind: ResetStats})
 	default:

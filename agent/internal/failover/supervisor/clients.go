@@ -106,7 +106,7 @@ func closeRefusedWriters(ctx context.Context, server *process, cluster *config.C
 	refused := 0 // the counter of READONLY errors at the last check
 	for server.isRunning() {
 		began := time.Now()
-		// Ignore an error here: watcher.step logs an unreachable Redis, and the next iteration retries.
+		// Ignore an error here: the control loop logs an unreachable Redis, and the next iteration retries.
 		text, err := client.Info(ctx, "errorstats").Result()
 		pause := poll.Aligned(writersCheckInterval)
 		if now := topology.ParseInfo(text).ReadOnlyErrors; err == nil && now != refused {
