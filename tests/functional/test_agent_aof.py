@@ -269,6 +269,23 @@ def test_disabling_persistence_unfences_primary_with_full_volume(
         wait_until(lambda: not write_error(client), "the primary accepts writes")
 
 
+def test_primary_is_fenced_while_failed_snapshot_stops_writes(real_cluster: RealCluster):
+    primary = real_cluster.primary_node
+    client, snapshot = primary.client(), primary.host_path(f"{c.STORAGE_DIR}/dump.rdb")
+    snapshot.unlink(missing_ok=True)
+    snapshot.mkdir()
+    client.bgsave()
+    wait_until(lambda: client.info()["rdb_last_bgsave_status"] == "err", "the snapshot fails")
+    primary.wait_for_check()
+    assert write_error(client) == ""
+    client.config_set("save", "3600 1")
+    assert write_error(client) == "MISCONF"
+    wait_until(lambda: write_guard(primary) == int(c.START_GUARD), "the write guard is raised")
+    snapshot.rmdir()
+    client.config_set("save", "")
+    wait_until(lambda: not write_error(client), "writes are accepted again")
+
+
 def test_single_unit_accepts_writes_as_soon_as_its_volume_has_space(make_cluster: ClusterFactory):
     node = start_single(make_cluster(1))
     client = node.client()

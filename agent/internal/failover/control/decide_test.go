@@ -89,7 +89,7 @@ func TestFenceIsRaisedWithoutRepliesOfOtherPods(t *testing.T) {
 	silent := []topology.KnownNode{{Host: b, Priority: 1, SilentMS: 1000}, {Host: c, Priority: 1, SilentMS: 1000}}
 	for reason, cause := range map[Reasons]func(*unit){
 		NoQuorum:         func(u *unit) { u.Quorum.IsWaiting = true },
-		VolumeFails:      func(u *unit) { u.Volume.IsFailing = true },
+		VolumeFails:      func(u *unit) { u.Redis.HasDiskError = true },
 		ReadOnly:         func(u *unit) { u.Redis.StandbyEpoch = 1 },
 		Partitioned:      func(u *unit) { u.Sentinel.Replicas, u.Sentinel.Others, u.Sentinel.DownAfterMS = silent, silent, 2000 },
 		ExternalReplicas: func(u *unit) { u.Redis.Replicas = []topology.Replica{{Host: "10.0.0.1", Online: true}} },

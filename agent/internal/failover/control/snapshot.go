@@ -40,7 +40,6 @@ type Volume struct {
 	Data          topology.Data // set only while Redis is not running
 	IsLarge       bool          // likewise; a failover or a full sync is faster than loading the AOF
 	MayStartEmpty bool          // the charm allows this unit to be the primary without data
-	IsFailing     bool          // Redis answers MISCONF
 	StandbyEpoch  config.StandbyEpoch
 }
 

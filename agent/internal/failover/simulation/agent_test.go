@@ -89,7 +89,6 @@ func (t *task) observe(a *agent) *control.Snapshot {
 	}
 	t.poll(replyTimeout, func() bool { return t.redisReply(t.unit) != topology.Stalled })
 	s.Sentinel, s.Redis = a.lastSentinel, t.readRedis(t.unit)
-	s.Volume.IsFailing = t.isFull() && s.Redis.IsMaster()
 	if s.Redis.Reply == topology.Stalled {
 		s.Peers = t.survey()
 	} else if s.Peers != nil && a.memory.IsEmpty {

@@ -166,7 +166,7 @@ func (r *redis) info() topology.Info {
 func (r *redis) state() topology.Redis {
 	s := topology.Redis{
 		Host: r.host, Reply: topology.Replied, Info: r.info(), Guard: r.guard, MaxLag: maxLag, PingSeconds: config.PingSeconds,
-		ServesStaleData: r.servesStaleData, Compresses: true, LogsNotices: true,
+		ServesStaleData: r.servesStaleData, Compresses: true, LogsNotices: true, HasDiskError: r.isFull(),
 		IsStopping: r.agent.process.IsStopping, IsLocked: len(r.locks) > 0, IsHandingOver: r.isHandingOver(),
 	}
 	if s.Priority = r.priority; r.isPaused {

@@ -56,8 +56,6 @@ func (l *loop) observe(ctx context.Context) *control.Snapshot {
 	case r.IsRestoring(c):
 		s.Restore, err = observeRestore(ctx, c, r)
 		l.failures.Record(err, "restore: its state cannot be read")
-	case r.IsMaster():
-		s.Volume.IsFailing = node.HasErrorCode(own.Ping(ctx), "MISCONF")
 	}
 	return s
 }

@@ -66,6 +66,7 @@ type Info struct {
 	ForkPercent      int  // progress of the current child process
 	Changes          int  // key changes since LastSave
 	LastSave         int
+	LastSaveStatus   WriteStatus
 	AOFEnabled       bool
 	AOFRewriting     bool
 	AOFRewriteDue    bool
@@ -158,6 +159,7 @@ func ParseInfo(text string) Info {
 		ForkPercent:      f.number("current_fork_perc"),
 		Changes:          f.number("rdb_changes_since_last_save"),
 		LastSave:         f.number("rdb_last_save_time"),
+		LastSaveStatus:   WriteStatus(f["rdb_last_bgsave_status"]),
 		AOFEnabled:       f.flag("aof_enabled"),
 		AOFRewriting:     f.flag("aof_rewrite_in_progress"),
 		AOFRewriteDue:    f.flag("aof_rewrite_scheduled"),

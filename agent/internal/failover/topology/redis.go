@@ -29,6 +29,7 @@ type Redis struct {
 	ServesStaleData bool
 	Compresses      bool // rdbcompression
 	LogsNotices     bool // loglevel includes changes of role and replication
+	HasDiskError    bool // Redis answers writes and PING with MISCONF
 
 	IsStopping       bool     // the pod is terminating
 	IsLocked         bool     // the handover lock is held

@@ -16,7 +16,7 @@ var redisQueries = []Command{
 	{"INFO", string(DefaultSections)},
 	{
 		"CONFIG", "GET", config.GuardSetting, config.MaxLagSetting, config.PrioritySetting, config.PingSetting,
-		config.StandbyEpochSetting, config.StaleDataSetting, config.CompressionSetting, "loglevel",
+		config.StandbyEpochSetting, config.StaleDataSetting, config.CompressionSetting, "loglevel", "save", "stop-writes-on-bgsave-error",
 	},
 	{"PUBSUB", "NUMSUB", config.StoppingChannel, config.HandoverChannel, config.FenceChannel},
 	{"CLIENT", "LIST", "TYPE", string(Subscribers)},
@@ -56,6 +56,8 @@ func (r Redis) Observe(ctx context.Context) (topology.Redis, error) {
 		IsStopping:      hasSubscriber(replies[2], config.StoppingChannel),
 	}
 	found.Priority = number(config.PrioritySetting) // INFO omits it on a master.
+	needsSave := settings["save"] != "" && settings["stop-writes-on-bgsave-error"] == "yes"
+	found.HasDiskError = found.AOFEnabled && found.LastAOFWrite == topology.WriteFailed || needsSave && found.LastSaveStatus == topology.WriteFailed
 	if err != nil {
 		return topology.Redis{Host: r.Host}, err
 	}
