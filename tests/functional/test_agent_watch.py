@@ -5,8 +5,10 @@
 
 from __future__ import annotations
 
+import contextlib
 import os
 import signal
+import threading
 import time
 from concurrent.futures import ThreadPoolExecutor
 
@@ -21,12 +23,14 @@ from tests.functional.helpers.pod_agent import (
     clear_log,
     delay_next_load,
     fill,
+    handover_lock,
     is_up,
     remove_load_delay,
     start_single,
     wait_for_log,
     write_guard,
 )
+from tests.functional.helpers.proxy import Command, proxy_for
 from tests.functional.helpers.real_cluster import (
     REPLY_TIMEOUT_S,
     TIMEOUT_S,
@@ -214,6 +218,30 @@ def test_settings_left_by_interrupted_handover_are_reverted(real_cluster: RealCl
     wait_until(lambda: write_guard(primary) == 1, "writes are accepted again")
     usual = {c.PING_SETTING: c.PING_S}
     wait_until(lambda: primary.redis.view(usual).settings == usual, "the ping period is restored")
+
+
+def test_fence_is_put_back_if_handover_begins_while_it_is_lowered(real_cluster: RealCluster):
+    primary = real_cluster.primary_node
+    lower, put_back = (f"CONFIG SET min-replicas-to-write {each}" for each in (1, c.START_GUARD))
+    has_begun = threading.Event()
+    with contextlib.ExitStack() as handover:
+
+        def begin_handover(command: Command) -> None:
+            reads_fence = command.words.startswith("CONFIG GET min-replicas-to-write min-replicas")
+            if reads_fence and "replica-priority" not in command.words and not has_begun.is_set():
+                handover.enter_context(handover_lock(primary))
+                primary.redis.set({c.MAX_LAG_SETTING: "0", "min-replicas-to-write": c.START_GUARD})
+                has_begun.set()
+
+        with proxy_for(primary, real_cluster.hosts, begin_handover) as proxy:
+            primary.wait_for_check()
+            primary.redis.set({"min-replicas-to-write": c.START_GUARD})
+            wait_until(lambda: lower in proxy.words(primary.host), "the agent lowers the fence")
+            primary.wait_for_check()
+            assert has_begun.is_set()
+            assert put_back in proxy.words(primary.host)
+            assert write_guard(primary) == int(c.START_GUARD)
+    wait_until(lambda: write_guard(primary) == 1, "writes are accepted again")
 
 
 def test_departing_unit_is_not_promoted_and_min_replicas_to_write_follows_unit_count(

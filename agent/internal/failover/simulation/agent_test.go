@@ -130,7 +130,7 @@ func (r *redis) apply(seen *topology.Redis, a control.Action) {
 	r.note(string(a.Kind), cmp.Or(a.Host, strconv.Itoa(a.Value)))
 	switch a.Kind {
 	case control.SetGuard:
-		r.changeGuard(seen.Guard, a.Value)
+		r.changeGuard(seen, a.Value)
 	case control.SetPriority:
 		r.priority = a.Value
 	case control.WithdrawReplica:

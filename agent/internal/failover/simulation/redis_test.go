@@ -128,8 +128,8 @@ func (r *redis) goodReplicas() (n int) {
 func (r *redis) suspend()  { r.isPaused, r.guard = true, config.StartGuard }
 func (r *redis) withdraw() { r.priority = config.NotEligible }
 
-func (r *redis) changeGuard(seen, guard int) {
-	if r.guard == seen || r.guard < config.StartGuard {
+func (r *redis) changeGuard(seen *topology.Redis, guard int) {
+	if r.guard == seen.Guard && r.isPaused == seen.IsSuspended() || r.guard < config.StartGuard {
 		r.guard = guard
 	}
 }

@@ -54,7 +54,7 @@ func (t *task) withdrawFrom(primary *unit) {
 	if _, most := control.GuardRange(c, others, online, peers, peers.SentinelAt(primary.host)); !seen.IsFenced() && seen.Guard > most {
 		t.onRedis(primary, func(r *redis) {
 			r.locks = append(r.locks, &lock{id: t.newID(), holder: t, pingedAt: t.now, isWithdrawal: true})
-			r.changeGuard(seen.Guard, most)
+			r.changeGuard(seen, most)
 		})
 	}
 }

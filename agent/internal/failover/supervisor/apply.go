@@ -105,7 +105,7 @@ func (l *loop) apply(ctx context.Context, s *control.Snapshot, a control.Action)
 func send(ctx context.Context, c *config.Cluster, to node.Redis, seen *topology.Redis, a control.Action) error {
 	switch a.Kind {
 	case control.SetGuard:
-		return to.ChangeGuard(ctx, seen.Guard, a.Value)
+		return to.ChangeGuard(ctx, seen, a.Value)
 	case control.SetPriority:
 		return to.SetPriority(ctx, a.Value)
 	case control.WithdrawReplica:

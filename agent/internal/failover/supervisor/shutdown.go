@@ -225,5 +225,5 @@ func (s *shutdown) lowerGuard(ctx context.Context, primary node.Redis, staying [
 		return nil
 	}
 	slog.Info("write guard: lowering it, since no more replicas could replace the primary", "primary", primary.Host, "guard", most)
-	return primary.ChangeGuard(ctx, seen.Guard, most)
+	return primary.ChangeGuard(ctx, seen, most)
 }

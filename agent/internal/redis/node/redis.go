@@ -2,6 +2,7 @@ package node
 
 import (
 	"context"
+	"maps"
 	"path/filepath"
 	"slices"
 	"strconv"
@@ -168,19 +169,25 @@ func (r Redis) RaiseGuard(ctx context.Context, minimum int) error {
 	if err != nil || guard >= minimum {
 		return err
 	}
-	return r.ChangeGuard(ctx, guard, minimum)
+	return r.ChangeGuard(ctx, &topology.Redis{Guard: guard}, minimum)
 }
 
-// ChangeGuard sets min-replicas-to-write, which the caller has read as seen. Redis has no conditional CONFIG SET. So ChangeGuard
-// reads the value that it replaces in the same round trip, and puts a fence back if one has been raised meanwhile.
-func (r Redis) ChangeGuard(ctx context.Context, seen, guard int) error {
-	get := Command{"CONFIG", "GET", config.GuardSetting}
+// ChangeGuard sets min-replicas-to-write on a Redis whose state the caller has read as seen. Redis has no conditional CONFIG SET.
+// So ChangeGuard reads the settings in the same round trip, and puts the fence back if it has been raised meanwhile. A fence that
+// is raised over another shows in the setting that changes with it: min-replicas-max-lag in a handover, or the standby epoch.
+func (r Redis) ChangeGuard(ctx context.Context, seen *topology.Redis, guard int) error {
+	get := Command{"CONFIG", "GET", config.GuardSetting, config.MaxLagSetting, config.StandbyEpochSetting}
 	replies, err := r.Query(ctx, get, ConfigSet(config.GuardSetting, guard))
 	if err != nil {
 		return err
 	}
+	isUnchanged := maps.Equal(topology.ParsePairs(replies[0]), map[string]string{
+		config.GuardSetting:        strconv.Itoa(seen.Guard),
+		config.MaxLagSetting:       strconv.Itoa(seen.MaxLag),
+		config.StandbyEpochSetting: strconv.Itoa(int(seen.StandbyEpoch)),
+	})
 	replaced, err := r.parseSetting(get, replies[0], config.GuardSetting)
-	if err != nil || replaced == seen || replaced < config.StartGuard {
+	if err != nil || isUnchanged || replaced < config.StartGuard {
 		return err
 	}
 	return r.SetGuard(ctx, replaced)

@@ -11,7 +11,6 @@ import (
 	"slices"
 	"strings"
 	"syscall"
-	"time"
 
 	"github.com/redis/go-redis/v9"
 
@@ -86,10 +85,7 @@ func IsConnRefused(err error) bool { return errors.Is(err, syscall.ECONNREFUSED)
 // A read-only request reuses an open connection, and is repeated on a new one if the server has closed it, as Redis does in every
 // failover. Any other request gets a new connection, and is sent at most once.
 func (s Server) Query(ctx context.Context, commands ...Command) ([]any, error) {
-	return s.queryWithin(ctx, s.cluster.Limits.ReplyTimeout, commands...)
-}
-
-func (s Server) queryWithin(ctx context.Context, timeout time.Duration, commands ...Command) ([]any, error) {
+	timeout := s.cluster.Limits.ReplyTimeout
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 	key, isPoolable := s.poolKey(timeout)
