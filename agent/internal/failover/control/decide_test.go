@@ -103,6 +103,18 @@ func TestFenceIsRaisedWithoutRepliesOfOtherPods(t *testing.T) {
 	}
 }
 
+func TestStalledLinksAreClosedAgainUntilTheyAreGone(t *testing.T) {
+	u := healthyUnit(t, a)
+	u.Sentinel.DownAfterMS = 2000
+	u.Sentinel.Replicas = []topology.KnownNode{{Host: b, Priority: 1, SilentMS: 1000}, {Host: c, Priority: 1, SilentMS: 1000}}
+	u.expect(CloseReplicaLinks)
+	u.expect()
+	u.Redis.Replicas[0].LagSeconds = 3
+	u.expect(CloseReplicaLinks)
+	u.Redis.Replicas = nil
+	u.expect()
+}
+
 func TestFenceStaysUntilNoReasonIsLeft(t *testing.T) {
 	u := healthyUnit(t, a)
 	replicas := u.Redis.Replicas

@@ -91,9 +91,13 @@ func (t *tick) checkPartition() bool {
 		own.Replicas = withObservedPriorities(own.Replicas)
 	}
 	hasLost := hasLostReplicas(c, own, own.DownAfterMS/2)
-	if hasLost && !m.hasLostReplicas {
+	isStalled := func(link topology.Replica) bool {
+		seen, _ := own.Replica(link.Host)
+		return link.Online && link.LagSeconds > t.Redis.MaxLag && seen.SilentMS >= own.DownAfterMS/2
+	}
+	if hasLost && (!m.hasLostReplicas || slices.ContainsFunc(t.Redis.Replicas, isStalled)) {
 		// After a partition heals, an old connection stays stalled until TCP retransmits. A replica on a stalled connection
-		// receives no writes, but still counts towards min-replicas-to-write.
+		// receives no writes, but still counts towards min-replicas-to-write. A link that is left shows a failed attempt.
 		t.do(Action{Kind: CloseReplicaLinks}.warn("write guard: too many replicas are unresponsive; their links are closed"))
 	}
 	m.hasLostReplicas = hasLost
