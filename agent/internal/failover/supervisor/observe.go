@@ -69,7 +69,10 @@ func (l *loop) observeBeforeStart(ctx context.Context, s *control.Snapshot) {
 	if primary := s.Peers.RedisAt(host); primary.Reply == topology.Replied {
 		s.Upstream.AcceptsReplicas = acceptsReplicas(ctx, c, primary)
 		l.upstreamFormat, s.Upstream.IsUnreadable = l.checkFormat(ctx, primary)
-		s.Peers.Ended = time.Now()
+		s.Peers = l.renew(ctx, c, s.Peers)
+	}
+	if named, isNamed := topology.MajorityPrimary(c.Peers, s.Peers.Sentinels); isNamed && named != host {
+		s.Peers = nil // Upstream describes the former primary.
 	}
 }
 
@@ -133,7 +136,7 @@ func (l *loop) queryOtherPods(ctx context.Context, s *control.Snapshot, d contro
 		l.peers.start(l.replied, func() (reply peersReply) {
 			if reply.survey = l.survey(ctx, c); d.Memory.IsEmpty {
 				reply.upstream.AcceptsReplicas = acceptsReplicas(ctx, c, reply.survey.RedisAt(primary))
-				reply.survey.Ended = time.Now()
+				reply.survey = l.renew(ctx, c, reply.survey)
 			}
 			return reply
 		})
@@ -146,6 +149,14 @@ func (l *loop) queryOtherPods(ctx context.Context, s *control.Snapshot, d contro
 func (l *loop) survey(ctx context.Context, c *config.Cluster) *topology.Survey {
 	hosts := c.PeersAndLeaving()
 	return node.Survey(ctx, c, config.Without(hosts, c.Host), hosts, &l.failures)
+}
+
+// renew repeats a survey whose replies have aged while the agent waited for another request.
+func (l *loop) renew(ctx context.Context, c *config.Cluster, s *topology.Survey) *topology.Survey {
+	if time.Since(s.Ended) > c.Limits.ReplyTimeout/4 {
+		return l.survey(ctx, c)
+	}
+	return s
 }
 
 func acceptsReplicas(ctx context.Context, c *config.Cluster, primary *topology.Redis) bool {
