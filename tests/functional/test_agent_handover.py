@@ -83,6 +83,18 @@ def test_stopping_primary_hands_over_without_losing_writes(real_cluster: RealClu
     assert writer.acknowledged <= real_cluster.keys(new)
 
 
+def test_primary_that_stalls_as_its_pod_stops_still_hands_over(real_cluster: RealCluster):
+    node = real_cluster.primary_node
+    real_cluster.write(node.host, "before")
+    node.freeze("redis")
+    agent = node.stop()
+    wait_until(lambda: "shutdown: Redis does not answer" in node.log("redis"), "a request fails")
+    node.thaw()
+    assert agent.wait(TIMEOUT_S) == 0
+    assert FAILOVER_REQUESTED in node.log("redis")
+    assert "before" in real_cluster.keys(wait_for_new_primary(real_cluster, node.host))
+
+
 def test_slow_handover_loses_no_writes(real_cluster: RealCluster):
     """The agent stalls for longer than down-after while there are two primaries."""
     node = real_cluster.primary_node

@@ -12,6 +12,7 @@ import (
 	"pod-agent/internal/config"
 	"pod-agent/internal/failover/control"
 	"pod-agent/internal/failover/handover"
+	"pod-agent/internal/failover/topology"
 	"pod-agent/internal/redis/node"
 	"pod-agent/internal/util/errlog"
 	"pod-agent/internal/util/poll"
@@ -38,16 +39,16 @@ func shutDown(ctx context.Context, cluster *config.Cluster, server *process) {
 	defer unsubscribe()
 	errlog.Warn(err, "shutdown: the other units may not see that this pod is stopping")
 	s.waitForPeers(ctx)
-	for s.local().IsPrimary(ctx) {
+	for s.info(ctx).IsPrimary() {
 		s.absent = s.findAbsent(ctx)
 		s.handOver(ctx)
-		if !s.local().IsPrimary(ctx) || !s.mayWait(ctx) {
+		if !s.info(ctx).IsPrimary() || !s.mayWait(ctx) {
 			break
 		}
 		// The handover failed, for example because its target is stopping too. Wait for a replica before trying again.
 		s.waitForPeers(ctx)
 	}
-	if !s.local().IsPrimary(ctx) {
+	if !s.info(ctx).IsPrimary() {
 		release := s.withdraw(ctx)
 		defer release()
 	}
@@ -62,13 +63,25 @@ func withdrawalTime(limits config.Limits) time.Duration { return 3*limits.ReplyT
 
 func (s *shutdown) local() node.Redis { return node.LocalRedis(s.cluster) }
 
+// info returns the state of the local Redis, or the zero value if it has none. It waits for a stalled Redis, because a primary
+// that is taken for dead would exit without a handover.
+func (s *shutdown) info(ctx context.Context) (info topology.Info) {
+	poll.Until(s.cluster.Limits.PrimaryShutdownWait-time.Since(s.since), poll.Short, func() bool {
+		var err error
+		info, err = s.local().Info(ctx, node.DefaultSections)
+		s.failures.Record(err, "shutdown: Redis does not answer")
+		return !node.IsStalled(err)
+	})
+	return info
+}
+
 // waitForPeers waits until the other units are in sync and this Redis can safely exit, or until the time limit.
 //
 // A restarted unit may come back with a new IP address during the wait. It is still reachable, because a separate Pebble
 // service, "keep-names", continues to update /etc/hosts.
 func (s *shutdown) waitForPeers(ctx context.Context) {
 	// A unit that is being removed does not wait here, because on removal the charm itself waits for the other units.
-	if !s.cluster.IsPlanned() || !s.local().HasData(ctx) {
+	if !s.cluster.IsPlanned() || s.info(ctx).SyncState() != topology.HasData {
 		return
 	}
 	obstacle := s.checkMayExit(ctx)
@@ -90,7 +103,7 @@ func (s *shutdown) waitForPeers(ctx context.Context) {
 func (s *shutdown) mayWait(ctx context.Context) bool {
 	c := s.cluster
 	limit := c.Limits.ShutdownWait
-	if s.local().IsPrimary(ctx) {
+	if s.info(ctx).IsPrimary() {
 		limit = c.Limits.PrimaryShutdownWait
 	}
 	return s.server.isRunning() && c.IsPlanned() && len(c.Peers) > 1 && time.Since(s.since) < limit && !s.isWaitPointless(ctx)
@@ -131,7 +144,7 @@ func (s *shutdown) checkMayExit(ctx context.Context) error {
 	if c.IsPlanned() && len(missing) > 0 {
 		return fmt.Errorf("not in sync, or unresponsive: %s", strings.Join(missing, ", "))
 	}
-	if len(others) == 0 || !s.local().IsPrimary(ctx) {
+	if len(others) == 0 || !s.info(ctx).IsPrimary() {
 		return nil
 	}
 	_, err := handover.Prepare(ctx, c, c.Host)
@@ -157,7 +170,7 @@ func (s *shutdown) handOver(ctx context.Context) {
 	poll.Until(10*time.Second, 50*time.Millisecond, func() bool {
 		var release func()
 		if release, err = s.local().LockHandover(ctx, config.WithdrawalName); err != nil {
-			return !s.local().IsPrimary(ctx)
+			return !s.info(ctx).IsPrimary()
 		}
 		defer release()
 		var h *handover.Handover
@@ -166,7 +179,7 @@ func (s *shutdown) handOver(ctx context.Context) {
 		}
 		return true
 	})
-	if s.local().IsPrimary(ctx) {
+	if s.info(ctx).IsPrimary() {
 		s.failures.Record(cmp.Or(err, errors.New("it was not demoted")), "handover: this node is still the primary")
 	} else {
 		errlog.Warn(err, "handover: not done by this pod, whose Redis no longer answers as the primary")

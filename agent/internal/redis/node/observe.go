@@ -91,7 +91,7 @@ func replyOf(err error) topology.Reply {
 	switch {
 	case IsConnRefused(err):
 		return topology.Refused
-	case IsTimeout(err) || HasErrorCode(err, "BUSY"):
+	case IsStalled(err):
 		return topology.Stalled
 	}
 	return topology.Failed

@@ -77,6 +77,9 @@ func IsTimeout(err error) bool {
 	return errors.As(err, &request) && os.IsTimeout(request.Err)
 }
 
+// IsStalled reports whether err comes from a server that is blocked, and may answer again.
+func IsStalled(err error) bool { return IsTimeout(err) || HasErrorCode(err, "BUSY") }
+
 // IsConnRefused reports whether err is ECONNREFUSED.
 func IsConnRefused(err error) bool { return errors.Is(err, syscall.ECONNREFUSED) }
 
