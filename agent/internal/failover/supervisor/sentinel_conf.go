@@ -47,8 +47,12 @@ func dropAbandonedPromotion(ctx context.Context, c *config.Cluster, saved string
 	}
 	epoch, _ := strconv.Atoi(found[1]) // The pattern admits only numbers.
 	others := config.Without(c.PeersAndLeaving(), c.Host)
-	primary, isAbandoned := control.AbandonedPromotion(c, epoch, node.Survey(ctx, c, c.PeersAndLeaving(), others, nil))
+	peers := node.Survey(ctx, c, c.PeersAndLeaving(), others, nil)
+	primary, isAbandoned := control.AbandonedPromotion(c, epoch, peers)
 	if !isAbandoned {
+		if len(peers.Sentinels) < len(others) {
+			slog.Info("sentinel: not all Sentinels answer; its saved state still names this unit as the primary", "epoch", epoch)
+		}
 		return saved
 	}
 	slog.Warn("sentinel: no other Sentinel knows that this unit was promoted; that failover is dropped", "primary", primary)
