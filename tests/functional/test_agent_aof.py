@@ -224,6 +224,28 @@ def test_writes_are_refused_if_aof_cannot_be_written(make_cluster: ClusterFactor
         wait_until(lambda: FSYNC_FAILED in node.log("redis"), "the agent reports the failure")
 
 
+@pytest.mark.parametrize("agent", [False, True], ids=["redis", "agent"])
+def test_aof_is_rewritten_after_failed_fsync(make_cluster: ClusterFactory, agent: bool):
+    node = start_single(make_cluster(1))
+    client = node.client()
+
+    def write_and_fail() -> bool:
+        write_error(client)
+        return FSYNC_FAILED in node.log("redis")
+
+    with faulty_fsync(node, "error=EIO", agent=agent):
+        wait_until(write_and_fail, "the agent reports the failure")
+        wait_until(lambda: fsync_policy(client) == "everysec", "Redis fsyncs by itself")
+    wait_until(lambda: "has every write again" in node.log("redis"), "the file is rewritten")
+    wait_until(lambda: fsync_policy(client) == "no", "the agent fsyncs again")
+    assert client.info("persistence")["aof_rewrites"] > 0
+    wait_until(lambda: not write_error(client), "writes are accepted again")
+    count = client.incr("count")
+    node.kill("redis")
+    node.start_redis()
+    wait_until(lambda: client.get("count") == str(count), "Redis loads every write")
+
+
 def test_primary_stays_fenced_after_full_volume_until_sentinels_see_it_up(
     real_cluster: RealCluster,
 ):

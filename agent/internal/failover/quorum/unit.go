@@ -107,6 +107,14 @@ func (u *Unit) NoteFailedFsync() {
 	u.syncStoredRecord()
 }
 
+// NoteRepairedAOF undoes NoteFailedFsync, after Redis has rewritten the AOF and has its usual appendfsync again.
+func (u *Unit) NoteRepairedAOF() {
+	u.lock.Lock()
+	defer u.lock.Unlock()
+	u.redis.hasFailedFsync = false
+	u.syncStoredRecord()
+}
+
 // Forget deletes this unit's saved election state, as if the volume were lost. Redis must not be running.
 func (u *Unit) Forget() error {
 	u.lock.Lock()

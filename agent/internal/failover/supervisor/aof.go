@@ -3,6 +3,7 @@ package supervisor
 import (
 	"context"
 	"errors"
+	"log/slog"
 	"time"
 
 	"pod-agent/internal/config"
@@ -25,6 +26,7 @@ import (
 func maintainAOF(ctx context.Context, server *process, voter *quorum.Unit) {
 	var failures errlog.Log
 	var schedule fsyncSchedule
+	var repair aofRepair
 	hasFailed := false // an fsync failed, and Redis is not yet set to fsync by itself
 	for server.isRunning() {
 		time.Sleep(time.Second)
@@ -39,10 +41,7 @@ func maintainAOF(ctx context.Context, server *process, voter *quorum.Unit) {
 			continue
 		}
 		failures.Record(enableAOF(ctx, own), "sync: the append-only file cannot be turned on")
-		if cluster.Persistence == config.Durable {
-			continue // Redis fsyncs every write itself.
-		}
-		if !hasFailed {
+		if !hasFailed && cluster.Persistence != config.Durable { // With "durable", Redis fsyncs every write itself.
 			err := volume.FlushAOF()
 			if err == nil {
 				err = repeatFsync(ctx, server, cluster, &schedule, &failures)
@@ -52,11 +51,19 @@ func maintainAOF(ctx context.Context, server *process, voter *quorum.Unit) {
 		}
 		if hasFailed {
 			voter.NoteFailedFsync()
+			repair.noteFailure()
 			// A failed fsync may have lost data. Redis refuses writes when its own fsync fails, but cannot see a failure of the
 			// pod agent's fsync. So let Redis run the fsyncs from now on.
-			err := own.Set(ctx, node.FsyncSetting, "everysec")
+			if cluster.Persistence != config.Durable {
+				err = own.Set(ctx, node.FsyncSetting, "everysec")
+			}
 			failures.Record(err, "sync: Redis cannot be told to fsync")
 			hasFailed = err != nil
+		} else if repair.advance(ctx, own, &failures) {
+			if hasFailed = resetFsyncPolicy(ctx, server, cluster, &failures) != nil; !hasFailed && server.isRunning() {
+				voter.NoteRepairedAOF()
+				slog.Info("sync: the append-only file is rewritten, and has every write again")
+			}
 		}
 	}
 }
@@ -139,7 +146,7 @@ func fsyncPolicy(cluster *config.Cluster) string {
 }
 
 // disableAOF turns appendonly off once Redis has loaded or synced its data. It first marks the files on the volume as outdated,
-// because they will miss all later writes.
+// because they will miss all later writes. Then it deletes them, so that a full volume has room for a new AOF.
 func disableAOF(ctx context.Context, own node.Redis) error {
 	if files.Exists(config.OutdatedMarker) || !own.HasData(ctx) {
 		return nil
@@ -151,6 +158,7 @@ func disableAOF(ctx context.Context, own node.Redis) error {
 		files.Discard(config.OutdatedMarker)
 		return err
 	}
+	volume.RemoveOutdatedFiles()
 	return nil
 }
 

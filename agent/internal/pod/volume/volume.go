@@ -125,11 +125,15 @@ func aofPart(kind partKind) string {
 	return part
 }
 
+// RemoveOutdatedFiles removes the AOF and RDB files. Call it only after MarkOutdated.
+func RemoveOutdatedFiles() { files.Discard(aofDir, legacyAOF, config.Snapshot) }
+
 // RemoveStaleFiles removes the AOF and RDB files if MarkOutdated was called, so that Redis does not load old data. It also removes
 // the temp-* files left by a killed Redis, each of which can be as large as the dataset.
 func RemoveStaleFiles() {
 	if files.Exists(config.OutdatedMarker) {
-		files.Discard(aofDir, legacyAOF, config.Snapshot, config.OutdatedMarker)
+		RemoveOutdatedFiles()
+		files.Discard(config.OutdatedMarker)
 	}
 	files.Discard(globAOFDir("temp-*")...)
 	left, _ := filepath.Glob(config.DataDir + "temp-*") // Only a malformed pattern is an error.
