@@ -244,8 +244,11 @@ OUTDATED = f"{STORAGE_DIR}/outdated"
 """Marker file: the data files on the volume predate the last full sync."""
 SOURCE_REPORT = f"{STORAGE_DIR}/source.json"
 """The pod agent's report on replication from an external Redis (``standby.Report``)."""
+FREE_SHARE = 16
+"""A volume counts as full when less than one part in this many is free."""
 MIN_FREE_BYTES = 1 << 20
-"""A volume counts as full when its free space falls below this size."""
+MAX_FREE_BYTES = 32 << 20
+"""The limits of that part."""
 
 SECRET_LABEL = "credentials"
 OPERATOR_SECRET_KEY = "operator-password"

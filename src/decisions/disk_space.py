@@ -14,8 +14,11 @@ rewrite needs room for a third copy."""
 
 
 def full(state: ClusterState) -> str | None:
-    free = state.volume.free_bytes
-    return messages.VOLUME_FULL if free is not None and free < c.MIN_FREE_BYTES else None
+    """Report a volume that is too full for the pod agent to let its Redis accept writes."""
+    free, size = state.volume.free_bytes, state.volume.size_bytes or 0
+    share = min(size // c.FREE_SHARE, c.MAX_FREE_BYTES) if state.config.persists else 0
+    is_full = free is not None and free < max(share, c.MIN_FREE_BYTES)
+    return messages.VOLUME_FULL if is_full else None
 
 
 def rewrite_bytes(redis: RedisView) -> int:

@@ -197,8 +197,12 @@ def test_confirmed_write_survives_restart_of_primary_with_full_volume():
             interval_s=0.2,
         )
         cluster.restore(3)
+        # The volume fills up between two ticks of the agent, and has no reserve.
+        model.freeze(primary, "redis", "run-redis")
+        model.exec(primary, "redis", ["rm", "/var/lib/redis/reserve"])
         model.fill_disk(primary, "database")
         written = cluster.ask(primary, "redis", f"SET job {value}", "WAIT 1 0")
+        model.thaw(primary, "redis", "run-redis")
         assert written[0] == "OK" and int(written[1]) >= 1
         wait_until(
             lambda: model.exec(primary, "redis", record).returncode,
@@ -217,19 +221,50 @@ def test_confirmed_write_survives_restart_of_primary_with_full_volume():
 
 
 @pytest.mark.long
+@pytest.mark.parametrize("persistence", ["fast", "durable"])
+def test_application_resumes_after_its_full_volumes_grow_with_a_restart(
+    tmp_path: Path, persistence: str
+):
+    cluster = Cluster("full", tmp_path, {**CONFIG, "persistence": persistence}, storage_mb=64)
+    model = cluster.model
+    try:
+        cluster.form(3)
+        quorum.wait_until_in_effect(cluster)
+        writes = [f"SET {key} 1" for key in quorum.KEYS]
+        assert int(cluster.ask(cluster.primary(), "redis", *writes, "WAIT 1 0")[-1]) >= 1
+        for unit in cluster.units():
+            model.fill_disk(unit, "database")
+        for unit in cluster.units():
+            cluster.wait_for_status(unit, "blocked", "The volume is full")
+        cluster.until(lambda: [] if cluster.not_served() else ["writes are accepted"])
+        assert cluster.ask(cluster.primary(), "redis", f"GET {quorum.KEYS[0]}") == ["1"]
+        for unit in cluster.units():
+            model.freeze(unit, "redis")
+        for unit in cluster.units():
+            model.free_disk(unit, "database")
+            model.kill_pod(unit)
+        cluster.settle()
+        assert quorum.count_keys(cluster) == ALL_KEYS_ON_ALL_UNITS
+    finally:
+        cluster.destroy()
+
+
+@pytest.mark.long
 def test_failed_fsync_makes_primary_volume_count_as_lost(dedicated: Cluster):
     primary, replicas = dedicated.primary(), dedicated.replicas()
     # The pod agent fsyncs every *.incr.aof file, and fsync fails on /dev/null.
     link = "/var/lib/redis/appendonlydir/null.incr.aof"
-    dedicated.model.exec(primary, "redis", ["ln", "-s", "/dev/null", link])
-    record = ["test", "-e", quorum.RECORD]
-    wait_until(
-        lambda: dedicated.model.exec(primary, "redis", record).returncode,
-        "the record is removed",
-        WAIT_S,
-        interval_s=0.2,
-    )
-    dedicated.model.exec(primary, "redis", ["rm", link])
+    fail, heal = ["ln", "-s", "/dev/null", link], ["rm", link]
+
+    def has_record() -> bool:
+        return not dedicated.model.exec(primary, "redis", ["test", "-e", quorum.RECORD]).returncode
+
+    # The record returns once the append-only file is rewritten.
+    for command, is_stored in ((fail, False), (heal, True), (fail, False)):
+        dedicated.model.exec(primary, "redis", command)
+        wait_until(
+            lambda wanted=is_stored: has_record() == wanted, "the record", WAIT_S, interval_s=0.2
+        )
     logs = LogMarks(dedicated.model)
     wait_until(
         lambda: any((b"counts as a lost volume" in text for _, text in logs.printed())),
@@ -245,6 +280,7 @@ def test_failed_fsync_makes_primary_volume_count_as_lost(dedicated: Cluster):
         dedicated.model.freeze(unit, "redis", "run-redis")
     with dedicated.restarting("redis", primary):
         assert dedicated.model.kill_process(primary, "redis", wire.SERVER)
+        dedicated.model.exec(primary, "redis", heal)
 
     def not_fenced() -> list[str]:
         output = dedicated.ask(primary, "redis", "CONFIG GET masteruser")

@@ -73,7 +73,17 @@ const (
 	QuorumRecord = DataDir + "quorum.json"
 	// SourceReport holds the status of replication from the source, for the charm and the exporter.
 	SourceReport = DataDir + "source.json"
+	// ReserveFile holds no data. It occupies space that the agent frees when the volume has run out.
+	ReserveFile = DataDir + "reserve"
 )
+
+// The free space that a volume needs is a share of its size, within two limits.
+const MinFreeBytes, MaxFreeBytes, FreeShare = 1 << 20, 32 << 20, 16
+
+// FullBelow returns the free space below which a volume counts as full.
+func FullBelow(sizeBytes int64) int64 {
+	return min(max(sizeBytes/FreeShare, MinFreeBytes), MaxFreeBytes)
+}
 
 // Values of replica-priority. Sentinel promotes the replica with the lowest non-zero value, so it prefers units to external
 // replicas, which default to 100.

@@ -21,6 +21,16 @@ def state(free: int, **redis) -> ClusterState:
 
 
 @pytest.mark.parametrize(
+    ("size", "persistence", "needed"),
+    [(8, "fast", 1), (64, "fast", 4), (1024, "durable", 32), (1024, "none", 1)],
+)
+def test_volume_is_full_when_the_agent_refuses_writes(size: int, persistence: str, needed: int):
+    rest = replace(at_rest(), config=Config(persistence=persistence))
+    assert not disk_space.full(rest.with_volume(size_bytes=size * MIB, free_bytes=needed * MIB))
+    assert disk_space.full(rest.with_volume(size_bytes=size * MIB, free_bytes=needed * MIB - 1))
+
+
+@pytest.mark.parametrize(
     ("data", "file", "warns"),
     [
         (300, 300, False),

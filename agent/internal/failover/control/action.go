@@ -71,6 +71,7 @@ const (
 // Requests to other pods. They run in the background, and none of them lowers a fence.
 const (
 	RequestFailover Kind = "request a failover"            // from the Sentinels of Hosts, until one accepts
+	HandOver        Kind = "hand over to a replica"        // package handover; it puts the fence back as it was
 	WithdrawReplica Kind = "make a replica ineligible"     // Host
 	SendEpoch       Kind = "send the term to a replica"    // Value to Host
 	ResumePrimary   Kind = "unpause writes on the primary" // Host
@@ -85,6 +86,8 @@ const (
 	StoreEpoch       Kind = "store the term"                        // Value
 	Quarantine       Kind = "set aside data that Redis cannot load" // before a full sync from Host
 	ReportUnreadable Kind = "report data of an unsupported format"  // on Host or, if that is empty, on the volume
+	CreateReserve    Kind = "reserve space on the volume"           // Value bytes
+	ReleaseReserve   Kind = "release the reserve"
 	DiscardPermit    Kind = "remove the permission to start as empty"
 	ReportReady      Kind = "report that Redis is ready"
 	NotifyCharm      Kind = "notify the charm"

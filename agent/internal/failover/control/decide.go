@@ -6,6 +6,7 @@
 //	guard.go     how many replicas a primary needs otherwise
 //	primary.go   when a primary gives up its role
 //	replica.go   when a replica may be promoted
+//	volume.go    what a full or failing volume changes in these
 //
 // election.go, standby.go, restore.go and external.go add the rules of one feature each.
 //
@@ -40,6 +41,7 @@ type tick struct {
 func Decide(s *Snapshot, m Memory, now time.Time) Decision {
 	t := tick{s, Decision{Memory: m, Pause: cmp.Or(s.Cluster.Limits.CheckInterval, waiting)}, now}
 	t.Memory.StandbyEpoch = max(m.StandbyEpoch, s.Cluster.StandbyEpoch, s.Volume.StandbyEpoch)
+	t.watchVolume()
 	switch {
 	case s.Process.Started.IsZero():
 		t.start()

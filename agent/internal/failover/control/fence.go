@@ -49,8 +49,8 @@ func (t *tick) fence() {
 	if reasons&TooFewReplicas != 0 && len(r.ExternalReplicas(t.Cluster)) > 0 {
 		reasons |= ExternalReplicas
 	}
-	if t.Redis.HasDiskError {
-		reasons |= VolumeFails // Redis refuses writes even if it is not fenced.
+	if t.Redis.HasDiskError || t.lacksVolume() {
+		reasons |= VolumeFails // It also applies to a standby, and to a single unit that answers MISCONF.
 	}
 	t.Memory.Reasons = reasons
 }
@@ -64,7 +64,7 @@ func (t *tick) reasonsToFence() (found Reasons) {
 		found |= NoQuorum
 	}
 	// Sentinel treats MISCONF as no reply. The volume may recover during the failover, and later writes would be lost.
-	if t.Redis.HasDiskError && !t.Cluster.IsSingleUnit() {
+	if t.lacksVolume() || t.Redis.HasDiskError && !t.Cluster.IsSingleUnit() {
 		found |= VolumeFails
 	}
 	if t.checkPartition() {

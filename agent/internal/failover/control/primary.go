@@ -43,7 +43,12 @@ func (t *tick) supervisePrimary() (isReady bool) {
 	isReady = m.StandbyEpoch.IsReadOnly() || !r.IsFenced() && t.isPersisted()
 	if r.IsLocked {
 		t.again(soon)
-	} else if isInCharge && isReady {
+		return isReady
+	}
+	if isInCharge && r.IsFenced() {
+		t.handOverIfVolumeLacks()
+	}
+	if isInCharge && isReady {
 		t.undoHandoverSettings()
 		t.reportExternalReplicas()
 		t.joinSource()

@@ -37,7 +37,7 @@ var reasons = []struct {
 }{
 	{ReadOnly, Reason{"read-only", "the application is a standby, or was fenced for the promotion of a standby"}},
 	{NoQuorum, Reason{"quorum", "too few units have confirmed that this primary has every confirmed write"}},
-	{VolumeFails, Reason{"volume", "Redis cannot write to its volume"}},
+	{VolumeFails, Reason{"volume", "the volume is full, or Redis cannot write to it"}},
 	{Partitioned, Reason{"partition", "most other units do not answer, and may be replacing this primary"}},
 	{ExternalReplicas, Reason{"external-replicas", "too few units are in sync, and external replicas do not count"}},
 	{Restoring, Reason{"restore", "a backup is being restored"}},

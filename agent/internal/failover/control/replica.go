@@ -28,7 +28,7 @@ func (t *tick) superviseReplica() (isReady bool) {
 	if !c.IsUnit(r.PrimaryHost) {
 		t.leaveExternalPrimary()
 		return false
-	} else if t.takeRoleBack() {
+	} else if t.takeRoleBack() || t.stopIfVolumeFails() {
 		return false
 	}
 	t.Memory.standby.joinedEpoch = 0
@@ -60,6 +60,8 @@ func (t *tick) reasonToStayIneligible() string {
 	switch online := primary.OnlineUnits(t.Cluster); {
 	case t.Process.IsStopping:
 		return "its pod is stopping"
+	case t.lacksVolume() || t.Redis.HasDiskError:
+		return "its volume is full or failing"
 	case t.missesPings() || !primary.IsPrimary() || !slices.Contains(online, t.Cluster.Host):
 		return "the primary does not confirm the link"
 	case primary.IsLocked:
@@ -82,6 +84,9 @@ func (t *tick) reasonToWithdraw() string {
 		return ""
 	case r.Link == topology.LinkUp && !t.Cluster.IsPlanned():
 		return "its unit is being removed"
+	case r.Link == topology.LinkUp && (t.lacksVolume() || r.HasDiskError):
+		// Without a link it may have been made eligible as the only unit that has the data.
+		return "its volume is full or failing"
 	case t.missesPings() && t.isLeftBehind():
 		// Sentinel would promote it with stale data if the primary and the other replica failed.
 		return "it gets no data, and another replica does"

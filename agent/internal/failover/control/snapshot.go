@@ -41,6 +41,14 @@ type Volume struct {
 	IsLarge       bool          // likewise; a failover or a full sync is faster than loading the AOF
 	MayStartEmpty bool          // the charm allows this unit to be the primary without data
 	StandbyEpoch  config.StandbyEpoch
+	ErrorAt       time.Time // when Redis last logged a failed write
+	Space
+}
+
+// Space is the room on the volume. It is zero while unknown.
+type Space struct {
+	SizeBytes, FreeBytes int64
+	HasReserve           bool // config.ReserveFile exists
 }
 
 // Upstream describes the primary that the local Redis would sync from.
@@ -87,7 +95,7 @@ type Memory struct {
 	aof          topology.AOFProgress
 	isSlow       bool      // the previous process was replaced because it loaded slowly
 	waitsFor     string    // the last message of tick.wait
-	requestedAt  time.Time // of the last RequestFailover
+	requestedAt  time.Time // of the last RequestFailover or HandOver
 	electedAt    time.Time // of the last election task
 	reportedDown stopwatch // Redis is not running, and a Sentinel reports it down as the primary
 	unsure       stopwatch // Redis is not running, and a silent Sentinel may have promoted it
@@ -95,10 +103,14 @@ type Memory struct {
 	replica      replicaMemory
 	standby      standbyMemory
 	restore      restoreMemory
+	volume       volumeMemory
 }
 
 // AfterExit returns the memory with which the agent starts Redis again.
-func (m Memory) AfterExit() Memory { return Memory{StandbyEpoch: m.StandbyEpoch, isSlow: m.isSlow} }
+func (m Memory) AfterExit(hasFailedToWrite bool) Memory {
+	m.volume.hasJustFailed = m.volume.hasJustFailed || hasFailedToWrite
+	return Memory{StandbyEpoch: m.StandbyEpoch, isSlow: m.isSlow, volume: m.volume}
+}
 
 // localState is the part of the local Redis that other pods change in a failover or a handover.
 type localState struct {

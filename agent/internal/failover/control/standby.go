@@ -71,7 +71,7 @@ func (t *tick) joinSource() {
 	r, m, epoch := &t.Redis, &t.Memory.standby, t.Memory.StandbyEpoch
 	// A replicated command that has failed would probably fail again. A new epoch or a restart allows another attempt.
 	mustWait := m.joinedEpoch == epoch && (r.FailedCommands > 0 || t.since(m.leftAt) < rejoinDelay)
-	if r.ReplicatesSource || !t.Cluster.IsStandbyIn(epoch) || !t.Standby.IsAdmitted || mustWait {
+	if r.ReplicatesSource || !t.Cluster.IsStandbyIn(epoch) || !t.Standby.IsAdmitted || mustWait || t.lacksVolume() {
 		return
 	}
 	// Sentinel completes a failover only while the promoted node reports role:master.
@@ -102,6 +102,8 @@ func (t *tick) superviseSourceLink() {
 	case r.FailedCommands > 0:
 		// The data differs from the source's. Leaving changes the replication ID, so the next connection needs a full sync.
 		t.leaveSource("a replicated command has failed")
+	case r.Link == topology.LinkUp && !r.AOFRewriting && t.lacksVolume():
+		t.leaveSource("the volume is full") // A fence does not stop replicated writes.
 	case isDown && t.Standby.HasDiverged:
 		t.leaveSource("it may lack writes that this application has")
 	case downFor > c.Limits.LinkDownTimeout:

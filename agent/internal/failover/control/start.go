@@ -91,7 +91,7 @@ func (t *tick) startWithData(sentinels []topology.Sentinel, isDown bool) {
 		t.requestFailover(executors, "guarded start: the Sentinels name this node, "+reason)
 	case yields && t.since(m.requestedAt) < FailoverRetry:
 		t.waitToStart("a replica is about to replace this node")
-	case t.Volume.Data == topology.AOF && c.IsSingleUnit():
+	case t.Volume.Data == topology.AOF && c.IsSingleUnit() && !t.lacksVolume():
 		t.startAsPrimary(StartPrimary, "named by a majority, with its data")
 	default:
 		// Sentinel may have seen Redis down, and may still fail over. With only a snapshot, new writes would not be persisted yet.
@@ -102,6 +102,8 @@ func (t *tick) startWithData(sentinels []topology.Sentinel, isDown bool) {
 // reasonToYield returns why a failover is better than restarting as the primary, or "".
 func (t *tick) reasonToYield() string {
 	switch {
+	case t.lacksVolume():
+		return "whose volume is full or failing"
 	case t.Process.HasCrashed:
 		return "whose Redis exited before it was ready"
 	case t.Volume.IsLarge || t.Memory.isSlow:
@@ -146,6 +148,8 @@ func (t *tick) startAsReplica(host string, peers *topology.Survey) {
 		t.waitToStart("Redis cannot load the data of this node, and the primary does not answer as a primary")
 	case isUnloadable:
 		t.do(Action{Kind: Quarantine, Host: host})
+	case upstream.AcceptsReplicas && (t.isVolumeExhausted() || t.awaitsVolumeRetry()):
+		t.waitToStart("a full sync would fail, because the volume is full or failing")
 	case (t.Volume.IsLarge || t.Memory.isSlow || t.Process.HasCrashed) &&
 		upstream.AcceptsReplicas && peers.RedisAt(host).SyncState() == topology.HasData:
 		// An AOF stores no replication offset, so a full sync is needed anyway. The AOF stays until the new data is persisted.
@@ -162,7 +166,7 @@ func (t *tick) startAsPrimary(kind Kind, reason string) {
 
 // launch emits an action that starts Redis, and resets the memory for the new process.
 func (t *tick) launch(a Action) {
-	t.Memory = Memory{StandbyEpoch: t.Memory.StandbyEpoch, IsEmpty: a.Kind == StartEmptyReplica}
+	t.Memory = Memory{StandbyEpoch: t.Memory.StandbyEpoch, IsEmpty: a.Kind == StartEmptyReplica, volume: t.Memory.volume}
 	a.Value = int(t.Memory.StandbyEpoch)
 	t.emit(a)
 }

@@ -18,6 +18,8 @@ type agent struct {
 	election       *task
 	tickAt         instant
 	snapshot       control.Snapshot
+
+	hasFailedToWrite bool // Redis has exited for that reason
 }
 
 func (u *unit) startAgent() {
@@ -40,7 +42,8 @@ func (a *agent) hasReply() bool {
 
 func (t *task) tick(a *agent) {
 	if t.redis == nil && !a.process.Started.IsZero() {
-		a.process, a.memory = control.Process{HasCrashed: !a.memory.HasLoaded, IsStopping: a.process.IsStopping}, a.memory.AfterExit()
+		a.process = control.Process{HasCrashed: !a.memory.HasLoaded, IsStopping: a.process.IsStopping}
+		a.memory, a.hasFailedToWrite = a.memory.AfterExit(a.hasFailedToWrite), false
 	}
 	if t.redis == nil && a.process.IsStopping {
 		return
@@ -68,6 +71,7 @@ func (t *task) tick(a *agent) {
 func (t *task) observe(a *agent) *control.Snapshot {
 	s := &a.snapshot
 	*s = control.Snapshot{Cluster: t.cluster, Process: a.process, Quorum: t.observeQuorum()}
+	s.Volume.Space = t.space()
 	if a.peers.poll() {
 		s.Peers, a.peers = a.peers.result, nil
 	}
@@ -116,6 +120,9 @@ func (t *task) applyAll(seen *topology.Redis, actions []control.Action) {
 			return
 		case control.RequestFailover:
 			t.spawn(func(t *task) { t.requestFailover(a.Hosts) })
+		case control.HandOver:
+			t.note(string(a.Kind))
+			t.spawn(func(t *task) { t.handOver(t.unit) })
 		case control.WithdrawReplica, control.ResumePrimary:
 			t.spawn(func(t *task) { t.onRedis(t.at(a.Host), func(r *redis) { r.apply(nil, a) }) })
 		case control.Bootstrap, control.Campaign, control.Maintain, control.JoinUnchecked:

@@ -34,7 +34,7 @@ var (
 		}},
 		{"Redis stalls", untilReplaced, func(u *unit, d time.Duration) { u.redis.stalledUntil = u.lasting(d) }},
 		{"pod freezes", untilReplaced, func(u *unit, d time.Duration) { u.frozenUntil = u.lasting(d) }},
-		{"volume is full", unreplicated, func(u *unit, d time.Duration) {
+		{"volume fails", unreplicated, func(u *unit, d time.Duration) {
 			u.volume.fullUntil = u.lasting(d)
 			u.redis.log()
 		}},
@@ -105,15 +105,18 @@ func (w *world) changeAsPlanned() {
 }
 
 // A profile is a kind of history. The fewer faults it has, the more is guaranteed.
-var profiles = []struct {
+type profile struct {
 	name string
 	run  func(*world)
-}{
+}
+
+var profiles = []profile{
 	{"planned", plannedChanges},
 	{"single", singleFault},
 	{"interrupted", interruptedHandover},
 	{"silent-leader", silentLeader},
 	{"overlapping", overlappingFaults},
+	{"full-volumes", fullVolumes},
 }
 
 func plannedChanges(w *world) {

@@ -24,6 +24,7 @@ var expected = []string{
 	"Sentinel promotes", "Sentinel aborts its failover", "Sentinel corrects", "handover is done", "handover is aborted", "pod stops",
 	"scale up", "scale down", "partial sync", "full sync", "opens generation", "yields to", "the charm appoints this unit",
 	string(control.StepDown), string(control.KillStalled), string(control.CloseClient), string(control.StartEmptyReplica),
+	string(control.HandOver),
 }
 
 type event struct {
@@ -46,12 +47,14 @@ func (w *world) trace(lines int) string {
 	return text.String()
 }
 
-func simulate(seed int) *world {
+func simulate(seed int) *world { return simulateProfile(seed, profiles[seed%len(profiles)].run) }
+
+func simulateProfile(seed int, run func(*world)) *world {
 	w := newWorld(uint64(seed))
 	if w.settle(30*second, 0); w.violation == "" {
 		w.runFor(w.upTo(second))
 		w.events = w.events[:0]
-		profiles[seed%len(profiles)].run(w)
+		run(w)
 	}
 	for _, t := range w.tasks {
 		t.kill()
@@ -101,12 +104,17 @@ func TestHistoriesKeepGuarantees(t *testing.T) {
 
 // These histories are too rare for the default run.
 func TestRareHistories(t *testing.T) {
-	for seed, what := range map[int]string{
-		110127: "Sentinel drops its promotion",
-		200329: "closes its superseded generation",
-		225469: string(control.Promote),
+	for _, each := range []struct {
+		seed int
+		run  func(*world)
+		what string
+	}{
+		{110127, interruptedHandover, "Sentinel drops its promotion"},
+		{200329, overlappingFaults, "closes its superseded generation"},
+		{225469, overlappingFaults, string(control.Promote)},
 	} {
-		if w := simulate(seed); w.violation != "" {
+		seed, what := each.seed, each.what
+		if w := simulateProfile(seed, each.run); w.violation != "" {
 			t.Errorf("seed %d: %s\n%s", seed, w.violation, w.trace(*traceLines))
 		} else if !slices.ContainsFunc(w.events, func(e event) bool { return e.what == what }) {
 			t.Errorf("seed %d no longer contains %q; choose another", seed, what)

@@ -59,7 +59,8 @@ type volume struct {
 	aof       *write
 	record    quorum.Record
 	sentinel  sentinelConf
-	fullUntil instant
+	fullUntil instant // until then, writes fail
+	lowUntil  instant // until then, the free space is too little
 }
 
 // newWorld starts an application whose volumes have data, and whose last primary was the first unit.

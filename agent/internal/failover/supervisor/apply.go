@@ -4,10 +4,12 @@ import (
 	"context"
 	"errors"
 	"log/slog"
+	"os"
 	"time"
 
 	"pod-agent/internal/config"
 	"pod-agent/internal/failover/control"
+	"pod-agent/internal/failover/handover"
 	"pod-agent/internal/failover/topology"
 	"pod-agent/internal/juju/notify"
 	"pod-agent/internal/pod/volume"
@@ -35,6 +37,10 @@ func (l *loop) applyAll(ctx context.Context, s *control.Snapshot, actions []cont
 		case control.RequestFailover:
 			l.isRefused.Store(false)
 			go l.requestFailover(ctx, s.Cluster, a)
+		case control.HandOver:
+			go func() { l.record(a, handover.Execute(ctx, s.Cluster, s.Cluster.Host)) }()
+		case control.CreateReserve, control.ReleaseReserve:
+			l.changeReserve(a)
 		case control.WithdrawReplica, control.SendEpoch, control.ResumePrimary:
 			go func() { l.record(a, send(ctx, s.Cluster, node.RedisAt(s.Cluster, a.Host), nil, a)) }()
 		case control.Bootstrap, control.Campaign, control.Maintain, control.JoinUnchecked:
@@ -142,6 +148,21 @@ func send(ctx context.Context, c *config.Cluster, to node.Redis, seen *topology.
 		return to.Do(ctx, node.Command{"PUBLISH", config.FenceChannel, a.Value})
 	}
 	return errors.ErrUnsupported
+}
+
+// changeReserve takes the place of the next measurement of the volume, so that a slow volume has one request at a time.
+func (l *loop) changeReserve(a control.Action) {
+	if l.space.result != nil {
+		return
+	}
+	l.space.start(nil, func() control.Space {
+		if a.Kind == control.CreateReserve {
+			l.record(a, volume.CreateReserve(int64(a.Value)))
+		} else {
+			l.record(a, os.Remove(config.ReserveFile))
+		}
+		return l.measureSpace()
+	})
 }
 
 // requestFailover asks one Sentinel after the other until one accepts. It stops at a lost reply, because that Sentinel may be

@@ -36,8 +36,9 @@ type loop struct {
 
 	volume         volume.Volume
 	storedEpoch    config.StandbyEpoch
-	upstreamFormat rdb.Origin       // of the primary's data, if the local server cannot read it
-	unreadable     UnreadableReport // as last reported
+	writeErrorAt   atomic.Pointer[time.Time] // when Redis last logged a failed write
+	upstreamFormat rdb.Origin                // of the primary's data, if the local server cannot read it
+	unreadable     UnreadableReport          // as last reported
 
 	// Queries that may be slow run in the background.
 	peers        query[peersReply]
@@ -45,7 +46,9 @@ type loop struct {
 	sentinel     query[topology.Sentinel]
 	election     query[control.Quorum]
 	source       query[struct{}]
+	space        query[control.Space]
 	lastSentinel topology.Sentinel
+	lastSpace    control.Space
 
 	// A reply of another pod or a log line of Redis starts the next tick early. Redis logs each change of role or replication.
 	replied, logged signal
@@ -108,5 +111,8 @@ func (l *loop) sleep(pause time.Duration) {
 // readLog receives the output of Redis.
 func (l *loop) readLog(output string) {
 	l.standby.ReadLog(output)
+	if volume.ShowsWriteError(output) {
+		l.writeErrorAt.Store(new(time.Now()))
+	}
 	l.logged.send()
 }

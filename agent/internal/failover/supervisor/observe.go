@@ -14,7 +14,7 @@ import (
 	"pod-agent/internal/util/files"
 )
 
-// localWait is how long a tick waits for the local Sentinel and for the election state. Both can be blocked by a slow volume.
+// localWait is how long a tick waits for the local Sentinel, the election state and the free space. A slow volume blocks each.
 const localWait = 50 * time.Millisecond
 
 type peersReply struct {
@@ -35,7 +35,7 @@ func (l *loop) observe(ctx context.Context) *control.Snapshot {
 		Primary:  l.primary.take(),
 		Standby:  l.observeSource(ctx, c),
 		Quorum:   l.observeQuorum(ctx),
-		Volume:   control.Volume{MayStartEmpty: files.Exists(config.EmptyPrimaryPermit), StandbyEpoch: l.storedEpoch},
+		Volume:   l.observeVolume(),
 	}
 	s.Process.IsFailoverRefused, s.Process.IsStopping = l.isRefused.Load(), l.isStopping.Load()
 	if l.redis == nil {
@@ -74,6 +74,24 @@ func (l *loop) observeBeforeStart(ctx context.Context, s *control.Snapshot) {
 	if named, isNamed := topology.MajorityPrimary(c.Peers, s.Peers.Sentinels); isNamed && named != host {
 		s.Peers = nil // Upstream describes the former primary.
 	}
+}
+
+func (l *loop) observeVolume() control.Volume {
+	if space, isReady := l.space.await(localWait, l.replied, l.measureSpace); isReady {
+		l.lastSpace = space
+	}
+	return control.Volume{
+		MayStartEmpty: files.Exists(config.EmptyPrimaryPermit),
+		StandbyEpoch:  l.storedEpoch,
+		ErrorAt:       *l.writeErrorAt.Load(),
+		Space:         l.lastSpace,
+	}
+}
+
+func (l *loop) measureSpace() control.Space {
+	size, free, err := files.Space(config.DataDir)
+	l.failures.Record(err, "volume: it cannot be measured")
+	return control.Space{SizeBytes: size, FreeBytes: free, HasReserve: files.Exists(config.ReserveFile)}
 }
 
 func (l *loop) observeSentinel(ctx context.Context, c *config.Cluster) topology.Sentinel {

@@ -35,6 +35,7 @@ func RunRedis(ctx context.Context, cluster *config.Cluster) error {
 	// Notify the charm only of restarts. The first start in a pod happens during a hook, which checks the result itself.
 	l := &loop{cluster: cluster, notifiesCharm: files.Exists(config.RedisConf), replied: make(signal, 1), logged: make(signal, 1)}
 	l.standby.Load()
+	l.writeErrorAt.Store(&time.Time{})
 	var crashed *process
 	for backoff := time.Duration(0); ; {
 		if err := l.examineVolume(crashed); err != nil {
@@ -95,7 +96,8 @@ func (l *loop) noteExit(lastBackoff time.Duration) (crashed *process, backoff ti
 		errlog.Warn(files.WriteAtomic(config.RedisExitReport, crashed.lastLogLine()), "watch: the charm cannot be told why Redis exits")
 	}
 	l.voter.NoteExit()
-	l.remember(l.memory.AfterExit(), false)
+	const crashReportTime = 5 * time.Second
+	l.remember(l.memory.AfterExit(l.redis.hasFailed() && time.Since(*l.writeErrorAt.Load()) < crashReportTime), false)
 	l.isRefused.Store(false)
 	l.redis, l.process, l.notifiesCharm = nil, control.Process{HasCrashed: crashed != nil}, true
 	return crashed, backoff

@@ -32,9 +32,9 @@ func Serve(cluster *config.Cluster) error {
 		os.Exit(0)
 	}()
 	registry := prometheus.NewRegistry()
-	registry.MustRegister(&sourceCollector{cluster: cluster}, continuousBackup{}, &volumeSpace{}, failoverQuorum{}, &slowlog{cluster: cluster})
+	registry.MustRegister(&sourceCollector{cluster: cluster}, continuousBackup{}, failoverQuorum{}, &slowlog{cluster: cluster})
 	reasons := &fence{report: config.FenceReport, ping: func(ctx context.Context) error { return node.LocalRedis(cluster.Reload()).Ping(ctx) }}
-	registry.MustRegister(reasons)
+	registry.MustRegister(reasons, &volumeSpace{cluster: cluster})
 	handler, err := exporter.NewRedisExporter(m.Address, exporter.Options{
 		Registry:    registry,
 		User:        m.User,

@@ -143,7 +143,6 @@ def _heal(cluster: Cluster) -> None:
 
 
 def _fill_volume(cluster: Cluster) -> None:
-    # Use the primary: a replica with a full volume exits, which raises other alerts.
     cluster.model.fill_disk(cluster.primary(), "database")
 
 

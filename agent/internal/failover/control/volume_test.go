@@ -1,0 +1,122 @@
+package control
+
+import (
+	"testing"
+	"time"
+
+	"pod-agent/internal/config"
+	"pod-agent/internal/failover/topology"
+)
+
+const mib = 1 << 20
+
+// withFree returns a healthy unit whose volume of 1 GiB has that much space left.
+func withFree(t *testing.T, primary string, freeBytes int64) *unit {
+	u := healthyUnit(t, primary)
+	u.Volume.Space = Space{SizeBytes: 1024 * mib, FreeBytes: freeBytes, HasReserve: true}
+	return u
+}
+
+func (u *unit) exit(hasFailedToWrite bool) {
+	u.memory, u.Process, u.Redis = u.memory.AfterExit(hasFailedToWrite), Process{}, topology.Redis{}
+	u.Volume.Data, u.Upstream.AcceptsReplicas = topology.AOF, true
+}
+
+func TestFullPrimaryIsFencedAndHandsOverOnlyToAnEligibleReplica(t *testing.T) {
+	u := withFree(t, a, 32*mib)
+	u.expect()
+	u.Volume.FreeBytes--
+	u.expect(SetGuard, NotifyCharm)
+	u.expectReasons(VolumeFails)
+	u.Redis.Guard, u.now = config.StartGuard, u.now.Add(volumeHandoverDelay)
+	u.Sentinel = reports(a, a, withReplica(b, config.NotEligible), withReplica("10.0.0.1", 100))
+	u.Sentinel.DownAfterMS = 2000
+	u.expect()
+	u.Sentinel.Replicas[0].Priority = config.Eligible
+	u.expect(HandOver)
+	u.expect()
+}
+
+func TestFreeSpaceDoesNotMatterWithoutPersistence(t *testing.T) {
+	for _, primary := range []string{a, b} {
+		u := withFree(t, primary, 0)
+		u.Cluster.Persistence = config.NoPersistence
+		u.expect()
+	}
+}
+
+func TestFullReplicaIsIneligibleUnlessItIsAppointed(t *testing.T) {
+	u := withFree(t, b, 31*mib)
+	u.expect(NotifyCharm, SetPriority)
+	u.Redis.Priority = config.NotEligible
+	u.expect()
+	u.Redis.Priority, u.Redis.Link, u.others.Redis[0] = config.Eligible, topology.LinkDown, topology.Redis{Host: b}
+	u.expect()
+}
+
+func TestReserveIsKeptUnlessTheVolumeIsExhausted(t *testing.T) {
+	u := withFree(t, a, 63*mib)
+	u.Volume.HasReserve = false
+	u.expect()
+	u.Volume.FreeBytes = 64 * mib
+	u.expect(CreateReserve)
+	u.Volume.HasReserve, u.Volume.FreeBytes, u.Redis.Guard, u.Redis.AOFRewriting = true, 0, config.StartGuard, true
+	u.expect(NotifyCharm)
+	u.Redis.AOFRewriting = false
+	u.expect(ReleaseReserve)
+}
+
+func TestShrinkingVolumeIsMeasuredBeforeItIsFull(t *testing.T) {
+	u := withFree(t, a, 232*mib)
+	u.tick(nil)
+	u.now, u.Volume.FreeBytes = u.now.Add(time.Second), 132*mib
+	if pause := u.tick(nil).Pause; pause > 300*time.Millisecond {
+		t.Errorf("the next tick comes in %s, and the volume is full in 1 s", pause)
+	}
+}
+
+func TestFailedFullSyncIsRepeatedLaterEachTimeOrOnceThereIsRoom(t *testing.T) {
+	u := withFree(t, b, 100*mib)
+	failSync := func() {
+		u.Process.Started, u.Redis = u.now.Add(-time.Millisecond), healthyRedis(a, b)
+		u.Redis.Link, u.Redis.Priority, u.Volume.ErrorAt = topology.LinkDown, config.NotEligible, u.now
+		u.expect(Stop)
+		u.exit(false)
+		u.expect(NotifyCharm)
+	}
+	for _, pause := range []time.Duration{5, 6, 13, 27} {
+		failSync()
+		u.now = u.now.Add(pause*time.Second - 100*time.Millisecond)
+		u.expect()
+		u.now = u.now.Add(1100 * time.Millisecond)
+		u.expect(NotifyCharm, StartReplica)
+	}
+	failSync()
+	u.Volume.FreeBytes += 32 * mib
+	u.expect(NotifyCharm, StartReplica)
+}
+
+func TestReplicaWithWriteErrorKeepsRunningWithoutAPrimary(t *testing.T) {
+	u := withFree(t, b, 100*mib)
+	u.Redis.Link, u.Volume.ErrorAt, u.others.Redis[0] = topology.LinkDown, u.now, topology.Redis{Host: b}
+	u.expect()
+}
+
+func TestPrimaryThatExitsAtAFailedWriteYieldsAlthoughItHasRoom(t *testing.T) {
+	u := withFree(t, a, 500*mib)
+	u.others.Sentinels[1] = reports(b, a, withReplica(c, config.Eligible))
+	u.exit(true)
+	u.expect(NotifyCharm, RequestFailover)
+}
+
+func TestFullStandbyStopsReplicatingFromItsSource(t *testing.T) {
+	u := withFree(t, a, 31*mib)
+	u.Cluster.StandbyEpoch, u.Cluster.Source, u.Standby.IsAdmitted = 1, &config.Source{StandbyEpoch: 1}, true
+	u.Volume.StandbyEpoch, u.Redis.StandbyEpoch, u.Redis.Guard = 1, 1, config.StartGuard
+	u.Redis.ReplicatesSource, u.Redis.Link = true, topology.LinkUp
+	u.expect(NotifyCharm, LeaveSource)
+	u.Redis.ReplicatesSource = false
+	u.expect()
+	u.Volume.FreeBytes = 32 * mib
+	u.expect(NotifyCharm, JoinSource)
+}

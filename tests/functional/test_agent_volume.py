@@ -1,0 +1,193 @@
+# Copyright 2026 The redis-k8s Authors
+# See LICENSE file for licensing details.
+
+"""Full and read-only volumes. Each node's volume is a small tmpfs."""
+
+from __future__ import annotations
+
+import contextlib
+import os
+import subprocess
+from collections.abc import Callable, Iterator
+from dataclasses import replace
+from pathlib import Path
+
+import pytest
+import redis
+
+import constants as c
+from core.parsers.options import PERSISTENCE
+from tests.functional.helpers.pod_agent import ClusterFactory, wait_for_log, write_guard
+from tests.functional.helpers.real_cluster import Node, RealCluster, wait_until
+
+pytestmark = pytest.mark.skipif(os.geteuid() != 0, reason="mounting a volume needs root")
+
+MIB = 1 << 20
+VOLUME_BYTES = 64 * MIB
+FULL_BELOW = VOLUME_BYTES // c.FREE_SHARE
+EXITED = "Redis exited"
+
+
+def volume(node: Node) -> Path:
+    return node.host_path(c.STORAGE_DIR)
+
+
+def fill(node: Node, leaving: int = 0) -> None:
+    """Occupy the volume but for ``leaving`` bytes."""
+    space = os.statvfs(volume(node))
+    with (volume(node) / "filler").open("wb") as file:
+        os.posix_fallocate(file.fileno(), 0, space.f_bavail * space.f_bsize - leaving)
+
+
+def free(node: Node) -> None:
+    (volume(node) / "filler").unlink()
+
+
+def set_persistence(node: Node, persistence: str) -> None:
+    settings = (("appendfsync", PERSISTENCE[persistence]),)
+    node.config = replace(node.config, persistence=persistence, settings=settings)
+    node.write_files()
+
+
+def accepts_writes(node: Node) -> bool:
+    return bool(node.client().set("probe", "1"))
+
+
+@pytest.fixture
+def form(make_cluster: ClusterFactory) -> Iterator[Callable[..., RealCluster]]:
+    with contextlib.ExitStack() as stack:
+
+        def form(size: int = 3, persistence: str = "fast") -> RealCluster:
+            cluster = make_cluster(size)
+            for node in cluster.nodes.values():
+                options = f"size={VOLUME_BYTES}"
+                subprocess.run(
+                    ["mount", "-t", "tmpfs", "-o", options, "v", volume(node)], check=True
+                )
+                stack.callback(subprocess.run, ["umount", "--lazy", volume(node)], check=True)
+                (volume(node) / "sentinel").mkdir()
+                set_persistence(node, persistence)
+            stack.callback(cluster.close)
+            cluster.form()
+            for node in cluster.nodes.values():
+                wait_until((volume(node) / "reserve").exists, "the agent reserves space")
+            return cluster
+
+        yield form
+
+
+def test_nearly_full_primary_hands_over_to_the_replica_with_room(form):
+    cluster = form()
+    old, (full, roomy) = cluster.primary_node, (cluster.nodes[h] for h in cluster.replicas)
+    with cluster.writer() as writer:
+        for node in (full, old):
+            fill(node, leaving=FULL_BELOW - MIB)
+        wait_until(lambda: cluster.named == {roomy.host}, "the replica with room is the primary")
+        writer.wait_for_writes()
+    assert not writer.lost()
+    for node in (full, old):
+        wait_for_log(node, "not eligible: its volume is full")
+        assert EXITED not in node.log("redis")
+        free(node)
+    wait_until(cluster.is_settled, "all replicas are eligible again")
+
+
+def test_durable_primary_that_exits_at_a_failed_write_is_replaced(form):
+    cluster = form(persistence="durable")
+    old = cluster.primary_node
+    old.apply(tend=0)  # The volume fills up between two ticks.
+    with cluster.writer() as writer:
+        fill(old)
+        wait_for_log(old, EXITED)
+        old.set(tend=0.2)
+        wait_until(lambda: old.host not in cluster.named, "a replica is the primary")
+        writer.wait_for_writes()
+    assert not writer.lost()
+    free(old)
+    wait_until(cluster.is_settled, "the former primary is an eligible replica")
+
+
+def test_volumes_that_fill_up_together_serve_reads_until_keys_are_deleted(form):
+    cluster = form()
+    primary, nodes = cluster.primary_node, list(cluster.nodes.values())
+    client, value, keys = primary.client(), "x" * (MIB // 16), []
+    for node in nodes:
+        fill(node, leaving=3 * FULL_BELOW)
+
+    def is_refused() -> bool:
+        try:
+            client.set(f"k{len(keys)}", value)
+        except redis.ResponseError as e:
+            assert str(e).startswith("NOREPLICAS")
+            return True
+        keys.append(f"k{len(keys)}")
+        return False
+
+    wait_until(is_refused, "writes are refused", interval_s=0.02)
+    for node in nodes:
+        wait_for_log(node, "volume: it is full")
+        wait_until(lambda n=node: n.client().exists(*keys) == len(keys), "all keys can be read")
+        assert node.client().info("persistence")["aof_last_write_status"] == "ok"
+
+    # The steps of docs/how-to/maintain.md for a volume that cannot grow.
+    for node in nodes:
+        set_persistence(node, "none")
+    wait_until(lambda: client.delete(*keys[1:]), "keys can be deleted")
+    for node in nodes:
+        wait_until(lambda n=node: not (volume(n) / "appendonlydir").exists(), "the AOF is gone")
+        set_persistence(node, "fast")
+    for node in nodes:
+        wait_until(lambda n=node: not n.host_path(c.OUTDATED).exists(), "the AOF is complete")
+        assert EXITED not in node.log("redis")
+    wait_until(cluster.is_settled, "the application is healthy")
+    for node in nodes:
+        node.kill("redis")
+    cluster.settle()
+    assert cluster.primary_node.client().mget(keys[:2]) == [value, None]
+
+
+def test_reserve_takes_the_writes_that_a_suddenly_full_volume_has_refused(form):
+    cluster = form(2)
+    primary, replica = cluster.nodes.values()
+    replica.kill()
+    wait_until(lambda: write_guard(primary) == 0, "the primary needs no replica")
+    client, value = primary.client(), "x" * 20_000
+    primary.apply(tend=0)
+    fill(primary)
+    assert client.set("last", value)
+    assert client.info("persistence")["aof_last_write_status"] == "err"
+    primary.set(tend=0.2)
+    wait_until(client.ping, "the write is in the AOF")
+    wait_until(lambda: write_guard(primary) == int(c.START_GUARD), "writes are refused")
+
+    primary.kill("redis")
+    cluster.start(primary.host)
+    cluster.start(replica.host)
+    wait_until(lambda: client.get("last") == value, "the restarted Redis has the write")
+    free(primary)
+    wait_until(lambda: accepts_writes(cluster.primary_node), "writes are accepted again")
+
+
+@pytest.mark.parametrize("fault", ["full", "read-only"])
+def test_replica_that_cannot_store_a_full_sync_waits_before_the_next(form, fault: str):
+    cluster = form(2)
+    primary, replica = cluster.nodes.values()
+    replica.kill("redis")
+    wait_until(lambda: primary.client().set("large", os.urandom(3 * FULL_BELOW)), "it is written")
+    syncs = primary.client().info("stats")["sync_full"]
+    remount = ["mount", "--bind", volume(replica), volume(replica), "-o"]
+    if fault == "full":
+        fill(replica, leaving=2 * FULL_BELOW)
+    else:
+        subprocess.run([*remount, "remount,ro"], check=True)
+    replica.start_redis()
+    wait_for_log(replica, "waiting: a full sync would fail")
+    assert primary.client().info("stats")["sync_full"] <= syncs + 2
+
+    if fault == "full":
+        free(replica)
+    else:
+        replica.kill("redis")  # A volume becomes writable again when its pod is replaced.
+        subprocess.run([*remount, "remount,rw"], check=True)
+        replica.start_redis()
+    wait_until(lambda: "large" in cluster.keys(replica.host), "the replica has synced")
