@@ -146,6 +146,22 @@ def test_volumes_that_fill_up_together_serve_reads_until_keys_are_deleted(form):
     assert cluster.primary_node.client().mget(keys[:2]) == [value, None]
 
 
+def test_stopped_replica_syncs_once_persistence_is_off(form):
+    cluster = form(2)
+    primary, replica = cluster.nodes.values()
+    client = primary.client()
+    client.set("large", os.urandom(3 * FULL_BELOW))
+    wait_until(lambda: client.wait(1, 100), "the replica has the key")
+    replica.kill("redis")
+    fill(replica, leaving=FULL_BELOW // 2)
+    replica.start_redis()
+    wait_for_log(replica, "waiting: a full sync would fail")
+    for node in (primary, replica):
+        set_persistence(node, "none")
+    wait_until(lambda: replica.redis.view().link_up, "the old AOF has made room for a full sync")
+    assert "large" in cluster.keys(replica.host)
+
+
 def test_reserve_takes_the_writes_that_a_suddenly_full_volume_has_refused(form):
     cluster = form(2)
     primary, replica = cluster.nodes.values()

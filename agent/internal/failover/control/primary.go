@@ -48,6 +48,9 @@ func (t *tick) supervisePrimary() (isReady bool) {
 	if isInCharge && r.IsFenced() {
 		t.handOverIfVolumeLacks()
 	}
+	if isInCharge && r.IsFenceRequested && m.Reasons == VolumeFails && t.isPersisted() && t.isUndisputed() {
+		t.fenceIfRequested() // A standby is one way to leave a full volume.
+	}
 	if isInCharge && isReady {
 		t.undoHandoverSettings()
 		t.reportExternalReplicas()

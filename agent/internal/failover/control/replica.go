@@ -105,12 +105,16 @@ func (t *tick) reasonToWithdraw() string {
 
 func (t *tick) isLeftBehind() bool {
 	peers := t.peers()
-	return peers != nil && slices.ContainsFunc(peers.Redis, func(other topology.Redis) bool { return isLeftBehind(t.Redis.Info, other.Info) })
+	return peers != nil && slices.ContainsFunc(peers.Redis, func(other topology.Redis) bool {
+		// A replica that stays has the writes even if it is not eligible, as with a full volume.
+		stays := !other.IsStopping && slices.Contains(t.Cluster.Peers, other.Host)
+		return (stays || other.IsEligible()) && isLeftBehind(t.Redis.Info, other.Info)
+	})
 }
 
 // isLeftBehind reports whether a replica has received nothing from its primary for several seconds, while another is in sync.
 func isLeftBehind(own, other topology.Info) bool {
-	isCurrent := other.IsInSyncWith(own.PrimaryHost) && other.SilentSeconds <= 1 && other.IsEligible()
+	isCurrent := other.IsInSyncWith(own.PrimaryHost) && other.SilentSeconds <= 1
 	return own.IsStale() && isCurrent && other.Stream.ReplID == own.Stream.ReplID && other.Offset > own.Offset
 }
 

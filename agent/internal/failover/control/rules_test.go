@@ -102,8 +102,6 @@ func TestIsLeftBehind(t *testing.T) {
 			SilentSeconds: silentSeconds, Offset: offset, Stream: topology.Stream{ReplID: "a"},
 		}
 	}
-	ineligible := replica(0, 20)
-	ineligible.Priority = config.NotEligible
 	for name, each := range map[string]struct {
 		own, other topology.Info
 		want       bool
@@ -112,7 +110,6 @@ func TestIsLeftBehind(t *testing.T) {
 		"the primary is gone":      {replica(3, 10), replica(3, 20), false},
 		"one PING is late":         {replica(2, 10), replica(0, 20), false},
 		"the other is not ahead":   {replica(3, 10), replica(0, 10), false},
-		"the other is ineligible":  {replica(3, 10), ineligible, false},
 		"the other is unreachable": {replica(3, 10), topology.Info{}, false},
 	} {
 		if got := isLeftBehind(each.own, each.other); got != each.want {

@@ -13,7 +13,7 @@ import (
 //
 //	free space is below   and then
 //	config.FullBelow      the unit lacks its volume
-//	an eighth of that     the reserve file is deleted, and a replica stops before a write fails
+//	an eighth of that     the reserve file is deleted; without one, a replica stops before a write fails
 //
 // The reserve is for a volume that fills up between two ticks. It leaves room for the writes that Redis still has in memory, for
 // the state of Sentinel, and for the record of failover-quorum.
@@ -21,17 +21,18 @@ import (
 const (
 	// Volumes of one size fill up together. This delay lets Sentinel see whether the replicas are full too.
 	volumeHandoverDelay = 2500 * time.Millisecond
-	// After Redis has failed to write, the unit lacks its volume for as long as the failures have lasted, within these limits.
+	// After Redis has failed to write, the unit lacks its volume for a pause that doubles with each failure, within these limits.
 	minVolumeRetry, maxVolumeRetry = 5 * time.Second, 5 * time.Minute
 )
 
 type volumeMemory struct {
-	hasJustFailed           bool // Redis has exited or is being stopped, because it cannot write
-	firstFailedAt, failedAt time.Time
-	freeAtFailure           int64
-	freeBytes               int64 // at measuredAt
-	measuredAt              time.Time
-	lacking                 stopwatch
+	hasJustFailed bool // Redis has exited or is being stopped, because it cannot write
+	failedAt      time.Time
+	pause         time.Duration
+	freeAtFailure int64
+	freeBytes     int64 // at measuredAt
+	measuredAt    time.Time
+	lacking       stopwatch
 }
 
 // watchVolume keeps the reserve, and remembers how the volume has changed.
@@ -39,8 +40,9 @@ func (t *tick) watchVolume() {
 	v, m, r := t.Volume, &t.Memory.volume, &t.Redis
 	if m.hasJustFailed && t.Process.Started.IsZero() { // By now, the temporary files of Redis are gone.
 		if t.since(m.failedAt) > 2*maxVolumeRetry {
-			m.firstFailedAt = t.now
+			m.pause = 0
 		}
+		m.pause = min(max(2*m.pause, minVolumeRetry), maxVolumeRetry)
 		m.hasJustFailed, m.failedAt, m.freeAtFailure = false, t.now, v.FreeBytes
 	}
 	switch lacks, lacked := t.lacksVolume(), !m.lacking.since.IsZero(); {
@@ -53,10 +55,10 @@ func (t *tick) watchVolume() {
 
 	room := v.FreeBytes - t.fullBelow()
 	switch {
+	case v.HasReserve && (t.isVolumeExhausted() || !t.Cluster.Persists()):
+		t.do(Action{Kind: ReleaseReserve}.info("volume: the reserve is released"))
 	case t.fullBelow() == 0:
 		return
-	case v.HasReserve && t.isVolumeExhausted():
-		t.do(Action{Kind: ReleaseReserve}.warn("volume: the reserve is released"))
 	case !v.HasReserve && room >= t.fullBelow():
 		t.emit(Action{Kind: CreateReserve, Value: int(t.fullBelow() / 2)})
 	}
@@ -90,11 +92,10 @@ func (t *tick) isVolumeExhausted() bool {
 // awaitsVolumeRetry reports whether Redis has lately failed to write, and the volume has gained no room since.
 func (t *tick) awaitsVolumeRetry() bool {
 	m := &t.Memory.volume
-	pause := min(max(m.failedAt.Sub(m.firstFailedAt), minVolumeRetry), maxVolumeRetry)
-	return t.fullBelow() > 0 && t.since(m.failedAt) < pause && t.Volume.FreeBytes < m.freeAtFailure+t.fullBelow()
+	return t.fullBelow() > 0 && t.since(m.failedAt) < m.pause && t.Volume.FreeBytes < m.freeAtFailure+t.fullBelow()
 }
 
-// handOverIfVolumeLacks moves the primary role to an eligible replica, which has room.
+// handOverIfVolumeLacks moves the primary role to an eligible replica.
 func (t *tick) handOverIfVolumeLacks() {
 	c, r, m := t.Cluster, &t.Redis, &t.Memory
 	isTarget := func(each topology.KnownNode) bool { return each.Priority == config.Eligible && each.IsUp() }
@@ -102,16 +103,18 @@ func (t *tick) handOverIfVolumeLacks() {
 	// Sentinel itself replaces a primary that answers MISCONF.
 	if isDue && !r.AOFRewriting && !t.Process.IsStopping && t.Sentinel.IsSteady(c.Host) && slices.ContainsFunc(t.Sentinel.Replicas, isTarget) {
 		m.requestedAt = t.now
-		t.do(Action{Kind: HandOver}.info("volume: a replica with room has become the primary"))
+		t.do(Action{Kind: HandOver}.info("volume: a replica has become the primary"))
 	}
 }
 
 // stopIfVolumeFails stops a replica that cannot store the data of its primary, and reports whether it does. Redis would crash at
 // the first failed write, and would repeat a failed full sync every second.
 func (t *tick) stopIfVolumeFails() (isStopping bool) {
-	if t.Redis.Link == topology.LinkUp {
-		isStopping = t.isVolumeExhausted()
-	} else if t.fullBelow() > 0 && t.Volume.ErrorAt.After(t.Process.Started) && t.since(t.Volume.ErrorAt) < reconnectGrace {
+	if v := t.Volume; t.Redis.Link == topology.LinkUp && !v.HasReserve && t.isVolumeExhausted() {
+		// While no writes arrive, this replica can serve reads.
+		primary := t.primary()
+		isStopping = primary != nil && primary.IsPrimary() && (!primary.IsFenced() || primary.ReplicatesSource)
+	} else if t.Redis.Link != topology.LinkUp && t.fullBelow() > 0 && v.ErrorAt.After(t.Process.Started) && t.since(v.ErrorAt) < reconnectGrace {
 		// Without a primary, this replica may be needed for its data.
 		primary := t.primary()
 		isStopping = primary != nil && primary.IsPrimary() && primary.SyncState() == topology.HasData

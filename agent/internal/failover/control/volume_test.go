@@ -41,6 +41,8 @@ func TestFreeSpaceDoesNotMatterWithoutPersistence(t *testing.T) {
 	for _, primary := range []string{a, b} {
 		u := withFree(t, primary, 0)
 		u.Cluster.Persistence = config.NoPersistence
+		u.expect(ReleaseReserve)
+		u.Volume.HasReserve = false
 		u.expect()
 	}
 }
@@ -84,7 +86,7 @@ func TestFailedFullSyncIsRepeatedLaterEachTimeOrOnceThereIsRoom(t *testing.T) {
 		u.exit(false)
 		u.expect(NotifyCharm)
 	}
-	for _, pause := range []time.Duration{5, 6, 13, 27} {
+	for _, pause := range []time.Duration{5, 10, 20, 40} {
 		failSync()
 		u.now = u.now.Add(pause*time.Second - 100*time.Millisecond)
 		u.expect()
@@ -119,4 +121,29 @@ func TestFullStandbyStopsReplicatingFromItsSource(t *testing.T) {
 	u.expect()
 	u.Volume.FreeBytes = 32 * mib
 	u.expect(NotifyCharm, JoinSource)
+}
+
+func TestStaleReplicaWithdrawsUnlessTheCurrentOneIsLeaving(t *testing.T) {
+	u := healthyUnit(t, b)
+	current := &u.others.Redis[1]
+	u.Redis.SilentSeconds, current.Offset, current.Priority, current.IsStopping = 3, 1, config.NotEligible, true
+	u.expect()
+	current.IsStopping = false
+	u.expect(SetPriority)
+}
+
+func TestExhaustedReplicaStopsOnlyWithoutItsReserveAndWhileWritesArrive(t *testing.T) {
+	u := withFree(t, b, 3*mib)
+	u.Redis.Priority = config.NotEligible
+	u.expect(NotifyCharm, ReleaseReserve)
+	u.Volume.HasReserve, u.others.Redis[0].Guard = false, config.StartGuard
+	u.expect()
+	u.others.Redis[0].Guard = 1
+	u.expect(Stop)
+}
+
+func TestFullPrimaryBecomesReadOnlyForItsStandby(t *testing.T) {
+	u := withFree(t, a, 31*mib)
+	u.Redis.Guard, u.Redis.IsFenceRequested = config.StartGuard, true
+	u.expect(NotifyCharm, StoreEpoch, SetEpoch)
 }

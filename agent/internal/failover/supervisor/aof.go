@@ -37,7 +37,7 @@ func maintainAOF(ctx context.Context, server *process, voter *quorum.Unit) {
 		}
 		own := node.LocalRedis(cluster)
 		if !cluster.Persists() {
-			failures.Record(disableAOF(ctx, own), "sync: the append-only file cannot be turned off")
+			failures.Record(disableAOF(ctx, cluster, own), "sync: the append-only file cannot be turned off")
 			continue
 		}
 		failures.Record(enableAOF(ctx, own), "sync: the append-only file cannot be turned on")
@@ -145,21 +145,36 @@ func fsyncPolicy(cluster *config.Cluster) string {
 	return "no"
 }
 
-// disableAOF turns appendonly off once Redis has loaded or synced its data. It first marks the files on the volume as outdated,
-// because they will miss all later writes. Then it deletes them, so that a full volume has room for a new AOF.
-func disableAOF(ctx context.Context, own node.Redis) error {
-	if files.Exists(config.OutdatedMarker) || !own.HasData(ctx) {
+// disableAOF turns appendonly off once Redis has the data in memory, or can sync it from its primary. It first marks the files on
+// the volume as outdated, because they will miss all later writes. Then it deletes them, so that a full volume has room again.
+func disableAOF(ctx context.Context, c *config.Cluster, own node.Redis) error {
+	info, err := own.Info(ctx, node.DefaultSections) // The control loop logs an unreachable Redis.
+	wasMarked := files.Exists(config.OutdatedMarker)
+	if err != nil || info.Loading || wasMarked && !info.AOFEnabled {
+		return nil
+	}
+	canSync := func() bool {
+		return info.IsReplica() && c.IsUnit(info.PrimaryHost) && isServingPrimary(ctx, c, info.PrimaryHost)
+	}
+	if info.SyncState() != topology.HasData && !canSync() {
 		return nil
 	}
 	if err := volume.MarkOutdated(); err != nil {
 		return err
 	}
 	if err := own.Set(ctx, "appendonly", "no"); err != nil {
-		files.Discard(config.OutdatedMarker)
+		if !wasMarked {
+			files.Discard(config.OutdatedMarker)
+		}
 		return err
 	}
 	volume.RemoveOutdatedFiles()
 	return nil
+}
+
+func isServingPrimary(ctx context.Context, c *config.Cluster, host string) bool {
+	seen, err := node.RedisAt(c, host).Observe(ctx)
+	return err == nil && seen.IsPrimary() && !seen.IsFenced() && seen.SyncState() == topology.HasData
 }
 
 // enableAOF turns appendonly back on. Once the AOF is complete, it deletes the file that marks the volume's data as outdated.

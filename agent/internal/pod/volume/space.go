@@ -29,10 +29,16 @@ func CreateReserve(bytes int64) error {
 	return nil
 }
 
-// writeErrors are the errno texts of glibc and musl, and the messages of Redis that have none.
+// writeErrors are the log messages of Redis and Valkey for a failed write of the AOF, or of the file of a full sync.
 var writeErrors = []string{
-	": No space left on device", ": Read-only file system", ": Input/output error", ": I/O error", "uota exceeded",
-	"hort write", "Can't recover from AOF write error", "unable to write command to disk",
+	"Can't open the append-only file",
+	"Can't recover from AOF write error",
+	"Can't persist AOF for fsync error",
+	"Replica was unable to write command to disk",
+	"Opening the temp file needed for",
+	"Write error or short write writing to the DB dump file",
+	"Failed trying to sync the temp DB",
+	"Failed trying to rename the temp DB",
 }
 
 // ShowsWriteError reports whether the output of Redis tells of a failed write to the volume.
