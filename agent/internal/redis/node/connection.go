@@ -23,6 +23,10 @@ import (
 // Connect is deliberately not a method of Server. A method that returns *redis.Client would add seconds to the compile time of
 // every package that imports this one.
 func Connect(s Server, timeout time.Duration, name string) *redis.Client {
+	var onConnect func(context.Context, *redis.Conn) error
+	if s.port == s.cluster.RedisPort {
+		onConnect = exemptFromEviction
+	}
 	return redis.NewClient(&redis.Options{
 		ClientName: name,
 		Addr:       net.JoinHostPort(s.Host, strconv.Itoa(s.port)),
@@ -33,6 +37,7 @@ func Connect(s Server, timeout time.Duration, name string) *redis.Client {
 		},
 		// Reload the password for each connection, because it may have been rotated since this process started.
 		CredentialsProvider: func() (string, string) { return s.cluster.User, s.cluster.Reload().Password },
+		OnConnect:           onConnect,
 		Protocol:            2,
 		PoolSize:            1,
 		// By default, pipelines would open further connections, each with 256 KiB of buffers.
@@ -48,6 +53,15 @@ func Connect(s Server, timeout time.Duration, name string) *redis.Client {
 		ContextTimeoutEnabled: true,
 		DisableIdentity:       true,
 	})
+}
+
+// exemptFromEviction keeps Redis from closing a connection at maxmemory-clients, which would release the handover lock, for
+// example. A refusal is ignored: a Redis that is busy with a script must still get SCRIPT KILL or SHUTDOWN.
+func exemptFromEviction(ctx context.Context, connection *redis.Conn) error {
+	if err := connection.Do(ctx, "CLIENT", "NO-EVICT", "ON").Err(); !IsErrorReply(err) {
+		return err
+	}
+	return nil
 }
 
 // Dial opens a connection, with TLS if the server uses TLS. Dial refuses hosts outside this application, because callers go on to
