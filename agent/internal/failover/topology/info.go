@@ -55,6 +55,7 @@ type Info struct {
 
 	// INFO memory; sizes are in bytes
 	UsedMemory, ResidentMemory, DatasetMemory, MaxMemory int
+	ClientMemory                                         int // buffers of all clients but replicas
 	Libraries                                            int // number of function libraries
 
 	// INFO persistence
@@ -144,6 +145,7 @@ func ParseInfo(text string) Info {
 		ResidentMemory: f.number("used_memory_rss"),
 		DatasetMemory:  f.number("used_memory_dataset"),
 		MaxMemory:      f.number("maxmemory"),
+		ClientMemory:   f.number("mem_clients_normal"),
 		Libraries:      f.number("number_of_libraries"),
 
 		FailedCommands: f.number("unexpected_error_replies"),
