@@ -298,6 +298,10 @@ VALKEY_FORMAT = 80
 
 DEFAULT_MEMORY_PERCENT = 60
 """The default ``maxmemory``, as a percentage of the container's memory limit."""
+CLIENT_BOUND_SETTING = "maxmemory-clients"
+REPLY_LIMIT_SETTING = "client-output-buffer-limit normal"
+CLIENT_BOUNDS = (CLIENT_BOUND_SETTING, REPLY_LIMIT_SETTING)
+"""The pod agent derives these settings from the memory limit, unless ``redis-conf`` has them."""
 
 # Sentinel.
 ELIGIBLE = 1

@@ -11,6 +11,7 @@ import constants as c
 import messages
 from core.state import ClusterState
 from core.values.nodes import SentinelView
+from core.values.server_setup import Setting
 from decisions.health import has_start_guard, is_serving
 
 FAILOVER_TIMEOUT_MS = "4000"
@@ -79,11 +80,23 @@ def wanted(state: ClusterState) -> dict[str, str]:
     return settings
 
 
+def client_memory_overrides(state: ClusterState) -> tuple[str, ...]:
+    """Return the names of the bounds on client buffers that ``redis-conf`` sets."""
+    names = (each.name for each in state.setup.in_use.settings if not each.is_removed)
+    return tuple(name for name in names if name in c.CLIENT_BOUNDS)
+
+
+def is_left_to_agent(state: ClusterState, setting: Setting) -> bool:
+    """Whether the pod agent, not the server's default, replaces a line that ``redis-conf`` had."""
+    has_limit = state.pod.redis.memory_bytes is not None
+    return has_limit and setting.is_removed and setting.name in c.CLIENT_BOUNDS
+
+
 def _live(state: ClusterState) -> dict[str, str]:
     """Return the desired settings that can be applied at run time, including ``redis-conf``."""
     # Redis knows a module's settings only once the module is loaded.
     known = state.own_redis.settings if state.own_redis else {}
-    extra = state.setup.in_use.settings
+    extra = (s for s in state.setup.in_use.settings if not is_left_to_agent(state, s))
     return wanted(state) | {s.name: s.value for s in extra if s.is_live and s.name in known}
 
 
@@ -94,13 +107,13 @@ def due(state: ClusterState) -> dict[str, str]:
 
 def applied(state: ClusterState) -> dict[str, str]:
     """Return the settings applied so far, to be stored for the next hook."""
+    # Forget the pod agent's settings, so that a line is applied if it returns to ``redis-conf``.
+    left_to_agent = {*c.CLIENT_BOUNDS} - {*client_memory_overrides(state)}
+    before = {n: v for n, v in state.applied_settings.items() if n not in left_to_agent}
     if state.own_redis is None:
-        return dict(state.applied_settings)
+        return before
     differing = _differing(state)
-    return {
-        **state.applied_settings,
-        **{n: v for n, v in _live(state).items() if n not in differing},
-    }
+    return before | {n: v for n, v in _live(state).items() if n not in differing}
 
 
 def _differing(state: ClusterState) -> dict[str, str]:

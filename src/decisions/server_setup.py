@@ -15,7 +15,7 @@ import messages
 from core.state import ClusterState
 from core.steps import Requeue, SetAppData, Step
 from core.values.server_setup import ALL, NEW, NONE, Setup, SetupRequest, module_files, module_name
-from decisions import pending_restart, upgrade
+from decisions import pending_restart, redis_config, upgrade
 from decisions.health import is_primary, primary_of
 from decisions.pending_restart import exits_on_errors
 
@@ -165,7 +165,8 @@ def _defaults_are_restored(state: ClusterState) -> bool:
     removed = [each for each in state.setup.in_use.settings if each.is_removed]
     if not removed or not state.redis.keys() >= {*state.planned}:
         return False
-    return not any(each.differs_on(redis) for each in removed for redis in state.redis.values())
+    to_reset = [each for each in removed if not redis_config.is_left_to_agent(state, each)]
+    return not any(each.differs_on(redis) for each in to_reset for redis in state.redis.values())
 
 
 def waiting_status(state: ClusterState) -> str | None:

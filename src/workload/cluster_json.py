@@ -95,6 +95,8 @@ class ClusterJson:
     """An ID that is new each time the ``failover-quorum`` option is enabled; None if disabled."""
     client_cert: str | None = None
     """The path of the pod agent's client certificate and key, if it needs one."""
+    client_memory_overrides: tuple[str, ...] | None = None
+    """The bounds on client buffers that ``redis-conf`` sets, and the pod agent leaves alone."""
 
     def encode(self) -> str:
         return json.dumps(asdict(self, dict_factory=_json_object), indent=2)

@@ -262,6 +262,7 @@ def _cluster_json(state: ClusterState, image: Image) -> str:
         source=standby.agent_source(state),
         failover_quorum=_quorum_activation(state),
         client_cert=c.CLIENT_CERT if _client_certificate(state) else None,
+        client_memory_overrides=redis_config.client_memory_overrides(state) or None,
     )
     return cluster.encode()
 

@@ -48,6 +48,8 @@ type Cluster struct {
 
 	ContinuousBackup bool
 	FailoverQuorum   string // ID that changes each time the failover-quorum option is enabled; empty while the option is off
+
+	ClientMemoryOverrides []string // those of ClientBoundSetting and ReplyLimitSetting that redis-conf sets
 }
 
 // ServerCertificate names the TLS files of a server. Empty paths mean plain text.
@@ -182,6 +184,7 @@ func Load() (*Cluster, error) {
 func (c *Cluster) clone() *Cluster {
 	d := *c
 	d.Peers, d.Leaving, d.SystemUsers = slices.Clone(c.Peers), slices.Clone(c.Leaving), slices.Clone(c.SystemUsers)
+	d.ClientMemoryOverrides = slices.Clone(c.ClientMemoryOverrides)
 	d.Metrics.Sentinels = slices.Clone(c.Metrics.Sentinels)
 	d.External.PrimaryAnnotations = maps.Clone(c.External.PrimaryAnnotations)
 	d.External.ReplicasAnnotations = maps.Clone(c.External.ReplicasAnnotations)

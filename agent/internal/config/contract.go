@@ -97,6 +97,9 @@ const (
 	// GuardSetting is what the agent calls the "write guard". A primary refuses writes if fewer replicas than this are in sync.
 	GuardSetting  = "min-replicas-to-write"
 	MaxLagSetting = "min-replicas-max-lag"
+	// ClientBoundSetting bounds the buffers of all clients together, and ReplyLimitSetting the replies of one client.
+	ClientBoundSetting = "maxmemory-clients"
+	ReplyLimitSetting  = "client-output-buffer-limit normal"
 	// StartGuard is a min-replicas-to-write value that can never be met, so the primary refuses all writes. It is set after a
 	// restart, in a network partition and during a handover.
 	StartGuard = 1000

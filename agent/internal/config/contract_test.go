@@ -45,6 +45,8 @@ func TestConstantsMatchCharm(t *testing.T) {
 		"FAILOVER_GUARD":       FailoverGuard,
 		"FENCE_PATH":           FencePath,
 		"MAX_LAG_SETTING":      MaxLagSetting,
+		"CLIENT_BOUND_SETTING": ClientBoundSetting,
+		"REPLY_LIMIT_SETTING":  ReplyLimitSetting,
 		"PING_SETTING":         PingSetting,
 		"PING_S":               PingSeconds,
 		"HANDOVER_CHANNEL":     HandoverChannel,

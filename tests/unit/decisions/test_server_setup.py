@@ -5,8 +5,11 @@
 
 from __future__ import annotations
 
+import json
 from dataclasses import replace
 from typing import Any
+
+import pytest
 
 import constants as c
 import messages
@@ -17,6 +20,7 @@ from decisions import pending_restart, redis_config, restarts, server_setup
 from decisions.pending_restart import EXIT, ON_ERROR
 from loop.collect_setup import with_missing_modules
 from tests.unit.support.states import H0, H1, H2, IMAGE, at_rest, with_redis
+from workload import pod_files
 
 SHIPPED = ("/m/redisearch.so", "/m/rejson.so")
 JSON = Setup(SetupRequest("json"), ("json",))
@@ -103,6 +107,38 @@ def test_removed_setting_is_reset_then_dropped_from_peer_data():
     after = state(setup, settings={"hz": "10"})
     assert [*server_setup.leader_steps(after)] == [SetAppData(c.SETUP_KEY, Setup().encode())]
     assert [*server_setup.leader_steps(with_redis(after, h2=None))] == []
+
+
+def limited(setup: Setup, settings: dict[str, str]) -> ClusterState:
+    """Return a state whose Redis container has a memory limit."""
+    found = state(setup, settings=settings)
+    return found.with_pod(redis=replace(found.pod.redis, memory_bytes=2**30))
+
+
+@pytest.mark.parametrize("name", c.CLIENT_BOUNDS)
+def test_client_bound_in_redis_conf_overrides_pod_agent(name: str):
+    found = limited(Setup(settings=(Setting("hz", "10"), Setting(name, "0"))), {name: "123"})
+    assert redis_config.due(found) == {name: "0"}
+    files = {file.path: file.text for file in pod_files.redis_files(found, IMAGE)}
+    assert json.loads(files[c.CLUSTER_JSON])["clientMemoryOverrides"] == [name]
+
+
+@pytest.mark.parametrize("name", c.CLIENT_BOUNDS)
+def test_removed_client_bound_is_left_to_pod_agent_only_with_memory_limit(name: str):
+    setup = Setup(settings=(Setting(name, "0", is_removed=True),))
+    assert redis_config.due(state(setup, settings={name: "123"})) == {name: "0"}
+    found = limited(setup, {name: "123"})
+    assert (redis_config.due(found), redis_config.client_memory_overrides(found)) == ({}, ())
+    assert redis_config.manual_change_status(replace(found, applied_settings={name: "0"})) is None
+    assert [*server_setup.leader_steps(found)] == [SetAppData(c.SETUP_KEY, Setup().encode())]
+
+
+def test_client_bound_is_applied_again_when_it_returns_to_redis_conf():
+    name = c.CLIENT_BOUND_SETTING
+    removed = replace(limited(Setup(), {name: "123"}), applied_settings={name: "0"})
+    back = limited(Setup(settings=(Setting(name, "0"),)), {name: "123"})
+    back = replace(back, applied_settings=redis_config.applied(removed))
+    assert redis_config.due(back) == {name: "0"}
 
 
 def test_stored_settings_are_unchanged_while_redis_conf_is_invalid():
