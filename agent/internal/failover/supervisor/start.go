@@ -16,6 +16,7 @@ import (
 	"pod-agent/internal/juju/notify"
 	"pod-agent/internal/monitoring/clientlog"
 	"pod-agent/internal/pod/volume"
+	"pod-agent/internal/redis/clientmemory"
 	"pod-agent/internal/redis/node"
 	"pod-agent/internal/redis/rdb"
 	"pod-agent/internal/util/errlog"
@@ -91,6 +92,7 @@ func (l *loop) startRedis(ctx context.Context, a control.Action) error {
 	l.redis, l.process = redis, control.Process{Started: redis.started}
 	go limitClients(ctx, redis, func(c *config.Cluster) node.Server { return node.LocalRedis(c).Server })
 	go closeRefusedWriters(ctx, redis, c)
+	go clientmemory.Limit(ctx, c, redis.exited)
 	go clientlog.Copy(ctx, node.LocalRedis(c).Server, redis.exited, &clientlog.SlowlogReader{}, &clientlog.ACLLogReader{})
 	go maintainAOF(ctx, redis, &l.voter.Unit)
 	go archiver.PublishTime(ctx, c, redis.exited)
