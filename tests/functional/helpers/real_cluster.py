@@ -86,6 +86,7 @@ mount --bind "$node/data" "$root/var/lib/redis"
 mount --bind "$agent" "$root{c.AGENT}"
 {agent_binary.output_mounts()}
 [ ! -d "$node/ssl" ] || cp -a "$node/ssl" "$root/etc/"
+[ ! -d "$node/sys" ] || cp -a "$node/sys" "$root/"
 [ ! -d "$node/run" ] || cp -a "$node/run" "$root/var/"
 PATH="$PATH:/usr/sbin:/sbin"
 exec chroot "$root" /usr/bin/env -i PATH="$path" "$@"
