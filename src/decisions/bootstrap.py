@@ -13,6 +13,7 @@ from core.values.nodes import SentinelView
 from core.values.pod import ContainerView
 from decisions import failover, legacy_upgrade, recovery, server_setup, tls_rollout
 from decisions.health import (
+    failing_primary,
     is_primary,
     is_serving,
     knows_all_units,
@@ -153,6 +154,18 @@ def _has_stale_primary(state: ClusterState, sentinel: SentinelView, agreed: str)
     return is_settled and sentinel.config_epoch >= max(epochs)
 
 
+def write_failure_steps(state: ClusterState) -> Iterator[s.Step]:
+    """Poll while the application's status says that the primary rejects writes.
+
+    No event tells the leader that writes have resumed.
+    """
+    if not state.is_leader or state.stopping or state.is_leaving:
+        return
+    # A primary on this unit is covered by ``requeue_steps``.
+    if failing_primary(state) not in (None, state.host):
+        yield s.Requeue(messages.WHY_NO_WRITES)
+
+
 def requeue_steps(state: ClusterState) -> Iterator[s.Step]:
     """Schedule another hook while this unit waits for a change that triggers no Juju event."""
     if state.stopping or state.is_leaving or state.recorded_primary is None:
@@ -168,7 +181,7 @@ def requeue_steps(state: ClusterState) -> Iterator[s.Step]:
         yield s.Requeue(why_unreachable(state))
     elif (
         not is_serving(redis)
-        or redis.refuses_writes
+        or redis.fails_writes
         or not redis.persists
         or (not redis.is_primary and redis.priority == c.NOT_ELIGIBLE)
     ):

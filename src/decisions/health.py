@@ -26,6 +26,13 @@ def primary_of(state: ClusterState) -> str | None:
     return host if is_primary(state, host) else None
 
 
+def failing_primary(state: ClusterState) -> str | None:
+    """Return the agreed primary if it should accept writes, but rejects them."""
+    host = state.agreed_primary
+    redis = state.redis.get(host) if host else None
+    return host if redis is not None and redis.fails_writes else None
+
+
 def too_few_joined(state: ClusterState) -> bool:
     """Whether too few units have joined the peer relation to form a majority."""
     return not state.is_leaving and len(state.planned) - len(state.not_joined) < state.quorum

@@ -73,6 +73,7 @@ DECISIONS = (
     backups.unit_steps,
     # Requeue for conditions that trigger no event.
     bootstrap.requeue_steps,
+    bootstrap.write_failure_steps,
 )
 """The decision functions, in the order in which their steps are safe to run."""
 

@@ -13,7 +13,7 @@ A departing unit's long-running hook sets its status directly (``waiting_to_leav
 import re
 import time
 from collections.abc import Callable, Iterator, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 
 import ops
 
@@ -303,6 +303,24 @@ def _agreed_primary_down(state: ClusterState) -> str | None:
     return health.why_primary_is_down(state, primary, known)
 
 
+def _own_primary_not_started(state: ClusterState) -> str | None:
+    """Report that the leader hosts the primary, and its new pod has not queried any host yet."""
+    is_own = not state.queried_all and state.recorded_primary == state.host
+    return _no_redis(state) if is_own else None
+
+
+def _of_failing_primary(
+    text: Callable[[ClusterState], str | None],
+) -> Callable[[ClusterState], str | None]:
+    """Apply a rule about the local Redis to the primary, if its writes fail."""
+
+    def applied(state: ClusterState) -> str | None:
+        primary = health.failing_primary(state)
+        return text(replace(state, host=primary)) if primary else None
+
+    return applied
+
+
 # Helpers that hide expected faults during a restore or a TLS rollout
 
 
@@ -473,6 +491,8 @@ APP_RULES = Rules(
         *COMMON,
         Rule(ops.BlockedStatus, start_failure.app_status),
         Rule(ops.BlockedStatus, failover_quorum.blocked_status),
+        Rule(ops.BlockedStatus, _of_failing_primary(recovery.aof_write_status)),
+        Rule(ops.BlockedStatus, _of_failing_primary(redis_config.memory_full)),
         Rule(ops.WaitingStatus, failover_quorum.waiting_status),
         Rule(ops.WaitingStatus, _no_peers),
         Rule(ops.WaitingStatus, password_rotation.secret_unavailable_status),
@@ -484,6 +504,8 @@ APP_RULES = Rules(
         Rule(ops.WaitingStatus, _handover_failed),
         Rule(ops.WaitingStatus, external_replicas.promoted_status),
         Rule(ops.WaitingStatus, _unless(_agreed_primary_down, _is_restoring)),
+        Rule(ops.WaitingStatus, _own_primary_not_started),
+        Rule(ops.WaitingStatus, _unless(_of_failing_primary(_refuses_writes), _is_restoring)),
     ),
     otherwise=(
         Rule(ops.BlockedStatus, standby.blocked_status),

@@ -215,7 +215,15 @@ def _is_full(info: Mapping[str, Any]) -> bool:
     limit = int(info.get("maxmemory", 0))
     # Replica and AOF buffers do not count towards maxmemory.
     taken = int(info.get("used_memory", 0)) - int(info.get("mem_not_counted_for_evict", 0))
-    return info.get("maxmemory_policy") == "noeviction" and 0 < limit < taken
+    policy = str(info.get("maxmemory_policy"))
+    has_ttls = any(each["expires"] for each in _databases(info))
+    evicts = has_ttls if policy.startswith("volatile-") else policy != "noeviction"
+    return not evicts and 0 < limit < taken
+
+
+def _databases(info: Mapping[str, Any]) -> list[Mapping[str, int]]:
+    """Return the statistics of each database that has keys."""
+    return [each for name, each in info.items() if re.fullmatch(r"db\d+", str(name))]
 
 
 def _count_handover_locks(client: redis.Redis) -> int:
@@ -352,7 +360,7 @@ class RedisNode:
             ),
             rewrite_failed=info.get("aof_last_bgrewrite_status", "ok") != "ok",
             slow_write_ms=_slow_write_ms(latest, int(info["server_time_usec"]) // 1_000_000),
-            has_keys=any(re.fullmatch(r"db\d+", str(name)) for name in info),
+            has_keys=bool(_databases(info)),
             has_functions=bool(info.get("number_of_libraries")),
             memory_bytes=int(info.get("used_memory", 0)),
             dataset_bytes=int(info.get("used_memory_dataset", 0)),

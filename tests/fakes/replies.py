@@ -144,7 +144,7 @@ class CommandHandler(Processes):
         for number, host in enumerate(self._synced_replicas(node.host)):
             info[f"slave{number}"] = {"ip": host, "port": 6379, "state": "online"}
         if node.keys:
-            info["db0"] = {"keys": len(node.keys)}
+            info["db0"] = {"keys": len(node.keys), "expires": 0}
         if node.primary is not None:
             info |= {
                 "master_host": node.primary,

@@ -7,6 +7,7 @@ from __future__ import annotations
 
 import pytest
 
+from lab.timeouts import scaled
 from tests.lab.clients.helpers.shops import Shop, charm
 from tests.lab.helpers.lab_cluster import APP, Cluster, cli
 
@@ -63,6 +64,19 @@ def test_reaching_maxclients_blocks_unit(pair: Cluster):
     text = "raise maxclients (max number of clients reached)"
     pair.wait_for_status(unit, "blocked", text, tick=True)
     pair.model.kill_pod(unit)
+
+
+def test_application_is_blocked_while_primary_rejects_writes(pair: Cluster):
+    primary, (leader,) = pair.primary(), pair.replicas()
+    pair.model.elect(leader)
+    pair.model.wait_idle(hold_s=1.0)
+    limit = pair.ask(primary, "redis", "CONFIG GET maxmemory")[1]
+    assert pair.ask(primary, "redis", "CONFIG SET maxmemory 1", "SET a 1")[1].startswith("OOM")
+    pair.tick(leader)
+    assert pair.status_mismatch(APP, "blocked", "Redis rejects writes") == []
+    pair.ask(primary, "redis", f"CONFIG SET maxmemory {limit}")
+    # The status must change without update-status, which runs every five minutes.
+    pair.wait_for_status(APP, "active", "", limit_s=scaled(60))
 
 
 def test_secret_rejected_by_juju_blocks_leader(pair: Cluster, tmp_path):

@@ -106,6 +106,12 @@ class RedisView:
         """Whether this primary rejects writes because too few replicas are in sync."""
         return self.should_accept_writes and self.connected_replicas < self.write_guard
 
+    @property
+    def fails_writes(self) -> bool:
+        """Whether this primary should accept writes, but replies NOREPLICAS, MISCONF or OOM."""
+        is_unable = self.refuses_writes or not self.persists or self.is_full
+        return self.should_accept_writes and is_unable
+
 
 @dataclass(frozen=True)
 class KnownReplica:

@@ -18,6 +18,7 @@ from core.acl_policy import acl
 from core.acl_policy.acl import User, digest
 from core.parsers.options import Config
 from core.state import ClientsView, ClusterState, RolloutView
+from core.steps import Requeue
 from core.triggers import Departure, Stop, Switchover
 from core.values.access import PLAIN, Mode, MutualTlsView, ServedCertificate, TlsRecord, TlsView
 from core.values.backups import ArchiverReport, ArchiverView, BackupsView, JobState, Report, Work
@@ -29,7 +30,7 @@ from core.values.redis_interface import Client
 from core.values.server_setup import Setup, SetupRequest, SetupView
 from core.values.standby import Link
 from core.values.valkey_interface import ValkeyClient
-from decisions import password_rotation
+from decisions import password_rotation, plan
 from errors import ErrorKind
 from loop import status
 from tests.unit.support import standby_states
@@ -637,7 +638,36 @@ FORUM = Client(2, "forum", supports_secrets={"forum/0": False})
 OLD_CLIENT = replace(at_rest(), clients=ClientsView((FORUM,)))
 PASSWORDLESS = replace(OLD_CLIENT, clients=ClientsView((FORUM,), open_to=frozenset({"forum"})))
 BROKEN = replace(with_redis(at_rest(), h2=None), start_failures={H2: "why"})
+FENCE = {"min-replicas-to-write": c.START_GUARD}
+
+
+def with_remote_primary(**changes: object) -> ClusterState:
+    return with_redis(at_rest(of=H1), h1=primary(**changes))
+
+
+WRITE_FAILURES = [
+    ("waiting", messages.PRIMARY_FENCED, with_remote_primary(settings=FENCE)),
+    (
+        "waiting",
+        "Primary rejects writes: 0 of 1 required replicas in sync",
+        with_remote_primary(connected_replicas=0),
+    ),
+    (
+        "blocked",
+        "Redis cannot write to its volume: see kubectl logs redis-k8s-1 -c redis",
+        with_remote_primary(persists=False),
+    ),
+    (
+        "blocked",
+        messages.MEMORY_FULL.format(size=64),
+        with_remote_primary(is_full=True, settings={"maxmemory": str(64 << 20)}),
+    ),
+]
+NEW_POD = replace(at_rest(), queried_all=False, redis={}, sentinels={})
 APP_CASES: list[tuple[str, str, ClusterState]] = [
+    *WRITE_FAILURES,
+    ("waiting", messages.NO_REDIS, NEW_POD),
+    ("active", "", with_redis(at_rest(), h1=replica(H0, persists=False, is_full=True))),
     AWAITS_EVIDENCE,
     (
         "waiting",
@@ -989,6 +1019,20 @@ def test_every_status_rule_is_displayed_in_some_test_case(
             rule.text(state) and shown(list(rules.statuses(state))).message == rule.text(state)
             for state in cases
         ), rule
+
+
+@pytest.mark.parametrize("state", [state for _, _, state in WRITE_FAILURES])
+def test_units_that_report_rejected_writes_poll_until_writes_resume(state: ClusterState):
+    assert plan.next_steps(state) == (Requeue(messages.WHY_NO_WRITES),)
+    assert Requeue(messages.WHY_NOT_SERVING) in plan.next_steps(replace(state, host=H1))
+    assert plan.next_steps(replace(state, is_leader=False)) == ()
+    assert plan.next_steps(with_remote_primary()) == ()
+
+
+def test_fenced_standby_is_active():
+    standby = standby_states.following()
+    fenced = replace(standby.redis[H0], settings={**standby.redis[H0].settings, **FENCE})
+    assert app_status(with_redis(standby, h0=fenced)).name == "active"
 
 
 def container_not_ready(state: ClusterState) -> ClusterState:

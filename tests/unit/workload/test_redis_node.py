@@ -8,7 +8,7 @@ from __future__ import annotations
 import pytest
 
 import constants as c
-from workload.redis_node import _slow_write_ms, _version
+from workload.redis_node import _is_full, _slow_write_ms, _version
 
 NOW_S = 1_800_000_000
 
@@ -41,3 +41,18 @@ def test_redis_derivative_is_reported_with_own_name_and_version(
     more: dict[str, str], version: str
 ):
     assert _version({"redis_version": "7.2.4", **more}) == version
+
+
+@pytest.mark.parametrize(
+    ("policy", "expires", "is_full"),
+    [
+        ("noeviction", 1, True),
+        ("volatile-lru", 0, True),
+        ("volatile-lru", 1, False),
+        ("allkeys-lru", 0, False),
+    ],
+)
+def test_memory_is_full_only_if_no_key_can_be_evicted(policy: str, expires: int, is_full: bool):
+    info = {"maxmemory_policy": policy, "used_memory": 2, "db0": {"keys": 5, "expires": expires}}
+    assert _is_full({**info, "maxmemory": 1}) == is_full
+    assert not _is_full({**info, "maxmemory": 3})
