@@ -13,11 +13,13 @@ def note(state: ClusterState) -> str | None:
         # The leader's pod is new and has not queried any host yet.
         return messages.UNITS_MISSING.format(units=state.unit(state.host))
     missing = _missing_hosts(state)
-    if not missing:
-        return None
+    # Only a unit that has served can be lost. Sentinels remember such a unit as a replica.
+    known = {each.host for view in state.sentinels.values() for each in view.replicas}
+    lost = (missing & known) - state.not_joined
     voters = state.sentinels.keys() & set(state.planned) - missing
-    text = messages.UNITS_MISSING if len(voters) > state.quorum else messages.NO_REDUNDANCY
-    return text.format(units=state.units(missing))
+    degraded = messages.UNITS_MISSING if len(voters) > state.quorum else messages.NO_REDUNDANCY
+    parts = ((degraded, lost), (messages.UNITS_STARTING, missing - lost))
+    return "; ".join(text.format(units=state.units(h)) for text, h in parts if h) or None
 
 
 def _missing_hosts(state: ClusterState) -> set[str]:

@@ -15,7 +15,16 @@ from core.values.pod import PodView
 from decisions import missing_units, plan
 from errors import ErrorKind
 from loop import status
-from tests.unit.support.states import APP, H1, H2, all_sentinels, at_rest, with_redis
+from tests.unit.support.states import (
+    APP,
+    H1,
+    H2,
+    H4,
+    all_sentinels,
+    at_rest,
+    with_redis,
+    with_sentinels,
+)
 
 
 def lose(size: int, *numbers: int, is_noticed: bool = True) -> ClusterState:
@@ -60,12 +69,28 @@ def test_reachable_unit_is_not_missing():
     assert missing_units.note(replace(lose(3, 2), redis_refusals={H2: ErrorKind.LOADING})) is None
 
 
-def test_unit_that_never_started_is_missing():
+def test_unit_that_never_started_is_being_added():
     known = tuple(each for each in at_rest().own_sentinel.replicas if each.host == H1)
     state = all_sentinels(with_redis(at_rest(), h2=None), replicas=known)
-    assert f"{APP}/2" in missing_units.note(state)
+    adding = f"Adding units: waiting for {APP}/2 to start"
+    assert missing_units.note(state) == adding
     assert Requeue(messages.WHY_NOT_COMPLETE) in plan.next_steps(state)
-    assert f"{APP}/2" in missing_units.note(replace(state, not_joined=frozenset({H2})))
+    assert missing_units.note(replace(state, not_joined=frozenset({H2}))) == adding
+
+
+def test_lost_unit_is_reported_during_scale_up():
+    # Sentinels may still list unit 4 from before a scale-down.
+    state = replace(lose(5, 2, 4), not_joined=frozenset({H4}))
+    assert missing_units.note(state) == (
+        f"Degraded, cannot survive another failure: no answer from {APP}/2; "
+        f"Adding units: waiting for {APP}/4 to start"
+    )
+
+
+def test_unit_that_only_other_sentinels_know_is_lost():
+    state = lose(3, 2)
+    new = replace(state.own_sentinel, replicas=state.own_sentinel.replicas[:1])
+    assert missing_units.note(with_sentinels(state, h0=new)).startswith("Degraded")
 
 
 def test_leader_in_new_pod_reports_itself_missing():
