@@ -33,8 +33,9 @@ SENTINEL_EXITS = (
     'Sentinel exits on every start, last with "{words}": roll back to the previous image or '
     "revision, or see kubectl logs {pod} -c sentinel"
 )
-REFRESH_FAILED = "Refresh failed, {unit} cannot start: {reason}. {back}"
+REFRESH_FAILED = "{change} failed, {unit} cannot start: {reason}. {back}"
 TO_ROLL_BACK = "To roll back: {command}"
+TO_UNDO = "To roll back, undo the change to the constraints or the StatefulSet"
 CANNOT_START = (
     "{unit} cannot start: {reason}. If a refresh caused it, roll back: juju refresh {app} "
     "--path OLD_FILE --resource redis-image=OLD_IMAGE"
@@ -333,9 +334,11 @@ ROLLBACK_UNSAFE = (
     "Refresh to {new}: the primary {unit} runs it, so rollback to {old} is no longer possible"
 )
 REFRESHING = "Charm refresh in progress: waiting for {units}"
-REFRESH_WAITS = "Refresh, {done} of {all} pods: {reason}. {remarks}"
+REFRESH = "Refresh"
+POD_UPDATE = "Pod update"
+REFRESH_WAITS = "{change}, {done} of {all} pods: {reason}. {remarks}"
 REFRESH_PAUSED = (
-    "Refresh paused, {done} of {all} pods. To continue: juju run {unit} resume-refresh. {remarks}"
+    "{change} paused, {done} of {all} pods. To continue: juju run {unit} resume-refresh. {remarks}"
 )
 REFRESHED_AHEAD = "Refreshed out of order: {units}"
 HELD_WITHOUT_HOOKS = "Juju runs no hooks or actions on {units} until the refresh reaches them"

@@ -60,6 +60,7 @@ def status(state: ClusterState) -> str | None:
         return None
     text = messages.REFRESH_PAUSED if refresh.phase is Phase.PAUSED else messages.REFRESH_WAITS
     return text.format(
+        change=title(refresh),
         done=len(refresh.refreshed),
         all=refresh.pods,
         # The message tells the operator where to run resume-refresh. Name the highest-numbered
@@ -69,6 +70,10 @@ def status(state: ClusterState) -> str | None:
         reason=_wait_reason(state, refresh),
         remarks=". ".join(_remarks(state, refresh)),
     )
+
+
+def title(refresh: Refresh) -> str:
+    return messages.POD_UPDATE if refresh.keeps_charm else messages.REFRESH
 
 
 def _remarks(state: ClusterState, refresh: Refresh) -> Iterator[str]:
@@ -92,6 +97,8 @@ def rollback(state: ClusterState, refresh: Refresh) -> str:
     """
     if versions.hosts_behind_primary(state):
         return messages.NO_ROLLBACK
+    if refresh.keeps_charm:
+        return messages.TO_UNDO
     old = _old_hosts(state, refresh)
     if state.host not in old:
         return messages.ROLLBACK_ELSEWHERE.format(unit=state.units(old[:1]))

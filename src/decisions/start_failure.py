@@ -50,7 +50,7 @@ def app_status(state: ClusterState) -> str | None:
     unit, cause = state.unit(host), state.start_failures[host]
     refresh = state.maintenance.refresh
     if refresh and unit in map(state.unit, refresh.refreshed):
-        back = refresh_hold.rollback(state, refresh)
-        return messages.REFRESH_FAILED.format(unit=unit, reason=cause, back=back)
+        change, back = refresh_hold.title(refresh), refresh_hold.rollback(state, refresh)
+        return messages.REFRESH_FAILED.format(change=change, unit=unit, reason=cause, back=back)
     text = messages.CANNOT_START.format(unit=unit, reason=cause, app=state.app)
     return "; ".join(filter(None, (text, upgrade.status(state))))

@@ -172,6 +172,7 @@ def _refresh(report: _Report) -> Refresh:
         old_image=report.value("oldImage", str),
         ahead=report.optional_texts("ahead"),
         without_hooks=report.optional_texts("withoutHooks"),
+        keeps_charm=report.optional_flag("keepsCharm"),
     )
 
 

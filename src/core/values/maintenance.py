@@ -41,6 +41,8 @@ class Refresh:
     without_hooks: tuple[str, ...] = ()
     """The pods that cannot run hooks, because their Juju unit agent has exited. Juju restarts the
     unit agent only when the pod is refreshed."""
+    keeps_charm: bool = False
+    """The pods are replaced without ``juju refresh``, as after a change of their resources."""
 
 
 @dataclass(frozen=True)

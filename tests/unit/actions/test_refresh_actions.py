@@ -72,6 +72,14 @@ def test_paused_refresh_shows_resume_and_rollback_commands(juju: Juju):
     assert juju.update_status(1).unit_status == testing.ActiveStatus()
 
 
+def test_change_of_pod_resources_is_not_called_refresh(juju: Juju):
+    report(juju, refresh=refresh("copying", image="redis:7.2.16") | {"keepsCharm": True})
+    assert juju.update_status(0).app_status == testing.ActiveStatus(
+        f"Pod update, 1 of 3 pods: {APP}/2 does not have the data yet. "
+        "To roll back, undo the change to the constraints or the StatefulSet"
+    )
+
+
 def test_refreshed_leader_refers_to_lowest_unit_for_rollback_command(juju: Juju):
     report(juju, refresh=refresh("copying"))
     juju.leader = 2

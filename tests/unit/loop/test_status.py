@@ -739,6 +739,7 @@ APP_CASES: list[tuple[str, str, ClusterState]] = [
     (
         "blocked",
         messages.REFRESH_PAUSED.format(
+            change="Refresh",
             done=1,
             all=3,
             unit=f"{APP}/2",
@@ -751,7 +752,7 @@ APP_CASES: list[tuple[str, str, ClusterState]] = [
     (
         "blocked",
         messages.REFRESH_PAUSED.format(
-            done=2, all=3, unit=f"{APP}/2", remarks=messages.NO_ROLLBACK
+            change="Refresh", done=2, all=3, unit=f"{APP}/2", remarks=messages.NO_ROLLBACK
         ),
         replace(
             at_rest(),

@@ -177,6 +177,24 @@ func TestPodIsReplacedEarlyOnlyIfJujuCannotStartIt(t *testing.T) {
 	}
 }
 
+func TestChangeOfPodResourcesKeepsCharm(t *testing.T) {
+	set := parse[kube.StatefulSet](t, `{
+		"spec": {"replicas": 2, "updateStrategy": {"rollingUpdate": {"partition": 1}},
+			"template": {"spec": {"initContainers": [{"args": ["init", "--charm-modified-version", "2"]}]}}},
+		"status": {"currentRevision": "old", "updateRevision": "new"}}`)
+	for versions, want := range map[string]bool{"2 2": true, "1 1": false, "1 2": false, "": false} {
+		var pods []kube.Pod
+		for index, version := range strings.Fields(versions) {
+			pods = append(pods, parse[kube.Pod](t, fmt.Sprintf(`{
+				"metadata": {"name": "db-%d", "labels": {"controller-revision-hash": "old"}},
+				"spec": {"initContainers": [{"args": ["init", "--charm-modified-version", %q]}]}}`, index, version)))
+		}
+		if found := newObservation(&config.Cluster{App: "db"}, set, pods, time.Time{}, nil).refresh(); found.KeepsCharm != want {
+			t.Errorf("old pods with the versions %q: %+v", versions, found)
+		}
+	}
+}
+
 func TestRefreshWithoutPartitionIsNotReported(t *testing.T) {
 	seen := observation{rollout: rollout{pods: podsOf("oon"), pause: config.PauseFirst}}
 	if found := seen.refresh(); found != nil {

@@ -33,6 +33,8 @@ type Refresh struct {
 	WithoutHooks []string `json:"withoutHooks,omitempty"`
 	Pods         int      `json:"pods"`
 	OldImage     string   `json:"oldImage"` // Redis image before the refresh; empty if it is unchanged
+	// KeepsCharm means that the pods are replaced without "juju refresh", for example after a change of their resources.
+	KeepsCharm bool `json:"keepsCharm,omitempty"`
 }
 
 // observation is the state of a refresh, together with the Kubernetes objects and health probes that the state was derived from.
@@ -101,6 +103,12 @@ func (o *observation) deleteStranded(ctx context.Context, api *kube.Client) erro
 // predatesRefresh reports whether a pod predates the last charm or resource refresh. The uniter cannot start in such a pod.
 func (o observation) predatesRefresh(pod kube.Pod) bool {
 	return pod.Spec.CharmVersion() != o.set.Spec.Template.Spec.CharmVersion()
+}
+
+// keepsCharm reports whether the old pods already have the charm and the resources of the latest "juju refresh".
+func (o observation) keepsCharm() bool {
+	old := slices.DeleteFunc(slices.Clone(o.listed), func(pod kube.Pod) bool { return pod.Revision() == o.set.Status.UpdateRevision })
+	return len(old) > 0 && o.set.Spec.Template.Spec.CharmVersion() != "" && !slices.ContainsFunc(old, o.predatesRefresh)
 }
 
 // labelStoppedHooks sets noHooksLabel on this pod if Juju's uniter has stopped here. Agents in other pods rely on the label,
@@ -253,6 +261,7 @@ func (o observation) refresh() *Refresh {
 		return nil
 	}
 	refresh := &Refresh{Phase: wanted.phase, Pod: wanted.pod, Refreshed: []string{}, Pods: len(o.pods), OldImage: o.oldImage}
+	refresh.KeepsCharm = o.keepsCharm()
 	for index, pod := range o.pods {
 		if pod.isRefreshed {
 			refresh.Refreshed = append(refresh.Refreshed, pod.name)
