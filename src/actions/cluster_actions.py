@@ -152,12 +152,8 @@ class Actions(ops.Object):
         after = reconcile(self._hook, Switchover(target))
         primary = after.agreed_primary
         if primary is None or (primary != target if target else primary == state.agreed_primary):
-            reason = (
-                after.handover_problem
-                or plan.first_reason_to_wait(after)
-                or messages.WHY_OUT_OF_TIME
-            )
-            raise ActionError(messages.NOT_SWITCHED.format(reason=after.with_unit_names(reason)))
+            reason = after.with_unit_names(_why_not_switched(after))
+            raise ActionError(messages.NOT_SWITCHED.format(reason=reason))
         return after
 
     @action
@@ -225,3 +221,13 @@ class Actions(ops.Object):
         total = state.volume.damage.total
         execute(self._hook, PermitRepair(confirmed), state)
         return {"before": str(total), "after": str(total - confirmed)}
+
+
+def _why_not_switched(state: ClusterState) -> str:
+    if state.handover_problem:
+        return state.handover_problem
+    if obstacles := plan.handover_obstacles(state):
+        return obstacles[0]
+    if state.agreed_primary and state.agreed_primary not in state.redis:
+        return messages.WHY_SILENT.format(unit=state.unit(state.agreed_primary))
+    return messages.WHY_OUT_OF_TIME

@@ -7,6 +7,8 @@ A crash or the hook's time budget may interrupt a plan after any step. The next 
 from the resulting state, and so completes the work.
 """
 
+from collections.abc import Callable, Iterable
+
 import messages
 from core.state import ClusterState
 from core.steps import Requeue, Step
@@ -80,6 +82,12 @@ DECISIONS = (
 
 def next_steps(state: ClusterState) -> tuple[Step, ...]:
     """Return the steps that this unit can take now; empty when nothing is left to do."""
+    return _steps_of(DECISIONS, state)
+
+
+def _steps_of(
+    decisions: Iterable[Callable[[ClusterState], Iterable[Step]]], state: ClusterState
+) -> tuple[Step, ...]:
     if not state.has_peer_relation:
         return ()
     if state.passwords.are_refused:
@@ -91,9 +99,10 @@ def next_steps(state: ClusterState) -> tuple[Step, ...]:
         # that widen access, such as creating external Services, must not run.
         return (server_setup.check_step(state),)
     # Deduplicate: the leader may plan the same step as a unit and as the leader.
-    return tuple(dict.fromkeys(step for decide in DECISIONS for step in decide(state)))
+    return tuple(dict.fromkeys(step for decide in decisions for step in decide(state)))
 
 
-def first_reason_to_wait(state: ClusterState) -> str | None:
-    """Return the reason of the plan's first ``Requeue``, if any."""
-    return next((step.reason for step in next_steps(state) if isinstance(step, Requeue)), None)
+def handover_obstacles(state: ClusterState) -> tuple[str, ...]:
+    """Return why a switchover or a departure waits, without the waits of unrelated features."""
+    steps = _steps_of((failover.leaving_steps, failover.leader_steps), state)
+    return tuple(step.reason for step in steps if isinstance(step, Requeue))

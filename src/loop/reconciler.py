@@ -104,7 +104,7 @@ def next_decision(loop: LoopState, state: ClusterState, now_s: float) -> Decisio
     is_late = now_s > loop.deadline_s and not must_act
     if is_late and state.stopping and needed:
         loop = replace(loop, deadline_s=now_s + c.HOOK_BUDGET_S, pause_s=c.LEAVE_PAUSE_S)
-        return Decision(Outcome.OVERRUN, state, loop, reasons=reasons)
+        return Decision(Outcome.OVERRUN, state, loop, reasons=plan.handover_obstacles(state))
     if is_late:
         unfinished = (*reasons, messages.WHY_OUT_OF_TIME) if steps else ()
         return Decision(Outcome.END, state, loop, reasons=unfinished)

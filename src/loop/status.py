@@ -360,8 +360,8 @@ def _sentinel_awaits_tls(state: ClusterState) -> str | None:
 
 def _leaving_waits(state: ClusterState) -> str | None:
     """Report why a departing unit may not leave yet."""
-    reason = plan.first_reason_to_wait(state) if is_needed(state) else None
-    return messages.LEAVING_WAITS.format(reason=reason) if reason else None
+    reasons = plan.handover_obstacles(state) if is_needed(state) else ()
+    return messages.LEAVING_WAITS.format(reason=reasons[0]) if reasons else None
 
 
 def waiting_to_leave(reasons: Sequence[str]) -> ops.StatusBase:

@@ -16,10 +16,12 @@ from ops import testing
 
 import constants as c
 import messages
+from actions.cluster_actions import _why_not_switched
 from core.parsers.options import Config
 from core.state import ClusterState
 from decisions.redis_config import sentinel_options
 from tests.unit.support.juju import MEMORY_BYTES, Juju, host, image_of
+from tests.unit.support.states import H1, at_rest, with_redis
 from tests.unit.support.whole_charm import (
     ACTIVE,
     READS,
@@ -350,6 +352,20 @@ def test_switchover_to_stopped_replica_fails(juju: Juju):
     with pytest.raises(testing.ActionFailed, match="no replica can take over"):
         juju.action(0, "switchover", unit="redis-k8s/2")
     assert juju.cluster.primaries == [host(0)]
+
+
+def test_failed_switchover_ignores_waits_of_other_features(juju: Juju):
+    # No pod agent reports a quorum here, so the leader keeps waiting for one.
+    juju.config = {"failover-quorum": True}
+    juju.run(0, lambda on, _: on.config_changed())
+    juju.cluster.kill(host(2), "redis")
+    with pytest.raises(testing.ActionFailed, match="no replica can take over: redis-k8s/2 does"):
+        juju.action(0, "switchover", unit="redis-k8s/2")
+
+
+def test_failed_switchover_names_silent_primary():
+    state = with_redis(at_rest(host=H1), h0=None)
+    assert _why_not_switched(state) == "the Redis of redis-k8s/0 does not answer"
 
 
 def test_switchover_rejected_by_sentinel_fails(juju: Juju):
