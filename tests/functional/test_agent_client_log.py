@@ -62,6 +62,8 @@ def test_denials_are_logged_without_passwords_and_keys(node: Node):
     shop = node.client()
     shop.auth("password", "shop")
     for command in (
+        ("AUTH", "replication/fenced", SECRET),
+        ("AUTH", "replication/1/7", SECRET),
         ("AUTH", "shop", SECRET),
         ("AUTH", f"{SECRET}\nERROR forged", "x"),
         ("GET", SECRET),
@@ -79,6 +81,9 @@ def test_denials_are_logged_without_passwords_and_keys(node: Node):
     ):
         wait_for_log(node, f"WARN access denied {text}")
     assert SECRET not in node.log("redis")
+    # The logins of fenced replicas are counted, and not logged.
+    assert node.log("redis").count("user=(unknown)") == 1
+    assert node.host_path(f"{c.LIVE_DIR}/fenced-logins").read_text() == "2"
     assert len([each for each in admin.acl_log(128) if each["username"] == "shop"]) == 3
 
 

@@ -136,6 +136,10 @@ STANDBY = {
     series("redis_master_link_up", "0"): after("_", "1"),
 }
 RISING = after("0", "0+1")
+FENCED = {
+    series("redis_errors_total", "2", err="WRONGPASS"): after("0", "0+120"),
+    series("redis_fenced_replica_logins_total", "2"): after("0", "0+120"),
+}
 FAULTS: dict[str, Mapping[str, str]] = {
     "RedisDown": {
         series("redis_up", "1"): after("1", "0"),
@@ -206,7 +210,7 @@ FAULTS: dict[str, Mapping[str, str]] = {
         master_status("2", "h0:6379"): ended(),
         master_status("2", "h1:6379"): after("_", "1"),
     },
-    "RedisFailoverWaiting": {series("redis_failover_waiting", "2"): after("0", "1")},
+    "RedisFailoverWaiting": {series("redis_failover_waiting", "2"): after("0", "1"), **FENCED},
     "SentinelTilt": {series("redis_sentinel_tilt", "2"): after("0", "1")},
     "HostDown": {series("up", "2"): after("1", "0")},
     "HostMetricsMissing": dict.fromkeys((series("up", unit) for unit in UNITS), ended()),
@@ -237,6 +241,14 @@ OTHER_FAULTS: dict[str, tuple[str, Mapping[str, str]]] = {
     "a standby in place of a replica": (
         "RedisReplicasMissing",
         {series("redis_connected_slave_lag_seconds", "0", slave_port="70044"): after("_", "0")},
+    ),
+    "wrong passwords beside fenced replicas": (
+        "RedisAccessDenied",
+        {**FENCED, series("redis_errors_total", "2", err="WRONGPASS"): after("0", "0+129")},
+    ),
+    "wrong passwords on an older pod agent": (
+        "RedisAccessDenied",
+        {series("redis_errors_total", "2", err="WRONGPASS"): after("0", "0+9")},
     ),
     "many clients": (
         "RedisConnectionsNearlyFull",

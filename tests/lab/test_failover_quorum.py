@@ -55,6 +55,14 @@ def is_waiting(cluster: Cluster, unit: str) -> bool:
     return "redis_failover_waiting 1" in metrics(cluster, unit)
 
 
+def unexplained_denials(cluster: Cluster, unit: str) -> list[str]:
+    """Return a problem unless logins were denied, and all count as those of fenced replicas."""
+    samples = dict(line.rsplit(" ", 1) for line in metrics(cluster, unit) if " " in line)
+    denied = samples.get('redis_errors_total{err="WRONGPASS"}')
+    fenced = samples["redis_fenced_replica_logins_total"]
+    return [] if denied == fenced else [f"{denied} logins denied, {fenced} of fenced replicas"]
+
+
 def write_errors(cluster: Cluster, since_s: float) -> list[str]:
     written = (write for log in cluster.writers.written().values() for write in log)
     return [write.error for write in written if write.error and write.start_s > since_s]
@@ -72,6 +80,7 @@ def test_promoted_stale_replica_refuses_writes_until_old_primary_returns(cluster
     for unit in (roles.stale, roles.confirming):
         reasons = cluster.model.run(unit, "status").results["writes-refused"]
         assert f"{roles.stale}: quorum (too few units have confirmed" in reasons
+    cluster.until(lambda: unexplained_denials(cluster, roles.stale))
     unconfirmed = cluster.model.run(roles.stale, "force-failover")
     assert unconfirmed.status == "failed"
     assert risk_warning(roles.primary, roles.confirming) in unconfirmed.message

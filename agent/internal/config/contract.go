@@ -51,6 +51,8 @@ const (
 	// QuorumWaiting is a status file for the metrics exporter. It exists while the failover-quorum option blocks writes on the
 	// local primary, because too few units have confirmed that the primary's data is complete.
 	QuorumWaiting = LiveDir + "quorum-waiting.json"
+	// FencedLogins holds, for the metrics exporter, how many logins of replicas failover-quorum has refused.
+	FencedLogins = LiveDir + "fenced-logins"
 )
 
 // FencePath is the URL path at which the exporter serves FenceReport to the charm of any unit.

@@ -34,6 +34,17 @@ func TestEachDenialIsCountedOnce(t *testing.T) {
 	}
 }
 
+func TestOnlyMissingReplicationUsersCountAsFencedReplicas(t *testing.T) {
+	users := []any{"replication", "replication/1/5"}
+	for user, want := range map[string]bool{
+		"replication/fenced": true, "replication/1/4": true, "replication/1/5": false, "replication": false, "other": false,
+	} {
+		if found := parseDenial(entry(1, user)).isFencedReplica(users); found != want {
+			t.Errorf("%s: %t", user, found)
+		}
+	}
+}
+
 func TestRateLimitResetsEachMinute(t *testing.T) {
 	var l rateLimiter
 	start := time.Now()

@@ -6,11 +6,13 @@ import (
 	"fmt"
 	"log/slog"
 	"slices"
+	"strings"
 	"time"
 
 	"pod-agent/internal/config"
 	"pod-agent/internal/failover/topology"
 	"pod-agent/internal/redis/node"
+	"pod-agent/internal/util/files"
 )
 
 const deniedTopic = "access denied"
@@ -20,6 +22,7 @@ type ACLLogReader struct {
 	errorReplies int
 	counts       map[kind]int
 	limiter      rateLimiter
+	fencedLogins int
 }
 
 // kind is a hash of an ACL LOG entry's reason, context, object and user. Redis groups denials by these four fields. The hash
@@ -31,6 +34,13 @@ type denial struct {
 	reason string // auth, command, key or channel
 	count  int
 	client topology.Client // most recently denied client
+}
+
+// isFencedReplica reports whether failover-quorum has caused the denial: it locks a replica out by giving it a user that the
+// primary lacks. No password is valid for such a user, so the denial cannot be a useful guess. users is the reply to ACL USERS.
+func (d denial) isFencedReplica(users []any) bool {
+	user := d.client.User
+	return d.reason == "auth" && strings.HasPrefix(user, config.GenerationUserPrefix) && !slices.Contains(users, any(user))
 }
 
 func (d *ACLLogReader) read(ctx context.Context, server node.Server, now time.Time) error {
@@ -46,11 +56,14 @@ func (d *ACLLogReader) read(ctx context.Context, server node.Server, now time.Ti
 	}
 	d.errorReplies = errorReplies
 	for _, each := range d.newDenials(at[[]any](replies, 0)) {
-		if each.client.User == config.FencedUser {
-			continue // This denial is expected: the agent stops replication by making the replica log in as this invalid user.
+		users := at[[]any](replies, 1)
+		if each.isFencedReplica(users) {
+			d.fencedLogins += each.count
+			files.WriteReport(config.FencedLogins, d.fencedLogins)
+			continue
 		}
 		// Do not log a user name that Redis does not know, because it may be a password typed in the wrong field.
-		if !slices.Contains(at[[]any](replies, 1), any(each.client.User)) {
+		if !slices.Contains(users, any(each.client.User)) {
 			each.client.User = "(unknown)"
 		}
 		if d.limiter.allows(each.count) {
