@@ -399,6 +399,10 @@ NOT_SWITCHED = "The primary has not changed: {reason}"
 NO_FAILOVER_WAITS = "No failover is waiting: to change the primary, run switchover"
 NOT_FORCED = "No unit was promoted: {reason}"
 CONFIRM_FAILOVER = "Promoting {unit} may lose {risk}. Run again with confirm=true to accept that"
+CHOOSE_UNIT = (
+    "Sentinel has chosen {unit}, but promoting it may lose {risk}. See the comparison, and run "
+    "again with unit set to your choice"
+)
 FORCED_NOT_SEEN = (
     "{unit} has not become the primary within a minute. If it still does, that may lose {risk}"
 )

@@ -12,6 +12,7 @@ import constants as c
 import messages
 from actions.handling import action, require_leader
 from actions.overview import (
+    comparison_table,
     possible_primaries,
     refusal_results,
     service_results,
@@ -24,6 +25,7 @@ from core.parsers.options import plain
 from core.state import ClusterState
 from core.steps import PermitRepair, SetAppData
 from core.triggers import Overview, Routine, Switchover
+from core.values.failover_quorum import ForcedFailover
 from decisions import (
     disk_space,
     external_access,
@@ -160,28 +162,39 @@ class Actions(ops.Object):
     def _on_force_failover(self, event: ops.ActionEvent) -> dict[str, str]:
         state, hosts = collect(self._hook, Overview()), self._hook.hosts
         primary = state.agreed_primary or state.host
-        unit = plain(event.params.get("unit", "")) or hosts.unit(primary)
+        named = plain(event.params.get("unit", ""))
+        unit = named or hosts.unit(primary)
         if unit not in map(hosts.unit, state.planned):
             raise ActionError(
                 messages.NO_SUCH_UNIT.format(unit=unit, units=state.units(state.planned))
             )
+        if not failover_quorum.is_failover_waiting(state):
+            raise ActionError(messages.NO_FAILOVER_WAITS)
+        preview = self._force(state, primary, primary, is_confirmed=False)
+        # Juju shows these results also if the action fails.
+        event.set_results({"comparison": comparison_table(state, preview.candidates)})
+        if not named and failover_quorum.has_rival(state, preview.at_risk):
+            raise ActionError(messages.CHOOSE_UNIT.format(unit=unit, risk=_risk(state, preview)))
         if reason := failover_quorum.why_not_force(state, hosts.of(unit)):
             raise ActionError(reason)
         is_confirmed = event.params.get("confirm", False)
-        try:
-            forced = self._hook.redis_agent.force_failover(primary, hosts.of(unit), is_confirmed)
-        except RefusedError as e:
-            raise ActionError(
-                messages.NOT_FORCED.format(reason=state.with_unit_names(str(e)))
-            ) from e
-        others = state.units(forced.at_risk)
-        risk = messages.AT_RISK.format(units=others) if others else messages.NO_RISK
+        forced = self._force(state, primary, hosts.of(unit), is_confirmed)
+        risk = _risk(state, forced)
         if not is_confirmed:
             raise ActionError(messages.CONFIRM_FAILOVER.format(unit=unit, risk=risk))
         schedule_hook(self._hook, (messages.WHY_FAILING_OVER,), state)
         if not forced.is_promoted:
             raise ActionError(messages.FORCED_NOT_SEEN.format(unit=unit, risk=risk))
         return {"chosen": unit, "may-be-lost": risk}
+
+    def _force(
+        self, state: ClusterState, primary: str, host: str, is_confirmed: bool
+    ) -> ForcedFailover:
+        try:
+            return self._hook.redis_agent.force_failover(primary, host, is_confirmed)
+        except RefusedError as e:
+            reason = state.with_unit_names(str(e))
+            raise ActionError(messages.NOT_FORCED.format(reason=reason)) from e
 
     @action
     def _on_pre_refresh_check(self, _: ops.ActionEvent) -> dict[str, str]:
@@ -231,3 +244,8 @@ def _why_not_switched(state: ClusterState) -> str:
     if state.agreed_primary and state.agreed_primary not in state.redis:
         return messages.WHY_SILENT.format(unit=state.unit(state.agreed_primary))
     return messages.WHY_OUT_OF_TIME
+
+
+def _risk(state: ClusterState, forced: ForcedFailover) -> str:
+    others = state.units(forced.at_risk)
+    return messages.AT_RISK.format(units=others) if others else messages.NO_RISK

@@ -1,14 +1,15 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""Builds the results of the ``check-service`` and ``status`` actions."""
+"""Builds the results of the ``check-service``, ``status`` and ``force-failover`` actions."""
 
 import time
-from collections.abc import Mapping, Sequence
+from collections.abc import Iterable, Mapping, Sequence
 
 import constants as c
 import messages
 from core.state import ClusterState
+from core.values.failover_quorum import Candidate
 from core.values.nodes import RedisView
 from decisions import health
 from decisions.health import is_serving, sentinel_matches_topology
@@ -113,13 +114,40 @@ def _link(redis: RedisView) -> str:
 
 def status_table(found: Sequence[Row]) -> str:
     """Format the rows as a text table, with ``-`` for unknown values."""
-    texts = (["-" if row[key] is None else str(row[key]) for key in COLUMNS] for row in found)
-    lines = [list(COLUMNS.values()), *texts]
-    widths = [max(len(line[number]) for line in lines) for number in range(len(COLUMNS))]
+    return _table(list(COLUMNS.values()), ([row[key] for key in COLUMNS] for row in found))
+
+
+def _table(headings: Sequence[str], rows: Iterable[Sequence[str | int | None]]) -> str:
+    lines = [headings, *(["-" if each is None else str(each) for each in row] for row in rows)]
+    widths = [max(len(line[number]) for line in lines) for number in range(len(headings))]
     return "\n".join(
         "  ".join(text.ljust(width) for text, width in zip(line, widths, strict=True)).rstrip()
         for line in lines
     )
+
+
+def comparison_table(state: ClusterState, candidates: Iterable[Candidate]) -> str:
+    """Return the facts by which an operator chooses the unit for ``force-failover``."""
+    votes = {each.host: each for each in candidates}
+    headings = ("unit", "role", "keys", "up-seconds", "generation", "has", "may-lose-writes-of")
+    return _table(headings, (_comparison(state, host, votes.get(host)) for host in state.planned))
+
+
+def _comparison(state: ClusterState, host: str, vote: Candidate | None) -> list[str | int | None]:
+    redis = state.redis.get(host)
+    row = [state.unit(host), _row(state, host, None)["role"]]
+    row += [redis.key_count, redis.uptime_s] if redis else [None, None]
+    if vote is None:
+        return [*row, None, None, None]
+    return [*row, vote.generation or None, _extent(vote), state.units(vote.at_risk) or "none"]
+
+
+def _extent(vote: Candidate) -> str:
+    if not vote.generation:
+        return "no record"
+    if vote.has_all:
+        return "all"
+    return "unknown" if vote.offset is None else f"offset {vote.offset}"
 
 
 FenceReply = tuple[str, ...] | RedisClientError

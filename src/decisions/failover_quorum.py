@@ -6,13 +6,14 @@
 The pod agents enforce the quorum: see docs/contribute/design/failover-quorum.md.
 """
 
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 
 import constants as c
 import messages
 from core.state import ClusterState
 from core.steps import Requeue, SetAppData, Step
 from core.values.failover_quorum import Activation, QuorumReport
+from decisions.health import may_have_data
 
 MIN_UNITS = 3
 
@@ -48,10 +49,23 @@ def _waiting(state: ClusterState) -> QuorumReport | None:
     return report if report and report.is_waiting else None
 
 
+def is_failover_waiting(state: ClusterState) -> bool:
+    return _waiting(state) is not None
+
+
+def has_rival(state: ClusterState, at_risk: Iterable[str]) -> bool:
+    """Whether a unit in ``at_risk`` could be promoted instead, so that the operator must choose.
+
+    No rule can make that choice: a unit that has restarted may be ahead, or hours behind.
+    """
+    return any(
+        state.is_loading(host) or (host in state.redis and may_have_data(state, state.redis[host]))
+        for host in at_risk
+    )
+
+
 def why_not_force(state: ClusterState, host: str) -> str | None:
     """Return why ``force-failover`` must not promote a host."""
-    if _waiting(state) is None:
-        return messages.NO_FAILOVER_WAITS
     redis = state.redis.get(host)
     if redis is None:
         return messages.NOT_FORCED.format(reason=messages.WHY_SILENT.format(unit=state.unit(host)))

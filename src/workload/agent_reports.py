@@ -13,7 +13,7 @@ from typing import TypeVar
 
 from core.values.backups import RestorePhase, RestoreStatus
 from core.values.exposure import ExternalReport
-from core.values.failover_quorum import ForcedFailover, QuorumReport
+from core.values.failover_quorum import Candidate, ForcedFailover, QuorumReport
 from core.values.maintenance import MaintenanceView, Phase, Refresh, SharedNode
 from core.values.pod import AofDamage, Image, ServiceView, UndoneReplicaOf, UnsupportedData
 from core.values.standby import Link, Promotion, SourceFence, SourceReport
@@ -231,7 +231,23 @@ def quorum(primary: str, text: str) -> QuorumReport:
 def forced_failover(text: str) -> ForcedFailover:
     """Parse the last output line of ``pod-agent force-failover`` (Go type ``quorum.Forced``)."""
     report = _Report(text.rstrip().rpartition("\n")[2])
-    return ForcedFailover(report.optional_texts("units"), report.value("isPromoted", bool))
+    candidates = (_Report(json.dumps(each)) for each in report.optional("candidates", []))
+    return ForcedFailover(
+        report.optional_texts("units"),
+        report.value("isPromoted", bool),
+        tuple(map(_candidate, candidates)),
+    )
+
+
+def _candidate(report: _Report) -> Candidate:
+    has = report.text("has", "unknown|offset|all")
+    return Candidate(
+        host=report.text("host", _NAME),
+        generation=report.value("generation", int),
+        has_all=has == "all",
+        offset=report.value("offset", int) if has == "offset" else None,
+        at_risk=report.optional_texts("units"),
+    )
 
 
 def _printable(text: str) -> str:

@@ -361,6 +361,7 @@ class RedisNode:
             rewrite_failed=info.get("aof_last_bgrewrite_status", "ok") != "ok",
             slow_write_ms=_slow_write_ms(latest, int(info["server_time_usec"]) // 1_000_000),
             has_keys=bool(_databases(info)),
+            key_count=sum(each["keys"] for each in _databases(info)),
             has_functions=bool(info.get("number_of_libraries")),
             memory_bytes=int(info.get("used_memory", 0)),
             dataset_bytes=int(info.get("used_memory_dataset", 0)),

@@ -84,6 +84,12 @@ def test_promoted_stale_replica_refuses_writes_until_old_primary_returns(cluster
     unconfirmed = cluster.model.run(roles.stale, "force-failover")
     assert unconfirmed.status == "failed"
     assert risk_warning(roles.primary, roles.confirming) in unconfirmed.message
+    rows = {line.split()[0]: line for line in unconfirmed.results["comparison"].splitlines()}
+    assert "no answer" in rows[roles.primary]
+    assert " offset " in rows[roles.stale] and " unknown " in rows[roles.confirming]
+    assert int(rows[roles.confirming].split()[2]) >= len(quorum.KEYS)
+    unnamed = cluster.model.run(roles.stale, "force-failover", {"confirm": True})
+    assert "with unit set to your choice" in unnamed.message
 
     cluster.model.return_pod(roles.primary)
     cluster.settle()

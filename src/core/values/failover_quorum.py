@@ -45,12 +45,28 @@ class QuorumReport:
 
 
 @dataclass(frozen=True)
+class Candidate:
+    """What the vote of a unit says about its data."""
+
+    host: str
+    generation: int
+    """The last generation that the unit has joined; 0 if it has no record."""
+    has_all: bool = False
+    """The unit was the primary of that generation, and has all its writes."""
+    offset: int | None = None
+    """The offset up to which the unit has the writes of that generation, if that is known."""
+    at_risk: tuple[str, ...] = ()
+    """The hosts that may have confirmed writes which this unit lacks."""
+
+
+@dataclass(frozen=True)
 class ForcedFailover:
     at_risk: tuple[str, ...]
     """The hosts that may be ahead of the unit being promoted. Their extra writes could be lost,
     even if those writes were acknowledged."""
     is_promoted: bool
     """The unit chosen with ``force-failover`` has been observed in the primary role."""
+    candidates: tuple[Candidate, ...] = ()
 
 
 @dataclass(frozen=True)

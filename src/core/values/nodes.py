@@ -57,6 +57,7 @@ class RedisView:
     rewrite_failed: bool = False
     """The last AOF rewrite failed. Redis retries within an hour."""
     has_keys: bool = False
+    key_count: int = 0
     has_functions: bool = False
     memory_bytes: int = 0
     dataset_bytes: int = 0

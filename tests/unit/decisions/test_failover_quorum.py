@@ -94,8 +94,9 @@ def test_app_blocks_only_when_waiting_cannot_help():
 
 
 def test_force_failover_needs_waiting_primary_and_target_with_data():
-    assert failover_quorum.why_not_force(state(), H1)
+    assert not failover_quorum.is_failover_waiting(state())
     seen = state(QuorumReport(H0, is_waiting=True))
+    assert failover_quorum.is_failover_waiting(seen)
     full, empty = (replace(seen.redis[H1], has_keys=has) for has in (True, False))
     seen = with_redis(seen, h0=None, h1=full, h2=empty)
     assert "does not answer" in str(failover_quorum.why_not_force(seen, H0))

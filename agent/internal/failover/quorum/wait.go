@@ -156,6 +156,37 @@ const forceLimit = 60 * time.Second
 type ForceResult struct {
 	Units      []string `json:"units,omitempty"` // units that may have confirmed writes which the chosen unit lacks
 	IsPromoted bool     `json:"isPromoted"`      // the chosen unit was seen as the primary of a new generation
+
+	Candidates []Candidate `json:"candidates,omitempty"` // the units that have voted
+}
+
+// Candidate describes a unit that the operator could promote.
+type Candidate struct {
+	Host       string   `json:"host"`
+	Generation int      `json:"generation"`      // the last one that the unit has joined; 0 if it has no record
+	Has        Extent   `json:"has"`             // how much of that generation the unit is known to have
+	Offset     int64    `json:"offset"`          // valid if Has is UpToOffset
+	Units      []string `json:"units,omitempty"` // units that may have confirmed writes which this unit lacks
+}
+
+// Extent says which writes of a generation a unit is known to have.
+type Extent string
+
+const (
+	Unknown    Extent = "unknown"
+	UpToOffset Extent = "offset"
+	Everything Extent = "all"
+)
+
+func (all Votes) describe(vote Vote, existing []string) Candidate {
+	found := Candidate{Host: vote.Host, Generation: vote.Record.Joined.Number, Has: Unknown}
+	if vote.Has.Offset == endOfGeneration {
+		found.Has = Everything
+	} else if vote.Has.Generation > 0 {
+		found.Has, found.Offset = UpToOffset, vote.Has.Offset
+	}
+	found.Units = config.Without(all.CoveredBy(vote).missing(existing), vote.Host)
+	return found
 }
 
 // Force overrides failover-quorum when the primary cannot get enough votes. It returns the units whose writes may be lost if host
@@ -172,7 +203,10 @@ func Force(ctx context.Context, c *config.Cluster, primary, host string, isConfi
 	} else if !hasVoted {
 		return ForceResult{}, fmt.Errorf("%s does not answer", config.ShortName(host))
 	}
-	forced := ForceResult{Units: config.Without(all.votes().CoveredBy(chosen).missing(existing), host)}
+	forced := ForceResult{Units: all.votes().describe(chosen, existing).Units}
+	for _, each := range all {
+		forced.Candidates = append(forced.Candidates, all.votes().describe(each.Vote, existing))
+	}
 	if !isConfirmed {
 		return forced, nil
 	}
