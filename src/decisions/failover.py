@@ -19,7 +19,7 @@ from core import steps as s
 from core.state import ClusterState
 from core.triggers import Departure
 from core.values.nodes import SentinelView
-from decisions import candidates, external_replicas, health
+from decisions import candidates, external_replicas, failover_quorum, health
 from decisions.health import down_ms, is_primary, knows_latest_epoch
 
 REVIVE_AFTER_MS = 60_000
@@ -166,7 +166,9 @@ def _is_stable(state: ClusterState, host: str, primary: str) -> bool:
 
 def handover_steps(state: ClusterState, source: str) -> Iterator[s.Step]:
     """Move the primary role from a live node to an eligible replica."""
-    targets = candidates.candidates(state, source)
+    # The pod agent refuses a target that does not vote, so try the others first.
+    silent = failover_quorum.silent_members(state)
+    targets = sorted(candidates.candidates(state, source), key=lambda host: host in silent)
     ordered = state.ordered.target if state.ordered else None
     if state.failing_over:
         yield s.Requeue(messages.WHY_FAILING_OVER)

@@ -37,6 +37,18 @@ def leader_steps(state: ClusterState) -> Iterator[Step]:
     elif is_on and state.initialised and not (_is_in_effect(state) or state.not_joined):
         # Poll, since no event signals that the pod agents have formed the quorum.
         yield Requeue(messages.WHY_QUORUM_STARTS)
+    elif is_on and (silent := silent_members(state)):
+        yield Requeue(_no_answer(state, silent))
+
+
+def silent_members(state: ClusterState) -> list[str]:
+    """Return the hosts whose Redis answers, but whose pod agent does not vote."""
+    report = state.failover_quorum.report
+    return [host for host in report.silent if host in state.redis] if report else []
+
+
+def _no_answer(state: ClusterState, hosts: Iterable[str]) -> str:
+    return messages.WHY_NO_VOTE.format(units=state.units(hosts), port=c.QUORUM_PORT)
 
 
 def _is_in_effect(state: ClusterState) -> bool:
@@ -129,6 +141,8 @@ def note(state: ClusterState) -> str | None:
         return messages.QUORUM_NOT_IN_EFFECT.format(reason=_why_not_started(state, view.report))
     if not view.activation:
         return messages.QUORUM_NOT_IN_EFFECT.format(reason=messages.WHY_QUORUM_STARTS)
+    if silent := silent_members(state):
+        return messages.QUORUM_LACKS_VOTES.format(reason=_no_answer(state, silent))
     return None if _is_in_effect(state) else messages.QUORUM_UNCONFIRMED
 
 

@@ -25,7 +25,7 @@ from core.parsers.options import Config
 from core.state import ClusterState
 from core.triggers import Routine, Stop, Trigger
 from core.values.access import Access, Mode, TlsRecord, Transport
-from core.values.failover_quorum import Activation, QuorumView
+from core.values.failover_quorum import Activation, QuorumReport, QuorumView
 from core.values.nodes import RedisView, SentinelView
 from core.values.pod import ContainerView, LegacyData, PodView, ServiceView
 from decisions import legacy_upgrade, pending_restart, redis_config, server_setup
@@ -383,7 +383,7 @@ def _with_quorum_report(hook: Hook, state: ClusterState) -> ClusterState:
     except WorkloadError as e:
         # The primary's unit may not have enabled ``failover-quorum`` yet.
         logger.info("%s", e)
-        return state
+        report = QuorumReport(primary, silent=(primary,))
     return replace(state, failover_quorum=replace(view, report=report))
 
 

@@ -7,7 +7,7 @@ from __future__ import annotations
 
 import time
 from collections.abc import Iterator
-from contextlib import ExitStack
+from contextlib import ExitStack, contextmanager
 from pathlib import Path
 
 import pytest
@@ -103,6 +103,44 @@ def test_promoted_stale_replica_refuses_writes_until_old_primary_returns(cluster
 
 def risk_warning(*units: str) -> str:
     return f"and {', '.join(sorted(units))} may have confirmed"
+
+
+@contextmanager
+def quorum_port_blocked(cluster: Cluster, *units: str) -> Iterator[None]:
+    """Drop the replies from port 6382 of the units to other pods, like a NetworkPolicy."""
+
+    def change_rule(verb: str) -> None:
+        rule = f"ip rule {verb} priority 100 iif lo ipproto tcp sport 6382 blackhole".split()
+        for unit in units:
+            result = cluster.model.exec(unit, "charm", rule)
+            assert result.returncode == 0, result.stderr
+
+    change_rule("add")
+    try:
+        yield
+    finally:
+        change_rule("delete")
+
+
+@pytest.mark.long
+def test_switchover_begins_only_if_quorum_can_confirm_it(cluster: Cluster):
+    primary, (first, second) = cluster.primary(), cluster.replicas()
+    cluster.model.elect(primary)
+    since_s = time.monotonic()
+    with quorum_port_blocked(cluster, primary, first, second):
+        silent = f"no answer from {first}, {second} on port 6382"
+        cluster.wait_for_status(APP, "active", silent, tick=True)
+        assert silent in cluster.model.run(primary, "status").results["failover-quorum"]
+        refused = cluster.model.run(primary, "switchover")
+        assert (refused.status, silent in refused.message) == ("failed", True), refused
+        assert (cluster.primary(), write_errors(cluster, since_s)) == (primary, [])
+    # The status must change without update-status, which runs every five minutes.
+    cluster.until(lambda: [silent] * (not cluster.status_mismatch(APP, "active", silent)), WAIT_S)
+
+    with quorum_port_blocked(cluster, first):
+        cluster.wait_for_status(APP, "active", f"no answer from {first} on", tick=True)
+        assert cluster.model.run(primary, "switchover").results["primary"] == second
+        cluster.until(cluster.not_served)
 
 
 @pytest.mark.long

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"pod-agent/internal/config"
+	"pod-agent/internal/failover/quorum"
 	"pod-agent/internal/failover/topology"
 	"pod-agent/internal/redis/node"
 	"pod-agent/internal/util/errlog"
@@ -36,6 +37,11 @@ func Prepare(ctx context.Context, c *config.Cluster, source string, wanted ...st
 		rejection = errlog.Join(rejection, obstacles[i])
 	}
 	if len(h.targets) > 0 {
+		if electable, err := quorum.Electable(ctx, c, h.targets); err == nil {
+			h.targets = electable
+		} else {
+			h.unelectable = err
+		}
 		h.preferSameVersion(ctx)
 		return h, nil
 	}

@@ -33,6 +33,8 @@ type Handover struct {
 	savedGuard int       // the primary's min-replicas-to-write before the handover
 	pausedAt   time.Time // zero until this attempt pauses writes
 	failures   errlog.Log
+
+	unelectable error // why failover-quorum would let none of the targets accept writes; nil if it would
 }
 
 // ErrOutcomeUnknown means that the handover timed out waiting for Sentinel to complete or abort the failover.
@@ -65,8 +67,11 @@ func Execute(ctx context.Context, c *config.Cluster, source string, wanted ...st
 	if err != nil {
 		return err
 	}
-	// A Sentinel in TILT mode would delay the failover, so fail and let the caller retry later. A stopping pod cannot retry, so
-	// it skips this check by calling Run directly.
+	// A lost election would stop writes, and a Sentinel in TILT mode would delay the failover, so fail and let the caller retry
+	// later. A stopping pod cannot retry, so it skips these checks by calling Run directly.
+	if h.unelectable != nil {
+		return h.unelectable
+	}
 	if h.isInTilt(h.chooseExecutor(h.targets)) {
 		return errors.New("the Sentinel of each replica that could take over is in TILT mode")
 	}
@@ -86,6 +91,7 @@ func AllowPromotion(ctx context.Context, c *config.Cluster, host string) error {
 // leave writes blocked on the primary.
 func (h *Handover) Run(ctx context.Context) error {
 	ctx = context.WithoutCancel(ctx)
+	errlog.Warn(h.unelectable, "handover: continuing, although the new primary may refuse writes")
 	// Avoid targets that have just started: a user-created Service may not route to a pod until Kubernetes marks it ready.
 	remaining := poll.Filter(h.targets, func(host string) bool { return !h.isNew(ctx, host) })
 	if len(remaining) == 0 {

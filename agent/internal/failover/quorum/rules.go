@@ -104,6 +104,18 @@ func (all Votes) Prove(host string, existing []string) bool {
 	return covered.IsMajority(joined.Members, existing)
 }
 
+// ProveOnceSynced reports whether the votes will prove host after a handover, which gives it all writes of the running primary.
+func (all Votes) ProveOnceSynced(host string, existing []string) bool {
+	synced := slices.Clone(all)
+	for i, each := range synced {
+		if each.Host == host {
+			// Stay below endOfGeneration: a unit that has restarted and not joined again does not count in the election either.
+			synced[i].Has = Position{each.Record.Joined.Number, endOfGeneration - 1}
+		}
+	}
+	return synced.Prove(host, existing)
+}
+
 // Successor returns the most up-to-date unit that provably has every confirmed write.
 func (all Votes) Successor(existing []string) (host string, exists bool) {
 	proven := slices.DeleteFunc(slices.Clone(all), func(each Vote) bool { return !all.Prove(each.Host, existing) })

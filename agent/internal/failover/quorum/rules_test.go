@@ -29,3 +29,26 @@ func TestMajorityShrinksOnlyIfTooFewMembersRemain(t *testing.T) {
 		}
 	}
 }
+
+func TestHandoverNeedsVotesOfTargetAndMajority(t *testing.T) {
+	hosts := []string{"a", "b", "c"}
+	record := Record{Joined: Generation{2, "a", hosts}}
+	at := func(host string, offset int64) Vote {
+		return VoteOf(host, record, Progress{HasJoined: true, ReplID: "id", Offset: offset}, true)
+	}
+	for name, each := range map[string]struct {
+		votes Votes
+		want  bool
+	}{
+		"the target lags":             {Votes{at("a", 90), at("b", 70)}, true},
+		"the primary is silent":       {Votes{at("b", 70), at("c", 80)}, true},
+		"only the target answers":     {Votes{at("b", 70)}, false},
+		"the target is silent":        {Votes{at("a", 90), at("c", 80)}, false},
+		"the other voter restarted":   {Votes{at("b", 70), VoteOf("c", record, Progress{}, true)}, false},
+		"the other voter has no vote": {Votes{at("b", 70), VoteOf("c", Record{}, Progress{}, true)}, false},
+	} {
+		if found := each.votes.ProveOnceSynced("b", hosts); found != each.want {
+			t.Errorf("%s: %t", name, found)
+		}
+	}
+}

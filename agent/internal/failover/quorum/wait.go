@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"log/slog"
 	"slices"
+	"strings"
 	"time"
 
 	"pod-agent/internal/config"
@@ -142,6 +143,35 @@ func AcceptsReplicas(ctx context.Context, c *config.Cluster, primary string) boo
 	}
 	response, err := call(ctx, c, primary, verbVote, request{})
 	return err == nil && response.IsOpen
+}
+
+// Electable returns those of the targets of a handover that could win the election afterwards, or an error if none could. Any
+// other target would refuse writes as the primary. It changes nothing, and waits for a silent unit only if its vote is needed.
+func Electable(ctx context.Context, c *config.Cluster, targets []string) ([]string, error) {
+	if c.FailoverQuorum == "" {
+		return targets, nil
+	}
+	// Ask the targets, because the option may have been turned off since this unit's last hook began.
+	unchecked := poll.Filter(targets, func(host string) bool { return usesReplicationUser(ctx, node.RedisAt(c, host)) })
+	existing := c.PeersAndLeaving()
+	electable := func(all responses) []string {
+		return slices.DeleteFunc(slices.Clone(targets), func(host string) bool {
+			return !slices.Contains(unchecked, host) && !all.votes().ProveOnceSynced(host, existing)
+		})
+	}
+	if len(unchecked) == len(targets) {
+		return targets, nil
+	}
+	vote := func(host string) (Response, error) { return call(ctx, c, host, verbVote, request{}) }
+	all := gather(nil, existing, &errlog.Log{}, vote, func(all responses) bool { return len(electable(all)) == len(targets) })
+	if found := electable(all); len(found) > 0 {
+		return found, nil
+	}
+	cause := "too few units have joined the current primary"
+	if silent := shortNames(all.votes().missing(existing)); len(silent) > 0 {
+		cause = fmt.Sprintf("no answer from %s on port %d", strings.Join(silent, ", "), config.QuorumPort)
+	}
+	return nil, fmt.Errorf("failover-quorum could not confirm a new primary: %s", cause)
 }
 
 // forcedLead is added to the highest known generation (election number) in a forced promotion. The large jump ensures that the
