@@ -127,7 +127,13 @@ def fence_reasons(host: str, transport: Transport) -> tuple[str, ...]:
             connection.request("GET", c.FENCE_PATH)
             with connection.getresponse() as response:
                 text = response.read(_REPORT_LIMIT_BYTES).decode(errors="replace")
-        return agent_reports.fence_reasons(text) if response.status == http.client.OK else ()
+        if response.status == http.client.NOT_FOUND:
+            return ()
+        if response.status != http.client.OK:
+            reply = f"HTTP status {response.status}"
+            error = messages.NODE_REFUSED.format(host=host, port=c.EXPORTER_PORT, error=reply)
+            raise RefusedError(error, ErrorKind.OTHER, reply)
+        return agent_reports.fence_reasons(text)
     except (OSError, http.client.HTTPException, WorkloadError) as e:
         raise _failure(host, c.EXPORTER_PORT, e) from e
 
