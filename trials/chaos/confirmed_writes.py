@@ -183,7 +183,8 @@ def _inject(injector: Injector, plan: Round, fault: Fault, unit: str, other: str
     elif fault.verb == "refresh":
         rollouts.roll_out(injector, injector.cluster.charm, "the same revision")
     elif fault.verb == "switchover":
-        result = model.run(injector.cluster.leader(), "switchover", timeout_s=30)
+        # An action that is still queued would run in the next round.
+        result = model.run(injector.cluster.leader(), "switchover", timeout_s=RECOVERY_LIMIT_S)
         injector.log(f"switchover {result.status}")
     else:
         injector.log(f"scale to {plan.units_after} units")
