@@ -359,7 +359,8 @@ class RedisNode:
             replicas=_replica_hosts(info),
             handover_locks=handover_locks,
             is_stopping=subscribers[c.STAY_CHANNEL] > 0,
-            persists=info.get("aof_last_write_status", "ok") == "ok",
+            # Redis keeps reporting the last error after the AOF is turned off.
+            persists=info.get("aof_last_write_status") != "err" or info.get("aof_enabled") == 0,
             aof_enabled=info.get("aof_enabled", 1) == 1,
             is_rewriting_aof=bool(
                 info.get("aof_rewrite_in_progress") or info.get("aof_rewrite_scheduled")

@@ -289,6 +289,7 @@ def test_disabling_persistence_unfences_primary_with_full_volume(
     with full_and_guarded(primary):
         primary.set(persistence="none")
         wait_until(lambda: not write_error(client), "the primary accepts writes")
+        assert not primary.redis.view().fails_writes
 
 
 def test_primary_is_fenced_while_failed_snapshot_stops_writes(real_cluster: RealCluster):
