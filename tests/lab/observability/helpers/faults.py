@@ -149,6 +149,8 @@ def _fill_volume(cluster: Cluster) -> None:
 def _free_volumes(cluster: Cluster) -> None:
     for unit in cluster.units():
         cluster.model.free_disk(unit, "database")
+    cluster.restore(len(cluster.units()))
+    for unit in cluster.units():
         # A failed AOF rewrite is reported until the next one succeeds.
         cluster.ask(unit, "redis", "BGREWRITEAOF")
 
