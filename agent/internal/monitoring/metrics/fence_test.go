@@ -19,7 +19,7 @@ import (
 
 func TestFencePublishesCurrentReasons(t *testing.T) {
 	const none = `{"reasons":[]}`
-	const volume = `{"reasons":[{"name":"volume","text":"Redis cannot write to its volume"}]}`
+	const volume = `{"reasons":[{"name":"volume","text":"the volume is full, or Redis cannot write to it"}]}`
 	all, report := len(control.AllReasons.List()), control.VolumeFails.List()
 	for name, want := range map[string]struct {
 		report  any
