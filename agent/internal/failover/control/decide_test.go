@@ -115,6 +115,20 @@ func TestStalledLinksAreClosedAgainUntilTheyAreGone(t *testing.T) {
 	u.expect()
 }
 
+func TestIsolatedHandoverTargetIsFencedUnlessAReplicaHasAttached(t *testing.T) {
+	for hasAttached, want := range map[bool]Reasons{false: Partitioned, true: 0} {
+		u := healthyUnit(t, b)
+		u.Redis, u.Sentinel = healthyRedis(a, a), reports(a, a)
+		if u.Redis.Guard = 0; hasAttached {
+			u.tick(nil)
+		}
+		unseen := []topology.KnownNode{{Host: b, Priority: 100, SilentMS: 1000}, {Host: c, Priority: 100, SilentMS: 1000}}
+		u.Redis.Replicas, u.Sentinel.Replicas, u.Sentinel.Others, u.Sentinel.DownAfterMS = nil, unseen, unseen, 2000
+		u.tick(nil)
+		u.expectReasons(want)
+	}
+}
+
 func TestFenceStaysUntilNoReasonIsLeft(t *testing.T) {
 	u := healthyUnit(t, a)
 	replicas := u.Redis.Replicas

@@ -87,7 +87,9 @@ func (t *tick) reasonsToFence() (found Reasons) {
 // If the local Sentinel is down, min-replicas-to-write still stops writes, a few seconds later.
 func (t *tick) checkPartition() bool {
 	c, own, m := t.Cluster, t.Sentinel, &t.Memory.primary
-	if t.Redis.Guard == 0 {
+	// Until a replica attaches, the other units may not know of a promotion, and the former primary may resume.
+	m.hasHadReplica = m.hasHadReplica || len(t.Redis.OnlineUnits(c)) > 0
+	if isKnown := m.hasHadReplica || t.since(m.replicatedAt) >= promotionGrace; t.Redis.Guard == 0 && isKnown {
 		own.Replicas = withObservedPriorities(own.Replicas)
 	}
 	hasLost := hasLostReplicas(c, own, own.DownAfterMS/2)

@@ -22,6 +22,7 @@ type primaryMemory struct {
 	doubtedAt        time.Time // when there was last a reason to fence; older PING replies to Sentinel prove nothing
 	abandonedAt      time.Time // when the pause of an interrupted handover was last seen
 	reached          stopwatch // a majority of the Sentinels gets replies from the fenced primary
+	hasHadReplica    bool      // since Redis became the primary
 	hasLostReplicas  bool
 	externalReplicas string // as last reported
 }
