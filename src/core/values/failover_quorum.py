@@ -46,7 +46,7 @@ class QuorumReport:
 
 @dataclass(frozen=True)
 class Candidate:
-    """What the vote of a unit says about its data."""
+    """A unit that ``force-failover`` could promote, with the writes that its vote shows."""
 
     host: str
     generation: int
