@@ -187,6 +187,9 @@ soak-faults: $(setup_done) ## An hour of random faults (IMAGE, SEED, ARGS)
 soak-quorum: $(setup_done) ## An hour of overlapping faults under writers that use WAIT (IMAGE, SEED, OFF, ARGS)
 	@$(PYTHON_M) trials.chaos.confirmed_writes $(IMAGE_FLAG) $(SEED_FLAG) $(if $(OFF),--off) $(ARGS)
 
+soak-mixed: $(setup_done) ## An hour of operator commands under faults, on random configurations (SEED, ARGS)
+	@LAB_COMPILED=1 $(PYTHON_M) trials.chaos.mixed $(SEED_FLAG) $(ARGS)
+
 soak-simulation: $(setup_done) ## A million simulated histories of faults (HISTORIES, SEED)
 	cd agent && $(GO) test ./internal/failover/simulation -timeout 0 -histories $(or $(HISTORIES),1000000) -seed $(or $(SEED),0)
 

@@ -135,11 +135,14 @@ class Cluster:
         access = topology.fetch_access(self.model, APP)
         first = f"{APP}-0."
         hosts = tuple(access.hosts[0].replace(first, f"{APP}-{n}.", 1) for n in range(MAX_UNITS))
-        ca = self._authority.pem if self._authority else ""
         name = self._config.get("primary-name") or APP
-        self._access = dataclasses.replace(access, name=name, hosts=hosts, ca=ca)
+        self._access = dataclasses.replace(access, name=name, hosts=hosts, **self.tls_settings())
         self._probe = topology.Probe(self.model, APP, self._access)
         self._wait_until_formed(lambda: self.problems(units), HOLD_S, report)
+
+    def tls_settings(self) -> dict[str, Any]:
+        """Return the TLS fields of ``wire.Access`` for a new deployment."""
+        return {"ca": self._authority.pem} if self._authority else {}
 
     def deploy(
         self,
@@ -182,9 +185,10 @@ class Cluster:
 
     def learn(self, **changes: Any) -> None:
         """Update fields of the connection settings (``wire.Access``)."""
-        self._access = dataclasses.replace(self.access, **changes)
-        self.close()
-        self._probe = topology.Probe(self.model, APP, self._access)
+        with self._probe_lock:
+            self._access = dataclasses.replace(self.access, **changes)
+            self.close()
+            self._probe = topology.Probe(self.model, APP, self._access)
 
     # Inspection
 
@@ -222,9 +226,9 @@ class Cluster:
         return found + topology.problems(views, planned)
 
     def _query(self) -> tuple[dict[str, topology.NodeView], int, list[str]]:
-        assert self._probe is not None, "nothing is deployed"
         # The probe's subprocess handles one query at a time.
         with self._probe_lock:
+            assert self._probe is not None, "nothing is deployed"
             return self._probe.query()
 
     def not_active(self, units: int) -> list[str]:

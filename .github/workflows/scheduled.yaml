@@ -38,6 +38,16 @@ jobs:
           persist-credentials: false
       - run: sudo --preserve-env=LAB_DEBIAN_MIRROR make soak-faults SEED=${{ github.run_number }}
 
+  mixed:
+    name: Operator commands under faults
+    runs-on: ubuntu-24.04
+    timeout-minutes: 120
+    steps:
+      - uses: actions/checkout@v6
+        with:
+          persist-credentials: false
+      - run: sudo --preserve-env=LAB_DEBIAN_MIRROR make soak-mixed SEED=${{ github.run_number }}
+
   pitr:
     name: Random faults with continuous backup
     runs-on: ubuntu-24.04

@@ -17,7 +17,7 @@ from lab.client import LabError
 from lab.waiting import WaitTimeout
 from trials.chaos.injector import Injector, TrialError
 from trials.clients import wire
-from trials.cluster import APP
+from trials.cluster import APP, Cluster
 
 INITIAL_UNITS = 3
 MAX_UNITS = 5
@@ -56,6 +56,10 @@ class Event:
     pick: int
     duration_s: float
 
+    def __str__(self) -> str:
+        pick = f" {self.pick}" if self.target == "any" else ""
+        return f"{self.at_s:.1f} {self.verb} {self.target}{pick}"
+
 
 @dataclass(frozen=True)
 class Round:
@@ -78,11 +82,7 @@ class Round:
 
     def text(self) -> str:
         """Return the plan in one line."""
-        events = ", ".join(
-            f"{e.at_s:.1f} {e.verb} {e.target}" + (f" {e.pick}" if e.target == "any" else "")
-            for e in self.events
-        )
-        return f"round {self.number}, {self.units} units: {events}"
+        return f"round {self.number}, {self.units} units: {', '.join(map(str, self.events))}"
 
 
 def rounds(seed: int) -> Iterator[Round]:
@@ -133,20 +133,25 @@ def act(plan: Round) -> Callable[[Injector], None]:
             futures = []
             for event in plan.events:
                 time.sleep(max(0.0, injector.start_s + event.at_s - time.monotonic()))
-                futures.append(pool.submit(_try_inject, injector, event))
+                futures.append(pool.submit(inject, injector, event))
         for future in futures:
             future.result()
 
     return run
 
 
-def _try_inject(injector: Injector, event: Event) -> None:
-    alive = injector.cluster.alive()
-    unit = alive[event.pick % len(alive)]
+def target_unit(cluster: Cluster, event: Event) -> str:
+    """Return the unit that an event's target stands for now."""
+    alive = cluster.alive()
+    picked = alive[event.pick % len(alive)]
     if event.target == "leader":
-        unit = injector.cluster.leader()
-    elif event.target == "primary":
-        unit = injector.cluster.primary() or unit
+        return cluster.leader()
+    return (cluster.primary() or picked) if event.target == "primary" else picked
+
+
+def inject(injector: Injector, event: Event) -> None:
+    """Inject an event now, and return when it has ended."""
+    unit = target_unit(injector.cluster, event)
     try:
         _inject(injector, event, unit)
     except (LabError, TrialError, WaitTimeout) as e:

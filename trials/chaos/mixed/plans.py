@@ -1,0 +1,115 @@
+# Copyright 2026 The redis-k8s Authors
+# See LICENSE file for licensing details.
+
+"""Draws the rounds of a deployment from a seed, and says what each may lose.
+
+A round is one operator command, and up to two faults that begin meanwhile. Each round ends in the
+configuration of its deployment, so it can be repeated alone.
+"""
+
+import random
+from dataclasses import dataclass, replace
+
+from trials.chaos import nemesis
+from trials.chaos.mixed.configurations import QUORUM_UNITS, VALUES, Configuration
+
+CHANGES = ("persistence", "tls", "quorum", "continuous_backup", "units")
+"""Commands that change a field of the configuration, and then take the change back."""
+COMMANDS = (*CHANGES, "redis-conf", "rotate", "switchover", "refresh", "rollback", "restore")
+SHORTAGES = ("full-volume", "full-volumes", "full-memory", "slow-readers")
+_CRASHES = ("kill-process", "kill-pod", "kill-all")
+_WEIGHTS = {
+    **dict.fromkeys(SHORTAGES, 3),
+    **dict.fromkeys(("kill-process", "kill-pod", "delete-pod", "cut"), 2),
+    **dict.fromkeys(("kill-all", "kill-sentinel", "freeze", "elect"), 1),
+}
+MAX_DELAY_S = 8.0
+"""Maximum delay of the command, of a fault, and of taking a change back halfway."""
+
+
+@dataclass(frozen=True)
+class Round:
+    """One operator command and the faults around it.
+
+    Attributes:
+        before: the configuration before and after the round.
+        during: the configuration that the command asks for, until it is taken back.
+        command: one of ``COMMANDS``.
+        at_s: the command's offset from the start of the round.
+        undo_s: the time until the change is taken back; None to let it complete first.
+    """
+
+    before: Configuration
+    during: Configuration
+    command: str
+    at_s: float
+    undo_s: float | None
+    faults: tuple[nemesis.Event, ...]
+
+    def __str__(self) -> str:
+        command = self.command
+        if command in CHANGES:
+            command += f"={getattr(self.during, command)}"
+        if self.undo_s is not None and self.command in (*CHANGES, "redis-conf"):
+            command += f" for {self.undo_s:.1f} s"
+        return ", ".join([f"{self.at_s:.1f} {command}", *map(str, self.faults)])
+
+    def has(self, *verbs: str) -> bool:
+        return any(fault.verb in verbs for fault in self.faults)
+
+    @property
+    def fewest_units(self) -> int:
+        return min(self.before.units, self.during.units)
+
+    @property
+    def has_quorum(self) -> bool:
+        """Whether ``failover-quorum`` is in effect throughout the round."""
+        return self.before.has_quorum and self.during.has_quorum
+
+    @property
+    def may_lose_last_write(self) -> bool:
+        """Whether a primary may end between a reply and its replication."""
+        return self.has(*_CRASHES) and not self.has_quorum
+
+    @property
+    def may_lose(self) -> bool:
+        """Whether guarantees.md allows the round to lose any number of writes."""
+        if self.has_quorum:
+            return False
+        if "none" in (self.before.persistence, self.during.persistence):
+            replaces_pod = self.command in ("refresh", "rollback") or self.has("delete-pod")
+            if self.has(*_CRASHES) or (replaces_pod and self.fewest_units == 1):
+                return True
+        has_stale_replica = self.has("full-volume", "full-volumes") and self.has(*_CRASHES)
+        return self.has("cut", "freeze") or has_stale_replica
+
+    @property
+    def survives_full_volume(self) -> bool:
+        """Whether writes must go on while one volume is full."""
+        return self.fewest_units >= QUORUM_UNITS
+
+
+def draw(seed: int, deployment: int, number: int, configuration: Configuration) -> Round:
+    """Return a round of a deployment. Its rounds have different commands."""
+    commands = [each for each in COMMANDS if each != "switchover" or configuration.units > 1]
+    random.Random(f"{seed}/{deployment}").shuffle(commands)
+    command = commands[(number - 1) % len(commands)]
+    rng = random.Random(f"{seed}/{deployment}/{number}")
+    during = configuration
+    if command in CHANGES:
+        others = [each for each in VALUES[command] if each != getattr(configuration, command)]
+        during = replace(configuration, **{command: rng.choice(others)})
+    undo_s = rng.uniform(0.0, MAX_DELAY_S) if rng.random() < 0.7 else None
+    weights = dict(_WEIGHTS)
+    faults: list[nemesis.Event] = []
+    for _ in range(rng.randint(1, 2)):
+        # The previous release does not handle shortages, and two at once hide each other.
+        if command == "rollback" or any(each.verb in SHORTAGES for each in faults):
+            weights |= dict.fromkeys(SHORTAGES, 0)
+        (verb,) = rng.choices(list(weights), list(weights.values()))
+        target = rng.choice(("primary", "primary", "leader", "any"))
+        at_s, duration_s = rng.uniform(0.0, MAX_DELAY_S), rng.uniform(3.0, 15.0)
+        faults.append(nemesis.Event(at_s, verb, target, rng.randrange(5), duration_s))
+    faults.sort(key=lambda each: each.at_s)
+    at_s = rng.uniform(0.0, MAX_DELAY_S / 2)
+    return Round(configuration, during, command, at_s, undo_s, tuple(faults))
