@@ -1,7 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""Full and read-only volumes. Each node's volume is a small tmpfs."""
+"""Full and read-only volumes. Each node's volume is a small tmpfs, or ext4 in a file."""
 
 from __future__ import annotations
 
@@ -53,17 +53,25 @@ def accepts_writes(node: Node) -> bool:
     return bool(node.client().set("probe", "1"))
 
 
+def mount_tmpfs(node: Node) -> None:
+    options = f"size={VOLUME_BYTES}"
+    subprocess.run(["mount", "-t", "tmpfs", "-o", options, "v", volume(node)], check=True)
+
+
+def mount_ext4(node: Node) -> None:
+    disk = node.directory / "disk"
+    subprocess.run(["mkfs.ext4", "-q", disk, f"{VOLUME_BYTES // MIB}M"], check=True)
+    subprocess.run(["mount", "-o", "loop", disk, volume(node)], check=True)
+
+
 @pytest.fixture
 def form(make_cluster: ClusterFactory) -> Iterator[Callable[..., RealCluster]]:
     with contextlib.ExitStack() as stack:
 
-        def form(size: int = 3, persistence: str = "fast") -> RealCluster:
+        def form(size: int = 3, persistence: str = "fast", mount=mount_tmpfs) -> RealCluster:
             cluster = make_cluster(size)
             for node in cluster.nodes.values():
-                options = f"size={VOLUME_BYTES}"
-                subprocess.run(
-                    ["mount", "-t", "tmpfs", "-o", options, "v", volume(node)], check=True
-                )
+                mount(node)
                 stack.callback(subprocess.run, ["umount", "--lazy", volume(node)], check=True)
                 (volume(node) / "sentinel").mkdir()
                 set_persistence(node, persistence)
@@ -105,6 +113,23 @@ def test_durable_primary_that_exits_at_a_failed_write_is_replaced(form):
     assert not writer.lost()
     free(old)
     wait_until(cluster.is_settled, "the former primary is an eligible replica")
+
+
+@pytest.mark.skipif(not os.path.exists("/dev/loop-control"), reason="needs loop devices")
+@pytest.mark.real_timing
+@pytest.mark.parametrize("persistence", ["fast", "durable"])
+def test_primary_whose_file_system_aborts_is_replaced(form, persistence: str):
+    """After an I/O error, ext4 refuses all writes, also to open files."""
+    cluster = form(persistence=persistence, mount=mount_ext4)
+    old = cluster.primary_node
+    with cluster.writer() as writer:
+        subprocess.run(["mount", "-o", "remount,abort", volume(old)], check=True)
+        wait_until(lambda: old.host not in cluster.named, "a replica is the primary")
+        writer.wait_for_writes()
+        wait_for_log(old, "volume: it is full, or Redis cannot write to it")
+        writer.wait_for_writes()
+    assert not writer.lost()
+    assert old.host not in cluster.named
 
 
 def test_volumes_that_fill_up_together_serve_reads_until_keys_are_deleted(form):

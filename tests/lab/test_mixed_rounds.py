@@ -8,9 +8,9 @@ from collections.abc import Iterator
 import pytest
 
 from trials.chaos.mixed import checks, plans
-from trials.chaos.mixed.__main__ import run_round
 from trials.chaos.mixed.configurations import Configuration
 from trials.chaos.mixed.deployment import Deployment
+from trials.chaos.mixed.rounds import run_round
 from trials.chaos.nemesis import Event
 
 SINGLE = Configuration("redis-7.0", 1, "fast", "off", False, False, False, "3.6")
@@ -33,7 +33,7 @@ def rotation_during(verb: str) -> plans.Round:
 
 def test_password_rotation_completes_despite_full_volume(deployment: Deployment):
     before = deployment.access.redis_password
-    assert run_round(deployment, rotation_during("full-volume"), 1) == []
+    assert run_round(deployment, rotation_during("full-volume"), "1") == []
     assert deployment.access.redis_password != before
 
 
@@ -43,6 +43,6 @@ def test_round_detects_lost_write_and_unapplied_option(deployment: Deployment):
     with deployment.configured_transport():
         deployment.ask(unit, "redis", f"LPOP {deployment.writers.keys['follow']}")
     deployment.model.config("redis-k8s", {"persistence": "durable"})
-    lost, option = run_round(deployment, rotation_during("kill-sentinel"), 2)
-    assert lost.startswith("follow lost 1 writes")
+    lost, option = run_round(deployment, rotation_during("kill-sentinel"), "2")
+    assert lost.startswith("follow: lost 1 writes")
     assert option == f"{unit} has appendfsync always, not no"

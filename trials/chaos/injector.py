@@ -41,9 +41,13 @@ class Partition:
 
 
 class Injector:
-    """Injects faults into a cluster during one trial, and logs them."""
+    """Injects faults into a cluster during one trial, and logs them.
 
-    def __init__(self, cluster: Cluster, number: int, folder: Path):
+    Args:
+        expects_writes: a partition begins only once the writer in the primary's pod is served.
+    """
+
+    def __init__(self, cluster: Cluster, number: int, folder: Path, expects_writes: bool = True):
         self.cluster = cluster
         self.model = cluster.model
         self.number = number
@@ -51,9 +55,11 @@ class Injector:
         self.end_s = self.start_s
         self.events: list[str] = []
         self.failures: list[str] = []
+        self.skipped: list[str] = []
         self.partitions: list[Partition] = []
         self._initial_units = cluster.alive()
         self._folder = folder
+        self._expects_writes = expects_writes
         self._lock = threading.Lock()
         self._numbers = itertools.count()
 
@@ -62,6 +68,11 @@ class Injector:
         with self._lock:
             self.end_s = time.monotonic()
             self.events.append(f"{self.end_s - self.start_s:6.2f} s  {text}")
+
+    def skip(self, fault: str, cause: object) -> None:
+        """Log a fault that could not be injected."""
+        self.skipped.append(f"{fault} was not possible: {cause}")
+        self.log(self.skipped[-1])
 
     def primary(self) -> str:
         """Return the primary's unit; raise ``TrialError`` unless there is exactly one."""
@@ -124,7 +135,8 @@ class Injector:
             mode="stay",
             address=status["address"],
         )
-        wait_for_writes(WriteLog(client.log), "the writer in the primary's pod")
+        if self._expects_writes:
+            wait_for_writes(WriteLog(client.log), "the writer in the primary's pod")
         return client
 
     def delete_pods(self, *units: str) -> None:

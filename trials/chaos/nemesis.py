@@ -133,7 +133,7 @@ def act(plan: Round) -> Callable[[Injector], None]:
             futures = []
             for event in plan.events:
                 time.sleep(max(0.0, injector.start_s + event.at_s - time.monotonic()))
-                futures.append(pool.submit(inject, injector, event))
+                futures.append(pool.submit(_inject_at_target, injector, event))
         for future in futures:
             future.result()
 
@@ -149,14 +149,17 @@ def target_unit(cluster: Cluster, event: Event) -> str:
     return (cluster.primary() or picked) if event.target == "primary" else picked
 
 
-def inject(injector: Injector, event: Event) -> None:
-    """Inject an event now, and return when it has ended."""
-    unit = target_unit(injector.cluster, event)
+def _inject_at_target(injector: Injector, event: Event) -> None:
+    inject(injector, event, target_unit(injector.cluster, event))
+
+
+def inject(injector: Injector, event: Event, unit: str) -> None:
+    """Inject an event into a unit now, and return when it has ended."""
     try:
         _inject(injector, event, unit)
     except (LabError, TrialError, WaitTimeout) as e:
         # An earlier event has taken down the pod or removed the unit.
-        injector.log(f"{event.verb} {unit} was not possible: {e}")
+        injector.skip(f"{event.verb} {unit}", e)
 
 
 def _inject(injector: Injector, event: Event, unit: str) -> None:

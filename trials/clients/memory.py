@@ -11,7 +11,8 @@ take memory but hardly any space on the volume.
 import subprocess
 import sys
 import time
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
+from contextlib import contextmanager
 from pathlib import Path
 from typing import Literal
 
@@ -28,22 +29,30 @@ READERS = 60
 LARGE_BYTES = 10_000_000
 PAUSE_S = 0.05
 """The pause between large requests; a burst of them could stall Redis and cause a failover."""
-LIMIT_S = 300
 
 
-def run(spawn: Callable[..., subprocess.Popen], access: wire.Access, task: Task) -> str:
-    """Run a task in a subprocess; return the error that ended it early, or an empty string."""
-    process = spawn(
+@contextmanager
+def running(
+    spawn: Callable[..., subprocess.Popen], access: wire.Access, task: Task
+) -> Iterator[str]:
+    """Run a task in a subprocess, whose connections stay open during the block.
+
+    Yields:
+        The error that ended the task early, or an empty string.
+    """
+    with spawn(
         [sys.executable, "-m", "trials.clients.memory"],
         stdin=subprocess.PIPE,
         stdout=subprocess.PIPE,
         text=True,
         cwd=Path(__file__).parents[2],
-    )
-    error, _ = process.communicate(access.to_json(task=task) + "\n", timeout=LIMIT_S)
-    if process.returncode:
-        raise RuntimeError(f"The memory client exited with code {process.returncode}")
-    return error.strip()
+    ) as process:
+        assert process.stdin is not None
+        assert process.stdout is not None
+        print(access.to_json(task=task), file=process.stdin, flush=True)
+        if not (line := process.stdout.readline()):
+            raise RuntimeError(f"The memory client exited with code {process.wait()}")
+        yield line.strip()
 
 
 def _fill(connect: Callable[[], redis.Redis]) -> None:
@@ -58,12 +67,10 @@ def _fill(connect: Callable[[], redis.Redis]) -> None:
 
 def _read_slowly(connect: Callable[[], redis.Redis]) -> None:
     connect().setrange(f"{PREFIX}large", LARGE_BYTES, "x")
-    readers = []
     for _ in range(READERS):
         reader = connect()
         assert reader.connection is not None
         reader.connection.send_command("GET", f"{PREFIX}large")
-        readers.append(reader)
         time.sleep(PAUSE_S)
 
 
@@ -75,11 +82,19 @@ def main() -> None:
     settings = wire.read_settings()
     access = wire.Access.from_mapping(settings)
     task = {"fill": _fill, "slow-readers": _read_slowly, "clean": _clean}[settings["task"]]
+    clients: list[redis.Redis] = []
+
+    def connect() -> redis.Redis:
+        clients.append(wire.connect(host, wire.REDIS_PORT, access.redis_password, access))
+        return clients[-1]
+
     try:
         host = wire.Sentinels(access).primary_host()
-        task(lambda: wire.connect(host, wire.REDIS_PORT, access.redis_password, access))
+        task(connect)
+        print(flush=True)
     except (wire.NoPrimaryError, RedisError, OSError) as e:
-        print(f"{type(e).__name__}: {e}")
+        print(f"{type(e).__name__}: {e}", flush=True)
+    sys.stdin.read()
 
 
 if __name__ == "__main__":

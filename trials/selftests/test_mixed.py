@@ -9,8 +9,11 @@ from dataclasses import replace
 import pytest
 
 from trials.chaos.mixed import plans
+from trials.chaos.mixed.commands import Backup
 from trials.chaos.mixed.configurations import ALL_PAIRS, Configuration, configurations
+from trials.chaos.mixed.guarantees import Events, check_writes
 from trials.chaos.nemesis import Event
+from trials.clients.writer import Write
 
 DEFAULT = Configuration("redis-7.0", 3, "fast", "off", False, False, False, "3.6")
 QUORUM = replace(DEFAULT, quorum=True)
@@ -33,22 +36,60 @@ def test_seed_determines_rounds_that_use_every_command_and_shortage():
     assert {fault.verb for each in rounds for fault in each.faults} >= set(plans.SHORTAGES)
 
 
+WRITES = [Write(number, number / 20, number / 20, "host") for number in range(400)]
+BEGAN_S = 10.0
+OLD, NEW = range(50, 60), range(300, 310)
+
+
+def round_of(before: Configuration, verbs: list[str], **changes) -> plans.Round:
+    faults = tuple(Event(1.0, verb, "primary", 0, 5.0) for verb in verbs)
+    return plans.Round(before, replace(before, **changes), "rotate", 0.0, None, faults)
+
+
+def passes(events: Events, missing, writes=WRITES) -> bool:
+    stored = [each.number for each in writes if each.number not in missing]
+    return not check_writes(events, writes, stored, set())[1]
+
+
 @pytest.mark.parametrize(
-    ("before", "during", "verbs", "may_lose", "may_lose_last_write"),
+    ("plan", "isolates_primary", "may_lose"),
     [
-        (DEFAULT, DEFAULT, ["full-volumes", "delete-pod"], False, False),
-        (DEFAULT, DEFAULT, ["kill-all"], False, True),
-        (DEFAULT, DEFAULT, ["cut"], True, False),
-        (DEFAULT, CACHE, ["kill-all"], True, True),
-        (CACHE, CACHE, ["delete-pod"], False, False),
-        (CACHE, replace(CACHE, units=1), ["delete-pod"], True, False),
-        (QUORUM, QUORUM, ["cut", "kill-pod"], False, False),
-        (QUORUM, replace(QUORUM, units=2), ["cut"], True, False),
+        (round_of(DEFAULT, ["full-volumes", "delete-pod"]), False, []),
+        (round_of(DEFAULT, ["kill-all"]), False, []),
+        (round_of(DEFAULT, ["cut"]), False, []),
+        (round_of(DEFAULT, ["cut"]), True, [NEW]),
+        (round_of(DEFAULT, ["cut", "kill-pod"]), False, [NEW]),
+        (round_of(replace(DEFAULT, units=1), ["freeze"]), True, []),
+        (round_of(DEFAULT, ["kill-all"], persistence="none"), False, [OLD, NEW]),
+        (round_of(CACHE, ["kill-process", "delete-pod"]), False, []),
+        (round_of(CACHE, ["delete-pod"], units=1), False, [OLD, NEW]),
+        (round_of(QUORUM, ["cut", "kill-pod"]), True, []),
+        (round_of(QUORUM, ["cut"], units=2), True, [NEW]),
     ],
 )
-def test_round_excuses_only_documented_losses(
-    before, during, verbs, may_lose, may_lose_last_write
-):
-    faults = tuple(Event(1.0, verb, "primary", 0, 5.0) for verb in verbs)
-    plan = plans.Round(before, during, "units", 0.0, None, faults)
-    assert (plan.may_lose, plan.may_lose_last_write) == (may_lose, may_lose_last_write)
+def test_round_excuses_only_documented_losses(plan, isolates_primary, may_lose):
+    events = Events(plan, BEGAN_S, isolates_primary)
+    assert [missing for missing in (OLD, NEW) if passes(events, missing)] == may_lose
+
+
+def test_unconfirmed_write_must_survive_planned_changes():
+    writes = [replace(each, error="Unconfirmed: WAIT returned 0") for each in WRITES]
+    assert not passes(Events(round_of(QUORUM, ["delete-pod"]), BEGAN_S), NEW, writes)
+    assert passes(Events(round_of(QUORUM, ["kill-pod"]), BEGAN_S), NEW, writes)
+
+
+@pytest.mark.parametrize(
+    ("outcome", "missing", "is_right"),
+    [
+        ("was restored", range(100, 240), True),
+        ("was restored", range(100, 300), False),
+        ("was restored", range(0), False),
+        ("was not restored", range(0), True),
+        ("was not restored", range(100, 240), False),
+    ],
+)
+def test_restore_excuses_only_writes_between_backup_and_its_pause(outcome, missing, is_right):
+    paused = [each for each in WRITES if each.number not in range(240, 250)]
+    backup = Backup({"backup-id": "b"}, 4.9, 5.1)
+    events = Events(round_of(DEFAULT, []), BEGAN_S, backup=backup, log=[f"b {outcome}"])
+    assert passes(events, missing, paused) == is_right

@@ -14,77 +14,16 @@ import random
 import shutil
 import sys
 import time
-from collections.abc import Callable, Sequence
-from concurrent.futures import ThreadPoolExecutor
-from functools import partial
+from collections.abc import Sequence
 
-from trials.chaos import nemesis
-from trials.chaos.injector import Injector
-from trials.chaos.mixed import checks, commands, plans, shortages
+from trials.chaos.mixed import checks, plans
 from trials.chaos.mixed.configurations import ALL_PAIRS, Pair, configurations
 from trials.chaos.mixed.deployment import Deployment
+from trials.chaos.mixed.rounds import run_round
 from trials.cluster import ROOT, TRIAL_ERRORS
 from trials.logs import LogMarks
 
 ROUNDS = 3
-
-
-def _disturb(
-    deployment: Deployment, injector: Injector, plan: plans.Round, backup: commands.Backup | None
-) -> None:
-    """Run a round's command and faults, each in its own thread, and record their errors."""
-
-    def later(at_s: float, act: Callable[[], None]) -> None:
-        time.sleep(at_s)
-        try:
-            act()
-        except TRIAL_ERRORS as e:
-            injector.failures.append(str(e))
-
-    acts = [(plan.at_s, partial(commands.run, deployment, injector, plan, backup))]
-    for fault in plan.faults:
-        if fault.verb in plans.SHORTAGES:
-            acts.append((fault.at_s, partial(shortages.inject, deployment, injector, plan, fault)))
-        else:
-            acts.append((fault.at_s, partial(nemesis.inject, injector, fault)))
-    with ThreadPoolExecutor(len(acts)) as pool:
-        for future in [pool.submit(later, *each) for each in acts]:
-            future.result()
-    # A unit that was added again may have the volume that was filled before its removal.
-    shortages.free_volumes(deployment)
-    deployment.confirm_for(plan.before.units)
-
-
-def run_round(deployment: Deployment, plan: plans.Round, number: int) -> list[str]:
-    """Run one round on a healthy application, print its result, and return its failures."""
-    model = deployment.model
-    print(f"  round {number}: {plan}", flush=True)
-    backup = commands.back_up(deployment) if plan.command == "restore" else None
-    logs, hooks = LogMarks.now(model), len(model.hooks())
-    injector = Injector(deployment, number, deployment.folder)
-    failures, lost = injector.failures, 0
-    try:
-        _disturb(deployment, injector, plan, backup)
-        checks.until_recovered(deployment)
-        injector.log("recovered")
-        with deployment.configured_transport():
-            lost, broken = checks.broken_guarantees(
-                deployment, plan, injector.start_s, backup, model.log(logs.lines)
-            )
-            failures += broken + checks.differing_replicas(deployment)
-            failures += checks.unapplied_options(deployment)
-        checks.until_archived(deployment)
-    except TRIAL_ERRORS as e:
-        failures.append(str(e))
-    failures += checks.failed_hooks_and_containers(deployment, hooks, model.log(logs.lines))
-    failures += deployment.writers.ended()
-    print(f"    {time.monotonic() - injector.start_s:.0f} s, {lost} writes lost", flush=True)
-    if failures:
-        began = time.strftime(
-            "%X", time.localtime(time.time() - time.monotonic() + injector.start_s)
-        )
-        print(f"    began at {began}", *injector.events, sep="\n    ", flush=True)
-    return failures
 
 
 def run_deployment(deployment: Deployment, rounds: Sequence[tuple[int, plans.Round]]) -> bool:
@@ -94,7 +33,7 @@ def run_deployment(deployment: Deployment, rounds: Sequence[tuple[int, plans.Rou
         with deployment.running():
             checks.until_recovered(deployment)
             for number, plan in rounds:
-                failures = failures or run_round(deployment, plan, number)
+                failures = failures or run_round(deployment, plan, str(number))
     except TRIAL_ERRORS as e:
         failures.append(str(e))
     finally:

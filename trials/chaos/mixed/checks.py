@@ -5,28 +5,26 @@
 
 import re
 import time
-from collections.abc import Sequence
+from signal import SIGKILL, SIGTERM
 
 from lab.waiting import WaitTimeout, wait_until_clear
 from trials import pitr
-from trials.chaos.mixed.commands import Backup
 from trials.chaos.mixed.deployment import Deployment
-from trials.chaos.mixed.plans import Round
-from trials.clients import checker, history
-from trials.clients.writer import Write
 from trials.cluster import APP, PORTS
-from trials.writers import BY_SENTINEL
+from trials.logs import LogMarks
 
 AGREE_LIMIT_S = 150.0
-RECOVERY_LIMIT_S = 420.0
+RECOVERY_LIMIT_S = 600.0
 ARCHIVE_LIMIT_S = 120.0
 STABLE_S = 5.0
 TICK_S = 20.0
-GRACE_S = 1.0
-NO_WRITES = re.compile(r"rejects writes|Writes are refused|The primary .* (is down|cannot write)")
+MAX_STARTS = 10
+NO_WRITES = re.compile(
+    r"rejects writes|Writes are (refused|held)|Too few replicas|The primary .* (is down|cannot)"
+)
 """Matches the application statuses that say that writes fail."""
 LASTING_NOTES = re.compile(
-    r"Continuous backup has a gap|failover-quorum is not in effect: it need"
+    r"Continuous backup has a gap|see list-backups|failover-quorum is not in effect: it need"
 )
 """Matches the notes that are true of a healthy application."""
 PERSISTENCE = {"fast": ("yes", "no"), "durable": ("yes", "always"), "none": ("no", "")}
@@ -69,7 +67,7 @@ def until_recovered(deployment: Deployment) -> None:
     units = deployment.configuration.units
 
     def problems() -> list[str]:
-        refusals = [f"{client}: {error}" for client, error in deployment.refusals().items()]
+        refusals = deployment.refusals(needs_confirmation=True)
         notes = deployment.app_status()["message"].split("; ")
         stale = [f"the status says: {e}" for e in notes if e and not LASTING_NOTES.match(e)]
         secret = deployment.credentials()
@@ -79,7 +77,7 @@ def until_recovered(deployment: Deployment) -> None:
             *(deployment.not_active(units) or stale),
             *deployment.not_rolled_out(),
             *deployment.problems(units),
-            *refusals,
+            *(f"{client}: {error}" for client, error in refusals.items()),
             *["two passwords are valid"] * is_rotating,
             *(f"{unit} is not idle" for unit in busy),
         ]
@@ -124,7 +122,9 @@ def differing_replicas(deployment: Deployment) -> list[str]:
 
     def problems() -> list[str]:
         digests = {u: tuple(deployment.ask(u, "redis", *commands)) for u in deployment.alive()}
-        return [f"the units have different data: {digests}"] * (len(set(digests.values())) > 1)
+        are_valid = all(re.fullmatch("[0-9a-f]{40}", each) for each in digests[first])
+        are_equal = are_valid and len(set(digests.values())) == 1
+        return [] if are_equal else [f"the units have different data: {digests}"]
 
     try:
         wait_until_clear(problems, STABLE_S)
@@ -140,73 +140,24 @@ def until_archived(deployment: Deployment) -> None:
         wait_until_clear(lambda: pitr.not_recorded(deployment, now), ARCHIVE_LIMIT_S, interval_s=5)
 
 
-def failed_hooks_and_containers(
-    deployment: Deployment, hooks: int, log: Sequence[str]
-) -> list[str]:
-    """Describe hooks that failed after the first ``hooks``, and containers that ended in ``log``.
+def crashes(deployment: Deployment) -> list[str]:
+    """Describe the hooks that have failed and the containers that have ended, since deployment.
 
     A hook that was killed with its pod, or cut off from the controller, is not the charm's fault.
     """
+    hooks = [each for each in deployment.model.hooks() if each.unit.startswith(APP)]
+    failed = [e for e in hooks if e.rc not in (0, -SIGKILL, -SIGTERM) and not e.cut_off]
     return [
-        *(
-            f"{hook.name} of {hook.unit} failed"
-            for hook in deployment.model.hooks(hooks)
-            if hook.rc > 0 and not hook.cut_off and hook.unit.startswith(APP)
-        ),
-        *(line for line in log if re.search(r"container (redis|sentinel) ended with", line)),
+        *(f"{hook.name} of {hook.unit} failed with {hook.rc}" for hook in failed),
+        *(line for line in deployment.model.log() if re.search(r"container \w+ ended with", line)),
     ]
 
 
-def broken_guarantees(
-    deployment: Deployment, plan: Round, began_s: float, backup: Backup | None, log: Sequence[str]
-) -> tuple[int, list[str]]:
-    """Check all writes so far against the data.
-
-    Returns:
-        How many writes the round has lost, and the guarantees that it has broken.
-    """
-    written = deployment.writers.written()
-    stored = deployment.writers.stored(deployment.access)
-    count, found = 0, []
-    for client, writes in written.items():
-        numbers = stored[deployment.writers.keys[client]]
-        excused = deployment.excused.setdefault(client, set())
-        if backup is not None:
-            found += _false_restore_report(writes, numbers, backup, began_s, log)
-            excused |= checker.newer_than(writes, numbers, backup.began_s)
-        lost = set(checker.lost(writes, numbers)) - excused
-        excused |= lost
-        count += len(lost)
-        if plan.may_lose_last_write:
-            lost -= set(checker.unreplicated(writes, lost))
-        if lost and not plan.may_lose:
-            times_s = [each.end_s - began_s for each in writes if each.number in lost]
-            span = f"from {times_s[0]:.1f} to {times_s[-1]:.1f} s"
-            found.append(f"{client} lost {len(lost)} writes, acknowledged {span}")
-        # Writes that were sent after they were read above are not in ``writes``.
-        if checker.never_written(writes, [n for n in numbers if n <= writes[-1].number]):
-            found.append(f"{client} has duplicated writes")
-    recent = {c: [each for each in written[c] if each.end_s > began_s] for c in BY_SENTINEL}
-    split_s = history.check(history.History(recent, [], {})).two_primaries_s
-    if split_s > deployment.max_lag_s() + GRACE_S:
-        found.append(f"two primaries acknowledged writes for {split_s:.1f} s")
-    return count, found
-
-
-def _false_restore_report(
-    writes: Sequence[Write],
-    stored: Sequence[int],
-    backup: Backup,
-    began_s: float,
-    log: Sequence[str],
-) -> list[str]:
-    """Compare the charm's report of a restore with the writes that followed the backup."""
-    later = {
-        e.number for e in checker.acknowledged(writes) if backup.ended_s < e.start_s < began_s
-    }
-    kept = later.intersection(stored)
-    if kept and any(f"{backup.name} was restored" in line for line in log):
-        return [f"the restore was reported, but {len(kept)} later writes remain"]
-    if kept != later and any(f"{backup.name} was not restored" in line for line in log):
-        return [f"the restore failed, but {len(later - kept)} later writes are gone"]
-    return []
+def restart_loops(logs: LogMarks) -> list[str]:
+    """Describe each Redis or Sentinel that has started too often since ``logs``."""
+    starts = {path: text.count(b" is starting oO0") for path, text in logs.printed()}
+    return [
+        f"{path.stem} of {path.parent.name} started {count} times"
+        for path, count in starts.items()
+        if count > MAX_STARTS
+    ]

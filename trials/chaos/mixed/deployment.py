@@ -14,6 +14,8 @@ from typing import Any
 from trials import object_store
 from trials.ca import CertificateAuthority
 from trials.chaos.mixed.configurations import JUJU_SETTINGS, Configuration
+from trials.clients.checker import acknowledged
+from trials.clients.writer import Write
 from trials.cluster import APP, Cluster
 from trials.writers import Writers
 
@@ -27,9 +29,16 @@ SETTINGS = {
     # The application has to recover without update-status.
     "update_status_s": 86_400,
 }
-PERIOD_S = 0.1
+PERIOD_S = 0.05
+"""The interval between writes. It must be shorter than the pause by which a restore is found."""
 REFUSED_S = 3.0
 """A writer counts as refused after this long without an accepted write."""
+
+
+def without_wait(write: Write) -> Write:
+    """Return a write as a client that ignores the result of ``WAIT`` would record it."""
+    is_unconfirmed = write.error is not None and write.error.startswith("Unconfirmed")
+    return dataclasses.replace(write, error=None) if is_unconfirmed else write
 
 
 class Deployment(Cluster):
@@ -115,15 +124,15 @@ class Deployment(Cluster):
         finally:
             self.learn(**self.tls_settings())
 
-    def refusals(self) -> dict[str, str]:
-        """Return the last error of each writer without a recently accepted write."""
+    def refusals(self, needs_confirmation: bool = False) -> dict[str, str]:
+        """Return the last error of each writer without a recently accepted or confirmed write."""
         self.follow_passwords()
         found = {}
         for client, writes in self.writers.written().items():
             since_s = time.monotonic() - REFUSED_S
-            recent = [each.error for each in writes[-100:] if each.end_s > since_s]
-            if not any(error is None or error.startswith("Unconfirmed") for error in recent):
-                found[client] = str(recent[-1]) if recent else "no answer"
+            recent = [each for each in writes[-100:] if each.end_s > since_s]
+            if not acknowledged(recent if needs_confirmation else map(without_wait, recent)):
+                found[client] = str(recent[-1].error) if recent else "no answer"
         return found
 
     def app_status(self) -> dict[str, str]:

@@ -17,6 +17,7 @@ CHANGES = ("persistence", "tls", "quorum", "continuous_backup", "units")
 """Commands that change a field of the configuration, and then take the change back."""
 COMMANDS = (*CHANGES, "redis-conf", "rotate", "switchover", "refresh", "rollback", "restore")
 SHORTAGES = ("full-volume", "full-volumes", "full-memory", "slow-readers")
+ISOLATIONS = ("cut", "freeze")
 _CRASHES = ("kill-process", "kill-pod", "kill-all")
 _WEIGHTS = {
     **dict.fromkeys(SHORTAGES, 3),
@@ -67,21 +68,36 @@ class Round:
         return self.before.has_quorum and self.during.has_quorum
 
     @property
+    def keeps_unconfirmed(self) -> bool:
+        """Whether no fault can lose a write that ``WAIT`` has not confirmed."""
+        return not self.has(*_CRASHES, *ISOLATIONS)
+
+    @property
     def may_lose_last_write(self) -> bool:
         """Whether a primary may end between a reply and its replication."""
         return self.has(*_CRASHES) and not self.has_quorum
 
-    @property
-    def may_lose(self) -> bool:
-        """Whether guarantees.md allows the round to lose any number of writes."""
+    def may_lose_new_writes(self, isolates_primary: bool) -> bool:
+        """Whether guarantees.md allows the loss of writes that were made during the round."""
         if self.has_quorum:
             return False
-        if "none" in (self.before.persistence, self.during.persistence):
-            replaces_pod = self.command in ("refresh", "rollback") or self.has("delete-pod")
-            if self.has(*_CRASHES) or (replaces_pod and self.fewest_units == 1):
-                return True
+        # An isolated replica matters only if the primary goes too.
+        is_exposed = isolates_primary or len(self.faults) > 1 or self.command == "units"
+        has_replica = max(self.before.units, self.during.units) > 1
         has_stale_replica = self.has("full-volume", "full-volumes") and self.has(*_CRASHES)
-        return self.has("cut", "freeze") or has_stale_replica
+        return (self.has(*ISOLATIONS) and is_exposed and has_replica) or has_stale_replica
+
+    @property
+    def may_lose_all(self) -> bool:
+        """Whether the data is only in memory, and every Redis may end."""
+        if "none" not in (self.before.persistence, self.during.persistence):
+            return False
+        ended = sum(each.verb in (*_CRASHES, "delete-pod") for each in self.faults)
+        # The charm does not restart the only copy for a setting, but Juju does for a refresh.
+        restarts = self.command in ("refresh", "rollback") or (
+            ended and self.command == "redis-conf"
+        )
+        return self.has("kill-all") or ended + restarts >= self.fewest_units
 
     @property
     def survives_full_volume(self) -> bool:

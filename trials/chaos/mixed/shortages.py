@@ -16,6 +16,7 @@ from trials.chaos.mixed.plans import Round
 from trials.clients import memory
 
 LIMIT_S = 180.0
+ATTEMPTS, RETRY_S = 8, 3.0
 STORAGE = "database"
 
 
@@ -37,9 +38,10 @@ def _fill_volumes(
 ) -> None:
     injector.log(f"fill the volume of {', '.join(units)}")
     for unit in units:
-        # The round's command may have removed the unit.
-        with suppress(LabError):
+        try:
             deployment.model.fill_disk(unit, STORAGE)
+        except LabError as e:
+            injector.skip(f"filling the volume of {unit}", e)
     try:
         time.sleep(seconds)
         checks.until_status_agrees(deployment, must_serve)
@@ -58,10 +60,17 @@ def free_volumes(deployment: Deployment) -> None:
 
 def _use_memory(deployment: Deployment, injector: Injector, task: memory.Task) -> None:
     injector.log(f"memory: {task}")
+    error = ""
     try:
-        if error := memory.run(deployment.model.spawn, deployment.access, task):
-            injector.log(f"memory: {task} ended early: {error}")
-        checks.until_status_agrees(deployment, must_serve=False)
+        # The round's command or its other fault may interrupt the client.
+        for _ in range(ATTEMPTS):
+            deployment.follow_passwords()
+            with memory.running(deployment.model.spawn, deployment.access, task) as error:
+                if not error:
+                    checks.until_status_agrees(deployment, must_serve=False)
+                    return
+            time.sleep(RETRY_S)
+        injector.skip(task, error)
     finally:
         injector.log(f"delete the keys; the status was {deployment.app_status()}")
         clean_memory(deployment)
@@ -72,7 +81,7 @@ def clean_memory(deployment: Deployment) -> None:
 
     def problems() -> list[str]:
         deployment.follow_passwords()
-        error = memory.run(deployment.model.spawn, deployment.access, "clean")
-        return [f"keys cannot be deleted: {error}"] if error else []
+        with memory.running(deployment.model.spawn, deployment.access, "clean") as error:
+            return [f"keys cannot be deleted: {error}"] if error else []
 
-    wait_until_clear(problems, LIMIT_S, interval_s=3.0)
+    wait_until_clear(problems, LIMIT_S, interval_s=RETRY_S)
