@@ -76,13 +76,10 @@ disruption budget and the partition of the StatefulSet.`, withSmallRuntime(1, as
 	{"release-pod", "[resume]", `Lets Kubernetes replace the next pod of a refresh, whatever blocks it, and prints its name.
 "resume" also ends the pause after the first unit. Needs trust.`, withCluster(releasePod)},
 	{"serve-metrics", "", `Serves the metrics of Redis at /metrics and those of Sentinel at /scrape.`, withSmallRuntime(1, withCluster(serveMetrics))},
-	{"wake-charm", "", `Sends the charm a Pebble notice when another command requests one. Runs as root, because
-some Juju versions read only root's notices.`, withSmallRuntime(1, wakeCharm)},
+	{"wake-charm", "NAME", `Sends the charm a Pebble notice when another command requests one, or the charm does on the
+socket NAME. Runs as root, because some Juju versions read only root's notices.`, withSmallRuntime(1, wakeCharm)},
 	{"linger", "", `On SIGTERM, marks this container as stopping, and keeps its Pebble running until Juju's unit
 agent has exited.`, linger},
-	{"wake-later", "WHEN [UNITS]", `Asks "wake-charm" for a delayed notice. WHEN is "later" (after a pause),
-"again" (after a pause as long as the last hook took) or "here" (once this pod is in sync and its Sentinel
-counts UNITS units).`, wakeLater},
 	{"inspect", "", `Prints as JSON the server, user, modules and memory limit of this container, and what its image lacks.`, inspect},
 	{"check-settings", "", `Reads module files and settings as JSON from stdin, tries them on a helper Redis, and prints
 as JSON what it accepts and what it rejects.`, checkSettings},
@@ -163,9 +160,7 @@ func releasePod(ctx context.Context, c *config.Cluster, arguments []string) erro
 
 func serveMetrics(_ context.Context, c *config.Cluster, _ []string) error { return metrics.Serve(c) }
 
-func wakeCharm(ctx context.Context, _ []string) error { return notify.Serve(ctx) }
-
-func wakeLater(_ context.Context, arguments []string) error { return notify.Request(arguments...) }
+func wakeCharm(ctx context.Context, arguments []string) error { return notify.Serve(ctx, arguments[0]) }
 
 func inspect(context.Context, []string) error {
 	return json.NewEncoder(os.Stdout).Encode(image.Inspect())

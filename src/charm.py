@@ -10,6 +10,7 @@ functions; ``loop.reconciler`` has the loop.
 """
 
 import logging
+import time
 from typing import cast
 
 import ops
@@ -38,8 +39,12 @@ class RedisK8sCharm(ops.CharmBase):
 
     def __init__(self, framework: ops.Framework):
         super().__init__(framework)
+        self._began_s = time.time()
         self._memory.set_default(removed="", given={}, granted={})
         self._hook = Hook(self, cast(Memory, self._memory))
+        self._wake_services = (self._hook.redis_agent.wake, self._hook.sentinel_agent.wake)
+        for service in self._wake_services:
+            service.announce_hook()
         if self._needs_certificate_library():
             extra = self._hook.options["certificate-extra-sans"]
             was_exposed = self._hook.peers.app_data(c.EXPOSURE_KEY)
@@ -128,6 +133,8 @@ class RedisK8sCharm(ops.CharmBase):
     def _on_event(self, _: ops.EventBase) -> None:
         """Reconcile, and report the workload version."""
         state = self._reconcile()
+        for service in self._wake_services:
+            service.report_reconciled(self._began_s)
         if state.own_redis:
             self.unit.set_workload_version(state.own_redis.version)
 

@@ -129,6 +129,8 @@ FENCE_PATH = "/fence"
 NOTICE_KEY = "charmhub.io/redis-k8s/look-again"
 """The key of all the charm's Pebble notices. With a single key, a burst of notices triggers only
 one Juju event."""
+WAKE_SOCKET_PREFIX = "redis-k8s/wake/"
+"""With a container's name, the abstract Unix socket of its WAKE_SERVICE."""
 
 REPL_TIMEOUT_S = 10
 MAX_LAG_SETTING = "min-replicas-max-lag"

@@ -26,8 +26,10 @@ PROFILES: Mapping[str, Mapping[str, Any]] = {
         "service_delay_s": 0.05,
         "service_pause_s": 1.2,
     },
+    "busy": {"tool_cost_ms": 300.0},
 }
-"""Named presets. ``field`` reproduces observations of Juju 4.0 on Kubernetes 1.34."""
+"""Named presets. ``field`` reproduces observations of Juju 4.0 on Kubernetes 1.34. With ``busy``,
+a hook takes ten seconds or more, as on an overloaded node."""
 
 
 @dataclass

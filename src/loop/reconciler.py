@@ -11,6 +11,7 @@ import enum
 import logging
 import time
 from collections.abc import Callable, Iterable
+from contextlib import suppress
 from dataclasses import dataclass, replace
 from typing import Protocol
 
@@ -292,18 +293,16 @@ def _handover_problem(hook: Hook, state: ClusterState) -> str | None:
 def schedule_hook(hook: Hook, reasons: tuple[str, ...], state: ClusterState) -> None:
     """Schedule another hook through the pod agent."""
     logger.info("Looking again: %s", "; ".join(reasons))
-    container = c.SENTINEL if state.pod.sentinel.ready else c.REDIS
-    here = LOCAL_REASONS.issuperset(reasons)
-    by_notice = hook.context.notice_id is not None
-    try:
-        hook.agent(container).notify_later(len(state.planned) if here else None, again=by_notice)
-    except WorkloadError as e:
-        logger.info("The pod agent cannot wake the charm: %s", e)
-        if state.passwords.are_in_databag or _UNFINISHED.intersection(reasons):
-            # The pod agent's timer service does not exist yet, and Juju may send no other event.
-            # Send the Pebble notice directly instead.
-            time.sleep(c.NOTICE_PAUSE_S)
-            wake_now(hook, container)
+    units = len(state.planned) if LOCAL_REASONS.issuperset(reasons) else None
+    for agent in (hook.sentinel_agent, hook.redis_agent):
+        with suppress(WorkloadError):
+            agent.wake.notify_later(units)
+            return
+    is_restarting = any(c.WAKE_SERVICE in each.services for each in state.containers.values())
+    if is_restarting or state.passwords.are_in_databag or _UNFINISHED.intersection(reasons):
+        # No service listens yet, and Juju may send no other event. Send the notice directly.
+        time.sleep(c.NOTICE_PAUSE_S)
+        wake_now(hook, c.SENTINEL if state.pod.sentinel.ready else c.REDIS)
 
 
 def wake_now(hook: Hook, container: str) -> None:

@@ -28,7 +28,7 @@ from core.values.server_setup import Setting
 from core.values.standby import Promotion, SourceReport
 from errors import RefusedError, WorkloadError
 from workload import agent_reports, backup_agent, preflight
-from workload.agent_commands import AgentCommands, CommandError, log_output
+from workload.agent_commands import AgentCommands, CommandError, WakeService, log_output
 from workload.container import File, Workload, pebble_errors
 
 logger = logging.getLogger(__name__)
@@ -64,6 +64,7 @@ class PodAgent:
         self._files = Workload(container)
         self._commands = AgentCommands(container.name, container)
         self.name = container.name
+        self.wake = WakeService(container.name)
         self._verdicts: dict[tuple[str, str], str] = {}
 
     # The container
@@ -226,20 +227,6 @@ class PodAgent:
             container.push(c.TRUST_SIGNAL, "", permissions=0o600)
 
     # Waking the charm
-
-    def notify_later(self, units: int | None = None, again: bool = False) -> None:
-        """Ask the pod agent to send a Pebble notice after a delay. The notice triggers a hook.
-
-        Args:
-            units: if given, the pod agent polls this pod. It sends the notice once Redis serves
-                and Sentinel knows this many units, when their state changes, or within 30 s.
-            again: whether a notice also triggered the current hook. If so, a slow hook can
-                lengthen the delay.
-        """
-        if units is not None:
-            self._commands.order("wake-later", "here", str(units))
-        else:
-            self._commands.order("wake-later", "again" if again else "later")
 
     def alarm(self) -> int | None:
         text = self._files.report(c.ALARM)

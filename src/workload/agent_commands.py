@@ -1,14 +1,17 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""Runs pod agent commands through Pebble, for hooks and background processes."""
+"""How hooks and background processes reach the pod agent: by Pebble, and by a socket."""
 
 import contextlib
 import functools
 import io
 import logging
+import os
 import socket
+import time
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
+from pathlib import Path
 
 import ops
 from ops import pebble
@@ -177,6 +180,72 @@ class Exchange:
         for _ in self.receive():
             pass
         return self._wait()
+
+
+class WakeService:
+    """Client of the service that sends one container's Pebble notices.
+
+    Juju runs notices before actions and relation hooks. The service therefore holds a notice back
+    while hooks run, and drops it if one of them reconciles. See agent/internal/juju/notify.
+    """
+
+    def __init__(self, name: str):
+        self._name = name
+        self._greeting = ""
+        self._connection: socket.socket | None = None
+
+    def announce_hook(self) -> None:
+        """Tell the service, if it runs, that this process is a hook."""
+        self._greeting = f"hook {_process_age_ms()}\n"
+        with contextlib.suppress(WorkloadError):
+            self._send("")
+
+    def report_reconciled(self, began_s: float) -> None:
+        """Tell the service, if it runs, that requests before this Unix time need no notice."""
+        with contextlib.suppress(WorkloadError):
+            self._send(f"reconciled {int(began_s * 1000)}\n")
+
+    def notify(self) -> None:
+        """Request a notice without a delay. Raises WorkloadError if the service does not run."""
+        self._send("now\n")
+
+    def notify_later(self, units: int | None = None) -> None:
+        """Request a notice after a delay. Raises WorkloadError if the service does not run.
+
+        Args:
+            units: if given, the service polls this pod. It sends the notice once Redis serves
+                and Sentinel knows this many units, when their state changes, or within 30 s.
+        """
+        self._send("later\n" if units is None else f"here {units}\n")
+
+    def close(self) -> None:
+        if self._connection is not None:
+            self._connection.close()
+            self._connection = None
+
+    def _send(self, text: str) -> None:
+        # A hook that changes the Pebble layer restarts the service, which ends the connection.
+        with contextlib.suppress(OSError):
+            if self._connection is not None:
+                self._connection.sendall(text.encode())
+                return
+        self.close()
+        try:
+            self._connection = socket.socket(socket.AF_UNIX)
+            self._connection.settimeout(LIMIT_S)
+            self._connection.connect(f"\0{c.WAKE_SOCKET_PREFIX}{self._name}")
+            self._connection.sendall((self._greeting + text).encode())
+        except OSError as e:
+            self.close()
+            raise WorkloadError(f"service {c.WAKE_SERVICE} of {self._name}: {e}") from e
+
+
+def _process_age_ms() -> int:
+    """Return the time since this process began, which for a hook is when Juju ran ``dispatch``."""
+    # starttime is field 22 in proc_pid_stat(5); field 2, the command, may contain spaces.
+    ticks = int(Path("/proc/self/stat").read_text().rpartition(")")[2].split()[19])
+    age_s = time.clock_gettime(time.CLOCK_BOOTTIME) - ticks / os.sysconf("SC_CLK_TCK")
+    return int(age_s * 1000)
 
 
 def exchange_error(exit_code: int, stderr: str) -> JobError:

@@ -18,7 +18,8 @@ from ops import pebble
 
 import constants as c
 from core.backup_format.timelines import Flush, Segment
-from workload.agent_commands import AgentCommands, Exchange
+from errors import WorkloadError
+from workload.agent_commands import AgentCommands, Exchange, WakeService
 from workload.container import translate_pebble_errors
 from workload.spool import Spool
 
@@ -189,8 +190,12 @@ class BackupAgent:
 
     def notify(self) -> None:
         """Trigger a hook. Errors are ignored, because the pod agent's timer also triggers one."""
-        with contextlib.suppress(pebble.Error, OSError):
-            self._redis.notify(pebble.NoticeType.CUSTOM, c.NOTICE_KEY)
+        try:
+            with contextlib.closing(WakeService(c.REDIS)) as wake:
+                wake.notify()
+        except WorkloadError:
+            with contextlib.suppress(pebble.Error, OSError):
+                self._redis.notify(pebble.NoticeType.CUSTOM, c.NOTICE_KEY)
 
 
 def _pebble_of(container: str) -> pebble.Client:

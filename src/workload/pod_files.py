@@ -146,7 +146,7 @@ def redis_layer(state: ClusterState, image: Image) -> LayerDict:
             "exec": {"command": f"{c.AGENT} is-ready", "user": image.user, "group": image.group},
         }
     }
-    return {**_layer(state, image, services), "checks": checks}
+    return {**_layer(state, c.REDIS, image, services), "checks": checks}
 
 
 def sentinel_layer(state: ClusterState, image: Image) -> LayerDict:
@@ -157,7 +157,7 @@ def sentinel_layer(state: ClusterState, image: Image) -> LayerDict:
         # Runs as root, since other users may be unable to read the service account token.
         c.SERVICE_KEEPER: _service("Labels for the primary Service", "keep-service"),
     }
-    return _layer(state, image, services)
+    return _layer(state, c.SENTINEL, image, services)
 
 
 def log_layer(state: ClusterState, step: SendLogs) -> LayerDict:
@@ -185,11 +185,13 @@ def log_layer(state: ClusterState, step: SendLogs) -> LayerDict:
     return {"log-targets": targets}
 
 
-def _layer(state: ClusterState, image: Image, services: dict[str, ServiceDict]) -> LayerDict:
+def _layer(
+    state: ClusterState, container: str, image: Image, services: dict[str, ServiceDict]
+) -> LayerDict:
     wake: ServiceDict = {
         # Store a digest of the configuration in the service's summary field, so that later hooks
         # can tell whether this container's files are up to date.
-        **_service(fingerprint(state), "wake-charm"),
+        **_service(fingerprint(state), f"wake-charm {container}"),
         "environment": {c.MEMORY_MARK: str(image.memory_bytes or "")},
     }
     linger = _service("Keeps Pebble running until the last hook has ended", "linger")

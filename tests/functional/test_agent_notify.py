@@ -7,13 +7,41 @@ from __future__ import annotations
 
 import os
 import signal
+import subprocess
+import sys
 import time
 from collections.abc import Callable
+from contextlib import closing
 from pathlib import Path
 
+import pytest
+
 import constants as c
+from errors import WorkloadError
 from tests.functional.helpers.pod_agent import NOTICE, ClusterFactory, notice_service
-from tests.functional.helpers.real_cluster import RealCluster, wait_until
+from tests.functional.helpers.real_cluster import Node, RealCluster, wait_until
+from workload.agent_commands import WakeService
+
+HOOK = """
+import os, sys
+from workload.agent_commands import WakeService
+service = WakeService(sys.argv[1])
+for line in sys.stdin:
+    exec(f"service.{line}")
+    print(flush=True)
+"""
+
+
+class HookProcess(subprocess.Popen):
+    def tell(self, call: str) -> None:
+        """Call a method of the process's ``WakeService``."""
+        print(call, file=self.stdin, flush=True)
+        assert self.stdout.readline()
+
+
+def hook(node: Node) -> HookProcess:
+    argv, folder = [sys.executable, "-c", HOOK, node.host], Path(c.__file__).parent
+    return HookProcess(argv, cwd=folder, stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True)
 
 
 def test_requested_notice_is_delayed_while_planned_unit_is_missing(real_cluster: RealCluster):
@@ -23,7 +51,8 @@ def test_requested_notice_is_delayed_while_planned_unit_is_missing(real_cluster:
 
         def took_s(units: int) -> float:
             began_s, before = time.monotonic(), len(node.notices)
-            assert node.run(c.AGENT, "wake-later", "here", str(units)) == 0
+            with closing(WakeService(node.host)) as service:
+                service.notify_later(units)
             wait_until(lambda: len(node.notices) > before, "the charm is notified")
             return time.monotonic() - began_s
 
@@ -56,7 +85,30 @@ def test_no_request_is_dropped_while_service_is_restarted(make_cluster: ClusterF
         pass
     assert node.run(c.AGENT, "+failover-end", f"master redis-k8s {node.host} 6379") == 0
     assert node.notices == [NOTICE]
-    assert node.run(c.AGENT, "wake-later", "later") == 1
+    with pytest.raises(WorkloadError, match="Connection refused"):
+        WakeService(node.host).notify_later()
+
+
+def test_notice_waits_for_a_hook_that_has_restarted_the_service(make_cluster: ClusterFactory):
+    (node,) = make_cluster(1).nodes.values()
+    with hook(node) as process:
+        with notice_service(node):
+            process.tell("announce_hook()")
+        with notice_service(node):
+            process.tell("notify()")
+            time.sleep(1)
+            assert node.notices == []
+            process.kill()
+            wait_until(lambda: node.notices == [NOTICE], "the charm is notified")
+
+
+@pytest.mark.skipif(os.geteuid() != 0, reason="another user needs root")
+def test_other_user_cannot_hold_notices_back(make_cluster: ClusterFactory):
+    (node,) = make_cluster(1).nodes.values()
+    with notice_service(node), hook(node) as process:
+        process.tell("close(); os.setuid(65534); service.announce_hook()")
+        assert node.run(c.AGENT, "+failover-end", f"master redis-k8s {node.host} 6379") == 0
+        wait_until(lambda: node.notices == [NOTICE], "the charm is notified")
 
 
 def test_restarted_sentinel_notifies_charm(real_cluster: RealCluster):

@@ -131,7 +131,7 @@ def test_only_services_for_hosts_labels_and_notices_run_as_root(configured: Cont
     wanted = {
         c.NAMES_SERVICE: "keep-names",
         c.SERVICE_KEEPER: "keep-service",
-        c.WAKE_SERVICE: "wake-charm",
+        c.WAKE_SERVICE: "wake-charm sentinel",
         c.LINGER_SERVICE: "linger",
     }
     assert by_root == {name: f"{c.AGENT} {command}" for name, command in wanted.items()}

@@ -166,6 +166,8 @@ const (
 
 	// NoticeKey is the key of every Pebble notice.
 	NoticeKey = "charmhub.io/redis-k8s/look-again"
+	// WakeSocketPrefix and a container's name form the abstract socket on which the charm reaches that container's wake-charm.
+	WakeSocketPrefix = "redis-k8s/wake/"
 )
 
 const (

@@ -60,6 +60,7 @@ func TestConstantsMatchCharm(t *testing.T) {
 		"YIELD_CHANNEL":        FenceChannel,
 		"PROBE_KEY":            ProbeKey,
 		"NOTICE_KEY":           NoticeKey,
+		"WAKE_SOCKET_PREFIX":   WakeSocketPrefix,
 		"VALKEY_FORMAT":        FirstValkeyFormat,
 		"QUORUM_PORT":          QuorumPort,
 		"REPLICATION_USER":     ReplicationUser,

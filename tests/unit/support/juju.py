@@ -35,7 +35,7 @@ from tests.fakes import Cluster
 from tests.unit.support.secret_tools import SecretTools
 from workload import agent, redis_node
 from workload.agent import PodAgent
-from workload.agent_commands import AgentCommands
+from workload.agent_commands import AgentCommands, WakeService
 from workload.container import File, Workload
 
 APP = "redis-k8s"
@@ -164,7 +164,7 @@ class Juju:
         (tmp_path / "resolv.conf").write_text(f"search {MODEL}.svc.cluster.local cluster.local\n")
         (tmp_path / "pod-agent").touch()
         monkeypatch.setattr(agent, "_AGENT", tmp_path / "pod-agent")
-        monkeypatch.setattr(PodAgent, "notify_later", self._notify_later)
+        monkeypatch.setattr(WakeService, "notify_later", self._notify_later)
         monkeypatch.setattr(
             PodAgent, "hand_over", lambda _, *hosts: self.cluster.hand_over(*hosts)
         )
@@ -394,7 +394,7 @@ class Juju:
         path.parent.mkdir(exist_ok=True)
         path.write_text(file.text)
 
-    def _notify_later(self, units: int | None = None, again: bool = False) -> None:
+    def _notify_later(self, units: int | None = None) -> None:
         active = self.services(self._number, c.SENTINEL) | self.services(self._number, c.REDIS)
         if c.WAKE_SERVICE not in active:
             raise WorkloadError("the wake service is not running")

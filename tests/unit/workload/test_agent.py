@@ -43,7 +43,6 @@ CALLS: dict[str, Callable[[PodAgent], Any]] = {
     "start_lag_metric": lambda agent: agent.start_lag_metric(1),
     "alarm": lambda agent: agent.alarm(),
     "restore_status": lambda agent: agent.restore_status(),
-    "notify_later": lambda agent: agent.notify_later(),
     "is_installed": lambda agent: agent.is_installed(),
     "install": lambda agent: agent.install(),
     "last_output": lambda agent: agent.last_output(),

@@ -40,7 +40,7 @@ func archiverDeadline(progress *archiver.Progress) string {
 	return strconv.FormatInt(time.UnixMilli(progress.UntilMS).Add(grace).Unix(), 10)
 }
 
-func runAlarms() {
+func runAlarms(incoming chan<- message) {
 	var scheduled, stalled alarm
 	for now := range time.Tick(time.Second) {
 		setting, err := files.ReadIfExists(config.Alarm)
@@ -48,7 +48,7 @@ func runAlarms() {
 		progress, err := archiver.ReadProgress()
 		failures.Record(err, "wake-charm: the progress of continuous backup cannot be read")
 		if scheduled.fires(setting, now) || stalled.fires(archiverDeadline(progress), now) {
-			sendNotice()
+			incoming <- message{verb: string(Now)}
 		}
 	}
 }

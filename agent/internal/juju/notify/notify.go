@@ -1,12 +1,11 @@
-// Package notify triggers charm hooks with Pebble notices. The wake-charm service sends the notices; other processes request them
-// through a named pipe.
+// Package notify triggers charm hooks with Pebble notices. The wake-charm service sends the notices; the charm requests them
+// through a socket, and other commands of the agent through a named pipe.
 package notify
 
 import (
 	"fmt"
 	"os"
 	"os/exec"
-	"strings"
 	"syscall"
 
 	"pod-agent/internal/config"
@@ -18,11 +17,8 @@ import (
 type When string
 
 const (
-	Now         When = "now"
-	Soon        When = "soon"  // in one second; coalesced with any notice that is already scheduled
-	Later       When = "later" // after a delay
-	Again       When = "again" // like Later, but a slow hook lengthens the delay
-	OnceHealthy When = "here"  // once this pod is healthy
+	Now  When = "now"
+	Soon When = "soon" // in one second; coalesced with any notice that is already scheduled
 )
 
 var failures errlog.Log
@@ -30,20 +26,19 @@ var failures errlog.Log
 // Charm triggers a charm hook. It asks the wake-charm service to send a Pebble notice. If that service is down, Charm sends the
 // notice directly.
 func Charm(when When) {
-	if Request(string(when)) != nil {
+	if request(when) != nil {
 		sendNotice()
 	}
 }
 
-// Request asks the wake-charm service to send a Pebble notice, and fails immediately if that service is not running. The first
-// argument is a When value. OnceHealthy takes the expected number of units as a second argument.
-func Request(words ...string) error {
+// request asks the wake-charm service to send a Pebble notice, and fails immediately if that service is not running.
+func request(when When) error {
 	pipe, err := os.OpenFile(config.RequestPipe, os.O_WRONLY|syscall.O_NONBLOCK, 0)
 	if err != nil {
 		return err
 	}
 	defer files.CloseQuietly(pipe)
-	_, err = fmt.Fprintln(pipe, strings.Join(words, " "))
+	_, err = fmt.Fprintln(pipe, when)
 	return err
 }
 

@@ -1,7 +1,11 @@
 package notify
 
 import (
+	"errors"
+	"io"
+	"slices"
 	"strconv"
+	"strings"
 	"testing"
 	"time"
 
@@ -11,7 +15,7 @@ import (
 func TestSchedulerDelays(t *testing.T) {
 	now := time.Now()
 	take := func(w *scheduler, line string) time.Duration {
-		w.schedule(t.Context(), parseRequest(line), now)
+		w.handle(t.Context(), parseMessage(line), now)
 		return w.due.Sub(now)
 	}
 	// The "first" helper clears any scheduled notice, makes a request, and returns the resulting delay.
@@ -34,13 +38,6 @@ func TestSchedulerDelays(t *testing.T) {
 	now = now.Add(61 * time.Second)
 	expect(first(&often, "later"), 2*time.Second)
 
-	// An "again" request is delayed by the duration of the last hook, within limits. A "later" request ignores that duration.
-	for took, want := range map[int]int{1: 2, 9: 9, 20: 15, 40: 2} {
-		busy := scheduler{lastNotice: now.Add(-time.Duration(took) * time.Second)}
-		expect(first(&busy, "again"), time.Duration(want)*time.Second)
-		expect(first(&busy, "later"), 2*time.Second)
-	}
-
 	// Several requests in a row produce one notice: a "soon" request reuses a notice that is already scheduled.
 	var burst scheduler
 	expect(take(&burst, "soon"), time.Second)
@@ -52,6 +49,60 @@ func TestSchedulerDelays(t *testing.T) {
 	// A "later" request does not postpone a pending notice.
 	expect(take(&waiting, "later"), 2*time.Second)
 	expect(take(&burst, "later"), 0)
+}
+
+func TestNoticeWaitsForPendingHooks(t *testing.T) {
+	const never = -1
+	start := time.UnixMilli(0)
+	hook := func(began int, lines ...string) (steps []timedLine) {
+		for _, line := range append([]string{"hook 4000"}, lines...) {
+			steps = append(steps, timedLine{began, line})
+		}
+		return append(steps, timedLine{began + 40, verbHookEnded})
+	}
+	for name, each := range map[string]struct {
+		steps []timedLine
+		ms    int64
+	}{
+		"idle":                     {[]timedLine{{1, "now"}}, 1000},
+		"during a hook":            {[]timedLine{{1, "hook 4000"}, {2, "now"}}, never},
+		"after a slow hook":        {hook(1, "later"), 47_200},
+		"after the next hook":      {append(hook(1, "later"), hook(45)...), 91_200},
+		"reconciled since":         {append(hook(1, "now", "later"), hook(45, "reconciled 45000")...), never},
+		"requested while it ran":   {hook(2, "now", "reconciled 1000"), 48_200},
+		"reconciled before due":    {append([]timedLine{{1, "soon"}}, hook(1, "reconciled 1500")...), 47_200},
+		"behind too many actions":  {slices.Concat(hook(1, "now"), hook(45), hook(90), hook(135), hook(180)), 1000},
+		"behind reconciling hooks": {slices.Concat(hook(1, "now"), hook(45), hook(90), hook(135), hook(180, "later", "reconciled 179000")), 226_200},
+	} {
+		var w scheduler
+		for _, step := range each.steps {
+			m := parseMessage(step.line)
+			if step.line == verbHookEnded {
+				m = message{verb: verbHookEnded}
+			}
+			w.handle(t.Context(), m, start.Add(time.Duration(step.second)*time.Second))
+		}
+		got := int64(never)
+		if at, isScheduled := w.nextNotice(); isScheduled {
+			got = at.UnixMilli()
+		}
+		if got != each.ms {
+			t.Errorf("%s: notice at %d ms, want %d", name, got, each.ms)
+		}
+	}
+}
+
+type timedLine struct {
+	second int
+	line   string
+}
+
+func TestPipeAcceptsOnlyRequestsForANotice(t *testing.T) {
+	incoming := make(chan message, 10)
+	text := "hook 1\nreconciled 9\n" + strings.Repeat("x", 1<<20) + "\nsoon\n"
+	if err := readPipe(strings.NewReader(text), incoming); !errors.Is(err, io.EOF) || len(incoming) != 1 || (<-incoming).verb != "soon" {
+		t.Errorf("%d messages are left, error %v", len(incoming), err)
+	}
 }
 
 func TestAlarmRepeatsUntilRescheduled(t *testing.T) {

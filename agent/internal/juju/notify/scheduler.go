@@ -1,14 +1,8 @@
 package notify
 
 import (
-	"bufio"
 	"context"
-	"errors"
 	"fmt"
-	"os"
-	"strconv"
-	"strings"
-	"syscall"
 	"time"
 
 	"pod-agent/internal/config"
@@ -16,124 +10,104 @@ import (
 	"pod-agent/internal/redis/node"
 )
 
-// request is a parsed line from the request pipe.
-type request struct {
-	when     When
-	units    int
-	hasUnits bool
-}
+// Juju runs the hook of a notice before all pending actions and relation hooks, so notices that follow each other would starve
+// them. A notice therefore waits until Juju has no hook left to run, and is dropped if another hook has done its work meanwhile.
 
-func parseRequest(line string) (r request) {
-	words := strings.Fields(line)
-	if len(words) > 0 {
-		r.when = When(words[0])
-	}
-	if r.hasUnits = len(words) == 2; r.hasUnits {
-		r.units, _ = strconv.Atoi(words[1]) // An invalid count gives 0, which disables health polling.
-	}
-	return r
-}
+// maxHooksAhead is how many hooks may go ahead of a due notice without reconciling, such as a series of actions.
+const maxHooksAhead = 5
+
+const minHookGap, maxHookGap = 200 * time.Millisecond, time.Minute
 
 // scheduler decides when the charm gets a notice.
 type scheduler struct {
 	due         time.Time // time of the next notice; zero if none is requested
-	lastNotice  time.Time
+	neededAt    time.Time // a reconciliation that begins after this time makes the notice unnecessary
 	lastRequest time.Time // time of the last request from a hook
-	hooks       int       // number of notices that hooks have requested; reset after a minute without any
+	requests    int       // number of notices that hooks have requested; reset after a minute without any
 	units       int       // number of units that the health check expects; 0 disables the check
 	baseline    string    // state of the pod when polling began
+
+	running    int           // number of connected hooks
+	hookGap    time.Duration // the time within which a pending hook would connect
+	idleAt     time.Time     // Juju has no pending hook if none has connected by then
+	hooksAhead int
 }
 
-// Serve reads requests from the pipe and sends notices. It returns only on error.
-func Serve(ctx context.Context) error {
-	// The permissions of the directory control access to the pipe.
-	if err := syscall.Mkfifo(config.RequestPipe, 0o666); err != nil && !errors.Is(err, os.ErrExist) {
-		return fmt.Errorf("create %s: %w", config.RequestPipe, err)
-	}
-	if err := os.Chmod(config.RequestPipe, 0o666); err != nil {
-		return err
-	}
-	pipe, err := os.OpenFile(config.RequestPipe, os.O_RDWR, 0)
-	if err != nil {
-		return err
-	}
-	incoming := make(chan string)
-	go func() {
-		for lines := bufio.NewScanner(pipe); lines.Scan(); {
-			incoming <- lines.Text()
+// handle updates the schedule for one message.
+func (w *scheduler) handle(ctx context.Context, m message, now time.Time) {
+	switch m.verb {
+	case string(Now):
+		w.due, w.neededAt = now, later(w.neededAt, now)
+	case string(Soon):
+		if w.neededAt = now.Add(time.Second); w.due.IsZero() {
+			w.due = w.neededAt
 		}
-		close(incoming)
-	}()
-	go runAlarms()
-	var w scheduler
-	for {
-		var timer <-chan time.Time
-		if !w.due.IsZero() {
-			wait := time.Until(w.due)
-			if w.units > 0 {
-				wait = min(wait, 600*time.Millisecond)
-			}
-			timer = time.After(wait)
+	case verbLater, verbOnceHealthy:
+		w.scheduleForHook(ctx, m, now)
+	case verbHook:
+		// The next hook needs as long to start as this one, and Juju has to commit this one first.
+		w.running, w.hookGap = w.running+1, min(time.Duration(m.number)*time.Millisecond*3/2+minHookGap, maxHookGap)
+	case verbReconciled:
+		if w.hooksAhead = 0; time.UnixMilli(m.number).After(w.neededAt) {
+			w.due, w.units = time.Time{}, 0
 		}
-		select {
-		case words, isOpen := <-incoming:
-			if !isOpen {
-				return errors.New("no more requests can be read")
-			}
-			w.schedule(ctx, parseRequest(words), time.Now())
-		case <-timer:
-			w.checkPod(ctx)
-		}
-		if !w.due.IsZero() && !time.Now().Before(w.due) {
-			sendNotice()
-			w.due, w.units, w.lastNotice = time.Time{}, 0, time.Now()
+	case verbHookEnded:
+		w.running, w.idleAt = w.running-1, now.Add(w.hookGap)
+		if !w.due.IsZero() && now.After(w.due) {
+			w.hooksAhead++
 		}
 	}
 }
 
-// schedule sets the time of the next Pebble notice. The delay is longer after a slow hook or after many requests. The request
-// count is reset after a minute without requests.
-func (w *scheduler) schedule(ctx context.Context, r request, now time.Time) {
-	switch r.when {
-	case Now:
-		w.due = now
-	case Soon:
-		if w.due.IsZero() {
-			w.due = now.Add(time.Second)
+// scheduleForHook schedules the notice that a hook has requested. The delay is longer after many requests.
+func (w *scheduler) scheduleForHook(ctx context.Context, m message, now time.Time) {
+	if now.Sub(w.lastRequest) > time.Minute {
+		w.requests = 0
+	}
+	pause := 2 * time.Second
+	w.units = 0
+	if m.verb == verbOnceHealthy {
+		// Start polling this pod's health, so that checkPod can notify the charm of a change. Polling can miss a change that
+		// has already happened, so also schedule a fallback notice.
+		w.units = int(m.number)
+		w.baseline, _ = observePod(ctx, w.units)
+		pause = time.Duration(8*(w.requests+1)) * time.Second
+		if w.requests >= 3 {
+			pause = 30 * time.Second
 		}
-	case OnceHealthy, Later, Again:
-		if now.Sub(w.lastRequest) > time.Minute {
-			w.hooks = 0
-		}
-		pause := 2 * time.Second
-		w.units = 0
-		if r.when == OnceHealthy && r.hasUnits {
-			// Start polling this pod's health, so that checkPod can notify the charm of a change. Polling can miss a change that
-			// has already happened, so also schedule a fallback notice.
-			w.units = r.units
-			w.baseline, _ = observePod(ctx, w.units)
-			pause = time.Duration(8*(w.hooks+1)) * time.Second
-			if w.hooks >= 3 {
-				pause = 30 * time.Second
-			}
-		} else if took := now.Sub(w.lastNotice); r.when == Again && took > pause && took <= 30*time.Second {
-			// Wait as long as the requesting hook has run, so that hooks leave time for other work. The last notice triggered
-			// that hook, so lastNotice serves as the hook's start time.
-			pause = min(took, 15*time.Second)
-		}
-		if w.hooks >= 15 {
-			pause, w.units = 30*time.Second, 0
-		}
-		w.hooks++
-		w.lastRequest = now
-		// Never postpone a scheduled notice. If the notice arrives too early, the charm requests another.
-		if due := now.Add(pause); w.due.IsZero() || due.Before(w.due) {
-			w.due = due
-		}
+	}
+	if w.requests >= 15 {
+		pause, w.units = 30*time.Second, 0
+	}
+	w.requests++
+	w.lastRequest, w.neededAt = now, later(w.neededAt, now)
+	// Never postpone a scheduled notice. If the notice arrives too early, the charm requests another.
+	if due := now.Add(pause); w.due.IsZero() || due.Before(w.due) {
+		w.due = due
 	}
 }
 
-// checkPod polls the local Redis and Sentinel while a OnceHealthy request is pending. It schedules an immediate Pebble notice if
+// nextNotice returns when to send the notice, unless none is requested or a hook has to end first.
+func (w *scheduler) nextNotice() (at time.Time, isScheduled bool) {
+	if w.hooksAhead >= maxHooksAhead {
+		return w.due, true
+	}
+	return later(w.due, w.idleAt), !w.due.IsZero() && w.running == 0
+}
+
+// noteSent clears the schedule. The hook of the notice is now pending, like any other.
+func (w *scheduler) noteSent(now time.Time) {
+	w.due, w.units, w.hooksAhead, w.idleAt = time.Time{}, 0, 0, now.Add(w.hookGap)
+}
+
+func later(a, b time.Time) time.Time {
+	if a.After(b) {
+		return a
+	}
+	return b
+}
+
+// checkPod polls the local Redis and Sentinel while a verbOnceHealthy request is pending. It schedules an immediate Pebble notice if
 // both are healthy. It also does so if their state has changed and the request is at least 4 s old.
 func (w *scheduler) checkPod(ctx context.Context) {
 	if w.units == 0 {
@@ -144,7 +118,7 @@ func (w *scheduler) checkPod(ctx context.Context) {
 	// If the pod is healthy, notify after 2 s even without a change, because it may have become healthy just before polling
 	// began.
 	if isHealthy && (hasChanged || waited >= 2*time.Second) || hasChanged && waited >= 4*time.Second {
-		w.due = time.Now()
+		w.due, w.units = time.Now(), 0
 	}
 }
 

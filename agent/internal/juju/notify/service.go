@@ -1,0 +1,137 @@
+package notify
+
+import (
+	"bufio"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"net"
+	"os"
+	"strconv"
+	"strings"
+	"syscall"
+	"time"
+
+	"pod-agent/internal/config"
+	"pod-agent/internal/util/files"
+)
+
+// What the charm sends on the socket, besides Now. Each line has a verb and an optional number.
+const (
+	verbHook        = "hook"       // the connection lasts until this hook ends; it took this many milliseconds to start
+	verbReconciled  = "reconciled" // the hook has done the work of a notice, beginning at this Unix time in milliseconds
+	verbLater       = "later"      // requests a notice after a delay
+	verbOnceHealthy = "here"       // requests a notice once this pod is healthy and its Sentinel counts this many units
+	verbHookEnded   = "hook ended" // no line can have this verb
+)
+
+type message struct {
+	verb   string
+	number int64
+}
+
+func parseMessage(line string) message {
+	verb, text, _ := strings.Cut(line, " ")
+	number, _ := strconv.ParseInt(text, 10, 64) // A missing number counts as 0.
+	return message{verb, number}
+}
+
+// Serve sends the notices that the charm requests on the socket of this name, and other commands on the pipe. It returns only on
+// error.
+func Serve(ctx context.Context, name string) error {
+	// All containers of a pod share the abstract socket namespace.
+	listener, err := net.ListenUnix("unix", &net.UnixAddr{Name: "@" + config.WakeSocketPrefix + name})
+	if err != nil {
+		return err
+	}
+	pipe, err := openPipe()
+	if err != nil {
+		return err
+	}
+	incoming, failed := make(chan message), make(chan error)
+	go func() { failed <- readPipe(pipe, incoming) }()
+	go func() { failed <- accept(listener, incoming) }()
+	go runAlarms(incoming)
+	var w scheduler
+	for {
+		var timer <-chan time.Time
+		if at, isScheduled := w.nextNotice(); isScheduled {
+			wait := time.Until(at)
+			if w.units > 0 {
+				wait = min(wait, 600*time.Millisecond)
+			}
+			timer = time.After(wait)
+		}
+		select {
+		case err := <-failed:
+			return err
+		case m := <-incoming:
+			w.handle(ctx, m, time.Now())
+		case <-timer:
+			w.checkPod(ctx)
+		}
+		if at, isScheduled := w.nextNotice(); isScheduled && !time.Now().Before(at) {
+			sendNotice()
+			w.noteSent(time.Now())
+		}
+	}
+}
+
+func openPipe() (*os.File, error) {
+	// The permissions of the directory control access to the pipe.
+	if err := syscall.Mkfifo(config.RequestPipe, 0o666); err != nil && !errors.Is(err, os.ErrExist) {
+		return nil, fmt.Errorf("create %s: %w", config.RequestPipe, err)
+	}
+	if err := os.Chmod(config.RequestPipe, 0o666); err != nil {
+		return nil, err
+	}
+	return os.OpenFile(config.RequestPipe, os.O_RDWR, 0)
+}
+
+// readPipe forwards requests for a notice, and ignores any other text, because the Redis user can write to the pipe.
+func readPipe(pipe io.Reader, incoming chan<- message) error {
+	for lines := bufio.NewReader(pipe); ; {
+		line, _, err := lines.ReadLine()
+		if err != nil {
+			return fmt.Errorf("read %s: %w", config.RequestPipe, err)
+		}
+		if when := When(line); when == Now || when == Soon {
+			incoming <- message{verb: string(when)}
+		}
+	}
+}
+
+func accept(listener *net.UnixListener, incoming chan<- message) error {
+	for {
+		connection, err := listener.AcceptUnix()
+		if err != nil {
+			return err
+		}
+		if isOwnUser(connection) {
+			go readCharm(connection, incoming)
+		} else {
+			files.CloseQuietly(connection)
+		}
+	}
+}
+
+// isOwnUser reports whether the peer runs as the user of this service, as the charm does. It returns false if that is unknown.
+func isOwnUser(connection *net.UnixConn) (isOwn bool) {
+	raw, err := connection.SyscallConn()
+	return err == nil && raw.Control(func(fd uintptr) {
+		peer, err := syscall.GetsockoptUcred(int(fd), syscall.SOL_SOCKET, syscall.SO_PEERCRED)
+		isOwn = err == nil && int(peer.Uid) == os.Getuid()
+	}) == nil && isOwn
+}
+
+func readCharm(connection io.ReadCloser, incoming chan<- message) {
+	defer files.CloseQuietly(connection)
+	for lines := bufio.NewScanner(connection); lines.Scan(); {
+		m := parseMessage(lines.Text())
+		if m.verb == verbHook {
+			defer func() { incoming <- message{verb: verbHookEnded} }()
+		}
+		incoming <- m
+	}
+}
