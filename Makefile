@@ -43,6 +43,7 @@ INTEGRATION := $(PYTEST) -p pytest_asyncio.plugin --asyncio-mode=auto -p pytest_
 	--timeout=1800 -x tests/integration
 IN_PARALLEL := --no-print-directory --output-sync --jobs 2 BIN=$(BIN)
 IMAGE_FLAG := $(if $(IMAGE),--image $(IMAGE))
+TLS_FILES_FLAG := $(if $(TLS_FILES),--tls-files=$(TLS_FILES))
 SEED_FLAG := $(if $(SEED),--seed $(SEED))
 
 # No target is a file.
@@ -162,8 +163,8 @@ controller: ## Install MicroK8s and Juju on this machine, and bootstrap; needs s
 	sudo snap install concierge --classic
 	sudo concierge prepare --preset microk8s --juju-channel $(or $(JUJU),3.6/stable)
 
-integration: $(setup_done) ## The packed charm on the current controller (ARGS: see tests/integration/conftest.py)
-	$(INTEGRATION) $(ARGS)
+integration: $(setup_done) ## The packed charm on the current controller (TLS_FILES; ARGS: see tests/integration/conftest.py)
+	$(INTEGRATION) $(TLS_FILES_FLAG) $(ARGS)
 
 ##@ Fault injection
 
@@ -236,8 +237,8 @@ bench-archiver: $(setup_done) ## The cost of continuous backup, and the loss wit
 
 ##@ Releasing
 
-pack: $(tools_done) ## Build the charm (BASE=ubuntu@22.04, OUTPUT=folder)
-	@$(PYTHON_M) scripts.pack $(if $(BASE),--base $(BASE)) $(if $(OUTPUT),--output "$(OUTPUT)")
+pack: $(tools_done) ## Build the charm (BASE=ubuntu@22.04, OUTPUT=folder, TLS_FILES=no)
+	@$(PYTHON_M) scripts.pack $(if $(BASE),--base $(BASE)) $(if $(OUTPUT),--output "$(OUTPUT)") $(TLS_FILES_FLAG)
 
 release: $(tools_done) ## Upload the packed charms to Charmhub (CHANNEL, CHARMCRAFT_AUTH)
 	$(PYTHON_M) scripts.release --channel $(or $(CHANNEL),latest/edge) $(wildcard redis-k8s_*.charm)

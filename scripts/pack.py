@@ -22,6 +22,7 @@ from pathlib import Path
 from unittest import mock
 
 import craft_parts
+import yaml
 from charmcraft import linters, parts, utils
 from charmcraft.models import Base
 from charmcraft.models.lint import CheckType, LintResult
@@ -44,8 +45,11 @@ class PackError(Exception):
     """Packing failed, and no charm file was written."""
 
 
-def pack(source: Path, base: str, folder: Path) -> Path:
+def pack(source: Path, base: str, folder: Path, has_tls_files: bool = True) -> Path:
     """Pack the charm in ``source`` for a base into ``folder``, and return the file.
+
+    Args:
+        has_tls_files: whether to declare the file resources, which Juju 4.0 confuses with images.
 
     Raises:
         PackError: the base is unsupported, its Python is missing, or the build failed.
@@ -64,6 +68,10 @@ def pack(source: Path, base: str, folder: Path) -> Path:
         prime = work / "prime"
         for file in METADATA_FILES:
             shutil.copy(project_dir / file, prime)
+        if not has_tls_files:
+            remove_file_resources(prime / "metadata.yaml")
+            # `make release` uploads only the files with the default name.
+            name += "-no-tls-files"
         check_c_library(prime, base)
         write_manifest(prime, base)
         folder.mkdir(parents=True, exist_ok=True)
@@ -118,6 +126,14 @@ def _prime(project_dir: Path, work: Path) -> str:
     return project.name
 
 
+def remove_file_resources(path: Path) -> None:
+    """Rewrite a metadata.yaml so that it declares only images."""
+    metadata = yaml.safe_load(path.read_text())
+    resources = metadata["resources"].items()
+    metadata["resources"] = {name: each for name, each in resources if each["type"] != "file"}
+    path.write_text(yaml.safe_dump(metadata, sort_keys=False))
+
+
 def check_c_library(prime: Path, base: str) -> None:
     """Reject wheels that need a newer glibc than the base has; pip selects them for the host."""
     for library in prime.rglob("*.so"):
@@ -158,9 +174,10 @@ def main() -> None:
     parser = argparse.ArgumentParser(prog="make pack", description=__doc__)
     parser.add_argument("--base", default=DEFAULT_BASE)
     parser.add_argument("--output", type=Path, default=Path(), help="the folder for the file")
+    parser.add_argument("--tls-files", choices=("yes", "no"), default="yes")
     args = parser.parse_args()
     try:
-        print(f"Packed {pack(ROOT, args.base, args.output)}")
+        print(f"Packed {pack(ROOT, args.base, args.output, args.tls_files == 'yes')}")
     except (PackError, OSError) as e:
         sys.exit(f"pack: {e}")
 

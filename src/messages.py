@@ -146,6 +146,10 @@ REFUSED_SETTING = "Redis rejected an option: {reason}"
 REFUSED_SECRET = "Juju rejected a secret: {reason}"
 NO_FILES = "Not enough certificates found: attach {files} or relate certificates"
 """Do not change the start of this message: users' scripts match on it."""
+NO_FILE_RESOURCES = (
+    "Not enough certificates found: this build takes no files, so relate certificates to a "
+    "provider that sends its root CA"
+)
 NOT_PEM = "{name} is not in PEM format: convert it with openssl"
 NOT_A_CERTIFICATE = "{name} is not a certificate in PEM format"
 NOT_A_KEY = "{name} is not an unencrypted private key in PEM format"

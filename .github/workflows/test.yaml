@@ -40,10 +40,13 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        juju: [3.6/stable, 4.0/stable]
+        include:
+          - { juju: 3.6/stable, tls-files: "yes" }
+          # See docs/how-to/deploy.md#resources-on-juju-40.
+          - { juju: 4.0/stable, tls-files: "no" }
     steps:
       - uses: actions/checkout@v6
         with:
           persist-credentials: false
       - run: make controller JUJU=${{ matrix.juju }}
-      - run: make integration
+      - run: make integration TLS_FILES=${{ matrix.tls-files }}

@@ -35,6 +35,7 @@ def pytest_addoption(parser: pytest.Parser) -> None:
     group.addoption("--partners", help="a folder with the packed charms of helpers/partners.py")
     group.addoption("--base", default=pack.DEFAULT_BASE, help="the base to pack the charms for")
     group.addoption(f"--{IMAGE}", help="the image to deploy, instead of the one in metadata.yaml")
+    group.addoption("--tls-files", choices=("yes", "no"), default="yes", help="as in make pack")
     group.addoption("--client", choices=("jubilant", "operator"), default="jubilant")
     group.addoption("--juju", default="juju", help="the program that jubilant calls")
     group.addoption("--kubectl", default="kubectl", help="such as 'microk8s kubectl'")
@@ -47,7 +48,8 @@ def charm(request: pytest.FixtureRequest, tmp_path_factory: pytest.TempPathFacto
     if given:
         assert Path(given).exists(), f"There is no packed charm at {given}"
         return Path(given).resolve()
-    return pack.pack(ROOT, request.config.getoption("--base"), tmp_path_factory.mktemp("charm"))
+    option, folder = request.config.getoption, tmp_path_factory.mktemp("charm")
+    return pack.pack(ROOT, option("--base"), folder, option("--tls-files") == "yes")
 
 
 @pytest.fixture(scope="module")
@@ -70,9 +72,13 @@ def ca() -> CertificateAuthority:
 
 @pytest.fixture(scope="module")
 def tls_files(
-    ca: CertificateAuthority, tmp_path_factory: pytest.TempPathFactory
+    ca: CertificateAuthority,
+    request: pytest.FixtureRequest,
+    tmp_path_factory: pytest.TempPathFactory,
 ) -> dict[str, str]:
     """The TLS file resources; pytest-operator can only attach resources given at deploy time."""
+    if request.config.getoption("--tls-files") == "no":
+        return {}
     return ca.issue(APP).write(tmp_path_factory.mktemp("tls"))
 
 

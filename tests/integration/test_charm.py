@@ -275,7 +275,11 @@ def test_refresh_keeps_data(cluster: Deployment, charm: Path, image: dict[str, s
     assert _count(cluster) == 3
 
 
-def test_toggling_tls_keeps_data(cluster: Deployment, ca: CertificateAuthority):
+def test_toggling_tls_keeps_data(
+    cluster: Deployment, ca: CertificateAuthority, tls_files: dict[str, str]
+):
+    if not tls_files:
+        pytest.skip("This build has no file resources")
     cluster.trust(ca.pem)
     for wanted in (True, False):
         cluster.switch_tls(wanted)

@@ -9,6 +9,7 @@ import os
 import shutil
 import subprocess
 import sys
+import zipfile
 from pathlib import Path
 
 import pytest
@@ -48,10 +49,17 @@ def fail_over(charm: Path, folder: Path) -> None:
         cluster.destroy()
 
 
-def test_packed_file_fails_over_under_writes(tmp_path: Path, monkeypatch: pytest.MonkeyPatch):
+@pytest.mark.parametrize("tls_files", ["yes", "no"])
+def test_packed_file_fails_over_under_writes(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch, tls_files: str
+):
     empty = tmp_path / "empty"
-    make_pack(ROOT, f"BIN={Path(sys.executable).parent}", f"OUTPUT={empty}")
+    make_pack(
+        ROOT, f"BIN={Path(sys.executable).parent}", f"OUTPUT={empty}", f"TLS_FILES={tls_files}"
+    )
     (charm,) = empty.iterdir()
+    with zipfile.ZipFile(charm) as archive:
+        assert (b"type: file" in archive.read("metadata.yaml")) == (tls_files == "yes")
     monkeypatch.chdir(empty)
     fail_over(charm, tmp_path)
 

@@ -6,8 +6,9 @@
 from pathlib import Path
 
 import pytest
+import yaml
 
-from scripts.pack import ROOT, PackError, check_c_library, pack
+from scripts.pack import ROOT, PackError, check_c_library, pack, remove_file_resources
 
 
 def test_unknown_base_error_lists_known_bases(tmp_path: Path):
@@ -27,3 +28,14 @@ def test_wheel_for_newer_glibc_is_rejected(tmp_path: Path):
     check_c_library(tmp_path, "ubuntu@24.04")
     with pytest.raises(PackError, match="fast.so needs glibc 2.38, which ubuntu@22.04 lacks"):
         check_c_library(tmp_path, "ubuntu@22.04")
+
+
+def test_build_without_tls_files_differs_only_in_its_resources(tmp_path: Path):
+    text = (ROOT / "metadata.yaml").read_text()
+    (tmp_path / "metadata.yaml").write_text(text)
+    remove_file_resources(tmp_path / "metadata.yaml")
+    default = yaml.safe_load(text)
+    image = {"redis-image": default["resources"]["redis-image"]}
+    assert yaml.safe_load((tmp_path / "metadata.yaml").read_text()) == default | {
+        "resources": image
+    }

@@ -60,6 +60,7 @@ class Unit:
     def __init__(self, folder: Path):
         self._folder = folder
         self.state = ops.testing.State()
+        self.meta = META
         self.expires = 0.0
         """Expiry time of the last certificate found."""
 
@@ -83,12 +84,12 @@ class Unit:
         return self._run_hook(IssuedCertificate("", "", ca_file), served)
 
     def _run_hook(self, issued: IssuedCertificate, served: str) -> tuple[Material | None, str]:
-        paths = issued.write(self._folder)
+        paths = issued.write(self._folder) if "resources" in self.meta else {}
         resources = [ops.testing.Resource(name=n, path=p) for n, p in paths.items()]
         Holder.known = TlsRecord(
             authorities=(ROOT_CA.pem,), redis=parse(served), expires=self.expires
         )
-        context = ops.testing.Context(Holder, meta=META)
+        context = ops.testing.Context(Holder, meta=self.meta)
         given = ops.testing.State(resources=resources, secrets=self.state.secrets)
         self.state = context.run(context.on.update_status(), given)
         found = Holder.found.material
@@ -237,6 +238,14 @@ def test_intermediate_ca_is_trusted_with_its_root(unit: Unit):
     assert found and not problem
     assert found.ca == intermediate.pem + ROOT_CA.pem
     assert found.cert == issued.cert + intermediate.pem
+
+
+def test_build_without_file_resources_needs_a_provider_with_its_root(unit: Unit):
+    unit.meta = {"name": META["name"]}
+    issued = CertificateAuthority("below", ROOT_CA).issue("redis")
+    assert unit.attach(issued) == unit.receive(issued) == (None, messages.NO_FILE_RESOURCES)
+    material, problem = unit.receive(issued, ROOT_CA)
+    assert (material is not None, problem) == (True, "")
 
 
 def test_missing_root_comes_from_ca_file(unit: Unit):
