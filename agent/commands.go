@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"io"
+	"log/slog"
 	"os"
 	"os/signal"
 	"slices"
@@ -78,8 +79,8 @@ disruption budget and the partition of the StatefulSet.`, withSmallRuntime(1, as
 	{"serve-metrics", "", `Serves the metrics of Redis at /metrics and those of Sentinel at /scrape.`, withSmallRuntime(1, withCluster(serveMetrics))},
 	{"wake-charm", "NAME", `Sends the charm a Pebble notice when another command requests one, or the charm does on the
 socket NAME. Runs as root, because some Juju versions read only root's notices.`, withSmallRuntime(1, wakeCharm)},
-	{"linger", "", `On SIGTERM, marks this container as stopping, and keeps its Pebble running until Juju's unit
-agent has exited.`, linger},
+	{"linger", "", `Hides the pod's Kubernetes token from all users but root. On SIGTERM, marks this container as
+stopping, and keeps its Pebble running until Juju's unit agent has exited.`, linger},
 	{"inspect", "", `Prints as JSON the server, user, modules and memory limit of this container, and what its image lacks.`, inspect},
 	{"check-settings", "", `Reads module files and settings as JSON from stdin, tries them on a helper Redis, and prints
 as JSON what it accepts and what it rejects.`, checkSettings},
@@ -97,6 +98,9 @@ user's symlinks as root is unsafe.`, readFile},
 func linger(ctx context.Context, _ []string) error {
 	ctx, stop := signal.NotifyContext(ctx, syscall.SIGTERM, syscall.SIGINT)
 	defer stop()
+	if err := image.HideToken(); err != nil {
+		slog.Warn("token: the Redis user may be able to read the pod's Kubernetes token", "error", err)
+	}
 	return notify.Linger(ctx)
 }
 

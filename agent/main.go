@@ -16,11 +16,15 @@ import (
 	"github.com/redis/go-redis/v9/logging"
 
 	"pod-agent/internal/config"
+	"pod-agent/internal/pod/image"
 	"pod-agent/internal/util/errlog"
 )
 
 func main() {
 	setUpLogging()
+	if err := image.ForbidNewPrivileges(); err != nil {
+		errlog.Exit(err)
+	}
 	if err := run(context.Background(), os.Args[1:]); err != nil {
 		errlog.Exit(err)
 	}

@@ -14,6 +14,7 @@ from collections.abc import Iterator
 
 import pytest
 
+from lab.pods.root import ACCOUNT
 from tests.lab.helpers.lab_cluster import APP, PORTS, Cluster, cli
 
 PASSWORD_RESULT = re.compile(r"\S*action-set( (redis-password|sentinel-password|username)=\S+)+ ")
@@ -115,6 +116,24 @@ def test_no_secret_is_exposed(command_lines: CommandLineRecorder, trio: Cluster)
     assert "redis-server" in texts["the arguments"]
     assert "guarded start" in texts[f"pebble logs of {trio.primary()} redis"]
     assert [name for name, text in texts.items() if any(each in text for each in secrets)] == []
+
+
+@pytest.mark.parametrize("container", ["redis", "sentinel"])
+def test_redis_user_has_no_token_pebble_or_new_privileges(trio: Cluster, container: str):
+    def run(script: str, user: str = "redis") -> str:
+        argv = ["setpriv", f"--reuid={user}", f"--regid={user}", "--clear-groups", "sh", "-c"]
+        done = trio.model.exec(trio.leader(), container, [*argv, script])
+        return done.stdout + done.stderr
+
+    read_token = f"head -c 0 {ACCOUNT}/token"
+    assert run(read_token, "root") == ""
+    assert "Permission denied" in run(read_token)
+    pebble = "HOME=/tmp PEBBLE_SOCKET=/charm/container/pebble.socket /charm/bin/pebble"
+    for command in ("exec id", f"pull {ACCOUNT}/token /tmp/token", f"stop {container}"):
+        assert "access denied" in run(f"{pebble} {command}")
+    servers = "$(grep -lE '^Name:.(redis-server|pod-agent)' /proc/[0-9]*/task/*/status)"
+    flags = run(f"grep -hs NoNewPrivs $(grep -ls '^Uid:.'$(id -u redis) {servers})", "root")
+    assert set(flags.splitlines()) == {"NoNewPrivs:\t1"}
 
 
 def test_secret_files_are_unreadable_by_other_container_users(trio: Cluster):

@@ -1,4 +1,4 @@
-// Package image detects the container's server executable, user, modules and memory limit.
+// Package image detects the container's server executable, user, modules and memory limit, and limits privileges.
 package image
 
 import (
