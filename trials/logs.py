@@ -40,6 +40,10 @@ class LogMarks:
                 file.seek(self.sizes.get(path, 0))
                 yield path, file.read()
 
+    def starts(self) -> dict[Path, int]:
+        """Return how often each container's server has started since the saved position."""
+        return {path: text.count(b" is starting oO0") for path, text in self.printed()}
+
     def keep(self, folder: Path) -> None:
         """Write the logs since the saved positions, and the current status, to a folder."""
         folder.mkdir(parents=True, exist_ok=True)

@@ -155,9 +155,8 @@ def crashes(deployment: Deployment) -> list[str]:
 
 def restart_loops(logs: LogMarks) -> list[str]:
     """Describe each Redis or Sentinel that has started too often since ``logs``."""
-    starts = {path: text.count(b" is starting oO0") for path, text in logs.printed()}
     return [
         f"{path.stem} of {path.parent.name} started {count} times"
-        for path, count in starts.items()
+        for path, count in logs.starts().items()
         if count > MAX_STARTS
     ]
