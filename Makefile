@@ -102,6 +102,12 @@ unit: $(tools_done) ## Python unit tests (ARGS)
 agent: $(tools_done) ## Go unit tests
 	cd agent && $(GO) test ./...
 
+# Both tools ask an online database, so `make test` does not run them.
+audit: $(tools_done) ## Known vulnerabilities in the charm's Python packages and in the pod agent
+	$(PYTHON_M) venv .cache/audit && .cache/audit/bin/pip install --quiet pip-audit==2.10.1
+	.cache/audit/bin/pip-audit --strict --disable-pip --no-deps --requirement requirements.txt
+	cd agent && $(GO) run golang.org/x/vuln/cmd/govulncheck@v1.11.0 ./...
+
 # pytest exits with 5 if it finds no test, so an empty folder fails too.
 collect: $(tools_done) ## Check that the integration tests can be imported
 	$(INTEGRATION) --collect-only -q
@@ -207,6 +213,9 @@ soak-versions: $(setup_done) ## Each upgrade of Redis and its rollback ten times
 
 bench: $(setup_done) ## Deployment, scaling and failover (CHARM, IMAGE, BESIDE, ARGS)
 	@$(PYTHON_M) trials.bench.hook_cost $(if $(CHARM),--charm $(CHARM)) $(IMAGE_FLAG) $(if $(BESIDE),--beside $(BESIDE)) $(ARGS)
+
+bench-changes: $(setup_done) ## Hooks and restarts of each routine change (BESIDE, ARGS)
+	@$(PYTHON_M) trials.bench.changes $(if $(BESIDE),--beside $(BESIDE)) $(ARGS)
 
 bench-throughput: $(setup_done) ## Requests per second, compared with a bare Redis
 	@$(PYTHON_M) trials.bench.throughput

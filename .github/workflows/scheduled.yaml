@@ -14,6 +14,16 @@ env:
 
 # Run as root, because Ubuntu restricts unprivileged user namespaces.
 jobs:
+  audit:
+    name: Known vulnerabilities
+    runs-on: ubuntu-24.04
+    timeout-minutes: 30
+    steps:
+      - uses: actions/checkout@v6
+        with:
+          persist-credentials: false
+      - run: make audit
+
   long:
     name: Long tests
     runs-on: ubuntu-24.04
