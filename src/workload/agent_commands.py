@@ -9,7 +9,7 @@ import io
 import logging
 import os
 import socket
-import time
+import struct
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from pathlib import Path
 
@@ -27,6 +27,8 @@ LIMIT_S = 5.0
 _CONNECT_LIMIT_S = 30.0
 _BLOCK_BYTES = 1 << 20
 NO_ROOM_EXIT_CODE = 75
+_UCRED = struct.Struct("iII")
+"""The PID, UID and GID of a socket's peer."""
 
 User = tuple[str, str]
 """A user and a group."""
@@ -224,7 +226,7 @@ class WakeService:
             self._connection = None
 
     def _send(self, text: str) -> None:
-        # A hook that changes the Pebble layer restarts the service, which ends the connection.
+        # The service may have started or restarted since the hook began.
         with contextlib.suppress(OSError):
             if self._connection is not None:
                 self._connection.sendall(text.encode())
@@ -234,6 +236,10 @@ class WakeService:
             self._connection = socket.socket(socket.AF_UNIX)
             self._connection.settimeout(LIMIT_S)
             self._connection.connect(f"\0{c.WAKE_SOCKET_PREFIX}{self._name}")
+            # Any user can bind an abstract name that is free.
+            peer = self._connection.getsockopt(socket.SOL_SOCKET, socket.SO_PEERCRED, _UCRED.size)
+            if _UCRED.unpack(peer)[1] not in (0, os.getuid()):
+                raise PermissionError("its socket does not belong to root")
             self._connection.sendall((self._greeting + text).encode())
         except OSError as e:
             self.close()
@@ -244,8 +250,8 @@ def _process_age_ms() -> int:
     """Return the time since this process began, which for a hook is when Juju ran ``dispatch``."""
     # starttime is field 22 in proc_pid_stat(5); field 2, the command, may contain spaces.
     ticks = int(Path("/proc/self/stat").read_text().rpartition(")")[2].split()[19])
-    age_s = time.clock_gettime(time.CLOCK_BOOTTIME) - ticks / os.sysconf("SC_CLK_TCK")
-    return int(age_s * 1000)
+    uptime_s = float(Path("/proc/uptime").read_text().split()[0])
+    return max(0, int((uptime_s - ticks / os.sysconf("SC_CLK_TCK")) * 1000))
 
 
 def exchange_error(exit_code: int, stderr: str) -> JobError:

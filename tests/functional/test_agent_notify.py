@@ -89,7 +89,9 @@ def test_no_request_is_dropped_while_service_is_restarted(make_cluster: ClusterF
         WakeService(node.host).notify_later()
 
 
-def test_notice_waits_for_a_hook_that_has_restarted_the_service(make_cluster: ClusterFactory):
+def test_notice_waits_for_a_hook_that_outlives_a_restart_of_the_service(
+    make_cluster: ClusterFactory,
+):
     (node,) = make_cluster(1).nodes.values()
     with hook(node) as process:
         with notice_service(node):

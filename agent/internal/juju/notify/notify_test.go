@@ -69,8 +69,9 @@ func TestNoticeWaitsForPendingHooks(t *testing.T) {
 		"after a slow hook":        {hook(1, "later"), 47_200},
 		"after the next hook":      {append(hook(1, "later"), hook(45)...), 91_200},
 		"reconciled since":         {append(hook(1, "now", "later"), hook(45, "reconciled 45000")...), never},
+		"clock set back":           {hook(1, "later", "reconciled 9000"), 47_200},
 		"requested while it ran":   {hook(2, "now", "reconciled 1000"), 48_200},
-		"reconciled before due":    {append([]timedLine{{1, "soon"}}, hook(1, "reconciled 1500")...), 47_200},
+		"reconciled before due":    {append([]timedLine{{1, "soon"}}, hook(2, "reconciled 1500")...), 48_200},
 		"behind too many actions":  {slices.Concat(hook(1, "now"), hook(45), hook(90), hook(135), hook(180)), 1000},
 		"behind reconciling hooks": {slices.Concat(hook(1, "now"), hook(45), hook(90), hook(135), hook(180, "later", "reconciled 179000")), 226_200},
 	} {

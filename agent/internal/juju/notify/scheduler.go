@@ -48,7 +48,9 @@ func (w *scheduler) handle(ctx context.Context, m message, now time.Time) {
 		// The next hook needs as long to start as this one, and Juju has to commit this one first.
 		w.running, w.hookGap = w.running+1, min(time.Duration(m.number)*time.Millisecond*3/2+minHookGap, maxHookGap)
 	case verbReconciled:
-		if w.hooksAhead = 0; time.UnixMilli(m.number).After(w.neededAt) {
+		// A time in the future shows that the clock has been set back.
+		w.hooksAhead = 0
+		if began := time.UnixMilli(m.number); began.After(w.neededAt) && !began.After(now) {
 			w.due, w.units = time.Time{}, 0
 		}
 	case verbHookEnded:

@@ -80,10 +80,10 @@ func Serve(ctx context.Context, name string) error {
 
 func openPipe() (*os.File, error) {
 	// The permissions of the directory control access to the pipe.
-	if err := syscall.Mkfifo(config.RequestPipe, 0o666); err != nil && !errors.Is(err, os.ErrExist) {
+	if err := syscall.Mkfifo(config.RequestPipe, 0o622); err != nil && !errors.Is(err, os.ErrExist) {
 		return nil, fmt.Errorf("create %s: %w", config.RequestPipe, err)
 	}
-	if err := os.Chmod(config.RequestPipe, 0o666); err != nil {
+	if err := os.Chmod(config.RequestPipe, 0o622); err != nil {
 		return nil, err
 	}
 	return os.OpenFile(config.RequestPipe, os.O_RDWR, 0)
