@@ -5,7 +5,6 @@ import (
 	"encoding/json"
 	"fmt"
 	"io"
-	"log/slog"
 	"os"
 	"os/signal"
 	"slices"
@@ -79,9 +78,10 @@ disruption budget and the partition of the StatefulSet.`, withSmallRuntime(1, as
 	{"serve-metrics", "", `Serves the metrics of Redis at /metrics and those of Sentinel at /scrape.`, withSmallRuntime(1, withCluster(serveMetrics))},
 	{"wake-charm", "NAME", `Sends the charm a Pebble notice when another command requests one, or the charm does on the
 socket NAME. Runs as root, because some Juju versions read only root's notices.`, withSmallRuntime(1, wakeCharm)},
-	{"linger", "", `Hides the pod's Kubernetes token from all users but root. On SIGTERM, marks this container as
-stopping, and keeps its Pebble running until Juju's unit agent has exited.`, linger},
+	{"linger", "", `On SIGTERM, marks this container as stopping, and keeps its Pebble running until Juju's unit
+agent has exited.`, linger},
 	{"inspect", "", `Prints as JSON the server, user, modules and memory limit of this container, and what its image lacks.`, inspect},
+	{"restrict", "", `Keeps all users but root from reading the pod's Kubernetes token, and from replacing Pebble's socket.`, restrict},
 	{"check-settings", "", `Reads module files and settings as JSON from stdin, tries them on a helper Redis, and prints
 as JSON what it accepts and what it rejects.`, checkSettings},
 	{"list-commands", "", `Reads module files and settings as JSON from stdin, and prints as JSON the commands and
@@ -98,9 +98,6 @@ user's symlinks as root is unsafe.`, readFile},
 func linger(ctx context.Context, _ []string) error {
 	ctx, stop := signal.NotifyContext(ctx, syscall.SIGTERM, syscall.SIGINT)
 	defer stop()
-	if err := image.HideToken(); err != nil {
-		slog.Warn("token: the Redis user may be able to read the pod's Kubernetes token", "error", err)
-	}
 	return notify.Linger(ctx)
 }
 
@@ -169,6 +166,8 @@ func wakeCharm(ctx context.Context, arguments []string) error { return notify.Se
 func inspect(context.Context, []string) error {
 	return json.NewEncoder(os.Stdout).Encode(image.Inspect())
 }
+
+func restrict(context.Context, []string) error { return image.Restrict() }
 
 func checkSettings(ctx context.Context, _ []string) error {
 	var request preflight.SettingsRequest

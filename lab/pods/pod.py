@@ -66,6 +66,8 @@ class Pod:
             (self._data / "containers").mkdir(parents=True)
             for name in self._specs:
                 (self._data / "containers" / name / "pebble").mkdir(parents=True)
+                # The kubelet creates a subPath with the mode of its volume, an emptyDir.
+                (self._data / "containers" / name).chmod(0o777)
             if self.spec.log_dir is not None:
                 self.spec.log_dir.mkdir(parents=True, exist_ok=True)
             charm = self.agent_dir / "charm"

@@ -46,6 +46,8 @@ def _write_files(step: s.WriteFiles, hook: Hook, state: ClusterState) -> None:
     else:
         files = pod_files.sentinel_files(state, image)
     layer = (pod_files.redis_layer if is_redis else pod_files.sentinel_layer)(state, image)
+    if not state.containers[step.container].services:
+        hook.agent(step.container).restrict()
     hook.agent(step.container).chown_storage(image.user, image.group)
     container.write(files, image.user, image.group)
     container.add_layer(layer)

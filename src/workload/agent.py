@@ -88,6 +88,14 @@ class PodAgent:
         with pebble_errors(self._container) as container, _AGENT.open("rb") as program:
             container.push(c.AGENT, program, make_dirs=True, permissions=0o755)
 
+    def restrict(self) -> None:
+        """Keep the Redis user away from the pod's Kubernetes token and from Pebble's socket."""
+        try:
+            self._commands.order("restrict")
+        except CommandError as e:
+            # A container runtime may mount these directories read-only. Redis can run anyway.
+            logger.warning("The Redis user may have access to the Kubernetes token: %s", e)
+
     def image(self) -> Image:
         """Return the container's server program, Unix user and memory limit."""
         return agent_reports.image(self._commands.ask("inspect"))

@@ -128,6 +128,7 @@ def test_redis_user_has_no_token_pebble_or_new_privileges(trio: Cluster, contain
     read_token = f"head -c 0 {ACCOUNT}/token"
     assert run(read_token, "root") == ""
     assert "Permission denied" in run(read_token)
+    assert "Permission denied" in run("mv /charm/container/pebble.socket /charm/container/moved")
     pebble = "HOME=/tmp PEBBLE_SOCKET=/charm/container/pebble.socket /charm/bin/pebble"
     for command in ("exec id", f"pull {ACCOUNT}/token /tmp/token", f"stop {container}"):
         assert "access denied" in run(f"{pebble} {command}")

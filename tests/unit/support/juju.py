@@ -85,7 +85,11 @@ def image_of(
     text = json.dumps({**found, "memory": memory_bytes or 0})
     # check-volume succeeds: the image's user owns all files.
     usable = testing.Exec([c.AGENT, "check-volume"])
-    return {usable, testing.Exec([c.AGENT, "inspect"], stdout=text)}
+    return {
+        usable,
+        testing.Exec([c.AGENT, "restrict"]),
+        testing.Exec([c.AGENT, "inspect"], stdout=text),
+    }
 
 
 def host(number: int) -> str:

@@ -31,6 +31,7 @@ CALLS: dict[str, Callable[[PodAgent], Any]] = {
     "release_pod": lambda agent: agent.release_pod(ends_pause=True),
     "signal_trust": lambda agent: agent.signal_trust(),
     "allow_promotion": lambda agent: agent.allow_promotion("a"),
+    "restrict": lambda agent: agent.restrict(),
     "chown_storage": lambda agent: agent.chown_storage("redis", "redis"),
     "unusable": lambda agent: agent.unusable(),
     "permit_repair": lambda agent: agent.permit_repair(512),

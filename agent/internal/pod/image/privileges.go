@@ -10,16 +10,22 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// tokenParent holds the mount with the pod's Kubernetes token. That mount is read-only, and open to every user. Its parent belongs
-// to the container's own file system.
-const tokenParent = "/var/run/secrets/kubernetes.io"
+// restrictedModes are the modes of the directories that Juju and Kubernetes leave open to every user.
+var restrictedModes = map[string]fs.FileMode{
+	// The mount with the pod's Kubernetes token is read-only, but its parent belongs to the container's own file system.
+	"/var/run/secrets/kubernetes.io": 0o700,
+	// Whoever can write here can replace Pebble's socket, and receive what the charm pushes.
+	"/charm/container": 0o755,
+}
 
-// HideToken makes the pod's Kubernetes token, if there is one, unreachable for all users of this container but root.
-func HideToken() error {
-	if err := os.Chmod(tokenParent, 0o700); !errors.Is(err, fs.ErrNotExist) {
-		return err
+// Restrict keeps all users of this container but root away from the Kubernetes token and the directory of Pebble's socket.
+func Restrict() (failures error) {
+	for path, mode := range restrictedModes {
+		if err := os.Chmod(path, mode); !errors.Is(err, fs.ErrNotExist) {
+			failures = errors.Join(failures, err)
+		}
 	}
-	return nil
+	return failures
 }
 
 // ForbidNewPrivileges sets no_new_privs, so that neither this process nor any descendant gains a privilege from a setuid program
