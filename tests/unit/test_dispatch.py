@@ -25,7 +25,8 @@ TRACED_PATH = f"{PATH}:venv/tracing.zip"
 def packed(tmp_path: Path) -> Path:
     """A stub charm that prints its PYTHONPATH, with hook tools that log their calls."""
     (tmp_path / "src").mkdir()
-    shutil.copy2(ROOT / "dispatch", tmp_path)
+    for name in ("dispatch", "metadata.yaml"):
+        shutil.copy2(ROOT / name, tmp_path)
     for name in ("wrong-python", "wrong-python.yaml"):
         shutil.copy2(ROOT / "src" / name, tmp_path / "src")
     (tmp_path / "venv").mkdir()
@@ -93,6 +94,15 @@ def test_tracing_packages_are_loaded_with_tracing_relation(packed: Path):
         assert dispatch(packed, hook, JUJU_RELATION=relation) == TRACED_PATH
 
 
+def pretend_python(packed: Path, running: str) -> None:
+    """Give the charm packages for Python 3.99, and the pod another version."""
+    (packed / "venv/_m.cpython-399-x86_64-linux-gnu.so").touch()
+    python = packed / "tools/python3"
+    python.unlink()
+    python.write_text(f"#!/bin/sh\necho Python {running}.1\n")
+    python.chmod(0o755)
+
+
 @pytest.mark.parametrize(
     ("running", "do"),
     [
@@ -102,14 +112,17 @@ def test_tracing_packages_are_loaded_with_tracing_relation(packed: Path):
     ],
 )
 def test_wrong_python_blocks_unit_with_remedy(packed: Path, running: str, do: str):
-    (packed / "venv/_m.cpython-399-x86_64-linux-gnu.so").touch()
-    python = packed / "tools/python3"
-    python.unlink()
-    python.write_text(f"#!/bin/sh\necho Python {running}.1\n")
-    python.chmod(0o755)
+    pretend_python(packed, running)
     assert dispatch(packed, "hooks/upgrade-charm") == ""
     text = messages.OTHER_PYTHON.format(packed="3.99", running=running, do=do)
     assert calls(packed) == [f"status-set blocked -- {text}"]
+
+
+def test_wrong_python_names_the_build_without_tls_files(packed: Path):
+    (packed / "metadata.yaml").write_text("resources:\n  redis-image:\n    type: oci-image\n")
+    pretend_python(packed, "3.12")
+    dispatch(packed, "hooks/upgrade-charm")
+    assert calls(packed)[0].endswith(" ./redis-k8s-no-tls-files_ubuntu@24.04-amd64.charm")
 
 
 def test_wrong_python_fails_action(packed: Path):
