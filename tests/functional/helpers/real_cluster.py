@@ -139,7 +139,8 @@ def wait_for_port(address: str, port: int) -> None:
 def _has_exited(process: Path) -> bool:
     """Return whether the process of a /proc directory is a zombie or gone."""
     with contextlib.suppress(OSError):
-        return ") Z " in (process / "stat").read_text()
+        # The main thread is a zombie first, while the others still keep the sockets open.
+        return ") Z " in (process / "stat").read_text() and len(os.listdir(process / "task")) == 1
     return True
 
 
