@@ -59,7 +59,7 @@ def test_packed_file_fails_over_under_writes(
     )
     (charm,) = empty.iterdir()
     with zipfile.ZipFile(charm) as archive:
-        assert (b"type: file" in archive.read("metadata.yaml")) == (tls_files == "yes")
+        assert (b"cert-file" in archive.read("metadata.yaml")) == (tls_files == "yes")
     monkeypatch.chdir(empty)
     fail_over(charm, tmp_path)
 

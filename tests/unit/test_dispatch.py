@@ -14,6 +14,7 @@ import pytest
 
 import constants as c
 import messages
+from scripts.pack import remove_file_resources
 
 ROOT = Path(__file__).parents[2]
 TAG = sys.implementation.cache_tag
@@ -119,7 +120,7 @@ def test_wrong_python_blocks_unit_with_remedy(packed: Path, running: str, do: st
 
 
 def test_wrong_python_names_the_build_without_tls_files(packed: Path):
-    (packed / "metadata.yaml").write_text("resources:\n  redis-image:\n    type: oci-image\n")
+    remove_file_resources(packed / "metadata.yaml")
     pretend_python(packed, "3.12")
     dispatch(packed, "hooks/upgrade-charm")
     assert calls(packed)[0].endswith(" ./redis-k8s-no-tls-files_ubuntu@24.04-amd64.charm")
