@@ -8,6 +8,7 @@ import (
 	"os"
 	"os/signal"
 	"slices"
+	"strings"
 	"syscall"
 
 	"pod-agent/internal/config"
@@ -76,8 +77,9 @@ disruption budget and the partition of the StatefulSet.`, withSmallRuntime(1, as
 	{"release-pod", "[resume]", `Lets Kubernetes replace the next pod of a refresh, whatever blocks it, and prints its name.
 "resume" also ends the pause after the first unit. Needs trust.`, withCluster(releasePod)},
 	{"serve-metrics", "", `Serves the metrics of Redis at /metrics and those of Sentinel at /scrape.`, withSmallRuntime(1, withCluster(serveMetrics))},
-	{"wake-charm", "NAME", `Sends the charm a Pebble notice when another command requests one, or the charm does on the
-socket NAME. Runs as root, because some Juju versions read only root's notices.`, withSmallRuntime(1, wakeCharm)},
+	{"wake-charm", "NAME [SENDER]", `Sends the charm a Pebble notice when another command requests one, or the charm does on the
+socket NAME. While the service on the socket SENDER runs, it leaves the sending to that one.
+Runs as root, because some Juju versions read only root's notices.`, withSmallRuntime(1, wakeCharm)},
 	{"linger", "", `On SIGTERM, marks this container as stopping, and keeps its Pebble running until Juju's unit
 agent has exited.`, linger},
 	{"inspect", "", `Prints as JSON the server, user, modules and memory limit of this container, and what its image lacks.`, inspect},
@@ -161,7 +163,9 @@ func releasePod(ctx context.Context, c *config.Cluster, arguments []string) erro
 
 func serveMetrics(_ context.Context, c *config.Cluster, _ []string) error { return metrics.Serve(c) }
 
-func wakeCharm(ctx context.Context, arguments []string) error { return notify.Serve(ctx, arguments[0]) }
+func wakeCharm(ctx context.Context, arguments []string) error {
+	return notify.Serve(ctx, arguments[0], strings.Join(arguments[1:], ""))
+}
 
 func inspect(context.Context, []string) error {
 	return json.NewEncoder(os.Stdout).Encode(image.Inspect())

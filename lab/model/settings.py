@@ -29,7 +29,7 @@ PROFILES: Mapping[str, Mapping[str, Any]] = {
     "busy": {"tool_cost_ms": 300.0},
 }
 """Named presets. ``field`` reproduces observations of Juju 4.0 on Kubernetes 1.34. With ``busy``,
-a hook takes ten seconds or more, as on an overloaded node."""
+a hook takes many seconds, as on an overloaded node."""
 
 
 @dataclass

@@ -188,10 +188,11 @@ def log_layer(state: ClusterState, step: SendLogs) -> LayerDict:
 def _layer(
     state: ClusterState, container: str, image: Image, services: dict[str, ServiceDict]
 ) -> LayerDict:
+    sender = f" {c.SENTINEL}" if container == c.REDIS else ""
     wake: ServiceDict = {
         # Store a digest of the configuration in the service's summary field, so that later hooks
         # can tell whether this container's files are up to date.
-        **_service(fingerprint(state), f"wake-charm {container}"),
+        **_service(fingerprint(state), f"wake-charm {container}{sender}"),
         "environment": {c.MEMORY_MARK: str(image.memory_bytes or "")},
     }
     linger = _service("Keeps Pebble running until the last hook has ended", "linger")

@@ -104,6 +104,17 @@ def test_notice_waits_for_a_hook_that_outlives_a_restart_of_the_service(
             wait_until(lambda: node.notices == [NOTICE], "the charm is notified")
 
 
+def test_service_sends_notices_itself_only_while_the_sender_is_down(make_cluster: ClusterFactory):
+    node, sender = make_cluster(2).nodes.values()
+    with notice_service(node, sender.host), closing(WakeService(node.host)) as service:
+        with notice_service(sender):
+            service.notify()
+            wait_until(lambda: sender.notices == [NOTICE], "the sender notifies the charm")
+        assert node.notices == []
+        service.notify()
+        wait_until(lambda: node.notices == [NOTICE], "the service notifies the charm")
+
+
 @pytest.mark.skipif(os.geteuid() != 0, reason="another user needs root")
 def test_other_user_cannot_hold_notices_back(make_cluster: ClusterFactory):
     (node,) = make_cluster(1).nodes.values()

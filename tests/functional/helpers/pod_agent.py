@@ -131,9 +131,9 @@ def has_reader(pipe: Path) -> bool:
 
 
 @contextlib.contextmanager
-def notice_service(node: Node) -> Iterator[subprocess.Popen[bytes]]:
+def notice_service(node: Node, *sender: str) -> Iterator[subprocess.Popen[bytes]]:
     """Run the service that sends Pebble notices to the charm. Its socket has the node's name."""
-    process = node.spawn(c.AGENT, "wake-charm", node.host, log="wake")
+    process = node.spawn(c.AGENT, "wake-charm", node.host, *sender, log="wake")
     try:
         wait_until(
             lambda: has_reader(node.host_path(f"{c.CONFIG_DIR}/requests")),

@@ -93,6 +93,16 @@ func TestNoticeWaitsForPendingHooks(t *testing.T) {
 	}
 }
 
+func TestNoticeWaitsForTheHookOfThePreviousOne(t *testing.T) {
+	now := time.Now()
+	w := scheduler{hookGap: time.Second}
+	w.noteSent(now)
+	w.handle(t.Context(), parseMessage("now"), now)
+	if at, _ := w.nextNotice(); at.Sub(now) != maxHookGap {
+		t.Errorf("the next notice follows after %v", at.Sub(now))
+	}
+}
+
 type timedLine struct {
 	second int
 	line   string

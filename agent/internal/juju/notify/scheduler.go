@@ -97,10 +97,14 @@ func (w *scheduler) nextNotice() (at time.Time, isScheduled bool) {
 	return later(w.due, w.idleAt), !w.due.IsZero() && w.running == 0
 }
 
-// noteSent clears the schedule. The hook of the notice is now pending, like any other.
+// noteSent clears the schedule. If hooks connect at all, the next notice waits for the hook of this one, however slowly it starts.
 func (w *scheduler) noteSent(now time.Time) {
-	w.due, w.units, w.hooksAhead, w.idleAt = time.Time{}, 0, 0, now.Add(w.hookGap)
+	if w.clear(); w.hookGap > 0 {
+		w.idleAt = now.Add(maxHookGap)
+	}
 }
+
+func (w *scheduler) clear() { w.due, w.units, w.hooksAhead = time.Time{}, 0, 0 }
 
 func later(a, b time.Time) time.Time {
 	if a.After(b) {

@@ -39,9 +39,10 @@ func parseMessage(line string) message {
 
 // Serve sends the notices that the charm requests on the socket of this name, and other commands on the pipe. It returns only on
 // error.
-func Serve(ctx context.Context, name string) error {
-	// All containers of a pod share the abstract socket namespace.
-	listener, err := net.ListenUnix("unix", &net.UnixAddr{Name: "@" + config.WakeSocketPrefix + name})
+//
+// While the service named by sender runs, if any, it sends the notices instead. Two senders could take turns, and starve Juju.
+func Serve(ctx context.Context, name, sender string) error {
+	listener, err := net.ListenUnix("unix", socketAddress(name))
 	if err != nil {
 		return err
 	}
@@ -72,10 +73,30 @@ func Serve(ctx context.Context, name string) error {
 			w.checkPod(ctx)
 		}
 		if at, isScheduled := w.nextNotice(); isScheduled && !time.Now().Before(at) {
-			sendNotice()
-			w.noteSent(time.Now())
+			if sender != "" && delegate(sender) {
+				w.clear()
+			} else {
+				sendNotice()
+				w.noteSent(time.Now())
+			}
 		}
 	}
+}
+
+// socketAddress returns the address of a service. All containers of a pod share the abstract socket namespace.
+func socketAddress(name string) *net.UnixAddr {
+	return &net.UnixAddr{Name: "@" + config.WakeSocketPrefix + name}
+}
+
+// delegate requests a notice from another service. It returns false if that service does not run.
+func delegate(sender string) bool {
+	connection, err := net.DialUnix("unix", nil, socketAddress(sender))
+	if err != nil {
+		return false
+	}
+	defer files.CloseQuietly(connection)
+	_, err = fmt.Fprintln(connection, Now)
+	return err == nil && isOwnUser(connection)
 }
 
 func openPipe() (*os.File, error) {
