@@ -107,9 +107,14 @@ def due(state: ClusterState) -> dict[str, str]:
 
 def applied(state: ClusterState) -> dict[str, str]:
     """Return the settings applied so far, to be stored for the next hook."""
-    # Forget the pod agent's settings, so that a line is applied if it returns to ``redis-conf``.
-    left_to_agent = {*c.CLIENT_BOUNDS} - {*client_memory_overrides(state)}
-    before = {n: v for n, v in state.applied_settings.items() if n not in left_to_agent}
+    if not state.pod.redis.ready:
+        # The memory limit is unknown, and no file can have changed.
+        return dict(state.applied_settings)
+    # Forget a value as soon as another is desired. Redis may get the new one unobserved, as in a
+    # restart. If the change is then taken back, that would look like a manual change.
+    lines = (s for s in state.setup.in_use.settings if not is_left_to_agent(state, s))
+    desired = wanted(state) | {s.name: s.value for s in lines}
+    before = dict(state.applied_settings.items() & desired.items())
     if state.own_redis is None:
         return before
     differing = _differing(state)

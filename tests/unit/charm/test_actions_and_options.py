@@ -133,6 +133,33 @@ def test_manual_setting_is_reported_and_kept_until_option_changes(juju: Juju):
     assert juju.run(1, lambda on, _: on.config_changed()).unit_status == ACTIVE
 
 
+def test_option_that_is_taken_back_while_redis_is_down_is_applied_again(juju: Juju):
+    juju.keeps_stored_state = True
+    juju.config = {"persistence": "durable"}
+    juju.update_status(1)
+    redis = juju.cluster.redises[host(1)]
+    assert redis.settings["appendfsync"] == "always"
+    redis.frozen = True
+    juju.config = {"persistence": "fast"}
+    juju.update_status(1)
+    # Redis has restarted from the new file, but no hook has seen that.
+    redis.settings["appendfsync"], redis.frozen = "no", False
+    juju.config = {"persistence": "durable"}
+    assert juju.update_status(1).unit_status == ACTIVE
+    assert redis.settings["appendfsync"] == "always"
+
+
+def test_manual_setting_is_kept_while_redis_does_not_answer(juju: Juju):
+    juju.keeps_stored_state = True
+    juju.update_status(1)
+    redis = juju.cluster.redises[host(1)]
+    redis.settings["timeout"] = "77"
+    for is_frozen in (True, False):
+        redis.frozen = is_frozen
+        juju.update_status(1)
+    assert redis.settings["timeout"] == "77"
+
+
 def test_option_rejected_by_redis_blocks_unit(juju: Juju):
     refuse(juju, "CONFIG SET", "not so many clients")
     juju.config = {"maxclients": 10**6}
