@@ -92,11 +92,16 @@ def is_left_to_agent(state: ClusterState, setting: Setting) -> bool:
     return has_limit and setting.is_removed and setting.name in c.CLIENT_BOUNDS
 
 
+def _conf_settings(state: ClusterState) -> list[Setting]:
+    """Return the settings of ``redis-conf``, except those that the pod agent sets."""
+    return [s for s in state.setup.in_use.settings if not is_left_to_agent(state, s)]
+
+
 def _live(state: ClusterState) -> dict[str, str]:
     """Return the desired settings that can be applied at run time, including ``redis-conf``."""
     # Redis knows a module's settings only once the module is loaded.
     known = state.own_redis.settings if state.own_redis else {}
-    extra = (s for s in state.setup.in_use.settings if not is_left_to_agent(state, s))
+    extra = _conf_settings(state)
     return wanted(state) | {s.name: s.value for s in extra if s.is_live and s.name in known}
 
 
@@ -112,8 +117,7 @@ def applied(state: ClusterState) -> dict[str, str]:
         return dict(state.applied_settings)
     # Forget a value as soon as another is desired. Redis may get the new one unobserved, as in a
     # restart. If the change is then taken back, that would look like a manual change.
-    lines = (s for s in state.setup.in_use.settings if not is_left_to_agent(state, s))
-    desired = wanted(state) | {s.name: s.value for s in lines}
+    desired = wanted(state) | {s.name: s.value for s in _conf_settings(state)}
     before = dict(state.applied_settings.items() & desired.items())
     if state.own_redis is None:
         return before

@@ -11,7 +11,6 @@ import enum
 import logging
 import time
 from collections.abc import Callable, Iterable
-from contextlib import suppress
 from dataclasses import dataclass, replace
 from typing import Protocol
 
@@ -294,12 +293,17 @@ def schedule_hook(hook: Hook, reasons: tuple[str, ...], state: ClusterState) -> 
     """Schedule another hook through the pod agent."""
     logger.info("Looking again: %s", "; ".join(reasons))
     units = len(state.planned) if LOCAL_REASONS.issuperset(reasons) else None
+    errors: list[str] = []
     for agent in (hook.sentinel_agent, hook.redis_agent):
-        with suppress(WorkloadError):
+        try:
             agent.wake.notify_later(units)
+        except WorkloadError as e:
+            errors.append(str(e))
+        else:
             return
-    is_restarting = any(c.WAKE_SERVICE in each.services for each in state.containers.values())
-    if is_restarting or state.passwords.are_in_databag or _UNFINISHED.intersection(reasons):
+    logger.info("The pod agent cannot wake the charm: %s", "; ".join(errors))
+    has_service = any(c.WAKE_SERVICE in each.services for each in state.containers.values())
+    if has_service or state.passwords.are_in_databag or _UNFINISHED.intersection(reasons):
         # No service listens yet, and Juju may send no other event. Send the notice directly.
         time.sleep(c.NOTICE_PAUSE_S)
         wake_now(hook, c.SENTINEL if state.pod.sentinel.ready else c.REDIS)

@@ -1,7 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""How hooks and background processes reach the pod agent: by Pebble, and by a socket."""
+"""Clients of the pod agent's commands and wake service, for hooks and backup processes."""
 
 import contextlib
 import functools

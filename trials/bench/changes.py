@@ -13,7 +13,7 @@ from lab import Model
 from lab.waiting import wait_until_clear
 from trials.ca import CertificateAuthority
 from trials.clients import table
-from trials.cluster import APP, CONTAINERS, ROOT, Cluster
+from trials.cluster import APP, CONTAINERS, ROOT, Cluster, ClusterError
 from trials.logs import LogMarks
 
 UNITS = 3
@@ -26,10 +26,19 @@ def _set_tls(is_on: bool) -> Callable[[Model], object]:
     return lambda model: model.config(APP, {"enable-tls": is_on, "tls-auth-clients": is_on})
 
 
+def _run_action(action: str) -> Callable[[Model], None]:
+    def run(model: Model) -> None:
+        result = model.run(f"{APP}/0", action)
+        if result.status != "completed":
+            raise ClusterError(f"{action} failed: {result.message}")
+
+    return run
+
+
 CHANGES: Mapping[str, Callable[[Model], object]] = {
     "option": lambda model: model.config(APP, {"maxmemory-policy": "allkeys-lru"}),
-    "switchover": lambda model: model.run(f"{APP}/0", "switchover"),
-    "rotate": lambda model: model.run(f"{APP}/0", "rotate-passwords"),
+    "switchover": _run_action("switchover"),
+    "rotate": _run_action("rotate-passwords"),
     "tls-on": _set_tls(True),
     "tls-off": _set_tls(False),
     "restart": lambda model: model.config(APP, {"redis-conf": "tcp-backlog 600"}),

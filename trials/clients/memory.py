@@ -1,7 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""A client that puts the primary under memory pressure, or deletes the keys of that.
+"""A client that puts the primary under memory pressure, and deletes its keys afterwards.
 
 ``fill`` writes until ``maxmemory`` refuses more. ``slow-readers`` requests a large value on many
 connections, and reads no reply. ``clean`` deletes the keys of both. The values are zeros, which

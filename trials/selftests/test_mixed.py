@@ -1,7 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""What a seed draws for ``make soak-mixed``, and which losses a round excuses."""
+"""The configurations and rounds of ``make soak-mixed``, and the losses that it allows."""
 
 import itertools
 from dataclasses import replace

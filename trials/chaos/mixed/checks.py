@@ -1,7 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""What must hold during a shortage, and after each round."""
+"""Checks of the application during a disk or memory shortage, and after each round."""
 
 import re
 import time

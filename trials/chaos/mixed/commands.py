@@ -1,7 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""The operator's commands. Each one returns when the operator has nothing more to type."""
+"""The operator's commands. Each returns after its last Juju command, before recovery."""
 
 import tarfile
 import time
@@ -30,7 +30,7 @@ AFTER_BACKUP_S = 3.0
 
 @dataclass(frozen=True)
 class Backup:
-    """What a round restores: the action's parameters, and when the backup began and ended."""
+    """A backup to restore: the parameters of ``restore``, and its start and end times."""
 
     params: dict[str, Any]
     began_s: float

@@ -48,7 +48,7 @@ class Deployment(Cluster):
         folder: receives the certificates, the store's data and the writers' records.
 
     Attributes:
-        excused: by writer, the writes that earlier rounds have lost or restored away.
+        excused: by writer, the writes that were lost or discarded by a restore in earlier rounds.
     """
 
     writers: Writers

@@ -11,16 +11,15 @@ from trials.chaos.mixed.commands import Backup
 from trials.chaos.mixed.configurations import QUORUM_UNITS
 from trials.chaos.mixed.deployment import without_wait
 from trials.chaos.mixed.plans import Round
+from trials.chaos.trial import GRACE_S
 from trials.clients import checker, history
 from trials.clients.writer import Write
 from trials.writers import BY_SENTINEL
 
-GRACE_S = 1.0
-
 
 @dataclass(frozen=True)
 class Events:
-    """What happened in a round.
+    """The plan of a round and the observations that decide which losses are allowed.
 
     Attributes:
         began_s: the monotonic time of its start.

@@ -16,6 +16,7 @@ import (
 // maxHooksAhead is how many hooks may go ahead of a due notice without reconciling, such as a series of actions.
 const maxHooksAhead = 5
 
+// Limits of scheduler.hookGap.
 const minHookGap, maxHookGap = 200 * time.Millisecond, time.Minute
 
 // scheduler decides when the charm gets a notice.
@@ -30,14 +31,14 @@ type scheduler struct {
 	running    int           // number of connected hooks
 	hookGap    time.Duration // the time within which a pending hook would connect
 	idleAt     time.Time     // Juju has no pending hook if none has connected by then
-	hooksAhead int
+	hooksAhead int           // number of hooks that have ended since the notice was due, without reconciling
 }
 
 // handle updates the schedule for one message.
 func (w *scheduler) handle(ctx context.Context, m message, now time.Time) {
 	switch m.verb {
 	case string(Now):
-		w.due, w.neededAt = now, later(w.neededAt, now)
+		w.due, w.neededAt = now, laterOf(w.neededAt, now)
 	case string(Soon):
 		if w.neededAt = now.Add(time.Second); w.due.IsZero() {
 			w.due = w.neededAt
@@ -46,12 +47,14 @@ func (w *scheduler) handle(ctx context.Context, m message, now time.Time) {
 		w.scheduleForHook(ctx, m, now)
 	case verbHook:
 		// The next hook needs as long to start as this one, and Juju has to commit this one first.
-		w.running, w.hookGap = w.running+1, min(time.Duration(m.number)*time.Millisecond*3/2+minHookGap, maxHookGap)
+		startup := time.Duration(m.number) * time.Millisecond
+		w.hookGap = min(startup*3/2+minHookGap, maxHookGap)
+		w.running++
 	case verbReconciled:
-		// A time in the future shows that the clock has been set back.
 		w.hooksAhead = 0
+		// A time in the future shows that the clock has been set back.
 		if began := time.UnixMilli(m.number); began.After(w.neededAt) && !began.After(now) {
-			w.due, w.units = time.Time{}, 0
+			w.clear()
 		}
 	case verbHookEnded:
 		w.running, w.idleAt = w.running-1, now.Add(w.hookGap)
@@ -82,7 +85,7 @@ func (w *scheduler) scheduleForHook(ctx context.Context, m message, now time.Tim
 		pause, w.units = 30*time.Second, 0
 	}
 	w.requests++
-	w.lastRequest, w.neededAt = now, later(w.neededAt, now)
+	w.lastRequest, w.neededAt = now, laterOf(w.neededAt, now)
 	// Never postpone a scheduled notice. If the notice arrives too early, the charm requests another.
 	if due := now.Add(pause); w.due.IsZero() || due.Before(w.due) {
 		w.due = due
@@ -94,19 +97,20 @@ func (w *scheduler) nextNotice() (at time.Time, isScheduled bool) {
 	if w.hooksAhead >= maxHooksAhead {
 		return w.due, true
 	}
-	return later(w.due, w.idleAt), !w.due.IsZero() && w.running == 0
+	return laterOf(w.due, w.idleAt), !w.due.IsZero() && w.running == 0
 }
 
-// noteSent clears the schedule. If hooks connect at all, the next notice waits for the hook of this one, however slowly it starts.
+// noteSent clears the schedule. The next notice waits for this notice's hook, which may take up to maxHookGap to connect.
 func (w *scheduler) noteSent(now time.Time) {
-	if w.clear(); w.hookGap > 0 {
+	w.clear()
+	if hasSeenHook := w.hookGap > 0; hasSeenHook {
 		w.idleAt = now.Add(maxHookGap)
 	}
 }
 
 func (w *scheduler) clear() { w.due, w.units, w.hooksAhead = time.Time{}, 0, 0 }
 
-func later(a, b time.Time) time.Time {
+func laterOf(a, b time.Time) time.Time {
 	if a.After(b) {
 		return a
 	}

@@ -17,13 +17,13 @@ import (
 	"pod-agent/internal/util/files"
 )
 
-// What the charm sends on the socket, besides Now. Each line has a verb and an optional number.
+// Verbs of the messages that the charm sends on the socket, besides Now. Each line has a verb and an optional number.
 const (
 	verbHook        = "hook"       // the connection lasts until this hook ends; it took this many milliseconds to start
 	verbReconciled  = "reconciled" // the hook has done the work of a notice, beginning at this Unix time in milliseconds
 	verbLater       = "later"      // requests a notice after a delay
 	verbOnceHealthy = "here"       // requests a notice once this pod is healthy and its Sentinel counts this many units
-	verbHookEnded   = "hook ended" // no line can have this verb
+	verbHookEnded   = "hook ended" // internal: the connection of a hook has closed
 )
 
 type message struct {
@@ -37,8 +37,8 @@ func parseMessage(line string) message {
 	return message{verb, number}
 }
 
-// Serve sends the notices that the charm requests on the socket of this name, and other commands on the pipe. It returns only on
-// error.
+// Serve sends Pebble notices on request. The charm uses the socket of this name, and the agent's commands use the pipe. Serve
+// returns only on error.
 //
 // While the service named by sender runs, if any, it sends the notices instead. Two senders could take turns, and starve Juju.
 func Serve(ctx context.Context, name, sender string) error {
@@ -140,10 +140,14 @@ func accept(listener *net.UnixListener, incoming chan<- message) error {
 // isOwnUser reports whether the peer runs as the user of this service, as the charm does. It returns false if that is unknown.
 func isOwnUser(connection *net.UnixConn) (isOwn bool) {
 	raw, err := connection.SyscallConn()
-	return err == nil && raw.Control(func(fd uintptr) {
+	if err != nil {
+		return false
+	}
+	err = raw.Control(func(fd uintptr) {
 		peer, err := syscall.GetsockoptUcred(int(fd), syscall.SOL_SOCKET, syscall.SO_PEERCRED)
 		isOwn = err == nil && int(peer.Uid) == os.Getuid()
-	}) == nil && isOwn
+	})
+	return err == nil && isOwn
 }
 
 func readCharm(connection io.ReadCloser, incoming chan<- message) {

@@ -14,7 +14,7 @@ import (
 var restrictedModes = map[string]fs.FileMode{
 	// The mount with the pod's Kubernetes token is read-only, but its parent belongs to the container's own file system.
 	"/var/run/secrets/kubernetes.io": 0o700,
-	// Whoever can write here can replace Pebble's socket, and receive what the charm pushes.
+	// A user who can write to this directory can replace Pebble's socket, and receive the charm's passwords and keys.
 	"/charm/container": 0o755,
 }
 
