@@ -49,6 +49,7 @@ type Volume struct {
 type Space struct {
 	SizeBytes, FreeBytes int64
 	HasReserve           bool // config.ReserveFile exists
+	HasAOF               bool
 }
 
 // Upstream describes the primary that the local Redis would sync from.

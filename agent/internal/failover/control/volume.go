@@ -9,7 +9,7 @@ import (
 )
 
 // A unit lacks its volume if that is nearly full, or if Redis has lately failed to write to it. As the primary it refuses writes
-// and hands over. As a replica it is not eligible. With persistence off, none of this applies.
+// and hands over. As a replica it is not eligible. With persistence off, only a full sync needs the volume.
 //
 //	free space is below   and then
 //	config.FullBelow      the unit lacks its volume
@@ -81,7 +81,7 @@ func (t *tick) fullBelow() int64 {
 }
 
 func (t *tick) lacksVolume() bool {
-	return t.Volume.FreeBytes < t.fullBelow() || t.awaitsVolumeRetry()
+	return t.Volume.FreeBytes < t.fullBelow() || t.Cluster.Persists() && t.awaitsVolumeRetry()
 }
 
 // isVolumeExhausted reports whether the next writes may fail. A rewrite or a full sync frees its space again when it fails.
@@ -92,7 +92,12 @@ func (t *tick) isVolumeExhausted() bool {
 // awaitsVolumeRetry reports whether Redis has lately failed to write, and the volume has gained no room since.
 func (t *tick) awaitsVolumeRetry() bool {
 	m := &t.Memory.volume
-	return t.fullBelow() > 0 && t.since(m.failedAt) < m.pause && t.Volume.FreeBytes < m.freeAtFailure+t.fullBelow()
+	return t.mayBackOff() && t.since(m.failedAt) < m.pause && t.Volume.FreeBytes < m.freeAtFailure+config.FullBelow(t.Volume.SizeBytes)
+}
+
+// mayBackOff reports whether a replica pauses after a failed write. Once persistence is off, it must first run to delete its AOF.
+func (t *tick) mayBackOff() bool {
+	return t.Volume.SizeBytes > 0 && (t.Cluster.Persists() || !t.Volume.HasAOF)
 }
 
 // handOverIfVolumeLacks moves the primary role to an eligible replica.
@@ -114,7 +119,7 @@ func (t *tick) stopIfVolumeFails() (isStopping bool) {
 		// While no writes arrive, this replica can serve reads.
 		primary := t.primary()
 		isStopping = primary != nil && primary.IsPrimary() && (!primary.IsFenced() || primary.ReplicatesSource)
-	} else if t.Redis.Link != topology.LinkUp && t.fullBelow() > 0 && v.ErrorAt.After(t.Process.Started) && t.since(v.ErrorAt) < reconnectGrace {
+	} else if t.Redis.Link != topology.LinkUp && t.mayBackOff() && v.ErrorAt.After(t.Process.Started) && t.since(v.ErrorAt) < reconnectGrace {
 		// Without a primary, this replica may be needed for its data.
 		primary := t.primary()
 		isStopping = primary != nil && primary.IsPrimary() && primary.SyncState() == topology.HasData

@@ -98,6 +98,19 @@ func TestFailedFullSyncIsRepeatedLaterEachTimeOrOnceThereIsRoom(t *testing.T) {
 	u.expect(NotifyCharm, StartReplica)
 }
 
+func TestFailedFullSyncWithoutPersistenceBacksOffOnceTheAOFIsDeleted(t *testing.T) {
+	u := withFree(t, b, 100*mib)
+	u.Cluster.Persistence, u.Volume.HasReserve, u.Volume.HasAOF = config.NoPersistence, false, true
+	u.Redis.Link, u.Redis.Priority, u.Volume.ErrorAt = topology.LinkDown, config.NotEligible, u.now
+	u.expect()
+	u.Volume.HasAOF = false
+	u.expect(Stop)
+	u.exit(false)
+	u.expect()
+	u.now = u.now.Add(minVolumeRetry)
+	u.expect(StartReplica)
+}
+
 func TestReplicaWithWriteErrorKeepsRunningWithoutAPrimary(t *testing.T) {
 	u := withFree(t, b, 100*mib)
 	u.Redis.Link, u.Volume.ErrorAt, u.others.Redis[0] = topology.LinkDown, u.now, topology.Redis{Host: b}

@@ -89,6 +89,9 @@ func aofEntryFile() string {
 	return ""
 }
 
+// HasAOF reports whether the directory of the AOF exists.
+func HasAOF() bool { return files.Exists(aofDir) }
+
 // AOFSize returns the total size of the AOF files.
 func AOFSize() int64 {
 	return files.Size(append(append(globAOFDir("*.aof"), globAOFDir("*.rdb")...), legacyAOF)...)
