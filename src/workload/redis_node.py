@@ -227,6 +227,15 @@ def _is_full(info: Mapping[str, Any]) -> bool:
     return not evicts and 0 < limit < taken
 
 
+def _has_disk_error(client: redis.Redis, info: Mapping[str, Any]) -> bool:
+    # Redis keeps reporting the last error after the AOF is turned off.
+    if info.get("aof_last_write_status") == "err" and info.get("aof_enabled") != 0:
+        return True
+    # A failed snapshot stops writes only with some settings, and then PING fails too.
+    has_failed_save = info.get("rdb_last_bgsave_status") == "err"
+    return has_failed_save and "MISCONF" in str(pipelined(client, ("PING",))[0])
+
+
 def _databases(info: Mapping[str, Any]) -> list[Mapping[str, int]]:
     """Return the statistics of each database that has keys."""
     return [each for name, each in info.items() if re.fullmatch(r"db\d+", str(name))]
@@ -340,6 +349,7 @@ class RedisNode:
             )
             has_modules = asks_modules and info.get("modules") and not info["loading"]
             modules = _modules(client) if has_modules else frozenset[str]()
+            persists = not _has_disk_error(client, info)
         if info["loading"] or info.get("master_port") == BACKUP_PORT:
             # Report Redis as loading, because its replies would mislead. Redis looks empty while
             # it loads data, and a primary reports the replica role while it restores a backup.
@@ -359,8 +369,7 @@ class RedisNode:
             replicas=_replica_hosts(info),
             handover_locks=handover_locks,
             is_stopping=subscribers[c.STAY_CHANNEL] > 0,
-            # Redis keeps reporting the last error after the AOF is turned off.
-            persists=info.get("aof_last_write_status") != "err" or info.get("aof_enabled") == 0,
+            persists=persists,
             aof_enabled=info.get("aof_enabled", 1) == 1,
             is_rewriting_aof=bool(
                 info.get("aof_rewrite_in_progress") or info.get("aof_rewrite_scheduled")

@@ -77,7 +77,7 @@ def form(make_cluster: ClusterFactory) -> Iterator[Callable[..., RealCluster]]:
                 set_persistence(node, persistence)
             stack.callback(cluster.close)
             cluster.form()
-            for node in cluster.nodes.values():
+            for node in cluster.nodes.values() if persistence != "none" else ():
                 wait_until((volume(node) / "reserve").exists, "the agent reserves space")
             return cluster
 
@@ -209,9 +209,29 @@ def test_reserve_takes_the_writes_that_a_suddenly_full_volume_has_refused(form):
     wait_until(lambda: accepts_writes(cluster.primary_node), "writes are accepted again")
 
 
-@pytest.mark.parametrize("fault", ["full", "read-only"])
-def test_replica_that_cannot_store_a_full_sync_waits_before_the_next(form, fault: str):
-    cluster = form(2)
+def test_primary_that_cannot_save_a_snapshot_is_seen_to_refuse_writes(form):
+    node, replica = form(2, "none").nodes.values()
+    replica.kill()
+    wait_until(lambda: write_guard(node) == 0, "the primary needs no replica")
+    client = node.client()
+    fill(node)
+    client.bgsave()
+    wait_until(lambda: client.info()["rdb_last_bgsave_status"] == "err", "the snapshot fails")
+    assert accepts_writes(node) and node.redis.view().persists
+
+    client.config_set("save", "3600 1")
+    with pytest.raises(redis.ResponseError, match="MISCONF"):
+        accepts_writes(node)
+    assert not node.redis.view().persists
+
+
+@pytest.mark.parametrize(
+    ("fault", "persistence"), [("full", "fast"), ("full", "none"), ("read-only", "fast")]
+)
+def test_replica_that_cannot_store_a_full_sync_waits_before_the_next(
+    form, fault: str, persistence: str
+):
+    cluster = form(2, persistence)
     primary, replica = cluster.nodes.values()
     replica.kill("redis")
     wait_until(lambda: primary.client().set("large", os.urandom(3 * FULL_BELOW)), "it is written")

@@ -47,7 +47,7 @@ class RedisView:
     is_stopping: bool = False
     """The pod is terminating, and the pod agent is delaying the shutdown of Redis."""
     persists: bool = True
-    """The last AOF write succeeded."""
+    """The last AOF write succeeded, and no failed snapshot makes Redis refuse writes."""
     slow_write_ms: int = 0
     """The duration of a recent slow AOF write, or 0 if none was slow."""
     aof_enabled: bool = True
