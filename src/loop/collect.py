@@ -36,6 +36,7 @@ from loop.collect_maintenance import maintenance_view
 from loop.collect_standby import standby_view
 from relations import observability
 from workload import pod_files, redis_node
+from workload.agent_commands import CommandError
 
 logger = logging.getLogger(__name__)
 T = TypeVar("T")
@@ -381,9 +382,10 @@ def _with_quorum_report(hook: Hook, state: ClusterState) -> ClusterState:
     try:
         report = hook.redis_agent.show_quorum(primary)
     except WorkloadError as e:
-        # The primary's unit may not have enabled ``failover-quorum`` yet.
         logger.info("%s", e)
-        report = QuorumReport(primary, silent=(primary,))
+        # A failure of Pebble or of the local agent says nothing about the primary.
+        has_asked = isinstance(e, CommandError) and not e.has_crashed
+        report = QuorumReport(primary, silent=(primary,)) if has_asked else None
     return replace(state, failover_quorum=replace(view, report=report))
 
 

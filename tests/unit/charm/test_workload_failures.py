@@ -5,6 +5,8 @@
 
 from __future__ import annotations
 
+from unittest.mock import Mock
+
 import pytest
 from ops import testing
 
@@ -13,6 +15,8 @@ import messages
 from errors import WorkloadError
 from tests.unit.support.juju import Juju, host
 from tests.unit.support.whole_charm import ACTIVE, refuse, settle
+from workload.agent import PodAgent
+from workload.agent_commands import CommandError
 from workload.container import Workload
 
 
@@ -149,3 +153,21 @@ def test_failed_file_write_requeues_through_pebble_notice(
     monkeypatch.setattr(Workload, "write", fail)
     juju.run(1, lambda on, _: on.config_changed())
     assert done == [c.SENTINEL]
+
+
+@pytest.mark.parametrize(
+    ("error", "blames_primary"),
+    [
+        (CommandError(c.REDIS, "show-quorum", "connection refused", 1), True),
+        (CommandError(c.REDIS, "show-quorum", "killed", 137), False),
+        (WorkloadError("Pebble of redis: timed out"), False),
+    ],
+)
+def test_primary_is_called_silent_only_if_it_was_asked(
+    juju: Juju, monkeypatch, error: WorkloadError, blames_primary: bool
+):
+    monkeypatch.setattr(PodAgent, "show_quorum", Mock(side_effect=error))
+    juju.config["failover-quorum"] = True
+    message = juju.update_status(0).app_status.message
+    assert "failover-quorum" in message
+    assert (str(c.QUORUM_PORT) in message) == blames_primary
