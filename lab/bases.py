@@ -64,7 +64,8 @@ def python_home(base: str, cache: Path) -> Path:
     Raises:
         BaseError: the base is unknown, or its Python is not installed.
     """
-    python = interpreter(base)
+    # Python 3.10 would link to the project's environment, which a non-root charm may not reach.
+    python = interpreter(base).resolve()
     digest = hashlib.sha256(f"{python}\n{sys.version if base == OWN else ''}".encode())
     home = cache / "pythons"
     home.mkdir(parents=True, exist_ok=True)

@@ -90,6 +90,8 @@ class CharmMeta:
     config: Mapping[str, Mapping[str, Any]] = field(default_factory=dict)
     actions: Mapping[str, Mapping[str, Any]] = field(default_factory=dict)
     images: Mapping[str, str] = field(default_factory=dict)
+    is_non_root: bool = False
+    """The charm has ``charm-user: non-root``."""
 
     def image_resources(self, image: str) -> dict[str, str]:
         """Map every OCI resource to ``image``; return an empty mapping if ``image`` is empty."""
@@ -135,6 +137,7 @@ def read_meta(charm_dir: Path) -> CharmMeta:
             for name, spec in (metadata.get("containers") or {}).items()
             if (spec or {}).get("resource")
         },
+        is_non_root=metadata.get("charm-user") == "non-root",
     )
 
 

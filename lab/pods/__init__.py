@@ -10,6 +10,7 @@ children of the controller, which can read their exit code and CPU time.
 
 from lab.pods.pod import Pod
 from lab.pods.spec import (
+    JUJU_UID,
     PATH,
     PYTHON_BIN,
     ContainerSpec,
@@ -22,6 +23,7 @@ from lab.pods.spec import (
 )
 
 __all__ = [
+    "JUJU_UID",
     "PATH",
     "PYTHON_BIN",
     "ContainerSpec",

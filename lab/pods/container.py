@@ -10,7 +10,7 @@ from pathlib import Path
 
 from lab import sandbox
 from lab.memory import MemoryLimit
-from lab.pods.spec import PATH, ContainerSpec, PodError
+from lab.pods.spec import IDENTITIES, PATH, ContainerSpec, PodError
 
 _FIRST_PEBBLE_PORT = 38813
 
@@ -97,7 +97,7 @@ def launch(
     return process
 
 
-def pebble(spec: ContainerSpec) -> tuple[list[str], dict[str, str]]:
+def pebble(spec: ContainerSpec, charm_uid: int) -> tuple[list[str], dict[str, str]]:
     """Return the command and environment with which Juju starts Pebble.
 
     Source: Juju, internal/provider/kubernetes/application/application.go, ApplicationPodSpec.
@@ -105,6 +105,8 @@ def pebble(spec: ContainerSpec) -> tuple[list[str], dict[str, str]]:
     port = _FIRST_PEBBLE_PORT + spec.index
     command = ["/charm/bin/pebble", "run", "--create-dirs", "--hold"]
     command += ["--http", f":{port}", "--verbose"]
+    if charm_uid:
+        command += ["--identities", IDENTITIES]
     environment = {
         "PATH": PATH,
         **spec.env,

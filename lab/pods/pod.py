@@ -17,6 +17,7 @@ from typing import IO, Literal
 from lab import sandbox
 from lab.memory import MemoryLimit, MemoryLimitError
 from lab.network import Network
+from lab.pods import charm_user
 from lab.pods.container import Container, is_pebble_up, launch, pebble
 from lab.pods.processes import ends_within, identity, parent, signal_all, state
 from lab.pods.root import NameFiles, make_root, overlay
@@ -74,6 +75,8 @@ class Pod:
             charm.mkdir(parents=True)
             (self.agent_dir / "resources").mkdir()
             overlay(self.spec.charm_dir.resolve(), self._base / "charm", charm)
+            if self.spec.charm_uid:
+                charm_user.chown_charm(charm, self.spec.charm_uid)
             tools = self._data / "juju" / "tools" / self.spec.unit_tag
             tools.mkdir(parents=True)
             for tool in self.spec.tools:
@@ -181,7 +184,7 @@ class Pod:
         stdin: Stream = None,
         stdout: Stream = None,
         stderr: Stream = None,
-        user: str | None = None,
+        user: str | int | None = None,
     ) -> subprocess.Popen[bytes]:
         """Start a process inside a container, in a new process group.
 
@@ -371,7 +374,7 @@ class Pod:
         if name == CHARM:
             command, environment = ["pause"], {"PATH": PATH}
         else:
-            command, environment = pebble(self._specs[name])
+            command, environment = pebble(self._specs[name], self.spec.charm_uid)
         process = launch(
             self.spec.name,
             name,

@@ -10,10 +10,12 @@ from collections.abc import Sequence
 from pathlib import Path
 
 
-def identity(user: str | None) -> tuple[int | None, int | None, list[int] | None]:
+def identity(user: str | int | None) -> tuple[int | None, int | None, list[int] | None]:
     """Look up a user's uid, gid and groups in the current mount namespace."""
-    if user is None:
+    if not user:
         return None, None, None
+    if isinstance(user, int):
+        return user, user, [user]
     entry = pwd.getpwnam(user)
     return entry.pw_uid, entry.pw_gid, os.getgrouplist(user, entry.pw_gid)
 

@@ -9,6 +9,7 @@ from pathlib import Path
 
 from lab import sandbox
 from lab.images import Image
+from lab.pods import charm_user
 from lab.pods.spec import PYTHON_BIN, PodError, PodSpec
 
 _DEVICES = ("null", "zero", "full", "random", "urandom", "tty")
@@ -75,11 +76,15 @@ def make_root(
         if pod.python_dir is not None:
             python = str(Path(PYTHON_BIN).parent)
             _bind(pod.python_dir, top, python, read_only=True)
+            if pod.charm_uid:
+                charm_user.expose_python(top, pod.python_dir)
         mounts = pod.mounts
     else:
         _bind(tools / "pebble", top, "/charm/bin/pebble", read_only=True)
         _bind(data / "containers" / name, top, "/charm/container")
         _expose_memory_limit(top, pod.memory_mb)
+        if pod.charm_uid:
+            charm_user.write_identities(top, pod.charm_uid)
         mounts = workload.mounts
     if pod.account is not None:
         _bind(pod.account, top, ACCOUNT, read_only=True)

@@ -19,6 +19,10 @@ PATH = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
 CHARM = "charm"
 PYTHON_BIN = "/charm/python/bin"
 """Directory of the base's ``python3`` in the charm container; ahead of the host's on PATH."""
+JUJU_UID = 170
+"""The user and group of a charm with ``charm-user: non-root``."""
+IDENTITIES = "/charm/etc/pebble/identities.yaml"
+"""The file that makes such a charm an administrator of each Pebble."""
 
 
 class PodError(Exception):
@@ -64,6 +68,7 @@ class PodSpec:
         log_dir: directory for container logs; by default they are deleted with the pod.
         account: directory with the service account files, if any.
         memory_mb: memory limit per workload container; 0 for no limit.
+        charm_uid: the user and group of hooks.
     """
 
     name: str
@@ -78,6 +83,7 @@ class PodSpec:
     python_dir: Path | None = None
     memory_mb: int = 0
     account: Path | None = None
+    charm_uid: int = 0
 
     @property
     def unit_tag(self) -> str:

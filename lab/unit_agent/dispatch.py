@@ -86,6 +86,7 @@ class Dispatch:
                 stdin=subprocess.DEVNULL,
                 stdout=subprocess.PIPE,
                 stderr=subprocess.PIPE,
+                user=pod.spec.charm_uid,
             )
         except (PodError, OSError) as e:
             self._state.log("ERROR", "juju.worker.uniter", f"cannot run {hook.name}: {e}")
@@ -163,6 +164,7 @@ class Dispatch:
         listener = socket.socket(socket.AF_UNIX, socket.SOCK_STREAM)
         path = pod.agent_dir / "agent.socket"
         listener.bind(str(path))
+        os.chown(path, pod.spec.charm_uid, pod.spec.charm_uid)
         listener.listen(64)
         self._listener = listener
 

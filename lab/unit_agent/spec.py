@@ -5,7 +5,7 @@ from __future__ import annotations
 from pathlib import Path
 
 from lab.model import Unit
-from lab.pods import ContainerSpec, Mount, PodSpec
+from lab.pods import JUJU_UID, ContainerSpec, Mount, PodSpec
 from lab.tools import TOOLS
 from lab.unit_agent.environment import kubernetes_env
 from lab.unit_agent.state import Host
@@ -51,4 +51,5 @@ def pod_spec(host: Host, unit: Unit) -> PodSpec:
         log_dir=host.model_dir / "logs" / unit.pod,
         account=host.cluster.account_files(unit),
         memory_mb=model.settings.memory_mb,
+        charm_uid=JUJU_UID if revision.meta.is_non_root else 0,
     )
