@@ -21,14 +21,21 @@ assumes:
       - juju >= 4.0.14
   - k8s-api
 
+charm-user: non-root
+
+# Pebble runs as root, to write /etc/hosts and to start Redis as the image's own user.
 containers:
   redis:
     resource: redis-image
+    uid: 0
+    gid: 0
     mounts:
       - storage: database
         location: /var/lib/redis
   sentinel:
     resource: redis-image
+    uid: 0
+    gid: 0
     mounts:
       - storage: database
         location: /var/lib/redis

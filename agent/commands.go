@@ -8,8 +8,10 @@ import (
 	"os"
 	"os/signal"
 	"slices"
+	"strconv"
 	"strings"
 	"syscall"
+	"time"
 
 	"pod-agent/internal/config"
 	"pod-agent/internal/failover/handover"
@@ -91,6 +93,8 @@ ACL categories of a helper Redis with them.`, listCommands},
 	{"check-modules-off", "", `Reads as JSON from stdin which module files are to be unloaded, and prints why the data of the
 primary needs them, if it does.`, withCluster(checkModulesOff)},
 	{"check-volume", "", `Prints the first Redis or Sentinel file on the volume that this user cannot read and write.`, checkVolume},
+	{"show-snapshot", "TIME", `Prints as JSON the replication position of dump.rdb, unless the file is older than the last write,
+at the Unix time TIME in milliseconds.`, showSnapshot},
 	{"own-volume", "USER", `Makes USER the owner of the Redis and Sentinel files on the volume.`, ownVolume},
 	{"read", "FILE", `Prints FILE. The charm runs "read" and "write" as the Redis user, because following that
 user's symlinks as root is unsafe.`, readFile},
@@ -215,6 +219,18 @@ func checkVolume(context.Context, []string) error {
 		fmt.Println(path)
 	}
 	return nil
+}
+
+func showSnapshot(_ context.Context, arguments []string) error {
+	lastWriteMS, err := strconv.ParseInt(arguments[0], 10, 64)
+	if err != nil {
+		return err
+	}
+	position, err := volume.ShutdownPosition(config.Snapshot, time.UnixMilli(lastWriteMS))
+	if err != nil {
+		return err
+	}
+	return json.NewEncoder(os.Stdout).Encode(position)
 }
 
 func ownVolume(_ context.Context, arguments []string) error { return volume.Chown(arguments[0]) }

@@ -462,6 +462,7 @@ PASSWORDS_NOT_MADE = "The leader has not created the passwords yet; try again in
 WHY_NO_PASSWORDS = "Juju did not return the passwords"
 WHY_UNITS_UNKNOWN = "Juju did not return the list of units"
 WHY_NO_KUBERNETES = "the primary Service does not route to the primary yet"
+WHY_VOLUME_UNREAD = "the data on the volume has not been inspected yet"
 WHY_FIRST_RECORD = "the leader is recording the first primary"
 WHY_ROTATING = "password rotation is in progress"
 WHY_NO_ANSWER = "Redis or Sentinel does not answer"

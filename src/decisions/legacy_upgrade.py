@@ -9,7 +9,6 @@ leader has chosen the unit with the newest data as the primary.
 """
 
 import json
-import re
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import asdict
 
@@ -21,23 +20,6 @@ from core.values.pod import LegacyData
 
 SKEW_S = 600.0
 """The tolerated clock skew between Kubernetes nodes."""
-_POSITION = re.compile(
-    rb"\xfa\x07repl-id\x28([0-9a-f]{40})"
-    rb"\xfa\x0brepl-offset(?:\xc0(.)|\xc1(..)|\xc2(....)|(?:[\x01-\x14]|\x40.)(\d+))",
-    re.DOTALL,
-)
-"""Matches the ``repl-id`` and ``repl-offset`` fields of an RDB header. The offset is encoded in
-one, two or four bytes, or as a string if it is larger."""
-
-
-def position(snapshot: bytes) -> tuple[str, int] | None:
-    """Return the replication ID and offset from an RDB header."""
-    found = _POSITION.search(snapshot)
-    if found is None:
-        return None
-    history, *numbers, text = found.groups()
-    offset = int(text) if text else int.from_bytes(next(filter(None, numbers)), "little")
-    return history.decode(), offset
 
 
 def newest_data(legacy_data: Mapping[str, LegacyData], hosts: Sequence[str]) -> str | None:
@@ -67,6 +49,8 @@ def unit_steps(state: ClusterState) -> Iterator[Step]:
         if state.volume.legacy_data is not None and state.volume.legacy_data != published:
             found = json.dumps(asdict(state.volume.legacy_data), sort_keys=True)
             yield SetUnitData(c.LEGACY_DATA_KEY, found)
+        elif published is None and state.pod.redis.ready:
+            yield Requeue(messages.WHY_VOLUME_UNREAD)
     elif published is not None and not state.passwords.are_in_databag:
         yield SetUnitData(c.LEGACY_DATA_KEY, "")
 

@@ -8,12 +8,10 @@ latest revision.
 """
 
 import logging
-import os
 import shutil
 import time
 from collections.abc import Callable
 from dataclasses import replace
-from pathlib import Path
 from typing import TypeVar
 
 import constants as c
@@ -28,7 +26,7 @@ from core.values.access import Access, Mode, TlsRecord, Transport
 from core.values.failover_quorum import Activation, QuorumReport, QuorumView
 from core.values.nodes import RedisView, SentinelView
 from core.values.pod import ContainerView, LegacyData, PodView, ServiceView
-from decisions import legacy_upgrade, pending_restart, redis_config, server_setup
+from decisions import pending_restart, redis_config, server_setup
 from decisions.health import is_stalled, may_be_empty, needs_all_hosts, primary_of, roles_disagree
 from errors import ErrorKind, RedisClientError, RefusedError, WorkloadError
 from loop import collect_backups, collect_relations, collect_setup, collect_users
@@ -40,9 +38,6 @@ from workload.agent_commands import CommandError
 
 logger = logging.getLogger(__name__)
 T = TypeVar("T")
-
-_SNAPSHOT_TOLERANCE_S = 2.0
-"""How much older than the AOF an RDB file may be and still count as saved at shutdown."""
 
 
 def collect(hook: Hook, trigger: Trigger = Routine()) -> ClusterState:  # noqa: B008  it is frozen
@@ -308,29 +303,14 @@ def _with_legacy_data(hook: Hook, state: ClusterState) -> ClusterState:
         return state
     try:
         time_s = hook.redis.data_time()
+        if time_s and not hook.redis_agent.is_installed():
+            return state.with_pod(redis=replace(container, lacks_agent=True))
+        history, offset = hook.redis_agent.shutdown_position(time_s) if time_s else ("", 0)
     except WorkloadError as e:
         # An unreadable volume must not be reported as empty.
         logger.warning("%s", e)
         return state
-    if time_s and not hook.volume:
-        return state
-    position = snapshot_position(hook.volume, time_s) if time_s and hook.volume else None
-    history, offset = position or ("", 0)
     return state.with_volume(legacy_data=LegacyData(time_s, history, offset))
-
-
-def snapshot_position(volume: Path, aof_time_s: float) -> tuple[str, int] | None:
-    """Return the replication ID and offset at which Redis shut down cleanly, if it did.
-
-    A clean shutdown writes a snapshot after the last AOF write.
-    """
-    try:
-        with (volume / c.SNAPSHOT).open("rb") as file:
-            is_outdated = os.fstat(file.fileno()).st_mtime < aof_time_s - _SNAPSHOT_TOLERANCE_S
-            return None if is_outdated else legacy_upgrade.position(file.read(1024))
-    except OSError as e:
-        logger.info("No snapshot: %s", e)
-        return None
 
 
 def _with_diagnostics(hook: Hook, state: ClusterState) -> ClusterState:

@@ -146,6 +146,11 @@ class PodAgent:
         user = self._commands.server_user()
         return self._commands.ask("check-volume", run_as=user).strip() or None
 
+    def shutdown_position(self, last_write_s: float) -> tuple[str, int]:
+        """Return the replication ID and offset of a clean shutdown; an empty ID without one."""
+        last_write_ms = str(int(last_write_s * 1000))
+        return agent_reports.position(self._commands.ask("show-snapshot", last_write_ms))
+
     def has_sentinel_conf(self, owner_mark: str) -> bool:
         """Whether the volume holds the ``sentinel.conf`` of this unit and this application."""
         files = self._files

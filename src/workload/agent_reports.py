@@ -100,6 +100,11 @@ def failover(text: str) -> str:
     return text if re.fullmatch(r"\d{10} \d{1,9}", text) else ""
 
 
+def position(text: str) -> tuple[str, int]:
+    report = _Report(text)
+    return report.value("history", str), report.value("offset", int)
+
+
 def damage(text: str) -> AofDamage | None:
     """Parse the pod agent's report on a corrupt AOF (Go type ``DamageReport``)."""
     if not text:

@@ -137,6 +137,11 @@ def test_redis_user_has_no_token_pebble_or_new_privileges(trio: Cluster, contain
     assert set(flags.splitlines()) == {"NoNewPrivs:\t1"}
 
 
+def test_hooks_run_without_root(trio: Cluster):
+    stored_state = "stat -c %u /var/lib/juju/agents/*/charm/.unit-state.db"
+    assert trio.model.exec(trio.leader(), "charm", ["sh", "-c", stored_state]).stdout == "170\n"
+
+
 def test_secret_files_are_unreadable_by_other_container_users(trio: Cluster):
     patterns = "\n".join(trio.secret_values())
     search = ["grep", "-rlsFf", "-", "/etc/redis-k8s", "/var", "/tmp", "/run"]

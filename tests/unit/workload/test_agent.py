@@ -33,6 +33,7 @@ CALLS: dict[str, Callable[[PodAgent], Any]] = {
     "allow_promotion": lambda agent: agent.allow_promotion("a"),
     "restrict": lambda agent: agent.restrict(),
     "chown_storage": lambda agent: agent.chown_storage("redis", "redis"),
+    "shutdown_position": lambda agent: agent.shutdown_position(1.0),
     "unusable": lambda agent: agent.unusable(),
     "permit_repair": lambda agent: agent.permit_repair(512),
     "permit_empty_primary": lambda agent: agent.permit_empty_primary(),

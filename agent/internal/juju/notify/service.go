@@ -96,7 +96,7 @@ func delegate(sender string) bool {
 	}
 	defer files.CloseQuietly(connection)
 	_, err = fmt.Fprintln(connection, Now)
-	return err == nil && isOwnUser(connection)
+	return err == nil && isTrusted(connection)
 }
 
 func openPipe() (*os.File, error) {
@@ -129,7 +129,7 @@ func accept(listener *net.UnixListener, incoming chan<- message) error {
 		if err != nil {
 			return err
 		}
-		if isOwnUser(connection) {
+		if isTrusted(connection) {
 			go readCharm(connection, incoming)
 		} else {
 			files.CloseQuietly(connection)
@@ -137,17 +137,20 @@ func accept(listener *net.UnixListener, incoming chan<- message) error {
 	}
 }
 
-// isOwnUser reports whether the peer runs as the user of this service, as the charm does. It returns false if that is unknown.
-func isOwnUser(connection *net.UnixConn) (isOwn bool) {
+// charmUID is the user that Juju gives a charm with "charm-user: non-root".
+const charmUID = 170
+
+// isTrusted reports whether the peer runs as the charm's user or as that of this service. It returns false if that is unknown.
+func isTrusted(connection *net.UnixConn) (isKnown bool) {
 	raw, err := connection.SyscallConn()
 	if err != nil {
 		return false
 	}
 	err = raw.Control(func(fd uintptr) {
 		peer, err := syscall.GetsockoptUcred(int(fd), syscall.SOL_SOCKET, syscall.SO_PEERCRED)
-		isOwn = err == nil && int(peer.Uid) == os.Getuid()
+		isKnown = err == nil && (peer.Uid == charmUID || int(peer.Uid) == os.Getuid())
 	})
-	return err == nil && isOwn
+	return err == nil && isKnown
 }
 
 func readCharm(connection io.ReadCloser, incoming chan<- message) {

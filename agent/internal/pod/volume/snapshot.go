@@ -1,0 +1,35 @@
+package volume
+
+import (
+	"errors"
+	"io"
+	"io/fs"
+	"os"
+	"syscall"
+	"time"
+
+	"pod-agent/internal/redis/rdb"
+	"pod-agent/internal/util/files"
+)
+
+// snapshotTolerance is how much older than the last write a snapshot may be, and still count as saved at shutdown.
+const snapshotTolerance = 2 * time.Second
+
+// ShutdownPosition returns the position of a snapshot that Redis saved after its last write, as in a clean shutdown. Without such
+// a snapshot the position is zero.
+func ShutdownPosition(path string, lastWrite time.Time) (rdb.Position, error) {
+	// This runs as root, and the Redis user may have left a link or a pipe.
+	file, err := os.OpenFile(path, os.O_RDONLY|syscall.O_NOFOLLOW|syscall.O_NONBLOCK, 0)
+	if errors.Is(err, fs.ErrNotExist) || errors.Is(err, syscall.ELOOP) {
+		return rdb.Position{}, nil
+	} else if err != nil {
+		return rdb.Position{}, err
+	}
+	defer files.CloseQuietly(file)
+	info, err := file.Stat()
+	if err != nil || !info.Mode().IsRegular() || lastWrite.Sub(info.ModTime()) > snapshotTolerance {
+		return rdb.Position{}, err
+	}
+	head, err := io.ReadAll(io.LimitReader(file, rdb.PositionBytes))
+	return rdb.ParsePosition(head), err
+}
