@@ -48,6 +48,7 @@ def test_every_setting_is_refused_or_reviewed(image: str):
         *["aof-load-corrupt-tail-max-size"] * (image == "redis-8.8"),
         "io-threads",
         "no-appendfsync-on-rewrite",
+        "rdbcompression",
         "repl-disable-tcp-nodelay",
         "replica-ignore-disk-write-errors",
         "replica-ignore-maxmemory",

@@ -55,6 +55,8 @@ class _Guarded:
     """The persistence modes in which a non-default value is unsafe."""
     defeats_quorum: bool = False
     """Whether a non-default value is also unsafe when ``failover-quorum`` is enabled."""
+    harmless: tuple[str, ...] = ()
+    """Values that are as safe as the default."""
 
 
 @dataclass(frozen=True)
@@ -85,6 +87,10 @@ _GUARDED = {
     ),
     "replica-ignore-maxmemory": _Guarded("yes", "replicas would evict keys that the primary has"),
     "repl-disable-tcp-nodelay": _Guarded("no", "it delays replication, so failovers lose more"),
+    # Valkey 9.2's lz4 compresses the header too, which has the format and the offset.
+    "rdbcompression": _Guarded(
+        "yes", "the charm reads snapshots only with yes or no", harmless=("no", "lzf")
+    ),
 }
 
 _PLAIN_QUOTES = str.maketrans("\u2018\u2019\u201a\u201c\u201d\u201e\u00ab\u00bb", "'''" + '"' * 5)
@@ -124,7 +130,7 @@ def without_unsafe_settings(setup: Setup, guarantees: Guarantees) -> Setup:
 
 def _violated(name: str, value: str, guarantees: Guarantees) -> _Guarded | None:
     guarded = _GUARDED.get(_canonical_name(name))
-    if guarded is None or value.lower() == guarded.default:
+    if guarded is None or value.lower() in (guarded.default, *guarded.harmless):
         return None
     defeats_quorum = guarded.defeats_quorum and guarantees.failover_quorum
     return guarded if defeats_quorum or guarantees.persistence in guarded.persistence else None

@@ -86,6 +86,7 @@ def test_invalid_conf_is_rejected_with_reason(text: str, words: str):
         ("replica-ignore-disk-write-errors yes", "no", "durable fast"),
         ("replica-ignore-maxmemory no", "yes", "durable fast none"),
         ("slave-ignore-maxmemory no", "yes", "durable fast none"),
+        ("rdbcompression lz4", "yes", "durable fast none"),
         ("repl-disable-tcp-nodelay yes", "no", "durable fast none"),
     ],
 )
@@ -148,3 +149,7 @@ def test_module_names_match_across_redis_and_valkey():
 def test_setup_record_round_trips():
     setup = Setup(SetupRequest("all", LINES), ("json",), (Setting("hz", "10", is_removed=True),))
     assert Setup.decode(setup.encode()) == setup
+
+
+def test_compression_can_be_turned_off():
+    assert redis_conf.request("", "rdbcompression no").lines == (("rdbcompression", "no"),)
