@@ -56,6 +56,9 @@ jobs:
       - uses: actions/checkout@v6
         with:
           persist-credentials: false
+      # Two of the images come from conda-forge.
+      - uses: mamba-org/setup-micromamba@v2
+      - run: sudo install "$MAMBA_EXE" /usr/local/bin/micromamba
       - run: sudo --preserve-env=LAB_DEBIAN_MIRROR make soak-mixed SEED=${{ github.run_number }}
 
   pitr:
