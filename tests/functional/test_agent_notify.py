@@ -115,6 +115,15 @@ def test_service_sends_notices_itself_only_while_the_sender_is_down(make_cluster
         wait_until(lambda: node.notices == [NOTICE], "the service notifies the charm")
 
 
+def test_notice_that_pebble_rejects_is_sent_again(make_cluster: ClusterFactory):
+    (node,) = make_cluster(1).nodes.values()
+    node.script("charm/bin/working", node.host_path("/charm/bin/pebble").read_text())
+    node.script("charm/bin/pebble", '#!/bin/sh\nmv /charm/bin/working "$0"; exit 1\n')
+    with notice_service(node), closing(WakeService(node.host)) as service:
+        service.notify()
+        wait_until(lambda: node.notices == [NOTICE], "the charm is notified")
+
+
 @pytest.mark.skipif(os.geteuid() != 0, reason="another user needs root")
 def test_other_user_cannot_hold_notices_back(make_cluster: ClusterFactory):
     (node,) = make_cluster(1).nodes.values()

@@ -43,12 +43,14 @@ func request(when When) error {
 }
 
 // sendNotice sends a Pebble notice, which triggers a hook. It does nothing in a stopping pod, where a hook would delay
-// termination.
-func sendNotice() {
+// termination. If Pebble fails, it logs why and returns false.
+func sendNotice() (isDone bool) {
 	if files.Exists(config.StoppingMarker) {
-		return
+		return true
 	}
 	command := exec.Command("/charm/bin/pebble", "notify", config.NoticeKey)
 	command.Env = append(os.Environ(), "HOME=/tmp")
-	failures.Record(command.Run(), "wake-charm: Pebble does not accept the notice")
+	err := command.Run()
+	failures.Record(err, "wake-charm: Pebble does not accept the notice")
+	return err == nil
 }

@@ -75,9 +75,10 @@ func Serve(ctx context.Context, name, sender string) error {
 		if at, isScheduled := w.nextNotice(); isScheduled && !time.Now().Before(at) {
 			if sender != "" && delegate(sender) {
 				w.clear()
-			} else {
-				sendNotice()
+			} else if sendNotice() {
 				w.noteSent(time.Now())
+			} else {
+				w.due = time.Now().Add(time.Second)
 			}
 		}
 	}
