@@ -20,7 +20,7 @@ from core.parsers import source
 from core.state import ClusterState
 from core.steps import Step
 from core.values import redis_interface, valkey_interface
-from core.values.access import Access
+from core.values.access import Access, Mode
 from core.values.pod import Image
 from decisions import password_rotation as rotation
 from decisions import server_setup, tls_rollout
@@ -50,6 +50,10 @@ def _write_files(step: s.WriteFiles, hook: Hook, state: ClusterState) -> None:
         hook.agent(step.container).restrict()
     hook.agent(step.container).chown_storage(image.user, image.group)
     container.write(files, image.user, image.group)
+    is_plain = state.tls.active and tls_rollout.transport_mode(state) is Mode.PLAIN
+    if is_plain and not any(file.path.startswith(c.TLS_DIR) for file in files):
+        # TLS is off on all units, so the private keys can go.
+        container.remove(c.TLS_DIR)
     container.add_layer(layer)
 
 

@@ -43,6 +43,12 @@ def cluster(
     cluster.destroy()
 
 
+def private_key_problems(cluster: TlsCluster, unit: str, has_tls: bool) -> list[str]:
+    search = ["grep", "-rl", "PRIVATE KEY", "/etc/redis-k8s"]
+    found = {each: cluster.model.exec(unit, each, search).stdout for each in ("redis", "sentinel")}
+    return [f"keys in {name}: {keys!r}" for name, keys in found.items() if bool(keys) != has_tls]
+
+
 @pytest.mark.long
 @pytest.mark.parametrize("number", range(ROUNDS))
 def test_tls_toggles_under_load(cluster: TlsCluster, ca: CertificateAuthority, number: int):
@@ -63,6 +69,7 @@ def test_tls_toggles_under_load(cluster: TlsCluster, ca: CertificateAuthority, n
                 assert detect_transport(cluster, unit, port) == kinds[1]
             cluster.until(functools.partial(scrape_problems, cluster, unit, kinds[1], ca.pem))
             assert scrape_problems(cluster, unit, kinds[0], ca.pem) != []
+            cluster.until(functools.partial(private_key_problems, cluster, unit, on))
         assert acl_denials(cluster) == []
 
 
