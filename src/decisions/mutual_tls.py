@@ -8,11 +8,12 @@ Two rules keep the units connected while the option changes:
 - A node starts requiring client certificates only when every node presents a client certificate.
 - A node keeps presenting its client certificate as long as any node requires certificates.
 
-``tls_rollout`` applies each stage to the nodes in the same way as a certificate renewal.
+``tls_rollout`` applies each stage to the nodes in the same way as a certificate renewal. If TLS is
+turned on together with the option, the nodes go from plain text straight to the last stage.
 """
 
 from core.state import ClusterState
-from core.values.access import ClientAuth, Mode, ServedCertificate, TlsRecord
+from core.values.access import ClientAuth, Mode, ServedCertificate, TlsRecord, digest
 
 
 def stage(state: ClusterState) -> ClientAuth:
@@ -24,7 +25,10 @@ def stage(state: ClusterState) -> ClientAuth:
     nodes = [node for host in (*state.planned, *state.leaving) for node in _nodes(state, host)]
     if state.tls.clients.wanted.is_on:
         all_present = all(node.client_auth is not ClientAuth.OFF for node in nodes)
-        return ClientAuth.REQUIRES if all_present else ClientAuth.PRESENTS
+        # A plain-text node cannot connect to a TLS node anyway, and will present when it switches.
+        all_require = all(node.requires_client_cert for node in nodes if node.mode is Mode.TLS)
+        is_safe = all_present or (all_require and is_known_to_all(state))
+        return ClientAuth.REQUIRES if is_safe else ClientAuth.PRESENTS
     any_requires = any(node.requires_client_cert for node in nodes)
     return ClientAuth.PRESENTS if any_requires else ClientAuth.OFF
 
@@ -46,6 +50,18 @@ def authorities(state: ClusterState) -> str:
     return view.internal.cert + view.wanted.authorities
 
 
+def trusted_digests(state: ClusterState) -> tuple[str, ...]:
+    """Return the digest of the units' client certificate, if this unit has the option on."""
+    view = state.tls.clients
+    return (digest(view.internal.cert),) if view.wanted.is_on and view.internal else ()
+
+
+def is_known_to_all(state: ClusterState) -> bool:
+    """Whether every unit has published that it uses the client certificate, if this unit does."""
+    records = (state.tls.records.get(host, TlsRecord()) for host in state.planned)
+    return all(set(trusted_digests(state)) <= set(record.trusts) for record in records)
+
+
 def pending(state: ClusterState, trusted: str) -> list[str]:
     """Return the hosts that have not applied the mutual TLS options yet.
 
@@ -57,4 +73,12 @@ def pending(state: ClusterState, trusted: str) -> list[str]:
             return node.requires_client_cert and node.authorities == trusted
         return node.client_auth is ClientAuth.OFF
 
-    return [host for host in state.planned if not all(map(is_done, _nodes(state, host)))]
+    def has_plain_clients(host: str) -> bool:
+        record = state.tls.records.get(host, TlsRecord())
+        return state.tls.clients.wanted.is_on and record.connections is Mode.EITHER
+
+    return [
+        host
+        for host in state.planned
+        if has_plain_clients(host) or not all(map(is_done, _nodes(state, host)))
+    ]

@@ -4,7 +4,7 @@
 """Rolling restarts. The leader grants one lock, to one Redis or one Sentinel at a time.
 
 Redis restarts to apply an option. The primary restarts last, after handing over its role.
-Sentinel restarts to load new TLS settings (see ``tls_rollout``), and has priority over Redis.
+Sentinel restarts to load new certificates (see ``tls_rollout``), and has priority over Redis.
 
 The leader writes the lock holder to the peer databag, under ``REDIS_RESTART_KEY`` or
 ``SENTINEL_RESTART_KEY``. Older charm revisions understand both keys.

@@ -39,7 +39,7 @@ class Phase(enum.IntEnum):
     SWITCH_REDIS = enum.auto()
     """Each Redis turns TLS on or off once all units trust its CA. Open connections survive."""
     RESTART_SENTINELS = enum.auto()
-    """The Sentinels restart one at a time to turn TLS on or off."""
+    """The Sentinels restart to turn TLS on or off, one at a time in the order of the units."""
     CLOSE_CONNECTIONS = enum.auto()
     """Each Redis server closes the connections that still use the old mode (plain text or TLS).
     The application stays in this phase once the rollout is complete."""
@@ -124,7 +124,14 @@ def redis_tls(state: ClusterState) -> ServedCertificate | None:
     if now.mode is wanted:
         return _renewed(state, now)
     may_change = phase(state) >= Phase.SWITCH_REDIS and _is_ca_trusted(state)
-    return _latest(state, wanted) if may_change else now
+    return _latest(state, wanted) if may_change and not _awaits_client_auth(state) else now
+
+
+def _awaits_client_auth(state: ClusterState) -> bool:
+    """Whether to let all units learn of ``tls-auth-clients`` first, which saves a restart each."""
+    # An older charm revision never publishes that it has.
+    is_one_revision = all(state.rollout.of(host) == state.rollout.own for host in state.planned)
+    return state.tls.wanted and is_one_revision and not mutual_tls.is_known_to_all(state)
 
 
 def sentinel_tls(state: ClusterState) -> ServedCertificate | None:
@@ -188,9 +195,9 @@ def unit_steps(state: ClusterState) -> Iterator[Step]:
         yield Requeue(messages.WHY_NO_ANSWER)
     if redis and (desired := redis_tls(state)) and redis != desired:
         yield SwitchRedis(desired)
-    yield from _restart_sentinel_steps(state)
     if _should_close_connections(state):
         yield KillClients()
+    yield from _restart_sentinel_steps(state)
     yield from _publish_steps(state)
 
 
@@ -198,13 +205,33 @@ def _own_record(state: ClusterState) -> TlsRecord:
     return state.tls.records.get(state.host, TlsRecord())
 
 
-def _sentinel_needs_restart(state: ClusterState) -> bool:
-    return state.tls.sentinel not in (None, sentinel_tls(state))
+def _needs_restart_lock(state: ClusterState) -> bool:
+    """Whether Sentinel must restart, for another reason than turning TLS on or off."""
+    now, desired = state.tls.sentinel, sentinel_tls(state)
+    return now != desired and _mode(now) is _mode(desired)
+
+
+def _is_next_to_switch(state: ClusterState) -> bool:
+    """Whether all earlier units have switched their Sentinel, or are down."""
+    for host in state.planned:
+        if host == state.host:
+            return True
+        is_down = state.queried_all and host not in state.redis and host not in state.sentinels
+        if _mode(state.tls.records[host].sentinel) is not wants(state) and not is_down:
+            break
+    return False
 
 
 def _restart_sentinel_steps(state: ClusterState) -> Iterator[Step]:
-    desired = sentinel_tls(state)
-    if not (desired and _sentinel_needs_restart(state) and state.tls.sentinel_lock == state.host):
+    now, desired = state.tls.sentinel, sentinel_tls(state)
+    if now is None or desired is None or now == desired:
+        return
+    if not _needs_restart_lock(state):
+        # This restart must not wait for health, so a fixed order can replace the leader's lock.
+        if _is_next_to_switch(state):
+            yield RestartSentinel(desired)
+        return
+    if state.tls.sentinel_lock != state.host:
         return
     if (state.failing_over or state.handing_over) and not is_switching(state):
         # The failover or handover may have started after the leader granted the lock.
@@ -233,7 +260,8 @@ def _publish_steps(state: ClusterState) -> Iterator[Step]:
         # request, the leader would pass the restart lock to the next unit too early.
         return
     old, record = _own_record(state), _next_record(state)
-    if old.redis and _requires_certificates(record.redis) and not old.redis.requires_client_cert:
+    admitted_anyone = _mode(old.redis) is Mode.TLS and not _requires_certificates(old.redis)
+    if admitted_anyone and _requires_certificates(record.redis):
         yield KillClients()
     if record != old:
         had_tls = Mode.TLS in (_mode(old.redis), _mode(old.sentinel))
@@ -251,19 +279,26 @@ def _next_record(state: ClusterState) -> TlsRecord:
         for each in (redis, sentinel)
     )
     can_serve_tls = material is not None or Mode.TLS in (_mode(redis), _mode(old.redis))
-    # Report the old connections as closed only after Redis has turned TLS on or off. Until then,
-    # clients can still open connections in the old mode.
-    has_closed = _should_close_connections(state) and _mode(redis) is wanted
+    trusts = (*map(digest, authorities(state)), *mutual_tls.trusted_digests(state))
     return TlsRecord(
         wants=wanted if can_serve_tls else Mode.PLAIN,
         authorities=_own_cas(state),
-        trusts=tuple(map(digest, authorities(state))) if has_loaded_cas else old.trusts,
+        trusts=trusts if has_loaded_cas else old.trusts,
         redis=redis or old.redis,
         sentinel=sentinel or old.sentinel,
-        restart=_sentinel_needs_restart(state),
-        connections=wanted if has_closed else old.connections or Mode.PLAIN,
+        restart=_needs_restart_lock(state),
+        connections=_open_connections(state),
         expires=material.expires if material else old.expires,
     )
+
+
+def _open_connections(state: ClusterState) -> Mode:
+    """Return the mode of the connections that Redis may have after this pass."""
+    served, before = _mode(state.tls.redis), _own_record(state).connections or Mode.PLAIN
+    # Until Redis has switched, clients can still open connections in the old mode.
+    if _should_close_connections(state) and served is wants(state):
+        return wants(state)
+    return before if served in (None, before) else Mode.EITHER
 
 
 def _requires_certificates(serves: ServedCertificate | None) -> bool:

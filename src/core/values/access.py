@@ -130,15 +130,15 @@ class TlsRecord:
     authorities: tuple[str, ...] = field(default=(), repr=False)
     """The CAs of the unit's current and next certificate, in PEM format."""
     trusts: tuple[str, ...] = field(default=(), repr=False)
-    """Digests of the CAs that both Redis and Sentinel trust."""
+    """Digests of the units' CAs and client certificate, if both Redis and Sentinel trust them."""
     redis: ServedCertificate | None = None
     """The TLS configuration of the unit's Redis server; None if Redis has never run."""
     sentinel: ServedCertificate | None = None
     restart: bool = False
     """Sentinel needs a restart, and the unit requests the restart lock."""
     connections: Mode | None = None
-    """The mode of the open connections to Redis. When TLS is turned on or off, this value
-    changes only after the old connections are closed. None counts as ``Mode.PLAIN``."""
+    """The mode of the open connections to Redis. When TLS is turned on or off, this value is
+    ``Mode.EITHER`` until the old connections are closed. None counts as ``Mode.PLAIN``."""
     expires: float = 0.0
     """The certificate's expiry, as Unix time."""
 

@@ -13,6 +13,7 @@ import pickle
 import pytest
 
 from core.values.access import PLAIN, ClientAuth, Material, ServedCertificate, digest
+from decisions.tls_rollout import KillClients, RestartSentinel
 from tests.unit.support.interruptions import interrupt_each_step, load_snapshot, settled
 from tests.unit.support.simulation import ClusterSimulation
 
@@ -155,9 +156,42 @@ def test_client_auth_toggles_together_with_tls(monkeypatch):
     attach_certificates(app, 1, "ca-1")
     for is_on, stage in ((True, ClientAuth.REQUIRES), (False, ClientAuth.OFF)):
         app.wants_tls = app.wants_client_auth = is_on
+        app.executed.clear()
         app.settle()
         assert stages(app) == {stage}
+        assert sum(isinstance(step, RestartSentinel) for step in app.executed) == 3
     assert app.cluster.handshake_errors == []
+
+
+@pytest.mark.long
+def test_enabling_tls_with_client_auth_survives_interruption(monkeypatch):
+    app = settled(monkeypatch, 3)
+    attach_certificates(app, 1, "ca-1")
+    app.wants_tls = True
+    check_transition(monkeypatch, app, ClientAuth.REQUIRES)
+
+
+@pytest.mark.parametrize("hooks", range(1, 12))
+def test_client_auth_enabled_halfway_through_tls_rejects_no_unit(monkeypatch, hooks: int):
+    app = settled(monkeypatch, 3)
+    attach_certificates(app, 1, "ca-1")
+    app.wants_tls = True
+    for host in (app.planned[::-1] * 4)[:hooks]:
+        app.reconcile(host)
+    app.wants_client_auth = True
+    app.settle()
+    assert stages(app) == {ClientAuth.REQUIRES}
+    assert app.cluster.handshake_errors == []
+
+
+def test_plain_connections_are_closed_if_disabling_tls_is_taken_back(monkeypatch):
+    app = with_tls(monkeypatch)
+    app.wants_tls = False
+    app.run_round()
+    assert PLAIN in served(app)
+    app.wants_tls = True
+    app.settle()
+    assert KillClients() in app.executed
 
 
 def test_ca_rotation_keeps_client_auth_required(monkeypatch):

@@ -239,8 +239,8 @@ def after_a_failover(hears: bool) -> ClusterState:
 def test_replica_disconnects_sentinels_that_cannot_reach_live_primary():
     steps = list(tls_rollout.unit_steps(after_a_failover(hears=False)))
     assert steps[0] == KillClients()
-    assert isinstance(steps[1], SetUnitData)
-    assert TlsRecord.decode(steps[1].text).connections is Mode.TLS
+    assert isinstance(steps[-1], SetUnitData)
+    assert TlsRecord.decode(steps[-1].text).connections is Mode.TLS
     assert KillClients() not in tls_rollout.unit_steps(after_a_failover(hears=True))
 
 
