@@ -203,7 +203,7 @@ class RedisK8sCharm(ops.CharmBase):
         if self._hook.state and self._has_left_peers():
             event.add_status(status.LEAVING)
         elif self._hook.state:
-            for each in status.unit_statuses(self._hook.state):
+            for each in reconciler.current_statuses(self._hook, status.unit_statuses):
                 event.add_status(each)
 
     def _on_collect_app_status(self, event: ops.CollectStatusEvent) -> None:
@@ -215,7 +215,7 @@ class RedisK8sCharm(ops.CharmBase):
             and not self._has_left_peers()
             and (state.is_leaving or not state.is_pod_stopping)
         ):
-            for each in status.app_statuses(state):
+            for each in reconciler.current_statuses(self._hook, status.app_statuses):
                 event.add_status(each)
 
 

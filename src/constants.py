@@ -271,6 +271,8 @@ also tell that its source runs this charm."""
 HOOK_BUDGET_S = 5.0
 ANSWER_BUDGET_S = 1.0
 """Total time for querying all hosts, which happens in parallel."""
+STATUS_MAX_AGE_S = 3.0
+"""Before a status reports a problem, replies older than this are requested again."""
 HANDOVER_LIMIT_S = 25.0
 RESTART_LIMIT_S = 40.0
 """Timeout for restarting Redis, including the switchover if Redis is the primary."""

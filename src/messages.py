@@ -248,6 +248,8 @@ NOT_REWRITTEN = (
     "logs {pod} -c redis"
 )
 PRIMARY_DOWN = "The primary {unit} is down: waiting for the failover"
+PRIMARY_UNREACHED = "The primary {unit} answers the Sentinels, but not the charm on {own}"
+SENTINEL_MISSES_PRIMARY = "The primary {unit} accepts writes, but Sentinel of {own} flags it down"
 PRIMARY_ALONE = (
     "The primary {unit} is down, and no replica can take over: waiting for it to come back"
 )
@@ -463,6 +465,7 @@ WHY_NO_PASSWORDS = "Juju did not return the passwords"
 WHY_UNITS_UNKNOWN = "Juju did not return the list of units"
 WHY_NO_KUBERNETES = "the primary Service does not route to the primary yet"
 WHY_VOLUME_UNREAD = "the data on the volume has not been inspected yet"
+WHY_CHANGED = "the state of the servers has changed during the hook"
 WHY_FIRST_RECORD = "the leader is recording the first primary"
 WHY_ROTATING = "password rotation is in progress"
 WHY_NO_ANSWER = "Redis or Sentinel does not answer"

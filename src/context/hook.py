@@ -60,6 +60,8 @@ class Hook:
     is_removed = False
     """The current event announces this unit's removal."""
     has_shut_down = False
+    queried_s: float | None = None
+    """The ``time.monotonic()`` at which the loop last queried Redis and Sentinel."""
     first_state: ClusterState | None = None
     """The cluster state at the start of the hook.
 

@@ -234,9 +234,9 @@ def revive_steps(state: ClusterState, primary: str) -> Iterator[s.Step]:
     waited_ms = down_ms(state)
     lacks_majority = not all(view.has_majority for view in state.sentinels.values())
     is_suspended = any(view.is_failover_suspended for view in state.sentinels.values())
-    if is_suspended and not (primary in state.redis or state.is_loading(primary) or waited_ms):
-        # In a standby application, Sentinel always flags the primary as down, since that Redis is
-        # itself a replica. A real failure therefore triggers no hook, so poll.
+    if not (primary in state.redis or state.is_loading(primary) or waited_ms):
+        # Poll, since Sentinel may send no event: the primary may only have been slow, and that of
+        # a standby application is always flagged as down.
         yield s.Requeue(messages.WHY_NOT_NOTICED.format(units=state.units(state.sentinels)))
     if primary in state.redis or lacks_majority or waited_ms == 0:
         return

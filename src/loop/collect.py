@@ -68,6 +68,14 @@ def collect(hook: Hook, trigger: Trigger = Routine()) -> ClusterState:  # noqa: 
     return _with_reports(hook, state)
 
 
+def with_current_nodes(hook: Hook, state: ClusterState) -> ClusterState:
+    """Query the servers again if their replies are old. On a busy node, a hook takes a minute."""
+    if hook.queried_s is None or time.monotonic() - hook.queried_s < c.STATUS_MAX_AGE_S:
+        return state
+    state = replace(state, failover_quorum=replace(state.failover_quorum, report=None))
+    return _with_quorum_report(hook, _with_nodes(state, state.queried_all))
+
+
 def _with_relations(hook: Hook, trigger: Trigger) -> ClusterState:
     state = _juju_state(hook, trigger)
     state = collect_relations.add_passwords(hook, state)
@@ -104,6 +112,7 @@ def _with_relations(hook: Hook, trigger: Trigger) -> ClusterState:
 
 def _query_nodes(hook: Hook, state: ClusterState, query_all: bool) -> ClusterState:
     """Query Redis and Sentinel, including the local nodes' passwords and certificates."""
+    hook.queried_s = time.monotonic()
     seen = _with_nodes(state, query_all)
     if seen is state:
         return state

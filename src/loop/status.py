@@ -229,7 +229,12 @@ def _primary_down(state: ClusterState) -> str | None:
     sentinel = state.own_sentinel
     if sentinel is None or not sentinel.primary_down_ms:
         return None
-    return health.why_primary_is_down(state, str(sentinel.primary_host), sentinel.replicas)
+    primary = str(sentinel.primary_host)
+    redis = state.redis.get(primary)
+    if redis and redis.should_accept_writes and not redis.fails_writes:
+        unit, own = state.unit(primary), state.unit(state.host)
+        return messages.SENTINEL_MISSES_PRIMARY.format(unit=unit, own=own)
+    return health.why_primary_is_down(state, primary, sentinel.replicas)
 
 
 def _no_link(state: ClusterState) -> str | None:
@@ -299,6 +304,11 @@ def _agreed_primary_down(state: ClusterState) -> str | None:
     if redis is not None:
         other = state.unit(redis.primary_host)
         return messages.PRIMARY_IS_REPLICA.format(unit=state.unit(primary), other=other)
+    views = (view for view in state.sentinels.values() if view.primary_host == primary)
+    is_reached = sum(v.reaches_primary and not v.primary_down_ms for v in views) >= state.quorum
+    if is_reached and primary not in state.redis_refusals:
+        unit, own = state.unit(primary), state.unit(state.host)
+        return messages.PRIMARY_UNREACHED.format(unit=unit, own=own)
     known = [each for view in state.sentinels.values() for each in view.replicas]
     return health.why_primary_is_down(state, primary, known)
 

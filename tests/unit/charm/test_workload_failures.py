@@ -7,17 +7,19 @@ from __future__ import annotations
 
 from unittest.mock import Mock
 
+import ops
 import pytest
 from ops import testing
 
 import constants as c
 import messages
-from errors import WorkloadError
+from errors import UnreachableError, WorkloadError
 from tests.unit.support.juju import Juju, host
 from tests.unit.support.whole_charm import ACTIVE, refuse, settle
 from workload.agent import PodAgent
 from workload.agent_commands import CommandError
 from workload.container import Workload
+from workload.redis_node import RedisNode
 
 
 def test_recreated_pod_gets_its_files_back(juju: Juju):
@@ -171,3 +173,31 @@ def test_primary_is_called_silent_only_if_it_was_asked(
     message = juju.update_status(0).app_status.message
     assert "failover-quorum" in message
     assert (str(c.QUORUM_PORT) in message) == blames_primary
+
+
+@pytest.mark.parametrize("has_ended", [True, False])
+def test_slow_hook_reports_an_outage_only_if_it_lasts(juju: Juju, monkeypatch, has_ended: bool):
+    primary = juju.cluster.redises[host(0)]
+
+    def slow_hook_tool(*_: object) -> None:
+        juju.cluster.advance(c.STATUS_MAX_AGE_S + 1)
+        if has_ended:
+            primary.loading = False
+
+    monkeypatch.setattr(ops.Unit, "set_workload_version", slow_hook_tool)
+    juju.leader, primary.loading = 1, True
+    assert (juju.update_status(1).app_status == ACTIVE) == has_ended
+
+
+def test_leader_checks_again_if_only_the_charm_misses_the_primary(juju: Juju, monkeypatch):
+    view = RedisNode.view
+
+    def slow_view(node: RedisNode, *arguments: object):
+        if node.host == host(0):
+            raise UnreachableError("timed out")
+        return view(node, *arguments)
+
+    monkeypatch.setattr(RedisNode, "view", slow_view)
+    juju.leader = 1
+    assert "answers the Sentinels" in juju.update_status(1).app_status.message
+    assert juju.requeued

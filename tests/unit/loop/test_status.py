@@ -493,6 +493,11 @@ UNIT_CASES: list[tuple[str, str, ClusterState]] = [
     (
         "waiting",
         "The primary redis-k8s/0 is down: waiting for the failover",
+        with_redis(own_sentinel(primary_down_ms=1), h0=None),
+    ),
+    (
+        "waiting",
+        "The primary redis-k8s/0 accepts writes, but Sentinel of redis-k8s/1 flags it down",
         own_sentinel(primary_down_ms=1),
     ),
     (
@@ -501,7 +506,7 @@ UNIT_CASES: list[tuple[str, str, ClusterState]] = [
             "The primary redis-k8s/0 is down, and no replica can take over: waiting for it "
             "to come back"
         ),
-        own_sentinel(primary_down_ms=1, replicas=INELIGIBLE),
+        with_redis(own_sentinel(primary_down_ms=1, replicas=INELIGIBLE), h0=None),
     ),
     (
         "waiting",
@@ -820,6 +825,11 @@ APP_CASES: list[tuple[str, str, ClusterState]] = [
     (
         "waiting",
         "The primary redis-k8s/0 is down: waiting for the failover",
+        all_sentinels(with_redis(at_rest(), h0=None), reaches_primary=False),
+    ),
+    (
+        "waiting",
+        "The primary redis-k8s/0 answers the Sentinels, but not the charm on redis-k8s/0",
         with_redis(at_rest(), h0=None),
     ),
     (
@@ -828,7 +838,7 @@ APP_CASES: list[tuple[str, str, ClusterState]] = [
             "The primary redis-k8s/0 is down, and no replica can take over: waiting for it "
             "to come back"
         ),
-        all_sentinels(with_redis(at_rest(), h0=None), replicas=INELIGIBLE),
+        all_sentinels(with_redis(at_rest(), h0=None), replicas=INELIGIBLE, reaches_primary=False),
     ),
     (
         "waiting",
@@ -922,7 +932,7 @@ APP_CASES: list[tuple[str, str, ClusterState]] = [
     (
         "waiting",
         "The primary redis-k8s/0 is down: waiting for the failover",
-        with_redis(OLD_CLIENT, h0=None),
+        all_sentinels(with_redis(OLD_CLIENT, h0=None), reaches_primary=False),
     ),
     (
         "maintenance",

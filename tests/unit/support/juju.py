@@ -14,6 +14,7 @@ import datetime
 import json
 import shutil
 import threading
+import time
 from collections.abc import Callable
 from dataclasses import dataclass, field, replace
 from pathlib import Path
@@ -30,7 +31,7 @@ from context import app_secrets, peers
 from core.parsers.options import Config
 from core.values.pod import ServiceView
 from errors import WorkloadError
-from loop import reconciler
+from loop import collect, reconciler
 from tests.fakes import Cluster
 from tests.unit.support.secret_tools import SecretTools
 from workload import agent, redis_node
@@ -164,6 +165,8 @@ class Juju:
         monkeypatch.setattr(PodAgent, "service_report", lambda _: self.service)
         monkeypatch.setattr(redis_node, "threading", SimpleNamespace(Thread=_InlineThread))
         monkeypatch.setattr(reconciler, "time", self.cluster)
+        clock = SimpleNamespace(time=time.time, monotonic=self.cluster.monotonic)
+        monkeypatch.setattr(collect, "time", clock)
         monkeypatch.setattr(peers, "_RESOLV_CONF", tmp_path / "resolv.conf")
         (tmp_path / "resolv.conf").write_text(f"search {MODEL}.svc.cluster.local cluster.local\n")
         (tmp_path / "pod-agent").touch()
