@@ -95,9 +95,10 @@ func (t *tick) awaitsVolumeRetry() bool {
 	return t.mayBackOff() && t.since(m.failedAt) < m.pause && t.Volume.FreeBytes < m.freeAtFailure+config.FullBelow(t.Volume.SizeBytes)
 }
 
-// mayBackOff reports whether a replica pauses after a failed write. Once persistence is off, it must first run to delete its AOF.
+// mayBackOff reports whether a replica pauses after a failed write. Once persistence is off, it must first run to delete its AOF,
+// and it keeps running if it has keys, which may become the last copy.
 func (t *tick) mayBackOff() bool {
-	return t.Volume.SizeBytes > 0 && (t.Cluster.Persists() || !t.Volume.HasAOF)
+	return t.Volume.SizeBytes > 0 && (t.Cluster.Persists() || !t.Volume.HasAOF && !t.Redis.HasKeys)
 }
 
 // handOverIfVolumeLacks moves the primary role to an eligible replica.

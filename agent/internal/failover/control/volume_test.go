@@ -98,12 +98,15 @@ func TestFailedFullSyncIsRepeatedLaterEachTimeOrOnceThereIsRoom(t *testing.T) {
 	u.expect(NotifyCharm, StartReplica)
 }
 
-func TestFailedFullSyncWithoutPersistenceBacksOffOnceTheAOFIsDeleted(t *testing.T) {
+func TestFailedFullSyncWithoutPersistenceBacksOffOnlyWithoutAOFAndKeys(t *testing.T) {
 	u := withFree(t, b, 100*mib)
 	u.Cluster.Persistence, u.Volume.HasReserve, u.Volume.HasAOF = config.NoPersistence, false, true
 	u.Redis.Link, u.Redis.Priority, u.Volume.ErrorAt = topology.LinkDown, config.NotEligible, u.now
+	u.Redis.HasKeys = false
 	u.expect()
-	u.Volume.HasAOF = false
+	u.Volume.HasAOF, u.Redis.HasKeys = false, true
+	u.expect()
+	u.Redis.HasKeys = false
 	u.expect(Stop)
 	u.exit(false)
 	u.expect()
