@@ -59,7 +59,9 @@ def trusted_digests(state: ClusterState) -> tuple[str, ...]:
 def is_known_to_all(state: ClusterState) -> bool:
     """Whether every unit has published that it uses the client certificate, if this unit does."""
     records = (state.tls.records.get(host, TlsRecord()) for host in state.planned)
-    return all(set(trusted_digests(state)) <= set(record.trusts) for record in records)
+    # A unit that has never run will read the option before it starts.
+    started = (record for record in records if record.redis or record.sentinel)
+    return all(set(trusted_digests(state)) <= set(record.trusts) for record in started)
 
 
 def pending(state: ClusterState, trusted: str) -> list[str]:

@@ -39,7 +39,7 @@ class Phase(enum.IntEnum):
     SWITCH_REDIS = enum.auto()
     """Each Redis turns TLS on or off once all units trust its CA. Open connections survive."""
     RESTART_SENTINELS = enum.auto()
-    """The Sentinels restart to turn TLS on or off, one at a time in the order of the units."""
+    """Each Sentinel restarts to turn TLS on or off, without waiting for the others."""
     CLOSE_CONNECTIONS = enum.auto()
     """Each Redis server closes the connections that still use the old mode (plain text or TLS).
     The application stays in this phase once the rollout is complete."""
@@ -211,25 +211,14 @@ def _needs_restart_lock(state: ClusterState) -> bool:
     return now != desired and _mode(now) is _mode(desired)
 
 
-def _is_next_to_switch(state: ClusterState) -> bool:
-    """Whether all earlier units have switched their Sentinel, or are down."""
-    for host in state.planned:
-        if host == state.host:
-            return True
-        is_down = state.queried_all and host not in state.redis and host not in state.sentinels
-        if _mode(state.tls.records[host].sentinel) is not wants(state) and not is_down:
-            break
-    return False
-
-
 def _restart_sentinel_steps(state: ClusterState) -> Iterator[Step]:
     now, desired = state.tls.sentinel, sentinel_tls(state)
     if now is None or desired is None or now == desired:
         return
     if not _needs_restart_lock(state):
-        # This restart must not wait for health, so a fixed order can replace the leader's lock.
-        if _is_next_to_switch(state):
-            yield RestartSentinel(desired)
+        # Until it restarts, this Sentinel cannot open a connection to any Redis. Taking turns
+        # would only prolong the time without a working majority.
+        yield RestartSentinel(desired)
         return
     if state.tls.sentinel_lock != state.host:
         return

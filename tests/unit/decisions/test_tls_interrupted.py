@@ -184,6 +184,34 @@ def test_client_auth_enabled_halfway_through_tls_rejects_no_unit(monkeypatch, ho
     assert app.cluster.handshake_errors == []
 
 
+def with_redis_switched(monkeypatch: pytest.MonkeyPatch) -> ClusterSimulation:
+    """Turn on TLS and client certificates, up to the hook in which the last Redis switches."""
+    app = settled(monkeypatch, 3)
+    attach_certificates(app, 1, "ca-1")
+    app.wants_tls = app.wants_client_auth = True
+    for host in app.planned * 3:
+        app.reconcile(host)
+        if all(app.cluster.serves["redis", each].cert for each in app.planned):
+            return app
+    raise AssertionError("Redis does not switch")
+
+
+@pytest.mark.parametrize("stalled", range(3))
+def test_unit_without_hooks_does_not_keep_other_sentinels_from_tls(monkeypatch, stalled: int):
+    app = with_redis_switched(monkeypatch)
+    for host in set(app.planned) - {app.planned[stalled]}:
+        app.reconcile(host)
+        assert app.cluster.serves["sentinel", host].cert
+
+
+def test_unit_added_halfway_does_not_suspend_client_auth(monkeypatch):
+    app = with_redis_switched(monkeypatch)
+    app.add_units(["redis-k8s-3"])
+    for host in app.planned[:3]:
+        app.reconcile(host)
+        assert app.cluster.serves["redis", host].requires_client_cert
+
+
 def test_plain_connections_are_closed_if_disabling_tls_is_taken_back(monkeypatch):
     app = with_tls(monkeypatch)
     app.wants_tls = False

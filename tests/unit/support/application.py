@@ -238,9 +238,6 @@ class Application:
             case tls_rollout.RestartSentinel(certificate):
                 if certificate.mode is unit.served[c.SENTINEL].mode:
                     assert self.juju.app_data[c.SENTINEL_RESTART_KEY] == state.host
-                else:
-                    earlier = [u.served for h, u in self.units.items() if h < state.host]
-                    assert all(e[c.SENTINEL].mode is certificate.mode for e in earlier if e)
                 unit.served[c.SENTINEL] = certificate
             case tls_rollout.KillClients():
                 modes = {u.served[c.SENTINEL].mode for u in self.units.values() if u.served}
