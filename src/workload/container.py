@@ -6,8 +6,10 @@
 import contextlib
 import functools
 import logging
+import os
 from collections.abc import Iterable, Iterator
 from dataclasses import dataclass, field
+from http import HTTPStatus
 
 import ops
 from ops import pebble
@@ -28,6 +30,7 @@ class File:
     mode: int = 0o640
 
 
+_MAX_REPORT_BYTES = 1 << 20
 _EMPTY_AOF_BYTES = 96
 """The size up to which an AOF counts as empty.
 
@@ -58,6 +61,10 @@ def _data_files(container: ops.Container, directory: str) -> list[pebble.FileInf
         for file in container.list_files(directory)
         if file.name.endswith((".aof", ".rdb")) and not file.name.startswith("temp-")
     ]
+
+
+def _is_report(file: pebble.FileInfo) -> bool:
+    return file.type is pebble.FileType.FILE and (file.size or 0) <= _MAX_REPORT_BYTES
 
 
 class Workload:
@@ -144,8 +151,19 @@ class Workload:
 
     def report(self, path: str) -> str:
         """Return the content of a report file; empty if it does not exist."""
+        directory, name = os.path.split(path)
         with pebble_errors(self._container) as container, contextlib.suppress(pebble.PathError):
-            return container.pull(path, encoding=None).read().decode(errors="replace").strip()
+            try:
+                found = container.list_files(directory, pattern=name)
+            except pebble.APIError as e:
+                if e.code != HTTPStatus.NOT_FOUND:
+                    raise
+                return ""
+            # Pebble reads as root, and the Redis user may have left a link or a huge file.
+            if any(_is_report(file) for file in found):
+                return container.pull(path, encoding=None).read().decode(errors="replace").strip()
+            if found:
+                logger.warning("Ignoring %s, which is not a small regular file", path)
         return ""
 
     def exists(self, path: str) -> bool:

@@ -200,6 +200,13 @@ def test_root_does_not_follow_symlinks_in_runtime_directory(configured: Containe
     assert configured.path("/vault/secret").read_text() == f"{SECRET}\n"
 
 
+@pytest.mark.parametrize("plant", ["ln -s /vault/secret", "printf %2000000s x >"])
+def test_report_that_is_a_link_or_huge_is_not_read(configured: Container, plant: str):
+    configured.as_user(f"{plant} {c.ENDED}")
+    assert Workload(configured.ops).report(c.ENDED) == ""
+    assert Workload(configured.ops).report("/missing/directory") == ""
+
+
 def test_served_certificate_file_with_invalid_content_is_ignored(configured: Container):
     tls_of = ServedCertificate("c0ffee", "abc")
     for text, served in (("plain", PLAIN), ("c0ffee/abc", tls_of), (SECRET, None)):
