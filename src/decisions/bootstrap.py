@@ -11,7 +11,7 @@ from core import steps as s
 from core.state import ClusterState
 from core.values.nodes import SentinelView
 from core.values.pod import ContainerView
-from decisions import failover, legacy_upgrade, recovery, server_setup, tls_rollout
+from decisions import disk_space, failover, legacy_upgrade, recovery, server_setup, tls_rollout
 from decisions.health import (
     failing_primary,
     is_primary,
@@ -192,3 +192,6 @@ def requeue_steps(state: ClusterState) -> Iterator[s.Step]:
         yield s.Requeue(messages.WHY_NOT_COMPLETE)
     elif redis.is_primary and redis.write_guard < min_replicas(state):
         yield s.Requeue(messages.WHY_FEW_REPLICAS)
+    elif disk_space.full(state) and not state.config.persists:
+        # Only with persistence does the pod agent report that there is room again.
+        yield s.Requeue(messages.VOLUME_FULL)

@@ -9,7 +9,7 @@ import pytest
 
 from core.parsers.options import Config
 from core.state import ClusterState
-from decisions import disk_space, health
+from decisions import bootstrap, disk_space, health
 from tests.unit.support.states import H0, at_rest, with_redis
 
 MIB = 1 << 20
@@ -62,3 +62,10 @@ def test_default_volume_is_too_small_for_4_gib_container():
 def test_primary_with_full_volume_is_not_reported_down():
     message = health.why_primary_is_down(state(0, persists=False), H0, replicas=())
     assert message.startswith("The primary redis-k8s/0 cannot write to its volume")
+
+
+def test_full_volume_is_checked_again_without_persistence():
+    """Nothing else would clear the status before the next update-status."""
+    cache = Config(persistence="none")
+    assert list(bootstrap.requeue_steps(replace(state(0), config=cache)))
+    assert not list(bootstrap.requeue_steps(replace(state(1), config=cache)))
