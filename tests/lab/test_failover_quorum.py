@@ -5,6 +5,7 @@
 
 from __future__ import annotations
 
+import json
 import time
 from collections.abc import Iterator
 from contextlib import ExitStack, contextmanager
@@ -12,6 +13,7 @@ from pathlib import Path
 
 import pytest
 
+import constants as c
 from lab.waiting import wait_until
 from tests.lab.helpers import quorum
 from tests.lab.helpers.backups import run_action, writes_missing_from_backup
@@ -66,6 +68,26 @@ def unexplained_denials(cluster: Cluster, unit: str) -> list[str]:
 def write_errors(cluster: Cluster, since_s: float) -> list[str]:
     written = (write for log in cluster.writers.written().values() for write in log)
     return [write.error for write in written if write.error and write.start_s > since_s]
+
+
+def test_repeated_join_keeps_the_replication_link(cluster: Cluster):
+    replica = min(set(cluster.units()) - {cluster.primary()})
+    agent = json.loads(cluster.model.exec(replica, "redis", ["cat", c.CLUSTER_JSON]).stdout)
+
+    def request(verb: str, **fields: object) -> dict:
+        payload = json.dumps({"Activation": agent["failoverQuorum"], **fields})
+        login = ["--user", agent["user"], "--pass", agent["password"]]
+        argv = ["redis-cli", "-p", str(c.QUORUM_PORT), *login, verb, payload]
+        return json.loads(cluster.model.exec(replica, "redis", argv).stdout)
+
+    def replicaof_calls() -> list[str]:
+        lines = cluster.ask(replica, "redis", "INFO commandstats")
+        return [line for line in lines if line.startswith("cmdstat_replicaof:")]
+
+    vote, before = request("VOTE"), replicaof_calls()
+    generation = vote["Vote"]["Record"]["Joined"]
+    assert request("JOIN", Generation=generation, Process=vote["Process"])["IsAttached"]
+    assert replicaof_calls() == before != []
 
 
 def test_promoted_stale_replica_refuses_writes_until_old_primary_returns(cluster: Cluster):

@@ -349,6 +349,9 @@ func (u *Unit) join(ctx context.Context, c *config.Cluster, g Generation, proces
 			return errNotReady
 		} else if p.id != processID {
 			return errRestarted
+		} else if p.progress.IsAttached && u.record.Joined.Number == g.Number {
+			// The primary repeats a slow request. Reconnecting would make it refuse writes, if this is its only replica so far.
+			return nil
 		} else if err := u.store(u.record.Join(g)); err != nil {
 			return err
 		}
