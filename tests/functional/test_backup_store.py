@@ -68,6 +68,14 @@ def error_of(call, *arguments) -> str:
 # Certificates
 
 
+@pytest.mark.parametrize("kind", ["azure", "gcs"])
+def test_missing_system_cas_are_not_blamed_on_the_key(fake, kind, monkeypatch):
+    for name in ("SSL_CERT_FILE", "SSL_CERT_DIR"):
+        monkeypatch.setenv(name, "/dev/null")
+    error = error_of(lambda: store_at(fake, kind).write(NAME, iter([b""])))
+    assert error == "the charm container has no CA certificates"
+
+
 def use_self_signed(server, folder) -> str:
     """Serve a self-signed certificate from ``openssl req -x509``, which sets CA:TRUE."""
     words = "req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=store"

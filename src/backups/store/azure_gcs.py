@@ -46,7 +46,9 @@ class AzureOrGcsBucket:
         try:
             self._client = _client(settings, {"max_retries": 0}, has_large_requests=False)
             self._uploader = _client(settings, part_retries, has_large_requests=True)
-        except (BaseError, ValueError):
+        except (BaseError, ValueError) as e:
+            if "No CA certificates were loaded" in str(e):
+                raise StoreError("the charm container has no CA certificates") from None
             # All other settings are already validated, so the key must be at fault. Hide obstore's
             # error, which may quote the key.
             raise StoreError("secret-key: the key in it is incomplete or damaged") from None
