@@ -101,10 +101,15 @@ class Hook:
         file = self.charm.charm_dir / "version"
         return file.read_text().strip() if file.exists() else ""
 
-    @property
+    @cached_property
     def volume(self) -> Path | None:
-        """The storage mount point; None until Juju lists the storage."""
-        return next((each.location for each in self.model.storages[c.STORAGE]), None)
+        """The storage mount point; None until Juju knows it."""
+        try:
+            return next((each.location for each in self.model.storages[c.STORAGE]), None)
+        except ops.ModelError as e:
+            # Juju 4.0 lists a new unit's storage before it has recorded the mount point.
+            logger.info("The volume cannot be located: %s", e)
+            return None
 
     @cached_property
     def units(self) -> UnitPlan | None:

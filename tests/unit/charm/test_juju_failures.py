@@ -136,3 +136,11 @@ def test_no_irreversible_step_while_units_are_unknown():
     assert cluster_state.host == H0
     assert not written(steps, c.UNITS_KEY)
     assert not any(isinstance(s, ResetSentinel | Handover | ForceFailover) for s in steps)
+
+
+def test_storage_without_a_mount_point_does_not_fail_the_hook(juju: Juju, monkeypatch):
+    def location(_: ops.Storage):
+        raise ops.ModelError('ERROR mount point for storage attachment "database-5" missing')
+
+    monkeypatch.setattr(ops.Storage, "location", property(location))
+    assert juju.update_status(0).unit_status.name == "active"
