@@ -36,6 +36,7 @@ func wrapped(t *testing.T, content []byte, layers ...layer) io.Reader {
 }
 
 func TestUnwrapOpensGzipAndAgeInAnyOrder(t *testing.T) {
+	//lint:ignore SA1019 The backup-key option takes X25519 keys.
 	key, err := age.GenerateX25519Identity()
 	if err != nil {
 		t.Fatal(err)

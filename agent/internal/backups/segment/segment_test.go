@@ -30,6 +30,7 @@ func isExample(s Segment) bool {
 }
 
 func newKeys(t *testing.T) []age.Identity {
+	//lint:ignore SA1019 The backup-key option takes X25519 keys.
 	key, err := age.GenerateX25519Identity()
 	if err != nil {
 		t.Fatal(err)
