@@ -58,7 +58,8 @@ jobs:
           persist-credentials: false
       # Two of the images come from conda-forge.
       - uses: mamba-org/setup-micromamba@v2
-      - run: sudo install "$MAMBA_EXE" /usr/local/bin/micromamba
+        with:
+          micromamba-binary-path: /usr/local/bin/micromamba
       - run: sudo --preserve-env=LAB_DEBIAN_MIRROR make soak-mixed SEED=${{ github.run_number }}
 
   pitr:
