@@ -237,7 +237,7 @@ def revive_steps(state: ClusterState, primary: str) -> Iterator[s.Step]:
     if not (primary in state.redis or state.is_loading(primary) or waited_ms):
         # Poll, since Sentinel may send no event: the primary may only have been slow, and that of
         # a standby application is always flagged as down.
-        yield s.Requeue(messages.WHY_NOT_NOTICED.format(units=state.units(state.sentinels)))
+        yield s.Requeue(messages.WHY_SILENT.format(unit=state.unit(primary)))
     if primary in state.redis or lacks_majority or waited_ms == 0:
         return
     best = best_replica(state)
