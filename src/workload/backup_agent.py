@@ -4,8 +4,8 @@
 """The backup jobs' interface to the pod agent.
 
 The commands are implemented in agent/backup_commands.go. They run in the ``sentinel`` container,
-which has the same image, volume and memory limit as the ``redis`` container. Sentinel needs little
-memory, so most of that limit is available to the commands.
+which has the same image and volume as the ``redis`` container, and normally the same memory limit.
+Sentinel needs little memory, so most of that limit is available to the commands.
 """
 
 import contextlib
