@@ -192,7 +192,8 @@ def _failure(host: str, port: int, error: Exception) -> RedisClientError:
         return UnreachableError(messages.NODE_SILENT.format(host=host, port=port, error=error))
     # Redis's "unknown command" error quotes the arguments. Drop them: one may be a password.
     reply = str(error).partition(", with args")[0]
-    if code not in (None, "ERR"):
+    # redis-py strips the code from some replies only.
+    if code not in (None, "ERR") and not reply.startswith(f"{code} "):
         reply = f"{code} {reply}"
     if isinstance(error, redis.AuthenticationError | NoPermissionError):
         refusal = ErrorKind.LOGIN
