@@ -142,16 +142,16 @@ func accept(listener *net.UnixListener, incoming chan<- message) error {
 const charmUID = 170
 
 // isTrusted reports whether the peer runs as the charm's user or as that of this service. It returns false if that is unknown.
-func isTrusted(connection *net.UnixConn) (isKnown bool) {
+func isTrusted(connection *net.UnixConn) (isAllowed bool) {
 	raw, err := connection.SyscallConn()
 	if err != nil {
 		return false
 	}
 	err = raw.Control(func(fd uintptr) {
 		peer, err := syscall.GetsockoptUcred(int(fd), syscall.SOL_SOCKET, syscall.SO_PEERCRED)
-		isKnown = err == nil && (peer.Uid == charmUID || int(peer.Uid) == os.Getuid())
+		isAllowed = err == nil && (peer.Uid == charmUID || int(peer.Uid) == os.Getuid())
 	})
-	return err == nil && isKnown
+	return err == nil && isAllowed
 }
 
 func readCharm(connection io.ReadCloser, incoming chan<- message) {
