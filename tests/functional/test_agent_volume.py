@@ -77,12 +77,6 @@ def form(make_cluster: ClusterFactory) -> Iterator[Callable[..., RealCluster]]:
                 set_persistence(node, persistence)
             stack.callback(cluster.close)
             cluster.form()
-            # Start after the second in which a full sync can cost writes; see guarantees.md.
-            client = cluster.primary_node.client()
-            wait_until(
-                lambda: client.set("probe", "1") and client.wait(size - 1, 100) == size - 1,
-                "the primary streams to all replicas",
-            )
             for node in cluster.nodes.values() if persistence != "none" else ():
                 wait_until((volume(node) / "reserve").exists, "the agent reserves space")
             return cluster

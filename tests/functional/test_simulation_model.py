@@ -140,6 +140,30 @@ def test_only_diverged_server_needs_full_sync(start: Start):
     assert (other.info("sync_full"), old.do("GET key")) == (1, "1")
 
 
+def test_online_replica_gets_no_writes_before_it_acknowledges(start: Start):
+    """[first-ack]."""
+    primary = start()
+    with socket.create_connection((HOST, primary.port), timeout=10) as link:
+        link.sendall(b"REPLCONF capa eof\r\n")
+        assert link.recv(100) == b"+OK\r\n"
+        link.sendall(b"PSYNC ? -1\r\n")
+        wait_until(lambda: (primary.info("slave0") or {}).get("state") == "online", "it is online")
+        primary.do("SET key held-back")
+        primary.do("PING")
+        assert b"held-back" not in link.recv(1 << 16)
+        link.sendall(b"REPLCONF ACK 0\r\n")
+        assert b"held-back" in link.recv(1 << 16)
+
+
+def test_full_sync_empties_the_backlog(start: Start):
+    """[first-ack]."""
+    _, replica = start_replicated(start, 2)
+    primary = start(*REDIS_CONF, "repl-ping-replica-period 3600")
+    replica.follow(primary)
+    assert replica.info("repl_backlog_active") == 1
+    assert replica.info("repl_backlog_first_byte_offset") == replica.info("master_repl_offset") + 1
+
+
 def test_restart_during_rewrite_loads_old_data_without_offset(start: Start):
     """[restart], [rewrite]."""
     primary, replica = start(), start()

@@ -170,6 +170,14 @@ func TestReplicaBecomesEligibleOnlyOnceThePrimaryCountsIt(t *testing.T) {
 	u.expect(SetPriority)
 }
 
+func TestReplicaBecomesEligibleOnlyOnceThePrimaryStreamsToIt(t *testing.T) {
+	u := healthyUnit(t, b)
+	u.Redis.Priority, u.Redis.Stream = config.NotEligible, topology.Stream{HasBacklog: true, BacklogFrom: 70, Offset: 70}
+	u.expect()
+	u.Redis.Stream.Offset = 84
+	u.expect(SetPriority)
+}
+
 func TestStalledRestoreEndsWithTheOldData(t *testing.T) {
 	for found, want := range map[Restore][]Kind{{}: nil, {HasOldData: true}: {EndTransfer}, {HasDroppedOldData: true}: {Stop}} {
 		u := healthyUnit(t, a)

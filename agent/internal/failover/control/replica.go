@@ -66,6 +66,8 @@ func (t *tick) reasonToStayIneligible() string {
 		return "the primary does not confirm the link"
 	case primary.IsLocked:
 		return "the handover lock is held"
+	case t.Redis.AwaitsStream(t.Memory.StandbyEpoch):
+		return "it has received nothing since its full sync"
 	case primary.Guard < min(len(online), t.Cluster.MinReplicas):
 		// It could be promoted across a partition while the old primary still accepts writes.
 		return "the write guard of the primary does not count it yet"

@@ -460,7 +460,7 @@ func (h *Handover) restorePriority(ctx context.Context, host, primary string) er
 	switch {
 	case err != nil:
 		return err
-	case !info.IsInSyncWith(primary):
+	case !info.IsInSyncWith(primary) || info.AwaitsStream(h.cluster.StandbyEpoch):
 		return fmt.Errorf("it is not in sync with %s", config.ShortName(primary))
 	case !info.IsPersisted(h.cluster):
 		return errors.New("its append-only file lacks data")

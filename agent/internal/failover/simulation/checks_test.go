@@ -137,8 +137,8 @@ func (r *redis) checkReasons() {
 func (u *unit) checkDecision(s *control.Snapshot, actions []control.Action) {
 	for _, a := range actions {
 		switch r := u.redis; {
-		case a.Kind == control.SetPriority && a.Value == config.Eligible && !r.isPrimary() && !(r.isLinked() && r.isPersisted()):
-			u.fail("a replica becomes eligible without the data on its volume: %s", u)
+		case a.Kind == control.SetPriority && a.Value == config.Eligible && !r.isPrimary() && !(r.isStreaming() && r.isPersisted()):
+			u.fail("a replica becomes eligible without the stream, or the data on its volume: %s", u)
 		case a.Kind == control.StartReplica && u == u.hiddenPrimary() && u.volume.aof != nil && s.Peers.RedisAt(a.Host).IsSuspended():
 			u.fail("a new primary restarts as a replica of the paused old one: %s", u)
 		case a.Kind == control.SetGuard && a.Value < config.StartGuard && s.Redis.IsFenced() && r.isPrimary() && r.isHandingOver():

@@ -163,7 +163,7 @@ func (h *handover) restoreGuard(primary *unit) {
 func (h *handover) restorePriorities(replicas []string, primary *unit) {
 	h.poll(h.cluster.Limits.SyncTimeout, func() bool {
 		replicas = slices.DeleteFunc(replicas, func(host string) bool {
-			if !h.redisSays(h.at(host), func(r *redis) bool { return r.follows(primary) && r.isPersisted() }) {
+			if !h.redisSays(h.at(host), func(r *redis) bool { return r.follows(primary) && r.isStreaming() && r.isPersisted() }) {
 				return false
 			} else if primary != h.source {
 				h.restoreGuard(primary)

@@ -76,6 +76,7 @@ func (r *redis) isPrimary() bool      { return r != nil && r.primary == nil }
 func (r *redis) isLoading() bool      { return r.now < r.loadedAt }
 func (r *redis) isPersisted() bool    { return r.hasAOF && r.now >= r.rewrittenAt }
 func (r *redis) isLinked() bool       { return r.upstream != nil && r.upstream.isOnline }
+func (r *redis) isStreaming() bool    { return r.isLinked() && r.now >= r.upstream.streamsAt }
 func (r *redis) hasData() bool        { return !r.isLoading() && (r.isPrimary() || r.isLinked()) }
 func (r *redis) follows(u *unit) bool { return r.primary == u && r.isLinked() }
 func (r *redis) isHandingOver() bool {

@@ -16,6 +16,7 @@ type link struct {
 	isOnline            bool
 	replID              string
 	copiedAt            instant // the end of the full sync
+	streamsAt           instant // the first REPLCONF ACK after it [first-ack]
 	ackedAt, receivedAt instant
 	acked               *write
 	retransmitAt        instant
@@ -109,12 +110,17 @@ func (r *redis) connect() {
 func (r *redis) receive(l *link) {
 	if l.receivedAt = r.now; !l.isOnline && r.now >= l.copiedAt {
 		r.note("full sync")
-		r.stream = topology.Stream{ReplID: l.replID, HasBacklog: true, BacklogFrom: l.source.stream.Offset}
-		l.isOnline, r.rewrittenAt = true, r.now+r.copyTime
+		offset := l.source.stream.Offset
+		r.stream = topology.Stream{ReplID: l.replID, HasBacklog: true, BacklogFrom: offset, Offset: offset}
+		r.data, r.heardAt, r.hasSynced = l.source.data, r.now, true
+		l.isOnline, l.streamsAt, r.rewrittenAt = true, r.now.Truncate(second)+second, r.now+r.copyTime
 		r.log()
 		l.source.log()
 	}
-	if l.isOnline {
+	if r.isStreaming() {
+		if s := l.source; s.stream.Offset == r.stream.BacklogFrom && s.isPrimary() && !s.isPaused {
+			s.stream.Offset++ // Only this first PING matters to a decision.
+		}
 		r.data, r.stream.Offset, r.heardAt, r.hasSynced = l.source.data, l.source.stream.Offset, r.now, true
 	}
 	if r.sendsTo(r.primary) {

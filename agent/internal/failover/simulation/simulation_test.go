@@ -110,7 +110,7 @@ func TestRareHistories(t *testing.T) {
 		what string
 	}{
 		{110127, interruptedHandover, "Sentinel drops its promotion"},
-		{200329, overlappingFaults, "closes its superseded generation"},
+		{200052, overlappingFaults, "closes its superseded generation"},
 		{77021, fullVolumes, string(control.CloseReplicaLinks)}, // The target of a handover is isolated.
 		{225469, overlappingFaults, string(control.Promote)},
 	} {

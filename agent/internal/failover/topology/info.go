@@ -248,6 +248,13 @@ func (i Info) IsInSyncWith(primary string) bool {
 	return i.IsReplica() && i.PrimaryHost == primary && i.Link == LinkUp
 }
 
+// AwaitsStream reports whether this replica has received nothing since its full sync. The primary then lists it as online and
+// accepts writes, but may hold them back until the replica's next REPLCONF ACK. A standby is exempt: it acknowledges no writes,
+// and its source may send nothing for long.
+func (i Info) AwaitsStream(epoch config.StandbyEpoch) bool {
+	return i.Stream.HasBacklog && i.Stream.BacklogFrom == i.Stream.Offset && !epoch.IsReadOnly()
+}
+
 // IsStale reports whether this replica has missed several PINGs of its primary.
 func (i Info) IsStale() bool { return i.SilentSeconds >= 3*config.PingSeconds }
 
