@@ -76,6 +76,24 @@ def test_replica_is_eligible_only_after_full_sync_is_persisted(
             each.client().config_set("rdb-key-save-delay", 0)
 
 
+def test_eligible_replica_withdraws_while_it_loads_a_full_sync(make_cluster: ClusterFactory):
+    cluster = make_cluster(2)
+    cluster.form()
+    primary, node = cluster.primary_node, cluster.nodes[cluster.replicas[0]]
+    fill(primary)
+    assert node.redis.view().priority == c.ELIGIBLE
+    with node.client().pipeline() as batch:
+        batch.config_set("key-load-delay", 5000, "loading-process-events-interval-bytes", 1024)
+        # A new replication ID forces a full sync, and the agent sees no change of the role.
+        batch.replicaof("NO", "ONE")
+        batch.replicaof(primary.host, c.REDIS_PORT)
+        batch.execute()
+    wait_until(lambda: node.client().info()["slave_priority"] == c.NOT_ELIGIBLE, "it withdraws")
+    assert node.client().info()["loading"]
+    remove_load_delay(node)
+    wait_until(lambda: node.redis.view().priority == c.ELIGIBLE, "the replica is eligible")
+
+
 def test_primary_does_not_wait_for_replicas_that_are_not_in_sync(real_cluster: RealCluster):
     """This happens when replicas are ahead of a new primary and need a long full sync."""
     primary = real_cluster.primary_node

@@ -76,6 +76,8 @@ func (t *tick) supervise() (isReady bool) {
 	case r.Loading:
 		if r.IsPrimary() {
 			t.Memory.Reasons = Loading
+		} else if t.Cluster.IsUnit(r.PrimaryHost) {
+			t.withdraw() // It gets no writes while it loads a full sync.
 		}
 		t.yieldIfSlow()
 	case t.Memory.IsEmpty:
@@ -103,6 +105,9 @@ func (t *tick) remember() {
 		m.primary = primaryMemory{predecessor: r.PrimaryHost, replicatedAt: t.now}
 	} else {
 		m.replica = replicaMemory{}
+	}
+	if r.Link != topology.LinkUp || r.IsEligible() {
+		m.replica.catchUpTo = topology.Position{}
 	}
 	if r.SyncState() == topology.HasData {
 		m.standby.hadKeys = r.HasKeys

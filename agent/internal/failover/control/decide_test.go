@@ -178,6 +178,28 @@ func TestReplicaBecomesEligibleOnlyOnceThePrimaryStreamsToIt(t *testing.T) {
 	u.expect(SetPriority)
 }
 
+func TestReplicaBecomesEligibleOnceItHasTheWritesThatQueuedUp(t *testing.T) {
+	u := healthyUnit(t, b)
+	own, primary := &u.Redis.Stream, &u.others.Redis[0].Stream
+	primary.ReplID = "stream"
+	for range 2 {
+		u.Redis.Priority, primary.Offset = config.NotEligible, own.Offset+1000
+		u.expect()
+		own.Offset, primary.Offset = primary.Offset, primary.Offset+10
+		u.expect(SetPriority)
+		u.Redis.Priority = config.Eligible
+		u.expect()
+	}
+}
+
+func TestReplicaThatLoadsAFullSyncBecomesIneligible(t *testing.T) {
+	u := healthyUnit(t, b)
+	u.Redis.Link, u.Redis.Syncing, u.Redis.Loading = topology.LinkDown, true, true
+	u.expect()
+	u.now = u.now.Add(reconnectGrace)
+	u.expect(SetPriority)
+}
+
 func TestStalledRestoreEndsWithTheOldData(t *testing.T) {
 	for found, want := range map[Restore][]Kind{{}: nil, {HasOldData: true}: {EndTransfer}, {HasDroppedOldData: true}: {Stop}} {
 		u := healthyUnit(t, a)

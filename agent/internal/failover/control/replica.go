@@ -19,6 +19,8 @@ type replicaMemory struct {
 	behind    stopwatch // the replica has no link, although the primary is healthy
 	noPrimary stopwatch // the empty replica has no primary to sync from
 	checkedAt time.Time // when it last looked for an abandoned pause
+	// catchUpTo is where the primary's stream ended when the replica was otherwise ready to become eligible.
+	catchUpTo topology.Position
 }
 
 // superviseReplica decides whether Sentinel may promote the local replica, and reports whether the replica is ready. A missing
@@ -35,12 +37,8 @@ func (t *tick) superviseReplica() (isReady bool) {
 	t.repointReplica()
 	t.resumePrimary()
 	hasUsualGuard := t.resetGuard()
-	if reason := t.reasonToWithdraw(); reason != "" {
-		t.do(Action{Kind: SetPriority, Value: config.NotEligible}.info("watch: this replica is no longer eligible: " + reason))
-		return false
-	}
 	switch {
-	case r.Link != topology.LinkUp || !t.isPersisted():
+	case t.withdraw() || r.Link != topology.LinkUp || !t.isPersisted():
 		return false
 	case !c.IsPlanned() || r.Priority == config.Eligible: // An older revision may have set another non-zero priority.
 		return true
@@ -66,13 +64,32 @@ func (t *tick) reasonToStayIneligible() string {
 		return "the primary does not confirm the link"
 	case primary.IsLocked:
 		return "the handover lock is held"
-	case t.Redis.AwaitsStream(t.Memory.StandbyEpoch):
-		return "it has received nothing since its full sync"
 	case primary.Guard < min(len(online), t.Cluster.MinReplicas):
 		// It could be promoted across a partition while the old primary still accepts writes.
 		return "the write guard of the primary does not count it yet"
+	case !t.hasCaughtUp(primary.Stream):
+		return "it is still catching up with the primary"
 	}
 	return ""
+}
+
+// hasCaughtUp reports whether the replica has the writes that queued up during its sync. It compares with a fixed position, because
+// a replica under constant load never reaches the primary's current one.
+func (t *tick) hasCaughtUp(primary topology.Stream) bool {
+	end := &t.Memory.replica.catchUpTo
+	if end.ReplID != primary.ReplID {
+		*end = topology.Position{ReplID: primary.ReplID, Offset: primary.Offset}
+	}
+	return t.Redis.Stream.Offset >= end.Offset && !t.Redis.AwaitsStream(t.Memory.StandbyEpoch)
+}
+
+// withdraw makes the replica ineligible if there is a reason, and reports whether it does.
+func (t *tick) withdraw() bool {
+	reason := t.reasonToWithdraw()
+	if reason != "" {
+		t.do(Action{Kind: SetPriority, Value: config.NotEligible}.info("watch: this replica is no longer eligible: " + reason))
+	}
+	return reason != ""
 }
 
 // reasonToWithdraw returns why an eligible replica must no longer be promoted, or "".

@@ -460,8 +460,10 @@ func (h *Handover) restorePriority(ctx context.Context, host, primary string) er
 	switch {
 	case err != nil:
 		return err
-	case !info.IsInSyncWith(primary) || info.AwaitsStream(h.cluster.StandbyEpoch):
+	case !info.IsInSyncWith(primary):
 		return fmt.Errorf("it is not in sync with %s", config.ShortName(primary))
+	case info.AwaitsStream(h.cluster.StandbyEpoch):
+		return errors.New("it has received nothing since its full sync")
 	case !info.IsPersisted(h.cluster):
 		return errors.New("its append-only file lacks data")
 	case primary != h.source && node.RedisAt(h.cluster, primary).IsLocked(ctx):
