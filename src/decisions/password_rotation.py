@@ -187,6 +187,8 @@ def expected(credentials: Credentials, kind: str) -> Logins:
 
 def logins_in_conf(text: str) -> dict[str, str]:
     """Map each login setting in ``sentinel.conf``, such as ``auth-pass``, to its value's hash."""
+    # Valkey 9 quotes the values. A password has neither quotes nor characters that need escapes.
+    text = text.replace('"', "")
     lines = (line.split()[1:] for line in text.splitlines() if line.startswith("sentinel "))
     settings = acl.logins(c.SENTINEL)
     return {words[0]: digest(words[-1]) for words in lines if words[1:] and words[0] in settings}

@@ -157,7 +157,9 @@ class PodAgent:
         return files.exists(c.SENTINEL_CONF) and files.report(_OWNER_MARK) == owner_mark
 
     def sentinel_conf(self) -> str:
-        return self._commands.ask("read", c.SENTINEL_CONF, run_as=self._commands.server_user())
+        """Return the configuration file that the running Sentinel rewrites."""
+        path = c.SENTINEL_FALLBACK if self._files.exists(c.SENTINEL_FALLBACK) else c.SENTINEL_CONF
+        return self._commands.ask("read", path, run_as=self._commands.server_user())
 
     def write_sentinel_conf(self, conf: File, owner_mark: str) -> None:
         self._commands.write_as_user(conf.path, conf.text)

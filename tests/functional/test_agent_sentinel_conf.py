@@ -12,6 +12,10 @@ import pytest
 import redis
 
 import constants as c
+from core.acl_policy import acl
+from decisions.password_rotation import logins_in_conf
+from lab.client import cache
+from lab.images import image
 from tests.functional.helpers.pod_agent import start_single
 from tests.functional.helpers.real_cluster import (
     ACCESS,
@@ -60,8 +64,8 @@ def node(make_cluster: Callable[..., RealCluster]) -> Node:
     return node
 
 
-def start(node: Node) -> None:
-    node.start_sentinel(c.AGENT, "run-sentinel")
+def start(node: Node, image_root: str = "") -> None:
+    node.start_sentinel(c.AGENT, "run-sentinel", image_root=image_root)
     wait_until(lambda: node.sentinel.view() is not None, "Sentinel answers the charm")
     with pytest.raises(redis.AuthenticationError):
         redis.Redis(node.host, c.SENTINEL_PORT, retry=NO_RETRY).ping()
@@ -77,6 +81,35 @@ def test_sentinel_keeps_saved_state_but_resets_acl_users(node: Node):
     kept = node.host_path(c.SENTINEL_CONF).read_text()
     assert "nopass" not in kept
     assert f"sentinel auth-pass {APP} {CREDENTIALS['sentinel']}" in kept
+
+
+@pytest.mark.parametrize(
+    "name", ["valkey-8.1", "valkey-9", pytest.param("redis-8.8", marks=pytest.mark.long)]
+)
+def test_file_that_sentinel_has_rewritten_is_understood(node: Node, name: str):
+    root = image(name, cache()).root
+    password = "".join(filter(acl.PASSWORD_FORM.fullmatch, map(chr, range(128))))
+    start(node, root)
+    node.sentinel.set_option("auth-pass", password)
+    logins = logins_in_conf(node.host_path(c.SENTINEL_CONF).read_text())
+    assert logins["auth-pass"] == acl.digest(password)
+    node.kill("sentinel")
+    start(node, root)
+    view = node.sentinel.view()
+    assert (view.primary_host, view.config_epoch, view.others) == (PRIMARY, 7, {REPLICA})
+    assert [each.host for each in view.replicas] == [REPLICA]
+
+
+def test_file_outside_the_volume_exists_only_while_sentinel_uses_it(node: Node):
+    conf = node.host_path(c.SENTINEL_CONF)
+    conf.unlink()
+    conf.mkdir()
+    start(node)
+    assert node.client(c.SENTINEL_PORT).info()["config_file"] == c.SENTINEL_FALLBACK
+    node.kill("sentinel")
+    conf.rmdir()
+    start(node)
+    assert not node.host_path(c.SENTINEL_FALLBACK).exists()
 
 
 @pytest.mark.parametrize(

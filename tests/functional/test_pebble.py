@@ -154,6 +154,13 @@ def test_redis_user_sends_pebble_notices_through_root_service(configured: Contai
     configured.ops.stop(c.WAKE_SERVICE)
 
 
+def test_sentinel_file_outside_the_volume_is_read_if_it_exists(configured: Container):
+    agent = PodAgent(configured.ops)
+    agent.write_sentinel_conf(pod_files.sentinel_conf(STATE, H0), "mark")
+    configured.as_user(f"echo rewritten >{c.SENTINEL_FALLBACK}")
+    assert agent.sentinel_conf() == "rewritten\n"
+
+
 # Symlinks planted by the Redis user
 
 

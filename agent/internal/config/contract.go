@@ -32,6 +32,8 @@ const (
 	LiveDir = Dir + "live/"
 	// RedisConf is the file that Redis starts with: RedisBase plus the settings for the primary or replica role.
 	RedisConf = LiveDir + "redis.conf"
+	// SentinelFallback exists, and replaces SentinelConf, if the volume could not be written when Sentinel last started.
+	SentinelFallback = LiveDir + "sentinel.conf"
 
 	// Marker files with which the charm authorises an operation.
 	EmptyPrimaryPermit = LiveDir + "may-start-empty"

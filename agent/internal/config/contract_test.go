@@ -18,6 +18,7 @@ func TestConstantsMatchCharm(t *testing.T) {
 		"REDIS_CONF":           RedisBase,
 		"SENTINEL_BASE":        SentinelBase,
 		"SENTINEL_CONF":        SentinelConf,
+		"SENTINEL_FALLBACK":    SentinelFallback,
 		"PUBLIC_CAS":           PublicCAs,
 		"ALARM":                Alarm,
 		"ARCHIVE_PROGRESS":     ArchiveProgress,

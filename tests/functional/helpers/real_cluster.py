@@ -276,9 +276,10 @@ class Node:
         """Start Redis through the pod agent, as its Pebble service does."""
         self._start("redis", c.AGENT, "run-redis", image_root=image_root)
 
-    def start_sentinel(self, *argv: str) -> None:
+    def start_sentinel(self, *argv: str, image_root: str = "") -> None:
         """Start Sentinel, by default without the pod agent, and wait until it listens."""
-        self._start("sentinel", *(argv or ("redis-server", c.SENTINEL_CONF, "--sentinel")))
+        argv = argv or ("redis-server", c.SENTINEL_CONF, "--sentinel")
+        self._start("sentinel", *argv, image_root=image_root)
         wait_for_port(self.host, c.SENTINEL_PORT)
 
     def _start(self, name: str, *argv: str, image_root: str = "") -> None:

@@ -26,14 +26,16 @@ func writeSentinelConf(ctx context.Context, c *config.Cluster) (path string, err
 	}
 	before, err := files.ReadIfExists(config.SentinelConf)
 	errlog.Warn(err, "sentinel: its saved state cannot be read; starting without it")
+	// Valkey 9 quotes some values. None of those that are kept needs quotes.
+	before = strings.ReplaceAll(before, `"`, "")
 	text := mergeSentinelConf(c, string(base), dropAbandonedPromotion(ctx, c, before))
 	if err = files.WriteAtomic(config.SentinelConf, text); err == nil {
+		files.Discard(config.SentinelFallback)
 		return config.SentinelConf, nil
 	}
 	// The volume may be full.
 	errlog.Warn(err, "sentinel: its state cannot be saved on the volume; using a file outside it")
-	path = config.LiveDir + "sentinel.conf"
-	return path, files.WriteAtomic(path, text)
+	return config.SentinelFallback, files.WriteAtomic(config.SentinelFallback, text)
 }
 
 var savedEpoch = regexp.MustCompile(`(?m)^sentinel config-epoch \S+ ([1-9]\d{0,17})\n`)
