@@ -88,6 +88,7 @@ def test_sentinel_keeps_saved_state_but_resets_acl_users(node: Node):
 )
 def test_file_that_sentinel_has_rewritten_is_understood(node: Node, name: str):
     root = image(name, cache()).root
+    node.set(server=f"{name.partition('-')[0]}-server")
     password = "".join(filter(acl.PASSWORD_FORM.fullmatch, map(chr, range(128))))
     start(node, root)
     node.sentinel.set_option("auth-pass", password)
