@@ -47,7 +47,7 @@ def after_outage(down_ms: int, priority: int = 0) -> ClusterState:
 
 def test_recovery_waits_for_old_primary_first():
     state = after_outage(REVIVE_AFTER_MS - 1)
-    assert "waiting for the primary to come back, since no replica was in sync" in reasons(state)
+    assert "waiting for the primary to come back, since no replica is eligible" in reasons(state)
     assert acting_steps(state) == ()
 
 

@@ -37,8 +37,9 @@ func (t *tick) superviseReplica() (isReady bool) {
 	t.repointReplica()
 	t.resumePrimary()
 	hasUsualGuard := t.resetGuard()
+	hasWithdrawn := t.withdraw()
 	switch {
-	case t.withdraw() || r.Link != topology.LinkUp || !t.isPersisted():
+	case hasWithdrawn || r.Link != topology.LinkUp || !t.isPersisted():
 		return false
 	case !c.IsPlanned() || r.Priority == config.Eligible: // An older revision may have set another non-zero priority.
 		return true
