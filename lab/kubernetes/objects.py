@@ -16,6 +16,8 @@ from lab.kubernetes.errors import ApiError, InvalidError
 from lab.kubernetes.kinds import KINDS, Object
 from lab.kubernetes.patches import MERGE, merged
 
+EXPIRED = {"activeDeadlineSeconds": 1}
+"""The only change to a pod's spec that the lab supports. It ends the pod."""
 NAME_LABEL = "app.kubernetes.io/name"
 PLACEHOLDER = {"name": "placeholder", "protocol": "TCP", "port": 65535, "targetPort": 65535}
 """The port that Juju puts on a Service until the charm opens one."""
@@ -246,7 +248,7 @@ class Objects:
                 return _statefulset_spec(spec, before)
             if kind == "poddisruptionbudgets":
                 budgets.check(spec)
-            elif spec != before:
+            elif spec not in (before, {**before, **EXPIRED}):
                 raise InvalidError("spec: Forbidden: pod updates may not change fields")
         except InvalidError as e:
             raise _invalid(kind, name, str(e)) from e

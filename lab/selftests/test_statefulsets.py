@@ -69,6 +69,17 @@ def test_partition_pauses_refresh_and_rollback(model: Model, tmp_path: Path):
     assert "stop" in recorder.names("probe/0") and "stop" not in recorder.names("probe/1")
 
 
+def test_untrusted_application_can_replace_pod_by_deadline(model: Model):
+    model.deploy(PROBE, units=2, resources=RESOURCES)
+    revisions(model)
+    before = model.objects("pods")["probe-1"]
+    assert api(model, "PATCH", "/pods/probe-1", {"spec": {"activeDeadlineSeconds": 1}})[0] == 200
+    revisions(model)
+    after = model.objects("pods")["probe-1"]
+    assert after["metadata"]["uid"] != before["metadata"]["uid"]
+    assert after["spec"] == before["spec"]
+
+
 @pytest.mark.parametrize("cause", ["recreated", "reconnected"])
 def test_restarted_uniter_on_old_revision_runs_no_hooks(model: Model, cause: str):
     model.deploy(PROBE, units=2, resources=RESOURCES, trust=True)

@@ -79,6 +79,8 @@ class Kubelet:
                     with self._model.lock:
                         self._state.charm_died = True
                         self._model.touch()
+                    if self._state.has_exited:
+                        self.schedule_liveness_kill()
 
         self._host.call_later(delay, restart)
 

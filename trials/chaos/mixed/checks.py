@@ -144,13 +144,21 @@ def crashes(deployment: Deployment) -> list[str]:
     """Describe the hooks that have failed and the containers that have ended, since deployment.
 
     A hook that was killed with its pod, or cut off from the controller, is not the charm's fault.
+    Neither is the liveness probe that Juju's agent fails in a pod from before a refresh.
     """
     hooks = [each for each in deployment.model.hooks() if each.unit.startswith(APP)]
     failed = [e for e in hooks if e.rc not in (0, -SIGKILL, -SIGTERM) and not e.cut_off]
-    return [
-        *(f"{hook.name} of {hook.unit} failed with {hook.rc}" for hook in failed),
-        *(line for line in deployment.model.log() if re.search(r"container \w+ ended with", line)),
-    ]
+    found = [f"{hook.name} of {hook.unit} failed with {hook.rc}" for hook in failed]
+    killed: set[str] = set()
+    for line in deployment.model.log():
+        unit = line.partition(":")[0]
+        if "container charm failed liveness probe" in line:
+            killed.add(unit)
+        elif "container charm ended with" in line and unit in killed:
+            killed.remove(unit)
+        elif re.search(r"container \w+ ended with", line):
+            found.append(line)
+    return found
 
 
 def restart_loops(logs: LogMarks) -> list[str]:
