@@ -24,6 +24,8 @@ type PodSpec struct {
 	NodeName       string // empty until the pod is scheduled
 	Containers     []struct{ Name, Image string }
 	InitContainers []struct{ Args []string }
+
+	ActiveDeadlineSeconds int
 }
 
 // CharmVersion returns the spec's --charm-modified-version, which Juju increments on each refresh, or "" if it is missing.
@@ -52,6 +54,11 @@ type Pod struct {
 
 // IsTerminating reports whether the pod is being deleted.
 func (p Pod) IsTerminating() bool { return p.Metadata.DeletionTimestamp != "" }
+
+const shortestDeadline = 1
+
+// IsExpired reports whether ExpirePod was called for the pod.
+func (p Pod) IsExpired() bool { return p.Spec.ActiveDeadlineSeconds == shortestDeadline }
 
 // startOf returns a container's start time, or zero if it is not running.
 func (p Pod) startOf(container string) time.Time {
@@ -157,6 +164,15 @@ func (k *Client) Pods(ctx context.Context) ([]Pod, error) {
 
 // PodsOfModel returns the pods of all applications in the namespace.
 func (k *Client) PodsOfModel(ctx context.Context) ([]Pod, error) { return items[Pod](ctx, k, "pods") }
+
+// ExpirePod gives a pod a deadline that has passed. The kubelet then stops the pod, and the StatefulSet recreates it. It fails if
+// the pod has changed since it was read.
+func (k *Client) ExpirePod(ctx context.Context, pod Pod) error {
+	return k.Patch(ctx, "pods/"+pod.Metadata.Name, Fields{
+		"metadata": Fields{"resourceVersion": pod.Metadata.ResourceVersion},
+		"spec":     Fields{"activeDeadlineSeconds": shortestDeadline},
+	})
+}
 
 // The methods below require "juju trust".
 

@@ -24,7 +24,7 @@ const (
 	// second pod as soon as the first pod is ready.
 	activeInterval   = time.Second
 	observerInterval = 5 * time.Second
-	// Interval between checks of the nodes, the disruption budget and the owner references.
+	// Interval between checks of the pods, their nodes, the disruption budget and the owner references.
 	nodesInterval = 15 * time.Second
 )
 
@@ -66,7 +66,7 @@ func Run(ctx context.Context, cluster *config.Cluster) {
 				k.syncBudget(ctx, isDue)
 			}
 			if isDue {
-				k.syncNodes(ctx, &report)
+				k.syncPods(ctx, &report)
 				k.syncOwners(ctx, report)
 			}
 		}
@@ -96,7 +96,9 @@ func (k *controller) syncRefresh(ctx context.Context, report *Report) {
 		seen, err := reconcilePartition(ctx, k.api, k.cluster)
 		if err == nil {
 			report.Forbidden, report.Refresh, k.blocksEvictions = false, seen.refresh(), seen.blocksEvictions()
-			k.failures.Record(seen.labelStoppedHooks(ctx, k.api, config.PodOf(k.cluster.Host)), "refresh: cannot tell whether hooks run")
+			if own, exists := find(seen.listed, config.PodOf(k.cluster.Host)); exists && seen.predatesRefresh(own) {
+				k.failures.Record(labelStoppedHooks(ctx, k.api, own), "refresh: cannot tell whether hooks run")
+			}
 		}
 		return err
 	})
@@ -126,12 +128,20 @@ func (k *controller) syncBudget(ctx context.Context, isDue bool) {
 	}
 }
 
-func (k *controller) syncNodes(ctx context.Context, report *Report) {
+func (k *controller) syncPods(ctx context.Context, report *Report) {
 	pods, err := k.api.Pods(ctx)
 	k.failures.Record(err, "nodes: the pods cannot be listed; trying again")
 	if err != nil {
 		return
 	}
+	if report.Refresh == nil {
+		k.failures.Record(expireStranded(ctx, k.api, k.cluster, pods), "refresh: old pods cannot be checked or replaced; trying again")
+	}
+	k.syncNodes(ctx, pods, report)
+}
+
+func (k *controller) syncNodes(ctx context.Context, pods []kube.Pod, report *Report) {
+	var err error
 	shared := findSharedNode(pods, k.cluster.Peers)
 	if shared != nil {
 		shared.IsOnlyNode, err = k.isOnlyNode(ctx, shared.Name, pods, !report.Forbidden)

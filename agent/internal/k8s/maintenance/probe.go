@@ -3,7 +3,6 @@ package maintenance
 import (
 	"context"
 	"strings"
-	"time"
 
 	"pod-agent/internal/config"
 	"pod-agent/internal/failover/topology"
@@ -37,15 +36,4 @@ func probePod(ctx context.Context, c *config.Cluster, pods []kube.Pod, name stri
 		return probe{waitPhase: Syncing}
 	}
 	return probe{isNew: info.Uptime < c.Limits.ReadinessDelay}
-}
-
-// hasNoRedis reports whether the pod's Redis is down and will not be restarted by the pod agent. A true result can cause the pod
-// to be deleted, so the check is strict. It requires a stopped container or a refused connection; a timeout or an error reply is
-// not enough.
-func hasNoRedis(pod kube.Pod, found probe, began time.Time) bool {
-	if pod.IsTerminating() {
-		return false
-	}
-	hasRestarted := !pod.IsRunningSince(redisContainer, began)
-	return !pod.IsRunning(redisContainer) || found.redisRefuses && (found.sentinelRefuses || hasRestarted)
 }

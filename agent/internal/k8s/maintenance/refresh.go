@@ -10,16 +10,13 @@ import (
 	"time"
 
 	"pod-agent/internal/config"
-	"pod-agent/internal/juju/unitagent"
 	"pod-agent/internal/k8s/kube"
 	"pod-agent/internal/util/poll"
 )
 
 const (
 	// Pods get this label when the operator resumes a paused refresh. The value is the StatefulSet revision being rolled out.
-	resumedLabel = "redis-k8s/resumed-revision"
-	// Label that an agent sets on its own pod when Juju's uniter has stopped permanently.
-	noHooksLabel   = "redis-k8s/hooks-stopped"
+	resumedLabel   = "redis-k8s/resumed-revision"
 	charmContainer = "charm"
 	redisContainer = "redis"
 )
@@ -109,27 +106,6 @@ func (o observation) predatesRefresh(pod kube.Pod) bool {
 func (o observation) keepsCharm() bool {
 	old := slices.DeleteFunc(slices.Clone(o.listed), func(pod kube.Pod) bool { return pod.Revision() == o.set.Status.UpdateRevision })
 	return len(old) > 0 && o.set.Spec.Template.Spec.CharmVersion() != "" && !slices.ContainsFunc(old, o.predatesRefresh)
-}
-
-// labelStoppedHooks sets noHooksLabel on this pod if Juju's uniter has stopped here. Agents in other pods rely on the label,
-// because they cannot check this pod's uniter.
-func (o observation) labelStoppedHooks(ctx context.Context, api *kube.Client, name string) error {
-	pod, exists := find(o.listed, name)
-	if !exists || pod.IsTerminating() || !o.predatesRefresh(pod) || pod.Metadata.Labels[noHooksLabel] != "" {
-		return nil
-	}
-	if runs, err := unitagent.RunsHooks(ctx); runs || err != nil {
-		return err
-	}
-	// With resourceVersion, the patch fails if the pod has been recreated meanwhile, so the new pod is not labelled by mistake.
-	metadata := kube.Fields{"resourceVersion": pod.Metadata.ResourceVersion, "labels": kube.Fields{noHooksLabel: "true"}}
-	if err := api.Patch(ctx, "pods/"+name, kube.Fields{"metadata": metadata}); kube.IsOutdated(err) {
-		return nil
-	} else if err != nil {
-		return err
-	}
-	slog.Warn("refresh: Juju runs no more hooks in this pod until the refresh reaches it")
-	return nil
 }
 
 // Show returns the current refresh state.
@@ -231,8 +207,7 @@ func newObservation(c *config.Cluster, set kube.StatefulSet, pods []kube.Pod, be
 			newImage = pod.Image(redisContainer)
 		default:
 			seen.oldImage = cmp.Or(seen.oldImage, pod.Image(redisContainer))
-			hasStopped := pod.Metadata.Labels[noHooksLabel] != "" || !pod.IsRunningSince(charmContainer, began)
-			state.lacksHooks = seen.predatesRefresh(pod) && hasStopped
+			state.lacksHooks = seen.predatesRefresh(pod) && hasUniterStopped(pod, began)
 		}
 		if probes != nil {
 			if state.isRefreshed || probes[index].waitPhase == Starting {

@@ -1,0 +1,92 @@
+package maintenance
+
+// After "juju refresh", Juju's uniter cannot start in a pod of an earlier revision. Once such a pod has lost its uniter and its
+// Redis, it is stranded: nothing starts Redis until the pod is replaced.
+
+import (
+	"context"
+	"log/slog"
+	"slices"
+	"strconv"
+	"time"
+
+	"pod-agent/internal/config"
+	"pod-agent/internal/juju/unitagent"
+	"pod-agent/internal/k8s/kube"
+)
+
+// noHooksLabel is set by an agent on its own pod when Juju's uniter has stopped permanently.
+const noHooksLabel = "redis-k8s/hooks-stopped"
+
+// hasUniterStopped reports whether a pod that predates a refresh has lost its uniter since that refresh began.
+func hasUniterStopped(pod kube.Pod, began time.Time) bool {
+	return pod.Metadata.Labels[noHooksLabel] != "" || !pod.IsRunningSince(charmContainer, began)
+}
+
+// hasNoRedis reports whether the pod's Redis is down and will not be restarted by the pod agent. A true result can cause the pod
+// to be deleted, so the check is strict. It requires a stopped container or a refused connection; a timeout or an error reply is
+// not enough.
+func hasNoRedis(pod kube.Pod, found probe, began time.Time) bool {
+	if pod.IsTerminating() {
+		return false
+	}
+	hasRestarted := !pod.IsRunningSince(redisContainer, began)
+	return !pod.IsRunning(redisContainer) || found.redisRefuses && (found.sentinelRefuses || hasRestarted)
+}
+
+// labelStoppedHooks sets noHooksLabel on this agent's own pod, which predates the refresh, if its uniter has stopped. Agents in
+// other pods rely on the label, because they cannot check this pod's uniter.
+func labelStoppedHooks(ctx context.Context, api *kube.Client, pod kube.Pod) error {
+	if pod.IsTerminating() || pod.Metadata.Labels[noHooksLabel] != "" {
+		return nil
+	}
+	if runs, err := unitagent.RunsHooks(ctx); runs || err != nil {
+		return err
+	}
+	// With resourceVersion, the patch fails if the pod has been recreated meanwhile, so the new pod is not labelled by mistake.
+	metadata := kube.Fields{"resourceVersion": pod.Metadata.ResourceVersion, "labels": kube.Fields{noHooksLabel: "true"}}
+	if err := api.Patch(ctx, "pods/"+pod.Metadata.Name, kube.Fields{"metadata": metadata}); kube.IsOutdated(err) {
+		return nil
+	} else if err != nil {
+		return err
+	}
+	slog.Warn("refresh: Juju runs no more hooks in this pod until the refresh reaches it")
+	return nil
+}
+
+// expireStranded replaces the stranded pods in a rolling update that no agent controls. It needs no trust.
+//
+// Kubernetes would replace them only once the new pods are ready, and those may be waiting for their Sentinels or their data.
+func expireStranded(ctx context.Context, api *kube.Client, c *config.Cluster, pods []kube.Pod) error {
+	old, began := predatingRefresh(pods)
+	if own, isOld := find(old, config.PodOf(c.Host)); isOld {
+		return labelStoppedHooks(ctx, api, own)
+	}
+	for _, pod := range old {
+		name := pod.Metadata.Name
+		if pod.IsExpired() || !hasUniterStopped(pod, began) || !hasNoRedis(pod, probePod(ctx, c, pods, name), began) {
+			continue
+		}
+		if err := api.ExpirePod(ctx, pod); err == nil {
+			slog.Warn("refresh: ended an old pod that Juju cannot start", "pod", name)
+		} else if !kube.IsOutdated(err) {
+			return err
+		}
+	}
+	return nil
+}
+
+// predatingRefresh returns the pods that lack the latest refresh that any pod has, and when the first pod got that refresh.
+func predatingRefresh(pods []kube.Pod) (old []kube.Pod, began time.Time) {
+	latest := -1
+	for _, pod := range pods {
+		version, err := strconv.Atoi(pod.Spec.CharmVersion())
+		if created := pod.Metadata.CreationTimestamp; err == nil && (version > latest || version == latest && created.Before(began)) {
+			latest, began = version, created
+		}
+	}
+	return slices.DeleteFunc(slices.Clone(pods), func(pod kube.Pod) bool {
+		version, err := strconv.Atoi(pod.Spec.CharmVersion())
+		return err != nil || version == latest
+	}), began
+}

@@ -1,0 +1,89 @@
+# Copyright 2026 The redis-k8s Authors
+# See LICENSE file for licensing details.
+
+"""A refresh that no pod agent controls, with old pods in which Juju runs no more hooks."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+
+import pytest
+
+from lab.waiting import wait_until
+from tests.lab.helpers import quorum
+from tests.lab.helpers.lab_cluster import APP, LIMIT_S, Cluster
+
+pytestmark = pytest.mark.long
+
+TWO_CHECKS_S = 35.0
+"""Time in which an agent checks the pods twice."""
+
+
+def set_partition(cluster: Cluster, value: int) -> None:
+    strategy = {"updateStrategy": {"rollingUpdate": {"partition": value}}}
+    cluster.model.patch_object("statefulsets", APP, {"spec": strategy})
+
+
+def wait_for_stopped_uniters(cluster: Cluster, units: int) -> None:
+    def stopped() -> set[str]:
+        return {line.split()[0] for line in cluster.model.log() if "not match agent's" in line}
+
+    wait_until(lambda: len(stopped()) == units, "the uniters have stopped", LIMIT_S)
+
+
+def pod_id(cluster: Cluster, number: int) -> str | None:
+    return cluster.model.objects("pods").get(f"{APP}-{number}", {}).get("metadata", {}).get("uid")
+
+
+@pytest.mark.parametrize(
+    ("config", "is_primary_lost", "is_trusted"),
+    [
+        pytest.param({}, True, False, id="default"),
+        pytest.param({"failover-quorum": True}, True, True, id="quorum"),
+        pytest.param({"persistence": "none"}, False, False, id="no-persistence"),
+    ],
+)
+def test_refresh_completes_although_most_old_pods_run_no_server(
+    make_cluster: Callable[..., Cluster], config: dict, is_primary_lost: bool, is_trusted: bool
+):
+    cluster = make_cluster(5, config=config)
+    if "failover-quorum" in config:
+        quorum.wait_until_in_effect(cluster, 5)
+    lost = cluster.alive() if is_primary_lost else cluster.replicas()
+    # The partition stands in for pods that are created just before the refresh.
+    set_partition(cluster, 5)
+    cluster.model.refresh(APP, cluster.charm)
+    for unit in lost:
+        cluster.model.kill_pod(unit)
+    wait_for_stopped_uniters(cluster, len(lost))
+    services = cluster.model.exec(lost[0], "redis", ["/charm/bin/pebble", "services"])
+    assert "Plan has no services" in services.stdout + services.stderr
+
+    set_partition(cluster, 0)
+    if is_trusted:
+        cluster.model.trust(APP)
+    cluster.settle()
+
+
+def test_old_pod_without_hooks_is_replaced_only_once_its_redis_is_gone(
+    make_cluster: Callable[..., Cluster],
+):
+    cluster = make_cluster(3)
+    set_partition(cluster, 2)
+    cluster.model.refresh(APP, cluster.charm)
+    cluster.settle()
+    cluster.model.restart_controller()
+    wait_for_stopped_uniters(cluster, 2)
+    before = pod_id(cluster, 1)
+
+    def is_labelled() -> bool:
+        labels = cluster.model.objects("pods")[f"{APP}-1"]["metadata"]["labels"]
+        return "redis-k8s/hooks-stopped" in labels
+
+    wait_until(is_labelled, "the agent reports its uniter", LIMIT_S)
+    cluster.model.oom(f"{APP}/1", "sentinel")
+    cluster.until(lambda: ["replaced"] * (pod_id(cluster, 1) != before), hold_s=TWO_CHECKS_S)
+    cluster.model.oom(f"{APP}/1", "redis")
+    wait_until(lambda: pod_id(cluster, 1) != before, "the pod is replaced", LIMIT_S)
+    set_partition(cluster, 0)
+    cluster.settle()
