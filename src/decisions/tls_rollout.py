@@ -253,8 +253,8 @@ def _publish_steps(state: ClusterState) -> Iterator[Step]:
     if admitted_anyone and _requires_certificates(record.redis):
         yield KillClients()
     if record != old:
-        had_tls = Mode.TLS in (_mode(old.redis), _mode(old.sentinel))
-        if had_tls and wants(state) is _mode(record.redis) is _mode(record.sentinel) is Mode.PLAIN:
+        had_tls = Mode.TLS in (old.wants, _mode(old.redis), _mode(old.sentinel))
+        if had_tls and Mode.TLS not in (wants(state), _mode(record.redis), _mode(record.sentinel)):
             yield ForgetMaterial()
         yield SetUnitData(c.TLS_KEY, record.encode())
 
@@ -403,11 +403,13 @@ def _mode_at_start(state: ClusterState, node: str) -> Mode:
     """Return whether a node starts with TLS or in plain text.
 
     A node that has run before keeps its last mode. A new node uses the same mode as the primary's
-    unit, or follows ``enable-tls`` if that mode is unknown.
+    unit, or else as the other local node: before TLS is first enabled, no mode is recorded. In a
+    new application it follows ``enable-tls``.
     """
     own = state.tls.records.get(state.host)
     primary = state.tls.records.get(state.recorded_primary or "")
     modes = [_mode(getattr(record, node)) for record in (own, primary) if record]
+    modes += map(_mode, (state.tls.sentinel, state.tls.redis, own and own.sentinel))
     return next((each for each in modes if each), wants(state))
 
 
@@ -422,7 +424,7 @@ def _at_start(state: ClusterState, node: str) -> ServedCertificate | None:
 
 
 def transport_mode(state: ClusterState) -> Mode:
-    return Mode.EITHER if is_changing(state) else wants(state)
+    return Mode.EITHER if is_changing(state) or state.tls.has_unrecorded_switch else wants(state)
 
 
 def transport(state: ClusterState) -> Transport:

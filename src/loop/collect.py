@@ -116,6 +116,8 @@ def _query_nodes(hook: Hook, state: ClusterState, query_all: bool) -> ClusterSta
     seen = _with_nodes(state, query_all)
     if seen is state:
         return state
+    if (switched := collect_relations.add_unrecorded_switch(hook, seen)) is not seen:
+        seen = _with_nodes(switched, query_all)
     asked = collect_relations.add_logins(hook, seen)
     asked = collect_relations.add_served_certificates(hook, asked)
     if asked is not seen and pod_files.fingerprint(asked) != pod_files.fingerprint(state):

@@ -109,6 +109,25 @@ def add_certificates(hook: Hook, state: ClusterState) -> ClusterState:
         sentinel_lock=hook.peers.app_data(c.SENTINEL_RESTART_KEY) or None,
         clients=clients,
     )
+    return _with_tls_view(hook, state, view)
+
+
+def add_unrecorded_switch(hook: Hook, state: ClusterState) -> ClusterState:
+    """Check whether the local Redis did not answer because it uses the other TLS mode.
+
+    That happens if it stalls just as it switches, and ``enable-tls`` is taken back meanwhile.
+    """
+    expected = state.transport.mode
+    is_silent = state.own_redis is None and c.REDIS in state.pod.redis.running
+    if not (state.tls.active and is_silent) or expected is Mode.EITHER:
+        return state
+    if redis_node.RedisNode(state.host, state.access).mode() in (None, expected):
+        return state
+    return _with_tls_view(hook, state, replace(state.tls, has_unrecorded_switch=True))
+
+
+def _with_tls_view(hook: Hook, state: ClusterState, view: TlsView) -> ClusterState:
+    """Add ``view``, with the certificates and the transport that it calls for."""
     state = replace(state, tls=view)
     if tls_rollout.transport_mode(state) is not Mode.PLAIN:
         # Imported lazily: only applications with TLS need cryptography.
@@ -116,10 +135,10 @@ def add_certificates(hook: Hook, state: ClusterState) -> ClusterState:
 
         assert state.credentials
         internal = internal_certificate(state.credentials.seal)
-        view = replace(view, clients=replace(clients, internal=internal))
+        view = replace(view, clients=replace(view.clients, internal=internal))
         state = replace(state, tls=view)
     if tls_rollout.needs_certificate(state):
-        found = hook.certificate.find(records.get(state.host, TlsRecord()))
+        found = hook.certificate.find(view.records.get(state.host, TlsRecord()))
         view = replace(view, material=found.material, kept=found.kept)
         # ``is_tls_kept`` means that the operator has disabled TLS, but external Services still
         # need it. The existing certificate is enough for that, so report no certificate problem.

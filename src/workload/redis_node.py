@@ -71,19 +71,20 @@ def _tls_options(host: str, port: int, transport: Transport) -> dict[str, Any]:
     mode = transport.mode
     if mode is Mode.PLAIN or (mode is Mode.EITHER and not speaks_tls(host, port)):
         return {}
-    if not transport.authorities:
+    is_local = host == transport.own_host
+    if not (transport.authorities or is_local):
         raise OSError("it uses TLS, and no CA is known yet")
-    presents = transport.presents_to_all or host == transport.own_host
+    presents = transport.presents_to_all or is_local
     certificate = transport.certificate if presents else None
     return {
         "ssl": True,
         "ssl_certfile": certificate and _file_in_memory(certificate.pem),
         # Only these CAs are trusted. redis-py also loads the system CAs, but the charm's
         # `dispatch` script points SSL_CERT_FILE and SSL_CERT_DIR at /dev/null.
-        "ssl_ca_data": transport.authorities,
+        "ssl_ca_data": transport.authorities or None,
         # Do not verify this unit's own certificate: the charm must still be able to connect in
-        # order to replace an expired certificate.
-        "ssl_cert_reqs": "none" if host == transport.own_host else "required",
+        # order to replace an expired certificate, or one whose CA it has already dropped.
+        "ssl_cert_reqs": "none" if is_local else "required",
         "ssl_check_hostname": transport.covers_hostnames,
         # Turn off Python 3.13's strict X.509 checks, which reject many private CAs that Redis
         # accepts.
@@ -145,7 +146,8 @@ def _connect_to_exporter(host: str, transport: Transport) -> http.client.HTTPCon
         return http.client.HTTPConnection(host, port, timeout=c.SOCKET_TIMEOUT_S)
     verifies = options["ssl_cert_reqs"] == "required"
     context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
-    context.load_verify_locations(cadata=transport.authorities)
+    if verifies:
+        context.load_verify_locations(cadata=transport.authorities)
     context.check_hostname = verifies and transport.covers_hostnames
     context.verify_mode = ssl.CERT_REQUIRED if verifies else ssl.CERT_NONE
     return http.client.HTTPSConnection(host, port, timeout=c.SOCKET_TIMEOUT_S, context=context)
@@ -327,6 +329,13 @@ class RedisNode:
 
     def _connect(self) -> contextlib.AbstractContextManager[redis.Redis]:
         return connect(self.host, c.REDIS_PORT, self._access)
+
+    def mode(self) -> Mode | None:
+        """Return whether Redis speaks TLS or plain text, or None if it does not answer."""
+        try:
+            return Mode.TLS if speaks_tls(self.host, c.REDIS_PORT) else Mode.PLAIN
+        except OSError:
+            return None
 
     def view(self, settings: Iterable[str] = (), asks_modules: bool = False) -> RedisView:
         commands: list[tuple[Any, ...]] = [

@@ -104,14 +104,16 @@ def test_host_name_is_verified_if_certificate_was_issued_for_hosts(
         node(ca.pem, covers_hostnames=True).view()
 
 
-def test_expired_certificate_is_accepted_only_from_local_node(
-    ca: CertificateAuthority, tmp_path: Path
+@pytest.mark.parametrize(("has_ca", "error"), [(True, "has expired"), (False, "no CA is known")])
+def test_unverifiable_certificate_is_accepted_only_from_local_node(
+    ca: CertificateAuthority, tmp_path: Path, has_ca: bool, error: str
 ):
     own = "127.0.0.1"
     with socket.socket() as free:
         free.bind((own, 0))
         port = free.getsockname()[1]
-    access = Access("redis-k8s", "pw", transport=Transport(Mode.TLS, ca.pem, True, own))
+    transport = Transport(Mode.TLS, ca.pem if has_ca else "", True, own)
+    access = Access("redis-k8s", "pw", transport=transport)
 
     def answers(host: str) -> bool:
         with connect(host, port, access) as client:
@@ -120,7 +122,7 @@ def test_expired_certificate_is_accepted_only_from_local_node(
     expired = ca.issue(own, HOST, days=-0.5)
     with serving(expired, tmp_path, port, own, HOST):
         wait_until(lambda: answers(own), "the server responds")
-        with pytest.raises(UnreachableError, match="certificate has expired"):
+        with pytest.raises(UnreachableError, match=error):
             answers(HOST)
 
 

@@ -231,6 +231,8 @@ class TlsView:
     """This unit published its restart request in an earlier hook, so the leader can see it."""
     redis: ServedCertificate | None = None
     """The live TLS configuration of the local Redis; None if it is unreachable."""
+    has_unrecorded_switch: bool = False
+    """The local Redis uses TLS although the records say plain text, or the reverse."""
     sentinel: ServedCertificate | None = None
     """The live TLS configuration of the local Sentinel; None if it is not running."""
     clients: MutualTlsView = MutualTlsView()

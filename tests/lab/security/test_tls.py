@@ -12,12 +12,14 @@ from pathlib import Path
 
 import pytest
 
+import constants as c
 from tests.lab.helpers.lab_cluster import APP
 from tests.lab.security.helpers.checks import acl_denials, detect_transport, scrape_problems
 from tests.lab.security.helpers.rounds import ROUNDS
 from tests.lab.security.helpers.tls import SWITCH_LIMIT_S, UNITS, switch_tls
 from tests.lab.security.helpers.tls_cluster import TlsCluster
 from trials.ca import CertificateAuthority
+from trials.clients import wire
 
 SWITCH_GAP_S = 3.0
 
@@ -82,6 +84,34 @@ def tls_enabled(cluster: TlsCluster, ca: CertificateAuthority) -> None:
 
 @pytest.mark.long
 @pytest.mark.usefixtures("tls_enabled")
+def test_redis_in_other_mode_than_recorded_is_switched_back(
+    cluster: TlsCluster, ca: CertificateAuthority
+):
+    unit = cluster.replicas()[0]
+
+    def run(*command: str) -> None:
+        assert cluster.model.exec(unit, "redis", command).stderr == ""
+
+    def wait_for(mode: str) -> None:
+        cluster.until(
+            lambda: [f"not {mode}"] * (detect_transport(cluster, unit, "redis") != mode), tick=True
+        )
+        cluster.settle(UNITS)
+
+    assert cluster.ask(unit, "redis", "CONFIG SET tls-port 0 port 6379") == ["OK"]
+    wait_for("tls")
+
+    run("cp", "-a", c.TLS_DIR, "/tmp/tls")
+    switch_tls(cluster, False, ca, -1)
+    cluster.until(functools.partial(private_key_problems, cluster, unit, False))
+    run("cp", "-a", "/tmp/tls", c.TLS_DIR)
+    assert cluster.ask(unit, "redis", "CONFIG SET port 0 tls-port 6379") == ["OK"]
+    run("rm", "-rf", c.TLS_DIR)
+    wait_for("plain")
+
+
+@pytest.mark.long
+@pytest.mark.usefixtures("tls_enabled")
 def test_killed_pod_returns_with_tls(cluster: TlsCluster):
     cluster.model.kill_pod(cluster.primary())
     cluster.settle(UNITS)
@@ -142,3 +172,25 @@ def test_invalid_certificate_files_are_rejected_with_reason(ca: CertificateAutho
     for texts, text in wrong:
         with pytest.raises(MaterialError, match=text):
             check(*texts, names, False)
+
+
+@pytest.mark.long
+def test_enabling_tls_is_taken_back_after_stalled_redis_has_restarted(
+    ca: CertificateAuthority, tmp_path: Path
+):
+    cluster, unit = TlsCluster("sec-back", tmp_path), f"{APP}/0"
+    try:
+        cluster.form(1, resources=ca.issue("whatever").write(tmp_path))
+        cluster.model.freeze(unit, "redis", wire.SERVER)
+        cluster.model.config(APP, {"enable-tls": True, "tls-auth-clients": True})
+        cluster.until(lambda: [] if "tls" in cluster.peer_databags()[unit] else ["no record"])
+        assert "PRIVATE" in str(cluster.model.secrets(APP))
+        # No hook sees the new Redis before the options are taken back.
+        cluster.model.cut(unit)
+        cluster.model.config(APP, {"enable-tls": False, "tls-auth-clients": False})
+        assert cluster.model.kill_process(unit, "redis", wire.SERVER)
+        cluster.model.heal(unit)
+        cluster.settle()
+        cluster.until(lambda: ["a key stays"] * ("PRIVATE" in str(cluster.model.secrets(APP))))
+    finally:
+        cluster.destroy()

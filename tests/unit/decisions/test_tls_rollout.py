@@ -251,3 +251,19 @@ def test_hook_requeues_if_served_certificate_is_unknown():
     served = dataclasses.replace(state.tls, redis=PLAIN, sentinel=PLAIN)
     known = dataclasses.replace(state, tls=served)
     assert Requeue(messages.WHY_NO_ANSWER) not in tls_rollout.unit_steps(known)
+
+
+def with_tls_view(state: ClusterState, **changes: object) -> ClusterState:
+    return dataclasses.replace(state, tls=dataclasses.replace(state.tls, **changes))
+
+
+def test_silent_redis_restarts_in_plain_text_when_tls_is_first_enabled():
+    state = with_tls_view(after_a_failover(hears=True), records={}, redis=None)
+    assert tls_rollout.redis_tls(state) == PLAIN
+    of_new_application = tls_rollout.redis_tls(with_tls_view(state, sentinel=None))
+    assert of_new_application and of_new_application.mode is Mode.TLS
+
+
+def test_silent_sentinel_restarts_in_plain_text_when_tls_is_first_enabled():
+    state = with_tls_view(after_a_failover(hears=True), records={}, redis=PLAIN, sentinel=None)
+    assert tls_rollout.sentinel_tls(state) == PLAIN
