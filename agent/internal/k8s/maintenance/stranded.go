@@ -68,7 +68,7 @@ func expireStranded(ctx context.Context, api *kube.Client, c *config.Cluster, po
 			continue
 		}
 		if err := api.ExpirePod(ctx, pod); err == nil {
-			slog.Warn("refresh: ended an old pod that Juju cannot start", "pod", name)
+			slog.Warn("refresh: asked Kubernetes to stop an old pod that Juju cannot start", "pod", name)
 		} else if !kube.IsOutdated(err) {
 			return err
 		}
