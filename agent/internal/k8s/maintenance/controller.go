@@ -135,7 +135,7 @@ func (k *controller) syncPods(ctx context.Context, report *Report) {
 		return
 	}
 	if report.Refresh == nil {
-		k.failures.Record(expireStranded(ctx, k.api, k.cluster, pods), "refresh: old pods cannot be checked or replaced; trying again")
+		k.failures.Record(handleStranded(ctx, k.api, k.cluster, pods), "refresh: old pods cannot be checked or replaced; trying again")
 	}
 	k.syncNodes(ctx, pods, report)
 }

@@ -54,11 +54,12 @@ func labelStoppedHooks(ctx context.Context, api *kube.Client, pod kube.Pod) erro
 	return nil
 }
 
-// expireStranded replaces the stranded pods in a rolling update that no agent controls. It needs no trust.
+// handleStranded replaces the stranded pods in a rolling update that no agent controls. It needs no trust. The agent in an old
+// pod only reports its own uniter; the agents in new pods do the replacing.
 //
 // Kubernetes would replace them only once the new pods are ready, and those may be waiting for their Sentinels or their data.
-func expireStranded(ctx context.Context, api *kube.Client, c *config.Cluster, pods []kube.Pod) error {
-	old, began := predatingRefresh(pods)
+func handleStranded(ctx context.Context, api *kube.Client, c *config.Cluster, pods []kube.Pod) error {
+	old, began := findOldPods(pods)
 	if own, isOld := find(old, config.PodOf(c.Host)); isOld {
 		return labelStoppedHooks(ctx, api, own)
 	}
@@ -76,8 +77,8 @@ func expireStranded(ctx context.Context, api *kube.Client, c *config.Cluster, po
 	return nil
 }
 
-// predatingRefresh returns the pods that lack the latest refresh that any pod has, and when the first pod got that refresh.
-func predatingRefresh(pods []kube.Pod) (old []kube.Pod, began time.Time) {
+// findOldPods returns the pods that lack the latest refresh that any pod has, and when the first pod got that refresh.
+func findOldPods(pods []kube.Pod) (old []kube.Pod, began time.Time) {
 	latest := -1
 	for _, pod := range pods {
 		version, err := strconv.Atoi(pod.Spec.CharmVersion())

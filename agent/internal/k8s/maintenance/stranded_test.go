@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"reflect"
 	"testing"
+	"time"
 
 	"pod-agent/internal/k8s/kube"
 )
@@ -16,10 +17,62 @@ func TestRefreshIsDerivedFromPodsAlone(t *testing.T) {
 	}
 	var foreign kube.Pod // has the application's label, but is not from Juju
 	pods := []kube.Pod{pod("8", 10), pod("9", 15), pod("10", 13), pod("10", 12), pod("10", 14), foreign}
-	if old, began := predatingRefresh(pods); !reflect.DeepEqual(old, pods[:2]) || began.Hour() != 12 {
+	if old, began := findOldPods(pods); !reflect.DeepEqual(old, pods[:2]) || began.Hour() != 12 {
 		t.Errorf("old pods %+v, since %s", old, began)
 	}
-	if old, _ := predatingRefresh(pods[2:]); len(old) > 0 {
+	if old, _ := findOldPods(pods[2:]); len(old) > 0 {
 		t.Errorf("old pods after the refresh: %+v", old)
+	}
+}
+
+// The refresh in the following tests begins at 12:00.
+const (
+	sinceBefore = `{"running": {"startedAt": "2026-01-01T11:00:00Z"}}`
+	restarted   = `{"running": {"startedAt": "2026-01-01T13:00:00Z"}}`
+	stopped     = `{"waiting": {}}`
+)
+
+var noon = time.Date(2026, 1, 1, 12, 0, 0, 0, time.UTC)
+
+func podWithContainer(t *testing.T, metadata, name, state string) kube.Pod {
+	t.Helper()
+	const text = `{"metadata": {%s}, "status": {"containerStatuses": [{"name": %q, "state": %s}]}}`
+	return parse[kube.Pod](t, fmt.Sprintf(text, metadata, name, state))
+}
+
+func TestUniterHasStoppedIfReportedOrRestarted(t *testing.T) {
+	for name, each := range map[string]struct {
+		metadata, state string
+		want            bool
+	}{
+		"untouched":           {"", sinceBefore, false},
+		"reported":            {`"labels": {"redis-k8s/hooks-stopped": "true"}`, sinceBefore, true},
+		"container restarted": {"", restarted, true},
+		"container stopped":   {"", stopped, true},
+	} {
+		if got := hasUniterStopped(podWithContainer(t, each.metadata, charmContainer, each.state), noon); got != each.want {
+			t.Errorf("%s: %v", name, got)
+		}
+	}
+}
+
+func TestRedisCountsAsGoneOnlyIfNothingWillStartIt(t *testing.T) {
+	for name, each := range map[string]struct {
+		metadata, state string
+		found           probe
+		want            bool
+	}{
+		"healthy":                  {"", sinceBefore, probe{}, false},
+		"stalled":                  {"", restarted, probe{waitPhase: Starting}, false},
+		"only Sentinel is down":    {"", restarted, probe{sentinelRefuses: true}, false},
+		"only the process exited":  {"", sinceBefore, probe{redisRefuses: true}, false},
+		"pod is already deleted":   {`"deletionTimestamp": "2026-01-01T13:00:00Z"`, stopped, probe{}, false},
+		"container stopped":        {"", stopped, probe{}, true},
+		"container lost its plan":  {"", restarted, probe{redisRefuses: true}, true},
+		"servers were not started": {"", sinceBefore, probe{redisRefuses: true, sentinelRefuses: true}, true},
+	} {
+		if got := hasNoRedis(podWithContainer(t, each.metadata, redisContainer, each.state), each.found, noon); got != each.want {
+			t.Errorf("%s: %v", name, got)
+		}
 	}
 }
