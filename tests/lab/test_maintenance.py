@@ -53,11 +53,6 @@ def partition(cluster: Cluster) -> int | None:
     return partition_of(cluster.model.objects("statefulsets")[APP])
 
 
-def pod_ids(cluster: Cluster, *numbers: int) -> list[str | None]:
-    pods = cluster.model.objects("pods")
-    return [pods.get(f"{APP}-{n}", {}).get("metadata", {}).get("uid") for n in numbers]
-
-
 def differs(found: object, wanted: object) -> list[str]:
     return [] if found == wanted else [f"{found}, not {wanted}"]
 
@@ -126,7 +121,7 @@ def test_application_status_names_unreachable_unit_until_it_returns(cluster: Clu
 def test_broken_revision_stops_after_one_pod_and_can_be_rolled_back(cluster: Cluster):
     trust(cluster)
     fill(cluster, megabytes=500)
-    kept = pod_ids(cluster, 0, 1)
+    kept = cluster.pod_ids(0, 1)
 
     with rollouts.broken(ROOT) as broken:
         cluster.model.refresh(APP, broken)
@@ -142,7 +137,7 @@ def test_broken_revision_stops_after_one_pod_and_can_be_rolled_back(cluster: Clu
         ),
         hold_s=PAUSED_S,
     )
-    assert pod_ids(cluster, 0, 1) == kept
+    assert cluster.pod_ids(0, 1) == kept
     refused = cluster.model.run(UNITS[1], "resume-refresh")
     assert refused.status == "failed"
     assert "The refresh stays paused" in refused.message
@@ -157,7 +152,7 @@ def test_broken_revision_stops_after_one_pod_and_can_be_rolled_back(cluster: Clu
 @pytest.mark.long
 def test_broken_image_blocks_application_with_its_cause(cluster: Cluster, tmp_path: Path):
     trust(cluster)
-    kept = pod_ids(cluster, 0, 1)
+    kept = cluster.pod_ids(0, 1)
     image = tmp_path / "image"
     subprocess.run(["cp", "-a", images.image("redis-7.0", cache()).root, image], check=True)
     (library,) = image.glob("usr/lib/*/liblzf.so.1")
@@ -175,7 +170,7 @@ def test_broken_image_blocks_application_with_its_cause(cluster: Cluster, tmp_pa
         ),
         hold_s=PAUSED_S,
     )
-    assert pod_ids(cluster, 0, 1) == kept
+    assert cluster.pod_ids(0, 1) == kept
 
     cluster.model.attach_resource(APP, "redis-image", "redis-7.0")
     wait_for_end_of_refresh(cluster)
@@ -255,7 +250,7 @@ def test_pebble_outlives_stop_hook_and_sends_no_notice_during_shutdown(cluster: 
     folder = cluster.model.dir / "logs" / primary.replace("/", "-")
     hooks = len(cluster.model.hooks())
     cluster.model.kill_pod(primary, graceful=True, hold_s=3600)
-    cluster.until(lambda: differs(pod_ids(cluster, UNITS.index(primary)), [None]))
+    cluster.until(lambda: differs(cluster.pod_ids(UNITS.index(primary)), [None]))
     logs = [(folder / f"{name}.log").read_text() for name in ("redis", "sentinel")]
     cluster.model.return_pod(primary)
 
@@ -269,7 +264,7 @@ def test_pebble_outlives_stop_hook_and_sends_no_notice_during_shutdown(cluster: 
 
 def test_pod_deleted_during_paused_refresh_returns_on_new_revision(cluster: Cluster):
     start_paused_refresh(cluster)
-    held = pod_ids(cluster, 1)
+    held = cluster.pod_ids(1)
 
     cluster.model.kill_pod(UNITS[0], graceful=True)
     cluster.until(
@@ -280,7 +275,7 @@ def test_pod_deleted_during_paused_refresh_returns_on_new_revision(cluster: Clus
             + cluster.not_served()
         )
     )
-    assert pod_ids(cluster, 1) == held and partition(cluster) == 2
+    assert cluster.pod_ids(1) == held and partition(cluster) == 2
     resume(cluster)
 
 
@@ -318,19 +313,19 @@ def test_cluster_recovers_when_all_pods_are_deleted_during_paused_refresh(cluste
 @pytest.mark.long
 def test_refresh_stays_paused_across_controller_restart(cluster: Cluster):
     start_paused_refresh(cluster)
-    held = pod_ids(cluster, 0, 1)
+    held = cluster.pod_ids(0, 1)
 
     cluster.model.restart_controller()
     without_hooks = f"no hooks or actions on {UNITS[0]}, {UNITS[1]}"
     cluster.until(
         lambda: cluster.status_mismatch(UNITS[2], "active", without_hooks) + cluster.not_served()
     )
-    assert pod_ids(cluster, 0, 1) == held
+    assert cluster.pod_ids(0, 1) == held
 
     # This unit no longer runs hooks, so the charm cannot restart its Redis.
     cluster.model.oom(UNITS[1], "redis")
     cluster.wait_for_status(UNITS[2], "active", "paused, 2 of 3 pods")
-    assert pod_ids(cluster, 0) == held[:1]
+    assert cluster.pod_ids(0) == held[:1]
     resume(cluster)
 
 
@@ -372,9 +367,9 @@ def test_writes_continue_while_new_pod_is_slow_to_start_redis(cluster: Cluster):
     """
     primary, (slow, _) = cluster.primary(), cluster.replicas()
     cluster.model.kill_pod(slow, graceful=True, hold_s=3600)
-    cluster.until(lambda: differs(pod_ids(cluster, UNITS.index(slow)), [None]))
+    cluster.until(lambda: differs(cluster.pod_ids(UNITS.index(slow)), [None]))
     cluster.model.kill_pod(primary, graceful=True, hold_s=3600)
-    cluster.until(lambda: differs(pod_ids(cluster, UNITS.index(primary)), [None]))
+    cluster.until(lambda: differs(cluster.pod_ids(UNITS.index(primary)), [None]))
 
     (last,) = set(UNITS) - {primary, slow}
     cluster.until(
@@ -393,12 +388,12 @@ def test_refresh_pauses_until_it_is_resumed(cluster: Cluster):
     cluster.wait_for_status(APP, "blocked", f"{PAUSE} needs trust")
     trust(cluster)
     cluster.until(lambda: differs(partition(cluster), 2) + cluster.not_active(3))
-    held = pod_ids(cluster, 0, 1)
+    held = cluster.pod_ids(0, 1)
 
     model.refresh(APP, ROOT)
     cluster.wait_for_status(APP, "blocked", "paused, 1 of 3 pods", hold_s=PAUSED_S)
     assert cluster.status_mismatch(UNITS[0], "active", ROLLBACK_HINT) == []
-    assert pod_ids(cluster, 0, 1) == held
+    assert cluster.pod_ids(0, 1) == held
     resumed = model.run(cluster.leader(), "resume-refresh")
     assert resumed.results["result"] == f"Kubernetes is replacing the pod of {UNITS[1]}"
     wait_for_end_of_refresh(cluster)

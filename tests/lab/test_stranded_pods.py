@@ -31,10 +31,6 @@ def wait_for_stopped_uniters(cluster: Cluster, units: int) -> None:
     wait_until(lambda: len(stopped()) == units, "the uniters have stopped", LIMIT_S)
 
 
-def pod_id(cluster: Cluster, number: int) -> str | None:
-    return cluster.model.objects("pods").get(f"{APP}-{number}", {}).get("metadata", {}).get("uid")
-
-
 @pytest.mark.parametrize(
     ("config", "is_primary_lost", "is_trusted"),
     [
@@ -74,7 +70,7 @@ def test_old_pod_without_hooks_is_replaced_only_once_its_redis_is_gone(
     cluster.settle()
     cluster.model.restart_controller()
     wait_for_stopped_uniters(cluster, 2)
-    before = pod_id(cluster, 1)
+    before = cluster.pod_ids(1)
 
     def is_labelled() -> bool:
         labels = cluster.model.objects("pods")[f"{APP}-1"]["metadata"]["labels"]
@@ -82,8 +78,8 @@ def test_old_pod_without_hooks_is_replaced_only_once_its_redis_is_gone(
 
     wait_until(is_labelled, "the agent reports its uniter", LIMIT_S)
     cluster.model.oom(f"{APP}/1", "sentinel")
-    cluster.until(lambda: ["replaced"] * (pod_id(cluster, 1) != before), hold_s=TWO_CHECKS_S)
+    cluster.until(lambda: ["replaced"] * (cluster.pod_ids(1) != before), hold_s=TWO_CHECKS_S)
     cluster.model.oom(f"{APP}/1", "redis")
-    wait_until(lambda: pod_id(cluster, 1) != before, "the pod is replaced", LIMIT_S)
+    wait_until(lambda: cluster.pod_ids(1) != before, "the pod is replaced", LIMIT_S)
     set_partition(cluster, 0)
     cluster.settle()

@@ -122,6 +122,10 @@ class Cluster(cluster.Cluster):
     def leader(self) -> str:
         return next(name for name, unit in self.units().items() if unit["leader"])
 
+    def pod_ids(self, *numbers: int) -> list[str | None]:
+        pods = self.model.objects("pods")
+        return [pods.get(f"{APP}-{n}", {}).get("metadata", {}).get("uid") for n in numbers]
+
     def peer_databags(self) -> dict[str, dict[str, str]]:
         """Return the databags of the peer relation, by application and unit."""
         bags = self.model.databags(APP)
