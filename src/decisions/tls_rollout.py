@@ -185,7 +185,8 @@ def changing_client_auth(state: ClusterState) -> list[str]:
 def unit_steps(state: ClusterState) -> Iterator[Step]:
     if not state.tls.active or state.stopping or state.credentials is None:
         return
-    if state.tls.material is not None and not state.tls.kept:
+    uses_tls = Mode.TLS in (wants(state), _mode(_own_record(state).redis))
+    if uses_tls and state.tls.material is not None and not state.tls.kept:
         yield KeepMaterial(state.tls.material)
     if not (state.pod.redis.current and state.pod.sentinel.current):
         # Wait until the config files are written. A restart now would load outdated TLS settings.
@@ -247,6 +248,10 @@ def _publish_steps(state: ClusterState) -> Iterator[Step]:
     if state.tls.sentinel is None and c.SENTINEL in state.pod.sentinel.running:
         # Sentinel is restarting, so leave its restart request in the unit databag. Without the
         # request, the leader would pass the restart lock to the next unit too early.
+        if state.tls.wanted and state.tls.material and state.host not in state.tls.records:
+            # Without a record, nothing would undo TLS if the option were taken back. This one
+            # trusts no CA, so no unit switches yet.
+            yield SetUnitData(c.TLS_KEY, TlsRecord(wants=Mode.TLS).encode())
         return
     old, record = _own_record(state), _next_record(state)
     admitted_anyone = _mode(old.redis) is Mode.TLS and not _requires_certificates(old.redis)
@@ -262,6 +267,9 @@ def _publish_steps(state: ClusterState) -> Iterator[Step]:
 def _next_record(state: ClusterState) -> TlsRecord:
     old, wanted = _own_record(state), wants(state)
     redis, sentinel, material = state.tls.redis, state.tls.sentinel, state.tls.material
+    if state.tls.has_unrecorded_switch and _mode(redis_tls(state)) is wanted:
+        # This pass switches Redis back. Publishing its mode would make all units accept it.
+        redis = None
     trusted = digest(node_bundle(state))
     has_loaded_cas = all(
         each is None or each.mode is Mode.PLAIN or each.authorities == trusted
@@ -402,14 +410,15 @@ def needs_certificate(state: ClusterState) -> bool:
 def _mode_at_start(state: ClusterState, node: str) -> Mode:
     """Return whether a node starts with TLS or in plain text.
 
-    A node that has run before keeps its last mode. A new node uses the same mode as the primary's
-    unit, or else as the other local node: before TLS is first enabled, no mode is recorded. In a
-    new application it follows ``enable-tls``.
+    A node that has run before keeps its last mode. Before TLS is first enabled, no mode is
+    recorded. A node without one uses that of the primary's unit, the other local node or any other
+    unit. If none is known, it follows ``enable-tls``.
     """
     own = state.tls.records.get(state.host)
     primary = state.tls.records.get(state.recorded_primary or "")
     modes = [_mode(getattr(record, node)) for record in (own, primary) if record]
     modes += map(_mode, (state.tls.sentinel, state.tls.redis, own and own.sentinel))
+    modes += (_mode(getattr(state.tls.records.get(h, TlsRecord()), node)) for h in state.planned)
     return next((each for each in modes if each), wants(state))
 
 
@@ -424,7 +433,7 @@ def _at_start(state: ClusterState, node: str) -> ServedCertificate | None:
 
 
 def transport_mode(state: ClusterState) -> Mode:
-    return Mode.EITHER if is_changing(state) or state.tls.has_unrecorded_switch else wants(state)
+    return Mode.EITHER if is_changing(state) else wants(state)
 
 
 def transport(state: ClusterState) -> Transport:
@@ -436,6 +445,7 @@ def transport(state: ClusterState) -> Transport:
         state.host,
         certificate=state.tls.clients.internal,
         presents_to_all=mutual_tls.stage(state) is not ClientAuth.OFF,
+        probes_own_redis=state.tls.has_unrecorded_switch,
     )
 
 

@@ -121,15 +121,17 @@ def add_unrecorded_switch(hook: Hook, state: ClusterState) -> ClusterState:
     is_silent = state.own_redis is None and c.REDIS in state.pod.redis.running
     if not (state.tls.active and is_silent) or expected is Mode.EITHER:
         return state
-    if redis_node.RedisNode(state.host, state.access).mode() in (None, expected):
+    found = redis_node.RedisNode(state.host, state.access).mode()
+    if found in (None, expected):
         return state
+    logger.warning("the local Redis unexpectedly has TLS %s", "on" if found is Mode.TLS else "off")
     return _with_tls_view(hook, state, replace(state.tls, has_unrecorded_switch=True))
 
 
 def _with_tls_view(hook: Hook, state: ClusterState, view: TlsView) -> ClusterState:
     """Add ``view``, with the certificates and the transport that it calls for."""
     state = replace(state, tls=view)
-    if tls_rollout.transport_mode(state) is not Mode.PLAIN:
+    if tls_rollout.transport_mode(state) is not Mode.PLAIN or view.has_unrecorded_switch:
         # Imported lazily: only applications with TLS need cryptography.
         from context.client_certificates import internal_certificate
 

@@ -68,10 +68,11 @@ def _file_in_memory(text: str) -> str:
 
 
 def _tls_options(host: str, port: int, transport: Transport) -> dict[str, Any]:
-    mode = transport.mode
+    mode, is_local = transport.mode, host == transport.own_host
+    if transport.probes_own_redis and is_local and port == c.REDIS_PORT:
+        mode = Mode.EITHER
     if mode is Mode.PLAIN or (mode is Mode.EITHER and not speaks_tls(host, port)):
         return {}
-    is_local = host == transport.own_host
     if not (transport.authorities or is_local):
         raise OSError("it uses TLS, and no CA is known yet")
     presents = transport.presents_to_all or is_local

@@ -55,6 +55,8 @@ class Transport:
     presents_to_all: bool = False
     """Whether to send the client certificate to other units too. False without mutual TLS, because
     a unit that still runs an older charm revision would reject the certificate."""
+    probes_own_redis: bool = False
+    """Whether to accept either mode from the local Redis, whatever ``mode`` says."""
 
 
 @dataclass(frozen=True)

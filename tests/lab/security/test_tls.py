@@ -98,8 +98,11 @@ def test_redis_in_other_mode_than_recorded_is_switched_back(
         )
         cluster.settle(UNITS)
 
+    # A hook that is already connected would notice the switch without probing.
+    cluster.model.wait_idle(SWITCH_LIMIT_S)
     assert cluster.ask(unit, "redis", "CONFIG SET tls-port 0 port 6379") == ["OK"]
     wait_for("tls")
+    assert any("unexpectedly has TLS off" in line for line in cluster.model.log())
 
     run("cp", "-a", c.TLS_DIR, "/tmp/tls")
     switch_tls(cluster, False, ca, -1)
@@ -175,20 +178,23 @@ def test_invalid_certificate_files_are_rejected_with_reason(ca: CertificateAutho
 
 
 @pytest.mark.long
-def test_enabling_tls_is_taken_back_after_stalled_redis_has_restarted(
-    ca: CertificateAuthority, tmp_path: Path
+@pytest.mark.parametrize("stalled", [["redis"], ["redis", "sentinel"]], ids="-".join)
+def test_enabling_tls_is_taken_back_after_stalled_servers_have_restarted(
+    ca: CertificateAuthority, tmp_path: Path, stalled: list[str]
 ):
     cluster, unit = TlsCluster("sec-back", tmp_path), f"{APP}/0"
     try:
         cluster.form(1, resources=ca.issue("whatever").write(tmp_path))
-        cluster.model.freeze(unit, "redis", wire.SERVER)
+        for container in stalled:
+            cluster.model.freeze(unit, container, wire.SERVER)
         cluster.model.config(APP, {"enable-tls": True, "tls-auth-clients": True})
         cluster.until(lambda: [] if "tls" in cluster.peer_databags()[unit] else ["no record"])
         assert "PRIVATE" in str(cluster.model.secrets(APP))
-        # No hook sees the new Redis before the options are taken back.
+        # No hook sees the new servers before the options are taken back.
         cluster.model.cut(unit)
         cluster.model.config(APP, {"enable-tls": False, "tls-auth-clients": False})
-        assert cluster.model.kill_process(unit, "redis", wire.SERVER)
+        for container in stalled:
+            assert cluster.model.kill_process(unit, container, wire.SERVER)
         cluster.model.heal(unit)
         cluster.settle()
         cluster.until(lambda: ["a key stays"] * ("PRIVATE" in str(cluster.model.secrets(APP))))

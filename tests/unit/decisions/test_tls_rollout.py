@@ -267,3 +267,48 @@ def test_silent_redis_restarts_in_plain_text_when_tls_is_first_enabled():
 def test_silent_sentinel_restarts_in_plain_text_when_tls_is_first_enabled():
     state = with_tls_view(after_a_failover(hears=True), records={}, redis=PLAIN, sentinel=None)
     assert tls_rollout.sentinel_tls(state) == PLAIN
+
+
+def published(state: ClusterState) -> TlsRecord:
+    (step,) = (each for each in tls_rollout.unit_steps(state) if isinstance(each, SetUnitData))
+    return TlsRecord.decode(step.text)
+
+
+def test_silent_primary_restarts_like_its_replicas_when_tls_is_first_enabled():
+    records = dict.fromkeys(HOSTS[1:], TlsRecord(Mode.TLS, redis=PLAIN, sentinel=PLAIN))
+    state = with_tls_view(after_a_failover(hears=True), records=records, redis=None, sentinel=None)
+    state = dataclasses.replace(state, recorded_primary=state.host)
+    assert tls_rollout.redis_tls(state) == tls_rollout.sentinel_tls(state) == PLAIN
+
+
+def test_silent_unit_publishes_that_it_wants_tls_but_holds_up_the_switch():
+    state = with_tls_view(after_a_failover(hears=True), redis=PLAIN)
+    assert tls_rollout.redis_tls(state) != PLAIN
+    record = published(with_tls_view(state, records={}, redis=None, sentinel=None))
+    assert record.wants is Mode.TLS
+    beside_it = with_tls_view(state, records={**state.tls.records, HOSTS[2]: record})
+    assert tls_rollout.redis_tls(beside_it) == PLAIN
+
+
+def test_private_key_is_saved_only_while_tls_is_wanted_or_served():
+    state = with_tls_view(after_a_failover(hears=True), kept=False)
+    keep = tls_rollout.KeepMaterial(state.tls.material)
+    assert keep in tls_rollout.unit_steps(state)
+    assert keep in tls_rollout.unit_steps(with_tls_view(state, wanted=False))
+    assert keep not in tls_rollout.unit_steps(with_tls_view(state, wanted=False, records={}))
+
+
+def test_local_redis_without_tls_is_published_only_if_it_cannot_be_switched_back():
+    state = after_a_failover(hears=True)
+    records = {
+        host: dataclasses.replace(record, sentinel=record.redis, connections=Mode.TLS)
+        for host, record in state.tls.records.items()
+    }
+    served = records[state.host].redis
+    state = with_tls_view(
+        state, records=records, redis=PLAIN, sentinel=served, has_unrecorded_switch=True
+    )
+    assert tls_rollout.transport(state).mode is Mode.TLS
+    assert tls_rollout.SwitchRedis(served) in tls_rollout.unit_steps(state)
+    assert (published(state).redis, published(state).connections) == (served, Mode.EITHER)
+    assert published(with_tls_view(state, material=None)).redis == PLAIN
