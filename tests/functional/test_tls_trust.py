@@ -73,6 +73,16 @@ def node(trusted_cas: str, covers_hostnames: bool = False, host: str = HOST) -> 
     return RedisNode(host, Access("redis-k8s", "pw", transport=transport))
 
 
+def test_other_mode_is_accepted_only_from_local_redis(tls_redis: None, ca: CertificateAuthority):
+    def seen_from(own_host: str) -> RedisNode:
+        transport = Transport(Mode.PLAIN, ca.pem, own_host=own_host, probes_own_redis=True)
+        return RedisNode(HOST, Access("redis-k8s", "pw", transport=transport))
+
+    wait_until(lambda: seen_from(HOST).view().is_primary, "the server responds")
+    with pytest.raises(UnreachableError):
+        seen_from("127.0.0.1").view()
+
+
 def test_only_application_cas_are_trusted(
     tls_redis: None,
     ca: CertificateAuthority,
