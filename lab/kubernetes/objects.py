@@ -28,6 +28,11 @@ _LABEL_LENGTH = 63
 _IMMUTABLE = ("name", "namespace", "uid", "creationTimestamp", "deletionTimestamp")
 
 
+def is_expired(pod: Object) -> bool:
+    """Whether the pod's deadline has passed. The kubelet stops such a pod without deleting it."""
+    return bool(EXPIRED.items() <= pod["spec"].items())
+
+
 class Objects:
     """All objects of the model's namespace, and the nodes."""
 

@@ -10,6 +10,7 @@ import pytest
 from lab import Model
 from lab.selftests.helpers.kubernetes_api import api
 from lab.selftests.helpers.probe import IDLE_S, PROBE, RESOURCES, Recorder, sh
+from lab.waiting import wait_until
 
 
 def path_of(model: Model) -> str:
@@ -74,6 +75,13 @@ def test_untrusted_application_can_replace_pod_by_deadline(model: Model):
     revisions(model)
     before = model.objects("pods")["probe-1"]
     assert api(model, "PATCH", "/pods/probe-1", {"spec": {"activeDeadlineSeconds": 1}})[0] == 200
+
+    def is_gone() -> bool:
+        metadata = model.objects("pods").get("probe-1", {}).get("metadata", {})
+        assert "deletionTimestamp" not in metadata
+        return metadata.get("uid") != before["metadata"]["uid"]
+
+    wait_until(is_gone, "the pod has stopped", IDLE_S)
     revisions(model)
     after = model.objects("pods")["probe-1"]
     assert after["metadata"]["uid"] != before["metadata"]["uid"]

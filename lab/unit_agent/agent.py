@@ -10,6 +10,7 @@ from dataclasses import replace
 from pathlib import Path
 
 from lab import resolver
+from lab.kubernetes.objects import is_expired
 from lab.model import Hook, ModelError, Status, Unit
 from lab.pebble_watcher import Watcher
 from lab.pods import Pod
@@ -79,7 +80,9 @@ class Agent:
                 raise ModelError(f"the pod of {self.unit.name} is not up")
             self._state.end = Deletion(graceful, hold_s)
             if graceful:
-                self._host.cluster.objects.mark_terminating(self.unit.pod)
+                objects = self._host.cluster.objects
+                if not is_expired(objects.get("pods", self.unit.pod)):
+                    objects.mark_terminating(self.unit.pod)
                 self._ending = threading.Thread(
                     target=pod.terminate, args=(grace_s, self._agent_done), daemon=True
                 )
