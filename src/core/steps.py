@@ -166,6 +166,13 @@ class AllowPromotion(Step):
 
 
 @dataclass(frozen=True)
+class AllowDepartingPromotion(Step):
+    """Let Sentinel promote a replica whose unit is being removed."""
+
+    host: str
+
+
+@dataclass(frozen=True)
 class ForceFailover(Step):
     """Make a host's Sentinel promote a replica without a vote."""
 

@@ -19,7 +19,7 @@ from core import steps as s
 from core.state import ClusterState
 from core.triggers import Departure
 from core.values.nodes import SentinelView
-from decisions import candidates, external_replicas, failover_quorum, health
+from decisions import candidates, external_replicas, failover_quorum, health, recovery
 from decisions.health import down_ms, is_primary, knows_latest_epoch
 
 REVIVE_AFTER_MS = 60_000
@@ -241,7 +241,10 @@ def revive_steps(state: ClusterState, primary: str) -> Iterator[s.Step]:
     if primary in state.redis or lacks_majority or waited_ms == 0:
         return
     best = best_replica(state)
-    if is_suspended and best is not None:
+    if recovery.departing_copy(state):
+        # Leave it to ``departing_copy_steps``. An empty primary would erase that copy.
+        yield s.Requeue(messages.WHY_NEWEST)
+    elif is_suspended and best is not None:
         yield s.ForceFailover(best)
     elif waited_ms < REVIVE_AFTER_MS:
         if best is None:
@@ -249,6 +252,28 @@ def revive_steps(state: ClusterState, primary: str) -> Iterator[s.Step]:
     elif best is None:
         yield from _promote_newest_data(state)
     else:
+        yield s.ForceFailover(best)
+
+
+def departing_copy_steps(state: ClusterState) -> Iterator[s.Step]:
+    """Promote a departing replica if no remaining unit has data. It then hands over as usual.
+
+    The empty primary's unit decides, because the leader may be the one that waits to leave.
+    """
+    is_empty = state.volume.is_empty and state.own_redis is None
+    best = recovery.departing_copy(state)
+    if not (is_empty and state.agreed_primary == state.host) or best is None:
+        return
+    if state.failing_over or any(is_primary(state, host) for host in state.leaving):
+        return
+    views = map(state.redis.get, state.leaving)
+    may_miss_newer = any(not view or health.has_skipped_loading(state, view) for view in views)
+    if may_miss_newer and down_ms(state) < REVIVE_AFTER_MS:
+        return
+    if state.redis[best].priority == c.NOT_ELIGIBLE:
+        yield s.AllowDepartingPromotion(best)
+    elif knows_latest_epoch(state, best):
+        # Too few Sentinels may be left for a vote.
         yield s.ForceFailover(best)
 
 
@@ -284,7 +309,7 @@ def _promote_newest_data(state: ClusterState) -> Iterator[s.Step]:
     newest = _highest_offset_replica(state) or max(replicas, key=lambda h: times[h], default=None)
     if newest is not None:
         yield s.AllowPromotion(newest)
-    yield s.Requeue(messages.WHY_NEWEST)
+    yield s.Requeue(messages.WHY_NEWEST if newest else messages.WHY_NO_OTHER)
 
 
 def _highest_offset_replica(state: ClusterState) -> str | None:

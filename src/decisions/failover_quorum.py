@@ -29,7 +29,11 @@ def _obstacle(state: ClusterState) -> str | None:
 
 def leader_steps(state: ClusterState) -> Iterator[Step]:
     view = state.failover_quorum
-    if not state.is_leader or state.is_leaving or not state.units_known:
+    if not state.is_leader or not state.units_known:
+        return
+    # A departing leader only turns it off for too few units. It keeps the leadership until it has
+    # handed over, and the units that are left may be unable to elect a primary.
+    if state.is_leaving and not 0 < len(state.planned) < MIN_UNITS:
         return
     is_on = view.is_wanted and _obstacle(state) is None
     if is_on != view.recorded.is_on:

@@ -57,7 +57,8 @@ DECISIONS = (
     logs_and_dashboards.unit_steps,
     upgrade.unit_steps,
     start_failure.unit_steps,
-    # Hand over before this unit is removed.
+    # Move the data off the units that are being removed.
+    failover.departing_copy_steps,
     failover.leaving_steps,
     # The leader manages the whole application.
     failover.leader_steps,

@@ -18,22 +18,28 @@ START_EMPTY = SetAppData(c.INITIALISED_KEY, "")
 
 def has_lost_all(state: ClusterState) -> bool:
     """Whether the application once had data, but every unit now reports an empty volume."""
-    # Unreachable and departing units may have data. Also check each live Redis, which may have
-    # synced after its unit reported an empty volume.
+    # Departing units may have data.
+    return not state.leaving and _are_planned_units_empty(state)
+
+
+def _are_planned_units_empty(state: ClusterState) -> bool:
+    # Unreachable units may have data. Also check each live Redis, which may have synced after its
+    # unit reported an empty volume.
+    views = [view for host, view in state.redis.items() if host not in state.leaving]
     return (
         state.queried_all
         and state.initialised
         and state.units_known
         and bool(state.planned)
-        and not state.leaving
         and state.empty.issuperset(state.planned)
         and not state.redis_refusals
-        and not any(may_have_data(state, view) for view in state.redis.values())
+        and not any(may_have_data(state, view) for view in views)
     )
 
 
 def all_lost(state: ClusterState) -> str | None:
-    if not has_lost_all(state):
+    """Return a status if the operator has to decide how to go on without data."""
+    if state.config.start_empty or not has_lost_all(state):
         return None
     primary = state.unit(state.agreed_primary or state.recorded_primary)
     return messages.ALL_LOST.format(primary=primary, leader=f"{state.app}/leader")
@@ -62,6 +68,16 @@ def unit_steps(state: ClusterState) -> Iterator[Step]:
         yield AllowEmptyPrimary()
     if state.volume.is_empty != (state.host in state.empty):
         yield SetUnitData(c.EMPTY_KEY, "true" if state.volume.is_empty else "")
+
+
+def departing_copy(state: ClusterState) -> str | None:
+    """Return the departing unit to take the data from, if all remaining units are empty."""
+    views = {host: state.redis[host] for host in sorted(state.leaving) if host in state.redis}
+    if not views or not _are_planned_units_empty(state):
+        return None
+    best = max(views, key=lambda host: (views[host].has_keys, views[host].offset_bytes))
+    # With persistence, only the operator may decide to start empty.
+    return best if views[best].has_keys or not state.config.persists else None
 
 
 def why_no_repair(state: ClusterState, confirmed: int) -> str | None:

@@ -103,6 +103,12 @@ def _shut_down(step: s.ShutDown, hook: Hook, state: ClusterState) -> None:
     hook.has_shut_down = True
 
 
+def _allow_promotion(
+    step: s.AllowPromotion | s.AllowDepartingPromotion, hook: Hook, state: ClusterState
+) -> None:
+    hook.any_agent(state).allow_promotion(step.host)
+
+
 def _create_credentials(_: rotation.CreateCredentials, hook: Hook, __: ClusterState) -> None:
     credentials = passwords.generate(hook.peers.plain_passwords)
     hook.peers.add_secret(passwords.content(credentials))
@@ -246,7 +252,8 @@ EXECUTORS: dict[type[Step], Callable[[Any, Hook, ClusterState], object]] = {
         step.replicas, step.others, c.RESET_BUDGET_S
     ),
     s.Handover: _hand_over,
-    s.AllowPromotion: lambda step, hook, state: hook.any_agent(state).allow_promotion(step.host),
+    s.AllowPromotion: _allow_promotion,
+    s.AllowDepartingPromotion: _allow_promotion,
     s.ForceFailover: lambda step, _, state: Sentinel(step.host, state.access).force_failover(),
     rotation.CreateCredentials: _create_credentials,
     rotation.ChangeSecret: lambda step, hook, _: _write_credentials(hook, step.credentials),

@@ -123,3 +123,9 @@ def test_recommended_wait_argument_counts_joining_units():
         "in effect: WAIT 2 confirms a write on a majority of 5 units; "
         "redis-k8s/3, redis-k8s/4 cannot confirm writes yet"
     )
+
+
+def test_departing_leader_only_turns_quorum_off_for_too_few_units():
+    departing = replace(state(), planned=(H1, H2), leaving=frozenset({H0}))
+    assert recorded(departing) == Activation(1, False)
+    assert list(failover_quorum.leader_steps(replace(departing, planned=()))) == []

@@ -12,11 +12,18 @@ import pytest
 import constants as c
 from core.parsers.options import Config
 from core.state import ClusterState
-from core.steps import AllowEmptyPrimary, AllowPromotion, SetUnitData
+from core.steps import (
+    AllowDepartingPromotion,
+    AllowEmptyPrimary,
+    AllowPromotion,
+    ForceFailover,
+    SetUnitData,
+)
 from core.values.pod import ContainerView
+from decisions.failover import REVIVE_AFTER_MS, departing_copy_steps
 from decisions.health import may_be_empty
 from decisions.plan import next_steps
-from decisions.recovery import START_EMPTY, has_lost_all, why_not_all_lost
+from decisions.recovery import START_EMPTY, all_lost, has_lost_all, why_not_all_lost
 from errors import ErrorKind
 from tests.unit.support.states import H0, H1, H2, H3, at_rest, lost_all, replica
 
@@ -131,3 +138,73 @@ def test_first_unit_is_promoted_if_sentinels_report_removed_unit():
     ).with_volume(is_empty=True)
     assert AllowPromotion(H0) in next_steps(state)
     assert AllowPromotion(H0) not in next_steps(replace(state, initialised=True))
+
+
+def test_operator_is_asked_only_if_charm_does_not_start_empty_by_itself():
+    assert "run start-empty" in all_lost(LOST)
+    assert all_lost(replace(LOST, config=Config(start_empty=True))) is None
+
+
+DEPARTING = replace(IN_MEMORY, priority=c.NOT_ELIGIBLE, offset_bytes=7)
+SCALING_DOWN = replace(
+    LOST,
+    is_leader=False,
+    planned=(H0,),
+    leaving=frozenset({H1, H2}),
+    empty=frozenset({H0}),
+    redis={H1: replace(DEPARTING, offset_bytes=6), H2: DEPARTING},
+    sentinels={
+        host: replace(view, primary_down_ms=REVIVE_AFTER_MS)
+        for host, view in LOST.sentinels.items()
+    },
+)
+
+
+def test_newest_departing_replica_is_promoted_if_remaining_units_are_empty():
+    assert AllowDepartingPromotion(H2) in next_steps(SCALING_DOWN)
+    allowed = replace(SCALING_DOWN, redis={H2: replace(DEPARTING, priority=1)})
+    assert ForceFailover(H2) in next_steps(allowed)
+
+
+def test_empty_departing_replica_is_promoted_only_without_persistence():
+    state = replace(SCALING_DOWN, redis={H2: replace(DEPARTING, has_keys=False)})
+    assert not list(departing_copy_steps(state))
+    cache = replace(state, config=Config(persistence="none"))
+    assert list(departing_copy_steps(cache)) == [AllowDepartingPromotion(H2)]
+
+
+@pytest.mark.parametrize(
+    "state",
+    [
+        pytest.param(SCALING_DOWN.with_volume(is_empty=False), id="primary has its volume"),
+        pytest.param(replace(SCALING_DOWN, planned=(H0, H1), leaving=frozenset({H2})), id="stays"),
+        pytest.param(replace(SCALING_DOWN, redis_refusals={H1: ErrorKind.LOADING}), id="loads"),
+        pytest.param(
+            replace(SCALING_DOWN, redis={H1: at_rest().redis[H0], H2: DEPARTING}), id="promoted"
+        ),
+    ],
+)
+def test_departing_replica_is_not_promoted_over_other_data(state: ClusterState):
+    assert not list(departing_copy_steps(state))
+
+
+@pytest.mark.parametrize("other", [{}, {H1: UNREAD}], ids=["silent", "not loaded"])
+def test_departing_unit_with_unknown_data_is_given_a_minute(other: dict):
+    state = replace(SCALING_DOWN, redis={**other, H2: DEPARTING})
+    assert not list(departing_copy_steps(replace(state, sentinels=at_rest().sentinels)))
+    assert list(departing_copy_steps(state)) == [AllowDepartingPromotion(H2)]
+
+
+def test_leader_promotes_no_empty_replica_beside_departing_copy():
+    state = replace(
+        SCALING_DOWN,
+        is_leader=True,
+        config=Config(persistence="none"),
+        planned=(H0, H1),
+        leaving=frozenset({H2}),
+        empty=frozenset({H0, H1}),
+        redis={H1: replace(DEPARTING, has_keys=False), H2: DEPARTING},
+    )
+    assert AllowDepartingPromotion(H2) in next_steps(state)
+    assert AllowPromotion(H1) not in next_steps(state)
+    assert AllowPromotion(H1) in next_steps(replace(state, redis={H1: state.redis[H1]}))

@@ -12,6 +12,7 @@ from collections.abc import Callable, Iterator
 
 from core.state import ClusterState
 from core.steps import (
+    AllowDepartingPromotion,
     AllowEmptyPrimary,
     AllowPromotion,
     ForceFailover,
@@ -87,7 +88,7 @@ def handover_is_possible(state: ClusterState, steps: tuple[Step, ...]) -> Iterat
 
 def promotion_is_the_last_resort(state: ClusterState, steps: tuple[Step, ...]) -> Iterator[str]:
     """A replica that never synced may be promoted only if no primary is up."""
-    allowed = [step for step in steps if isinstance(step, AllowPromotion)]
+    allowed = [s for s in steps if isinstance(s, AllowPromotion | AllowDepartingPromotion)]
     if len(allowed) > 1 or (allowed and is_primary(state, state.agreed_primary)):
         yield f"promotion could create a second primary: {allowed}"
 

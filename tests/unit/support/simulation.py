@@ -21,6 +21,7 @@ from context.certificates import CertificateLookup
 from core.parsers.options import Config, Options
 from core.state import ClusterState, PasswordsView
 from core.steps import (
+    AllowDepartingPromotion,
     AllowEmptyPrimary,
     AllowPromotion,
     ForceFailover,
@@ -422,7 +423,7 @@ class ClusterSimulation(Application):
                 cluster.sentinel(target).set_option("quorum", str(quorum))
             case Handover(source, target):
                 cluster.hand_over(source, target)
-            case AllowPromotion(target):
+            case AllowPromotion(target) | AllowDepartingPromotion(target):
                 cluster.redises[target].settings["replica-priority"] = str(c.ELIGIBLE)
             case ForceFailover(target):
                 cluster.sentinel(target).force_failover()

@@ -1,0 +1,52 @@
+# Copyright 2026 The redis-k8s Authors
+# See LICENSE file for licensing details.
+
+"""A scale-down during which the remaining unit loses its data."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+
+import pytest
+
+from tests.lab.helpers import quorum
+from tests.lab.helpers.lab_cluster import APP, Cluster
+
+OUTAGE_S = 10.0
+
+
+@pytest.mark.parametrize(
+    ("persistence", "leader"), [("none", 0), pytest.param("fast", 1, marks=pytest.mark.long)]
+)
+def test_departing_replica_gives_its_data_to_empty_primary(
+    make_cluster: Callable[..., Cluster], persistence: str, leader: int
+):
+    cluster = make_cluster(2, config={"persistence": persistence})
+    staying, departing = cluster.alive()
+    assert cluster.primary() == staying
+    cluster.model.elect(f"{APP}/{leader}")
+    cluster.model.kill_pod(staying, hold_s=OUTAGE_S)
+    if persistence != "none":
+        cluster.model.empty_disk(staying, "database")
+    # The pod agent does this if the removal begins just before the primary is lost.
+    assert cluster.ask(departing, "redis", "CONFIG SET replica-priority 0") == ["OK"]
+    cluster.model.remove_unit(APP, 1)
+    cluster.settle(1)
+    assert any("AllowDepartingPromotion" in line for line in cluster.model.log())
+
+
+@pytest.mark.long
+def test_departing_leader_with_only_copy_is_not_held_up_by_quorum(
+    make_cluster: Callable[..., Cluster],
+):
+    cluster = make_cluster(3, config={"failover-quorum": True})
+    quorum.wait_until_in_effect(cluster, 3)
+    staying, departing, third = cluster.alive()
+    assert cluster.primary() == staying
+    cluster.model.elect(departing)
+    for unit in (staying, third):
+        cluster.model.kill_pod(unit, hold_s=OUTAGE_S)
+        cluster.model.empty_disk(unit, "database")
+    assert cluster.ask(departing, "redis", "CONFIG SET replica-priority 0") == ["OK"]
+    cluster.model.remove_unit(APP, 2)
+    cluster.settle(1)
