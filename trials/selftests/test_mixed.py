@@ -11,7 +11,7 @@ import pytest
 from trials.chaos.mixed import plans
 from trials.chaos.mixed.commands import Backup
 from trials.chaos.mixed.configurations import ALL_PAIRS, Configuration, configurations
-from trials.chaos.mixed.guarantees import Events, check_writes
+from trials.chaos.mixed.guarantees import Events, check_writes, longest_outage_s
 from trials.chaos.nemesis import Event
 from trials.clients.writer import Write
 
@@ -93,3 +93,10 @@ def test_restore_excuses_only_writes_between_backup_and_its_pause(outcome, missi
     backup = Backup({"backup-id": "b"}, 4.9, 5.1)
     events = Events(round_of(DEFAULT, []), BEGAN_S, backup=backup, log=[f"b {outcome}"])
     assert passes(events, missing, paused) == is_right
+
+
+def test_outage_is_time_of_round_in_which_no_client_writes():
+    events = Events(round_of(DEFAULT, []), BEGAN_S)
+    written = {"early": WRITES[200:241], "late": WRITES[300:]}
+    assert longest_outage_s(events, written, now_s=20.0) == pytest.approx(3.0)
+    assert longest_outage_s(events, written, now_s=30.0) == pytest.approx(10.05)

@@ -14,6 +14,8 @@ from trials.cluster import APP, PORTS
 from trials.logs import LogMarks
 
 AGREE_LIMIT_S = 150.0
+OUTAGE_LIMIT_S = 2 * AGREE_LIMIT_S
+"""Longer than a shortage lasts, and shorter than a departing unit waits."""
 RECOVERY_LIMIT_S = 600.0
 ARCHIVE_LIMIT_S = 120.0
 STABLE_S = 5.0

@@ -73,6 +73,19 @@ def check_writes(
     return count, found
 
 
+def longest_outage_s(
+    events: Events, written: Mapping[str, Sequence[Write]], now_s: float
+) -> float:
+    """Return the round's longest time in which no client could write."""
+    writes = (
+        without_wait(each)
+        for log in written.values()
+        for each in log
+        if each.end_s > events.began_s
+    )
+    return checker.longest_gap_s(writes, events.began_s, now_s)
+
+
 def split_brain(
     events: Events,
     written: Mapping[str, Sequence[Write]],

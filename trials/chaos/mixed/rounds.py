@@ -30,7 +30,7 @@ def run_round(deployment: Deployment, plan: plans.Round, name: str) -> list[str]
     folder.mkdir()
     logs, began = LogMarks.now(deployment.model), time.strftime("%X")
     injector = Injector(deployment, 0, folder, expects_writes=False)
-    failures, lost, has_effect = injector.failures, 0, True
+    failures, result, has_effect = injector.failures, "writes not checked", True
     try:
         isolates_primary = _disturb(deployment, injector, plan, backup)
         checks.until_recovered(deployment)
@@ -38,7 +38,7 @@ def run_round(deployment: Deployment, plan: plans.Round, name: str) -> list[str]
         log = deployment.model.log(logs.lines)
         events = guarantees.Events(plan, injector.start_s, isolates_primary, backup, log)
         with deployment.configured_transport():
-            lost = _check_history(deployment, injector, events)
+            result = _check_history(deployment, injector, events)
             failures += checks.differing_replicas(deployment)
             failures += checks.unapplied_options(deployment)
         checks.until_archived(deployment)
@@ -52,7 +52,7 @@ def run_round(deployment: Deployment, plan: plans.Round, name: str) -> list[str]
     failures += checks.crashes(deployment) + checks.restart_loops(logs)
     failures += deployment.writers.ended()
     failures += [f"{plan.command} has had no effect"] * (not has_effect and not plan.faults)
-    summary = f"    {time.monotonic() - injector.start_s:.0f} s, {lost} writes lost"
+    summary = f"    {time.monotonic() - injector.start_s:.0f} s, {result}"
     details = [f"began at {began}", *injector.events] if failures else injector.skipped
     print(summary, *details, sep="\n    ", flush=True)
     if failures or has_effect:
@@ -95,9 +95,9 @@ def _disturb(
     return any(isolations)
 
 
-def _check_history(deployment: Deployment, injector: Injector, events: guarantees.Events) -> int:
-    """Add the broken guarantees to the failures, and return how many writes are lost."""
-    written = deployment.writers.written()
+def _check_history(deployment: Deployment, injector: Injector, events: guarantees.Events) -> str:
+    """Add the broken guarantees to the failures, and summarize the losses and the outage."""
+    now_s, written = time.monotonic(), deployment.writers.written()
     stored = deployment.writers.stored(deployment.access)
     total = 0
     for client, writes in written.items():
@@ -108,4 +108,7 @@ def _check_history(deployment: Deployment, injector: Injector, events: guarantee
         total += count
     max_lag_s = deployment.max_lag_s()
     injector.failures += guarantees.split_brain(events, written, injector.partitions, max_lag_s)
-    return total
+    outage_s = guarantees.longest_outage_s(events, written, now_s)
+    if outage_s > checks.OUTAGE_LIMIT_S:
+        injector.failures.append(f"no client could write for {outage_s:.0f} s")
+    return f"{total} writes lost, longest outage {outage_s:.0f} s"
