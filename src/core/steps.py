@@ -167,7 +167,7 @@ class AllowPromotion(Step):
 
 @dataclass(frozen=True)
 class AllowDepartingPromotion(Step):
-    """Let Sentinel promote a replica whose unit is being removed."""
+    """Like ``AllowPromotion``, but for a departing replica, and not limited to the leader."""
 
     host: str
 

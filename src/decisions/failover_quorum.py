@@ -31,8 +31,8 @@ def leader_steps(state: ClusterState) -> Iterator[Step]:
     view = state.failover_quorum
     if not state.is_leader or not state.units_known:
         return
-    # A departing leader only turns it off for too few units. It keeps the leadership until it has
-    # handed over, and the units that are left may be unable to elect a primary.
+    # A departing leader does one thing: it turns the quorum off if too few units remain. They may
+    # be unable to elect a primary, and there is no next leader until this unit has handed over.
     if state.is_leaving and not 0 < len(state.planned) < MIN_UNITS:
         return
     is_on = view.is_wanted and _obstacle(state) is None

@@ -268,7 +268,8 @@ def _next_record(state: ClusterState) -> TlsRecord:
     old, wanted = _own_record(state), wants(state)
     redis, sentinel, material = state.tls.redis, state.tls.sentinel, state.tls.material
     if state.tls.has_unrecorded_switch and _mode(redis_tls(state)) is wanted:
-        # This pass switches Redis back. Publishing its mode would make all units accept it.
+        # Keep the recorded mode, to which Redis is about to be switched back. Publishing the other
+        # would make all units accept both plain text and TLS.
         redis = None
     trusted = digest(node_bundle(state))
     has_loaded_cas = all(
