@@ -241,9 +241,9 @@ def revive_steps(state: ClusterState, primary: str) -> Iterator[s.Step]:
     if primary in state.redis or lacks_majority or waited_ms == 0:
         return
     best = best_replica(state)
-    if recovery.departing_copy(state):
+    if departing := recovery.departing_copy(state):
         # Leave it to ``departing_copy_steps``. An empty primary would erase that copy.
-        yield s.Requeue(messages.WHY_NEWEST)
+        yield s.Requeue(messages.WHY_DEPARTING_COPY.format(unit=state.unit(departing)))
     elif is_suspended and best is not None:
         yield s.ForceFailover(best)
     elif waited_ms < REVIVE_AFTER_MS:
@@ -266,15 +266,21 @@ def departing_copy_steps(state: ClusterState) -> Iterator[s.Step]:
         return
     if state.failing_over or any(is_primary(state, host) for host in state.leaving):
         return
-    views = map(state.redis.get, state.leaving)
-    may_miss_newer = any(not view or health.has_skipped_loading(state, view) for view in views)
-    if may_miss_newer and down_ms(state) < REVIVE_AFTER_MS:
-        return
-    if state.redis[best].priority == c.NOT_ELIGIBLE:
+    # A silent remaining unit counts too, since it may have synced after it reported no data.
+    unknown = [
+        host
+        for host in {*state.leaving, *state.planned} - {state.host}
+        if host not in state.redis or health.has_skipped_loading(state, state.redis[host])
+    ]
+    if unknown and down_ms(state) < REVIVE_AFTER_MS:
+        yield s.Requeue(messages.WHY_DATA_UNKNOWN.format(units=state.units(unknown)))
+    elif state.redis[best].priority == c.NOT_ELIGIBLE:
         yield s.AllowDepartingPromotion(best)
     elif knows_latest_epoch(state, best):
         # Too few Sentinels may be left for a vote.
         yield s.ForceFailover(best)
+    else:
+        yield s.Requeue(messages.WHY_SENTINEL_BEHIND.format(unit=state.unit(best)))
 
 
 def _finish_missed_handover(state: ClusterState, primary: str) -> Iterator[s.Step]:
@@ -307,9 +313,14 @@ def _promote_newest_data(state: ClusterState) -> Iterator[s.Step]:
         times = {h: float(view.has_keys and view.offset_bytes) for h, view in state.redis.items()}
     replicas = [h for h in state.planned if h in state.redis and h in times]
     newest = _highest_offset_replica(state) or max(replicas, key=lambda h: times[h], default=None)
-    if newest is not None:
+    with_keys = {host for host, view in state.redis.items() if view.has_keys}
+    if newest is None:
+        yield s.Requeue(messages.WHY_NO_OTHER)
+    elif with_keys and with_keys <= state.leaving:
+        yield s.Requeue(messages.WHY_DATA_EXISTS.format(units=state.units(with_keys)))
+    else:
         yield s.AllowPromotion(newest)
-    yield s.Requeue(messages.WHY_NEWEST if newest else messages.WHY_NO_OTHER)
+        yield s.Requeue(messages.WHY_NEWEST)
 
 
 def _highest_offset_replica(state: ClusterState) -> str | None:

@@ -188,11 +188,31 @@ def test_departing_replica_is_not_promoted_over_other_data(state: ClusterState):
     assert not list(departing_copy_steps(state))
 
 
-@pytest.mark.parametrize("other", [{}, {H1: UNREAD}], ids=["silent", "not loaded"])
-def test_departing_unit_with_unknown_data_is_given_a_minute(other: dict):
-    state = replace(SCALING_DOWN, redis={**other, H2: DEPARTING})
-    assert not list(departing_copy_steps(replace(state, sentinels=at_rest().sentinels)))
+H1_SILENT = replace(SCALING_DOWN, redis={H2: DEPARTING})
+
+
+@pytest.mark.parametrize(
+    "state",
+    [
+        pytest.param(H1_SILENT, id="silent"),
+        pytest.param(replace(SCALING_DOWN, redis={H1: UNREAD, H2: DEPARTING}), id="not loaded"),
+        pytest.param(
+            replace(H1_SILENT, planned=(H0, H1), leaving=frozenset({H2}), empty=LOST.empty),
+            id="silent, and reported no data earlier",
+        ),
+    ],
+)
+def test_unit_with_unknown_data_is_awaited_for_first_minute(state: ClusterState):
+    (wait,) = departing_copy_steps(replace(state, sentinels=at_rest().sentinels))
+    assert wait.reason.endswith(f"no answer from {state.unit(H1)}")
     assert list(departing_copy_steps(state)) == [AllowDepartingPromotion(H2)]
+
+
+def test_silent_sentinel_of_departing_copy_is_named():
+    sentinels = {host: SCALING_DOWN.sentinels[host] for host in (H0, H1)}
+    state = replace(SCALING_DOWN, redis={H2: replace(DEPARTING, priority=1)}, sentinels=sentinels)
+    (wait,) = departing_copy_steps(state)
+    assert f"Sentinel of {state.unit(H2)} does not answer" in wait.reason
 
 
 def test_leader_promotes_no_empty_replica_beside_departing_copy():
@@ -207,4 +227,5 @@ def test_leader_promotes_no_empty_replica_beside_departing_copy():
     )
     assert AllowDepartingPromotion(H2) in next_steps(state)
     assert AllowPromotion(H1) not in next_steps(state)
+    assert AllowPromotion(H1) not in next_steps(replace(state, empty=frozenset({H0})))
     assert AllowPromotion(H1) in next_steps(replace(state, redis={H1: state.redis[H1]}))
