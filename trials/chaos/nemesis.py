@@ -11,7 +11,7 @@ import random
 import time
 from collections.abc import Callable, Iterator
 from concurrent.futures import ThreadPoolExecutor
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 
 from lab.client import LabError
 from lab.waiting import WaitTimeout
@@ -200,4 +200,5 @@ def _inject(injector: Injector, event: Event, unit: str) -> None:
         model.kill_pod(unit)
     else:
         for name in injector.cluster.alive():
-            model.kill_pod(name)
+            # One event each, so that a pod that is already down does not spare the rest.
+            inject(injector, replace(event, verb="kill-pod"), name)

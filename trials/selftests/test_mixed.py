@@ -95,8 +95,8 @@ def test_restore_excuses_only_writes_between_backup_and_its_pause(outcome, missi
     assert passes(events, missing, paused) == is_right
 
 
-def test_outage_is_time_of_round_in_which_no_client_writes():
+def test_outage_is_longest_gap_of_any_client_in_round():
     events = Events(round_of(DEFAULT, []), BEGAN_S)
-    written = {"early": WRITES[200:241], "late": WRITES[300:]}
+    written = {"steady": WRITES, "stalled": WRITES[200:241] + WRITES[300:]}
     assert longest_outage_s(events, written, now_s=20.0) == pytest.approx(3.0)
     assert longest_outage_s(events, written, now_s=30.0) == pytest.approx(10.05)

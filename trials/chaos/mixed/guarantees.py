@@ -76,14 +76,12 @@ def check_writes(
 def longest_outage_s(
     events: Events, written: Mapping[str, Sequence[Write]], now_s: float
 ) -> float:
-    """Return the round's longest time in which no client could write."""
-    writes = (
-        without_wait(each)
+    """Return the round's longest time without a write, for the client that waited longest."""
+    since_s = events.began_s
+    return max(
+        checker.longest_gap_s((without_wait(w) for w in log if w.end_s > since_s), since_s, now_s)
         for log in written.values()
-        for each in log
-        if each.end_s > events.began_s
     )
-    return checker.longest_gap_s(writes, events.began_s, now_s)
 
 
 def split_brain(

@@ -110,5 +110,5 @@ def _check_history(deployment: Deployment, injector: Injector, events: guarantee
     injector.failures += guarantees.split_brain(events, written, injector.partitions, max_lag_s)
     outage_s = guarantees.longest_outage_s(events, written, now_s)
     if outage_s > checks.OUTAGE_LIMIT_S:
-        injector.failures.append(f"no client could write for {outage_s:.0f} s")
+        injector.failures.append(f"a client could not write for {outage_s:.0f} s")
     return f"{total} writes lost, longest outage {outage_s:.0f} s"
