@@ -570,7 +570,7 @@ WHY_NO_PASSWORD = "it has no password: add one after >"
 WHY_BAD_PASSWORD = (
     "a password needs {least} to {most} ASCII characters without spaces, quotes or backslashes"
 )
-WHY_CHANGED = "a request has changed its key prefix (resource); its user keeps {resource}"
+WHY_PREFIX_CHANGED = "a request has changed its key prefix (resource); its user keeps {resource}"
 
 # Messages about failover-quorum.
 

@@ -415,7 +415,7 @@ def _request_problem(client: ValkeyClient, request: ClientRequest) -> str:
         return request.problem
     resource = answer.values[valkey_interface.RESOURCE]
     is_same = acl.prefix(resource) == acl.prefix(request.resource)
-    return "" if is_same else messages.WHY_CHANGED.format(resource=resource)
+    return "" if is_same else messages.WHY_PREFIX_CHANGED.format(resource=resource)
 
 
 def _replies(state: ClusterState) -> Iterator[Reply]:

@@ -94,7 +94,7 @@ def test_invalid_request_shows_in_status_and_keeps_existing_users(trio: Cluster)
     ]
     for requests, reason in (
         ("[nonsense", messages.WHY_NOT_A_LIST),
-        (json.dumps(other), messages.WHY_CHANGED.format(resource="valkey-1:*")),
+        (json.dumps(other), messages.WHY_PREFIX_CHANGED.format(resource="valkey-1:*")),
     ):
         trio.model.config("stub", {"requests": requests})
         trio.wait_for_status(APP, "active", reason)

@@ -271,7 +271,10 @@ def test_redis_and_valkey_relations_coexist(juju: Juju, nodes: FakeUsers):
 @pytest.mark.parametrize(
     ("remote_app_data", "why"),
     [
-        (v1({**REQUEST, "resource": "other:*"}), messages.WHY_CHANGED.format(resource="shop:*")),
+        (
+            v1({**REQUEST, "resource": "other:*"}),
+            messages.WHY_PREFIX_CHANGED.format(resource="shop:*"),
+        ),
         (v1({**REQUEST, "resource": ["x"]}), messages.WHY_BAD_PREFIX),
         (v1({**REQUEST, "entity-permissions": "x"}), messages.WHY_BAD_PERMISSIONS),
         (v1({"resource": "x"}), messages.WHY_BAD_ID),
