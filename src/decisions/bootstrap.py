@@ -139,6 +139,9 @@ def own_sentinel_steps(state: ClusterState) -> Iterator[s.Step]:
     if agreed and agreed != sentinel.primary_host and _has_stale_primary(state, sentinel, agreed):
         yield s.RenewSentinel(agreed)
         return
+    if promoted := _missed_failover(state, sentinel):
+        yield s.RenewSentinel(promoted)
+        return
     for name, value in sentinel_options(state).items():
         waits = name == "down-after-milliseconds" and keeps_startup_down_after(state, sentinel)
         if sentinel.options.get(name) != value and not waits:
@@ -152,6 +155,23 @@ def _has_stale_primary(state: ClusterState, sentinel: SentinelView, agreed: str)
     epochs = [v.config_epoch for v in state.sentinels.values() if v.primary_host == agreed]
     is_settled = is_primary(state, agreed) and not (state.failing_over or state.handing_over)
     return is_settled and sentinel.config_epoch >= max(epochs)
+
+
+def _missed_failover(state: ClusterState, sentinel: SentinelView) -> str | None:
+    """Return the primary of a later failover, if no Sentinel would tell the local one of it."""
+    # A new Sentinel starts with the recorded primary. If that one is down and already replaced,
+    # it may share no Redis with the other Sentinels, and then they never discover each other.
+    monitored = sentinel.primary_host or ""
+    is_new = not (sentinel.config_epoch or sentinel.others)
+    if not is_new or is_primary(state, monitored) or state.is_loading(monitored):
+        return None
+    later = [view for view in state.sentinels.values() if view.config_epoch]
+    if not later or any(state.host in view.others or view.failing_over for view in later):
+        return None
+    epoch = max(view.config_epoch for view in later)
+    named = {view.primary_host for view in later if view.config_epoch == epoch}
+    units = [host for host in (*state.planned, *state.leaving) if host in named]
+    return None if monitored in named else min(units, default=None)
 
 
 def write_failure_steps(state: ClusterState) -> Iterator[s.Step]:

@@ -125,3 +125,18 @@ def test_two_units_that_replicate_from_each_other_are_repaired(make_cluster: Mak
     cluster.ask(old, "redis", f"REPLICAOF {cluster.host(target)} {PORTS['redis']}")
     cluster.settle(2)
     assert cluster.primary() == target
+
+
+@pytest.mark.long
+def test_units_added_before_leader_has_recorded_failover_find_new_primary(make_cluster: Make):
+    cluster = make_cluster(3)
+    old = cluster.primary()
+    assert cluster.leader() == old
+    cluster.model.kill_pod(old, hold_s=600)
+    assert cluster.primary() != old
+    assert cluster.recorded_primary() == old
+    cluster.model.add_unit(APP, 3)
+    cluster.until(lambda: ["no repair yet"] * ("RenewSentinel" not in str(cluster.model.log())))
+    cluster.model.return_pod(old)
+    cluster.settle(6)
+    assert cluster.primary() != old

@@ -20,6 +20,7 @@ from tests.unit.support.states import (
     H0,
     H1,
     H2,
+    H3,
     OPTIONS,
     SETTINGS,
     at_rest,
@@ -89,6 +90,31 @@ def test_sentinel_that_names_another_primary_is_reset_except_during_handover(loc
     state = with_sentinels(at_rest(), h0=sentinel(H0, (H0, H1, H2), of=H1, config_epoch=2))
     state = with_redis(state, h0=replace(state.redis[H0], handover_locks=locks))
     assert (RenewSentinel(H0) in next_steps(state)) == (not locks)
+
+
+@pytest.mark.parametrize(
+    ("changes", "is_renewed"),
+    [
+        pytest.param({}, True, id="cannot hear of it"),
+        pytest.param({"others": frozenset({H2})}, False, id="will get a hello message"),
+        pytest.param({"failing_over": True}, False, id="failover has not ended"),
+        pytest.param({"config_epoch": 0}, False, id="same epoch"),
+        pytest.param({"primary_host": H0}, False, id="same primary"),
+        pytest.param({"primary_host": H3}, False, id="removed unit"),
+    ],
+)
+def test_new_sentinel_that_monitors_replaced_primary_is_renewed(changes: dict, is_renewed: bool):
+    state = with_sentinels(
+        with_redis(at_rest(host=H2, is_leader=False, of=H1), h0=None, h2=None),
+        h0=sentinel(H0, (H0,), of=H0, config_epoch=0),
+        h1=replace(sentinel(H1, (H1,), of=H1, config_epoch=2), **changes),
+        h2=sentinel(H2, (H2,), of=H0, config_epoch=0),
+    )
+    renewals = [step for step in next_steps(state) if isinstance(step, RenewSentinel)]
+    assert renewals == [RenewSentinel(H1)] * is_renewed
+    for known, epoch in [((H0, H2), 0), ((H2,), 1)]:
+        established = sentinel(H2, known, of=H0, config_epoch=epoch)
+        assert RenewSentinel(H1) not in next_steps(with_sentinels(state, h2=established))
 
 
 def test_sentinel_options_follow_config():
