@@ -296,35 +296,6 @@ def test_confirmed_write_survives_restart_of_primary_with_full_volume():
 
 
 @pytest.mark.long
-@pytest.mark.parametrize("persistence", ["fast", "durable"])
-def test_application_resumes_after_its_full_volumes_grow_with_a_restart(
-    tmp_path: Path, persistence: str
-):
-    cluster = Cluster("full", tmp_path, {**CONFIG, "persistence": persistence}, storage_mb=64)
-    model = cluster.model
-    try:
-        cluster.form(3)
-        quorum.wait_until_in_effect(cluster)
-        writes = [f"SET {key} 1" for key in quorum.KEYS]
-        assert int(cluster.ask(cluster.primary(), "redis", *writes, "WAIT 1 0")[-1]) >= 1
-        for unit in cluster.units():
-            model.fill_disk(unit, "database")
-        for unit in cluster.units():
-            cluster.wait_for_status(unit, "blocked", "The volume is full")
-        cluster.until(lambda: [] if cluster.not_served() else ["writes are accepted"])
-        assert cluster.ask(cluster.primary(), "redis", f"GET {quorum.KEYS[0]}") == ["1"]
-        for unit in cluster.units():
-            model.freeze(unit, "redis")
-        for unit in cluster.units():
-            model.free_disk(unit, "database")
-            model.kill_pod(unit)
-        cluster.settle()
-        assert quorum.count_keys(cluster) == ALL_KEYS_ON_ALL_UNITS
-    finally:
-        cluster.destroy()
-
-
-@pytest.mark.long
 def test_failed_fsync_makes_primary_volume_count_as_lost(dedicated: Cluster):
     primary, replicas = dedicated.primary(), dedicated.replicas()
     # The pod agent fsyncs every *.incr.aof file, and fsync fails on /dev/null.

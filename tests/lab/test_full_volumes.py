@@ -1,0 +1,84 @@
+# Copyright 2026 The redis-k8s Authors
+# See LICENSE file for licensing details.
+
+"""Full volumes with failover-quorum, and the documented ways to recover."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from pathlib import Path
+
+import pytest
+
+from tests.lab.helpers import quorum
+from tests.lab.helpers.lab_cluster import APP, Cluster
+
+pytestmark = pytest.mark.long
+
+ALL_KEYS_ON_ALL_UNITS = [len(quorum.KEYS)] * 3
+
+
+@pytest.fixture(params=["fast", "durable"])
+def cluster(request: pytest.FixtureRequest, tmp_path: Path) -> Iterator[Cluster]:
+    """Three units with small volumes and confirmed writes."""
+    config = {"failover-quorum": True, "down-after": 5000, "persistence": request.param}
+    cluster = Cluster(f"full-{request.param}", tmp_path, config, storage_mb=64)
+    try:
+        cluster.form(3)
+        quorum.wait_until_in_effect(cluster)
+        writes = [f"SET {key} 1" for key in quorum.KEYS]
+        assert int(cluster.ask(cluster.primary(), "redis", *writes, "WAIT 1 0")[-1]) >= 1
+        yield cluster
+    finally:
+        cluster.destroy()
+
+
+def fill_all_volumes(cluster: Cluster) -> None:
+    for unit in cluster.units():
+        cluster.model.fill_disk(unit, "database")
+    for unit in cluster.units():
+        cluster.wait_for_status(unit, "blocked", "The volume is full")
+    cluster.until(lambda: [] if cluster.not_served() else ["writes are accepted"])
+    cluster.wait_for_status(APP, "waiting", "Primary rejects writes")
+    assert cluster.ask(cluster.primary(), "redis", f"GET {quorum.KEYS[0]}") == ["1"]
+
+
+def test_primary_with_full_volume_is_replaced(cluster: Cluster):
+    old = cluster.primary()
+    cluster.model.fill_disk(old, "database")
+    cluster.until(lambda: ["no new primary"] if cluster.primary() == old else [])
+    cluster.until(cluster.writers.silent, hold_s=1.0)
+    cluster.model.free_disk(old, "database")
+    cluster.settle()
+    assert quorum.count_keys(cluster) == ALL_KEYS_ON_ALL_UNITS
+
+
+def test_application_resumes_when_its_volumes_grow_without_and_with_restart(cluster: Cluster):
+    model = cluster.model
+    fill_all_volumes(cluster)
+    for unit in cluster.units():
+        model.free_disk(unit, "database")
+    cluster.settle()
+
+    fill_all_volumes(cluster)
+    for unit in cluster.units():
+        model.freeze(unit, "redis")
+    for unit in cluster.units():
+        model.free_disk(unit, "database")
+        model.kill_pod(unit)
+    cluster.settle()
+    assert quorum.count_keys(cluster) == ALL_KEYS_ON_ALL_UNITS
+
+
+def test_keys_can_be_deleted_with_persistence_off(cluster: Cluster):
+    fill_all_volumes(cluster)
+    cluster.model.config(APP, {"persistence": "none"})
+    cluster.until(cluster.not_served)
+    assert cluster.ask(cluster.primary(), "redis", f"DEL {quorum.KEYS[0]}") == ["1"]
+    # The volumes were filled with a file, which stands for the deleted keys.
+    for unit in cluster.units():
+        cluster.model.free_disk(unit, "database")
+    cluster.model.config(APP, {"persistence": "fast"})
+    quorum.wait_until_in_effect(cluster)
+    cluster.settle()
+    assert quorum.count_keys(cluster) == [len(quorum.KEYS) - 1] * 3
