@@ -27,6 +27,8 @@ def cluster(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Cluster]:
     cluster = Cluster("rewind")
     try:
         cluster.form(3)
+        # A test slows down the loading of the base backup, which needs a key in it.
+        write(cluster, "SET order first")
         with object_store.related(cluster.model, APP, tmp_path_factory.mktemp("store")):
             cluster.model.config(
                 APP, {"backup-key": grant_backup_key(cluster, APP), "continuous-backup": True}
