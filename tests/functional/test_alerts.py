@@ -13,6 +13,7 @@ from typing import Any
 
 import pytest
 
+from relations.observability import DASHBOARDS_FOLDER
 from tests import prometheus
 
 MINUTES = 90
@@ -265,17 +266,23 @@ def assert_firing(
     folder: Path, samples: Mapping[str, str], by_minute: Mapping[int, list[str]]
 ) -> None:
     """Assert that exactly the given alerts fire at each of the given minutes."""
+    checks = [
+        {
+            "expr": 'count by (alertname) (ALERTS{alertstate="firing"})',
+            "eval_time": f"{minute}m",
+            "exp_samples": [{"labels": f'{{alertname="{n}"}}', "value": 1} for n in alerts],
+        }
+        for minute, alerts in by_minute.items()
+    ]
+    assert_queries(folder, samples, checks)
+
+
+def assert_queries(folder: Path, samples: Mapping[str, str], checks: list[dict[str, Any]]) -> None:
+    """Assert that promtool's expression tests pass on the samples."""
     test = {
         "interval": "1m",
         "input_series": [{"series": name, "values": v} for name, v in samples.items()],
-        "promql_expr_test": [
-            {
-                "expr": 'count by (alertname) (ALERTS{alertstate="firing"})',
-                "eval_time": f"{minute}m",
-                "exp_samples": [{"labels": f'{{alertname="{n}"}}', "value": 1} for n in alerts],
-            }
-            for minute, alerts in by_minute.items()
-        ],
+        "promql_expr_test": checks,
     }
     document: dict[str, Any] = {
         "rule_files": [str(each) for each in prometheus.files()],
@@ -342,3 +349,22 @@ def test_alert_has_severity_annotations_and_valid_runbook_link(alert: str):
     page, _, anchor = fields["runbook"].partition("#")
     assert page == "docs/how-to/diagnose.md"
     assert anchor in anchors
+
+
+@pytest.mark.parametrize(
+    ("samples", "logins"),
+    [
+        ({}, 0),
+        (FENCED, 0),
+        (OTHER_FAULTS["wrong passwords beside fenced replicas"][1], 45),
+        (OTHER_FAULTS["wrong passwords on an older pod agent"][1], 45),
+    ],
+)
+def test_dashboard_does_not_count_fenced_replicas_as_wrong_passwords(
+    samples: Mapping[str, str], logins: int, tmp_path: Path
+):
+    panels = json.loads((DASHBOARDS_FOLDER / "redis.json").read_text())["panels"]
+    queries = [target["expr"] for panel in panels for target in panel.get("targets", [])]
+    (query,) = (each for each in queries if "WRONGPASS" in each)
+    check = {"expr": query, "eval_time": "60m", "exp_samples": [{"labels": "{}", "value": logins}]}
+    assert_queries(tmp_path, samples, [check])
