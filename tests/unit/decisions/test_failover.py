@@ -245,7 +245,7 @@ def test_promotion_waits_for_data_reports_of_all_units():
     state = without_units(at_rest(5, host=H3), H0, H1, H2)
     unfit = replica(H0, link_up=False, priority=0, settings=with_priority(0))
     state = replace(with_redis(state, h3=unfit, h4=None), data_times={H3: 5.0})
-    text = "waiting for all units to report their data: no answer from redis-k8s/4"
+    text = "waiting for all units to report their data: no report from redis-k8s/4"
     assert text in reasons(state)
     assert AllowPromotion(H3) not in acting_steps(state)
 

@@ -43,8 +43,8 @@ def test_data_is_lost_when_every_unit_reports_empty():
 @pytest.mark.parametrize(
     ("state", "reason"),
     [
-        (replace(LOST, empty=frozenset({H0, H2})), "no answer from redis-k8s/1"),
-        (replace(LOST, leaving=frozenset({H3})), "no answer from redis-k8s/3"),
+        (replace(LOST, empty=frozenset({H0, H2})), "no report from redis-k8s/1"),
+        (replace(LOST, leaving=frozenset({H3})), "no report from redis-k8s/3"),
         (
             replace(LOST, redis={H1: replica(H2)}),
             "data exists, or is about to be synced, on redis-k8s/1",
@@ -204,7 +204,7 @@ H1_SILENT = replace(SCALING_DOWN, redis={H2: DEPARTING})
 )
 def test_unit_with_unknown_data_is_awaited_for_first_minute(state: ClusterState):
     (wait,) = departing_copy_steps(replace(state, sentinels=at_rest().sentinels))
-    assert wait.reason.endswith(f"no answer from {state.unit(H1)}")
+    assert wait.reason.endswith(f"no report from {state.unit(H1)}")
     assert list(departing_copy_steps(state)) == [AllowDepartingPromotion(H2)]
 
 
