@@ -110,7 +110,7 @@ def parse(text: str) -> ServedCertificate | None:
 
 @dataclass(frozen=True)
 class Material:
-    cert: str
+    cert: str = field(repr=False)
     """The certificate and its intermediates, in PEM format."""
     key: str = field(repr=False)
     ca: str = field(repr=False)
