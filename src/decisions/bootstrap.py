@@ -17,6 +17,7 @@ from decisions.health import (
     is_primary,
     is_serving,
     knows_all_units,
+    knows_latest_epoch,
     too_few_joined,
     why_unreachable,
 )
@@ -165,11 +166,10 @@ def _missed_failover(state: ClusterState, sentinel: SentinelView) -> str | None:
     is_new = not (sentinel.config_epoch or sentinel.others)
     if not is_new or is_primary(state, monitored) or state.is_loading(monitored):
         return None
-    later = [view for view in state.sentinels.values() if view.config_epoch]
-    if not later or any(state.host in view.others or view.failing_over for view in later):
+    later = {host: view for host, view in state.sentinels.items() if view.config_epoch}
+    if any(state.host in view.others or view.failing_over for view in later.values()):
         return None
-    epoch = max(view.config_epoch for view in later)
-    named = {view.primary_host for view in later if view.config_epoch == epoch}
+    named = {view.primary_host for host, view in later.items() if knows_latest_epoch(state, host)}
     units = [host for host in (*state.planned, *state.leaving) if host in named]
     return None if monitored in named else min(units, default=None)
 
