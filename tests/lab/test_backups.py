@@ -345,6 +345,7 @@ def test_status_reports_outcome_of_restore_interrupted_by_pod_kill(cluster: Clus
     cluster.until(
         lambda: [u for u in cluster.units() if order_keys(cluster, u) != wanted], hold_s=1.0
     )
+    cluster.until(lambda: cluster.health_problems(3))
 
 
 @pytest.mark.long

@@ -253,9 +253,9 @@ def test_buffer_overflow_leaves_gap_that_restore_rejects(cluster: Cluster, folde
         )
 
     assert len(wait_until_archived(cluster)) == count + 1
-    cluster.wait_for_status(APP, "active", "Continuous backup has a gap")
     gap = pitr.listed(cluster, "periods")[1]
     assert not gap["restorable"] and gap["from"] < time_in_gap < gap["to"]
+    cluster.wait_for_status(APP, "active", f"Continuous backup has a gap before {gap['to']}")
     refused = cluster.model.run(cluster.leader(), "restore", {"restore-to-time": time_in_gap})
     assert "in a gap" in refused.message
 

@@ -192,6 +192,8 @@ def start_paused_refresh(cluster: Cluster) -> None:
     """Start a refresh that pauses after the highest unit; unit 0 is leader and primary."""
     trust(cluster)
     cluster.model.config(APP, {PAUSE: "first"})
+    # Until the hooks have run, the partition may be that of an earlier test.
+    cluster.model.wait_idle()
     cluster.until(lambda: differs(partition(cluster), 2))
     cluster.model.elect(UNITS[0])
     if cluster.primary() != UNITS[0]:

@@ -37,6 +37,9 @@ def cluster(tmp_path_factory: pytest.TempPathFactory) -> Iterator[TlsCluster]:
 def prom(cluster: TlsCluster, tmp_path_factory: pytest.TempPathFactory) -> Iterator[Prometheus]:
     with collector.scraping(cluster, tmp_path_factory.mktemp("prometheus")) as found:
         cluster.until(lambda: collector.not_up(found))
+        # RedisPrimaryMoved compares with earlier samples.
+        history = f'count(redis_up{{kind="redis"}} offset {collector.SHORT_DURATIONS["5m"]}) == 3'
+        cluster.until(lambda: [] if found.query(history) else [history])
         yield found
 
 
