@@ -6,6 +6,7 @@
 from __future__ import annotations
 
 import json
+import re
 import time
 from collections.abc import Iterator
 from pathlib import Path
@@ -228,6 +229,8 @@ def test_single_unit_is_archived_and_wait_ignores_archiver(cluster: Cluster):
     cluster.until(
         lambda: [each for each in cluster.ask(unit, "redis", "INFO") if ARCHIVER_PORT in each]
     )
+    # The hook removes the metric after it has stopped the archiver.
+    cluster.model.wait_idle()
     assert lag_s(cluster, unit) == []
 
     # Wait until timestamps are no longer published into the replication stream. Later writes in
@@ -255,7 +258,14 @@ def test_buffer_overflow_leaves_gap_that_restore_rejects(cluster: Cluster, folde
     assert len(wait_until_archived(cluster)) == count + 1
     gap = pitr.listed(cluster, "periods")[1]
     assert not gap["restorable"] and gap["from"] < time_in_gap < gap["to"]
-    cluster.wait_for_status(APP, "active", f"Continuous backup has a gap before {gap['to']}")
+
+    def gap_not_shown() -> list[str]:
+        status = cluster.model.status()["applications"][APP]["status"]
+        shown = re.search(r"Continuous backup has a gap before (\S+);", status["message"])
+        is_this_gap = shown and gap["from"] < shown[1] <= gap["to"]
+        return [] if is_this_gap and status["current"] == "active" else [str(status)]
+
+    cluster.until(gap_not_shown)
     refused = cluster.model.run(cluster.leader(), "restore", {"restore-to-time": time_in_gap})
     assert "in a gap" in refused.message
 

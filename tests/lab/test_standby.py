@@ -381,8 +381,13 @@ def test_standby_survives_failover_of_charmhub_source_and_keeps_sentinels_separa
     others = [unit for unit in source.units() if unit != first]
     until(lambda: [each for unit in others for each in writers.lost(source.redis(unit))])
     model.kill_pod(first, hold_s=OUTAGE_S)
-    until(lambda: [first] * all(source.redis(u).info()["role"] == "slave" for u in others))
-    second = next(node for u in others if (node := source.redis(u)).info()["role"] == "master")
+
+    def promoted() -> list[Node]:
+        # Sentinel disconnects the clients of each replica it reconfigures, so INFO can be empty.
+        return [node for node in map(source.redis, others) if node.info().get("role") == "master"]
+
+    until(lambda: [] if promoted() else ["no replica is promoted"])
+    (second,) = promoted()
     writers.start("second", second)
     writers.until_served("second")
     wait_until_replicated(app, writers)
