@@ -324,10 +324,18 @@ def _interrupt_continuous_backup(cluster: Cluster) -> None:
         cluster.until(lambda moment=moment: pitr.not_recorded(cluster, moment))
 
 
+def _remove_store(cluster: Cluster) -> None:
+    cluster.model.remove_application(object_store.APP)
+    cluster.model.wait(
+        lambda status: object_store.APP not in status["applications"], LIMIT_S, "the removal"
+    )
+    cluster.model.wait_idle(LIMIT_S)
+    _store.close()
+
+
 def _end_continuous_backup(cluster: Cluster) -> None:
     _disable_archiving(cluster)
-    cluster.model.remove_application(object_store.APP)
-    _store.close()
+    _remove_store(cluster)
 
 
 def _test_restores_without_a_backup(cluster: Cluster) -> None:
@@ -338,8 +346,7 @@ def _test_restores_without_a_backup(cluster: Cluster) -> None:
 
 def _end_restore_tests(cluster: Cluster) -> None:
     cluster.model.config(APP, {"backup-verify-schedule": ""})
-    cluster.model.remove_application(object_store.APP)
-    _store.close()
+    _remove_store(cluster)
 
 
 def _scale_to_zero(cluster: Cluster) -> None:
