@@ -99,6 +99,7 @@ HAS_DATA = (
     "{leader}, or reset replicate-from"
 )
 NOT_SAVED = "Read-only: the data was not backed up; run follow again. {reason}"
+CANNOT_SAVE = "Read-only: replication waits for a backup of the data. {reason}"
 HOLDS_WRITES = (
     "Writes are held (fenced), since another application may accept them: replicate from it, or "
     "run promote-to-primary force=true on {leader}"

@@ -189,9 +189,14 @@ def _prepare_steps(state: ClusterState, order: Order) -> Iterator[Step]:
 def _backup_steps(state: ClusterState, order: Order) -> Iterator[Step]:
     if not order.held_s:
         yield SetAppData(c.ORDER_KEY, replace(order, held_s=state.backups.now_s).encode())
-    elif _backup(state, order) is None and backups.can_start(state):
+    elif _backup(state, order) is None and backups.can_start(state) and not _store_problem(state):
         # No requeue is needed: a finished job triggers a hook.
         yield StartBackup()
+
+
+def _store_problem(state: ClusterState) -> str | None:
+    """Return why no backup can start. The store may have changed since ``follow`` checked it."""
+    return state.backups.problem if state.backups.is_wanted else messages.NO_STORE
 
 
 def _backup(state: ClusterState, order: Order) -> Report | None:
@@ -249,6 +254,16 @@ def _lost_data_status(state: ClusterState, report: SourceReport) -> str | None:
     )
 
 
+def _backup_status(state: ClusterState, order: Order) -> str | None:
+    """Return why the backup before the first sync has failed, or cannot start."""
+    if backup := _backup(state, order):
+        has_failed = backup.has_ended and backup.state is not JobState.DONE
+        return messages.NOT_SAVED.format(reason=backup.text) if has_failed else None
+    # A departing leader leaves the store's relation, although the application keeps it.
+    problem = None if state.is_leaving else _store_problem(state)
+    return messages.CANNOT_SAVE.format(reason=problem) if problem else None
+
+
 def blocked_status(state: ClusterState) -> str | None:
     report, order, primary = current_report(state), current_order(state), primary_view(state)
     leader = f"{state.app}/leader"
@@ -264,9 +279,8 @@ def blocked_status(state: ClusterState) -> str | None:
     if lacks_consent and report and has_data(primary):
         text = messages.HAS_DATA.format(source=_source_name(state), leader=leader)
         return messages.ALSO_HELD.format(problem=text) if is_read_only(state) else text
-    if order and not order.is_ready and (backup := _backup(state, order)):
-        has_failed = backup.has_ended and backup.state is not JobState.DONE
-        return messages.NOT_SAVED.format(reason=backup.text) if has_failed else None
+    if order and order.saves and not order.is_ready:
+        return _backup_status(state, order)
     if is_read_only(state) and order is None and not has_new_source(state):
         return messages.HOLDS_WRITES.format(leader=leader)
     return None

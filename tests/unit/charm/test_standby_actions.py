@@ -76,6 +76,16 @@ def test_replacing_data_needs_source_check_and_confirmation(juju: Juju, agent: A
     assert "of-the-source" not in repr(juju.app_data)
 
 
+def test_follow_without_backup_ends_wait_for_removed_store(juju: Juju, agent: Agent):
+    juju.cluster.write(host(0), "precious")
+    order = Order(1, SECRET_ID, "run", replaces_data=True, saves=True, held_s=1.0)
+    juju.app_data |= {c.TERM_KEY: "1", c.ORDER_KEY: order.encode()}
+    blocked = testing.BlockedStatus(messages.CANNOT_SAVE.format(reason=messages.NO_STORE))
+    assert juju.update_status(0).app_status == blocked
+    juju.action(0, "follow", **{"replace-data": True, "skip-backup": True})
+    assert juju.update_status(0).app_status.name == "maintenance"
+
+
 def test_rejected_follow_keeps_monitoring_former_source(juju: Juju, agent: Agent):
     make_standby(juju)
     juju.app_data[c.TERM_KEY] = "2"

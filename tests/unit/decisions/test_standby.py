@@ -49,9 +49,13 @@ def promoted() -> ClusterState:
     return in_term(replace(at_rest(), standby=view), 2)
 
 
+def before_backup(is_wanted: bool = True, **fields) -> ClusterState:
+    return replace(held(SAVES), backups=BackupsView(is_wanted=is_wanted, **fields))
+
+
 def backed_up(state: JobState, began_s: float = 101.0) -> ClusterState:
     report = Report(Work.BACKUP, "name", began_s, state, text="It has failed", is_logged=True)
-    return replace(held(SAVES), backups=BackupsView(reports=(report,)))
+    return before_backup(reports=(report,))
 
 
 def test_empty_application_starts_replicating_after_source_check():
@@ -98,11 +102,24 @@ def test_replication_waits_until_writes_and_failovers_are_fenced():
 def test_backup_runs_between_fencing_and_sync():
     first = replace(held(replace(SAVES, held_s=0.0)), backups=BackupsView(now_s=100.0))
     assert plan.next_steps(first) == (records(SAVES),)
-    assert plan.next_steps(held(SAVES)) == (StartBackup(),)
+    assert plan.next_steps(before_backup()) == (StartBackup(),)
     assert plan.next_steps(backed_up(JobState.DONE, began_s=99.0)) == (StartBackup(),)
     assert plan.next_steps(backed_up(JobState.RUNS)) == ()
     assert plan.next_steps(backed_up(JobState.FAILED)) == ()
     assert plan.next_steps(backed_up(JobState.DONE)) == (records(replace(SAVES, is_ready=True)),)
+
+
+@pytest.mark.parametrize(
+    ("state", "reason"),
+    [
+        (before_backup(is_wanted=False), messages.NO_STORE),
+        (before_backup(problem=messages.MANY_STORES), messages.MANY_STORES),
+    ],
+    ids=["removed", "unusable"],
+)
+def test_store_lost_before_backup_blocks_and_keeps_data(state: ClusterState, reason: str):
+    assert plan.next_steps(state) == ()
+    assert blocked_status(state) == messages.CANNOT_SAVE.format(reason=reason)
 
 
 @pytest.mark.parametrize("state", [following(), held()], ids=["follows", "holds"])
