@@ -256,12 +256,14 @@ def _lost_data_status(state: ClusterState, report: SourceReport) -> str | None:
 
 def _backup_status(state: ClusterState, order: Order) -> str | None:
     """Return why the backup before the first sync has failed, or cannot start."""
-    if backup := _backup(state, order):
-        has_failed = backup.has_ended and backup.state is not JobState.DONE
-        return messages.NOT_SAVED.format(reason=backup.text) if has_failed else None
+    backup = _backup(state, order)
+    if backup and (not backup.has_ended or backup.state is JobState.DONE):
+        return None
     # A departing leader leaves the store's relation, although the application keeps it.
-    problem = None if state.is_leaving else _store_problem(state)
-    return messages.CANNOT_SAVE.format(reason=problem) if problem else None
+    if (problem := _store_problem(state)) and not state.is_leaving:
+        # Do not suggest ``follow``: without a store, it replaces the data with no backup.
+        return messages.CANNOT_SAVE.format(reason=problem)
+    return messages.NOT_SAVED.format(reason=backup.text) if backup else None
 
 
 def blocked_status(state: ClusterState) -> str | None:

@@ -82,8 +82,8 @@ def test_follow_without_backup_ends_wait_for_removed_store(juju: Juju, agent: Ag
     juju.app_data |= {c.TERM_KEY: "1", c.ORDER_KEY: order.encode()}
     blocked = testing.BlockedStatus(messages.CANNOT_SAVE.format(reason=messages.NO_STORE))
     assert juju.update_status(0).app_status == blocked
-    juju.action(0, "follow", **{"replace-data": True, "skip-backup": True})
-    assert juju.update_status(0).app_status.name == "maintenance"
+    juju.action(0, "follow", **{"replace-data": True})
+    assert Order.decode(juju.app_data[c.ORDER_KEY]) == Order(3, SECRET_ID, "run", True)
 
 
 def test_rejected_follow_keeps_monitoring_former_source(juju: Juju, agent: Agent):

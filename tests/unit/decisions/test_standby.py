@@ -53,9 +53,9 @@ def before_backup(is_wanted: bool = True, **fields) -> ClusterState:
     return replace(held(SAVES), backups=BackupsView(is_wanted=is_wanted, **fields))
 
 
-def backed_up(state: JobState, began_s: float = 101.0) -> ClusterState:
+def backed_up(state: JobState, began_s: float = 101.0, **fields) -> ClusterState:
     report = Report(Work.BACKUP, "name", began_s, state, text="It has failed", is_logged=True)
-    return before_backup(reports=(report,))
+    return before_backup(reports=(report,), **fields)
 
 
 def test_empty_application_starts_replicating_after_source_check():
@@ -114,12 +114,18 @@ def test_backup_runs_between_fencing_and_sync():
     [
         (before_backup(is_wanted=False), messages.NO_STORE),
         (before_backup(problem=messages.MANY_STORES), messages.MANY_STORES),
+        (backed_up(JobState.FAILED, is_wanted=False), messages.NO_STORE),
     ],
-    ids=["removed", "unusable"],
+    ids=["removed", "unusable", "removed-after-failure"],
 )
 def test_store_lost_before_backup_blocks_and_keeps_data(state: ClusterState, reason: str):
     assert plan.next_steps(state) == ()
     assert blocked_status(state) == messages.CANNOT_SAVE.format(reason=reason)
+
+
+def test_departing_leader_does_not_report_store_as_lost():
+    state = replace(before_backup(is_wanted=False), leaving=frozenset({H0}), planned=(H1, H2))
+    assert blocked_status(state) is None
 
 
 @pytest.mark.parametrize("state", [following(), held()], ids=["follows", "holds"])
