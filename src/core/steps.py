@@ -18,7 +18,7 @@ class Step:
     should then end soon, because Juju delivers relation data only after the hook ends."""
     needs_next_pass = False
     """Whether the reconcile loop must run again after this step, even if the hook is out of time.
-    Set for steps whose result is kept only in memory and would be lost when the hook ends."""
+    Set if the start of Redis waits for the step, or if its result is kept only in memory."""
 
 
 @dataclass(frozen=True)
@@ -54,6 +54,7 @@ class SetUnitData(Step):
 class InstallAgent(Step):
     """Copy the pod agent into a container. The charm needs the agent to inspect the image."""
 
+    needs_next_pass = True
     container: str
 
 

@@ -100,7 +100,7 @@ def next_decision(loop: LoopState, state: ClusterState, now_s: float) -> Decisio
         loop = replace(loop, deadline_s=now_s + c.HOOK_BUDGET_S)
     loop = replace(loop, first=first, was_needed=needed)
     # Execute the first plan even after the deadline, or a slow unit would never make progress.
-    must_act = is_first or any(step.needs_next_pass for step in loop.before)
+    must_act = is_first or _need_next_pass(step for step in loop.before if step not in steps)
     is_late = now_s > loop.deadline_s and not must_act
     if is_late and state.stopping and needed:
         loop = replace(loop, deadline_s=now_s + c.HOOK_BUDGET_S, pause_s=c.LEAVE_PAUSE_S)
@@ -118,10 +118,14 @@ def next_decision(loop: LoopState, state: ClusterState, now_s: float) -> Decisio
     waits_here = bool(reasons) and (action_waits or _waits_to_leave(state, needed))
     if not (can_act or waits_here):
         return Decision(Outcome.END, state, loop, reasons=reasons)
-    if _application_waits(act, state):
+    if _application_waits(act, state) and not _need_next_pass(act):
         reasons = (*reasons, messages.WHY_OUT_OF_TIME)
         return Decision(Outcome.END_AFTER_STEPS, state, loop, act=act, reasons=reasons)
     return Decision(Outcome.CONTINUE, state, loop, act=act, reasons=reasons)
+
+
+def _need_next_pass(steps: Iterable[Step]) -> bool:
+    return any(step.needs_next_pass for step in steps)
 
 
 def _application_waits(act: Iterable[Step], state: ClusterState) -> bool:

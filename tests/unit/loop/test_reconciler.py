@@ -12,9 +12,20 @@ import pytest
 import constants as c
 import messages
 from core.state import ClientsView, ClusterState
-from core.steps import PublishUnitData, Requeue, SetAppData, SetQuorum, SetRedis, ShutDown, Step
+from core.steps import (
+    InstallAgent,
+    PublishUnitData,
+    Requeue,
+    SetAppData,
+    SetQuorum,
+    SetRedis,
+    ShutDown,
+    StartService,
+    Step,
+)
 from core.triggers import Departure, Routine, Stop, Switchover, Trigger
 from core.values import redis_interface
+from core.values.pod import ContainerView
 from core.values.redis_interface import Client
 from errors import WorkloadError
 from loop import reconciler
@@ -214,6 +225,18 @@ def test_hook_ends_after_publishing_new_primary():
     driver = FakeDriver(state)
     run(driver)
     assert driver.calls == [decision.act]
+
+
+@pytest.mark.parametrize("state", [at_rest(), with_stale_client(H0)], ids=["idle", "client-waits"])
+def test_hook_that_installs_agent_starts_redis_even_if_time_budget_is_spent(state: ClusterState):
+    state = with_redis(state, h0=None)
+    new = state.with_pod(redis=ContainerView(ready=True, lacks_agent=True))
+    first = next_decision(INITIAL, new, LATE_S)
+    assert (first.outcome, first.act[0]) == (Outcome.CONTINUE, InstallAgent(c.REDIS))
+    installed = state.with_pod(redis=ContainerView(ready=True))
+    assert StartService(c.REDIS, c.REDIS) in next_decision(first.loop, installed, LATE_S).act
+    # An installation that keeps failing does not hold the hook.
+    assert next_decision(first.loop, new, LATE_S).outcome is Outcome.END
 
 
 @pytest.mark.parametrize("trigger", [Stop(), Routine()])
