@@ -12,7 +12,7 @@ from core.state import ClusterState
 from core.values.failover_quorum import Candidate
 from core.values.nodes import RedisView
 from decisions import health
-from decisions.health import is_serving, sentinel_matches_topology
+from decisions.health import is_serving, knows_all_units, names_current_primary
 from errors import RedisClientError
 
 
@@ -95,7 +95,8 @@ def _row(state: ClusterState, host: str, primary_offset: int | None) -> Row:
     elif not sentinel.has_majority:
         row["sentinel"] = "no majority"
     else:
-        row["sentinel"] = "ok" if sentinel_matches_topology(state, sentinel, host) else "settling"
+        is_settled = names_current_primary(state, host) and knows_all_units(state, sentinel, host)
+        row["sentinel"] = "ok" if is_settled else "settling"
     row["sentinel-primary"] = sentinel and state.unit(sentinel.primary_host)
     return row
 

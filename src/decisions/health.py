@@ -120,6 +120,16 @@ def knows_latest_epoch(state: ClusterState, host: str) -> bool:
     return sentinel is not None and sentinel.config_epoch >= latest
 
 
+def names_current_primary(state: ClusterState, host: str) -> bool:
+    """Whether a host's Sentinel names the recorded primary, or a later one that is in its role.
+
+    The leader records a new primary only in its next hook, and may be away for minutes.
+    """
+    named = state.sentinels[host].primary_host
+    is_later = is_primary(state, named) and knows_latest_epoch(state, host)
+    return is_later or named == state.recorded_primary
+
+
 def sentinel_matches_topology(state: ClusterState, view: SentinelView, host: str) -> bool:
     """Whether a Sentinel has the expected primary, quorum and members."""
     return view.primary_host == state.recorded_primary and knows_all_units(state, view, host)

@@ -47,7 +47,7 @@ from decisions import (
     upgrade,
 )
 from decisions.failover import is_needed
-from decisions.health import is_primary, is_serving, sentinel_matches_topology
+from decisions.health import is_primary, is_serving
 from decisions.recovery import all_lost, damaged
 from decisions.start_failure import MAX_OUTPUT_LENGTH
 from decisions.versions import rollback_note, unsupported_data
@@ -258,15 +258,17 @@ def _refuses_writes(state: ClusterState) -> str | None:
 def _sentinel_mismatch(state: ClusterState) -> str | None:
     """Report the most serious mismatch between the local Sentinel and the planned topology."""
     sentinel = state.own_sentinel
-    if sentinel is None or sentinel_matches_topology(state, sentinel, state.host):
+    if sentinel is None:
         return None
     unit = state.unit(state.host)
-    if sentinel.primary_host != state.recorded_primary:
+    if not health.names_current_primary(state, state.host):
         return messages.PRIMARY_MISMATCH.format(
             unit=unit,
             named=state.unit(sentinel.primary_host),
             recorded=state.unit(state.recorded_primary),
         )
+    if health.knows_all_units(state, sentinel, state.host):
+        return None
     replicas = health.known_units(state, sentinel)
     right_others = set(state.planned) - {state.host}
     right_replicas = set(state.planned) - {sentinel.primary_host}

@@ -1171,6 +1171,19 @@ def test_stable_state_is_active(host):
     assert app_status(at_rest()) == ops.ActiveStatus()
 
 
+@pytest.mark.parametrize("host", [H0, H1, H2])
+def test_healthy_unit_is_active_while_the_recorded_primary_is_outdated(host: str):
+    state = replace(at_rest(host=host, is_leader=False), recorded_primary=H2)
+    assert unit_status(state) == ops.ActiveStatus()
+
+
+def test_former_primary_is_waiting_until_its_sentinel_learns_of_the_failover():
+    state = replace(at_rest(is_leader=False), recorded_primary=H1, queried_all=False)
+    later = replace(state.sentinels[H1], primary_host=H1, config_epoch=9)
+    state = with_redis(with_sentinels(state, h1=later, h2=None), h1=primary(), h2=None)
+    assert "but the leader expects redis-k8s/1" in unit_status(state).message
+
+
 def test_lost_majority_is_not_reported_unless_all_units_were_queried():
     partial = with_sentinels(replace(at_rest(), queried_all=False), h1=None, h2=None)
     assert app_status(partial) == ops.ActiveStatus()
