@@ -11,14 +11,18 @@ def note(state: ClusterState) -> str | None:
     """Return the text for the application's status."""
     if not (state.queried_all or state.pod.redis.running or state.pod.sentinel.running):
         # The leader's pod is new and has not queried any host yet.
-        return messages.UNITS_MISSING.format(units=state.unit(state.host))
+        return messages.OWN_REDIS_MISSING.format(units=state.unit(state.host))
     missing = _missing_hosts(state)
     # Only a unit that has served can be lost. Sentinels remember such a unit as a replica.
     known = {each.host for view in state.sentinels.values() for each in view.replicas}
     lost = (missing & known) - state.not_joined
     voters = state.sentinels.keys() & set(state.planned) - missing
     degraded = messages.UNITS_MISSING if len(voters) > state.quorum else messages.NO_REDUNDANCY
-    parts = ((degraded, lost), (messages.UNITS_STARTING, missing - lost))
+    parts = (
+        (degraded, lost - {state.host}),
+        (messages.OWN_REDIS_MISSING, lost & {state.host}),
+        (messages.UNITS_STARTING, missing - lost),
+    )
     return "; ".join(text.format(units=state.units(h)) for text, h in parts if h) or None
 
 

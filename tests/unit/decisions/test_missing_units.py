@@ -93,6 +93,9 @@ def test_unit_that_only_other_sentinels_know_is_lost():
     assert missing_units.note(with_sentinels(state, h0=new)).startswith("Degraded")
 
 
-def test_leader_in_new_pod_reports_itself_missing():
+def test_leader_in_new_pod_reports_that_it_waits_for_its_redis():
     new_pod = replace(lose(3), pod=PodView(), queried_all=False, redis={}, sentinels={})
-    assert missing_units.note(new_pod) == "Degraded: no answer from redis-k8s/0"
+    assert missing_units.note(new_pod) == "Degraded: waiting for Redis to start on redis-k8s/0"
+    state = lose(3, 1)
+    started = replace(with_sentinels(state, h1=state.own_sentinel), host=H1)
+    assert missing_units.note(started) == "Degraded: waiting for Redis to start on redis-k8s/1"
