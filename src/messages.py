@@ -23,6 +23,10 @@ REFUSES_CLIENTS = (
 )
 REFUSES = "{node} returned an error: {reply}"
 VOLUME_FULL = "The volume is full: free up space, or expand its PersistentVolumeClaim with kubectl"
+PRIMARY_VOLUME_FULL = (
+    "Primary rejects writes, the volume of {unit} is full: free up space, or expand its "
+    "PersistentVolumeClaim"
+)
 UNUSABLE = "Redis cannot access {path} and chown failed: change its owner on the storage side"
 CANNOT_PERSIST = "Redis cannot write to its volume: see kubectl logs {pod} -c redis"
 REDIS_EXITS = (

@@ -152,6 +152,8 @@ class ClusterState:
     empty: frozenset[str] = frozenset()
     start_failures: Mapping[str, str] = field(default_factory=dict)
     """Why Redis or Sentinel cannot start, by host."""
+    shortages: Mapping[str, str] = field(default_factory=dict)
+    """The resource whose lack makes a primary refuse writes, by host."""
 
     # Nodes
     redis: Mapping[str, RedisView] = field(default_factory=dict)

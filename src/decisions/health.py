@@ -30,7 +30,9 @@ def failing_primary(state: ClusterState) -> str | None:
     """Return the agreed primary if it should accept writes, but rejects them."""
     host = state.agreed_primary
     redis = state.redis.get(host) if host else None
-    return host if redis is not None and redis.fails_writes else None
+    if redis is None or not redis.should_accept_writes:
+        return None
+    return host if redis.fails_writes or host in state.shortages else None
 
 
 def too_few_joined(state: ClusterState) -> bool:

@@ -26,6 +26,7 @@ from decisions import (
     password_rotation,
     restarts,
     server_setup,
+    shortages,
     standby,
     start_failure,
     tls_rollout,
@@ -57,6 +58,7 @@ DECISIONS = (
     logs_and_dashboards.unit_steps,
     upgrade.unit_steps,
     start_failure.unit_steps,
+    shortages.unit_steps,
     # Move the data off the units that are being removed.
     failover.departing_copy_steps,
     failover.leaving_steps,

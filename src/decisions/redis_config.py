@@ -146,13 +146,6 @@ def _is_same(name: str, value: str, found: str | None) -> bool:
 # Status messages
 
 
-def memory_full(state: ClusterState) -> str | None:
-    redis = state.own_redis
-    if redis is None or not (redis.is_primary and redis.is_full):
-        return None
-    return messages.MEMORY_FULL.format(size=int(redis.settings.get("maxmemory", 0)) // 2**20)
-
-
 def client_limit_note(state: ClusterState) -> str | None:
     redis = state.own_redis
     most = 0 if redis is None else int(redis.settings.get("maxclients", 0)) - c.CLIENTS_ROOM

@@ -149,6 +149,7 @@ def _juju_state(hook: Hook, trigger: Trigger) -> ClusterState:
         data_times={h: float(text) for h, text in peers.unit_data(c.DATA_TIME_KEY).items()},
         empty=frozenset(peers.unit_data(c.EMPTY_KEY)),
         start_failures=peers.unit_data(c.START_FAILURE_KEY),
+        shortages=peers.unit_data(c.SHORTAGE_KEY),
         legacy_data=peers.legacy_data(),
         config=config,
         setup=collect_setup.setup_view(hook, config.persistence),
@@ -356,6 +357,9 @@ def _with_reports(hook: Hook, state: ClusterState) -> ClusterState:
     undone = _read(hook.redis_agent.undone_replicaof, None) if state.own_redis else None
     if undone and time.time() < undone.time.timestamp() + c.REPLICAOF_SHOWN_S:
         state = state.with_pod(undone_replicaof=undone)
+    if (redis := state.own_redis) and redis.is_primary and redis.settings.get("maxmemory") != "0":
+        is_reached = _read(lambda: hook.redis.exists(c.MAXMEMORY_MARKER), False)
+        state = state.with_pod(has_reached_maxmemory=is_reached)
     if state.standby.secret and state.pod.redis.ready:
         report = _read(hook.redis_agent.source_report, None)
         state = replace(state, standby=replace(state.standby, report=report))

@@ -41,6 +41,7 @@ from decisions import (
     restarts,
     restore_tests,
     server_setup,
+    shortages,
     standby,
     start_failure,
     tls_rollout,
@@ -432,7 +433,7 @@ UNIT_FAULTS = (
         ops.BlockedStatus,
         lambda state: state.with_unit_names(state.refused) if state.refused else None,
     ),
-    Rule(ops.BlockedStatus, redis_config.memory_full),
+    Rule(ops.BlockedStatus, shortages.memory_status),
     Rule(ops.BlockedStatus, recovery.aof_write_status),
 )
 UNIT_RULES = Rules(
@@ -503,8 +504,9 @@ APP_RULES = Rules(
         *COMMON,
         Rule(ops.BlockedStatus, start_failure.app_status),
         Rule(ops.BlockedStatus, failover_quorum.blocked_status),
+        Rule(ops.BlockedStatus, _of_failing_primary(shortages.volume_status)),
         Rule(ops.BlockedStatus, _of_failing_primary(recovery.aof_write_status)),
-        Rule(ops.BlockedStatus, _of_failing_primary(redis_config.memory_full)),
+        Rule(ops.BlockedStatus, _of_failing_primary(shortages.memory_status)),
         Rule(ops.WaitingStatus, failover_quorum.waiting_status),
         Rule(ops.WaitingStatus, _no_peers),
         Rule(ops.WaitingStatus, password_rotation.secret_unavailable_status),

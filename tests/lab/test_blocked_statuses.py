@@ -10,6 +10,7 @@ import pytest
 from lab.timeouts import scaled
 from tests.lab.clients.helpers.shops import Shop, charm
 from tests.lab.helpers.lab_cluster import APP, Cluster, cli
+from trials.clients import memory
 
 pytestmark = pytest.mark.long
 
@@ -69,14 +70,19 @@ def test_reaching_maxclients_blocks_unit(pair: Cluster):
 def test_application_is_blocked_while_primary_rejects_writes(pair: Cluster):
     primary, (leader,) = pair.primary(), pair.replicas()
     pair.model.elect(leader)
+    pair.model.config(APP, {"maxmemory": "32M"})
     pair.model.wait_idle(hold_s=1.0)
-    limit = pair.ask(primary, "redis", "CONFIG GET maxmemory")[1]
-    assert pair.ask(primary, "redis", "CONFIG SET maxmemory 1", "SET a 1")[1].startswith("OOM")
-    pair.tick(leader)
-    assert pair.status_mismatch(APP, "blocked", "Redis rejects writes") == []
-    pair.ask(primary, "redis", f"CONFIG SET maxmemory {limit}")
-    # The status must change without update-status, which runs every five minutes.
-    pair.wait_for_status(APP, "active", "", limit_s=scaled(60))
+    pair.until(pair.not_served)
+    # Each status must follow without update-status, which runs every five minutes.
+    with memory.running(pair.model.spawn, pair.access, "fill") as error:
+        assert not error
+    for unit in (primary, APP):
+        pair.wait_for_status(unit, "blocked", "Redis rejects writes", limit_s=scaled(25))
+    with memory.running(pair.model.spawn, pair.access, "clean") as error:
+        assert not error
+    for unit in (primary, APP):
+        pair.wait_for_status(unit, "active", "", limit_s=scaled(25))
+    pair.model.config(APP, {"maxmemory": None})
 
 
 def test_secret_rejected_by_juju_blocks_leader(pair: Cluster, tmp_path):

@@ -39,7 +39,7 @@ def fill_all_volumes(cluster: Cluster) -> None:
     for unit in cluster.units():
         cluster.wait_for_status(unit, "blocked", "The volume is full")
     cluster.until(lambda: [] if cluster.not_served() else ["writes are accepted"])
-    cluster.wait_for_status(APP, "waiting", "Primary rejects writes")
+    cluster.wait_for_status(APP, "blocked", "Primary rejects writes, the volume of")
     assert cluster.ask(cluster.primary(), "redis", f"GET {quorum.KEYS[0]}") == ["1"]
 
 

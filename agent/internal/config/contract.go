@@ -48,6 +48,8 @@ const (
 	ReplicaOfReport    = LiveDir + "replicaof.json"
 	SentinelCertReport = LiveDir + "sentinel-serves"
 
+	// MaxMemoryMarker exists while the local primary refuses writes at maxmemory.
+	MaxMemoryMarker = LiveDir + "maxmemory-reached"
 	// FenceReport lists the reasons for which the local primary refuses writes; see control.Reason.
 	FenceReport = LiveDir + "fence.json"
 	// QuorumWaiting is a status file for the metrics exporter. It exists while the failover-quorum option blocks writes on the

@@ -33,6 +33,7 @@ func TestConstantsMatchCharm(t *testing.T) {
 		"SENTINEL_ENDED":       SentinelExitReport,
 		"ENDED":                RedisExitReport,
 		"FAILOVER":             FailoverReport,
+		"MAXMEMORY_MARKER":     MaxMemoryMarker,
 		"REPLICAOF_REPORT":     ReplicaOfReport,
 		"SENTINEL_SERVES":      SentinelCertReport,
 		"SNAPSHOT":             path.Base(Snapshot),

@@ -129,6 +129,8 @@ class PodView:
     sentinel: ContainerView = ContainerView()
     undone_replicaof: UndoneReplicaOf | None = None
     """A manual ``REPLICAOF`` that the pod agent reverted recently, if any."""
+    has_reached_maxmemory: bool = False
+    """The pod agent sees the local primary refuse writes at ``maxmemory``."""
 
 
 @dataclass(frozen=True)

@@ -670,6 +670,12 @@ WRITE_FAILURES = [
 ]
 NEW_POD = replace(at_rest(), queried_all=False, redis={}, sentinels={})
 APP_CASES: list[tuple[str, str, ClusterState]] = [
+    (
+        "blocked",
+        "Primary rejects writes, the volume of redis-k8s/0 is full: free up space, or expand its "
+        "PersistentVolumeClaim",
+        replace(at_rest(host=H1), shortages={H0: "volume"}),
+    ),
     *WRITE_FAILURES,
     ("waiting", messages.NO_REDIS, NEW_POD),
     ("active", "", with_redis(at_rest(), h1=replica(H0, persists=False, is_full=True))),

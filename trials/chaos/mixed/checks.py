@@ -19,7 +19,6 @@ OUTAGE_LIMIT_S = 2 * AGREE_LIMIT_S
 RECOVERY_LIMIT_S = 600.0
 ARCHIVE_LIMIT_S = 120.0
 STABLE_S = 5.0
-TICK_S = 20.0
 MAX_STARTS = 10
 NO_WRITES = re.compile(
     r"rejects writes|Writes are (refused|held)|Too few replicas|The primary .* (is down|cannot)"
@@ -45,18 +44,10 @@ def _disagreement(deployment: Deployment) -> list[str]:
 
 
 def until_status_agrees(deployment: Deployment, must_serve: bool) -> None:
-    """Wait until the status agrees with the clients; with ``must_serve``, until they write too.
-
-    The leader runs update-status meanwhile, since the start of a shortage raises no event.
-    """
-    ticked_s = 0.0
+    """Wait until the status agrees with the clients; with ``must_serve``, until they write too."""
 
     def problems() -> list[str]:
-        nonlocal ticked_s
         found = _disagreement(deployment)
-        if found and time.monotonic() - ticked_s > TICK_S:
-            ticked_s = time.monotonic()
-            deployment.model.update_status(deployment.leader())
         if must_serve and (refusals := deployment.refusals()):
             found.append(f"one volume is full, and writes fail: {refusals}")
         return found

@@ -89,6 +89,8 @@ const (
 	CreateReserve    Kind = "reserve space on the volume"           // Value bytes
 	ReleaseReserve   Kind = "release the reserve"
 	DiscardPermit    Kind = "remove the permission to start as empty"
+	ReportMemoryFull Kind = "report refused writes at maxmemory"
+	ReportMemoryFree Kind = "withdraw the report on maxmemory"
 	ReportReady      Kind = "report that Redis is ready"
 	NotifyCharm      Kind = "notify the charm"
 	Log              Kind = "log"

@@ -8,7 +8,7 @@
 //	replica.go   when a replica may be promoted
 //	volume.go    what a full or failing volume changes in these
 //
-// election.go, standby.go, restore.go and external.go add the rules of one feature each.
+// election.go, standby.go, restore.go, external.go and maxmemory.go add the rules of one feature each.
 //
 // Planned changes are sequences outside this package: a switchover (package handover), a stopping pod (supervisor/shutdown.go),
 // and a primary that yields after a lost election (quorum/wait.go). They hold the handover lock. Meanwhile these rules make no
@@ -64,6 +64,7 @@ func (t *tick) supervise() (isReady bool) {
 	t.remember()
 	t.elect()
 	t.adjustCompression()
+	t.watchMaxMemory()
 	if r.MaxMemory != t.Process.BacklogMaxMemory {
 		t.emit(Action{Kind: ResizeBacklog, Value: r.MaxMemory})
 	}

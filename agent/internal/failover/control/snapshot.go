@@ -105,12 +105,13 @@ type Memory struct {
 	standby      standbyMemory
 	restore      restoreMemory
 	volume       volumeMemory
+	oom          oomMemory
 }
 
 // AfterExit returns the memory with which the agent starts Redis again.
 func (m Memory) AfterExit(hasFailedToWrite bool) Memory {
 	m.volume.hasJustFailed = m.volume.hasJustFailed || hasFailedToWrite
-	return Memory{StandbyEpoch: m.StandbyEpoch, isSlow: m.isSlow, volume: m.volume}
+	return Memory{StandbyEpoch: m.StandbyEpoch, isSlow: m.isSlow, volume: m.volume, oom: oomMemory{isReported: m.oom.isReported}}
 }
 
 // localState is the part of the local Redis that other pods change in a failover or a handover.

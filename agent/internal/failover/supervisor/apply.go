@@ -45,7 +45,7 @@ func (l *loop) applyAll(ctx context.Context, s *control.Snapshot, actions []cont
 			go func() { l.record(a, send(ctx, s.Cluster, node.RedisAt(s.Cluster, a.Host), nil, a)) }()
 		case control.Bootstrap, control.Campaign, control.Maintain, control.JoinUnchecked:
 			l.voter.Start(ctx, s.Cluster, a, func(err error) { l.record(a, err) })
-		case control.ReportReady, control.NotifyCharm, control.Log:
+		case control.ReportReady, control.ReportMemoryFull, control.ReportMemoryFree, control.NotifyCharm, control.Log:
 			l.record(a, l.apply(ctx, s, a))
 		default:
 			if !isOutdated {
@@ -98,6 +98,12 @@ func (l *loop) apply(ctx context.Context, s *control.Snapshot, a control.Action)
 		if files.Discard(config.RedisExitReport); l.notifiesCharm {
 			notify.Charm(notify.Now)
 		}
+	case control.ReportMemoryFull:
+		err = files.WriteAtomic(config.MaxMemoryMarker, "")
+		notify.Charm(notify.Now)
+	case control.ReportMemoryFree:
+		files.Discard(config.MaxMemoryMarker)
+		notify.Charm(notify.Now)
 	case control.NotifyCharm:
 		notify.Charm(notify.Soon)
 	case control.Log:

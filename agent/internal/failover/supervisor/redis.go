@@ -30,7 +30,7 @@ func RunRedis(ctx context.Context, cluster *config.Cluster) error {
 	// signal as soon as the thread that started Redis exits.
 	runtime.LockOSThread()
 	files.Discard(config.DamageReport, config.RepairPermit, config.UnreadableReport, config.RedisExitReport)
-	files.Discard(config.FenceReport, config.QuorumWaiting)
+	files.Discard(config.FenceReport, config.QuorumWaiting, config.MaxMemoryMarker)
 	go backup.FinalizeKilledRestores(ctx, cluster)
 	// Notify the charm only of restarts. The first start in a pod happens during a hook, which checks the result itself.
 	l := &loop{cluster: cluster, notifiesCharm: files.Exists(config.RedisConf), replied: make(signal, 1), logged: make(signal, 1)}

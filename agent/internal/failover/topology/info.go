@@ -103,7 +103,7 @@ type Info struct {
 	Priority      int
 
 	// INFO errorstats
-	ReadOnlyErrors int
+	ReadOnlyErrors, OOMErrors int
 
 	// INFO modules
 	Modules []string
@@ -187,6 +187,7 @@ func ParseInfo(text string) Info {
 		Priority:      f.number("slave_priority"),
 
 		ReadOnlyErrors: f.nested("errorstat_READONLY").number("count"),
+		OOMErrors:      f.nested("errorstat_OOM").number("count"),
 	}
 	// Valkey also reports redis_version, so check for Valkey first.
 	if version := f["valkey_version"]; version != "" {

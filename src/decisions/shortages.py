@@ -1,0 +1,47 @@
+# Copyright 2026 The redis-k8s Authors
+# See LICENSE file for licensing details.
+
+"""Reports a primary that refuses writes because its memory or its volume is full.
+
+The pod agent wakes only the charm in its own pod. That unit publishes the cause, which gives the
+leader a hook in which to set the application's status.
+"""
+
+from collections.abc import Iterator
+
+import constants as c
+import messages
+from core.state import ClusterState
+from core.steps import SetUnitData, Step
+from decisions import disk_space
+
+MEMORY, VOLUME = "memory", "volume"
+
+
+def unit_steps(state: ClusterState) -> Iterator[Step]:
+    cause = _own_shortage(state)
+    if cause != state.shortages.get(state.host, "") and not (state.is_leaving or state.stopping):
+        yield SetUnitData(c.SHORTAGE_KEY, cause)
+
+
+def _own_shortage(state: ClusterState) -> str:
+    redis = state.own_redis
+    if redis is None or not redis.is_primary:
+        return ""
+    if redis.fails_writes and state.config.persists and disk_space.full(state):
+        return VOLUME
+    return MEMORY if redis.is_full or state.pod.has_reached_maxmemory else ""
+
+
+def memory_status(state: ClusterState) -> str | None:
+    redis = state.own_redis
+    if redis is None or not redis.is_primary:
+        return None
+    if not (redis.is_full or state.shortages.get(state.host) == MEMORY):
+        return None
+    return messages.MEMORY_FULL.format(size=int(redis.settings.get("maxmemory", 0)) // 2**20)
+
+
+def volume_status(state: ClusterState) -> str | None:
+    is_full = state.shortages.get(state.host) == VOLUME
+    return messages.PRIMARY_VOLUME_FULL.format(unit=state.unit(state.host)) if is_full else None
