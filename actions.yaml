@@ -7,8 +7,8 @@ check-service:
 status:
   description: |
     Show all units of the application, as a table and as JSON: role, replication link, lag, memory,
-    version, and the state of each Sentinel. If the primary refuses writes, show why. Runs on any
-    unit and changes nothing.
+    version, and the state of each Sentinel. If the primary refuses writes, show why. Also show the
+    statuses in full, and during a refresh the rollback command. Runs on any unit and changes nothing.
   additionalProperties: false
 
 get-initial-admin-password:

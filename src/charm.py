@@ -136,7 +136,8 @@ class RedisK8sCharm(ops.CharmBase):
         for service in self._wake_services:
             service.report_reconciled(self._began_s)
         if state.own_redis:
-            self.unit.set_workload_version(state.own_redis.version)
+            # `juju status` parses this as an image name, and shows "..." if it has a space.
+            self.unit.set_workload_version(state.own_redis.version.replace(" ", "-"))
 
     def _reconcile(self, trigger: Trigger = Routine()) -> ClusterState:  # noqa: B008  it is frozen
         return reconciler.reconcile(self._hook, trigger)

@@ -5,19 +5,19 @@
 
 Callers fill in the placeholders. docs/reference/statuses.md has further explanations. Messages
 that users' scripts match on are marked as stable.
+
+``juju status`` shows only 120 characters. So a status begins with the cause and the next step, and
+text of unknown length comes last. ``tests/unit/test_status_lengths.py`` checks that.
 """
 
 # Blocked statuses: the operator must act.
 
-IMAGE_LACKS = "The image of container {container} has no {names}: attach a different redis-image"
+IMAGE_LACKS = "Attach a different redis-image: the image of container {container} has no {names}"
 PORT_TAKEN = (
     "Port {port} is in use by another process in the pod: stop it, or attach a different "
     "redis-image"
 )
-REFUSES_LOGIN = (
-    "Cannot authenticate to {node}: restore the passwords and full permissions of the users "
-    "default and operator ({reply})"
-)
+REFUSES_LOGIN = "Cannot authenticate to {node}: restore the users default and operator ({reply})"
 REFUSES_CLIENTS = (
     "Cannot connect to {node}: close unused connections, or raise maxclients ({reply})"
 )
@@ -29,41 +29,30 @@ PRIMARY_VOLUME_FULL = (
 )
 UNUSABLE = "Redis cannot access {path} and chown failed: change its owner on the storage side"
 CANNOT_PERSIST = "Redis cannot write to its volume: see kubectl logs {pod} -c redis"
-REDIS_EXITS = (
-    'Redis exits on every start, last with "{words}": roll back to the previous revision, or see '
-    "kubectl logs {pod} -c redis"
-)
-SENTINEL_EXITS = (
-    'Sentinel exits on every start, last with "{words}": roll back to the previous image or '
-    "revision, or see kubectl logs {pod} -c sentinel"
-)
-REFRESH_FAILED = "{change} failed, {unit} cannot start: {reason}. {back}"
+REDIS_EXITS = 'Redis exits on every start: roll back, or see its log. Last: "{words}"'
+SENTINEL_EXITS = 'Sentinel exits on every start: roll back, or see its log. Last: "{words}"'
+REFRESH_FAILED = "{change} failed, {unit} cannot start. {remarks}"
 TO_ROLL_BACK = "To roll back: {command}"
-TO_UNDO = "To roll back, undo the change to the constraints or the StatefulSet"
-CANNOT_START = (
-    "{unit} cannot start: {reason}. If a refresh caused it, roll back: juju refresh {app} "
-    "--path OLD_FILE --resource redis-image=OLD_IMAGE"
-)
+TO_UNDO = "To roll back, undo the change to the pods"
+CANNOT_START = "{unit} cannot start; if a refresh caused it, roll back: {reason}"
 ALL_LOST = (
     "No unit has any data: attach the old volumes, copy saved files to {primary}, or run "
-    "start-empty on {leader}"
+    "start-empty on the leader"
 )
 DAMAGED = (
-    "{bytes} of {total} bytes are corrupt in {file}: run repair-data on {unit}, or restore a "
-    "backup"
+    "{bytes} of {total} bytes are corrupt: run repair-data on {unit}, or restore a backup ({file})"
 )
-UNREADABLE = 'Redis cannot load {file}, {total} bytes: restore a backup. Redis reports "{why}"'
+UNREADABLE = 'Redis cannot load {file}: restore a backup. It reports "{why}"'
 OTHER_VERSION = (
     "{own} cannot read this volume, written by {theirs}: attach an image with that version or "
     "newer"
 )
 OTHER_PRIMARY = (
-    "{own} cannot read the data of the primary {unit}, {theirs}: attach an image with that "
-    "version or newer"
+    "{own} cannot read the data of the primary {unit}, {theirs}: attach that version or newer"
 )
 PASSWORD_BY_HAND = (
-    "The password of {users} was changed on this unit only: set it with the system-users option, "
-    "or run rotate-passwords"
+    "The password of {users} was changed on this unit only: use the system-users option, or run "
+    "rotate-passwords"
 )
 HANDOVER_FAILED = "Switchover failed: {reason}"
 
@@ -87,28 +76,31 @@ USERS_TOO_MANY = "users: the secret has more than {most} users"
 SOURCE_REFUSED = "Cannot replicate from {source}: {reason}"
 SOURCE_LOST = "Read-only: replication from {source} is down: {reason}"
 SOURCE_DIVERGED = (
-    "Read-only: {source} may lack writes that this application has. Keep the data here with "
-    "promote-to-primary force=true on {leader}, or replace it with follow replace-data=true"
+    "Read-only, the source may lack writes: run promote-to-primary force=true to keep them, or "
+    "follow replace-data=true"
 )
 SOURCE_COMMAND_FAILED = (
-    "Read-only: the data differs from {source}, since a replicated command failed ({cause}). "
-    "Remove the cause, then run follow replace-data=true on {leader}"
+    "Read-only, a replicated command failed: fix it, run follow replace-data=true ({cause})"
 )
 SPLIT_BRAIN = (
-    "Split brain: the former source {source} accepts writes, which are not replicated. Stop it "
-    "or make it a standby, or reset replicate-from if that is intended"
+    "Split brain: stop the former source, make it a standby, or reset replicate-from; {source} "
+    "accepts writes"
 )
 HAS_DATA = (
-    "Replicating from {source} replaces this application's data: run follow replace-data=true on "
-    "{leader}, or reset replicate-from"
+    "Replication replaces this application's data: run follow replace-data=true on the leader, "
+    "or reset replicate-from"
 )
 NOT_SAVED = "Read-only: the data was not backed up; run follow again. {reason}"
 CANNOT_SAVE = "Read-only: replication waits for a backup of the data. {reason}"
 HOLDS_WRITES = (
-    "Writes are held (fenced), since another application may accept them: replicate from it, or "
-    "run promote-to-primary force=true on {leader}"
+    "Writes are held (fenced), as another application may accept them: replicate from it, or "
+    "promote-to-primary force=true"
 )
 ALSO_HELD = "Writes are held (fenced). {problem}"
+HELD_WITH_DATA = (
+    "Writes are held (fenced): run follow replace-data=true on the leader to replace the data, "
+    "or reset replicate-from"
+)
 SOURCE_NO_PLACE = "replicate-from: the secret needs url, address or sentinels"
 SOURCE_UNKNOWN_KEY = "replicate-from: unknown key {key}; choose from {keys}"
 SOURCE_CONTRADICTS = "replicate-from: {key} conflicts with {other}: remove one"
@@ -144,8 +136,8 @@ MEMORY_FULL = (
     "maxmemory-policy that evicts keys"
 )
 MANY_CLIENTS = (
-    "All {most} client connections are in use, and new ones are rejected: raise maxclients, or "
-    "set timeout to close idle ones"
+    "All {most} client connections are in use, and new ones are closed: raise maxclients, or set "
+    "timeout for idle ones"
 )
 REFUSED_SETTING = "Redis rejected an option: {reason}"
 REFUSED_SECRET = "Juju rejected a secret: {reason}"
@@ -172,8 +164,8 @@ CLIENT_CA_TOO_LARGE = "tls-client-ca: tls-ca is larger than {most} KiB: keep onl
 HAS_EXPIRED = "{name} expired on {date}: {subject}"
 NOT_VALID_YET = "{name} is not valid before {date}: {subject}"
 OLD_LIBRARY = (
-    "{apps} uses an old redis library without password support: refresh its charm, or add it "
-    "to applications-without-password"
+    "{apps} uses an old redis library without passwords: refresh its charm, or add it to "
+    "applications-without-password"
 )
 OLD_LIBRARY_TLS = "{apps} uses an old redis library without TLS support: refresh its charm"
 OLD_LIBRARY_EXPOSED = (
@@ -181,8 +173,8 @@ OLD_LIBRARY_EXPOSED = (
     "expose-external to false"
 )
 EXPOSE_WHILE_OPEN = (
-    "Cannot apply expose-external while Redis is open without a password for {apps}: set it to "
-    "false, or applications-without-password to none"
+    "Cannot apply expose-external while Redis is open: set it to false, or "
+    "applications-without-password to none ({apps})"
 )
 EXPOSE_NEEDS_TRUST = (
     "expose-external needs a Service: run juju trust {app} --scope=cluster, or create one yourself"
@@ -195,7 +187,7 @@ OTHER_PYTHON = "Packed for Python {packed}, this pod has {running}: {do}"
 """Duplicated in the ``wrong-python`` script, which sets this status."""
 NO_EVIDENCE = (
     "Writes are refused: no unit is known to have every write confirmed by WAIT. Choose one with "
-    "`juju run {leader} force-failover`"
+    "the force-failover action"
 )
 
 # Notes on settings, shown in an active status.
@@ -204,18 +196,16 @@ NO_LIMIT = (
     "maxmemory is a percentage, but the container has no memory limit: set maxmemory to a size "
     "such as 2G, or to 0"
 )
-BY_HAND = "Changed at runtime, lost on restart: {settings}; changing the option overrides this"
+BY_HAND = "Changed at runtime, until a restart or a change of the option: {settings}"
 
 # Waiting statuses: these resolve without the operator.
 
 AWAITS_EVIDENCE = (
-    "Failover waits for {units}: {primary} may lack writes confirmed by WAIT. To promote anyway, "
-    "run force-failover"
+    "Failover waits for {units}: {primary} may lack writes confirmed by WAIT; see force-failover"
 )
 YIELDING = "Failing over to {unit}: {primary} may lack writes confirmed by WAIT"
 UNADMITTED = (
-    "Too few replicas for writes: with failover-quorum, {new} has an empty volume, and cannot "
-    "sync without an answer from {units}"
+    "Too few replicas for writes: {new} is empty, and cannot sync without an answer from {units}"
 )
 SOURCE_NO_LINK = "Read-only: waiting for the replication link to {source}"
 NO_UNITS = (
@@ -230,7 +220,7 @@ NO_LEGACY_REPORT = "Waiting for {units} to report the data of the previous charm
 NO_CERTIFICATE = "Waiting for the certificate of {unit} from the certificates relation"
 STORE_AWAITED = "Waiting for the backup storage integrator to publish its settings"
 EXPOSE_PENDING = "Waiting for Kubernetes to assign an external address to the Service {service}"
-EXPOSE_FAILED = "Waiting for the Kubernetes API to update the expose-external Services: {reason}"
+EXPOSE_FAILED = "Waiting for Kubernetes to update the expose-external Services: {reason}"
 NO_SENTINEL = "Waiting for Sentinel to answer on port {port}"
 SENTINEL_STOPPED = "Waiting for Sentinel to answer: its service is not running"
 NO_REDIS = "Waiting for Redis..."
@@ -259,13 +249,12 @@ PRIMARY_ALONE = (
     "The primary {unit} is down, and no replica can take over: waiting for it to come back"
 )
 PRIMARY_CANNOT_PERSIST = (
-    "The primary {unit} cannot write to its volume, and no replica can take over: check the "
-    "free space on all units"
+    "The primary {unit} cannot write to its volume, and no replica can take over: check the free "
+    "space on all units"
 )
 PRIMARY_LOADING = "The primary {unit} is loading its data: waiting for it to answer"
 UNITS_REFUSE = (
-    "Cannot authenticate to {units}: see the unit status; another application may have taken over "
-    "the address"
+    "Cannot authenticate to {units}: see the unit status; another application may have the address"
 )
 PRIMARY_REFUSES = "The primary {unit} returned an error: see its unit status ({reply})"
 PRIMARY_IS_REPLICA = "The Sentinels report {unit} as primary, but it is a replica of {other}"
@@ -329,18 +318,15 @@ OPEN_STILL = (
 )
 EXPOSED_PLAIN = "Redis is exposed outside the cluster without TLS: set enable-tls"
 EXPIRES_SOON = "The certificate of {unit} expires on {date}"
-SERVICE_STALE = (
-    "The Service {app} may route to a replica: the charm could not update it in Kubernetes "
-    "({reason})"
-)
+SERVICE_STALE = "The Service {app} may route to a replica, since its update failed: {reason}"
 OUTSIDE_REPLICA = (
     "{hosts} replicates from the primary and is not a unit: stop it, or keep its "
     "replica-priority at 0"
 )
 REPLICAOF_UNDONE = "REPLICAOF {address} on the primary was reverted at {time} UTC; no data changed"
 REPLICAOF_COPIED = (
-    "REPLICAOF {address} on the primary replaced all data, and was reverted at {time} UTC: later "
-    "writes on that server are not replicated"
+    "REPLICAOF {address} on the primary replaced all data (reverted at {time} UTC): restore a "
+    "backup"
 )
 ROLLBACK_SAFE = "Refresh to {new}: rollback to {old} is safe while {unit} is the primary"
 ROLLBACK_UNSAFE = (
@@ -350,29 +336,16 @@ REFRESHING = "Charm refresh in progress: waiting for {units}"
 REFRESH = "Refresh"
 POD_UPDATE = "Pod update"
 REFRESH_WAITS = "{change}, {done} of {all} pods: {reason}. {remarks}"
-REFRESH_PAUSED = (
-    "{change} paused, {done} of {all} pods. To continue: juju run {unit} resume-refresh. {remarks}"
-)
+REFRESH_PAUSED = "{change} paused, {done} of {all} pods: juju run {unit} resume-refresh. {remarks}"
 REFRESHED_AHEAD = "Refreshed out of order: {units}"
 HELD_WITHOUT_HOOKS = "Juju runs no hooks or actions on {units} until the refresh reaches them"
-ROLLBACK_ELSEWHERE = "For rollback instructions, see the status of {unit}"
-NO_ROLLBACK = "A rollback is no longer possible: the primary has the new data format"
+ROLLBACK_IN_ACTION = "Rollback: see juju run {unit} status"
+ROLLBACK_IN_YAML = "Rollback: see juju status --format=yaml"
+NO_ROLLBACK = "A rollback is no longer possible"
 PAUSE_NEEDS_TRUST = (
     "pause-after-unit-refresh needs trust: run juju trust {app} --scope=cluster, or set it to none"
 )
-# Juju does not apply new constraints until something else changes, so the suggested command also
-# makes a dummy change to the model configuration.
-_spread = (
-    "spread the units, which replaces all pods: juju set-constraints {app} "
-    "$(juju constraints {app}) tags=anti-pod.app.kubernetes.io/name={app},"
-    "anti-pod.topology-key=kubernetes.io/hostname && "
-    "juju model-config extra-info=spread-$(date +%s)"
-)
-SHARED_NODE = "A majority ({units}) shares the node {node}; " + _spread
-ONLY_NODE = (
-    "All units run on {node}, the only node that the charm can see. If the cluster has more, "
-    + _spread
-)
+SHARED_NODE = "Most units share one node: run the status action to spread them ({node})"
 WHY_LEADER_DEPARTS = "the leader is being removed, and has no access to a store"
 ARCHIVER_STALLED = "Continuous backup is stalled: {reason}"
 BACKUP_GAP = "Continuous backup has a gap before {time}; see list-backups"
@@ -394,14 +367,9 @@ FOREIGN_BACKUP = "the backup is from another application: {app} in model {model}
 """Appended to RESTORED, and returned by the ``restore`` action."""
 NOT_DELETED = "Old backups were not deleted: {reason}"
 VOLUME_LOW = (
-    "Low disk space: rewriting the append-only file may need {needed} MiB, and the volume has "
-    "{room} MiB, free or in that file; expand it"
+    "Low disk space, expand the volume: rewriting the append-only file may need {needed} MiB, "
+    "and has {room} MiB"
 )
-VOLUME_BELOW_MAXMEMORY = (
-    "The volume has {size} MiB, and data up to maxmemory may need {needed} MiB: expand the "
-    "volume, or lower maxmemory"
-)
-"""Returned by the ``status`` action."""
 SLOW_VOLUME = "The volume is slow: Redis waited {seconds:.1f} s for a write"
 
 # Action failures.
@@ -608,6 +576,25 @@ LOST_BY_FAILURE = "not known, since a replicated command failed ({cause}): keys 
 LOST_SINCE = "what the source took after {time} UTC, if anything: {reason}"
 LOST_UNKNOWN = "not known, since this unit has not seen the application in sync: {reason}"
 NOT_SERVING_YET = "the primary does not accept writes yet: see the status"
+
+# Advice of the status action. Juju does not apply new constraints until something else changes, so
+# the command that spreads the units also makes a dummy change to the model configuration.
+
+_spread = (
+    "spread the units, which replaces all pods: juju set-constraints {app} "
+    "$(juju constraints {app}) tags=anti-pod.app.kubernetes.io/name={app},"
+    "anti-pod.topology-key=kubernetes.io/hostname && "
+    "juju model-config extra-info=spread-$(date +%s)"
+)
+MAJORITY_ON_NODE = "A majority ({units}) shares the node {node}; " + _spread
+ONLY_NODE = (
+    "All units run on {node}, the only node that the charm can see. If the cluster has more, "
+    + _spread
+)
+VOLUME_BELOW_MAXMEMORY = (
+    "The volume has {size} MiB, and data up to maxmemory may need {needed} MiB: expand the "
+    "volume, or lower maxmemory"
+)
 
 # The status action's writes-refused, if the primary's pod agent gives no reason.
 REFUSES_FOR_REPLICAS = "replicas ({synced} in sync, {needed} needed)"

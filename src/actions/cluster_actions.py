@@ -33,6 +33,7 @@ from decisions import (
     password_rotation,
     placement,
     plan,
+    refresh_hold,
     restore_tests,
     standby,
     upgrade,
@@ -82,7 +83,16 @@ class Actions(ops.Object):
         results |= restore_tests.action_results(state)
         results |= failover_quorum.action_results(state)
         results |= standby.action_results(state, time.time())
-        return results | external_access.action_results(state)
+        results |= refresh_hold.action_results(state)
+        return results | external_access.action_results(state) | self._full_statuses()
+
+    def _full_statuses(self) -> dict[str, str]:
+        """Return the statuses that ``juju status`` cuts. Only the leader may read both."""
+        model = self._hook.model
+        statuses = {"unit-status": model.unit.status}
+        if model.unit.is_leader():
+            statuses["app-status"] = model.app.status
+        return {key: ": ".join(filter(None, (s.name, s.message))) for key, s in statuses.items()}
 
     # Passwords
 

@@ -101,7 +101,7 @@ def blocked_status(state: ClusterState) -> str | None:
     report = _waiting(state)
     if report is None or report.silent or report.successor:
         return None
-    return messages.NO_EVIDENCE.format(leader=f"{state.app}/leader")
+    return messages.NO_EVIDENCE
 
 
 def waiting_status(state: ClusterState) -> str | None:

@@ -10,7 +10,7 @@ from core.state import ClusterState
 def warning(state: ClusterState) -> str | None:
     """Warn if most units share a Kubernetes node, unless that seems to be the only node."""
     node = state.maintenance.shared_node
-    return None if node is None or node.is_only_node else note(state)
+    return messages.SHARED_NODE.format(node=node.name) if node and not node.is_only_node else None
 
 
 def note(state: ClusterState) -> str | None:
@@ -18,5 +18,5 @@ def note(state: ClusterState) -> str | None:
     node = state.maintenance.shared_node
     if node is None:
         return None
-    text = messages.ONLY_NODE if node.is_only_node else messages.SHARED_NODE
+    text = messages.ONLY_NODE if node.is_only_node else messages.MAJORITY_ON_NODE
     return text.format(units=state.units(node.pods), node=node.name, app=state.app)

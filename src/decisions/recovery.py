@@ -42,7 +42,7 @@ def all_lost(state: ClusterState) -> str | None:
     if state.config.start_empty or not has_lost_all(state):
         return None
     primary = state.unit(state.agreed_primary or state.recorded_primary)
-    return messages.ALL_LOST.format(primary=primary, leader=f"{state.app}/leader")
+    return messages.ALL_LOST.format(primary=primary)
 
 
 def why_not_all_lost(state: ClusterState) -> str:
@@ -96,7 +96,7 @@ def why_no_repair(state: ClusterState, confirmed: int) -> str | None:
 
 
 def _unreadable(found: AofDamage) -> str:
-    return messages.UNREADABLE.format(file=found.file, total=found.total, why=found.why)
+    return messages.UNREADABLE.format(file=found.file, why=found.why)
 
 
 # Status messages

@@ -6,8 +6,6 @@
 The pod agent does the pausing, through the StatefulSet's partition.
 """
 
-from collections.abc import Iterator
-
 import messages
 from core.state import ClusterState
 from core.values.maintenance import NO_PAUSE, Phase, Refresh
@@ -68,7 +66,7 @@ def status(state: ClusterState) -> str | None:
         # and could then neither run the action nor update this message.
         unit=state.units(state.planned[-1:]),
         reason=_wait_reason(state, refresh),
-        remarks=". ".join(_remarks(state, refresh)),
+        remarks=remarks(state, refresh),
     )
 
 
@@ -76,12 +74,18 @@ def title(refresh: Refresh) -> str:
     return messages.POD_UPDATE if refresh.keeps_charm else messages.REFRESH
 
 
-def _remarks(state: ClusterState, refresh: Refresh) -> Iterator[str]:
-    if refresh.ahead:
-        yield messages.REFRESHED_AHEAD.format(units=state.units(refresh.ahead))
-    if refresh.without_hooks:
-        yield messages.HELD_WITHOUT_HOOKS.format(units=state.units(refresh.without_hooks))
-    yield rollback(state, refresh)
+def remarks(state: ClusterState, refresh: Refresh, cause: str = "") -> str:
+    """Return the end of a refresh's status. The rollback command is too long to be shown first."""
+    ahead, hookless = state.units(refresh.ahead), state.units(refresh.without_hooks)
+    command = _rollback_command(state, refresh)
+    parts = (
+        _rollback_hint(state, refresh),
+        cause,
+        ahead and messages.REFRESHED_AHEAD.format(units=ahead),
+        hookless and messages.HELD_WITHOUT_HOOKS.format(units=hookless),
+        command and messages.TO_ROLL_BACK.format(command=command),
+    )
+    return ". ".join(filter(None, parts))
 
 
 def _wait_reason(state: ClusterState, refresh: Refresh) -> str:
@@ -89,23 +93,40 @@ def _wait_reason(state: ClusterState, refresh: Refresh) -> str:
     return texts.get(refresh.phase, messages.WHY_REPLACED).format(unit=state.unit(refresh.pod))
 
 
-def rollback(state: ClusterState, refresh: Refresh) -> str:
-    """Return the rollback command, or a message that a rollback is impossible.
-
-    Only a unit that is not refreshed yet knows the old revision, and whether the old server can
-    read the primary's data.
-    """
+def _rollback_hint(state: ClusterState, refresh: Refresh) -> str:
     if versions.hosts_behind_primary(state):
         return messages.NO_ROLLBACK
     if refresh.keeps_charm:
         return messages.TO_UNDO
-    old = _old_hosts(state, refresh)
-    if state.host not in old:
-        return messages.ROLLBACK_ELSEWHERE.format(unit=state.units(old[:1]))
+    hookless = set(map(state.unit, refresh.without_hooks))
+    units = [unit for unit in map(state.unit, _old_hosts(state, refresh)) if unit not in hookless]
+    # A unit that runs no more actions still has the command in its last status.
+    return (
+        messages.ROLLBACK_IN_ACTION.format(unit=units[0]) if units else messages.ROLLBACK_IN_YAML
+    )
+
+
+def _rollback_command(state: ClusterState, refresh: Refresh) -> str | None:
+    """Return the command that rolls the refresh back, if there is one.
+
+    Only a unit that is not refreshed yet knows the old revision, and whether the old server can
+    read the primary's data.
+    """
+    is_old = state.host in _old_hosts(state, refresh)
+    if not is_old or refresh.keeps_charm or versions.hosts_behind_primary(state):
+        return None
     revision = state.maintenance.charmhub_revision
     charm = "--path OLD_FILE" if revision is None else f"--revision {revision}"
     image = f" --resource redis-image={refresh.old_image}" if refresh.old_image else ""
-    return messages.TO_ROLL_BACK.format(command=f"juju refresh {state.app} {charm}{image}")
+    return f"juju refresh {state.app} {charm}{image}"
+
+
+def action_results(state: ClusterState) -> dict[str, str]:
+    """Return the ``rollback`` result of the ``status`` action, during a refresh."""
+    refresh = state.maintenance.refresh
+    if refresh is None:
+        return {}
+    return {"rollback": _rollback_command(state, refresh) or _rollback_hint(state, refresh)}
 
 
 # Action preconditions

@@ -223,9 +223,7 @@ def _source_name(state: ClusterState) -> str:
 
 def _problem(state: ClusterState, report: SourceReport) -> str:
     if report.has_diverged:
-        return messages.SOURCE_DIVERGED.format(
-            source=_source_name(state), leader=f"{state.app}/leader"
-        )
+        return messages.SOURCE_DIVERGED
     form = messages.SOURCE_LOST if report.term else messages.SOURCE_REFUSED
     return form.format(source=_source_name(state), reason=report.problem)
 
@@ -248,10 +246,7 @@ def _lost_data_status(state: ClusterState, report: SourceReport) -> str | None:
         return None
     remedy = report.warning if report.is_transient or not report.problem else report.problem
     cause = f"{report.failure}; {remedy}" if remedy else report.failure
-    leader = f"{state.app}/leader"
-    return messages.SOURCE_COMMAND_FAILED.format(
-        source=_source_name(state), cause=cause, leader=leader
-    )
+    return messages.SOURCE_COMMAND_FAILED.format(cause=cause)
 
 
 def _backup_status(state: ClusterState, order: Order) -> str | None:
@@ -268,7 +263,6 @@ def _backup_status(state: ClusterState, order: Order) -> str | None:
 
 def blocked_status(state: ClusterState) -> str | None:
     report, order, primary = current_report(state), current_order(state), primary_view(state)
-    leader = f"{state.app}/leader"
     if report and (lost := _lost_data_status(state, report)):
         return lost
     is_transient = follows(state) and report is not None and report.is_transient
@@ -279,12 +273,11 @@ def blocked_status(state: ClusterState) -> str | None:
         order and not (order.is_ready or order.replaces_data)
     )
     if lacks_consent and report and has_data(primary):
-        text = messages.HAS_DATA.format(source=_source_name(state), leader=leader)
-        return messages.ALSO_HELD.format(problem=text) if is_read_only(state) else text
+        return messages.HELD_WITH_DATA if is_read_only(state) else messages.HAS_DATA
     if order and order.saves and not order.is_ready:
         return _backup_status(state, order)
     if is_read_only(state) and order is None and not has_new_source(state):
-        return messages.HOLDS_WRITES.format(leader=leader)
+        return messages.HOLDS_WRITES
     return None
 
 

@@ -50,7 +50,7 @@ def app_status(state: ClusterState) -> str | None:
     unit, cause = state.unit(host), state.start_failures[host]
     refresh = state.maintenance.refresh
     if refresh and unit in map(state.unit, refresh.refreshed):
-        change, back = refresh_hold.title(refresh), refresh_hold.rollback(state, refresh)
-        return messages.REFRESH_FAILED.format(change=change, unit=unit, reason=cause, back=back)
-    text = messages.CANNOT_START.format(unit=unit, reason=cause, app=state.app)
+        change, remarks = refresh_hold.title(refresh), refresh_hold.remarks(state, refresh, cause)
+        return messages.REFRESH_FAILED.format(change=change, unit=unit, remarks=remarks)
+    text = messages.CANNOT_START.format(unit=unit, reason=cause)
     return "; ".join(filter(None, (text, upgrade.status(state))))

@@ -77,7 +77,7 @@ class Rules:
     otherwise: tuple[Rule, ...] = ()
     """Progress and lesser problems, shown only if no rule in ``problems`` applies."""
     notes: tuple[Callable[[ClusterState], str | None], ...] = ()
-    """Messages that are joined into the active status."""
+    """Messages that are joined into the active status. ``juju status`` may show only the first."""
 
     def statuses(self, state: ClusterState) -> Iterator[ops.StatusBase]:
         """Yield the statuses that apply, or active if none does."""
@@ -111,18 +111,14 @@ def _redis_exits(state: ClusterState) -> str | None:
         return None
     if found := re.search(r"listening on port (\d+)", words):
         return messages.PORT_TAKEN.format(port=found[1])
-    return messages.REDIS_EXITS.format(
-        words=words[:MAX_OUTPUT_LENGTH], pod=state.host.split(".")[0]
-    )
+    return messages.REDIS_EXITS.format(words=words[:MAX_OUTPUT_LENGTH])
 
 
 def _sentinel_exits(state: ClusterState) -> str | None:
     words = state.pod.sentinel.ended
     if words is None:
         return None
-    return messages.SENTINEL_EXITS.format(
-        words=words[:MAX_OUTPUT_LENGTH], pod=state.host.split(".")[0]
-    )
+    return messages.SENTINEL_EXITS.format(words=words[:MAX_OUTPUT_LENGTH])
 
 
 def _departure_handover_failed(state: ClusterState) -> str | None:
@@ -542,9 +538,9 @@ APP_RULES = Rules(
         Rule(ops.MaintenanceStatus, server_setup.waiting_status),
     ),
     notes=(
-        standby.note,
         missing_units.note,
         backup_progress.archiver_stalled,
+        standby.note,
         standby.warning_note,
         failover_quorum.note,
         rollback_note,

@@ -86,7 +86,7 @@ def wait_for_corrupt_bytes(cluster: Cluster, unit: str) -> int:
 
     def problems() -> list[str]:
         status.update(cluster.units()[unit]["workload"])
-        at = status["current"], " bytes are corrupt in appendonly" in status["message"]
+        at = status["current"], " bytes are corrupt: run repair-data" in status["message"]
         return [] if at == ("blocked", True) else [str(status)]
 
     wait_with_log(cluster, problems)

@@ -377,7 +377,7 @@ def test_unit_blocks_when_operator_and_admin_passwords_are_changed(trio: Cluster
     wrong = "another-password"
     users = ("operator", "default")
     trio.ask(unit, kind, *(f"ACL SETUSER {user} resetpass >{wrong}" for user in users))
-    text = f"Cannot authenticate to {kind.capitalize()}: restore the passwords"
+    text = f"Cannot authenticate to {kind.capitalize()}: restore the users"
     trio.wait_for_status(unit, "blocked", text, tick=True)
     assert trio.not_served() == []
     with settling_by_update_status(trio):

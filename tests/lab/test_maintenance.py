@@ -95,7 +95,7 @@ def test_draining_two_nodes_evicts_pods_one_by_one(cluster: Cluster):
 
     assert fewest_sentinels(cluster, lambda: cluster.model.drain("node-0", "node-1")) == 2
     cluster.settle()
-    warning = "shares the node node-2; spread the units"
+    warning = "Most units share one node: run the status action to spread them (node-2)"
     cluster.wait_for_status(APP, "active", warning)
     cluster.model.uncordon("node-0", "node-1")
 
@@ -127,7 +127,8 @@ def test_broken_revision_stops_after_one_pod_and_can_be_rolled_back(cluster: Clu
         cluster.model.refresh(APP, broken)
     cluster.wait_for_status(UNITS[2], "blocked", "Redis exits on every start")
     stalled = (
-        f"Refresh, 1 of 3 pods: Redis or Sentinel has not started on {UNITS[2]}. {ROLLBACK_HINT}"
+        f"Refresh, 1 of 3 pods: Redis or Sentinel has not started on {UNITS[2]}. "
+        f"Rollback: see juju run {UNITS[0]} status. {ROLLBACK_HINT}"
     )
     cluster.until(
         lambda: (

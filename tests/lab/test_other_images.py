@@ -209,7 +209,7 @@ def test_image_without_server_blocks_unit_until_another_is_attached(
     tree.drop("usr/bin/redis-server")
     unit = deploy(tree)
     unit.until_status(
-        "blocked", "The image of container redis has no redis-server or valkey-server: attach"
+        "blocked", "redis-image: the image of container redis has no redis-server or valkey-server"
     )
     assert unit.running("redis") == unit.running("sentinel") == set()
     unit.model.attach_resource(APP, "redis-image", "charmed-redis")
@@ -257,5 +257,5 @@ def test_documented_image_supports_switchover_and_metrics(
 ):
     cluster = form(image)
     for unit in cluster.units().values():
-        assert unit["version"].startswith(IMAGES[image])
+        assert unit["version"].startswith(IMAGES[image].replace(" ", "-"))
     check_switchover_and_metrics(cluster)

@@ -83,7 +83,7 @@ ambiguous: the comma could be a thousands separator."""
 _POWERS = {"": 0, "K": 10, "M": 20, "G": 30, "T": 40}
 _MAX_BYTES = 2**60
 """The maximum value of a size option. Redis fails to start if a size overflows 64 bits."""
-_MAX_SHOWN = 200
+_MAX_SHOWN = 30
 """An invalid value is truncated to this length in a status."""
 _PRIMARY_NAME = re.compile(r"[a-z0-9][\w.-]{0,99}", re.ASCII | re.IGNORECASE)
 """Matches a master name with only the characters that the Sentinel documentation allows."""

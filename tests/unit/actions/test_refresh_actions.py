@@ -23,7 +23,6 @@ CONSTRAINT = (
     f"tags=anti-pod.app.kubernetes.io/name={APP},anti-pod.topology-key=kubernetes.io/hostname"
 )
 NO_WORKLOAD, NO_DATA = {"check-workload-container": False}, {"check-compatibility": False}
-ELSEWHERE = "For rollback instructions, see the status of"
 NO_OTHERS = {"run-pre-refresh-checks": False}
 
 
@@ -62,45 +61,52 @@ def released(monkeypatch: pytest.MonkeyPatch) -> list[bool]:
 def test_paused_refresh_shows_resume_and_rollback_commands(juju: Juju):
     report(juju, refresh=refresh("paused", image="redis:7.2.16"))
     Path(juju.context(0).charm_root, ".juju-charm").write_text("ch:amd64/redis-k8s-57\n")
+    command = f"juju refresh {APP} --revision 57 --resource redis-image=redis:7.2.16"
     text = (
-        f"Refresh paused, 1 of 3 pods. To continue: juju run {APP}/2 resume-refresh. "
-        f"To roll back: juju refresh {APP} --revision 57 --resource redis-image=redis:7.2.16"
+        f"Refresh paused, 1 of 3 pods: juju run {APP}/2 resume-refresh. "
+        f"Rollback: see juju run {APP}/0 status. To roll back: {command}"
     )
+    assert text.index("To roll back") < 120
     after = juju.update_status(0)
     assert after.app_status == testing.BlockedStatus(text)
     assert after.unit_status == testing.ActiveStatus(text)
     assert juju.update_status(1).unit_status == testing.ActiveStatus()
+    assert juju.action(0, "status")["rollback"] == command
+    assert juju.action(2, "status")["rollback"] == f"Rollback: see juju run {APP}/0 status"
 
 
 def test_change_of_pod_resources_is_not_called_refresh(juju: Juju):
     report(juju, refresh=refresh("copying", image="redis:7.2.16") | {"keepsCharm": True})
     assert juju.update_status(0).app_status == testing.ActiveStatus(
         f"Pod update, 1 of 3 pods: {APP}/2 does not have the data yet. "
-        "To roll back, undo the change to the constraints or the StatefulSet"
+        "To roll back, undo the change to the pods"
     )
 
 
 def test_refreshed_leader_refers_to_lowest_unit_for_rollback_command(juju: Juju):
     report(juju, refresh=refresh("copying"))
     juju.leader = 2
-    progress = f"Refresh, 1 of 3 pods: {APP}/2 does not have the data yet. "
-    assert juju.update_status(2).app_status.message == f"{progress}{ELSEWHERE} {APP}/0"
+    progress = (
+        f"Refresh, 1 of 3 pods: {APP}/2 does not have the data yet. "
+        f"Rollback: see juju run {APP}/0 status"
+    )
+    assert juju.update_status(2).app_status.message == progress
     shown = juju.update_status(0).unit_status.message
-    assert shown == f"{progress}To roll back: juju refresh {APP} --path OLD_FILE"
+    assert shown == f"{progress}. To roll back: juju refresh {APP} --path OLD_FILE"
 
 
 def test_second_unit_shows_rollback_command_if_first_was_refreshed_out_of_order(juju: Juju):
     early = {"pod": f"{APP}-1", "ahead": [f"{APP}-0"]}
     report(juju, refresh=refresh("paused", (0, 2)) | early)
     progress = (
-        f"Refresh paused, 2 of 3 pods. To continue: juju run {APP}/2 resume-refresh. "
-        f"Refreshed out of order: {APP}/0. "
+        f"Refresh paused, 2 of 3 pods: juju run {APP}/2 resume-refresh. "
+        f"Rollback: see juju run {APP}/1 status. Refreshed out of order: {APP}/0"
     )
     after = juju.update_status(0)
-    assert after.app_status == testing.BlockedStatus(f"{progress}{ELSEWHERE} {APP}/1")
+    assert after.app_status == testing.BlockedStatus(progress)
     assert after.unit_status == testing.ActiveStatus()
     shown = juju.update_status(1).unit_status.message
-    assert shown == f"{progress}To roll back: juju refresh {APP} --path OLD_FILE"
+    assert shown == f"{progress}. To roll back: juju refresh {APP} --path OLD_FILE"
 
 
 def test_highest_unit_lists_units_on_which_juju_runs_no_hooks(juju: Juju):
@@ -109,6 +115,7 @@ def test_highest_unit_lists_units_on_which_juju_runs_no_hooks(juju: Juju):
     report(juju, refresh=refresh("paused") | {"withoutHooks": [f"{APP}-0", f"{APP}-1"]})
     shown = juju.update_status(2).unit_status.message
     assert f"Juju runs no hooks or actions on {APP}/0, {APP}/1 until" in shown
+    assert "Rollback: see juju status --format=yaml" in shown[:120]
 
 
 def test_broken_image_blocks_app_until_unit_starts(juju: Juju):
@@ -119,7 +126,8 @@ def test_broken_image_blocks_app_until_unit_starts(juju: Juju):
     juju.cluster.freeze(host(2))
     assert juju.update_status(2).unit_status.name == "blocked"
     assert juju.peers_changed(0, by=2).app_status == testing.BlockedStatus(
-        f'Refresh failed, {APP}/2 cannot start: Sentinel exits with "exit status 127: no libssl". '
+        f"Refresh failed, {APP}/2 cannot start. Rollback: see juju run {APP}/0 status. "
+        'Sentinel exits with "exit status 127: no libssl". '
         f"To roll back: juju refresh {APP} --path OLD_FILE --resource redis-image=redis:7.2.16"
     )
     ended.unlink()
@@ -150,13 +158,16 @@ def test_shared_node_warns_only_on_multi_node_cluster(juju: Juju, is_only_node: 
     report(juju, sharedNode={"name": "worker-1", "pods": pods, "isOnlyNode": is_only_node})
     note = juju.action(1, "status")["nodes"]
     assert "worker-1" in note and CONSTRAINT in note
-    assert juju.update_status(0).app_status == testing.ActiveStatus("" if is_only_node else note)
+    warning = "Most units share one node: run the status action to spread them (worker-1)"
+    assert juju.update_status(0).app_status == testing.ActiveStatus(
+        "" if is_only_node else warning
+    )
 
 
 def test_anti_affinity_command_keeps_existing_constraints(juju: Juju):
     pods = [f"{APP}-0", f"{APP}-2"]
     report(juju, sharedNode={"name": "worker-1", "pods": pods, "isOnlyNode": False})
-    _, commands = juju.update_status(0).app_status.message.split("replaces all pods: ")
+    _, commands = juju.action(0, "status")["nodes"].split("replaces all pods: ")
     fake = 'juju() { if [ "$1" = constraints ]; then echo arch=amd64 mem=4G; else echo "$@"; fi; }'
     sets, applies = subprocess.check_output(
         f"{fake}; {commands}", shell=True, text=True
@@ -217,3 +228,12 @@ def test_force_refresh_start_checks_other_units(juju: Juju, released: list[bool]
         juju.action(0, "force-refresh-start", **NO_DATA)
     juju.action(0, "force-refresh-start", **NO_DATA, **NO_OTHERS)
     assert released == [False]
+
+
+def test_status_action_has_the_statuses_that_juju_status_cuts(juju: Juju):
+    long = "a cause; " * 20
+    statuses = {"unit_status": testing.ActiveStatus(), "app_status": testing.BlockedStatus(long)}
+    for number, expected in ((0, f"blocked: {long}"), (1, None)):
+        juju.run(number, lambda on, _: on.action("status"), **statuses)
+        results = juju.context(number).action_results
+        assert (results["unit-status"], results.get("app-status")) == ("active", expected)

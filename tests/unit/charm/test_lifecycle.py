@@ -149,6 +149,11 @@ def test_workload_version_is_redis_version(juju: Juju):
     assert juju.update_status(0).workload_version == juju.cluster.redis(host(0)).view().version
 
 
+def test_workload_version_has_no_space_for_juju_to_hide(juju: Juju, monkeypatch):
+    monkeypatch.setattr("workload.redis_node._version", lambda _: "valkey 9.1.0")
+    assert juju.update_status(0).workload_version == "valkey-9.1.0"
+
+
 def test_non_leader_queries_only_itself_and_primary(juju: Juju):
     juju.cluster.command_log.clear()
     juju.update_status(2)

@@ -87,8 +87,8 @@ def test_status_names_missing_programs_and_container():
     lacking = ContainerView(ready=True, image=Image(missing=("awk", "redis-cli or valkey-cli")))
     shown = unit_status(at_rest().with_pod(redis=lacking))
     assert shown == ops.BlockedStatus(
-        "The image of container redis has no awk; no redis-cli or valkey-cli:"
-        " attach a different redis-image"
+        "Attach a different redis-image: the image of container redis has no awk; no redis-cli "
+        "or valkey-cli"
     )
 
 
@@ -114,8 +114,8 @@ def test_image_without_server_blocks_until_replaced(deploy: Deploy):
     juju = with_image(deploy(1), server="", missing=("redis-server or valkey-server",))
     after = run(juju)
     assert after.unit_status == ops.BlockedStatus(
-        "The image of container redis has no redis-server or valkey-server:"
-        " attach a different redis-image"
+        "Attach a different redis-image: the image of container redis has no redis-server or "
+        "valkey-server"
     )
     assert juju.services(0, c.REDIS) == juju.services(0, c.SENTINEL) == set()
     after = run(with_image(juju))

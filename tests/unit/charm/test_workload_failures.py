@@ -111,8 +111,8 @@ def test_unrecoverable_login_blocks_with_remedy(juju: Juju):
     juju.cluster.passwords["redis", host(1)] = "changed by hand"
     juju.cluster.admin_passwords["redis", host(1)] = "changed too"
     assert juju.update_status(1).unit_status == testing.BlockedStatus(
-        "Cannot authenticate to Redis: restore the passwords and full permissions of the "
-        "users default and operator (WRONGPASS invalid username-password pair)"
+        "Cannot authenticate to Redis: restore the users default and operator (WRONGPASS invalid "
+        "username-password pair)"
     )
 
 

@@ -185,7 +185,8 @@ def test_invalid_value_is_reported_and_last_valid_one_kept(option: str, value: A
     record, _ = options.accept(good)
     accepted, problem = options.accept({**good, "maxclients": 500, option: value}, record)
     assert accepted == record | ({} if option == "maxclients" else {"maxclients": "500"})
-    shown = json.dumps(str(value), ensure_ascii=False)
+    text = str(value)
+    shown = json.dumps(text if len(text) <= 30 else f"{text[:30]}...", ensure_ascii=False)
     assert problem is not None
     assert problem.startswith(f"{option} cannot be {shown}: set it to ")
 
@@ -206,8 +207,9 @@ def test_primary_name_is_immutable():
     for wrong in ("my primary", "größe", "a;b", ".a", "a" * 101):
         assert named(wrong, None) == (None, None), "an invalid name must prevent bootstrap"
         problem = options.accept({**DEFAULTS, "primary-name": wrong}, DEFAULTS)[1]
+        shown = wrong if len(wrong) <= 30 else f"{wrong[:30]}..."
         assert problem and problem.startswith(
-            f'primary-name cannot be "{wrong}": set it to letters'
+            f'primary-name cannot be "{shown}": set it to letters'
         )
     # The name is fixed after the first start, even if an older release recorded none.
     assert named("primary", "primary") == named("", "primary") == ("primary", None)

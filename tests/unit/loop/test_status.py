@@ -101,8 +101,8 @@ DISAGREEING = {h: replace(at_rest().sentinels[h], primary_host=h) for h in (H0, 
 WRONGPASS = "WRONGPASS invalid username-password pair or user is disabled."
 BUSY = "BUSY Redis is busy running a script. You can only call SCRIPT KILL or SHUTDOWN NOSAVE."
 RESTORE_USERS = (
-    "restore the passwords and full permissions of the users default and "
-    "operator (WRONGPASS invalid username-password pair or user is disabled)"
+    "restore the users default and operator "
+    "(WRONGPASS invalid username-password pair or user is disabled)"
 )
 NO_CERTIFICATE = "Waiting for the certificate of redis-k8s/1 from the certificates relation"
 HANDOVER_FAILED = replace(at_rest(), handover_problem="NOGOODSLAVE", trigger=Departure(H2))
@@ -163,8 +163,8 @@ def waits_for_evidence(**found) -> ClusterState:
 
 AWAITS_EVIDENCE = (
     "waiting",
-    "Failover waits for redis-k8s/1: redis-k8s/0 may lack writes confirmed by WAIT. To promote "
-    "anyway, run force-failover",
+    "Failover waits for redis-k8s/1: redis-k8s/0 may lack writes confirmed by WAIT; see "
+    "force-failover",
     waits_for_evidence(silent=(H1,)),
 )
 UNIT_CASES: list[tuple[str, str, ClusterState]] = [
@@ -180,7 +180,7 @@ UNIT_CASES: list[tuple[str, str, ClusterState]] = [
     (
         "waiting",
         f"Refresh, 1 of 2 pods: Redis or Sentinel has not started on {APP}/1. "
-        f"To roll back: juju refresh {APP} --path OLD_FILE",
+        f"Rollback: see juju run {APP}/0 status. To roll back: juju refresh {APP} --path OLD_FILE",
         replace(
             all_sentinels(at_rest(2), has_majority=False),
             maintenance=MaintenanceView(refresh=Refresh(Phase.STARTING, H1, (H1,), 2)),
@@ -220,8 +220,8 @@ UNIT_CASES: list[tuple[str, str, ClusterState]] = [
     ),
     (
         "blocked",
-        "The image of container redis has no awk; no redis-cli or valkey-cli: "
-        "attach a different redis-image",
+        "Attach a different redis-image: the image of container redis has no awk; no redis-cli "
+        "or valkey-cli",
         with_unsuitable_image(REPLICA),
     ),
     (
@@ -237,23 +237,20 @@ UNIT_CASES: list[tuple[str, str, ClusterState]] = [
     (
         "blocked",
         "No unit has any data: attach the old volumes, copy saved files to redis-k8s/0, or run "
-        "start-empty on redis-k8s/leader",
+        "start-empty on the leader",
         lost_all(REPLICA),
     ),
     (
         "blocked",
         (
-            "512 of 4096 bytes are corrupt in a.incr.aof: run repair-data on redis-k8s/0, "
-            "or restore a backup"
+            "512 of 4096 bytes are corrupt: run repair-data on redis-k8s/0, or restore a backup "
+            "(a.incr.aof)"
         ),
         at_rest().with_volume(damage=AofDamage(512, 4096, "a.incr.aof", "Bad file format")),
     ),
     (
         "blocked",
-        (
-            "Redis cannot load dump.rdb, 4096 bytes: restore a backup. Redis reports "
-            '"Wrong signature"'
-        ),
+        ('Redis cannot load dump.rdb: restore a backup. It reports "Wrong signature"'),
         at_rest().with_volume(damage=AofDamage(4096, 4096, "dump.rdb", "Wrong signature")),
     ),
     (
@@ -269,8 +266,8 @@ UNIT_CASES: list[tuple[str, str, ClusterState]] = [
     (
         "blocked",
         (
-            "Redis 7.0.15 cannot read the data of the primary redis-k8s/1, Valkey 8.1.1: "
-            "attach an image with that version or newer"
+            "Redis 7.0.15 cannot read the data of the primary redis-k8s/1, Valkey 8.1.1: attach "
+            "that version or newer"
         ),
         at_rest().with_volume(
             unsupported_data=UnsupportedData(H1, "Valkey 8.1.1", "Redis 7.0.15")
@@ -343,8 +340,8 @@ UNIT_CASES: list[tuple[str, str, ClusterState]] = [
     (
         "blocked",
         (
-            "The password of default, sentinel-default was changed on this unit only: set "
-            "it with the system-users option, or run rotate-passwords"
+            "The password of default, sentinel-default was changed on this unit only: use the "
+            "system-users option, or run rotate-passwords"
         ),
         REPLICA.with_passwords(
             redis_logins=logins_of("redis", default="by hand"),
@@ -394,10 +391,7 @@ UNIT_CASES: list[tuple[str, str, ClusterState]] = [
     ),
     (
         "blocked",
-        (
-            'Redis exits on every start, last with "Bad directive": roll back to the '
-            "previous revision, or see kubectl logs redis-k8s-1 -c redis"
-        ),
+        ('Redis exits on every start: roll back, or see its log. Last: "Bad directive"'),
         replace(REPLICA, redis={}).with_pod(
             redis=replace(REPLICA.pod.redis, ended="Bad directive")
         ),
@@ -512,7 +506,7 @@ UNIT_CASES: list[tuple[str, str, ClusterState]] = [
         "waiting",
         (
             "Cannot authenticate to redis-k8s/0: see the unit status; another application may "
-            "have taken over the address"
+            "have the address"
         ),
         replace(
             with_redis(REPLICA, h1=replica(H0, link_up=False)),
@@ -606,8 +600,8 @@ UNIT_CASES: list[tuple[str, str, ClusterState]] = [
     (
         "active",
         (
-            "All 100 client connections are in use, and new ones are rejected: raise "
-            "maxclients, or set timeout to close idle ones"
+            "All 100 client connections are in use, and new ones are closed: raise maxclients, or "
+            "set timeout for idle ones"
         ),
         with_redis(REPLICA, h1=replica(H0, clients=100, settings={"maxclients": "1100"})),
     ),
@@ -619,8 +613,8 @@ UNIT_CASES: list[tuple[str, str, ClusterState]] = [
     (
         "active",
         (
-            "Low disk space: rewriting the append-only file may need 1200 MiB, and the volume "
-            "has 1000 MiB, free or in that file; expand it"
+            "Low disk space, expand the volume: rewriting the append-only file may need 1200 MiB, "
+            "and has 1000 MiB"
         ),
         with_redis(
             REPLICA, h1=replica(H0, dataset_bytes=400 << 20, aof_bytes=400 << 20)
@@ -706,7 +700,7 @@ APP_CASES: list[tuple[str, str, ClusterState]] = [
     ("blocked", messages.CANNOT_START.format(unit=f"{APP}/2", reason="why", app=APP), BROKEN),
     (
         "blocked",
-        f"Refresh failed, {APP}/2 cannot start: why. "
+        f"Refresh failed, {APP}/2 cannot start. Rollback: see juju run {APP}/0 status. why. "
         f"To roll back: juju refresh {APP} --path OLD_FILE --resource redis-image=redis:7",
         replace(
             BROKEN,
@@ -754,7 +748,8 @@ APP_CASES: list[tuple[str, str, ClusterState]] = [
             done=1,
             all=3,
             unit=f"{APP}/2",
-            remarks=f"To roll back: juju refresh {APP} --path OLD_FILE",
+            remarks=f"Rollback: see juju run {APP}/0 status. "
+            f"To roll back: juju refresh {APP} --path OLD_FILE",
         ),
         replace(
             at_rest(), maintenance=MaintenanceView(refresh=Refresh(Phase.PAUSED, H1, (H2,), 3))
@@ -855,7 +850,7 @@ APP_CASES: list[tuple[str, str, ClusterState]] = [
         "waiting",
         (
             "Cannot authenticate to redis-k8s/0: see the unit status; another application may "
-            "have taken over the address"
+            "have the address"
         ),
         with_redis_error(at_rest()),
     ),
@@ -871,7 +866,7 @@ APP_CASES: list[tuple[str, str, ClusterState]] = [
         "waiting",
         (
             "Cannot authenticate to redis-k8s/1: see the unit status; another application may "
-            "have taken over the address"
+            "have the address"
         ),
         replace(with_sentinels(at_rest(), h1=None), sentinel_refusals={H1: ErrorKind.LOGIN}),
     ),
@@ -908,8 +903,8 @@ APP_CASES: list[tuple[str, str, ClusterState]] = [
     (
         "blocked",
         (
-            "forum uses an old redis library without password support: refresh its charm, "
-            "or add it to applications-without-password"
+            "forum uses an old redis library without passwords: refresh its charm, or add it to "
+            "applications-without-password"
         ),
         OLD_CLIENT,
     ),
