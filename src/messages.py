@@ -40,7 +40,7 @@ ALL_LOST = (
     "start-empty on the leader"
 )
 DAMAGED = (
-    "{bytes} of {total} bytes are corrupt: run repair-data on {unit}, or restore a backup ({file})"
+    "{bytes} of {total} bytes are corrupt: run repair-data on {unit} or restore a backup ({file})"
 )
 UNREADABLE = 'Redis cannot load {file}: restore a backup. It reports "{why}"'
 OTHER_VERSION = (
@@ -218,6 +218,7 @@ FIRST_START = "Waiting for the first primary to start"
 NO_PRIMARY = "Waiting for the leader to choose a primary"
 NO_LEGACY_REPORT = "Waiting for {units} to report the data of the previous charm"
 NO_CERTIFICATE = "Waiting for the certificate of {unit} from the certificates relation"
+CLIENT_AWAITED = "Waiting for all units of {apps} to announce their support for passwords"
 STORE_AWAITED = "Waiting for the backup storage integrator to publish its settings"
 EXPOSE_PENDING = "Waiting for Kubernetes to assign an external address to the Service {service}"
 EXPOSE_FAILED = "Waiting for Kubernetes to update the expose-external Services: {reason}"

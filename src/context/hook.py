@@ -120,6 +120,16 @@ class Hook:
             logger.warning("Juju does not list the units: %s", e)
             return None
 
+    def added_endpoints(self) -> frozenset[str]:
+        """Return the endpoints that have been related since this hook first read goal-state."""
+        if self.units is None or self.units.related is None:
+            return frozenset()
+        try:
+            return frozenset(hookcmds.goal_state().relations) - self.units.related
+        except hookcmds.Error as e:
+            logger.warning("Juju does not list the relations: %s", e)
+            return frozenset()
+
     def container(self, name: str) -> Workload:
         return self.redis if name == self.redis.name else self.sentinel
 

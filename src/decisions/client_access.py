@@ -313,11 +313,22 @@ def anonymous_apps(state: ClusterState) -> tuple[str, ...]:
 
 def refused(state: ClusterState) -> tuple[str, ...]:
     """Return the applications that cannot authenticate and are denied anonymous access."""
-    related = state.clients.related
-    old = {
-        each.app for each in related if each.has_legacy_units and not _is_admissible(state, each)
-    }
+    old = {each.app for each in _with_refused_units(state) if not each.supports_credentials}
     return tuple(sorted(old))
+
+
+def _with_refused_units(state: ClusterState) -> list[Client]:
+    related = state.clients.related
+    return [each for each in related if each.has_legacy_units and not _is_admissible(state, each)]
+
+
+def awaited_clients(state: ClusterState) -> str | None:
+    """Return a status if only some units of a client have announced their support for passwords.
+
+    The others have just joined the relation, or are about to be refreshed.
+    """
+    apps = sorted(each.app for each in _with_refused_units(state) if each.supports_credentials)
+    return messages.CLIENT_AWAITED.format(apps=", ".join(apps)) if apps else None
 
 
 def refused_clients(state: ClusterState) -> str | None:

@@ -15,6 +15,7 @@ from dataclasses import replace
 from typing import TypeVar
 
 import constants as c
+import messages
 import sentinel
 from context.hook import Hook
 from context.peers import UnitPlan
@@ -32,7 +33,7 @@ from errors import ErrorKind, RedisClientError, RefusedError, WorkloadError
 from loop import collect_backups, collect_relations, collect_setup, collect_users
 from loop.collect_maintenance import maintenance_view
 from loop.collect_standby import standby_view
-from relations import observability
+from relations import object_stores, observability
 from workload import pod_files, redis_node
 from workload.agent_commands import CommandError
 
@@ -74,6 +75,19 @@ def with_current_nodes(hook: Hook, state: ClusterState) -> ClusterState:
         return state
     state = replace(state, failover_quorum=replace(state.failover_quorum, report=None))
     return _with_quorum_report(hook, _with_nodes(state, state.queried_all))
+
+
+def with_new_relations(hook: Hook, state: ClusterState) -> ClusterState:
+    """Drop the request for a relation that the operator has added while this hook ran."""
+    lacks_store = state.backups.problem == messages.NO_STORE
+    if not (state.tls.problem or lacks_store):
+        return state
+    added = hook.added_endpoints()
+    if c.CERTIFICATES_RELATION in added:
+        state = replace(state, tls=replace(state.tls, problem=None, awaits_issue=True))
+    if lacks_store and not added.isdisjoint(object_stores.KINDS):
+        state = replace(state, backups=replace(state.backups, problem=None, is_store_awaited=True))
+    return state
 
 
 def _with_relations(hook: Hook, trigger: Trigger) -> ClusterState:

@@ -30,7 +30,7 @@ from decisions.failover import is_needed, may_yet_hand_over
 from decisions.health import primary_of
 from errors import AdapterError, ErrorKind, RefusedError, SecretRefusedError, WorkloadError
 from loop import status
-from loop.collect import collect, with_current_nodes
+from loop.collect import collect, with_current_nodes, with_new_relations
 from loop.executor import EXECUTORS
 
 logger = logging.getLogger(__name__)
@@ -288,13 +288,13 @@ def reconcile(hook: Hook, trigger: Trigger) -> ClusterState:
 def current_statuses(
     hook: Hook, rules: Callable[[ClusterState], Iterable[ops.StatusBase]]
 ) -> list[ops.StatusBase]:
-    """Return the statuses after ``reconcile``, without an outage that has ended since."""
+    """Return the statuses after ``reconcile``, without a problem that has ended since."""
     assert hook.state
     before = list(rules(hook.state))
     is_healthy = before == [ops.ActiveStatus()]
     if is_healthy or hook.state.stopping or hook.state.is_leaving:
         return before
-    now = list(rules(with_current_nodes(hook, hook.state)))
+    now = list(rules(with_new_relations(hook, with_current_nodes(hook, hook.state))))
     if now != before:
         schedule_hook(hook, (messages.WHY_CHANGED,), hook.state)
     return now

@@ -527,6 +527,7 @@ APP_RULES = Rules(
         Rule(ops.BlockedStatus, refresh_hold.paused),
         Rule(ops.WaitingStatus, standby.waiting_status),
         Rule(ops.WaitingStatus, backup_progress.store_awaited),
+        Rule(ops.WaitingStatus, client_access.awaited_clients),
         Rule(ops.WaitingStatus, external_access.waiting_status),
         Rule(ops.MaintenanceStatus, backup_progress.loading),
         Rule(ops.MaintenanceStatus, standby.progress_status),

@@ -18,6 +18,7 @@ from ops import testing
 import constants as c
 from context.certificates import FILES
 from core.values.exposure import ExposureRecord
+from loop import reconciler
 from tests.unit.support.juju import Juju, host
 
 PROVIDER = testing.Relation(c.CERTIFICATES_RELATION, id=9, remote_app_name="ca")
@@ -94,3 +95,31 @@ def test_relation_broken_deletes_key_and_asks_for_files(juju: Juju, tmp_path: Pa
     after = run(juju, lambda on, _: on.relation_broken(PROVIDER), resources=files)
     assert keys() == []
     assert after.unit_status.message.startswith("Not enough certificates found: attach cert-file")
+
+
+@pytest.mark.parametrize(
+    ("option", "endpoint", "text"),
+    [
+        ("enable-tls", c.CERTIFICATES_RELATION, "Waiting for the certificate of redis-k8s/0"),
+        ("continuous-backup", "s3-credentials", "Waiting for the backup storage integrator"),
+    ],
+)
+def test_hook_does_not_ask_for_a_relation_that_was_added_while_it_ran(
+    juju: Juju, tmp_path: Path, monkeypatch, option: str, endpoint: str, text: str
+):
+    juju.config = {option: True}
+    (tmp_path / "empty").touch()
+    files = {testing.Resource(name=name, path=tmp_path / "empty") for name in FILES}
+    run_loop = reconciler.run
+
+    def run_loop_and_relate(*arguments: Any) -> reconciler.Decision:
+        decision = run_loop(*arguments)
+        assert decision.state.tls.problem or decision.state.backups.problem
+        juju._related.add(endpoint)
+        return decision
+
+    monkeypatch.setattr(reconciler, "run", run_loop_and_relate)
+    after = juju.run(0, lambda on, _: on.config_changed(), resources=files)
+    shown = after.unit_status if option == "enable-tls" else after.app_status
+    assert (shown.name, shown.message[: len(text)]) == ("waiting", text)
+    assert after.app_status.name != "blocked"

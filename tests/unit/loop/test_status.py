@@ -243,7 +243,7 @@ UNIT_CASES: list[tuple[str, str, ClusterState]] = [
     (
         "blocked",
         (
-            "512 of 4096 bytes are corrupt: run repair-data on redis-k8s/0, or restore a backup "
+            "512 of 4096 bytes are corrupt: run repair-data on redis-k8s/0 or restore a backup "
             "(a.incr.aof)"
         ),
         at_rest().with_volume(damage=AofDamage(512, 4096, "a.incr.aof", "Bad file format")),
@@ -907,6 +907,14 @@ APP_CASES: list[tuple[str, str, ClusterState]] = [
             "applications-without-password"
         ),
         OLD_CLIENT,
+    ),
+    (
+        "waiting",
+        "Waiting for all units of forum to announce their support for passwords",
+        replace(
+            at_rest(),
+            clients=ClientsView((Client(1, "forum", {"forum/0": True, "forum/1": False}),)),
+        ),
     ),
     (
         "blocked",
