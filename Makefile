@@ -1,4 +1,4 @@
-# `make help` lists the targets. Each one installs what it needs.
+# `make help` lists the usual targets, and `make help-all` all. Each one installs what it needs.
 #
 # tox runs the same targets with BIN=<its environment>/bin, which skips the installation.
 
@@ -53,7 +53,11 @@ all: setup
 
 ##@ Getting started
 
-help: ## List the targets
+USUAL := demo setup check format test unit functional lab long chaos-matrix pack help-all
+help: ## List the usual targets
+	@$(MAKE) --no-print-directory help-all | grep -E $(foreach name,$(USUAL),-e '^  $(name) ')
+
+help-all: ## List all targets, with fault injection, soak tests and benchmarks
 	@awk -F ':.*## ' '/^##@/ {print "\n" substr($$0, 5)} /^[a-z-]+:.*## / {printf "  %-19s %s\n", $$1, $$2}' Makefile
 
 demo: $(setup_done) ## Deploy in the lab, inject faults and count lost writes (IMAGE)
@@ -67,8 +71,8 @@ tools: ## Install only the Python packages and Go
 
 ##@ Checks that need neither root nor the lab
 
-check: $(tools_done) ## Lint, types, and the Python and Go unit tests
-	@$(MAKE) $(IN_PARALLEL) unit static lint agent ARGS='-m "not long"'
+check: $(tools_done) ## Lint, types, pure unit tests and a short simulation
+	@$(MAKE) $(IN_PARALLEL) unit static lint agent ARGS='-m "not long and not hooks"' GO_ARGS=-short
 
 format: $(tools_done) ## Format the code, and apply the linter's fixes
 	$(BIN)/ruff check --fix .
@@ -99,8 +103,8 @@ static: $(tools_done) ## Check the types of the source
 unit: $(tools_done) ## Python unit tests (ARGS)
 	$(PYTEST) -q -n $(shell nproc) --maxprocesses 8 $(BY_FILE) $(UNIT) $(ARGS)
 
-agent: $(tools_done) ## Go unit tests
-	cd agent && $(GO) test ./...
+agent: $(tools_done) ## Go unit tests (GO_ARGS)
+	cd agent && $(GO) test $(GO_ARGS) ./...
 
 # Both tools ask an online database, so `make test` does not run them.
 audit: $(tools_done) ## Known vulnerabilities in the charm's Python packages and in the pod agent
@@ -130,13 +134,13 @@ LONG_all := $(LAB) $(FUNCTIONAL) $(UNIT)
 LONG_core := $(wildcard tests/lab/test_*.py)
 LONG_features := $(LAB) $(addprefix --ignore=,$(LONG_core))
 LONG_components := $(FUNCTIONAL) $(UNIT)
-long: $(setup_done) ## The tests marked long; takes hours (PART=core, features or components)
-	LAB_COMPILED=1 $(PYTEST) -m long -n 2 $(BY_FILE) \
+long: $(setup_done) ## The tests marked long; all take hours (GROUP: see tests/README.md; PART)
+	LAB_COMPILED=1 $(PYTEST) -m long -n 2 $(BY_FILE) $(if $(GROUP),--group=$(GROUP)) \
 		$(or $(LONG_$(PART)),$(error PART is core, features or components)) $(ARGS)
 
-long-slice: $(setup_done) ## About ten minutes of the long tests, chosen by the commit's hash (SLICE)
+long-slice: $(setup_done) ## About ten minutes of the long tests, the next ones with each commit (SLICE)
 	LAB_COMPILED=1 $(PYTEST) -v -m "long and not very_long" \
-		--slice $(or $(SLICE),$$((16#$$(git rev-parse --short=7 HEAD)))) $(LONG_all) $(ARGS)
+		--slice $(or $(SLICE),$$(git rev-list --count HEAD)) $(LONG_all) $(ARGS)
 
 # Agent processes run as other users, and write their race reports and coverage counters here.
 REPORTS_DIR := reports=$$(mktemp -d) && trap 'rm -r $$reports' EXIT && chmod 777 $$reports

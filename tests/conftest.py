@@ -15,6 +15,7 @@ from pathlib import Path
 import pytest
 
 from lab.timeouts import scaled
+from tests.groups import GROUPS, group_of
 from tests.slices import SlicePlugin
 from tests.timing import Barrier, needs_real_timing
 
@@ -38,6 +39,7 @@ WORKERS = ((0.1, 5), (0.4, 3))
 
 def pytest_addoption(parser: pytest.Parser) -> None:
     parser.addoption("--slice", type=int, help="run only this slice of the selected tests")
+    parser.addoption("--group", choices=GROUPS, help="run only the files of this group")
 
 
 def pytest_xdist_auto_num_workers() -> int:
@@ -66,6 +68,18 @@ def pytest_configure(config: pytest.Config) -> None:
         config.pluginmanager.register(SlicePlugin(number))
     if config.option.timeout is None:
         config.option.timeout = scaled(float(config.getini("timeout")))
+
+
+def pytest_ignore_collect(collection_path: Path, config: pytest.Config) -> bool | None:
+    group = config.getoption("group")
+    if group and collection_path.match("test_*.py"):
+        return group_of(str(collection_path.relative_to(config.rootpath))) != group or None
+    return None
+
+
+def pytest_itemcollected(item: pytest.Item) -> None:
+    if _file(item).startswith(UNIT) and "deploy" in _fixtures(item):
+        item.add_marker(pytest.mark.hooks)
 
 
 @pytest.hookimpl(tryfirst=True)

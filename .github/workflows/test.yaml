@@ -30,6 +30,8 @@ jobs:
       - uses: actions/checkout@v6
         with:
           persist-credentials: false
+          # The number of commits chooses the slice.
+          fetch-depth: 0
       # Run as root, because Ubuntu restricts unprivileged user namespaces.
       - run: sudo --preserve-env=LAB_DEBIAN_MIRROR make test long-slice
 

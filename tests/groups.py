@@ -1,0 +1,24 @@
+# Copyright 2026 The redis-k8s Authors
+# See LICENSE file for licensing details.
+
+"""The groups of ``make long GROUP=NAME``: the test files that concern one subject."""
+
+import re
+
+_PATHS = {
+    "tools": r"selftests/|pack|releasing|integration",
+    "clients": r"lab/clients/",
+    "monitoring": r"observability/|scrape|alerts",
+    "security": r"security/|acl|tls|certificate|vault",
+    "standby": r"standby|migration",
+    "backups": r"backup|pitr|restore|archiver",
+    "upgrades": r"refresh|rollback|versions|image|charmhub|maintenance|stranded|test_base",
+    "failover": r"failover|test_failures|quorum|fault|mixed|agent|volume|aof|power|scal|copy|dns",
+    "operations": r"",
+}
+"""A file belongs to the first group whose pattern is found in its path."""
+GROUPS = tuple(_PATHS)
+
+
+def group_of(file: str) -> str:
+    return next(name for name, pattern in _PATHS.items() if re.search(pattern, file))
