@@ -101,6 +101,11 @@ def trio(make_cluster: ClusterFactory) -> RealCluster:
     for node in cluster.nodes.values():
         node.config = replace(node.config, continuous_backup=True)
     cluster.form()
+    # A replica reports its link as up before it has received any of the stream. Cut off then, it
+    # may need a full sync. So wait until both replicas have acknowledged a write.
+    with cluster.primary_node.client() as client:
+        wait_until(lambda: client.set("first", 1), "the primary accepts writes")
+        wait_until(lambda: client.wait(2, 100) == 2, "both replicas have the stream")
     return cluster
 
 
