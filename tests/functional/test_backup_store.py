@@ -17,10 +17,17 @@ from concurrent.futures import ThreadPoolExecutor
 import pytest
 from obstore.store import S3Store
 
-from backups.store import PART_BYTES, MissingError, Store, StoreError, transport
+from backups.store import PART_BYTES, MissingError, ProtectedError, Store, StoreError, transport
 from tests.functional.helpers import ca_files
 from tests.functional.helpers.addresses import BLOCK
-from tests.functional.helpers.fake_store import BUCKET, HANG_UP, FakeStore, Reply, error_reply
+from tests.functional.helpers.fake_store import (
+    BUCKET,
+    HANG_UP,
+    FakeStore,
+    Reply,
+    batch_reply,
+    error_reply,
+)
 from trials import object_store
 from trials.ca import CertificateAuthority
 
@@ -191,7 +198,7 @@ def test_rejected_request_fails_immediately_with_store_error_message(fake, kind,
         assert error_of(call, NAME).startswith(
             f"{fake.endpoint}: {code}: Not for <you>, not today"
         )
-    assert len(fake.requests) == len(calls)
+    assert len([each for each in fake.requests if "prefix" not in each.query]) == len(calls)
 
 
 OTHER_REGION = "<Region>eu-west-1</Region>"
@@ -343,6 +350,24 @@ def test_each_upload_and_download_request_is_retried(fake, reply):
     assert len(fake.requests) == 2 * len(seen)
 
 
+def test_azure_delete_is_retried_by_its_status_in_the_batch(fake):
+    replies = [batch_reply(503, "The server is busy."), batch_reply(202, "Accepted")]
+    fake.intercept = lambda _: replies.pop(0)
+    store_at(fake, "azure", retry_s=60).delete(NAME)
+    assert replies == []
+
+
+def test_azure_delete_accepts_missing_blob_but_no_refusal(fake):
+    store = store_at(fake, "azure", retry_s=60)
+    fake.intercept = lambda _: batch_reply(404, "The specified blob does not exist.")
+    store.delete(NAME)
+    fake.intercept = lambda _: batch_reply(409, "The blob is immutable due to a policy.")
+    assert error_of(store.delete, NAME) == (
+        f"{fake.endpoint}: HTTP 409: The blob is immutable due to a policy"
+    )
+    assert len(fake.requests) == 2
+
+
 # Store variants and shared buckets
 
 
@@ -363,6 +388,43 @@ def test_read_returns_object_or_raises_missing_error(fake, kind):
     for call in (store.read, store.size):
         with pytest.raises(MissingError):
             call("another")
+
+
+@pytest.mark.parametrize(
+    ("exists", "may_list", "is_missing"),
+    [(False, True, True), (True, True, False), (False, False, False)],
+    ids=["missing", "unreadable", "unknown"],
+)
+def test_denied_read_means_missing_only_if_listing_confirms_it(fake, exists, may_list, is_missing):
+    """Ceph denies the request for a missing object if the key is limited to a prefix."""
+
+    def deny(request):
+        is_allowed = may_list and request.query.get("prefix", "").startswith("redis/")
+        return None if is_allowed else error_reply(403, "AccessDenied")
+
+    fake.objects = {f"redis/{name}": b"x" for name in [f"{NAME}.json", *[NAME] * exists]}
+    fake.intercept = deny
+    store = store_at(fake)
+    for call in (store.read, store.size, lambda name: [*store.stream(name)]):
+        with pytest.raises(StoreError, match="not exist" if is_missing else "AccessDenied") as e:
+            call(NAME)
+        assert isinstance(e.value, MissingError) == is_missing
+
+
+@pytest.mark.parametrize(
+    ("kind", "status", "code"),
+    [
+        ("gcs", 403, "RetentionPolicyNotMet"),
+        ("gcs", 403, "ObjectUnderActiveHold"),
+        ("azure", 409, "BlobImmutableDueToPolicy"),
+        ("azure", 409, "BlobImmutableDueToLegalHold"),
+        ("s3", 409, "ObjectLockedByBucketPolicy"),
+    ],
+)
+def test_refused_overwrite_is_recognised(fake, kind, status, code):
+    fake.intercept = lambda _: error_reply(status, code)
+    with pytest.raises(ProtectedError, match=code):
+        store_at(fake, kind).write(NAME, b"x")
 
 
 @all_kinds

@@ -11,10 +11,10 @@ from collections.abc import Iterable, Iterator, Mapping
 
 from backups.store import settings
 from backups.store.azure_gcs import AzureOrGcsBucket
-from backups.store.failures import RETRY_S, MissingError, Retries, StoreError
+from backups.store.failures import RETRY_S, MissingError, ProtectedError, Retries, StoreError
 from backups.store.s3 import S3Bucket
 
-__all__ = ["PART_BYTES", "MissingError", "Store", "StoreError", "part_bytes"]
+__all__ = ["PART_BYTES", "MissingError", "ProtectedError", "Store", "StoreError", "part_bytes"]
 
 PART_BYTES = 5 << 20
 """The default size of an upload part. This is the smallest size that S3 allows.

@@ -21,6 +21,8 @@ if TYPE_CHECKING:
 
 _PART_LIMIT = timedelta(minutes=5)
 _STATUS = re.compile(r"status code: (\d{3})[^:]*:?(.*)", re.DOTALL)
+_BATCH_STATUS = re.compile(r"Bulk delete request failed.*: (.*) \(code: (\d{3})\)")
+"""Azure deletes are batches. The response is 202, and contains the status of each deletion."""
 _SYSTEM_MESSAGE = re.compile(r'(?:message|error): "([^"]+)"')
 _TLS_PROBLEM = re.compile(r"(InvalidCertificate|InvalidMessage|AlertReceived)\(([\w\s(]+)")
 
@@ -101,6 +103,8 @@ class AzureOrGcsBucket:
         if refused := _STATUS.search(summary):
             refusal = Refusal.parse(int(refused[1]), refused[2], [self._settings.secret_key])
             return refusal.error(self._address)
+        if refused := _BATCH_STATUS.search(summary):
+            return Refusal(int(refused[2]), "", refused[1].rstrip(".")).error(self._address)
         if tls := _TLS_PROBLEM.search(details):
             problem = " ".join(re.findall(r"\w+", tls[2]))
             if tls[1] == "InvalidCertificate":

@@ -23,6 +23,14 @@ _MESSAGE_CHARACTERS = 240
 _TRANSIENT_STATUSES = {408, 429, 500, 502, 503, 504}
 _TRANSIENT_CODES = {"InternalError", "RequestTimeout", "SlowDown"}
 """S3 may return these error codes with HTTP status 200 or 400."""
+_PROTECTION_CODES = {
+    "BlobImmutableDueToLegalHold",
+    "BlobImmutableDueToPolicy",
+    "ObjectLockedByBucketPolicy",
+    "ObjectUnderActiveHold",
+    "RetentionPolicyNotMet",
+}
+"""Azure and Cloudflare R2 return these error codes with HTTP status 409, and Google with 403."""
 
 T = TypeVar("T")
 
@@ -33,6 +41,14 @@ class StoreError(AdapterError):
 
 class MissingError(StoreError):
     """The store has no such object."""
+
+
+class DeniedError(StoreError):
+    """The key lacks a permission, or the store does not reveal that the object is missing."""
+
+
+class ProtectedError(StoreError):
+    """A retention policy or a hold forbids overwriting or deleting the object."""
 
 
 class TransientError(StoreError):
@@ -66,7 +82,9 @@ class Refusal:
             return TransientError(text)
         if self.status == 404 and self.code not in ("NoSuchBucket", "ContainerNotFound"):
             return MissingError(text)
-        return StoreError(text)
+        if self.code in _PROTECTION_CODES:
+            return ProtectedError(text)
+        return DeniedError(text) if self.code == "AccessDenied" else StoreError(text)
 
 
 def element(body: str, name: str) -> str:

@@ -25,7 +25,7 @@ from xml.etree import ElementTree
 from xml.etree.ElementTree import Element
 
 from backups.store import transport
-from backups.store.failures import MissingError, Refusal, Retries, StoreError, element
+from backups.store.failures import DeniedError, MissingError, Refusal, Retries, StoreError, element
 from backups.store.settings import DEFAULT_REGION, S3Settings
 from backups.store.signature import HttpRequest, signed_headers
 from backups.store.transport import Response, Transport
@@ -83,17 +83,17 @@ class S3Bucket:
             query["continuation-token"] = self._field(page, "NextContinuationToken")
 
     def read(self, key: str) -> bytes:
-        return self._request("GET", key).body
+        return self._get(key).body
 
     def read_range(self, key: str, start: int, end: int) -> bytes:
-        body = self._request("GET", key, headers={"range": f"bytes={start}-{end - 1}"}).body
+        body = self._get(key, {"range": f"bytes={start}-{end - 1}"}).body
         if len(body) != end - start:
             raise StoreError(f"{self._address}: it sent {len(body)} bytes for {end - start}")
         return body
 
     def size(self, key: str) -> int:
         # Use GET, since a HEAD error has no body to explain it.
-        response = self._request("GET", key, headers={"range": "bytes=0-0"}, accepted=416)
+        response = self._get(key, {"range": "bytes=0-0"}, accepted=416)
         if response.status == 416:
             return 0
         total = response.headers.get("content-range", "").rpartition("/")[2]
@@ -177,6 +177,19 @@ class S3Bucket:
             self._request("DELETE", key, {"uploadId": upload})
 
     # Requests and responses
+
+    def _get(
+        self, key: str, headers: Mapping[str, str] | None = None, accepted: int | None = None
+    ) -> Response:
+        """Request an object. Raises MissingError if it does not exist."""
+        try:
+            return self._request("GET", key, headers=headers, accepted=accepted)
+        except DeniedError as e:
+            # Ceph before April 2026 denies the request for a missing object if the key may list
+            # only a prefix. A listing tells that from a missing permission.
+            if key in self.keys(key):
+                raise
+            raise MissingError(f"{self._address}: {key} does not exist") from e
 
     def _request(
         self,

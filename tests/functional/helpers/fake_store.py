@@ -51,6 +51,13 @@ def error_reply(status: int, code: str, message: str = "", more: str = "") -> Re
     return Reply(status, body)
 
 
+def batch_reply(status: int, reason: str) -> Reply:
+    """Return Azure's response to a batch of one deletion, which has its own status."""
+    part = f"Content-Type: application/http\r\nContent-ID: 0\r\n\r\nHTTP/1.1 {status} {reason}\r\n"
+    body = f"--batch\r\n{part}x-ms-version: 2018-11-09\r\n\r\n\r\n--batch--\r\n"
+    return Reply(202, body, {"Content-Type": "multipart/mixed; boundary=batch"})
+
+
 class FakeStore(ThreadingHTTPServer):
     """An S3 server that requires checksums, as with Object Lock, and has no bulk delete."""
 
@@ -63,6 +70,8 @@ class FakeStore(ThreadingHTTPServer):
         self.requests: list[HttpRequest] = []
         self.connections = 0
         self.encodes_keys = True
+        self.missing = error_reply(404, "NoSuchKey")
+        """The reply to a request for an object that does not exist."""
         self.intercept: Callable[[HttpRequest], Reply | None] = lambda _: None
         """A hook that may override the reply. The request body is then left unread."""
         self._tls: ssl.SSLContext | None = None
@@ -108,7 +117,7 @@ class FakeStore(ThreadingHTTPServer):
             self.objects.pop(key, None)
             return Reply(204)
         if key not in self.objects:
-            return error_reply(404, "NoSuchKey")
+            return self.missing
         content, headers = self.objects[key], {"ETag": "1", "Last-Modified": _MODIFIED}
         if "Range" not in request.headers:
             return Reply(200, content, headers)
