@@ -182,6 +182,10 @@ EXPOSE_NEEDS_TRUST = (
 EXPOSE_REFUSED = "Cannot update the expose-external Services: {reason}"
 BAD_REQUEST = "{app} sent an invalid valkey-client request: {why}"
 BAD_STORE = "Missing or invalid backup storage credentials"
+STORE_PROTECTED = (
+    "The bucket refuses the overwrites of continuous backup: use versioning instead of a "
+    "retention or immutability policy"
+)
 MANY_STORES = "More than one backup storage integrator related; relate exactly one"
 OTHER_PYTHON = "Packed for Python {packed}, this pod has {running}: {do}"
 """Duplicated in the ``wrong-python`` script, which sets this status."""

@@ -19,7 +19,7 @@ from typing import Any, NamedTuple
 
 from backups import archive, process
 from backups.request import JobRequest
-from backups.store import Store
+from backups.store import ProtectedError, Store
 from backups.uploader import CHECK_PERIOD_S, Uploader, find_base
 from core.backup_format.timelines import Segment, Timeline
 from core.values.backups import ArchiverReport
@@ -159,18 +159,22 @@ class Archiver:
             except AdapterError as e:
                 self._store_failed(e)
             else:
-                self._update(store_problem="")
+                self._update(store_problem="", is_store_protected=False)
                 return request, uploader
 
     def _store_failed(self, error: AdapterError) -> None:
-        self._update(store_problem=str(error))
+        self._update(
+            store_problem=str(error), is_store_protected=isinstance(error, ProtectedError)
+        )
         time.sleep(_PAUSE_S)
 
     def _publish(self, uploader: Uploader, last: Segment) -> None:
         timeline = uploader.timeline
         assert timeline, "it has a segment"
         gap_ms = timeline.started_ms if timeline.gaps else 0
-        self._update(store_problem="", gap_ms=gap_ms, oldest_ms=uploader.oldest_ms)
+        self._update(
+            store_problem="", is_store_protected=False, gap_ms=gap_ms, oldest_ms=uploader.oldest_ms
+        )
         try:
             self._agent.publish(ArchiveProgress(last.until_ms, timeline.gaps))
         except AdapterError as e:
@@ -249,7 +253,8 @@ class Archiver:
             logger.warning("Continuous backup is stalled: %s", report.problem)
         elif health_changed:
             logger.info("Continuous backup has resumed")
-        if health_changed or report.gap_ms != before.gap_ms:
+        protection_changed = report.is_store_protected != before.is_store_protected
+        if health_changed or protection_changed or report.gap_ms != before.gap_ms:
             self._agent.notify()
 
 

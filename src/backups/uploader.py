@@ -31,6 +31,12 @@ class Uploader:
         self.found: list[Segment] = archive.latest_segments(store, own[-1]) if own else []
         """The latest segments that the store had at startup, oldest first."""
         self._checked_s = time.monotonic()
+        self._overwritten = ""
+        """The latest timeline whose metadata the store has let this uploader overwrite."""
+        if self.timeline and not self.found:
+            # The last archiver may have stopped at a refused overwrite. Test with its metadata,
+            # so that no restart adds an object that the store would refuse to delete.
+            self._test_overwrite(self.timeline)
 
     @property
     def last_found(self) -> Segment | None:
@@ -46,9 +52,20 @@ class Uploader:
         wanted = known.with_segment(segment, cut.flushes)
         if wanted != self.timeline or time.monotonic() - self._checked_s > CHECK_PERIOD_S:
             wanted = self._write_metadata(wanted)
+        if wanted.name != self._overwritten:
+            self._test_overwrite(wanted)
         self.store.write(segment.path, cut.content)
         self.oldest_ms = self.oldest_ms or segment.until_ms
         return wanted
+
+    def _test_overwrite(self, timeline: Timeline) -> None:
+        """Rewrite the metadata unchanged, so that a store that refuses this fails at once.
+
+        Otherwise it would fail when the metadata first changes, up to an hour later.
+        """
+        stored = archive.read_timeline(self.store, timeline.name) or timeline
+        self.store.write(stored.path, stored.encode().encode())
+        self._overwritten = stored.name
 
     def _write_metadata(self, wanted: Timeline) -> Timeline:
         stored = archive.read_timeline(self.store, wanted.name)

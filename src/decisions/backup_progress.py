@@ -45,6 +45,10 @@ def store_awaited(state: ClusterState) -> str | None:
     return messages.STORE_AWAITED if state.backups.is_store_awaited else None
 
 
+def store_protected(state: ClusterState) -> str | None:
+    return messages.STORE_PROTECTED if state.backups.archiver.report.is_store_protected else None
+
+
 def archiver_stalled(state: ClusterState) -> str | None:
     reason = state.backups.archiver.report.problem
     is_due = state.is_leader and state.config.continuous_backup

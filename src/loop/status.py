@@ -523,6 +523,7 @@ APP_RULES = Rules(
         Rule(ops.BlockedStatus, external_access.blocked_status),
         Rule(ops.BlockedStatus, lambda state: state.passwords.users_problem),
         Rule(ops.BlockedStatus, backup_progress.problem),
+        Rule(ops.BlockedStatus, backup_progress.store_protected),
         Rule(ops.BlockedStatus, refresh_hold.needs_trust),
         Rule(ops.BlockedStatus, refresh_hold.paused),
         Rule(ops.WaitingStatus, standby.waiting_status),

@@ -85,12 +85,17 @@ def server(tmp_path: Path, monkeypatch) -> Iterator[FakeStore]:
         yield made
 
 
-@pytest.fixture
-def running(make_cluster: ClusterFactory, server: FakeStore) -> Iterator[RunningArchiver]:
+def start_archived(make_cluster: ClusterFactory) -> Node:
+    """Start a single Redis whose pod agent publishes the time for continuous backup."""
     cluster = make_cluster(1)
     (node,) = cluster.nodes.values()
     node.set(continuousBackup=True)
-    with RunningArchiver(start_single(cluster), server) as made:
+    return start_single(cluster)
+
+
+@pytest.fixture
+def running(make_cluster: ClusterFactory, server: FakeStore) -> Iterator[RunningArchiver]:
+    with RunningArchiver(start_archived(make_cluster), server) as made:
         made.catch_up()
         yield made
 
@@ -224,6 +229,39 @@ def test_buffered_writes_survive_credential_change(running: RunningArchiver):
 
     assert sum(each.last - each.first for each in running.segments()) > 8 * MIB
     assert backup_process.archiver_report().problem == ""
+
+
+def test_archiver_starts_on_store_that_denies_missing_objects_and_deletions(
+    make_cluster: ClusterFactory, server: FakeStore
+):
+    server.missing = denied = error_reply(403, "AccessDenied")
+    server.intercept = lambda request: denied if request.method == "DELETE" else None
+    with RunningArchiver(start_archived(make_cluster), server) as running:
+        running.catch_up()
+
+        assert running.segments()
+
+
+def test_protected_bucket_is_reported_at_start_and_archiving_resumes_without_protection(
+    make_cluster: ClusterFactory, server: FakeStore
+):
+    def refuse_overwrites(request):
+        exists = request.path.removeprefix(f"/{BUCKET}/") in server.objects
+        is_refused = exists and request.method != "GET"
+        return error_reply(403, "RetentionPolicyNotMet") if is_refused else None
+
+    server.intercept, report = refuse_overwrites, backup_process.archiver_report
+    with RunningArchiver(start_archived(make_cluster), server) as running:
+        running.client.set("first", 1)
+        wait_until(lambda: report().is_store_protected, "the protection is reported")
+        assert "RetentionPolicyNotMet" in report().problem
+        (description,) = server.objects
+
+        server.intercept = lambda _: None
+        running.catch_up()
+
+        assert description == f"continuous/{running.segments()[0].timeline}.json"
+        assert (report().problem, report().is_store_protected) == ("", False)
 
 
 def test_new_key_encrypts_next_segments_of_same_timeline(running: RunningArchiver):

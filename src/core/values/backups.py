@@ -179,6 +179,8 @@ class ArchiverReport:
 
     store_problem: str = ""
     redis_problem: str = ""
+    is_store_protected: bool = False
+    """The cause of ``store_problem`` is a policy that forbids overwrites."""
     lacks_base_s: float | None = None
     """The Unix time at which the archiver last found the base backup missing. None if a base
     backup exists, or if the archiver has not checked yet."""

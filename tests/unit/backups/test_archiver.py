@@ -10,7 +10,7 @@ import pytest
 
 from backups import archive
 from backups.archiver import Buffer, Pending
-from backups.store import StoreError
+from backups.store import ProtectedError, StoreError
 from backups.uploader import Uploader, find_base
 from core.backup_format.timelines import MAX_FLUSHES, Flush
 from core.values.backups import Work
@@ -54,6 +54,31 @@ def test_gap_count_survives_archiver_restarts():
         record(store, hours, history)
 
     assert [each.gaps for each in archive.read_timelines(store)] == [0, 1, 2]
+
+
+@pytest.mark.parametrize("hours_before", [0, 1])
+def test_protected_store_is_detected_before_first_segment_and_restarts_add_nothing(hours_before):
+    store = Store()
+    record(store, range(hours_before))
+    store.refuses_overwrites = True
+
+    for history in (B, C):
+        with pytest.raises(ProtectedError):
+            record(store, range(5, 6), history)
+
+    assert store.segment_count == hours_before
+    assert len(archive.read_timelines(store)) == hours_before + 1
+
+
+def test_protection_is_detected_when_timeline_continues_within_its_hour():
+    store = Store()
+    record(store, range(1))
+    store.refuses_overwrites = True
+    earlier = hour_segment(0).segment
+    later = replace(earlier, first=earlier.last, last=earlier.last + 1)
+
+    with pytest.raises(ProtectedError):
+        Uploader(store, ORIGIN).upload(replace(hour_segment(0), segment=later))
 
 
 def test_retried_upload_records_flush_once():

@@ -936,6 +936,16 @@ APP_CASES: list[tuple[str, str, ClusterState]] = [
         "Missing or invalid backup storage credentials",
         replace(at_rest(), backups=BackupsView(problem=messages.BAD_STORE)),
     ),
+    (
+        "blocked",
+        messages.STORE_PROTECTED,
+        replace(
+            at_rest(),
+            backups=BackupsView(
+                archiver=ArchiverView(report=ArchiverReport("locked", is_store_protected=True))
+            ),
+        ),
+    ),
     ("active", "Redis is open without a password for forum", PASSWORDLESS),
     # A Redis outage takes precedence over a client problem.
     (

@@ -9,7 +9,7 @@ import collections
 from dataclasses import asdict
 
 from backups import archive
-from backups.store import MissingError, StoreError
+from backups.store import MissingError, ProtectedError, StoreError
 from backups.uploader import Uploader
 from core.backup_format.manifests import Manifest, Origin
 from core.backup_format.timelines import Flush, MissingSegments, Segment
@@ -29,6 +29,7 @@ class Store:
         self.folders: dict[str, dict[str, bytes]] = collections.defaultdict(dict)
         self.writes_left = 10**9
         self.listings = 0
+        self.refuses_overwrites = False
 
     def names(self, folder: str = "") -> list[str]:
         self.listings += 1
@@ -43,6 +44,8 @@ class Store:
     def write(self, path: str, content: bytes) -> None:
         self._change()
         folder, _, name = path.rpartition("/")
+        if self.refuses_overwrites and name in self.folders[folder]:
+            raise ProtectedError(path)
         self.folders[folder][name] = content
 
     def delete(self, path: str) -> None:
