@@ -181,7 +181,7 @@ EXPOSE_NEEDS_TRUST = (
 )
 EXPOSE_REFUSED = "Cannot update the expose-external Services: {reason}"
 BAD_REQUEST = "{app} sent an invalid valkey-client request: {why}"
-BAD_STORE = "Missing or invalid backup storage credentials"
+STORE_LACKS = "The backup storage integrator has no {options}: set that with juju config"
 STORE_PROTECTED = (
     "The bucket refuses the overwrites of continuous backup: use versioning instead of a "
     "retention or immutability policy"
@@ -223,7 +223,7 @@ NO_PRIMARY = "Waiting for the leader to choose a primary"
 NO_LEGACY_REPORT = "Waiting for {units} to report the data of the previous charm"
 NO_CERTIFICATE = "Waiting for the certificate of {unit} from the certificates relation"
 CLIENT_AWAITED = "Waiting for all units of {apps} to announce their support for passwords"
-STORE_AWAITED = "Waiting for the backup storage integrator to publish its settings"
+STORE_AWAITED = "Waiting for the backup storage integrator to publish its settings and keys"
 EXPOSE_PENDING = "Waiting for Kubernetes to assign an external address to the Service {service}"
 EXPOSE_FAILED = "Waiting for Kubernetes to update the expose-external Services: {reason}"
 NO_SENTINEL = "Waiting for Sentinel to answer on port {port}"

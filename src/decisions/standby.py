@@ -189,7 +189,9 @@ def _prepare_steps(state: ClusterState, order: Order) -> Iterator[Step]:
 def _backup_steps(state: ClusterState, order: Order) -> Iterator[Step]:
     if not order.held_s:
         yield SetAppData(c.ORDER_KEY, replace(order, held_s=state.backups.now_s).encode())
-    elif _backup(state, order) is None and backups.can_start(state) and not _store_problem(state):
+    elif _store_problem(state) or state.backups.is_store_awaited:
+        return
+    elif _backup(state, order) is None and backups.can_start(state):
         # No requeue is needed: a finished job triggers a hook.
         yield StartBackup()
 

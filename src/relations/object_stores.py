@@ -28,11 +28,12 @@ NEEDED = {
     "azure": {"container", "storage-account", "secret-key"},
     "gcs": {"bucket", "secret-key"},
 }
+_CREDENTIALS = {"access-key", "secret-key"}
 _KEY = re.compile("AGE-SECRET-KEY-1[0-9A-Z]{58}")
 
 
 class StoreAwaitedError(JobError):
-    """The related integrator has not published its settings yet."""
+    """The related integrator has not published all its settings and keys yet."""
 
 
 def observe(hook: Hook) -> None:
@@ -82,11 +83,12 @@ def _store(hook: Hook) -> StoreSettings:
     except ops.ModelError as e:
         logger.warning("Juju does not return the keys of the store: %s", e)
         info = {}
-    present = {key for key in NEEDED[kind] if info.get(key)}
-    if not present:
+    if missing := {key for key in NEEDED[kind] if not info.get(key)}:
+        # An integrator that names a schema version publishes all its settings with the keys. An
+        # older one may publish them separately, in either order.
+        if "version" in info and missing.isdisjoint(_CREDENTIALS):
+            raise JobError(messages.STORE_LACKS.format(options=" and ".join(sorted(missing))))
         raise StoreAwaitedError(messages.STORE_AWAITED)
-    if present != NEEDED[kind]:
-        raise JobError(messages.BAD_STORE)
     names = {each: f"JUJU_CHARM_{each.upper()}_PROXY" for each in ("http", "https", "no")}
     proxies = {each: url for each, name in names.items() if (url := os.environ.get(name))}
     return StoreSettings(kind, dict(info), proxies)

@@ -61,9 +61,30 @@ def test_app_is_active_without_integrator_or_with_ready_one(juju: Juju):
     assert app_status(juju) == testing.ActiveStatus()
 
 
-def test_missing_keys_or_two_integrators_block_app(juju: Juju):
+@pytest.mark.parametrize(
+    ("endpoint", "settings", "lacks"),
+    [
+        ("s3-credentials", S3, "bucket"),
+        ("azure-credentials", {"container": "c", "storage-account": "a"}, "container and stor"),
+        ("gcs-credentials", {"bucket": "b"}, "bucket"),
+    ],
+)
+def test_app_is_blocked_only_once_integrator_has_finished_publishing(
+    juju: Juju, endpoint, settings, lacks
+):
+    versioned = {"version": "1"}
+    for published in (settings, KEYS, versioned, {**versioned, **settings}):
+        relate(juju, endpoint, **published)
+        assert app_status(juju) == testing.WaitingStatus(messages.STORE_AWAITED), published
+    relate(juju, endpoint, **versioned, **KEYS)
+    status = app_status(juju)
+    assert status.name == "blocked" and f"has no {lacks}" in status.message
+    relate(juju, endpoint, **versioned, **KEYS, **settings)
+    assert app_status(juju) == testing.ActiveStatus()
+
+
+def test_two_integrators_block_app(juju: Juju):
     relate(juju, **S3)
-    assert app_status(juju) == testing.BlockedStatus(messages.BAD_STORE)
     relate(juju, "gcs-credentials", STORE + 1, bucket="b", **KEYS)
     assert app_status(juju) == testing.BlockedStatus(messages.MANY_STORES)
 
@@ -242,7 +263,7 @@ def test_actions_fail_without_valid_store(juju: Juju, jobs: FakeJobs, action: st
     with pytest.raises(testing.ActionFailed, match="integrate s3-integrator"):
         juju.action(0, action)
     relate(juju, **S3)
-    with pytest.raises(testing.ActionFailed, match=messages.BAD_STORE):
+    with pytest.raises(testing.ActionFailed, match=messages.STORE_AWAITED):
         juju.action(0, action)
     assert jobs.started == []
 

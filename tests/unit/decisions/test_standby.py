@@ -123,6 +123,11 @@ def test_store_lost_before_backup_blocks_and_keeps_data(state: ClusterState, rea
     assert blocked_status(state) == messages.CANNOT_SAVE.format(reason=reason)
 
 
+def test_backup_waits_for_integrator_without_blocking():
+    state = before_backup(is_store_awaited=True)
+    assert (plan.next_steps(state), blocked_status(state)) == ((), None)
+
+
 def test_departing_leader_does_not_report_store_as_lost():
     state = replace(before_backup(is_wanted=False), leaving=frozenset({H0}), planned=(H1, H2))
     assert blocked_status(state) is None

@@ -933,8 +933,8 @@ APP_CASES: list[tuple[str, str, ClusterState]] = [
     ),
     (
         "blocked",
-        "Missing or invalid backup storage credentials",
-        replace(at_rest(), backups=BackupsView(problem=messages.BAD_STORE)),
+        messages.MANY_STORES,
+        replace(at_rest(), backups=BackupsView(problem=messages.MANY_STORES)),
     ),
     (
         "blocked",
