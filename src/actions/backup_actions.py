@@ -177,9 +177,10 @@ class BackupActions(ops.Object):
         Raises:
             AdapterError: the job could not start, or failed.
         """
-        if (latest := backup_process.latest_report(Work.BACKUP)) and latest.work is Work.BASE:
-            # The latest job is an automatic base backup, which the operator did not start. Give
-            # that backup time to finish, so that the action does not fail with a job conflict.
+        latest = backup_process.latest_report(Work.BACKUP)
+        if latest and (latest.work is Work.BASE or latest.may_be_unneeded):
+            # The operator neither started nor scheduled a base backup, and cannot see a check of
+            # the store. Give that job time to finish, so that the action does not fail.
             JOB.wait(BASE_WAIT_S)
         if JOB.runs():
             raise JobError(messages.JOB_RUNS)

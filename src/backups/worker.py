@@ -72,6 +72,8 @@ def back_up(job: Job) -> None:
         if found := archive.own_backups(store, request.origin, request.due_s):
             reporter.update(stored=found[0].backup_id, stored_bytes=found[0].bytes or 0)
             return
+        reporter.update(text=messages.BACKUP_BEGINS)
+        agent.notify()
     _note_backup(agent, request.name)
     try:
         snapshot.create(job)

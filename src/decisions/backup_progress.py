@@ -93,7 +93,7 @@ def loading(state: ClusterState) -> str | None:
 def running(state: ClusterState) -> str | None:
     """Return the progress of this unit's running backup or restore."""
     for report in state.backups.reports:
-        if report.state is JobState.RUNS:
+        if report.state is JobState.RUNS and not report.may_be_unneeded:
             return progress(report)
     return None
 

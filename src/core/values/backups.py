@@ -108,6 +108,11 @@ class Report:
     def has_ended(self) -> bool:
         return self.state not in (JobState.RUNS, JobState.LOADS)
 
+    @property
+    def may_be_unneeded(self) -> bool:
+        """Whether a scheduled job is still checking if the store already has its backup."""
+        return self.work is Work.SCHEDULE and self.state is JobState.RUNS and not self.text
+
     def done(self, now_s: float) -> "Report":
         """Return a copy of the report, marked as successful."""
         text = self._sentence(messages.RESTORED) if self.work is Work.RESTORE else ""

@@ -279,7 +279,10 @@ def test_leader_starts_due_backup_in_any_hook(scheduled: Juju, jobs: FakeJobs):
     scheduled.config["backup-retention"] = "7, 30d"
     scheduled.update_status(1)
     assert (jobs.started, alarm_in_s(scheduled, jobs, 1)) == ([], None)
-    after = scheduled.peers_changed(0, by=1)
+    # The job may yet find that the store has the backup, as it does for a new leader.
+    assert scheduled.peers_changed(0, by=1).unit_status == testing.ActiveStatus()
+    save_report(replace(latest_report(Work.BACKUP), text=messages.BACKUP_BEGINS))
+    after = scheduled.update_status(0)
     assert after.unit_status == testing.MaintenanceStatus(messages.BACKUP_BEGINS)
     (request,) = jobs.started
     assert (request.work, request.name) == (Work.SCHEDULE, NAME)
@@ -306,6 +309,12 @@ def test_wake_up_is_scheduled_for_next_backup(scheduled: Juju, jobs: FakeJobs, c
     jobs.now_s += 1
     scheduled.update_status(0)
     assert [request.name for request in jobs.started] == [NAME, again]
+
+
+def test_action_waits_for_check_of_store(scheduled: Juju, jobs: FakeJobs):
+    scheduled.update_status(0)
+    assert scheduled.action(0, "create-backup")["backup-status"] == "finished"
+    assert [each.work for each in jobs.started] == [Work.SCHEDULE, Work.BACKUP]
 
 
 def test_former_leader_cancels_scheduled_wake_up(scheduled: Juju, jobs: FakeJobs):

@@ -9,15 +9,18 @@ import itertools
 import json
 import signal
 import threading
+from dataclasses import replace
 from types import SimpleNamespace
 
 import pytest
 
+import messages
 from backups import archive, job, process, snapshot, worker
 from backups.request import JobRequest, Manifest, Origin, StoreSettings
 from backups.store import StoreError
 from core.values.backups import JobState, Work, time_of
 from errors import JobError
+from tests.unit.support import archives
 from workload import backup_process
 from workload.backup_agent import Measurement
 
@@ -76,6 +79,22 @@ def test_progress_comes_from_redis_and_tolerates_errors():
         )
         shown.append(reporter.report.text.removeprefix("Creating database backup: "))
     assert shown == ["", "7%, 2 MB/s", "7%, 2 MB/s", "99%, 2 MB/s"]
+
+
+@pytest.mark.parametrize("is_stored", [True, False])
+def test_scheduled_job_announces_backup_only_if_store_lacks_it(monkeypatch, is_stored):
+    store, shown = archives.Store(), []
+    archives.back_up(store, 1 if is_stored else -1, Work.SCHEDULE)
+    request = replace(REQUEST, work=Work.SCHEDULE, origin=archives.ORIGIN, due_s=archives.BEGIN_S)
+    reporter = job.Reporter(request)
+    agent = SimpleNamespace(
+        notify=lambda: shown.append(reporter.report.text), note_backup=lambda _: None
+    )
+    monkeypatch.setattr(snapshot, "create", lambda _: shown.append("created"))
+
+    worker.back_up(job.Job(request, store, agent, reporter))
+
+    assert shown == ([] if is_stored else [messages.BACKUP_BEGINS, "created"])
 
 
 def test_crash_is_reported_with_traceback_and_without_keys(monkeypatch, caplog):
