@@ -8,13 +8,16 @@ of segments without gaps. Reading a timeline takes only a few requests, regardle
 """
 
 import logging
+import zlib
 from collections.abc import Iterable, Sequence
 from concurrent import futures
 from dataclasses import replace
+from typing import NamedTuple
 
 import messages
 from backups.store import MissingError, Store, StoreError
-from core.backup_format import timelines
+from core.backup_format import damage, timelines
+from core.backup_format.damage import Damage, Mark
 from core.backup_format.manifests import MANIFEST, Manifest, Origin
 from core.backup_format.timelines import Base, MissingSegments, RecoveryWindow, Segment, Timeline
 from core.values.backups import name_at, time_of
@@ -125,9 +128,12 @@ def read_timeline(store: Store, name: str) -> Timeline | None:
 
 def read_timelines(store: Store) -> list[Timeline]:
     """Return the timelines of all applications, the oldest first."""
-    files = sorted(store.names(timelines.FOLDER))
+    return _timelines_among(store, store.names(timelines.FOLDER))
+
+
+def _timelines_among(store: Store, files: Iterable[str]) -> list[Timeline]:
     suffix = timelines.DESCRIPTION
-    names = [each.removesuffix(suffix) for each in files if each.endswith(suffix)]
+    names = [each.removesuffix(suffix) for each in sorted(files) if each.endswith(suffix)]
     with futures.ThreadPoolExecutor(REQUESTS_AT_ONCE) as pool:
         return [each for each in pool.map(lambda name: read_timeline(store, name), names) if each]
 
@@ -165,17 +171,32 @@ def last_segment(store: Store, timeline: Timeline) -> Segment | None:
     return latest[-1] if latest else None
 
 
+class Survey(NamedTuple):
+    periods: list[RecoveryWindow]
+    """The time ranges that can be restored, oldest first."""
+    damages: list[Damage]
+    """The segments that are known to be damaged or missing. No recovery window spans one."""
+
+
 def periods(store: Store, manifests: Iterable[Manifest]) -> list[RecoveryWindow]:
-    """Return the time ranges that can be restored from the given base backups, oldest first."""
+    return survey(store, manifests).periods
+
+
+def survey(store: Store, manifests: Iterable[Manifest]) -> Survey:
+    """Return what can be restored from the given base backups."""
     bases = [each.base for each in manifests if each.base]
 
     def recovery_window(timeline: Timeline) -> RecoveryWindow | None:
         return timelines.recovery_window(timeline, last_segment(store, timeline), bases)
 
-    based = [each for each in read_timelines(store) if any(map(each.has, bases))]
+    files = store.names(timelines.FOLDER)
+    based = [each for each in _timelines_among(store, files) if any(map(each.has, bases))]
+    marked = _marks_among(files)
+    damages = [each for timeline in based for each in confirm_damage(store, timeline, marked)]
     with futures.ThreadPoolExecutor(REQUESTS_AT_ONCE) as pool:
-        found = [each for each in pool.map(recovery_window, based) if each]
-    return sorted(found, key=lambda each: each.from_ms)
+        whole = [each for each in pool.map(recovery_window, based) if each]
+    found = [part for each in whole for part in damage.split(each, damages)]
+    return Survey(sorted(found, key=lambda each: each.from_ms), damages)
 
 
 def chain(
@@ -195,3 +216,63 @@ def chain(
         if listed and listed[-1].until_ms >= time_ms:
             break
     return timelines.chain(listed, base.offset, time_ms)
+
+
+# Damaged segments
+
+
+def marks(store: Store) -> list[Mark]:
+    """Return the marks of damage in all timelines, including those of repaired segments."""
+    return _marks_among(store.names(timelines.FOLDER))
+
+
+def _marks_among(files: Iterable[str]) -> list[Mark]:
+    return [mark for each in sorted(files) if (mark := Mark.named(each))]
+
+
+def write_mark(store: Store, mark: Mark) -> None:
+    """Store a mark. A failure is only logged, since a restore may have read-only credentials."""
+    try:
+        store.write(mark.path, b"")
+    except StoreError as e:
+        logger.warning("The damage could not be marked in the store: %s", e)
+
+
+def checksum(store: Store, segment: Segment) -> int | None:
+    """Return the CRC-32 of a stored segment; None if it is missing."""
+    crc = 0
+    try:
+        for block in store.stream(segment.path):
+            crc = zlib.crc32(block, crc)
+    except MissingError:
+        return None
+    return crc
+
+
+def confirm_damage(store: Store, timeline: Timeline, marked: Iterable[Mark]) -> list[Damage]:
+    """Return the damage to a timeline that is marked, and neither repaired nor expired."""
+    found = []
+    for mark in marked:
+        if mark.timeline != timeline.name or mark.last <= timeline.first:
+            continue
+        before, listed = _segments_around(store, timeline, mark)
+        needed = timelines.chain(listed, mark.first, mark.until_ms)
+        if isinstance(needed, MissingSegments):
+            found.append(Damage(timeline, mark, before, is_missing=True))
+        elif mark.checksum is not None and checksum(store, needed[-1]) == mark.checksum:
+            found.append(Damage(timeline, mark, before, is_missing=False))
+    return found
+
+
+def _segments_around(
+    store: Store, timeline: Timeline, mark: Mark
+) -> tuple[Segment | None, list[Segment]]:
+    """Return the last segment before a mark, and all segments in the hours from there to it."""
+    listed: list[Segment] = []
+    for folder in reversed(
+        timelines.hour_folders(timeline.name, timeline.first_ms, mark.until_ms)
+    ):
+        listed += segments_in(store, timeline, folder)
+        if earlier := [each for each in listed if each.last <= mark.first]:
+            return max(earlier, key=lambda each: (each.last, each.until_ms)), listed
+    return None, listed

@@ -20,7 +20,8 @@ from typing import Any, NamedTuple
 from backups import archive, process
 from backups.request import JobRequest
 from backups.store import ProtectedError, Store
-from backups.uploader import CHECK_PERIOD_S, Uploader, find_base
+from backups.uploader import CHECK_PERIOD_S, Uploader, after_damage, find_base, restorable_since_ms
+from core.backup_format.damage import Mark
 from core.backup_format.timelines import Segment, Timeline
 from core.values.backups import ArchiverReport
 from errors import AdapterError
@@ -56,12 +57,13 @@ class Pending(NamedTuple):
 class Uploaded(NamedTuple):
     """The store, timeline and encryption key of the most recently uploaded segment.
 
-    The archiver looks for a base backup that matches all three.
+    The archiver looks for a base backup that matches all three, and follows any marked damage.
     """
 
     store: Store
     timeline: Timeline
     key_id: str
+    marks: tuple[Mark, ...]
 
 
 class Buffer:
@@ -100,6 +102,8 @@ class Archiver:
         self._latest: collections.deque[Segment] = collections.deque(maxlen=_MAX_POSITIONS)
         """The segments most recently received from the pod agent, oldest first."""
         self._uploaded: Uploaded | None = None
+        self._damage_gap_ms = 0
+        """When the gap after the timeline's last damaged segment ended; 0 if it has none."""
         self._report = ArchiverReport()
         self._lock, self._stopped = threading.Lock(), threading.Event()
         self._stalled_since_s: float | None = None
@@ -137,7 +141,8 @@ class Archiver:
             self._buffer.drop_oldest()
             if last is None or last.timeline != timeline.name:
                 self._update(gap_stored_s=time.time())
-            last, self._uploaded = cut.segment, Uploaded(uploader.store, timeline, key_id)
+            last = cut.segment
+            self._uploaded = Uploaded(uploader.store, timeline, key_id, uploader.marks)
             self._publish(uploader, last)
 
     def stop(self) -> None:
@@ -171,12 +176,13 @@ class Archiver:
     def _publish(self, uploader: Uploader, last: Segment) -> None:
         timeline = uploader.timeline
         assert timeline, "it has a segment"
-        gap_ms = timeline.started_ms if timeline.gaps else 0
+        gap_ms = max(timeline.started_ms if timeline.gaps else 0, self._damage_gap_ms)
         self._update(
             store_problem="", is_store_protected=False, gap_ms=gap_ms, oldest_ms=uploader.oldest_ms
         )
         try:
-            self._agent.publish(ArchiveProgress(last.until_ms, timeline.gaps))
+            gaps = timeline.gaps + len(uploader.marks)
+            self._agent.publish(ArchiveProgress(last.until_ms, gaps))
         except AdapterError as e:
             # Ignore the error. Only the metrics exporter needs the progress, and the exporter's
             # container is down.
@@ -188,23 +194,34 @@ class Archiver:
         while not self._stopped.wait(_BASE_PAUSE_S):
             if self._uploaded is None or self._report.store_problem or JOB.runs():
                 continue
-            (store, timeline, key_id), now_s = self._uploaded, time.time()
-            is_known = base and based == (timeline.name, timeline.histories, key_id)
+            uploaded, now_s = self._uploaded, time.time()
+            store, timeline, key_id, marks = uploaded
+            is_known = base and based == (timeline.name, timeline.histories, key_id, marks)
             if is_known and now_s - checked_s < CHECK_PERIOD_S:
                 continue
             try:
                 if not (is_known and base in archive.listed(store)):
-                    base = find_base(store, self.request.origin, timeline, key_id)
+                    base = self._find_base(uploaded)
             except AdapterError as e:
                 if str(e) != problem:
                     logger.warning("Cannot check the store for a base backup: %s", e)
                 problem = str(e)
                 continue
-            based, checked_s, problem = (timeline.name, timeline.histories, key_id), now_s, ""
+            based = timeline.name, timeline.histories, key_id, marks
+            checked_s, problem = now_s, ""
             self._update(lacks_base_s=None if base else now_s)
             if not base and now_s - reminded_s > _REMINDER_S:
                 reminded_s = now_s
                 self._agent.notify()
+
+    def _find_base(self, uploaded: Uploaded) -> str | None:
+        """Return a base backup after any damage, and note the gap that the damage has left."""
+        (store, timeline, key_id, marks), origin = uploaded, self.request.origin
+        intact = after_damage(store, timeline, marks)
+        base = find_base(store, origin, intact, key_id)
+        has_gap = base and intact != timeline
+        self._damage_gap_ms = restorable_since_ms(store, origin, intact) if has_gap else 0
+        return base
 
     # Reading from the pod agent
 

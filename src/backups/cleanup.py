@@ -13,6 +13,7 @@ from backups import archive
 from backups.request import JobRequest
 from backups.store import Store, StoreError
 from core.backup_format import retention, timelines
+from core.backup_format.damage import Mark
 from core.backup_format.manifests import MANIFEST
 from core.backup_format.timelines import Base, Segment, Timeline
 from core.parsers.schedule import Retention
@@ -28,11 +29,14 @@ def delete_outdated(store: Store, request: JobRequest) -> str:
         backups = archive.own_backups(store, request.origin)
         own = archive.own_timelines(store, request.origin)
         ends = [(each, archive.last_segment(store, each)) for each in own]
-        cleanup = retention.plan(request.retention, request.began_s, backups, ends)
+        marks = archive.marks(store)
+        cleanup = retention.plan(request.retention, request.began_s, backups, ends, marks)
         for timeline, end in cleanup.expired:
-            _delete(store, timeline, end)
+            _delete(store, timeline, end, [m for m in marks if m.timeline == timeline.name])
         for timeline, base in cleanup.trimmed:
             _trim(store, timeline, base)
+            old = [m for m in marks if m.timeline == timeline.name and m.last <= base.offset]
+            _delete_objects(store, (each.path for each in old))
         for name in cleanup.backups:
             store.delete(name)
             store.delete(f"{name}{MANIFEST}")
@@ -52,10 +56,11 @@ def _trim(store: Store, timeline: Timeline, base: Base) -> None:
         logger.info("Deleted %d segments from before backup %s", count, base.name)
 
 
-def _delete(store: Store, timeline: Timeline, end: Segment | None) -> None:
+def _delete(store: Store, timeline: Timeline, end: Segment | None, marks: Iterable[Mark]) -> None:
     if end:
         _move_start(store, timeline.name, end.last, timeline.first_ms)
         _delete_segments(store, timeline, None, end.until_ms)
+    _delete_objects(store, (each.path for each in marks))
     store.delete(timeline.path)
     logger.info("Deleted timeline %s", timeline.name)
 

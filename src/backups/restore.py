@@ -6,27 +6,19 @@
 The pod agent replays, verifies and loads the data: see ``Restore`` in its ``backup`` package.
 """
 
-import collections
-import itertools
 import logging
 import signal
-import time
-from collections.abc import Iterator, Sequence
-from concurrent import futures
 
 import messages
 from backups import restore_plan, snapshot
-from backups.job import PROGRESS_PERIOD_S, Job, Transfer
+from backups.job import Job, Transfer
 from backups.restore_plan import RestorePlan
-from backups.store import MissingError, Store
-from core.backup_format.timelines import Segment
+from backups.segment_feed import SegmentFeed
 from core.values.backups import JobState
-from errors import JobError
-from workload.backup_agent import LARGE_SEGMENT_BYTES, Replay, RestoreOrder, RestoreResult, framed
+from workload.backup_agent import Replay, RestoreOrder, RestoreResult
 
 logger = logging.getLogger(__name__)
 
-_READS_AHEAD = 8
 _START_BYTES = 1 << 20
 """How many bytes to read from the start of a backup in order to check its RDB header.
 
@@ -46,12 +38,13 @@ def run_plan(job: Job, plan: RestorePlan) -> None:
     order = _order(job, plan)
     agent.check_restorable(request.keys, order, store.read_start(plan.backup, _START_BYTES))
 
-    with agent.restore(request.keys, order) as exchange:
+    segments = SegmentFeed(job, plan.segments)
+    with segments.marking_damage(), agent.restore(request.keys, order) as exchange:
         if request.saves and not request.is_dry_run:
             snapshot.create(job)
             reporter.update(text="")
         exchange.send(_backup_blocks(job, plan))
-        exchange.send(_segment_blocks(job, plan.segments))
+        exchange.send(segments)
         if not request.is_dry_run:
             # Ignore cancel-backup from here on: the pod agent has all the data, and would finish
             # the restore even if this process exited.
@@ -93,41 +86,3 @@ def _backup_blocks(job: Job, plan: RestorePlan) -> Transfer:
         job.reporter.update(text=messages.RESTORE_RUNS.format(percent=percent, rate=rate))
 
     return Transfer(job.store.stream(plan.backup), show_progress)
-
-
-def _segment_blocks(job: Job, segments: Sequence[Segment]) -> Iterator[bytes]:
-    shown_s = time.monotonic()
-    for segment, blocks in zip(segments, _fetched(job.store, segments), strict=True):
-        yield from blocks
-        if time.monotonic() - shown_s >= PROGRESS_PERIOD_S:
-            first, last = segments[0].first, segments[-1].last
-            percent = 100 * (segment.last - first) // (last - first)
-            job.reporter.update(text=messages.RESTORE_REPLAYS.format(percent=percent))
-            shown_s = time.monotonic()
-
-
-def _fetched(store: Store, segments: Sequence[Segment]) -> Iterator[Iterator[bytes]]:
-    """Yield the content of each segment in order, downloading several segments in parallel.
-
-    Most segments are small, so sequential downloads would be limited by request latency.
-    """
-    pool = futures.ThreadPoolExecutor(_READS_AHEAD)
-    try:
-        reads = (pool.submit(_read, store, each) for each in segments)
-        begun = collections.deque(itertools.islice(reads, _READS_AHEAD))
-        while begun:
-            content = begun.popleft().result()
-            begun.extend(itertools.islice(reads, 1))
-            yield content
-    finally:
-        pool.shutdown(wait=False, cancel_futures=True)
-
-
-def _read(store: Store, segment: Segment) -> Iterator[bytes]:
-    try:
-        if segment.last - segment.first > LARGE_SEGMENT_BYTES:
-            return framed(segment, store.size(segment.path), store.stream(segment.path))
-        content = store.read(segment.path)
-        return framed(segment, len(content), [content])
-    except MissingError as e:
-        raise JobError(messages.SEGMENT_MISSING.format(name=segment.path)) from e

@@ -11,6 +11,7 @@ from backups import archive
 from backups.request import JobRequest
 from backups.store import MissingError, Store
 from core.backup_format import recovery_target, timelines
+from core.backup_format.damage import Mark
 from core.backup_format.manifests import MANIFEST, Manifest
 from core.backup_format.recovery_target import NoPointError, Point, Target
 from core.backup_format.timelines import MissingSegments, RecoveryWindow, Segment
@@ -62,10 +63,10 @@ def _find_manifest(store: Store, name: str) -> Manifest:
 
 def _find_point(store: Store, request: JobRequest) -> tuple[Point, str]:
     """Return the restore point, and a warning if a newer timeline had to be skipped."""
-    periods = archive.periods(store, archive.read_manifests(store, archive.listed(store)))
+    periods, damages = archive.survey(store, archive.read_manifests(store, archive.listed(store)))
     target = _target(request)
     try:
-        point = recovery_target.choose(periods, target)
+        point = recovery_target.choose(periods, target, damages)
     except NoPointError as e:
         if unusable := _unusable(store, periods, target, after_ms=0):
             raise JobError(f"{e}; {unusable}") from e
@@ -76,12 +77,14 @@ def _find_point(store: Store, request: JobRequest) -> tuple[Point, str]:
 
 def _find_segments(store: Store, point: Point) -> list[Segment]:
     found = archive.chain(store, point.period, point.base, point.time_ms)
-    if isinstance(found, MissingSegments):
-        folder = f"{timelines.FOLDER}/{point.period.timeline.name}"
-        last = "*" if found.last is None else f"{found.last:016d}"
-        name = f"{folder}/*/{found.first:016d}-{last}-*"
-        raise JobError(messages.SEGMENT_MISSING.format(name=name))
-    return found
+    if not isinstance(found, MissingSegments):
+        return found
+    timeline, last = point.period.timeline.name, None
+    if following := found.following:
+        last = following.first
+        archive.write_mark(store, Mark(timeline, found.first, last, following.until_ms, None))
+    name = timelines.segment_pattern(timeline, found.first, last)
+    raise JobError(messages.SEGMENT_MISSING.format(name=name))
 
 
 def _target(request: JobRequest) -> Target:

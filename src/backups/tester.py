@@ -98,10 +98,14 @@ def _current_timeline(store: Store, request: JobRequest) -> str:
     deadline_s = time.monotonic() + ARCHIVE_WAIT_S
     backups = archive.own_backups(store, request.origin)
     while True:
-        for period in reversed(archive.periods(store, backups)):
+        periods, damages = archive.survey(store, backups)
+        for period in reversed(periods):
             if period.until_ms >= request.began_s * 1000:
                 return period.timeline.name
         if time.monotonic() >= deadline_s:
+            end_ms = max((each.until_ms for each in periods), default=0)
+            if blocking := [each for each in damages if each.from_ms >= end_ms]:
+                raise JobError(blocking[0].text)
             raise NothingToTestError(messages.NO_POINT_TO_TEST)
         time.sleep(_ARCHIVE_PAUSE_S)
 

@@ -4,16 +4,19 @@
 """Uploads the segments of continuous backup, and maintains their timeline's metadata."""
 
 import time
+from collections.abc import Iterable
 from dataclasses import replace
 
 from backups import archive
 from backups.store import Store
-from core.backup_format.manifests import Origin
+from core.backup_format.damage import Mark
+from core.backup_format.manifests import Manifest, Origin
 from core.backup_format.timelines import Segment, Timeline
 from workload.backup_agent import CutSegment
 
 CHECK_PERIOD_S = 60.0
-"""How often to check whether the timeline's metadata or base backup was deleted."""
+"""How often to check whether the timeline's metadata or base backup was deleted, or a segment
+was found damaged."""
 
 
 class Uploader:
@@ -30,6 +33,9 @@ class Uploader:
         """The approximate end time of the oldest stored segment; 0 if no segment is stored."""
         self.found: list[Segment] = archive.latest_segments(store, own[-1]) if own else []
         """The latest segments that the store had at startup, oldest first."""
+        self._own_names = {each.name for each in own}
+        self.marks = self._own_marks()
+        """The marks of damaged segments in the application's timelines."""
         self._checked_s = time.monotonic()
         self._overwritten = ""
         """The latest timeline whose metadata the store has let this uploader overwrite."""
@@ -50,13 +56,20 @@ class Uploader:
             gaps = known.gaps + 1 if known else 0
             known = Timeline(*names, segment.first, segment.until_ms, last_hour_ms=0, gaps=gaps)
         wanted = known.with_segment(segment, cut.flushes)
-        if wanted != self.timeline or time.monotonic() - self._checked_s > CHECK_PERIOD_S:
+        self._own_names.add(wanted.name)
+        is_check_due = time.monotonic() - self._checked_s > CHECK_PERIOD_S
+        if wanted != self.timeline or is_check_due:
             wanted = self._write_metadata(wanted)
+        if is_check_due:
+            self.marks, self._checked_s = self._own_marks(), time.monotonic()
         if wanted.name != self._overwritten:
             self._test_overwrite(wanted)
         self.store.write(segment.path, cut.content)
         self.oldest_ms = self.oldest_ms or segment.until_ms
         return wanted
+
+    def _own_marks(self) -> tuple[Mark, ...]:
+        return tuple(m for m in archive.marks(self.store) if m.timeline in self._own_names)
 
     def _test_overwrite(self, timeline: Timeline) -> None:
         """Rewrite the metadata unchanged, so that a store that refuses this fails at once.
@@ -75,8 +88,24 @@ class Uploader:
             wanted = replace(wanted, first=stored.first, first_ms=stored.first_ms)
         if wanted != stored:
             self.store.write(wanted.path, wanted.encode().encode())
-        self.timeline, self._checked_s = wanted, time.monotonic()
+        self.timeline = wanted
         return wanted
+
+
+def after_damage(store: Store, timeline: Timeline, marks: Iterable[Mark]) -> Timeline:
+    """Return the part of a timeline that follows its last damaged segment."""
+    ends = [each.mark.last for each in archive.confirm_damage(store, timeline, marks)]
+    return replace(timeline, first=max([timeline.first, *ends]))
+
+
+def restorable_since_ms(store: Store, origin: Origin, timeline: Timeline) -> int:
+    """Return the time of the timeline's oldest base backup; 0 if it has none."""
+    bases = (each.base for each in _backups_during(store, origin, timeline))
+    return min((each.time_ms for each in bases if each and timeline.has(each)), default=0)
+
+
+def _backups_during(store: Store, origin: Origin, timeline: Timeline) -> list[Manifest]:
+    return archive.own_backups(store, origin, timeline.first_ms / 1000 - CHECK_PERIOD_S)
 
 
 def find_base(store: Store, origin: Origin, timeline: Timeline, key_id: str) -> str | None:
@@ -84,7 +113,7 @@ def find_base(store: Store, origin: Origin, timeline: Timeline, key_id: str) -> 
 
     Backups with an older key do not count, since the operator may discard that key.
     """
-    for each in archive.own_backups(store, origin, timeline.first_ms / 1000 - CHECK_PERIOD_S):
+    for each in _backups_during(store, origin, timeline):
         has_key = (each.key_id, each.encrypted) == (key_id, bool(key_id))
         if has_key and each.base and timeline.has(each.base):
             return each.backup_id

@@ -123,10 +123,13 @@ def print_list(request: JobRequest) -> int:
 
 def _history(store: Store, manifests: Sequence[Manifest]) -> History:
     try:
-        return History.of(archive.periods(store, manifests))
+        periods, damages = archive.survey(store, manifests)
     except StoreError as e:
         logger.warning("%s", messages.PERIODS_NOT_LISTED.format(reason=e))
         return History()
+    for each in damages:
+        logger.warning("%s", each.text)
+    return History.of(periods)
 
 
 def _restore_tests(store: Store) -> list[RestoreTest]:

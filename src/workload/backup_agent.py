@@ -10,6 +10,7 @@ Sentinel needs little memory, so most of that limit is available to the commands
 
 import contextlib
 import json
+import re
 from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import asdict, dataclass, field
 from typing import IO
@@ -28,6 +29,10 @@ LARGE_SEGMENT_BYTES = 32 << 20
 
 Only a huge command or transaction produces such a segment.
 """
+_DAMAGE = re.compile(
+    r"segment (\S+): (it is damaged|it belongs to another timeline|its offsets do not match)"
+)
+"""The errors of ``restore`` that the content of one segment causes, whatever the keys."""
 
 
 @dataclass(frozen=True)
@@ -115,6 +120,12 @@ def framed(segment: Segment, size: int, content: Iterable[bytes]) -> Iterator[by
     place = {"name": segment.path, "first": segment.first, "last": segment.last}
     yield f"{json.dumps({**place, 'bytes': size})}\n".encode()
     yield from content
+
+
+def damaged_segment(error: Exception) -> str | None:
+    """Return the path of the segment that ``restore`` has rejected as damaged, if it has."""
+    found = _DAMAGE.search(str(error))
+    return found[1] if found else None
 
 
 class BackupAgent:

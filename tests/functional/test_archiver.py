@@ -17,11 +17,12 @@ from pathlib import Path
 
 import pytest
 
-from backups import archive, archiver, process
+from backups import archive, archiver, process, uploader
 from backups.request import JobRequest, StoreSettings
 from core.backup_format.timelines import Segment
 from core.parsers.timestamps import format_ms
 from core.values.backups import Work
+from errors import JobError
 from tests.functional.helpers.fake_store import BUCKET, FakeStore, error_reply
 from tests.functional.helpers.pod_agent import (
     ClusterFactory,
@@ -262,6 +263,30 @@ def test_protected_bucket_is_reported_at_start_and_archiving_resumes_without_pro
 
         assert description == f"continuous/{running.segments()[0].timeline}.json"
         assert (report().problem, report().is_store_protected) == ("", False)
+
+
+def test_damaged_segment_leads_to_new_base_backup_and_reported_gap(
+    running: RunningArchiver, monkeypatch
+):
+    monkeypatch.setattr(uploader, "CHECK_PERIOD_S", 0.0)
+    store, report = process.open_store(running.archiver.request), backup_process.archiver_report
+    wait_until(lambda: report().lacks_base_s, "the first base backup is requested")
+    recording = Recording(running.node, store)
+    wait_until(lambda: not report().lacks_base_s, "the first base backup is found")
+    running.catch_up()
+    running.catch_up()
+    store.write(running.segments()[-1].path, b"damaged")
+
+    with pytest.raises(JobError, match="it is damaged"):
+        recording.restore("latest", is_dry_run=True)
+
+    wait_until(lambda: report().lacks_base_s, "another base backup is requested")
+    base = Recording(running.node, store).base
+    wait_until(lambda: report().gap_ms == base.time_ms, "the gap is reported")
+    assert (running.agent.progress.gaps, report().lacks_base_s) == (1, None)
+    running.catch_up()
+    assert len(archive.periods(store, archive.own_backups(store, ORIGIN))) == 2
+    assert recording.restore("latest", is_dry_run=True).keys == 1
 
 
 def test_new_key_encrypts_next_segments_of_same_timeline(running: RunningArchiver):

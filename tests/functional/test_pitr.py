@@ -234,7 +234,7 @@ def test_missing_damaged_or_foreign_segment_is_reported(recording: Recording):
 
     store.delete(second.path)
     offsets = f"{second.first:016d}-{second.last:016d}"
-    assert restore_error(recording) == f"segment continuous/one/*/{offsets}-* is missing"
+    assert restore_error(recording).startswith(f"segment continuous/one/*/{offsets}-* is missing")
     store.write(recording.timeline.path, b"{")
     assert "continuous/one.json is corrupt" in restore_error(recording)
     store.write(recording.timeline.path, recording.timeline.encode().encode())

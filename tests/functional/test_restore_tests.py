@@ -19,7 +19,7 @@ from backups.request import JobRequest, StoreSettings
 from core.values.backups import Work
 from core.values.restore_tests import Outcome, RestoreTest
 from errors import NoRoomError
-from tests.functional.helpers.fake_store import BUCKET, FakeStore, error_reply
+from tests.functional.helpers.fake_store import BUCKET, FakeStore, Reply, error_reply
 from tests.functional.helpers.pod_agent import ClusterFactory, start_single
 from tests.functional.helpers.real_cluster import Node, wait_until
 from tests.functional.helpers.recording import ORIGIN, Recording
@@ -122,7 +122,49 @@ def test_damage_to_segment_is_reported(app: Application):
         assert reason.startswith(f"segment {path}: it is damaged")
         assert cause in reason
     app.store.delete(path)
-    assert app.reason(to_time="latest").endswith("-* is missing")
+    assert "-* is missing" in app.reason(to_time="latest")
+
+
+def test_failed_test_ends_recovery_window_until_segment_is_repaired(app: Application):
+    def ends() -> list[int]:
+        backups = archive.own_backups(app.store, ORIGIN)
+        return [each.until_ms for each in archive.periods(app.store, backups)]
+
+    first, second, third = app.recording.segments
+    intact = app.store.read(second.path)
+    app.store.write(second.path, flipped(intact, -6))
+    assert "it is damaged" in app.reason(to_time="latest")
+    assert ends() == [first.until_ms]
+    # Later tests fail too, although no recovery window reaches the present.
+    assert app.reason(to_time="latest", began_s=third.until_ms / 1000).endswith("-* is damaged")
+
+    app.store.write(second.path, intact)
+    assert ends() == [third.until_ms]
+    assert app.test(to_time="latest").has_passed
+
+
+def test_failed_download_or_missing_key_is_no_damage(app: Application):
+    path = app.recording.segments[1].path
+    intact, backups = app.store.read(path), archive.own_backups(app.store, ORIGIN)
+    whole = archive.survey(app.store, backups)
+    for reply, cause in (
+        (error_reply(403, "AccessDenied"), "AccessDenied"),
+        (Reply(200, flipped(intact, -6)), "it is damaged"),
+    ):
+        replies = [reply]
+        app.server.intercept = lambda r, left=replies: (
+            left.pop() if left and r.path.endswith(path) else None
+        )
+        assert cause in tester.run(replace(app.request, to_time="latest"), app.agent).reason
+        wait_until(lambda: not restore_leftovers(app.node), "the dry run has removed its files")
+        assert archive.survey(app.store, backups) == whole
+
+    app.store.write(path, app.store.read(app.back_up(keys=KEY)))
+    for keys in ("", OTHER_KEY):
+        assert f"{path}: it is encrypted" in app.reason(
+            to_time="latest", keys=keys, restores=app.base
+        )
+        assert archive.survey(app.store, backups) == whole
 
 
 def test_wrong_key_and_write_only_credentials_are_reported(app: Application):

@@ -3,12 +3,14 @@
 
 """Chooses the recovery window and the base backup for a point-in-time restore."""
 
+import math
 from collections.abc import Sequence
 from dataclasses import dataclass
 
 import messages
 from core.backup_format import timelines
-from core.backup_format.timelines import Base, RecoveryWindow
+from core.backup_format.damage import Damage
+from core.backup_format.timelines import Base, RecoveryWindow, Timeline
 from core.parsers.timestamps import format_ms
 from errors import AdapterError
 
@@ -43,14 +45,26 @@ class Point:
     time_ms: int
 
 
-def choose(periods: Sequence[RecoveryWindow], target: Target) -> Point:
+def choose(
+    periods: Sequence[RecoveryWindow], target: Target, damages: Sequence[Damage] = ()
+) -> Point:
     """Resolve a target to a recovery window, base backup and time. Raises NoPointError."""
-    candidates = sorted(_candidates(periods, target), key=lambda each: each.from_ms)
-    if target.time_ms is None:
-        period = _latest(candidates, target.lost_ms)
-        time_ms = period.until_ms
-    else:
-        period, time_ms = _containing(candidates, target.time_ms), target.time_ms
+    candidates: Sequence[RecoveryWindow] = ()
+    try:
+        candidates = sorted(_candidates(periods, target), key=lambda each: each.from_ms)
+        if target.time_ms is None:
+            period = _latest(candidates, target.lost_ms)
+            time_ms = period.until_ms
+        else:
+            period, time_ms = _containing(candidates, target.time_ms), target.time_ms
+    except NoPointError as e:
+        if damage := _damage_in_the_way(damages, candidates, target):
+            raise NoPointError(f"{damage.text}; {e}") from e
+        raise
+    # The operator expects the latest writes. Restore older data only if they name its time.
+    if target.time_ms is None and (damage := _damage_in_the_way(damages, [period], target)):
+        latest = messages.AFTER_PERIODS.format(last=format_ms(time_ms))
+        raise NoPointError(f"{damage.text}; {latest}")
     base = next((b for b in period.bases if b.name == target.base), period.base_for(time_ms))
     has_later_flush = any(f.time_ms >= time_ms and f.offset < base.offset for f in period.flushes)
     if base.time_ms > time_ms or has_later_flush:
@@ -73,14 +87,33 @@ def _candidates(periods: Sequence[RecoveryWindow], target: Target) -> Sequence[R
         if not periods:
             raise NoPointError(messages.NOT_A_BASE.format(name=target.base))
     # Match by name, so that a redeployed application finds its earlier backups.
-    own = [each for each in periods if _owner(each) == (target.model, target.application)]
-    if not own and len({_owner(each) for each in periods}) > 1:
+    own = [each for each in periods if _owner(each.timeline) == (target.model, target.application)]
+    if not own and len({_owner(each.timeline) for each in periods}) > 1:
         raise NoPointError(messages.MANY_SOURCES)
     return own or periods
 
 
-def _owner(period: RecoveryWindow) -> tuple[str, str]:
-    return period.timeline.model, period.timeline.application
+def _owner(timeline: Timeline) -> tuple[str, str]:
+    return timeline.model, timeline.application
+
+
+def _damage_in_the_way(
+    damages: Sequence[Damage], periods: Sequence[RecoveryWindow], target: Target
+) -> Damage | None:
+    """Return the first damage between the target time and the last recovery window before it."""
+    time_ms = math.inf if target.time_ms is None else target.time_ms
+    since_ms = max((each.until_ms for each in periods if each.until_ms < time_ms), default=0)
+    owner = _owner(periods[0].timeline) if periods else (target.model, target.application)
+
+    def is_meant(timeline: Timeline) -> bool:
+        if target.timeline:
+            return timeline.name.lower() == target.timeline.lower()
+        if target.base:
+            return any(each.timeline == timeline for each in periods)
+        return _owner(timeline) == owner
+
+    found = [d for d in damages if is_meant(d.timeline) and since_ms <= d.from_ms < time_ms]
+    return min(found, key=lambda each: each.from_ms, default=None)
 
 
 def _latest(periods: Sequence[RecoveryWindow], lost_ms: int | None) -> RecoveryWindow:

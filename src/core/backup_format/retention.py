@@ -12,6 +12,7 @@ from collections.abc import Sequence
 from dataclasses import dataclass
 
 from core.backup_format import timelines
+from core.backup_format.damage import Mark
 from core.backup_format.manifests import Manifest
 from core.backup_format.timelines import Base, Segment, Timeline
 from core.parsers.schedule import Retention
@@ -36,6 +37,7 @@ def plan(
     now_s: float,
     backups: Sequence[Manifest],
     ends: Sequence[tuple[Timeline, Segment | None]],
+    marks: Sequence[Mark],
 ) -> Cleanup:
     """Apply the retention policy to one application's backups and timelines.
 
@@ -44,6 +46,7 @@ def plan(
         now_s: when the latest backup started.
         backups: the application's backups, newest first.
         ends: pairs of a timeline and its last segment, oldest first.
+        marks: the marks of damaged segments.
     """
     scheduled = [each for each in backups if each.made_by == Work.SCHEDULE.value]
     horizon_ms = _horizon_ms(retention, now_s, scheduled)
@@ -70,6 +73,12 @@ def plan(
             later = period.bases[len(earlier) :] if retention.days else ()
             first = earlier[-1] if earlier else period.bases[0]
             needed |= {first.name, *(each.name for each in later[:1])}
+            # Damage expires nothing, since it may be repaired. But keep the first base backup
+            # after it, where the next recovery window starts.
+            for mark in marks:
+                if mark.timeline == timeline.name and mark.last > first.offset:
+                    after = [each.name for each in period.bases if each.offset >= mark.last]
+                    needed.update(after[:1])
             trimmed.append((timeline, first))
     automatic = [each for each in backups[1:] if each.made_by == Work.BASE.value]
     old = outdated([each.backup_id for each in scheduled], retention, now_s)

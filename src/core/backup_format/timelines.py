@@ -41,6 +41,12 @@ def hour_folders(timeline: str, from_ms: int, until_ms: int) -> list[str]:
     return [hour_folder(timeline, hour * HOUR_MS) for hour in hours]
 
 
+def segment_pattern(timeline: str, first: int, last: int | None) -> str:
+    """Return the path of the segments between two offsets, with ``*`` for what is unknown."""
+    end = "*" if last is None else f"{last:016d}"
+    return f"{FOLDER}/{timeline}/*/{first:016d}-{end}-*"
+
+
 @dataclass(frozen=True, slots=True)
 class Segment:
     """A stored part of the replication stream, from offset ``first`` to ``last``."""
@@ -218,7 +224,7 @@ def _without_defaults(fields: list[tuple[str, object]]) -> dict[str, object]:
 
 @dataclass(frozen=True)
 class RecoveryWindow:
-    """The restorable time range of a timeline, including both ends."""
+    """A restorable time range of a timeline, including both ends."""
 
     timeline: Timeline
     bases: tuple[Base, ...]
@@ -298,8 +304,8 @@ class MissingSegments:
     """A range of offsets for which the store has no segment."""
 
     first: int
-    last: int | None
-    """The offset at which the next stored segment starts; None if there is no later segment."""
+    following: Segment | None
+    """The next stored segment, which starts where the range ends."""
 
 
 def chain(
@@ -318,7 +324,7 @@ def chain(
     while (first := found[-1].first) > offset:
         if first not in by_end:
             return MissingSegments(
-                max((last for last in by_end if last < first), default=offset), first
+                max((last for last in by_end if last < first), default=offset), found[-1]
             )
         found.append(by_end[first])
     return found[::-1]

@@ -73,5 +73,5 @@ def test_segment_chain_skips_abandoned_branches_and_reports_missing_segments():
     whole = [segment(100, 200), segment(200, 300), segment(300, 400), segment(400, 500)]
 
     assert timelines.chain([*whole, segment(200, 320, B)], 250, 3500) == whole[1:3]
-    assert timelines.chain([whole[0], *whole[2:]], 150, 4500) == MissingSegments(200, 300)
+    assert timelines.chain([whole[0], *whole[2:]], 150, 4500) == MissingSegments(200, whole[2])
     assert timelines.chain(whole[:2], 150, 4500) == MissingSegments(300, None)

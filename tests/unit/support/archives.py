@@ -41,6 +41,9 @@ class Store:
             raise MissingError(path)
         return self.folders[folder][name]
 
+    def stream(self, path: str) -> list[bytes]:
+        return [self.read(path)]
+
     def write(self, path: str, content: bytes) -> None:
         self._change()
         folder, _, name = path.rpartition("/")
