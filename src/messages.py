@@ -181,7 +181,7 @@ EXPOSE_NEEDS_TRUST = (
 )
 EXPOSE_REFUSED = "Cannot update the expose-external Services: {reason}"
 BAD_REQUEST = "{app} sent an invalid valkey-client request: {why}"
-STORE_LACKS = "The backup storage integrator has no {options}: set that with juju config"
+STORE_LACKS = "Missing or invalid backup storage credentials: set {options} on the integrator"
 STORE_PROTECTED = (
     "The bucket refuses the overwrites of continuous backup: use versioning instead of a "
     "retention or immutability policy"
@@ -366,6 +366,7 @@ DRY_RUN_PASSED = "Dry run of {target} passed: {keys} keys, {size}, in {seconds:.
 DRY_RUN_FAILED = "Dry run of {target} failed: {reason}"
 """Also used as an action failure."""
 RESTORE_TEST = "Restore test {outcome} at {time}: {details}"
+RESTORE_TEST_NOTE = "Restore test {outcome}, see the status action: {reason}"
 COMMANDS_FAILED = "{count} replayed commands returned an error, the first: {first}"
 """Appended to RESTORED or DRY_RUN_PASSED, and returned by the ``restore`` action."""
 FOREIGN_BACKUP = "the backup is from another application: {app} in model {model}"
@@ -506,8 +507,8 @@ MANY_SOURCES = "the store has recovery windows of several other applications: ch
 BEFORE_PERIODS = "the earliest restorable time is {first}"
 AFTER_PERIODS = "the latest restorable time is {last}"
 IN_GAP = "that time is in a gap: the nearest restorable times are {last} and {first}"
-SEGMENT_MISSING = "segment {name} is missing"
-SEGMENT_DAMAGED = "segment {name} is damaged"
+SEGMENT_MISSING = "a segment is missing: {name}"
+SEGMENT_DAMAGED = "a segment is damaged: {name}"
 BACKUP_TRUNCATED = "object {name} is truncated: it has {size} of {expected} bytes"
 BACKUP_CORRUPT = "object {name} is corrupt: its SHA-256 does not match the manifest"
 STORE_UNREADABLE = "the store cannot be read: {reason}"

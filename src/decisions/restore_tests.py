@@ -11,6 +11,7 @@ from collections.abc import Iterator
 from dataclasses import dataclass, field
 
 import constants as c
+import messages
 from core.parsers import schedule
 from core.state import ClusterState
 from core.steps import SetAppData, Step
@@ -102,7 +103,9 @@ def due_test(state: ClusterState) -> Step | None:
 
 def note(state: ClusterState) -> str | None:
     latest = state.restore_tests.latest
-    return latest.text if latest and not latest.has_passed else None
+    if latest is None or latest.has_passed:
+        return None
+    return messages.RESTORE_TEST_NOTE.format(outcome=latest.outcome.value, reason=latest.reason)
 
 
 def action_results(state: ClusterState) -> dict[str, str]:

@@ -30,7 +30,8 @@ LARGE_SEGMENT_BYTES = 32 << 20
 Only a huge command or transaction produces such a segment.
 """
 _DAMAGE = re.compile(
-    r"segment (\S+): (it is damaged|it belongs to another timeline|its offsets do not match)"
+    r"cannot replay a segment: (?:it is damaged|it belongs to another timeline|its offsets do not "
+    r"match).* \((continuous/\S+)\)"
 )
 """The errors of ``restore`` that the content of one segment causes, whatever the keys."""
 

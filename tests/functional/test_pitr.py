@@ -229,12 +229,14 @@ def test_missing_damaged_or_foreign_segment_is_reported(recording: Recording):
     ):
         intact = store.read(segment.path)
         store.write(segment.path, change(intact))
-        assert restore_error(recording).startswith(f"segment {segment.path}: {reason}")
+        error = restore_error(recording)
+        assert error.startswith(f"cannot replay a segment: {reason}")
+        assert error.endswith(f"({segment.path})")
         store.write(segment.path, intact)
 
     store.delete(second.path)
     offsets = f"{second.first:016d}-{second.last:016d}"
-    assert restore_error(recording).startswith(f"segment continuous/one/*/{offsets}-* is missing")
+    assert restore_error(recording).startswith(f"a segment is missing: continuous/one/*/{offsets}")
     store.write(recording.timeline.path, b"{")
     assert "continuous/one.json is corrupt" in restore_error(recording)
     store.write(recording.timeline.path, recording.timeline.encode().encode())

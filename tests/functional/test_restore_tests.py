@@ -119,10 +119,11 @@ def test_damage_to_segment_is_reported(app: Application):
     for content, cause in ((intact[:-9], "unexpected EOF"), (flipped(intact, -6), "checksum")):
         app.store.write(path, content)
         reason = app.reason(to_time="latest")
-        assert reason.startswith(f"segment {path}: it is damaged")
+        assert reason.startswith("cannot replay a segment: it is damaged")
+        assert reason.endswith(f"({path})")
         assert cause in reason
     app.store.delete(path)
-    assert "-* is missing" in app.reason(to_time="latest")
+    assert "a segment is missing" in app.reason(to_time="latest")
 
 
 def test_failed_test_ends_recovery_window_until_segment_is_repaired(app: Application):
@@ -136,7 +137,8 @@ def test_failed_test_ends_recovery_window_until_segment_is_repaired(app: Applica
     assert "it is damaged" in app.reason(to_time="latest")
     assert ends() == [first.until_ms]
     # Later tests fail too, although no recovery window reaches the present.
-    assert app.reason(to_time="latest", began_s=third.until_ms / 1000).endswith("-* is damaged")
+    reason = app.reason(to_time="latest", began_s=third.until_ms / 1000)
+    assert reason.startswith("a segment is damaged")
 
     app.store.write(second.path, intact)
     assert ends() == [third.until_ms]
@@ -161,7 +163,7 @@ def test_failed_download_or_missing_key_is_no_damage(app: Application):
 
     app.store.write(path, app.store.read(app.back_up(keys=KEY)))
     for keys in ("", OTHER_KEY):
-        assert f"{path}: it is encrypted" in app.reason(
+        assert f"it is encrypted, and backup-key is not set ({path})" in app.reason(
             to_time="latest", keys=keys, restores=app.base
         )
         assert archive.survey(app.store, backups) == whole

@@ -78,7 +78,7 @@ def test_app_is_blocked_only_once_integrator_has_finished_publishing(
         assert app_status(juju) == testing.WaitingStatus(messages.STORE_AWAITED), published
     relate(juju, endpoint, **versioned, **KEYS)
     status = app_status(juju)
-    assert status.name == "blocked" and f"has no {lacks}" in status.message
+    assert status.name == "blocked" and f"set {lacks} on the integrator" in status.message
     relate(juju, endpoint, **versioned, **KEYS, **settings)
     assert app_status(juju) == testing.ActiveStatus()
 

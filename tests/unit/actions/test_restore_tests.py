@@ -104,7 +104,9 @@ def test_result_survives_leader_change_until_option_is_cleared(juju, tester):
 def test_failure_is_shown_and_retried_after_backup(juju, jobs, tester, caplog, outcome):
     tester.end(outcome, "why")
     text = f"Restore test {outcome.value} at {name_at(NOW_S)}: backup {BACKUP}: why"
-    assert juju.update_status(0).app_status.message == text
+    note = f"Restore test {outcome.value}, see the status action: why"
+    assert juju.update_status(0).app_status.message == note
+    assert juju.action(0, "status")["restore-test"] == text
     assert restore_metrics(juju)["redis_last_restore_test_passed"] == 0
     assert [r.levelname for r in caplog.records if r.message == text] == ["WARNING"]
     jobs.now_s += 60

@@ -109,7 +109,8 @@ def test_list_shows_gap_and_names_segment(caplog):
     damage(store, 4)
     history = worker._history(store, archive.read_manifests(store, archive.listed(store)))
     assert [bool(each.timeline) for each in history.spans] == [True, False, True]
-    assert "/*/0000000000000400-0000000000000500-* is damaged" in caplog.text
+    assert "a segment is damaged: " in caplog.text
+    assert "/*/0000000000000400-0000000000000500-*" in caplog.text
 
 
 def test_time_behind_damage_is_refused_with_its_cause_by_any_application():
@@ -117,14 +118,16 @@ def test_time_behind_damage_is_refused_with_its_cause_by_any_application():
     damage(store, 4)
     for origin in (ORIGIN, replace(ORIGIN, application="copy", deployment="prod/2")):
         assert [plan(store, t, origin=origin).name for t in (at(4), "latest")] == [at(4), at(10)]
-        with pytest.raises(AdapterError, match=f"is damaged; that time is in a gap: .*{at(4)}"):
+        with pytest.raises(
+            AdapterError, match=f"is damaged: .*; that time is in a gap: .*{at(4)}"
+        ):
             plan(store, at(5), origin=origin)
 
 
 def test_latest_does_not_fall_back_to_data_from_before_damage():
     store = archived(1)
     damage(store, 4)
-    refusal = f"is damaged; the latest restorable time is {at(4)}"
+    refusal = f"is damaged: .*; the latest restorable time is {at(4)}"
     with pytest.raises(AdapterError, match=refusal):
         plan(store, "latest")
 

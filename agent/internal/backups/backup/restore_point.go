@@ -124,7 +124,7 @@ func playSegments(from *bufio.Reader, player *replay.Player, point Point) (err e
 			err = checkContinuity(next.Header, announced, before, player, point.Timeline)
 		}
 		if err != nil {
-			return fmt.Errorf("segment %s: %w", announced.Name, err)
+			return fmt.Errorf("cannot replay a segment: %w (%s)", err, announced.Name)
 		}
 		if err := applying.Wait(); err != nil {
 			return err
