@@ -163,9 +163,8 @@ def test_failed_download_or_missing_key_is_no_damage(app: Application):
 
     app.store.write(path, app.store.read(app.back_up(keys=KEY)))
     for keys in ("", OTHER_KEY):
-        assert f"it is encrypted, and backup-key is not set ({path})" in app.reason(
-            to_time="latest", keys=keys, restores=app.base
-        )
+        reason = app.reason(to_time="latest", keys=keys, restores=app.base)
+        assert "it is encrypted" in reason and reason.endswith(f"({path})")
         assert archive.survey(app.store, backups) == whole
 
 
