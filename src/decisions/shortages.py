@@ -4,7 +4,8 @@
 """Reports a primary that refuses writes because its memory or its volume is full.
 
 The pod agent wakes only the charm in its own pod. That unit publishes the cause, which gives the
-leader a hook in which to set the application's status.
+leader a hook in which to set the application's status. The cause counts only while Redis bears it
+out, because a unit that is rolled back or runs no hooks cannot withdraw it.
 """
 
 from collections.abc import Iterator
@@ -13,9 +14,12 @@ import constants as c
 import messages
 from core.state import ClusterState
 from core.steps import SetUnitData, Step
+from core.values.nodes import RedisView
 from decisions import disk_space
 
 MEMORY, VOLUME = "memory", "volume"
+_NEAR_LIMIT = 0.8
+"""A share of ``maxmemory`` below the one at which the pod agent withdraws its report."""
 
 
 def unit_steps(state: ClusterState) -> Iterator[Step]:
@@ -37,11 +41,18 @@ def memory_status(state: ClusterState) -> str | None:
     redis = state.own_redis
     if redis is None or not redis.is_primary:
         return None
-    if not (redis.is_full or state.shortages.get(state.host) == MEMORY):
+    is_reported = state.shortages.get(state.host) == MEMORY and _may_be_full(redis)
+    if not (redis.is_full or is_reported):
         return None
     return messages.MEMORY_FULL.format(size=int(redis.settings.get("maxmemory", 0)) // 2**20)
 
 
+def _may_be_full(redis: RedisView) -> bool:
+    limit = redis.settings.get("maxmemory")
+    return limit is None or 0 < int(limit) * _NEAR_LIMIT <= redis.memory_bytes
+
+
 def volume_status(state: ClusterState) -> str | None:
-    is_full = state.shortages.get(state.host) == VOLUME
+    redis = state.own_redis
+    is_full = redis and redis.fails_writes and state.shortages.get(state.host) == VOLUME
     return messages.PRIMARY_VOLUME_FULL.format(unit=state.unit(state.host)) if is_full else None

@@ -18,6 +18,7 @@ from tests.unit.support.states import H0, H1, at_rest, with_redis
 PRIMARY = at_rest(host=H0, is_leader=False)
 LEADER = at_rest(host=H1)
 FENCED = {**PRIMARY.redis[H0].settings, "min-replicas-to-write": c.START_GUARD}
+LIMITED = {**PRIMARY.redis[H0].settings, "maxmemory": "1000"}
 
 
 def with_primary(state: ClusterState, **changes) -> ClusterState:
@@ -43,15 +44,29 @@ def test_primary_publishes_its_shortage(state: ClusterState, published: list[str
 
 
 @pytest.mark.parametrize(
-    ("shortage", "text"),
+    ("shortage", "seen", "text"),
     [
-        ("memory", "Redis rejects writes, the data has reached"),
-        ("volume", "Primary rejects writes, the volume of redis-k8s/0 is full"),
+        ("memory", {"settings": LIMITED, "memory_bytes": 900}, "Redis rejects writes, the data"),
+        (
+            "volume",
+            {"settings": FENCED},
+            "Primary rejects writes, the volume of redis-k8s/0 is full",
+        ),
     ],
 )
-def test_shortage_of_the_primary_blocks_the_application(shortage: str, text: str):
-    shown = next(status.app_statuses(replace(LEADER, shortages={H0: shortage})))
+def test_shortage_of_the_primary_blocks_the_application(shortage: str, seen: dict, text: str):
+    state = with_primary(replace(LEADER, shortages={H0: shortage}), **seen)
+    shown = next(status.app_statuses(state))
     assert (shown.name, shown.message[: len(text)]) == ("blocked", text)
+
+
+@pytest.mark.parametrize("shortage", ["memory", "volume"])
+@pytest.mark.parametrize("maxmemory", ["0", "1000"])
+def test_shortage_that_the_primary_cannot_withdraw_is_ignored(shortage: str, maxmemory: str):
+    """Its unit was rolled back to a revision without the key, or runs no hooks."""
+    state = replace(LEADER, shortages={H0: shortage})
+    state = with_primary(state, settings=LIMITED | {"maxmemory": maxmemory}, memory_bytes=700)
+    assert list(status.app_statuses(state)) == [ops.ActiveStatus()]
 
 
 def test_shortage_of_a_former_primary_is_ignored():

@@ -666,9 +666,9 @@ NEW_POD = replace(at_rest(), queried_all=False, redis={}, sentinels={})
 APP_CASES: list[tuple[str, str, ClusterState]] = [
     (
         "blocked",
-        "Primary rejects writes, the volume of redis-k8s/0 is full: free up space, or expand its "
+        "Primary rejects writes, the volume of redis-k8s/1 is full: free up space, or expand its "
         "PersistentVolumeClaim",
-        replace(at_rest(host=H1), shortages={H0: "volume"}),
+        replace(with_remote_primary(settings=FENCE), shortages={H1: "volume"}),
     ),
     *WRITE_FAILURES,
     ("waiting", messages.NO_REDIS, NEW_POD),
