@@ -98,12 +98,11 @@ def _rollback_hint(state: ClusterState, refresh: Refresh) -> str:
         return messages.NO_ROLLBACK
     if refresh.keeps_charm:
         return messages.TO_UNDO
-    hookless = set(map(state.unit, refresh.without_hooks))
-    units = [unit for unit in map(state.unit, _old_hosts(state, refresh)) if unit not in hookless]
-    # A unit that runs no more actions still has the command in its last status.
-    return (
-        messages.ROLLBACK_IN_ACTION.format(unit=units[0]) if units else messages.ROLLBACK_IN_YAML
-    )
+    if state.host in _old_hosts(state, refresh):
+        return messages.ROLLBACK_IN_ACTION.format(unit=state.unit(state.host))
+    # The old units may run no actions, or a revision whose status action lacks the command. The
+    # status of the lowest one has it in either case.
+    return messages.ROLLBACK_IN_YAML
 
 
 def _rollback_command(state: ClusterState, refresh: Refresh) -> str | None:

@@ -23,6 +23,7 @@ CONSTRAINT = (
     f"tags=anti-pod.app.kubernetes.io/name={APP},anti-pod.topology-key=kubernetes.io/hostname"
 )
 NO_WORKLOAD, NO_DATA = {"check-workload-container": False}, {"check-compatibility": False}
+IN_YAML = "Rollback: see juju status --format=yaml"
 NO_OTHERS = {"run-pre-refresh-checks": False}
 
 
@@ -72,7 +73,7 @@ def test_paused_refresh_shows_resume_and_rollback_commands(juju: Juju):
     assert after.unit_status == testing.ActiveStatus(text)
     assert juju.update_status(1).unit_status == testing.ActiveStatus()
     assert juju.action(0, "status")["rollback"] == command
-    assert juju.action(2, "status")["rollback"] == f"Rollback: see juju run {APP}/0 status"
+    assert juju.action(2, "status")["rollback"] == IN_YAML
 
 
 def test_change_of_pod_resources_is_not_called_refresh(juju: Juju):
@@ -83,16 +84,17 @@ def test_change_of_pod_resources_is_not_called_refresh(juju: Juju):
     )
 
 
-def test_refreshed_leader_refers_to_lowest_unit_for_rollback_command(juju: Juju):
+def test_refreshed_leader_refers_to_unit_statuses_for_rollback_command(juju: Juju):
+    """The ``status`` action of an earlier revision does not return the command."""
     report(juju, refresh=refresh("copying"))
     juju.leader = 2
-    progress = (
-        f"Refresh, 1 of 3 pods: {APP}/2 does not have the data yet. "
-        f"Rollback: see juju run {APP}/0 status"
-    )
-    assert juju.update_status(2).app_status.message == progress
+    progress = f"Refresh, 1 of 3 pods: {APP}/2 does not have the data yet"
+    assert juju.update_status(2).app_status.message == f"{progress}. {IN_YAML}"
     shown = juju.update_status(0).unit_status.message
-    assert shown == f"{progress}. To roll back: juju refresh {APP} --path OLD_FILE"
+    assert shown == (
+        f"{progress}. Rollback: see juju run {APP}/0 status. "
+        f"To roll back: juju refresh {APP} --path OLD_FILE"
+    )
 
 
 def test_second_unit_shows_rollback_command_if_first_was_refreshed_out_of_order(juju: Juju):
@@ -100,13 +102,14 @@ def test_second_unit_shows_rollback_command_if_first_was_refreshed_out_of_order(
     report(juju, refresh=refresh("paused", (0, 2)) | early)
     progress = (
         f"Refresh paused, 2 of 3 pods: juju run {APP}/2 resume-refresh. "
-        f"Rollback: see juju run {APP}/1 status. Refreshed out of order: {APP}/0"
+        f"{{}}. Refreshed out of order: {APP}/0"
     )
     after = juju.update_status(0)
-    assert after.app_status == testing.BlockedStatus(progress)
+    assert after.app_status == testing.BlockedStatus(progress.format(IN_YAML))
     assert after.unit_status == testing.ActiveStatus()
     shown = juju.update_status(1).unit_status.message
-    assert shown == f"{progress}. To roll back: juju refresh {APP} --path OLD_FILE"
+    own = progress.format(f"Rollback: see juju run {APP}/1 status")
+    assert shown == f"{own}. To roll back: juju refresh {APP} --path OLD_FILE"
 
 
 def test_highest_unit_lists_units_on_which_juju_runs_no_hooks(juju: Juju):
@@ -115,7 +118,7 @@ def test_highest_unit_lists_units_on_which_juju_runs_no_hooks(juju: Juju):
     report(juju, refresh=refresh("paused") | {"withoutHooks": [f"{APP}-0", f"{APP}-1"]})
     shown = juju.update_status(2).unit_status.message
     assert f"Juju runs no hooks or actions on {APP}/0, {APP}/1 until" in shown
-    assert "Rollback: see juju status --format=yaml" in shown[:120]
+    assert IN_YAML in shown[:120]
 
 
 def test_broken_image_blocks_app_until_unit_starts(juju: Juju):
