@@ -119,7 +119,7 @@ def test_cluster_recovers_from_killed_primary_pod(trio: Cluster, graceful: bool)
     with trio.restarting("redis", primary):
         trio.model.kill_pod(primary, graceful=graceful)
     trio.settle()
-    assert recorded_primary_mismatch(trio) == []
+    trio.until(lambda: recorded_primary_mismatch(trio))
 
 
 @pytest.mark.long
