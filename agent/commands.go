@@ -71,7 +71,8 @@ with the result. The backup may be encrypted with any key in BACKUP_KEYS, and co
 	{"can-restore", "[PORT]", `Reads a request and the start of a backup, and fails if these show that "restore" would.
 ` + exchangeHelp, withCluster(canRestore)},
 	{"is-ready", "", `Exits with 0 if the Redis of this pod has the data.`, withCluster(isReady)},
-	{"keep-names", "", `Keeps a line for each peer in /etc/hosts, in sync with the cluster DNS.`, withSmallRuntime(1, asService(hostsync.Run))},
+	{"keep-names", "", `Keeps a line for each peer in /etc/hosts, with its address from the Kubernetes API or the cluster
+DNS.`, withSmallRuntime(1, asService(hostsync.Run))},
 	{"keep-service", "", `Keeps the label role=primary on the pod of the primary, and the application's Service selecting
 it. Creates APP-primary and APP-replicas if permitted. Also reports shared nodes, and with trust keeps the
 disruption budget and the partition of the StatefulSet.`, withSmallRuntime(1, asService(runKubernetesControllers))},

@@ -84,7 +84,10 @@ class Cluster:
         with self._model.lock:
             self._end_deleted_pods()
             self._sets.roll()
-            self._update_counts(self._ready_pods())
+            ready = self._ready_pods()
+            # The kubelet reports a pod's address whatever the delays of kube-proxy.
+            self._update_pod_statuses(ready)
+            self._update_counts(ready)
         self.schedule_routing()
 
     def _end_deleted_pods(self) -> None:

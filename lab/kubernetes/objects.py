@@ -153,7 +153,7 @@ class Objects:
             return copy.deepcopy(self._all[kind][name])
 
     def list(self, kind: str, selector: str = "") -> Object:
-        """Return copies of the objects that match an equality-based label selector.
+        """Return copies of the objects that match a label selector.
 
         Raises:
             ApiError: the selector is not supported.
@@ -333,10 +333,12 @@ def _matches(labels: Mapping[str, str], selector: str) -> bool:
 
 
 def _terms(selector: str) -> Iterable[str]:
-    return filter(None, (term.strip() for term in selector.split(",")))
+    return filter(None, (term.strip() for term in re.split(r",(?![^(]*\))", selector)))
 
 
 def _matches_term(labels: Mapping[str, str], term: str) -> bool:
+    if among := re.fullmatch(r"(\S+)\s+in\s*\(([^()]+)\)", term):
+        return labels.get(among[1]) in map(str.strip, among[2].split(","))
     match = re.fullmatch(r"([^=!\s()]+)\s*(?:(==?|!=)\s*([^=!\s()]*))?", term)
     if match is None:
         raise ApiError(400, "BadRequest", f"the lab does not know the selector {term!r}")

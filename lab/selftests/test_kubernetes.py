@@ -77,6 +77,9 @@ def test_untrusted_application_reads_pods_and_services(kube: Model):
         "probe-2",
     ]
     assert api(kube, "GET", "/pods?labelSelector=role")[1]["items"] == []
+    among = "statefulset.kubernetes.io/pod-name+in+(probe-1,probe-9),app.kubernetes.io/name"
+    _, found = api(kube, "GET", f"/pods?labelSelector={among}")
+    assert [each["metadata"]["name"] for each in found["items"]] == ["probe-1"]
     _, services = api(kube, "GET", "/services")
     names = [each["metadata"]["name"] for each in services["items"]]
     assert names == ["probe", "probe-endpoints"]

@@ -1,7 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""The pod agent keeps the peers' entries in /etc/hosts in step with DNS."""
+"""The pod agent keeps the peers' entries in /etc/hosts in step with the Kubernetes API and DNS."""
 
 from __future__ import annotations
 
@@ -19,6 +19,7 @@ from pathlib import Path
 import pytest
 
 import constants as c
+from lab.kubernetes.ca import make_ca, write_account
 from tests.functional.helpers import nameserver
 from tests.functional.helpers.pod_agent import RESOLVER_ENV
 from tests.functional.helpers.real_cluster import WAIT_S, Node, RealCluster, wait_until
@@ -73,6 +74,23 @@ class HostSync:
         pid_file = self._zone.with_suffix(".pid")
         wait_until(lambda: pid_file.exists() and pid_file.read_text() != "", "the service starts")
         self._pid = int(pid_file.read_text())
+
+    def start_with_api(self) -> None:
+        """Start the service with a service account, and the Kubernetes API too."""
+        folder, authority = self._node.directory, make_ca(nameserver.ADDRESS, ())
+        write_account(folder / "run/secrets/kubernetes.io/serviceaccount", "t", "demo", authority)
+        (folder / "api.pem").write_text(authority.api)
+        self.start(prepare=f"exec env KUBERNETES_SERVICE_HOST={nameserver.ADDRESS}")
+
+    def set_api(self, pods: dict[str, dict] | str) -> None:
+        """Set the statuses of the pods that the API lists, or its fault."""
+        fresh = self._node.directory / "api.new"
+        fresh.write_text(json.dumps(pods))
+        fresh.replace(fresh.with_suffix(".json"))
+
+    def logged(self, text: str) -> int:
+        """Return how often the service has logged a text."""
+        return (self._node.directory / "names.log").read_text().count(text)
 
     def stop(self) -> None:
         with contextlib.suppress(ProcessLookupError):
@@ -159,6 +177,37 @@ def hostsync(make_cluster: Callable[..., RealCluster]) -> Iterator[HostSync]:
     hostsync = HostSync(node)
     yield hostsync
     hostsync.stop()
+
+
+def pod(address: str, phase: str = "Running") -> dict:
+    return {"phase": phase, "podIPs": [{"ip": "fd00::99"}, {"ip": address}]}
+
+
+def test_api_outranks_stale_dns_which_takes_over_when_api_fails(hostsync: HostSync):
+    hostsync.change(one=["10.1.0.11"], two=["10.1.0.12"])
+    hostsync.set_api({"redis-k8s-1": pod("10.1.0.21"), "redis-k8s-2": pod("10.1.0.12", "Failed")})
+    hostsync.start_with_api()
+    hostsync.wait_for(one="10.1.0.21", two=UNREACHABLE[TWO])
+
+    hostsync.set_api("forbidden")
+    wait_until(lambda: hostsync.logged("403 Forbidden") == 1, "the refusal is logged")
+    hostsync.change(two=["10.1.0.22"])
+    hostsync.wait_for(UPDATE_TIMEOUT_S, one="10.1.0.21", two="10.1.0.22")
+
+    hostsync.set_api({"redis-k8s-1": pod("10.1.0.11"), "redis-k8s-2": pod("10.1.0.22")})
+    hostsync.wait_for(one="10.1.0.11", two="10.1.0.22")
+    assert hostsync.logged("the pods cannot be listed") == 1
+
+
+@pytest.mark.long
+def test_silent_api_does_not_delay_addresses_from_dns(hostsync: HostSync):
+    hostsync.set_api("silent")
+    hostsync.start_with_api()
+    # The changes span several requests that time out.
+    for number in range(20):
+        hostsync.change(one=[f"10.1.1.{number}"])
+        hostsync.wait_for(UPDATE_TIMEOUT_S - 1, one=f"10.1.1.{number}")
+    assert hostsync.logged("the pods cannot be listed") == 1
 
 
 def test_missing_name_does_not_block_other_names(hostsync: HostSync):

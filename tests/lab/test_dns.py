@@ -14,7 +14,8 @@ import subprocess
 import sys
 import time
 from collections import Counter
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
+from pathlib import Path
 
 import pytest
 
@@ -23,9 +24,13 @@ from core.acl_policy import acl
 from lab import LabError
 from tests.lab.helpers import listener
 from tests.lab.helpers.lab_cluster import APP, ROOT, Cluster, cli
+from trials import writers
+from trials.clients.checker import WriteLog
 from trials.cluster import ClusterError
 
 CACHE_S = 5.0
+LONG_CACHE_S = 30.0
+"""The cache time of Canonical Kubernetes."""
 NAMESPACE = "controller-of-names"
 SETTINGS = {
     "namespace": NAMESPACE,
@@ -39,6 +44,8 @@ CLIENT_ADDRESS = "10.1.0.2"
 FOREIGN_CHARM = ROOT / "lab/selftests/probe-charm"
 HOSTS_DELAY_S = CACHE_S + 10
 """Maximum delay of an /etc/hosts update: the DNS cache time plus a few polling intervals."""
+NO_REPLY = ("ConnectionError", "TimeoutError")
+"""The errors of a write that Redis has not answered."""
 
 
 def hosts_file(trio: Cluster, unit: str, container: str = "redis") -> dict[str, str]:
@@ -46,6 +53,20 @@ def hosts_file(trio: Cluster, unit: str, container: str = "redis") -> dict[str, 
     result = trio.model.exec(unit, container, ["cat", "/etc/hosts"])
     lines = [line.partition("#")[0].split() for line in result.stdout.splitlines()]
     return {host: text[0] for text in lines for host in text[1:]}
+
+
+def stale_entries(cluster: Cluster) -> set[tuple[str, str]]:
+    """Return the pairs of a unit and a running peer whose /etc/hosts entry there is wrong."""
+    running = {unit: each for unit, each in cluster.units().items() if each["address"]}
+    found = set()
+    for unit in running:
+        # The pod may have just ended.
+        with contextlib.suppress(LabError):
+            entries = hosts_file(cluster, unit)
+            for peer, each in running.items():
+                if entries.get(each["host"], each["address"]) != each["address"]:
+                    found.add((unit, peer))
+    return found
 
 
 def not_eligible(trio: Cluster, unit: str) -> list[str]:
@@ -76,6 +97,16 @@ def pod_down(trio: Cluster, unit: str, hold_s: float) -> Iterator[None]:
     yield
     assert time.monotonic() < started_s + hold_s, "the pod returned before the block ended"
     trio.model.return_pod(unit)
+
+
+@contextlib.contextmanager
+def dns_only(trio: Cluster) -> Iterator[None]:
+    """Turn the Kubernetes API off during the block, so that the agents believe DNS."""
+    trio.model.settings({"kube_api": "off"})
+    try:
+        yield
+    finally:
+        trio.model.settings({"kube_api": "ok"})
 
 
 @contextlib.contextmanager
@@ -147,7 +178,7 @@ def test_foreign_redis_at_primary_address_does_not_prevent_failover(trio: Cluste
     # The foreign Redis must be up before the Sentinels mark the primary as down.
     trio.model.config(APP, {"down-after": 15000})
     trio.settle()
-    with pod_down(trio, unit, hold_s=120):
+    with dns_only(trio), pod_down(trio, unit, hold_s=120):
         trio.model.kill_pod("foreign/0")
 
         def address_not_reused() -> list[str]:
@@ -215,7 +246,11 @@ def test_wildcard_record_in_node_search_domain_is_ignored(trio: Cluster):
     trio.model.elect(others[0])
     trio.model.settings({"upstream": "wildcard"})
     try:
-        with capture_traffic(trio, CLIENT_ADDRESS) as lines, pod_down(trio, unit, hold_s=60):
+        with (
+            dns_only(trio),
+            capture_traffic(trio, CLIENT_ADDRESS) as lines,
+            pod_down(trio, unit, hold_s=60),
+        ):
             reset_hosts_file(trio, others[1])
             time.sleep(HOSTS_DELAY_S)
             for other in others:
@@ -245,7 +280,7 @@ def test_other_application_with_same_passwords_is_not_mistaken_for_primary(make_
     unit, others = east.primary(), east.replicas()
     address = east.units()[unit]["address"]
     model.elect(others[0])
-    with pod_down(east, unit, hold_s=240):
+    with dns_only(east), pod_down(east, unit, hold_s=240):
         model.kill_pod("west/0")
         model.wait(
             lambda s: s["applications"]["west"]["units"]["west/0"]["address"] == address, 30
@@ -266,3 +301,56 @@ def test_few_hooks_run_while_pod_is_down(trio: Cluster):
         hooks = Counter(record.unit for record in trio.model.hooks(since))
     print(hooks)
     assert max(hooks.values(), default=0) <= 4
+
+
+@pytest.mark.long
+def test_refresh_refuses_no_write_while_dns_is_cached_for_30_s(
+    make_cluster: Callable[..., Cluster], tmp_path: Path
+):
+    cluster = make_cluster(3, reuse_addresses=True, pod_start_s=4, probe_s=5)
+    # This primary hands over when only the first pod is new, and unit 0 must then find that pod.
+    if cluster.primary() != f"{APP}/1":
+        cluster.switch_to(f"{APP}/1")
+    cluster.settle()
+    # Sentinel's clients resolve the pods' names themselves, and may reach the wrong pod.
+    client = writers.named(cluster.model, cluster.access, tmp_path, period_s=cluster.period_s)
+    logs = {**cluster.logs, "name": WriteLog(client.log)}
+    stale_since_s: dict[tuple[str, str], float] = {}
+    longest_s: dict[tuple[str, str], float] = {}
+
+    def unfinished() -> list[str]:
+        nonlocal stale_since_s
+        now_s = time.monotonic()
+        stale_since_s = {pair: stale_since_s.get(pair, now_s) for pair in stale_entries(cluster)}
+        for pair, since_s in stale_since_s.items():
+            longest_s[pair] = max(longest_s.get(pair, 0), round(now_s - since_s, 1))
+        return cluster.rolling() + [f"{pair} is stale" for pair in stale_since_s]
+
+    before, began_s = cluster.pod_ids(0, 1, 2), time.monotonic()
+    try:
+        cluster.model.refresh(APP, cluster.charm)
+        # Fill the cache as late as possible, so that the old addresses stay longest.
+        cluster.model.settings({"dns_cache_s": LONG_CACHE_S})
+        cluster.until(unfinished)
+        cluster.settle()
+    finally:
+        assert writers.stop([client]) == []
+    errors = {
+        name: Counter(w.error[:40] for w in log.read() if w.error and w.start_s > began_s)
+        for name, log in logs.items()
+    }
+    print(f"{time.monotonic() - began_s:.0f} s; stale: {longest_s}; errors: {errors}")
+    assert not set(before) & set(cluster.pod_ids(0, 1, 2))
+    assert [text for each in errors.values() for text in each if "NOREPLICAS" in text] == []
+    assert [text for text in errors["name"] if not text.startswith(NO_REPLY)] == []
+    assert max(longest_s.values(), default=0) < LONG_CACHE_S / 2
+
+    def asked_about_peers() -> list[str]:
+        nonlocal seen
+        requests = cluster.model.api_requests(seen)
+        seen += len(requests)
+        return [each for each in requests if "pod-name" in each]
+
+    # Once DNS has caught up, the agents stop asking.
+    seen = 0
+    cluster.until(asked_about_peers, hold_s=10, limit_s=90)

@@ -1,7 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""Runs a command next to a fake DNS server and a stub Redis.
+"""Runs a command next to a fake DNS server, a stub Redis and a stub Kubernetes API.
 
 Usage: ``unshare --net python nameserver.py ZONE COMMAND...``
 
@@ -9,15 +9,20 @@ ZONE is a JSON file that is reread for each query. It maps a name to a list of a
 ``silent`` (no reply) or to ``failing`` (SERVFAIL). Other names get NXDOMAIN. The key ``*`` matches
 all names below ``node.example``. While the key ``stays`` exists, the stub Redis reports that it is
 delaying the shutdown of its pod.
+
+The API runs if there is a certificate ``api.pem`` beside ZONE. It lists the pods in ``api.json``,
+which maps their names to their statuses, or is ``"silent"`` or ``"forbidden"``.
 """
 
 from __future__ import annotations
 
 import json
 import socket
+import ssl
 import subprocess
 import sys
 import threading
+from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from pathlib import Path
 
 import dnslib
@@ -72,6 +77,27 @@ def _answer_as_redis(server: socket.socket, zone: Path) -> None:
                     client.sendall(known * text.count(b"*"))
 
 
+def _start_api(folder: Path) -> None:
+    class Handler(BaseHTTPRequestHandler):
+        def do_GET(self) -> None:
+            pods = json.loads((folder / "api.json").read_text())
+            if pods == "silent":
+                threading.Event().wait()
+            elif pods == "forbidden":
+                self.send_error(403)
+            else:
+                items = [{"metadata": {"name": name}, "status": pods[name]} for name in pods]
+                self.send_response(200)
+                self.end_headers()
+                self.wfile.write(json.dumps({"items": items}).encode())
+
+    context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+    context.load_cert_chain(folder / "api.pem")
+    server = ThreadingHTTPServer((ADDRESS, 443), Handler)
+    server.socket = context.wrap_socket(server.socket, server_side=True)
+    threading.Thread(target=server.serve_forever, daemon=True).start()
+
+
 def main(zone: Path, argv: list[str]) -> None:
     """Serve DNS until the command exits. Its PID is written to ``ZONE.pid``."""
     subprocess.run(["ip", "link", "set", "lo", "up"], check=True)
@@ -80,6 +106,8 @@ def main(zone: Path, argv: list[str]) -> None:
     threading.Thread(target=_serve, args=(server, zone), daemon=True).start()
     redis = socket.create_server((ADDRESS, 6379))
     threading.Thread(target=_answer_as_redis, args=(redis, zone), daemon=True).start()
+    if zone.with_name("api.pem").exists():
+        _start_api(zone.parent)
     process = subprocess.Popen(argv)
     zone.with_suffix(".pid").write_text(str(process.pid))
     sys.exit(process.wait())

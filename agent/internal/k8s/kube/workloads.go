@@ -43,6 +43,8 @@ type Pod struct {
 	Metadata Metadata
 	Spec     PodSpec
 	Status   struct {
+		Phase             string
+		PodIPs            []struct{ IP string }
 		ContainerStatuses []struct {
 			Name  string
 			State struct {
@@ -54,6 +56,18 @@ type Pod struct {
 
 // IsTerminating reports whether the pod is being deleted.
 func (p Pod) IsTerminating() bool { return p.Metadata.DeletionTimestamp != "" }
+
+// Addresses returns the pod's IP addresses, one for each family. A terminating pod still has them. A pod that has ended has none,
+// although its status still shows them.
+func (p Pod) Addresses() (addresses []string) {
+	if p.Status.Phase == "Failed" || p.Status.Phase == "Succeeded" {
+		return nil
+	}
+	for _, each := range p.Status.PodIPs {
+		addresses = append(addresses, each.IP)
+	}
+	return addresses
+}
 
 const shortestDeadline = 1
 
@@ -160,6 +174,17 @@ func (s *Selector) Matches(labels map[string]string) bool {
 // Pods returns the pods of the application.
 func (k *Client) Pods(ctx context.Context) ([]Pod, error) {
 	return items[Pod](ctx, k, "pods?labelSelector="+url.QueryEscape(NameLabel+"="+k.app))
+}
+
+// PodsNamed returns those of the named pods that exist, by name.
+func (k *Client) PodsNamed(ctx context.Context, names []string) (map[string]Pod, error) {
+	selector := "statefulset.kubernetes.io/pod-name in (" + strings.Join(names, ",") + ")"
+	found, err := items[Pod](ctx, k, "pods?labelSelector="+url.QueryEscape(selector))
+	pods := map[string]Pod{}
+	for _, each := range found {
+		pods[each.Metadata.Name] = each
+	}
+	return pods, err
 }
 
 // PodsOfModel returns the pods of all applications in the namespace.

@@ -16,6 +16,13 @@ import (
 	"pod-agent/internal/util/poll"
 )
 
+const (
+	// A server counts as answering if Sentinel's last reply from it is younger than this. Sentinel sends a PING every second.
+	recentReplyMS = 1500
+	// How long a pass waits to learn whom the local Sentinel hears.
+	sentinelWait = 200 * time.Millisecond
+)
+
 var failures errlog.Log
 
 // Run updates /etc/hosts until ctx is done and the local Redis has exited. Redis still resolves its peers during a delayed
@@ -29,13 +36,14 @@ func Run(ctx context.Context, c *config.Cluster) error {
 	for host, address := range written {
 		names[host] = entry{address: address, lastAnswer: answer(address)}
 	}
+	var pods podLister
 	// Restore repl-timeout, in case a previous process was killed while reconnectToPrimary had lowered it. Errors are ignored,
 	// because they usually mean that Redis has not started yet.
 	go func(c *config.Cluster) { _ = resetReplTimeout(ctx, c) }(c)
 	for isStopped := false; !isStopped || node.LocalRedis(c).DelaysExit(ctx); {
 		c = c.Reload()
 		before := names
-		names = resolveNames(ctx, c, before, ownAddresses)
+		names = decideNames(before, observe(ctx, c, &pods, before, ownAddresses))
 		addresses := map[string]string{}
 		for host, now := range names {
 			addresses[host] = now.address
@@ -76,8 +84,8 @@ func logChange(host, address string) {
 	}
 }
 
-// resolveNames looks up all peers, and former peers that Sentinel still monitors.
-func resolveNames(ctx context.Context, c *config.Cluster, before map[string]entry, ownAddresses []string) map[string]entry {
+// observe looks up all peers, and former peers that Sentinel still monitors.
+func observe(ctx context.Context, c *config.Cluster, pods *podLister, before map[string]entry, ownAddresses []string) observation {
 	peers := c.Others(c.Host)
 	for host := range before {
 		if !slices.Contains(peers, host) && host != c.Host && isMonitored(ctx, c, host) {
@@ -90,11 +98,28 @@ func resolveNames(ctx context.Context, c *config.Cluster, before map[string]entr
 		failures.Record(err, "names: the DNS does not answer; the last known address stays", "host", host)
 		return found
 	}
-	answers := map[string]answer{}
+	seen := observation{at: time.Now(), ownHost: c.Host, ownAddresses: ownAddresses, peers: peers, dns: map[string]answer{}}
 	for i, found := range poll.All(all, resolve) {
-		answers[all[i]] = found
+		seen.dns[all[i]] = found
 	}
-	return decideNames(c.Host, ownAddresses, peers, before, answers)
+	if len(peers) > 0 {
+		// Ask the API after DNS, so that its answer is the newer one.
+		seen.listed = pods.list(ctx, c.App, doubtedPeers(before, seen, heardPeers(ctx, c)))
+	}
+	return seen
+}
+
+// heardPeers returns the hosts whose Sentinel answers the local one. It returns none if the request fails.
+func heardPeers(ctx context.Context, c *config.Cluster) (heard []string) {
+	ctx, cancel := context.WithTimeout(ctx, sentinelWait)
+	defer cancel()
+	others, _ := node.LocalSentinel(c).OtherSentinels(ctx) // A Sentinel that is not running hears nobody.
+	for _, each := range others {
+		if each.ReplyAgeMS < recentReplyMS {
+			heard = append(heard, each.Host)
+		}
+	}
+	return heard
 }
 
 // isMonitored reports whether the local Sentinel still lists a host. It returns true if the request fails.
@@ -155,7 +180,7 @@ func dropStaleLinks(ctx context.Context, c *config.Cluster, peers []string) {
 	// Ignore errors: a Sentinel that is not running has no links.
 	anyReplies := func(known []topology.KnownNode, err error) bool {
 		return err == nil && slices.ContainsFunc(known, func(each topology.KnownNode) bool {
-			return slices.Contains(peers, each.Host) && each.ReplyAgeMS < 1500
+			return slices.Contains(peers, each.Host) && each.ReplyAgeMS < recentReplyMS
 		})
 	}
 	// Setting auth-user or sentinel-user, even to the current value, makes Sentinel close the affected connections.
