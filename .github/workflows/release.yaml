@@ -18,24 +18,34 @@ jobs:
     needs: test
     strategy:
       matrix:
-        ubuntu: ["22.04", "24.04"]
-    # Pack on the target base, because pip chooses wheels for the machine's C library.
-    runs-on: ubuntu-${{ matrix.ubuntu }}
+        # The platforms of charmcraft.yaml.
+        base: [ubuntu@22.04, ubuntu@24.04]
+        architecture: [amd64, arm64]
+        include:
+          - { base: ubuntu@22.04, python: "3.10" }
+          - { base: ubuntu@24.04, python: "3.12" }
+          - { architecture: amd64, runner: ubuntu-24.04 }
+          - { architecture: arm64, runner: ubuntu-24.04-arm }
+    # pip chooses wheels for the runner's C library. `make pack` fails if the base's is too old for one.
+    runs-on: ${{ matrix.runner }}
     timeout-minutes: 30
     steps:
       - uses: actions/checkout@v6
         with:
           persist-credentials: false
-      - run: make pack BASE=ubuntu@${{ matrix.ubuntu }}
+      - uses: actions/setup-python@v6
+        with:
+          python-version: ${{ matrix.python }}
+      - run: make pack BASE=${{ matrix.base }}
       - uses: actions/upload-artifact@v4
         with:
-          name: charm-${{ matrix.ubuntu }}
+          name: charm-${{ matrix.base }}-${{ matrix.architecture }}
           path: redis-k8s_*.charm
           if-no-files-found: error
 
   release:
     needs: pack
-    # charmcraft copies the image with skopeo 1.6 or newer, which Ubuntu 22.04 lacks.
+    # charmcraft copies the image with skopeo 1.6 or newer.
     runs-on: ubuntu-24.04
     timeout-minutes: 30
     steps:

@@ -3,14 +3,20 @@
 
 """`make release`, against a fake charmcraft."""
 
+import itertools
 import os
+import re
 from pathlib import Path
 
 import pytest
 import yaml
 
+from lab.bases import PYTHONS
+from scripts.pack import GLIBC, ROOT
 from scripts.release import ReleaseError, release
 
+JOBS = yaml.safe_load((ROOT / ".github/workflows/release.yaml").read_text())["jobs"]
+RUNNERS = {"amd64": "ubuntu-24.04", "arm64": "ubuntu-24.04-arm"}
 CHARMCRAFT = """#!/bin/sh
 echo "$@" >>"$(dirname "$0")/calls"
 case $1 in
@@ -45,11 +51,35 @@ def test_library_is_published_after_charm(calls: Path):
 
 
 def test_workflow_releases_once_on_runner_with_recent_skopeo():
-    workflow = Path(__file__).parents[2] / ".github/workflows/release.yaml"
-    jobs = yaml.safe_load(workflow.read_text())["jobs"].values()
-    (job,) = [each for each in jobs if "make release" in str(each)]
+    (job,) = [each for each in JOBS.values() if "make release" in str(each)]
     assert job["runs-on"] == "ubuntu-24.04"
     assert "strategy" not in job
+
+
+def test_workflow_packs_every_platform_with_its_python_on_its_architecture():
+    matrix = JOBS["pack"]["strategy"]["matrix"]
+    pythons = {each["base"]: each["python"] for each in matrix["include"] if "base" in each}
+    runners = {
+        each["architecture"]: each["runner"] for each in matrix["include"] if "runner" in each
+    }
+    packed = set(map(":".join, itertools.product(matrix["base"], matrix["architecture"])))
+    assert packed == set(yaml.safe_load((ROOT / "charmcraft.yaml").read_text())["platforms"])
+    assert pythons == {base: PYTHONS[base] for base in matrix["base"]}
+    assert runners == RUNNERS
+    assert JOBS["pack"]["runs-on"] == "${{ matrix.runner }}"
+
+
+@pytest.mark.parametrize("machine", ["x86_64", "aarch64"])
+def test_wheels_that_runner_may_choose_fit_oldest_base(machine: str):
+    """Pip prefers the wheel for the newest C library that the runner has."""
+    wheels = re.findall(r"/([^/]+)\.whl", (ROOT / "uv.lock").read_text())
+    pins = re.findall(r"(?m)^([\w-]+)==(\S+)", (ROOT / "requirements.txt").read_text())
+    assert pins
+    for name, version in pins:
+        own = " ".join(w for w in wheels if w.startswith(f"{name.replace('-', '_')}-{version}-"))
+        needed = set(map(int, re.findall(rf"manylinux_2_(\d+)_{machine}", own)))
+        usable = [each for each in needed if each <= GLIBC["ubuntu@24.04"]]
+        assert "none-any" in own or (usable and max(usable) <= min(GLIBC.values())), name
 
 
 @pytest.mark.parametrize(
