@@ -137,8 +137,9 @@ class Api:
             return self.objects.list(resource, query.get("labelSelector", ""))
         if verb == "delete":
             self._webhook.admit(self.objects.get(resource, name), is_disconnected=is_disconnected)
-            uid = _object(body or b"{}").get("preconditions", {}).get("uid")
-            done = self.objects.delete(resource, name, uid)
+            options = _object(body or b"{}")
+            uid = options.get("preconditions", {}).get("uid")
+            done = self.objects.delete(resource, name, uid, options.get("gracePeriodSeconds"))
         elif verb == "create":
             new = _object(body)
             self._webhook.admit(new, is_disconnected=is_disconnected)

@@ -19,7 +19,7 @@ from lab.kubernetes.ca import make_ca, write_account
 from lab.kubernetes.kinds import Object
 from lab.kubernetes.netfilter import Endpoint
 from lab.kubernetes.nodes import Nodes
-from lab.kubernetes.objects import NAME_LABEL, PLACEHOLDER, Objects, is_expired
+from lab.kubernetes.objects import NAME_LABEL, PLACEHOLDER, Objects, grace_of, is_expired
 from lab.kubernetes.runner import Runner
 from lab.kubernetes.statefulsets import REVISION_LABEL, Revision, StatefulSets
 from lab.kubernetes.webhook import Webhook
@@ -95,7 +95,7 @@ class Cluster:
         for agent in self._agents.values():
             pod = pods.get(agent.unit.pod, {"metadata": {}, "spec": {}})
             if ("deletionTimestamp" in pod["metadata"] or is_expired(pod)) and agent.is_up:
-                agent.delete_pod(graceful=True, hold_s=0.0)
+                agent.delete_pod(graceful=True, hold_s=0.0, grace_s=grace_of(pod))
 
     # Objects created by Juju and the StatefulSet controller.
 

@@ -18,6 +18,9 @@ from lab.kubernetes.patches import MERGE, merged
 
 EXPIRED = {"activeDeadlineSeconds": 1}
 """The only change to a pod's spec that the lab supports. It ends the pod."""
+POD_GRACE_S = 30
+"""The ``terminationGracePeriodSeconds`` of Juju's pods."""
+_MIN_GRACE_S = 2
 NAME_LABEL = "app.kubernetes.io/name"
 PLACEHOLDER = {"name": "placeholder", "protocol": "TCP", "port": 65535, "targetPort": 65535}
 """The port that Juju puts on a Service until the charm opens one."""
@@ -31,6 +34,14 @@ _IMMUTABLE = ("name", "namespace", "uid", "creationTimestamp", "deletionTimestam
 def is_expired(pod: Object) -> bool:
     """Whether the pod's deadline has passed. The kubelet stops such a pod without deleting it."""
     return bool(EXPIRED.items() <= pod["spec"].items())
+
+
+def grace_of(pod: Object) -> float:
+    """Return the time between SIGTERM and SIGKILL. Only a deletion sets it, not a deadline.
+
+    Source: Kubernetes, ``calculateEffectiveGracePeriod`` and ``killContainer`` in pkg/kubelet.
+    """
+    return max(_MIN_GRACE_S, pod["metadata"].get("deletionGracePeriodSeconds", POD_GRACE_S))
 
 
 class Objects:
@@ -84,12 +95,14 @@ class Objects:
             spec = {**service["spec"], "ports": list(ports)}
             service["spec"] = self._service_spec(name, spec, service["spec"])
 
-    def mark_terminating(self, pod: str) -> None:
+    def mark_terminating(self, pod: str, grace_s: int | None = None) -> None:
         """Set a pod's ``deletionTimestamp`` unless it is already set."""
         with self._lock:
             metadata = self._all["pods"][pod]["metadata"]
             if "deletionTimestamp" not in metadata:
                 metadata.update(deletionTimestamp=now(), resourceVersion=self._version())
+                if grace_s is not None:
+                    metadata["deletionGracePeriodSeconds"] = grace_s
 
     def drop(self, kind: str, name: str) -> None:
         """Delete an object if it exists."""
@@ -224,7 +237,9 @@ class Objects:
                     made["metadata"][key] = metadata[key]
             return copy.deepcopy(made)
 
-    def delete(self, kind: str, name: str, uid: str | None = None) -> Object:
+    def delete(
+        self, kind: str, name: str, uid: str | None = None, grace_s: int | None = None
+    ) -> Object:
         """Delete a Service or PodDisruptionBudget, or mark a pod as terminating.
 
         Raises:
@@ -236,7 +251,9 @@ class Objects:
             if uid not in (None, found["metadata"]["uid"]):
                 raise ApiError(409, "Conflict", f"Precondition failed: UID in precondition: {uid}")
             if kind == "pods":
-                self.mark_terminating(name)
+                if grace_s == 0:
+                    raise ApiError(400, "BadRequest", "the lab does not force a deletion")
+                self.mark_terminating(name, grace_s)
             else:
                 self.drop(kind, name)
             return {"kind": "Status", "apiVersion": "v1", "status": "Success"}
@@ -338,7 +355,7 @@ def _terms(selector: str) -> Iterable[str]:
 
 def _matches_term(labels: Mapping[str, str], term: str) -> bool:
     if among := re.fullmatch(r"(\S+)\s+in\s*\(([^()]+)\)", term):
-        return labels.get(among[1]) in map(str.strip, among[2].split(","))
+        return labels.get(among[1]) in [each.strip() for each in among[2].split(",")]
     match = re.fullmatch(r"([^=!\s()]+)\s*(?:(==?|!=)\s*([^=!\s()]*))?", term)
     if match is None:
         raise ApiError(400, "BadRequest", f"the lab does not know the selector {term!r}")

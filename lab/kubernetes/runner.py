@@ -32,6 +32,6 @@ class Runner(Protocol):
         """Return whether every container of the pod passes its readiness probe."""
         ...
 
-    def delete_pod(self, graceful: bool, hold_s: float) -> None:
+    def delete_pod(self, graceful: bool, hold_s: float, grace_s: float = ...) -> None:
         """Delete the pod; a new one comes up after ``hold_s`` seconds."""
         ...

@@ -3,11 +3,13 @@
 from __future__ import annotations
 
 import shutil
+import time
 from pathlib import Path
 
 import pytest
 
 from lab import Model
+from lab.kubernetes.objects import POD_GRACE_S
 from lab.selftests.helpers.kubernetes_api import api
 from lab.selftests.helpers.probe import IDLE_S, PROBE, RESOURCES, Recorder, sh
 from lab.waiting import wait_until
@@ -86,6 +88,22 @@ def test_untrusted_application_can_replace_pod_by_deadline(model: Model):
     after = model.objects("pods")["probe-1"]
     assert after["metadata"]["uid"] != before["metadata"]["uid"]
     assert after["spec"] == before["spec"]
+
+
+def test_deletion_can_shorten_grace_period(model: Model):
+    model.deploy(PROBE, units=2, resources=RESOURCES, trust=True)
+    revisions(model)
+    before = model.objects("pods")["probe-1"]["metadata"]["uid"]
+    model.freeze("probe/1")
+    assert api(model, "DELETE", "/pods/probe-1", {"gracePeriodSeconds": 0})[0] == 400
+    assert api(model, "DELETE", "/pods/probe-1", {"gracePeriodSeconds": 1})[0] == 200
+    began_s = time.monotonic()
+
+    def is_gone() -> bool:
+        return model.objects("pods").get("probe-1", {}).get("metadata", {}).get("uid") != before
+
+    wait_until(is_gone, "the pod is killed", IDLE_S)
+    assert time.monotonic() - began_s < POD_GRACE_S * 2 / 3
 
 
 @pytest.mark.parametrize("cause", ["recreated", "reconnected"])

@@ -1,14 +1,16 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""A refresh that no pod agent controls, with old pods in which Juju runs no more hooks."""
+"""A refresh with old pods in which Juju runs no more hooks."""
 
 from __future__ import annotations
 
+import time
 from collections.abc import Callable
 
 import pytest
 
+from lab.kubernetes.objects import POD_GRACE_S, partition_of
 from lab.waiting import wait_until
 from tests.lab.helpers import quorum
 from tests.lab.helpers.lab_cluster import APP, LIMIT_S, Cluster
@@ -82,4 +84,41 @@ def test_old_pod_without_hooks_is_replaced_only_once_its_redis_is_gone(
     cluster.model.oom(f"{APP}/1", "redis")
     wait_until(lambda: cluster.pod_ids(1) != before, "the pod is replaced", LIMIT_S)
     set_partition(cluster, 0)
+    cluster.settle()
+
+
+def test_held_pod_that_never_ran_redis_is_replaced_without_grace_period(
+    make_cluster: Callable[..., Cluster],
+):
+    cluster = make_cluster(3)
+    model, held = cluster.model, f"{APP}/1"
+    model.trust(APP)
+    model.config(APP, {"pause-after-unit-refresh": "first"})
+    model.wait_idle()
+    wait_until(lambda: partition_of(model.objects("statefulsets")[APP]) == 2, "a pause", LIMIT_S)
+    model.refresh(APP, cluster.charm)
+    cluster.wait_for_status(APP, "blocked", "paused, 1 of 3 pods")
+    untouched = cluster.pod_ids(0)
+
+    # Without a uniter, Juju's agent ignores SIGTERM. A frozen Pebble stands in for it, and the
+    # agents must not delete the pod before that.
+    model.settings({"kube_api": "off"})
+    model.kill_pod(held, graceful=True)
+    wait_for_stopped_uniters(cluster, 1)
+    model.freeze(held, "sentinel", "pebble")
+    stranded = cluster.pod_ids(1)
+    model.settings({"kube_api": "ok"})
+
+    def is_deleted() -> bool:
+        metadata = model.objects("pods").get(f"{APP}-1", {}).get("metadata", {})
+        return "deletionTimestamp" in metadata or [metadata.get("uid")] != stranded
+
+    wait_until(is_deleted, "the agents delete the pod", LIMIT_S)
+    deleted_s = time.monotonic()
+    wait_until(lambda: cluster.pod_ids(1) != stranded, "the pod is gone", LIMIT_S)
+    took_s = time.monotonic() - deleted_s
+    print(f"the pod was gone after {took_s:.1f} s")
+    assert took_s < POD_GRACE_S * 2 / 3
+    assert cluster.pod_ids(0) == untouched
+    model.config(APP, {"pause-after-unit-refresh": "none"})
     cluster.settle()

@@ -191,7 +191,7 @@ func (k *Client) PodsNamed(ctx context.Context, names []string) (map[string]Pod,
 func (k *Client) PodsOfModel(ctx context.Context) ([]Pod, error) { return items[Pod](ctx, k, "pods") }
 
 // ExpirePod gives a pod a deadline that has passed. The kubelet then stops the pod, and the StatefulSet recreates it. It fails if
-// the pod has changed since it was read.
+// the pod has changed since it was read. The pod gets its full grace period, which only a deletion can shorten.
 func (k *Client) ExpirePod(ctx context.Context, pod Pod) error {
 	return k.Patch(ctx, "pods/"+pod.Metadata.Name, Fields{
 		"metadata": Fields{"resourceVersion": pod.Metadata.ResourceVersion},
@@ -239,9 +239,15 @@ func (k *Client) setStrategy(ctx context.Context, set StatefulSet, strategy Fiel
 	return k.inGroup("apps").Patch(ctx, "statefulsets/"+k.app, change)
 }
 
-// DeletePod deletes a pod by UID, so that it cannot delete a replacement with the same name.
-func (k *Client) DeletePod(ctx context.Context, pod Pod) error {
-	return k.do(ctx, "DELETE", "pods/"+pod.Metadata.Name, Fields{"preconditions": Fields{"uid": pod.Metadata.UID}}, nil)
+// DeletePod deletes a pod by UID, so that it cannot delete a replacement with the same name. With skipsGrace, the kubelet kills
+// the pod after its minimum of 2 s.
+func (k *Client) DeletePod(ctx context.Context, pod Pod, skipsGrace bool) error {
+	options := Fields{"preconditions": Fields{"uid": pod.Metadata.UID}}
+	if skipsGrace {
+		// Not 0: Kubernetes would then start the replacement without waiting for this pod to release the volume.
+		options["gracePeriodSeconds"] = 1
+	}
+	return k.do(ctx, "DELETE", "pods/"+pod.Metadata.Name, options, nil)
 }
 
 const budgets = "poddisruptionbudgets"

@@ -135,7 +135,8 @@ func (k *controller) syncPods(ctx context.Context, report *Report) {
 		return
 	}
 	if report.Refresh == nil {
-		k.failures.Record(handleStranded(ctx, k.api, k.cluster, pods), "refresh: old pods cannot be checked or replaced; trying again")
+		err := handleStranded(ctx, k.api, k.cluster, pods, !report.Forbidden)
+		k.failures.Record(err, "refresh: old pods cannot be checked or replaced; trying again")
 	}
 	k.syncNodes(ctx, pods, report)
 }

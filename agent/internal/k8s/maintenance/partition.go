@@ -40,6 +40,7 @@ type podState struct {
 	// Whether Redis is down and will stay down until the pod is replaced. This happens if Juju no longer runs hooks in the pod,
 	// or if the pod has a revision that was rolled back.
 	isStranded bool
+	skipsGrace bool // the pod is stranded, and has nothing to shut down
 }
 
 // strategy is the desired update strategy of the StatefulSet, plus the phase of the refresh and the pod that the refresh waits

@@ -140,6 +140,8 @@ func TestPodIsReplacedEarlyOnlyIfJujuCannotStartIt(t *testing.T) {
 		"status": {"currentRevision": "old", "updateRevision": "new"}}`)
 	silent, noRedis := probe{waitPhase: Starting}, probe{waitPhase: Starting, redisRefuses: true}
 	nothing := probe{waitPhase: Starting, redisRefuses: true, sentinelRefuses: true}
+	// In the other stranded pods, Pebble or a hook could still start a Redis.
+	skipsGrace := map[string]bool{"pending": true, "recreated": true, "no hooks, Redis container restarted": true}
 	for _, each := range []struct {
 		name, revision, version, charm, redis string
 		found                                 probe
@@ -171,7 +173,7 @@ func TestPodIsReplacedEarlyOnlyIfJujuCannotStartIt(t *testing.T) {
 			pod.Metadata.Labels[noHooksLabel] = "true"
 		}
 		found := newObservation(&config.Cluster{App: "db"}, set, []kube.Pod{pod}, began, []probe{each.found, {}}).pods[0]
-		if found.lacksHooks != each.lacksHooks || found.isStranded != each.isStranded {
+		if found.lacksHooks != each.lacksHooks || found.isStranded != each.isStranded || found.skipsGrace != skipsGrace[each.name] {
 			t.Errorf("%s: %+v", each.name, found)
 		}
 	}

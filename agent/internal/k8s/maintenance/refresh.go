@@ -88,7 +88,7 @@ func (o *observation) apply(ctx context.Context, api *kube.Client) error {
 func (o *observation) deleteStranded(ctx context.Context, api *kube.Client) error {
 	for _, state := range o.pods {
 		if pod, _ := find(o.listed, state.name); state.isStranded && !state.isTerminating {
-			if err := api.DeletePod(ctx, pod); err != nil {
+			if err := api.DeletePod(ctx, pod, state.skipsGrace); err != nil {
 				return err
 			}
 			slog.Warn("refresh: deleted a held pod that Juju cannot start; it gets the new revision", "pod", state.name)
@@ -217,6 +217,7 @@ func newObservation(c *config.Cluster, set kube.StatefulSet, pods []kube.Pod, be
 			isDown := hasNoRedis(pod, probes[index], began) || state.isTerminating && seen.isOnDelete
 			// Exclude the highest-numbered pod. The partition always lets Kubernetes replace that pod, so it cannot get stuck.
 			state.isStranded = (state.lacksHooks || isSuperseded) && isDown && index < set.Spec.Replicas-1
+			state.skipsGrace = state.isStranded && state.lacksHooks && hasLostPlan(pod, began)
 		}
 		seen.pods = append(seen.pods, state)
 	}

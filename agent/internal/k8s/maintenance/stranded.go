@@ -30,8 +30,14 @@ func hasNoRedis(pod kube.Pod, found probe, began time.Time) bool {
 	if pod.IsTerminating() {
 		return false
 	}
-	hasRestarted := !pod.IsRunningSince(redisContainer, began)
-	return !pod.IsRunning(redisContainer) || found.redisRefuses && (found.sentinelRefuses || hasRestarted)
+	return !pod.IsRunning(redisContainer) || found.redisRefuses && (found.sentinelRefuses || hasLostPlan(pod, began))
+}
+
+// hasLostPlan reports whether the Redis container has stopped or started since the refresh began. Its Pebble then has no services
+// until a hook adds them, so in a stranded pod no Redis can start, and the pod needs no grace period. It would use all of it,
+// because Juju's agent ignores SIGTERM while it has no uniter.
+func hasLostPlan(pod kube.Pod, began time.Time) bool {
+	return !pod.IsRunningSince(redisContainer, began)
 }
 
 // labelStoppedHooks sets noHooksLabel on this agent's own pod, which predates the refresh, if its uniter has stopped. Agents in
@@ -58,7 +64,7 @@ func labelStoppedHooks(ctx context.Context, api *kube.Client, pod kube.Pod) erro
 // pod only reports its own uniter; the agents in new pods do the replacing.
 //
 // Kubernetes would replace them only once the new pods are ready, and those may be waiting for their Sentinels or their data.
-func handleStranded(ctx context.Context, api *kube.Client, c *config.Cluster, pods []kube.Pod) error {
+func handleStranded(ctx context.Context, api *kube.Client, c *config.Cluster, pods []kube.Pod, isTrusted bool) error {
 	old, began := findOldPods(pods)
 	if own, isOld := find(old, config.PodOf(c.Host)); isOld {
 		return labelStoppedHooks(ctx, api, own)
@@ -68,7 +74,13 @@ func handleStranded(ctx context.Context, api *kube.Client, c *config.Cluster, po
 		if pod.IsExpired() || !hasUniterStopped(pod, began) || !hasNoRedis(pod, probePod(ctx, c, pods, name), began) {
 			continue
 		}
-		if err := api.ExpirePod(ctx, pod); err == nil {
+		var err error
+		if isTrusted && hasLostPlan(pod, began) {
+			err = api.DeletePod(ctx, pod, true)
+		} else {
+			err = api.ExpirePod(ctx, pod)
+		}
+		if err == nil {
 			slog.Warn("refresh: asked Kubernetes to stop an old pod that Juju cannot start", "pod", name)
 		} else if !kube.IsOutdated(err) {
 			return err
