@@ -26,12 +26,11 @@ settings listed in ``redis-conf``."""
 def options_of(state: ClusterState, redis: RedisView) -> set[str]:
     """Return the options that this Redis can apply only by restarting."""
     databases, setup = state.config.databases, state.setup.recorded
+    settings = state.setup.settings_for(redis.version)
     is_pending = {
         "databases": int(redis.settings.get("databases", databases)) < databases,
         "modules": setup is not None and redis.modules != {*setup.modules},
-        "redis-conf": any(
-            each.differs_on(redis) for each in state.setup.in_use.settings if not each.is_live
-        ),
+        "redis-conf": any(each.differs_on(redis) for each in settings if not each.is_live),
     }
     return {option for option, differs in is_pending.items() if differs}
 

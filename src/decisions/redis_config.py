@@ -10,6 +10,7 @@ option changes or Redis restarts, and is reported in the status.
 import constants as c
 import messages
 from core.state import ClusterState
+from core.values.guarantees import UNKNOWN_VERSION
 from core.values.nodes import SentinelView
 from core.values.server_setup import Setting
 from decisions.health import has_start_guard, is_serving
@@ -94,7 +95,8 @@ def is_left_to_agent(state: ClusterState, setting: Setting) -> bool:
 
 def _conf_settings(state: ClusterState) -> list[Setting]:
     """Return the settings of ``redis-conf``, except those that the pod agent sets."""
-    return [s for s in state.setup.in_use.settings if not is_left_to_agent(state, s)]
+    version = state.own_redis.version if state.own_redis else UNKNOWN_VERSION
+    return [s for s in state.setup.settings_for(version) if not is_left_to_agent(state, s)]
 
 
 def _live(state: ClusterState) -> dict[str, str]:

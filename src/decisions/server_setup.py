@@ -15,7 +15,7 @@ import messages
 from core.state import ClusterState
 from core.steps import Requeue, SetAppData, Step
 from core.values.server_setup import ALL, NEW, NONE, Setup, SetupRequest, module_files, module_name
-from decisions import pending_restart, redis_config, upgrade
+from decisions import pending_restart, redis_config, upgrade, versions
 from decisions.health import is_primary, primary_of
 from decisions.pending_restart import exits_on_errors
 
@@ -74,6 +74,24 @@ def chosen_modules(
     return () if request.modules in ("", NONE) else tuple(request.modules.split(","))
 
 
+def server_refusal(state: ClusterState, version: str) -> str | None:
+    """Return a status if ``redis-conf`` has a setting that is unsafe on this server version."""
+    request, guarantees = state.setup.request, state.setup.guarantees
+    for name, value in request.lines if request else ():
+        if guarded := guarantees.violated(name, value, version):
+            server, option = versions.server(version), guarantees.option_at_risk(guarded)
+            reason = f"remove {name}, since on {server} {guarded.harm} despite {option}"
+            return messages.NOT_APPLIED.format(option="redis-conf", reasons=reason)
+    return None
+
+
+def running_server_refusal(state: ClusterState) -> str | None:
+    """Return ``server_refusal`` for the local Redis; on the leader, for that of any unit."""
+    hosts = state.planned if state.is_leader else (state.host,)
+    found = (server_refusal(state, state.redis[h].version) for h in hosts if h in state.redis)
+    return next(filter(None, found), None)
+
+
 def drops_modules(state: ClusterState, host: str | None) -> bool:
     """Whether restarting a host's Redis would unload a module."""
     redis, recorded = state.redis.get(host or ""), state.setup.recorded
@@ -117,9 +135,7 @@ def leader_steps(state: ClusterState) -> Iterator[Step]:
         yield Requeue(messages.WHY_SETUP)
     elif not view.is_pending and _defaults_are_restored(state):
         # Stop tracking the settings that were removed from ``redis-conf``: every Redis server has
-        # reset them. The ``is_pending`` check skips this while ``redis-conf`` is invalid. In that
-        # case ``in_use`` may hold a temporary substitute for an unsafe value, and the substitute
-        # must not be stored.
+        # reset them.
         kept = tuple(each for each in view.in_use.settings if not each.is_removed)
         yield SetAppData(c.SETUP_KEY, replace(view.in_use, settings=kept).encode())
 

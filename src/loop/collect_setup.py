@@ -9,6 +9,7 @@ from dataclasses import replace
 import constants as c
 from context.hook import Hook
 from core.state import ClusterState
+from core.values.guarantees import Guarantees
 from core.values.pod import Image
 from core.values.server_setup import NEW, Setup, SetupView, module_name
 from decisions import server_setup
@@ -27,10 +28,8 @@ def setup_view(hook: Hook, persistence: str) -> SetupView:
     # Imported lazily: most applications set neither option.
     from core.parsers import redis_conf
 
-    guarantees = redis_conf.Guarantees(persistence, hook.options.is_on("failover-quorum"))
-    view = replace(
-        view, recorded=recorded and redis_conf.without_unsafe_settings(recorded, guarantees)
-    )
+    guarantees = Guarantees(persistence, hook.options.is_on("failover-quorum"))
+    view = replace(view, guarantees=guarantees)
     try:
         return replace(view, request=redis_conf.request(modules, conf, guarantees))
     except redis_conf.OptionError as e:
@@ -52,6 +51,8 @@ def missing_modules(modules: tuple[str, ...], image: Image) -> list[str]:
 
 def add_check(hook: Hook, state: ClusterState) -> ClusterState:
     """Add the result of this hook's ``CheckSetup`` step, or mark that step as due."""
+    if problem := server_setup.running_server_refusal(state):
+        return replace(state, setup=replace(state.setup, request=None, problem=problem))
     if not (state.pod.redis.ready and server_setup.needs_check(state)):
         return state
     if result := hook.setup_checks.get(server_setup.check_step(state)):

@@ -42,7 +42,9 @@ def _write_files(step: s.WriteFiles, hook: Hook, state: ClusterState) -> None:
     assert image
     is_redis = step.container == c.REDIS
     if is_redis:
-        files = pod_files.redis_files(state, image, _commands_at_start(hook, state, image))
+        commands = _commands_at_start(hook, state, image)
+        version = setup_check.server_version(hook, state, image)
+        files = pod_files.redis_files(state, image, commands, version)
     else:
         files = pod_files.sentinel_files(state, image)
     layer = (pod_files.redis_layer if is_redis else pod_files.sentinel_layer)(state, image)

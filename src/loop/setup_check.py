@@ -10,6 +10,7 @@ import constants as c
 import messages
 from context.hook import Hook
 from core.state import ClusterState
+from core.values.guarantees import UNKNOWN_VERSION
 from core.values.pod import Image
 from core.values.server_setup import (
     CheckResult,
@@ -43,6 +44,17 @@ def run(step: server_setup.CheckSetup, hook: Hook, state: ClusterState) -> None:
         logger.warning("The options modules and redis-conf cannot be checked: %s", e)
         result = CheckResult()
     hook.setup_checks[step] = result
+
+
+def server_version(hook: Hook, state: ClusterState, image: Image) -> str:
+    """Return the version of the image's server, if the settings to write depend on it.
+
+    It comes from the ``INFO`` of a temporary Redis, just as ``pending_restart`` has it from the
+    running one. If the two disagreed on the settings, Redis would be restarted again and again.
+    """
+    if not state.setup.depends_on_version:
+        return UNKNOWN_VERSION
+    return hook.redis_agent.check_settings(image, (), ()).version
 
 
 def _check(hook: Hook, state: ClusterState, request: SetupRequest, image: Image) -> Setup | None:
@@ -84,6 +96,8 @@ def _check_settings(
         raise _refusal("modules", verdict.module_fault)
     if verdict.faults:
         raise _refusal("redis-conf", "; ".join(verdict.faults))
+    if problem := server_setup.server_refusal(state, verdict.version):
+        raise RefusedError(problem)
     return verdict.settings
 
 

@@ -18,6 +18,7 @@ from core.acl_policy.acl import Credentials
 from core.acl_policy.commands import Server
 from core.state import ClusterState
 from core.values.access import PLAIN, ClientAuth, Mode, ServedCertificate, digest, tls_settings
+from core.values.guarantees import UNKNOWN_VERSION
 from core.values.pod import Image
 from decisions import external_access, mutual_tls, redis_config, server_setup, standby, tls_rollout
 from decisions.logs_and_dashboards import SendLogs
@@ -44,7 +45,7 @@ def fingerprint(state: ClusterState) -> str:
     )
     parts = (state.master_name, state.host, state.planned, config, min_replicas(state))
     if state.setup.recorded:
-        parts = (*parts, state.setup.recorded)
+        parts = (*parts, state.setup.recorded, state.setup.settings_for(UNKNOWN_VERSION))
     if state.standby.term or state.standby.source:
         parts = (*parts, state.standby.term, standby.agent_source(state))
     if state.failover_quorum.activation:
@@ -79,15 +80,17 @@ def _seal(state: ClusterState, text: str) -> str:
 
 
 def redis_files(
-    state: ClusterState, image: Image, server: Server | None = None
+    state: ClusterState, image: Image, server: Server | None = None, version: str = UNKNOWN_VERSION
 ) -> tuple[File, ...]:
-    """Return the ``redis`` container's files. ``server`` lists the commands that Redis has."""
+    """Return the ``redis`` container's files for a Redis with these commands and this version."""
     served = _served(state)
     serves = {"port": c.REDIS_PORT} if served.mode is Mode.PLAIN else tls_settings(served)
     modules = server_setup.files_to_load(state, image.modules)
     users = module_rules.acl_file(_credentials(state), bool(modules), server)
+    settings = state.setup.settings_for(version)
+    conf = _render("redis.conf.j2", state, serves=serves, modules=modules, settings=settings)
     return (
-        File(c.REDIS_CONF, _render("redis.conf.j2", state, serves=serves, modules=modules)),
+        File(c.REDIS_CONF, conf),
         File(c.USERS_ACL, _render("users.acl.j2", state, users=users)),
         *_tls_files(state),
         # Write cluster.json last, because the pod agent reacts to that file immediately.

@@ -9,8 +9,10 @@ from dataclasses import dataclass, replace
 
 import constants as c
 from core.acl_policy.commands import Module, Server
+from core.values.guarantees import UNKNOWN_VERSION
 from core.values.server_setup import Setting
 from errors import WorkloadError
+from workload.redis_node import version_in
 
 
 @dataclass(frozen=True)
@@ -25,6 +27,8 @@ class Verdict:
     """
     faults: tuple[str, ...] = ()
     module_fault: str = ""
+    version: str = UNKNOWN_VERSION
+    """The server's version, as in ``RedisView.version``. It is unknown if there is a fault."""
 
 
 def settings_request(modules: Sequence[str], settings: Sequence[Setting]) -> str:
@@ -67,9 +71,11 @@ def verdict(text: str, asked: Sequence[Setting]) -> Verdict:
             if name in taken:
                 value = _of_class(taken[name]["value"], kind) if kind else taken[name]["value"]
                 settings.append(replace(each, value=value, is_live=taken[name]["isLive"]))
+        version = version_in(answer["info"]) if "info" in answer else UNKNOWN_VERSION
     except (ValueError, KeyError) as e:
         raise WorkloadError(f"The pod agent's check of the settings cannot be read: {e}") from e
-    return Verdict(tuple(settings), tuple(answer.get("faults", ())), answer.get("moduleFault", ""))
+    faults = tuple(answer.get("faults", ()))
+    return Verdict(tuple(settings), faults, answer.get("moduleFault", ""), version)
 
 
 def _of_class(value: str, kind: str) -> str:

@@ -261,7 +261,7 @@ def _count_handover_locks(client: redis.Redis) -> int:
     )
 
 
-def _version(info: Mapping[str, Any]) -> str:
+def version_in(info: Mapping[str, Any]) -> str:
     # Valkey's ``redis_version`` is only the Redis version that it is compatible with.
     name = str(info.get("server_name", "redis"))
     version = str(info.get(f"{name}_version", info["redis_version"]))
@@ -395,7 +395,7 @@ class RedisNode:
             aof_bytes=int(info.get("aof_current_size", 0)),
             is_full=_is_full(info),
             clients=int(info.get("connected_clients", 0)),
-            version=_version(info),
+            version=version_in(info),
             uptime_s=int(info["uptime_in_seconds"]),
             settings=_by_class(flat(replies[4]), names) if names else {},
             modules=modules,

@@ -8,6 +8,7 @@ from __future__ import annotations
 import shutil
 import subprocess
 from collections.abc import Callable, Sequence
+from dataclasses import replace
 from pathlib import Path
 
 import pytest
@@ -98,7 +99,8 @@ def test_check_normalises_values_and_detects_settings_that_need_restart(node: No
     """
     removed = [Setting("hz", "50", is_removed=True), Setting("gone", "1", is_removed=True)]
     verdict = check(node, [*parse_settings(text), *removed], image_root=image(name, cache()).root)
-    assert verdict == preflight.Verdict(
+    assert verdict.version.startswith(name.removeprefix("redis-").replace("-", " ") + ".")
+    assert replace(verdict, version="") == preflight.Verdict(
         (
             Setting("tcp-backlog", "128", is_live=False),
             Setting("proto-max-bulk-len", str(2**30)),

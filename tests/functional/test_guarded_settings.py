@@ -9,16 +9,18 @@ They must not break the guarantees in docs/explanation/guarantees.md, such as du
 from __future__ import annotations
 
 import re
+from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 import pytest
 
 import constants as c
 from core.parsers import redis_conf
+from core.values.guarantees import UNKNOWN_VERSION, Guarantees
 from tests.functional.helpers.addresses import BLOCK
-from tests.functional.helpers.image_server import ALL_IMAGES, HOST, running
+from tests.functional.helpers.image_server import ACCESS, ALL_IMAGES, HOST, running
 from tests.functional.helpers.real_cluster import wait_until
-from workload.redis_node import ask, flat
+from workload.redis_node import ask, connect, flat, version_in
 
 REVIEWED = re.compile(
     "|".join(
@@ -29,11 +31,13 @@ REVIEWED = re.compile(
 )
 
 
-def is_accepted(line: str) -> bool:
+def is_accepted(line: str, version: str = UNKNOWN_VERSION) -> bool:
+    strictest = Guarantees("durable", failover_quorum=True)
     try:
-        return bool(redis_conf.request("", line, redis_conf.Guarantees("durable", True)).lines)
+        lines = redis_conf.request("", line, strictest).lines
     except redis_conf.OptionError:
         return False
+    return bool(lines) and not any(strictest.violated(*each, version) for each in lines)
 
 
 @pytest.mark.parametrize("image", ALL_IMAGES)
@@ -54,6 +58,29 @@ def test_every_setting_is_refused_or_reviewed(image: str):
         "replica-ignore-maxmemory",
         "slave-ignore-maxmemory",
     ]
+
+
+@pytest.mark.long
+@pytest.mark.parametrize("image", ALL_IMAGES)
+def test_io_threads_is_accepted_only_if_replies_follow_aof_write(image: str):
+    threads = ("--io-threads", "4", "--appendonly", "yes", "--appendfsync", "no")
+    with running(image, *threads, "--enable-debug-command", "yes") as server:
+        info = ask(server, "INFO")
+        (aof,) = Path(f"/proc/{info['process_id']}/root/tmp/appendonlydir").glob("*.incr.aof")
+        ask(server, "DEBUG", "AOF-FLUSH-SLEEP", 100_000)
+
+        def count_early_replies(writer: int) -> int:
+            keys = (f"key:{writer}:{number}:" for number in range(20))
+            with connect(HOST, c.REDIS_PORT, ACCESS) as client:
+                return sum(
+                    bool(client.set(key, "x")) and key not in aof.read_text() for key in keys
+                )
+
+        # A server uses its threads only while many clients wait.
+        with ThreadPoolExecutor(32) as pool:
+            early = sum(pool.map(count_early_replies, range(32)))
+        assert ask(server, "INFO", "stats")["io_threaded_writes_processed"] > 0
+    assert (early == 0) == is_accepted("io-threads 4", version_in(info))
 
 
 @pytest.mark.parametrize("value", ["no", "yes"])

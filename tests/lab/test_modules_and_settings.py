@@ -11,7 +11,7 @@ from pathlib import Path
 import pytest
 
 from tests.lab.helpers.backups import run_action
-from tests.lab.helpers.lab_cluster import APP, Cluster
+from tests.lab.helpers.lab_cluster import APP, LIMIT_S, Cluster
 from trials import object_store
 from trials.cluster import ClusterError
 
@@ -127,11 +127,13 @@ def test_single_unit_applies_redis_conf_and_unloads_module(form: Form):
     cluster.model.config(APP, {"redis-conf": f"io-threads 2\n{skips_fsync} yes"})
     wait_for_reply(cluster, f"CONFIG GET {skips_fsync}", f"{skips_fsync} yes")
     assert_config_blocks(cluster, {"persistence": "durable"}, f"remove {skips_fsync}, since")
-    wait_for_reply(cluster, "CONFIG GET io-threads", "io-threads 1", "blocked")
+    wait_for_reply(cluster, f"CONFIG GET {skips_fsync}", f"{skips_fsync} no", "blocked")
     cluster.model.wait_idle()
-    assert cluster.ask(unit, "redis", f"CONFIG GET {skips_fsync}") == [skips_fsync, "no"]
+    # On Redis 7 the threads are safe.
+    assert cluster.ask(unit, "redis", "CONFIG GET io-threads") == ["io-threads", "2"]
+    assert run_ids(cluster) == first
     cluster.model.config(APP, {"persistence": "fast"})
-    wait_for_reply(cluster, "CONFIG GET io-threads", "io-threads 2")
+    wait_for_reply(cluster, f"CONFIG GET {skips_fsync}", f"{skips_fsync} yes")
 
     # Leave a module command in the AOF before unloading the module.
     assert cluster.ask(unit, "redis", ADD, "DEL words") == ["1", "1"]
@@ -139,3 +141,30 @@ def test_single_unit_applies_redis_conf_and_unloads_module(form: Form):
     wait_for_reply(cluster, "CONFIG GET io-threads", "io-threads 1")
     wait_for_reply(cluster, COUNT, "unknown command")
     cluster.settle()
+
+
+def count_starts(cluster: Cluster, unit: str) -> int:
+    """Return how often Redis has started in a unit's current pod."""
+    logs = cluster.model.exec(unit, "redis", ["/charm/bin/pebble", "logs", "-n", "all", "redis"])
+    return logs.stdout.count("Server initialized")
+
+
+@pytest.mark.long
+def test_io_threads_follows_image_with_persistence_durable(form: Form):
+    cluster = form(3, {"redis-conf": "io-threads 4", "persistence": "durable", "modules": "none"})
+    wait_for_reply(cluster, "CONFIG GET io-threads", "io-threads 4")
+
+    def change_image(image: str, threads: int, status: str, text: str) -> None:
+        cluster.model.attach_resource(APP, "redis-image", image)
+        wait_for_reply(cluster, "CONFIG GET io-threads", f"io-threads {threads}", status)
+        for name in (APP, *cluster.units()):
+            cluster.wait_for_status(name, status, text)
+        cluster.until(lambda: cluster.rolling() + cluster.problems(3) + cluster.not_served())
+        cluster.model.wait_idle(LIMIT_S, hold_s=3.0)
+        # Neither server can change its threads at run time, so it has had this number all along.
+        assert [count_starts(cluster, unit) for unit in cluster.units()] == [1, 1, 1]
+        cluster.assert_no_loss_or_error()
+
+    change_image("valkey-8.1", 1, "blocked", "remove io-threads, since on Valkey 8.1.")
+    change_image("redis-7.0", 4, "active", "")
+    assert not [line for line in cluster.model.log() if "RestartRedis" in line]

@@ -6,11 +6,11 @@
 import re
 import unicodedata
 from collections.abc import Iterable, Mapping
-from dataclasses import dataclass, replace
 
 import messages
 from core.parsers.options import option_for, plain
-from core.values.server_setup import ALL, NONE, Setting, Setup, SetupRequest, module_name
+from core.values.guarantees import Guarantees, canonical_name
+from core.values.server_setup import ALL, NONE, SetupRequest, module_name
 
 MAX_BYTES = 256 * 1024
 """The maximum size of ``redis-conf``. It is twice the size of Redis's sample ``redis.conf``."""
@@ -40,58 +40,7 @@ _OWNED = (
 """Regexes of reserved Redis settings. The charm or the pod agent either sets them or relies on
 their default values."""
 _SECRET = re.compile("passw|secret")
-
-
-@dataclass(frozen=True)
-class _Guarded:
-    """A Redis setting that can cause data loss unless it keeps its default value.
-
-    See docs/explanation/guarantees.md.
-    """
-
-    default: str
-    harm: str
-    persistence: tuple[str, ...] = ("durable", "fast", "none")
-    """The persistence modes in which a non-default value is unsafe."""
-    defeats_quorum: bool = False
-    """Whether a non-default value is also unsafe when ``failover-quorum`` is enabled."""
-    harmless: tuple[str, ...] = ()
-    """Values that are as safe as the default."""
-
-
-@dataclass(frozen=True)
-class Guarantees:
-    """The options that determine the durability of writes."""
-
-    persistence: str = "fast"
-    failover_quorum: bool = False
-
-
-_GUARDED = {
-    # Reject io-threads even on Redis 7, where it is safe. The image may later be upgraded to a
-    # version where it is unsafe.
-    "io-threads": _Guarded(
-        "1",
-        "it can lose writes despite persistence=durable or failover-quorum",
-        ("durable",),
-        defeats_quorum=True,
-    ),
-    "no-appendfsync-on-rewrite": _Guarded(
-        "no", "it suspends the fsync of persistence=durable", ("durable",)
-    ),
-    "aof-load-corrupt-tail-max-size": _Guarded(
-        "0", "Redis would drop acknowledged writes from a corrupt file", ("durable", "fast")
-    ),
-    "replica-ignore-disk-write-errors": _Guarded(
-        "no", "a replica could be promoted without its data on disk", ("durable", "fast")
-    ),
-    "replica-ignore-maxmemory": _Guarded("yes", "replicas would evict keys that the primary has"),
-    "repl-disable-tcp-nodelay": _Guarded("no", "it delays replication, so failovers lose more"),
-    # Valkey 9.2's lz4 compresses the header too, which has the format and the offset.
-    "rdbcompression": _Guarded(
-        "yes", "the charm reads snapshots only with yes or no", harmless=("no", "lzf")
-    ),
-}
+_DEFAULT_GUARANTEES = Guarantees()
 
 _PLAIN_QUOTES = str.maketrans("\u2018\u2019\u201a\u201c\u201d\u201e\u00ab\u00bb", "'''" + '"' * 5)
 _WORD = re.compile(r"""(?:"((?:[^"\\]|\\["\\])*)"|'((?:[^'\\]|\\')*)'|([^\s"']+))(?:\s+|$)""")
@@ -109,36 +58,9 @@ class OptionError(ValueError):
         super().__init__(messages.NOT_APPLIED.format(option=option, reasons="; ".join(reasons)))
 
 
-def request(modules: str, conf: str, guarantees: Guarantees = Guarantees()) -> SetupRequest:
-    """Parse both options. Raises OptionError."""
+def request(modules: str, conf: str, guarantees: Guarantees = _DEFAULT_GUARANTEES) -> SetupRequest:
+    """Parse both options. Raises OptionError, but not for what is unsafe on some servers only."""
     return SetupRequest(_modules(modules), _lines(conf, guarantees))
-
-
-def without_unsafe_settings(setup: Setup, guarantees: Guarantees) -> Setup:
-    """Return the setup with each unsafe setting reset to its default.
-
-    An earlier charm revision may have accepted such a setting, or it may have been safe until
-    ``persistence`` or ``failover-quorum`` changed.
-    """
-
-    def safe(setting: Setting) -> Setting:
-        guarded = _violated(setting.name, setting.value, guarantees)
-        return replace(setting, value=guarded.default) if guarded else setting
-
-    return replace(setup, settings=tuple(map(safe, setup.settings)))
-
-
-def _violated(name: str, value: str, guarantees: Guarantees) -> _Guarded | None:
-    guarded = _GUARDED.get(_canonical_name(name))
-    if guarded is None or value.lower() in (guarded.default, *guarded.harmless):
-        return None
-    defeats_quorum = guarded.defeats_quorum and guarantees.failover_quorum
-    return guarded if defeats_quorum or guarantees.persistence in guarded.persistence else None
-
-
-def _canonical_name(name: str) -> str:
-    """Return a setting's canonical name, resolving old Redis and new Valkey aliases."""
-    return name.replace("slave", "replica").replace("primary", "master")
 
 
 def _modules(text: str) -> str:
@@ -222,7 +144,7 @@ def _reserved_setting_errors(names: Iterable[str]) -> list[str]:
     by_option: dict[str, list[str]] = {}
     owned, secret = [], []
     for name in names:
-        canonical = _canonical_name(name)
+        canonical = canonical_name(name)
         if option := option_for(canonical):
             by_option.setdefault(option, []).append(name)
         elif any(re.fullmatch(each, canonical) for each in _OWNED):
@@ -238,9 +160,9 @@ def _reserved_setting_errors(names: Iterable[str]) -> list[str]:
 
 
 def _unsafe_setting_errors(settings: Mapping[str, str], guarantees: Guarantees) -> list[str]:
-    """Return an error for each setting that would break a durability guarantee."""
+    """Return an error for each setting that would break a durability guarantee on every server."""
     return [
         f"remove {name}, since {guarded.harm}"
         for name, value in settings.items()
-        if (guarded := _violated(name, value, guarantees))
+        if (guarded := guarantees.violated(name, value)) and not guarded.safe_versions
     ]

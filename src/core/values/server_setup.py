@@ -10,8 +10,9 @@ databag as a ``Setup``. Units apply that ``Setup``, never the options directly.
 import json
 import re
 from collections.abc import Iterable
-from dataclasses import asdict, dataclass
+from dataclasses import asdict, dataclass, replace
 
+from core.values.guarantees import Guarantees
 from core.values.nodes import RedisView
 
 ALL, NONE = "all", "none"
@@ -121,10 +122,30 @@ class SetupView:
     is_marked_new: bool = False
     is_check_due: bool = False
     """``modules`` or ``redis-conf`` needs validation, and the container is ready for the check."""
+    guarantees: Guarantees = Guarantees()
 
     @property
     def in_use(self) -> Setup:
         return self.recorded or Setup()
+
+    def settings_for(self, version: str) -> tuple[Setting, ...]:
+        """Return the settings for a server of this version, with defaults for the unsafe ones.
+
+        A recorded setting becomes unsafe with a change of the charm, of the image, of
+        ``persistence`` or of ``failover-quorum``.
+        """
+
+        def safe(setting: Setting) -> Setting:
+            guarded = self.guarantees.violated(setting.name, setting.value, version)
+            return replace(setting, value=guarded.default) if guarded else setting
+
+        return tuple(map(safe, self.in_use.settings))
+
+    @property
+    def depends_on_version(self) -> bool:
+        """Whether a recorded setting is safe on some servers only."""
+        found = (self.guarantees.violated(each.name, each.value) for each in self.in_use.settings)
+        return any(guarded and guarded.safe_versions for guarded in found)
 
     @property
     def is_pending(self) -> bool:

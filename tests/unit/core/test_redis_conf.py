@@ -12,7 +12,8 @@ import pytest
 import constants as c
 from core.parsers import redis_conf
 from core.values.access import ServedCertificate, tls_settings
-from core.values.server_setup import Setting, Setup, SetupRequest, module_name
+from core.values.guarantees import Guarantees
+from core.values.server_setup import Setting, Setup, SetupRequest, SetupView, module_name
 from decisions import redis_config
 from tests.unit.support.states import IMAGE, at_rest
 from workload import pod_files
@@ -80,7 +81,6 @@ def test_invalid_conf_is_rejected_with_reason(text: str, words: str):
 @pytest.mark.parametrize(
     ("line", "default", "refused_with"),
     [
-        ("io-threads 4", "1", "durable quorum"),
         ("no-appendfsync-on-rewrite yes", "no", "durable"),
         ("aof-load-corrupt-tail-max-size 4096", "0", "durable fast"),
         ("replica-ignore-disk-write-errors yes", "no", "durable fast"),
@@ -95,14 +95,14 @@ def test_invalid_conf_is_rejected_with_reason(text: str, words: str):
 def test_unsafe_setting_is_rejected_and_reset_to_default(
     line: str, default: str, refused_with: str, persistence: str, quorum: bool
 ):
-    guarantees = redis_conf.Guarantees(persistence, quorum)
+    guarantees = Guarantees(persistence, quorum)
     name, value = line.split()
     assert redis_conf.request("", f"{line}\n{name} {default.upper()}", guarantees).lines
     recorded = Setup(settings=(Setting("hz", "20"), Setting(name, value)))
-    used = [
-        each.value for each in redis_conf.without_unsafe_settings(recorded, guarantees).settings
-    ]
-    if persistence in refused_with or (quorum and "quorum" in refused_with):
+    view = SetupView(recorded=recorded, guarantees=guarantees)
+    used = [each.value for each in view.settings_for("7.2.16")]
+    assert not view.depends_on_version
+    if persistence in refused_with:
         with pytest.raises(redis_conf.OptionError, match=f"remove {name}, since"):
             redis_conf.request("", line.upper(), guarantees)
         assert used == ["20", default]

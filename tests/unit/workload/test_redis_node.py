@@ -8,7 +8,7 @@ from __future__ import annotations
 import pytest
 
 import constants as c
-from workload.redis_node import _is_full, _slow_write_ms, _version
+from workload.redis_node import _is_full, _slow_write_ms, version_in
 
 NOW_S = 1_800_000_000
 
@@ -40,7 +40,7 @@ def test_only_recent_aof_latency_counts_as_slow_write(name: str, ago_s: int, too
 def test_redis_derivative_is_reported_with_own_name_and_version(
     more: dict[str, str], version: str
 ):
-    assert _version({"redis_version": "7.2.4", **more}) == version
+    assert version_in({"redis_version": "7.2.4", **more}) == version
 
 
 @pytest.mark.parametrize(

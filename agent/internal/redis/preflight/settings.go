@@ -25,11 +25,12 @@ type Setting struct {
 	Line  string `json:"line"` // the setting in redis.conf syntax
 }
 
-// SettingsResult is the result of CheckSettings. Accepted is only valid if there are no faults.
+// SettingsResult is the result of CheckSettings. Accepted and Info are only valid if there are no faults.
 type SettingsResult struct {
 	Accepted    map[string]AcceptedSetting `json:"taken,omitempty"`
 	Faults      []string                   `json:"faults,omitempty"`
 	ModuleFault string                     `json:"moduleFault,omitempty"`
+	Info        map[string]string          `json:"info,omitempty"` // the fields of INFO server
 }
 
 // AcceptedSetting describes a valid setting. Value is what CONFIG GET returns once Redis has started with all requested settings.
@@ -75,6 +76,11 @@ func CheckSettings(ctx context.Context, q SettingsRequest) (SettingsResult, erro
 		}
 		result.Accepted[name] = accepted
 	}
+	info, err := started.InfoMap(ctx, "server").Result()
+	if err != nil {
+		return SettingsResult{}, fmt.Errorf("INFO to a helper Redis: %w", err)
+	}
+	result.Info = info["Server"]
 	return result, nil
 }
 

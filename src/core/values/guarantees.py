@@ -1,0 +1,82 @@
+# Copyright 2026 The redis-k8s Authors
+# See LICENSE file for licensing details.
+
+"""The Redis settings that can break docs/explanation/guarantees.md, and when they do."""
+
+import re
+from dataclasses import dataclass
+
+
+@dataclass(frozen=True)
+class Guarded:
+    """A Redis setting that can cause data loss unless it keeps its default value."""
+
+    default: str
+    harm: str
+    persistence: tuple[str, ...] = ("durable", "fast", "none")
+    """The persistence modes in which a non-default value is unsafe."""
+    defeats_quorum: bool = False
+    """Whether a non-default value is also unsafe when ``failover-quorum`` is enabled."""
+    harmless: tuple[str, ...] = ()
+    """Values that are as safe as the default."""
+    safe_versions: str = ""
+    """A regex of the servers, as in ``RedisView.version``, on which every value is safe."""
+
+
+_GUARDED = {
+    # Up to Redis 7.4 and Valkey 7.2, the threads send replies only after the AOF is written. The
+    # previews of version 8 are numbered 7.9.
+    "io-threads": Guarded(
+        "1",
+        "it may lose writes",
+        ("durable",),
+        defeats_quorum=True,
+        safe_versions=r"(7\.[024]|valkey 7\.2)\.\d+",
+    ),
+    "no-appendfsync-on-rewrite": Guarded(
+        "no", "it suspends the fsync of persistence=durable", ("durable",)
+    ),
+    "aof-load-corrupt-tail-max-size": Guarded(
+        "0", "Redis would drop acknowledged writes from a corrupt file", ("durable", "fast")
+    ),
+    "replica-ignore-disk-write-errors": Guarded(
+        "no", "a replica could be promoted without its data on disk", ("durable", "fast")
+    ),
+    "replica-ignore-maxmemory": Guarded("yes", "replicas would evict keys that the primary has"),
+    "repl-disable-tcp-nodelay": Guarded("no", "it delays replication, so failovers lose more"),
+    # Valkey 9.2's lz4 compresses the header too, which has the format and the offset.
+    "rdbcompression": Guarded(
+        "yes", "the charm reads snapshots only with yes or no", harmless=("no", "lzf")
+    ),
+}
+
+UNKNOWN_VERSION = ""
+"""Stands for a server whose version is not known. No guarded setting is safe on it."""
+
+
+def canonical_name(name: str) -> str:
+    """Return a setting's canonical name, resolving old Redis and new Valkey aliases."""
+    return name.replace("slave", "replica").replace("primary", "master")
+
+
+@dataclass(frozen=True)
+class Guarantees:
+    """The options that determine the durability of writes."""
+
+    persistence: str = "fast"
+    failover_quorum: bool = False
+
+    def violated(self, name: str, value: str, version: str = UNKNOWN_VERSION) -> Guarded | None:
+        """Return the rule that forbids a setting's value on a server of this version, if any."""
+        guarded = _GUARDED.get(canonical_name(name))
+        if guarded is None or value.lower() in (guarded.default, *guarded.harmless):
+            return None
+        if version and re.fullmatch(guarded.safe_versions, version):
+            return None
+        return guarded if self.option_at_risk(guarded) else None
+
+    def option_at_risk(self, guarded: Guarded) -> str | None:
+        """Return the option whose guarantee a guarded setting would break, if any."""
+        if self.persistence in guarded.persistence:
+            return f"persistence={self.persistence}"
+        return "failover-quorum" if guarded.defeats_quorum and self.failover_quorum else None

@@ -1,0 +1,103 @@
+# Copyright 2026 The redis-k8s Authors
+# See LICENSE file for licensing details.
+
+"""``io-threads``, which is safe with the strictest guarantees on some servers only."""
+
+from __future__ import annotations
+
+from dataclasses import replace
+
+import pytest
+
+import constants as c
+from core.parsers import redis_conf
+from core.state import ClusterState
+from core.values.guarantees import UNKNOWN_VERSION, Guarantees
+from core.values.server_setup import Setting, Setup, SetupView
+from decisions import pending_restart, redis_config, server_setup
+from tests.unit.support.states import H0, H1, H2, IMAGE, at_rest
+from workload import pod_files
+
+SAFE = ("7.0.15", "7.2.16", "7.4.1", "valkey 7.2.7")
+UNSAFE = ("7.9.224", "8.0.2", "8.10.0", "17.2.0", "valkey 8.0.1", "valkey 9.1.2", "other 7.2.0")
+DURABLE, QUORUM = Guarantees("durable"), Guarantees("fast", failover_quorum=True)
+OLD, NEW = "7.2.16", "valkey 9.1.2"
+
+
+def state(
+    guarantees: Guarantees, *servers: tuple[str, int], host: str = H0, is_live: bool = False
+) -> ClusterState:
+    """Return a state with ``io-threads 4``. ``servers`` has each unit's version and threads."""
+    request = redis_conf.request("", "io-threads 4", guarantees)
+    recorded = Setup(request, settings=(Setting("io-threads", "4", is_live),))
+    rest = at_rest(host=host, is_leader=host == H0)
+    redis = {
+        name: replace(view, version=version, settings={**view.settings, "io-threads": str(count)})
+        for (name, view), (version, count) in zip(rest.redis.items(), servers, strict=False)
+    }
+    return replace(rest, redis=redis, setup=SetupView(request, recorded, guarantees=guarantees))
+
+
+@pytest.mark.parametrize("version", [*SAFE, *UNSAFE, UNKNOWN_VERSION])
+@pytest.mark.parametrize(
+    ("guarantees", "is_strict"),
+    [(DURABLE, True), (QUORUM, True), (Guarantees("fast"), False), (Guarantees("none"), False)],
+)
+def test_threads_are_withheld_only_from_unsafe_server(
+    guarantees: Guarantees, is_strict: bool, version: str
+):
+    is_refused = is_strict and version not in SAFE
+    found = state(guarantees)
+    files = {each.path: each.text for each in pod_files.redis_files(found, IMAGE, None, version)}
+    lines = [line for line in files[c.REDIS_CONF].splitlines() if line.startswith("io-threads")]
+    assert lines == ['io-threads "1"' if is_refused else 'io-threads "4"']
+    assert bool(server_setup.server_refusal(found, version)) == is_refused
+    assert found.setup.depends_on_version == is_strict
+
+
+@pytest.mark.parametrize(
+    ("guarantees", "option"), [(DURABLE, "persistence=durable"), (QUORUM, "failover-quorum")]
+)
+def test_status_names_server_and_option(guarantees: Guarantees, option: str):
+    text = server_setup.server_refusal(state(guarantees), NEW)
+    assert text == (
+        "redis-conf is not applied: remove io-threads, since on Valkey 9.1.2 it may lose writes "
+        f"despite {option}"
+    )
+    assert len(text) <= 120
+
+
+@pytest.mark.parametrize(
+    ("servers", "restarts", "blocked"),
+    [
+        # A change of the image, and back.
+        ([(OLD, 4), (OLD, 4), (OLD, 4)], (), ()),
+        ([(OLD, 4), (OLD, 4), (NEW, 1)], (), (H0, H2)),
+        ([(NEW, 1), (NEW, 1), (NEW, 1)], (), (H0, H1, H2)),
+        ([(NEW, 1), (OLD, 4), (OLD, 4)], (), (H0,)),
+        # The setting or the guarantee is new.
+        ([(OLD, 1), (OLD, 1), (NEW, 1)], (H1, H0), (H0, H2)),
+        ([(OLD, 4), (OLD, 4), (NEW, 4)], (H2,), (H0, H2)),
+    ],
+)
+def test_each_server_is_judged_by_its_own_version(
+    servers: list[tuple[str, int]], restarts: tuple[str, ...], blocked: tuple[str, ...]
+):
+    states = {host: state(DURABLE, *servers, host=host) for host in (H0, H1, H2)}
+    assert {pending_restart.hosts(each) for each in states.values()} == {restarts}
+    assert tuple(h for h in states if server_setup.running_server_refusal(states[h])) == blocked
+
+
+@pytest.mark.parametrize(
+    ("guarantees", "threads", "due"),
+    [(QUORUM, 4, "1"), (QUORUM, 1, None), (Guarantees(), 1, "4"), (Guarantees(), 4, None)],
+)
+def test_threads_follow_guarantee_at_run_time(
+    guarantees: Guarantees, threads: int, due: str | None
+):
+    found = state(guarantees, (NEW, threads), is_live=True)
+    assert redis_config.due(found).get("io-threads") == due
+
+
+def test_files_are_outdated_once_quorum_is_requested():
+    assert pod_files.fingerprint(state(QUORUM)) != pod_files.fingerprint(state(Guarantees()))
