@@ -29,7 +29,8 @@ def setup_view(hook: Hook, persistence: str) -> SetupView:
     from core.parsers import redis_conf
 
     guarantees = Guarantees(persistence, hook.options.is_on("failover-quorum"))
-    view = replace(view, guarantees=guarantees)
+    recorded = recorded and redis_conf.without_reserved_settings(recorded)
+    view = replace(view, recorded=recorded, guarantees=guarantees)
     try:
         return replace(view, request=redis_conf.request(modules, conf, guarantees))
     except redis_conf.OptionError as e:

@@ -6,11 +6,12 @@
 import re
 import unicodedata
 from collections.abc import Iterable, Mapping
+from dataclasses import replace
 
 import messages
 from core.parsers.options import option_for, plain
 from core.values.guarantees import Guarantees, canonical_name
-from core.values.server_setup import ALL, NONE, SetupRequest, module_name
+from core.values.server_setup import ALL, NONE, Setup, SetupRequest, module_name
 
 MAX_BYTES = 256 * 1024
 """The maximum size of ``redis-conf``. It is twice the size of Redis's sample ``redis.conf``."""
@@ -27,7 +28,7 @@ _OWNED = (
     "user|aclfile|acl-pubsub-default|masteruser|include|rename-command|enable-.*",
     # Files.
     "dir|dbfilename|appendfilename|appenddirname|aof-use-rdb-preamble|aof-load-truncated",
-    "rdbchecksum|rdb-version-check",
+    "rdbchecksum|rdb-version-check|preload-file|backupdirname",
     # Replication and failover.
     "replicaof|replica-priority|replica-announce.*|replica-serve-stale-data|replica-read-only",
     "repl-diskless-(sync|sync-delay|load)|repl-ping-replica-period|repl-timeout|repl-backlog-size",
@@ -61,6 +62,12 @@ class OptionError(ValueError):
 def request(modules: str, conf: str, guarantees: Guarantees = _DEFAULT_GUARANTEES) -> SetupRequest:
     """Parse both options. Raises OptionError, but not for what is unsafe on some servers only."""
     return SetupRequest(_modules(modules), _lines(conf, guarantees))
+
+
+def without_reserved_settings(setup: Setup) -> Setup:
+    """Return the setup without reserved settings, which an earlier revision may have accepted."""
+    kept = (each for each in setup.settings if not _reserved_setting_errors([each.name]))
+    return replace(setup, settings=tuple(kept))
 
 
 def _modules(text: str) -> str:

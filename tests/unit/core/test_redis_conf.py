@@ -111,6 +111,15 @@ def test_unsafe_setting_is_rejected_and_reset_to_default(
         assert used == ["20", value]
 
 
+@pytest.mark.parametrize("line", ["preload-file rdb:/var/lib/redis/dump.rdb", "backupdirname old"])
+def test_reserved_setting_is_rejected_and_dropped_from_earlier_record(line: str):
+    name, value = line.split()
+    assert f"remove {name}, which the charm manages" in refusal(line)
+    kept = (Setting("hz", "20"), Setting("client-output-buffer-limit normal", "0 0 0"))
+    recorded = Setup(modules=("json",), settings=(*kept, Setting(name, value, is_live=False)))
+    assert redis_conf.without_reserved_settings(recorded) == replace(recorded, settings=kept)
+
+
 def test_error_hides_values():
     text = refusal("requirepass hunter2\nldap.bind_passwd hunter2\nmasterauth 'hunter2\nhunter2")
     assert "requirepass" in text and "ldap.bind_passwd" in text and "hunter2" not in text
