@@ -151,7 +151,8 @@ options:
       A secret with your own passwords for the system users, one key per user: default (the Redis
       administrator), sentinel-default (the Sentinel administrator), operator, replication, sentinel,
       peers or exporter. A password has 12 to 512 ASCII characters without spaces, quotes or
-      backslashes. Grant the secret to the application. Users that are not in it keep their passwords.
+      backslashes; for the two administrators 8 are enough, but the status action then warns. Grant
+      the secret to the application. Users that are not in it keep their passwords.
       The charm combines the passwords of operator, replication, sentinel and peers with a
       per-application key, so that applications that share the secret cannot authenticate to each
       other.
@@ -161,6 +162,7 @@ options:
       A secret with custom ACL users, one per line as in a Redis ACL file, such as "user reports on
       >PASSWORD ~shop:* +@read". Up to 100 users and 64 KiB. Grant the secret to the application. No
       rule can grant access to the charm's users and settings, or allow publishing on its channels.
+      A password has at least 8 characters, and the status action warns below 12.
       While any line is invalid, all users stay unchanged. Unsetting the option removes them.
   replicate-from:
     type: secret

@@ -62,6 +62,7 @@ NO_KEY = "backup-key: the secret contains no age identity: create one with age-k
 CHOSEN_NO_USER = "system-users: unknown user {user}; choose from {users}"
 CHOSEN_EMPTY = "system-users: the password of {user} is empty"
 CHOSEN_SHORT = "system-users: the password of {user} is shorter than {least} characters"
+SHORT_PASSWORDS = "Change the passwords that are shorter than {least} characters, of: {users}"
 CHOSEN_LONG = "system-users: the password of {user} is longer than {most} characters"
 CHOSEN_CHARACTERS = (
     "system-users: the password of {user} must be printable ASCII without spaces, quotes or "

@@ -80,6 +80,7 @@ class Actions(ops.Object):
             results["volume"] = note
         replies = query_all(possible_primaries(state), lambda h: fence_reasons(h, state.transport))
         results |= refusal_results(state, replies)
+        results |= password_rotation.action_results(state)
         results |= restore_tests.action_results(state)
         results |= failover_quorum.action_results(state)
         results |= standby.action_results(state, time.time())

@@ -431,3 +431,10 @@ def manual_change_status(state: ClusterState) -> str | None:
                 found.append(acl.logins(kind)[step.setting])
     users = ", ".join(dict.fromkeys(found))
     return messages.PASSWORD_BY_HAND.format(users=users) if users else None
+
+
+def action_results(state: ClusterState) -> dict[str, str]:
+    """Return the ``status`` action's warning about short passwords, if there are any."""
+    users = ", ".join(state.credentials.users_with_short_password()) if state.credentials else ""
+    text = messages.SHORT_PASSWORDS.format(least=acl.MIN_LENGTH, users=users)
+    return {"short-passwords": text} if users else {}

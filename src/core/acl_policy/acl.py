@@ -22,6 +22,8 @@ NO_PASSWORD = "nopass"
 """Stands in for the password hash of a user that needs no password."""
 MIN_LENGTH, MAX_LENGTH = 12, 512
 """Length limits of an operator-supplied password."""
+MIN_CLIENT_LENGTH = 8
+"""The minimum for users that clients log in as, so that a migration can keep a password."""
 PASSWORD_FORM = re.compile(r"[!#-&(-\[\]-~]+")
 """Printable ASCII that needs no quoting in Redis configuration files."""
 _MARK = "0" * 32
@@ -94,6 +96,8 @@ class CustomUser:
     rules: str
     """The rules as configured, before the charm adds its restrictions."""
     rights: Mapping[str, str] = field(hash=False)
+    has_short_password: bool = False
+    """A password is shorter than ``MIN_LENGTH``. One that was given as a hash does not count."""
 
 
 ADMIN = "default"
@@ -300,6 +304,13 @@ class Credentials:
     def administrator(self, kind: str) -> str:
         """Return the administrator's ACL name on Redis or Sentinel."""
         return ADMIN_ALIAS if kind == c.REDIS and self.anonymous else "default"
+
+    def users_with_short_password(self) -> list[str]:
+        """Return the clients' users that accept a password shorter than ``MIN_LENGTH``."""
+        found = {user.name for user in self.operator_users if user.has_short_password}
+        for each in (self.passwords, self.next, self.previous):
+            found |= {n for n in ADMINS.values() if n in each and len(each[n]) < MIN_LENGTH}
+        return sorted(found)
 
     def accepted(self, name: str) -> tuple[str, ...]:
         passwords = (self[name], self.next.get(name), self.previous.get(name))

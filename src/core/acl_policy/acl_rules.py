@@ -260,5 +260,7 @@ def request_user(name: str, resource: str, rules: str, version: int) -> acl.User
     return acl.User(name, "an application", effective_rules(rules), version=version, chosen=chosen)
 
 
-def custom_user(name: str, digests: Sequence[str], rules: str) -> acl.CustomUser:
-    return acl.CustomUser(name, tuple(digests), rules, effective_rules(rules))
+def custom_user(
+    name: str, digests: Sequence[str], rules: str, has_short_password: bool = False
+) -> acl.CustomUser:
+    return acl.CustomUser(name, tuple(digests), rules, effective_rules(rules), has_short_password)

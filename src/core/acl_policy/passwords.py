@@ -15,6 +15,7 @@ from constants import OPERATOR_SECRET_KEY, REDIS
 from core.acl_policy import acl, acl_rules
 from core.acl_policy.acl import (
     MAX_LENGTH,
+    MIN_CLIENT_LENGTH,
     MIN_LENGTH,
     PASSWORD_FORM,
     TABLE,
@@ -70,7 +71,7 @@ def parse(content: Mapping[str, str]) -> Credentials:
         user = acl_rules.request_user(row["name"], row["resource"], row["rules"], row["version"])
         relation_users.append(dataclasses.replace(user, since=row["since"]))
     operator_users = [
-        acl_rules.custom_user(row["name"], row["digests"], row["rules"])
+        acl_rules.custom_user(row["name"], row["digests"], row["rules"], row.get("short", False))
         for row in json.loads(content.get(_CUSTOM_USERS, "[]"))
     ]
     anonymous = None
@@ -129,8 +130,11 @@ def content(credentials: Credentials) -> dict[str, str]:
         found[_CHOSEN] = json.dumps(rows, sort_keys=True)
         found[_CHOSEN_PREVIOUS] = others({name: text for name, text in previous if name in chosen})
     if credentials.operator_users:
-        names = ("name", "digests", "rules")
-        rows = [{name: getattr(u, name) for name in names} for u in credentials.operator_users]
+        rows = [
+            {"name": u.name, "digests": u.digests, "rules": u.rules}
+            | ({"short": True} if u.has_short_password else {})
+            for u in credentials.operator_users
+        ]
         found[_CUSTOM_USERS] = json.dumps(rows, sort_keys=True)
     if credentials.anonymous:
         found["entrance"] = json.dumps(dataclasses.asdict(credentials.anonymous))
@@ -154,8 +158,9 @@ def problem(chosen: Mapping[str, str]) -> str | None:
             return messages.CHOSEN_NO_USER.format(user=user, users=", ".join(acl.NAMES))
         if not password:
             return messages.CHOSEN_EMPTY.format(user=user)
-        if len(password) < MIN_LENGTH:
-            return messages.CHOSEN_SHORT.format(user=user, least=MIN_LENGTH)
+        least = MIN_CLIENT_LENGTH if user in acl.ADMINS.values() else MIN_LENGTH
+        if len(password) < least:
+            return messages.CHOSEN_SHORT.format(user=user, least=least)
         if len(password) > MAX_LENGTH:
             return messages.CHOSEN_LONG.format(user=user, most=MAX_LENGTH)
         if not PASSWORD_FORM.fullmatch(password):

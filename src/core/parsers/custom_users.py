@@ -81,6 +81,8 @@ class _Line:
     is_reset: bool = False
     passwords: dict[str, bool] = field(default_factory=dict[str, bool])
     """Maps each password hash to whether the password meets the charm's policy."""
+    short: set[str] = field(default_factory=set[str])
+    """The hashes of the passwords that are known to be shorter than recommended."""
     has_lost_passwords: bool = False
     needs_no_password: bool = False
     rules: list[str] = field(default_factory=list[str])
@@ -107,6 +109,8 @@ class _Line:
             raise RulesError(messages.WHY_BAD_DIGEST)
         else:
             digest, is_accepted = acl.digest(word[1:]), _is_accepted(word)
+            if len(word[1:]) < acl.MIN_LENGTH:
+                self.short.add(digest)
         if keyword.startswith((">", "#")):
             self.passwords[digest] = is_accepted
             self.needs_no_password = False
@@ -149,13 +153,14 @@ def _user(name: str, words: Sequence[str]) -> CustomUser | None:
         raise RulesError(messages.WHY_NO_PASSWORD)
     if not all(line.passwords.values()):
         raise RulesError(
-            messages.WHY_BAD_PASSWORD.format(least=acl.MIN_LENGTH, most=acl.MAX_LENGTH)
+            messages.WHY_BAD_PASSWORD.format(least=acl.MIN_CLIENT_LENGTH, most=acl.MAX_LENGTH)
         )
-    return acl_rules.custom_user(name, sorted(line.passwords), acl_rules.parse(rules))
+    is_short = not line.short.isdisjoint(line.passwords)
+    return acl_rules.custom_user(name, sorted(line.passwords), acl_rules.parse(rules), is_short)
 
 
 def _is_accepted(word: str) -> bool:
     """Whether an ACL token has the form ``>password``, with a password that is valid as typed."""
     sign, password = word[0], word[1:]
-    has_length = acl.MIN_LENGTH <= len(password) <= acl.MAX_LENGTH
+    has_length = acl.MIN_CLIENT_LENGTH <= len(password) <= acl.MAX_LENGTH
     return sign == ">" and has_length and bool(acl.PASSWORD_FORM.fullmatch(password))

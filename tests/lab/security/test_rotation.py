@@ -75,7 +75,7 @@ def test_system_users_secret_applies_valid_passwords_and_rejects_invalid_ones(tr
     trio.wait_for_status(leader, "blocked", "is not granted")
     model.grant_secret(secret_id, APP)
     model.update_status(leader)
-    trio.wait_for_status(leader, "blocked", "default is shorter than 12")
+    trio.wait_for_status(leader, "blocked", "default is shorter than 8")
     model.update_secret(secret_id, {"nobody": chosen})
     trio.wait_for_status(leader, "blocked", "unknown user nobody")
     serial = int(credentials(trio)["serial"])

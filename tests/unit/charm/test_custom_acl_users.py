@@ -63,6 +63,23 @@ def redis_rules(nodes: FakeUsers, user: str) -> set[str]:
     return {nodes.rights[host(number), c.REDIS][user] for number in range(3)}
 
 
+def test_status_action_names_users_with_short_passwords(juju: Juju, nodes: FakeUsers):
+    admin, shop = "Xk3vB9qLm2", "eight-88"
+    lines = f"user shop on >{shop} +get\nuser reports on >{PASSWORD} +get"
+    chosen = testing.Secret({"default": admin, "sentinel-default": PASSWORD}, label="chosen")
+    juju.client_secrets = (testing.Secret({"acl": lines}, id=SECRET_ID), chosen)
+    juju.config |= {"users": SECRET_ID, "system-users": chosen.id}
+    settle(juju)  # A rotation takes more hooks than one call runs.
+    assert settle(juju).app_status == testing.ActiveStatus()
+    assert nodes.users[host(1), c.REDIS]["default"] == {acl.digest(admin)}
+    assert acl.digest(shop) in nodes.users[host(1), c.REDIS]["shop"]
+    results = juju.action(1, "status")
+    assert results["short-passwords"] == (
+        "Change the passwords that are shorter than 12 characters, of: default, shop"
+    )
+    assert admin not in repr(results) and shop not in repr(results)
+
+
 def test_custom_users_are_created_updated_and_removed(juju: Juju, nodes: FakeUsers):
     nodes.users[host(1), c.REDIS]["by-hand"] = {acl.digest("any")}
     assert set_users_option(juju, "~* +@read").app_status == testing.ActiveStatus()

@@ -12,7 +12,7 @@ from core.parsers import custom_users
 
 PASSWORD = "s3cret-(Pass)#word"
 CLEAN = f"user reports on >{PASSWORD} ~* +@read\nuser shop on >{PASSWORD} ~Shop:* &* +@all -del\n"
-BAD_PASSWORD = messages.WHY_BAD_PASSWORD.format(least=12, most=512)
+BAD_PASSWORD = messages.WHY_BAD_PASSWORD.format(least=8, most=512)
 
 
 def refusal(text: str) -> str:
@@ -80,7 +80,7 @@ def test_equivalent_spellings_give_same_users(clean: str, typed: str):
         ("+get, +set", messages.WHY_NO_RULE),
         ("rest-of-the-password +get", messages.WHY_NO_RULE),
         ("~*", messages.WHY_NO_COMMAND),
-        (">short +get", BAD_PASSWORD),
+        (">seven-7 +get", BAD_PASSWORD),
         (f'>"{PASSWORD}" +get', BAD_PASSWORD),
         (f">{PASSWORD}\u2013 +get", BAD_PASSWORD),
         ("+get " * 401, messages.WHY_LONG_RULES.format(most=2000)),
@@ -89,6 +89,23 @@ def test_equivalent_spellings_give_same_users(clean: str, typed: str):
 )
 def test_invalid_rule_is_rejected_with_line_number(rules: str, why: str):
     assert refusal(f"{CLEAN}user third on >{PASSWORD} {rules}") == f"users: line 3 of acl: {why}"
+
+
+@pytest.mark.parametrize(
+    ("passwords", "is_short"),
+    [
+        (">eight-88", True),
+        (">eleven-1111", True),
+        (">twelve-12121", False),
+        (f">{PASSWORD} >eight-88", True),
+        (f">eight-88 >{PASSWORD} <eight-88", False),
+        (f">eight-88 resetpass >{PASSWORD}", False),
+        (f"#{acl.digest('eight-88')}", False),
+    ],
+)
+def test_short_password_is_accepted_and_noted(passwords: str, is_short: bool):
+    (user,) = custom_users.parse({"acl": f"user shop on {passwords} +get"})
+    assert user.has_short_password == is_short
 
 
 @pytest.mark.parametrize("name", [*acl.NAMES, "Operator", "admin", "relation-7"])

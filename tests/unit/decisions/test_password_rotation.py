@@ -151,7 +151,7 @@ def test_databag_passwords_are_removed_after_last_legacy_unit():
     [
         ({"nobody": "long-enough-it-is"}, "unknown user nobody"),
         ({"default": ""}, "is empty"),
-        ({"default": "brief"}, "shorter than 12"),
+        ({"default": "brief"}, "shorter than 8"),
         ({"default": "x" * 513}, "longer than 512"),
         ({"default": "with spaces in it"}, "printable ASCII"),
         ({"default": 'with"quotes"in-it'}, "printable ASCII"),
@@ -164,6 +164,25 @@ def test_invalid_password_is_reported_but_not_shown(chosen: dict[str, str], word
     assert found is not None
     assert words in found
     assert not password or password not in found
+
+
+@pytest.mark.parametrize("user", acl.NAMES)
+def test_only_administrators_may_have_short_passwords(user: str):
+    least = 8 if user in ("default", "sentinel-default") else 12
+    assert problem({user: "x" * least}) is None
+    assert f"{user} is shorter than {least}" in str(problem({user: "x" * (least - 1)}))
+
+
+@pytest.mark.parametrize("stage", ["passwords", "next", "previous"])
+@pytest.mark.parametrize(("length", "warns"), [(11, True), (12, False)])
+def test_status_warns_while_short_password_is_accepted(stage: str, length: int, warns: bool):
+    long = dict.fromkeys(acl.NAMES, "x" * 12)
+    stages = {"passwords": long, stage: long | {"sentinel-default": "y" * length}}
+    results = password_rotation.action_results(
+        replace(at_rest(), credentials=Credentials(**stages))
+    )
+    text = messages.SHORT_PASSWORDS.format(least=12, users="sentinel-default")
+    assert results == ({"short-passwords": text} if warns else {})
 
 
 def test_punctuation_is_allowed_in_passwords():
