@@ -211,10 +211,11 @@ def test_standby_does_not_sync_from_lagging_source_replica(
         assert_replicates(cluster, primary, "second")
 
 
-def test_standby_state_written_by_revision_210abee_is_still_honoured(
-    make_cluster: ClusterFactory, source_server: SourceServer
+@pytest.mark.parametrize("release", ["210abee", pytest.param("edbb934", marks=pytest.mark.long)])
+def test_standby_state_written_by_release_is_still_honoured(
+    make_cluster: ClusterFactory, source_server: SourceServer, release: str
 ):
-    golden = ROOT / "tests/golden/210abee/standby"
+    golden = ROOT / "tests/golden" / release / "standby"
     stored = json.loads((golden / "source.json").read_text())
     cluster = make_cluster(1)
     node = start_single(cluster)

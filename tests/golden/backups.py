@@ -18,6 +18,12 @@ TIMELINES = {path.parent.name: path for path in sorted(Path(__file__).parent.glo
 """The continuous backup fixture directory of each release. For each of ``KINDS``, ``KIND.tar.xz``
 is a dump of the bucket. ``KIND.json`` has the expected ``list-backups`` output, and a ``time`` to
 restore to, after which Redis must give the replies in ``READS``."""
+RESTORE_TESTS = {
+    path.parent.name: path for path in sorted(Path(__file__).parent.glob("*/restore-test"))
+}
+"""The restore test fixture directory of each release. ``peers.yaml`` is the application's peer
+databag, and ``result.json`` the object ``RESTORE_TEST`` of the store."""
+RESTORE_TEST = "restore-tests/demo.redis-k8s.json"
 ARCHIVE = ".tar.xz"
 KINDS = ("plain", "encrypted")
 MANIFEST = ".json"

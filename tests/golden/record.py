@@ -8,10 +8,11 @@ writes ``SCENARIO.yaml`` and the charm's source, ``charm.tar.xz``, to ``tests/go
 Passwords, IDs and addresses are replaced with stable placeholders, except in the ``VERBATIM``
 scenarios. Certificates and keys are kept, because they must match each other.
 
-Three scenarios write a directory instead:
+Four scenarios write a directory instead:
 
 - ``backups``: a plain and an encrypted backup, their manifests, and the encryption key.
 - ``timelines``: a plain and an encrypted continuous backup archive, using the same key.
+- ``restore-test``: the result of a scheduled restore test, in the store and in the peer databag.
 - ``standby``: a standby's ``state.yaml``, and the files ``term`` and ``source.json`` from its
   volume. These get no placeholders, because ``source.json`` has a digest of the source's password.
 """
@@ -113,9 +114,12 @@ class Scenario:
                 each["current"] == "active" for each in (app["status"], *units)
             )
 
-        self.model.wait(is_active, LIMIT_S)
-        self.model.wait_idle(LIMIT_S, hold_s=REST_S)
-        self.model.wait(is_active, LIMIT_S)
+        # End with the wait for idleness: a hook's status shows at once, its databags only later.
+        while True:
+            self.model.wait(is_active, LIMIT_S)
+            self.model.wait_idle(LIMIT_S, hold_s=REST_S)
+            if is_active(self.model.status()):
+                return
 
     def act(self, name: str, **params: Any) -> Mapping[str, str]:
         """Run an action on the leader, wait until the model is idle, and return the results."""
@@ -219,6 +223,18 @@ def scaled_down(it: Scenario) -> None:
     it.rest()
 
 
+def named_primary(it: Scenario) -> None:
+    it.deploy(primary_name="mymaster")
+
+
+def replaced_pod(it: Scenario) -> None:
+    it.deploy()
+    it.write(backups.WRITES[:1])
+    it.model.kill_pod(f"{APP}/0", graceful=True)
+    sides.until(lambda: [] if "data-time" in _peer_databag(it, f"{APP}/0") else ["not replaced"])
+    it.rest()
+
+
 def observed(it: Scenario) -> None:
     it.deploy()
     endpoints = ("metrics-endpoint", "grafana-dashboard", "logging", "charm-tracing")
@@ -279,6 +295,8 @@ SCENARIOS = {
         follower_credentials,
         switched_over,
         scaled_down,
+        named_primary,
+        replaced_pod,
         observed,
         failover_quorum,
         client_certificates,
@@ -342,6 +360,25 @@ def record_timeline(it: Scenario, to: Path) -> None:
         found = {"time": moment, "periods": listed("periods"), "flushes": listed("flushes")}
         backups.download_all(it.model, to.with_suffix(backups.ARCHIVE))
     to.with_suffix(".json").write_text(json.dumps(found, indent=2) + "\n")
+
+
+def record_restore_test(it: Scenario, to: Path) -> None:
+    """Let a scheduled restore test pass, and save what the charm has stored about it."""
+    to.mkdir(exist_ok=True)
+    it.deploy()
+    it.write(backups.WRITES)
+    with object_store.related(it.model, APP, it.folder):
+        it.rest()
+        it.act("create-backup")
+        it.model.config(APP, {"backup-verify-schedule": "* * * * *"})
+        sides.until(lambda: [] if "last-restore-test" in _peer_databag(it, APP) else ["no test"])
+        _dump(_peer_databag(it, APP), to / "peers.yaml")
+        backups.download(it.model, backups.RESTORE_TEST, to / "result.json")
+
+
+def _peer_databag(it: Scenario, whose: str) -> Mapping[str, str]:
+    bags = it.model.databags(APP)
+    return next(each[whose] for name, each in bags.items() if name.startswith("redis-peers:"))
 
 
 def record_standby(it: Scenario, to: Path) -> None:
@@ -409,10 +446,10 @@ def _short(text: str) -> str:
 
 
 def _volume(model: Model, unit: str) -> dict[str, str]:
-    """Return the content of each file on a unit's volume; empty for AOF and RDB files."""
+    """Return the content of each file on a unit's volume; empty for AOF, RDB and reserve files."""
     find = ["sh", "-c", "cd /var/lib/redis && find . -type f"]
     found = sorted(name[2:] for name in model.exec(unit, "redis", find).stdout.splitlines())
-    is_data = re.compile(r"appendonlydir/|.*\.rdb$").match
+    is_data = re.compile(r"appendonlydir/|.*\.rdb$|reserve$").match
     # Mask the sequence number in AOF file names, which grows with each rewrite.
     names = {re.sub(r"\.\d+\.", ".N.", name): name for name in found}
     return {
@@ -523,6 +560,8 @@ def record(commit: str, name: str) -> None:
     with _scenario(commit) as it:
         if name == "backups":
             record_backups(it, to)
+        elif name == "restore-test":
+            record_restore_test(it, to)
         elif name == "standby":
             record_standby(it, to)
         else:
@@ -533,7 +572,7 @@ def record(commit: str, name: str) -> None:
 
 def main(commit: str, *names: str) -> None:
     """Record the named scenarios, or all of them by default."""
-    for name in names or (*SCENARIOS, "backups", "timelines", "standby"):
+    for name in names or (*SCENARIOS, "backups", "timelines", "restore-test", "standby"):
         record(commit, name)
         print(name, flush=True)
 

@@ -20,7 +20,7 @@ from lab.kubernetes.objects import partition_of
 from lab.timeouts import scaled
 from tests.lab.helpers import quorum
 from tests.lab.helpers.lab_cluster import APP, ROOT, Cluster
-from tests.lab.helpers.releases import PREVIOUS, unpack
+from tests.lab.helpers.releases import RECENT, unpack
 from trials.chaos import rollouts
 from trials.cluster import TRIAL_ERRORS
 
@@ -214,9 +214,12 @@ def resume(cluster: Cluster) -> None:
 
 @pytest.mark.long
 @pytest.mark.parametrize("has_quorum", [False, True], ids=["default", "failover-quorum"])
-def test_old_and_new_agents_fail_over_together_and_roll_back(has_quorum: bool, tmp_path: Path):
+@pytest.mark.parametrize("release", RECENT)
+def test_old_and_new_agents_fail_over_together_and_roll_back(
+    release: str, has_quorum: bool, tmp_path: Path
+):
     cluster = Cluster("mixed", tmp_path, nodes=3)
-    cluster.charm = unpack(PREVIOUS, tmp_path)
+    cluster.charm = unpack(release, tmp_path)
 
     def wait_until_healthy() -> None:
         cluster.until(lambda: cluster.problems(3) + cluster.not_served(), hold_s=3.0)

@@ -13,7 +13,7 @@ import pytest
 from tests.lab.helpers.backups import run_action
 from tests.lab.helpers.lab_cluster import APP, LIMIT_S, Cluster
 from trials import object_store
-from trials.cluster import ClusterError
+from trials.cluster import ROLL_LIMIT_S, ClusterError
 
 ADD, COUNT = "FT.SUGADD words hello 1", "FT.SUGLEN words"
 """RediSearch commands that write and read a key of a module data type."""
@@ -156,10 +156,11 @@ def test_io_threads_follows_image_with_persistence_durable(form: Form):
 
     def change_image(image: str, threads: int, status: str, text: str) -> None:
         cluster.model.attach_resource(APP, "redis-image", image)
+        cluster.until(cluster.rolling, ROLL_LIMIT_S)
         wait_for_reply(cluster, "CONFIG GET io-threads", f"io-threads {threads}", status)
         for name in (APP, *cluster.units()):
             cluster.wait_for_status(name, status, text)
-        cluster.until(lambda: cluster.rolling() + cluster.problems(3) + cluster.not_served())
+        cluster.until(lambda: cluster.problems(3) + cluster.not_served())
         cluster.model.wait_idle(LIMIT_S, hold_s=3.0)
         # Neither server can change its threads at run time, so it has had this number all along.
         assert [count_starts(cluster, unit) for unit in cluster.units()] == [1, 1, 1]

@@ -7,7 +7,7 @@ from __future__ import annotations
 
 import json
 import time
-from collections.abc import Iterator
+from collections.abc import Collection, Iterable, Iterator
 from pathlib import Path
 
 import pytest
@@ -17,19 +17,21 @@ from lab.waiting import wait_until_clear
 from tests.golden import backups
 from tests.lab.clients.helpers import shops
 from tests.lab.helpers.lab_cluster import APP, LIMIT_S, ROOT, Cluster
-from tests.lab.helpers.releases import CHARMS, PREVIOUS, unpack
+from tests.lab.helpers.releases import CHARMS, PREVIOUS, RECENT, unpack
 from trials import cluster as trials_cluster
 from trials import object_store, pitr, sides
 from trials.clients import topology
 
-RELEASES = [
-    name if name == PREVIOUS else pytest.param(name, marks=pytest.mark.long) for name in CHARMS
-]
 WITH_STANDBY = [name for name, path in CHARMS.items() if path.with_name("standby").exists()]
 UNIT = f"{APP}/0"
 
 
-@pytest.mark.parametrize("release", RELEASES)
+def long_except(short: Collection[str], releases: Iterable[str]) -> list[object]:
+    """Return the releases as test parameters, marked ``long`` unless they are in ``short``."""
+    return [r if r in short else pytest.param(r, marks=pytest.mark.long) for r in releases]
+
+
+@pytest.mark.parametrize("release", long_except([PREVIOUS], CHARMS))
 def test_refresh_keeps_writes_and_passwords(release: str, tmp_path: Path):
     cluster = Cluster("released", tmp_path)
     cluster.charm = unpack(release, tmp_path)
@@ -136,11 +138,23 @@ def with_store(tmp_path_factory: pytest.TempPathFactory) -> Iterator[trials_clus
         cluster.destroy()
 
 
-def test_backups_of_each_release_are_listed_and_restored(with_store: trials_cluster.Cluster):
-    assert backups.FOLDERS
-    for folder in backups.FOLDERS.values():
-        for kind in backups.KINDS:
-            list_and_restore(with_store, folder / kind)
+@pytest.mark.parametrize("release", long_except(RECENT, backups.FOLDERS))
+def test_backups_are_listed_and_restored(with_store: trials_cluster.Cluster, release: str):
+    for kind in backups.KINDS:
+        list_and_restore(with_store, backups.FOLDERS[release] / kind)
+
+
+@pytest.mark.parametrize("release", backups.RESTORE_TESTS)
+def test_restore_test_result_is_listed(with_store: trials_cluster.Cluster, release: str):
+    file = backups.RESTORE_TESTS[release] / "result.json"
+    backups.upload(with_store.model, backups.RESTORE_TEST, file)
+    stored = json.loads(file.read_text())
+    (row,) = pitr.listed(with_store, "restore-tests")
+    assert (row["result"], row["target"], row["keys"]) == (
+        "passed",
+        stored["target"],
+        stored["keys"],
+    )
 
 
 def restore_to(cluster: trials_cluster.Cluster, moment: str) -> None:
@@ -150,10 +164,10 @@ def restore_to(cluster: trials_cluster.Cluster, moment: str) -> None:
     cluster.model.wait_idle(LIMIT_S, hold_s=1.0)
 
 
-def test_timelines_of_each_release_are_listed_and_restored(with_store: trials_cluster.Cluster):
-    assert backups.TIMELINES
+@pytest.mark.parametrize("release", long_except(RECENT, backups.TIMELINES))
+def test_timelines_are_listed_and_restored(with_store: trials_cluster.Cluster, release: str):
     cluster = with_store
-    for file in (folder / kind for folder in backups.TIMELINES.values() for kind in backups.KINDS):
+    for file in (backups.TIMELINES[release] / kind for kind in backups.KINDS):
         recorded = json.loads(file.with_suffix(".json").read_text())
         backups.upload_all(cluster.model, file.with_suffix(backups.ARCHIVE))
         for result in ("periods", "flushes"):

@@ -1,7 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""A rollback on Juju 4 to a release that lacks options in use, and the documented recovery."""
+"""Rollbacks to releases that lack or refuse what is in use, and the documented recovery."""
 
 from __future__ import annotations
 
@@ -73,5 +73,40 @@ def test_rollback_with_newer_options_completes_and_refresh_restores_them(tmp_pat
         wait_until_clear(quorum_not_in_effect, sides.LIMIT_S)
         assert replies(*certificate, "GET", "order") == ["paid"] * len(UNITS)
         assert [hook for hook in model.hooks() if hook.rc > 0 and not hook.cut_off] == []
+    finally:
+        cluster.destroy()
+
+
+def test_short_passwords_keep_working_after_rollback_that_refuses_them(tmp_path: Path):
+    logins = {"default": "Xk3vB9qLm2", "shop": "eight-88"}
+    cluster = Cluster("back-short")
+    model, unit = cluster.model, UNITS[0]
+
+    def grant(option: str, content: dict[str, str]) -> None:
+        secret = model.add_secret(content)
+        model.grant_secret(secret, APP)
+        model.config(APP, {option: secret})
+
+    def problems(current: str, text: str) -> list[str]:
+        status = model.status()["applications"][APP]["status"]
+        if status["current"] != current or text not in status["message"]:
+            return [str(status)]
+        commands = (cli("redis", "--user", u, "--pass", p, "GET", "x") for u, p in logins.items())
+        replies = [model.exec(unit, "redis", command).stdout.strip() for command in commands]
+        return cluster.rolling() + [f"GET: {each}" for each in replies if each != "kept"]
+
+    try:
+        cluster.form(1)
+        assert cluster.ask(unit, "redis", "SET x kept") == ["OK"]
+        grant("system-users", {"default": logins["default"]})
+        grant("users", {"acl": f"user shop on >{logins['shop']} ~* +get"})
+        wait_until_clear(lambda: problems("active", ""), LIMIT_S)
+        assert model.run(unit, "status").results["short-passwords"].endswith("default, shop")
+
+        model.refresh(APP, unpack("edbb934", tmp_path))
+        wait_until_clear(lambda: problems("blocked", "default is shorter than 12"), LIMIT_S)
+        model.refresh(APP, ROOT)
+        wait_until_clear(lambda: problems("active", ""), LIMIT_S)
+        assert model.run(unit, "status").results["short-passwords"].endswith("default, shop")
     finally:
         cluster.destroy()

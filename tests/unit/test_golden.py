@@ -19,12 +19,15 @@ from ops import testing
 
 import constants as c
 from core.acl_policy.acl import passwords_in
+from tests.golden.backups import RESTORE_TESTS
 from tests.unit.support.juju import APP, MODEL, Juju, Related, host, image_of
 from tests.unit.support.node_users import FakeUsers, content
 
 GOLDEN = Path(__file__).parents[1] / "golden"
 RECORDS = {f"{path.parent.name}/{path.stem}": path for path in sorted(GOLDEN.glob("*/*.yaml"))}
 STANDBYS = {path.parts[-3]: path for path in sorted(GOLDEN.glob("*/standby/state.yaml"))}
+LONG = ("328af6a", "210abee")
+"""The releases whose scenarios are long tests. The oldest and the two latest are not."""
 PEERS = "redis-peers:"
 CREDENTIALS = "credentials"
 SERVICE = f"{APP}.{MODEL}.svc.cluster.local"
@@ -113,10 +116,11 @@ class Refreshed:
         self.golden = golden
         self.size = len(golden["volumes"])
         self.juju = juju = deploy(self.size)
+        peers = peer_bags(golden)
+        juju.cluster.app = peers[APP].get("primary-name", APP)
         juju.cluster.form([KEY])
         juju.keeps_stored_state = True
         juju.config = golden["config"]
-        peers = peer_bags(golden)
         juju.app_data = dict(peers[APP])
         juju.unit_data = {number: dict(peers[f"{APP}/{number}"]) for number in range(self.size)}
         juju.related = dict(databags(golden["databags"]))
@@ -178,7 +182,9 @@ class Refreshed:
         self.juju.cluster.password = content(self.juju.secret)["operator-password"]
 
 
-@pytest.fixture(params=RECORDS)
+@pytest.fixture(
+    params=[pytest.param(n, marks=[pytest.mark.long] * n.startswith(LONG)) for n in RECORDS]
+)
 def name(request: pytest.FixtureRequest) -> str:
     return request.param
 
@@ -253,7 +259,7 @@ def test_refresh_preserves_stored_state(name: str, refreshed: Refreshed):
     assert [cluster.keys(each) for each in cluster.hosts] == [{KEY}] * refreshed.size
     for state in refreshed.states.values():
         assert state.unit_status == testing.ActiveStatus()
-    assert refreshed.states[0].app_status.name == "active"
+    assert refreshed.states[0].app_status.name == "active", refreshed.states[0].app_status
 
 
 @pytest.mark.parametrize("name", [each for each in RECORDS if each.endswith("/failover-quorum")])
@@ -293,3 +299,19 @@ def test_refresh_preserves_standby_state(
     status = refreshed.states[0].app_status
     assert status.name == "active"
     assert login["address"] in status.message
+
+
+@pytest.mark.parametrize("release", RESTORE_TESTS)
+def test_refresh_keeps_result_of_restore_test(release: str, juju: Juju):
+    peers = yaml.safe_load((RESTORE_TESTS[release] / "peers.yaml").read_text())
+    stored = {key: peers[key] for key in ("last-restore-test", "restore-tests-since")}
+    juju.app_data |= stored
+    juju.config["backup-verify-schedule"] = json.loads(peers["options"])["backup-verify-schedule"]
+    juju.update_status(0)
+    assert stored.items() <= juju.app_data.items()
+    result, shown = (
+        json.loads(stored["last-restore-test"]),
+        juju.action(0, "status")["restore-test"],
+    )
+    assert shown.startswith("Restore test passed")
+    assert f"{result['target']}: {result['keys']} keys" in shown

@@ -9,7 +9,9 @@ from pathlib import Path
 from tests.lab.helpers.lab_cluster import ROOT
 
 CHARMS = {path.parent.name: path for path in sorted(ROOT.glob("tests/golden/*/charm.tar.xz"))}
-PREVIOUS = "b74b3d3"
+RECENT = ("b74b3d3", "edbb934")
+"""The latest releases, oldest first. They support ``failover-quorum`` and a paused refresh."""
+PREVIOUS = RECENT[-1]
 """The latest release. Refresh tests for older releases are marked ``long``."""
 
 

@@ -3,6 +3,7 @@
 
 """The operator's commands. Each returns after its last Juju command, before recovery."""
 
+import random
 import tarfile
 import time
 from collections.abc import Callable
@@ -19,7 +20,8 @@ from trials.chaos.mixed.deployment import Deployment
 from trials.chaos.mixed.plans import CHANGES, Round
 from trials.cluster import APP, ROOT
 
-PREVIOUS_RELEASE = ROOT / "tests/golden/b74b3d3/charm.tar.xz"
+RELEASES = ("b74b3d3", "edbb934")
+"""The releases in ``tests/golden`` that have every option of a configuration."""
 RESTART_SETTING = "tcp-backlog 600"
 """A line of redis.conf that needs a rolling restart."""
 LIMIT_S = 400.0
@@ -80,7 +82,8 @@ def run(deployment: Deployment, injector: Injector, plan: Round, backup: Backup 
         _run_action(deployment, injector, "restore", backup.params)
     else:
         if plan.command == "rollback":
-            _roll_back(deployment, injector)
+            # The plan follows from the trial's seed, so a repeated round has the same release.
+            _roll_back(deployment, injector, random.Random(plan.at_s).choice(RELEASES))
         injector.log("refresh to this revision")
         model.refresh(APP, deployment.charm)
 
@@ -118,11 +121,11 @@ def _run_action(
     injector.log(f"{action} {result.status}: {result.message or result.results}")
 
 
-def _roll_back(deployment: Deployment, injector: Injector) -> None:
-    charm = deployment.folder / "previous-release"
-    with tarfile.open(PREVIOUS_RELEASE) as archive:
+def _roll_back(deployment: Deployment, injector: Injector, release: str) -> None:
+    charm = deployment.folder / release
+    with tarfile.open(ROOT / "tests/golden" / release / "charm.tar.xz") as archive:
         archive.extractall(charm)
-    injector.log("roll back to the previous release")
+    injector.log(f"roll back to {release}")
     deployment.model.refresh(APP, charm)
     units = deployment.configuration.units
     wait_until_clear(
