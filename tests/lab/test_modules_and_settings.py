@@ -18,16 +18,16 @@ from trials.cluster import ROLL_LIMIT_S, ClusterError
 ADD, COUNT = "FT.SUGADD words hello 1", "FT.SUGLEN words"
 """RediSearch commands that write and read a key of a module data type."""
 IMAGE = {"redis-image": "redis-modules"}
-Form = Callable[[int, dict[str, str]], Cluster]
+Form = Callable[..., Cluster]
 
 
 @pytest.fixture
 def form(tmp_path: Path) -> Iterator[Form]:
     created: list[Cluster] = []
 
-    def make(units: int, config: dict[str, str]) -> Cluster:
+    def make(units: int, config: dict[str, str], resources: dict[str, str] = IMAGE) -> Cluster:
         created.append(Cluster(f"modules-{units}", tmp_path, config))
-        created[-1].form(units, IMAGE)
+        created[-1].form(units, resources)
         return created[-1]
 
     yield make
@@ -151,7 +151,9 @@ def count_starts(cluster: Cluster, unit: str) -> int:
 
 @pytest.mark.long
 def test_io_threads_follows_image_with_persistence_durable(form: Form):
-    cluster = form(3, {"redis-conf": "io-threads 4", "persistence": "durable", "modules": "none"})
+    # Unlike Redis 7.0, this version can read the data of Valkey 8.1.
+    config = {"redis-conf": "io-threads 4", "persistence": "durable"}
+    cluster = form(3, config, {"redis-image": "redis-7.2"})
     wait_for_reply(cluster, "CONFIG GET io-threads", "io-threads 4")
 
     def change_image(image: str, threads: int, status: str, text: str) -> None:
@@ -167,5 +169,5 @@ def test_io_threads_follows_image_with_persistence_durable(form: Form):
         cluster.assert_no_loss_or_error()
 
     change_image("valkey-8.1", 1, "blocked", "remove io-threads, since on Valkey 8.1.")
-    change_image("redis-7.0", 4, "active", "")
+    change_image("redis-7.2", 4, "active", "")
     assert not [line for line in cluster.model.log() if "RestartRedis" in line]
