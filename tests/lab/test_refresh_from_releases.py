@@ -7,7 +7,7 @@ from __future__ import annotations
 
 import json
 import time
-from collections.abc import Collection, Iterable, Iterator
+from collections.abc import Iterator
 from pathlib import Path
 
 import pytest
@@ -17,7 +17,7 @@ from lab.waiting import wait_until_clear
 from tests.golden import backups
 from tests.lab.clients.helpers import shops
 from tests.lab.helpers.lab_cluster import APP, LIMIT_S, ROOT, Cluster
-from tests.lab.helpers.releases import CHARMS, PREVIOUS, RECENT, unpack
+from tests.lab.helpers.releases import CHARMS, PREVIOUS, unpack
 from trials import cluster as trials_cluster
 from trials import object_store, pitr, sides
 from trials.clients import topology
@@ -26,12 +26,12 @@ WITH_STANDBY = [name for name, path in CHARMS.items() if path.with_name("standby
 UNIT = f"{APP}/0"
 
 
-def long_except(short: Collection[str], releases: Iterable[str]) -> list[object]:
-    """Return the releases as test parameters, marked ``long`` unless they are in ``short``."""
-    return [r if r in short else pytest.param(r, marks=pytest.mark.long) for r in releases]
+RELEASES = [
+    name if name == PREVIOUS else pytest.param(name, marks=pytest.mark.long) for name in CHARMS
+]
 
 
-@pytest.mark.parametrize("release", long_except([PREVIOUS], CHARMS))
+@pytest.mark.parametrize("release", RELEASES)
 def test_refresh_keeps_writes_and_passwords(release: str, tmp_path: Path):
     cluster = Cluster("released", tmp_path)
     cluster.charm = unpack(release, tmp_path)
@@ -138,7 +138,7 @@ def with_store(tmp_path_factory: pytest.TempPathFactory) -> Iterator[trials_clus
         cluster.destroy()
 
 
-@pytest.mark.parametrize("release", long_except(RECENT, backups.FOLDERS))
+@pytest.mark.parametrize("release", backups.FOLDERS)
 def test_backups_are_listed_and_restored(with_store: trials_cluster.Cluster, release: str):
     for kind in backups.KINDS:
         list_and_restore(with_store, backups.FOLDERS[release] / kind)
@@ -164,7 +164,7 @@ def restore_to(cluster: trials_cluster.Cluster, moment: str) -> None:
     cluster.model.wait_idle(LIMIT_S, hold_s=1.0)
 
 
-@pytest.mark.parametrize("release", long_except(RECENT, backups.TIMELINES))
+@pytest.mark.parametrize("release", backups.TIMELINES)
 def test_timelines_are_listed_and_restored(with_store: trials_cluster.Cluster, release: str):
     cluster = with_store
     for file in (backups.TIMELINES[release] / kind for kind in backups.KINDS):

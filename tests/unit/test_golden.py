@@ -26,8 +26,6 @@ from tests.unit.support.node_users import FakeUsers, content
 GOLDEN = Path(__file__).parents[1] / "golden"
 RECORDS = {f"{path.parent.name}/{path.stem}": path for path in sorted(GOLDEN.glob("*/*.yaml"))}
 STANDBYS = {path.parts[-3]: path for path in sorted(GOLDEN.glob("*/standby/state.yaml"))}
-LONG = ("328af6a", "210abee")
-"""The releases whose scenarios are long tests. The oldest and the two latest are not."""
 PEERS = "redis-peers:"
 CREDENTIALS = "credentials"
 SERVICE = f"{APP}.{MODEL}.svc.cluster.local"
@@ -182,9 +180,7 @@ class Refreshed:
         self.juju.cluster.password = content(self.juju.secret)["operator-password"]
 
 
-@pytest.fixture(
-    params=[pytest.param(n, marks=[pytest.mark.long] * n.startswith(LONG)) for n in RECORDS]
-)
+@pytest.fixture(params=RECORDS)
 def name(request: pytest.FixtureRequest) -> str:
     return request.param
 
