@@ -91,8 +91,8 @@ options:
       settings. The server validates them first. They apply at runtime where Redis allows it, and
       otherwise with a rolling restart. Removing a line restores the default. Settings that have their
       own option, that the charm manages, or that would lose acknowledged writes are rejected.
-      On Redis 8 or later and Valkey 8 or later, io-threads lets a crash lose the last acknowledged
-      writes, and is rejected with persistence=durable or failover-quorum.
+      From version 8 of Redis and Valkey on, io-threads can let a crash lose the last acknowledged
+      writes. It is rejected where that would defeat persistence=durable or failover-quorum.
   backup-key:
     type: secret
     description: |

@@ -45,7 +45,7 @@ def fingerprint(state: ClusterState) -> str:
     )
     parts = (state.master_name, state.host, state.planned, config, min_replicas(state))
     if state.setup.recorded:
-        parts = (*parts, state.setup.recorded, state.setup.settings_for(UNKNOWN_VERSION))
+        parts = (*parts, state.setup.recorded, state.setup.guarantees)
     if state.standby.term or state.standby.source:
         parts = (*parts, state.standby.term, standby.agent_source(state))
     if state.failover_quorum.activation:

@@ -31,13 +31,15 @@ REVIEWED = re.compile(
 )
 
 
-def is_accepted(line: str, version: str = UNKNOWN_VERSION) -> bool:
-    strictest = Guarantees("durable", failover_quorum=True)
+STRICTEST = Guarantees("durable", failover_quorum=True)
+
+
+def is_accepted(line: str, version: str = UNKNOWN_VERSION, guarantees=STRICTEST) -> bool:
     try:
-        lines = redis_conf.request("", line, strictest).lines
+        lines = redis_conf.request("", line, guarantees).lines
     except redis_conf.OptionError:
         return False
-    return bool(lines) and not any(strictest.violated(*each, version) for each in lines)
+    return bool(lines) and not any(guarantees.violated(*each, version) for each in lines)
 
 
 @pytest.mark.parametrize("image", ALL_IMAGES)
@@ -62,8 +64,13 @@ def test_every_setting_is_refused_or_reviewed(image: str):
 
 @pytest.mark.long
 @pytest.mark.parametrize("image", ALL_IMAGES)
-def test_io_threads_is_accepted_only_if_replies_follow_aof_write(image: str):
-    threads = ("--io-threads", "4", "--appendonly", "yes", "--appendfsync", "no")
+@pytest.mark.parametrize(
+    ("fsync", "guarantees"),
+    [("no", Guarantees("fast", failover_quorum=True)), ("always", Guarantees("durable"))],
+    ids=["quorum", "durable"],
+)
+def test_io_threads_is_accepted_only_if_replies_follow_aof_write(image: str, fsync, guarantees):
+    threads = ("--io-threads", "4", "--appendonly", "yes", "--appendfsync", fsync)
     with running(image, *threads, "--enable-debug-command", "yes") as server:
         info = ask(server, "INFO")
         (aof,) = Path(f"/proc/{info['process_id']}/root/tmp/appendonlydir").glob("*.incr.aof")
@@ -80,7 +87,7 @@ def test_io_threads_is_accepted_only_if_replies_follow_aof_write(image: str):
         with ThreadPoolExecutor(32) as pool:
             early = sum(pool.map(count_early_replies, range(32)))
         assert ask(server, "INFO", "stats")["io_threaded_writes_processed"] > 0
-    assert (early == 0) == is_accepted("io-threads 4", version_in(info))
+    assert (early == 0) == is_accepted("io-threads 4", version_in(info), guarantees)
 
 
 @pytest.mark.parametrize("value", ["no", "yes"])

@@ -150,9 +150,9 @@ def count_starts(cluster: Cluster, unit: str) -> int:
 
 
 @pytest.mark.long
-def test_io_threads_follows_image_with_persistence_durable(form: Form):
+def test_io_threads_follows_image_with_failover_quorum(form: Form):
     # Unlike Redis 7.0, this version can read the data of Valkey 8.1.
-    config = {"redis-conf": "io-threads 4", "persistence": "durable"}
+    config = {"redis-conf": "io-threads 4", "failover-quorum": True}
     cluster = form(3, config, {"redis-image": "redis-7.2"})
     wait_for_reply(cluster, "CONFIG GET io-threads", "io-threads 4")
 

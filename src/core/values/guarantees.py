@@ -21,17 +21,21 @@ class Guarded:
     """Values that are as safe as the default."""
     safe_versions: str = ""
     """A regex of the servers, as in ``RedisView.version``, on which every value is safe."""
+    durable_versions: str = ""
+    """Further servers on which it is safe with ``persistence=durable``, but not with a quorum."""
 
 
 _GUARDED = {
     # Up to Redis 7.4 and Valkey 7.2, the threads send replies only after the AOF is written. The
-    # previews of version 8 are numbered 7.9.
+    # previews of version 8 are numbered 7.9. Some later servers wait with ``appendfsync always``;
+    # Redis 8.8 does not.
     "io-threads": Guarded(
         "1",
         "it may lose writes",
         ("durable",),
         defeats_quorum=True,
         safe_versions=r"(7\.[024]|valkey 7\.2)\.\d+",
+        durable_versions=r"(8\.0|valkey (8\.1|9\.1))\.\d+",
     ),
     "no-appendfsync-on-rewrite": Guarded(
         "no", "it suspends the fsync of persistence=durable", ("durable",)
@@ -71,12 +75,14 @@ class Guarantees:
         guarded = _GUARDED.get(canonical_name(name))
         if guarded is None or value.lower() in (guarded.default, *guarded.harmless):
             return None
-        if version and re.fullmatch(guarded.safe_versions, version):
+        safe = [guarded.safe_versions, "" if self.failover_quorum else guarded.durable_versions]
+        if version and any(re.fullmatch(each, version) for each in safe):
             return None
         return guarded if self.option_at_risk(guarded) else None
 
     def option_at_risk(self, guarded: Guarded) -> str | None:
         """Return the option whose guarantee a guarded setting would break, if any."""
-        if self.persistence in guarded.persistence:
-            return f"persistence={self.persistence}"
-        return "failover-quorum" if guarded.defeats_quorum and self.failover_quorum else None
+        if guarded.defeats_quorum and self.failover_quorum:
+            return "failover-quorum"
+        is_at_risk = self.persistence in guarded.persistence
+        return f"persistence={self.persistence}" if is_at_risk else None

@@ -62,14 +62,14 @@ def test_settings_check_runs_first_and_rejection_sets_blocked_status(
     assert c.SETUP_KEY not in juju.app_data
 
 
-@pytest.mark.parametrize(("version", "is_accepted"), [("7.2.16", True), ("8.0.2", False)])
+@pytest.mark.parametrize(("version", "is_accepted"), [("7.2.16", True), ("8.8.0", False)])
 def test_io_threads_is_recorded_only_if_safe_on_checked_server(
     juju: Juju, check_settings: Mock, version: str, is_accepted: bool
 ):
     check_settings.return_value = Verdict((Setting("io-threads", "4", False),), version=version)
     juju.config |= {"redis-conf": "io-threads 4", "persistence": "durable"}
     status = juju.update_status(0).app_status
-    assert ("remove io-threads, since on Redis 8.0.2" not in status.message) == is_accepted
+    assert ("remove io-threads, since on Redis 8.8.0" not in status.message) == is_accepted
     assert (c.SETUP_KEY in juju.app_data) == is_accepted
     assert ('io-threads "4"' in juju.file(0, c.REDIS, c.REDIS_CONF)) == is_accepted
 

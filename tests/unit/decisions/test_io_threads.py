@@ -19,9 +19,11 @@ from tests.unit.support.states import H0, H1, H2, IMAGE, at_rest
 from workload import pod_files
 
 SAFE = ("7.0.15", "7.2.16", "7.4.1", "valkey 7.2.7")
-UNSAFE = ("7.9.224", "8.0.2", "8.10.0", "17.2.0", "valkey 8.0.1", "valkey 9.1.2", "other 7.2.0")
+WAIT_FOR_FSYNC = ("8.0.2", "valkey 8.1.1", "valkey 9.1.2")
+UNSAFE = ("7.9.224", "8.8.0", "8.10.0", "17.2.0", "valkey 8.0.1", "valkey 9.2.0", "other 7.2.0")
 DURABLE, QUORUM = Guarantees("durable"), Guarantees("fast", failover_quorum=True)
-OLD, NEW = "7.2.16", "valkey 9.1.2"
+BOTH = Guarantees("durable", failover_quorum=True)
+OLD, NEW = "7.2.16", "8.8.0"
 
 
 def state(
@@ -38,15 +40,21 @@ def state(
     return replace(rest, redis=redis, setup=SetupView(request, recorded, guarantees=guarantees))
 
 
-@pytest.mark.parametrize("version", [*SAFE, *UNSAFE, UNKNOWN_VERSION])
+@pytest.mark.parametrize("version", [*SAFE, *WAIT_FOR_FSYNC, *UNSAFE, UNKNOWN_VERSION])
 @pytest.mark.parametrize(
     ("guarantees", "is_strict"),
-    [(DURABLE, True), (QUORUM, True), (Guarantees("fast"), False), (Guarantees("none"), False)],
+    [
+        (DURABLE, True),
+        (QUORUM, True),
+        (BOTH, True),
+        (Guarantees("fast"), False),
+        (Guarantees("none"), False),
+    ],
 )
 def test_threads_are_withheld_only_from_unsafe_server(
     guarantees: Guarantees, is_strict: bool, version: str
 ):
-    is_refused = is_strict and version not in SAFE
+    is_refused = is_strict and version not in SAFE + WAIT_FOR_FSYNC * (guarantees == DURABLE)
     found = state(guarantees)
     files = {each.path: each.text for each in pod_files.redis_files(found, IMAGE, None, version)}
     lines = [line for line in files[c.REDIS_CONF].splitlines() if line.startswith("io-threads")]
@@ -61,7 +69,7 @@ def test_threads_are_withheld_only_from_unsafe_server(
 def test_status_names_server_and_option(guarantees: Guarantees, option: str):
     text = server_setup.server_refusal(state(guarantees), NEW)
     assert text == (
-        "redis-conf is not applied: remove io-threads, since on Valkey 9.1.2 it may lose writes "
+        "redis-conf is not applied: remove io-threads, since on Redis 8.8.0 it may lose writes "
         f"despite {option}"
     )
     assert len(text) <= 120
@@ -99,5 +107,6 @@ def test_threads_follow_guarantee_at_run_time(
     assert redis_config.due(found).get("io-threads") == due
 
 
-def test_files_are_outdated_once_quorum_is_requested():
-    assert pod_files.fingerprint(state(QUORUM)) != pod_files.fingerprint(state(Guarantees()))
+@pytest.mark.parametrize(("before", "after"), [(Guarantees(), QUORUM), (DURABLE, BOTH)])
+def test_files_are_outdated_once_quorum_is_requested(before: Guarantees, after: Guarantees):
+    assert pod_files.fingerprint(state(before)) != pod_files.fingerprint(state(after))
