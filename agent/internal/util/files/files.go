@@ -113,11 +113,18 @@ func CloseQuietly(closer io.Closer) {
 	_ = closer.Close() // With no pending writes, the error cannot affect the result.
 }
 
+// maxSpaceBytes is the most that Space reports, so that callers can add to it. Amazon EFS reports nearly the largest int64.
+const maxSpaceBytes = 1 << 60
+
 // Space returns the total and free bytes of the file system that contains dir.
 func Space(dir string) (size, free int64, err error) {
 	var found syscall.Statfs_t
 	if err := syscall.Statfs(dir, &found); err != nil {
 		return 0, 0, fmt.Errorf("measure the free space of %s: %w", dir, err)
 	}
-	return int64(found.Blocks) * found.Bsize, int64(found.Bavail) * found.Bsize, nil
+	return blockBytes(found.Blocks, found.Bsize), blockBytes(found.Bavail, found.Bsize), nil
+}
+
+func blockBytes(blocks uint64, blockSize int64) int64 {
+	return int64(min(blocks, maxSpaceBytes/uint64(max(blockSize, 1)))) * blockSize
 }

@@ -1,0 +1,25 @@
+package files
+
+import (
+	"math"
+	"testing"
+)
+
+func TestSpaceOfAnElasticVolumeLeavesRoomForSums(t *testing.T) {
+	for _, each := range []struct {
+		name            string
+		blocks          uint64
+		blockSize, want int64
+	}{
+		{"1 GiB", 1 << 18, 4096, 1 << 30},
+		{"full", 0, 4096, 0},
+		{"no block size", 1, 0, 0},
+		{"free space of EFS", 1<<43 - 1, 1 << 20, 1 << 60},
+		{"more than an int64", 1 << 43, 1 << 20, 1 << 60},
+		{"unlimited", math.MaxUint64, 512, 1 << 60},
+	} {
+		if got := blockBytes(each.blocks, each.blockSize); got != each.want {
+			t.Errorf("%s: %d bytes, want %d", each.name, got, each.want)
+		}
+	}
+}
