@@ -246,6 +246,24 @@ def test_only_redis_files_on_volume_are_chowned():
         assert agent.unusable() is None
 
 
+def test_every_file_of_the_previous_redis_user_is_chowned():
+    with container() as pod:
+        pod.as_root(
+            f"cd {c.STORAGE_DIR}; umask 077; mkdir -p /vault unforeseen/deep;"
+            "echo >/vault/secret; echo >quorum.json; echo >term.new; echo >unforeseen/deep/file;"
+            "ln -s /vault link; ln -s /vault/secret unforeseen/link; ln -s /missing broken;"
+            f"chown -hR {OTHER_ID} .; mkdir lost+found; chown {USER_ID} ."
+        )
+        workload, agent = Workload(pod.ops), install_agent(pod.ops)
+        workload.add_layer(pod_files.redis_layer(STATE, agent.image()))
+        assert agent.unusable() == f"{c.STORAGE_DIR}/quorum.json"
+        agent.chown_storage("redis", "redis")
+        assert owners(pod, "quorum.json", "term.new", "unforeseen/deep/file") == [USER_ID] * 3
+        assert owners(pod, "lost+found") == [ROOT_ID]
+        assert {pod.path(name).stat().st_uid for name in ("/vault", "/vault/secret")} == {ROOT_ID}
+        assert agent.unusable() is None
+
+
 def test_volume_that_refuses_chown_works_if_redis_user_can_write():
     with container(may_chown=False) as pod:
         pod.path(c.STORAGE_DIR).chmod(0o777)

@@ -7,42 +7,64 @@ import (
 	"os"
 	"os/user"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 	"syscall"
 
 	"pod-agent/internal/config"
+	"pod-agent/internal/util/files"
 )
 
-// walk calls visit for all files of Redis and Sentinel on the volume.
-func walk(visit func(path string, isDir bool) error) error {
-	if err := visit(config.DataDir, true); err != nil {
+// copiedByRoot lists what an operator may copy onto the volume as root.
+var copiedByRoot = []string{
+	aofDir, legacyAOF, config.Snapshot, filepath.Dir(config.SentinelConf), config.QuorumRecord, config.StandbyEpochFile, damagedDir,
+}
+
+// isOurs reports whether an entry of the volume's top directory belongs to Redis, Sentinel or the agent. They never write there as
+// root, so a new file is covered without being listed. Left out are lost+found, an operator's files, and hidden directories such
+// as .snapshot, any of which may be huge.
+func isOurs(entry fs.DirEntry) bool {
+	info, err := entry.Info()
+	isWrittenByUser := err == nil && info.Sys().(*syscall.Stat_t).Uid != 0 && !strings.HasPrefix(entry.Name(), ".")
+	return isWrittenByUser || slices.Contains(copiedByRoot, config.DataDir+entry.Name())
+}
+
+// walk calls visit for the volume's top directory and all files of ours, except links. name is relative to volume, which no link
+// can lead out of, even if the Redis user plants it during the walk.
+func walk(visit func(volume *os.Root, name string, isDir bool) error) error {
+	volume, err := os.OpenRoot(config.DataDir)
+	if err != nil {
 		return err
 	}
-	for _, name := range []string{"appendonlydir", "appendonly.aof", "dump.rdb", "damaged-log", "sentinel"} {
-		err := filepath.WalkDir(config.DataDir+name, func(path string, entry fs.DirEntry, err error) error {
-			if errors.Is(err, fs.ErrNotExist) {
-				return nil
-			}
-			return visit(path, err != nil || entry.IsDir())
-		})
-		if err != nil {
-			return err
+	defer files.CloseQuietly(volume)
+	return fs.WalkDir(volume.FS(), ".", func(name string, entry fs.DirEntry, err error) error {
+		switch {
+		case err != nil || entry.Type() == fs.ModeSymlink: // A directory that cannot be listed has been visited already.
+			return nil
+		case name == "." || strings.Contains(name, "/") || isOurs(entry):
+			return visit(volume, name, entry.IsDir())
+		case entry.IsDir():
+			return fs.SkipDir
 		}
-	}
-	return nil
+		return nil
+	})
 }
 
 // FirstInaccessible returns the first file that the current user cannot read and write.
 func FirstInaccessible() (found string, exists bool) {
 	const read, write, enter = 4, 2, 1
-	denied := walk(func(path string, isDir bool) error {
+	found = filepath.Clean(config.DataDir)
+	denied := walk(func(_ *os.Root, name string, isDir bool) error {
 		mode := uint32(read | write)
 		if isDir {
 			mode |= enter
 		}
-		found = strings.TrimRight(path, "/")
-		return syscall.Access(path, mode)
+		found = filepath.Join(config.DataDir, name)
+		if err := syscall.Access(found, mode); !errors.Is(err, fs.ErrNotExist) { // Redis may have just removed it.
+			return err
+		}
+		return nil
 	})
 	if denied == nil {
 		return "", false
@@ -50,7 +72,7 @@ func FirstInaccessible() (found string, exists bool) {
 	return found, true
 }
 
-// Chown changes the owner of the Redis and Sentinel files to the named user.
+// Chown changes the owner of all files of ours to the named user.
 func Chown(name string) error {
 	owner, err := user.Lookup(name)
 	if err != nil {
@@ -61,8 +83,8 @@ func Chown(name string) error {
 	if err := errors.Join(idErr, groupErr); err != nil {
 		return fmt.Errorf("read the IDs of %s: %w", name, err)
 	}
-	return walk(func(path string, _ bool) error {
-		_ = os.Lchown(path, id, group) // Some volumes deny chown even to root. File access is checked separately, by FirstInaccessible.
+	return walk(func(volume *os.Root, name string, _ bool) error {
+		_ = volume.Lchown(name, id, group) // Some volumes deny chown even to root. File access is checked separately, by FirstInaccessible.
 		return nil
 	})
 }

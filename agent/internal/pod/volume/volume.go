@@ -14,8 +14,9 @@ import (
 )
 
 const (
-	aofDir    = config.DataDir + "appendonlydir"
-	legacyAOF = config.DataDir + "appendonly.aof" // used before Redis 7
+	aofDir     = config.DataDir + "appendonlydir"
+	legacyAOF  = config.DataDir + "appendonly.aof" // used before Redis 7
+	damagedDir = config.DataDir + "damaged-log"
 
 	// An empty AOF is 88 to 90 bytes; one with a key is at least 98.
 	emptyAOFBytes = 96
@@ -156,7 +157,7 @@ func ExposeLostManifest() error {
 // could otherwise fill the volume.
 func newQuarantineDir(kind topology.Data) (string, error) {
 	folders := map[topology.Data]string{
-		topology.Damaged:      config.DataDir + "damaged-log",
+		topology.Damaged:      damagedDir,
 		topology.Incompatible: config.DataDir + "other-version",
 	}
 	files.Discard(folders[topology.Damaged], folders[topology.Incompatible])
