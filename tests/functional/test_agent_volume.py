@@ -187,6 +187,23 @@ def test_stopped_replica_syncs_once_persistence_is_off(form):
     assert "large" in cluster.keys(replica.host)
 
 
+def test_sparse_reserve_is_replaced(form):
+    _, node = form(2).nodes.values()
+    reserve = volume(node) / "reserve"
+    node.kill("redis")
+    for size in (0, FULL_BELOW // 2):
+        os.truncate(reserve, size)
+    assert reserve.stat().st_blocks == 0
+    node.start_redis()
+    wait_until(
+        lambda: (
+            sum(each.stat().st_blocks for each in volume(node).glob("reserve")) * 512
+            >= FULL_BELOW // 2
+        ),
+        "the reserve occupies its space",
+    )
+
+
 def test_reserve_takes_the_writes_that_a_suddenly_full_volume_has_refused(form):
     cluster = form(2)
     primary, replica = cluster.nodes.values()

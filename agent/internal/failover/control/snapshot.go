@@ -48,7 +48,7 @@ type Volume struct {
 // Space is the room on the volume. It is zero while unknown.
 type Space struct {
 	SizeBytes, FreeBytes int64
-	HasReserve           bool // config.ReserveFile exists
+	HasReserve           bool // config.ReserveFile occupies its space
 	HasAOF               bool
 }
 

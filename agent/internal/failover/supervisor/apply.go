@@ -163,7 +163,7 @@ func (l *loop) changeReserve(a control.Action) {
 	}
 	l.space.start(nil, func() control.Space {
 		if a.Kind == control.CreateReserve {
-			l.record(a, volume.CreateReserve(int64(a.Value)))
+			l.record(a, l.reserve.Create(int64(a.Value)))
 		} else {
 			l.record(a, os.Remove(config.ReserveFile))
 		}

@@ -35,6 +35,7 @@ type loop struct {
 	revision      int         // of the limits, as last logged
 
 	volume         volume.Volume
+	reserve        volume.Reserve // used only within the query of the space
 	storedEpoch    config.StandbyEpoch
 	writeErrorAt   atomic.Pointer[time.Time] // when Redis last logged a failed write
 	upstreamFormat rdb.Origin                // of the primary's data, if the local server cannot read it

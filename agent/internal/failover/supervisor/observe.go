@@ -91,7 +91,7 @@ func (l *loop) observeVolume() control.Volume {
 func (l *loop) measureSpace() control.Space {
 	size, free, err := files.Space(config.DataDir)
 	l.failures.Record(err, "volume: it cannot be measured")
-	return control.Space{SizeBytes: size, FreeBytes: free, HasReserve: files.Exists(config.ReserveFile), HasAOF: volume.HasAOF()}
+	return control.Space{SizeBytes: size, FreeBytes: free, HasReserve: l.reserve.Exists(), HasAOF: volume.HasAOF()}
 }
 
 func (l *loop) observeSentinel(ctx context.Context, c *config.Cluster) topology.Sentinel {
