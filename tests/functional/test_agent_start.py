@@ -56,6 +56,19 @@ def test_empty_node_does_not_become_primary_without_may_start_empty_file(
     wait_until(lambda: node.redis.view().is_primary, "the node starts as primary")
 
 
+def test_unforeseen_failure_to_start_is_reported_until_it_is_gone(real_cluster: RealCluster):
+    node = real_cluster.nodes[real_cluster.replicas[0]]
+    node.kill("redis")
+    obstacle, report = node.host_path(f"{c.LIVE_DIR}/redis.conf.new"), node.host_path(c.ENDED)
+    obstacle.mkdir()
+    node.start_redis()
+    wait_until(report.exists, "the agent reports the cause")
+    assert report.read_text() == f"open {c.LIVE_DIR}/redis.conf.new: is a directory"
+    assert not is_reachable(node)
+    obstacle.rmdir()
+    wait_until(lambda: is_reachable(node) and not report.exists(), "Redis starts")
+
+
 def test_start_waits_for_majority_of_sentinels(make_cluster: ClusterFactory):
     cluster = make_cluster(3)
     first, second, _ = cluster.nodes.values()

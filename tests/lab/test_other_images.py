@@ -170,6 +170,18 @@ def test_image_services_are_stopped_and_release_redis_port(
 
 
 @pytest.mark.long
+def test_status_names_an_unforeseen_cause_that_keeps_redis_from_starting(
+    tree: ImageTree, deploy: Callable[[ImageTree], SingleUnit]
+):
+    unit = deploy(tree)
+    unit.until_status("active")
+    unit.sh("redis", "mkdir /var/lib/redis/quorum.json; /charm/bin/pebble signal KILL redis")
+    unit.until_status("blocked", "quorum.json: is a directory")
+    unit.sh("redis", "rm -r /var/lib/redis/quorum.json")
+    unit.until_status("active")
+
+
+@pytest.mark.long
 def test_unit_blocks_while_another_process_holds_redis_port(
     tree: ImageTree, deploy: Callable[[ImageTree], SingleUnit]
 ):

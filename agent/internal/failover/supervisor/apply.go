@@ -51,6 +51,9 @@ func (l *loop) applyAll(ctx context.Context, s *control.Snapshot, actions []cont
 			if !isOutdated {
 				err := l.apply(ctx, s, a)
 				l.record(a, err)
+				if err != nil && l.redis == nil {
+					l.reportStartFailure(err.Error())
+				}
 				isOutdated = node.IsTimeout(err)
 			}
 		}

@@ -31,6 +31,7 @@ type loop struct {
 	isRefused     atomic.Bool // becomes control.Process.IsFailoverRefused
 	isStopping    atomic.Bool // becomes control.Process.IsStopping
 	notifiesCharm bool        // when Redis becomes ready
+	startFailure  string      // why the agent cannot start Redis, as last reported
 	askedAt       time.Time   // when the local Redis was last queried
 	revision      int         // of the limits, as last logged
 

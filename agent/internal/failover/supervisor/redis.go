@@ -39,11 +39,14 @@ func RunRedis(ctx context.Context, cluster *config.Cluster) error {
 	var crashed *process
 	for backoff := time.Duration(0); ; {
 		if err := l.examineVolume(crashed); err != nil {
-			return err
+			l.failures.Record(err, "guarded start: the volume cannot be prepared")
+			l.reportStartFailure(err.Error())
+			backoff = time.Second
 		} else if isStopped := l.runUntilExit(ctx, stopped); isStopped {
 			return nil
+		} else {
+			crashed, backoff = l.noteExit(backoff)
 		}
-		crashed, backoff = l.noteExit(backoff)
 		select {
 		case <-stopped:
 			return nil

@@ -84,8 +84,9 @@ func (l *loop) startRedis(ctx context.Context, a control.Action) error {
 	}
 	redis, err := launch(c, l.readLog, config.RedisConf)
 	if err != nil {
-		return errlog.Join(err, files.WriteAtomic(config.RedisExitReport, err.Error()))
+		return err
 	}
+	l.reportStartFailure("")
 	if a.Host == "" {
 		files.Discard(config.EmptyPrimaryPermit)
 	}
@@ -97,6 +98,21 @@ func (l *loop) startRedis(ctx context.Context, a control.Action) error {
 	go maintainAOF(ctx, redis, &l.voter.Unit)
 	go archiver.PublishTime(ctx, c, redis.exited)
 	return nil
+}
+
+// reportStartFailure tells the charm why Redis cannot start; an empty cause withdraws the report. The charm is notified of each
+// new cause.
+func (l *loop) reportStartFailure(cause string) {
+	if cause == l.startFailure {
+		return
+	}
+	if l.startFailure = cause; cause == "" {
+		files.Discard(config.RedisExitReport)
+		l.notifiesCharm = true
+		return
+	}
+	errlog.Warn(files.WriteAtomic(config.RedisExitReport, cause), "guarded start: the charm cannot be told why Redis does not start")
+	notify.Charm(notify.Soon)
 }
 
 // writeConf writes the file that Redis starts with: the charm's redis.conf plus the settings for its role.
