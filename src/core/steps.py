@@ -78,6 +78,16 @@ class RenewSentinel(Step):
 
 
 @dataclass(frozen=True)
+class ClaimVolume(Step):
+    """After an adoption, give the volume this unit's mark and a new ``sentinel.conf``."""
+
+    aborts_plan = True
+    needs_next_pass = True
+    primary: str
+    keeps_data: bool
+
+
+@dataclass(frozen=True)
 class AllowEmptyPrimary(Step):
     """Allow the pod agent to start a primary without data, to bootstrap the application."""
 

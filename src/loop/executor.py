@@ -76,7 +76,7 @@ def _commands_at_start(hook: Hook, state: ClusterState, image: Image) -> Server 
 
 
 def _write_sentinel_conf(
-    step: s.WriteSentinelConf | s.RenewSentinel, hook: Hook, state: ClusterState
+    step: s.WriteSentinelConf | s.RenewSentinel | s.ClaimVolume, hook: Hook, state: ClusterState
 ) -> None:
     conf = pod_files.sentinel_conf(state, step.primary)
     hook.sentinel_agent.write_sentinel_conf(conf, pod_files.owner_mark(state))
@@ -86,6 +86,12 @@ def _renew_sentinel(step: s.RenewSentinel, hook: Hook, state: ClusterState) -> N
     hook.sentinel.stop(c.SENTINEL)
     _write_sentinel_conf(step, hook, state)
     hook.sentinel.start(c.SENTINEL)
+
+
+def _claim_volume(step: s.ClaimVolume, hook: Hook, state: ClusterState) -> None:
+    if not step.keeps_data:
+        hook.redis.drop_data()
+    _write_sentinel_conf(step, hook, state)
 
 
 def _hand_over(step: s.Handover, hook: Hook, state: ClusterState) -> None:
@@ -236,6 +242,7 @@ EXECUTORS: dict[type[Step], Callable[[Any, Hook, ClusterState], object]] = {
     s.WriteFiles: _write_files,
     s.WriteSentinelConf: _write_sentinel_conf,
     s.RenewSentinel: _renew_sentinel,
+    s.ClaimVolume: _claim_volume,
     s.AllowEmptyPrimary: lambda _, hook, __: hook.redis_agent.permit_empty_primary(),
     s.PermitRepair: lambda step, hook, _: hook.redis_agent.permit_repair(step.bytes),
     s.StartService: lambda step, hook, _: hook.container(step.container).start(step.service),

@@ -180,6 +180,12 @@ class Workload:
         with pebble_errors(self._container) as container:
             container.remove_path(c.SENTINEL_DIR, recursive=True)
 
+    def drop_data(self) -> None:
+        """Delete the data files, and any permission to start as a primary without them."""
+        self.remove(c.EMPTY_PRIMARY_PERMIT)
+        for name in ("dump.rdb", "appendonly.aof", "appendonlydir"):
+            self.remove(f"{c.STORAGE_DIR}/{name}")
+
     def notify(self) -> None:
         with pebble_errors(self._container) as container:
             container.pebble.notify(pebble.NoticeType.CUSTOM, c.NOTICE_KEY)
