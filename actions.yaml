@@ -173,6 +173,26 @@ repair-data:
   required: [bytes]
   additionalProperties: false
 
+choose-data:
+  description: |
+    Decide about data of another deployment on this unit's volume. Run it on the unit whose status
+    asks for it. Without confirm, it only says what would be deleted. See
+    docs/how-to/back-up.md#restore-from-volume-snapshots.
+  params:
+    keep:
+      type: string
+      enum: [volume, application]
+      description: |
+        "volume" restarts all units with this volume's data, and deletes the application's.
+        "application" deletes this volume's data, and the unit syncs from the primary.
+    confirm:
+      type: boolean
+      default: false
+      description: |
+        Confirm that the other data is permanently deleted.
+  required: [keep]
+  additionalProperties: false
+
 create-backup:
   description: |
     Back up all data to the related object store. Runs on any unit, and takes the snapshot from a

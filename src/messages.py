@@ -39,6 +39,10 @@ ALL_LOST = (
     "No unit has any data: attach the old volumes, copy saved files to {primary}, or run "
     "start-empty on the leader"
 )
+FOREIGN_DATA = (
+    "{unit} has data of another deployment: run choose-data there with keep=volume or "
+    "keep=application"
+)
 DAMAGED = (
     "{bytes} of {total} bytes are corrupt: run repair-data on {unit} or restore a backup ({file})"
 )
@@ -221,6 +225,8 @@ NO_PEBBLE = "Waiting for Kubernetes to start {containers}"
 NO_PASSWORDS = "Waiting for Juju to return the secret with the passwords"
 FIRST_START = "Waiting for the first primary to start"
 NO_PRIMARY = "Waiting for the leader to choose a primary"
+ADOPTING = "Adopting the data of another deployment"
+ADOPTION_WAITS = "Adopting the data of another deployment: waiting for {units}"
 NO_LEGACY_REPORT = "Waiting for {units} to report the data of the previous charm"
 NO_CERTIFICATE = "Waiting for the certificate of {unit} from the certificates relation"
 CLIENT_AWAITED = "Waiting for all units of {apps} to announce their support for passwords"
@@ -420,6 +426,17 @@ NO_SUCH_RELATION = "No application has the user {user}; existing users: {users}"
 STILL_ROTATING = "Password rotation is still in progress on {units}; try again in a moment"
 NOT_CONFIRMED = "This permanently deletes all data: confirm with application={app}"
 NOT_ALL_LOST = "Cannot start empty: {reason}"
+NOT_FOREIGN = "Nothing to choose: this unit has found no data of another deployment"
+ADOPTION_RUNS = "The data of a volume is being adopted: see juju status"
+STANDBY_CANNOT_ADOPT = "The source would replace this data: reset replicate-from first"
+CONFIRM_ADOPTION = (
+    "This permanently replaces all data of {app} with that on {unit}, written by {origin}: "
+    "add confirm=true"
+)
+CONFIRM_DISCARD = (
+    "This permanently deletes the data on {unit}, written by {origin}: add confirm=true"
+)
+UNKNOWN_ORIGIN = "an unknown deployment"
 NOT_DAMAGED = "Nothing to repair on this unit"
 NOT_CONFIRMED_BYTES = "This truncates {bytes} of {total} bytes: confirm with bytes={bytes}"
 NO_STORE = "No backup storage: integrate s3-integrator, azure-storage-integrator or gcs-integrator"

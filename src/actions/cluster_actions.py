@@ -30,6 +30,7 @@ from decisions import (
     disk_space,
     external_access,
     failover_quorum,
+    foreign_data,
     password_rotation,
     placement,
     plan,
@@ -63,6 +64,7 @@ class Actions(ops.Object):
         framework.observe(charm.on.pre_refresh_check_action, self._on_pre_refresh_check)
         framework.observe(charm.on.start_empty_action, self._on_start_empty)
         framework.observe(charm.on.repair_data_action, self._on_repair_data)
+        framework.observe(charm.on.choose_data_action, self._on_choose_data)
 
     @action
     def _on_check_service(self, _: ops.ActionEvent) -> dict[str, str]:
@@ -245,6 +247,19 @@ class Actions(ops.Object):
         total = state.volume.damage.total
         execute(self._hook, PermitRepair(confirmed), state)
         return {"before": str(total), "after": str(total - confirmed)}
+
+    @action
+    def _on_choose_data(self, event: ops.ActionEvent) -> dict[str, str]:
+        kept, state = event.params["keep"], collect(self._hook)
+        keeps_volume, is_confirmed = kept == "volume", event.params.get("confirm", False)
+        if reason := foreign_data.why_no_choice(state, keeps_volume, is_confirmed):
+            raise ActionError(reason)
+        if keeps_volume:
+            execute(self._hook, foreign_data.request_step(state), state)
+        else:
+            self._hook.redis.drop_data()
+        reconcile(self._hook, Routine())
+        return {"kept": kept}
 
 
 def _why_not_switched(state: ClusterState) -> str:

@@ -18,6 +18,7 @@ from core.values.access import Access, TlsView, Transport
 from core.values.backups import BackupsView
 from core.values.exposure import ExposureView
 from core.values.failover_quorum import QuorumView
+from core.values.foreign_data import ForeignDataView
 from core.values.maintenance import MaintenanceView
 from core.values.nodes import Logins, RedisView, SentinelView
 from core.values.observability import DashboardsView, LogsView, MetricsView
@@ -150,6 +151,7 @@ class ClusterState:
     """The Unix time of the last write to each host's data files, read before its Redis started."""
     legacy_data: Mapping[str, LegacyData] = field(default_factory=dict)
     empty: frozenset[str] = frozenset()
+    foreign_data: ForeignDataView = ForeignDataView()
     start_failures: Mapping[str, str] = field(default_factory=dict)
     """Why Redis or Sentinel cannot start, by host."""
     shortages: Mapping[str, str] = field(default_factory=dict)

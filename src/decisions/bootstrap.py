@@ -10,8 +10,16 @@ import messages
 from core import steps as s
 from core.state import ClusterState
 from core.values.nodes import SentinelView
-from core.values.pod import ContainerView
-from decisions import disk_space, failover, legacy_upgrade, recovery, server_setup, tls_rollout
+from core.values.pod import ContainerView, Mark
+from decisions import (
+    disk_space,
+    failover,
+    foreign_data,
+    legacy_upgrade,
+    recovery,
+    server_setup,
+    tls_rollout,
+)
 from decisions.health import (
     failing_primary,
     is_primary,
@@ -49,6 +57,8 @@ def record_steps(state: ClusterState) -> Iterator[s.Step]:
         if state.config.databases != c.DATABASES:
             yield s.SetAppData(c.DATABASES_KEY, str(state.config.databases))
         yield s.SetAppData(c.PRIMARY_KEY, state.agreed_primary or state.host)
+        if not state.passwords.are_in_databag:
+            yield s.SetAppData(c.FIRST_UNITS_KEY, " ".join(state.planned))
     if state.units_known and state.recorded_units != state.planned:
         yield s.SetAppData(c.UNITS_KEY, " ".join(state.planned))
     yield from legacy_upgrade.leader_steps(state)
@@ -77,6 +87,8 @@ def workload_steps(state: ClusterState) -> Iterator[s.Step]:
     if tls_rollout.lacks_certificate(state):
         # TLS is on but there is no certificate. Never fall back to plain text.
         return
+    if foreign_data.holds_servers(state):
+        return
     if _can_run(state, c.SENTINEL):
         if not state.pod.sentinel.current:
             yield s.WriteFiles(c.SENTINEL)
@@ -88,6 +100,9 @@ def workload_steps(state: ClusterState) -> Iterator[s.Step]:
                 yield s.WriteSentinelConf(state.recorded_primary)
             yield s.StartService(c.SENTINEL, c.SENTINEL)
         yield from _helper_steps(c.SENTINEL, state.pod.sentinel)
+    elif state.volume.mark is Mark.OTHER:
+        # Redis must not write under another deployment's mark, which sentinel.conf replaces.
+        return
     if _can_run(state, c.REDIS) and not server_setup.holds_first_start(state):
         starts = c.REDIS not in state.pod.redis.running
         if starts and state.volume.data_time != state.data_times.get(state.host):

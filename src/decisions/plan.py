@@ -21,6 +21,7 @@ from decisions import (
     external_access,
     failover,
     failover_quorum,
+    foreign_data,
     logs_and_dashboards,
     metrics,
     password_rotation,
@@ -45,6 +46,7 @@ DECISIONS = (
     # Write files, start services and apply TLS.
     standby.unit_steps,
     bootstrap.workload_steps,
+    foreign_data.unit_steps,
     password_rotation.login_steps,
     tls_rollout.unit_steps,
     # Configure the local Redis and Sentinel, and publish unit data.
@@ -64,6 +66,7 @@ DECISIONS = (
     failover.leaving_steps,
     # The leader manages the whole application.
     failover.leader_steps,
+    foreign_data.leader_steps,
     server_setup.database_steps,
     restarts.leader_steps,
     password_rotation.leader_steps,

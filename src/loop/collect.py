@@ -27,10 +27,11 @@ from core.values.access import Access, Mode, TlsRecord, Transport
 from core.values.failover_quorum import Activation, QuorumReport, QuorumView
 from core.values.nodes import RedisView, SentinelView
 from core.values.pod import ContainerView, LegacyData, PodView, ServiceView
-from decisions import pending_restart, redis_config, server_setup
+from decisions import foreign_data, pending_restart, redis_config, server_setup
 from decisions.health import is_stalled, may_be_empty, needs_all_hosts, primary_of, roles_disagree
 from errors import ErrorKind, RedisClientError, RefusedError, WorkloadError
 from loop import collect_backups, collect_relations, collect_setup, collect_users
+from loop.collect_foreign_data import add_mark, foreign_data_view
 from loop.collect_maintenance import maintenance_view
 from loop.collect_standby import standby_view
 from relations import object_stores, observability
@@ -55,7 +56,7 @@ def collect(hook: Hook, trigger: Trigger = Routine()) -> ClusterState:  # noqa: 
     if state.passwords.are_committed:
         state = _with_images(hook, state)
     try:
-        state = _with_files_before_start(hook, state)
+        state = add_mark(hook, _with_files_before_start(hook, state))
     except WorkloadError as e:
         logger.warning("The volume cannot be read: %s", e)
         return replace(state, pod=PodView())
@@ -162,6 +163,7 @@ def _juju_state(hook: Hook, trigger: Trigger) -> ClusterState:
         initialised=peers.app_data(c.INITIALISED_KEY) == "true",
         data_times={h: float(text) for h, text in peers.unit_data(c.DATA_TIME_KEY).items()},
         empty=frozenset(peers.unit_data(c.EMPTY_KEY)),
+        foreign_data=foreign_data_view(hook),
         start_failures=peers.unit_data(c.START_FAILURE_KEY),
         shortages=peers.unit_data(c.SHORTAGE_KEY),
         legacy_data=peers.legacy_data(),
@@ -238,7 +240,8 @@ def _with_nodes(state: ClusterState, query_all: bool) -> ClusterState:
     settings = {*guards, *redis_config.wanted(state), *pending_restart.SETTINGS_READ}
     settings |= {each.name for each in state.setup.in_use.settings}
     asks_modules = state.setup.recorded is not None or server_setup.is_new(state)
-    if not (state.pod.redis.running or state.pod.sentinel.running or state.is_leaving):
+    is_running = state.pod.redis.running or state.pod.sentinel.running
+    if not (is_running or state.is_leaving or foreign_data.is_foreign(state)):
         # Skip the queries. Their results cannot affect the plan until a local service is running.
         return state
     access = state.access

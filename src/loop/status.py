@@ -28,6 +28,7 @@ from decisions import (
     external_access,
     external_replicas,
     failover_quorum,
+    foreign_data,
     health,
     legacy_upgrade,
     missing_units,
@@ -436,7 +437,9 @@ UNIT_RULES = Rules(
     problems=(
         *COMMON,
         *UNIT_FAULTS,
+        Rule(ops.BlockedStatus, foreign_data.unit_status),
         Rule(ops.BlockedStatus, password_rotation.manual_change_status),
+        Rule(ops.WaitingStatus, foreign_data.waiting_status),
         Rule(ops.WaitingStatus, _no_peers),
         Rule(ops.WaitingStatus, _no_pebble),
         Rule(ops.WaitingStatus, password_rotation.secret_unavailable_status),
@@ -498,11 +501,13 @@ NO_UNITS_RULES = Rules((Rule(ops.WaitingStatus, lambda _: messages.NO_UNITS),))
 APP_RULES = Rules(
     problems=(
         *COMMON,
+        Rule(ops.BlockedStatus, foreign_data.app_status),
         Rule(ops.BlockedStatus, start_failure.app_status),
         Rule(ops.BlockedStatus, failover_quorum.blocked_status),
         Rule(ops.BlockedStatus, _of_failing_primary(shortages.volume_status)),
         Rule(ops.BlockedStatus, _of_failing_primary(recovery.aof_write_status)),
         Rule(ops.BlockedStatus, _of_failing_primary(shortages.memory_status)),
+        Rule(ops.WaitingStatus, foreign_data.waiting_status),
         Rule(ops.WaitingStatus, failover_quorum.waiting_status),
         Rule(ops.WaitingStatus, _no_peers),
         Rule(ops.WaitingStatus, password_rotation.secret_unavailable_status),

@@ -11,6 +11,7 @@ Report files are read through Pebble, so their content must not be trusted.
 import io
 import logging
 import pathlib
+import re
 from collections.abc import Sequence
 
 import ops
@@ -154,7 +155,17 @@ class PodAgent:
     def has_sentinel_conf(self, owner_mark: str) -> bool:
         """Whether the volume holds the ``sentinel.conf`` of this unit and this application."""
         files = self._files
-        return files.exists(c.SENTINEL_CONF) and files.report(_OWNER_MARK) == owner_mark
+        return files.exists(c.SENTINEL_CONF) and self.owner_mark() == owner_mark
+
+    def owner_mark(self) -> str:
+        """Return the mark of the unit that last used the volume; empty if there is none."""
+        return self._files.report(_OWNER_MARK)
+
+    def volume_origin(self) -> str:
+        """Return ``APP in NAMESPACE`` for the Sentinel that last used the volume, or empty."""
+        host = r'^sentinel announce-ip "?([a-z0-9-]{1,63})-\d+\.[a-z0-9-]+\.([a-z0-9-]{1,63})\.'
+        found = re.search(host, self._files.report(c.SENTINEL_CONF), re.MULTILINE)
+        return f"{found[1]} in {found[2]}" if found else ""
 
     def sentinel_conf(self) -> str:
         """Return the configuration file that the running Sentinel rewrites."""
@@ -162,6 +173,11 @@ class PodAgent:
         return self._commands.ask("read", path, run_as=self._commands.server_user())
 
     def write_sentinel_conf(self, conf: File, owner_mark: str) -> None:
+        """Write ``sentinel.conf``, and mark the volume as this unit's."""
+        if self.owner_mark() != owner_mark:
+            # The highest term wins, so that of another deployment could make this one read-only.
+            self._files.remove(c.TERM_FILE)
+            self._files.remove(c.SOURCE_REPORT)
         self._commands.write_as_user(conf.path, conf.text)
         self._commands.write_as_user(_OWNER_MARK, owner_mark)
 

@@ -31,11 +31,6 @@ class File:
 
 
 _MAX_REPORT_BYTES = 1 << 20
-_EMPTY_AOF_BYTES = 96
-"""The size up to which an AOF counts as empty.
-
-An AOF base file has 88 to 90 bytes without keys, and at least 98 bytes with one key.
-"""
 
 
 @contextlib.contextmanager
@@ -145,7 +140,7 @@ class Workload:
             aof = _data_files(container, f"{c.STORAGE_DIR}/appendonlydir")
             # Redis ignores the RDB file if there is an AOF.
             files = aof or _data_files(container, c.STORAGE_DIR)
-        if aof and sum(file.size or 0 for file in aof) <= _EMPTY_AOF_BYTES:
+        if aof and sum(file.size or 0 for file in aof) <= c.EMPTY_AOF_BYTES:
             return 0.0
         return max((file.last_modified.timestamp() for file in files), default=None)
 

@@ -57,6 +57,7 @@ func TestConstantsMatchCharm(t *testing.T) {
 		"TERM_SETTING":         StandbyEpochSetting,
 		"HELD_QUORUM":          ReadOnlyQuorum,
 		"RELAY_PORT":           RelayPort,
+		"TERM_FILE":            StandbyEpochFile,
 		"SOURCE_REPORT":        SourceReport,
 		"FOLLOWER_USER":        StandbyUser,
 		"YIELD_CHANNEL":        FenceChannel,

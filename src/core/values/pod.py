@@ -3,6 +3,7 @@
 
 """The observed state of this unit's pod and volume."""
 
+import enum
 from collections.abc import Mapping
 from dataclasses import dataclass, field
 from datetime import datetime
@@ -133,6 +134,14 @@ class PodView:
     """The pod agent sees the local primary refuse writes at ``maxmemory``."""
 
 
+class Mark(enum.Enum):
+    """The deployment that a volume's mark names."""
+
+    OWN = "this one"
+    OTHER = "another"
+    NONE = "the volume has no mark"
+
+
 @dataclass(frozen=True)
 class VolumeView:
     """This unit's volume. Most fields are collected only while Redis is not serving."""
@@ -140,6 +149,10 @@ class VolumeView:
     size_bytes: int | None = None
     free_bytes: int | None = None
     has_sentinel_conf: bool = False
+    mark: Mark = Mark.OWN
+    """Read only while neither Redis nor Sentinel runs."""
+    origin: str = ""
+    """The application and namespace that wrote foreign data; empty if unknown."""
     unusable_path: str | None = None
     """A path that the Redis user cannot read and write."""
     data_time: float | None = None

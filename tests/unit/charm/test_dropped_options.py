@@ -51,7 +51,11 @@ NON_DEFAULTS = {
     "certificate-extra-sans": "redis.example.com",
 }
 """A non-default value for every option."""
-PARAMS = {"start-empty": {"application": APP}, "repair-data": {"bytes": 1}}
+PARAMS = {
+    "start-empty": {"application": APP},
+    "repair-data": {"bytes": 1},
+    "choose-data": {"keep": "volume"},
+}
 
 
 @dataclass

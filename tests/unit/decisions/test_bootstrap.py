@@ -77,6 +77,7 @@ def test_leader_records_passwords_and_primary_before_starting():
     assert acting_steps(state) == (
         CreateCredentials(),
         SetAppData(c.PRIMARY_KEY, H0),
+        SetAppData(c.FIRST_UNITS_KEY, H0),
         SetAppData(c.UNITS_KEY, H0),
         SetAppData(c.SETUP_KEY, "new"),
     )

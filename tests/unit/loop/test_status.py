@@ -23,9 +23,10 @@ from core.triggers import Departure, Stop, Switchover
 from core.values.access import PLAIN, Mode, MutualTlsView, ServedCertificate, TlsRecord, TlsView
 from core.values.backups import ArchiverReport, ArchiverView, BackupsView, JobState, Report, Work
 from core.values.failover_quorum import Activation, QuorumReport, QuorumView
+from core.values.foreign_data import Adoption, ForeignDataView, VolumeReport
 from core.values.maintenance import MaintenanceView, Phase, Refresh
 from core.values.nodes import KnownReplica, Logins
-from core.values.pod import AofDamage, ContainerView, Image, UnsupportedData
+from core.values.pod import AofDamage, ContainerView, Image, Mark, UnsupportedData
 from core.values.redis_interface import Client
 from core.values.server_setup import Setup, SetupRequest, SetupView
 from core.values.standby import Link
@@ -167,7 +168,38 @@ AWAITS_EVIDENCE = (
     "force-failover",
     waits_for_evidence(silent=(H1,)),
 )
+FOREIGN = replace(
+    with_redis(at_rest(host=H1), h0=primary(has_keys=True), h1=None),
+    foreign_data=ForeignDataView(reports={H1: VolumeReport(1.0, "")}),
+).with_volume(mark=Mark.OTHER, data_time=1.0)
+FOREIGN_DATA_CASES = [
+    (
+        "blocked",
+        (
+            "redis-k8s/1 has data of another deployment: run choose-data there with keep=volume "
+            "or keep=application"
+        ),
+        FOREIGN,
+    ),
+    (
+        "waiting",
+        "Adopting the data of another deployment",
+        with_redis(FOREIGN, h0=primary()),
+    ),
+    (
+        "waiting",
+        "Adopting the data of another deployment: waiting for redis-k8s/0, redis-k8s/2",
+        replace(
+            FOREIGN,
+            foreign_data=ForeignDataView(
+                reports={H1: VolumeReport(1.0, "", stopped_for=1)},
+                adoption=Adoption(1, is_stopping=True),
+            ),
+        ),
+    ),
+]
 UNIT_CASES: list[tuple[str, str, ClusterState]] = [
+    *FOREIGN_DATA_CASES,
     AWAITS_EVIDENCE,
     (
         "blocked",
@@ -670,6 +702,7 @@ APP_CASES: list[tuple[str, str, ClusterState]] = [
         "PersistentVolumeClaim",
         replace(with_remote_primary(settings=FENCE), shortages={H1: "volume"}),
     ),
+    *FOREIGN_DATA_CASES,
     *WRITE_FAILURES,
     ("waiting", messages.NO_REDIS, NEW_POD),
     ("active", "", with_redis(at_rest(), h1=replica(H0, persists=False, is_full=True))),

@@ -34,6 +34,8 @@ CALLS: dict[str, Callable[[PodAgent], Any]] = {
     "restrict": lambda agent: agent.restrict(),
     "chown_storage": lambda agent: agent.chown_storage("redis", "redis"),
     "shutdown_position": lambda agent: agent.shutdown_position(1.0),
+    "owner_mark": lambda agent: agent.owner_mark(),
+    "volume_origin": lambda agent: agent.volume_origin(),
     "unusable": lambda agent: agent.unusable(),
     "permit_repair": lambda agent: agent.permit_repair(512),
     "permit_empty_primary": lambda agent: agent.permit_empty_primary(),

@@ -30,6 +30,7 @@ CALLS: dict[str, Callable[[Workload], Any]] = {
     "data_time": lambda w: w.data_time(),
     "report": lambda w: w.report(c.DAMAGED),
     "restart": lambda w: w.restart("sentinel"),
+    "drop_data": lambda w: w.drop_data(),
     "drop_sentinel_state": lambda w: w.drop_sentinel_state(),
     "exists": lambda w: w.exists("/file"),
     "remove": lambda w: w.remove("/file"),
