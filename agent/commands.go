@@ -43,7 +43,7 @@ var commands = []command{
 	// The second CPU keeps the replication relay of a standby from delaying the control loop.
 	{"run-redis", "", `Starts Redis in the role that a majority of Sentinels gives it, and supervises it. Until there is
 a role, it waits and logs the reason. On SIGTERM it first waits until the other units have the data, and hands the
-primary over to one of them.`, withSmallRuntime(2, asService(supervisor.RunRedis))},
+primary over to one of them.`, withSmallRuntime(2, runRedis)},
 	{"run-sentinel", "", `Starts Sentinel with the charm's settings and Sentinel's saved state. On SIGTERM it keeps
 Sentinel running until the Redis of this pod has exited.`, withSmallRuntime(1, asService(supervisor.RunSentinel))},
 	{"hand-over", "SOURCE [TARGET]", `Replaces the primary on host SOURCE with a replica (TARGET, if given),
@@ -100,6 +100,12 @@ at the Unix time TIME in milliseconds.`, showSnapshot},
 	{"read", "FILE", `Prints FILE. The charm runs "read" and "write" as the Redis user, because following that
 user's symlinks as root is unsafe.`, readFile},
 	{"write", "FILE", `Replaces FILE atomically with stdin.`, writeFile},
+}
+
+func runRedis(ctx context.Context, _ []string) error {
+	ctx, stop := signal.NotifyContext(ctx, syscall.SIGTERM, syscall.SIGINT)
+	defer stop()
+	return supervisor.RunRedis(ctx)
 }
 
 func linger(ctx context.Context, _ []string) error {

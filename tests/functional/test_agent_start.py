@@ -69,6 +69,18 @@ def test_unforeseen_failure_to_start_is_reported_until_it_is_gone(real_cluster: 
     wait_until(lambda: is_reachable(node) and not report.exists(), "Redis starts")
 
 
+def test_unreadable_configuration_is_reported_until_it_is_rewritten(real_cluster: RealCluster):
+    node = real_cluster.nodes[real_cluster.replicas[0]]
+    node.kill("redis")
+    node.host_path(c.CLUSTER_JSON).write_text("{")
+    node.start_redis()
+    report = node.host_path(c.ENDED)
+    wait_until(report.exists, "the agent reports the cause")
+    assert report.read_text().startswith(f"parse {c.CLUSTER_JSON}")
+    node.write_files()
+    wait_until(lambda: is_reachable(node) and not report.exists(), "Redis starts")
+
+
 def test_start_waits_for_majority_of_sentinels(make_cluster: ClusterFactory):
     cluster = make_cluster(3)
     first, second, _ = cluster.nodes.values()

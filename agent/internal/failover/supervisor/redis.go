@@ -21,7 +21,7 @@ import (
 )
 
 // RunRedis starts Redis in the correct role and restarts it whenever it exits, until ctx is done.
-func RunRedis(ctx context.Context, cluster *config.Cluster) error {
+func RunRedis(ctx context.Context) error {
 	// Detach from ctx, because a graceful shutdown still sends requests.
 	stopped := ctx.Done()
 	ctx = context.WithoutCancel(ctx)
@@ -31,28 +31,42 @@ func RunRedis(ctx context.Context, cluster *config.Cluster) error {
 	runtime.LockOSThread()
 	files.Discard(config.DamageReport, config.RepairPermit, config.UnreadableReport, config.RedisExitReport)
 	files.Discard(config.FenceReport, config.QuorumWaiting, config.MaxMemoryMarker)
-	go backup.FinalizeKilledRestores(ctx, cluster)
 	// Notify the charm only of restarts. The first start in a pod happens during a hook, which checks the result itself.
-	l := &loop{cluster: cluster, notifiesCharm: files.Exists(config.RedisConf), replied: make(signal, 1), logged: make(signal, 1)}
+	l := &loop{notifiesCharm: files.Exists(config.RedisConf), replied: make(signal, 1), logged: make(signal, 1)}
+	if !l.retry(stopped, func() (err error) { l.cluster, err = config.Load(); return err }) {
+		return nil
+	}
+	go backup.FinalizeKilledRestores(ctx, l.cluster)
 	l.standby.Load()
 	l.writeErrorAt.Store(&time.Time{})
 	var crashed *process
 	for backoff := time.Duration(0); ; {
-		if err := l.examineVolume(crashed); err != nil {
-			l.failures.Record(err, "guarded start: the volume cannot be prepared")
-			l.reportStartFailure(err.Error())
-			backoff = time.Second
-		} else if isStopped := l.runUntilExit(ctx, stopped); isStopped {
+		if !l.retry(stopped, func() error { return l.examineVolume(crashed) }) || l.runUntilExit(ctx, stopped) {
 			return nil
-		} else {
-			crashed, backoff = l.noteExit(backoff)
 		}
+		crashed, backoff = l.noteExit(backoff)
 		select {
 		case <-stopped:
 			return nil
 		case <-time.After(backoff):
 		}
 	}
+}
+
+// retry repeats a step that precedes the start of Redis until it succeeds, or the agent is stopped. If the agent exited instead,
+// the charm would not learn the cause.
+func (l *loop) retry(stopped <-chan struct{}, step func() error) (hasSucceeded bool) {
+	for err := step(); err != nil; err = step() {
+		l.failures.Record(err, "guarded start: Redis cannot be started")
+		l.reportStartFailure(err.Error())
+		select {
+		case <-stopped:
+			return false
+		case <-time.After(time.Second):
+		}
+	}
+	l.reportStartFailure("")
+	return true
 }
 
 // runUntilExit runs the control loop for one Redis process, from the choice of its role to its exit. The loop keeps running
