@@ -31,7 +31,7 @@ class Redeployed(Cluster):
     def copy(self, source: Path, target: Path) -> None:
         assert self.model.spawn(["cp", "-a", f"{source}/.", str(target)]).wait(LIMIT_S) == 0
 
-    def deploy_again(self, config: dict[str, bool]) -> None:
+    def deploy_again(self, config: dict[str, bool | str], units: int = 3) -> None:
         self.form(1)
         assert self.query(UNITS[0], "SET", "colour", "blue") == "OK"
         self.copy(RUN / "volumes/database-0", self.snapshot)
@@ -41,7 +41,7 @@ class Redeployed(Cluster):
         self.model.remove_application(APP)
         wait_with_log(self, lambda: list(self.model.status()["applications"]), LIMIT_S)
         self.model.settings({"pod_start_s": 3600})
-        self.deploy(3, {**RELAXED, **config}, {})
+        self.deploy(units, {**RELAXED, **config}, {})
 
     def start(self, number: int, is_restored: bool = False) -> None:
         if is_restored:
@@ -93,6 +93,14 @@ def cluster(tmp_path: Path) -> Iterator[Redeployed]:
         yield cluster
     finally:
         cluster.destroy()
+
+
+@pytest.mark.parametrize("persistence", ["fast", "none"])
+def test_single_unit_starts_with_a_restored_volume(cluster: Redeployed, persistence: str):
+    cluster.deploy_again({"persistence": persistence}, units=1)
+    cluster.start(0, is_restored=True)
+    cluster.wait_for_colour("blue", 1)
+    cluster.write_colour("green")
 
 
 def test_late_volume_without_a_mark_is_adopted_before_the_first_write(cluster: Redeployed):
