@@ -41,6 +41,9 @@ def all_lost(state: ClusterState) -> str | None:
     """Return a status if the operator has to decide how to go on without data."""
     if state.config.start_empty or not has_lost_all(state):
         return None
+    if state.pod.redis.ended or state.start_failures.keys() & set(state.planned):
+        # A Redis without keys that fails to start looks the same. Its own status has the cause.
+        return None
     primary = state.unit(state.agreed_primary or state.recorded_primary)
     return messages.ALL_LOST.format(primary=primary)
 

@@ -175,9 +175,10 @@ def test_status_names_an_unforeseen_cause_that_keeps_redis_from_starting(
 ):
     unit = deploy(tree)
     unit.until_status("active")
-    unit.sh("redis", "mkdir /var/lib/redis/quorum.json; /charm/bin/pebble signal KILL redis")
-    unit.until_status("blocked", "quorum.json: is a directory")
-    unit.sh("redis", "rm -r /var/lib/redis/quorum.json")
+    obstacle = "/etc/redis-k8s/live/redis.conf.new"
+    unit.sh("redis", f"mkdir {obstacle}; /charm/bin/pebble signal KILL redis")
+    unit.until_status("blocked", "redis.conf.new: is a directory")
+    unit.sh("redis", f"rm -r {obstacle}")
     unit.until_status("active")
 
 

@@ -229,3 +229,9 @@ def test_leader_promotes_no_empty_replica_beside_departing_copy():
     assert AllowPromotion(H1) not in next_steps(state)
     assert AllowPromotion(H1) not in next_steps(replace(state, empty=frozenset({H0})))
     assert AllowPromotion(H1) in next_steps(replace(state, redis={H1: state.redis[H1]}))
+
+
+def test_failure_to_start_is_not_reported_as_lost_data():
+    assert all_lost(LOST)
+    assert not all_lost(LOST.with_pod(redis=replace(LOST.pod.redis, ended="why")))
+    assert not all_lost(replace(LOST, start_failures={H1: "why"}))
