@@ -125,7 +125,7 @@ def test_broken_revision_stops_after_one_pod_and_can_be_rolled_back(cluster: Clu
 
     with rollouts.broken(ROOT) as broken:
         cluster.model.refresh(APP, broken)
-    cluster.wait_for_status(UNITS[2], "blocked", "Redis exits on every start")
+    cluster.wait_for_status(UNITS[2], "blocked", "Redis cannot start, see its log")
     stalled = (
         f"Refresh, 1 of 3 pods: Redis or Sentinel has not started on {UNITS[2]}. "
         f"Rollback: see juju run {UNITS[0]} status. {ROLLBACK_HINT}"

@@ -130,7 +130,7 @@ def test_broken_image_blocks_app_until_unit_starts(juju: Juju):
     assert juju.update_status(2).unit_status.name == "blocked"
     assert juju.peers_changed(0, by=2).app_status == testing.BlockedStatus(
         f"Refresh failed, {APP}/2 cannot start. Rollback: see juju run {APP}/0 status. "
-        'Sentinel exits with "exit status 127: no libssl". '
+        'Sentinel fails with "exit status 127: no libssl". '
         f"To roll back: juju refresh {APP} --path OLD_FILE --resource redis-image=redis:7.2.16"
     )
     ended.unlink()

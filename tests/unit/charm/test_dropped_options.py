@@ -6,6 +6,7 @@
 from __future__ import annotations
 
 import json
+import re
 import tarfile
 from collections.abc import Mapping
 from dataclasses import dataclass, field
@@ -189,7 +190,8 @@ def test_actions_are_unaffected_by_dropped_options(juju: Juju, rollback: Rollbac
         try:
             juju.action(0, action, **params | PARAMS.get(action, {}))
         except testing.ActionFailed as e:
-            return e.message
+            # A backup is named after the second in which it starts.
+            return re.sub(r"\S+T[\d:]+Z", "TIME", e.message)
         juju.cluster.settle()
         return None
 

@@ -423,7 +423,7 @@ UNIT_CASES: list[tuple[str, str, ClusterState]] = [
     ),
     (
         "blocked",
-        ('Redis exits on every start: roll back, or see its log. Last: "Bad directive"'),
+        'Redis cannot start, see its log or roll back: "Bad directive"',
         replace(REPLICA, redis={}).with_pod(
             redis=replace(REPLICA.pod.redis, ended="Bad directive")
         ),
