@@ -262,7 +262,7 @@ def _status(model: Model, args: argparse.Namespace) -> None:
         columns.close()
 
 
-def _cut(message: str) -> str:
+def _shortened(message: str) -> str:
     """Shorten a status message like ``juju status``."""
     return message if len(message) <= 120 else f"{message[:117]}..."
 
@@ -281,7 +281,7 @@ def table(status: Mapping[str, Any], extra: Mapping[str, Mapping[str, str]]) -> 
         # Like Juju, show one unit's workload version for the whole application.
         version = next((u["version"] for u in found["units"].values() if u["version"]), "")
         status_now = found["status"]["current"]
-        apps.append([app, version, status_now, scale, found["charm"], _cut(message)])
+        apps.append([app, version, status_now, scale, found["charm"], _shortened(message)])
         for name, unit in found["units"].items():
             workload, agent = unit["workload"], unit["agent"]
             shown, message = workload["current"], workload["message"]
@@ -296,7 +296,9 @@ def table(status: Mapping[str, Any], extra: Mapping[str, Mapping[str, str]]) -> 
                 state = unit["life"]
             columns = [extra.get(name, {}).get(column, "-") for column in names]
             label = f"{name}*" if unit["leader"] else name
-            units.append([label, shown, state, unit["address"] or "-", *columns, _cut(message)])
+            units.append(
+                [label, shown, state, unit["address"] or "-", *columns, _shortened(message)]
+            )
     blocks += [apps, units]
     relations = [r for r in status["relations"] if len(r["endpoints"]) == 2]
     if relations:
