@@ -57,6 +57,9 @@ def _parser() -> argparse.ArgumentParser:
         sub.add_argument("--base")
     add("attach-resource", _attach, "app", "resource")
     add("scale-application", _scale, "app").add_argument("scale", type=int)
+    remove = add("remove-application", _remove, "app")
+    for flag in ("--no-prompt", "--destroy-storage"):
+        remove.add_argument(flag, action="store_true")
     add("config", _config, "app").add_argument("values", nargs="*")
     add("status", _status).add_argument("--format", choices=["json"], required=True)
     run = add("run", _run, "unit", "action")
@@ -90,6 +93,10 @@ def _attach(model: Model, args: argparse.Namespace) -> None:
 
 def _scale(model: Model, args: argparse.Namespace) -> None:
     model.scale_application(args.app, args.scale)
+
+
+def _remove(model: Model, args: argparse.Namespace) -> None:
+    model.remove_application(args.app)
 
 
 def _config(model: Model, args: argparse.Namespace) -> None:

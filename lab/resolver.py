@@ -259,7 +259,8 @@ def _relation_hook(model: Model, unit: Unit, relation: Relation) -> Hook | None:
         present = {name for name in others if name.partition("/")[0] == remote}
     silent = set() if leaving else relation.ghosts
     for name in sorted(delivered.members.keys() - present - silent):
-        departing = name if unit.life == "alive" else unit.name
+        stays = unit.life == "alive" and not model.apps[unit.app].removed
+        departing = name if stays else unit.name
         return hook("relation-departed", name, departing)
     if leaving:
         return None if relation.peer and not delivered.is_ordinary else hook("relation-broken")

@@ -123,8 +123,8 @@ class StatusQueries(Connection):
         """Return the Kubernetes API's access log: method, path, status and client address."""
         return self._request("api_requests", since=since)
 
-    def secrets(self, app: str) -> dict[str, dict[str, Any]]:
-        """Return all secrets of an application and its units, with content, by id."""
+    def secrets(self, app: str = "") -> dict[str, dict[str, Any]]:
+        """Return the secrets of an application and its units, or of the whole model, by id."""
         return self._request("secrets", app=app)
 
 

@@ -71,19 +71,24 @@ class Applications(Requests):
         return [unit.name for unit in self.model.scale_down(app, count)]
 
     def op_remove_application(self, app: str) -> None:
-        """Mark all units and relations as dying. The application is deleted after them."""
+        """Mark all relations and units as dying. The application is deleted after them.
+
+        Juju 3.6 marks the units in a later job, ``cleanupUnitsForDyingApplication``.
+        """
         model = self.model
         with model.lock:
-            found = model.app(app)
-            found.removed = True
-            found.scale = 0
-            for relation in model.relations.values():
-                if app in relation.ends and not relation.peer:
-                    relation.life = "dying"
-            for unit in found.units.values():
-                model.set_dying(unit)
-            model.relations.drop_finished()
-            model.touch()
+            model.remove_app(app)
+            units = list(model.app(app).units.values())
+
+            def clean_up() -> None:
+                with model.lock:
+                    for unit in units:
+                        model.set_dying(unit)
+
+            if model.settings.cleanup_delay_s:
+                self.controller.call_later(model.settings.cleanup_delay_s, clean_up)
+            else:
+                clean_up()
 
     def op_config(self, app: str, values: dict[str, Any] | None) -> dict[str, Any]:
         """Apply any given options and return the full configuration."""

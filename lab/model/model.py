@@ -227,6 +227,18 @@ class Model:
             self.touch()
             return leavers
 
+    def remove_app(self, name: str) -> None:
+        """Mark an application and all its relations as dying, but not yet its units."""
+        with self.lock:
+            app = self.app(name)
+            app.removed = True
+            app.scale = 0
+            for relation in self.relations.values():
+                if name in relation.ends:
+                    relation.life = "dying"
+            self.relations.drop_finished()
+            self.touch()
+
     def set_dying(self, unit: Unit) -> None:
         """Mark a unit as dying. With ``departed=early`` it leaves its relations immediately."""
         with self.lock:
@@ -329,7 +341,7 @@ class Model:
                 raise ModelError(STORAGE_CHANGED)
             given = checked_config(meta, config or {})
             known = app.meta.endpoints
-            if self.settings.juju_version.startswith("3."):
+            if self.settings.is_juju_3:
                 app.former_configs[app.charm_dir] = CharmConfig(app.settings(), app.config_version)
                 app.former_configs.pop(charm_dir, None)
             app.charm_dir, app.meta = charm_dir, meta

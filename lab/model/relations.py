@@ -132,7 +132,7 @@ class Relations(dict[int, Relation]):
         # A unit that reuses an ordinal does not inherit the old unit's data.
         former = relation.bags.get(unit.name, Bag())
         data = {"egress-subnets": subnet_of(app.service_ip), "ingress-address": app.service_ip}
-        if self._model.settings.juju_version.startswith("3."):
+        if self._model.settings.is_juju_3:
             data["private-address"] = app.service_ip
         relation.bags[unit.name] = Bag(data, former.version + 1)
         relation.bags.setdefault(app.name, Bag())

@@ -134,9 +134,10 @@ class Secrets(dict[str, Secret]):
             del self[secret.id]
 
     def of_app(self, app_name: str) -> dict[str, Any]:
-        """Return the secrets of an application and its units, with content, keyed by ID."""
+        """Return the secrets of an application and its units, or with no name all, by ID."""
         with self._model.lock:
-            self._model.app(app_name)
+            if app_name:
+                self._model.app(app_name)
             return {
                 secret.id: {
                     "owner": secret.owner,
@@ -148,5 +149,5 @@ class Secrets(dict[str, Secret]):
                     "grants": {str(r): sorted(names) for r, names in secret.grants.items()},
                 }
                 for secret in self.values()
-                if secret.owner.partition("/")[0] == app_name
+                if app_name in ("", secret.owner.partition("/")[0])
             }

@@ -38,6 +38,7 @@ class Settings:
 
     departed: str = "early"
     leavers: str = "highest"
+    cleanup_delay_s: float = 0.0
     update_status_s: float = 300.0
     days_ahead: float = 0.0
     lease_s: float = 60.0
@@ -76,6 +77,10 @@ class Settings:
     def families(self) -> tuple[Family, ...]:
         """The address families, primary first."""
         return CHOICES[self.ip_families]
+
+    @property
+    def is_juju_3(self) -> bool:
+        return self.juju_version.startswith("3.")
 
     def update(self, values: Mapping[str, Any]) -> None:
         """Apply new values. Explicit values override those of a profile.

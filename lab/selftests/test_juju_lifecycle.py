@@ -324,6 +324,22 @@ def test_application_removal_waits_for_remote_relation_hooks(model: Model):
     assert {hook.rc for hook in model.hooks()} == {0}
 
 
+def test_new_pod_of_dying_application_runs_no_hook_and_blocks_removal(model: Model):
+    model.deploy(PROBE, app="probe", units=2, settings={"cleanup_delay_s": 1})
+    model.wait_idle(IDLE_S)
+    model.kill_pod("probe/1", hold_s=3600)
+    recorder = Recorder(model)
+    model.remove_application("probe")
+    model.return_pod("probe/1")
+
+    def lives() -> list[str]:
+        return [unit["life"] for unit in model.status()["applications"]["probe"]["units"].values()]
+
+    wait_until(lambda: "not provisioned" in "".join(model.log()), "the pod is refused", IDLE_S)
+    wait_until(lambda: lives() == ["dead", "dying"], "the other unit is dead", IDLE_S)
+    assert recorder.names("probe/1") == []
+
+
 def test_full_disk_rejects_writes_until_freed(shared: Model):
     write = ["sh", "-c", "echo x > /srv/data/new"]
     assert shared.fill_disk("probe/0", "data") > 3 << 20

@@ -543,3 +543,17 @@ def test_invalid_settings_are_rejected():
     for wrong in ({"departed": "soon"}, {"nonsense": 1}, {"lease_s": "x"}):
         with pytest.raises(ModelError):
             Settings().update(wrong)
+
+
+def test_living_unit_of_dying_application_departs_from_its_peers():
+    harness = Harness()
+    harness.deploy(2)
+    harness.take_hooks()
+    harness.model.remove_app("probe")
+    assert harness.step(harness.unit(0))
+    assert harness.details[-1].departing_unit == "probe/0"
+    harness.settle()
+    harness.model.set_dying(harness.unit(0))
+    harness.settle()
+    hooks = ["peers-relation-departed", "data-storage-detaching", "stop", "remove"]
+    assert harness.take_hooks("probe/0") == hooks

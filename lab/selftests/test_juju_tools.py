@@ -551,6 +551,81 @@ def test_new_grant_on_dying_relation_fails_at_commit(harness: Harness):
     assert "key" not in call(harness.context(), "relation-get", J, "-r", "2", "-", "probe/0")
 
 
+def remove_probe(harness: Harness) -> None:
+    harness.model.remove_app("probe")
+    for unit in harness.model.app("probe").units.values():
+        harness.model.set_dying(unit)
+
+
+def test_dying_application_has_no_resources_but_a_dying_unit_has(harness: Harness):
+    harness.model.scale_down("probe", 1)
+    assert call(harness.context("probe/1"), "resource-get", "text") == "/path/text.txt"
+    harness.model.remove_app("probe")
+    for name in ("text", "never-attached"):
+        _, text = call_failing(harness.context(), "resource-get", name)
+        assert text == 'could not download resource: application "probe" dying or dead'
+
+
+@pytest.mark.parametrize("owner", ["unit", "application"])
+def test_dying_unit_cannot_add_secret(harness: Harness, owner: str):
+    harness.model.set_dying(harness.unit("probe/0"))
+    _, text = call_failing(harness.context(), "secret-add", "--owner", owner, "key=v")
+    assert text == 'cannot reserve secret for owner "unit-probe-0" which is not alive'
+
+
+@pytest.mark.parametrize(
+    "argv",
+    [
+        ("secret-add", "--owner", "unit", "key=v"),
+        ("secret-add", "--owner", "application", "key=v"),
+        ("open-port", "80/tcp"),
+    ],
+)
+def test_new_secret_or_port_fails_at_commit_once_removal_has_begun(
+    harness: Harness, argv: tuple[str, ...]
+):
+    context = harness.context()
+    call(context, *argv)
+    remove_probe(harness)
+    with pytest.raises(CommitError, match="not alive"):
+        context.commit()
+    assert not harness.model.secrets and not harness.unit("probe/0").ports
+
+
+def test_other_tools_work_during_removal(harness: Harness):
+    changed, removed = add_secret(harness), add_secret(harness, "unit")
+    harness.unit("probe/0").ports.add("80/tcp")
+    remove_probe(harness)
+    context = harness.context()
+    assert call(context, "is-leader", J) is True
+    assert call(context, "relation-ids", "peers", J) == ["peers:0"]
+    for argv in (
+        ("secret-get", changed),
+        ("secret-set", changed, "key=new"),
+        ("secret-remove", removed),
+        ("relation-get", "-r", "2", "--app", "-", "other"),
+        ("relation-set", "-r", "0", "--app", "key=v"),
+        ("status-set", "--application=True", "maintenance"),
+        ("application-version-set", "7"),
+        ("open-port", "80/tcp"),
+        ("state-set", "key=v"),
+    ):
+        call(context, *argv)
+    context.commit()
+    assert [secret.latest for secret in harness.model.secrets.values()] == [2]
+
+
+def test_juju_4_refuses_nothing_during_removal(harness: Harness):
+    harness.model.settings.juju_version = "4.0.15"
+    remove_probe(harness)
+    context = harness.context()
+    call(context, "resource-get", "text")
+    call(context, "open-port", "80/tcp")
+    call(context, "secret-grant", "--relation", "2", call(context, "secret-add", "key=v").strip())
+    context.commit()
+    assert len(harness.model.secrets) == 1 and harness.unit("probe/0").ports == {"80/tcp"}
+
+
 def test_unit_secret_is_private_to_its_unit(harness: Harness):
     secret = add_secret(harness, "unit", "probe/1")
     assert (

@@ -6,7 +6,7 @@ import re
 from collections import Counter
 
 from lab.tools.args import ToolError, mapping, pairs, parse, show
-from lab.tools.scope import Scope, ToolGroup
+from lab.tools.scope import CommitError, Scope, ToolGroup
 
 PORT = re.compile(r"(\d+)(?:/(tcp|udp))?|icmp")
 STORAGE_HELP = """\
@@ -148,6 +148,12 @@ class PodTools(ToolGroup):
         """Delete a unit state key when the hook commits."""
         self._state[parse(argv).arg(0, "missing key")] = None
         return ""
+
+    def check(self) -> None:
+        """Reject a change of the ports of a dying application (state/application_ports.go)."""
+        changes = any((port in self.unit.ports) != opened for port, opened in self._ports.items())
+        if changes and self.scope.refuses(self.app.name):
+            raise CommitError("cannot open/close ports: the application is not alive")
 
     def commit(self) -> None:
         """Apply the buffered port, state and storage changes."""

@@ -43,6 +43,14 @@ class Scope:
     def app(self) -> Application:
         return self.model.apps[self.unit.app]
 
+    def refuses(self, owner: str) -> bool:
+        """Return whether Juju refuses new state for this unit or its application, as it is dying.
+
+        Only Juju 3.6 does. In 4.0 the hook tools work until the unit is dead.
+        """
+        is_dying = self.unit.life != "alive" if owner == self.unit.name else self.app.removed
+        return is_dying and self.model.settings.is_juju_3
+
     def require_leader(self) -> None:
         """Raise ``ToolError`` unless this unit is the leader."""
         if not self.model.leases.is_leader(self.unit):

@@ -108,6 +108,11 @@ class SecretTools(ToolGroup):
         owner = self.unit.name if flags.get("owner") == "unit" else self.unit.app
         if owner == self.unit.app:
             self.scope.require_leader()
+        if self.scope.refuses(self.unit.name):
+            # The unit reserves the ID, whoever the owner is: ``ReserveSecret``, state/secrets.go.
+            raise ToolError(
+                f'cannot reserve secret for owner "{self.unit.tag}" which is not alive'
+            )
         taken = {
             self._label(secret)
             for secret in (*self.model.secrets.values(), *self._added.values())
@@ -193,7 +198,7 @@ class SecretTools(ToolGroup):
             info["rotates"] = rfc3339(secret.rotates)
         access = [
             {
-                "target": f"{'unit' if '/' in name else 'application'}-{name.replace('/', '-')}",
+                "target": _tag(name),
                 "scope": f"relation-{relation}",
                 "role": "view",
             }
@@ -260,10 +265,17 @@ class SecretTools(ToolGroup):
         )
 
     def check(self) -> None:
-        """Reject new grants on dying relations, and removals of missing revisions."""
+        """Reject what a dying owner or relation cannot get, and removals of missing revisions."""
+        for secret in self._added.values():
+            if self.scope.refuses(secret.owner):
+                raise CommitError(
+                    f'cannot create secret for owner "{_tag(secret.owner)}" which is not alive'
+                )
+        is_juju_3 = self.model.settings.is_juju_3
         for secret_id, relation_id, name, is_grant in self._grants:
             relation = self.model.relations.get(relation_id)
-            if is_grant and (relation is None or relation.life != "alive"):
+            is_gone = relation is None or (relation.life != "alive" and is_juju_3)
+            if is_grant and is_gone:
                 secret = self.model.secrets.get(secret_id)
                 if secret is None or name not in secret.grants.get(relation_id, ()):
                     # Juju reports this only at commit; secret-grant itself succeeds.
@@ -279,7 +291,9 @@ class SecretTools(ToolGroup):
 
     def commit_partial(self) -> None:
         """Store new and updated secrets."""
-        self.model.secrets.update(self._added)
+        for secret in self._added.values():
+            if not self.scope.refuses(secret.owner):
+                self.model.secrets[secret.id] = secret
         for secret_id, change in self._changed.items():
             if secret_id in self.model.secrets:
                 _apply(self.model.secrets[secret_id], change)
@@ -304,6 +318,11 @@ class SecretTools(ToolGroup):
                 del model.secrets[secret_id]
         if self._removed or self._grants:
             model.touch()
+
+
+def _tag(name: str) -> str:
+    """Return Juju's tag for a unit or an application."""
+    return f"{'unit' if '/' in name else 'application'}-{name.replace('/', '-')}"
 
 
 def _apply(secret: Secret, change: SecretChange) -> None:

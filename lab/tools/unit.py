@@ -129,6 +129,10 @@ class UnitTools(ToolGroup):
         """Return the path of a resource's file."""
         flags = parse(argv)
         name = flags.arg(0, "missing required resource name")
+        if self.scope.refuses(self.app.name):
+            # Juju deletes the resources first: ``destroyOps`` in state/application.go.
+            reason = f'application "{self.app.name}" dying or dead'
+            raise ToolError(f"could not download resource: {reason}")
         try:
             return self.scope.resource(name)
         except ModelError as e:

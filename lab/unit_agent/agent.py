@@ -200,7 +200,7 @@ class Agent:
             for storage in model.storages.values():
                 storage.mounted = storage.mounted or storage.unit == unit.name
             resolver.pod_started(model, unit, interrupted)
-            self._uniter.check_charm_version()
+            self._uniter.introduce()
             if self._state.has_exited:
                 self._kubelet.schedule_liveness_kill()
             self._probes = ProbeServer(pod, lambda: not self._state.has_exited)

@@ -60,7 +60,8 @@ class State:
         lost: the pod was killed without a grace period.
         connected: the pod can reach the controller.
         frozen: the pod, and thus the agent, is frozen.
-        has_exited: the uniter exited because its pod predates the last refresh.
+        is_refused: the pod started after its application began to die, so it has no agent.
+        has_exited: no uniter runs, because the pod is refused or predates the last refresh.
         charm_died: the charm container restarted, so the uniter must restart too.
         pause_until: when a restarted uniter resumes, on the model's clock.
         interrupted: the hook that was killed with the previous pod and must be retried.
@@ -77,6 +78,7 @@ class State:
     lost: bool = False
     connected: bool = True
     frozen: bool = False
+    is_refused: bool = False
     has_exited: bool = False
     charm_died: bool = False
     pause_until: float = 0.0

@@ -175,21 +175,33 @@ class Uniter:
         self._unit.actions.remove(action)
         self._model.touch()
 
-    def check_charm_version(self) -> None:
+    def introduce(self) -> None:
+        """Start the uniter of a new pod, unless its application is dying or the pod is outdated.
+
+        Source: Juju 3.6 and 4.0, ``UnitIntroduction`` in the facade caasapplication.
+        """
+        unit = self._unit
+        self._state.is_refused = self._model.apps[unit.app].removed and unit.delivered.installed
+        if self._state.is_refused:
+            text = f"failed to introduce pod {unit.pod}: application not provisioned"
+            self._state.log("ERROR", "juju.cmd.containeragent", text)
+        self._check_charm_version()
+
+    def _check_charm_version(self) -> None:
         """Stop the uniter if its pod predates the last refresh, as Juju does.
 
         The agent keeps running and keeps its lease, and its probes keep their last results.
         Source: Juju 3.6 and 4.0, ``enforcedCharmModifiedVersion`` in worker/uniter/uniter.go.
         """
         own, latest = self._unit.charm_version, self._model.apps[self._unit.app].charm_version
-        self._state.has_exited = own != latest
-        if self._state.has_exited:
+        self._state.has_exited = own != latest or self._state.is_refused
+        if own != latest:
             text = f"remote charm modified version ({latest}) does not match agent's ({own})"
             self._state.log("INFO", "juju.worker.uniter", text)
 
     def restart_worker(self) -> None:
         """Simulate a uniter restart: clear caches, queue ``start`` and replay Pebble events."""
-        self.check_charm_version()
+        self._check_charm_version()
         self._state.pause_until = self._model.clock() + WORKER_RESTART_S
         self._state.members.clear()
         self._state.events.clear()
