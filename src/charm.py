@@ -145,9 +145,11 @@ class RedisK8sCharm(ops.CharmBase):
     def _open_ports(self, _: ops.EventBase) -> None:
         """Open the ports in an early hook, so that they are open before Redis starts.
 
-        Juju applies port changes only when a hook ends.
+        Juju applies port changes only when a hook ends. For a dying application, Juju 3.6 then
+        refuses them, on every retry of the hook.
         """
-        self.unit.set_ports(c.REDIS_PORT, c.SENTINEL_PORT, c.EXPORTER_PORT)
+        if not self._is_being_removed():
+            self.unit.set_ports(c.REDIS_PORT, c.SENTINEL_PORT, c.EXPORTER_PORT)
 
     def _signal_trust(self, _: ops.EventBase) -> None:
         """Tell the pod agent to retry the Kubernetes requests that were forbidden.

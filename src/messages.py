@@ -229,6 +229,7 @@ ADOPTING = "Adopting the data of another deployment"
 ADOPTION_WAITS = "Adopting the data of another deployment: waiting for {units}"
 NO_LEGACY_REPORT = "Waiting for {units} to report the data of the previous charm"
 NO_CERTIFICATE = "Waiting for the certificate of {unit} from the certificates relation"
+NO_CERTIFICATE_FILES = "Waiting for Juju to return the certificate files"
 CLIENT_AWAITED = "Waiting for all units of {apps} to announce their support for passwords"
 STORE_AWAITED = "Waiting for the backup storage integrator to publish its settings and keys"
 EXPOSE_PENDING = "Waiting for Kubernetes to assign an external address to the Service {service}"
@@ -460,6 +461,7 @@ PASSWORDS_NOT_MADE = "The leader has not created the passwords yet; try again in
 # Reasons for LEAVING_WAITS, NOT_NOW and NOT_SWITCHED.
 
 WHY_NO_PASSWORDS = "Juju did not return the passwords"
+WHY_NO_CERTIFICATE_FILES = "Juju did not return the certificate files"
 WHY_UNITS_UNKNOWN = "Juju did not return the list of units"
 WHY_NO_KUBERNETES = "the primary Service does not route to the primary yet"
 WHY_VOLUME_UNREAD = "the data on the volume has not been inspected yet"

@@ -39,6 +39,12 @@ class CertificateLookup:
     kept: bool = True
     """False if ``material`` still has to be saved in the unit's Juju secret."""
     awaits_issue: bool = False
+    is_unreadable: bool = False
+    """Juju did not return a file resource. ``material`` is then the last usable certificate."""
+
+
+class _UnreadableError(Exception):
+    """Juju did not return a file resource, which says nothing about its content."""
 
 
 class UnitCertificate:
@@ -99,12 +105,16 @@ def find(model: ops.Model, answer: Answer | None, known: TlsRecord) -> Certifica
 
     If no valid certificate is available, a unit that already serves TLS keeps its last usable
     certificate. This happens when the attached files are missing or invalid. It also happens
-    during a renewal, because the TLS library withdraws the old request first.
+    during a renewal, because the TLS library withdraws the old request first, and whenever Juju
+    does not return the files, as Juju 3.6 does for an application that is being removed.
     """
     served = known.redis.cert if known.redis else ""
     refusal = answer.refusal if answer else ""
     try:
         material = _from_relation(model, answer) if answer else _from_files(model)
+    except _UnreadableError as e:
+        logger.warning("Juju did not return the resource %s", e)
+        return CertificateLookup(_last_usable(model) if served else None, is_unreadable=True)
     except MaterialError as e:
         problem = refusal or str(e)
         return CertificateLookup(
@@ -152,7 +162,7 @@ def _attached(model: ops.Model, name: str) -> bytes:
     except (ops.ModelError, OSError) as e:
         # Juju reports "not found" only for a resource that was never attached.
         if isinstance(e, ops.ModelError) and "not found" not in str(e):
-            raise
+            raise _UnreadableError(f"{name}: {str(e).strip()}") from e
         logger.debug("resource %s: %s", name, e)
         return b""
 

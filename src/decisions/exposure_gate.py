@@ -21,7 +21,7 @@ def has_invalid_option(state: ClusterState) -> bool:
     return bool(
         state.config.problem
         or state.setup.problem
-        or (state.tls.problem and not state.config.is_tls_kept)
+        or ((state.tls.problem or state.tls.is_unreadable) and not state.config.is_tls_kept)
         or state.tls.clients.problem
         or state.passwords.problem
         or state.passwords.users_problem

@@ -185,9 +185,7 @@ def changing_client_auth(state: ClusterState) -> list[str]:
 def unit_steps(state: ClusterState) -> Iterator[Step]:
     if not state.tls.active or state.stopping or state.credentials is None:
         return
-    uses_tls = Mode.TLS in (wants(state), _mode(_own_record(state).redis))
-    if uses_tls and state.tls.material is not None and not state.tls.kept:
-        yield KeepMaterial(state.tls.material)
+    yield from _material_steps(state)
     if not (state.pod.redis.current and state.pod.sentinel.current):
         # Wait until the config files are written. A restart now would load outdated TLS settings.
         return
@@ -200,6 +198,17 @@ def unit_steps(state: ClusterState) -> Iterator[Step]:
         yield KillClients()
     yield from _restart_sentinel_steps(state)
     yield from _publish_steps(state)
+
+
+def _material_steps(state: ClusterState) -> Iterator[Step]:
+    if state.is_leaving:
+        # Juju gives a dying unit no new secret, and a dying application no resource.
+        return
+    if state.tls.is_unreadable:
+        yield Requeue(messages.WHY_NO_CERTIFICATE_FILES)
+    uses_tls = Mode.TLS in (wants(state), _mode(_own_record(state).redis))
+    if uses_tls and state.tls.material is not None and not state.tls.kept:
+        yield KeepMaterial(state.tls.material)
 
 
 def _own_record(state: ClusterState) -> TlsRecord:
@@ -454,6 +463,8 @@ def transport(state: ClusterState) -> Transport:
 
 
 def no_certificate(state: ClusterState) -> str | None:
+    if state.tls.is_unreadable:
+        return messages.NO_CERTIFICATE_FILES
     return (
         messages.NO_CERTIFICATE.format(unit=state.unit(state.host))
         if state.tls.awaits_issue

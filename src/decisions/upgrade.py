@@ -53,6 +53,8 @@ def upgrade_blocker(state: ClusterState) -> str | None:
         return messages.WHY_MIXED.format(versions=", ".join(sorted(versions)))
     if hosts := hosts_not_refreshed(state):
         return messages.WHY_REFRESHING.format(units=state.units(hosts))
+    if state.tls.is_unreadable:
+        return messages.WHY_NO_CERTIFICATE_FILES
     if state.tls.awaits_issue:
         return messages.WHY_CERTIFICATE_PENDING
     if tls_rollout.changes(state):

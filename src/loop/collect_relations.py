@@ -141,7 +141,9 @@ def _with_tls_view(hook: Hook, state: ClusterState, view: TlsView) -> ClusterSta
         state = replace(state, tls=view)
     if tls_rollout.needs_certificate(state):
         found = hook.certificate.find(view.records.get(state.host, TlsRecord()))
-        view = replace(view, material=found.material, kept=found.kept)
+        view = replace(
+            view, material=found.material, kept=found.kept, is_unreadable=found.is_unreadable
+        )
         # ``is_tls_kept`` means that the operator has disabled TLS, but external Services still
         # need it. The existing certificate is enough for that, so report no certificate problem.
         if view.wanted and not (state.config.is_tls_kept and found.material):

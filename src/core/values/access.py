@@ -225,6 +225,8 @@ class TlsView:
     problem: str | None = None
     awaits_issue: bool = False
     """The CA has not issued the requested certificate yet."""
+    is_unreadable: bool = False
+    """Juju did not return the certificate files, so ``material`` may be outdated or missing."""
     records: Mapping[str, TlsRecord] = field(default_factory=dict)
     sentinel_lock: str | None = None
     """The host whose turn it is to restart Sentinel. While the next restart is postponed, the

@@ -15,7 +15,6 @@ from pathlib import Path
 import ops
 import ops.testing
 import pytest
-from ops import hookcmds
 
 import messages
 from context import certificates
@@ -131,15 +130,18 @@ def test_valid_files_are_saved_in_unit_secret(unit: Unit):
     }
 
 
-def test_resource_download_error_fails_hook(unit: Unit, monkeypatch: pytest.MonkeyPatch):
+@pytest.mark.parametrize("reason", ["connection is shut down", 'application "a" dying or dead'])
+def test_unreadable_files_keep_last_certificate(
+    unit: Unit, monkeypatch: pytest.MonkeyPatch, reason: str
+):
     def fail(*_: object) -> Path:
-        error = ops.ModelError("ERROR could not download resource: connection is shut down")
-        error.__cause__ = hookcmds.Error(returncode=1, cmd=["resource-get"])
-        raise error
+        raise ops.ModelError(f"ERROR could not download resource: {reason}")
 
+    before, _ = unit.attach(GOOD)
+    assert before and not Holder.found.is_unreadable
     monkeypatch.setattr(ops.model.Resources, "fetch", fail)
-    with pytest.raises(ops.testing.errors.UncaughtCharmError, match="shut down"):
-        unit.attach(GOOD)
+    assert unit.attach(OTHER, served=f"{before.name}/ca") == (before, "")
+    assert Holder.found.is_unreadable and Holder.found.kept
 
 
 def test_forgetting_certificate_is_idempotent(unit: Unit, monkeypatch: pytest.MonkeyPatch):

@@ -123,6 +123,7 @@ FEW = replace(REST.sentinels[H1], others=frozenset({H0}))
         (replace(REST, sentinels={**REST.sentinels, H1: FEW}), messages.WHY_NOT_COMPLETE),
         (mixed(("7.0.15", "7.0.15", "8.0.2")), "Redis 7.0.15, Redis 8.0.2"),
         (replace(REST, tls=TlsView(awaits_issue=True)), messages.WHY_CERTIFICATE_PENDING),
+        (replace(REST, tls=TlsView(is_unreadable=True)), messages.WHY_NO_CERTIFICATE_FILES),
     ],
 )
 def test_refresh_needs_healthy_cluster(state: ClusterState, reason: str | None):
