@@ -295,3 +295,11 @@ def test_scaling_from_zero_gives_three_serving_units(cluster: Deployment):
     cluster.wait_until_healthy(3)
     cluster.write(KEY, "after nothing")
     assert cluster.read_everywhere(KEY) == {"after nothing"}
+
+
+def test_application_with_tls_is_removed_without_force(cluster: Deployment):
+    cluster.integrate("certificates", CA_APP)
+    cluster.engine.config(APP, {"enable-tls": True})
+    cluster.until(lambda: cluster.ports_not_using(tls=True), limit_s=300)
+    cluster.engine.remove(APP)
+    cluster.until(lambda: APP in cluster.engine.applications(), limit_s=600)

@@ -46,6 +46,12 @@ class Engine(Protocol):
 
     def scale(self, app: str, units: int) -> None: ...
 
+    def remove(self, app: str) -> None:
+        """Request removal of an application and its storage, without force or waiting."""
+        ...
+
+    def applications(self) -> set[str]: ...
+
     def config(self, app: str, values: Mapping[str, Any]) -> None: ...
 
     def integrate(self, first: str, second: str) -> None:
@@ -88,6 +94,12 @@ class JubilantEngine:
 
     def scale(self, app: str, units: int) -> None:
         self._juju.cli("scale-application", app, str(units))
+
+    def remove(self, app: str) -> None:
+        self._juju.remove_application(app, destroy_storage=True)
+
+    def applications(self) -> set[str]:
+        return set(self._juju.status().apps)
 
     def config(self, app: str, values: Mapping[str, Any]) -> None:
         self._juju.config(app, dict(values))
@@ -145,6 +157,13 @@ class OperatorEngine:
 
     def scale(self, app: str, units: int) -> None:
         self._wait(self._model.applications[app].scale(units))
+
+    def remove(self, app: str) -> None:
+        self._wait(self._model.remove_application(app, destroy_storage=True))
+
+    def applications(self) -> set[str]:
+        status: Any = self._wait(self._model.get_status())
+        return set(status.applications)
 
     def config(self, app: str, values: Mapping[str, Any]) -> None:
         texts = {name: _option(value) for name, value in values.items()}
