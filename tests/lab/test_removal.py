@@ -209,10 +209,10 @@ def test_standby_is_removed_and_its_source_keeps_serving(stack: ExitStack, tmp_p
     sides.Application(cluster.model, APP).set_source(sides.source_secret(source))
     cluster.wait_for_status(APP, "active", "follows ")
     cluster.until(lambda: cluster.not_active(2))
-    assert source.info()["connected_slaves"] == "1"
+    cluster.until(lambda: ["no link"] * (source.info()["connected_slaves"] != "1"))
     remove(cluster)
     assert source.ask("SET order paid") == ["OK"]
-    assert source.info()["connected_slaves"] == "0"
+    cluster.until(lambda: ["still linked"] * (source.info()["connected_slaves"] != "0"))
 
 
 @pytest.mark.long
@@ -221,11 +221,12 @@ def test_application_is_removed_while_primary_loads_backup(stack: ExitStack, tmp
     stack.enter_context(object_store.related(cluster.model, APP, tmp_path))
     cluster.model.wait_idle(LIMIT_S)
     primary, leader = cluster.primary(), cluster.leader()
-    cluster.ask(primary, "redis", *(f"SET slow:{n} {secrets.token_hex(600)}" for n in range(600)))
+    writes = (f"SET slow:{n} {secrets.token_hex(600)}" for n in range(1500))
+    cluster.ask(primary, "redis", *writes)
     backup = run_action(cluster, leader, "create-backup")["backup-id"]
     cluster.until(lambda: [] if backup in backup_ids(cluster) else ["the backup is not listed"])
-    # Loading takes ten minutes, longer than the test waits.
-    slow = "key-load-delay 1000000 loading-process-events-interval-bytes 1024"
+    # Loading takes two minutes. Redis answers the charm between two keys.
+    slow = "key-load-delay 80000 loading-process-events-interval-bytes 1024"
     assert cluster.ask(primary, "redis", f"CONFIG SET {slow}") == ["OK"]
     run_action(cluster, leader, "restore", **{"backup-id": backup})
     cluster.wait_for_status(leader, "maintenance", "verifying and loading")
