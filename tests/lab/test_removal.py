@@ -235,10 +235,10 @@ def test_application_is_removed_while_primary_loads_backup(stack: ExitStack, tmp
 
 @pytest.mark.long
 def test_application_is_removed_during_paused_refresh(stack: ExitStack, tmp_path: Path):
-    config = {"pause-after-unit-refresh": "first"}
-    cluster = form(stack, FilesCluster("paused", tmp_path, config), 3)
+    cluster = form(stack, FilesCluster("paused", tmp_path), 3)
     model = cluster.model
     model.trust(APP)
+    model.config(APP, {"pause-after-unit-refresh": "first"})
 
     def is_not_held() -> list[str]:
         return ["not held"] * (partition_of(model.objects("statefulsets")[APP]) != 2)
