@@ -128,7 +128,9 @@ class RedisK8sCharm(ops.CharmBase):
         # The TLS library must also run in relation-broken, to delete its private keys. In that
         # hook ops no longer lists the relation, so check the hook's name.
         is_last = name == f"{c.CERTIFICATES_RELATION}-relation-broken"
-        return is_last or bool(self._hook.relations(c.CERTIFICATES_RELATION))
+        is_related = bool(self._hook.relations(c.CERTIFICATES_RELATION))
+        # The library saves keys and certificates in new secrets, which Juju denies a dying unit.
+        return is_last or (is_related and not self._is_being_removed())
 
     def _on_event(self, _: ops.EventBase) -> None:
         """Reconcile, and report the workload version."""

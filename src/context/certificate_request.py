@@ -4,7 +4,6 @@
 """This unit's request on the ``certificates`` relation, and the provider's response."""
 
 import ipaddress
-import logging
 import textwrap
 from collections.abc import Callable, Iterable
 from dataclasses import dataclass, field
@@ -19,8 +18,6 @@ from charmlibs.interfaces.tls_certificates import (
 
 import messages
 from constants import CERTIFICATES_RELATION
-
-logger = logging.getLogger(__name__)
 
 _LONGEST_COMMON_NAME = 64
 _LONGEST_REASON = 300
@@ -56,22 +53,6 @@ def attributes(app: str, host: str, extra: Iterable[str]) -> CertificateRequestA
     return CertificateRequestAttributes(common_name, sans_dns=names - addresses, sans_ip=addresses)
 
 
-class _Library(TLSCertificatesRequiresV4):
-    """The TLS library, but without a failed hook when a dying unit cannot save a key.
-
-    Juju 3.6 gives a dying unit no new secret. It would retry the hook for ever, and never remove
-    the unit.
-    """
-
-    def _configure(self, _: ops.EventBase | None = None) -> None:
-        try:
-            super()._configure(_)
-        except ops.ModelError as e:
-            if "which is not alive" not in str(e):
-                raise
-            logger.info("A departing unit gets no new certificate: %s", str(e).strip())
-
-
 class CertificateRequest(ops.Object):
     """Publishes and renews this unit's certificate signing request."""
 
@@ -91,7 +72,7 @@ class CertificateRequest(ops.Object):
         self._wanted = attributes(charm.app.name, host, extra)
         self._extra = extra
         self._kept_key = kept_key
-        self._library = _Library(
+        self._library = TLSCertificatesRequiresV4(
             charm,
             CERTIFICATES_RELATION,
             certificate_requests=lambda _: self._requests(),

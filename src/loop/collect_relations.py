@@ -145,8 +145,9 @@ def _with_tls_view(hook: Hook, state: ClusterState, view: TlsView) -> ClusterSta
             view, material=found.material, kept=found.kept, is_unreadable=found.is_unreadable
         )
         # ``is_tls_kept`` means that the operator has disabled TLS, but external Services still
-        # need it. The existing certificate is enough for that, so report no certificate problem.
-        if view.wanted and not (state.config.is_tls_kept and found.material):
+        # need it. The existing certificate is enough for that, as it is for a departing unit.
+        is_enough = found.material and (state.config.is_tls_kept or state.is_leaving)
+        if view.wanted and not is_enough:
             view = replace(view, problem=found.problem or None, awaits_issue=found.awaits_issue)
         state = replace(state, tls=view)
     return replace(state, transport=tls_rollout.transport(state))

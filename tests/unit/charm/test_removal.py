@@ -80,17 +80,18 @@ def test_departing_unit_does_not_save_new_certificate(
     assert calls
 
 
-def test_tls_library_fails_hook_only_if_unit_is_alive(juju: Juju, monkeypatch: pytest.MonkeyPatch):
+def test_tls_library_saves_nothing_on_departing_unit(juju: Juju, monkeypatch: pytest.MonkeyPatch):
+    """Juju retries a hook that has failed because the unit began to die during it."""
+
     def relation_changed() -> None:
         relations = {*juju.state(0).relations, PROVIDER}
         juju.run(0, lambda on, _: on.relation_changed(PROVIDER), relations=relations)
 
-    calls = refuse(monkeypatch, ops.Unit, "add_secret", NO_SECRET)
-    relation_changed()
-    assert calls
-    refuse(monkeypatch, ops.Unit, "add_secret", "ERROR connection is shut down")
-    with pytest.raises(testing.errors.UncaughtCharmError, match="shut down"):
+    refuse(monkeypatch, ops.Unit, "add_secret", NO_SECRET)
+    with pytest.raises(testing.errors.UncaughtCharmError, match="not alive"):
         relation_changed()
+    juju.dying = {0, 1, 2}
+    relation_changed()
 
 
 @pytest.mark.parametrize(("dying", "ports"), [(set(), 3), ({0, 1, 2}, 0)])
