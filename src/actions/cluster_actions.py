@@ -131,6 +131,8 @@ class Actions(ops.Object):
         elif user and user not in acl.NAMES:
             names = ", ".join(acl.NAMES)
             raise ActionError(messages.NO_SUCH_USER.format(user=user, users=names))
+        elif problem := state.passwords.problem:
+            raise ActionError(messages.CHOSEN_UNKNOWN.format(problem=problem))
         elif user in chosen:
             raise ActionError(messages.CHOSEN_ELSEWHERE.format(user=user))
         # Refuse to rotate again until the client acknowledges its current password. Otherwise a

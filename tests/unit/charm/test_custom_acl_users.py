@@ -171,3 +171,20 @@ def test_custom_acl_users_are_hidden_from_older_revisions():
     stored = passwords.content(credentials)
     assert passwords.parse(stored) == credentials
     assert "users" not in stored and (stored["next"], stored["previous"]) == ("{}", "{}")
+
+
+@pytest.mark.parametrize("params", [{}, {"user": "default"}])
+@pytest.mark.parametrize("is_readable", [True, False])
+def test_rotation_spares_chosen_passwords_while_their_secret_is_invalid(
+    juju: Juju, nodes: FakeUsers, params: dict[str, str], is_readable: bool
+):
+    juju.client_secrets = (testing.Secret({"default": PASSWORD}, id=SECRET_ID),)
+    juju.config["system-users"] = SECRET_ID
+    settle(juju)  # A rotation takes more hooks than one call runs.
+    settle(juju)
+    invalid = testing.Secret({"default": PASSWORD, "exporter": "short"}, id=SECRET_ID)
+    juju.client_secrets = (invalid,) if is_readable else ()
+    with pytest.raises(testing.ActionFailed, match="Correct or unset system-users first"):
+        juju.action(0, "rotate-passwords", **params)
+    settle(juju)
+    assert nodes.users[host(1), c.REDIS]["default"] == {acl.digest(PASSWORD)}
