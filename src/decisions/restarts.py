@@ -15,7 +15,7 @@ from collections.abc import Iterator
 import constants as c
 import messages
 from core.state import ClusterState
-from core.steps import Requeue, RestartRedis, RewriteAof, SetAppData, SetRedis, Step
+from core.steps import Requeue, RestartRedis, RewriteAof, SetAppData, SetRedis, Step, WriteFiles
 from core.values.nodes import RedisView
 from decisions import pending_restart, server_setup, tls_rollout, upgrade
 from decisions.pending_restart import EXIT, ON_ERROR, exits_on_errors
@@ -39,6 +39,9 @@ def unit_steps(state: ClusterState) -> Iterator[Step]:
             return
         if redis.aof_enabled and server_setup.drops_modules(state, state.host):
             yield RewriteAof()
+        if state.setup.depends_on_version:
+            # The files may be from a time when the version was unknown.
+            yield WriteFiles(c.REDIS)
         yield RestartRedis()
 
 

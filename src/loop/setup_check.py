@@ -49,12 +49,18 @@ def run(step: server_setup.CheckSetup, hook: Hook, state: ClusterState) -> None:
 def server_version(hook: Hook, state: ClusterState, image: Image) -> str:
     """Return the version of the image's server, if the settings to write depend on it.
 
-    It comes from the ``INFO`` of a temporary Redis, just as ``pending_restart`` has it from the
-    running one. If the two disagreed on the settings, Redis would be restarted again and again.
+    It comes from the running Redis, as in ``pending_restart``, or else from a temporary one. If
+    that fails, Redis starts with the safe defaults, and a rolling restart applies the settings.
     """
     if not state.setup.depends_on_version:
         return UNKNOWN_VERSION
-    return hook.redis_agent.check_settings(image, (), ()).version
+    if state.own_redis:
+        return state.own_redis.version
+    try:
+        return hook.redis_agent.check_settings(image, (), ()).version
+    except WorkloadError as e:
+        logger.warning("The server's version is unknown, so it starts with safe defaults: %s", e)
+        return UNKNOWN_VERSION
 
 
 def _check(hook: Hook, state: ClusterState, request: SetupRequest, image: Image) -> Setup | None:

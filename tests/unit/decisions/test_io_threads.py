@@ -6,15 +6,19 @@
 from __future__ import annotations
 
 from dataclasses import replace
+from unittest import mock
 
 import pytest
 
 import constants as c
 from core.parsers import redis_conf
 from core.state import ClusterState
+from core.steps import RestartRedis, WriteFiles
 from core.values.guarantees import UNKNOWN_VERSION, Guarantees
 from core.values.server_setup import Setting, Setup, SetupView
-from decisions import pending_restart, redis_config, server_setup
+from decisions import pending_restart, redis_config, restarts, server_setup
+from errors import WorkloadError
+from loop import setup_check
 from tests.unit.support.states import H0, H1, H2, IMAGE, at_rest
 from workload import pod_files
 
@@ -76,7 +80,7 @@ def test_status_names_server_and_option(guarantees: Guarantees, option: str):
 
 
 @pytest.mark.parametrize(
-    ("servers", "restarts", "blocked"),
+    ("servers", "pending", "blocked"),
     [
         # A change of the image, and back.
         ([(OLD, 4), (OLD, 4), (OLD, 4)], (), ()),
@@ -89,10 +93,10 @@ def test_status_names_server_and_option(guarantees: Guarantees, option: str):
     ],
 )
 def test_each_server_is_judged_by_its_own_version(
-    servers: list[tuple[str, int]], restarts: tuple[str, ...], blocked: tuple[str, ...]
+    servers: list[tuple[str, int]], pending: tuple[str, ...], blocked: tuple[str, ...]
 ):
     states = {host: state(DURABLE, *servers, host=host) for host in (H0, H1, H2)}
-    assert {pending_restart.hosts(each) for each in states.values()} == {restarts}
+    assert {pending_restart.hosts(each) for each in states.values()} == {pending}
     assert tuple(h for h in states if server_setup.running_server_refusal(states[h])) == blocked
 
 
@@ -110,3 +114,18 @@ def test_threads_follow_guarantee_at_run_time(
 @pytest.mark.parametrize(("before", "after"), [(Guarantees(), QUORUM), (DURABLE, BOTH)])
 def test_files_are_outdated_once_quorum_is_requested(before: Guarantees, after: Guarantees):
     assert pod_files.fingerprint(state(before)) != pod_files.fingerprint(state(after))
+
+
+def test_failed_version_check_does_not_keep_redis_from_starting():
+    hook = mock.Mock()
+    hook.redis_agent.check_settings.side_effect = WorkloadError("no space left on device")
+    assert setup_check.server_version(hook, state(DURABLE), IMAGE) == UNKNOWN_VERSION
+    assert setup_check.server_version(hook, state(DURABLE, (OLD, 1)), IMAGE) == OLD
+
+
+def test_restart_for_threads_first_rewrites_files_of_failed_version_check():
+    found = state(DURABLE, (OLD, 4), (OLD, 1), (OLD, 4), host=H1)
+    settings = {**found.redis[H1].settings, pending_restart.ON_ERROR: pending_restart.EXIT}
+    redis = {**found.redis, H1: replace(found.redis[H1], settings=settings)}
+    found = replace(found, redis=redis, restarting=H1, restart_committed=True)
+    assert [*restarts.unit_steps(found)] == [WriteFiles(c.REDIS), RestartRedis()]
