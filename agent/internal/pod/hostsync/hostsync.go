@@ -104,7 +104,7 @@ func observe(ctx context.Context, c *config.Cluster, pods *podLister, before map
 	}
 	if len(peers) > 0 {
 		// Ask the API after DNS, so that its answer is the newer one.
-		seen.listed = pods.list(ctx, c.App, doubtedPeers(before, seen, heardPeers(ctx, c)))
+		seen.listed = pods.list(ctx, c.App, doubtedPeers(before, seen, heardPeers(ctx, c)), seen.dns)
 	}
 	return seen
 }

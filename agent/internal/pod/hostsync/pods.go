@@ -2,6 +2,7 @@ package hostsync
 
 import (
 	"context"
+	"maps"
 	"time"
 
 	"pod-agent/internal/config"
@@ -18,8 +19,9 @@ const (
 // podLister asks the Kubernetes API for addresses, one request at a time. It polls, because a watch needs "juju trust". The zero
 // value is ready to use.
 type podLister struct {
-	pending  chan listing // has the reply of the running request; nil if there is none
-	failedAt time.Time    // zero after a success
+	pending  chan listing      // has the reply of the running request; nil if there is none
+	dns      map[string]answer // what DNS had answered when that request began
+	failedAt time.Time         // zero after a success
 }
 
 type listing struct {
@@ -27,9 +29,9 @@ type listing struct {
 	err       error
 }
 
-// list returns the addresses of the hosts' pods, or nil if the API has not answered. A late reply is returned by a later call.
-// While the API fails, list does not wait for it.
-func (l *podLister) list(ctx context.Context, app string, hosts []string) map[string][]string {
+// list returns the addresses of the hosts' pods, or nil if the API has not answered. While the API fails, list does not wait
+// for it. A late reply is returned by a later call, without the hosts for which DNS has a newer answer.
+func (l *podLister) list(ctx context.Context, app string, hosts []string, dns map[string]answer) map[string][]string {
 	if len(hosts) == 0 {
 		l.pending = nil // Its reply would be outdated by the time it is needed.
 		return nil
@@ -38,13 +40,14 @@ func (l *podLister) list(ctx context.Context, app string, hosts []string) map[st
 	if l.pending == nil && time.Since(l.failedAt) >= retryPause {
 		pending := make(chan listing, 1)
 		go func() { pending <- listAddresses(ctx, app, hosts) }()
-		if l.pending = pending; l.failedAt.IsZero() {
+		if l.pending, l.dns = pending, dns; l.failedAt.IsZero() {
 			wait = listWait
 		}
 	}
 	select {
 	case reply := <-l.pending:
 		failures.Record(reply.err, "names: the pods cannot be listed; addresses come from DNS alone")
+		maps.DeleteFunc(reply.addresses, func(host string, _ []string) bool { return dns[host] != l.dns[host] })
 		if *l = (podLister{}); reply.err != nil {
 			l.failedAt = time.Now()
 		}
