@@ -34,8 +34,8 @@ func hasNoRedis(pod kube.Pod, found probe, began time.Time) bool {
 }
 
 // hasLostPlan reports whether the Redis container has stopped or started since the refresh began. Its Pebble then has no services
-// until a hook adds them, so in a stranded pod no Redis can start, and the pod needs no grace period. It would use all of it,
-// because Juju's agent ignores SIGTERM while it has no uniter.
+// until a hook adds them. So a stranded pod needs no grace period: at worst a hook ran before the uniter stopped, and a Redis that
+// was down is killed as it starts. The pod would use the whole period, because Juju's agent ignores SIGTERM without a uniter.
 func hasLostPlan(pod kube.Pod, began time.Time) bool {
 	return !pod.IsRunningSince(redisContainer, began)
 }
