@@ -9,7 +9,11 @@ from ops import testing
 from constants import AGENT, SENTINEL
 from tests.unit.support.juju import DECLARED, Juju
 
-REQUIRED_PARAMS = {"start-empty": {"application": "other"}, "repair-data": {"bytes": 1}}
+REQUIRED_PARAMS = {
+    "start-empty": {"application": "other"},
+    "repair-data": {"bytes": 1},
+    "choose-data": {"keep": "volume"},
+}
 
 
 def test_every_action_logs_start_and_outcome(juju: Juju):
