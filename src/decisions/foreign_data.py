@@ -117,13 +117,13 @@ def _claim_steps(state: ClusterState) -> Iterator[s.Step]:
 
 def leader_steps(state: ClusterState) -> Iterator[s.Step]:
     view = state.foreign_data
-    if not (state.is_leader and state.units_known and state.recorded_primary) or state.is_leaving:
+    if not (state.is_leader and state.units_known and state.recorded_primary and state.planned):
         return
     # A unit that a Sentinel knows has run before, and has only lost its mark.
     known = {host for each in state.sentinels.values() for host in each.others}
     members = known & _foreign(state).keys()
     first = tuple(h for h in view.first_units if h in state.planned and h not in members)
-    if first != view.first_units:
+    if first != view.first_units and not state.is_leaving:
         yield s.SetAppData(c.FIRST_UNITS_KEY, " ".join(first))
     elif view.adoption.is_stopping:
         yield from _conclude_steps(state)

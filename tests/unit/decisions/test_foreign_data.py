@@ -140,6 +140,8 @@ ENDINGS = {
     ),
     "chosen data is gone": (told(IDLE, CHOSEN, h1=FOUND_AT_STOP, h2=stopped()), CANCELLED),
     "a unit departs": (told(leaving(IDLE, H0), CHOSEN, h2=FOUND_AT_STOP), CANCELLED),
+    "the leader departs": (told(leaving(IDLE, H1), CHOSEN, h2=FOUND_AT_STOP), CANCELLED),
+    "all units depart": (told(leaving(IDLE, H0, H1, H2), CHOSEN, h2=FOUND_AT_STOP), None),
 }
 
 
