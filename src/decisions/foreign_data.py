@@ -155,7 +155,7 @@ def _may_adopt(state: ClusterState) -> bool:
     if not state.config.persists:
         # No file would show a write that arrives before Redis has stopped.
         return state.recorded_primary in foreign and not state.initialised
-    if primary is None:
+    if primary is None or not primary.is_primary:
         return not state.initialised
     return not primary.has_keys and primary.aof_bytes <= c.EMPTY_AOF_BYTES
 

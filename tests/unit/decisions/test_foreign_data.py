@@ -19,7 +19,7 @@ from core.values.pod import Mark, PodView, VolumeView
 from core.values.standby import StandbyView
 from decisions import foreign_data
 from tests.unit.support.plans import READY, acting_steps, bootstrapping, leaving, written
-from tests.unit.support.states import H0, H1, H2, at_rest, primary, with_redis
+from tests.unit.support.states import H0, H1, H2, at_rest, primary, replica, with_redis
 
 OLD = "old in shop"
 FOUND = VolumeReport(100.0, OLD)
@@ -101,6 +101,7 @@ BEGINNINGS = {
     "keys": (told(IN_USE, h2=FOUND), None),
     "deleted keys": (told(with_redis(UNUSED, h0=primary(aof_bytes=200)), h2=FOUND), None),
     "silent primary": (told(with_redis(UNUSED, h0=None), h2=FOUND), None),
+    "replaced primary": (told(with_redis(IN_USE, h0=replica(H1)), h2=FOUND), None),
     "cancelled before": (told(UNUSED, CANCELLED, h2=FOUND), None),
     "standby": (told(STANDBY, h2=FOUND), None),
     "a unit departs": (told(leaving(UNUSED, H1), h2=FOUND), None),
