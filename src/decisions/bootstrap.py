@@ -89,6 +89,9 @@ def workload_steps(state: ClusterState) -> Iterator[s.Step]:
         return
     if foreign_data.holds_servers(state):
         return
+    # No server may run under another deployment's mark. Writing sentinel.conf replaces that mark,
+    # but can fail, so the servers start in the next pass.
+    may_start = state.volume.mark is not Mark.OTHER
     if _can_run(state, c.SENTINEL):
         if not state.pod.sentinel.current:
             yield s.WriteFiles(c.SENTINEL)
@@ -98,13 +101,11 @@ def workload_steps(state: ClusterState) -> Iterator[s.Step]:
                 yield s.StartService(c.SENTINEL, c.NAMES_SERVICE)
             if not state.volume.has_sentinel_conf:
                 yield s.WriteSentinelConf(state.recorded_primary)
-            yield s.StartService(c.SENTINEL, c.SENTINEL)
+            if may_start:
+                yield s.StartService(c.SENTINEL, c.SENTINEL)
         yield from _helper_steps(c.SENTINEL, state.pod.sentinel)
-    elif state.volume.mark is Mark.OTHER:
-        # Redis must not write under another deployment's mark, which sentinel.conf replaces.
-        return
     if _can_run(state, c.REDIS) and not server_setup.holds_first_start(state):
-        starts = c.REDIS not in state.pod.redis.running
+        starts = may_start and c.REDIS not in state.pod.redis.running
         if starts and state.volume.data_time != state.data_times.get(state.host):
             data_time = "" if state.volume.data_time is None else str(state.volume.data_time)
             yield s.SetUnitData(c.DATA_TIME_KEY, data_time)

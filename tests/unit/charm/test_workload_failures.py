@@ -39,16 +39,21 @@ def test_recreated_pod_gets_its_files_back(juju: Juju):
     assert juju.cluster.redises[host(1)].primary == host(0)
 
 
-def test_sentinel_conf_of_other_application_is_replaced(juju: Juju):
+def test_no_server_starts_until_files_of_other_application_are_replaced(juju: Juju, monkeypatch):
     juju.cluster.kill(host(1))
     juju.set_container(1, c.REDIS, layers={}, service_statuses={}, check_infos=frozenset())
     juju.set_container(1, c.SENTINEL, layers={}, service_statuses={})
     conf = juju.path(1, c.SENTINEL, c.SENTINEL_CONF)
     conf.write_text("sentinel monitor other 10.1.1.1 6379 2\n")
     (conf.parent / "owner").write_text("somebody else")
+    with monkeypatch.context() as patch:
+        patch.setattr(PodAgent, "write_sentinel_conf", Mock(side_effect=WorkloadError("timeout")))
+        juju.update_status(1)
+    assert [name for name in (c.REDIS, c.SENTINEL) if name in juju.services(1, name)] == []
     juju.update_status(1)
     assert "other" not in conf.read_text()
     assert f"sentinel monitor redis-k8s {host(0)} 6379 2" in conf.read_text()
+    assert all(name in juju.services(1, name) for name in (c.REDIS, c.SENTINEL))
 
 
 @pytest.mark.parametrize(
