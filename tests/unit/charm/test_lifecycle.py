@@ -150,7 +150,7 @@ def test_workload_version_is_redis_version(juju: Juju):
 
 
 def test_workload_version_has_no_space_for_juju_to_hide(juju: Juju, monkeypatch):
-    monkeypatch.setattr("workload.redis_node._version", lambda _: "valkey 9.1.0")
+    monkeypatch.setattr("workload.redis_node.version_in", lambda _: "valkey 9.1.0")
     assert juju.update_status(0).workload_version == "valkey-9.1.0"
 
 
