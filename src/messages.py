@@ -430,6 +430,7 @@ NOT_CONFIRMED = "This permanently deletes all data: confirm with application={ap
 NOT_ALL_LOST = "Cannot start empty: {reason}"
 NOT_FOREIGN = "Nothing to choose: this unit has found no data of another deployment"
 ADOPTION_RUNS = "The data of a volume is being adopted: see juju status"
+ADOPTION_NEEDS_UNITS = "An adoption stops all units: first bring back, refresh or remove {units}"
 STANDBY_CANNOT_ADOPT = "The source would replace this data: reset replicate-from first"
 CONFIRM_ADOPTION = (
     "This permanently replaces all data of {app} with that on {unit}, written by {origin}: "

@@ -252,7 +252,7 @@ class Actions(ops.Object):
 
     @action
     def _on_choose_data(self, event: ops.ActionEvent) -> dict[str, str]:
-        kept, state = event.params["keep"], collect(self._hook)
+        kept, state = event.params["keep"], collect(self._hook, Overview())
         keeps_volume, is_confirmed = kept == "volume", event.params.get("confirm", False)
         if reason := foreign_data.why_no_choice(state, keeps_volume, is_confirmed):
             raise ActionError(reason)

@@ -16,7 +16,7 @@ from core import steps as s
 from core.state import ClusterState
 from core.values.foreign_data import Adoption, VolumeReport
 from core.values.pod import Mark
-from decisions import tls_rollout
+from decisions import tls_rollout, upgrade
 
 
 def is_foreign(state: ClusterState) -> bool:
@@ -197,11 +197,19 @@ def why_no_choice(state: ClusterState, keeps_volume: bool, is_confirmed: bool) -
         return messages.ADOPTION_RUNS
     if keeps_volume and _has_source(state):
         return messages.STANDBY_CANNOT_ADOPT
+    if keeps_volume and (absent := _cannot_take_part(state)):
+        return messages.ADOPTION_NEEDS_UNITS.format(units=state.units(absent))
     if is_confirmed:
         return None
     text = messages.CONFIRM_ADOPTION if keeps_volume else messages.CONFIRM_DISCARD
     origin = state.volume.origin or messages.UNKNOWN_ORIGIN
     return text.format(app=state.app, unit=state.unit(state.host), origin=origin)
+
+
+def _cannot_take_part(state: ClusterState) -> set[str]:
+    """Return the hosts for which an adoption would wait, with every other server stopped."""
+    present = {state.host, *state.redis, *state.sentinels, *_foreign(state)}
+    return set(state.planned) - present | set(upgrade.hosts_not_refreshed(state))
 
 
 def request_step(state: ClusterState) -> s.Step:

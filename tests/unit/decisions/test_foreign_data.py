@@ -192,7 +192,12 @@ def test_volume_is_claimed_only_after_a_committed_adoption(adoption, report, vol
         (told(bootstrapping(volume=FOREIGN), STOPPING), False, messages.ADOPTION_RUNS),
         (replace(STANDBY, volume=FOREIGN), True, messages.STANDBY_CANNOT_ADOPT),
         (replace(STANDBY, volume=FOREIGN), False, None),
-        (bootstrapping(volume=FOREIGN), True, None),
+        (replace(IN_USE, volume=FOREIGN), True, None),
+        (
+            replace(IN_USE, volume=FOREIGN, sentinels={}),
+            True,
+            messages.ADOPTION_NEEDS_UNITS.format(units="redis-k8s/2"),
+        ),
     ],
 )
 def test_choice_is_refused_with_its_reason(state: ClusterState, keeps_volume: bool, reason):
