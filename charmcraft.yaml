@@ -93,10 +93,10 @@ parts:
       mkdir -p packages tracing/opentelemetry
       mv ops_tracing* opentelemetry_sdk-* opentelemetry_semantic_conventions-* tracing
       mv opentelemetry/_logs opentelemetry/metrics opentelemetry/sdk opentelemetry/semconv tracing/opentelemetry
-      # ops stays a folder, because charmcraft detects the framework by it.
-      mv ./*.dist-info annotated_types charmlibs cronsim cryptography jinja2 object_storage opentelemetry pydantic redis \
-        tenacity typing_extensions.pyc typing_inspection websocket yaml packages
-      mkdir -p cryptography/hazmat/bindings yaml
+      mv ./*.dist-info annotated_types charmlibs cronsim cryptography jinja2 object_storage opentelemetry ops pydantic \
+        redis tenacity typing_extensions.pyc typing_inspection websocket yaml packages
+      mkdir -p cryptography/hazmat/bindings ops yaml
+      echo "charmcraft detects the framework by this folder. The package is in packages.zip." >ops/README
       mv packages/yaml/*.so yaml
       mv packages/cryptography/hazmat/bindings/*.so cryptography/hazmat/bindings
       python3 - <<'END'
