@@ -18,6 +18,7 @@ import pytest
 
 import constants as c
 from errors import WorkloadError
+from tests.functional.helpers.addresses import UNUSED_HOST
 from tests.functional.helpers.pod_agent import NOTICE, ClusterFactory, notice_service
 from tests.functional.helpers.real_cluster import Node, RealCluster, wait_until
 from workload.agent_commands import WakeService
@@ -158,7 +159,9 @@ def test_hosts_entries_survive_dns_outage_and_are_dropped_with_their_unit(
     left = "10.9.9.8 left.invalid # redis-k8s"
     others = "10.1.1.1 of-kubernetes"
     before = "\n".join([kept, left, f"10.9.9.7 {node.host} # redis-k8s", others])
-    start = f"echo '{before}' >/etc/hosts; exec {c.AGENT} keep-names"
+    # No DNS server listens there. That of the machine could deny the names instead.
+    no_dns = f"rm -f /etc/resolv.conf; echo nameserver {UNUSED_HOST} >/etc/resolv.conf"
+    start = f"echo '{before}' >/etc/hosts; {no_dns}; exec {c.AGENT} keep-names"
     process = node.spawn("sh", "-c", start, log="names")
     hosts = Path(f"/proc/{process.pid}/root/etc/hosts")
 

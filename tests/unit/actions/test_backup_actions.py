@@ -65,7 +65,11 @@ def test_app_is_active_without_integrator_or_with_ready_one(juju: Juju):
     ("endpoint", "settings", "lacks"),
     [
         ("s3-credentials", S3, "bucket"),
-        ("azure-credentials", {"container": "c", "storage-account": "a"}, "container and stor"),
+        (
+            "azure-credentials",
+            {"container": "c", "storage-account": "a"},
+            "container and storage-account",
+        ),
         ("gcs-credentials", {"bucket": "b"}, "bucket"),
     ],
 )
