@@ -1,7 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""What the peer databags say about data that another deployment has left on a volume."""
+"""The peer databag records about data that another deployment has left on a volume."""
 
 import json
 from collections.abc import Mapping
