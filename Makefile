@@ -119,9 +119,12 @@ collect: $(tools_done) ## Check that the integration tests can be imported
 ##@ Tests with real Redis, Sentinel and Pebble
 
 # One pytest run, so that its last line counts all tests. For LAB_COMPILED, see lab/README.md.
-test: $(setup_done) ## All checks, and all tests that are not marked long
+test: $(setup_done) ## All checks, each mechanism against real servers, and each feature once in the lab
 	@$(MAKE) $(IN_PARALLEL) lint static collect agent
-	LAB_COMPILED=1 $(PYTEST) -m "not long" -n auto $(BY_FILE) $(LAB) $(FUNCTIONAL) $(UNIT)
+	LAB_COMPILED=1 $(PYTEST) -m "not long and not extended" -n auto $(BY_FILE) $(LAB) $(FUNCTIONAL) $(UNIT)
+
+extended: $(setup_done) ## The further variants that CI runs for every commit (ARGS)
+	LAB_COMPILED=1 $(PYTEST) -m "extended and not long" -n auto $(BY_FILE) $(LAB) $(FUNCTIONAL) $(UNIT) $(ARGS)
 
 functional: $(setup_done) ## The adapters and the pod agent, long tests included
 	$(PYTEST) $(FUNCTIONAL)

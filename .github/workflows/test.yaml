@@ -33,7 +33,7 @@ jobs:
           # The number of commits chooses the slice.
           fetch-depth: 0
       # Run as root, because Ubuntu restricts unprivileged user namespaces.
-      - run: sudo --preserve-env=LAB_DEBIAN_MIRROR make test long-slice
+      - run: sudo --preserve-env=LAB_DEBIAN_MIRROR make test extended long-slice
 
   integration:
     name: Integration tests on MicroK8s
