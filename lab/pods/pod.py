@@ -38,6 +38,7 @@ class Pod:
     Attributes:
         ip: address in the primary family; empty before ``start``.
         agent_dir: /var/lib/juju/agents/UNIT-TAG, seen from the controller.
+        tools_dir: /var/lib/juju/tools/UNIT-TAG, likewise.
     """
 
     def __init__(self, spec: PodSpec, network: Network) -> None:
@@ -48,6 +49,7 @@ class Pod:
         self._base = sandbox.RUN / "pods" / str(next(_POD_NUMBERS))
         self._data = self._base / "data"
         self.agent_dir = self._data / "juju" / "agents" / spec.unit_tag
+        self.tools_dir = self._data / "juju" / "tools" / spec.unit_tag
         self._prepared = False
         self._runs = itertools.count()
         self._specs = {container.name: container for container in spec.containers}
@@ -77,10 +79,9 @@ class Pod:
             overlay(self.spec.charm_dir.resolve(), self._base / "charm", charm)
             if self.spec.charm_uid:
                 charm_user.chown_charm(charm, self.spec.charm_uid)
-            tools = self._data / "juju" / "tools" / self.spec.unit_tag
-            tools.mkdir(parents=True)
+            self.tools_dir.mkdir(parents=True)
             for tool in self.spec.tools:
-                (tools / tool).symlink_to("/charm/bin/hooktool")
+                (self.tools_dir / tool).symlink_to("/charm/bin/hooktool")
 
     def start(self) -> None:
         """Start all containers and wait until every Pebble responds.

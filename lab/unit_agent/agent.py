@@ -9,7 +9,7 @@ from collections.abc import Mapping
 from dataclasses import replace
 from pathlib import Path
 
-from lab import resolver
+from lab import forking, resolver
 from lab.kubernetes.objects import is_expired
 from lab.model import Hook, ModelError, Status, Unit
 from lab.pebble_watcher import Watcher
@@ -188,6 +188,8 @@ class Agent:
             spec = replace(spec, charm_dir=unpacked)
         pod = Pod(spec, self._network)
         pod.prepare_files()
+        if forking.is_enabled():
+            forking.install(pod.tools_dir)
         self._dispatch.listen(pod)
         pod.on_death(self._kubelet.container_died)
         pod.start()

@@ -18,13 +18,19 @@ from tests.timing import has_production_timeouts, needs_real_timing
 
 @pytest.hookimpl(tryfirst=True)
 def pytest_runtest_setup(item: pytest.Item) -> None:
-    """Relax down-after, unless a test that shares the cluster needs production timeouts."""
+    """Relax down-after and fork hooks, unless a test that shares the cluster needs otherwise."""
     sharing = [
         each
         for each in item.session.items
         if each.path == item.path and needs_real_timing(each) == needs_real_timing(item)
     ]
     Cluster.default_config = {} if any(map(has_production_timeouts, sharing)) else RELAXED
+    marks = {mark.name for each in sharing for mark in each.iter_markers()}
+    os.environ["LAB_FORK_HOOKS"] = "" if marks & {"long", "real_processes"} else "1"
+
+
+def pytest_runtest_teardown() -> None:
+    os.environ.pop("LAB_FORK_HOOKS", None)
 
 
 @pytest.hookimpl(wrapper=True)
