@@ -8,13 +8,14 @@ import statistics
 import subprocess
 import sys
 import time
-from collections import Counter
+from collections import defaultdict
 from collections.abc import Generator
 from pathlib import Path
 
 import pytest
 
 from lab.timeouts import scaled
+from tests.durations import Recorder, expected_s
 from tests.groups import GROUPS, group_of
 from tests.slices import SlicePlugin
 from tests.timing import Barrier, needs_real_timing
@@ -33,13 +34,14 @@ pytest.register_assert_rewrite(
 LAB = "tests/lab/"
 UNIT = "tests/unit/"
 BARRIER = pytest.StashKey[Barrier]()
-WORKERS = ((0.1, 5), (0.4, 3))
+WORKERS = ((0.2, 5), (0.4, 3))
 """The number of xdist workers, by the longest time that Python may take to start; otherwise 2."""
 
 
 def pytest_addoption(parser: pytest.Parser) -> None:
     parser.addoption("--slice", type=int, help="run only this slice of the selected tests")
     parser.addoption("--group", choices=GROUPS, help="run only the files of this group")
+    parser.addoption("--record", action="store_true", help="update tests/durations.json")
 
 
 def pytest_xdist_auto_num_workers() -> int:
@@ -52,7 +54,7 @@ def pytest_xdist_auto_num_workers() -> int:
 
 
 def _python_startup_s() -> float:
-    """Measure the start of a Python process, which is also the main cost of a hook."""
+    """Measure the start of a Python process, as a gauge of the machine's speed."""
     begun_s = time.perf_counter()
     subprocess.run([sys.executable, "-c", "import asyncio, ssl"], check=True)
     return time.perf_counter() - begun_s
@@ -64,6 +66,8 @@ def pytest_configure(config: pytest.Config) -> None:
     if hasattr(config, "workerinput"):
         # The temporary directories of the workers of one run have the same parent.
         config.stash[BARRIER] = Barrier(Path(config.option.basetemp).parent / "real-timing.lock")
+    elif config.getoption("record", False):
+        config.pluginmanager.register(Recorder())
     if (number := config.getoption("slice", None)) is not None:
         config.pluginmanager.register(SlicePlugin(number))
     if config.option.timeout is None:
@@ -82,45 +86,25 @@ def pytest_itemcollected(item: pytest.Item) -> None:
         item.add_marker(pytest.mark.hooks)
 
 
-@pytest.hookimpl(tryfirst=True)
-def pytest_collection_modifyitems(items: list[pytest.Item]) -> None:
-    """Put the ``real_timing`` tests first, and group the tests of each file for xdist."""
-    place = _spread(items)
-    timed = Counter(_file(item) for item in items if needs_real_timing(item))
+@pytest.hookimpl(wrapper=True)
+def pytest_collection_modifyitems(items: list[pytest.Item]) -> Generator[None, None, None]:
+    """Group the tests of each file for xdist: ``real_timing`` first, then the longest files."""
+    numbers: dict[tuple[bool, str], int] = {}
+    for item in items:
+        number = numbers.setdefault(_group(item), len(numbers))
+        item.add_marker(pytest.mark.xdist_group(str(number)))
+    yield  # Only the selected tests remain.
+    total_s: dict[tuple[bool, str], float] = defaultdict(float)
+    for item in items:
+        total_s[_group(item)] += expected_s(item)
 
-    def rank(item: pytest.Item) -> tuple[float, ...]:
-        file = _file(item)
+    def rank(item: pytest.Item) -> tuple[object, ...]:
         # Tests that add a third unit or stop the shared cluster run last in their file.
-        last = "trio" if file.startswith(LAB) else "make_cluster"
-        within = (place[file], last in _fixtures(item))
-        if needs_real_timing(item):
-            # Start the longest files first, because all other tests wait for these.
-            return (0, not file.startswith(LAB), -timed[file], *within)
-        return (1, *within)
+        last = "trio" if _file(item).startswith(LAB) else "make_cluster"
+        group = _group(item)
+        return (not needs_real_timing(item), -total_s[group], group, last in _fixtures(item))
 
     items.sort(key=rank)
-    groups: dict[tuple[bool, str], int] = {}
-    for item in items:
-        number = groups.setdefault((needs_real_timing(item), _file(item)), len(groups))
-        item.add_marker(pytest.mark.xdist_group(str(number)))
-
-
-def _spread(items: list[pytest.Item]) -> dict[str, float]:
-    """Return each file's position in the run, from 0 to 1.
-
-    Lab tests need more CPU than the others, so their files are spread evenly among them.
-    """
-    files = dict.fromkeys(_file(item) for item in items)
-    total, before = Counter[bool](), Counter[bool]()
-    for name in files:
-        total[name.startswith(LAB)] += _weight(name)
-    place: dict[str, float] = {}
-    for name in files:
-        in_lab = name.startswith(LAB)
-        # Lab files take longest, so none starts in the last 15% of the run.
-        place[name] = before[in_lab] / total[in_lab] * (0.85 if in_lab else 1)
-        before[in_lab] += _weight(name)
-    return place
 
 
 @pytest.hookimpl(wrapper=True, tryfirst=True)
@@ -151,6 +135,5 @@ def _fixtures(item: pytest.Item) -> list[str]:
     return getattr(item, "fixturenames", [])
 
 
-def _weight(file: str) -> int:
-    """Return the rough relative duration of a test file."""
-    return 1 if file.startswith(UNIT) else 10
+def _group(item: pytest.Item) -> tuple[bool, str]:
+    return needs_real_timing(item), _file(item)

@@ -4,24 +4,24 @@
 """The pytest option ``--slice``, which runs one part of the long tests."""
 
 import time
-from collections.abc import Sequence
+from collections.abc import Mapping
 
 import pytest
 
+from tests.durations import expected_s
+
 SLICE_S = 600
-LAB_TEST_S, OTHER_TEST_S = 150, 15
-"""Rough durations of a long test. They are fixed, so that a slice is the same on all machines."""
 CUTOFF_S = 900
 """On a slow machine, the tests that have not started by then are skipped."""
 
 
-def split(test_ids: Sequence[str]) -> list[list[str]]:
+def split(durations_s: Mapping[str, float]) -> list[list[str]]:
     """Split tests into consecutive slices, which keeps most shared clusters in one slice."""
     slices: dict[int, list[str]] = {}
-    elapsed_s = 0
-    for test_id in test_ids:
-        slices.setdefault(elapsed_s // SLICE_S, []).append(test_id)
-        elapsed_s += LAB_TEST_S if test_id.startswith("tests/lab/") else OTHER_TEST_S
+    elapsed_s = 0.0
+    for test_id, duration_s in durations_s.items():
+        slices.setdefault(int(elapsed_s // SLICE_S), []).append(test_id)
+        elapsed_s += duration_s
     return list(slices.values())
 
 
@@ -35,7 +35,7 @@ class SlicePlugin:
 
     @pytest.hookimpl(trylast=True)
     def pytest_collection_modifyitems(self, config: pytest.Config, items: list[pytest.Item]):
-        slices = split([item.nodeid for item in items]) or [[]]
+        slices = split({item.nodeid: expected_s(item) for item in items}) or [[]]
         self._count = len(slices)
         self._number %= self._count
         selected = set(slices[self._number])
