@@ -4,12 +4,14 @@
 from __future__ import annotations
 
 import functools
+import importlib
 import itertools
 import os
 import socket
 import tempfile
 from collections.abc import Callable, Iterator
 from pathlib import Path
+from types import ModuleType
 
 import pytest
 
@@ -17,7 +19,10 @@ from core.state import ClusterState
 from core.steps import Step
 from decisions import plan
 from tests.unit.support import invariants, speedups
+from tests.unit.support.interruptions import Sweep, interrupt_each_step
 from tests.unit.support.juju import Juju
+from tests.unit.support.node_users import FakeUsers
+from tests.unit.support.sweeps import sampled
 from workload import backup_process
 
 speedups.install()
@@ -78,6 +83,24 @@ def _template(_scratch: Path) -> Juju:
 def juju(deploy: Callable[..., Juju], _template: Juju) -> Juju:
     """Return a stable three-unit application; unit 0 is the leader and the primary."""
     return deploy(3).copy_from(_template)
+
+
+@pytest.fixture
+def nodes(juju: Juju, monkeypatch: pytest.MonkeyPatch) -> FakeUsers:
+    juju.keeps_stored_state = True
+    return FakeUsers(juju, monkeypatch)
+
+
+@pytest.fixture(params=sampled(("sample", "rest"), {"sample"}))
+def sweep(request: pytest.FixtureRequest, monkeypatch: pytest.MonkeyPatch) -> Sweep:
+    """Run a test with a sample of the interruptions, and as ``extended`` with all the others."""
+    return functools.partial(interrupt_each_step, monkeypatch, part=request.param)
+
+
+@pytest.fixture
+def packer() -> ModuleType:
+    """``scripts.pack``, imported on demand because it loads charmcraft, which takes a second."""
+    return importlib.import_module("scripts.pack")
 
 
 def _with_invariants(decide: Callable[[ClusterState], tuple[Step, ...]]):

@@ -9,12 +9,14 @@ import shutil
 import subprocess
 import sys
 from pathlib import Path
+from types import ModuleType
 
 import pytest
 
 import constants as c
 import messages
-from scripts.pack import remove_file_resources
+
+pytestmark = pytest.mark.hooks
 
 ROOT = Path(__file__).parents[2]
 TAG = sys.implementation.cache_tag
@@ -119,8 +121,8 @@ def test_wrong_python_blocks_unit_with_remedy(packed: Path, running: str, do: st
     assert calls(packed) == [f"status-set blocked -- {text}"]
 
 
-def test_wrong_python_names_the_build_without_tls_files(packed: Path):
-    remove_file_resources(packed / "metadata.yaml")
+def test_wrong_python_names_the_build_without_tls_files(packed: Path, packer: ModuleType):
+    packer.remove_file_resources(packed / "metadata.yaml")
     pretend_python(packed, "3.12")
     dispatch(packed, "hooks/upgrade-charm")
     assert calls(packed)[0].endswith(" ./redis-k8s-no-tls-files_ubuntu@24.04-amd64.charm")

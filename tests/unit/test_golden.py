@@ -22,9 +22,12 @@ from core.acl_policy.acl import passwords_in
 from tests.golden.backups import RESTORE_TESTS
 from tests.unit.support.juju import APP, MODEL, Juju, Related, host, image_of
 from tests.unit.support.node_users import FakeUsers, content
+from tests.unit.support.sweeps import sampled
 
 GOLDEN = Path(__file__).parents[1] / "golden"
 RECORDS = {f"{path.parent.name}/{path.stem}": path for path in sorted(GOLDEN.glob("*/*.yaml"))}
+SAMPLE = {path.stem: name for name, path in RECORDS.items()}.values()
+"""Each scenario from one release; the other recordings are marked ``extended``."""
 STANDBYS = {path.parts[-3]: path for path in sorted(GOLDEN.glob("*/standby/state.yaml"))}
 PEERS = "redis-peers:"
 CREDENTIALS = "credentials"
@@ -180,7 +183,7 @@ class Refreshed:
         self.juju.cluster.password = content(self.juju.secret)["operator-password"]
 
 
-@pytest.fixture(params=RECORDS)
+@pytest.fixture(params=sampled(RECORDS, SAMPLE))
 def name(request: pytest.FixtureRequest) -> str:
     return request.param
 
@@ -258,7 +261,9 @@ def test_refresh_preserves_stored_state(name: str, refreshed: Refreshed):
     assert refreshed.states[0].app_status.name == "active", refreshed.states[0].app_status
 
 
-@pytest.mark.parametrize("name", [each for each in RECORDS if each.endswith("/failover-quorum")])
+@pytest.mark.parametrize(
+    "name", sampled((each for each in RECORDS if each.endswith("/failover-quorum")), SAMPLE)
+)
 def test_refresh_keeps_failover_quorum_files_valid(refreshed: Refreshed):
     """The pod agent deletes quorum.json if its ``Activation`` differs from the configured one."""
     for number, volume in enumerate(refreshed.golden["volumes"].values()):

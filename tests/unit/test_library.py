@@ -19,6 +19,8 @@ from ops import testing
 from charms.redis_k8s.v0 import redis
 from tests.unit.support.client_charm import META, Client
 
+pytestmark = pytest.mark.hooks
+
 HOST = "redis-k8s.demo.svc.cluster.local"
 USER = {"username": "relation-1", "password": "p@ss/wörd", "version": "4"}
 LOGIN = "relation-1:p%40ss%2Fw%C3%B6rd"

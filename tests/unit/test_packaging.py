@@ -90,6 +90,7 @@ def test_only_charm_files_are_packed(charm_part: dict):
     assert [e for e in packed - made if not (ROOT / e).exists()] == []
 
 
+@pytest.mark.hooks
 def test_entry_point_is_executable(charm_part: dict):
     # dispatch executes the file directly, and packing keeps the mode stored in git.
     entry = charm_part["charm-entrypoint"]

@@ -7,14 +7,17 @@ import itertools
 import os
 import re
 from pathlib import Path
+from types import ModuleType
 
 import pytest
 import yaml
 
 from lab.bases import PYTHONS
-from scripts.pack import GLIBC, ROOT
 from scripts.release import ReleaseError, release
 
+pytestmark = pytest.mark.hooks
+
+ROOT = Path(__file__).parents[2]
 JOBS = yaml.safe_load((ROOT / ".github/workflows/release.yaml").read_text())["jobs"]
 RUNNERS = {"amd64": "ubuntu-24.04", "arm64": "ubuntu-24.04-arm"}
 CHARMCRAFT = """#!/bin/sh
@@ -70,7 +73,7 @@ def test_workflow_packs_every_platform_with_its_python_on_its_architecture():
 
 
 @pytest.mark.parametrize("machine", ["x86_64", "aarch64"])
-def test_wheels_that_runner_may_choose_fit_oldest_base(machine: str):
+def test_wheels_that_runner_may_choose_fit_oldest_base(machine: str, packer: ModuleType):
     """Pip prefers the wheel for the newest C library that the runner has."""
     wheels = re.findall(r"/([^/]+)\.whl", (ROOT / "uv.lock").read_text())
     pins = re.findall(r"(?m)^([\w-]+)==(\S+)", (ROOT / "requirements.txt").read_text())
@@ -78,8 +81,8 @@ def test_wheels_that_runner_may_choose_fit_oldest_base(machine: str):
     for name, version in pins:
         own = " ".join(w for w in wheels if w.startswith(f"{name.replace('-', '_')}-{version}-"))
         needed = set(map(int, re.findall(rf"manylinux_2_(\d+)_{machine}", own)))
-        usable = [each for each in needed if each <= GLIBC["ubuntu@24.04"]]
-        assert "none-any" in own or (usable and max(usable) <= min(GLIBC.values())), name
+        usable = [each for each in needed if each <= packer.GLIBC["ubuntu@24.04"]]
+        assert "none-any" in own or (usable and max(usable) <= min(packer.GLIBC.values())), name
 
 
 @pytest.mark.parametrize(

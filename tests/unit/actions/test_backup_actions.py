@@ -99,6 +99,7 @@ def test_app_waits_for_integrator_data(juju: Juju):
     assert after.app_status == testing.WaitingStatus(messages.STORE_AWAITED)
 
 
+@pytest.mark.hooks
 def test_backup_packages_are_imported_lazily():
     lines = "import sys, charm; print({'object_storage', 'obstore', 'cronsim'} & {*sys.modules})"
     printed = subprocess.check_output([sys.executable, "-c", lines], cwd=Path(c.__file__).parent)

@@ -26,12 +26,11 @@ USER = "relation-21-a"
 
 
 @pytest.fixture
-def nodes(juju: Juju, monkeypatch: pytest.MonkeyPatch) -> FakeUsers:
-    juju.keeps_stored_state = True
+def nodes(nodes: FakeUsers, monkeypatch: pytest.MonkeyPatch) -> FakeUsers:
     json_module = commands.Module.of("ReJSON", 80000, ["json.get", "json.mget"])
     known = commands.Server(commands.PORTABLE | json_module.commands, (json_module,))
     monkeypatch.setattr(node_users, "known_commands", lambda *_: known)
-    return FakeUsers(juju, monkeypatch)
+    return nodes
 
 
 def set_users_option(juju: Juju, rules: str, name: str = "reports") -> testing.State:

@@ -20,12 +20,6 @@ from tests.unit.support.node_users import FakeUsers, content, settle
 GET, REVOKE = "get-follower-credentials", "revoke-follower-credentials"
 
 
-@pytest.fixture
-def nodes(juju: Juju, monkeypatch: pytest.MonkeyPatch) -> FakeUsers:
-    juju.keeps_stored_state = True
-    return FakeUsers(juju, monkeypatch)
-
-
 def accepting(nodes: FakeUsers, password: str) -> set[tuple[str, str]]:
     places = nodes.with_user(c.FOLLOWER_USER)
     return {each for each in places if acl.digest(password) in nodes.users[each][c.FOLLOWER_USER]}

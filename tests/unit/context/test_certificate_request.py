@@ -18,6 +18,8 @@ from context.certificate_request import attributes
 from context.certificates import CertificateLookup, UnitCertificate
 from core.values.access import TlsRecord, parse
 
+pytestmark = pytest.mark.hooks
+
 DOMAIN = "demo.svc.cluster.local"
 HOST = f"db-0.db-endpoints.{DOMAIN}"
 OLD_NAME = "db-0"

@@ -22,6 +22,8 @@ from context.certificate_request import Answer
 from core.values.access import Material, TlsRecord, digest, parse
 from trials.ca import CertificateAuthority, IssuedCertificate
 
+pytestmark = pytest.mark.hooks
+
 ROOT_CA = CertificateAuthority("the authority")
 GOOD = ROOT_CA.issue("redis")
 OTHER = ROOT_CA.issue("redis")

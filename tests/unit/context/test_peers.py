@@ -65,6 +65,7 @@ def test_goal_state_separates_staying_and_departing_units(monkeypatch):
     ],
     ids=["unknown", "on the way"],
 )
+@pytest.mark.hooks
 def test_tls_record_format_is_stable(record: TlsRecord, text: str):
     relation = testing.PeerRelation(PEER_RELATION, local_unit_data={TLS_KEY: text})
     context = testing.Context(ops.CharmBase, meta=META, app_name="redis-k8s")
@@ -75,6 +76,7 @@ def test_tls_record_format_is_stable(record: TlsRecord, text: str):
     assert record.encode() == text
 
 
+@pytest.mark.hooks
 def test_trailing_newline_is_stripped_from_password():
     context = testing.Context(ops.CharmBase, meta=META, app_name="redis-k8s")
     secret = testing.Secret({"default": "a-chosen-password\r\n"})

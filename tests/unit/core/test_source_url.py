@@ -13,8 +13,9 @@ import pytest
 from core.parsers import source
 from core.parsers.source import Source
 from errors import SecretError
+from tests.unit.support.sweeps import sampled
 
-CASES = 4000
+pytestmark = pytest.mark.parametrize("count", sampled((200, 4000), {200}))
 MARK = "s3cret"
 """Part of every generated password; it must not appear in an error message."""
 HOSTS = ("old", "old.example", "10.1.2.3", "[fd00::1]", "tls.example", "redis-ssl")
@@ -75,12 +76,12 @@ OTHER_WRAPPERS = (
 
 
 def cases(
-    seed: int, forms: tuple[str, ...], wrappers: tuple[str, ...]
+    seed: int, count: int, forms: tuple[str, ...], wrappers: tuple[str, ...]
 ) -> Iterator[tuple[str, Source]]:
     """Yield strings that a user might paste, each with the ``Source`` it should parse to."""
     rng = random.Random(seed)
     letters = string.ascii_letters + string.digits + string.punctuation.replace("%", "") + " Ü"
-    for _ in range(CASES):
+    for _ in range(count):
         form, user = rng.choice(forms), rng.choice(USERS)
         address = f"{rng.choice(HOSTS)}:{rng.choice((6379, 6380))}"
         before, after = ("".join(rng.choices(letters, k=rng.randrange(8))) for _ in range(2))
@@ -91,15 +92,15 @@ def cases(
         yield rng.choice(wrappers).format(url), expected
 
 
-def test_url_in_known_wrapper_is_parsed():
-    for text, expected in cases(1, PLAIN_FORMS + TLS_FORMS, KNOWN_WRAPPERS):
+def test_url_in_known_wrapper_is_parsed(count: int):
+    for text, expected in cases(1, count, PLAIN_FORMS + TLS_FORMS, KNOWN_WRAPPERS):
         assert source.parse({"url": text}) == expected, text
 
 
-def test_unusual_text_is_parsed_correctly_or_rejected():
+def test_unusual_text_is_parsed_correctly_or_rejected(count: int):
     forms = PLAIN_FORMS + TLS_FORMS + ODD_TLS_FORMS
     refusals = set()
-    for text, expected in cases(2, forms, KNOWN_WRAPPERS + OTHER_WRAPPERS):
+    for text, expected in cases(2, count, forms, KNOWN_WRAPPERS + OTHER_WRAPPERS):
         try:
             assert source.parse({"url": text}) == expected, text
         except SecretError as refusal:
@@ -109,9 +110,9 @@ def test_unusual_text_is_parsed_correctly_or_rejected():
         assert MARK not in refusal
 
 
-def test_url_in_sentinels_or_replicas_is_rejected():
+def test_url_in_sentinels_or_replicas_is_rejected(count: int):
     others = {"sentinels": {"primary-name": "main"}, "replicas": {"address": "old"}}
-    for text, _ in cases(3, TLS_FORMS + ODD_TLS_FORMS, KNOWN_WRAPPERS + OTHER_WRAPPERS):
+    for text, _ in cases(3, count, TLS_FORMS + ODD_TLS_FORMS, KNOWN_WRAPPERS + OTHER_WRAPPERS):
         for key, content in others.items():
             with pytest.raises(SecretError, match=f"{key} does not accept a URL"):
                 source.parse({**content, key: text})

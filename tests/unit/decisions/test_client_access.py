@@ -45,6 +45,7 @@ from tests.unit.support.states import (
     with_redis,
     with_sentinels,
 )
+from tests.unit.support.sweeps import seeds
 
 NAME = APP
 """The primary Service's name; like the test hosts, it has no domain."""
@@ -502,7 +503,7 @@ def is_passwordless(app: Application, host: str) -> bool:
     return NO_PASSWORD in app.units[host].nodes[c.REDIS].accepted["default"]
 
 
-@pytest.mark.parametrize("seed", range(40))
+@seeds(40)
 def test_ten_relations_are_added_and_removed_despite_hook_failures(seed: int):
     rng = random.Random(seed)
     app = Application(CLIENT_PLANNERS)
@@ -533,7 +534,7 @@ def with_two_served(rng: random.Random) -> Application:
     return app
 
 
-@pytest.mark.parametrize("seed", range(40))
+@seeds(40)
 def test_client_password_stays_valid_during_rotation(seed: int):
     rng = random.Random(seed)
     app = with_two_served(rng)
@@ -559,7 +560,7 @@ def test_client_password_stays_valid_during_rotation(seed: int):
     )
 
 
-@pytest.mark.parametrize("seed", range(20))
+@seeds(20)
 def test_requested_password_change_happens_once(seed: int):
     rng = random.Random(seed)
     app = with_two_served(rng)
@@ -617,7 +618,7 @@ def test_relation_removed_during_rotation_is_cleaned_up():
         )
 
 
-@pytest.mark.parametrize("seed", range(20))
+@seeds(20)
 def test_restarted_unit_gets_users_created_while_down(seed: int):
     rng = random.Random(seed)
     app = Application(CLIENT_PLANNERS)
@@ -633,7 +634,7 @@ def test_restarted_unit_gets_users_created_while_down(seed: int):
     assert app.relation_users() == {host: {"relation-1"} for host in HOSTS}
 
 
-@pytest.mark.parametrize("seed", range(40))
+@seeds(40)
 def test_passwordless_access_lasts_only_while_needed(seed: int):
     rng = random.Random(seed)
     app = Application(CLIENT_PLANNERS)

@@ -21,6 +21,7 @@ from decisions import password_rotation
 from tests.unit.support.application import HOSTS, PASSWORD_PLANNERS, Application
 from tests.unit.support.plans import written
 from tests.unit.support.states import at_rest
+from tests.unit.support.sweeps import seeds
 
 FIRST = Credentials(
     passwords={
@@ -43,7 +44,7 @@ def finish_rotation(app: Application, rng: random.Random) -> None:
     assert app.juju.secret_serials() == dict.fromkeys(HOSTS, secret.serial)
 
 
-@pytest.mark.parametrize("seed", range(60))
+@seeds(60)
 def test_rotation_never_rejects_login(seed: int):
     app = Application(PASSWORD_PLANNERS, secret=FIRST)
     app.start_rotation(NEW)
@@ -66,7 +67,7 @@ def test_secret_changes_once_per_hook():
     assert app.juju.secret["default"] == "a-new-password"
 
 
-@pytest.mark.parametrize("seed", range(20))
+@seeds(20)
 def test_relation_user_is_created_rotated_and_removed_on_all_nodes(seed: int):
     rng = random.Random(seed)
     user = acl.User("relation-7", by="a client", rights={c.REDIS: "~app:* +@read"})

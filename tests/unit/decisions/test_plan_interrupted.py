@@ -14,49 +14,51 @@ from core.acl_policy import acl
 from core.steps import AllowEmptyPrimary, ResetSentinel
 from core.triggers import Departure, Stop, Switchover
 from decisions import password_rotation
-from tests.unit.support.interruptions import interrupt_each_step, settled, step_types
+from tests.unit.support.interruptions import Sweep, settled, step_types
 from tests.unit.support.simulation import ClusterSimulation
+
+pytestmark = pytest.mark.hooks
 
 
 @pytest.mark.parametrize("size", [1, 3])
-def test_bootstrap_survives_interruption(monkeypatch, size: int):
+def test_bootstrap_survives_interruption(monkeypatch, sweep: Sweep, size: int):
     def prepare() -> ClusterSimulation:
         return ClusterSimulation(monkeypatch, size)
 
-    app = interrupt_each_step(monkeypatch, prepare)
+    app = sweep(prepare)
     assert step_types(app)[:2] == ["CreateCredentials", "SetAppData"]
     assert len([s for s in app.executed if isinstance(s, AllowEmptyPrimary)]) == 1
     assert app.juju.app_data["initialised"] == "true"
 
 
-def test_replica_pod_restart_survives_interruption(monkeypatch):
+def test_replica_pod_restart_survives_interruption(monkeypatch, sweep: Sweep):
     def prepare() -> ClusterSimulation:
         app = settled(monkeypatch, 3)
         app.recreate_pod(app.cluster.replicas[0])
         return app
 
-    app = interrupt_each_step(monkeypatch, prepare)
+    app = sweep(prepare)
     assert "StartService" in step_types(app)
     assert "WriteSentinelConf" not in step_types(app)
 
 
-def test_primary_pod_restart_survives_interruption(monkeypatch):
+def test_primary_pod_restart_survives_interruption(monkeypatch, sweep: Sweep):
     def prepare() -> ClusterSimulation:
         app = settled(monkeypatch, 3)
         app.recreate_pod(app.cluster.primary)
         return app
 
-    interrupt_each_step(monkeypatch, prepare)
+    sweep(prepare)
 
 
-def test_restart_of_all_pods_survives_interruption(monkeypatch):
+def test_restart_of_all_pods_survives_interruption(monkeypatch, sweep: Sweep):
     def prepare() -> ClusterSimulation:
         app = settled(monkeypatch, 3)
         for host in app.planned:
             app.recreate_pod(host)
         return app
 
-    interrupt_each_step(monkeypatch, prepare)
+    sweep(prepare)
 
 
 @pytest.mark.parametrize(
@@ -67,18 +69,18 @@ def test_restart_of_all_pods_survives_interruption(monkeypatch):
         pytest.param(3, 5, marks=pytest.mark.long),
     ],
 )
-def test_scale_up_rejects_no_writes(monkeypatch, before: int, after: int):
+def test_scale_up_rejects_no_writes(monkeypatch, sweep: Sweep, before: int, after: int):
     def prepare() -> ClusterSimulation:
         return settled(monkeypatch, before)
 
     def play(app: ClusterSimulation) -> None:
         app.add_units(f"redis-k8s-{number}" for number in range(before, after))
 
-    app = interrupt_each_step(monkeypatch, prepare, play)
+    app = sweep(prepare, play)
     assert app.writer and app.writer.refused == []
 
 
-def test_replica_removal_resets_each_sentinel(monkeypatch):
+def test_replica_removal_resets_each_sentinel(monkeypatch, sweep: Sweep):
     def prepare() -> ClusterSimulation:
         return settled(monkeypatch, 4)
 
@@ -86,7 +88,7 @@ def test_replica_removal_resets_each_sentinel(monkeypatch):
         app.begin_removal(app.cluster.replicas[-1])
         app.remove_unit(app.leaving[0], peers_notified="late")
 
-    app = interrupt_each_step(monkeypatch, prepare, play)
+    app = sweep(prepare, play)
     assert [s.host for s in app.executed if isinstance(s, ResetSentinel)] == app.planned
 
 
@@ -98,7 +100,9 @@ def test_replica_removal_resets_each_sentinel(monkeypatch):
     [True, pytest.param(False, marks=pytest.mark.long)],
     ids=["and leader", "not leader"],
 )
-def test_departing_primary_hands_over(monkeypatch, peers_notified: str, is_leader: bool):
+def test_departing_primary_hands_over(
+    monkeypatch, sweep: Sweep, peers_notified: str, is_leader: bool
+):
     def prepare() -> ClusterSimulation:
         app = settled(monkeypatch, 3)
         app.leader = app.cluster.primary if is_leader else app.cluster.replicas[0]
@@ -108,7 +112,7 @@ def test_departing_primary_hands_over(monkeypatch, peers_notified: str, is_leade
         app.begin_removal(app.cluster.primary)
         app.remove_unit(app.leaving[0], peers_notified)
 
-    app = interrupt_each_step(monkeypatch, prepare, play)
+    app = sweep(prepare, play)
     assert "Handover" in step_types(app)
     assert "ForceFailover" not in step_types(app)
 
@@ -125,7 +129,7 @@ def test_departing_primary_hands_over(monkeypatch, peers_notified: str, is_leade
     ],
 )
 def test_scale_down_survives_removal_of_primary_and_leader(
-    monkeypatch, before: int, stay: list[int], peers_notified: str
+    monkeypatch, sweep: Sweep, before: int, stay: list[int], peers_notified: str
 ):
     def prepare() -> ClusterSimulation:
         return settled(monkeypatch, before)
@@ -135,23 +139,23 @@ def test_scale_down_survives_removal_of_primary_and_leader(
         for host in list(app.leaving):
             app.remove_unit(host, peers_notified)
 
-    app = interrupt_each_step(monkeypatch, prepare, play, exhaustive=False)
+    app = sweep(prepare, play, exhaustive=False)
     assert len(app.planned) == len(stay)
 
 
 @pytest.mark.parametrize("size", [2, 3, 5])
-def test_last_remaining_unit_forces_failover(monkeypatch, size: int):
+def test_last_remaining_unit_forces_failover(monkeypatch, sweep: Sweep, size: int):
     def prepare() -> ClusterSimulation:
         app = settled(monkeypatch, size)
         for host in list(app.planned)[:-1]:
             app.delete_unit(host)
         return app
 
-    app = interrupt_each_step(monkeypatch, prepare)
+    app = sweep(prepare)
     assert "ForceFailover" in step_types(app)
 
 
-def test_switchover_survives_interruption(monkeypatch):
+def test_switchover_survives_interruption(monkeypatch, sweep: Sweep):
     def prepare() -> ClusterSimulation:
         return settled(monkeypatch, 3)
 
@@ -159,11 +163,11 @@ def test_switchover_survives_interruption(monkeypatch):
         # Juju does not retry a failed action.
         app.reconcile(app.leader, Switchover(app.planned[2]))
 
-    app = interrupt_each_step(monkeypatch, prepare, play)
+    app = sweep(prepare, play)
     assert app.cluster.primary == app.planned[2]
 
 
-def test_password_rotation_rejects_no_writes(monkeypatch):
+def test_password_rotation_rejects_no_writes(monkeypatch, sweep: Sweep):
     new = {name: f"new-{name}" for name in acl.NAMES}
 
     def prepare() -> ClusterSimulation:
@@ -178,7 +182,7 @@ def test_password_rotation_rejects_no_writes(monkeypatch):
             for kind, node in unit.nodes.items():
                 assert node.logins() == password_rotation.expected(app.juju.secret, kind), host
 
-    app = interrupt_each_step(monkeypatch, prepare, check=check, exhaustive=False)
+    app = sweep(prepare, check=check, exhaustive=False)
     assert app.writer and app.writer.refused == []
     assert [type(step) for step in app.executed].count(password_rotation.ChangeSecret) == 2
 

@@ -14,8 +14,11 @@ import pytest
 
 from core.values.access import PLAIN, ClientAuth, Material, ServedCertificate, digest
 from decisions.tls_rollout import KillClients, RestartSentinel
-from tests.unit.support.interruptions import interrupt_each_step, load_snapshot, settled
+from tests.unit.support.interruptions import Sweep, interrupt_each_step, load_snapshot, settled
 from tests.unit.support.simulation import ClusterSimulation
+from tests.unit.support.sweeps import sampled
+
+pytestmark = pytest.mark.hooks
 
 _tls_app: list[bytes] = []
 """Cached snapshot of a stable application that serves TLS."""
@@ -53,39 +56,29 @@ def assert_all_serve(app: ClusterSimulation, number: int, ca: str) -> None:
     }
 
 
-def test_enabling_tls_survives_interruption(monkeypatch):
+def test_enabling_tls_survives_interruption(monkeypatch, sweep: Sweep):
     def prepare() -> ClusterSimulation:
         app = settled(monkeypatch, 3)
         attach_certificates(app, 1, "ca-1")
         app.wants_tls = True
         return app
 
-    interrupt_each_step(
-        monkeypatch,
-        prepare,
-        check=lambda app: assert_all_serve(app, 1, "ca-1"),
-        exhaustive=False,
-    )
+    sweep(prepare, check=lambda app: assert_all_serve(app, 1, "ca-1"), exhaustive=False)
 
 
 @pytest.mark.parametrize(
     "ca", [pytest.param("ca-1", marks=pytest.mark.long), "ca-2"], ids=["renewed", "new CA"]
 )
-def test_certificate_replacement_survives_interruption(monkeypatch, ca: str):
+def test_certificate_replacement_survives_interruption(monkeypatch, sweep: Sweep, ca: str):
     def prepare() -> ClusterSimulation:
         app = with_tls(monkeypatch)
         attach_certificates(app, 2, ca)
         return app
 
-    interrupt_each_step(
-        monkeypatch,
-        prepare,
-        check=lambda app: assert_all_serve(app, 2, ca),
-        exhaustive=False,
-    )
+    sweep(prepare, check=lambda app: assert_all_serve(app, 2, ca), exhaustive=False)
 
 
-def test_disabling_tls_survives_interruption(monkeypatch):
+def test_disabling_tls_survives_interruption(monkeypatch, sweep: Sweep):
     def prepare() -> ClusterSimulation:
         app = with_tls(monkeypatch)
         app.wants_tls = False
@@ -95,7 +88,7 @@ def test_disabling_tls_survives_interruption(monkeypatch):
         assert served(app) == {PLAIN}
         assert app.juju.saved_certificates == {}, "private keys remain in Juju"
 
-    interrupt_each_step(monkeypatch, prepare, check=check, exhaustive=False)
+    sweep(prepare, check=check, exhaustive=False)
 
 
 # tls-auth-clients
@@ -171,7 +164,7 @@ def test_enabling_tls_with_client_auth_survives_interruption(monkeypatch):
     check_transition(monkeypatch, app, ClientAuth.REQUIRES)
 
 
-@pytest.mark.parametrize("hooks", range(1, 12))
+@pytest.mark.parametrize("hooks", sampled(range(1, 12), {4, 8}))
 def test_client_auth_enabled_halfway_through_tls_rejects_no_unit(monkeypatch, hooks: int):
     app = settled(monkeypatch, 3)
     attach_certificates(app, 1, "ca-1")

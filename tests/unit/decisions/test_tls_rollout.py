@@ -23,6 +23,7 @@ from decisions.tls_rollout import (
 )
 from tests.unit.support.application import HOSTS, TLS_PLANNERS, Application
 from tests.unit.support.states import CREDENTIALS, at_rest
+from tests.unit.support.sweeps import seeds
 
 
 def certificate_name(host: str, number: int = 1) -> str:
@@ -93,7 +94,7 @@ def in_use(app: Application) -> set[ServedCertificate]:
     return app.served_certificates()
 
 
-@pytest.mark.parametrize("seed", range(40))
+@seeds(40)
 def test_enable_rotate_ca_and_disable_in_any_hook_order(seed: int):
     rng = random.Random(seed)
     app = Application(TLS_PLANNERS)
@@ -123,7 +124,7 @@ def test_enable_rotate_ca_and_disable_in_any_hook_order(seed: int):
 
 
 # These seeds include runs in which the leader's Sentinel restarts last.
-@pytest.mark.parametrize("seed", range(50, 80))
+@seeds(30, first=50)
 def test_rollout_completes_without_update_status(seed: int):
     rng = random.Random(seed)
     app = enabling_tls()
@@ -164,21 +165,21 @@ def test_invalid_certificate_keeps_current_one_in_use():
     assert in_use(app) == before
 
 
-def test_aborted_rollout_ends_in_plain_text():
-    for seed in range(20):
-        rng = random.Random(seed)
-        app = enabling_tls()
-        for host in HOSTS:
-            app.units[host].certificate = material(host)
-        for _ in range(rng.randrange(25)):
-            app.run_hook(rng.choice(HOSTS))
-        app.wants_tls = False
-        run_with_restarts(app, rng)
-        assert in_use(app) == {PLAIN}
+@seeds(20)
+def test_aborted_rollout_ends_in_plain_text(seed: int):
+    rng = random.Random(seed)
+    app = enabling_tls()
+    for host in HOSTS:
+        app.units[host].certificate = material(host)
+    for _ in range(rng.randrange(25)):
+        app.run_hook(rng.choice(HOSTS))
+    app.wants_tls = False
+    run_with_restarts(app, rng)
+    assert in_use(app) == {PLAIN}
 
 
 @pytest.mark.parametrize("has_certificate", [True, False])
-@pytest.mark.parametrize("seed", range(20))
+@seeds(20)
 def test_pod_recreated_while_disabling_tls_recovers(seed: int, has_certificate: bool):
     """This also holds if the certificate was removed along with its provider."""
     rng = random.Random(seed)

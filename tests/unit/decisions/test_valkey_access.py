@@ -35,6 +35,7 @@ from tests.unit.support.states import (
     with_redis,
     with_sentinels,
 )
+from tests.unit.support.sweeps import seeds
 
 NAME = APP
 """The primary Service's name; like the test hosts, it has no domain."""
@@ -238,7 +239,7 @@ def passwords_in_use(app: Application) -> dict[tuple[int, str], str]:
     }
 
 
-@pytest.mark.parametrize("seed", range(40))
+@seeds(40)
 def test_requests_are_added_and_removed_despite_hook_failures(seed: int):
     rng = random.Random(seed)
     app = Application(CLIENT_PLANNERS)
@@ -274,7 +275,7 @@ def test_requests_are_added_and_removed_despite_hook_failures(seed: int):
     assert app.juju.secret.passwords.keys() == CREDENTIALS.passwords.keys()
 
 
-@pytest.mark.parametrize("seed", range(40))
+@seeds(40)
 def test_client_password_stays_valid_during_rotation(seed: int):
     rng = random.Random(seed)
     app = Application(CLIENT_PLANNERS)
@@ -299,7 +300,7 @@ def test_client_password_stays_valid_during_rotation(seed: int):
     assert all(node.accepted["relation-101-one"] == {digest("second")} for node in nodes)
 
 
-@pytest.mark.parametrize("seed", range(20))
+@seeds(20)
 def test_restarted_unit_gets_users_created_while_down(seed: int):
     rng = random.Random(seed)
     app = Application(CLIENT_PLANNERS)

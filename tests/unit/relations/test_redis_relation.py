@@ -26,12 +26,6 @@ from tests.unit.support.juju import APP, Juju, Related, host
 from tests.unit.support.node_users import ALL_NODES, FakeUsers, content, juju_password, settle
 
 
-@pytest.fixture
-def nodes(juju: Juju, monkeypatch: pytest.MonkeyPatch) -> FakeUsers:
-    juju.keeps_stored_state = True
-    return FakeUsers(juju, monkeypatch)
-
-
 def remove_relation(juju: Juju, number: int = SHOP) -> None:
     """Run the departed and broken hooks of a relation on all units."""
     for unit in (1, 2, 0):

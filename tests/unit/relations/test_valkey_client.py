@@ -38,12 +38,6 @@ def v1(*requests: Any) -> dict[str, str]:
     return {"version": "v1", "requests": json.dumps(list(requests))}
 
 
-@pytest.fixture
-def nodes(juju: Juju, monkeypatch: pytest.MonkeyPatch) -> FakeUsers:
-    juju.keeps_stored_state = True
-    return FakeUsers(juju, monkeypatch)
-
-
 def relate(
     juju: Juju, remote_app_data: dict[str, str], number: int = SHOP, app: str = "shop"
 ) -> None:

@@ -11,12 +11,16 @@ from __future__ import annotations
 
 import itertools
 import pickle
+import random
 from collections.abc import Callable
 
 import pytest
 
 from tests.unit.support.simulation import ClusterSimulation, Interruption
 
+SAMPLE_SIZE = 2
+Sweep = Callable[..., ClusterSimulation]
+"""The ``sweep`` fixture: ``interrupt_each_step`` for the sample, or for the rest."""
 _stable_apps: dict[int, bytes] = {}
 """Snapshots of stable applications, by number of units."""
 
@@ -56,6 +60,7 @@ def interrupt_each_step(
     play: Callable[[ClusterSimulation], None] = _no_op,
     check: Callable[[ClusterSimulation], None] = _no_op,
     exhaustive: bool = True,
+    part: str = "all",
 ) -> ClusterSimulation:
     """Run a scenario undisturbed, then interrupted after each step; return the first run.
 
@@ -64,6 +69,7 @@ def interrupt_each_step(
         play: runs the scenario's own hooks before the application settles.
         check: asserts the final state.
         exhaustive: whether each step gets every kind of interruption, or one kind in rotation.
+        part: ``sample`` for a few of the interruptions, ``rest`` for the others, or ``all``.
     """
     baseline = prepare()
     play(baseline)
@@ -75,9 +81,10 @@ def interrupt_each_step(
     assert steps, "the scenario tests nothing"
     numbers = range(1, len(steps) + 1)
     every_pair = itertools.product(numbers, Interruption)
-    for number, interruption in (
-        every_pair if exhaustive else zip(numbers, itertools.cycle(Interruption))
-    ):
+    cases = list(every_pair if exhaustive else zip(numbers, itertools.cycle(Interruption)))
+    sample = random.Random(len(cases)).sample(cases, SAMPLE_SIZE)
+    rest = [case for case in cases if case not in sample]
+    for number, interruption in {"sample": sample, "rest": rest, "all": cases}[part]:
         # Resume from the last snapshot before the interrupted step.
         before = [snapshot for step_count, snapshot in snapshots if step_count < number]
         app = load_snapshot(monkeypatch, before[-1]) if before else prepare()

@@ -304,9 +304,10 @@ class ClusterSimulation(Application):
             state = self._add_certificates(state)
             restarts = (record := committed.tls_records().get(host)) is not None and record.restart
             state = replace(state, tls=replace(state.tls, is_restart_requested=restarts))
-        state = self._add_containers(state, runs)
         if not any(runs.values()):
-            return state
+            return self._add_containers(state, runs)
+        # With TLS, the fingerprint is known only once the nodes have answered.
+        state = self._add_containers(state, runs, compare_files=not state.tls.active)
         state = self._query_nodes(state)
         state = self._query_nodes(state, query_all=True) if roles_disagree(state) else state
         if not state.tls.active:
@@ -332,8 +333,10 @@ class ClusterSimulation(Application):
         )
         return add_certificates(cast("Any", hook), state)
 
-    def _add_containers(self, state: ClusterState, runs: dict[str, bool]) -> ClusterState:
-        current = pod_files.fingerprint(state) if state.credentials else None
+    def _add_containers(
+        self, state: ClusterState, runs: dict[str, bool], compare_files: bool = True
+    ) -> ClusterState:
+        current = pod_files.fingerprint(state) if compare_files and state.credentials else None
         fingerprints = self.units[state.host].fingerprints
 
         def view(name: str) -> ContainerView:

@@ -5,7 +5,9 @@
 
 import copy
 import functools
+import inspect
 import logging
+import types
 from typing import Any
 
 import ops
@@ -13,6 +15,8 @@ import yaml
 
 _safe_dump = yaml.safe_dump
 _dumps: dict[str, str] = {}
+_signature = inspect.signature
+_signatures: dict[object, inspect.Signature] = {}
 
 
 def install() -> None:
@@ -22,6 +26,8 @@ def install() -> None:
     ops.CharmMeta.from_yaml = staticmethod(functools.cache(ops.CharmMeta.from_yaml))
     # Each read of a Pebble plan deep-copies all its services.
     ops.pebble.Service.__deepcopy__ = _copy_service
+    # Each hook checks the signature of every event handler.
+    inspect.signature = _cached_signature
     logging.getLogger("ops-scenario").setLevel(logging.ERROR)
 
 
@@ -31,6 +37,14 @@ def _cached_dump(data: Any, *args: Any, **kwargs: Any) -> Any:
     if (key := repr(data)) not in _dumps:
         _dumps[key] = _safe_dump(data)
     return _dumps[key]
+
+
+def _cached_signature(function: Any, **options: Any) -> inspect.Signature:
+    if not (isinstance(function, types.MethodType) and isinstance(function.__self__, ops.Object)):
+        return _signature(function, **options)
+    if (key := (function.__func__, *options.items())) not in _signatures:
+        _signatures[key] = _signature(function, **options)
+    return _signatures[key]
 
 
 def _copy_service(service: ops.pebble.Service, _memo: object) -> ops.pebble.Service:

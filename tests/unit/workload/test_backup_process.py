@@ -27,6 +27,8 @@ import json, logging, pathlib, signal, sys, time
 from core.values.backups import Work
 from workload import backup_process
 from workload.backup_process import save_report
+
+pytestmark = pytest.mark.hooks
 backup_process.FOLDER = folder = pathlib.Path(json.load(sys.stdin)["folder"])
 report = backup_process.latest_report(Work.BACKUP)
 logging.basicConfig(level=logging.INFO)
