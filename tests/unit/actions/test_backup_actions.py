@@ -30,6 +30,7 @@ from core.values.backups import JobState, Report, Work, name_at
 from errors import JobError, WorkloadError
 from tests.unit.support.juju import CHARM, MODEL, Juju, host
 from tests.unit.support.stores import KEYS, NOW_S, S3, STORE, FakeJobs, done, failed, relate
+from tests.unit.support.sweeps import sampled
 from tests.unit.support.whole_charm import Deploy
 from workload import backup_process
 from workload.backup_process import JOB, latest_report, save_report
@@ -483,7 +484,7 @@ def test_list_backups_prints_table_or_json(stored: Juju, monkeypatch: Any):
 
 
 @pytest.mark.parametrize("output", ["table", "json"])
-@pytest.mark.parametrize("count", [1000, 1900, 9000])
+@pytest.mark.parametrize("count", sampled([1000, 1900, 9000], {1000, 1900}))
 def test_long_backup_list_fits_action_result(stored, monkeypatch, output, count):
     stub_listing(monkeypatch, *[OWN] * count)
     results = stored.action(2, "list-backups", output=output)

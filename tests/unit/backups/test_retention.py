@@ -61,9 +61,9 @@ def test_newest_backups_within_both_limits_are_kept(made: int):
     ("every_days", "kept"),
     [
         (1, Retention(days=1)),
-        (1, Retention(days=3)),
-        (7, Retention(days=7)),
-        (9, Retention(days=8)),
+        pytest.param(1, Retention(days=3), marks=pytest.mark.extended),
+        pytest.param(7, Retention(days=7), marks=pytest.mark.extended),
+        pytest.param(9, Retention(days=8), marks=pytest.mark.extended),
         (1, Retention(number=2, days=5)),
     ],
 )
@@ -208,7 +208,10 @@ class BusyStore(Store):
         return [path.rpartition("/")[2] for path in paths]
 
 
-@pytest.mark.parametrize("hours", [8, pytest.param(30 * 24, marks=pytest.mark.long)])
+@pytest.mark.parametrize(
+    "hours",
+    [pytest.param(8, marks=pytest.mark.extended), pytest.param(30 * 24, marks=pytest.mark.long)],
+)
 @pytest.mark.timeout(3600)
 def test_segment_deletion_uses_bounded_memory(hours: int):
     store = BusyStore(hours)

@@ -179,13 +179,17 @@ def test_more_databases_cause_rolling_restart_with_primary_last(juju: Juju):
     )
     order: list[int] = []
     for _ in range(60):
+        statuses = []
         for number in range(3):
-            juju.update_status(number)
+            statuses.append(juju.update_status(number).unit_status)
             nodes = [juju.cluster.redises[host(n)] for n in range(3)]
             assert sum(not node.running for node in nodes) <= 1
             has = [n for n in range(3) if nodes[n].settings["databases"] == "32"]
             order += [n for n in has if n not in order]
             juju.cluster.advance(0.5)
+        is_done = len(order) == 3 and not juju.app_data.get("restart")
+        if is_done and statuses == [testing.ActiveStatus()] * 3:
+            break
     assert order == [1, 2, 0]
     assert juju.app_data["databases"] == "32" and not juju.app_data.get("restart")
     assert all_active(juju)

@@ -18,6 +18,7 @@ from decisions import password_rotation
 from relations import valkey_client
 from tests.unit.support.juju import Juju, Related, host
 from tests.unit.support.node_users import ALL_NODES, FakeUsers, content, settle
+from tests.unit.support.sweeps import sampled
 from workload import node_users
 
 PASSWORD = "a-long-password"
@@ -172,7 +173,7 @@ def test_custom_acl_users_are_hidden_from_older_revisions():
     assert "users" not in stored and (stored["next"], stored["previous"]) == ("{}", "{}")
 
 
-@pytest.mark.parametrize("params", [{}, {"user": "default"}])
+@pytest.mark.parametrize("params", sampled([{}, {"user": "default"}], [{}]))
 @pytest.mark.parametrize("is_readable", [True, False])
 def test_rotation_spares_chosen_passwords_while_their_secret_is_invalid(
     juju: Juju, nodes: FakeUsers, params: dict[str, str], is_readable: bool

@@ -102,6 +102,7 @@ def chosen(juju: Juju, rollback: Rollback) -> Mapping[str, str]:
     return found
 
 
+@pytest.mark.extended
 def test_option_unknown_to_older_revision_keeps_its_value(
     rollback: Rollback, chosen: Mapping[str, str]
 ):

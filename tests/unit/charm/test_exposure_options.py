@@ -80,6 +80,7 @@ def test_invalid_option_prevents_service_creation(juju: Juju, specs: list[dict])
     assert [services(each) for each in specs] == [("LoadBalancer", INTERNAL, INTERNAL)]
 
 
+@pytest.mark.extended
 def test_invalid_option_prevents_service_change(juju: Juju, specs: list[dict]):
     configure(juju, {**EXPOSED, "expose-replicas": False})
     for name, value in INVALID.items():

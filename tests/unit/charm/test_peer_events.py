@@ -18,6 +18,7 @@ from decisions.failover import DEPARTURE_TIMEOUT_S
 from errors import RefusedError
 from loop import status
 from tests.unit.support.juju import DOWN_AFTER_MS, Juju, host
+from tests.unit.support.sweeps import sampled
 from tests.unit.support.whole_charm import ACTIVE, Deploy, all_active, refuse, settle
 from workload.agent import PodAgent
 
@@ -200,7 +201,7 @@ def call_later(juju: Juju, seconds: float, callback: Callable[[], None]) -> None
     juju.cluster.tick_callbacks.append(on_tick)
 
 
-@pytest.mark.parametrize("remove_unit", [Juju.stop, Juju.depart_and_stop])
+@pytest.mark.parametrize("remove_unit", sampled([Juju.stop, Juju.depart_and_stop], {Juju.stop}))
 def test_departing_primary_waits_for_replica_to_sync(
     deploy: Deploy,
     monkeypatch: pytest.MonkeyPatch,
@@ -252,6 +253,7 @@ def test_departing_primary_stops_waiting_on_scale_to_zero(deploy: Deploy):
     assert juju.cluster.now - began < 40
 
 
+@pytest.mark.extended
 def test_departing_primary_tolerates_goal_state_failure(deploy: Deploy, monkeypatch):
     juju = departing_without_replica(deploy)
     original = hookcmds.goal_state

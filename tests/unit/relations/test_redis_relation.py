@@ -384,6 +384,7 @@ def test_uncommitted_address_is_republished(juju: Juju, nodes: FakeUsers):
     assert juju.related[SHOP].local_unit_data[2]["hostname"] == host(1)
 
 
+@pytest.mark.extended
 def test_user_is_removed_after_goal_state_recovers(juju: Juju, nodes: FakeUsers, monkeypatch):
     relate(juju)
     settle(juju)

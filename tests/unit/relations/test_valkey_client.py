@@ -20,6 +20,7 @@ from core.acl_policy import acl
 from relations import valkey_client
 from tests.unit.support.juju import APP, Juju, Related, host
 from tests.unit.support.node_users import ALL_NODES, FakeUsers, content, juju_password, settle
+from tests.unit.support.sweeps import sampled
 from workload.container import Workload
 
 with warnings.catch_warnings():
@@ -96,7 +97,9 @@ def test_each_request_gets_user_on_every_node(juju: Juju, nodes: FakeUsers):
     assert not [bag for bag in bags if password in str(bag)]
 
 
-@pytest.mark.parametrize("identity", ["main_db", "Main", "a--b", "-a", "_", "7"])
+@pytest.mark.parametrize(
+    "identity", sampled(["main_db", "Main", "a--b", "-a", "_", "7"], {"main_db"})
+)
 def test_any_documented_request_id_works(juju: Juju, nodes: FakeUsers, identity: str):
     """The ID becomes part of a secret key, where Juju allows fewer characters."""
     relate(juju, v1({**REQUEST, "request-id": identity}))
@@ -233,6 +236,7 @@ def test_withdrawn_request_removes_only_its_user(juju: Juju, nodes: FakeUsers):
     assert "relation-" not in str(content(juju.secret))  # type: ignore[arg-type]
 
 
+@pytest.mark.extended
 def test_resumed_relation_gets_users_again(juju: Juju, nodes: FakeUsers):
     relate(juju, v1(REQUEST))
     kept = juju.related[SHOP]
@@ -247,6 +251,7 @@ def test_resumed_relation_gets_users_again(juju: Juju, nodes: FakeUsers):
     assert (answer["secret-user"], answer["secret-tls"]) == (ids[label("user")], ids[label("tls")])
 
 
+@pytest.mark.extended
 def test_redis_and_valkey_relations_coexist(juju: Juju, nodes: FakeUsers):
     relate(juju, v1(REQUEST))
     juju.related[11] = Related("forum", {0: {"user-secrets": "1"}})
@@ -269,11 +274,17 @@ def test_redis_and_valkey_relations_coexist(juju: Juju, nodes: FakeUsers):
             v1({**REQUEST, "resource": "other:*"}),
             messages.WHY_PREFIX_CHANGED.format(resource="shop:*"),
         ),
-        (v1({**REQUEST, "resource": ["x"]}), messages.WHY_BAD_PREFIX),
-        (v1({**REQUEST, "entity-permissions": "x"}), messages.WHY_BAD_PERMISSIONS),
-        (v1({"resource": "x"}), messages.WHY_BAD_ID),
+        pytest.param(
+            v1({**REQUEST, "resource": ["x"]}), messages.WHY_BAD_PREFIX, marks=pytest.mark.extended
+        ),
+        pytest.param(
+            v1({**REQUEST, "entity-permissions": "x"}),
+            messages.WHY_BAD_PERMISSIONS,
+            marks=pytest.mark.extended,
+        ),
+        pytest.param(v1({"resource": "x"}), messages.WHY_BAD_ID, marks=pytest.mark.extended),
         ({"version": "v1", "requests": "{"}, messages.WHY_NOT_A_LIST),
-        ({"version": "v9"}, messages.WHY_BAD_VERSION),
+        pytest.param({"version": "v9"}, messages.WHY_BAD_VERSION, marks=pytest.mark.extended),
     ],
 )
 def test_request_that_becomes_invalid_is_reported_and_still_served(
@@ -345,6 +356,7 @@ def test_new_password_is_shared_after_all_nodes_accept_it(juju: Juju, nodes: Fak
     assert given != before and all(acl.digest(given) in nodes.users[p][USER] for p in ALL_NODES)
 
 
+@pytest.mark.extended
 def test_second_rotation_revokes_oldest_password(juju: Juju, nodes: FakeUsers):
     relate(juju, v1(REQUEST))
     seen = [juju_password(juju, f"{USER}-password")]
@@ -356,6 +368,7 @@ def test_second_rotation_revokes_oldest_password(juju: Juju, nodes: FakeUsers):
     assert len(set(seen)) == 3 and all(nodes.users[p][USER] == wanted for p in ALL_NODES)
 
 
+@pytest.mark.extended
 def test_new_leader_finishes_rotation(juju: Juju, nodes: FakeUsers):
     relate(juju, v1(REQUEST))
     juju.action(0, "rotate-passwords", user=USER)
@@ -387,6 +400,7 @@ def test_obsolete_secret_revisions_are_removed(juju: Juju, nodes: FakeUsers):
     assert {event.secret.label for event in seen} == {label("user"), label("tls")}
 
 
+@pytest.mark.extended
 def test_leader_does_not_track_shared_secrets(juju: Juju, nodes: FakeUsers, monkeypatch):
     """A secret revision tracked by the leader would never become obsolete.
 
