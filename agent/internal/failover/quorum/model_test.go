@@ -1,7 +1,6 @@
 package quorum
 
 import (
-	"encoding/json"
 	"fmt"
 	"math/bits"
 	"slices"
@@ -22,14 +21,19 @@ type set uint8 // bit set of units or writes
 
 func (s set) has(i int) bool { return s&(1<<i) != 0 }
 
-func (s set) hosts() (hosts []string) {
-	for i := range maxUnits {
-		if s.has(i) {
-			hosts = append(hosts, strconv.Itoa(i))
+var hostsOf = func() (all [1 << maxUnits][]string) {
+	for s := range set(len(all)) {
+		for i := range maxUnits {
+			if s.has(i) {
+				all[s] = slices.Clip(append(all[s], strconv.Itoa(i)))
+			}
 		}
 	}
-	return hosts
-}
+	return all
+}()
+
+// hosts returns a shared slice, which must not be changed.
+func (s set) hosts() []string { return hostsOf[s] }
 
 type modelUnit struct {
 	writes              set // writes held in memory and on the volume
@@ -56,20 +60,19 @@ type state struct {
 }
 
 // interned gives each distinct value a number, so that a state can be a map key.
-type interned[T any] struct {
-	numbers map[string]uint16
+type interned[K comparable, T any] struct {
+	numbers map[K]uint16
 	values  []T
 }
 
-func (in *interned[T]) number(value T) uint16 {
-	text, _ := json.Marshal(value) // These types always have a JSON form.
-	number, isKnown := in.numbers[string(text)]
+func (in *interned[K, T]) number(key K, value T) uint16 {
+	number, isKnown := in.numbers[key]
 	if !isKnown {
 		if in.numbers == nil {
-			in.numbers = map[string]uint16{}
+			in.numbers = map[K]uint16{}
 		}
 		number = uint16(len(in.values))
-		in.numbers[string(text)], in.values = number, append(in.values, value)
+		in.numbers[key], in.values = number, append(in.values, value)
 	}
 	return number
 }
@@ -82,16 +85,35 @@ type model struct {
 	distort      func(*Vote)
 	admitsAnyone bool
 
-	records    interned[Record]
-	progresses interned[Progress]
+	records    interned[string, Record]
+	progresses interned[Progress, Progress]
 }
 
 func (m *model) record(u *modelUnit) Record { return m.records.values[u.record] }
 
+func (m *model) progressNumber(p Progress) uint16 { return m.progresses.number(p, p) }
+
+func (m *model) recordNumber(r Record) uint16 {
+	key := appendGeneration(make([]byte, 0, 64), r.Joined)
+	for _, g := range r.Promised {
+		key = appendGeneration(key, g)
+	}
+	return m.records.number(string(key), r)
+}
+
+// appendGeneration appends an unambiguous encoding of g, in which each host is one digit.
+func appendGeneration(key []byte, g Generation) []byte {
+	key = append(append(key, byte(g.Number), byte(len(g.Members))), g.Primary...)
+	for _, host := range g.Members {
+		key = append(key, host...)
+	}
+	return append(key, ';')
+}
+
 func (m *model) change(u *modelUnit, change func(*Progress)) {
 	progress := m.progresses.values[u.progress]
 	if change(&progress); progress != m.progresses.values[u.progress] {
-		u.progress = m.progresses.number(progress)
+		u.progress = m.progressNumber(progress)
 	}
 }
 
@@ -155,7 +177,7 @@ func (m *model) promise(w *state, i int, g Generation) (vote Vote, hasPromised b
 	}
 	m.observe(u)
 	m.close(w, i)
-	u.record, u.login, u.isLinked, u.won = m.records.number(record), 0, false, 0
+	u.record, u.login, u.isLinked, u.won = m.recordNumber(record), 0, false, 0
 	m.change(u, func(p *Progress) { p.IsAttached = false })
 	return m.vote(w, i), true
 }
@@ -270,7 +292,7 @@ func (m *model) electionEvents(w state, i int, visit visit) {
 					g.Number = max(g.Number, m.record(&w.units[j]).Latest()+1)
 				}
 			}
-			var votes Votes
+			votes := make(Votes, 0, maxUnits)
 			for j := range m.units {
 				if !asked.has(j) {
 					continue
@@ -279,7 +301,7 @@ func (m *model) electionEvents(w state, i int, visit visit) {
 				}
 			}
 			if votes.Prove(g.Primary, existing) {
-				next.units[i].won = m.records.number(Record{Joined: g})
+				next.units[i].won = m.recordNumber(Record{Joined: g})
 			}
 			visit(next, "%d gets promises for generation %d of %v from %v", i, g.Number, g.Members, asked.hosts())
 		}
@@ -301,7 +323,7 @@ func (m *model) joinEvents(w state, p int, visit visit) {
 		next := w
 		m.close(&next, i)
 		n := &next.units[i]
-		n.record, n.login, n.isLinked, n.won = m.records.number(record), 0, false, 0
+		n.record, n.login, n.isLinked, n.won = m.recordNumber(record), 0, false, 0
 		if slices.Contains(g.Members, strconv.Itoa(i)) {
 			n.login = int8(g.Number)
 		}
@@ -333,12 +355,12 @@ func (m *model) admits(w state, p, blank int, g Generation) bool {
 // explore visits every reachable state. loss is the shortest sequence of events that loses a majority-acknowledged write. states
 // is the number of states. generations is the highest election number reached after a majority acknowledged a write.
 func (m *model) explore() (loss []string, states int, generations int8) {
-	m.records.number(Record{})
-	m.progresses.number(Progress{})
+	m.recordNumber(Record{})
+	m.progressNumber(Progress{})
 	first := state{left: m.budget, latest: 1}
 	for i := range m.units {
-		u := modelUnit{replID: 1, isMaster: i == 0, record: m.records.number(Record{Joined: Generation{1, "0", m.memberships[0].hosts()}})}
-		u.progress = m.progresses.number(Progress{HasJoined: true, IsAttached: i > 0})
+		u := modelUnit{replID: 1, isMaster: i == 0, record: m.recordNumber(Record{Joined: Generation{1, "0", m.memberships[0].hosts()}})}
+		u.progress = m.progressNumber(Progress{HasJoined: true, IsAttached: i > 0})
 		if i == 0 {
 			u.user = 1
 		} else if m.memberships[0].has(i) {
