@@ -22,13 +22,13 @@ from lab.waiting import wait_until
 from workload import backup_process
 from workload.backup_process import LogEntry, Process
 
+pytestmark = pytest.mark.hooks
+
 PRELUDE = """
 import json, logging, pathlib, signal, sys, time
 from core.values.backups import Work
 from workload import backup_process
 from workload.backup_process import save_report
-
-pytestmark = pytest.mark.hooks
 backup_process.FOLDER = folder = pathlib.Path(json.load(sys.stdin)["folder"])
 report = backup_process.latest_report(Work.BACKUP)
 logging.basicConfig(level=logging.INFO)
