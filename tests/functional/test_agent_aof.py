@@ -8,7 +8,6 @@ from __future__ import annotations
 import contextlib
 import os
 import signal
-import subprocess
 import time
 from collections.abc import Iterator
 from contextlib import AbstractContextManager
@@ -21,6 +20,7 @@ import redis
 import constants as c
 from lab.client import cache
 from lab.images import image
+from tests.functional.helpers import processes
 from tests.functional.helpers.pod_agent import (
     ClusterFactory,
     handover_lock,
@@ -46,7 +46,7 @@ def injected(
 ) -> Iterator[None]:
     """Inject a delay or an error into a process's system calls with strace."""
     argv = ["strace", "-f", "-q", "-o", str(log), "-p", str(pid), "-e", f"trace={calls}"]
-    tracer = subprocess.Popen([*argv, "-e", f"inject={calls}:{effect}", *options])
+    tracer = processes.start([*argv, "-e", f"inject={calls}:{effect}", *options])
 
     def has_all_threads() -> bool:
         threads = Path(f"/proc/{pid}/task").glob("*/status")

@@ -15,6 +15,7 @@ import pytest
 import redis
 
 import constants as c
+from tests.functional.helpers import processes
 from tests.functional.helpers.addresses import EXTERNAL_HOST
 from tests.functional.helpers.pod_agent import (
     NOTICE,
@@ -45,7 +46,7 @@ def external(tmp_path: Path) -> Iterator[redis.Redis]:
         "no",
     ]
     words += ["--dir", str(tmp_path), "--save", "", "--repl-diskless-sync-delay", "0"]
-    server = subprocess.Popen(["redis-server", *words], stdout=subprocess.DEVNULL)
+    server = processes.start(["redis-server", *words], stdout=subprocess.DEVNULL)
     client = redis.Redis(EXTERNAL_HOST, c.REDIS_PORT, decode_responses=True, retry=NO_RETRY)
     wait_until(client.ping, "the server responds")
     yield client

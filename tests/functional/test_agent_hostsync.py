@@ -5,7 +5,6 @@
 
 from __future__ import annotations
 
-import contextlib
 import json
 import os
 import shlex
@@ -13,7 +12,7 @@ import signal
 import socket
 import sys
 import time
-from collections.abc import Callable, Iterator
+from collections.abc import Callable
 from pathlib import Path
 
 import pytest
@@ -92,11 +91,6 @@ class HostSync:
         """Return how often the service has logged a text."""
         return (self._node.directory / "names.log").read_text().count(text)
 
-    def stop(self) -> None:
-        with contextlib.suppress(ProcessLookupError):
-            os.killpg(self._process.pid, signal.SIGKILL)
-        self._process.wait()
-
     def terminate(self) -> None:
         """Send SIGTERM, as Pebble does when the pod is deleted."""
         os.kill(self._pid, signal.SIGTERM)
@@ -171,12 +165,10 @@ class HostSync:
 
 
 @pytest.fixture
-def hostsync(make_cluster: Callable[..., RealCluster]) -> Iterator[HostSync]:
-    """Yield the service that updates /etc/hosts, not yet started, for one of three nodes."""
+def hostsync(make_cluster: Callable[..., RealCluster]) -> HostSync:
+    """Return the service that updates /etc/hosts, not yet started, for one of three nodes."""
     (node,) = make_cluster(1).nodes.values()
-    hostsync = HostSync(node)
-    yield hostsync
-    hostsync.stop()
+    return HostSync(node)
 
 
 def pod(address: str, phase: str = "Running") -> dict:

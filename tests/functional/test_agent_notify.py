@@ -6,7 +6,6 @@
 from __future__ import annotations
 
 import os
-import signal
 import subprocess
 import sys
 import time
@@ -168,13 +167,9 @@ def test_hosts_entries_survive_dns_outage_and_are_dropped_with_their_unit(
     def has(*lines: str) -> Callable[[], bool]:
         return lambda: [line for line in hosts.read_text().splitlines() if line] == list(lines)
 
-    try:
-        # Sentinel is unreachable, so the agent keeps the departed unit's entry in case Sentinel
-        # still uses that name.
-        wait_until(has(others, left, kept), "only the pod's own entry is dropped")
-        node.write_sentinel_conf(node.host)
-        node.start_sentinel()
-        wait_until(has(others, kept), "a unit that Sentinel does not know is dropped")
-    finally:
-        os.killpg(process.pid, signal.SIGKILL)
-        process.wait()
+    # Sentinel is unreachable, so the agent keeps the departed unit's entry in case Sentinel
+    # still uses that name.
+    wait_until(has(others, left, kept), "only the pod's own entry is dropped")
+    node.write_sentinel_conf(node.host)
+    node.start_sentinel()
+    wait_until(has(others, kept), "a unit that Sentinel does not know is dropped")

@@ -6,8 +6,6 @@
 from __future__ import annotations
 
 import json
-import os
-import signal
 import subprocess
 import threading
 from collections.abc import Callable, Iterator
@@ -103,10 +101,7 @@ class Server:
         self._processes.append(self.node.spawn("sh", "-c", with_names, names, *argv, log=log))
 
     def stop(self) -> None:
-        for process in self._processes:
-            if process.poll() is None:
-                os.killpg(process.pid, signal.SIGKILL)
-                process.wait()
+        self.node.close()
 
     def stop_agent(self) -> int:
         self._processes[-1].terminate()

@@ -18,6 +18,7 @@ from typing import Any
 import pytest
 import redis
 
+from tests.functional.helpers import processes
 from tests.functional.helpers.real_cluster import wait_until
 
 HOST = "127.0.0.1"
@@ -42,9 +43,7 @@ class Server:
 
     def start(self) -> None:
         # Python ignores SIGXFSZ. If Redis does too, a file size limit acts like a full volume.
-        self.process = subprocess.Popen(
-            self.argv, stdout=subprocess.DEVNULL, restore_signals=False
-        )
+        self.process = processes.start(self.argv, stdout=subprocess.DEVNULL, restore_signals=False)
         wait_until(self.client.ping, "the server answers")
 
     def kill(self) -> None:

@@ -24,7 +24,7 @@ from ops import pebble
 
 from lab.programs import tools_dir
 from lab.waiting import wait_until
-from tests.functional.helpers import agent_binary
+from tests.functional.helpers import agent_binary, processes
 
 ROOT_ID, USER_ID, OTHER_ID = 0, 1234, 1235
 TOOLS = ("sh", "cat", "chown", "ls", "ln", "mkdir", "mv", "rm", "wc", "awk", "sleep")
@@ -75,7 +75,7 @@ class Container:
         """Start a host program in the container's network namespace."""
         user = ["--user", "--preserve-credentials"] if os.geteuid() else []
         enter = ["nsenter", f"--target={self._process.pid}", *user, "--net"]
-        return subprocess.Popen([*enter, *argv], **options)
+        return processes.start([*enter, *argv], **options)
 
     def path(self, inside: str) -> Path:
         return self.root / inside.lstrip("/")
@@ -128,12 +128,11 @@ def container(
         if os.geteuid():
             namespaces += ["--map-root-user", "--map-auto"]
         log = (root / "log").open("wb")
-        process = subprocess.Popen(
+        process = processes.start(
             ["unshare", *namespaces, "sh", "-c", _ENTER, "sh", str(root), *agent_binary.GO_ENV,
              "/bin/env", "PEBBLE=/var/lib/pebble/default", "PEBBLE_SOCKET=/charm/socket",
              "/charm/pebble", "run", "--create-dirs", "--hold", "--verbose"],
             stdin=subprocess.DEVNULL, stdout=log, stderr=log,
-            start_new_session=True,
             env={**os.environ, "DROP_CAPS": "" if may_chown else "setpriv --bounding-set=-chown"},
         )  # fmt: skip
         made = Container(root, process, user)

@@ -8,7 +8,6 @@ from __future__ import annotations
 import contextlib
 import os
 import secrets
-import signal
 import subprocess
 import time
 from collections.abc import Callable, Iterable, Iterator
@@ -20,6 +19,7 @@ from typing import Any
 import redis
 
 import constants as c
+from tests.functional.helpers import processes
 from tests.functional.helpers.real_cluster import (
     ACCESS,
     CREDENTIALS,
@@ -141,8 +141,7 @@ def notice_service(node: Node, *sender: str) -> Iterator[subprocess.Popen[bytes]
         )
         yield process
     finally:
-        os.killpg(process.pid, signal.SIGKILL)
-        process.wait()
+        processes.kill(process)
 
 
 def is_up(node: Node) -> bool:

@@ -41,7 +41,7 @@ from errors import RedisClientError, RefusedError
 from lab.timeouts import scaled
 from lab.waiting import wait_until_clear
 from sentinel import Sentinel
-from tests.functional.helpers import agent_binary
+from tests.functional.helpers import agent_binary, processes
 from tests.unit.support.states import CREDENTIALS
 from workload import pod_files
 from workload.redis_node import RedisNode, ask, connect
@@ -136,8 +136,9 @@ def wait_for_port(address: str, port: int) -> None:
     wait_until(listens, f"{address}:{port} accepts connections")
 
 
-def _has_exited(process: Path) -> bool:
-    """Return whether the process of a /proc directory is a zombie or gone."""
+def has_exited(pid: int) -> bool:
+    """Return whether a process is a zombie or gone."""
+    process = Path(f"/proc/{pid}")
     with contextlib.suppress(OSError):
         # The main thread is a zombie first, while the others still keep the sockets open.
         return ") Z " in (process / "stat").read_text() and len(os.listdir(process / "task")) == 1
@@ -156,6 +157,7 @@ class Node:
         self.config = Config(down_after_ms=timeouts.down_after_ms)
         self._limits_s = {"tend": 0.2, "ready": 0, **timeouts.limits_s}
         self._processes: dict[str, subprocess.Popen[bytes]] = {}
+        self._spawned: list[subprocess.Popen[bytes]] = []
         for name in ("etc/live", "data/sentinel", "charm/bin", "charm/shims", "root"):
             (directory / name).mkdir(parents=True)
         self.script("charm/bin/pebble", _PEBBLE)
@@ -261,12 +263,14 @@ class Node:
         agent = str(agent_binary.path())
         network = ["--net", *through] if through else []
         with (self.directory / f"{log}.log").open("ab") as output:
-            return subprocess.Popen(
+            process = processes.start(
                 ["unshare", *namespaces, *network, "sh", "-c", _ENTER, "sh",
                  str(self.directory / "root"), str(self.directory), path, image_root, agent,
                  *agent_binary.GO_ENV, *argv],
-                stdin=subprocess.DEVNULL, stdout=output, stderr=output, start_new_session=True,
+                stdin=subprocess.DEVNULL, stdout=output, stderr=output,
             )  # fmt: skip
+        self._spawned.append(process)
+        return process
 
     def run(self, *argv: str) -> int:
         """Run a command in the node's chroot, and return its exit code."""
@@ -335,13 +339,17 @@ class Node:
             if name not in self._processes:
                 continue
             with contextlib.suppress(OSError):
-                server = Path(f"/proc/{self.pid(name)}")
+                server = self.pid(name)
                 # Kill the whole group, which includes Sentinel's scripts.
                 os.killpg(self._processes[name].pid, signal.SIGKILL)
-                wait_until(
-                    lambda at=server: not at.exists() or _has_exited(at), "the server has exited"
-                )
+                wait_until(lambda pid=server: has_exited(pid), "the server has exited")
             self._processes.pop(name).wait()
+
+    def close(self) -> None:
+        """Kill the services, and all commands from ``spawn`` that still run."""
+        self.kill()
+        for process in self._spawned:
+            processes.kill(process)
 
     def freeze(self, *names: str) -> None:
         """Send SIGSTOP to the servers: connections stay open but get no replies."""
@@ -473,11 +481,11 @@ class RealCluster:
         self.start(host)
 
     def remove_external_node(self, host: str) -> None:
-        self.nodes.pop(host).kill()
+        self.nodes.pop(host).close()
 
     def close(self) -> None:
         for node in self.nodes.values():
-            node.kill()
+            node.close()
 
     def pause_agent_checks(self) -> None:
         """Stop the pod agents from reverting a test's Redis settings, until ``settle``."""
