@@ -6,13 +6,15 @@
 import functools
 import os
 import re
-import shlex
 from pathlib import Path
 
 from lab.programs import program
 
 GO_ENV = [f"{name}={os.environ[name]}" for name in ("GORACE", "GOCOVERDIR") if os.getenv(name)]
 """Arguments for ``env`` that configure the race detector and coverage. Paths must be absolute."""
+_RACE_LOGS = re.findall(r"log_path=(\S+)", os.getenv("GORACE", ""))
+OUTPUT_FOLDERS = [*filter(None, [*map(os.path.dirname, _RACE_LOGS), os.getenv("GOCOVERDIR")])]
+"""The folders for race logs and coverage, which a chroot must have too."""
 
 
 @functools.cache
@@ -21,13 +23,3 @@ def path() -> Path:
     if prebuilt := os.getenv("TEST_AGENT"):
         return Path(prebuilt).resolve(strict=True)
     return program(Path(__file__).parents[3] / "agent", "pod-agent")
-
-
-def output_mounts() -> str:
-    """Return shell commands that mount the folders for race logs and coverage below ``$root``."""
-    race_logs = re.findall(r"log_path=(\S+)", os.getenv("GORACE", ""))
-    folders = filter(None, [*map(os.path.dirname, race_logs), os.getenv("GOCOVERDIR")])
-    return "\n".join(
-        f'mkdir -p "$root"{folder}; mount --bind {folder} "$root"{folder}'
-        for folder in map(shlex.quote, folders)
-    )

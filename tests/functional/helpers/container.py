@@ -10,6 +10,7 @@ from __future__ import annotations
 
 import contextlib
 import os
+import shlex
 import shutil
 import signal
 import subprocess
@@ -41,7 +42,9 @@ done
 mount --rbind /usr/lib "$root/usr/lib"
 mount -t proc proc "$root/proc"
 mount --rbind /dev "$root/dev"
-{agent_binary.output_mounts()}
+for folder in {shlex.join(agent_binary.OUTPUT_FOLDERS)}; do
+    mkdir -p "$root$folder"; mount --bind "$folder" "$root$folder"
+done
 exec $DROP_CAPS chroot "$root" /bin/env -i PATH=/usr/local/bin:/usr/bin:/bin "$@"
 """
 
@@ -145,7 +148,7 @@ def container(
                 return False
 
         try:
-            wait_until(is_up, "Pebble responds", 120)
+            wait_until(is_up, "Pebble responds")
             yield made
         finally:
             # PID 1 of a namespace exits only after all other processes in it.

@@ -99,6 +99,14 @@ def wait_for_sentinel_pings(cluster: RealCluster, hosts: Iterable[str]) -> None:
         wait_until(lambda h=host: has_new_reply(h), f"the Sentinel of {host} reaches the primary")
 
 
+def wait_for_link(node: Node) -> None:
+    wait_until(lambda: node.redis.view().link_up, f"{node.host} is a replica in sync")
+
+
+def wait_for_eligibility(node: Node) -> None:
+    wait_until(lambda: node.redis.view().priority == c.ELIGIBLE, f"{node.host} is eligible")
+
+
 def wait_for_no_replicas(primary: Node) -> None:
     """Wait until a primary and its pod agent have noticed that no replica is connected."""
     wait_until(lambda: primary.redis.view().connected_replicas == 0, "no replica is left")

@@ -35,13 +35,14 @@ from constants import ELIGIBLE, SENTINEL_PERIODS_MS
 from core.parsers.options import Config
 from core.state import ClusterState
 from core.values.access import Access
+from core.values.nodes import RedisView, SentinelView
 from core.values.pod import Image
 from decisions.redis_config import FAILOVER_TIMEOUT_MS, pause_ms
 from errors import RedisClientError, RefusedError
 from lab.timeouts import scaled
 from lab.waiting import wait_until_clear
 from sentinel import Sentinel
-from tests.functional.helpers import agent_binary, processes
+from tests.functional.helpers import chroot, processes
 from tests.unit.support.states import CREDENTIALS
 from workload import pod_files
 from workload.redis_node import RedisNode, ask, connect
@@ -51,8 +52,8 @@ ACCESS = Access(APP, CREDENTIALS["operator"])
 IMAGE = Image(server="redis-server", user="redis", group="redis")
 ROOT = Path(__file__).parents[3]
 DOWN_AFTER_MS = Config().down_after_ms
-WAIT_S = 120.0
-"""The default timeout of ``wait_until``, before it is scaled for a slow machine."""
+WAIT_S = 60.0
+"""The default timeout of ``wait_until``, before it is scaled; the longest waits take 10 s."""
 TIMEOUT_S = scaled(WAIT_S)
 """A generous timeout for operations that take seconds on an idle machine."""
 REPLY_TIMEOUT_S = scaled(10.0)
@@ -60,37 +61,12 @@ REPLY_TIMEOUT_S = scaled(10.0)
 NO_RETRY = Retry(NoBackoff(), 0)
 """Disables retries. By default redis-py retries a refused password for up to 20 seconds."""
 
-_ENTER = f"""
-set -e
-root=$1 node=$2 path=$3 tools=$4 agent=$5
-shift 5
-mount -t tmpfs tmpfs "$root"
-for entry in dev proc bin sbin lib lib32 lib64 usr; do
-    from=$tools/$entry
-    case $entry in dev|proc) from=/$entry ;; esac
-    if [ -L "$from" ]; then cp -a "$from" "$root/$entry"
-    elif [ -d "$from" ]; then mkdir "$root/$entry"; mount --rbind "$from" "$root/$entry"
-    fi
-done
-cd "$root"
-mkdir -p etc/redis-k8s opt/redis-k8s charm tmp var/lib/redis
-files=
-for entry in passwd group hosts nsswitch.conf resolv.conf ld.so.cache alternatives; do
-    [ ! -e "/etc/$entry" ] || files="$files /etc/$entry"
-done
-cp -a $files "$root/etc/"
-mount --bind "$node/etc" "$root/etc/redis-k8s"
-mount --bind "$node/charm" "$root/charm"
-mount --bind "$node/data" "$root/var/lib/redis"
-: >"$root{c.AGENT}"
-mount --bind "$agent" "$root{c.AGENT}"
-{agent_binary.output_mounts()}
-[ ! -d "$node/ssl" ] || cp -a "$node/ssl" "$root/etc/"
-[ ! -d "$node/sys" ] || cp -a "$node/sys" "$root/"
-[ ! -d "$node/run" ] || cp -a "$node/run" "$root/var/"
-PATH="$PATH:/usr/sbin:/sbin"
-exec chroot "$root" /usr/bin/env -i PATH="$path" "$@"
-"""
+_PERIODS_MS = {**SENTINEL_PERIODS_MS, "publish-period": "2000"}
+"""The SENTINEL DEBUG periods of the charm, and the default period of hello messages."""
+_FORMING_PERIODS_MS = {"info-period": "100", "publish-period": "100"}
+"""Short periods, with which new Sentinels find the replicas and each other at once."""
+_USUAL_SETTINGS = {"replica-priority": str(ELIGIBLE), "min-replicas-to-write": "1"}
+"""The settings that an interrupted handover leaves changed."""
 _PEBBLE = """#!/bin/sh
 echo "$@" >>/charm/notices
 """
@@ -133,7 +109,7 @@ def wait_for_port(address: str, port: int) -> None:
         with socket.socket() as probe:
             return probe.connect_ex((address, port)) == 0
 
-    wait_until(listens, f"{address}:{port} accepts connections")
+    wait_until(listens, f"{address}:{port} accepts connections", interval_s=0.01)
 
 
 def has_exited(pid: int) -> bool:
@@ -239,11 +215,7 @@ class Node:
 
     def host_path(self, path: str) -> Path:
         """Translate a container path to the host path."""
-        for prefix, name in (
-            (c.CONFIG_DIR, "etc"),
-            (c.STORAGE_DIR, "data"),
-            ("/charm", "charm"),
-        ):
+        for prefix, name in chroot.VOLUMES.items():
             if path.startswith(prefix):
                 return self.directory / name / path.removeprefix(prefix).lstrip("/")
         raise ValueError(path)
@@ -259,16 +231,12 @@ class Node:
             image_root: the root of an image whose programs replace the host's.
         """
         namespaces = ["--mount"] if os.geteuid() == 0 else ["--mount", "--map-root-user"]
-        path = "/charm/shims:/usr/local/bin:/usr/bin:/bin"
-        agent = str(agent_binary.path())
         network = ["--net", *through] if through else []
+        enter = ["unshare", *namespaces, *network, *chroot.prepare(self.directory, image_root)]
         with (self.directory / f"{log}.log").open("ab") as output:
             process = processes.start(
-                ["unshare", *namespaces, *network, "sh", "-c", _ENTER, "sh",
-                 str(self.directory / "root"), str(self.directory), path, image_root, agent,
-                 *agent_binary.GO_ENV, *argv],
-                stdin=subprocess.DEVNULL, stdout=output, stderr=output,
-            )  # fmt: skip
+                [*enter, *argv], stdin=subprocess.DEVNULL, stdout=output, stderr=output
+            )
         self._spawned.append(process)
         return process
 
@@ -342,7 +310,7 @@ class Node:
                 server = self.pid(name)
                 # Kill the whole group, which includes Sentinel's scripts.
                 os.killpg(self._processes[name].pid, signal.SIGKILL)
-                wait_until(lambda pid=server: has_exited(pid), "the server has exited")
+                wait_until(lambda pid=server: has_exited(pid), "the server exits", interval_s=0.01)
             self._processes.pop(name).wait()
 
     def close(self) -> None:
@@ -409,6 +377,24 @@ class Node:
         )
 
 
+def _is_settled(views: Mapping[str, tuple[RedisView, SentinelView]]) -> bool:
+    primaries = {sentinel.primary_host for _, sentinel in views.values()}
+    if len(primaries) != 1:
+        return False
+    (primary,) = primaries
+    return all(
+        node.settings["replica-priority"] == str(ELIGIBLE)
+        and (node.is_primary if host == primary else node.link_up and node.primary_host == primary)
+        and sentinel.has_majority
+        and not sentinel.failing_over
+        and not sentinel.primary_down_ms
+        and sentinel.others == views.keys() - {host}
+        and {r.host for r in sentinel.replicas} == views.keys() - {primary}
+        and all(r.priority == ELIGIBLE and r.link_up and not r.down for r in sentinel.replicas)
+        for host, (node, sentinel) in views.items()
+    )
+
+
 class RealCluster:
     """The nodes of one application, with the same interface as ``fakes.Cluster``."""
 
@@ -431,7 +417,9 @@ class RealCluster:
         first.host_path(c.EMPTY_PRIMARY_PERMIT).touch()
         for node in self.nodes.values():
             node.start_redis()
-        self.settle()
+        self.settle(_FORMING_PERIODS_MS)
+        for node in self.nodes.values():
+            self.tune_sentinel(node)
 
     def start_sentinels(self, primary: str | None = None) -> None:
         for node in self.nodes.values():
@@ -441,16 +429,16 @@ class RealCluster:
         for node in self.nodes.values():
             self.tune_sentinel(node)
 
-    def tune_sentinel(self, node: Node) -> None:
+    def tune_sentinel(self, node: Node, periods_ms: Mapping[str, str] | None = None) -> None:
         """Apply the charm's SENTINEL DEBUG periods. With relaxed timeouts, also disable TILT."""
+        settings = {**_PERIODS_MS, **(periods_ms or {})}
+        if self.timeouts is RELAXED:
+            # Otherwise a 2 s stall triggers TILT mode, which blocks handovers.
+            settings["tilt-trigger"] = str(self.down_after_ms)
 
         def is_set() -> bool:
-            for name, value in SENTINEL_PERIODS_MS.items():
-                node.sentinel.set_option(name, value)
-            if self.timeouts is RELAXED:
-                # Otherwise a 2 s stall triggers TILT mode, which blocks handovers.
-                with connect(node.host, c.SENTINEL_PORT, ACCESS) as client:
-                    ask(client, "SENTINEL", "DEBUG", "tilt-trigger", str(self.down_after_ms))
+            with connect(node.host, c.SENTINEL_PORT, ACCESS) as client:
+                ask(client, "SENTINEL", "DEBUG", *itertools.chain(*settings.items()))
             return True
 
         wait_until(is_set, f"Sentinel of {node.host} answers")
@@ -494,6 +482,18 @@ class RealCluster:
         for node in self.nodes.values():
             if node.is_running("redis"):
                 node.apply()
+
+    def make_ineligible(self, *hosts: str) -> None:
+        """Keep replicas from being promoted until ``settle``; wait until all Sentinels know."""
+        self.pause_agent_checks()
+        for host in hosts:
+            self.redis(host).set({"replica-priority": str(c.NOT_ELIGIBLE)})
+
+        def is_known(host: str) -> bool:
+            replicas = self.sentinel(host).view().replicas
+            return {r.host for r in replicas if r.priority == c.NOT_ELIGIBLE} >= set(hosts)
+
+        wait_until(lambda: all(map(is_known, self.hosts)), "the Sentinels see the priorities")
 
     def shorten_failover_timeout(self) -> None:
         """Make the Sentinels abort a stuck failover after 2 s, until ``settle``."""
@@ -547,12 +547,21 @@ class RealCluster:
         primary = self.primary
         return [h for h in self.hosts if h != primary]
 
+    @property
+    def replica_nodes(self) -> list[Node]:
+        return [self.nodes[host] for host in self.replicas]
+
     def keys(self, host: str) -> set[str]:
         return {str(key) for key in self.nodes[host].client().keys()}
 
     def write(self, host: str, key: str) -> None:
         """Write a key. Raises redis.RedisError if the node refuses."""
         self.nodes[host].client().set(key, "1")
+
+    def replicate(self, key: str) -> None:
+        """Write a key to the primary, and wait until all replicas have it."""
+        self.write(self.primary, key)
+        wait_until(lambda: all(key in self.keys(h) for h in self.hosts), "the key is replicated")
 
     def write_unpaused(self, host: str, key: str) -> None:
         """Write a key with a short timeout, so that a leftover CLIENT PAUSE fails the write."""
@@ -564,69 +573,56 @@ class RealCluster:
 
     def is_settled(self) -> bool:
         """Return whether all replicas are in sync and promotable, and all Sentinels agree."""
-        views = {h: self.sentinel(h).view() for h in self.hosts}
-        primaries = {v.primary_host for v in views.values()}
-        if len(primaries) != 1:
-            return False
-        (primary,) = primaries
-        nodes = {h: self.redis(h).view(["replica-priority"]) for h in self.hosts}
-        return all(
-            nodes[h].settings["replica-priority"] == str(ELIGIBLE)
-            and (
-                nodes[h].is_primary
-                if h == primary
-                else nodes[h].link_up and nodes[h].primary_host == primary
-            )
-            and view.has_majority
-            and not view.failing_over
-            and not view.primary_down_ms
-            and view.others == set(self.hosts) - {h}
-            and {r.host for r in view.replicas} == set(self.hosts) - {primary}
-            and all(r.priority == ELIGIBLE and r.link_up and not r.down for r in view.replicas)
-            for h, view in views.items()
-        )
+        return _is_settled({host: self._views(host) for host in self.hosts})
 
-    def settle(self) -> None:
+    def _views(self, host: str) -> tuple[RedisView, SentinelView]:
+        return self.redis(host).view(_USUAL_SETTINGS), self.sentinel(host).view()
+
+    def settle(self, periods_ms: Mapping[str, str] | None = None) -> None:
         """Undo a test's faults and settings, and wait until the cluster is healthy."""
         for host in list(self.nodes):
             if host not in self.hosts:
                 self.remove_external_node(host)
-        for host in self.hosts:
-            self.nodes[host].write_files()
-            self.thaw(host)
+        for host, node in self.nodes.items():
+            node.write_files()
+            node.thaw()
             self._renew_sentinel(host)
             self.start(host)
-            (self.nodes[host].directory / "charm/notices").unlink(missing_ok=True)
+            self.tune_sentinel(node, periods_ms)
+            (node.directory / "charm/notices").unlink(missing_ok=True)
 
         def repair() -> bool:
+            views = {}
             for host in self.hosts:
-                sentinel = self.sentinel(host)
-                view = sentinel.view()
-                node = self.redis(host)
-                state = node.view(["min-replicas-to-write"])
-                if state.write_guard > 2:
+                node, sentinel = views[host] = self._views(host)
+                if node.write_guard > 2:
                     return False  # The pod agent still fences this node.
-                if state.is_primary or state.link_up:
-                    # Revert the settings that an interrupted handover leaves behind.
-                    node.set({"replica-priority": str(ELIGIBLE), "min-replicas-to-write": "1"})
-                else:
-                    node.set({"masterauth": CREDENTIALS["replication"]})
-                if view.quorum != 2:
-                    sentinel.set_option("quorum", "2")
-                if view.options["failover-timeout"] != FAILOVER_TIMEOUT_MS:
-                    sentinel.set_option("failover-timeout", FAILOVER_TIMEOUT_MS)
-                if view.options["down-after-milliseconds"] != str(self.down_after_ms):
-                    sentinel.set_option("down-after-milliseconds", str(self.down_after_ms))
-                if view.options["info-period"] != SENTINEL_PERIODS_MS["info-period"]:
-                    self.tune_sentinel(self.nodes[host])
-                    return False
-                external = ({r.host for r in view.replicas} | view.others) - set(self.hosts)
-                if external and not view.failing_over:
-                    sentinel.reset(2, 2, TIMEOUT_S)
-            return self.is_settled()
+                self._repair_redis(host, node)
+                self._repair_sentinel(host, sentinel)
+            return _is_settled(views)
 
-        # Each poll opens about 20 connections, so faster polling would use a whole core.
-        wait_until(repair, "the cluster is settled", interval_s=0.3)
+        # Each poll opens six connections, so faster polling would take CPU from the servers.
+        wait_until(repair, "the cluster is settled", interval_s=0.2)
+
+    def _repair_redis(self, host: str, view: RedisView) -> None:
+        if not (view.is_primary or view.link_up):
+            self.redis(host).set({"masterauth": CREDENTIALS["replication"]})
+        elif view.settings != _USUAL_SETTINGS:
+            self.redis(host).set(_USUAL_SETTINGS)
+
+    def _repair_sentinel(self, host: str, view: SentinelView) -> None:
+        sentinel = self.sentinel(host)
+        if view.quorum != 2:
+            sentinel.set_quorum(2)
+        for name, value in (
+            ("failover-timeout", FAILOVER_TIMEOUT_MS),
+            ("down-after-milliseconds", str(self.down_after_ms)),
+        ):
+            if view.options[name] != value:
+                sentinel.set_option(name, value)
+        external = ({r.host for r in view.replicas} | view.others) - set(self.hosts)
+        if external and not view.failing_over:
+            sentinel.reset(2, 2, TIMEOUT_S)
 
     def reset(self) -> None:
         """Make the cluster healthy, and clear the keys, logs and notices of earlier tests."""
