@@ -24,7 +24,13 @@ from tests.fakes import Cluster
 from tests.functional.helpers.addresses import EXTERNAL_HOST, UNUSED_HOST
 from tests.functional.helpers.charm_options import DEFAULTS
 from tests.functional.helpers.pod_agent import handover_lock
-from tests.functional.helpers.real_cluster import CREDENTIALS, TIMEOUT_S, RealCluster, wait_until
+from tests.functional.helpers.real_cluster import (
+    CREDENTIALS,
+    DOWN_AFTER_MS,
+    TIMEOUT_S,
+    RealCluster,
+    wait_until,
+)
 from workload.redis_node import RedisNode, connect, query_all
 
 AnyCluster = Cluster | RealCluster
@@ -341,7 +347,6 @@ def test_unreachable_quorum_is_reported_as_no_majority(cluster: AnyCluster):
     assert not sentinel.view().has_majority
 
 
-@pytest.mark.real_timing
 def test_sentinel_sees_that_replica_went_down(cluster: AnyCluster):
     replica, sentinel = cluster.replicas[0], cluster.sentinel(cluster.primary)
     cluster.kill(replica, "redis")
@@ -352,11 +357,18 @@ def test_sentinel_sees_that_replica_went_down(cluster: AnyCluster):
     cluster.eventually(is_seen, "Sentinel reports the replica down")
 
 
-@pytest.mark.real_timing
-def test_sentinel_without_majority_reports_downtime_and_does_not_fail_over(cluster: AnyCluster):
+def leave_one_replica(cluster: AnyCluster) -> str:
+    """Kill all nodes but one replica, whose Sentinel then detects failures, and return it."""
     primary, (left, gone) = cluster.primary, cluster.replicas
     cluster.kill(gone)
     cluster.kill(primary)
+    cluster.sentinel(left).set_option("down-after-milliseconds", str(DOWN_AFTER_MS))
+    return left
+
+
+def test_sentinel_without_majority_reports_downtime_and_does_not_fail_over(cluster: AnyCluster):
+    primary = cluster.primary
+    left = leave_one_replica(cluster)
     sentinel = cluster.sentinel(left)
     cluster.eventually(lambda: sentinel.view().primary_down_ms > 1000, "the primary is down")
     view = sentinel.view()
@@ -364,11 +376,8 @@ def test_sentinel_without_majority_reports_downtime_and_does_not_fail_over(clust
     assert not cluster.redis(left).view().is_primary
 
 
-@pytest.mark.real_timing
 def test_forced_failover_needs_no_majority(cluster: AnyCluster):
-    primary, (left, gone) = cluster.primary, cluster.replicas
-    cluster.kill(gone)
-    cluster.kill(primary)
+    left = leave_one_replica(cluster)
     sentinel = cluster.sentinel(left)
     cluster.eventually(lambda: sentinel.view().primary_down_ms > 0, "the primary is down")
 
@@ -437,7 +446,7 @@ def test_sentinel_reset_reports_nodes_that_are_not_rediscovered(cluster: AnyClus
 # Handover
 
 
-def test_handover_loses_no_writes(cluster: AnyCluster):
+def test_handover_loses_no_writes_and_leaves_cluster_healthy(cluster: AnyCluster):
     source, target = cluster.primary, cluster.replicas[0]
     with cluster.writer() as writer:
         move_primary(cluster, target)
@@ -445,6 +454,8 @@ def test_handover_loses_no_writes(cluster: AnyCluster):
     assert cluster.primary == target
     assert not cluster.redis(source).view().is_primary
     assert writer.lost() == set()
+    cluster.settle()
+    assert cluster.primary == target
 
 
 def test_consecutive_handovers_lose_no_writes(cluster: AnyCluster):
@@ -455,13 +466,6 @@ def test_consecutive_handovers_lose_no_writes(cluster: AnyCluster):
         move_primary(cluster, first)
         writer.wait_for_writes()
     assert writer.lost() == set()
-
-
-def test_cluster_becomes_healthy_after_handover(cluster: AnyCluster):
-    target = cluster.replicas[-1]
-    move_primary(cluster, target)
-    cluster.settle()
-    assert cluster.primary == target
 
 
 def is_writable(cluster: AnyCluster, host: str) -> bool:

@@ -261,9 +261,7 @@ def test_primary_stays_fenced_after_full_volume_until_sentinels_see_it_up(
     wait_until(lambda: not write_error(client), "writes are accepted again")
 
 
-def test_primary_stays_fenced_if_full_volume_recovers_during_handover(
-    real_cluster: RealCluster,
-):
+def test_primary_stays_fenced_if_full_volume_recovers_during_handover(real_cluster: RealCluster):
     """A handover relies on min-replicas-to-write to block writes if CLIENT PAUSE ends early."""
     primary = real_cluster.primary_node
     client = primary.client()
@@ -280,9 +278,7 @@ def test_primary_stays_fenced_if_full_volume_recovers_during_handover(
     wait_until(lambda: not write_error(client), "writes are accepted again")
 
 
-def test_disabling_persistence_unfences_primary_with_full_volume(
-    real_cluster: RealCluster,
-):
+def test_disabling_persistence_unfences_primary_with_full_volume(real_cluster: RealCluster):
     """INFO keeps reporting the last AOF write error after the AOF is disabled."""
     primary = real_cluster.primary_node
     client = primary.client()

@@ -118,10 +118,8 @@ def test_clients_cannot_exhaust_sentinel_connections(make_cluster):
             assert first.client_id() == number
 
 
-def test_replica_disconnects_writers_and_keeps_readers(
-    real_cluster: RealCluster,
-):
-    node = real_cluster.nodes[real_cluster.replicas[0]]
+def test_replica_disconnects_writers_and_keeps_readers(real_cluster: RealCluster):
+    node = real_cluster.replica_nodes[0]
     writes = {
         "command": lambda client: client.set("k", 1),
         "script": lambda client: client.eval("return redis.call('set', 'k', 1)", 0),

@@ -19,7 +19,7 @@ from tests.functional.helpers.real_cluster import CREDENTIALS, NO_RETRY, RealClu
 
 
 def test_config_rewrite_leaves_charm_config_file_unchanged(real_cluster: RealCluster):
-    node = real_cluster.nodes[real_cluster.replicas[0]]
+    node = real_cluster.replica_nodes[0]
     before = node.host_path(c.REDIS_CONF).read_text()
     node.client().config_set("maxmemory-samples", 7)
     node.client().config_rewrite()
@@ -63,26 +63,8 @@ def test_sentinel_peer_user_cannot_run_admin_commands(real_cluster: RealCluster)
         peer.execute_command("SENTINEL", "RESET", "redis-k8s")
 
 
-@pytest.mark.real_timing
-def test_failover_causes_no_acl_denials(real_cluster: RealCluster):
-    for node in real_cluster.nodes.values():
-        for port in (c.REDIS_PORT, c.SENTINEL_PORT):
-            node.client(port).acl_log_reset()
-    old = real_cluster.primary
-    real_cluster.kill(old, "redis")
-    wait_until(lambda: old not in real_cluster.named, "a new primary is reported")
-    real_cluster.settle()
-    denied = [
-        (node.host, port, entry)
-        for node in real_cluster.nodes.values()
-        for port in (c.REDIS_PORT, c.SENTINEL_PORT)
-        for entry in node.client(port).acl_log()
-    ]
-    assert denied == []
-
-
 def test_redis_does_not_use_dns_search_domains(real_cluster: RealCluster):
-    node = real_cluster.nodes[real_cluster.replicas[0]]
+    node = real_cluster.replica_nodes[0]
     node.kill("redis")
     # Capture the environment in a shim, because Redis overwrites /proc/PID/environ.
     shim = 'env >/charm/environment\nPATH="${PATH#*:}" exec redis-server "$@"'

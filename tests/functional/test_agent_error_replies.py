@@ -59,9 +59,7 @@ def test_new_primary_does_not_refuse_writes_while_old_one_is_its_only_replica(
     }
 
 
-def test_unplanned_demotion_closes_blocked_client_even_above_maxmemory(
-    real_cluster: RealCluster,
-):
+def test_unplanned_demotion_closes_blocked_client_even_above_maxmemory(real_cluster: RealCluster):
     old, target = real_cluster.primary_node, real_cluster.replicas[0]
     before = old.client().config_get("maxmemory*")
     with old.client() as client:

@@ -22,6 +22,7 @@ from tests.functional.helpers.pod_agent import (
     ClusterFactory,
     clear_log,
     start_single,
+    wait_for_link,
     wait_for_log,
 )
 from tests.functional.helpers.real_cluster import (
@@ -164,13 +165,13 @@ def test_replicaof_to_restore_port_is_not_mistaken_for_restore(real_cluster: Rea
 def test_replica_pointed_at_external_server_returns_to_primary(
     real_cluster: RealCluster, external: redis.Redis
 ):
-    node = real_cluster.nodes[real_cluster.replicas[0]]
+    node = real_cluster.replica_nodes[0]
     node.client().replicaof(EXTERNAL_HOST, c.REDIS_PORT)
     primary = real_cluster.primary
     wait_for_log(
         node, f"from the primary again followed={EXTERNAL_HOST}:{c.REDIS_PORT} primary={primary}"
     )
-    wait_until(lambda: node.redis.view().link_up, "the replica is in sync")
+    wait_for_link(node)
 
 
 @pytest.mark.real_timing

@@ -18,6 +18,7 @@ from tests.functional.helpers.pod_agent import (
     fill,
     is_reachable,
     remove_load_delay,
+    wait_for_eligibility,
     wait_for_log,
 )
 from tests.functional.helpers.real_cluster import CREDENTIALS, Node, RealCluster, wait_until
@@ -28,9 +29,8 @@ LOADED = "DB loaded from"
 @pytest.fixture
 def node(real_cluster: RealCluster) -> Iterator[Node]:
     """Yield a killed replica whose pod agent treats the dataset on its volume as large."""
-    real_cluster.write(real_cluster.primary, "precious")
-    node = real_cluster.nodes[real_cluster.replicas[0]]
-    wait_until(lambda: "precious" in real_cluster.keys(node.host), "the data is replicated")
+    real_cluster.replicate("precious")
+    node = real_cluster.replica_nodes[0]
     node.kill("redis")
     clear_log(node)
     node.set(largeBytes=1, source=0.5)
@@ -46,7 +46,7 @@ def test_replica_with_large_dataset_syncs_without_loading_its_own_file(
     wait_for_log(
         node, f"replica, by full sync without loading local data primary={real_cluster.primary}"
     )
-    wait_until(lambda: node.redis.view().priority == c.ELIGIBLE, "the replica is eligible")
+    wait_for_eligibility(node)
     assert LOADED not in node.log("redis")
     assert real_cluster.keys(node.host) == real_cluster.keys(real_cluster.primary)
     assert node.redis.view().is_aof_complete
@@ -66,20 +66,19 @@ def test_replica_with_large_dataset_syncs_without_loading_its_own_file(
 
 def test_replica_that_crashed_on_its_data_does_full_sync(real_cluster: RealCluster):
     """The agent must not depend on the error text in the Redis log."""
-    primary, node = real_cluster.primary_node, real_cluster.nodes[real_cluster.replicas[0]]
-    real_cluster.write(primary.host, "precious")
-    wait_until(lambda: "precious" in real_cluster.keys(node.host), "the data is replicated")
+    primary, node = real_cluster.primary_node, real_cluster.replica_nodes[0]
+    real_cluster.replicate("precious")
     node.kill("redis")
     (part,) = node.host_path(f"{c.STORAGE_DIR}/appendonlydir").glob("*.incr.aof")
     part.write_bytes(b"*1\r\n$3\r\nSXT\r\n")
     node.start_redis()
-    wait_until(lambda: node.redis.view().priority == c.ELIGIBLE, "the replica is eligible")
+    wait_for_eligibility(node)
     assert real_cluster.keys(node.host) == real_cluster.keys(primary.host)
     assert node.redis.view().is_aof_complete
 
 
 def test_completed_full_sync_is_kept_when_primary_dies(real_cluster: RealCluster):
-    primary, node = real_cluster.primary_node, real_cluster.nodes[real_cluster.replicas[0]]
+    primary, node = real_cluster.primary_node, real_cluster.replica_nodes[0]
     fill(primary)
     wait_until(lambda: len(real_cluster.keys(node.host)) == KEYS, "the data is replicated")
     delay_next_load(node)

@@ -26,6 +26,7 @@ from tests.functional.helpers.pod_agent import (
     hand_over,
     handover_lock,
     stop_redis,
+    wait_for_eligibility,
     wait_for_no_replicas,
     write_guard,
 )
@@ -184,9 +185,7 @@ def test_remaining_replica_takes_over_if_another_pod_stops_too(
 def test_handover_waits_for_replica_that_is_about_to_be_eligible(real_cluster: RealCluster):
     """After a full sync, a replica keeps replica-priority 0 until its AOF rewrite ends."""
     node = real_cluster.primary_node
-    real_cluster.pause_agent_checks()
-    for host in real_cluster.replicas:
-        real_cluster.redis(host).set({"replica-priority": str(c.NOT_ELIGIBLE)})
+    real_cluster.make_ineligible(*real_cluster.replicas)
     process = node.stop()
     wait_until(lambda: "waiting for the others" in node.log("redis"), "the agent waits for peers")
     for host in real_cluster.replicas:
@@ -272,7 +271,7 @@ def test_handover_skips_sentinel_with_stale_epoch(real_cluster: RealCluster):
 
 
 def test_stopping_replica_starts_no_handover(real_cluster: RealCluster):
-    node = real_cluster.nodes[real_cluster.replicas[0]]
+    node = real_cluster.replica_nodes[0]
     assert stop_redis(node) == 0
     assert real_cluster.primary != node.host
     assert "handover:" not in node.log("redis")
@@ -287,7 +286,7 @@ def test_primary_does_not_raise_min_replicas_to_write_for_stopping_replicas(
     raise the setting again.
     """
     primary = real_cluster.primary_node
-    with seen_as_stopping(real_cluster.nodes[host] for host in real_cluster.replicas):
+    with seen_as_stopping(real_cluster.replica_nodes):
         primary.client().config_set("min-replicas-to-write", 0)
         primary.wait_for_check()
         assert write_guard(primary) == 0
@@ -297,7 +296,7 @@ def test_primary_does_not_raise_min_replicas_to_write_for_stopping_replicas(
 def test_primary_accepts_writes_after_its_last_replica_stops(real_cluster: RealCluster):
     """This happens in a rollout of a revision whose Redis crashes at start."""
     primary = real_cluster.primary_node
-    last, broken = (real_cluster.nodes[host] for host in real_cluster.replicas)
+    last, broken = real_cluster.replica_nodes
     with real_cluster.writer() as writer:
         broken.kill("redis")
         last.set(stay=0)
@@ -306,7 +305,7 @@ def test_primary_accepts_writes_after_its_last_replica_stops(real_cluster: RealC
         writer.wait_for_writes()
         assert write_guard(primary) == 0, last.log("redis")
         broken.start_redis()
-        wait_until(lambda: broken.redis.view().priority == c.ELIGIBLE, "the replica is eligible")
+        wait_for_eligibility(broken)
         # min-replicas-to-write must be back at 1 by the time the replica can be promoted.
         assert write_guard(primary) == 1
     assert writer.lost() == set()
@@ -315,7 +314,7 @@ def test_primary_accepts_writes_after_its_last_replica_stops(real_cluster: RealC
 def test_primary_accepts_writes_after_all_replicas_stop_together(real_cluster: RealCluster):
     """This happens when two nodes are drained at once, or all pods are deleted."""
     primary = real_cluster.primary_node
-    replicas = [real_cluster.nodes[host] for host in real_cluster.replicas]
+    replicas = real_cluster.replica_nodes
     with real_cluster.writer() as writer:
         for process in [replica.stop() for replica in replicas]:
             assert process.wait(timeout=TIMEOUT_S) == 0
@@ -333,7 +332,7 @@ def test_stopping_primary_serves_until_stopped_replica_is_back(real_cluster: Rea
     primary = real_cluster.primary_node
     # Keep the primary waiting even on a slow machine.
     primary.set(stay=TIMEOUT_S, stayAsPrimary=TIMEOUT_S)
-    replicas = [real_cluster.nodes[host] for host in real_cluster.replicas]
+    replicas = real_cluster.replica_nodes
     with real_cluster.writer() as writer:
         with seen_as_stopping(replicas):
             processes = [replica.stop() for replica in replicas]
@@ -346,9 +345,7 @@ def test_stopping_primary_serves_until_stopped_replica_is_back(real_cluster: Rea
         replicas[0].start_redis()
         # The replica becomes promotable some time after its link is up, because it rewrites its
         # AOF first.
-        wait_until(
-            lambda: replicas[0].redis.view().priority == c.ELIGIBLE, "the replica is eligible"
-        )
+        wait_for_eligibility(replicas[0])
         # Make the stopping primary give up waiting while the second replica is still down.
         primary.set(stayAsPrimary=0)
         wait_until(
@@ -390,16 +387,8 @@ def test_last_stopping_replica_lowers_min_replicas_to_write_despite_unresponsive
 ):
     """Each query to the peer times out, as happens while a rollback replaces the peer's pod."""
     primary = real_cluster.primary_node
-    last, silent = (real_cluster.nodes[host] for host in real_cluster.replicas)
-    real_cluster.pause_agent_checks()
-    silent.redis.set({"replica-priority": "0"})
-    sentinel = silent.client(c.SENTINEL_PORT)
-
-    def is_seen_ineligible() -> bool:
-        seen = {each["ip"]: each for each in sentinel.sentinel_slaves(real_cluster.app)}
-        return seen[silent.host]["slave-priority"] == 0
-
-    wait_until(is_seen_ineligible, "Sentinel sees the priority")
+    last, silent = real_cluster.replica_nodes
+    real_cluster.make_ineligible(silent.host)
     silent.kill("redis")
     with socket.create_server((silent.host, c.REDIS_PORT)):
         last.set(stay=0)
@@ -412,7 +401,7 @@ def test_min_replicas_to_write_is_kept_while_replica_could_still_be_promoted(
 ):
     """A frozen or partitioned replica could still be promoted by a Sentinel majority."""
     primary = real_cluster.primary_node
-    last, frozen = (real_cluster.nodes[host] for host in real_cluster.replicas)
+    last, frozen = real_cluster.replica_nodes
     frozen.freeze("redis")
     last.set(stay=0)
     assert stop_redis(last) == 0
@@ -446,7 +435,7 @@ def test_primary_that_refuses_writes_does_not_delay_its_stop(real_cluster: RealC
 
 def test_handover_aborts_if_target_pod_starts_stopping(real_cluster: RealCluster):
     source = real_cluster.primary_node
-    target, other = (real_cluster.nodes[host] for host in real_cluster.replicas)
+    target, other = real_cluster.replica_nodes
     stopping = target.client().pubsub()
 
     def stop_chosen_target(command: Command) -> None:
@@ -566,9 +555,7 @@ def test_target_with_unknown_offset_does_not_count_as_caught_up(real_cluster: Re
 
 
 @pytest.mark.long
-def test_replica_that_disconnects_on_replicaof_is_made_eligible_again(
-    real_cluster: RealCluster,
-):
+def test_replica_that_disconnects_on_replicaof_is_made_eligible_again(real_cluster: RealCluster):
     node = real_cluster.primary_node
     dropped: list[Command] = []
 
@@ -662,9 +649,7 @@ def test_handover_sends_its_commands_in_order(real_cluster: RealCluster):
     }
 
 
-def test_handover_to_named_target_makes_other_replica_eligible_again(
-    real_cluster: RealCluster,
-):
+def test_handover_to_named_target_makes_other_replica_eligible_again(real_cluster: RealCluster):
     node, (target, other) = real_cluster.primary_node, real_cluster.replicas
     real_cluster.pause_agent_checks()
     assert hand_over(node, target) == 0
@@ -793,13 +778,18 @@ def test_new_primary_that_dies_immediately_is_replaced(real_cluster: RealCluster
 
 
 def test_replica_that_has_just_started_is_not_chosen(real_cluster: RealCluster):
-    primary = real_cluster.primary_node
-    new, older = (real_cluster.nodes[host] for host in real_cluster.replicas)
-    wait_until(lambda: older.redis.view().uptime_s >= 20, "a replica has been up for 20 s")
-    new.kill("redis")
-    real_cluster.settle()
-    primary.set(ready=older.redis.view().uptime_s)
-    assert hand_over(primary) == 0
+    primary, older = real_cluster.primary_node, real_cluster.replica_nodes[-1]
+    primary.set(ready=3600)
+
+    def add_uptime(command: Command, answer: bytes) -> bytes:
+        if command.host != older.host or b"uptime_in_seconds:" not in answer:
+            return answer
+        text = answer.partition(b"\r\n")[2].removesuffix(b"\r\n")
+        text = re.sub(rb"uptime_in_seconds:\d+", b"uptime_in_seconds:3600", text)
+        return b"$%d\r\n%b\r\n" % (len(text), text)
+
+    with proxy_for(primary, real_cluster.hosts, edit=add_uptime):
+        assert hand_over(primary) == 0
     wait_until(lambda: real_cluster.primary == older.host, "the older replica is primary")
 
 
@@ -847,7 +837,7 @@ def tilted(real_cluster: RealCluster, *nodes: Node) -> Iterator[None]:
 def test_handover_avoids_sentinel_in_tilt_mode(real_cluster: RealCluster, change: str):
     """In TILT mode, Sentinel accepts SENTINEL FAILOVER but delays the failover."""
     node = real_cluster.primary_node
-    first, last = (real_cluster.nodes[host] for host in real_cluster.replicas)
+    first, last = real_cluster.replica_nodes
     target, log = (last, "hand-over") if change == "switchover" else (first, "redis")
     with tilted(real_cluster, last), real_cluster.writer() as writer:
         assert (hand_over(node, last.host) if change == "switchover" else stop_redis(node)) == 0
@@ -861,7 +851,7 @@ def test_only_stopping_pod_hands_over_while_all_sentinels_are_in_tilt_mode(
     real_cluster: RealCluster,
 ):
     node = real_cluster.primary_node
-    first, last = (real_cluster.nodes[host] for host in real_cluster.replicas)
+    first, last = real_cluster.replica_nodes
     real_cluster.pause_agent_checks()
     with real_cluster.writer() as writer:
         with tilted(real_cluster, first, last):

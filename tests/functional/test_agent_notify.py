@@ -135,7 +135,7 @@ def test_other_user_cannot_hold_notices_back(make_cluster: ClusterFactory):
 
 def test_restarted_sentinel_notifies_charm(real_cluster: RealCluster):
     """A restart resets the SENTINEL DEBUG periods, and may trigger no other event."""
-    node = real_cluster.nodes[real_cluster.replicas[0]]
+    node = real_cluster.replica_nodes[0]
     node.kill("sentinel")
     before = len(node.notices)
     node.start_sentinel(c.AGENT, "run-sentinel")

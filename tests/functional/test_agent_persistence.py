@@ -15,6 +15,7 @@ from tests.functional.helpers.pod_agent import (
     is_writable_primary,
     set_persistence,
     start_single,
+    wait_for_link,
     wait_for_log,
 )
 from tests.functional.helpers.real_cluster import Node, wait_until
@@ -31,10 +32,7 @@ def test_primary_that_comes_back_empty_does_not_wipe_its_replicas(make_cluster: 
     set_persistence(cluster, "none")
     cluster.form()
     old = cluster.primary_node
-    cluster.write(old.host, "kept")
-    wait_until(
-        lambda: all("kept" in cluster.keys(h) for h in cluster.replicas), "the data is replicated"
-    )
+    cluster.replicate("kept")
     # Imitate a hook that acts on outdated state and recreates the file that allows an empty Redis
     # to start as primary.
     old.host_path(c.EMPTY_PRIMARY_PERMIT).touch()
@@ -44,7 +42,7 @@ def test_primary_that_comes_back_empty_does_not_wipe_its_replicas(make_cluster: 
     assert not list(old.host_path(c.STORAGE_DIR).glob("appendonlydir/*"))
     restart_redis(old)
     wait_for_log(old, "guarded start: replica")
-    wait_until(lambda: old.redis.view().link_up, "the replica is in sync")
+    wait_for_link(old)
     assert old.host != cluster.primary
     for host in cluster.nodes:
         assert "kept" in cluster.keys(host)
@@ -59,10 +57,7 @@ def test_promoted_replica_does_not_reload_stale_sync_file_after_crash(
     node = cluster.nodes[cluster.replicas[0]]
     cluster.hand_over(cluster.primary, node.host)
     wait_until(cluster.is_settled, "the handover has settled")
-    cluster.write(node.host, "kept")
-    wait_until(
-        lambda: all("kept" in cluster.keys(h) for h in cluster.hosts), "the data is replicated"
-    )
+    cluster.replicate("kept")
     clear_log(node)
     os.kill(node.pid("redis"), signal.SIGKILL)
     wait_for_log(node, "Ready to accept connections")

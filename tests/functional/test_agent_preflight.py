@@ -30,9 +30,8 @@ Start = Callable[..., Node]
 
 @pytest.fixture
 def node(make_cluster: ClusterFactory) -> Node:
-    """Return an unstarted node that has the files of two modules."""
     (found,) = make_cluster(1).nodes.values()
-    return with_module_files(found)
+    return found
 
 
 @pytest.fixture

@@ -47,7 +47,7 @@ def test_unit_is_ready_once_it_has_data(real_cluster: RealCluster):
 
 
 def test_down_or_loading_redis_is_not_ready(real_cluster: RealCluster):
-    node = real_cluster.nodes[real_cluster.replicas[0]]
+    node = real_cluster.replica_nodes[0]
     conf_file = node.host_path(c.REDIS_CONF)
     real_cluster.primary_node.client().eval(
         "for n = 1, 2000 do redis.call('SET', 'filler:' .. n, n) end", 0
@@ -71,7 +71,7 @@ def test_down_or_loading_redis_is_not_ready(real_cluster: RealCluster):
 
 
 def test_replica_keeps_its_readiness_when_it_loses_its_primary(real_cluster: RealCluster):
-    first, second = (real_cluster.nodes[host] for host in real_cluster.replicas)
+    first, second = real_cluster.replica_nodes
     assert is_ready(first)
     for node in (first, second):
         client = node.client()
@@ -98,7 +98,7 @@ def test_replica_keeps_its_readiness_when_it_loses_its_primary(real_cluster: Rea
 
 
 def test_stopping_pod_waits_until_others_have_data(real_cluster: RealCluster):
-    stopped, restarting = (real_cluster.nodes[host] for host in real_cluster.replicas)
+    stopped, restarting = real_cluster.replica_nodes
     restarting.kill("redis")
     process = begin_delayed_stop(stopped)
     assert stopped.redis.view().link_up
@@ -116,7 +116,7 @@ def test_stopping_primary_hands_over_to_replica_that_it_waited_for(
     Any other primary waits only 1 s, which may be too short for a replica to start.
     """
     node = real_cluster.primary_node
-    first, last = (real_cluster.nodes[host] for host in real_cluster.replicas)
+    first, last = real_cluster.replica_nodes
     first.kill("redis")
     if reason == "accepts writes":
         last.set(stay=0)
@@ -143,7 +143,7 @@ def test_stopping_primary_hands_over_to_replica_that_it_waited_for(
 
 
 def test_stopping_pod_waits_no_longer_than_its_limit(real_cluster: RealCluster):
-    stopped, away = (real_cluster.nodes[host] for host in real_cluster.replicas)
+    stopped, away = real_cluster.replica_nodes
     stopped.set(stay=0.5)
     away.kill("redis")
     assert stop_redis(stopped) == 0
@@ -151,7 +151,7 @@ def test_stopping_pod_waits_no_longer_than_its_limit(real_cluster: RealCluster):
 
 
 def test_departing_unit_does_not_wait_for_other_pods(real_cluster: RealCluster):
-    leaving, away = (real_cluster.nodes[host] for host in real_cluster.replicas)
+    leaving, away = real_cluster.replica_nodes
     away.kill("redis")
     leaving.write_files(planned=tuple(host for host in real_cluster.hosts if host != leaving.host))
     clear_log(leaving)
@@ -161,7 +161,7 @@ def test_departing_unit_does_not_wait_for_other_pods(real_cluster: RealCluster):
 
 @pytest.mark.long
 def test_waiting_pod_does_not_hold_handover_lock(real_cluster: RealCluster):
-    stopped, restarting = (real_cluster.nodes[host] for host in real_cluster.replicas)
+    stopped, restarting = real_cluster.replica_nodes
     restarting.kill("redis")
     process = begin_delayed_stop(stopped)
     held = stopped.client()

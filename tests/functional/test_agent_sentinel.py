@@ -18,7 +18,10 @@ from tests.functional.helpers.pod_agent import (
     NOTICE,
     ClusterFactory,
     hand_over,
+    last_start_message,
     notice_service,
+    wait_for_eligibility,
+    wait_for_link,
     write_guard,
 )
 from tests.functional.helpers.proxy import proxy_for
@@ -59,9 +62,7 @@ def test_old_primary_is_demoted_by_local_sentinel_script(real_cluster: RealClust
     )
 
 
-def test_old_primary_is_ineligible_until_synced_with_new_primary(
-    real_cluster: RealCluster,
-):
+def test_old_primary_is_ineligible_until_synced_with_new_primary(real_cluster: RealCluster):
     """The old primary's offset includes writes that no other node received."""
     old, target = real_cluster.primary_node, real_cluster.replicas[0]
     real_cluster.pause_agent_checks()
@@ -73,13 +74,7 @@ def test_old_primary_is_ineligible_until_synced_with_new_primary(
 
 def test_replica_that_already_follows_new_primary_stays_eligible(real_cluster: RealCluster):
     old, (target, other) = real_cluster.primary_node, real_cluster.replicas
-    real_cluster.pause_agent_checks()
-    real_cluster.redis(other).set({"replica-priority": "0"})
-    known = real_cluster.sentinel(target)
-    wait_until(
-        lambda: {r.host: r.priority for r in known.view().replicas}[other] == 0,
-        "Sentinel sees the priority",
-    )
+    real_cluster.make_ineligible(other)
     assert hand_over(old, target) == 0
     wait_until(lambda: real_cluster.named == {target}, "all Sentinels name the target")
     assert old.redis.view().priority == c.ELIGIBLE
@@ -131,9 +126,7 @@ def test_outdated_switch_event_demotes_no_node(real_cluster: RealCluster):
 
 
 @pytest.mark.real_timing
-def test_stalled_primary_accepts_no_write_while_it_is_replaced(
-    real_cluster: RealCluster,
-):
+def test_stalled_primary_accepts_no_write_while_it_is_replaced(real_cluster: RealCluster):
     """The usual min-replicas-to-write is not enough to stop these writes.
 
     Replicas stay connected to the old primary until Sentinel reconfigures them, which happens only
@@ -223,9 +216,14 @@ def test_failover_start_time_is_not_reused_for_next_failover(real_cluster: RealC
 
 
 @pytest.mark.real_timing
-def test_failover_duration_is_recorded_by_leading_sentinel(real_cluster: RealCluster):
-    old = real_cluster.primary_node
-    records = [node.host_path(c.FAILOVER) for node in real_cluster.nodes.values()]
+def test_crashed_primary_is_replaced_and_returns_as_replica(real_cluster: RealCluster):
+    """The failover also notifies the charm, is timed by its leader, and causes no ACL denial."""
+    old, witness = real_cluster.primary_node, real_cluster.replica_nodes[0]
+    nodes = real_cluster.nodes.values()
+    clients = [node.client(port) for node in nodes for port in (c.REDIS_PORT, c.SENTINEL_PORT)]
+    for client in clients:
+        client.acl_log_reset()
+    records = [node.host_path(c.FAILOVER) for node in nodes]
     for record in records:
         record.unlink(missing_ok=True)
     began_s = time.time()
@@ -240,11 +238,17 @@ def test_failover_duration_is_recorded_by_leading_sentinel(real_cluster: RealClu
     assert began_s - 2 < ended_s < time.time() + 2
     assert DOWN_AFTER_MS - 500 < took_ms < (time.time() - began_s) * 1000 + 1000
 
+    wait_until(lambda: old.host not in real_cluster.named, "a new primary is reported")
+    wait_until(lambda: NOTICE in witness.notices, "the charm is notified")
+    old.start_redis()
+    wait_for_link(old)
+    assert last_start_message(old) == f"replica primary={real_cluster.primary}"
+    real_cluster.settle()
+    assert [entry for client in clients for entry in client.acl_log()] == []
+
 
 @pytest.mark.real_timing
-def test_primary_without_replicas_stops_writes_when_it_loses_majority(
-    real_cluster: RealCluster,
-):
+def test_primary_without_replicas_stops_writes_when_it_loses_majority(real_cluster: RealCluster):
     node = real_cluster.primary_node
     for host in real_cluster.replicas:
         real_cluster.kill(host, "redis")
@@ -262,10 +266,7 @@ def test_primary_stays_fenced_after_partition_until_sentinel_majority_returns(
     real_cluster: RealCluster,
 ):
     """The Sentinels may be promoting one replica while the other reconnects to the old primary."""
-    node, others = (
-        real_cluster.primary_node,
-        [real_cluster.nodes[host] for host in real_cluster.replicas],
-    )
+    node, others = real_cluster.primary_node, real_cluster.replica_nodes
     for other in others:
         other.kill("sentinel")
         other.freeze("redis")
@@ -283,14 +284,9 @@ def test_primary_stays_fenced_after_partition_until_sentinel_majority_returns(
 
 
 @pytest.mark.real_timing
-def test_silent_replicas_are_disconnected_even_without_failover(
-    real_cluster: RealCluster,
-):
+def test_silent_replicas_are_disconnected_even_without_failover(real_cluster: RealCluster):
     """A link stuck in TCP retransmission would count as in sync without carrying writes."""
-    node, others = (
-        real_cluster.primary_node,
-        [real_cluster.nodes[host] for host in real_cluster.replicas],
-    )
+    node, others = real_cluster.primary_node, real_cluster.replica_nodes
     with node.client() as client:
         # Redis itself must not close the links. Later tests share this node.
         usual = client.config_get("repl-timeout")["repl-timeout"]
@@ -317,21 +313,15 @@ def test_primary_stays_writable_if_only_other_sentinels_are_lost(real_cluster: R
     assert not refuses_writes(real_cluster, node)
 
 
-@pytest.mark.real_timing
 def test_primary_lowers_min_replicas_to_write_if_all_replicas_crash(real_cluster: RealCluster):
-    node, replicas = (
-        real_cluster.primary_node,
-        [real_cluster.nodes[host] for host in real_cluster.replicas],
-    )
+    node, replicas = real_cluster.primary_node, real_cluster.replica_nodes
     with real_cluster.writer() as writer:
         for replica in replicas:
             replica.kill("redis")
         wait_until(lambda: write_guard(node) == 0, "the write guard is lowered")
         writer.wait_for_writes()
         replicas[0].start_redis()
-        wait_until(
-            lambda: replicas[0].redis.view().priority == c.ELIGIBLE, "the replica is eligible"
-        )
+        wait_for_eligibility(replicas[0])
         assert write_guard(node) == 1
     assert writer.lost() == set()
 
@@ -342,15 +332,6 @@ def refuses_writes(real_cluster: RealCluster, node: Node) -> bool:
     except redis.ResponseError as e:
         return "NOREPLICAS" in str(e)
     return False
-
-
-@pytest.mark.real_timing
-def test_charm_is_notified_of_failover_after_crash(real_cluster: RealCluster):
-    old = real_cluster.primary
-    witness = real_cluster.nodes[real_cluster.replicas[0]]
-    real_cluster.kill(old, "redis")
-    wait_until(lambda: old not in real_cluster.named, "a new primary is reported")
-    wait_until(lambda: NOTICE in witness.notices, "the charm is notified")
 
 
 @pytest.mark.real_timing

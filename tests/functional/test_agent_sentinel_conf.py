@@ -149,7 +149,7 @@ def test_sentinel_requires_password_even_if_its_file_is_damaged(node: Node, dama
 
 def test_returning_sentinel_drops_promotion_that_no_other_knows(real_cluster: RealCluster):
     """Its pod was lost between saving the promotion of its Redis and announcing it."""
-    primary, lost = real_cluster.primary, real_cluster.nodes[real_cluster.replicas[0]]
+    primary, lost = real_cluster.primary, real_cluster.replica_nodes[0]
     epoch = lost.sentinel.view().config_epoch + 1
     sentinel_id = lost.client(c.SENTINEL_PORT).execute_command("SENTINEL", "MYID")
     lost.kill()

@@ -20,6 +20,7 @@ from tests.functional.helpers.pod_agent import (
     ClusterFactory,
     hand_over,
     handover_lock,
+    wait_for_eligibility,
     write_guard,
 )
 from tests.functional.helpers.proxy import Command, proxy_for
@@ -29,9 +30,7 @@ FROZEN_S = 62
 """How long the pod stays frozen; longer than the lifetime of the handover lock."""
 
 
-def test_abort_after_long_pause_leaves_unfencing_to_local_agent(
-    real_cluster: RealCluster,
-):
+def test_abort_after_long_pause_leaves_unfencing_to_local_agent(real_cluster: RealCluster):
     """A paused Redis may not answer the Sentinels, so a failover may have started."""
     node, target = real_cluster.primary_node, real_cluster.replicas[0]
     long_pause_s = pause_ms(node.state) / 1000
@@ -115,7 +114,7 @@ def test_old_primary_stays_ineligible_if_it_is_demoted_during_check_by_its_agent
     The check reads the role before the demotion and the handover lock after it. It therefore sees
     a primary with no handover running, but must still leave replica-priority at 0.
     """
-    node, target = real_cluster.primary_node, real_cluster.nodes[real_cluster.replicas[0]]
+    node, target = real_cluster.primary_node, real_cluster.replica_nodes[0]
     is_checking, is_demoted = threading.Event(), threading.Event()
 
     def delay_check(command: Command) -> None:
@@ -139,7 +138,7 @@ def test_old_primary_stays_ineligible_if_it_is_demoted_during_check_by_its_agent
 
 def test_no_replica_becomes_eligible_once_next_handover_has_begun(real_cluster: RealCluster):
     """A second handover can overlap the first if the new primary's pod stops right away."""
-    node, target = real_cluster.primary_node, real_cluster.nodes[real_cluster.replicas[0]]
+    node, target = real_cluster.primary_node, real_cluster.replica_nodes[0]
     with contextlib.ExitStack() as next_handover:
 
         def begin_next_handover(command: Command) -> None:
@@ -150,7 +149,7 @@ def test_no_replica_becomes_eligible_once_next_handover_has_begun(real_cluster: 
             node.set(sync=1)
             assert hand_over(node, target.host) == 0
         assert node.redis.view().priority == c.NOT_ELIGIBLE
-    wait_until(lambda: node.redis.view().priority == c.ELIGIBLE, "the replica is eligible")
+    wait_for_eligibility(node)
 
 
 def test_old_primary_is_ineligible_and_other_replica_eligible_before_demotion(
@@ -177,9 +176,7 @@ def test_old_primary_is_ineligible_and_other_replica_eligible_before_demotion(
     assert priority(node.host) == "1"
 
 
-def test_replica_agent_ends_abandoned_pause_on_primary(
-    real_cluster: RealCluster,
-):
+def test_replica_agent_ends_abandoned_pause_on_primary(real_cluster: RealCluster):
     """The primary may run an older agent that does not recognise the handover's pause."""
     node = real_cluster.primary_node
     node.apply(tend=0)

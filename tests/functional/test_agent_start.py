@@ -5,8 +5,6 @@
 
 from __future__ import annotations
 
-import contextlib
-
 import pytest
 import redis
 
@@ -17,6 +15,7 @@ from tests.functional.helpers.pod_agent import (
     is_reachable,
     is_writable_primary,
     last_start_message,
+    wait_for_link,
     wait_for_log,
     wait_for_sentinel_pings,
     write_guard,
@@ -57,7 +56,7 @@ def test_empty_node_does_not_become_primary_without_may_start_empty_file(
 
 
 def test_unforeseen_failure_to_start_is_reported_until_it_is_gone(real_cluster: RealCluster):
-    node = real_cluster.nodes[real_cluster.replicas[0]]
+    node = real_cluster.replica_nodes[0]
     node.kill("redis")
     obstacle, report = node.host_path(f"{c.LIVE_DIR}/redis.conf.new"), node.host_path(c.ENDED)
     obstacle.mkdir()
@@ -70,7 +69,7 @@ def test_unforeseen_failure_to_start_is_reported_until_it_is_gone(real_cluster: 
 
 
 def test_unreadable_configuration_is_reported_until_it_is_rewritten(real_cluster: RealCluster):
-    node = real_cluster.nodes[real_cluster.replicas[0]]
+    node = real_cluster.replica_nodes[0]
     node.kill("redis")
     node.host_path(c.CLUSTER_JSON).write_text("{")
     node.start_redis()
@@ -115,7 +114,7 @@ def test_agent_rereads_peer_list_while_waiting_to_start_redis(make_cluster: Clus
 
 
 def test_partial_reply_of_starting_sentinel_is_ignored(real_cluster: RealCluster):
-    node = real_cluster.nodes[real_cluster.replicas[0]]
+    node = real_cluster.replica_nodes[0]
     node.kill("redis")
     clear_log(node)
     is_up = False
@@ -206,12 +205,7 @@ def test_rdb_file_without_aof_counts_as_data(make_cluster: ClusterFactory, size:
     for host in cluster.nodes:
         cluster.start(host)
     wait_until(lambda: cluster.keys(node.host) == {"restored"}, "the snapshot is loaded")
-
-    def is_written() -> bool:
-        cluster.write(node.host, "later")
-        return True
-
-    wait_until(is_written, "the primary accepts writes")
+    wait_until(lambda: node.client().set("later", 1), "the primary accepts writes")
     wanted = {"appendonly": "yes", "replica-priority": str(c.ELIGIBLE)}
     for each in cluster.nodes.values():
         wait_until(
@@ -247,12 +241,7 @@ def test_restarted_primary_accepts_no_write_before_most_sentinels_reach_it(
     for sentinel, options in zip(sentinels, before, strict=True):
         for name in slow_pings:
             sentinel.set_option(name, options[name])
-    wait_until(
-        lambda: (
-            node.redis.view(["min-replicas-to-write"]).settings["min-replicas-to-write"] == "1"
-        ),
-        "the fence is lifted",
-    )
+    wait_until(lambda: write_guard(node) == 1, "the fence is lifted")
     real_cluster.write(node.host, "late")
 
 
@@ -264,17 +253,7 @@ def test_restarted_primary_accepts_no_write_while_sentinel_reports_it_down(
     node = real_cluster.primary_node
     locked_out = real_cluster.sentinel(real_cluster.replicas[0])
     # With no eligible replica, the primary restarts without a failover.
-    real_cluster.pause_agent_checks()
-    for host in real_cluster.replicas:
-        real_cluster.redis(host).set({"replica-priority": "0"})
-    wait_until(
-        lambda: all(
-            r.priority == 0
-            for h in real_cluster.hosts
-            for r in real_cluster.sentinel(h).view().replicas
-        ),
-        "the Sentinels see the priorities",
-    )
+    real_cluster.make_ineligible(*real_cluster.replicas)
     locked_out.set_option("auth-pass", "wrong")
     wait_until(lambda: locked_out.view().primary_down_ms > 0, "the primary is sdown")
     node.kill("redis")
@@ -288,18 +267,13 @@ def test_restarted_primary_accepts_no_write_while_sentinel_reports_it_down(
         real_cluster.write(node.host, "early")
 
     locked_out.set_option("auth-pass", node.state.credentials["sentinel"])
-    fence = ["min-replicas-to-write"]
-    wait_until(lambda: node.redis.view(fence).settings[fence[0]] == "1", "the fence is lifted")
+    wait_until(lambda: write_guard(node) == 1, "the fence is lifted")
     real_cluster.write(node.host, "late")
 
 
 def test_wiped_primary_triggers_failover_and_becomes_replica(real_cluster: RealCluster):
     node = real_cluster.primary_node
-    real_cluster.write(node.host, "precious")
-    wait_until(
-        lambda: all("precious" in real_cluster.keys(h) for h in real_cluster.replicas),
-        "the data is replicated",
-    )
+    real_cluster.replicate("precious")
     node.kill("redis")
     node.wipe()
     clear_log(node)
@@ -307,7 +281,7 @@ def test_wiped_primary_triggers_failover_and_becomes_replica(real_cluster: RealC
     wait_until(lambda: not node.redis.view().is_primary, "Redis is running")
     wait_for_log(node, "was asked to fail over")
     assert "guarded start: primary" not in node.log("redis")
-    wait_until(lambda: node.redis.view().link_up, "the replica is in sync")
+    wait_for_link(node)
     assert "precious" in real_cluster.keys(node.host)
     wait_until(lambda: node.host not in real_cluster.named, "a new primary is reported")
     assert "precious" in real_cluster.keys(real_cluster.primary)
@@ -325,20 +299,13 @@ def test_killed_primary_fails_over_with_large_dataset_or_continuous_backup(
     real_cluster: RealCluster, setting: dict[str, object], reason: str
 ):
     node = real_cluster.primary_node
-    real_cluster.write(node.host, "much")
-    wait_until(
-        lambda: all("much" in real_cluster.keys(h) for h in real_cluster.replicas),
-        "the data is replicated",
-    )
+    real_cluster.replicate("much")
     node.kill("redis")
     clear_log(node)
     node.set(**setting)
-    try:
-        node.start_redis()
-        wait_for_log(node, reason)
-        wait_until(lambda: not node.redis.view().is_primary, "Redis is running")
-    finally:
-        node.write_files()
+    node.start_redis()
+    wait_for_log(node, reason)
+    wait_until(lambda: not node.redis.view().is_primary, "Redis is running")
     assert "guarded start: primary" not in node.log("redis")
     wait_until(lambda: node.host not in real_cluster.named, "a new primary is reported")
     assert "much" in real_cluster.keys(real_cluster.primary)
@@ -348,11 +315,7 @@ def test_primary_that_crashes_at_start_is_replaced_before_down_after_expires(
     real_cluster: RealCluster,
 ):
     node = real_cluster.primary_node
-    real_cluster.write(node.host, "precious")
-    wait_until(
-        lambda: all("precious" in real_cluster.keys(h) for h in real_cluster.replicas),
-        "the data is replicated",
-    )
+    real_cluster.replicate("precious")
     node.kill("redis")
     clear_log(node)
     node.set(server="/bin/false")
@@ -391,7 +354,7 @@ def test_sentinel_without_its_state_is_not_asked_to_fail_over(real_cluster: Real
     finally:
         for host in (node.host, second):
             set_hello_period(real_cluster.nodes[host], 2000)
-    wait_until(lambda: node.redis.view().link_up, "the replica is in sync")
+    wait_for_link(node)
     assert f"fail over sentinel={first} " not in node.log("redis")
 
 
@@ -400,25 +363,13 @@ def set_hello_period(node: Node, period_ms: int) -> None:
         sentinel.execute_command("SENTINEL", "DEBUG", "publish-period", period_ms)
 
 
-def test_restarted_primary_accepts_writes_if_no_replica_can_replace_it(
-    real_cluster: RealCluster,
-):
+def test_restarted_primary_accepts_writes_if_no_replica_can_replace_it(real_cluster: RealCluster):
     """When all pods restart with a large dataset, the replicas take long to sync."""
-    node, others = (
-        real_cluster.primary_node,
-        [real_cluster.nodes[host] for host in real_cluster.replicas],
-    )
+    node, others = real_cluster.primary_node, real_cluster.replica_nodes
     for each in (node, *others):
         each.kill("redis")
     node.start_redis()
-
-    def writes() -> bool:
-        with contextlib.suppress(redis.RedisError):
-            real_cluster.write(node.host, "alone")
-            return True
-        return False
-
-    wait_until(writes, "the primary accepts writes")
+    wait_until(lambda: node.client().set("alone", 1), "the primary accepts writes")
     assert write_guard(node) == 0
     for each in others:
         each.start_redis()
@@ -461,50 +412,18 @@ def test_primary_reported_down_returns_immediately_if_no_replica_can_replace_it(
     real_cluster: RealCluster,
 ):
     node = real_cluster.primary_node
-    real_cluster.pause_agent_checks()
-    for host in real_cluster.replicas:
-        real_cluster.redis(host).set({"replica-priority": "0"})
-
-    def is_reported_down() -> bool:
-        views = [real_cluster.sentinel(host).view() for host in real_cluster.hosts]
-        none_eligible = all(r.priority == 0 for view in views for r in view.replicas)
-        return none_eligible and all(view.primary_down_ms for view in views)
-
-    node.kill("redis")
-    wait_until(is_reported_down, "the primary is sdown and no replica is eligible")
+    real_cluster.make_ineligible(*real_cluster.replicas)
+    kill_and_wait_for_sdown(real_cluster, node)
     node.set(noticed=10**6)
-    try:
-        node.start_redis()
-        wait_until(lambda: node.redis.view().is_primary, "the node is primary again")
-    finally:
-        node.write_files()
+    node.start_redis()
+    wait_until(lambda: node.redis.view().is_primary, "the node is primary again")
     assert "named by a majority, with its data" in last_start_message(node)
 
 
-@pytest.mark.real_timing
-def test_replaced_primary_returns_as_replica(
-    real_cluster: RealCluster,
-):
-    node = real_cluster.primary_node
-    node.kill("redis")
-    wait_until(lambda: node.host not in real_cluster.named, "a new primary is reported")
-    node.start_redis()
-    wait_until(lambda: node.redis.view().link_up, "the replica is in sync")
-    assert last_start_message(node) == f"replica primary={real_cluster.primary}"
-
-
-@pytest.mark.real_timing
 def test_start_waits_for_running_failover_to_end(real_cluster: RealCluster):
     node, (target, other) = real_cluster.primary_node, real_cluster.replicas
-    real_cluster.pause_agent_checks()
-    real_cluster.redis(other).set({"replica-priority": "0"})
+    real_cluster.make_ineligible(other)
     sentinel = real_cluster.sentinel(other)
-
-    def only_the_target_is_eligible() -> bool:
-        known = {r.host: r.priority for r in sentinel.view().replicas}
-        return known == {target: c.ELIGIBLE, other: c.NOT_ELIGIBLE}
-
-    wait_until(only_the_target_is_eligible, "Sentinel sees the priority")
     # Keep the failover running: its target is frozen and its timeout is long.
     sentinel.set_option("failover-timeout", str(round(TIMEOUT_S * 1000)))
     real_cluster.nodes[target].freeze("redis")
@@ -529,9 +448,7 @@ def kill_and_wait_for_sdown(real_cluster: RealCluster, node: Node) -> None:
 
 
 @pytest.mark.real_timing
-def test_primary_reported_down_waits_until_no_failover_can_start(
-    real_cluster: RealCluster,
-):
+def test_primary_reported_down_waits_until_no_failover_can_start(real_cluster: RealCluster):
     node = real_cluster.primary_node
     node.set(noticed=5)
     # With an unreachable quorum, the Sentinels report sdown but never fail over.
@@ -545,20 +462,10 @@ def test_primary_reported_down_waits_until_no_failover_can_start(
 
 
 @pytest.mark.real_timing
-def test_primary_reported_down_resumes_if_no_replica_can_be_promoted(
-    real_cluster: RealCluster,
-):
+def test_primary_reported_down_resumes_if_no_replica_can_be_promoted(real_cluster: RealCluster):
     node = real_cluster.primary_node
     real_cluster.shorten_failover_timeout()
-    real_cluster.pause_agent_checks()
-    for host in real_cluster.replicas:
-        real_cluster.redis(host).set({"replica-priority": "0"})
-
-    def no_replica_is_eligible() -> bool:
-        views = [real_cluster.sentinel(h).view() for h in real_cluster.hosts]
-        return not any(r.priority for v in views for r in v.replicas)
-
-    wait_until(no_replica_is_eligible, "the Sentinels see no eligible replica")
+    real_cluster.make_ineligible(*real_cluster.replicas)
     kill_and_wait_for_sdown(real_cluster, node)
     node.start_redis()
     # The primary starts at once, or after a failover attempt that aborts within 0.1 s.

@@ -19,6 +19,7 @@ from tests.functional.helpers.pod_agent import (
     ClusterFactory,
     clear_log,
     is_reachable,
+    wait_for_link,
     wait_for_log,
 )
 from tests.functional.helpers.proxy import Command, proxy_for
@@ -80,12 +81,12 @@ def test_unreadable_data_is_refused_and_left_unchanged(
 def test_replica_sets_unreadable_data_aside_and_syncs_from_compatible_primary(
     real_cluster: RealCluster,
 ):
-    node = real_cluster.nodes[real_cluster.replicas[0]]
+    node = real_cluster.replica_nodes[0]
     real_cluster.write(real_cluster.primary, "kept")
     node.kill("redis")
     replace_data(node, AOF_FILES)
     node.start_redis()
-    wait_until(lambda: node.redis.view().link_up, "the replica is in sync")
+    wait_for_link(node)
     assert "kept" in real_cluster.keys(node.host)
     assert real_cluster.keys(node.host) == real_cluster.keys(real_cluster.primary)
     aside = node.host_path(f"{c.STORAGE_DIR}/other-version/appendonlydir")
@@ -95,7 +96,7 @@ def test_replica_sets_unreadable_data_aside_and_syncs_from_compatible_primary(
 
 def test_replica_does_not_sync_from_primary_with_newer_rdb_format(real_cluster: RealCluster):
     """The replica would retry the full sync forever, flushing its dataset each time."""
-    node = real_cluster.nodes[real_cluster.replicas[0]]
+    node = real_cluster.replica_nodes[0]
     node.kill("redis")
     clear_log(node)
     is_newer = True
@@ -117,7 +118,7 @@ def test_replica_does_not_sync_from_primary_with_newer_rdb_format(real_cluster: 
         assert not is_reachable(node)
         is_newer = False
     wait_for_log(node, f"replica primary={real_cluster.primary}")
-    wait_until(lambda: node.redis.view().link_up, "the replica is in sync")
+    wait_for_link(node)
     assert not node.host_path(c.UNREAD).exists()
 
 

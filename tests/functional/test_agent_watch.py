@@ -27,6 +27,8 @@ from tests.functional.helpers.pod_agent import (
     is_up,
     remove_load_delay,
     start_single,
+    wait_for_eligibility,
+    wait_for_link,
     wait_for_log,
     write_guard,
 )
@@ -41,7 +43,7 @@ from tests.functional.helpers.real_cluster import (
 
 def test_replica_is_eligible_only_after_it_was_in_sync(real_cluster: RealCluster):
     primary = real_cluster.primary_node
-    node = real_cluster.nodes[real_cluster.replicas[0]]
+    node = real_cluster.replica_nodes[0]
     primary.freeze("redis")
     node.kill("redis")
     node.start_redis()
@@ -50,16 +52,14 @@ def test_replica_is_eligible_only_after_it_was_in_sync(real_cluster: RealCluster
     view = node.redis.view()
     assert (view.link_up, view.priority) == (False, 0)
     primary.thaw()
-    wait_until(lambda: node.redis.view().link_up, "the replica is in sync")
-    wait_until(lambda: node.redis.view().priority == c.ELIGIBLE, "the replica is eligible")
+    wait_for_link(node)
+    wait_for_eligibility(node)
     wait_until(lambda: NOTICE in node.notices, "the charm is notified")
 
 
-def test_replica_is_eligible_only_after_full_sync_is_persisted(
-    real_cluster: RealCluster,
-):
+def test_replica_is_eligible_only_after_full_sync_is_persisted(real_cluster: RealCluster):
     primary = real_cluster.primary_node
-    node = real_cluster.nodes[real_cluster.replicas[0]]
+    node = real_cluster.replica_nodes[0]
     primary.client().set("copied", 1)
     # Make both the full sync and the AOF rewrite span several checks of the pod agent.
     delay_us = 1_500_000 // primary.client().dbsize()
@@ -69,7 +69,7 @@ def test_replica_is_eligible_only_after_full_sync_is_persisted(
         # This changes the replication ID, so the agent's demotion causes a full sync.
         node.client().replicaof("NO", "ONE")
         wait_until(lambda: node.redis.view().priority == c.NOT_ELIGIBLE, "the node is demoted")
-        wait_until(lambda: node.redis.view().priority == c.ELIGIBLE, "the replica is eligible")
+        wait_for_eligibility(node)
         assert node.redis.view().is_aof_complete
     finally:
         for each in (primary, node):
@@ -91,13 +91,13 @@ def test_eligible_replica_withdraws_while_it_loads_a_full_sync(make_cluster: Clu
     wait_until(lambda: node.client().info()["slave_priority"] == c.NOT_ELIGIBLE, "it withdraws")
     assert node.client().info()["loading"]
     remove_load_delay(node)
-    wait_until(lambda: node.redis.view().priority == c.ELIGIBLE, "the replica is eligible")
+    wait_for_eligibility(node)
 
 
 def test_primary_does_not_wait_for_replicas_that_are_not_in_sync(real_cluster: RealCluster):
     """This happens when replicas are ahead of a new primary and need a long full sync."""
     primary = real_cluster.primary_node
-    replicas = [real_cluster.nodes[host] for host in real_cluster.replicas]
+    replicas = real_cluster.replica_nodes
     assert write_guard(primary) == 1
     for node in replicas:
         with node.client() as client:
@@ -105,13 +105,6 @@ def test_primary_does_not_wait_for_replicas_that_are_not_in_sync(real_cluster: R
             client.client_kill_filter(_type="master")
     wait_until(lambda: write_guard(primary) == 0, "the write guard is lowered")
     assert {node.redis.view().priority for node in replicas} == {c.NOT_ELIGIBLE}
-
-
-def test_charm_is_notified_when_primary_starts_serving(real_cluster: RealCluster):
-    node = real_cluster.primary_node
-    node.kill("redis")
-    node.start_redis()
-    wait_until(lambda: NOTICE in node.notices, "the charm is notified")
 
 
 def test_replica_replaces_slowly_loading_primary(real_cluster: RealCluster):
@@ -140,10 +133,10 @@ def test_replica_replaces_slowly_loading_primary(real_cluster: RealCluster):
         assert client.dbsize() > KEYS
     wait_for_log(old, f"replica, by full sync without loading local data primary={new.host}")
     wait_until(lambda: remove_load_delay(old) is None, "the full sync runs")
-    wait_until(lambda: old.redis.view().link_up, "the replica is in sync")
+    wait_for_link(old)
 
 
-def test_quickly_loading_primary_keeps_its_role(real_cluster: RealCluster):
+def test_quickly_loading_primary_keeps_its_role_and_notifies_charm(real_cluster: RealCluster):
     old = real_cluster.primary_node
     clear_log(old)
     old.kill("redis")
@@ -159,10 +152,7 @@ def test_slowly_loading_primary_keeps_its_role_if_no_replica_can_take_over(
     old = real_cluster.primary_node
     fill(old)
     delay_next_load(old)
-    real_cluster.pause_agent_checks()
-    for host in real_cluster.replicas:
-        real_cluster.redis(host).set({"replica-priority": str(c.NOT_ELIGIBLE)})
-    wait_until(lambda: all_ineligible(real_cluster), "the Sentinels see the priorities")
+    real_cluster.make_ineligible(*real_cluster.replicas)
     clear_log(old)
     old.kill("redis")
     old.start_redis()
@@ -174,11 +164,6 @@ def test_slowly_loading_primary_keeps_its_role_if_no_replica_can_take_over(
     )
     assert real_cluster.primary == old.host
     assert old.redis.view().is_primary
-
-
-def all_ineligible(real_cluster: RealCluster) -> bool:
-    views = [real_cluster.sentinel(host).view() for host in real_cluster.hosts]
-    return all(r.priority == c.NOT_ELIGIBLE for view in views for r in view.replicas)
 
 
 def test_backlog_leaves_room_within_maxmemory(real_cluster: RealCluster):
@@ -202,10 +187,7 @@ def test_backlog_leaves_room_within_maxmemory(real_cluster: RealCluster):
 
 def test_returning_replica_resumes_with_partial_sync(real_cluster: RealCluster):
     """The replica misses 3 MB, which would overflow the default backlog of 1 MB."""
-    away, primary = (
-        real_cluster.nodes[real_cluster.replicas[0]],
-        real_cluster.primary_node,
-    )
+    away, primary = real_cluster.replica_nodes[0], real_cluster.primary_node
     with primary.client() as client:
         before = client.info("stats")
         away.freeze("redis")
@@ -224,15 +206,10 @@ def test_returning_replica_resumes_with_partial_sync(real_cluster: RealCluster):
 
 
 def test_settings_left_by_interrupted_handover_are_reverted(real_cluster: RealCluster):
-    primary, replica = (
-        real_cluster.primary_node,
-        real_cluster.nodes[real_cluster.replicas[0]],
-    )
+    primary, replica = real_cluster.primary_node, real_cluster.replica_nodes[0]
     replica.redis.set({"replica-priority": "0"})
     primary.redis.set({"min-replicas-to-write": c.START_GUARD, c.PING_SETTING: "1000000000"})
-    wait_until(
-        lambda: replica.redis.view().priority == c.ELIGIBLE, "the replica is eligible again"
-    )
+    wait_for_eligibility(replica)
     wait_until(lambda: write_guard(primary) == 1, "writes are accepted again")
     usual = {c.PING_SETTING: c.PING_S}
     wait_until(lambda: primary.redis.view(usual).settings == usual, "the ping period is restored")
@@ -265,20 +242,17 @@ def test_fence_is_put_back_if_handover_begins_while_it_is_lowered(real_cluster: 
 def test_departing_unit_is_not_promoted_and_min_replicas_to_write_follows_unit_count(
     real_cluster: RealCluster,
 ):
-    primary, departing = (
-        real_cluster.primary_node,
-        real_cluster.nodes[real_cluster.replicas[0]],
-    )
+    primary, departing = real_cluster.primary_node, real_cluster.replica_nodes[0]
     stay = tuple(host for host in real_cluster.hosts if host != departing.host)
     for node in real_cluster.nodes.values():
         node.write_files(planned=stay, leaving=frozenset({departing.host}))
-    wait_until(lambda: departing.redis.view().link_up, "the replica is in sync")
+    wait_for_link(departing)
     wait_until(lambda: write_guard(primary) == 0, "the write guard is lowered")
     wait_until(lambda: departing.redis.view().priority == c.NOT_ELIGIBLE, "the node is ineligible")
 
 
 def test_rogue_primary_is_demoted_to_replica_of_elected_primary(real_cluster: RealCluster):
-    node = real_cluster.nodes[real_cluster.replicas[0]]
+    node = real_cluster.replica_nodes[0]
     clear_log(node)
     node.client().replicaof("NO", "ONE")
     wait_for_log(node, f"this Redis replicates from it primary={real_cluster.primary}")
@@ -307,15 +281,13 @@ def test_promoted_replica_does_not_step_down_at_once_while_one_sentinel_is_silen
     wait_until(lambda: reported_roles(old) == reported_roles(promoted) == {"slave"}, "all see it")
 
 
-def test_fenced_stale_primary_is_demoted_by_its_agent(
-    real_cluster: RealCluster,
-):
+def test_fenced_stale_primary_is_demoted_by_its_agent(real_cluster: RealCluster):
     """A primary that was frozen during a failover resumes as a second, fenced primary.
 
     Sentinel would take 8 s to demote it.
     """
     node = real_cluster.primary_node
-    second = real_cluster.nodes[real_cluster.replicas[0]]
+    second = real_cluster.replica_nodes[0]
     clear_log(second)
     with second.client().pipeline() as both:
         both.config_set("min-replicas-to-write", c.FAILOVER_GUARD)
@@ -338,7 +310,7 @@ def test_primary_that_is_replaced_during_script_is_killed(real_cluster: RealClus
     wait_for_log(old, "this Redis is stalled, and is killed")
     assert 'cause="a command" command=eval user=' in old.log("redis")
     assert "while true" not in old.log("redis")
-    wait_until(lambda: old.redis.view().link_up, "the old primary is a replica")
+    wait_for_link(old)
     assert "in the script" not in real_cluster.keys(old.host)
 
 
@@ -363,7 +335,7 @@ def test_script_that_ends_just_before_kill_is_logged(real_cluster: RealCluster):
             client.connection_pool.disconnect()
             os.kill(agent, signal.SIGCONT)
     wait_for_log(old, "command=eval")
-    wait_until(lambda: old.redis.view().link_up, "the old primary is a replica")
+    wait_for_link(old)
     print(*(line for line in old.log("redis").splitlines() if "command=eval" in line))
 
 
@@ -375,11 +347,11 @@ def test_stalled_primary_acknowledges_no_write_once_it_is_replaced(real_cluster:
     old.freeze("redis")
     with pytest.raises(redis.ConnectionError):
         client.set("queued", 1)
-    wait_until(lambda: old.redis.view().link_up, "the old primary is a replica")
+    wait_for_link(old)
 
 
 def test_long_script_on_replica_is_not_killed(real_cluster: RealCluster):
-    client = real_cluster.nodes[real_cluster.replicas[0]].client(timeout_s=TIMEOUT_S)
+    client = real_cluster.replica_nodes[0].client(timeout_s=TIMEOUT_S)
     client.config_set("busy-reply-threshold", 50)
     waits = "local began = redis.call('time')[1] while redis.call('time')[1] - began < 2 do end"
     assert client.eval(f"{waits} return 'done'", 0) == "done"
@@ -389,7 +361,7 @@ def test_long_script_on_replica_is_not_killed(real_cluster: RealCluster):
 def test_demoted_primary_is_not_restarted_during_slow_full_sync(real_cluster: RealCluster):
     primary = real_cluster.primary_node
     fill(primary)
-    second = real_cluster.nodes[real_cluster.replicas[0]]
+    second = real_cluster.replica_nodes[0]
     before = second.pid("redis")
     clear_log(second)
     with second.client().pipeline(transaction=False) as batch:
@@ -407,9 +379,7 @@ def test_demoted_primary_is_not_restarted_during_slow_full_sync(real_cluster: Re
     assert second.pid("redis") == before
 
 
-def test_stop_waits_for_initial_aof_rewrite(
-    make_cluster: ClusterFactory,
-):
+def test_stop_waits_for_initial_aof_rewrite(make_cluster: ClusterFactory):
     node = start_single(make_cluster(1))
     fill(node)
     with node.client().pipeline(transaction=False) as batch:
