@@ -119,6 +119,7 @@ def test_replica_reports_link_down_when_primary_dies(cluster: AnyCluster):
     cluster.eventually(lambda: not cluster.redis(replica).view().link_up, "the link is down")
 
 
+@pytest.mark.extended
 def test_replica_reports_failed_aof_rewrite(real_cluster: RealCluster):
     node = real_cluster.nodes[real_cluster.replicas[0]]
     real_cluster.write(real_cluster.primary, "copied")
@@ -286,6 +287,7 @@ def test_name_that_does_not_resolve_is_unreachable(cluster: AnyCluster):
         cluster.redis("redis-k8s-9.invalid").view()
 
 
+@pytest.mark.extended
 @pytest.mark.real_timing
 def test_frozen_node_is_unreachable_and_does_not_block_others(cluster: AnyCluster):
     frozen = cluster.replicas[0]
@@ -366,6 +368,7 @@ def leave_one_replica(cluster: AnyCluster) -> str:
     return left
 
 
+@pytest.mark.extended
 def test_sentinel_without_majority_reports_downtime_and_does_not_fail_over(cluster: AnyCluster):
     primary = cluster.primary
     left = leave_one_replica(cluster)
@@ -403,6 +406,7 @@ def test_failover_without_eligible_replica_is_refused(cluster: AnyCluster):
         cluster.sentinel(cluster.hosts[0]).force_failover()
 
 
+@pytest.mark.extended
 @pytest.mark.real_timing
 def test_dead_primary_is_replaced_and_comes_back_as_replica(cluster: AnyCluster):
     old = cluster.primary
@@ -419,6 +423,7 @@ def test_dead_primary_is_replaced_and_comes_back_as_replica(cluster: AnyCluster)
     assert "before-the-crash" in cluster.keys(old)
 
 
+@pytest.mark.extended
 def test_sentinel_remembers_departed_node_until_reset(cluster: AnyCluster):
     cluster.add_external_node(EXTERNAL_HOST)
     sentinel = cluster.sentinel(cluster.primary)
@@ -458,6 +463,7 @@ def test_handover_loses_no_writes_and_leaves_cluster_healthy(cluster: AnyCluster
     assert cluster.primary == target
 
 
+@pytest.mark.extended
 def test_consecutive_handovers_lose_no_writes(cluster: AnyCluster):
     first = cluster.primary
     with cluster.writer() as writer:
@@ -474,6 +480,7 @@ def is_writable(cluster: AnyCluster, host: str) -> bool:
     return True
 
 
+@pytest.mark.extended
 def test_handover_without_eligible_replica_changes_nothing(cluster: AnyCluster):
     source, target = cluster.primary, cluster.replicas[0]
     make_eligible(cluster, None)
@@ -492,6 +499,7 @@ def test_handover_from_node_that_is_not_primary_is_refused(cluster: AnyCluster):
     assert is_writable(cluster, cluster.primary)
 
 
+@pytest.mark.extended
 def test_handover_during_failover_is_refused_and_does_not_disturb_it(cluster: AnyCluster):
     source, target = cluster.primary, cluster.replicas[0]
     make_eligible(cluster, target)

@@ -141,6 +141,7 @@ def test_writes_acknowledged_while_disk_is_busy_survive_crash(make_cluster: Clus
     assert client.get("count") == str(acknowledged)
 
 
+@pytest.mark.extended
 @pytest.mark.parametrize("tls", [False, True], ids=["plain", "tls"])
 @pytest.mark.parametrize(
     "name",
@@ -165,6 +166,7 @@ def test_waitaof_confirms_and_no_write_is_postponed(
         assert client.waitaof(1, 0, 0) == [1, 0]
 
 
+@pytest.mark.extended
 def test_idle_servers_get_few_fsync_requests_until_a_client_waits(make_cluster: ClusterFactory):
     cluster = make_cluster(2)
     cluster.start_sentinels()
@@ -188,6 +190,7 @@ def test_idle_servers_get_few_fsync_requests_until_a_client_waits(make_cluster: 
     assert primary.waitaof(1, 1, 6000) == [1, 1]
 
 
+@pytest.mark.extended
 def test_everysec_postpones_acknowledged_writes(make_cluster: ClusterFactory):
     """Shows why the agent schedules fsyncs itself instead of using appendfsync everysec."""
     node = start_single(make_cluster(1))
@@ -197,6 +200,7 @@ def test_everysec_postpones_acknowledged_writes(make_cluster: ClusterFactory):
     assert unwritten_bytes_during_slow_fsyncs(node, client) > 0
 
 
+@pytest.mark.extended
 def test_appendfsync_is_reset_after_failed_fsync_request(make_cluster: ClusterFactory):
     node = start_single(make_cluster(1))
     client = node.client()
@@ -208,6 +212,7 @@ def test_appendfsync_is_reset_after_failed_fsync_request(make_cluster: ClusterFa
     wait_until(lambda: fsync_policy(client) == "no", "appendfsync is reset")
 
 
+@pytest.mark.extended
 def test_failed_fsync_that_only_redis_sees_is_reported(make_cluster: ClusterFactory):
     node = start_single(make_cluster(1))
     client = node.client()
@@ -261,6 +266,7 @@ def test_primary_stays_fenced_after_full_volume_until_sentinels_see_it_up(
     wait_until(lambda: not write_error(client), "writes are accepted again")
 
 
+@pytest.mark.extended
 def test_primary_stays_fenced_if_full_volume_recovers_during_handover(real_cluster: RealCluster):
     """A handover relies on min-replicas-to-write to block writes if CLIENT PAUSE ends early."""
     primary = real_cluster.primary_node
@@ -278,6 +284,7 @@ def test_primary_stays_fenced_if_full_volume_recovers_during_handover(real_clust
     wait_until(lambda: not write_error(client), "writes are accepted again")
 
 
+@pytest.mark.extended
 def test_disabling_persistence_unfences_primary_with_full_volume(real_cluster: RealCluster):
     """INFO keeps reporting the last AOF write error after the AOF is disabled."""
     primary = real_cluster.primary_node
@@ -288,6 +295,7 @@ def test_disabling_persistence_unfences_primary_with_full_volume(real_cluster: R
         assert not primary.redis.view().fails_writes
 
 
+@pytest.mark.extended
 def test_primary_is_fenced_while_failed_snapshot_stops_writes(real_cluster: RealCluster):
     primary = real_cluster.primary_node
     client, snapshot = primary.client(), primary.host_path(f"{c.STORAGE_DIR}/dump.rdb")
@@ -305,6 +313,7 @@ def test_primary_is_fenced_while_failed_snapshot_stops_writes(real_cluster: Real
     wait_until(lambda: not write_error(client), "writes are accepted again")
 
 
+@pytest.mark.extended
 def test_single_unit_accepts_writes_as_soon_as_its_volume_has_space(make_cluster: ClusterFactory):
     node = start_single(make_cluster(1))
     client = node.client()
@@ -316,6 +325,7 @@ def test_single_unit_accepts_writes_as_soon_as_its_volume_has_space(make_cluster
     assert write_error(client) == ""
 
 
+@pytest.mark.extended
 def test_aof_stays_complete_through_rewrite(make_cluster: ClusterFactory):
     cluster = make_cluster(1)
     (node,) = cluster.nodes.values()

@@ -82,6 +82,7 @@ def connections(node: Node) -> int:
         return int(client.info("clients")["connected_clients"])
 
 
+@pytest.mark.extended
 def test_restarted_primary_accepts_writes_during_connection_flood(limited_cluster: RealCluster):
     node = limited_cluster.primary_node
     with node.client() as first:

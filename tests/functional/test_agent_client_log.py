@@ -38,6 +38,7 @@ def test_slow_command_is_logged_without_its_arguments(node: Node):
     assert SECRET not in node.log("redis")
 
 
+@pytest.mark.extended
 def test_slow_command_logging_is_rate_limited_except_for_stalls(node: Node):
     client = node.client(timeout_s=TIMEOUT_S)
     # Use one transaction, or the agent's own requests could exhaust the rate limit first.
@@ -87,6 +88,7 @@ def test_denials_are_logged_without_passwords_and_keys(node: Node):
     assert len([each for each in admin.acl_log(128) if each["username"] == "shop"]) == 3
 
 
+@pytest.mark.extended
 def test_denied_login_to_sentinel_is_logged(node: Node):
     node.kill("sentinel")
     node.start_sentinel(c.AGENT, "run-sentinel")

@@ -48,6 +48,7 @@ def sentinel_connections(client: redis.Redis) -> set[str]:
     return {each["id"] for each in client.client_list() if each["user"] == c.SENTINEL_USER}
 
 
+@pytest.mark.extended
 @pytest.mark.parametrize(
     ("request_text", "clients"),
     [
@@ -87,6 +88,7 @@ def test_transaction_with_huge_reply_is_ended(node: Node):
     wait_for_log(node, "for overcoming of output buffer limits")
 
 
+@pytest.mark.extended
 def test_value_of_a_fifth_of_the_limit_is_written_and_read(node: Node):
     value = "x" * (LIMIT // 5)
     with node.client() as client:
@@ -98,6 +100,7 @@ def test_value_of_a_fifth_of_the_limit_is_written_and_read(node: Node):
         assert client.get("value") == value
 
 
+@pytest.mark.extended
 def test_agent_is_exempt_from_eviction(node: Node):
     def lasting() -> list[dict[str, str]]:
         with node.client() as client:
@@ -108,6 +111,7 @@ def test_agent_is_exempt_from_eviction(node: Node):
     assert all("e" in each["flags"] for each in lasting())
 
 
+@pytest.mark.extended
 def test_redis_conf_overrides_bound_until_its_line_is_removed(node: Node):
     setup = Setup(settings=(Setting(c.CLIENT_BOUND_SETTING, "0"),))
     node.write_files(setup=SetupView(recorded=setup))

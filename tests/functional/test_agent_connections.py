@@ -21,6 +21,8 @@ from tests.functional.helpers.pod_agent import (
 )
 from tests.functional.helpers.real_cluster import TIMEOUT_S, Node, wait_until
 
+pytestmark = pytest.mark.extended
+
 NO_REPLY = "watch: Redis does not answer"
 
 

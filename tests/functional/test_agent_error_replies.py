@@ -35,7 +35,9 @@ def no_error_replies(cluster: RealCluster) -> Iterator[None]:
     assert writer.acknowledged <= cluster.keys(cluster.primary)
 
 
-@pytest.mark.parametrize("change", ["switchover", "stop"])
+@pytest.mark.parametrize(
+    "change", ["switchover", pytest.param("stop", marks=pytest.mark.extended)]
+)
 def test_clients_that_retry_once_see_no_error_during_handover(
     real_cluster: RealCluster, change: str
 ):
@@ -46,6 +48,7 @@ def test_clients_that_retry_once_see_no_error_during_handover(
     assert write_guard(real_cluster.primary_node) == 1
 
 
+@pytest.mark.extended
 def test_new_primary_does_not_refuse_writes_while_old_one_is_its_only_replica(
     real_cluster: RealCluster,
 ):
@@ -59,6 +62,7 @@ def test_new_primary_does_not_refuse_writes_while_old_one_is_its_only_replica(
     }
 
 
+@pytest.mark.extended
 def test_unplanned_demotion_closes_blocked_client_even_above_maxmemory(real_cluster: RealCluster):
     old, target = real_cluster.primary_node, real_cluster.replicas[0]
     before = old.client().config_get("maxmemory*")

@@ -34,6 +34,8 @@ from tests.functional.helpers.real_cluster import (
 )
 from workload.redis_node import BACKUP_PORT
 
+pytestmark = pytest.mark.extended
+
 
 @pytest.fixture
 def external(tmp_path: Path) -> Iterator[redis.Redis]:

@@ -64,6 +64,7 @@ def test_replica_with_large_dataset_syncs_without_loading_its_own_file(
         real_cluster.primary_node.thaw()
 
 
+@pytest.mark.extended
 def test_replica_that_crashed_on_its_data_does_full_sync(real_cluster: RealCluster):
     """The agent must not depend on the error text in the Redis log."""
     primary, node = real_cluster.primary_node, real_cluster.replica_nodes[0]
@@ -77,6 +78,7 @@ def test_replica_that_crashed_on_its_data_does_full_sync(real_cluster: RealClust
     assert node.redis.view().is_aof_complete
 
 
+@pytest.mark.extended
 def test_completed_full_sync_is_kept_when_primary_dies(real_cluster: RealCluster):
     primary, node = real_cluster.primary_node, real_cluster.replica_nodes[0]
     fill(primary)
@@ -113,6 +115,7 @@ def wait_for_local_data(real_cluster: RealCluster, node: Node) -> None:
     wait_until(lambda: "precious" in real_cluster.keys(node.host), "the data is loaded")
 
 
+@pytest.mark.extended
 def test_replica_refuses_reads_until_full_sync_completes(node: Node):
     start_with_sync_blocked(node)
     with node.client() as client, pytest.raises(MasterDownError):
@@ -126,6 +129,7 @@ def test_replica_refuses_reads_until_full_sync_completes(node: Node):
     assert (view.aof_enabled, view.has_keys, view.priority) == (False, False, c.NOT_ELIGIBLE)
 
 
+@pytest.mark.extended
 def test_replica_loads_its_own_file_if_no_primary_is_left(real_cluster: RealCluster, node: Node):
     start_with_sync_blocked(node)
     real_cluster.pause_agent_checks()
@@ -137,6 +141,7 @@ def test_replica_loads_its_own_file_if_no_primary_is_left(real_cluster: RealClus
     wait_for_local_data(real_cluster, node)
 
 
+@pytest.mark.extended
 def test_manually_promoted_replica_loads_its_own_file(real_cluster: RealCluster, node: Node):
     start_with_sync_blocked(node)
     with node.client() as client:

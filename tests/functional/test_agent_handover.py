@@ -84,6 +84,7 @@ def test_stopping_primary_hands_over_without_losing_writes(real_cluster: RealClu
     assert writer.acknowledged <= real_cluster.keys(new)
 
 
+@pytest.mark.extended
 def test_primary_that_stalls_as_its_pod_stops_still_hands_over(real_cluster: RealCluster):
     node = real_cluster.primary_node
     real_cluster.write(node.host, "before")
@@ -96,6 +97,7 @@ def test_primary_that_stalls_as_its_pod_stops_still_hands_over(real_cluster: Rea
     assert "before" in real_cluster.keys(wait_for_new_primary(real_cluster, node.host))
 
 
+@pytest.mark.extended
 def test_slow_handover_loses_no_writes(real_cluster: RealCluster):
     """The agent stalls for longer than down-after while there are two primaries."""
     node = real_cluster.primary_node
@@ -182,6 +184,7 @@ def test_remaining_replica_takes_over_if_another_pod_stops_too(
     assert writer.acknowledged <= real_cluster.keys(left)
 
 
+@pytest.mark.extended
 def test_handover_waits_for_replica_that_is_about_to_be_eligible(real_cluster: RealCluster):
     """After a full sync, a replica keeps replica-priority 0 until its AOF rewrite ends."""
     node = real_cluster.primary_node
@@ -195,6 +198,7 @@ def test_handover_waits_for_replica_that_is_about_to_be_eligible(real_cluster: R
     assert FAILOVER_REQUESTED in node.log("redis")
 
 
+@pytest.mark.extended
 def test_handover_backs_off_if_lock_is_claimed_concurrently(real_cluster: RealCluster):
     node = real_cluster.primary_node
     node.set(answer=TIMEOUT_S)
@@ -226,6 +230,7 @@ def test_handover_backs_off_if_lock_is_claimed_concurrently(real_cluster: RealCl
     assert FAILOVER_REQUESTED not in node.log("redis")
 
 
+@pytest.mark.extended
 def test_agent_whose_lock_request_times_out_does_not_use_lock_of_another_handover(
     real_cluster: RealCluster,
 ):
@@ -251,6 +256,7 @@ def test_agent_whose_lock_request_times_out_does_not_use_lock_of_another_handove
     assert real_cluster.primary == node.host
 
 
+@pytest.mark.extended
 def test_handover_skips_sentinel_with_stale_epoch(real_cluster: RealCluster):
     real_cluster.sentinel(real_cluster.replicas[0]).force_failover()
     real_cluster.settle()
@@ -277,6 +283,7 @@ def test_stopping_replica_starts_no_handover(real_cluster: RealCluster):
     assert "handover:" not in node.log("redis")
 
 
+@pytest.mark.extended
 def test_primary_does_not_raise_min_replicas_to_write_for_stopping_replicas(
     real_cluster: RealCluster,
 ):
@@ -311,6 +318,7 @@ def test_primary_accepts_writes_after_its_last_replica_stops(real_cluster: RealC
     assert writer.lost() == set()
 
 
+@pytest.mark.extended
 def test_primary_accepts_writes_after_all_replicas_stop_together(real_cluster: RealCluster):
     """This happens when two nodes are drained at once, or all pods are deleted."""
     primary = real_cluster.primary_node
@@ -328,6 +336,7 @@ def test_primary_accepts_writes_after_all_replicas_stop_together(real_cluster: R
         writer.wait_for_writes()
 
 
+@pytest.mark.extended
 def test_stopping_primary_serves_until_stopped_replica_is_back(real_cluster: RealCluster):
     primary = real_cluster.primary_node
     # Keep the primary waiting even on a slow machine.
@@ -363,6 +372,7 @@ def pubsub_ids(node: Node) -> set[int]:
         return {int(e["id"]) for e in client.client_list("pubsub") if e["user"] == "default"}
 
 
+@pytest.mark.extended
 @pytest.mark.parametrize("by", ["agent", "sentinel"])
 def test_planned_failover_closes_client_connections(real_cluster: RealCluster, by: str):
     """Pub/sub clients would otherwise stay on the old primary without noticing the change."""
@@ -382,6 +392,7 @@ def test_planned_failover_closes_client_connections(real_cluster: RealCluster, b
         )
 
 
+@pytest.mark.extended
 def test_last_stopping_replica_lowers_min_replicas_to_write_despite_unresponsive_peer(
     real_cluster: RealCluster,
 ):
@@ -396,6 +407,7 @@ def test_last_stopping_replica_lowers_min_replicas_to_write_despite_unresponsive
     assert write_guard(primary) == 0, last.log("redis")
 
 
+@pytest.mark.extended
 def test_min_replicas_to_write_is_kept_while_replica_could_still_be_promoted(
     real_cluster: RealCluster,
 ):
@@ -422,6 +434,7 @@ def test_stopping_primary_keeps_its_role_if_no_replica_is_in_sync(real_cluster: 
     assert "still the primary" in node.log("redis")
 
 
+@pytest.mark.extended
 def test_primary_that_refuses_writes_does_not_delay_its_stop(real_cluster: RealCluster):
     node = real_cluster.primary_node
     node.set(stay=2 * TIMEOUT_S, stayAsPrimary=2 * TIMEOUT_S)
@@ -433,6 +446,7 @@ def test_primary_that_refuses_writes_does_not_delay_its_stop(real_cluster: RealC
     assert "still the primary" in node.log("redis")
 
 
+@pytest.mark.extended
 def test_handover_aborts_if_target_pod_starts_stopping(real_cluster: RealCluster):
     source = real_cluster.primary_node
     target, other = real_cluster.replica_nodes
@@ -461,6 +475,7 @@ def test_stopping_primary_waits_for_concurrent_handover(real_cluster: RealCluste
     assert FAILOVER_REQUESTED not in node.log("redis")
 
 
+@pytest.mark.extended
 def test_expired_handover_lock_is_ignored(real_cluster: RealCluster):
     node = real_cluster.primary_node
     node.set(claim=1)
@@ -473,6 +488,7 @@ def test_expired_handover_lock_is_ignored(real_cluster: RealCluster):
         assert hand_over(node) == 0
 
 
+@pytest.mark.extended
 def test_clients_are_not_paused_for_replica_that_is_gone(real_cluster: RealCluster):
     node, (target, gone) = real_cluster.primary_node, real_cluster.replicas
     real_cluster.kill(gone, "redis")
@@ -490,6 +506,7 @@ def test_clients_are_not_paused_for_replica_that_is_gone(real_cluster: RealClust
     assert writer.lost() == set()
 
 
+@pytest.mark.extended
 def test_stale_replica_that_becomes_eligible_during_pause_is_not_promoted(
     real_cluster: RealCluster,
 ):
@@ -581,6 +598,7 @@ def full_sync_count(real_cluster: RealCluster) -> int:
     )
 
 
+@pytest.mark.extended
 def test_planned_handover_causes_no_full_sync(real_cluster: RealCluster):
     """A replication PING after the promotion would put the old primary ahead of the new one.
 
@@ -649,6 +667,7 @@ def test_handover_sends_its_commands_in_order(real_cluster: RealCluster):
     }
 
 
+@pytest.mark.extended
 def test_handover_to_named_target_makes_other_replica_eligible_again(real_cluster: RealCluster):
     node, (target, other) = real_cluster.primary_node, real_cluster.replicas
     real_cluster.pause_agent_checks()
@@ -656,6 +675,7 @@ def test_handover_to_named_target_makes_other_replica_eligible_again(real_cluste
     assert real_cluster.redis(other).view().priority == c.ELIGIBLE
 
 
+@pytest.mark.extended
 @pytest.mark.real_timing
 def test_replica_becomes_promotable_even_if_sentinel_sees_promotion_late(
     real_cluster: RealCluster,
@@ -681,6 +701,7 @@ def test_replica_becomes_promotable_even_if_sentinel_sees_promotion_late(
     assert real_cluster.redis(other).view().priority == c.ELIGIBLE, node.log("hand-over")
 
 
+@pytest.mark.extended
 def test_concurrent_handovers_move_primary_once_and_lose_no_writes(real_cluster: RealCluster):
     source, target = real_cluster.primary, real_cluster.replicas[0]
     problems: list[str] = []
@@ -705,6 +726,7 @@ def test_concurrent_handovers_move_primary_once_and_lose_no_writes(real_cluster:
     assert problems and writer.lost() == set()
 
 
+@pytest.mark.extended
 @pytest.mark.parametrize("at", ["CLIENT PAUSE", "SENTINEL FAILOVER", "MULTI", "EXEC"])
 def test_agent_crash_during_handover_leaves_writable_primary(real_cluster: RealCluster, at: str):
     """The agent dies during CLIENT PAUSE, after SENTINEL FAILOVER, or around the demotion."""
@@ -735,6 +757,7 @@ def test_agent_crash_during_handover_leaves_writable_primary(real_cluster: RealC
         wait_until(lambda n=each: "0" not in max_lag(n), "the write guard is on")
 
 
+@pytest.mark.extended
 def test_handover_lock_is_released_if_its_pod_is_lost(real_cluster: RealCluster):
     """The agent is frozen, so its connections stay open like a lost pod's. It resumes later."""
     node = real_cluster.primary_node
@@ -760,6 +783,7 @@ def test_handover_lock_is_released_if_its_pod_is_lost(real_cluster: RealCluster)
     assert writer.lost() == set()
 
 
+@pytest.mark.extended
 @pytest.mark.real_timing
 def test_new_primary_that_dies_immediately_is_replaced(real_cluster: RealCluster):
     source, target = real_cluster.primary, real_cluster.replicas[0]
@@ -777,6 +801,7 @@ def test_new_primary_that_dies_immediately_is_replaced(real_cluster: RealCluster
         )
 
 
+@pytest.mark.extended
 def test_replica_that_has_just_started_is_not_chosen(real_cluster: RealCluster):
     primary, older = real_cluster.primary_node, real_cluster.replica_nodes[-1]
     primary.set(ready=3600)
@@ -793,6 +818,7 @@ def test_replica_that_has_just_started_is_not_chosen(real_cluster: RealCluster):
     wait_until(lambda: real_cluster.primary == older.host, "the older replica is primary")
 
 
+@pytest.mark.extended
 def test_handover_with_unknown_outcome_fails_without_retry_or_rollback(real_cluster: RealCluster):
     node = real_cluster.primary_node
     real_cluster.pause_agent_checks()
@@ -833,6 +859,7 @@ def tilted(real_cluster: RealCluster, *nodes: Node) -> Iterator[None]:
         real_cluster.tune_sentinel(node)
 
 
+@pytest.mark.extended
 @pytest.mark.parametrize("change", ["switchover", "stop"])
 def test_handover_avoids_sentinel_in_tilt_mode(real_cluster: RealCluster, change: str):
     """In TILT mode, Sentinel accepts SENTINEL FAILOVER but delays the failover."""
@@ -847,6 +874,7 @@ def test_handover_avoids_sentinel_in_tilt_mode(real_cluster: RealCluster, change
     assert writer.lost() == set()
 
 
+@pytest.mark.extended
 def test_only_stopping_pod_hands_over_while_all_sentinels_are_in_tilt_mode(
     real_cluster: RealCluster,
 ):

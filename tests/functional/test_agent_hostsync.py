@@ -202,6 +202,7 @@ def test_silent_api_does_not_delay_addresses_from_dns(hostsync: HostSync):
     assert hostsync.logged("the pods cannot be listed") == 1
 
 
+@pytest.mark.extended
 def test_missing_name_does_not_block_other_names(hostsync: HostSync):
     """A missing name is not retried in the node's search domain, where lookups time out."""
     hostsync.change(one=["10.1.0.11"], two=None, node="silent")
@@ -211,6 +212,7 @@ def test_missing_name_does_not_block_other_names(hostsync: HostSync):
     hostsync.wait_for(UPDATE_TIMEOUT_S, one="10.1.0.21")
 
 
+@pytest.mark.extended
 def test_unanswered_lookup_does_not_block_other_names(hostsync: HostSync):
     hostsync.change(one=["10.1.0.11"], two=["10.1.0.12"])
     hostsync.start()
@@ -219,6 +221,7 @@ def test_unanswered_lookup_does_not_block_other_names(hostsync: HostSync):
     hostsync.wait_for(UPDATE_TIMEOUT_S, one="10.1.0.21", two="10.1.0.12")
 
 
+@pytest.mark.extended
 def test_match_in_node_search_domain_is_ignored(hostsync: HostSync):
     hostsync.change(one=["10.1.0.11"], two=None, node=["10.9.9.9"])
     hostsync.start()
@@ -232,6 +235,7 @@ def test_new_peer_gets_unreachable_address_until_its_name_resolves(hostsync: Hos
     hostsync.wait_for(UPDATE_TIMEOUT_S, one=UNREACHABLE[ONE], two="10.1.0.12")
 
 
+@pytest.mark.extended
 def test_removed_name_gets_unreachable_address_after_some_seconds(hostsync: HostSync):
     hostsync.change(one=["10.1.0.11"], two=["10.1.0.12"])
     hostsync.start()
@@ -245,6 +249,7 @@ def test_removed_name_gets_unreachable_address_after_some_seconds(hostsync: Host
     hostsync.wait_for(UPDATE_TIMEOUT_S, one="10.1.0.21", two="10.1.0.12")
 
 
+@pytest.mark.extended
 @pytest.mark.real_timing
 def test_new_name_keeps_its_address_through_brief_negative_answers(hostsync: HostSync):
     """One DNS replica may serve a cached NXDOMAIN after another has resolved the name."""
@@ -259,6 +264,7 @@ def test_new_name_keeps_its_address_through_brief_negative_answers(hostsync: Hos
     hostsync.assert_stable(3, one="10.1.0.11", two="10.1.0.12")
 
 
+@pytest.mark.extended
 def test_own_address_is_never_given_to_peer(hostsync: HostSync):
     """A stale DNS record of a peer may hold the address that this pod has now."""
     hostsync.change(one=["10.1.0.10"], two=["10.1.0.12"])
@@ -268,6 +274,7 @@ def test_own_address_is_never_given_to_peer(hostsync: HostSync):
     hostsync.wait_for(UPDATE_TIMEOUT_S, one="10.1.0.11")
 
 
+@pytest.mark.extended
 @pytest.mark.parametrize("own", [("fd00::10", "10.1.0.10"), ("10.1.0.10", "fd00::10")])
 def test_dual_stack_pod_recognises_both_own_addresses(hostsync: HostSync, own: tuple[str, str]):
     hostsync.change(one=[own[0]], two=["fd00::12"])
@@ -338,6 +345,7 @@ def test_unmanaged_hosts_entries_are_kept_and_listed_first(hostsync: HostSync):
     ]
 
 
+@pytest.mark.extended
 def test_no_hosts_entry_is_lost_on_full_disk(hostsync: HostSync):
     """Truncating /etc/hosts before writing it would lose its entries on a full disk."""
     refused = "-e trace=write -P /etc/hosts -e inject=write:error=ENOSPC"
@@ -350,6 +358,7 @@ def test_no_hosts_entry_is_lost_on_full_disk(hostsync: HostSync):
         assert hostsync.lines == KUBELET_ENTRIES.splitlines()
 
 
+@pytest.mark.extended
 def test_addresses_are_updated_on_full_disk(hostsync: HostSync):
     """A background process immediately fills any space that is freed."""
     hostsync.change(one=["10.1.0.11"], two=["10.1.0.12"])
@@ -372,6 +381,7 @@ def test_service_exits_soon_when_pod_is_stopped(hostsync: HostSync):
     wait_until(lambda: hostsync.has_exited, "the service exits", 10.0)
 
 
+@pytest.mark.extended
 def test_addresses_are_updated_while_stopping_pod_waits_for_peers(hostsync: HostSync):
     """The peer that a stopping pod waits for comes back with a new address."""
     hostsync.change(one=["10.1.0.11"])

@@ -44,6 +44,7 @@ def hook(node: Node) -> HookProcess:
     return HookProcess(argv, cwd=folder, stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True)
 
 
+@pytest.mark.extended
 def test_requested_notice_is_delayed_while_planned_unit_is_missing(real_cluster: RealCluster):
     node = next(iter(real_cluster.nodes.values()))
     with notice_service(node):
@@ -89,6 +90,7 @@ def test_no_request_is_dropped_while_service_is_restarted(make_cluster: ClusterF
         WakeService(node.host).notify_later()
 
 
+@pytest.mark.extended
 def test_notice_waits_for_a_hook_that_outlives_a_restart_of_the_service(
     make_cluster: ClusterFactory,
 ):
@@ -104,6 +106,7 @@ def test_notice_waits_for_a_hook_that_outlives_a_restart_of_the_service(
             wait_until(lambda: node.notices == [NOTICE], "the charm is notified")
 
 
+@pytest.mark.extended
 def test_service_sends_notices_itself_only_while_the_sender_is_down(make_cluster: ClusterFactory):
     node, sender = make_cluster(2).nodes.values()
     with notice_service(node, sender.host), closing(WakeService(node.host)) as service:
@@ -124,6 +127,7 @@ def test_notice_that_pebble_rejects_is_sent_again(make_cluster: ClusterFactory):
         wait_until(lambda: node.notices == [NOTICE], "the charm is notified")
 
 
+@pytest.mark.extended
 @pytest.mark.skipif(os.geteuid() != 0, reason="another user needs root")
 def test_other_user_cannot_hold_notices_back(make_cluster: ClusterFactory):
     (node,) = make_cluster(1).nodes.values()
@@ -133,6 +137,7 @@ def test_other_user_cannot_hold_notices_back(make_cluster: ClusterFactory):
         wait_until(lambda: node.notices == [NOTICE], "the charm is notified")
 
 
+@pytest.mark.extended
 def test_restarted_sentinel_notifies_charm(real_cluster: RealCluster):
     """A restart resets the SENTINEL DEBUG periods, and may trigger no other event."""
     node = real_cluster.replica_nodes[0]
@@ -147,6 +152,7 @@ def test_restarted_sentinel_notifies_charm(real_cluster: RealCluster):
     wait_until(lambda: len(node.notices) > before, "the charm is notified")
 
 
+@pytest.mark.extended
 def test_hosts_entries_survive_dns_outage_and_are_dropped_with_their_unit(
     make_cluster: ClusterFactory,
 ):

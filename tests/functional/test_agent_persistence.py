@@ -8,6 +8,8 @@ from __future__ import annotations
 import os
 import signal
 
+import pytest
+
 import constants as c
 from tests.functional.helpers.pod_agent import (
     ClusterFactory,
@@ -48,6 +50,7 @@ def test_primary_that_comes_back_empty_does_not_wipe_its_replicas(make_cluster: 
         assert "kept" in cluster.keys(host)
 
 
+@pytest.mark.extended
 def test_promoted_replica_does_not_reload_stale_sync_file_after_crash(
     make_cluster: ClusterFactory,
 ):
@@ -91,6 +94,7 @@ def test_stale_files_are_not_loaded_after_running_without_persistence(
     wait_until(lambda: cluster.keys(node.host) == {"first", "second"}, "the data is loaded")
 
 
+@pytest.mark.extended
 def test_existing_aof_is_loaded_before_persistence_is_disabled(make_cluster: ClusterFactory):
     """The persistence option changes while Redis is down."""
     cluster = make_cluster(1)

@@ -85,7 +85,13 @@ def unload_blocker(node: Node, before: Sequence[str], after: Sequence[str]) -> s
     )
 
 
-@pytest.mark.parametrize("name", ["redis-7.0", "redis-8.0", "valkey-9"])
+@pytest.mark.parametrize(
+    "name",
+    [
+        "redis-7.0",
+        *(pytest.param(n, marks=pytest.mark.extended) for n in ("redis-8.0", "valkey-9")),
+    ],
+)
 def test_check_normalises_values_and_detects_settings_that_need_restart(node: Node, name: str):
     text = """
         tcp-backlog 128
@@ -148,6 +154,7 @@ def test_invalid_module_file_is_reported(node: Node):
     assert "redisearch.so failed to load" in check(node, [], [SEARCH]).module_fault
 
 
+@pytest.mark.extended
 def test_module_can_be_disabled_once_it_has_no_keys(start: Start):
     node = start(SEARCH, AUXILIARY)
     assert node.redis.view(asks_modules=True).modules == {"search", "auxiliary"}
@@ -164,6 +171,7 @@ def test_module_can_be_disabled_once_it_has_no_keys(start: Start):
     assert "even without keys" in unload_blocker(node, both, [SEARCH])
 
 
+@pytest.mark.extended
 def test_relation_user_may_run_module_commands(start: Start):
     with start(SEARCH).client() as client:
         client.execute_command(
@@ -173,6 +181,7 @@ def test_relation_user_may_run_module_commands(start: Start):
         assert client.execute_command("FT.SUGADD", "words", "hello", 1) == 1
 
 
+@pytest.mark.extended
 def test_helper_redis_lists_same_commands_as_running_redis(start: Start):
     node = start(SEARCH, AUXILIARY)
     question = preflight.commands_request([SEARCH, AUXILIARY], parse_settings("hz 20"))
@@ -185,6 +194,7 @@ def test_helper_redis_lists_same_commands_as_running_redis(start: Start):
     }
 
 
+@pytest.mark.extended
 @pytest.mark.parametrize(("name", "module"), [("redis-8.0", "vectorset"), ("valkey-9", "lua")])
 def test_helper_redis_lists_built_in_modules(node: Node, name: str, module: str):
     question, image_root = preflight.commands_request([], []), image(name, cache()).root
@@ -192,6 +202,7 @@ def test_helper_redis_lists_built_in_modules(node: Node, name: str, module: str)
     assert [each.name for each in listed.modules] == [module] and "waitaof" in listed.known
 
 
+@pytest.mark.extended
 def test_module_data_is_restored_and_loads_only_with_module(start: Start):
     node = start(SEARCH, AUXILIARY)
     conf = node.host_path(c.REDIS_CONF)
@@ -216,6 +227,7 @@ def test_module_data_is_restored_and_loads_only_with_module(start: Start):
     wait_until(lambda: words() == 1, "the data is loaded")
 
 
+@pytest.mark.extended
 def test_backup_with_data_of_unloaded_module_is_refused(start: Start):
     node = start()
     node.client().set("kept", "yes")

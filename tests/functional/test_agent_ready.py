@@ -46,6 +46,7 @@ def test_unit_is_ready_once_it_has_data(real_cluster: RealCluster):
     assert all(is_ready(node) for node in real_cluster.nodes.values())
 
 
+@pytest.mark.extended
 def test_down_or_loading_redis_is_not_ready(real_cluster: RealCluster):
     node = real_cluster.replica_nodes[0]
     conf_file = node.host_path(c.REDIS_CONF)
@@ -107,6 +108,7 @@ def test_stopping_pod_waits_until_others_have_data(real_cluster: RealCluster):
     assert is_ready(restarting)
 
 
+@pytest.mark.extended
 @pytest.mark.parametrize("reason", ["accepts writes", "has no persistence"])
 def test_stopping_primary_hands_over_to_replica_that_it_waited_for(
     real_cluster: RealCluster, reason: str
@@ -142,6 +144,7 @@ def test_stopping_primary_hands_over_to_replica_that_it_waited_for(
     )
 
 
+@pytest.mark.extended
 def test_stopping_pod_waits_no_longer_than_its_limit(real_cluster: RealCluster):
     stopped, away = real_cluster.replica_nodes
     stopped.set(stay=0.5)

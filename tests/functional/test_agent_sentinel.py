@@ -62,6 +62,7 @@ def test_old_primary_is_demoted_by_local_sentinel_script(real_cluster: RealClust
     )
 
 
+@pytest.mark.extended
 def test_old_primary_is_ineligible_until_synced_with_new_primary(real_cluster: RealCluster):
     """The old primary's offset includes writes that no other node received."""
     old, target = real_cluster.primary_node, real_cluster.replicas[0]
@@ -72,6 +73,7 @@ def test_old_primary_is_ineligible_until_synced_with_new_primary(real_cluster: R
     wait_until(lambda: old.redis.view().priority == 0, "the node is ineligible")
 
 
+@pytest.mark.extended
 def test_replica_that_already_follows_new_primary_stays_eligible(real_cluster: RealCluster):
     old, (target, other) = real_cluster.primary_node, real_cluster.replicas
     real_cluster.make_ineligible(other)
@@ -80,6 +82,7 @@ def test_replica_that_already_follows_new_primary_stays_eligible(real_cluster: R
     assert old.redis.view().priority == c.ELIGIBLE
 
 
+@pytest.mark.extended
 @pytest.mark.real_timing
 def test_sentinels_with_fresh_state_replace_dead_primary(real_cluster: RealCluster):
     """With the primary dead, the Sentinels know the replicas only from sentinel.conf."""
@@ -95,6 +98,7 @@ def test_sentinels_with_fresh_state_replace_dead_primary(real_cluster: RealClust
     )
 
 
+@pytest.mark.extended
 def test_failover_unpauses_old_primary(real_cluster: RealCluster):
     old, target = real_cluster.primary_node, real_cluster.replicas[0]
     real_cluster.pause_agent_checks()
@@ -125,6 +129,7 @@ def test_outdated_switch_event_demotes_no_node(real_cluster: RealCluster):
     assert node.redis.view().is_primary
 
 
+@pytest.mark.extended
 @pytest.mark.real_timing
 def test_stalled_primary_accepts_no_write_while_it_is_replaced(real_cluster: RealCluster):
     """The usual min-replicas-to-write is not enough to stop these writes.
@@ -184,6 +189,7 @@ def test_charm_is_notified_of_relevant_sentinel_events(
     assert node.notices == ([NOTICE] if is_notified else [])
 
 
+@pytest.mark.extended
 def test_burst_of_events_notifies_charm_once(make_cluster: ClusterFactory):
     (node,) = make_cluster(1).nodes.values()
     with notice_service(node) as notifier:
@@ -202,6 +208,7 @@ def test_burst_of_events_notifies_charm_once(make_cluster: ClusterFactory):
         assert node.notices == [NOTICE, NOTICE]
 
 
+@pytest.mark.extended
 def test_failover_start_time_is_not_reused_for_next_failover(real_cluster: RealCluster):
     node = real_cluster.primary_node
     record = node.host_path(c.FAILOVER)
@@ -247,6 +254,7 @@ def test_crashed_primary_is_replaced_and_returns_as_replica(real_cluster: RealCl
     assert [entry for client in clients for entry in client.acl_log()] == []
 
 
+@pytest.mark.extended
 @pytest.mark.real_timing
 def test_primary_without_replicas_stops_writes_when_it_loses_majority(real_cluster: RealCluster):
     node = real_cluster.primary_node
@@ -283,6 +291,7 @@ def test_primary_stays_fenced_after_partition_until_sentinel_majority_returns(
     wait_until(lambda: not refuses_writes(real_cluster, node), "writes are accepted again")
 
 
+@pytest.mark.extended
 @pytest.mark.real_timing
 def test_silent_replicas_are_disconnected_even_without_failover(real_cluster: RealCluster):
     """A link stuck in TCP retransmission would count as in sync without carrying writes."""
@@ -303,6 +312,7 @@ def test_silent_replicas_are_disconnected_even_without_failover(real_cluster: Re
         assert client.info("stats")["sync_full"] == full_syncs
 
 
+@pytest.mark.extended
 @pytest.mark.real_timing
 def test_primary_stays_writable_if_only_other_sentinels_are_lost(real_cluster: RealCluster):
     node = real_cluster.primary_node
@@ -334,6 +344,7 @@ def refuses_writes(real_cluster: RealCluster, node: Node) -> bool:
     return False
 
 
+@pytest.mark.extended
 @pytest.mark.real_timing
 def test_replica_with_info_500_ms_late_can_be_promoted(real_cluster: RealCluster):
     """Sentinel ignores a replica whose INFO is older than five times ping-period."""

@@ -83,6 +83,7 @@ def test_sentinel_keeps_saved_state_but_resets_acl_users(node: Node):
     assert f"sentinel auth-pass {APP} {CREDENTIALS['sentinel']}" in kept
 
 
+@pytest.mark.extended
 @pytest.mark.parametrize(
     "name", ["valkey-8.1", "valkey-9", pytest.param("redis-8.8", marks=pytest.mark.long)]
 )
@@ -147,6 +148,7 @@ def test_sentinel_requires_password_even_if_its_file_is_damaged(node: Node, dama
     assert ACCESS.password not in node.log("sentinel")
 
 
+@pytest.mark.extended
 def test_returning_sentinel_drops_promotion_that_no_other_knows(real_cluster: RealCluster):
     """Its pod was lost between saving the promotion of its Redis and announcing it."""
     primary, lost = real_cluster.primary, real_cluster.replica_nodes[0]
@@ -190,6 +192,7 @@ def test_second_consecutive_start_failure_is_reported_with_cause(node: Node):
     assert reports[1].startswith("exit status 1: Duplicate runid")
 
 
+@pytest.mark.extended
 def test_stopping_sentinel_waits_for_redis_even_after_password_change(make_cluster):
     node = start_single(make_cluster(1))
     node.kill("sentinel")

@@ -187,6 +187,7 @@ def test_label_and_service_follow_primary_without_hook(server: Server):
     assert server.stop_agent() == 0
 
 
+@pytest.mark.extended
 def test_old_primary_keeps_its_label_until_new_one_has_it(server: Server):
     server.start()
     server.wait_for_route(0)
@@ -197,6 +198,7 @@ def test_old_primary_keeps_its_label_until_new_one_has_it(server: Server):
     assert server.roles[1] == "primary"
 
 
+@pytest.mark.extended
 def test_primary_pod_is_labelled_once_it_exists(server: Server):
     server.start()
     server.wait_for_route(0)
@@ -207,6 +209,7 @@ def test_primary_pod_is_labelled_once_it_exists(server: Server):
     assert server.objects.get("pods", f"{APP}-2")["metadata"]["labels"]["role"] == "primary"
 
 
+@pytest.mark.extended
 def test_removed_role_label_is_restored(server: Server):
     server.start()
     server.wait_for_route(0)
@@ -217,6 +220,7 @@ def test_removed_role_label_is_restored(server: Server):
     assert sum(each.startswith("PATCH") for each in server.api.requests) == len(changes) + 1
 
 
+@pytest.mark.extended
 def test_slow_webhook_is_waited_for_and_then_skipped(server: Server):
     server.model_operator = "slow"
     server.start()
@@ -237,6 +241,7 @@ def test_role_services_are_created_with_trust(server: Server):
     assert server.selector(f"{APP}-primary") == {NAME_LABEL: APP, "role": "primary"}
 
 
+@pytest.mark.extended
 def test_only_replicas_service_requires_ready_pods(server: Server):
     flag = "publishNotReadyAddresses"
     wanted = {APP: True, f"{APP}-primary": True, f"{APP}-replicas": False}
@@ -258,6 +263,7 @@ def test_only_replicas_service_requires_ready_pods(server: Server):
             each["spec"].pop(flag, None)
 
 
+@pytest.mark.extended
 def test_forbidden_request_is_logged_once_and_retried(server: Server):
     server.start()
     server.wait_for_route(0)
@@ -281,6 +287,7 @@ def test_rejected_token_is_not_logged(server: Server):
     assert "secret" not in found["error"] + server.node.log("service")
 
 
+@pytest.mark.extended
 def test_token_is_not_sent_to_server_without_cluster_certificate(server: Server):
     write_account(server.account, "secret", NAMESPACE, make_ca(ADDRESS, ()))
     server.start()
@@ -300,6 +307,7 @@ def test_api_is_not_used_without_service_account(server: Server, missing: str):
 # Services for clients outside the cluster
 
 
+@pytest.mark.extended
 def test_load_balancers_are_created_reported_updated_and_deleted(server: Server):
     server.trusted = True
     both = {"example.com/kept": "1", "example.com/dropped": "2"}
@@ -338,6 +346,7 @@ def test_load_balancers_are_created_reported_updated_and_deleted(server: Server)
     assert not {PRIMARY, REPLICAS} & server.objects.of_kind("services").keys()
 
 
+@pytest.mark.extended
 def test_each_service_has_its_own_annotations_and_replicas_are_optional(server: Server):
     def names() -> dict[str, str]:
         found = server.objects.list("services")["items"]
@@ -372,6 +381,7 @@ def create_orphan_service(server: Server, name: str, **metadata: Any) -> None:
     server.objects.create("services", NAMESPACE, {"metadata": metadata, "spec": spec})
 
 
+@pytest.mark.extended
 def test_service_of_earlier_application_is_reported_and_closed_on_request(server: Server):
     create_orphan_service(server, PRIMARY, annotations=MARK)
     server.start()
@@ -384,6 +394,7 @@ def test_service_of_earlier_application_is_reported_and_closed_on_request(server
     assert server.objects.get("services", PRIMARY)["spec"]["type"] == "ClusterIP"
 
 
+@pytest.mark.extended
 def test_orphaned_services_are_adopted_only_by_new_statefulset(server: Server):
     def owners() -> dict[str, list[str]]:
         kinds = ("services", "poddisruptionbudgets")
@@ -436,6 +447,7 @@ def test_node_ports_are_reported_and_closed_even_after_trust_is_gone(server: Ser
         assert server.objects.get("services", name)["spec"]["type"] == "ClusterIP"
 
 
+@pytest.mark.extended
 def test_user_created_service_is_reported_but_not_modified_without_trust(server: Server):
     server.schedule(0, "10.2.0.1", external="203.0.113.1")
     server.expose("LoadBalancer")
@@ -457,6 +469,7 @@ def test_user_created_service_is_reported_but_not_modified_without_trust(server:
     assert server.objects.get("services", "mine") == before
 
 
+@pytest.mark.extended
 def test_foreign_service_with_same_name_is_reported_and_not_adopted(server: Server):
     server.trusted = True
     spec = {"selector": {"app": "web"}, "ports": [{"port": 80}]}
@@ -470,6 +483,7 @@ def test_foreign_service_with_same_name_is_reported_and_not_adopted(server: Serv
     assert server.selector(PRIMARY) == {"app": "web"}
 
 
+@pytest.mark.extended
 def test_failover_does_not_wait_for_external_service(
     server: Server, monkeypatch: pytest.MonkeyPatch
 ):
@@ -492,6 +506,7 @@ def test_failover_does_not_wait_for_external_service(
     server.wait_for_external(lambda report: report.pending == PRIMARY)
 
 
+@pytest.mark.extended
 def test_closing_external_services_succeeds_without_service_account(server: Server):
     (server.account / "token").unlink()
     server.expose("NodePort")

@@ -26,6 +26,8 @@ from tests.functional.helpers.pod_agent import (
 from tests.functional.helpers.proxy import Command, proxy_for
 from tests.functional.helpers.real_cluster import TIMEOUT_S, RealCluster, wait_until
 
+pytestmark = pytest.mark.extended
+
 FROZEN_S = 62
 """How long the pod stays frozen; longer than the lifetime of the handover lock."""
 

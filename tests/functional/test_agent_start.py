@@ -55,6 +55,7 @@ def test_empty_node_does_not_become_primary_without_may_start_empty_file(
     wait_until(lambda: node.redis.view().is_primary, "the node starts as primary")
 
 
+@pytest.mark.extended
 def test_unforeseen_failure_to_start_is_reported_until_it_is_gone(real_cluster: RealCluster):
     node = real_cluster.replica_nodes[0]
     node.kill("redis")
@@ -68,6 +69,7 @@ def test_unforeseen_failure_to_start_is_reported_until_it_is_gone(real_cluster: 
     wait_until(lambda: is_reachable(node) and not report.exists(), "Redis starts")
 
 
+@pytest.mark.extended
 def test_unreadable_configuration_is_reported_until_it_is_rewritten(real_cluster: RealCluster):
     node = real_cluster.replica_nodes[0]
     node.kill("redis")
@@ -93,6 +95,7 @@ def test_start_waits_for_majority_of_sentinels(make_cluster: ClusterFactory):
     wait_for_log(second, f"replica primary={first.host}")
 
 
+@pytest.mark.extended
 def test_agent_rereads_peer_list_while_waiting_to_start_redis(make_cluster: ClusterFactory):
     cluster = make_cluster(3)
     first = next(iter(cluster.nodes.values()))
@@ -113,6 +116,7 @@ def test_agent_rereads_peer_list_while_waiting_to_start_redis(make_cluster: Clus
     wait_until(lambda: first.redis.view().is_primary, "the node starts as primary")
 
 
+@pytest.mark.extended
 def test_partial_reply_of_starting_sentinel_is_ignored(real_cluster: RealCluster):
     node = real_cluster.replica_nodes[0]
     node.kill("redis")
@@ -132,6 +136,7 @@ def test_partial_reply_of_starting_sentinel_is_ignored(real_cluster: RealCluster
         wait_for_log(node, f"replica primary={real_cluster.primary}")
 
 
+@pytest.mark.extended
 @pytest.mark.parametrize(
     ("named", "becomes"),
     [(0, "primary, named by a majority, with its data"), (1, "replica primary=")],
@@ -181,6 +186,7 @@ def test_restarted_primary_with_data_keeps_its_role(real_cluster: RealCluster):
     assert node.redis.view(["replica-priority"]).settings == {"replica-priority": str(c.ELIGIBLE)}
 
 
+@pytest.mark.extended
 @pytest.mark.parametrize("size", [1, 3])
 def test_rdb_file_without_aof_counts_as_data(make_cluster: ClusterFactory, size: int):
     """Redis ignores dump.rdb when appendonly is enabled."""
@@ -245,6 +251,7 @@ def test_restarted_primary_accepts_no_write_before_most_sentinels_reach_it(
     real_cluster.write(node.host, "late")
 
 
+@pytest.mark.extended
 @pytest.mark.real_timing
 def test_restarted_primary_accepts_no_write_while_sentinel_reports_it_down(
     real_cluster: RealCluster,
@@ -287,6 +294,7 @@ def test_wiped_primary_triggers_failover_and_becomes_replica(real_cluster: RealC
     assert "precious" in real_cluster.keys(real_cluster.primary)
 
 
+@pytest.mark.extended
 @pytest.mark.parametrize(
     ("setting", "reason"),
     [
@@ -311,6 +319,7 @@ def test_killed_primary_fails_over_with_large_dataset_or_continuous_backup(
     assert "much" in real_cluster.keys(real_cluster.primary)
 
 
+@pytest.mark.extended
 def test_primary_that_crashes_at_start_is_replaced_before_down_after_expires(
     real_cluster: RealCluster,
 ):
@@ -330,6 +339,7 @@ def test_primary_that_crashes_at_start_is_replaced_before_down_after_expires(
     assert "precious" in real_cluster.keys(real_cluster.primary)
 
 
+@pytest.mark.extended
 def test_sentinel_without_its_state_is_not_asked_to_fail_over(real_cluster: RealCluster):
     """A Sentinel that lost its state restarts at epoch 0.
 
@@ -363,6 +373,7 @@ def set_hello_period(node: Node, period_ms: int) -> None:
         sentinel.execute_command("SENTINEL", "DEBUG", "publish-period", period_ms)
 
 
+@pytest.mark.extended
 def test_restarted_primary_accepts_writes_if_no_replica_can_replace_it(real_cluster: RealCluster):
     """When all pods restart with a large dataset, the replicas take long to sync."""
     node, others = real_cluster.primary_node, real_cluster.replica_nodes
@@ -407,6 +418,7 @@ def test_replica_is_not_eligible_until_it_has_synced_with_restarted_primary(
     assert "after" in real_cluster.keys(late)
 
 
+@pytest.mark.extended
 @pytest.mark.real_timing
 def test_primary_reported_down_returns_immediately_if_no_replica_can_replace_it(
     real_cluster: RealCluster,
@@ -420,6 +432,7 @@ def test_primary_reported_down_returns_immediately_if_no_replica_can_replace_it(
     assert "named by a majority, with its data" in last_start_message(node)
 
 
+@pytest.mark.extended
 def test_start_waits_for_running_failover_to_end(real_cluster: RealCluster):
     node, (target, other) = real_cluster.primary_node, real_cluster.replicas
     real_cluster.make_ineligible(other)
@@ -447,6 +460,7 @@ def kill_and_wait_for_sdown(real_cluster: RealCluster, node: Node) -> None:
     clear_log(node)
 
 
+@pytest.mark.extended
 @pytest.mark.real_timing
 def test_primary_reported_down_waits_until_no_failover_can_start(real_cluster: RealCluster):
     node = real_cluster.primary_node
@@ -461,6 +475,7 @@ def test_primary_reported_down_waits_until_no_failover_can_start(real_cluster: R
     wait_until(lambda: node.redis.view().is_primary, "the node is primary again")
 
 
+@pytest.mark.extended
 @pytest.mark.real_timing
 def test_primary_reported_down_resumes_if_no_replica_can_be_promoted(real_cluster: RealCluster):
     node = real_cluster.primary_node

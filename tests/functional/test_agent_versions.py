@@ -78,6 +78,7 @@ def test_unreadable_data_is_refused_and_left_unchanged(
     assert "Can't handle RDB format" not in node.log("redis")
 
 
+@pytest.mark.extended
 def test_replica_sets_unreadable_data_aside_and_syncs_from_compatible_primary(
     real_cluster: RealCluster,
 ):
@@ -94,6 +95,7 @@ def test_replica_sets_unreadable_data_aside_and_syncs_from_compatible_primary(
     assert not node.host_path(c.UNREAD).exists()
 
 
+@pytest.mark.extended
 def test_replica_does_not_sync_from_primary_with_newer_rdb_format(real_cluster: RealCluster):
     """The replica would retry the full sync forever, flushing its dataset each time."""
     node = real_cluster.replica_nodes[0]
@@ -122,6 +124,7 @@ def test_replica_does_not_sync_from_primary_with_newer_rdb_format(real_cluster: 
     assert not node.host_path(c.UNREAD).exists()
 
 
+@pytest.mark.extended
 def test_valkey_8_does_not_replicate_from_valkey_9(make_cluster: ClusterFactory):
     """Valkey 9 would send a readable RDB file, followed by commands that Valkey 8 lacks."""
     cluster = make_cluster(2)

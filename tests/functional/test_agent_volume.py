@@ -100,6 +100,7 @@ def test_nearly_full_primary_hands_over_to_the_replica_with_room(form):
     wait_until(cluster.is_settled, "all replicas are eligible again")
 
 
+@pytest.mark.extended
 def test_durable_primary_that_exits_at_a_failed_write_is_replaced(form):
     cluster = form(persistence="durable")
     old = cluster.primary_node
@@ -115,6 +116,7 @@ def test_durable_primary_that_exits_at_a_failed_write_is_replaced(form):
     wait_until(cluster.is_settled, "the former primary is an eligible replica")
 
 
+@pytest.mark.extended
 @pytest.mark.skipif(not os.path.exists("/dev/loop-control"), reason="needs loop devices")
 @pytest.mark.real_timing
 @pytest.mark.parametrize("persistence", ["fast", "durable"])
@@ -132,6 +134,7 @@ def test_primary_whose_file_system_aborts_is_replaced(form, persistence: str):
     assert old.host not in cluster.named
 
 
+@pytest.mark.extended
 def test_volumes_that_fill_up_together_serve_reads_until_keys_are_deleted(form):
     cluster = form()
     primary, nodes = cluster.primary_node, list(cluster.nodes.values())
@@ -171,6 +174,7 @@ def test_volumes_that_fill_up_together_serve_reads_until_keys_are_deleted(form):
     assert cluster.primary_node.client().mget(keys[:2]) == [value, None]
 
 
+@pytest.mark.extended
 def test_stopped_replica_syncs_once_persistence_is_off(form):
     cluster = form(2)
     primary, replica = cluster.nodes.values()
@@ -187,6 +191,7 @@ def test_stopped_replica_syncs_once_persistence_is_off(form):
     assert "large" in cluster.keys(replica.host)
 
 
+@pytest.mark.extended
 def test_sparse_reserve_is_replaced(form):
     _, node = form(2).nodes.values()
     reserve = volume(node) / "reserve"
@@ -204,6 +209,7 @@ def test_sparse_reserve_is_replaced(form):
     )
 
 
+@pytest.mark.extended
 def test_reserve_takes_the_writes_that_a_suddenly_full_volume_has_refused(form):
     cluster = form(2)
     primary, replica = cluster.nodes.values()
@@ -226,6 +232,7 @@ def test_reserve_takes_the_writes_that_a_suddenly_full_volume_has_refused(form):
     wait_until(lambda: accepts_writes(cluster.primary_node), "writes are accepted again")
 
 
+@pytest.mark.extended
 def test_primary_that_cannot_save_a_snapshot_is_seen_to_refuse_writes(form):
     node, replica = form(2, "none").nodes.values()
     replica.kill()
@@ -242,6 +249,7 @@ def test_primary_that_cannot_save_a_snapshot_is_seen_to_refuse_writes(form):
     assert not node.redis.view().persists
 
 
+@pytest.mark.extended
 @pytest.mark.parametrize(
     ("fault", "persistence"), [("full", "fast"), ("full", "none"), ("read-only", "fast")]
 )

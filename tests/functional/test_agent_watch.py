@@ -57,6 +57,7 @@ def test_replica_is_eligible_only_after_it_was_in_sync(real_cluster: RealCluster
     wait_until(lambda: NOTICE in node.notices, "the charm is notified")
 
 
+@pytest.mark.extended
 def test_replica_is_eligible_only_after_full_sync_is_persisted(real_cluster: RealCluster):
     primary = real_cluster.primary_node
     node = real_cluster.replica_nodes[0]
@@ -76,6 +77,7 @@ def test_replica_is_eligible_only_after_full_sync_is_persisted(real_cluster: Rea
             each.client().config_set("rdb-key-save-delay", 0)
 
 
+@pytest.mark.extended
 def test_eligible_replica_withdraws_while_it_loads_a_full_sync(make_cluster: ClusterFactory):
     cluster = make_cluster(2)
     cluster.form()
@@ -94,6 +96,7 @@ def test_eligible_replica_withdraws_while_it_loads_a_full_sync(make_cluster: Clu
     wait_for_eligibility(node)
 
 
+@pytest.mark.extended
 def test_primary_does_not_wait_for_replicas_that_are_not_in_sync(real_cluster: RealCluster):
     """This happens when replicas are ahead of a new primary and need a long full sync."""
     primary = real_cluster.primary_node
@@ -107,6 +110,7 @@ def test_primary_does_not_wait_for_replicas_that_are_not_in_sync(real_cluster: R
     assert {node.redis.view().priority for node in replicas} == {c.NOT_ELIGIBLE}
 
 
+@pytest.mark.extended
 def test_replica_replaces_slowly_loading_primary(real_cluster: RealCluster):
     old = real_cluster.primary_node
     clear_log(old)
@@ -136,6 +140,7 @@ def test_replica_replaces_slowly_loading_primary(real_cluster: RealCluster):
     wait_for_link(old)
 
 
+@pytest.mark.extended
 def test_quickly_loading_primary_keeps_its_role_and_notifies_charm(real_cluster: RealCluster):
     old = real_cluster.primary_node
     clear_log(old)
@@ -146,6 +151,7 @@ def test_quickly_loading_primary_keeps_its_role_and_notifies_charm(real_cluster:
     assert "it takes long to load" not in old.log("redis")
 
 
+@pytest.mark.extended
 def test_slowly_loading_primary_keeps_its_role_if_no_replica_can_take_over(
     real_cluster: RealCluster,
 ):
@@ -166,6 +172,7 @@ def test_slowly_loading_primary_keeps_its_role_if_no_replica_can_take_over(
     assert old.redis.view().is_primary
 
 
+@pytest.mark.extended
 def test_backlog_leaves_room_within_maxmemory(real_cluster: RealCluster):
     clients = [node.client() for node in real_cluster.nodes.values()]
 
@@ -185,6 +192,7 @@ def test_backlog_leaves_room_within_maxmemory(real_cluster: RealCluster):
     wait_until(lambda: min(backlogs()) >= 64 << 20, "the backlog size is restored")
 
 
+@pytest.mark.extended
 def test_returning_replica_resumes_with_partial_sync(real_cluster: RealCluster):
     """The replica misses 3 MB, which would overflow the default backlog of 1 MB."""
     away, primary = real_cluster.replica_nodes[0], real_cluster.primary_node
@@ -215,6 +223,7 @@ def test_settings_left_by_interrupted_handover_are_reverted(real_cluster: RealCl
     wait_until(lambda: primary.redis.view(usual).settings == usual, "the ping period is restored")
 
 
+@pytest.mark.extended
 def test_fence_is_put_back_if_handover_begins_while_it_is_lowered(real_cluster: RealCluster):
     primary = real_cluster.primary_node
     lower, put_back = (f"CONFIG SET min-replicas-to-write {each}" for each in (1, c.START_GUARD))
@@ -261,6 +270,7 @@ def test_rogue_primary_is_demoted_to_replica_of_elected_primary(real_cluster: Re
     )
 
 
+@pytest.mark.extended
 def test_promoted_replica_does_not_step_down_at_once_while_one_sentinel_is_silent(
     real_cluster: RealCluster,
 ):
@@ -281,6 +291,7 @@ def test_promoted_replica_does_not_step_down_at_once_while_one_sentinel_is_silen
     wait_until(lambda: reported_roles(old) == reported_roles(promoted) == {"slave"}, "all see it")
 
 
+@pytest.mark.extended
 def test_fenced_stale_primary_is_demoted_by_its_agent(real_cluster: RealCluster):
     """A primary that was frozen during a failover resumes as a second, fenced primary.
 
@@ -297,6 +308,7 @@ def test_fenced_stale_primary_is_demoted_by_its_agent(real_cluster: RealCluster)
     wait_until(lambda: write_guard(second) == 1, "the write guard is restored")
 
 
+@pytest.mark.extended
 @pytest.mark.real_timing
 def test_primary_that_is_replaced_during_script_is_killed(real_cluster: RealCluster):
     """A busy Redis cannot be demoted, and would acknowledge writes once the script ends."""
@@ -350,6 +362,7 @@ def test_stalled_primary_acknowledges_no_write_once_it_is_replaced(real_cluster:
     wait_for_link(old)
 
 
+@pytest.mark.extended
 def test_long_script_on_replica_is_not_killed(real_cluster: RealCluster):
     client = real_cluster.replica_nodes[0].client(timeout_s=TIMEOUT_S)
     client.config_set("busy-reply-threshold", 50)
@@ -358,6 +371,7 @@ def test_long_script_on_replica_is_not_killed(real_cluster: RealCluster):
     client.config_set("busy-reply-threshold", 5000)
 
 
+@pytest.mark.extended
 def test_demoted_primary_is_not_restarted_during_slow_full_sync(real_cluster: RealCluster):
     primary = real_cluster.primary_node
     fill(primary)
@@ -379,6 +393,7 @@ def test_demoted_primary_is_not_restarted_during_slow_full_sync(real_cluster: Re
     assert second.pid("redis") == before
 
 
+@pytest.mark.extended
 def test_stop_waits_for_initial_aof_rewrite(make_cluster: ClusterFactory):
     node = start_single(make_cluster(1))
     fill(node)

@@ -21,6 +21,8 @@ import redis
 from tests.functional.helpers import processes
 from tests.functional.helpers.real_cluster import wait_until
 
+pytestmark = pytest.mark.extended
+
 HOST = "127.0.0.1"
 REDIS_CONF = ("appendonly yes", "appendfsync no", 'save ""', "repl-diskless-sync-delay 0")
 
