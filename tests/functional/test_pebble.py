@@ -72,7 +72,8 @@ def test_inspection_reports_contents_of_image(programs, user, links, found):
 
 @pytest.fixture(scope="module")
 def shared() -> Iterator[Container]:
-    with container((*DEBIAN, "ln")) as pod:
+    with container() as pod:
+        install_agent(pod.ops)
         yield pod
 
 
@@ -81,7 +82,7 @@ def configured(shared: Container) -> Container:
     """Return a container with the Redis and Sentinel files that the charm writes."""
     shared.as_root(f"rm -rf {c.CONFIG_DIR} {c.STORAGE_DIR}/* /vault; mkdir /vault")
     shared.as_root(f"umask 077; echo {SECRET} >/vault/secret")
-    workload, agent = Workload(shared.ops), install_agent(shared.ops)
+    workload, agent = Workload(shared.ops), PodAgent(shared.ops)
     detected = agent.image()
     agent.chown_storage(detected.user, detected.group)
     agent.chown_storage(detected.user, detected.group)
@@ -378,7 +379,6 @@ def test_exporter_serves_metrics_without_acl_denials():
         wait_until(lambda: "redis_up 1" in scrape(), "the exporter reaches Redis again")
 
 
-def test_report_with_invalid_utf8_is_readable():
-    with container() as pod:
-        pod.path("/report").write_bytes(b"Unknown command 'S\xffT'\n")
-        assert Workload(pod.ops).report("/report") == "Unknown command 'S\ufffdT'"
+def test_report_with_invalid_utf8_is_readable(shared: Container):
+    shared.path("/report").write_bytes(b"Unknown command 'S\xffT'\n")
+    assert Workload(shared.ops).report("/report") == "Unknown command 'S\ufffdT'"
