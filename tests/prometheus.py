@@ -6,6 +6,7 @@
 from __future__ import annotations
 
 import json
+import os
 import signal
 import subprocess
 from collections.abc import Iterator, Mapping, Sequence
@@ -36,7 +37,9 @@ def program(name: str, recipe: str = "prometheus") -> str:
 def promtool(*words: str | Path) -> str:
     """Run ``promtool``; return its output if it fails, and otherwise an empty string."""
     command = [program("promtool"), *map(str, words)]
-    done = subprocess.run(command, capture_output=True, text=True, check=False)
+    # With Go's defaults, a third of the CPU time goes into garbage collection.
+    env = {**os.environ, "GOGC": "400", "GOMAXPROCS": "1"}
+    done = subprocess.run(command, env=env, capture_output=True, text=True, check=False)
     return "" if done.returncode == 0 else done.stdout + done.stderr
 
 

@@ -262,22 +262,33 @@ OTHER_FAULTS: dict[str, tuple[str, Mapping[str, str]]] = {
 }
 
 
-def assert_firing(
-    folder: Path, samples: Mapping[str, str], by_minute: Mapping[int, list[str]]
+Case = tuple[Mapping[str, str], Mapping[int, list[str]]]
+"""Samples by series, and the alerts that fire at certain minutes."""
+
+
+def assert_firing(folder: Path, cases: Mapping[str, Case]) -> None:
+    """Assert that exactly the expected alerts fire in each case.
+
+    One Prometheus sees each case as a Juju model of that name, so the rules must also keep
+    applications apart.
+    """
+    samples, checks = {}, []
+    for name, (own, by_minute) in cases.items():
+        samples |= {key.replace('"demo"', f'"{name}"'): values for key, values in own.items()}
+        # An alert without a model counts in every case.
+        query = f'count by (alertname) (ALERTS{{alertstate="firing", juju_model=~"{name}|"}})'
+        for minute, alerts in by_minute.items():
+            expected = [{"labels": f'{{alertname="{each}"}}', "value": 1} for each in alerts]
+            checks.append({"expr": query, "eval_time": f"{minute}m", "exp_samples": expected})
+    assert_queries(folder, samples, checks, prometheus.files())
+
+
+def assert_queries(
+    folder: Path,
+    samples: Mapping[str, str],
+    checks: list[dict[str, Any]],
+    rules: Sequence[Path] = (),
 ) -> None:
-    """Assert that exactly the given alerts fire at each of the given minutes."""
-    checks = [
-        {
-            "expr": 'count by (alertname) (ALERTS{alertstate="firing"})',
-            "eval_time": f"{minute}m",
-            "exp_samples": [{"labels": f'{{alertname="{n}"}}', "value": 1} for n in alerts],
-        }
-        for minute, alerts in by_minute.items()
-    ]
-    assert_queries(folder, samples, checks)
-
-
-def assert_queries(folder: Path, samples: Mapping[str, str], checks: list[dict[str, Any]]) -> None:
     """Assert that promtool's expression tests pass on the samples."""
     test = {
         "interval": "1m",
@@ -285,7 +296,7 @@ def assert_queries(folder: Path, samples: Mapping[str, str], checks: list[dict[s
         "promql_expr_test": checks,
     }
     document: dict[str, Any] = {
-        "rule_files": [str(each) for each in prometheus.files()],
+        "rule_files": [str(each) for each in rules],
         "evaluation_interval": "1m",
         "tests": [test],
     }
@@ -303,36 +314,29 @@ def test_every_rule_has_test_case():
 
 
 def test_no_alert_fires_in_normal_operation(tmp_path: Path):
-    assert_firing(tmp_path, normal(), {minute: [] for minute in (1, 6, 30, 60, MINUTES - 1)})
-
-
-def test_no_alert_fires_on_healthy_standby(tmp_path: Path):
-    assert_firing(tmp_path, {**normal(), **STANDBY}, {minute: [] for minute in (32, 60)})
-
-
-def test_nothing_fires_at_first_start(tmp_path: Path):
     # A primary without earlier samples must not count as a promotion.
     fresh = {name: f"_x9 {values}" for name, values in normal().items()}
-    assert_firing(tmp_path, fresh, {minute: [] for minute in (16, 30)})
+    nine = normal([str(number) for number in range(9)])
+    nine[series("redis_replica_resyncs_full", "0")] = f"2x29 3+1x7 10x{MINUTES - 39}"
+    cases = {
+        "healthy": (normal(), {minute: [] for minute in (1, 6, 30, 60, MINUTES - 1)}),
+        "healthy standby": (normal() | STANDBY, {32: [], 60: []}),
+        "first start": (fresh, {16: [], 30: []}),
+        "refresh of nine units": (nine, {60: []}),
+    }
+    assert_firing(tmp_path, cases)
 
 
-def test_no_alert_fires_for_full_syncs_during_refresh_of_nine_units(tmp_path: Path):
-    samples = normal([str(number) for number in range(9)])
-    full_syncs = {series("redis_replica_resyncs_full", "0"): f"2x29 3+1x7 10x{MINUTES - 39}"}
-    assert_firing(tmp_path, {**samples, **full_syncs}, {60: []})
-
-
-@pytest.mark.parametrize("alert", FAULTS)
-def test_fault_fires_only_its_alert(alert: str, tmp_path: Path):
-    samples = {**normal(), **FAULTS[alert]}
-    minute = 58 if alert == "RedisPrimaryMoved" else 60
-    assert_firing(tmp_path, samples, {28: [], minute: [alert]})
-
-
-@pytest.mark.parametrize("fault", OTHER_FAULTS)
-def test_alert_fires_for_alternative_cause(fault: str, tmp_path: Path):
-    alert, changes = OTHER_FAULTS[fault]
-    assert_firing(tmp_path, {**normal(), **changes}, {60: [alert]})
+def test_each_fault_fires_only_its_alert(tmp_path: Path):
+    cases: dict[str, Case] = {}
+    for alert, changes in FAULTS.items():
+        minute = 58 if alert == "RedisPrimaryMoved" else 60
+        cases[alert] = ({**normal(), **changes}, {28: [], minute: [alert]})
+    for fault, (alert, changes) in OTHER_FAULTS.items():
+        cases[fault] = ({**normal(), **changes}, {60: [alert]})
+    # The samples of any other model would hide that these are absent.
+    assert_firing(tmp_path, {"HostMetricsMissing": cases.pop("HostMetricsMissing")})
+    assert_firing(tmp_path, cases)
 
 
 @pytest.mark.parametrize("alert", RULES)
