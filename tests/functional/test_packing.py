@@ -28,6 +28,8 @@ from lab.client import cache
 from lab.packing import pack
 from scripts.pack import GLIBC
 
+pytestmark = pytest.mark.extended
+
 ROOT = Path(__file__).parents[2]
 MAX_FILES = 350
 PATH = "src:venv:venv/packages.zip"
@@ -37,9 +39,13 @@ MODULES = sorted(
     for path in (ROOT / "src").rglob("*.py")
 )
 _IMPORT_EACH = """
-import os, sys
-# Preload the slow third-party packages, which import no charm module.
-import ops, redis, tenacity
+import gc, os, sys
+gc.disable()
+# Keep the third-party packages loaded: they are slow, and import no charm module.
+for name in sys.argv[1:]:
+    __import__(name)
+for name in sys.argv[1:]:
+    del sys.modules[name]
 for name in sys.argv[1:]:
     child = os.fork()
     if not child:
@@ -153,16 +159,21 @@ def test_every_charm_file_is_primed(packed: Packed, checkout: Path):
 
 
 def test_version_changes_with_source(packed: Packed, checkout: Path, tmp_path: Path):
-    def version(name: str) -> str:
-        pack(tmp_path / "source", tmp_path / name, cache())
-        return (tmp_path / name / "version").read_text()
+    source = shutil.copytree(checkout, tmp_path / "source", symlinks=True)
+    parts = yaml.safe_load((source / "charmcraft.yaml").read_text())["parts"]
+    build = parts["charm"]["override-build"]
+    hashing = build[build.index('cd "$CRAFT_PART_SRC"') : build.index('cd "$CRAFT_PART_INSTALL"')]
 
-    shutil.copytree(checkout, tmp_path / "source", symlinks=True)
-    (tmp_path / "source/src/charm.pyc").write_text("compiled")
-    first = version("first")
+    def version() -> str:
+        env = {**os.environ, "CRAFT_PART_SRC": source, "CRAFT_PART_INSTALL": tmp_path}
+        subprocess.run(["bash", "-ec", hashing], env=env, check=True)
+        return (tmp_path / "version").read_text()
+
+    (source / "src/charm.pyc").write_text("compiled")
+    first = version()
     assert first == (packed.charm / "version").read_text() and len(first.strip()) == 12
-    (tmp_path / "source/templates/redis.conf.j2").write_text("changed")
-    assert version("second") != first
+    (source / "templates/redis.conf.j2").write_text("changed")
+    assert version() != first
 
 
 def test_pod_agent_is_statically_linked(packed: Packed):
