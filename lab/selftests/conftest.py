@@ -7,6 +7,14 @@ import pytest
 from lab import Model, programs
 from lab.selftests.helpers.probe import IDLE_S, PROBE, RESOURCES, temporary_model
 
+MODEL_FIXTURES = {"model", "shared", "kube", "forked"}
+
+
+def pytest_itemcollected(item: pytest.Item) -> None:
+    """Leave tests with a model or its API out of ``make test``, whose lab tests use both."""
+    if MODEL_FIXTURES.intersection(getattr(item, "fixturenames", ())):
+        item.add_marker(pytest.mark.extended)
+
 
 @pytest.fixture(scope="session", autouse=True)
 def built_tools() -> None:

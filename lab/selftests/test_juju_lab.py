@@ -41,8 +41,10 @@ def test_deploy_runs_initial_hooks_in_order(shared: Model):
 
 def test_hook_records_include_timing_and_tool_calls(shared: Model):
     install = next(h for h in shared.hooks() if h.name == "install")
-    assert install.rc == 0 and 0.02 < install.cpu_s < 5 and install.wall_s > 0.02
-    assert install.tools == {"config-get": 1}
+    assert (install.rc, install.tools) == (0, {"config-get": 1})
+    python(shared, "probe/0", "result = 0")
+    action = shared.hooks()[-1]
+    assert 0.02 < action.cpu_s < 5 and action.wall_s > 0.02
 
 
 def test_hooks_and_actions_get_juju_environment(shared: Model):

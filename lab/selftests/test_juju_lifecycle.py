@@ -227,7 +227,7 @@ def test_failed_remove_hook_blocks_whole_scale_down(model: Model):
     assert model.exec("probe/0", "one", ["true"]).returncode == 0
     model.exec("probe/1", "one", ["touch", "/srv/data/go"])
     model.resolved("probe/1")
-    model.wait(lambda s: not s["applications"]["probe"]["units"], 180)
+    model.wait(lambda s: not s["applications"]["probe"]["units"], IDLE_S)
     assert model.status()["applications"]["probe"]["scale"] == 0
 
 
@@ -302,7 +302,7 @@ def test_relation_between_two_applications_is_added_and_removed(model: Model):
         "upstream-relation-broken",
     ]
     model.remove_application("other")
-    model.wait(lambda s: "other" not in s["applications"], 180)
+    model.wait(lambda s: "other" not in s["applications"], IDLE_S)
     assert model.exec("probe/0", "one", ["true"]).returncode == 0
 
 

@@ -147,6 +147,7 @@ def test_unpack_syncs_files_keeps_modes_and_resets_mtimes(
     assert (unpacked / "src/charm.py").stat().st_mtime >= archive_of(packed).stat().st_mtime
 
 
+@pytest.mark.extended
 def test_package_mtimes_invalidate_timestamp_bytecode(tmp_path: Path):
     packages = python_packages("markupsafe==3.0.4\n", tmp_path)
     (module,) = packages.glob("markupsafe/__init__.py")
@@ -156,6 +157,7 @@ def test_package_mtimes_invalidate_timestamp_bytecode(tmp_path: Path):
     assert flags == 0 and time_s != int(module.stat().st_mtime)
 
 
+@pytest.mark.extended
 def test_base_selects_python_and_matching_wheels(tmp_path: Path):
     try:
         home = bases.python_home("ubuntu@22.04", tmp_path)
@@ -218,6 +220,7 @@ def test_package_directory_is_cached(tmp_path: Path):
     assert list((tmp_path / "packages").iterdir()).count(first) == 1
 
 
+@pytest.mark.extended
 def test_install_error_names_package(source: Path, tmp_path: Path):
     (source / "requirements.txt").write_text("./nothing-here\n", encoding="utf-8")
     with pytest.raises(PackingError, match="nothing-here"):

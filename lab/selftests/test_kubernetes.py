@@ -294,7 +294,7 @@ def test_application_removal_deletes_its_services(model: Model):
     assert api(model, "POST", "/services", wanted)[0] == 201
     model.deploy(PROBE, app="other", resources=RESOURCES)
     model.remove_application("probe")
-    model.wait(lambda status: "probe" not in status["applications"], 180)
+    model.wait(lambda status: "probe" not in status["applications"], IDLE_S)
     assert sorted(model.objects("services")) == ["other", "other-endpoints"]
 
 

@@ -99,6 +99,7 @@ def start_idle(model_dir: Path) -> int:
     return pid
 
 
+@pytest.mark.extended
 @pytest.mark.parametrize("victim", ["init", "controller", "nobody"])
 def test_destroy_cleans_up_after_any_crash(tmp_path: Path, victim: str) -> None:
     model_dir = tmp_path / "model"
@@ -120,6 +121,7 @@ def test_destroy_cleans_up_after_any_crash(tmp_path: Path, victim: str) -> None:
     sandbox.destroy(model_dir)
 
 
+@pytest.mark.extended
 def test_destroy_works_with_stale_pid_file(tmp_path: Path) -> None:
     model_dir = tmp_path / "model"
     start_idle(model_dir)
@@ -128,6 +130,7 @@ def test_destroy_works_with_stale_pid_file(tmp_path: Path) -> None:
     assert sandbox.leftovers(model_dir) == []
 
 
+@pytest.mark.extended
 def test_running_model_cannot_be_started_twice(tmp_path: Path) -> None:
     model_dir = tmp_path / "model"
     start_idle(model_dir)

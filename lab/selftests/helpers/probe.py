@@ -9,7 +9,8 @@ from lab import Model, sandbox
 
 PROBE = Path(__file__).parents[1] / "probe-charm"
 PEBBLE = "/charm/bin/pebble"
-IDLE_S = 180.0
+IDLE_S = 60.0
+"""The time limit of one step of a test, which takes a few seconds on an idle machine."""
 RESOURCES = {"one-image": "/", "text": str(PROBE / "config.yaml")}
 
 
@@ -34,11 +35,9 @@ class Recorder:
     def names(self, unit: str) -> list[str]:
         return [h.name for h in self.model.hooks(self.start) if h.unit == unit]
 
-    def wait(self, unit: str, name: str, times: int = 1, timeout_s: float = 120.0) -> None:
+    def wait(self, unit: str, name: str, times: int = 1) -> None:
         """Wait until a hook has run the given number of times."""
-        self.model.wait(
-            lambda _: self.names(unit).count(name) >= times, timeout_s, f"{unit} {name}"
-        )
+        self.model.wait(lambda _: self.names(unit).count(name) >= times, IDLE_S, f"{unit} {name}")
 
     def settled(self, unit: str) -> list[str]:
         self.model.wait_idle(IDLE_S, hold_s=0.5)

@@ -12,10 +12,13 @@ import traceback
 from collections.abc import Callable
 from pathlib import Path
 
+import pytest
+
 from lab import sandbox
+from lab.timeouts import scaled
 
 ROOT = Path(__file__).resolve().parents[3]
-_LIMIT_S = 300
+_LIMIT_S = scaled(120)
 
 
 def sandboxed(test: Callable[[], None]) -> Callable[[], None]:
@@ -23,6 +26,7 @@ def sandboxed(test: Callable[[], None]) -> Callable[[], None]:
     if os.environ.get("LAB_MODEL_DIR"):
         return test
 
+    @pytest.mark.extended
     @functools.wraps(test)
     def outside() -> None:
         with tempfile.TemporaryDirectory(prefix="lab-test-") as directory:
@@ -53,7 +57,7 @@ def _wait_for_end(pid: int) -> None:
     poll.register(handle, select.POLLIN)
     ended = poll.poll(_LIMIT_S * 1000)
     os.close(handle)
-    assert ended, f"the sandboxed test did not end within {_LIMIT_S} s"
+    assert ended, f"the sandboxed test did not end within {_LIMIT_S:g} s"
 
 
 def main(module: str, name: str) -> None:
