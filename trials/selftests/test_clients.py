@@ -24,7 +24,7 @@ from trials.clients.writer import Write, Writer, WriterProcess
 APP = "redis-k8s"
 PASSWORD = "a-password"
 SENTINEL_PASSWORD = "another-password"
-LIMIT_S = 120.0
+LIMIT_S = 60.0
 
 
 def is_primary_known(access: wire.Access) -> bool:
@@ -80,10 +80,10 @@ class Cluster:
             f"sentinel down-after-milliseconds {APP} {self._down_after_ms}\n"
         )
         self._start("sentinel", host, ["redis-sentinel", str(conf)])
-        # Speed up replica discovery: by default Sentinel polls the primary's INFO every 10 s.
+        # Speed up discovery: by default Sentinel polls INFO every 10 s, and says hello every 2 s.
         wait_until(lambda: is_sentinel_up(host), "Sentinel to start", LIMIT_S)
         sentinel = wire.connect(host, wire.SENTINEL_PORT, SENTINEL_PASSWORD)
-        sentinel.execute_command("SENTINEL", "DEBUG", "INFO-PERIOD", "1000")
+        sentinel.execute_command("SENTINEL", "DEBUG", "INFO-PERIOD", 300, "PUBLISH-PERIOD", 300)
 
     def _start(self, kind: str, host: str, argv: list[str]) -> None:
         log = (self._path / f"{kind}-{host}.log").open("ab")
@@ -145,6 +145,7 @@ def access(cluster: Cluster) -> wire.Access:
     return topology.fetch_access(cluster, APP)
 
 
+@pytest.mark.extended
 @pytest.mark.real_timing
 def test_writer_follows_failover_without_loss(
     settled_cluster: Cluster, access: wire.Access, tmp_path: Path
@@ -174,6 +175,7 @@ def test_writer_follows_failover_without_loss(
     assert [write.number for write in writes] == list(range(1, len(writes) + 1))
 
 
+@pytest.mark.extended
 def test_lost_write_is_detected(settled_cluster: Cluster, access: wire.Access, tmp_path: Path):
     log = WriteLog(tmp_path / "writes")
     writer = WriterProcess(settled_cluster.spawn, access, key="w", log=tmp_path / "writes")
@@ -184,6 +186,7 @@ def test_lost_write_is_detected(settled_cluster: Cluster, access: wire.Access, t
     assert checker.lost(log.read(), stored) == [7]
 
 
+@pytest.mark.extended
 @pytest.mark.parametrize(("mode", "stays"), [("follow", False), ("hold", True)])
 def test_only_sticky_writer_stays_on_writable_old_primary(
     settled_cluster: Cluster, access: wire.Access, tmp_path: Path, mode: Any, stays: bool
@@ -218,6 +221,7 @@ def test_only_sticky_writer_stays_on_writable_old_primary(
         writer.stop()
 
 
+@pytest.mark.extended
 def test_pooled_writer_reuses_connection_after_error_replies(
     cluster: Cluster, access: wire.Access
 ):
@@ -245,22 +249,24 @@ def test_pooled_writer_reuses_connection_after_error_replies(
     assert second != first
 
 
-def test_writer_survives_unreachable_sentinels(cluster: Cluster, tmp_path: Path):
+def test_writer_survives_unreachable_sentinels(tmp_path: Path):
     unreachable = wire.Access(APP, ("127.0.73.9",))
     log = WriteLog(tmp_path / "writes")
-    writer = WriterProcess(cluster.spawn, unreachable, key="w", log=tmp_path / "writes")
+    writer = WriterProcess(subprocess.Popen, unreachable, key="w", log=tmp_path / "writes")
     wait_until(lambda: len(log.read()) > 3, "write attempts", LIMIT_S)
     assert writer.running()
     writer.stop()
     assert all((write.error or "").startswith("NoPrimaryError") for write in log.read())
 
 
-def test_stop_raises_if_writer_crashed(cluster: Cluster, tmp_path: Path):
+def test_stop_raises_if_writer_crashed(tmp_path: Path):
     access = wire.Access(APP, ())
-    writer = WriterProcess(cluster.spawn, access, key="w", log=tmp_path / "w", mode="follow")
+    writer = WriterProcess(subprocess.Popen, access, key="w", log=tmp_path / "w", mode="follow")
     writer.stop()
     broken = WriterProcess(
-        lambda argv, **kwargs: cluster.spawn([*argv[:1], "-c", "raise SystemExit(3)"], **kwargs),
+        lambda argv, **kwargs: subprocess.Popen(
+            [*argv[:1], "-c", "raise SystemExit(3)"], **kwargs
+        ),
         access,
         key="w",
         log=tmp_path / "w",
@@ -270,6 +276,7 @@ def test_stop_raises_if_writer_crashed(cluster: Cluster, tmp_path: Path):
         broken.stop()
 
 
+@pytest.mark.extended
 def test_passwords_stay_out_of_argv_environment_and_logs(
     settled_cluster: Cluster, access: wire.Access, tmp_path: Path
 ):
@@ -291,11 +298,12 @@ def test_passwords_stay_out_of_argv_environment_and_logs(
     assert PASSWORD not in (tmp_path / "writes").read_text()
 
 
-def test_failed_read_back_reports_cause(cluster: Cluster):
+def test_failed_read_back_reports_cause():
     with pytest.raises(RuntimeError, match="No Sentinel names a primary"):
-        checker.stored_numbers(cluster.spawn, wire.Access(APP, ("127.0.73.9",)), ["w"])
+        checker.stored_numbers(subprocess.Popen, wire.Access(APP, ("127.0.73.9",)), ["w"])
 
 
+@pytest.mark.extended
 def test_columns_show_healthy_topology(settled_cluster: Cluster):
     columns = topology.columns(settled_cluster, APP)
     sentinel = {"primary": f"{APP}/0", "quorum": "2", "replicas": "2", "sentinels": "2"}
@@ -307,6 +315,7 @@ def test_columns_show_healthy_topology(settled_cluster: Cluster):
     assert topology.find_problems(settled_cluster, APP) == []
 
 
+@pytest.mark.extended
 def test_dead_redis_and_sentinel_are_reported(settled_cluster: Cluster):
     settled_cluster.kill("redis", "127.0.73.3")
     settled_cluster.kill("sentinel", "127.0.73.2")
@@ -317,6 +326,7 @@ def test_dead_redis_and_sentinel_are_reported(settled_cluster: Cluster):
     assert (columns[f"{APP}/2"]["role"], columns[f"{APP}/1"]["quorum"]) == ("-", "-")
 
 
+@pytest.mark.extended
 @pytest.mark.real_timing
 def test_stale_sentinel_entries_are_reported(settled_cluster: Cluster):
     # Simulate a scale-down without SENTINEL RESET.
@@ -335,6 +345,7 @@ def test_stale_sentinel_entries_are_reported(settled_cluster: Cluster):
     assert f"{APP}/0: its Sentinel knows 2 of 1 replicas" in found
 
 
+@pytest.mark.extended
 def test_probe_reports_wrong_password_as_error(cluster: Cluster, access: wire.Access):
     wrong = replace(access, redis_password="wrong", sentinel_password="wrong")
     with topology.Probe(cluster, APP, wrong) as probe:

@@ -21,7 +21,9 @@ from trials.clients import digest, operations
 from trials.clients.raw import Connection, Server
 from trials.clients.workload import Outcome, Workload, WorkloadError, WorkloadProcess
 
-LIMIT_S = 120.0
+pytestmark = pytest.mark.extended
+
+LIMIT_S = 60.0
 LATER_MS = 4102444800000
 LIBRARY = "#!lua name=lib\nredis.register_function('f', function() return {} end)"
 COMMON = f"""
