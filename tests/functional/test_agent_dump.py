@@ -23,6 +23,9 @@ from tests.functional.helpers.pod_agent import (
     wait_for_no_replicas,
 )
 from tests.functional.helpers.real_cluster import TIMEOUT_S, Node, RealCluster, wait_until
+from tests.functional.helpers.restore import fill_cluster
+
+pytestmark = pytest.mark.extended
 
 DUMP_FILE = "copy.rdb"
 PART_BYTES = 4_000_000
@@ -53,13 +56,7 @@ def full_sync_count(real_cluster: RealCluster, host: str) -> int:
 
 def test_dump_is_taken_from_replica_on_every_unit(real_cluster: RealCluster):
     node = real_cluster.primary_node
-    fill(node)
-    wait_until(
-        lambda: all(
-            real_cluster.keys(h) == real_cluster.keys(node.host) for h in real_cluster.hosts
-        ),
-        "the data is replicated",
-    )
+    fill_cluster(real_cluster)
     before = full_sync_count(real_cluster, node.host)
     for each in real_cluster.nodes.values():
         report = dump_report(each)
@@ -82,8 +79,12 @@ def test_single_unit_is_dumped_and_its_sentinel_discovers_no_replica(make_cluste
         fill(node)
         process = node.spawn("sh", "-c", f"{c.AGENT} dump >/dev/null", log="run")
         wait_until(lambda: "slave0" in client.info("replication"), "the full sync runs")
-        while process.poll() is None:
+
+        def has_ended() -> bool:
             assert node.sentinel.view().replicas == ()
+            return process.poll() is not None
+
+        wait_until(has_ended, "the dump ends")
     assert process.returncode == 0, node.log("run")
     assert node.sentinel.view().replicas == ()
 
@@ -148,13 +149,7 @@ def test_stalled_store_is_reported_in_error(make_cluster: ClusterFactory):
 
 def test_concurrent_dump_is_refused(real_cluster: RealCluster):
     node = real_cluster.primary_node
-    fill(node)
-    wait_until(
-        lambda: all(
-            real_cluster.keys(h) == real_cluster.keys(node.host) for h in real_cluster.hosts
-        ),
-        "the data is replicated",
-    )
+    fill_cluster(real_cluster)
     slow = [real_cluster.nodes[host].client() for host in real_cluster.replicas]
     usual = slow[0].config_get(SYNC_DELAY)[SYNC_DELAY]
     # Delay the first dump until the concurrent ones have been attempted.

@@ -26,6 +26,7 @@ from tests.functional.helpers.restore import (
     OTHER_KEY,
     can_restore,
     delay_load,
+    fill_cluster,
     restore_header,
     restore_leftovers,
     run_restore,
@@ -71,13 +72,8 @@ def test_primary_serves_restored_data_to_its_existing_clients(real_cluster, on_p
     primary = real_cluster.primary_node
     node = primary if on_primary else real_cluster.nodes[real_cluster.replicas[0]]
     client = primary.client()
-    client.flushall()
-    fill(primary)
+    fill_cluster(real_cluster)
     wanted = real_cluster.keys(primary.host)
-    wait_until(
-        lambda: all(real_cluster.keys(h) == wanted for h in real_cluster.hosts),
-        "the data is replicated",
-    )
     take_backup(node)
     client.flushall()
     client.set("later", 1)
@@ -100,6 +96,7 @@ def test_primary_serves_restored_data_to_its_existing_clients(real_cluster, on_p
     assert (restore_leftovers(node), client.function_list()) == (set(), [])
 
 
+@pytest.mark.extended
 @pytest.mark.parametrize(
     "addresses", [(IPV6, IPV4), (IPV4, IPV6), (IPV6,)], ids=["ipv6-first", "ipv4-first", "ipv6"]
 )
@@ -124,6 +121,7 @@ def test_restore_listens_on_each_address_of_its_pod(
         os.killpg(process.pid, signal.SIGKILL)
 
 
+@pytest.mark.extended
 def test_restore_port_sends_no_data_to_client_with_wrong_password(single: Node):
     answers = []
 
@@ -138,6 +136,7 @@ def test_restore_port_sends_no_data_to_client_with_wrong_password(single: Node):
     assert answers[0].read() == b"+OK\r\n"
 
 
+@pytest.mark.extended
 def test_redis_whose_memory_is_full_is_restored(single: Node):
     client = single.client()
     client.set("large", "x" * 20_000_000)
@@ -146,6 +145,7 @@ def test_redis_whose_memory_is_full_is_restored(single: Node):
     assert (client.dbsize(), client.info("memory")["maxmemory"]) == (KEYS, 10_000_000)
 
 
+@pytest.mark.extended
 def test_single_unit_persists_restored_data(single: Node):
     assert run_restore(single) == (0, "")
     assert single.client().dbsize() == KEYS
@@ -160,6 +160,7 @@ def test_single_unit_persists_restored_data(single: Node):
     wait_until(lambda: single.client().dbsize() == KEYS + 1, "the AOF is loaded")
 
 
+@pytest.mark.extended
 def test_only_first_aof_rewrite_after_restore_is_uncompressed(single: Node):
     client, text = single.client(), "compressible " * 1000
     fill(single)
@@ -179,6 +180,7 @@ def test_only_first_aof_rewrite_after_restore_is_uncompressed(single: Node):
     assert client.config_get("rdbcompression") == {"rdbcompression": "yes"}
 
 
+@pytest.mark.extended
 @pytest.mark.parametrize("with_agent", [True, False])
 def test_single_unit_killed_during_restore_returns_with_its_old_data(
     single: Node, with_agent: bool
@@ -198,6 +200,7 @@ def test_single_unit_killed_during_restore_returns_with_its_old_data(
     assert not single.host_path(c.DAMAGED).exists()
 
 
+@pytest.mark.extended
 def test_primary_that_cannot_persist_backup_returns_to_its_old_data(single: Node):
     client, server = single.client(), single.pid("redis")
     client.config_set("rdb-key-save-delay", 10000)
@@ -214,6 +217,7 @@ def test_primary_that_cannot_persist_backup_returns_to_its_old_data(single: Node
     assert single.client().keys() == ["later"]
 
 
+@pytest.mark.extended
 def test_primary_keeps_its_data_if_backup_is_truncated(single: Node):
     client = single.client()
     connection = client.client_id()
@@ -236,6 +240,7 @@ def test_primary_keeps_its_data_if_backup_is_truncated(single: Node):
     assert (client.client_id(), sorted(client.keys())) == (connection, ["after", "later"])
 
 
+@pytest.mark.extended
 def test_restore_is_refused_while_unresponsive_replica_could_be_promoted(
     real_cluster: RealCluster,
 ):
@@ -283,6 +288,7 @@ def test_invalid_backup_is_refused_and_data_is_untouched(single: Node):
     assert single.client().keys() == ["later"]
 
 
+@pytest.mark.extended
 def test_trial_load_stays_within_memory_of_its_container(single: Node):
     # An RDB file without a used-mem field: 40,000 empty values with two-byte keys.
     keys = b"".join(b"\x00\x02" + n.to_bytes(2, "big") + b"\x00" for n in range(40_000))
@@ -296,6 +302,7 @@ def test_trial_load_stays_within_memory_of_its_container(single: Node):
     assert single.client().keys() == ["later"]
 
 
+@pytest.mark.extended
 def test_old_data_survives_rdb_that_crashes_redis_when_trial_load_is_skipped(single: Node):
     head = b"REDIS0009\xfa\x08used-mem\x06900000\xfe\x00"
     twice = head + 2 * b"\x00\x01k\x01v" + b"\xff" + bytes(8)
@@ -306,6 +313,7 @@ def test_old_data_survives_rdb_that_crashes_redis_when_trial_load_is_skipped(sin
     assert single.client().keys() == ["later"]
 
 
+@pytest.mark.extended
 def test_dry_run_verifies_backup_and_changes_nothing(single: Node):
     backup = single.directory / "etc" / BACKUP
     history = single.client().info("replication")["master_replid"]
@@ -321,6 +329,7 @@ def test_dry_run_verifies_backup_and_changes_nothing(single: Node):
     assert not [*single.host_path(c.STORAGE_DIR).glob("restore-*")]
 
 
+@pytest.mark.extended
 def test_unrestorable_backup_is_detected_from_its_header(single: Node):
     backup = single.directory / "etc" / BACKUP
     intact = backup.read_bytes()

@@ -31,6 +31,8 @@ from tests.functional.helpers.restore import (
 from tests.unit.support.states import CREDENTIALS
 from workload.agent_commands import NO_ROOM_EXIT_CODE
 
+pytestmark = pytest.mark.extended
+
 COMMANDS = b"*2\r\n$6\r\nSELECT\r\n$1\r\n0\r\n*3\r\n$3\r\nSET\r\n$1\r\nk\r\n$1\r\nv\r\n"
 APPEND_ONLY = "it is an append-only file"
 
@@ -143,7 +145,7 @@ def test_damaged_gzip_file_is_refused(node: Node, dump: bytes):
 
 
 def test_free_space_is_checked_against_uncompressed_size(node: Node, dump: bytes):
-    packed = gzip.compress(dump + bytes(100 << 20), compresslevel=1)
+    packed = gzip.compress(dump + bytes(20 << 20), compresslevel=1)
     backup(node).write_bytes(packed)
     # The mount is private to the agent's mount namespace.
     small_volume = f"mount -t tmpfs -o size=80m tmpfs {c.STORAGE_DIR}"

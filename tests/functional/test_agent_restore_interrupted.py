@@ -16,6 +16,7 @@ from tests.functional.helpers.proxy import proxy_for
 from tests.functional.helpers.real_cluster import TIMEOUT_S, wait_until
 from tests.functional.helpers.restore import (
     delay_load,
+    fill_cluster,
     restore_leftovers,
     start_restore,
     take_backup,
@@ -184,10 +185,7 @@ def test_primary_of_two_nodes_recovers_if_restoring_pod_is_killed(make_cluster):
     cluster = make_cluster(2)
     cluster.form()
     primary, restorer = cluster.nodes.values()
-    fill(primary)
-    wait_until(
-        lambda: cluster.keys(restorer.host) == cluster.keys(primary.host), "the data is replicated"
-    )
+    fill_cluster(cluster)
     take_backup(restorer)
     delay_load(primary)
     process = start_restore(restorer)

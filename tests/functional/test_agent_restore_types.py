@@ -7,32 +7,26 @@ from __future__ import annotations
 
 import pytest
 
-from lab.client import cache
-from lab.images import image
 from tests.functional.helpers.data_types import write_each_type
-from tests.functional.helpers.pod_agent import ClusterFactory, start_single
+from tests.functional.helpers.pod_agent import ClusterFactory
 from tests.functional.helpers.real_cluster import TIMEOUT_S, wait_until
-from tests.functional.helpers.restore import BACKUP, start_restore, take_backup
+from tests.functional.helpers.restore import BACKUP, start_on_image, start_restore, take_backup
 
 IMAGES = [
     "redis-7.0",
-    "charmed-redis",
-    pytest.param("redis-7.2", marks=pytest.mark.long),
-    "redis-8.0",
-    pytest.param("redis-8.8", marks=pytest.mark.long),
-    "valkey-8.1",
-    "valkey-9",
+    *(
+        pytest.param(name, marks=pytest.mark.extended)
+        for name in ("charmed-redis", "redis-8.0", "valkey-8.1", "valkey-9")
+    ),
+    *(pytest.param(name, marks=pytest.mark.long) for name in ("redis-7.2", "redis-8.8")),
 ]
 WITH_EXPIRING_FIELDS = {"redis-8.0", "redis-8.8", "valkey-9"}
 
 
 @pytest.mark.parametrize("name", IMAGES)
 def test_each_type_of_data_is_saved_and_restored(make_cluster: ClusterFactory, name: str):
-    cluster = make_cluster(1)
-    (node,) = cluster.nodes.values()
-    node.set(server="valkey-server" if name.startswith("valkey") else "redis-server")
-    image_root = str(image(name, cache()).root)
-    client = start_single(cluster, image_root).client()
+    node, image_root = start_on_image(make_cluster, name)
+    client = node.client()
     # redis-py would parse the reply of COMMAND LIST like that of COMMAND.
     client.set_response_callback("COMMAND", lambda reply: reply)
     reads = write_each_type(client)

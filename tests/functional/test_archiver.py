@@ -30,7 +30,13 @@ from tests.functional.helpers.pod_agent import (
     start_single,
     write_guard,
 )
-from tests.functional.helpers.real_cluster import CREDENTIALS, Node, RealCluster, wait_until
+from tests.functional.helpers.real_cluster import (
+    CREDENTIALS,
+    TIMEOUT_S,
+    Node,
+    RealCluster,
+    wait_until,
+)
 from tests.functional.helpers.recording import ORIGIN, NodeAgent, Recording
 from tests.functional.helpers.restore import KEY
 from workload import backup_process
@@ -45,8 +51,7 @@ class RunningArchiver:
         self.node, self.server, self.client = node, server, node.client(timeout_s=60)
         self.client.config_set("repl-backlog-size", MIB)
         self.agent = NodeAgent(node)
-        info = {"endpoint": server.endpoint, "bucket": BUCKET, "access-key": "who"}
-        settings = StoreSettings("s3", {**info, "secret-key": "the-key"}, {})
+        settings = StoreSettings("s3", server.info, {})
         self.archiver = archiver.Archiver(JobRequest(Work.BASE, settings, ORIGIN), self.agent)
         self.thread = threading.Thread(target=self.archiver.run, daemon=True)
 
@@ -82,6 +87,8 @@ class RunningArchiver:
 @pytest.fixture
 def server(tmp_path: Path, monkeypatch) -> Iterator[FakeStore]:
     monkeypatch.setattr(backup_process, "FOLDER", tmp_path)
+    monkeypatch.setattr(archiver, "_PAUSE_S", 0.3)
+    monkeypatch.setattr(archiver, "_BASE_PAUSE_S", 0.3)
     with FakeStore() as made, made.listening():
         yield made
 
@@ -138,6 +145,7 @@ def test_failover_with_stale_replica_leaves_no_gap(trio: RealCluster, server: Fa
         assert new.client().info()["connected_slaves"] == 1
 
 
+@pytest.mark.extended
 def test_primary_is_polled_while_no_replica_is_reachable(trio: RealCluster, server: FakeStore):
     primary, *replicas = trio.nodes.values()
     for node in replicas:
@@ -152,6 +160,7 @@ def test_primary_is_polled_while_no_replica_is_reachable(trio: RealCluster, serv
         assert write_guard(primary) == 1
 
 
+@pytest.mark.extended
 def test_stall_is_reported_with_its_cause_and_ends_by_itself(
     running: RunningArchiver, monkeypatch
 ):
@@ -172,10 +181,13 @@ def test_stall_is_reported_with_its_cause_and_ends_by_itself(
     )
 
 
+@pytest.mark.extended
 def test_huge_value_is_archived_and_replayed_in_bounded_memory(
     running: RunningArchiver,
 ):
     client, value = running.client, os.urandom(100 * MIB)
+    # The agent sends no acknowledgement while it compresses, which is slow on a busy machine.
+    client.config_set("repl-timeout", int(TIMEOUT_S), "auto-aof-rewrite-percentage", 0)
     recording = Recording(running.node, process.open_store(running.archiver.request))
     client.set("large", value)
     client.set("next", os.urandom(8 * MIB))
@@ -232,6 +244,7 @@ def test_buffered_writes_survive_credential_change(running: RunningArchiver):
     assert backup_process.archiver_report().problem == ""
 
 
+@pytest.mark.extended
 def test_archiver_starts_on_store_that_denies_missing_objects_and_deletions(
     make_cluster: ClusterFactory, server: FakeStore
 ):
@@ -243,6 +256,7 @@ def test_archiver_starts_on_store_that_denies_missing_objects_and_deletions(
         assert running.segments()
 
 
+@pytest.mark.extended
 def test_protected_bucket_is_reported_at_start_and_archiving_resumes_without_protection(
     make_cluster: ClusterFactory, server: FakeStore
 ):
@@ -265,6 +279,7 @@ def test_protected_bucket_is_reported_at_start_and_archiving_resumes_without_pro
         assert (report().problem, report().is_store_protected) == ("", False)
 
 
+@pytest.mark.extended
 def test_damaged_segment_leads_to_new_base_backup_and_reported_gap(
     running: RunningArchiver, monkeypatch
 ):
@@ -289,6 +304,7 @@ def test_damaged_segment_leads_to_new_base_backup_and_reported_gap(
     assert recording.restore("latest", is_dry_run=True).keys == 1
 
 
+@pytest.mark.extended
 def test_new_key_encrypts_next_segments_of_same_timeline(running: RunningArchiver):
     running.archiver.request = replace(running.archiver.request, keys=KEY)
     for _ in range(2):
@@ -299,6 +315,7 @@ def test_new_key_encrypts_next_segments_of_same_timeline(running: RunningArchive
     assert first.startswith(b"\x1f\x8b") and last.startswith(b"age-encryption.org/")
 
 
+@pytest.mark.extended
 def test_archiver_stops_without_writing_when_store_path_changes(running: RunningArchiver):
     running.change(path="elsewhere")
     running.client.set("later", 1)

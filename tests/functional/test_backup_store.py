@@ -323,6 +323,7 @@ def test_obstore_retries_streamed_upload_for_retry_budget(fake, kind):
     assert {request.path for request in fake.requests} == {f"/{BUCKET}/redis/{NAME}"}
 
 
+@pytest.mark.extended
 def test_requests_survive_five_second_outage(closed):
     closed.objects[f"redis/{NAME}"] = b"x"
     stores = [store_at(closed, kind, retry_s=60) for kind in ("s3", "azure", "gcs")]
@@ -507,6 +508,7 @@ def real_store(tmp_path_factory):
         yield info
 
 
+@pytest.mark.extended
 @pytest.mark.parametrize("path", ["", "plain/below", "a b/é+%41#?*~[x]&="])
 def test_object_keys_are_compatible_with_first_release(real_store, path):
     released = S3Store(
@@ -528,6 +530,7 @@ def test_object_keys_are_compatible_with_first_release(real_store, path):
     assert store.names() == []
 
 
+@pytest.mark.extended
 def test_read_only_credentials_can_stream_but_not_delete(real_store):
     Store("s3", real_store, {}).write(NAME, iter(BLOCKS))
     reader = Store("s3", real_store | object_store.READ_KEYS, {})
@@ -537,6 +540,7 @@ def test_read_only_credentials_can_stream_but_not_delete(real_store):
     )
 
 
+@pytest.mark.extended
 def test_untidy_settings_are_normalised(real_store):
     typed = {name: f" {value}\r\n" for name, value in real_store.items()}
     typed |= {"bucket": "s3://backups/", "path": "/as//typed/\n", "s3-uri-style": "Host"}
@@ -544,6 +548,7 @@ def test_untidy_settings_are_normalised(real_store):
     assert Store("s3", {**real_store, "path": "as/typed"}, {}).names() == [NAME]
 
 
+@pytest.mark.extended
 @pytest.mark.parametrize(
     ("setting", "cause"),
     [

@@ -49,7 +49,8 @@ from workload.backup_agent import Measurement, RestoreOrder
 NAME = "2026-07-20T12:30:00Z"
 OLDER = "2026-07-19T12:30:00Z"
 LATER = "2026-07-21T12:30:00Z"
-DATA = [bytes([number]) * 300_000 for number in range(256)]
+DATA = [bytes([number]) * 300_000 for number in range(72)]
+"""Five parts of a multipart upload."""
 ORIGIN = Origin("redis-k8s", "prod", "redis-k8s/0", deployment="prod/1")
 OTHER_UNIT = replace(ORIGIN, unit="redis-k8s/1")
 OTHER_APP = replace(ORIGIN, deployment="prod/2")
@@ -325,6 +326,7 @@ def test_backups_are_listed_by_separate_process(info: dict[str, Any], store: Sto
         list_in_subprocess({**settings, "secret-key": "another"})
 
 
+@pytest.mark.extended
 def test_listing_reports_closed_port_before_action_times_out(info: dict[str, Any]):
     with socket.socket() as closed, pytest.raises(JobError, match="Connection refused$"):
         closed.bind((HOST, 0))
@@ -420,20 +422,35 @@ def test_restore_saves_current_data_and_streams_backup_to_agent(store: Store):
     assert archive.listed(store) == [LATER, NAME, OLDER]
 
 
+class ProxyServer(ThreadingHTTPServer):
+    request_queue_size = 128
+
+    def __init__(self, info: dict[str, Any], handler: type[FlakyProxy]):
+        super().__init__((HOST, 0), handler)
+        self.store = info["endpoint"].partition("//")[2]
+        self.endpoint = f"http://{HOST}:{self.server_port}"
+        self.count = itertools.count(1)
+        threading.Thread(target=self.serve_forever, args=[0.01], daemon=True).start()
+
+    def __exit__(self, *_: object) -> None:
+        self.shutdown()
+        self.server_close()
+
+
 class FlakyProxy(BaseHTTPRequestHandler):
-    """A forward or reverse proxy for the store that fails every tenth request."""
+    """A forward or reverse proxy for the store that fails every fourth request."""
 
     protocol_version = "HTTP/1.1"
-    store = ""
-    count = itertools.count(1)
+    server: ProxyServer
+    is_flaky = True
 
     def do_PUT(self) -> None:
         length = int(self.headers.get("Content-Length") or 0)
         body = self.rfile.read(length)
-        if next(self.count) % 10 == 0:
+        if self.is_flaky and next(self.server.count) % 4 == 0:
             self._answer(503, b"", [("Content-Length", "0")])
             return
-        passed = HTTPConnection(self.store)
+        passed = HTTPConnection(self.server.store)
         # Keep the Host header, which is part of the signature.
         passed.request(
             self.command, re.sub("^http://[^/]*", "", self.path), body, dict(self.headers)
@@ -457,65 +474,49 @@ class FlakyProxy(BaseHTTPRequestHandler):
     def log_message(self, *_: object) -> None: ...
 
 
-def test_backup_completes_even_if_every_tenth_request_fails(
-    info: dict[str, Any], store: Store, monkeypatch: pytest.MonkeyPatch
-):
-    monkeypatch.setattr(FlakyProxy, "store", info["endpoint"].partition("//")[2])
-    with ThreadingHTTPServer((HOST, 0), FlakyProxy) as server:
-        threading.Thread(target=server.serve_forever, daemon=True).start()
-        address = f"http://{HOST}:{server.server_port}"
-        proxied = Store("s3", {**info, "path": store.path, "endpoint": address}, {})
+def test_backup_completes_even_if_every_fourth_request_fails(info: dict[str, Any], store: Store):
+    with ProxyServer(info, FlakyProxy) as proxy:
+        proxied = Store("s3", {**info, "path": store.path, "endpoint": proxy.endpoint}, {})
         create(proxied, FakeAgent(DATA), NAME, ORIGIN)
-        assert next(FlakyProxy.count) > 15
+        uploading = next(proxy.count)
+        assert uploading > 8
         assert b"".join(proxied.stream(NAME)) == b"".join(DATA)
-        assert next(FlakyProxy.count) > 35
-        server.shutdown()
+        assert next(proxy.count) > uploading + 5
     assert archive.listed(store) == [NAME]
 
 
-def test_proxy_reaches_store_whose_name_does_not_resolve_locally(info, store, monkeypatch):
-    monkeypatch.setattr(FlakyProxy, "store", info["endpoint"].partition("//")[2])
+def test_proxy_reaches_store_whose_name_does_not_resolve_locally(info, store):
     settings = {**info, "path": store.path, "endpoint": "http://store.invalid"}
-    with ThreadingHTTPServer((HOST, 0), FlakyProxy) as server:
-        threading.Thread(target=server.serve_forever, daemon=True).start()
-        proxied = Store("s3", settings, {"http": f"http://{HOST}:{server.server_port}"})
-        create(proxied, FakeAgent([b"x"]), NAME, ORIGIN)
-        server.shutdown()
+    with ProxyServer(info, FlakyProxy) as proxy:
+        create(Store("s3", settings, {"http": proxy.endpoint}), FakeAgent([b"x"]), NAME, ORIGIN)
     assert archive.listed(store) == [NAME]
 
 
 class SlowProxy(FlakyProxy):
     """Delays each GET by 0.1 s, so that reading 1000 manifests serially would time out."""
 
-    count = itertools.repeat(1)
+    is_flaky = False
 
     def do_GET(self) -> None:
         time.sleep(0.1)
         super().do_GET()
 
 
-class LargeBacklogServer(ThreadingHTTPServer):
-    request_queue_size = 128
-
-
 @pytest.mark.long
-def test_slow_store_lists_thousand_backups_with_their_details(info, store, monkeypatch):
+def test_slow_store_lists_thousand_backups_with_their_details(info, store):
     names = [name_at(time_of(NAME) - hour * 3600) for hour in range(1000)]
     files = [name + ending for name in names for ending in ("", ".json")]
     with ThreadPoolExecutor(8) as pool:
         list(pool.map(lambda file: store.write(file, b'{"keys": 3}'), files))
-    monkeypatch.setattr(SlowProxy, "store", info["endpoint"].partition("//")[2])
-    with LargeBacklogServer((HOST, 0), SlowProxy) as server:
-        threading.Thread(target=server.serve_forever, daemon=True).start()
-        address = f"http://{HOST}:{server.server_port}"
-        found = list_in_subprocess({**info, "path": store.path, "endpoint": address})
-        server.shutdown()
+    with ProxyServer(info, SlowProxy) as proxy:
+        found = list_in_subprocess({**info, "path": store.path, "endpoint": proxy.endpoint})
     assert [(each.backup_id, each.keys) for each in found] == [(name, 3) for name in names]
 
 
 class FullStoreProxy(FlakyProxy):
     """Accepts the first part of an upload, then reports a full quota or drops the connection."""
 
+    is_flaky = False
     vanishes = False
 
     def do_PUT(self) -> None:
@@ -534,15 +535,11 @@ class FullStoreProxy(FlakyProxy):
     ids=["full", "gone"],
 )
 def test_store_failure_during_upload_is_reported(info, store, monkeypatch, vanishes, reason):
-    monkeypatch.setattr(FullStoreProxy, "store", info["endpoint"].partition("//")[2])
     monkeypatch.setattr(FullStoreProxy, "vanishes", vanishes)
-    with ThreadingHTTPServer((HOST, 0), FullStoreProxy) as server:
-        threading.Thread(target=server.serve_forever, daemon=True).start()
-        address = f"http://{HOST}:{server.server_port}"
-        proxied = Store("s3", {**info, "path": store.path, "endpoint": address}, {}, 1)
-        with pytest.raises(StoreError, match=f"^{address}: {reason}"):
+    with ProxyServer(info, FullStoreProxy) as proxy:
+        proxied = Store("s3", {**info, "path": store.path, "endpoint": proxy.endpoint}, {}, 1)
+        with pytest.raises(StoreError, match=f"^{proxy.endpoint}: {reason}"):
             create(proxied, FakeAgent(DATA), NAME, ORIGIN)
-        server.shutdown()
     assert archive.listed(store) == []
     create(store, FakeAgent([b"x"]), LATER, ORIGIN)
     assert set(store.names()) == {LATER, f"{LATER}.json"}

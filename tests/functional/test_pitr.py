@@ -27,11 +27,11 @@ from lab.client import cache
 from lab.images import image
 from lab.timeouts import scaled
 from tests.functional.helpers.data_types import write_each_type
-from tests.functional.helpers.fake_store import BUCKET, FakeStore
+from tests.functional.helpers.fake_store import FakeStore
 from tests.functional.helpers.pod_agent import ClusterFactory, start_single
 from tests.functional.helpers.real_cluster import CREDENTIALS, Node, wait_until
 from tests.functional.helpers.recording import Recording
-from tests.functional.helpers.restore import restore_header
+from tests.functional.helpers.restore import restore_header, start_on_image
 from trials.clients import digest
 from trials.clients.operations import SHORT_TTL_MS
 from trials.clients.raw import Server
@@ -41,19 +41,9 @@ from workload.backup_agent import Replay
 
 SEED = os.environ.get("PAIRS_SEED") or "1"
 LATER_MS = 4102444800_000
-IMAGES = [
-    "redis-7.0",
-    *(
-        pytest.param(name, marks=pytest.mark.long)
-        for name in (
-            "charmed-redis",
-            "redis-7.2",
-            "redis-8.0",
-            "redis-8.8",
-            "valkey-8.1",
-            "valkey-9",
-        )
-    ),
+OTHER_IMAGES = [
+    pytest.param(name, marks=pytest.mark.long)
+    for name in ("charmed-redis", "redis-7.2", "redis-8.8", "valkey-8.1", "valkey-9")
 ]
 
 
@@ -61,8 +51,7 @@ IMAGES = [
 def store(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[Store]:
     monkeypatch.setattr(backup_process, "FOLDER", tmp_path / "job")
     with FakeStore() as server, server.listening():
-        keys = {"access-key": "who", "secret-key": "the-key"}
-        yield Store("s3", {"endpoint": server.endpoint, "bucket": BUCKET, **keys}, {})
+        yield Store("s3", server.info, {})
 
 
 @pytest.fixture
@@ -93,15 +82,14 @@ def restore_error(recording: Recording, moment: str = "latest", **more) -> str:
     return str(failed.value)
 
 
-@pytest.mark.parametrize("name", IMAGES)
+@pytest.mark.parametrize(
+    "name", ["redis-7.0", pytest.param("redis-8.0", marks=pytest.mark.long), *OTHER_IMAGES]
+)
 def test_restore_reproduces_dataset_at_target_time(
     make_cluster: ClusterFactory, store: Store, name: str
 ):
-    cluster = make_cluster(1)
-    (node,) = cluster.nodes.values()
-    node.set(server="valkey-server" if name.startswith("valkey") else "redis-server")
-    image_root = str(image(name, cache()).root)
-    client = start_single(cluster, image_root).client()
+    node, image_root = start_on_image(make_cluster, name)
+    client = node.client()
     client.set_response_callback("COMMAND", lambda reply: reply)
     client.set("extended:base", 1, px=600_000)
     recording = Recording(node, store, image_root)
@@ -137,17 +125,12 @@ def test_restore_reproduces_dataset_at_target_time(
     assert leftovers(node) == []
 
 
-@pytest.mark.parametrize(
-    "name", ["redis-8.0", *(each for each in IMAGES if "redis-8.0" not in str(each))]
-)
+@pytest.mark.extended
+@pytest.mark.parametrize("name", ["redis-7.0", "redis-8.0", *OTHER_IMAGES])
 def test_random_workload_is_restored_after_its_ttls_expire(
     make_cluster: ClusterFactory, store: Store, name: str
 ):
-    cluster = make_cluster(1)
-    (node,) = cluster.nodes.values()
-    node.set(server="valkey-server" if name.startswith("valkey") else "redis-server")
-    image_root = str(image(name, cache()).root)
-    start_single(cluster, image_root)
+    node, image_root = start_on_image(make_cluster, name)
     server, rng = Server(node.host, CREDENTIALS["default"]), random.Random(f"{SEED} {name}")
     # Redis 8 does not replicate the update of a vector.
     without = ("vector_updates",) if name.startswith("redis-8") else ()
@@ -169,6 +152,7 @@ def test_random_workload_is_restored_after_its_ttls_expire(
         assert digest.differences(moments[moment], digest.take(server)) == []
 
 
+@pytest.mark.extended
 def test_key_expired_in_base_backup_survives_if_ttl_was_removed_later(
     make_cluster: ClusterFactory, store: Store
 ):
@@ -191,10 +175,10 @@ def test_key_expired_in_base_backup_survives_if_ttl_was_removed_later(
     assert client.get("session") == "2"
 
 
+@pytest.mark.extended
 def test_writes_after_slow_flush_are_restored(make_cluster: ClusterFactory, store: Store):
     """While Redis 8 frees flushed keys in a thread, it reads commands but delays running them."""
-    image_root = str(image("redis-8.0", cache()).root)
-    node = start_single(make_cluster(1), image_root)
+    node, image_root = start_on_image(make_cluster, "redis-8.0")
     client = node.client()
     for batch in range(10):
         client.eval("for i = 1, 50000 do redis.call('SET', ARGV[1] .. ':' .. i, i) end", 0, batch)
@@ -244,6 +228,7 @@ def test_missing_damaged_or_foreign_segment_is_reported(recording: Recording):
     assert restore_error(recording, format_ms(first.until_ms)).startswith("its base backup: ")
 
 
+@pytest.mark.extended
 def test_failed_replayed_command_fails_restore_unless_allowed(recording):
     segment, store = recording.segments[1], recording.store
     intact = store.read(segment.path)
@@ -261,6 +246,7 @@ def test_failed_replayed_command_fails_restore_unless_allowed(recording):
     assert set(recording.node.client().keys()) == {"base", "key:0", "key:2"}
 
 
+@pytest.mark.extended
 def test_writes_to_missing_database_are_never_replayed_into_another(recording: Recording):
     with recording.node.client() as client:
         client.execute_command("SELECT", 9)
@@ -280,6 +266,7 @@ def test_dry_run_replays_writes_and_changes_nothing(recording: Recording):
     assert recording.node.client().keys() == ["present"]
 
 
+@pytest.mark.extended
 def test_replay_respects_memory_and_volume_limits(make_cluster: ClusterFactory, store: Store):
     node = start_single(make_cluster(1))
     recording = Recording(node, store)
@@ -302,6 +289,7 @@ def test_replay_respects_memory_and_volume_limits(make_cluster: ClusterFactory, 
     assert restore_error(recording, moment).startswith("the volume has ")
 
 
+@pytest.mark.extended
 def test_killed_replay_leaves_old_data_and_no_helper_process(
     recording: Recording, monkeypatch: pytest.MonkeyPatch
 ):

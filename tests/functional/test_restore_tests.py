@@ -19,7 +19,7 @@ from backups.request import JobRequest, StoreSettings
 from core.values.backups import Work
 from core.values.restore_tests import Outcome, RestoreTest
 from errors import NoRoomError
-from tests.functional.helpers.fake_store import BUCKET, FakeStore, Reply, error_reply
+from tests.functional.helpers.fake_store import FakeStore, Reply, error_reply
 from tests.functional.helpers.pod_agent import ClusterFactory, start_single
 from tests.functional.helpers.real_cluster import Node, wait_until
 from tests.functional.helpers.recording import ORIGIN, Recording
@@ -27,14 +27,15 @@ from tests.functional.helpers.restore import KEY, OTHER_KEY, restore_leftovers
 from workload import backup_process
 from workload.backup_agent import Replay, RestoreOrder
 
+pytestmark = pytest.mark.extended
+
 
 class Application:
     """A Redis with a stored base backup of one key, and three segments that each add a key."""
 
     def __init__(self, node: Node, server: FakeStore):
         self.node, self.server = node, server
-        keys = {"access-key": "who", "secret-key": "the-key"}
-        settings = StoreSettings("s3", {"endpoint": server.endpoint, "bucket": BUCKET, **keys}, {})
+        settings = StoreSettings("s3", server.info, {})
         self.request = JobRequest(
             Work.RESTORE, settings, ORIGIN, began_s=time.time(), is_dry_run=True
         )

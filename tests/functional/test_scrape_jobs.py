@@ -26,6 +26,8 @@ from workload import pod_files
 from workload.agent import PodAgent
 from workload.container import Workload
 
+pytestmark = pytest.mark.extended
+
 HOST = "127.0.0.2"
 RELATION = RelationView(1)
 Pod = tuple[Container, ClusterState]

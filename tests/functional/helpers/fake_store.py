@@ -76,6 +76,12 @@ class FakeStore(ThreadingHTTPServer):
         """A hook that may override the reply. The request body is then left unread."""
         self._tls: ssl.SSLContext | None = None
 
+    @property
+    def info(self) -> dict[str, str]:
+        """The ``s3-credentials`` relation data for this store."""
+        keys = {"access-key": "who", "secret-key": "the-key"}
+        return {"endpoint": self.endpoint, "bucket": BUCKET, **keys}
+
     def use_tls(self, certificate: Path | str, key: Path | str) -> None:
         self._tls = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
         self._tls.load_cert_chain(certificate, key)

@@ -10,13 +10,31 @@ import re
 import subprocess
 
 import constants as c
-from tests.functional.helpers.real_cluster import TIMEOUT_S, Node, wait_until
+from lab.client import cache
+from lab.images import image
+from tests.functional.helpers.pod_agent import KEYS, ClusterFactory, fill, start_single
+from tests.functional.helpers.real_cluster import TIMEOUT_S, Node, RealCluster, wait_until
 from workload.backup_agent import RestoreOrder, encode
 
 _RESULT = re.compile(r"^\{.*\}\n\Z", re.MULTILINE)
 BACKUP = "backup.rdb"
 KEY = "AGE-SECRET-KEY-13WRYN8R0Z9GSEZS3NUJZSYA858RLZC2HV7N6W3U628LJ82V80VMQ4KFPKA"
 OTHER_KEY = "AGE-SECRET-KEY-1NXDYPTLNELC56GD0HAJTSVWJQAXVYJXS7C6RHQFS3HMXXFE06SJQJJ8NP5"
+
+
+def start_on_image(make_cluster: ClusterFactory, name: str) -> tuple[Node, str]:
+    """Start a single node with the server of a lab image; return it and the image's root."""
+    cluster, image_root = make_cluster(1), str(image(name, cache()).root)
+    (node,) = cluster.nodes.values()
+    node.set(server="valkey-server" if name.startswith("valkey") else "redis-server")
+    return start_single(cluster, image_root), image_root
+
+
+def fill_cluster(cluster: RealCluster) -> None:
+    """Write ``KEYS`` keys to an empty cluster, and wait until all its nodes have them."""
+    fill(cluster.primary_node)
+    clients = [node.client() for node in cluster.nodes.values()]
+    wait_until(lambda: all(each.dbsize() == KEYS for each in clients), "the data is replicated")
 
 
 def take_backup(node: Node, image_root: str = "", keys: str = "") -> None:
