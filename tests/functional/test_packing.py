@@ -39,13 +39,9 @@ MODULES = sorted(
     for path in (ROOT / "src").rglob("*.py")
 )
 _IMPORT_EACH = """
-import gc, os, sys
-gc.disable()
-# Keep the third-party packages loaded: they are slow, and import no charm module.
-for name in sys.argv[1:]:
-    __import__(name)
-for name in sys.argv[1:]:
-    del sys.modules[name]
+import os, sys
+# Preload the slow third-party packages, which import no charm module.
+import ops, redis, tenacity
 for name in sys.argv[1:]:
     child = os.fork()
     if not child:
