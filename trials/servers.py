@@ -13,8 +13,6 @@ from pathlib import Path
 from subprocess import PIPE, Popen
 from typing import Any
 
-from lab.client import cache
-from lab.images import image
 from lab.waiting import WaitTimeout, wait_until
 
 START_LIMIT_S = 30.0
@@ -31,25 +29,6 @@ class NoAnswerError(Exception):
 
 class ServerError(RuntimeError):
     """A server failed to start; the message includes the tail of its log."""
-
-
-def server_of(name: str) -> list[str]:
-    """Return the command that runs the Redis or Valkey server of an image outside a container.
-
-    The image's own loader starts it, because the image's C library may be newer than the
-    machine's. The image is built if the lab does not have it yet.
-
-    Args:
-        name: one of the lab's images, such as ``redis-6.2``.
-
-    Raises:
-        ImageError: there is no such image, or it could not be built.
-    """
-    root = Path(image(name, cache()).root)
-    program = next(root.glob("usr/local/bin/*-server"))
-    libraries = next(root.glob("usr/lib/*-linux-gnu"))
-    loader = next(libraries.glob("ld-linux*"))
-    return [str(loader), "--library-path", f"{libraries}:{root}/usr/local/lib", str(program)]
 
 
 def ask(spawn: Spawn, address: str, **query: str) -> str:

@@ -21,8 +21,9 @@ from tests.functional.helpers.real_cluster import (
     RealCluster,
     Timeouts,
 )
-from tests.functional.helpers.source import SourceServer
+from tests.functional.helpers.source import SourceFactory, start_source
 from tests.timing import has_production_timeouts
+from trials.redis_server import RedisServer
 from workload import agent
 
 CLUSTERS = pytest.StashKey[list[RealCluster]]()
@@ -162,13 +163,13 @@ def make_cluster(
 
 
 @pytest.fixture
-def make_source(tmp_path: Path) -> Iterator[Callable[..., SourceServer]]:
+def make_source() -> Iterator[SourceFactory]:
     """Yield a factory of source servers. The first listens at the address of ``SOURCE``."""
-    made: list[SourceServer] = []
+    made: list[RedisServer] = []
 
-    def make(*options: str, image: str = "") -> SourceServer:
+    def make(*options: str, image: str = "") -> RedisServer:
         port = 7000 + len(made) if made else 6379
-        made.append(SourceServer(tmp_path / f"source-{port}", *options, port=port, image=image))
+        made.append(start_source(*options, port=port, image=image))
         return made[-1]
 
     yield make
@@ -177,5 +178,5 @@ def make_source(tmp_path: Path) -> Iterator[Callable[..., SourceServer]]:
 
 
 @pytest.fixture
-def source_server(make_source: Callable[..., SourceServer]) -> SourceServer:
+def source_server(make_source: SourceFactory) -> RedisServer:
     return make_source("--databases", "32")

@@ -15,7 +15,7 @@ import constants as c
 from core.acl_policy import acl, acl_rules, commands
 from core.values.access import Access
 from tests.functional.helpers import client_commands
-from tests.functional.helpers.image_server import ACCESS, HOST, IMAGES, running
+from tests.functional.helpers.images import ACCESS, HOST, IMAGES, running
 from tests.functional.helpers.real_cluster import CREDENTIALS, TIMEOUT_S
 from workload import node_users
 from workload.redis_node import RedisNode, ask, connect
@@ -32,8 +32,8 @@ RESERVED_COMMANDS = (
 
 @pytest.fixture(scope="module", params=IMAGES)
 def server(request: pytest.FixtureRequest) -> Iterator[redis.Redis]:
-    with running(request.param) as client:
-        yield client
+    with running(request.param) as started:
+        yield started.client
 
 
 def credentials_with(rules: str) -> acl.Credentials:

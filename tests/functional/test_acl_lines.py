@@ -16,7 +16,7 @@ import constants as c
 import messages
 from core.acl_policy import acl, acl_rules
 from core.parsers import custom_users
-from tests.functional.helpers.image_server import ACCESS, HOST, IMAGES, running
+from tests.functional.helpers.images import ACCESS, HOST, IMAGES, running
 from tests.functional.helpers.real_cluster import CREDENTIALS, NO_RETRY, TIMEOUT_S
 from workload import node_users
 from workload.redis_node import ask
@@ -64,8 +64,8 @@ WITH_ALL_KEYS = "KEYS *, RANDOMKEY, FLUSHDB, CLIENT LIST"
 
 @pytest.fixture(scope="module", params=IMAGES)
 def server(request: pytest.FixtureRequest) -> Iterator[redis.Redis]:
-    with running(request.param) as client:
-        yield client
+    with running(request.param) as started:
+        yield started.client
 
 
 def allowed(server: redis.Redis, user: str, commands: str) -> set[str]:

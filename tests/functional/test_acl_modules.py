@@ -9,9 +9,10 @@ registers their names, versions, commands and categories, which is all that an A
 
 from __future__ import annotations
 
+import shutil
 import subprocess
 from collections.abc import Callable, Iterator, Mapping
-from contextlib import AbstractContextManager
+from contextlib import AbstractContextManager, contextmanager
 from dataclasses import replace
 from pathlib import Path
 
@@ -23,7 +24,9 @@ from core.acl_policy import acl, acl_rules, module_rules, passwords
 from core.acl_policy.commands import BUILT_IN, ONE_DATABASE, Server
 from core.values.access import Access
 from decisions import password_rotation
-from tests.functional.helpers.image_server import ACCESS, HOST, IMAGES, running
+from lab import images
+from lab.client import cache
+from tests.functional.helpers.images import ACCESS, HOST, IMAGES, running
 from tests.functional.helpers.real_cluster import CREDENTIALS
 from workload import node_users
 from workload.redis_node import ask, connect
@@ -52,17 +55,20 @@ def start(tmp_path_factory: pytest.TempPathFactory) -> Start:
     """Return a function that runs an image's server with stub modules."""
     folder = tmp_path_factory.mktemp("modules")
     source = Path(__file__).parent / "helpers/commands_module.c"
-    files = [folder / f"{number}.so" for number in range(len(MODULES))]
-    for file in files:
-        compiler = ["gcc", "-shared", "-fPIC", "-nostdlib", "-fno-stack-protector"]
-        subprocess.run([*compiler, "-o", file, source], check=True)
+    first, *copies = files = [folder / f"{number}.so" for number in range(len(MODULES))]
+    compiler = ["gcc", "-shared", "-fPIC", "-nostdlib", "-fno-stack-protector"]
+    subprocess.run([*compiler, "-o", first, source], check=True)
+    for file in copies:
+        shutil.copy(first, file)
 
+    @contextmanager
     def started(image: str, modules: Mapping[str, Mapping[str, str]] = MODULES, users: str = ""):
         arguments = []
         for file, (name, commands) in zip(files, modules.items(), strict=False):
-            arguments += ["--loadmodule", f"/tmp/{file.name}", *name.split()]
+            arguments += ["--loadmodule", str(file), *name.split()]
             arguments += [word for pair in commands.items() for word in pair]
-        return running(image, *arguments, files=files, users=users)
+        with running(image, *arguments, users=users) as server:
+            yield server.client
 
     return started
 
@@ -221,7 +227,8 @@ def test_acl_file_grants_no_module_commands_if_modules_are_unknown(start: Start)
 
 
 def test_tenant_cannot_delete_documents_of_others_with_redisearch():
-    module = "/usr/local/lib/redis/modules/redisearch.so"
+    root = images.image("redis-modules", cache()).root
+    module = f"{root}/usr/local/lib/redis/modules/redisearch.so"
     with running("redis-modules", "--loadmodule", module):
         create(with_users())
         with (
@@ -252,7 +259,8 @@ KEYLESS = """
 @pytest.mark.parametrize("image", IMAGES)
 def test_every_keyless_command_allowed_to_tenant_is_reviewed(image: str):
     """A new server version may add a command that bypasses ACLs by not declaring its keys."""
-    with running(image) as server:
+    with running(image) as started:
+        server = started.client
         create(with_users())
         keyless, found = set(), node_users.known_commands(HOST, ACCESS)
         assert {each.name for each in found.modules} <= {*BUILT_IN}

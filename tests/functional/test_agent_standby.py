@@ -5,7 +5,6 @@
 
 from __future__ import annotations
 
-import contextlib
 from dataclasses import replace
 from pathlib import Path
 
@@ -26,19 +25,21 @@ from tests.functional.helpers.real_cluster import TIMEOUT_S, Node, wait_until
 from tests.functional.helpers.source import (
     REPLICATION_RULES,
     SOURCE,
-    SourceServer,
     accepts_writes,
+    allow,
     assert_replicates,
     counter_writer,
     promote,
     set_term,
+    start_source,
     wait_for_report,
 )
 from trials.ca import CertificateAuthority
+from trials.redis_server import RedisServer
 
 
 def test_source_check_reports_each_problem_without_syncing(
-    make_cluster: ClusterFactory, source_server: SourceServer
+    make_cluster: ClusterFactory, source_server: RedisServer
 ):
     cluster = make_cluster(1)
     node = start_single(cluster)
@@ -54,11 +55,11 @@ def test_source_check_reports_each_problem_without_syncing(
     expect_problem("the TLS handshake failed", replace(SOURCE, tls=True))
     own = Source(f"{node.host}:{c.REDIS_PORT}", password=node.state.credentials["default"])
     expect_problem("this application itself", own)
-    source_server.allow("+ping")
+    allow(source_server, "+ping")
     expect_problem("needs the ACL rules +psync +replconf +ping +info")
-    source_server.allow("+ping", "+info", "+replconf")
+    allow(source_server, "+ping", "+info", "+replconf")
     expect_problem("migrate an RDB file with the restore action")
-    source_server.allow(*REPLICATION_RULES)
+    allow(source_server, *REPLICATION_RULES)
     with redis.Redis(EXTERNAL_HOST, c.REDIS_PORT, db=20) as high:
         high.setrange("large", 20 << 20, "x")
         expect_problem("raise the option databases to 21")
@@ -66,7 +67,7 @@ def test_source_check_reports_each_problem_without_syncing(
         expect_problem("Redis is limited to 10")
         high.flushall()
     wait_for_report(node, lambda found: not found.problem)
-    assert source_server.client.info()["sync_full"] == 0
+    assert source_server.info("sync_full") == 0
     assert cluster.keys(node.host) == {"own"}
     assert accepts_writes(node.client())
     assert SOURCE.password not in node.log("redis")
@@ -74,7 +75,7 @@ def test_source_check_reports_each_problem_without_syncing(
 
 @pytest.mark.real_timing
 def test_three_unit_standby_survives_handover_and_is_promoted_without_loss(
-    make_cluster: ClusterFactory, source_server: SourceServer
+    make_cluster: ClusterFactory, source_server: RedisServer
 ):
     cluster = make_cluster()
     cluster.form()
@@ -82,7 +83,7 @@ def test_three_unit_standby_survives_handover_and_is_promoted_without_loss(
     set_term(cluster, 1)
     assert_replicates(cluster, source_server, "first")
     assert not any(accepts_writes(node.client()) for node in cluster.nodes.values())
-    assert source_server.client.info()["slave0"]["port"] > 2**16, (
+    assert source_server.info("slave0")["port"] > 2**16, (
         "the source's Sentinels must not find the standby"
     )
     # A hello message from a source Sentinel that uses the same master name.
@@ -90,10 +91,7 @@ def test_three_unit_standby_survives_handover_and_is_promoted_without_loss(
     source_server.client.publish("__sentinel__:hello", hello)
     source_server.client.client_kill_filter(_type="replica")
     assert_replicates(cluster, source_server, "second")
-    assert (
-        source_server.client.info()["sync_full"],
-        source_server.client.info()["sync_partial_ok"],
-    ) == (1, 1)
+    assert (source_server.info("sync_full"), source_server.info("sync_partial_ok")) == (1, 1)
     assert cluster.named == {first.host}
     assert first.sentinel.view().others == {second.host, third.host}
 
@@ -108,7 +106,7 @@ def test_three_unit_standby_survives_handover_and_is_promoted_without_loss(
 
     with counter_writer(source_server.client) as last:
         assert "still receives writes" in promote(third, quiet_s=TIMEOUT_S)
-        source_server.allow(*REPLICATION_RULES, "+config")
+        allow(source_server, *REPLICATION_RULES, "+config")
         assert promote(third) == Promotion(2, SourceFence.GUARDED, skipped="", serves=True)
     assert int(second.client().get("count")) == last[0] > 0
     assert not accepts_writes(source_server.client)
@@ -123,11 +121,11 @@ def test_three_unit_standby_survives_handover_and_is_promoted_without_loss(
     for host in cluster.hosts:
         cluster.start(host)
     wait_until(lambda: accepts_writes(second.client()), "the restarted primary accepts writes")
-    assert source_server.client.info()["connected_slaves"] == 0
+    assert source_server.info("connected_slaves") == 0
 
 
 def test_promotion_needs_force_if_source_is_down(
-    make_cluster: ClusterFactory, source_server: SourceServer
+    make_cluster: ClusterFactory, source_server: RedisServer
 ):
     cluster = make_cluster(1)
     node = start_single(cluster)
@@ -135,7 +133,7 @@ def test_promotion_needs_force_if_source_is_down(
     set_term(cluster, 1)
     assert_replicates(cluster, source_server, "last")
     node.set(linkDown=0.5)
-    source_server.close()
+    source_server.kill()
     wait_for_log(node, "there is no link")
     assert not node.redis.view().follows_source
     assert not accepts_writes(node.client())
@@ -188,7 +186,7 @@ def test_standby_replicates_from_tls_source_with_private_ca(
     source = replace(SOURCE, address=f"{EXTERNAL_HOST}:6390", tls=True, cert=own.cert, key=own.key)
     cluster = make_cluster(1)
     node = start_single(cluster)
-    with contextlib.closing(SourceServer(tmp_path, *options)) as source_server:
+    with start_source(*options) as source_server:
         set_term(cluster, 0, replace(source, authorities=CertificateAuthority("wrong").pem))
         wait_for_report(node, lambda found: "unknown authority" in found.problem)
         set_term(cluster, 1, replace(source, authorities=ca.pem))
@@ -196,18 +194,18 @@ def test_standby_replicates_from_tls_source_with_private_ca(
 
 
 def test_large_value_is_relayed_in_fixed_memory(
-    make_cluster: ClusterFactory, source_server: SourceServer
+    make_cluster: ClusterFactory, source_server: RedisServer
 ):
     cluster, size = make_cluster(1), 100 << 20
     node = start_single(cluster)
     source_server.client.set("first", 1)
     set_term(cluster, 1)
     wait_until(lambda: node.client().exists("first"), "the full sync is done")
-    full_syncs = source_server.client.info()["sync_full"]
+    full_syncs = source_server.info("sync_full")
 
     source_server.client.set("large", bytes(size))
     wait_until(lambda: node.client().strlen("large") == size, "the standby has the value")
 
     print(f"peak memory: {peak_memory_bytes(node.agent_pid) >> 20} MiB")
-    assert source_server.client.info()["sync_full"] == full_syncs
+    assert source_server.info("sync_full") == full_syncs
     assert 0 < peak_memory_bytes(node.agent_pid) < size / 2

@@ -12,7 +12,6 @@ import os
 import random
 import re
 from collections.abc import Callable, Sequence
-from pathlib import Path
 
 import pytest
 
@@ -79,10 +78,8 @@ def migrate(pair: Pair, source: str, faults: Sequence[Fault]) -> None:
     pair.promote()
 
 
-def test_standby_matches_source_after_crash_and_link_loss(
-    make_cluster: ClusterFactory, tmp_path: Path
-):
-    pair = Pair(make_cluster(1), tmp_path, "redis-7.0", "redis-7.0")
+def test_standby_matches_source_after_crash_and_link_loss(make_cluster: ClusterFactory):
+    pair = Pair(make_cluster(1), "redis-7.0", "redis-7.0")
     with pair.started(SEED):
         migrate(pair, "redis-7.0", (Pair.crash_source, Pair.kill_link))
 
@@ -91,12 +88,12 @@ def test_standby_matches_source_after_crash_and_link_loss(
 @pytest.mark.parametrize("standby", STANDBY_IMAGES, ids="to-{}".format)
 @pytest.mark.parametrize("source", UPGRADES, ids="from-{}".format)
 def test_standby_matches_or_refuses_source_for_each_image_pair(
-    make_cluster: ClusterFactory, tmp_path: Path, source: str, standby: str
+    make_cluster: ClusterFactory, source: str, standby: str
 ):
     rng = random.Random(f"{SEED} {source} {standby}")
     faults = rng.sample(FAULTS, min(FAULTS_PER_PAIR, len(FAULTS)))
     print(f"\nPAIRS_SEED={SEED}: {source} to {standby}")
-    pair = Pair(make_cluster(1), tmp_path, source, standby)
+    pair = Pair(make_cluster(1), source, standby)
     with pair.started(rng.getrandbits(32), DEFECTS.get(source, ())):
         try:
             migrate(pair, source, faults)
@@ -113,9 +110,9 @@ def test_standby_matches_or_refuses_source_for_each_image_pair(
 @pytest.mark.xfail(raises=UnequalError, strict=True, reason="a defect of Redis 8")
 @pytest.mark.parametrize(("name", "defect"), [(n, each) for n in DEFECTS for each in DEFECTS[n]])
 def test_redis_8_standby_matches_source_with_all_operations(
-    make_cluster: ClusterFactory, tmp_path: Path, name: str, defect: str
+    make_cluster: ClusterFactory, name: str, defect: str
 ):
-    pair = Pair(make_cluster(1), tmp_path, name, name)
+    pair = Pair(make_cluster(1), name, name)
     with pair.started(SEED, set(DEFECTS[name]) - {defect}):
         pair.follow()
         for _ in range(3):

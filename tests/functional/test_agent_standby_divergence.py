@@ -9,9 +9,7 @@ import contextlib
 import json
 import shutil
 import time
-from collections.abc import Callable
 from dataclasses import replace
-from pathlib import Path
 
 import pytest
 import redis
@@ -28,21 +26,22 @@ from tests.functional.helpers.source import (
     REPLICATION_RULES,
     SOURCE,
     Balancer,
-    SourceServer,
+    SourceFactory,
     accepts_writes,
+    allow,
     assert_replicates,
     promote,
     read_report,
     set_term,
     source_sentinel,
     wait_for_report,
+    write_guard,
 )
-
-SourceFactory = Callable[..., SourceServer]
+from trials.redis_server import RedisServer
 
 
 def start_standby(
-    make_cluster: ClusterFactory, source: SourceServer, secret=SOURCE
+    make_cluster: ClusterFactory, source: RedisServer, secret=SOURCE
 ) -> tuple[RealCluster, Node]:
     cluster = make_cluster(1)
     node = start_single(cluster)
@@ -62,13 +61,13 @@ def assert_source_refused(node: Node) -> None:
 
 
 def test_source_restarted_from_old_dump_needs_confirmation(
-    make_cluster: ClusterFactory, source_server: SourceServer
+    make_cluster: ClusterFactory, source_server: RedisServer
 ):
     cluster, node = start_standby(make_cluster, source_server)
     source_server.client.save()
     source_server.client.set("first", "newer")
     wait_until(lambda: node.client().get("first") == "newer", "the write is replicated")
-    source_server.close()
+    source_server.kill()
     source_server.start()
     assert_source_refused(node)
 
@@ -81,18 +80,18 @@ def test_source_restarted_from_old_dump_needs_confirmation(
     )
     assert_source_refused(node)
     assert node.client().get("first") == "newer"
-    assert source_server.client.info()["sync_full"] == 0
+    assert source_server.info("sync_full") == 0
 
     set_term(cluster, 3, confirmed=read_report(node).run_id)
     wait_until(lambda: node.client().get("first") == "1", "the full sync runs")
 
 
 def test_source_restarted_after_save_needs_no_confirmation(
-    make_cluster: ClusterFactory, source_server: SourceServer
+    make_cluster: ClusterFactory, source_server: RedisServer
 ):
     cluster, _ = start_standby(make_cluster, source_server)
     source_server.client.shutdown(save=True)
-    source_server.close()
+    source_server.kill()
     source_server.start()
     assert_replicates(cluster, source_server, "second")
 
@@ -128,7 +127,7 @@ def test_source_failover_needs_confirmation_only_if_it_loses_replicated_write(
         if misses_a_write:
             assert_replicates(cluster, old, "late")
         old.client.publish("__sentinel__:hello", "text")
-        offset = old.client.info()["master_repl_offset"]
+        offset = old.info("master_repl_offset")
         wait_until(
             lambda: node.client().info()["master_repl_offset"] >= offset, "the standby is ahead"
         )
@@ -142,25 +141,25 @@ def test_source_failover_needs_confirmation_only_if_it_loses_replicated_write(
 
 
 def test_sentinel_failover_of_source_needs_no_confirmation(
-    make_cluster: ClusterFactory, make_source: SourceFactory, tmp_path: Path
+    make_cluster: ClusterFactory, make_source: SourceFactory
 ):
     old, new = make_source(), make_source()
     new.replicate(old)
     sentinels = (f"{EXTERNAL_HOST}:{c.SENTINEL_PORT}",)
     secret = replace(SOURCE, address="", sentinels=sentinels, primary_name="old")
-    with source_sentinel(old, tmp_path) as sentinel:
+    with source_sentinel(old) as sentinel:
         cluster, node = start_standby(make_cluster, old, secret)
         wait_until(
             lambda: sentinel.execute_command("SENTINEL", "FAILOVER", "old"), "the failover starts"
         )
-        wait_until(lambda: new.client.info()["role"] == "master", "the replica is promoted")
+        wait_until(lambda: new.info("role") == "master", "the replica is promoted")
         assert_replicates(cluster, new, "second")
-        new.allow(*REPLICATION_RULES, "+config")
+        allow(new, *REPLICATION_RULES, "+config")
         wait_until(
             lambda: sentinel.sentinel_master("old")["flags"] == "master", "the failover ends"
         )
         assert promote(node) == Promotion(2, SourceFence.GUARDED, skipped="", serves=True)
-        assert (old.guard, new.guard) == ("0", str(c.START_GUARD))
+        assert (write_guard(old), write_guard(new)) == ("0", str(c.START_GUARD))
 
 
 def test_source_failover_needs_no_confirmation_after_long_link_outage(
@@ -178,7 +177,7 @@ def test_source_failover_needs_no_confirmation_after_long_link_outage(
     with contextlib.closing(Balancer(old)) as address:
         cluster, node = start_standby(make_cluster, old, secret)
         node.set(linkDown=1)
-        old.close()
+        old.kill()
         new.client.replicaof("NO", "ONE")
         address.servers = (new,)
         wait_until(
@@ -213,7 +212,7 @@ def test_standby_does_not_sync_from_lagging_source_replica(
 
 @pytest.mark.parametrize("release", ["210abee", pytest.param("edbb934", marks=pytest.mark.long)])
 def test_standby_state_written_by_release_is_still_honoured(
-    make_cluster: ClusterFactory, source_server: SourceServer, release: str
+    make_cluster: ClusterFactory, source_server: RedisServer, release: str
 ):
     golden = ROOT / "tests/golden" / release / "standby"
     stored = json.loads((golden / "source.json").read_text())
@@ -238,9 +237,9 @@ def test_standby_state_written_by_release_is_still_honoured(
 
 @pytest.mark.parametrize("in_transaction", [False, True], ids=["plain", "transaction"])
 def test_write_to_database_missing_on_standby_changes_no_other_database(
-    make_cluster: ClusterFactory, source_server: SourceServer, in_transaction: bool
+    make_cluster: ClusterFactory, source_server: RedisServer, in_transaction: bool
 ):
-    source_server.allow(*REPLICATION_RULES, "+config")
+    allow(source_server, *REPLICATION_RULES, "+config")
     cluster, node = start_standby(make_cluster, source_server)
     with redis.Redis(EXTERNAL_HOST, db=20) as high, high.pipeline(in_transaction) as batch:
         batch.set("first", "of another tenant").set("second", 1).execute()
@@ -250,7 +249,7 @@ def test_write_to_database_missing_on_standby_changes_no_other_database(
     assert found.failure == "select: DB index is out of range"
     assert (cluster.keys(node.host), node.client().get("first")) == ({"first"}, "1")
     assert "a replicated command has failed" in promote(node)
-    assert source_server.guard == "0"
+    assert write_guard(source_server) == "0"
 
     # The failure is still reported after its cause is gone, until the operator sets up replication
     # again.
@@ -284,7 +283,7 @@ def test_unknown_replicated_command_is_reported_by_all_units_and_after_restart(
     make_cluster: ClusterFactory, make_source: SourceFactory
 ):
     source = make_source(image="valkey-9")
-    source.allow(*REPLICATION_RULES, "+config")
+    allow(source, *REPLICATION_RULES, "+config")
     cluster = make_cluster(2)
     first, second = cluster.nodes.values()
     cluster.start_sentinels()
@@ -305,7 +304,7 @@ def test_unknown_replicated_command_is_reported_by_all_units_and_after_restart(
     wait_for_log(first, "no longer replicates from it: a replicated command has failed")
     assert "a replicated command has failed" in promote(second)
 
-    source.close()
+    source.kill()
     first.kill("redis")
     first.start_redis(image("valkey-8.1", cache()).root)
     wait_until(

@@ -32,17 +32,19 @@ from tests.functional.helpers.source import (
     REPLICATION_RULES,
     SOURCE,
     Balancer,
-    SourceServer,
+    SourceFactory,
     accepts_writes,
+    allow,
     assert_replicates,
     counter_writer,
     promote,
     set_term,
     source_sentinel,
     wait_for_report,
+    write_guard,
 )
+from trials.redis_server import RedisServer
 
-SourceFactory = Callable[..., SourceServer]
 PROBE_RULES = ("+del", f"~{c.PROBE_KEY}")
 FENCED = str(c.START_GUARD)
 
@@ -58,9 +60,9 @@ def node(cluster: RealCluster) -> Node:
 
 
 def follow(
-    cluster: RealCluster, source: SourceServer, *rights: str, secret: Source = SOURCE
+    cluster: RealCluster, source: RedisServer, *rights: str, secret: Source = SOURCE
 ) -> None:
-    source.allow(*REPLICATION_RULES, *rights)
+    allow(source, *REPLICATION_RULES, *rights)
     set_term(cluster, 1, secret)
     assert_replicates(cluster, source, "first")
 
@@ -99,7 +101,7 @@ def repeating(act: Callable[[], object]) -> Iterator[None]:
 
 
 def test_fencing_by_min_replicas_to_write_is_verified_logged_and_monitored(
-    cluster: RealCluster, node: Node, source_server: SourceServer
+    cluster: RealCluster, node: Node, source_server: RedisServer
 ):
     source_server.client.config_set("min-replicas-max-lag", 0)  # Disables min-replicas-to-write.
     follow(cluster, source_server, "+config", *PROBE_RULES)
@@ -111,17 +113,17 @@ def test_fencing_by_min_replicas_to_write_is_verified_logged_and_monitored(
     ]
     assert not is_old_source_writable(cluster, node)
 
-    source_server.close()
+    source_server.kill()
     source_server.start()
-    source_server.allow(*REPLICATION_RULES, *PROBE_RULES)
+    allow(source_server, *REPLICATION_RULES, *PROBE_RULES)
     wait_for_report(node, lambda found: found.accepts_writes)
     assert source_server.client.dbsize() == 0
-    source_server.close()
+    source_server.kill()
     wait_for_report(node, lambda found: not found.accepts_writes and not found.problem)
 
 
 def test_source_without_sentinels_is_paused(
-    cluster: RealCluster, node: Node, source_server: SourceServer
+    cluster: RealCluster, node: Node, source_server: RedisServer
 ):
     follow(cluster, source_server, "+client|pause", *PROBE_RULES)
     assert promote(node) == promoted(SourceFence.PAUSED)
@@ -162,7 +164,7 @@ def test_source_pause_is_extended_only_if_promotion_succeeds(
 
 
 def test_read_on_fenced_source_is_not_reported_as_write(
-    cluster: RealCluster, node: Node, source_server: SourceServer
+    cluster: RealCluster, node: Node, source_server: RedisServer
 ):
     follow(cluster, source_server, "+config")
     source_server.client.pfadd("visitors", "a")
@@ -179,9 +181,9 @@ def test_read_on_fenced_source_is_not_reported_as_write(
 
 
 def test_source_with_sentinel_is_never_paused(
-    cluster: RealCluster, node: Node, source_server: SourceServer, tmp_path: Path
+    cluster: RealCluster, node: Node, source_server: RedisServer
 ):
-    with source_sentinel(source_server, tmp_path), counter_writer(source_server.client):
+    with source_sentinel(source_server), counter_writer(source_server.client):
         follow(cluster, source_server, "+client|pause")
         assert promote(node, quiet_s=TIMEOUT_S).endswith(
             "stop its writers, or give its user +config|get +config|set\n"
@@ -190,7 +192,7 @@ def test_source_with_sentinel_is_never_paused(
 
 
 def test_unfenceable_source_must_be_idle_and_is_monitored_for_writes(
-    cluster: RealCluster, node: Node, source_server: SourceServer
+    cluster: RealCluster, node: Node, source_server: RedisServer
 ):
     follow(cluster, source_server)
     # Each SAVE resets rdb_changes_since_last_save.
@@ -210,7 +212,7 @@ def test_unfenceable_source_must_be_idle_and_is_monitored_for_writes(
 
 
 def test_source_write_during_final_catch_up_fails_promotion(
-    cluster: RealCluster, node: Node, source_server: SourceServer
+    cluster: RealCluster, node: Node, source_server: RedisServer
 ):
     follow(cluster, source_server)
     node.set(quiet=3)
@@ -225,14 +227,14 @@ def test_source_write_during_final_catch_up_fails_promotion(
 
 
 def test_forced_promotion_reports_externally_lifted_fence(
-    cluster: RealCluster, node: Node, source_server: SourceServer
+    cluster: RealCluster, node: Node, source_server: RedisServer
 ):
     follow(cluster, source_server, "+config")
     wait_until(lambda: not node.client().info()["aof_rewrite_in_progress"], "the AOF rewrite ends")
     node.client().client_pause(60_000, all=False)
     source_server.client.set("last", 1)
     process = node.spawn(c.AGENT, "promote", "force", log="promote")
-    wait_until(lambda: source_server.guard == FENCED, "the source is fenced")
+    wait_until(lambda: write_guard(source_server) == FENCED, "the source is fenced")
     source_server.client.config_set("min-replicas-to-write", 0)
     node.client().client_unpause()
     assert process.wait(TIMEOUT_S) == 0
@@ -245,7 +247,6 @@ def test_scripts_on_redis_6_are_stopped_or_fail_promotion(
     cluster: RealCluster,
     node: Node,
     make_source: SourceFactory,
-    tmp_path: Path,
     has_sentinel: bool,
 ):
     source, last = make_source(image="redis-6.2"), [0]
@@ -254,12 +255,12 @@ def test_scripts_on_redis_6_are_stopped_or_fail_promotion(
     def count() -> None:
         last[0] = client.eval("return redis.call('INCR', KEYS[1])", 1, "count")
 
-    with source_sentinel(source, tmp_path) if has_sentinel else contextlib.nullcontext():
+    with source_sentinel(source) if has_sentinel else contextlib.nullcontext():
         follow(cluster, source, "+config", "+client")
         with repeating(count):
             result = promote(node)
         if has_sentinel:
-            assert "upgrade it to 6.2.7" in result and source.guard == "0"
+            assert "upgrade it to 6.2.7" in result and write_guard(source) == "0"
             assert promote(node) == promoted(SourceFence.PARTLY_GUARDED)
         else:
             assert result == promoted(SourceFence.PAUSED)
@@ -273,7 +274,7 @@ def test_forced_promotion_keeps_partial_fence(
     follow(cluster, source, "+config")
     with repeating(lambda: source.client.eval("return redis.call('INCR', 'count')", 0)):
         assert "still receives writes" in promote(node, "force", quiet_s=TIMEOUT_S).skipped
-    assert source.guard == FENCED
+    assert write_guard(source) == FENCED
 
 
 # Choice of the server to fence
@@ -285,7 +286,7 @@ def test_only_primary_is_fenced_behind_load_balancer(
     primary, *replicas = servers = [make_source() for _ in range(3)]
     for replica in replicas:
         replica.replicate(primary)
-        replica.allow(*REPLICATION_RULES, "+config", *PROBE_RULES)
+        allow(replica, *REPLICATION_RULES, "+config", *PROBE_RULES)
     with contextlib.closing(Balancer(*servers)) as address, counter_writer(primary.client) as last:
         follow(cluster, primary, "+config", *PROBE_RULES, secret=address.SOURCE)
         for term in (1, 3, 5):
@@ -293,7 +294,7 @@ def test_only_primary_is_fenced_behind_load_balancer(
             primary.client.config_set("min-replicas-to-write", 0)
             wait_for_report(node, lambda found, term=term: found.term == term and found.in_sync_s)
             assert promote(node) == replace(promoted(SourceFence.GUARDED), term=term + 1)
-            assert [each.guard for each in servers] == [FENCED, "0", "0"]
+            assert [write_guard(each) for each in servers] == [FENCED, "0", "0"]
             assert int(node.client().get("count")) == last[0]
 
 
@@ -302,10 +303,10 @@ def test_replica_only_address_allows_replication_but_not_promotion(
 ):
     replica, primary = make_source(), make_source()
     replica.replicate(primary)
-    replica.allow(*REPLICATION_RULES, "+config")
+    allow(replica, *REPLICATION_RULES, "+config")
     follow(cluster, primary)
     assert "reaches only replicas: name its primary" in promote(node)
-    assert (primary.guard, replica.guard) == ("0", "0")
+    assert (write_guard(primary), write_guard(replica)) == ("0", "0")
 
     assert promote(node, "force").serves
     wanted = set_term(cluster, 2)
@@ -313,10 +314,10 @@ def test_replica_only_address_allows_replication_but_not_promotion(
 
 
 def test_sentinel_error_is_reported_while_monitoring_old_source(
-    cluster: RealCluster, node: Node, source_server: SourceServer, tmp_path: Path
+    cluster: RealCluster, node: Node, source_server: RedisServer
 ):
     sentinels = (f"{EXTERNAL_HOST}:{c.SENTINEL_PORT}",)
-    with source_sentinel(source_server, tmp_path):
+    with source_sentinel(source_server):
         wanted = set_term(
             cluster, 2, replace(SOURCE, address="", sentinels=sentinels, primary_name="x")
         )

@@ -14,13 +14,11 @@ from pathlib import Path
 
 import pytest
 
-import constants as c
 from core.parsers import redis_conf
 from core.values.guarantees import UNKNOWN_VERSION, Guarantees
-from tests.functional.helpers.addresses import BLOCK
-from tests.functional.helpers.image_server import ACCESS, ALL_IMAGES, HOST, running
+from tests.functional.helpers.images import ALL_IMAGES, REPLICA_HOST, running
 from tests.functional.helpers.real_cluster import wait_until
-from workload.redis_node import ask, connect, flat, version_in
+from workload.redis_node import ask, flat, version_in
 
 REVIEWED = re.compile(
     "|".join(
@@ -45,7 +43,7 @@ def is_accepted(line: str, version: str = UNKNOWN_VERSION, guarantees=STRICTEST)
 @pytest.mark.parametrize("image", ALL_IMAGES)
 def test_every_setting_is_refused_or_reviewed(image: str):
     with running(image) as server:
-        defaults = flat(ask(server, "CONFIG GET", "*"))
+        defaults = flat(ask(server.client, "CONFIG GET", "*"))
     free = {name for name in defaults if is_accepted(f"{name} another-value")}
     assert sorted(name for name in free if not REVIEWED.fullmatch(name)) == []
     # Some risky settings are accepted only if they are set to the server's default value.
@@ -72,13 +70,13 @@ def test_every_setting_is_refused_or_reviewed(image: str):
 def test_io_threads_is_accepted_only_if_replies_follow_aof_write(image: str, fsync, guarantees):
     threads = ("--io-threads", "4", "--appendonly", "yes", "--appendfsync", fsync)
     with running(image, *threads, "--enable-debug-command", "yes") as server:
-        info = ask(server, "INFO")
-        (aof,) = Path(f"/proc/{info['process_id']}/root/tmp/appendonlydir").glob("*.incr.aof")
-        ask(server, "DEBUG", "AOF-FLUSH-SLEEP", 100_000)
+        info = ask(server.client, "INFO")
+        (aof,) = server.folder.glob("appendonlydir/*.incr.aof")
+        ask(server.client, "DEBUG", "AOF-FLUSH-SLEEP", 100_000)
 
         def count_early_replies(writer: int) -> int:
             keys = (f"key:{writer}:{number}:" for number in range(20))
-            with connect(HOST, c.REDIS_PORT, ACCESS) as client:
+            with server.connect() as client:
                 return sum(
                     bool(client.set(key, "x")) and key not in aof.read_text() for key in keys
                 )
@@ -86,7 +84,7 @@ def test_io_threads_is_accepted_only_if_replies_follow_aof_write(image: str, fsy
         # A server uses its threads only while many clients wait.
         with ThreadPoolExecutor(32) as pool:
             early = sum(pool.map(count_early_replies, range(32)))
-        assert ask(server, "INFO", "stats")["io_threaded_writes_processed"] > 0
+        assert ask(server.client, "INFO", "stats")["io_threaded_writes_processed"] > 0
     assert (early == 0) == is_accepted("io-threads 4", version_in(info), guarantees)
 
 
@@ -94,10 +92,10 @@ def test_io_threads_is_accepted_only_if_replies_follow_aof_write(image: str, fsy
 def test_no_appendfsync_on_rewrite_is_accepted_only_if_writes_stay_durable(value: str):
     durable = ("--appendonly", "yes", "--appendfsync", "always", "--rdb-key-save-delay", "1000000")
     with running("redis-8.0", *durable, "--no-appendfsync-on-rewrite", value) as server:
-        server.mset({f"key:{number}": "x" for number in range(600)})
-        ask(server, "BGSAVE")
-        server.set("acknowledged", "x")
-        on_disk, _ = ask(server, "WAITAOF", 1, 0, 200)
+        server.client.mset({f"key:{number}": "x" for number in range(600)})
+        ask(server.client, "BGSAVE")
+        server.client.set("acknowledged", "x")
+        on_disk, _ = ask(server.client, "WAITAOF", 1, 0, 200)
     assert bool(on_disk) == is_accepted(f"no-appendfsync-on-rewrite {value}")
 
 
@@ -106,15 +104,12 @@ def test_replica_ignore_maxmemory_is_accepted_only_if_replica_keeps_all_keys(val
     memory = ("--maxmemory", "3mb", "--maxmemory-policy", "allkeys-random")
     setting = ("--replica-ignore-maxmemory", value)
     with (
-        running("redis-7.0", "--repl-diskless-sync-delay", "0") as primary,
-        running("redis-7.0", *memory, *setting, host=f"{BLOCK}.62") as replica,
+        running("redis-7.0") as primary,
+        running("redis-7.0", *memory, *setting, host=REPLICA_HOST) as replica,
     ):
-        ask(replica, "REPLICAOF", HOST, c.REDIS_PORT)
-        wait_until(
-            lambda: ask(replica, "INFO")["master_link_status"] == "up", "the replica is in sync"
-        )
+        replica.replicate(primary)
         for number in range(50):
-            primary.set(f"key:{number}", "x" * 100_000)
-        wait_until(lambda: ask(primary, "WAIT", 1, 100) == 1, "the replica has all writes")
-        has_all = replica.dbsize() == primary.dbsize()
+            primary.client.set(f"key:{number}", "x" * 100_000)
+        wait_until(lambda: primary.client.wait(1, 100) == 1, "the replica has all writes")
+        has_all = replica.client.dbsize() == primary.client.dbsize()
     assert has_all == is_accepted(f"replica-ignore-maxmemory {value}")

@@ -6,7 +6,6 @@
 The workload containers have no CA bundle of their own.
 """
 
-import contextlib
 import sys
 from dataclasses import replace
 from pathlib import Path
@@ -21,14 +20,15 @@ from tests.functional.helpers.pod_agent import ClusterFactory, start_single
 from tests.functional.helpers.real_cluster import wait_until
 from tests.functional.helpers.source import (
     SOURCE,
-    SourceServer,
     assert_replicates,
     set_term,
+    start_source,
     wait_for_report,
 )
 from tests.lab.observability.helpers import receiver
 from tests.unit.support.states import at_rest
 from trials.ca import CertificateAuthority, IssuedCertificate
+from trials.redis_server import RedisServer
 from workload import agent, pod_files
 from workload.container import Workload
 
@@ -42,7 +42,7 @@ def with_chain(issued: IssuedCertificate) -> IssuedCertificate:
     return replace(issued, cert=issued.cert + issued.ca)
 
 
-def serve(source_server: SourceServer, issued: IssuedCertificate, folder: Path) -> None:
+def serve(source_server: RedisServer, issued: IssuedCertificate, folder: Path) -> None:
     files = [word for key, path in issued.write(folder).items() for word in (f"tls-{key}", path)]
     source_server.client.config_set(*files, "tls-auth-clients", "no", "tls-port", 6390)
 
@@ -65,7 +65,7 @@ def test_public_certificate_of_source_must_match_host_name(
         return wait_for_report(node, lambda report: report.id == wanted).problem
 
     mismatch = f"cannot validate certificate for {EXTERNAL_HOST}"
-    with contextlib.closing(SourceServer(tmp_path)) as source_server:
+    with start_source() as source_server:
         serve(source_server, with_chain(OTHER_HOST), tmp_path / "other")
         source_server.client.config_resetstat()
         cross_signed = CertificateAuthority("retired root").cross_sign(ROOT)

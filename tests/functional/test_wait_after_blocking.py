@@ -22,8 +22,7 @@ import pytest
 import redis
 
 import constants as c
-from tests.functional.helpers.addresses import BLOCK
-from tests.functional.helpers.image_server import ACCESS, ALL_IMAGES, HOST, running
+from tests.functional.helpers.images import ACCESS, ALL_IMAGES, HOST, REPLICA_HOST, running
 from tests.functional.helpers.real_cluster import wait_until
 from workload.redis_node import ask, connect
 
@@ -67,19 +66,16 @@ class Servers:
 
 @pytest.fixture(scope="module", params=ALL_IMAGES)
 def servers(request: pytest.FixtureRequest) -> Iterator[Servers]:
-    options = ("--appendonly", "yes", "--appendfsync", "always", "--repl-diskless-sync-delay", "0")
+    options = ("--appendonly", "yes", "--appendfsync", "always")
     options += ("--repl-ping-replica-period", "3600", "--repl-timeout", "7200")
     with (
         running(request.param, *options) as primary,
-        running(request.param, *options, host=f"{BLOCK}.62") as replica,
+        running(request.param, *options, host=REPLICA_HOST) as replica,
     ):
-        ask(replica, "REPLICAOF", HOST, c.REDIS_PORT)
-        wait_until(
-            lambda: ask(replica, "INFO")["master_link_status"] == "up", "the replica is in sync"
-        )
-        primary.xgroup_create("stream", "workers", mkstream=True)
-        primary.xgroup_createconsumer("stream", "workers", "one")
-        yield Servers(primary, ask(replica, "INFO")["process_id"], request.param != "redis-7.0")
+        replica.replicate(primary)
+        primary.client.xgroup_create("stream", "workers", mkstream=True)
+        primary.client.xgroup_createconsumer("stream", "workers", "one")
+        yield Servers(primary.client, replica.process.pid, request.param != "redis-7.0")
 
 
 @pytest.mark.parametrize("pop", PUSHES)

@@ -13,17 +13,17 @@ import argparse
 import sys
 import time
 from collections.abc import Callable, Iterator, Sequence
-from contextlib import contextmanager
 from functools import partial
 from pathlib import Path
 from tempfile import TemporaryDirectory
 
 from lab.waiting import wait_until_clear
-from trials.bench.standalone import Latency, Standalone
+from trials.bench.latency import Latency, execute, load, max_latency, quota, rewrite
 from trials.chaos import freezes, trial
 from trials.chaos.injector import Injector, TrialError
 from trials.clients import table
 from trials.cluster import APP, Cluster
+from trials.redis_server import RedisServer
 
 UNITS = 3
 MILLION = 1_000_000
@@ -40,26 +40,24 @@ FAULTS: dict[str, Callable[[Injector], None]] = {
 }
 
 
-def populate(node: Standalone, keys: int, value_bytes: int) -> None:
-    node.execute("DEBUG", "POPULATE", str(keys), "key", str(value_bytes))
+def populate(node: RedisServer, keys: int, value_bytes: int) -> None:
+    execute(node, "DEBUG", "POPULATE", str(keys), "key", str(value_bytes))
 
 
-def fill_set(node: Standalone, members: int) -> None:
+def fill_set(node: RedisServer, members: int) -> None:
     """Create one set with the given number of members."""
     script = "for n = ARGV[1], ARGV[2] do redis.call('SADD', 'set', 'member:' .. n) end"
     for first in range(0, members, MILLION):
-        node.execute("EVAL", script, "0", str(first + 1), str(min(first + MILLION, members)))
+        execute(node, "EVAL", script, "0", str(first + 1), str(min(first + MILLION, members)))
 
 
-@contextmanager
-def started(lazy: bool = True) -> Iterator[Standalone]:
-    """Run an empty standalone Redis during the block."""
-    with TemporaryDirectory() as folder:
-        node = Standalone(Path(folder), lazy)
-        try:
-            yield node
-        finally:
-            node.kill()
+def started(lazy: bool = True) -> RedisServer:
+    """Start an empty Redis with AOF; ``lazy`` enables ``lazyfree-*``, as the charm does."""
+    persistence = ("--appendonly", "yes", "--appendfsync", "no")
+    node = RedisServer(*persistence, "--enable-debug-command", "local")
+    for name in node.client.config_get("lazyfree-*"):
+        node.client.config_set(str(name), "yes" if lazy else "no")
+    return node
 
 
 def measure(gigabytes: Sequence[float], millions: float) -> Iterator[tuple[str, Latency]]:
@@ -74,23 +72,23 @@ def measure(gigabytes: Sequence[float], millions: float) -> Iterator[tuple[str, 
     for size in gigabytes:
         with started() as node:
             populate(node, round(size * 1000), MILLION)
-            yield f"fork with {size:g} GB", node.max_latency(node.rewrite)
+            yield f"fork with {size:g} GB", max_latency(node, partial(rewrite, node))
     with started() as node:
         populate(node, half, 10)
         keys = f"KEYS over {half / MILLION:g} million"
-        yield f"{keys}, none found", node.max_latency(lambda: node.execute("KEYS", "other*"))
-        yield f"{keys}, all found", node.max_latency(lambda: node.execute("KEYS", "*"))
-        with node.load(), node.quota(0.5):
-            yield "half a CPU, under load", node.max_latency(lambda: time.sleep(5))
-            yield "the same, and a rewrite", node.max_latency(node.rewrite)
+        yield f"{keys}, none found", max_latency(node, partial(execute, node, "KEYS", "other*"))
+        yield f"{keys}, all found", max_latency(node, partial(execute, node, "KEYS", "*"))
+        with load(node), quota(node, 0.5):
+            yield "half a CPU, under load", max_latency(node, partial(time.sleep, 5))
+            yield "the same, and a rewrite", max_latency(node, partial(rewrite, node))
     for lazy in (True, False):
         how = "lazily" if lazy else "synchronously"
         with started(lazy) as node:
             populate(node, many, 10)
-            found = node.max_latency(lambda: node.execute("FLUSHALL"))  # noqa: B023
+            found = max_latency(node, partial(execute, node, "FLUSHALL"))
             yield f"FLUSHALL of {millions:g} million keys, freed {how}", found
             fill_set(node, many)
-            found = node.max_latency(lambda: node.execute("DEL", "set"))  # noqa: B023
+            found = max_latency(node, partial(execute, node, "DEL", "set"))
             yield f"DEL of a set of {millions:g} million, freed {how}", found
 
 

@@ -16,10 +16,10 @@ import pytest
 import redis
 
 from lab.waiting import wait_until
-from trials import servers
 from trials.clients import digest, operations
 from trials.clients.raw import Connection, Server
 from trials.clients.workload import Outcome, Workload, WorkloadError, WorkloadProcess
+from trials.redis_server import RedisServer
 
 pytestmark = pytest.mark.extended
 
@@ -72,32 +72,26 @@ def try_call(server: Server, *words):
 
 
 @pytest.fixture(scope="module")
-def start(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Start]:
+def start() -> Iterator[Start]:
     """A factory of empty servers by image name; the processes are shared between tests."""
-    running: dict[tuple[str, ...], Server] = {}
-    processes: list[subprocess.Popen] = []
+    running: dict[tuple[str, ...], RedisServer] = {}
 
     def start(name: str, *options: str) -> Server:
         if (name, *options) not in running:
             with socket.create_server(("127.0.0.1", 0)) as free:
-                server = Server("127.0.0.1", "secret", free.getsockname()[1])
-            command = [*servers.server_of(name), "--bind", server.host, "--port", str(server.port)]
-            command += ["--dir", str(tmp_path_factory.mktemp(name)), "--save", ""]
-            command += ["--requirepass", "secret", "--masterauth", "secret", *options]
-            command += ["--repl-diskless-sync-delay", "0", "--logfile", "log"]
-            processes.append(subprocess.Popen(command))
-            wait_until(lambda: try_call(server, "PING"), "the server to start", LIMIT_S)
-            running[(name, *options)] = server
-        server = running[(name, *options)]
+                host, port = free.getsockname()
+            running[(name, *options)] = RedisServer(
+                *options, host=host, port=port, image=name, password="secret"
+            )
+        server = running[(name, *options)].address
         run(server, "REPLICAOF NO ONE; CONFIG SET min-replicas-to-write 0; FLUSHALL")
         if name != "redis-6.2":
             run(server, "FUNCTION FLUSH")
         return server
 
     yield start
-    for process in processes:
-        process.kill()
-        process.wait()
+    for each in running.values():
+        each.close()
 
 
 # The digest

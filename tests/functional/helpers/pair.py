@@ -8,10 +8,8 @@ from __future__ import annotations
 import contextlib
 import os
 import signal
-import subprocess
 import time
 from collections.abc import Callable, Collection, Iterator
-from pathlib import Path
 
 import constants as c
 from core.parsers.source import Source
@@ -25,7 +23,7 @@ from tests.functional.helpers.source import promote, read_report, set_term, wait
 from trials.clients import digest
 from trials.clients.raw import Connection, Server
 from trials.clients.workload import Outcome, Workload
-from trials.servers import server_of
+from trials.redis_server import RedisServer
 
 PASSWORD = "of-the-source"
 SOURCE = Source(address=f"{EXTERNAL_HOST}:{c.REDIS_PORT}", password=PASSWORD)
@@ -43,42 +41,6 @@ class RefusedError(Exception):
 
 class UnequalError(AssertionError):
     """The standby differs from its source, and the pod agent has not reported it."""
-
-
-class ImageServer:
-    """Runs an image's Redis or Valkey server with a password and default persistence."""
-
-    def __init__(self, name: str, folder: Path, port: int = c.REDIS_PORT):
-        folder.mkdir()
-        self._command = [*server_of(name), "--bind", EXTERNAL_HOST, "--dir", str(folder)]
-        self._command += ["--requirepass", PASSWORD, "--masterauth", PASSWORD, "--logfile", "log"]
-        self._command += ["--repl-diskless-sync-delay", "0"]
-        self._command += ["--repl-backlog-size", str(BACKLOG_BYTES)]
-        self.address = Server(EXTERNAL_HOST, PASSWORD, port)
-        self.start()
-
-    def start(self) -> None:
-        self.process = subprocess.Popen([*self._command, "--port", str(self.address.port)])
-        wait_until(lambda: self.call("PING"), "the source answers")
-
-    def kill(self) -> None:
-        self.process.kill()
-        self.process.wait()
-
-    def shut_down(self) -> None:
-        """Stop the server with SIGTERM, so that it saves its data."""
-        self.process.terminate()
-        assert self.process.wait(TIMEOUT_S) == 0
-
-    def move_to(self, port: int) -> None:
-        self.call("CONFIG", "SET", "port", port)
-        self.address = Server(EXTERNAL_HOST, PASSWORD, port)
-
-    def call(self, *words):
-        return call(self.address, *words)
-
-    def info(self, name: str) -> str:
-        return info(self.address)[name]
 
 
 def call(server: Server, *words):
@@ -106,14 +68,14 @@ class Pair:
     Methods raise ``RefusedError`` when the standby refuses the source permanently.
     """
 
-    def __init__(self, cluster: RealCluster, folder: Path, source: str, standby: str):
-        self._cluster, self._folder = cluster, folder
+    def __init__(self, cluster: RealCluster, source: str, standby: str):
+        self._cluster = cluster
         self._source_image, self._image_root = source, image(standby, cache()).root
         self._started_s = time.monotonic()
         self._term = 1
         self.is_following = False
         self._marks: list[bytes] = []
-        self._servers: list[ImageServer] = []
+        self._servers = contextlib.ExitStack()
         (self.node,) = cluster.nodes.values()
         self.standby = Server(self.node.host, self.node.state.credentials["default"])
         self._server_name = f"{standby.partition('-')[0]}-server"
@@ -122,21 +84,24 @@ class Pair:
     @contextlib.contextmanager
     def started(self, seed: int, without: Collection[str] = ()) -> Iterator[None]:
         """Start both sides, with data in the source and no replication yet."""
-        try:
+        with self._servers:
             self.source = self._new_server(c.REDIS_PORT)
             start_single(self._cluster, self._image_root)
             with contextlib.closing(Workload(self.source.address, seed, without)) as self.workload:
                 for _ in range(OPERATIONS):
                     self.workload.send()
                 yield
-        finally:
-            for server in self._servers:
-                server.kill()
 
-    def _new_server(self, port: int) -> ImageServer:
-        folder = self._folder / f"source-{len(self._servers)}"
-        self._servers.append(ImageServer(self._source_image, folder, port))
-        return self._servers[-1]
+    def _new_server(self, port: int) -> RedisServer:
+        server = RedisServer(
+            *("--repl-backlog-size", str(BACKLOG_BYTES)),
+            host=EXTERNAL_HOST,
+            port=port,
+            image=self._source_image,
+            password=PASSWORD,
+            saves=True,
+        )
+        return self._servers.enter_context(server)
 
     # Operator actions
 
@@ -203,8 +168,8 @@ class Pair:
         In both cases the standby must keep all earlier markers.
         """
         mark = str(time.monotonic_ns()).encode()
-        self.source.call("RPUSH", MARKS, mark)
-        run_id = self.source.info("run_id")
+        self.source.client.rpush(MARKS, mark)
+        run_id = info(self.source.address)["run_id"]
         held: list[bytes] = []
 
         def is_decided() -> bool:
@@ -264,16 +229,16 @@ class Pair:
     # Faults
 
     def kill_link(self) -> None:
-        assert self.source.call("CLIENT", "KILL", "TYPE", "replica") == 1
+        assert self.source.client.client_kill_filter(_type="replica") == 1
 
     def overrun_backlog(self) -> None:
         """Break the replication link, and write more to the source than its backlog holds."""
-        before = int(self.source.info("sync_full"))
+        before = self.source.info("sync_full")
         burst = [("SET", "burst", bytes(BACKLOG_BYTES // 64))] * 256
         with self._standby_frozen(), contextlib.closing(Connection(self.source.address)) as source:
             source.pipeline([("CLIENT", "KILL", "TYPE", "replica"), *burst, ("DEL", "burst")])
         if self.catches_up():
-            assert int(self.source.info("sync_full")) > before
+            assert self.source.info("sync_full") > before
 
     def lag_standby(self) -> None:
         """Freeze the standby, so that it applies commands after their short TTLs have expired."""
@@ -335,14 +300,14 @@ class Pair:
             self.work()
 
     def _outdate_dump(self) -> None:
-        wait_until(lambda: self.source.call("SAVE"), "the source saves")
+        wait_until(self.source.client.save, "the source saves")
         self.work()
         self.catches_up()
 
     def fail_over_source(self) -> None:
         """Replace the source, at the same address, with a replica that has every write."""
         replica = self._new_replica()
-        self.source.call("CLIENT", "PAUSE", int(TIMEOUT_S * 1000), "WRITE")
+        self.source.client.client_pause(int(TIMEOUT_S * 1000), all=False)
         wait_until(
             lambda: replica.info("master_repl_offset") == self.source.info("master_repl_offset"),
             "the source's replica has every write",
@@ -352,20 +317,19 @@ class Pair:
     def fail_over_source_with_loss(self) -> None:
         """Replace the source, at the same address, with a replica that is behind the standby."""
         replica = self._new_replica()
-        replica.call("REPLICAOF", "NO", "ONE")
+        replica.client.replicaof("NO", "ONE")
         self.work()
         self.catches_up()
         self._replace_source(replica)
 
-    def _new_replica(self) -> ImageServer:
+    def _new_replica(self) -> RedisServer:
         replica = self._new_server(REPLICA_PORT)
-        replica.call("REPLICAOF", EXTERNAL_HOST, c.REDIS_PORT)
-        wait_until(lambda: replica.info("master_link_status") == "up", "the source has a replica")
+        replica.replicate(self.source)
         self.work()
         return replica
 
-    def _replace_source(self, replica: ImageServer) -> None:
+    def _replace_source(self, replica: RedisServer) -> None:
         self.source.kill()
-        replica.call("REPLICAOF", "NO", "ONE")
+        replica.client.replicaof("NO", "ONE")
         replica.move_to(c.REDIS_PORT)
         self.source = replica

@@ -9,11 +9,9 @@ import contextlib
 import random
 import select
 import socket
-import subprocess
 import threading
 from collections.abc import Callable, Iterator
 from dataclasses import replace
-from pathlib import Path
 
 import redis
 
@@ -22,58 +20,29 @@ from core.parsers.source import Source
 from core.values.standby import Order, Promotion, SourceReport, StandbyView
 from decisions.standby import agent_source
 from tests.functional.helpers.addresses import EXTERNAL_HOST
-from tests.functional.helpers.real_cluster import (
-    NO_RETRY,
-    TIMEOUT_S,
-    Node,
-    RealCluster,
-    wait_until,
-)
-from trials.servers import server_of
+from tests.functional.helpers.real_cluster import TIMEOUT_S, Node, RealCluster, wait_until
+from trials.redis_server import RedisServer
 from workload import agent_reports
 
 SOURCE = Source(address=f"{EXTERNAL_HOST}:{c.REDIS_PORT}", user="mover", password="a pass#word")
 REPLICATION_RULES = ("+psync", "+replconf", "+ping", "+info")
+SourceFactory = Callable[..., RedisServer]
 
 
-class SourceServer:
-    """A Redis outside the application, without automatic snapshots."""
+def start_source(*options: str, port: int = c.REDIS_PORT, image: str = "") -> RedisServer:
+    """Start a Redis outside the application, from which the user of ``SOURCE`` may replicate."""
+    user = ("--user", SOURCE.user, "on", f">{SOURCE.password}", *REPLICATION_RULES)
+    return RedisServer(*user, *options, host=EXTERNAL_HOST, port=port, image=image)
 
-    def __init__(self, folder: Path, *options: str, port: int = c.REDIS_PORT, image: str = ""):
-        folder.mkdir(exist_ok=True)
-        self.port = port
-        self._command = [*(server_of(image) if image else ["redis-server"]), "--port", str(port)]
-        self._command += ["--bind", EXTERNAL_HOST, "--protected-mode", "no", "--dir", str(folder)]
-        self._command += ["--save", "", "--repl-diskless-sync-delay", "0", *options]
-        self.client = redis.Redis(
-            EXTERNAL_HOST, port, decode_responses=True, retry=NO_RETRY, socket_timeout=TIMEOUT_S
-        )
-        self.start()
 
-    def start(self) -> None:
-        self._process = subprocess.Popen(self._command, stdout=subprocess.DEVNULL)
-        wait_until(self.client.ping, "the source answers")
-        self.allow(*REPLICATION_RULES)
+def allow(source: RedisServer, *rights: str) -> None:
+    """Replace the ACL rules of the user of ``SOURCE``, until the server restarts."""
+    rules = ("reset", "on", f">{SOURCE.password}", *rights)
+    source.client.execute_command("ACL", "SETUSER", SOURCE.user, *rules)
 
-    def close(self) -> None:
-        self._process.kill()
-        self._process.wait()
 
-    def allow(self, *rights: str) -> None:
-        rules = ("reset", "on", f">{SOURCE.password}", *rights)
-        self.client.execute_command("ACL", "SETUSER", SOURCE.user, *rules)
-
-    def replicate(self, primary: SourceServer) -> None:
-        """Replicate from ``primary``, and wait until the link is up."""
-        self.client.config_set("replica-announce-ip", EXTERNAL_HOST)
-        self.client.replicaof(EXTERNAL_HOST, primary.port)
-        wait_until(
-            lambda: self.client.info()["master_link_status"] == "up", "the replica is in sync"
-        )
-
-    @property
-    def guard(self) -> str:
-        return self.client.config_get("min-replicas-to-write")["min-replicas-to-write"]
+def write_guard(source: RedisServer) -> str:
+    return source.client.config_get("min-replicas-to-write")["min-replicas-to-write"]
 
 
 class Balancer:
@@ -82,7 +51,7 @@ class Balancer:
     PORT = 7000
     SOURCE = replace(SOURCE, address=f"{EXTERNAL_HOST}:{PORT}")
 
-    def __init__(self, *servers: SourceServer):
+    def __init__(self, *servers: RedisServer):
         self.servers = servers
         self._random = random.Random(1)
         self._listener = socket.create_server((EXTERNAL_HOST, self.PORT), backlog=128)
@@ -161,7 +130,7 @@ def accepts_writes(client: redis.Redis) -> bool:
         return False
 
 
-def assert_replicates(cluster: RealCluster, source_server: SourceServer, key: str) -> None:
+def assert_replicates(cluster: RealCluster, source_server: RedisServer, key: str) -> None:
     source_server.client.set(key, 1)
     wait_until(lambda: all(key in cluster.keys(h) for h in cluster.hosts), f"all nodes have {key}")
 
@@ -186,19 +155,10 @@ def counter_writer(client: redis.Redis) -> Iterator[list[int]]:
 
 
 @contextlib.contextmanager
-def source_sentinel(primary: SourceServer, folder: Path) -> Iterator[redis.Redis]:
+def source_sentinel(primary: RedisServer) -> Iterator[redis.Redis]:
     """Run a single Sentinel for a source. With quorum 2, it fails over only on request."""
-    conf = folder / "sentinel.conf"
-    lines = [f"bind {EXTERNAL_HOST}", f"dir {folder}", "protected-mode no"]
-    lines += [f"sentinel monitor old {EXTERNAL_HOST} {primary.port} 2", ""]
-    conf.write_text("\n".join(lines))
-    command = ["redis-server", str(conf), "--sentinel"]
-    with subprocess.Popen(command, stdout=subprocess.DEVNULL) as process:
-        try:
-            hello = "__sentinel__:hello"
-            wait_until(lambda: primary.client.pubsub_numsub(hello)[0][1], "Sentinel is connected")
-            yield redis.Redis(
-                EXTERNAL_HOST, c.SENTINEL_PORT, decode_responses=True, retry=NO_RETRY
-            )
-        finally:
-            process.kill()
+    conf = f"sentinel monitor old {EXTERNAL_HOST} {primary.port} 2\n"
+    with RedisServer(host=EXTERNAL_HOST, port=c.SENTINEL_PORT, sentinel=conf) as sentinel:
+        hello = "__sentinel__:hello"
+        wait_until(lambda: primary.client.pubsub_numsub(hello)[0][1], "Sentinel is connected")
+        yield sentinel.client

@@ -1,0 +1,190 @@
+# Copyright 2026 The redis-k8s Authors
+# See LICENSE file for licensing details.
+
+"""Runs a Redis, Valkey or Sentinel on this machine, without the charm and the pod agent."""
+
+from __future__ import annotations
+
+import subprocess
+from pathlib import Path
+from tempfile import TemporaryDirectory
+from typing import Any
+
+import redis
+from redis.backoff import NoBackoff
+from redis.retry import Retry
+
+from lab.client import cache
+from lab.images import image as lab_image
+from lab.timeouts import scaled
+from lab.waiting import wait_until
+from trials.clients import raw, wire
+from trials.servers import START_LIMIT_S, ServerError
+
+REPLY_LIMIT_S = scaled(60.0)
+# The shell becomes the server, and leaves a watchdog that reads the launcher's pipe. When the pipe
+# closes, however the launcher ended, the watchdog kills the process group. A parent death signal
+# would miss the children that the server forks to save its data.
+_WATCHED = 'exec 3<&0 </dev/null; (read _ <&3; kill -KILL 0) & exec "$@" 3<&-'
+
+
+class RedisServer:
+    """A server in a temporary folder. It runs until ``close``, or until this process ends.
+
+    Args:
+        options: further arguments of the server, which override the others.
+        host: a loopback address; without one, the server listens only on ``socket``.
+        image: the lab image that provides the server, such as ``redis-6.2``; it is built if the
+            lab does not have it yet. By default this machine's ``redis-server`` runs.
+        password: the password of ``client``. Without ``acl``, the server requires it, and sends it
+            to its primary.
+        user: the user of ``client``, from ``acl``.
+        acl: the text of an ACL file.
+        sentinel: the text of a sentinel.conf; if given, the server is a Sentinel.
+        saves: keep the server's default snapshots, including the one at shutdown.
+
+    Raises:
+        ServerError: the server exited during its start.
+    """
+
+    def __init__(
+        self,
+        *options: str,
+        host: str = "",
+        port: int = wire.REDIS_PORT,
+        image: str = "",
+        password: str | None = None,
+        user: str | None = None,
+        acl: str = "",
+        sentinel: str = "",
+        saves: bool = False,
+    ):
+        command = _command_of(image) if image else ["redis-server"]
+        self._temporary = TemporaryDirectory(prefix="redis-")
+        self.folder = Path(self._temporary.name)
+        self.socket = str(self.folder / "redis.sock")
+        self.host, self.port = host, port
+        self._user, self._password = user, password
+        if sentinel:
+            command += [self._write("sentinel.conf", sentinel), "--sentinel"]
+        command += ["--bind", host] if host else ["--unixsocket", self.socket]
+        command += ["--dir", str(self.folder), "--protected-mode", "no"]
+        command += ["--repl-diskless-sync-delay", "0"]
+        if not saves:
+            command += ["--save", ""]
+        if acl:
+            command += ["--aclfile", self._write("users.acl", acl)]
+        elif password:
+            command += ["--requirepass", password, "--masterauth", password]
+        self._command = [*command, *options]
+        self.client = self.connect()
+        self.start()
+
+    def __enter__(self) -> RedisServer:
+        return self
+
+    def __exit__(self, *_: object) -> None:
+        self.close()
+
+    def _write(self, name: str, text: str) -> str:
+        (self.folder / name).write_text(text)
+        return str(self.folder / name)
+
+    # Process
+
+    def start(self) -> None:
+        """Start the server with the data in its folder, and wait until it replies."""
+        log = self.folder / "log"
+        port = str(self.port if self.host else 0)
+        with log.open("a") as output:
+            self.process = subprocess.Popen(
+                ["sh", "-c", _WATCHED, "sh", *self._command, "--port", port],
+                stdin=subprocess.PIPE,
+                stdout=output,
+                stderr=output,
+                start_new_session=True,
+            )
+
+        def replies() -> bool:
+            if self.process.poll() is not None:
+                raise ServerError(f"the server did not start: {log.read_text()[-2000:]}")
+            try:
+                return bool(self.client.ping())
+            except redis.ConnectionError:
+                return False
+
+        try:
+            wait_until(replies, "the server replies", START_LIMIT_S, interval_s=0.02)
+        except BaseException:
+            self.close()
+            raise
+
+    def kill(self) -> None:
+        """Kill the server and its children, and keep its folder for the next ``start``."""
+        self.process.kill()
+        self.process.communicate()
+
+    def shut_down(self) -> None:
+        """Stop the server with SIGTERM, or raise ``ServerError`` if it does not exit cleanly."""
+        self.process.terminate()
+        code = self.process.wait(REPLY_LIMIT_S)
+        self.kill()
+        if code:
+            raise ServerError(f"the server exited with code {code}")
+
+    def close(self) -> None:
+        """Kill the server, and delete its folder."""
+        self.kill()
+        self.client.close()
+        self._temporary.cleanup()
+
+    # Clients
+
+    @property
+    def address(self) -> raw.Server:
+        return raw.Server(self.host, self._password, self.port)
+
+    def connect(self) -> redis.Redis:
+        """Return a new client that decodes replies and never retries."""
+        return redis.Redis(
+            self.host,
+            self.port,
+            unix_socket_path=None if self.host else self.socket,
+            username=self._user,
+            password=self._password,
+            decode_responses=True,
+            socket_timeout=REPLY_LIMIT_S,
+            retry=Retry(NoBackoff(), 0),
+            protocol=2,
+            driver_info=None,
+        )
+
+    def info(self, name: str) -> Any:
+        """Return one field of ``INFO``."""
+        return self.client.info()[name]
+
+    def move_to(self, port: int) -> None:
+        """Listen on another port, also after a restart."""
+        self.client.config_set("port", port)
+        self.client.close()
+        self.port = port
+        self.client = self.connect()
+
+    def replicate(self, primary: RedisServer) -> None:
+        """Replicate from ``primary``, and wait until the link is up."""
+        self.client.config_set("replica-announce-ip", self.host)
+        self.client.execute_command("REPLICAOF", primary.host, primary.port)
+        wait_until(lambda: self.info("master_link_status") == "up", "the replica is in sync")
+
+
+def _command_of(image: str) -> list[str]:
+    """Return the command that runs the server of a lab image outside a container.
+
+    The image's own loader starts it, because the image's C library may be newer than the
+    machine's.
+    """
+    root = Path(lab_image(image, cache()).root)
+    program, *_ = (*root.glob("usr/local/bin/*-server"), *root.glob("usr/bin/*-server"))
+    libraries = next(root.glob("usr/lib/*-linux-gnu"))
+    loader = next(libraries.glob("ld-linux*"))
+    return [str(loader), "--library-path", f"{libraries}:{root}/usr/local/lib", str(program)]
