@@ -6,21 +6,19 @@
 Uses three units and a real S3 server. Exits with 1 if a measurement misses its goal.
 """
 
-import argparse
 import re
 import subprocess
-import sys
 import time
+from argparse import ArgumentParser, Namespace
 from concurrent.futures import ThreadPoolExecutor
-from dataclasses import dataclass
 from pathlib import Path
 from statistics import median
-from tempfile import TemporaryDirectory
 
 from lab.waiting import wait_until_clear
 from trials import object_store
-from trials.bench import throughput
-from trials.clients import checker, table
+from trials.bench import runner, throughput
+from trials.bench.runner import Figure, Reports, run_action
+from trials.clients import checker
 from trials.cluster import APP, PORTS, Cluster, ClusterError
 from trials.writers import Writers
 
@@ -38,23 +36,6 @@ BATCH = (
     "for n = 1, ARGV[1] do redis.call('SET', 'load:' .. n, "
     "string.rep(redis.sha1hex(n .. redis.call('TIME')[2]), 2)) end"
 )
-
-
-@dataclass(frozen=True)
-class Measurement:
-    name: str
-    value: str
-    goal: str = ""
-    is_met: bool = True
-
-
-def run_action(
-    cluster: Cluster, action: str, params: dict[str, str] | None = None
-) -> dict[str, str]:
-    done = cluster.model.run(cluster.leader(), action, params or {})
-    if done.status != "completed":
-        raise ClusterError(f"{action} failed: {done.message}")
-    return done.results
 
 
 def is_archiving(cluster: Cluster) -> bool:
@@ -84,20 +65,18 @@ def primary(cluster: Cluster) -> str:
     return unit
 
 
-def measure_throughput(cluster: Cluster, turns: int) -> list[Measurement]:
-    options = f"-p {PORTS['redis']} -a {cluster.password('redis')}"
-    rates: dict[bool, list[float]] = {False: [], True: []}
-    for turn in range(turns):
-        for is_on in (False, True) if turn % 2 else (True, False):
-            set_continuous_backup(cluster, is_on)
-            unit = primary(cluster)
-            runs = [throughput.rates(cluster, unit, options)["SET"] for _ in range(RUNS_PER_TURN)]
-            rates[is_on].append(median(runs))
-    ratio = median(on / off for on, off in zip(rates[True], rates[False], strict=True))
+def measure_throughput(cluster: Cluster, turns: int) -> list[Figure]:
+    def rate(is_on: bool) -> float:
+        set_continuous_backup(cluster, is_on)
+        unit = primary(cluster)
+        return median(throughput.rates(cluster, unit)["SET"] for _ in range(RUNS_PER_TURN))
+
+    on, off = runner.alternate((True, False), turns, rate).values()
+    ratio = runner.median_ratio(on, off)
     return [
-        Measurement("SET/s, option off", f"{median(rates[False]):.0f}"),
-        Measurement("SET/s, option on", f"{median(rates[True]):.0f}"),
-        Measurement("median ratio", f"{ratio:.2f}", f"{MIN_RATIO} or more", ratio >= MIN_RATIO),
+        Figure("SET/s, option off", f"{median(off):.0f}"),
+        Figure("SET/s, option on", f"{median(on):.0f}"),
+        Figure("median ratio", f"{ratio:.2f}", f"{MIN_RATIO} or more", ratio >= MIN_RATIO),
     ]
 
 
@@ -126,7 +105,7 @@ def sample_memory(cluster: Cluster, rate: int, seconds: int) -> tuple[list[float
     return samples, rate * seconds / (time.monotonic() - began_s)
 
 
-def measure_memory(cluster: Cluster, seconds: int) -> list[Measurement]:
+def measure_memory(cluster: Cluster, seconds: int) -> list[Figure]:
     usual, usual_rate = sample_memory(cluster, USUAL_RATE, seconds // 4)
     samples, rate = sample_memory(cluster, 10 * USUAL_RATE, seconds)
     half = len(samples) // 2
@@ -134,9 +113,9 @@ def measure_memory(cluster: Cluster, seconds: int) -> list[Measurement]:
     name = f"archiver at {rate:.0f} writes/s"
     is_flat = second <= MAX_GROWTH * first
     return [
-        Measurement(f"archiver at {usual_rate:.0f} writes/s", f"{max(usual):.0f} MB"),
-        Measurement(f"{name}, first half", f"{first:.0f} MB"),
-        Measurement(f"{name}, second half", f"{second:.0f} MB", "as in the first", is_flat),
+        Figure(f"archiver at {usual_rate:.0f} writes/s", f"{max(usual):.0f} MB"),
+        Figure(f"{name}, first half", f"{first:.0f} MB"),
+        Figure(f"{name}, second half", f"{second:.0f} MB", "as in the first", is_flat),
     ]
 
 
@@ -162,7 +141,7 @@ def start_empty(cluster: Cluster) -> None:
     cluster.restore(UNITS)
 
 
-def measure_loss(cluster: Cluster, folder: Path) -> list[Measurement]:
+def measure_loss(cluster: Cluster, folder: Path) -> list[Figure]:
     writers = Writers(cluster.model, cluster.access, folder)
     try:
         wait_until_clear(writers.silent, LIMIT_S)
@@ -183,31 +162,24 @@ def measure_loss(cluster: Cluster, folder: Path) -> list[Measurement]:
     first_s = min((each.end_s for each in writes if each.number in lost), default=writes[-1].end_s)
     loss_s = writes[-1].end_s - first_s
     name = "writes lost with all pods and volumes"
-    return [
-        Measurement(name, f"{loss_s:.1f} s", f"{MAX_LOSS_S:.0f} s at most", loss_s <= MAX_LOSS_S)
-    ]
+    return [Figure(name, f"{loss_s:.1f} s", f"{MAX_LOSS_S:.0f} s at most", loss_s <= MAX_LOSS_S)]
 
 
-def main() -> None:
-    parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument("--turns", type=int, default=6, help="throughput comparisons")
-    parser.add_argument("--seconds", type=int, default=120, help="duration of the peak load")
-    arguments = parser.parse_args()
-    cluster = Cluster("recording")
-    try:
-        cluster.form(UNITS)
-        with TemporaryDirectory() as name, object_store.related(cluster.model, APP, Path(name)):
-            cluster.restore(UNITS)
-            figures = measure_throughput(cluster, arguments.turns)
-            set_continuous_backup(cluster, True)
-            figures += measure_memory(cluster, arguments.seconds)
-            figures += measure_loss(cluster, Path(name))
-    finally:
-        cluster.destroy()
-    rows = [(f.name, f.value, f.goal + ("" if f.is_met else ": MISSED")) for f in figures]
-    print(table.render(("continuous backup", "measured", "goal"), rows))
-    sys.exit(not all(each.is_met for each in figures))
+def benchmark(options: Namespace, folder: Path) -> Reports:
+    with (
+        runner.deployed("recording", UNITS) as cluster,
+        object_store.related(cluster.model, APP, folder),
+    ):
+        cluster.restore(UNITS)
+        figures = measure_throughput(cluster, options.turns)
+        set_continuous_backup(cluster, True)
+        figures += measure_memory(cluster, options.seconds)
+        figures += measure_loss(cluster, folder)
+    yield runner.judge(("continuous backup", "measured", "goal"), figures)
 
 
 if __name__ == "__main__":
-    main()
+    parser = ArgumentParser(description=__doc__)
+    parser.add_argument("--turns", type=int, default=6, help="throughput comparisons")
+    parser.add_argument("--seconds", type=int, default=120, help="duration of the peak load")
+    runner.main(parser, benchmark)

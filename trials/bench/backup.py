@@ -8,7 +8,6 @@ dry run of a point-in-time restore is compared with Redis loading the same comma
 The charm's times start when the action is requested.
 """
 
-import argparse
 import json
 import os
 import random
@@ -16,17 +15,18 @@ import shutil
 import subprocess
 import sys
 import time
+from argparse import ArgumentParser, Namespace
 from collections.abc import Callable
 from pathlib import Path
 from statistics import median
-from tempfile import TemporaryDirectory
 from typing import NamedTuple
 
 from lab.network import CLIENTS
 from lab.waiting import wait_until, wait_until_clear
 from trials import object_store, pitr, preload
+from trials.bench import runner
+from trials.bench.runner import Reports
 from trials.ca import CertificateAuthority
-from trials.clients import table
 from trials.cluster import APP, Cluster, ClusterError
 
 UNIT = f"{APP}/0"
@@ -64,9 +64,7 @@ def run_job(cluster: Cluster, action: str, params: dict[str, object]) -> Cost:
     pipe = subprocess.PIPE
     sampler = model.spawn([sys.executable, "-c", MEMORY_SAMPLER], stdin=pipe, stdout=pipe)
     requested_s = time.time()
-    result = model.run(UNIT, action, params, timeout_s=TIMEOUT_S)
-    if result.status != "completed":
-        raise ClusterError(f"{action} failed: {result.message}")
+    runner.run_action(cluster, action, params)
     report_file = f"{JOB_DIR}/{action.removeprefix('create-')}.json"
 
     def ended_s() -> float:
@@ -147,13 +145,14 @@ def compare(
 ) -> tuple[str, ...]:
     """Run both in turn; return a row with the median times and the peak memory."""
     pairs = [(charm(), baseline()) for _ in range(runs)]
-    costs = [cost for cost, _ in pairs]
+    costs, theirs = zip(*pairs, strict=True)
+    ours = [cost.seconds for cost in costs]
     print(f"{name}:", ", ".join(f"{c.seconds:.1f} s against {s:.1f} s" for c, s in pairs))
     return (
         name,
-        f"{median(cost.seconds for cost in costs):.1f}",
-        f"{median(seconds for _, seconds in pairs):.1f}",
-        f"{median(cost.seconds / seconds for cost, seconds in pairs):.2f}",
+        f"{median(ours):.1f}",
+        f"{median(theirs):.1f}",
+        f"{runner.median_ratio(ours, theirs):.2f}",
         str(max(cost.worker_mb for cost in costs)),
         str(max(cost.agent_mb for cost in costs)),
     )
@@ -202,34 +201,26 @@ def measure_backup(cluster: Cluster, size_mb: int, runs: int, ca_file: Path) -> 
     )
 
 
-def main() -> None:
-    parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument("--mb", type=int, default=1000, help="size of the larger backup")
-    parser.add_argument("--millions", type=int, default=10, help="writes in the larger replay")
-    parser.add_argument("--runs", type=int, default=3, help="repetitions of each comparison")
-    options = parser.parse_args()
+def benchmark(options: Namespace, folder: Path) -> Reports:
     if not shutil.which("rclone"):
         sys.exit("rclone is missing: install the Debian package rclone")
     storage_mb = 1000 + 5 * max(options.mb, 100 * options.millions)
-    cluster = Cluster("backup-speed", settings={"storage_mb": str(storage_mb)})
-    ca = CertificateAuthority("the store's CA")
-    try:
-        cluster.form(1)
-        with (
-            TemporaryDirectory() as folder,
-            object_store.related(cluster.model, APP, Path(folder), ca),
-        ):
-            cluster.model.wait_idle(TIMEOUT_S)
-            ca_file = Path(folder, "ca.pem")
-            ca_file.write_text(ca.pem)
-            batches = options.millions * 10**6 // BATCH_COMMANDS
-            rows = measure_replay(cluster, batches, options.runs)
-            for size_mb in (options.mb // 10, options.mb):
-                rows.append(measure_backup(cluster, size_mb, options.runs, ca_file))
-    finally:
-        cluster.destroy()
-    print(table.render(COLUMNS, rows))
+    ca, ca_file = CertificateAuthority("the store's CA"), folder / "ca.pem"
+    ca_file.write_text(ca.pem)
+    with (
+        runner.deployed("backup-speed", 1, settings={"storage_mb": str(storage_mb)}) as cluster,
+        object_store.related(cluster.model, APP, folder, ca),
+    ):
+        cluster.model.wait_idle(TIMEOUT_S)
+        rows = measure_replay(cluster, options.millions * 10**6 // BATCH_COMMANDS, options.runs)
+        for size_mb in (options.mb // 10, options.mb):
+            rows.append(measure_backup(cluster, size_mb, options.runs, ca_file))
+    yield runner.tabulate(COLUMNS, rows)
 
 
 if __name__ == "__main__":
-    main()
+    parser = ArgumentParser(description=__doc__)
+    parser.add_argument("--mb", type=int, default=1000, help="size of the larger backup")
+    parser.add_argument("--millions", type=int, default=10, help="writes in the larger replay")
+    parser.add_argument("--runs", type=int, default=3, help="repetitions of each comparison")
+    runner.main(parser, benchmark)

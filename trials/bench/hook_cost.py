@@ -8,25 +8,26 @@ Any charm whose units become active will do; its check-service action, if any, m
 comparison also measures recovery from pod deletion, if the charm has the password actions.
 """
 
-import argparse
 import json
 import os
 import platform
 import sys
 import tempfile
 import time
+from argparse import ArgumentError, ArgumentParser, Namespace
 from collections import Counter
-from collections.abc import Mapping, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from contextlib import suppress
 from dataclasses import asdict, dataclass, field
+from functools import partial
 from pathlib import Path
-from typing import Any
 
 from lab.client import Model, cache
 from lab.model import HookRecord
 from lab.packing import pack, read_meta
 from lab.waiting import WaitTimeout, wait_until, wait_until_clear
-from trials.bench import comparison
+from trials.bench import comparison, runner
+from trials.bench.runner import Report, Reports
 from trials.clients import checker, table, topology
 from trials.clients.writer import WriterProcess
 from trials.cluster import ROOT
@@ -143,6 +144,16 @@ class Run:
     def cpu_per_unit_s(self) -> float:
         """CPU time of the deployment's hooks, per unit."""
         return self.deploy.total.cpu_s / self.units
+
+    def failures(self) -> Iterator[str]:
+        """Describe a deployment or recovery that timed out, or in which a hook failed."""
+        if self.active_s is None:
+            yield str(self.states)
+        elif self.deploy.total.failed or self.rest.total.failed:
+            yield "hooks failed"
+        for each in filter(None, (self.one_pod, self.all_pods)):
+            if None in (each.no_write_s, each.active_s) or each.hooks.total.failed:
+                yield "did not recover cleanly from pod deletion"
 
 
 def _states(model: Model, app: str) -> dict[str, str]:
@@ -348,8 +359,7 @@ def measure(
         delete: also measure pod deletion, if the charm has the ``PASSWORD_ACTIONS``.
     """
     limit_s = LIMIT_S + LIMIT_PER_UNIT_S * units
-    model = Model(f"bench-{os.getpid()}-{units}")
-    try:
+    with runner.destroying(Model(f"bench-{os.getpid()}-{units}")) as model:
         # Disable the periodic update-status.
         model.start({"update_status_s": 86400, **settings})
         meta = read_meta(charm)
@@ -358,10 +368,8 @@ def measure(
         watch = wait_for(model, app, units, limit_s)
         active_s = watch.until_idle_s(start_s)
         deployed = model.hooks()
-        rounds, has_action = (
-            rounds if active_s is not None else 0,
-            READ_ONLY_ACTION in meta.actions,
-        )
+        rounds = rounds if active_s is not None else 0
+        has_action = READ_ONLY_ACTION in meta.actions
         rest, look = measure_idle(model, app, rounds, has_action)
         again = None
         if related is not None and rounds:
@@ -382,8 +390,6 @@ def measure(
             one_pod=one_pod,
             all_pods=all_pods,
         )
-    finally:
-        model.destroy()
 
 
 def growth(runs: Sequence[Run]) -> dict[str, float]:
@@ -503,9 +509,56 @@ def names_of(charms: Sequence[Path]) -> list[str]:
     return [f"{number}:{name}" for number, name in enumerate(names, 1)]
 
 
-def main() -> int:
-    """Run the benchmark; return 0 if all units always became active and no hook failed."""
-    parser = argparse.ArgumentParser(prog="bench", description=__doc__)
+def as_json(results: Mapping[str, Sequence[Run]], charms: Sequence[Path]) -> str:
+    machine = {"cpus": os.cpu_count(), "python": platform.python_version()}
+    by_name = {
+        name: {"directory": str(charm), "growth_3_to_9": growth(runs)}
+        | {"runs": [asdict(each) for each in runs]}
+        for (name, runs), charm in zip(results.items(), charms, strict=True)
+    }
+    return json.dumps({"machine": machine, "charms": by_name}, indent=1) + "\n"
+
+
+def benchmark(options: Namespace, folder: Path) -> Reports:
+    if options.beside and len(options.charm) != 1:
+        raise ArgumentError(None, "--beside compares one charm with another")
+    charms = [charm.resolve() for charm in filter(None, (*options.charm, options.beside))]
+    names = names_of(charms)
+    settings = {**FIELD_PROFILE, **dict(each.split("=", 1) for each in options.set)}
+    sizes = options.sizes or ([3] if options.beside else list(SIZES))
+    related = None
+    if options.relate:
+        related = Partner(Path(options.relate[0]).resolve(), tuple(options.relate[1:]))
+    packed = {name: folder / name.replace(":", "-") for name in names}
+    for name, charm in zip(names, charms, strict=True):
+        pack(charm, packed[name], cache())
+
+    def deploy(units: int, name: str) -> Run:
+        print(f"{name}: {units} units ...", file=sys.stderr, flush=True)
+        charm, delete = packed[name], options.beside is not None
+        app = read_meta(charm).name
+        return measure(charm, app, units, options.rounds, options.image, settings, related, delete)
+
+    results: dict[str, list[Run]] = {name: [] for name in names}
+    turns = options.turns if options.beside else 1
+    for units in sizes:
+        for name, runs in runner.alternate(names, turns, partial(deploy, units)).items():
+            results[name] += runs
+    options.json.write_text(as_json(results, charms))
+    yield Report(comparison.show(results) if options.beside else show(results))
+    every_run = [(f"{n}, {each.units} units", each) for n in names for each in results[n]]
+    for title, each in every_run:
+        if not options.beside and each.units == min(sizes, key=lambda size: abs(size - 3)):
+            yield Report(f"\n{title}: the hooks of the deployment\n{show_hooks(each)}")
+            yield Report(f"\n{title}: the hook tools\n{show_tools(each)}")
+    for title, each in every_run:
+        for failure in each.failures():
+            yield Report(f"FAILED: {title}: {failure}", has_failed=True)
+    yield Report(f"\nFull results: {options.json}")
+
+
+if __name__ == "__main__":
+    parser = ArgumentParser(prog="bench", description=__doc__)
     parser.add_argument("--charm", type=Path, nargs="+", default=[ROOT], help="charm directories")
     parser.add_argument("--image", default="", help="workload image; see lab/README.md")
     parser.add_argument("--beside", type=Path, help="a second charm to compare with")
@@ -515,75 +568,4 @@ def main() -> int:
     parser.add_argument("--relate", nargs="+", default=[], help="a charm and shared endpoints")
     parser.add_argument("--set", nargs="+", default=[], metavar="K=V", help="lab settings")
     parser.add_argument("--json", type=Path, default=Path("bench.json"), help="results file")
-    options = parser.parse_args()
-    paths = [*options.charm, *([options.beside] if options.beside else [])]
-    charms = [charm.resolve() for charm in paths]
-    if options.beside and len(charms) != 2:
-        parser.error("--beside compares one charm with another")
-    names = names_of(charms)
-    settings = {**FIELD_PROFILE, **dict(each.split("=", 1) for each in options.set)}
-    sizes = options.sizes or ([3] if options.beside else list(SIZES))
-    turns = options.turns if options.beside else 1
-    delete = options.beside is not None
-    related = None
-    if options.relate:
-        related = Partner(Path(options.relate[0]).resolve(), tuple(options.relate[1:]))
-    results: dict[str, list[Run]] = {name: [] for name in names}
-    with tempfile.TemporaryDirectory() as folder:
-        packed = {}
-        for name, charm in zip(names, charms, strict=True):
-            packed[name] = Path(folder) / name.replace(":", "-")
-            pack(charm, packed[name], cache())
-        for units in sizes:
-            for turn in range(turns):
-                # Alternate the order, so that changes in machine load affect both charms equally.
-                for name in reversed(names) if turn % 2 else names:
-                    print(f"{name}: {units} units ...", file=sys.stderr, flush=True)
-                    app = read_meta(packed[name]).name
-                    rounds, image = options.rounds, options.image
-                    run = measure(
-                        packed[name], app, units, rounds, image, settings, related, delete
-                    )
-                    results[name].append(run)
-    report: dict[str, Any] = {
-        "machine": {"cpus": os.cpu_count(), "python": platform.python_version()},
-        "charms": {
-            name: {"directory": str(charm), "growth_3_to_9": growth(results[name])}
-            | {"runs": [asdict(run) for run in results[name]]}
-            for name, charm in zip(names, charms, strict=True)
-        },
-    }
-    options.json.write_text(json.dumps(report, indent=1) + "\n")
-    if options.beside:
-        print(comparison.show(results))
-    else:
-        print(show(results))
-        for name, runs in results.items():
-            for run in runs:
-                if run.units == min(sizes, key=lambda size: abs(size - 3)):
-                    print(f"\n{name}, {run.units} units: the hooks of the deployment")
-                    print(show_hooks(run))
-                    print(f"\n{name}, {run.units} units: the hook tools")
-                    print(show_tools(run))
-    failures = [
-        f"{name}, {run.units} units: {run.states if run.active_s is None else 'hooks failed'}"
-        for name, runs in results.items()
-        for run in runs
-        if run.active_s is None or run.deploy.total.failed or run.rest.total.failed
-    ]
-    failures += [
-        f"{name}, {run.units} units: did not recover cleanly from pod deletion"
-        for name, runs in results.items()
-        for run in runs
-        for recovery in (run.one_pod, run.all_pods)
-        if recovery is not None
-        and (None in (recovery.no_write_s, recovery.active_s) or recovery.hooks.total.failed)
-    ]
-    for text in failures:
-        print(f"FAILED: {text}")
-    print(f"\nFull results: {options.json}")
-    return 1 if failures else 0
-
-
-if __name__ == "__main__":
-    sys.exit(main())
+    runner.main(parser, benchmark)

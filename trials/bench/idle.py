@@ -7,14 +7,16 @@ Memory is the proportional set size (PSS). Its anonymous part is heaps and stack
 mostly pages of the executables, which the kernel can reclaim.
 """
 
-import argparse
 import json
 import subprocess
 import sys
 import time
+from argparse import ArgumentParser, Namespace
 from pathlib import Path
 from typing import NamedTuple
 
+from trials.bench import runner
+from trials.bench.runner import Report, Reports
 from trials.clients import table
 from trials.cluster import CONTAINERS, IDLE_LIMIT_S, ROOT, Cluster
 
@@ -97,24 +99,18 @@ def measure(cluster: Cluster, seconds: float) -> str:
     )
 
 
-def main() -> None:
-    """Deploy and measure each charm in turn."""
-    parser = argparse.ArgumentParser(prog="idle-cost", description=__doc__)
+def benchmark(options: Namespace, _: Path) -> Reports:
+    production = {"config": {"failover-quorum": options.production}, "tls": options.production}
+    for charm in filter(None, (options.charm, options.beside)):
+        with runner.deployed("idle", UNITS, charm=charm.resolve(), **production) as cluster:
+            cluster.model.wait_idle(IDLE_LIMIT_S, hold_s=10)
+            yield Report(f"{charm}\n{measure(cluster, options.seconds)}\n")
+
+
+if __name__ == "__main__":
+    parser = ArgumentParser(prog="idle-cost", description=__doc__)
     parser.add_argument("--charm", type=Path, default=ROOT, help="charm directory")
     parser.add_argument("--beside", type=Path, help="a second charm to compare with")
     parser.add_argument("--production", action="store_true", help="with TLS and failover-quorum")
     parser.add_argument("--seconds", type=float, default=60, help="duration of the measurement")
-    options = parser.parse_args()
-    config = {"failover-quorum": options.production}
-    for charm in filter(None, (options.charm, options.beside)):
-        cluster = Cluster("idle", charm.resolve(), config=config, tls=options.production)
-        try:
-            cluster.form(UNITS)
-            cluster.model.wait_idle(IDLE_LIMIT_S, hold_s=10)
-            print(f"{charm}\n{measure(cluster, options.seconds)}\n", flush=True)
-        finally:
-            cluster.destroy()
-
-
-if __name__ == "__main__":
-    main()
+    runner.main(parser, benchmark)

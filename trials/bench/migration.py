@@ -6,15 +6,14 @@
 The baseline is a full sync with a plain REPLICAOF.
 """
 
-import argparse
-import sys
 import time
+from argparse import ArgumentParser, Namespace
 from pathlib import Path
-from tempfile import TemporaryDirectory
 
 from lab import Model
 from trials import sides
-from trials.clients import table
+from trials.bench import runner
+from trials.bench.runner import Figure, Reports
 from trials.cluster import APP
 from trials.sides import Application, Node, SideWriters
 
@@ -47,8 +46,8 @@ def plain_sync_s(model: Model, folder: Path, source: Node, keys: int) -> float:
     return taken_s
 
 
-def measure(model: Model, folder: Path, size_mb: int, units: int) -> list[tuple[str, str, bool]]:
-    """Migrate as in docs/how-to/standby.md; return rows of (label, value, target met)."""
+def measure(model: Model, folder: Path, size_mb: int, units: int) -> list[Figure]:
+    """Migrate as in docs/how-to/standby.md, and measure each step."""
     app = Application(model, APP).deploy(units)
     app.until_active()
     primary, writers = app.redis(app.primary()), SideWriters(model, folder)
@@ -62,7 +61,7 @@ def measure(model: Model, folder: Path, size_mb: int, units: int) -> list[tuple[
         configured_s = time.monotonic()
         app.set_source(sides.source_secret(source))
         sides.until(lambda: [] if source.info()["sync_full"] != "1" else ["no full sync yet"])
-        sync_started_s = time.monotonic()
+        started_s = time.monotonic()
         wait_until_synced(primary, wanted.keys)
         synced_s = time.monotonic()
         app.until_standby()
@@ -80,44 +79,30 @@ def measure(model: Model, folder: Path, size_mb: int, units: int) -> list[tuple[
     turns = writers.turns()
     gap_s = turns[1].first_s - turns[0].last_s
     ratio = (synced_s - configured_s) / plain_s
+    checked = f"units with the checksum of {wanted.keys} keys"
     return [
-        ("full sync with a plain REPLICAOF", f"{plain_s:.1f} s", True),
-        (
-            "from replicate-from until the sync starts",
-            f"{sync_started_s - configured_s:.1f} s",
-            True,
-        ),
-        ("until the primary has the data", f"{synced_s - configured_s:.1f} s", True),
-        ("  ratio to the plain sync", f"{ratio:.2f}", ratio <= MAX_SYNC_RATIO),
-        ("until all units are in sync and idle", f"{ready_s - configured_s:.1f} s", True),
-        ("full syncs from the source", str(full_syncs), full_syncs == 1),
-        (
-            "write gap at the promotion",
-            f"{gap_s:.2f} s",
-            gap_s <= MAX_WRITE_GAP_S,
-        ),
-        ("writable sides, in order", ", ".join(writers.order()[:4]), len(turns) == 2),
-        ("acknowledged writes lost", "; ".join(lost) or "none", not lost),
-        (f"units with the checksum of {wanted.keys} keys", f"{equal} of {units}", equal == units),
+        Figure("full sync with a plain REPLICAOF", f"{plain_s:.1f} s"),
+        Figure("from replicate-from until the sync starts", f"{started_s - configured_s:.1f} s"),
+        Figure("until the primary has the data", f"{synced_s - configured_s:.1f} s"),
+        Figure("  ratio to the plain sync", f"{ratio:.2f}", is_met=ratio <= MAX_SYNC_RATIO),
+        Figure("until all units are in sync and idle", f"{ready_s - configured_s:.1f} s"),
+        Figure("full syncs from the source", str(full_syncs), is_met=full_syncs == 1),
+        Figure("write gap at the promotion", f"{gap_s:.2f} s", is_met=gap_s <= MAX_WRITE_GAP_S),
+        Figure("writable sides, in order", ", ".join(writers.order()[:4]), is_met=len(turns) == 2),
+        Figure("acknowledged writes lost", "; ".join(lost) or "none", is_met=not lost),
+        Figure(checked, f"{equal} of {units}", is_met=equal == units),
     ]
 
 
-def main() -> int:
-    parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument("--mb", type=int, default=500, help="the size of the data")
-    parser.add_argument("--units", type=int, default=3)
-    arguments = parser.parse_args()
-    model = Model("move")
-    model.destroy()
-    with TemporaryDirectory() as folder:
-        try:
-            figures = measure(model, Path(folder), arguments.mb, arguments.units)
-        finally:
-            model.destroy()
-    rows = [(name, text, "" if is_good else "MISSED") for name, text, is_good in figures]
-    print(table.render((f"{arguments.mb} MB", "", ""), rows))
-    return 0 if all(is_good for _, _, is_good in figures) else 1
+def benchmark(options: Namespace, folder: Path) -> Reports:
+    with runner.destroying(Model("move")) as model:
+        model.destroy()
+        figures = measure(model, folder, options.mb, options.units)
+    yield runner.judge((f"{options.mb} MB", "", ""), figures)
 
 
 if __name__ == "__main__":
-    sys.exit(main())
+    parser = ArgumentParser(description=__doc__)
+    parser.add_argument("--mb", type=int, default=500, help="the size of the data")
+    parser.add_argument("--units", type=int, default=3)
+    runner.main(parser, benchmark)

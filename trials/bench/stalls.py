@@ -9,19 +9,18 @@ Then, for each ``down-after``, it counts the failovers and lost writes of a brie
 
 from __future__ import annotations
 
-import argparse
-import sys
 import time
+from argparse import ArgumentParser, Namespace
 from collections.abc import Callable, Iterator, Sequence
 from functools import partial
 from pathlib import Path
-from tempfile import TemporaryDirectory
 
 from lab.waiting import wait_until_clear
+from trials.bench import runner
 from trials.bench.latency import Latency, execute, load, max_latency, quota, rewrite
+from trials.bench.runner import Reports
 from trials.chaos import freezes, trial
 from trials.chaos.injector import Injector, TrialError
-from trials.clients import table
 from trials.cluster import APP, Cluster
 from trials.redis_server import RedisServer
 
@@ -134,39 +133,27 @@ def count_failovers(
         yield name, found.wrong.count(freezes.NEEDLESS_FAILOVER), found.lost + found.lost_hold
 
 
-def main() -> int:
-    parser = argparse.ArgumentParser(prog="stalls", description=__doc__)
-    parser.add_argument("--gigabytes", nargs="*", type=float, default=[2.0, 6.0])
-    parser.add_argument("--millions", type=float, default=10.0, help="millions of keys to free")
-    parser.add_argument("--down-after", nargs="*", type=int, default=[1200, 2000, 3000, 5000])
-    parser.add_argument("--runs", type=int, default=5, help="runs per down-after value")
-    options = parser.parse_args()
+def benchmark(options: Namespace, folder: Path) -> Reports:
     if options.millions:
         rows = []
         for label, found in measure(options.gigabytes, options.millions):
             rows.append((label, f"{found.wall_s:.2f}", f"{found.cpu_s:.2f}"))
             print(*rows[-1], flush=True)
-        print(table.render(("operation", "unresponsive s", "CPU s"), rows))
+        yield runner.tabulate(("operation", "unresponsive s", "CPU s"), rows)
     if options.down_after:
-        print(_by_down_after(options.down_after, options.runs))
-    return 0
-
-
-def _by_down_after(values_ms: Sequence[int], runs: int) -> str:
-    """Return a table of failovers and lost writes, by fault and ``down-after``."""
-    cells: dict[str, list[str]] = {name: [] for name in FAULTS}
-    cluster = Cluster("stalls")
-    try:
-        cluster.form(UNITS)
-        with TemporaryDirectory() as folder:
-            for ms in values_ms:
-                for name, times, lost in count_failovers(cluster, ms, runs, Path(folder)):
-                    cells[name].append(f"{times} of {runs}, {lost}")
-    finally:
-        cluster.destroy()
-    head = ("failovers, writes lost", *(f"{ms} ms" for ms in values_ms))
-    return table.render(head, [(name, *found) for name, found in cells.items()])
+        cells: dict[str, list[str]] = {name: [] for name in FAULTS}
+        with runner.deployed("stalls", UNITS) as cluster:
+            for ms in options.down_after:
+                for name, times, lost in count_failovers(cluster, ms, options.runs, folder):
+                    cells[name].append(f"{times} of {options.runs}, {lost}")
+        head = ("failovers, writes lost", *(f"{ms} ms" for ms in options.down_after))
+        yield runner.tabulate(head, [(name, *found) for name, found in cells.items()])
 
 
 if __name__ == "__main__":
-    sys.exit(main())
+    parser = ArgumentParser(prog="stalls", description=__doc__)
+    parser.add_argument("--gigabytes", nargs="*", type=float, default=[2.0, 6.0])
+    parser.add_argument("--millions", type=float, default=10.0, help="millions of keys to free")
+    parser.add_argument("--down-after", nargs="*", type=int, default=[1200, 2000, 3000, 5000])
+    parser.add_argument("--runs", type=int, default=5, help="runs per down-after value")
+    runner.main(parser, benchmark)

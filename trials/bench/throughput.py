@@ -7,12 +7,16 @@ Both run in the same pod, with an AOF on the same volume and one fsync per secon
 """
 
 import csv
+from argparse import ArgumentParser
+from functools import partial
 from statistics import median
 
-from trials.clients import table
+from trials.bench import runner
+from trials.bench.runner import Reports
 from trials.cluster import PORTS, Cluster
 
 TURNS = 25
+COMMANDS = ("SET", "GET")
 BARE_PORT = 7000
 BARE = (
     "mkdir /var/lib/redis/bare && redis-server --daemonize yes --dir /var/lib/redis/bare "
@@ -21,33 +25,25 @@ BARE = (
 BENCHMARK = "redis-benchmark --csv -t set,get -n 50000 -r 10000 -c 50"
 
 
-def rates(cluster: Cluster, unit: str, options: str) -> dict[str, float]:
-    """Return the requests per second, by command."""
-    done = cluster.model.exec(unit, "redis", f"{BENCHMARK} {options}".split())
+def rates(cluster: Cluster, unit: str, is_bare: bool = False) -> dict[str, float]:
+    """Return the requests per second of a unit's Redis, or of the bare one, by command."""
+    login = f"-p {BARE_PORT}" if is_bare else f"-p {PORTS['redis']} -a {cluster.password('redis')}"
+    done = cluster.model.exec(unit, "redis", f"{BENCHMARK} {login}".split())
     return {row["test"]: float(row["rps"]) for row in csv.DictReader(done.stdout.splitlines())}
 
 
-def main() -> None:
-    cluster = Cluster("throughput")
-    try:
-        cluster.form(1)
+def benchmark(*_: object) -> Reports:
+    with runner.deployed("throughput", 1) as cluster:
         (unit,) = cluster.alive()
         cluster.model.exec(unit, "redis", ["sh", "-c", BARE])
-        ours, bare = f"-p {PORTS['redis']} -a {cluster.password('redis')}", f"-p {BARE_PORT}"
-        orders = [(bare, ours) if turn % 2 else (ours, bare) for turn in range(TURNS)]
-        turns = [{each: rates(cluster, unit, each) for each in order} for order in orders]
-    finally:
-        cluster.destroy()
-    rows = [
-        (
-            command,
-            *(f"{median(turn[each][command] for turn in turns):.0f}" for each in (ours, bare)),
-            f"{median(turn[ours][command] / turn[bare][command] for turn in turns):.2f}",
-        )
-        for command in ("SET", "GET")
-    ]
-    print(table.render(("command", "charm, per s", "bare, per s", "median ratio"), rows))
+        found = runner.alternate((False, True), TURNS, partial(rates, cluster, unit))
+    rows = []
+    for command in COMMANDS:
+        ours, bare = ([turn[command] for turn in turns] for turns in found.values())
+        ratio = runner.median_ratio(ours, bare)
+        rows.append((command, f"{median(ours):.0f}", f"{median(bare):.0f}", f"{ratio:.2f}"))
+    yield runner.tabulate(("command", "charm, per s", "bare, per s", "median ratio"), rows)
 
 
 if __name__ == "__main__":
-    main()
+    runner.main(ArgumentParser(description=__doc__), benchmark)
