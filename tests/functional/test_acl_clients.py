@@ -6,6 +6,8 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
+from contextlib import contextmanager
+from itertools import product
 from typing import Any
 
 import pytest
@@ -17,6 +19,7 @@ from core.acl_policy import acl
 from core.acl_policy.acl import NO_PASSWORD, AnonymousAccess, User
 from decisions import password_rotation
 from tests.functional.helpers import client_commands as commands
+from tests.functional.helpers.addresses import UNUSED_HOST
 from tests.functional.helpers.pod_agent import hand_over, handover_lock
 from tests.functional.helpers.real_cluster import (
     ACCESS,
@@ -24,6 +27,7 @@ from tests.functional.helpers.real_cluster import (
     CREDENTIALS,
     NO_RETRY,
     TIMEOUT_S,
+    Node,
     RealCluster,
     wait_until,
 )
@@ -32,17 +36,27 @@ from workload import node_users
 USER, PASSWORD = "relation-1", "client-pw"
 
 
+@contextmanager
+def relation_user(*nodes: Node) -> Iterator[None]:
+    """Keep a relation user on the Redis and the Sentinel of each node during the block."""
+    for node, kind in product(nodes, c.NODE_PORTS):
+        rules = ("reset", "on", f">{PASSWORD}", *acl.RULES[kind].split())
+        node.client(c.NODE_PORTS[kind]).execute_command("ACL", "SETUSER", USER, *rules)
+    yield
+    for node, port in product(nodes, c.NODE_PORTS.values()):
+        node.client(port).execute_command("ACL", "DELUSER", USER)
+
+
 @pytest.fixture
-def user(real_cluster: RealCluster) -> Iterator[str]:
-    """Create a relation user on every node."""
-    clients = [n.client(port) for n in real_cluster.nodes.values() for port in (6379, 26379)]
-    for client in clients:
-        kind = c.REDIS if client.get_connection_kwargs()["port"] == 6379 else c.SENTINEL
-        rules = acl.RULES[kind].split()
-        client.execute_command("ACL", "SETUSER", USER, "reset", "on", f">{PASSWORD}", *rules)
-    yield USER
-    for client in clients:
-        client.execute_command("ACL", "DELUSER", USER)
+def node(shared_node: Node) -> Iterator[Node]:
+    with relation_user(shared_node):
+        yield shared_node
+
+
+@pytest.fixture
+def cluster(real_cluster: RealCluster) -> Iterator[RealCluster]:
+    with relation_user(*real_cluster.nodes.values()):
+        yield real_cluster
 
 
 def login(host: str, port: int = c.REDIS_PORT) -> redis.Redis:
@@ -70,31 +84,33 @@ def dry_run(node: redis.Redis, command: str) -> str:
     return str(node.execute_command("ACL DRYRUN", USER, *command.split()))
 
 
-def test_client_may_run_every_harmless_redis_command(real_cluster: RealCluster, user: str):
-    node = real_cluster.primary_node.client()
+def test_client_may_run_every_harmless_redis_command(node: Node):
+    admin = node.client()
     for command in (*commands.REDIS_ALLOWED, *commands.REDIS_WITH_ALL_KEYS):
-        assert dry_run(node, command) == "OK", command
+        assert dry_run(admin, command) == "OK", command
     for command in commands.REDIS_DENIED:
-        assert dry_run(node, command) != "OK", command
+        assert dry_run(admin, command) != "OK", command
 
 
-def test_client_may_ask_sentinel_for_topology(real_cluster: RealCluster, user: str):
-    node = real_cluster.primary_node.client(c.SENTINEL_PORT)
+@pytest.mark.extended
+def test_client_may_ask_sentinel_for_topology(cluster: RealCluster):
+    node = cluster.primary_node
+    admin = node.client(c.SENTINEL_PORT)
     for command in commands.SENTINEL_ALLOWED:
-        assert dry_run(node, command) == "OK", command
+        assert dry_run(admin, command) == "OK", command
     for command in commands.SENTINEL_DENIED:
-        assert dry_run(node, command) != "OK", command
-    client = login(real_cluster.primary, c.SENTINEL_PORT)
+        assert dry_run(admin, command) != "OK", command
+    client = login(node.host, c.SENTINEL_PORT)
     named: Any = client.execute_command("SENTINEL GET-MASTER-ADDR-BY-NAME", APP)
-    assert named[0] == real_cluster.primary
+    assert named[0] == node.host
     # The replies must contain no password.
     replies = str(client.execute_command("SENTINEL MASTERS"))
     replies += str(client.execute_command("SENTINEL REPLICAS", APP))
     assert not any(CREDENTIALS[name] in replies for name in CREDENTIALS.passwords)
 
 
-def test_script_has_no_more_permissions_than_its_caller(real_cluster: RealCluster, user: str):
-    client = login(real_cluster.primary)
+def test_script_has_no_more_permissions_than_its_caller(node: Node):
+    client = login(node.host)
     assert client.eval("return redis.call('set', KEYS[1], 'x')", 1, "key") == "OK"
     for inner in (
         "'publish', '__sentinel__:hello', 'x'",
@@ -106,8 +122,9 @@ def test_script_has_no_more_permissions_than_its_caller(real_cluster: RealCluste
     assert client.get("key") == "x"
 
 
-def test_common_client_commands_work(real_cluster: RealCluster, user: str):
-    client = login(real_cluster.primary)
+@pytest.mark.extended
+def test_common_client_commands_work(cluster: RealCluster):
+    client = login(cluster.primary)
     with client.pipeline(transaction=True) as pipe:
         pipe.set("a", 1)
         pipe.incr("a")
@@ -128,8 +145,8 @@ def test_common_client_commands_work(real_cluster: RealCluster, user: str):
     assert client.info("replication")["role"] == "master"
 
 
-def test_caches_and_job_queues_work(real_cluster: RealCluster, user: str):
-    client = login(real_cluster.primary)
+def test_caches_and_job_queues_work(node: Node):
+    client = login(node.host)
     client.client_setname("worker")
     # An rq worker finds its own address with CLIENT LIST.
     assert "worker" in [each["name"] for each in client.client_list()]
@@ -141,9 +158,8 @@ def test_caches_and_job_queues_work(real_cluster: RealCluster, user: str):
     assert client.flushdb() and not client.keys("*")
 
 
-def test_client_cannot_block_handover(real_cluster: RealCluster, user: str):
-    primary = real_cluster.primary
-    client = login(primary)
+def test_client_cannot_block_handover(node: Node):
+    client = login(node.host)
     hidden = client.pubsub()
     # A subscription to the handover channel acts as the handover lock. Clients are denied
     # SUBSCRIBE on it, and their pattern subscriptions must not count as a lock.
@@ -151,29 +167,28 @@ def test_client_cannot_block_handover(real_cluster: RealCluster, user: str):
     hidden.psubscribe(c.HANDOVER_CHANNEL)
     with pytest.raises(NoPermissionError):
         client.execute_command("SUBSCRIBE", c.HANDOVER_CHANNEL)
-    assert real_cluster.redis(primary).view().handover_locks == 0
-    with handover_lock(real_cluster.nodes[primary]):
-        assert real_cluster.redis(primary).view().handover_locks == 1
+    assert node.redis.view().handover_locks == 0
+    with handover_lock(node):
+        assert node.redis.view().handover_locks == 1
     hidden.close()
 
 
-def test_client_with_access_to_all_channels_cannot_block_handover(
-    real_cluster: RealCluster, user: str
-):
-    primary = real_cluster.primary
-    everywhere = [node.client() for node in real_cluster.nodes.values()]
+@pytest.mark.extended
+def test_client_with_access_to_all_channels_cannot_block_handover(cluster: RealCluster):
+    primary = cluster.primary
+    everywhere = [node.client() for node in cluster.nodes.values()]
     for node in everywhere:
         node.execute_command("ACL", "SETUSER", USER, "&*")
     listeners = [login(primary).pubsub() for _ in range(3)]
     for listener in listeners:
         listener.subscribe(c.HANDOVER_CHANNEL)
         listener.get_message(timeout=TIMEOUT_S)
-    assert real_cluster.nodes[primary].client().pubsub_numsub(c.HANDOVER_CHANNEL)[0][1] == 3
-    assert real_cluster.redis(primary).view().handover_locks == 0
+    assert cluster.nodes[primary].client().pubsub_numsub(c.HANDOVER_CHANNEL)[0][1] == 3
+    assert cluster.redis(primary).view().handover_locks == 0
     # The pod agent must ignore these subscribers too.
-    node = real_cluster.nodes[primary]
+    node = cluster.nodes[primary]
     with handover_lock(node):
-        assert real_cluster.redis(primary).view().handover_locks == 1
+        assert cluster.redis(primary).view().handover_locks == 1
         assert hand_over(node) == 1
         assert "another handover" in node.log("hand-over")
     assert hand_over(node) == 0
@@ -181,19 +196,20 @@ def test_client_with_access_to_all_channels_cannot_block_handover(
         listener.close()
 
 
-def test_removed_user_is_disconnected_from_every_node(real_cluster: RealCluster, user: str):
-    for host in real_cluster.hosts:
+@pytest.mark.extended
+def test_removed_user_is_disconnected_from_every_node(cluster: RealCluster):
+    for host in cluster.hosts:
         for kind, port in ((c.REDIS, c.REDIS_PORT), (c.SENTINEL, c.SENTINEL_PORT)):
             client = login(host, port)
             assert client.ping()
             connection = client.connection_pool.get_connection()
-            node_users.remove_user(host, kind, user, ACCESS)
+            node_users.remove_user(host, kind, USER, ACCESS)
             with pytest.raises(redis.ConnectionError):
                 connection.send_command("PING")
                 connection.read_response()
             with pytest.raises(redis.AuthenticationError):
                 login(host, port).ping()
-    wait_until(real_cluster.is_settled, "the cluster is settled")
+    wait_until(cluster.is_settled, "the cluster is settled")
 
 
 def default_client(host: str, password: str | None = None) -> redis.Redis:
@@ -202,10 +218,8 @@ def default_client(host: str, password: str | None = None) -> redis.Redis:
     )
 
 
-def test_anonymous_access_is_restricted_and_disabling_it_disconnects_clients(
-    real_cluster: RealCluster,
-):
-    host = real_cluster.primary
+def test_anonymous_access_is_restricted_and_disabling_it_disconnects_clients(shared_node: Node):
+    host = shared_node.host
     opened = password_rotation.with_relation_users(
         CREDENTIALS, {}, (), AnonymousAccess(acl.REDIS_CLIENT_RULES, 0)
     )
@@ -213,7 +227,7 @@ def test_anonymous_access_is_restricted_and_disabling_it_disconnects_clients(
     (protected_default,) = [e for e in CREDENTIALS.acl(c.REDIS) if e.name == "default"]
     with pytest.raises(redis.AuthenticationError):
         default_client(host).ping()
-    assert not allows_anonymous(host) and not allows_anonymous("127.0.0.9")
+    assert not allows_anonymous(host) and not allows_anonymous(UNUSED_HOST)
     node_users.set_users(host, c.REDIS, [entries["admin"]], ACCESS)
     node_users.set_users(host, c.REDIS, [entries["default"]], ACCESS)
     assert node_users.read(host, c.REDIS, ACCESS).accepted["default"] == {NO_PASSWORD}
@@ -248,6 +262,7 @@ def test_anonymous_access_is_restricted_and_disabling_it_disconnects_clients(
     node_users.remove_user(host, c.REDIS, "admin", ACCESS)
 
 
+@pytest.mark.extended
 def test_user_applied_to_other_nodes_matches_their_acl_files(
     real_cluster: RealCluster,
 ):

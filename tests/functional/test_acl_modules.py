@@ -31,6 +31,8 @@ from tests.functional.helpers.real_cluster import CREDENTIALS
 from workload import node_users
 from workload.redis_node import ask, connect
 
+pytestmark = pytest.mark.extended
+
 PASSWORD = "a-long-password"
 TENANT, ALL_KEYS_USER = "relation-1-a", "relation-2"
 DROP = "write slow dangerous"

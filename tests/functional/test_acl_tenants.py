@@ -23,8 +23,7 @@ from tests.functional.helpers.real_cluster import (
     CREDENTIALS,
     NO_RETRY,
     TIMEOUT_S,
-    RealCluster,
-    wait_until,
+    Node,
 )
 from workload import node_users
 
@@ -36,24 +35,20 @@ OVERLAPPING = {"relation-3-r": "redis-k8s", "relation-3-u": "_", "relation-3-own
 
 
 @pytest.fixture
-def users(real_cluster: RealCluster) -> Iterator[None]:
-    """Create the tenants' users on every node."""
+def node(shared_node: Node) -> Iterator[Node]:
+    """Yield a node whose Redis and Sentinel have the tenants' users."""
     relation_users = {
         User(name, by="an application", rights=acl.rules(prefix)): PASSWORD
         for name, prefix in (PREFIXES | OVERLAPPING).items()
     }
     credentials = password_rotation.with_relation_users(CREDENTIALS, relation_users, gone=())
     names = {user.name for user in relation_users}
-    for host in real_cluster.hosts:
-        for kind in (c.REDIS, c.SENTINEL):
-            entries = [entry for entry in credentials.acl(kind) if entry.name in names]
-            node_users.set_users(host, kind, entries, ACCESS)
-    yield
-    for host in real_cluster.hosts:
-        for kind in (c.REDIS, c.SENTINEL):
-            for name in names:
-                node_users.remove_user(host, kind, name, ACCESS)
-    wait_until(real_cluster.is_settled, "the cluster is settled")
+    for kind in c.NODE_PORTS:
+        entries = [entry for entry in credentials.acl(kind) if entry.name in names]
+        node_users.set_users(shared_node.host, kind, entries, ACCESS)
+    yield shared_node
+    for port in c.NODE_PORTS.values():
+        shared_node.client(port).execute_command("ACL", "DELUSER", *names)
 
 
 def login(host: str, user: str = USER, port: int = c.REDIS_PORT) -> redis.Redis:
@@ -77,21 +72,19 @@ def with_prefix(command: str) -> str:
     return " ".join(f"shop:{w}" if w in ("key", "news") else w for w in command.split())
 
 
-def test_tenant_may_run_every_harmless_command_on_its_own_keys(
-    real_cluster: RealCluster, users: None
-):
-    node = real_cluster.primary_node.client()
+def test_tenant_may_run_every_harmless_command_on_its_own_keys(node: Node):
+    admin = node.client()
     foreign = ("SUBSCRIBE redis", "SUBSCRIBE redis-k8", "SUBSCRIBE __key", "PUBLISH redis:")
     for command in commands.REDIS_ALLOWED:
         if not command.startswith((*foreign, "PSUBSCRIBE")):
-            assert dry_run(node, with_prefix(command)) == "OK", command
+            assert dry_run(admin, with_prefix(command)) == "OK", command
     for command in (*commands.REDIS_DENIED, *commands.REDIS_WITH_ALL_KEYS):
-        assert dry_run(node, with_prefix(command)) != "OK", command
-    assert dry_run(node, "PSUBSCRIBE shop:*") == "OK"
+        assert dry_run(admin, with_prefix(command)) != "OK", command
+    assert dry_run(admin, "PSUBSCRIBE shop:*") == "OK"
 
 
-def test_tenant_cannot_access_keys_and_channels_of_others(real_cluster: RealCluster, users: None):
-    node = real_cluster.primary_node.client()
+def test_tenant_cannot_access_keys_and_channels_of_others(node: Node):
+    admin = node.client()
     for command in (
         *("GET forum:a", "SET forum:a x", "DEL forum:a", "GET a", "EVAL x 1 forum:a"),
         *("SORT forum:a", "SORT shop:a STORE forum:b"),
@@ -99,9 +92,9 @@ def test_tenant_cannot_access_keys_and_channels_of_others(real_cluster: RealClus
         *("SUBSCRIBE forum:news", "SSUBSCRIBE forum:news", "PUBLISH forum:news x", "SUBSCRIBE a"),
         *("PSUBSCRIBE *", "PSUBSCRIBE forum:*", "PSUBSCRIBE sho*", "PSUBSCRIBE __sentinel__:*"),
     ):
-        assert dry_run(node, command) != "OK", command
-    assert dry_run(node, "GET forum:a", OTHER) == "OK"
-    shop, forum = login(real_cluster.primary), login(real_cluster.primary, OTHER)
+        assert dry_run(admin, command) != "OK", command
+    assert dry_run(admin, "GET forum:a", OTHER) == "OK"
+    shop, forum = login(node.host), login(node.host, OTHER)
     assert shop.set("shop:a", "mine") and forum.set("forum:a", "theirs")
     with pytest.raises(NoPermissionError):
         shop.get("forum:a")
@@ -129,47 +122,41 @@ def test_tenant_cannot_access_keys_and_channels_of_others(real_cluster: RealClus
 
 
 @pytest.mark.parametrize("user", OVERLAPPING)
-def test_no_prefix_grants_internal_channel(real_cluster: RealCluster, users: None, user: str):
-    node = real_cluster.primary_node.client()
+def test_no_prefix_grants_internal_channel(node: Node, user: str):
+    admin = node.client()
     for channel in (c.HANDOVER_CHANNEL, "__sentinel__:hello"):
         for command in ("SUBSCRIBE", "SSUBSCRIBE", "PSUBSCRIBE"):
-            assert dry_run(node, f"{command} {channel}", user) != "OK", command
-        assert dry_run(node, f"PUBLISH {channel} x", user) != "OK"
+            assert dry_run(admin, f"{command} {channel}", user) != "OK", command
+        assert dry_run(admin, f"PUBLISH {channel} x", user) != "OK"
     prefix = OVERLAPPING[user].removesuffix("*")
-    assert dry_run(node, f"GET {prefix}key", user) == "OK"
+    assert dry_run(admin, f"GET {prefix}key", user) == "OK"
     # A prefix inside an internal namespace grants no channels at all.
-    is_allowed = dry_run(node, f"SUBSCRIBE {prefix}news", user) == "OK"
+    is_allowed = dry_run(admin, f"SUBSCRIBE {prefix}news", user) == "OK"
     assert is_allowed is (user != "relation-3-own")
 
 
-def test_tenant_may_ask_sentinel_for_topology(real_cluster: RealCluster, users: None):
-    node = real_cluster.primary_node.client(c.SENTINEL_PORT)
+def test_tenant_may_ask_sentinel_for_topology(node: Node):
+    admin = node.client(c.SENTINEL_PORT)
     for command in commands.SENTINEL_ALLOWED:
-        assert dry_run(node, command) == "OK", command
+        assert dry_run(admin, command) == "OK", command
     for command in commands.SENTINEL_DENIED:
-        assert dry_run(node, command) != "OK", command
-    client = login(real_cluster.primary, port=c.SENTINEL_PORT)
+        assert dry_run(admin, command) != "OK", command
+    client = login(node.host, port=c.SENTINEL_PORT)
     named: Any = client.execute_command("SENTINEL GET-MASTER-ADDR-BY-NAME", APP)
-    assert named[0] == real_cluster.primary
+    assert named[0] == node.host
 
 
-def test_tenant_is_limited_to_its_prefix_and_disconnected_on_removal(
-    real_cluster: RealCluster, users: None
-):
-    listed: Any = real_cluster.primary_node.client().execute_command("ACL LIST")
+def test_tenant_is_limited_to_its_prefix_and_disconnected_on_removal(node: Node):
+    listed: Any = node.client().execute_command("ACL LIST")
     (rule,) = [r for r in listed if r.split()[1] == USER]
     words = rule.split()
     assert "~shop:*" in words and "&shop:*" in words and "&*" not in words and "~*" not in words
     # Removing the user closes its connections immediately.
-    client = login(real_cluster.primary)
+    client = login(node.host)
     connection = client.connection_pool.get_connection()
-    node_users.remove_user(real_cluster.primary, c.REDIS, USER, ACCESS)
+    node_users.remove_user(node.host, c.REDIS, USER, ACCESS)
     with pytest.raises(redis.ConnectionError):
         connection.send_command("PING")
         connection.read_response()
     with pytest.raises(redis.AuthenticationError):
-        login(real_cluster.primary).ping()
-    user = User(USER, by="an application", rights=acl.rules(PREFIXES[USER]))
-    credentials = password_rotation.with_relation_users(CREDENTIALS, {user: PASSWORD}, gone=())
-    (entry,) = [each for each in credentials.acl(c.REDIS) if each.name == USER]
-    node_users.set_users(real_cluster.primary, c.REDIS, [entry], ACCESS)
+        login(node.host).ping()

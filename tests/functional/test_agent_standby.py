@@ -25,6 +25,7 @@ from tests.functional.helpers.real_cluster import TIMEOUT_S, Node, wait_until
 from tests.functional.helpers.source import (
     REPLICATION_RULES,
     SOURCE,
+    SourceFactory,
     accepts_writes,
     allow,
     assert_replicates,
@@ -73,6 +74,7 @@ def test_source_check_reports_each_problem_without_syncing(
     assert SOURCE.password not in node.log("redis")
 
 
+@pytest.mark.extended
 @pytest.mark.real_timing
 def test_three_unit_standby_survives_handover_and_is_promoted_without_loss(
     make_cluster: ClusterFactory, source_server: RedisServer
@@ -146,6 +148,7 @@ def test_promotion_needs_force_if_source_is_down(
     assert "last" in cluster.keys(node.host)
 
 
+@pytest.mark.extended
 @pytest.mark.real_timing
 def test_charm_source_is_fenced_permanently_and_only_by_its_standby(make_cluster: ClusterFactory):
     cluster = make_cluster()
@@ -175,6 +178,7 @@ def test_charm_source_is_fenced_permanently_and_only_by_its_standby(make_cluster
     assert writer.lost() == set()
 
 
+@pytest.mark.extended
 def test_standby_replicates_from_tls_source_with_private_ca(
     make_cluster: ClusterFactory, tmp_path: Path
 ):
@@ -193,10 +197,14 @@ def test_standby_replicates_from_tls_source_with_private_ca(
         assert_replicates(cluster, source_server, "secret")
 
 
+@pytest.mark.extended
 def test_large_value_is_relayed_in_fixed_memory(
-    make_cluster: ClusterFactory, source_server: RedisServer
+    make_cluster: ClusterFactory, make_source: SourceFactory
 ):
     cluster, size = make_cluster(1), 100 << 20
+    # On a busy machine the write can stall the source until the agent drops the link. With this
+    # backlog the value still arrives in the replication stream, not in a full sync.
+    source_server = make_source("--repl-backlog-size", str(2 * size))
     node = start_single(cluster)
     source_server.client.set("first", 1)
     set_term(cluster, 1)

@@ -86,6 +86,7 @@ def test_source_restarted_from_old_dump_needs_confirmation(
     wait_until(lambda: node.client().get("first") == "1", "the full sync runs")
 
 
+@pytest.mark.extended
 def test_source_restarted_after_save_needs_no_confirmation(
     make_cluster: ClusterFactory, source_server: RedisServer
 ):
@@ -96,6 +97,7 @@ def test_source_restarted_after_save_needs_no_confirmation(
     assert_replicates(cluster, source_server, "second")
 
 
+@pytest.mark.extended
 def test_confirmation_does_not_cover_later_data_loss_of_same_source(
     make_cluster: ClusterFactory, make_source: SourceFactory
 ):
@@ -113,6 +115,7 @@ def test_confirmation_does_not_cover_later_data_loss_of_same_source(
     assert cluster.keys(node.host) == {"precious"}
 
 
+@pytest.mark.extended
 @pytest.mark.parametrize("misses_a_write", [False, True], ids=["in-sync", "stale"])
 def test_source_failover_needs_confirmation_only_if_it_loses_replicated_write(
     make_cluster: ClusterFactory, make_source: SourceFactory, misses_a_write: bool
@@ -140,6 +143,7 @@ def test_source_failover_needs_confirmation_only_if_it_loses_replicated_write(
             assert "may lack writes" not in node.log("redis")
 
 
+@pytest.mark.extended
 def test_sentinel_failover_of_source_needs_no_confirmation(
     make_cluster: ClusterFactory, make_source: SourceFactory
 ):
@@ -162,6 +166,7 @@ def test_sentinel_failover_of_source_needs_no_confirmation(
         assert (write_guard(old), write_guard(new)) == ("0", str(c.START_GUARD))
 
 
+@pytest.mark.extended
 def test_source_failover_needs_no_confirmation_after_long_link_outage(
     make_cluster: ClusterFactory, make_source: SourceFactory
 ):
@@ -188,6 +193,7 @@ def test_source_failover_needs_no_confirmation_after_long_link_outage(
         assert_replicates(cluster, new, "second")
 
 
+@pytest.mark.extended
 def test_standby_does_not_sync_from_lagging_source_replica(
     make_cluster: ClusterFactory, make_source: SourceFactory
 ):
@@ -210,6 +216,7 @@ def test_standby_does_not_sync_from_lagging_source_replica(
         assert_replicates(cluster, primary, "second")
 
 
+@pytest.mark.extended
 @pytest.mark.parametrize("release", ["210abee", pytest.param("edbb934", marks=pytest.mark.long)])
 def test_standby_state_written_by_release_is_still_honoured(
     make_cluster: ClusterFactory, source_server: RedisServer, release: str
@@ -235,6 +242,7 @@ def test_standby_state_written_by_release_is_still_honoured(
 # Commands fail on the standby
 
 
+@pytest.mark.extended
 @pytest.mark.parametrize("in_transaction", [False, True], ids=["plain", "transaction"])
 def test_write_to_database_missing_on_standby_changes_no_other_database(
     make_cluster: ClusterFactory, source_server: RedisServer, in_transaction: bool
@@ -262,6 +270,7 @@ def test_write_to_database_missing_on_standby_changes_no_other_database(
     assert promote(node) == Promotion(4, SourceFence.GUARDED, skipped="", serves=True)
 
 
+@pytest.mark.extended
 def test_full_sync_is_refused_if_stream_selects_missing_database(
     make_cluster: ClusterFactory, make_source: SourceFactory
 ):
@@ -279,6 +288,7 @@ def test_full_sync_is_refused_if_stream_selects_missing_database(
     ).is_transient
 
 
+@pytest.mark.extended
 def test_unknown_replicated_command_is_reported_by_all_units_and_after_restart(
     make_cluster: ClusterFactory, make_source: SourceFactory
 ):
@@ -313,6 +323,7 @@ def test_unknown_replicated_command_is_reported_by_all_units_and_after_restart(
     assert wait_for_report(first, lambda found: found.id and "not answer" in found.problem).failure
 
 
+@pytest.mark.extended
 def test_check_recommends_image_for_source_with_newer_format_and_modules(
     make_cluster: ClusterFactory, make_source: SourceFactory
 ):
@@ -324,6 +335,7 @@ def test_check_recommends_image_for_source_with_newer_format_and_modules(
     assert "use the image redis:8.0 or a later one" in problem
 
 
+@pytest.mark.extended
 def test_check_recommends_image_if_source_cannot_write_older_format(
     make_cluster: ClusterFactory, make_source: SourceFactory
 ):

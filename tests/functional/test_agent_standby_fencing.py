@@ -122,6 +122,7 @@ def test_fencing_by_min_replicas_to_write_is_verified_logged_and_monitored(
     wait_for_report(node, lambda found: not found.accepts_writes and not found.problem)
 
 
+@pytest.mark.extended
 def test_source_without_sentinels_is_paused(
     cluster: RealCluster, node: Node, source_server: RedisServer
 ):
@@ -135,6 +136,7 @@ def test_source_without_sentinels_is_paused(
     wait_for_report(node, lambda found: found.accepts_writes)
 
 
+@pytest.mark.extended
 @pytest.mark.parametrize("is_promoted", [False, True], ids=["failed", "promoted"])
 def test_source_pause_is_extended_only_if_promotion_succeeds(
     cluster: RealCluster, node: Node, make_source: SourceFactory, is_promoted: bool
@@ -163,6 +165,7 @@ def test_source_pause_is_extended_only_if_promotion_succeeds(
     assert re.findall(rb"PAUSE (\d+) WRITE", sent) == [b"30000", b"86400000"][: 1 + is_promoted]
 
 
+@pytest.mark.extended
 def test_read_on_fenced_source_is_not_reported_as_write(
     cluster: RealCluster, node: Node, source_server: RedisServer
 ):
@@ -180,6 +183,7 @@ def test_read_on_fenced_source_is_not_reported_as_write(
     assert "it accepts writes" not in node.log("redis")
 
 
+@pytest.mark.extended
 def test_source_with_sentinel_is_never_paused(
     cluster: RealCluster, node: Node, source_server: RedisServer
 ):
@@ -191,6 +195,7 @@ def test_source_with_sentinel_is_never_paused(
     assert "cmdstat_client|pause" not in source_server.client.info("commandstats")
 
 
+@pytest.mark.extended
 def test_unfenceable_source_must_be_idle_and_is_monitored_for_writes(
     cluster: RealCluster, node: Node, source_server: RedisServer
 ):
@@ -211,6 +216,7 @@ def test_unfenceable_source_must_be_idle_and_is_monitored_for_writes(
     wait_for_report(node, lambda found: found.accepts_writes)
 
 
+@pytest.mark.extended
 def test_source_write_during_final_catch_up_fails_promotion(
     cluster: RealCluster, node: Node, source_server: RedisServer
 ):
@@ -226,6 +232,7 @@ def test_source_write_during_final_catch_up_fails_promotion(
     assert process.wait(TIMEOUT_S) and "still receives writes" in node.log("promote")
 
 
+@pytest.mark.extended
 def test_forced_promotion_reports_externally_lifted_fence(
     cluster: RealCluster, node: Node, source_server: RedisServer
 ):
@@ -267,6 +274,7 @@ def test_scripts_on_redis_6_are_stopped_or_fail_promotion(
     assert int(node.client().get("count")) == last[0]
 
 
+@pytest.mark.extended
 def test_forced_promotion_keeps_partial_fence(
     cluster: RealCluster, node: Node, make_source: SourceFactory
 ):
@@ -280,6 +288,7 @@ def test_forced_promotion_keeps_partial_fence(
 # Choice of the server to fence
 
 
+@pytest.mark.extended
 def test_only_primary_is_fenced_behind_load_balancer(
     cluster: RealCluster, node: Node, make_source: SourceFactory
 ):
@@ -298,6 +307,7 @@ def test_only_primary_is_fenced_behind_load_balancer(
             assert int(node.client().get("count")) == last[0]
 
 
+@pytest.mark.extended
 def test_replica_only_address_allows_replication_but_not_promotion(
     cluster: RealCluster, node: Node, make_source: SourceFactory
 ):
@@ -313,6 +323,7 @@ def test_replica_only_address_allows_replication_but_not_promotion(
     assert "only replicas" in wait_for_report(node, lambda found: found.id == wanted).problem
 
 
+@pytest.mark.extended
 def test_sentinel_error_is_reported_while_monitoring_old_source(
     cluster: RealCluster, node: Node, source_server: RedisServer
 ):
@@ -337,6 +348,7 @@ def charm_source(tmp_path: Path) -> Iterator[Node]:
         other.close()
 
 
+@pytest.mark.extended
 def test_charm_source_is_not_fenced_with_admin_password(
     cluster: RealCluster, node: Node, charm_source: Node
 ):
@@ -350,6 +362,7 @@ def test_charm_source_is_not_fenced_with_admin_password(
     assert accepts_writes(charm_source.client())
 
 
+@pytest.mark.extended
 def test_interrupted_promotion_from_single_unit_source_can_be_retried(
     cluster: RealCluster, node: Node, charm_source: Node
 ):

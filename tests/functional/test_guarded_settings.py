@@ -88,6 +88,7 @@ def test_io_threads_is_accepted_only_if_replies_follow_aof_write(image: str, fsy
     assert (early == 0) == is_accepted("io-threads 4", version_in(info), guarantees)
 
 
+@pytest.mark.extended
 @pytest.mark.parametrize("value", ["no", "yes"])
 def test_no_appendfsync_on_rewrite_is_accepted_only_if_writes_stay_durable(value: str):
     durable = ("--appendonly", "yes", "--appendfsync", "always", "--rdb-key-save-delay", "1000000")

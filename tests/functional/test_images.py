@@ -28,6 +28,8 @@ from trials.redis_server import RedisServer
 from workload import pod_files
 from workload.redis_node import RedisNode, ask
 
+pytestmark = pytest.mark.extended
+
 VERSIONS = {
     "charmed-redis": "7.0.",
     "redis-8.0": "8.0.",

@@ -32,6 +32,8 @@ from trials.redis_server import RedisServer
 from workload import agent, pod_files
 from workload.container import Workload
 
+pytestmark = pytest.mark.extended
+
 ROOT = CertificateAuthority("public root")
 INTERMEDIATE = CertificateAuthority("public intermediate", ROOT)
 PRIVATE = CertificateAuthority("private")

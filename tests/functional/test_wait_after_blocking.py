@@ -26,6 +26,8 @@ from tests.functional.helpers.images import ACCESS, ALL_IMAGES, HOST, REPLICA_HO
 from tests.functional.helpers.real_cluster import wait_until
 from workload.redis_node import ask, connect
 
+pytestmark = pytest.mark.extended
+
 GUIDE = Path(__file__).parents[2] / "docs/how-to/connect.md"
 PUSHES = {
     "BLMOVE jobs running LEFT RIGHT 0": "RPUSH jobs job",

@@ -14,7 +14,13 @@ from trials.redis_server import RedisServer
 
 HOST, REPLICA_HOST = f"{BLOCK}.61", f"{BLOCK}.62"
 ACCESS = Access("redis-k8s", "pw")
-IMAGES = ("redis-7.0", "redis-8.0", "valkey-8.1", "valkey-9")
+IMAGES = (
+    "redis-7.0",
+    # The lab builds these images on first use, which is too slow for `make test`.
+    pytest.param("redis-8.0", marks=pytest.mark.extended),
+    pytest.param("valkey-8.1", marks=pytest.mark.extended),
+    pytest.param("valkey-9", marks=pytest.mark.extended),
+)
 ALL_IMAGES = (
     *IMAGES,
     *(pytest.param(name, marks=pytest.mark.long) for name in ("redis-7.2", "redis-8.8")),
