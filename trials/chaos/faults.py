@@ -9,9 +9,11 @@ throughout, and their histories are checked afterwards. Exits with 1 if any tria
 """
 
 import argparse
+import itertools
 import json
 import os
 import platform
+import random
 import sys
 import time
 from collections import defaultdict
@@ -22,10 +24,12 @@ from pathlib import Path
 from typing import Any
 
 from trials import preload
-from trials.chaos import freezes, nemesis, rollouts, trial, volumes
+from trials.chaos import events, freezes, nemesis, rollouts, volumes
 from trials.chaos.injector import Injector
-from trials.chaos.trial import Trial, median_and_worst
-from trials.clients import table, wire
+from trials.chaos.results import Trial, error_replies, median_and_worst
+from trials.chaos.rounds import Allowed, Event, Round, within
+from trials.chaos.trial import Measured
+from trials.clients import table
 from trials.cluster import APP, ROOT, TRIAL_ERRORS, Cluster
 from trials.logs import LogMarks
 
@@ -50,6 +54,9 @@ ROLL_LOAD_S = 8.0
 """Duration of a full sync in the ``slow-refresh`` fault."""
 FREEZE_S = 12.0
 """Duration of a freeze; long enough for Sentinel to fail over."""
+SHUTDOWN_WAIT_S = 15.0
+"""How long a stopping primary waits for a replica; ``PrimaryShutdownWait`` in the pod agent."""
+NO_HANDOVER = b"handover: this node is still the primary"
 RUNS = 10
 VOLUME_MB = 1024
 """Volume size in the lab's ``field`` profile."""
@@ -84,11 +91,16 @@ class Fault:
     silent: bool = False
     planned: bool = False
 
+    def round(self, units: int, number: int) -> Round:
+        """Return the plan of one run."""
+        allowed = Allowed(any_loss=self.may_lose, last_write=self.silent, errors=not self.planned)
+        return Round(self.name, number, units, self.after(units), allowed, act=self.act)
 
-def _kill_process(injector: Injector) -> None:
-    unit = injector.primary()
-    injector.log(f"kill Redis of {unit}")
-    injector.model.kill_process(unit, "redis", wire.SERVER)
+
+def _at_primary(verb: str, duration_s: float = 0.0) -> Callable[[Injector], None]:
+    """Return a fault that is a single event; see `events.inject`."""
+    event = Event(0.0, verb, duration_s=duration_s)
+    return lambda injector: events.inject(injector, event, injector.primary())
 
 
 def _fill(cluster: Cluster, value_bytes: int = LOAD_BYTES) -> None:
@@ -100,10 +112,6 @@ def _slow_load(injector: Injector) -> None:
     unit = injector.primary()
     injector.log(f"kill Redis of {unit}, which needs {LOAD_S:.0f} s to load its data")
     injector.kill_to_load_slowly(unit, LOAD_S / preload.keys(injector.cluster, unit))
-
-
-def _roll_out(injector: Injector) -> None:
-    rollouts.roll_out(injector, injector.cluster.charm, "the same revision")
 
 
 def _slow_roll_out(injector: Injector) -> None:
@@ -118,32 +126,6 @@ def _bad_revision(injector: Injector) -> None:
     rollouts.roll_out_broken(injector, injector.cluster.charm)
 
 
-def _oom(injector: Injector) -> None:
-    unit = injector.primary()
-    injector.log(f"OOM-kill the Redis container of {unit}")
-    injector.model.oom(unit, "redis")
-
-
-def _kill_pod(injector: Injector) -> None:
-    unit = injector.primary()
-    injector.log(f"kill the pod of {unit}")
-    injector.model.kill_pod(unit)
-
-
-def _lose_pod(injector: Injector) -> None:
-    unit = injector.primary()
-    injector.log(f"kill the pod of {unit}, which comes back in {AWAY_S:.0f} s")
-    injector.model.kill_pod(unit, hold_s=AWAY_S)
-
-
-def _delete_pod(injector: Injector) -> None:
-    injector.delete_pods(injector.primary())
-
-
-def _freeze(injector: Injector) -> None:
-    injector.freeze(injector.primary(), FREEZE_S)
-
-
 def _slow_disk(injector: Injector) -> None:
     injector.slow_disk(injector.primary(), SLOW_S, SLOW_WRITE_S)
 
@@ -155,22 +137,10 @@ def _busy_disk(injector: Injector) -> None:
     )
 
 
-def _partition(injector: Injector) -> None:
-    injector.partition(injector.primary(), PARTITION_S)
-
-
 def _partition_briefly(injector: Injector) -> None:
     shortest_s, longest_s = SHORT_PARTITION_S
     share = injector.number % RUNS / (RUNS - 1)
     injector.partition(injector.primary(), shortest_s + share * (longest_s - shortest_s))
-
-
-def _partition_inbound(injector: Injector) -> None:
-    injector.partition(injector.primary(), PARTITION_S, "in")
-
-
-def _partition_outbound(injector: Injector) -> None:
-    injector.partition(injector.primary(), PARTITION_S, "out")
 
 
 def _partition_pair(injector: Injector) -> None:
@@ -186,7 +156,11 @@ def _kill_all_pods(injector: Injector) -> None:
 
 
 def _drain(injector: Injector) -> None:
+    """Delete all pods. The primary must serve until it hands over, or its wait has run out."""
     injector.delete_pods(*injector.cluster.alive())
+    if any(NO_HANDOVER in output for _, output in injector.logs.printed()):
+        injector.log("no new pod was in sync in time for a handover")
+        injector.outage_from_s = injector.start_s + SHUTDOWN_WAIT_S
 
 
 def _switchover(injector: Injector) -> None:
@@ -195,11 +169,6 @@ def _switchover(injector: Injector) -> None:
     result = injector.model.run(leader, "switchover")
     if result.status != "completed":
         injector.failures.append(f"The switchover failed: {result.message}")
-
-
-def _remove_primary(injector: Injector) -> None:
-    injector.log(f"remove {injector.primary()}")
-    injector.model.remove_unit(APP)
 
 
 def _remove_several(injector: Injector) -> None:
@@ -225,15 +194,11 @@ def _kill_leader_during_removal(injector: Injector) -> None:
 
 
 def _add_while_failing_over(injector: Injector) -> None:
-    _lose_pod(injector)
+    _at_primary("lose-pod", AWAY_S)(injector)
     # Vary the delay between runs, from before failure detection until after the failover.
     time.sleep(0.5 + 0.7 * (injector.number % RUNS))
     injector.log("add a unit")
     injector.model.add_unit(APP)
-
-
-def _empty_volume(injector: Injector) -> None:
-    injector.wipe_volume(injector.primary())
 
 
 def _empty_majority(injector: Injector) -> None:
@@ -279,10 +244,10 @@ FAULTS = {
         Fault(
             "switchover", _switchover, REPLICATED_SIZES, target_s=PLANNED_TARGET_S, planned=True
         ),
-        Fault("delete-pod", _delete_pod, target_s=PLANNED_TARGET_S, planned=True),
+        Fault("delete-pod", _at_primary("delete-pod"), target_s=PLANNED_TARGET_S, planned=True),
         Fault(
             "remove-primary",
-            _remove_primary,
+            _at_primary("remove"),
             REPLICATED_SIZES,
             prepare=_promote_last_unit,
             after=lambda units: units - 1,
@@ -297,7 +262,7 @@ FAULTS = {
             after=_largest_minority,
             planned=True,
         ),
-        Fault("refresh", _roll_out, target_s=PLANNED_TARGET_S, planned=True),
+        Fault("refresh", _at_primary("refresh"), target_s=PLANNED_TARGET_S, planned=True),
         Fault(
             "slow-refresh",
             _slow_roll_out,
@@ -308,20 +273,38 @@ FAULTS = {
         ),
         Fault("bad-revision", _bad_revision, HA_SIZES, planned=True),
         Fault("to-zero", _to_zero_and_back, (1, 3)),
-        Fault("kill-process", _kill_process, target_s=(1.2, None)),
+        Fault("kill-process", _at_primary("kill-process"), target_s=(1.2, None)),
         Fault("slow-load", _slow_load, REPLICATED_SIZES, prepare=_fill, target_s=(3.5, None)),
-        Fault("oom", _oom, target_s=POD_TARGET_S, needs_detection=True),
-        Fault("kill-pod", _kill_pod, target_s=POD_TARGET_S, needs_detection=True, silent=True),
-        Fault("lose-pod", _lose_pod, target_s=POD_TARGET_S, needs_detection=True, silent=True),
+        Fault("oom", _at_primary("oom"), target_s=POD_TARGET_S, needs_detection=True),
+        Fault(
+            "kill-pod",
+            _at_primary("kill-pod"),
+            target_s=POD_TARGET_S,
+            needs_detection=True,
+            silent=True,
+        ),
+        Fault(
+            "lose-pod",
+            _at_primary("lose-pod", AWAY_S),
+            target_s=POD_TARGET_S,
+            needs_detection=True,
+            silent=True,
+        ),
         Fault("all-pods", _kill_all_pods, REPLICATED_SIZES, silent=True),
         Fault("drain", _drain, REPLICATED_SIZES, planned=True),
-        Fault("freeze", _freeze),
+        Fault("freeze", _at_primary("freeze", FREEZE_S)),
         Fault("slow-disk", _slow_disk),
         Fault("busy-disk", _busy_disk),
-        Fault("cut", _partition, target_s=PARTITION_TARGET_S, needs_detection=True, silent=True),
+        Fault(
+            "cut",
+            _at_primary("cut", PARTITION_S),
+            target_s=PARTITION_TARGET_S,
+            needs_detection=True,
+            silent=True,
+        ),
         Fault("short-cut", _partition_briefly, HA_SIZES, silent=True),
-        Fault("cut-in", _partition_inbound),
-        Fault("cut-out", _partition_outbound, silent=True),
+        Fault("cut-in", _at_primary("cut-in", PARTITION_S)),
+        Fault("cut-out", _at_primary("cut-out", PARTITION_S), silent=True),
         # Writes may be lost, because a client can keep using the old primary on the minority side.
         Fault("cut-pair", _partition_pair, (5,), may_lose=True),
         Fault(
@@ -338,7 +321,7 @@ FAULTS = {
             after=lambda units: units + 1,
             silent=True,
         ),
-        Fault("empty-volume", _empty_volume, REPLICATED_SIZES, silent=True),
+        Fault("empty-volume", _at_primary("empty"), REPLICATED_SIZES, silent=True),
         Fault("empty-majority", _empty_majority, HA_SIZES, silent=True),
         Fault("damaged-log", volumes.corrupt_aof, REPLICATED_SIZES),
         Fault("lost-volume", volumes.lose_all_volumes, (1, 3), may_lose=True),
@@ -398,79 +381,51 @@ class Results:
         return [one for one in self.trials if one.wrong]
 
 
-HEAD = (
-    "fault",
-    "units",
-    "runs",
-    "gap s",
-    "worst",
-    "target",
-    "name s",
-    "worst",
-    "keep s",
-    "worst",
-    "error replies",
-    "lost follow",
-    "hold",
-    "name",
-    "keep",
-    "retry s",
-    "worst",
-    "failed retries",
-    "two primaries s",
-    "cut off s",
-    "settled s",
-    "worst",
-    "active later s",
-    "worst",
-    "failed",
-)
-
-
 def summary(trials: Sequence[Trial], down_after_s: float) -> str:
     """Return a table of median and worst results for each fault and unit count."""
     cells: dict[tuple[str, int], list[Trial]] = defaultdict(list)
     for one in trials:
         cells[one.name, one.units].append(one)
-    rows = []
-    for (name, units), cell in cells.items():
-        gap, worst_gap = median_and_worst([one.gap_s for one in cell])
-        settled, worst_settled = median_and_worst([one.settled_s for one in cell])
-        shown, worst_shown = median_and_worst([one.shown_s for one in cell])
-        _, inside = median_and_worst([t.inside_s for t in cell if t.inside_s is not None])
-        rows.append(
-            (
-                name,
-                str(units),
-                str(len(cell)),
-                _seconds(gap, "-"),
-                _seconds(worst_gap, "-"),
-                _target(name, units, gap, worst_gap, down_after_s),
-                *_gaps([one.gap_name_s for one in cell]),
-                *_gaps([one.gap_keep_s for one in cell]),
-                trial.error_replies(cell),
-                str(sum(one.lost for one in cell)),
-                str(sum(one.lost_hold for one in cell)),
-                str(sum(one.lost_name for one in cell)),
-                str(sum(one.lost_keep for one in cell)),
-                *_gaps([one.retry_s for one in cell]),
-                str(sum(sum(one.failed_retries.values()) for one in cell)),
-                _seconds(max(one.two_primaries_s for one in cell), "-"),
-                _seconds(inside, "-"),
-                _seconds(settled, "never"),
-                _seconds(worst_settled, "never"),
-                _seconds(shown, "never"),
-                _seconds(worst_shown, "never"),
-                str(sum(bool(one.wrong) for one in cell)),
-            )
-        )
-    return table.render(HEAD, rows)
+    rows = [_columns(cell, down_after_s) for cell in cells.values()]
+    if not rows:
+        return ""
+    head = [title for title, _ in rows[0]]
+    return table.render(head, [[text for _, text in row] for row in rows])
 
 
-def _gaps(gaps_s: Sequence[float | None]) -> list[str]:
-    """Format a client's median and worst write outage, skipping trials without that client."""
-    measured = [gap_s for gap_s in gaps_s if gap_s is not None]
-    return [_seconds(gap_s, "-") for gap_s in median_and_worst(measured)]
+def _columns(cell: Sequence[Trial], down_after_s: float) -> list[tuple[str, str]]:
+    """Return the title and text of each column, for the trials of one fault and unit count."""
+
+    def timed(title: str, times_s: list[float | None], absent: str = "-") -> list[tuple[str, str]]:
+        # A client that did not run is left out, but a recovery that never came is the worst.
+        counted = [each for each in times_s if each is not None or absent == "never"]
+        median, worst = median_and_worst(counted)
+        return [(title, _seconds(median, absent)), ("worst", _seconds(worst, absent))]
+
+    name, units = cell[0].name, cell[0].units
+    gaps_s: list[float | None] = [one.gap_s for one in cell]
+    inside_s = max((one.inside_s for one in cell if one.inside_s is not None), default=None)
+    return [
+        ("fault", name),
+        ("units", str(units)),
+        ("runs", str(len(cell))),
+        *timed("gap s", gaps_s),
+        ("target", _target(name, units, *median_and_worst(gaps_s), down_after_s)),
+        *timed("name s", [one.gap_name_s for one in cell]),
+        *timed("keep s", [one.gap_keep_s for one in cell]),
+        ("error replies", error_replies(cell)),
+        ("lost follow", str(sum(one.lost for one in cell))),
+        ("hold", str(sum(one.lost_hold for one in cell))),
+        ("name", str(sum(one.lost_name for one in cell))),
+        ("keep", str(sum(one.lost_keep for one in cell))),
+        *timed("retry s", [one.retry_s for one in cell]),
+        ("failed retries", str(sum(sum(one.failed_retries.values()) for one in cell))),
+        ("two primaries s", _seconds(max(one.two_primaries_s for one in cell), "-")),
+        ("cut off s", _seconds(inside_s, "-")),
+        *timed("settled s", [one.settled_s for one in cell], "never"),
+        *timed("active later s", [one.shown_s for one in cell], "never"),
+        ("failed", str(sum(bool(one.wrong) for one in cell))),
+    ]
 
 
 def _seconds(value: float | None, absent: str) -> str:
@@ -490,34 +445,30 @@ def _target(
 
 
 def run_once(cluster: Cluster, fault: Fault, units: int, number: int, results: Results) -> None:
+    """Run one trial of a fault."""
+    _run_round(cluster, fault.round(units, number), results, fault.prepare)
+
+
+def _run_round(
+    cluster: Cluster,
+    plan: Round,
+    results: Results,
+    prepare: Callable[[Cluster], None] = lambda cluster: None,
+) -> None:
     """Run one trial, redeploying first unless the previous trial passed."""
-    folder = results.folder / f"{fault.name}-{units}-{number}".replace(" ", "-")
+    folder = results.folder / f"{plan.name}-{plan.units}-{plan.number}"
     try:
         if not results.trials or results.trials[-1].wrong:
-            cluster.form(units)
-        cluster.restore(units)
+            cluster.form(plan.units)
+        cluster.restore(plan.units)
         preload.fill_mb(cluster, results.size_mb)
-        fault.prepare(cluster)
+        prepare(cluster)
     except TRIAL_ERRORS as e:
         LogMarks(cluster.model).keep(folder)
         wrong = [f"Setup failed: {e}"]
-        results.add(Trial(fault.name, number, units, wrong=wrong, kept=str(folder)))
+        results.add(Trial(plan.name, plan.number, plan.units, wrong=wrong, kept=str(folder)))
         return
-    results.add(
-        trial.run(
-            cluster,
-            fault.act,
-            name=fault.name,
-            number=number,
-            units_after=fault.after(units),
-            folder=folder,
-            may_lose=fault.may_lose,
-            silent=fault.silent,
-            planned=fault.planned,
-            keep=results.keep,
-            one_name=results.one_name,
-        )
-    )
+    results.add(Measured(cluster, results.keep, results.one_name).run(plan, folder))
 
 
 def run_matrix(
@@ -539,21 +490,9 @@ def run_nemesis(
     Args:
         only: run just the round with this number.
     """
-    deadline_s = time.monotonic() + seconds
-    for plan in nemesis.rounds(seed):
-        if only is not None and plan.number < only:
-            continue
-        if time.monotonic() > deadline_s or (only is not None and plan.number > only):
-            return
-        print(plan.text(), flush=True)
-        fault = Fault(
-            "round",
-            nemesis.act(plan),
-            after=lambda _, plan=plan: plan.units_after,
-            may_lose=plan.may_lose,
-            silent=plan.silent,
-        )
-        run_once(cluster, fault, plan.units, plan.number, results)
+    for plan in within(seconds, itertools.islice(nemesis.rounds(seed), (only or 1) - 1, only)):
+        print(plan, flush=True)
+        _run_round(cluster, plan, results)
 
 
 def _pairs(pairs: Sequence[str]) -> dict[str, str]:
@@ -584,9 +523,7 @@ def main() -> int:
         help="also write through the primary Service",
     )
     options = parser.parse_args()
-    seed = options.seed
-    if seed is None:
-        seed = int.from_bytes(os.urandom(3), "big")
+    seed = random.randrange(1 << 24) if options.seed is None else options.seed
     # Leave disk space for the AOF and its rewrite.
     room = {"storage_mb": str(4 * options.size)} if 4 * options.size > VOLUME_MB else {}
     settings = {"profile": "field", **room, **_pairs(options.set)}

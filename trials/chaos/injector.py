@@ -5,9 +5,10 @@
 
 import dataclasses
 import itertools
+import math
 import threading
 import time
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
@@ -17,6 +18,7 @@ from trials.clients import checker, wire
 from trials.clients.checker import WriteLog
 from trials.clients.writer import WriterProcess
 from trials.cluster import POLL_S, Cluster
+from trials.logs import LogMarks
 
 CLIENT_LIMIT_S = 120.0
 CONF = "/etc/redis-k8s/redis.conf"
@@ -45,6 +47,12 @@ class Injector:
 
     Args:
         expects_writes: a partition begins only once the writer in the primary's pod is served.
+
+    Attributes:
+        ranked: the units at the start of the trial, the primary first.
+        logs: the positions in the logs at the start of the trial.
+        has_isolated_primary: a partition or a freeze may have hit the primary.
+        outage_from_s: the monotonic time from which even a planned change may cause errors.
     """
 
     def __init__(self, cluster: Cluster, number: int, folder: Path, expects_writes: bool = True):
@@ -57,7 +65,11 @@ class Injector:
         self.failures: list[str] = []
         self.skipped: list[str] = []
         self.partitions: list[Partition] = []
-        self._initial_units = cluster.alive()
+        primary = cluster.primary()
+        self.ranked = sorted(cluster.alive(), key=lambda unit: unit != primary)
+        self.logs = LogMarks.now(cluster.model)
+        self.has_isolated_primary = False
+        self.outage_from_s = math.inf
         self._folder = folder
         self._expects_writes = expects_writes
         self._lock = threading.Lock()
@@ -99,10 +111,20 @@ class Injector:
         if client is not None:
             self.partitions.append(Partition(status["host"], client, cut_s, healed_s, members))
 
+    def cut_links(
+        self, unit: str, others: Sequence[str], seconds: float, direction: str | None
+    ) -> None:
+        """Partition a unit from ``others``, or from all, without a writer in its pod."""
+        way = f", {direction}" if direction else ""
+        self.log(f"partition {unit} from {', '.join(others) or 'all'}{way}, for {seconds:.1f} s")
+        self.model.cut(unit, others, direction)
+        time.sleep(seconds)
+        self.model.heal(unit)
+
     def _count_members(self) -> int:
         """Count the units that min-replicas-to-write must reflect: none that joins or departs."""
         return sum(
-            name in self._initial_units or unit["workload"]["current"] == "active"
+            name in self.ranked or unit["workload"]["current"] == "active"
             for name, unit in self.cluster.units().items()
             if unit["life"] == "alive"
         )

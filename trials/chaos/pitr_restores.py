@@ -14,15 +14,17 @@ import random
 import re
 import sys
 import time
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 from datetime import datetime, timedelta
 from pathlib import Path
 
 from lab.waiting import wait_until_clear
 from trials import object_store, pitr
-from trials.chaos import archive_lag, nemesis, trial
+from trials.chaos import archive_lag, nemesis
 from trials.chaos.injector import Injector
+from trials.chaos.rounds import Allowed, Round, within
+from trials.chaos.trial import Measured
 from trials.clients import checker, table
 from trials.clients.writer import Write
 from trials.cluster import APP, ROOT, TRIAL_ERRORS, Cluster, ClusterError
@@ -32,7 +34,8 @@ from trials.writers import Writers
 RESTORES = 5
 TOLERANCE_S = 1.0
 """Writes this close to the target time may or may not be restored."""
-LIMIT_S = 180.0
+LIMIT_S = 120.0
+"""Timeout for the archive to catch up, and for a restore."""
 HEAD = ("restored to", "writes", "missing", "too new", "off by s", "result")
 
 
@@ -89,31 +92,15 @@ class Span:
         return self.first < timestamp < self.last
 
 
-@dataclass(frozen=True)
-class Round:
-    """One round of concurrent faults.
-
-    ``may_lose`` tolerates any lost writes, and ``silent`` only each client's last write before the
-    primary became unreachable.
-    """
-
-    text: str
-    act: Callable[[Injector], None]
-    units: int
-    units_after: int
-    may_lose: bool = True
-    silent: bool = True
-
-
 def _rounds(seed: int) -> Iterator[Round]:
     """Yield rounds of random faults; before every third, add a failover with a stale replica."""
     for plan in nemesis.rounds(seed):
-        units = plan.units, plan.units_after
         if plan.number % 3 == 1 and plan.units >= nemesis.INITIAL_UNITS:
             rng = random.Random(f"{seed}/stale/{plan.number}")
             act = functools.partial(_fail_over_with_stale_replica, rng)
-            yield Round("a failover with a stale replica", act, plan.units, plan.units)
-        yield Round(plan.text(), nemesis.act(plan), *units, plan.may_lose, plan.silent)
+            name, allowed = "stale-replica", Allowed(any_loss=True)
+            yield Round(name, plan.number, plan.units, plan.units, allowed, act=act)
+        yield plan
 
 
 def _fail_over_with_stale_replica(rng: random.Random, injector: Injector) -> None:
@@ -162,27 +149,16 @@ def _inject_faults(
     cluster: Cluster, seconds: float, seed: int, folder: Path
 ) -> tuple[list[str], list[Span]]:
     """Run rounds of faults; return the failures, and the intervals in which a gap is allowed."""
-    failures, allowed_gaps, deadline_s = [], [], time.monotonic() + seconds
-    for number, plan in enumerate(_rounds(seed), start=1):
-        if time.monotonic() > deadline_s:
-            break
-        print(plan.text, flush=True)
+    failures, allowed_gaps = [], []
+    for plan in within(seconds, _rounds(seed)):
+        print(plan, flush=True)
         cluster.restore(plan.units)
         began = pitr.moment_at(time.monotonic())
         logs, replication_id = LogMarks.now(cluster.model), _replication_id(cluster)
-        found = trial.run(
-            cluster,
-            plan.act,
-            name="trial",
-            number=number,
-            units_after=plan.units_after,
-            folder=folder / f"trial-{number}",
-            may_lose=plan.may_lose,
-            silent=plan.silent,
-            one_name=False,
-        )
+        name = f"{plan.name}-{plan.number}"
+        found = Measured(cluster, one_name=False).run(plan, folder / name)
         print(found.line(), flush=True)
-        failures += [f"trial {number}: {text}" for text in found.wrong]
+        failures += [f"{name}: {text}" for text in found.wrong]
         # Wait for the archive now, because the next round could clear a stall and hide it.
         _wait_until_archived(cluster, time.monotonic())
         log = b"\n".join(output for _, output in logs.printed()).decode(errors="replace")

@@ -16,7 +16,7 @@ from trials.clients import wire
 from trials.cluster import APP, ROLL_LIMIT_S
 
 STARTUP_ERROR = "Bad directive or wrong number of arguments"
-STATUS_LIMIT_S = 300.0
+STATUS_LIMIT_S = 150.0
 """Timeout for a unit to report that its Redis crashes at startup."""
 HALTED_S = 15.0
 """How long the rollout must stay halted; the kubelet probes every 5 s."""

@@ -9,9 +9,9 @@ from trials.clients import wire
 from trials.cluster import APP
 
 AWAY_S = 3.0
-STATUS_LIMIT_S = 180.0
+STATUS_LIMIT_S = 150.0
 """Timeout for the data loss status, which follows a one-minute wait for the primary."""
-SYNC_LIMIT_S = 180.0
+SYNC_LIMIT_S = 90.0
 APPEND_ZEROS = """cd /var/lib/redis/appendonlydir
 head -c 512 /dev/zero >>$(ls *.incr.aof | tail -n 1)
 /charm/bin/pebble signal KILL redis"""

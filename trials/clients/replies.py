@@ -20,7 +20,7 @@ import time
 from collections import Counter, deque
 from collections.abc import Callable, Iterator, Sequence
 from contextlib import ExitStack, closing, contextmanager, suppress
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from pathlib import Path
 
 from trials.clients import wire
@@ -51,12 +51,14 @@ class Observation(Record):
         kind: the error code, such as ``READONLY``; empty without an error reply.
         retry_s: the duration of a request that succeeded at its second attempt.
         retry_error: why the second attempt of a request got no reply either.
+        at_s: the monotonic time at which the request ended.
     """
 
     client: str
     kind: str = ""
     retry_s: float = 0.0
     retry_error: str = ""
+    at_s: float = field(default_factory=time.monotonic, compare=False)
 
 
 class _RefusedError(Exception):

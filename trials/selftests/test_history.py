@@ -5,7 +5,8 @@ import itertools
 import pytest
 
 from trials.chaos import nemesis
-from trials.chaos.trial import median_and_worst
+from trials.chaos.results import median_and_worst
+from trials.chaos.rounds import Round
 from trials.clients import checker, history
 from trials.clients.history import History, Overlap, PrimaryInterval
 from trials.clients.reader import Read
@@ -203,7 +204,7 @@ def test_most_rounds_have_enough_units_for_failover(seed: int):
 
 
 def test_same_seed_gives_same_faults():
-    def plan(seed: int) -> list[nemesis.Round]:
+    def plan(seed: int) -> list[Round]:
         return list(itertools.islice(nemesis.rounds(seed), 50))
 
     assert plan(7) == plan(7)
@@ -234,8 +235,7 @@ def test_plan_covers_every_fault_kind():
 
 def test_planned_changes_and_kills_allow_no_loss():
     def may_lose(*verbs: str) -> bool:
-        events = tuple(nemesis.Event(0.0, verb, "any", 0, 1.0) for verb in verbs)
-        return nemesis.Round(1, 3, 3, events).may_lose
+        return nemesis.allowed_by(verbs).any_loss
 
     assert not may_lose("switchover", "delete-pod", "add", "remove", "elect")
     assert not may_lose("kill-process", "kill-pod", "kill-all", "switchover", "remove")

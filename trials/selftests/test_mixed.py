@@ -8,11 +8,12 @@ from dataclasses import replace
 
 import pytest
 
+from trials.chaos import guarantees
 from trials.chaos.mixed import plans
 from trials.chaos.mixed.commands import Backup
 from trials.chaos.mixed.configurations import ALL_PAIRS, Configuration, configurations
-from trials.chaos.mixed.guarantees import Events, check_writes, longest_outage_s
-from trials.chaos.nemesis import Event
+from trials.chaos.rounds import Event
+from trials.clients import checker
 from trials.clients.writer import Write
 
 DEFAULT = Configuration("redis-7.0", 3, "fast", "off", False, False, False, "3.6")
@@ -27,7 +28,7 @@ def test_thirty_deployments_cover_every_pair_of_values():
 
 
 def test_seed_determines_rounds_that_use_every_command_and_shortage():
-    def draw(seed: int) -> list[plans.Round]:
+    def draw(seed: int) -> list[plans.Operation]:
         return [plans.draw(seed, index, n, DEFAULT) for index in range(24) for n in (1, 2, 3)]
 
     rounds = draw(1)
@@ -41,14 +42,15 @@ BEGAN_S = 10.0
 OLD, NEW = range(50, 60), range(300, 310)
 
 
-def round_of(before: Configuration, verbs: list[str], **changes) -> plans.Round:
+def round_of(before: Configuration, verbs: list[str], **changes) -> plans.Operation:
     faults = tuple(Event(1.0, verb, "primary", 0, 5.0) for verb in verbs)
-    return plans.Round(before, replace(before, **changes), "rotate", 0.0, None, faults)
+    return plans.Operation(before, replace(before, **changes), "rotate", 0.0, None, faults)
 
 
-def passes(events: Events, missing, writes=WRITES) -> bool:
-    stored = [each.number for each in writes if each.number not in missing]
-    return not check_writes(events, writes, stored, set())[1]
+def passes(plan: plans.Operation, missing, writes=WRITES, isolates_primary=False) -> bool:
+    writes = guarantees.promised(plan.allowed, writes, BEGAN_S)
+    lost = checker.lost(writes, [each.number for each in writes if each.number not in missing])
+    return not guarantees.forbidden_losses(plan.allowed, writes, lost, BEGAN_S, isolates_primary)
 
 
 @pytest.mark.parametrize(
@@ -68,14 +70,14 @@ def passes(events: Events, missing, writes=WRITES) -> bool:
     ],
 )
 def test_round_excuses_only_documented_losses(plan, isolates_primary, may_lose):
-    events = Events(plan, BEGAN_S, isolates_primary)
-    assert [missing for missing in (OLD, NEW) if passes(events, missing)] == may_lose
+    passed = [each for each in (OLD, NEW) if passes(plan, each, WRITES, isolates_primary)]
+    assert passed == may_lose
 
 
 def test_unconfirmed_write_must_survive_planned_changes():
     writes = [replace(each, error="Unconfirmed: WAIT returned 0") for each in WRITES]
-    assert not passes(Events(round_of(QUORUM, ["delete-pod"]), BEGAN_S), NEW, writes)
-    assert passes(Events(round_of(QUORUM, ["kill-pod"]), BEGAN_S), NEW, writes)
+    assert not passes(round_of(QUORUM, ["delete-pod"]), NEW, writes)
+    assert passes(round_of(QUORUM, ["kill-pod"]), NEW, writes)
 
 
 @pytest.mark.parametrize(
@@ -91,12 +93,12 @@ def test_unconfirmed_write_must_survive_planned_changes():
 def test_restore_excuses_only_writes_between_backup_and_its_pause(outcome, missing, is_right):
     paused = [each for each in WRITES if each.number not in range(240, 250)]
     backup = Backup({"backup-id": "b"}, 4.9, 5.1)
-    events = Events(round_of(DEFAULT, []), BEGAN_S, backup=backup, log=[f"b {outcome}"])
-    assert passes(events, missing, paused) == is_right
+    stored = [each.number for each in paused if each.number not in missing]
+    discarded, found = backup.check_restore(paused, stored, BEGAN_S, [f"b {outcome}"])
+    assert (not found and discarded.issuperset(checker.lost(paused, stored))) == is_right
 
 
-def test_outage_is_longest_gap_of_any_client_in_round():
-    events = Events(round_of(DEFAULT, []), BEGAN_S)
-    written = {"steady": WRITES, "stalled": WRITES[200:241] + WRITES[300:]}
-    assert longest_outage_s(events, written, now_s=20.0) == pytest.approx(3.0)
-    assert longest_outage_s(events, written, now_s=30.0) == pytest.approx(10.05)
+def test_outage_is_longest_gap_in_round():
+    stalled = WRITES[:20] + WRITES[200:241] + WRITES[300:]
+    assert guarantees.longest_outage_s(stalled, BEGAN_S, 20.0) == pytest.approx(3.0)
+    assert guarantees.longest_outage_s(stalled, BEGAN_S, 30.0) == pytest.approx(10.05)

@@ -10,9 +10,10 @@ from xml.etree import ElementTree
 import pytest
 
 from trials import demo
-from trials.chaos import faults
-from trials.chaos.trial import Trial
+from trials.chaos import faults, trial
+from trials.chaos.results import Trial
 from trials.clients import chart, table
+from trials.clients.replies import Observation
 
 SVG = "{http://www.w3.org/2000/svg}"
 GOOD = chart.Step("kill the primary's <pod>", 2.0, 5.0, ("0.60 s", "0"))
@@ -144,6 +145,18 @@ def test_failover_target_includes_down_after(
     cells = [cell.strip() for cell in found.splitlines()[-1].split("  ") if cell.strip()]
     assert cells[:5] == [fault, "3", "1", f"{gap_s:.2f}", f"{gap_s:.2f}"]
     assert cells[5] == (target or "-")
+
+
+def test_planned_change_excuses_only_errors_from_start_of_outage():
+    seen = [
+        Observation("Service plain", retry_error="TimeoutError", at_s=14.0),
+        Observation("Service plain", "LOADING", at_s=16.0),
+    ]
+    assert trial.planned_change_errors(seen, until_s=13.0) == []
+    assert trial.planned_change_errors(seen, until_s=15.0) == [
+        "Failed retry in a planned change: 1 to Service plain (TimeoutError)"
+    ]
+    assert len(trial.planned_change_errors(seen, until_s=float("inf"))) == 2
 
 
 def test_demo_warns_about_busy_machine():

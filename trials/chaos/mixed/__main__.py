@@ -19,21 +19,22 @@ from collections.abc import Sequence
 from trials.chaos.mixed import checks, plans
 from trials.chaos.mixed.configurations import ALL_PAIRS, Pair, configurations
 from trials.chaos.mixed.deployment import Deployment
-from trials.chaos.mixed.rounds import run_round
+from trials.chaos.mixed.profile import Mixed
 from trials.cluster import ROOT, TRIAL_ERRORS
 from trials.logs import LogMarks
 
 ROUNDS = 3
 
 
-def run_deployment(deployment: Deployment, rounds: Sequence[tuple[int, plans.Round]]) -> bool:
+def run_deployment(deployment: Deployment, rounds: Sequence[tuple[int, plans.Operation]]) -> bool:
     """Deploy and run rounds until one fails; return whether all passed, or else keep the logs."""
     failures: list[str] = []
     try:
         with deployment.running():
             checks.until_recovered(deployment)
+            profile = Mixed(deployment)
             for number, plan in rounds:
-                failures = failures or run_round(deployment, plan, str(number))
+                failures = failures or profile.play(plan, str(number))
     except TRIAL_ERRORS as e:
         failures.append(str(e))
     finally:

@@ -16,7 +16,8 @@ from trials.logs import LogMarks
 AGREE_LIMIT_S = 150.0
 OUTAGE_LIMIT_S = 2 * AGREE_LIMIT_S
 """Longer than a shortage lasts, and shorter than a departing unit waits."""
-RECOVERY_LIMIT_S = 600.0
+RECOVERY_LIMIT_S = 420.0
+"""Allows for two rolling restarts of five units on a busy machine."""
 ARCHIVE_LIMIT_S = 120.0
 STABLE_S = 5.0
 MAX_STARTS = 10

@@ -6,7 +6,7 @@
 import random
 import tarfile
 import time
-from collections.abc import Callable
+from collections.abc import Callable, Sequence
 from contextlib import suppress
 from dataclasses import dataclass
 from typing import Any
@@ -17,14 +17,18 @@ from trials import pitr
 from trials.chaos.injector import Injector, TrialError
 from trials.chaos.mixed.configurations import Configuration
 from trials.chaos.mixed.deployment import Deployment
-from trials.chaos.mixed.plans import CHANGES, Round
+from trials.chaos.mixed.plans import CHANGES, Operation
+from trials.clients import checker
+from trials.clients.writer import Write
 from trials.cluster import APP, ROOT
 
 RELEASES = ("b74b3d3", "edbb934")
 """The releases in ``tests/golden`` that have every option of a configuration."""
 RESTART_SETTING = "tcp-backlog 600"
 """A line of redis.conf that needs a rolling restart."""
-LIMIT_S = 400.0
+LIMIT_S = 300.0
+"""Timeout for an action or a rollback, which may have to wait for a shortage to end."""
+CHANGE_LIMIT_S = 200.0
 IDLE_S = 5.0
 AFTER_BACKUP_S = 3.0
 """How long the clients write between a backup and its restore."""
@@ -42,6 +46,27 @@ class Backup:
     def name(self) -> str:
         (name,) = self.params.values()
         return name
+
+    def is_reported(self, outcome: str, log: Sequence[str]) -> bool:
+        """Whether the charm has logged this outcome of the restore."""
+        return f"{self.name} {outcome}" in "\n".join(log)
+
+    def check_restore(
+        self, writes: Sequence[Write], stored: Sequence[int], began_s: float, log: Sequence[str]
+    ) -> tuple[set[int], list[str]]:
+        """Compare a client's data with the charm's log of a round that began at ``began_s``.
+
+        Returns:
+            The writes that the restore has rightly discarded, and the contradictions.
+        """
+        accepted = checker.acknowledged(writes)
+        later = {each.number for each in accepted if self.ended_s < each.start_s < began_s}
+        kept, discarded, found = later.intersection(stored), set[int](), []
+        if kept and self.is_reported("was restored", log):
+            found.append(f"the restore was reported, but {len(kept)} later writes remain")
+        if kept != later and not self.is_reported("was not restored", log):
+            discarded = checker.newer_than(writes, stored, self.began_s)
+        return discarded, found
 
 
 def back_up(deployment: Deployment) -> Backup:
@@ -62,8 +87,11 @@ def back_up(deployment: Deployment) -> Backup:
     return backup
 
 
-def run(deployment: Deployment, injector: Injector, plan: Round, backup: Backup | None) -> None:
-    """Run a round's command."""
+def run(
+    deployment: Deployment, injector: Injector, plan: Operation, backup: Backup | None
+) -> None:
+    """Run a round's command, when it is due."""
+    time.sleep(plan.at_s)
     model = deployment.model
     if plan.command in CHANGES:
         deployment.confirm_for(max(plan.before.units, plan.during.units))
@@ -94,7 +122,7 @@ def _apply(deployment: Deployment, configuration: Configuration) -> None:
 
 
 def _change(
-    deployment: Deployment, injector: Injector, plan: Round, change: Callable[[], object]
+    deployment: Deployment, injector: Injector, plan: Operation, change: Callable[[], object]
 ) -> None:
     """Make a change, and wait until it is time to take it back."""
     injector.log(f"change {plan.command}")
@@ -104,7 +132,7 @@ def _change(
     else:
         # Hooks may keep running for as long as a fault holds the change up.
         with suppress(LabTimeout):
-            deployment.model.wait_idle(LIMIT_S / 2, hold_s=IDLE_S)
+            deployment.model.wait_idle(CHANGE_LIMIT_S, hold_s=IDLE_S)
     injector.log("take the change back")
 
 

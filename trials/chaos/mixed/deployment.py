@@ -13,9 +13,9 @@ from typing import Any
 
 from trials import object_store
 from trials.ca import CertificateAuthority
+from trials.chaos.guarantees import without_wait
 from trials.chaos.mixed.configurations import JUJU_SETTINGS, Configuration
 from trials.clients.checker import acknowledged
-from trials.clients.writer import Write
 from trials.cluster import APP, Cluster
 from trials.writers import Writers
 
@@ -35,20 +35,11 @@ REFUSED_S = 3.0
 """A writer counts as refused after this long without an accepted write."""
 
 
-def without_wait(write: Write) -> Write:
-    """Return a write as a client that ignores the result of ``WAIT`` would record it."""
-    is_unconfirmed = write.error is not None and write.error.startswith("Unconfirmed")
-    return dataclasses.replace(write, error=None) if is_unconfirmed else write
-
-
 class Deployment(Cluster):
     """A cluster whose clients follow changes of TLS and passwords, as related charms would.
 
     Args:
         folder: receives the certificates, the store's data and the writers' records.
-
-    Attributes:
-        excused: by writer, the writes that were lost or discarded by a restore in earlier rounds.
     """
 
     writers: Writers
@@ -58,7 +49,6 @@ class Deployment(Cluster):
         config = {**configuration.options, "down-after": DOWN_AFTER_MS}
         super().__init__(name, settings=settings, config=config, image=configuration.image)
         self.configuration, self.folder = configuration, folder
-        self.excused: dict[str, set[int]] = {}
         self._ca = CertificateAuthority("Trials CA")
         self._stack = ExitStack()
         self._lock = threading.Lock()

@@ -10,8 +10,8 @@ configuration of its deployment, so it can be repeated alone.
 import random
 from dataclasses import dataclass, replace
 
-from trials.chaos import nemesis
 from trials.chaos.mixed.configurations import QUORUM_UNITS, VALUES, Configuration
+from trials.chaos.rounds import Allowed, Event
 
 CHANGES = ("persistence", "tls", "quorum", "continuous_backup", "units")
 """Commands that change a field of the configuration, and then take the change back."""
@@ -29,7 +29,7 @@ MAX_DELAY_S = 8.0
 
 
 @dataclass(frozen=True)
-class Round:
+class Operation:
     """One operator command and the faults around it.
 
     Attributes:
@@ -45,7 +45,7 @@ class Round:
     command: str
     at_s: float
     undo_s: float | None
-    faults: tuple[nemesis.Event, ...]
+    faults: tuple[Event, ...]
 
     def __str__(self) -> str:
         command = self.command
@@ -63,32 +63,25 @@ class Round:
         return min(self.before.units, self.during.units)
 
     @property
-    def has_quorum(self) -> bool:
-        """Whether ``failover-quorum`` is in effect throughout the round."""
-        return self.before.has_quorum and self.during.has_quorum
-
-    @property
-    def keeps_unconfirmed(self) -> bool:
-        """Whether no fault can lose a write that ``WAIT`` has not confirmed."""
-        return not self.has(*_CRASHES, *ISOLATIONS)
-
-    @property
-    def may_lose_last_write(self) -> bool:
-        """Whether a primary may end between a reply and its replication."""
-        return self.has(*_CRASHES) and not self.has_quorum
-
-    def may_lose_new_writes(self, isolates_primary: bool) -> bool:
-        """Whether guarantees.md allows the loss of writes that were made during the round."""
-        if self.has_quorum:
-            return False
+    def allowed(self) -> Allowed:
+        """What guarantees.md allows the round to lose."""
+        has_quorum = self.before.has_quorum and self.during.has_quorum
+        crashes, isolates = self.has(*_CRASHES), self.has(*ISOLATIONS)
+        splits = isolates and max(self.before.units, self.during.units) > 1
         # An isolated replica matters only if the primary goes too.
-        is_exposed = isolates_primary or len(self.faults) > 1 or self.command == "units"
-        has_replica = max(self.before.units, self.during.units) > 1
-        has_stale_replica = self.has("full-volume", "full-volumes") and self.has(*_CRASHES)
-        return (self.has(*ISOLATIONS) and is_exposed and has_replica) or has_stale_replica
+        is_exposed = len(self.faults) > 1 or self.command == "units"
+        has_stale_replica = self.has("full-volume", "full-volumes") and crashes
+        return Allowed(
+            any_loss=self._may_lose_all,
+            last_write=crashes and not has_quorum,
+            new_writes=((splits and is_exposed) or has_stale_replica) and not has_quorum,
+            new_writes_if_isolated=splits and not has_quorum,
+            unconfirmed=crashes or isolates,
+            split_brain=self.fewest_units < QUORUM_UNITS,
+        )
 
     @property
-    def may_lose_all(self) -> bool:
+    def _may_lose_all(self) -> bool:
         """Whether the data is only in memory, and every Redis may end."""
         if "none" not in (self.before.persistence, self.during.persistence):
             return False
@@ -105,8 +98,8 @@ class Round:
         return self.fewest_units >= QUORUM_UNITS
 
 
-def draw(seed: int, deployment: int, number: int, configuration: Configuration) -> Round:
-    """Return a round of a deployment. Its rounds have different commands."""
+def draw(seed: int, deployment: int, number: int, configuration: Configuration) -> Operation:
+    """Return what happens in a round of a deployment. Its rounds have different commands."""
     commands = [each for each in COMMANDS if each != "switchover" or configuration.units > 1]
     random.Random(f"{seed}/{deployment}").shuffle(commands)
     command = commands[(number - 1) % len(commands)]
@@ -117,7 +110,7 @@ def draw(seed: int, deployment: int, number: int, configuration: Configuration) 
         during = replace(configuration, **{command: rng.choice(others)})
     undo_s = rng.uniform(0.0, MAX_DELAY_S) if rng.random() < 0.7 else None
     weights = dict(_WEIGHTS)
-    faults: list[nemesis.Event] = []
+    faults: list[Event] = []
     for _ in range(rng.randint(1, 2)):
         # The previous release does not handle shortages, and two at once hide each other.
         if command == "rollback" or any(each.verb in SHORTAGES for each in faults):
@@ -125,7 +118,7 @@ def draw(seed: int, deployment: int, number: int, configuration: Configuration) 
         (verb,) = rng.choices(list(weights), list(weights.values()))
         target = rng.choice(("primary", "primary", "leader", "any"))
         at_s, duration_s = rng.uniform(0.0, MAX_DELAY_S), rng.uniform(3.0, 15.0)
-        faults.append(nemesis.Event(at_s, verb, target, rng.randrange(5), duration_s))
+        faults.append(Event(at_s, verb, target, rng.randrange(5), duration_s))
     faults.sort(key=lambda each: each.at_s)
     at_s = rng.uniform(0.0, MAX_DELAY_S / 2)
-    return Round(configuration, during, command, at_s, undo_s, tuple(faults))
+    return Operation(configuration, during, command, at_s, undo_s, tuple(faults))

@@ -8,24 +8,26 @@ from contextlib import suppress
 
 from lab import LabError
 from lab.waiting import wait_until_clear
-from trials.chaos import nemesis
+from trials.chaos import events
 from trials.chaos.injector import Injector
 from trials.chaos.mixed import checks
 from trials.chaos.mixed.deployment import Deployment
-from trials.chaos.mixed.plans import Round
+from trials.chaos.mixed.plans import Operation
+from trials.chaos.rounds import Event
 from trials.clients import memory
 
-LIMIT_S = 180.0
+LIMIT_S = 120.0
+"""Timeout for a primary to accept the deletion of the memory client's keys."""
 ATTEMPTS, RETRY_S = 8, 3.0
 STORAGE = "database"
 
 
-def inject(deployment: Deployment, injector: Injector, plan: Round, fault: nemesis.Event) -> None:
+def inject(deployment: Deployment, injector: Injector, plan: Operation, fault: Event) -> None:
     """Cause a shortage, check the status, and end the shortage."""
     if fault.verb == "full-volumes":
         _fill_volumes(deployment, injector, deployment.alive(), fault.duration_s, False)
     elif fault.verb == "full-volume":
-        units = [nemesis.target_unit(deployment, fault)]
+        units = [events.target_unit(injector, fault)]
         _fill_volumes(deployment, injector, units, fault.duration_s, plan.survives_full_volume)
     elif fault.verb == "full-memory":
         _use_memory(deployment, injector, "fill")
