@@ -4,7 +4,7 @@
 """Failures of processes, pods, the leader, the network, disks and passwords.
 
 After each test, the cluster fixture asserts that the cluster recovers without help, that no write
-was lost, and that no hook failed.
+was lost, and that no hook failed. Single faults of the primary are in test_fault_matrix.py.
 """
 
 from __future__ import annotations
@@ -12,8 +12,7 @@ from __future__ import annotations
 import os
 import re
 import time
-from collections.abc import Iterator
-from contextlib import contextmanager
+from collections.abc import Callable
 
 import pytest
 
@@ -33,6 +32,8 @@ FORCED_DELETIONS = int(os.environ.get("FORCED_DELETIONS", "1"))
 """How many times each pod deletion test repeats."""
 SHORT_GRACE_S, DEFAULT_GRACE_S = 0.5, 30.0
 """Termination grace periods: too short for the stop hook, and the Kubernetes default."""
+FAILOVER_LIMIT_S = 60.0
+"""A failover takes 4 s, and 8 s more for each Sentinel election that fails."""
 RECOVERY_LIMIT_S = 240.0
 """Recovery limit. Below 300 s, so that recovery cannot depend on update-status."""
 
@@ -47,11 +48,27 @@ def recorded_primary_mismatch(trio: Cluster) -> list[str]:
     return [f"the record is {record}, the Sentinels name {named}"]
 
 
-@pytest.mark.long
-def test_cluster_recovers_from_killed_primary_process(trio: Cluster):
-    trio.kill_server(trio.primary(), "redis")
-    trio.settle()
-    trio.until(lambda: recorded_primary_mismatch(trio))
+def until_failover_is_recorded(trio: Cluster, old: str) -> None:
+    trio.until(lambda: ["the recorded primary is unchanged"] * (trio.recorded_primary() == old))
+
+
+@pytest.mark.real_timing
+def test_killed_primary_pod_is_replaced_without_losing_writes(
+    make_cluster: Callable[..., Cluster],
+):
+    """The pod never returns, so only a failover helps. The fault matrix tests the recovery."""
+    cluster = make_cluster(3)
+    old = cluster.primary()
+    host = cluster.host(old)
+
+    def not_moved() -> list[str]:
+        last = {client: log.read()[-1] for client, log in cluster.logs.items()}
+        return [f"{client}: {w}" for client, w in last.items() if w.error or w.host == host]
+
+    cluster.model.kill_pod(old, hold_s=3600)
+    cluster.until(not_moved, FAILOVER_LIMIT_S)
+    assert cluster.primary() != old
+    cluster.assert_no_loss_or_error()
 
 
 @pytest.mark.long
@@ -86,6 +103,7 @@ def test_partitioned_replica_becomes_ineligible(trio: Cluster):
     trio.until(lambda: priority_is_not(behind, "1"))
 
 
+@pytest.mark.extended
 def test_killed_sentinel_keeps_its_id(pair: Cluster):
     unit = pair.primary()
     identity = pair.ask(unit, "sentinel", "SENTINEL MYID")
@@ -102,44 +120,12 @@ def test_failover_is_recorded_without_update_status(trio: Cluster):
     hooks = len(trio.model.hooks())
     # Freeze rather than kill the pod, so that its own hooks cannot trigger the update.
     trio.model.freeze(primary)
-    trio.until(
-        lambda: [] if trio.recorded_primary() != primary else ["the recorded primary is unchanged"]
-    )
+    until_failover_is_recorded(trio, primary)
     trio.model.thaw(primary)
     trio.until(lambda: recorded_primary_mismatch(trio))
     names = {hook.name for hook in trio.model.hooks(hooks)}
     assert "sentinel-pebble-custom-notice" in names
     assert "update-status" not in names
-
-
-@pytest.mark.long
-@pytest.mark.parametrize("graceful", [False, True])
-def test_cluster_recovers_from_killed_primary_pod(trio: Cluster, graceful: bool):
-    primary = trio.primary()
-    with trio.restarting("redis", primary):
-        trio.model.kill_pod(primary, graceful=graceful)
-    trio.settle()
-    trio.until(lambda: recorded_primary_mismatch(trio))
-
-
-@pytest.mark.long
-def test_long_outage_of_primary_pod_causes_failover(trio: Cluster):
-    old = trio.primary()
-    trio.model.kill_pod(old, hold_s=12)
-    trio.until(
-        lambda: [] if trio.recorded_primary() != old else ["the recorded primary is unchanged"]
-    )
-    trio.settle()
-    assert trio.primary() != old
-
-
-def test_cluster_recovers_when_all_pods_die(pair: Cluster):
-    units = list(pair.units())
-    with pair.restarting("redis", *units), pair.restarting("sentinel", *units):
-        for unit in units:
-            pair.model.kill_pod(unit)
-    pair.settle()
-    pair.until(lambda: recorded_primary_mismatch(pair))
 
 
 def kill_and_wait(trio: Cluster, unit: str) -> None:
@@ -184,9 +170,7 @@ def test_new_leader_records_failover_when_leader_and_primary_die(trio: Cluster):
     trio.model.elect(old)
     trio.until(lambda: [] if trio.leader() == old else ["not the leader yet"])
     trio.model.kill_pod(old, hold_s=15)
-    trio.until(
-        lambda: [] if trio.recorded_primary() != old else ["the recorded primary is unchanged"]
-    )
+    until_failover_is_recorded(trio, old)
     assert trio.leader() != old
 
 
@@ -224,6 +208,7 @@ def delete_pod_and_check(cluster: Cluster, kind: str, grace_s: float) -> None:
         assert took_s < RECOVERY_LIMIT_S
 
 
+@pytest.mark.extended
 def test_force_deleted_pod_recovers(pair: Cluster):
     delete_pod_and_check(pair, "primary", SHORT_GRACE_S)
 
@@ -235,13 +220,6 @@ def test_deleted_pod_recovers_in_any_role(trio: Cluster, kind: str, grace_s: flo
     delete_pod_and_check(trio, kind, grace_s)
 
 
-@contextmanager
-def settling_by_update_status(trio: Cluster) -> Iterator[None]:
-    """After the block, trigger update-status until the cluster has settled."""
-    yield
-    trio.settle(tick=True)
-
-
 @pytest.mark.long
 def test_partitioned_replica_waits_for_majority(trio: Cluster):
     unit = trio.replicas()[0]
@@ -249,20 +227,8 @@ def test_partitioned_replica_waits_for_majority(trio: Cluster):
     trio.model.cut(unit, others=others)
     trio.wait_for_status(unit, "waiting", "Waiting for majority", tick=True)
     assert trio.not_served() == []
-    with settling_by_update_status(trio):
-        trio.model.heal(unit)
-
-
-@pytest.mark.long
-def test_partitioned_primary_is_replaced(trio: Cluster):
-    old = trio.primary()
-    trio.model.elect(trio.replicas()[0])
-    trio.model.cut(old)
-    trio.until(
-        lambda: [] if trio.recorded_primary() != old else ["the recorded primary is unchanged"]
-    )
-    trio.until(trio.not_served)
-    trio.model.heal(old)
+    trio.model.heal(unit)
+    trio.settle(tick=True)
 
 
 @pytest.mark.long
@@ -304,9 +270,7 @@ def test_dns_outage_does_not_prevent_failover(trio: Cluster):
         assert trio.not_active(3) == []
         assert trio.not_served() == []
         trio.model.freeze(old, "redis", wire.SERVER)
-        trio.until(
-            lambda: [] if trio.recorded_primary() != old else ["the recorded primary is unchanged"]
-        )
+        until_failover_is_recorded(trio, old)
     finally:
         trio.model.settings({"dns_mode": "ok"})
     trio.model.thaw(old, "redis", wire.SERVER)
@@ -354,7 +318,13 @@ def test_replica_abandons_stale_primary_address(trio: Cluster):
     )
 
 
-@pytest.mark.parametrize("kind", ["redis", pytest.param("sentinel", marks=pytest.mark.long)])
+@pytest.mark.parametrize(
+    "kind",
+    [
+        pytest.param("redis", marks=pytest.mark.extended),
+        pytest.param("sentinel", marks=pytest.mark.long),
+    ],
+)
 def test_changed_operator_password_is_repaired(pair: Cluster, kind: str):
     unit = pair.replicas()[0]
 
@@ -380,9 +350,9 @@ def test_unit_blocks_when_operator_and_admin_passwords_are_changed(trio: Cluster
     text = f"Cannot authenticate to {kind.capitalize()}: restore the users"
     trio.wait_for_status(unit, "blocked", text, tick=True)
     assert trio.not_served() == []
-    with settling_by_update_status(trio):
-        valid = trio.password(kind)
-        trio.ask(unit, kind, f"ACL SETUSER default resetpass >{valid}", password=wrong)
+    valid = trio.password(kind)
+    trio.ask(unit, kind, f"ACL SETUSER default resetpass >{valid}", password=wrong)
+    trio.settle(tick=True)
 
 
 @pytest.mark.long
@@ -396,7 +366,13 @@ def test_replica_with_wrong_masterauth_blocks(trio: Cluster):
     trio.kill_server(unit, "redis")
 
 
-@pytest.mark.parametrize("role", ["primary", pytest.param("replica", marks=pytest.mark.long)])
+@pytest.mark.parametrize(
+    "role",
+    [
+        pytest.param("primary", marks=pytest.mark.extended),
+        pytest.param("replica", marks=pytest.mark.long),
+    ],
+)
 def test_full_volume_blocks_unit(pair: Cluster, role: str):
     unit = pair.primary() if role == "primary" else pair.replicas()[0]
     pair.model.fill_disk(unit, "database")
@@ -433,13 +409,17 @@ def test_cluster_recovers_when_primary_runs_out_of_memory(trio: Cluster):
 
 
 @pytest.mark.long
-def test_frozen_sentinel_sets_waiting_status(trio: Cluster):
+@pytest.mark.parametrize(
+    ("kind", "text"),
+    [("redis", "Waiting for Redis..."), ("sentinel", "Waiting for Sentinel to answer")],
+)
+def test_frozen_server_sets_waiting_status(trio: Cluster, kind: str, text: str):
     unit = trio.replicas()[0]
-    trio.model.freeze(unit, "sentinel", wire.SERVER)
-    trio.wait_for_status(unit, "waiting", "Waiting for Sentinel to answer", tick=True)
+    trio.model.freeze(unit, kind, wire.SERVER)
+    trio.wait_for_status(unit, "waiting", text, tick=True)
     assert trio.not_served() == []
-    with settling_by_update_status(trio):
-        trio.model.thaw(unit, "sentinel", wire.SERVER)
+    trio.model.thaw(unit, kind, wire.SERVER)
+    trio.settle(tick=True)
 
 
 @pytest.mark.long
@@ -457,13 +437,3 @@ def test_frozen_sentinel_does_not_prevent_repair_of_other_sentinels(trio: Cluste
     finally:
         trio.model.thaw(unit, "sentinel", wire.SERVER)
     trio.settle(tick=True)
-
-
-@pytest.mark.long
-def test_frozen_redis_sets_waiting_status(trio: Cluster):
-    unit = trio.replicas()[0]
-    trio.model.freeze(unit, "redis", wire.SERVER)
-    trio.wait_for_status(unit, "waiting", "Waiting for Redis...", tick=True)
-    assert trio.not_served() == []
-    with settling_by_update_status(trio):
-        trio.model.thaw(unit, "redis", wire.SERVER)
