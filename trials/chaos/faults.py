@@ -14,11 +14,13 @@ import json
 import os
 import platform
 import random
+import re
 import sys
 import time
 from collections import defaultdict
 from collections.abc import Callable, Sequence
 from dataclasses import asdict, dataclass
+from datetime import datetime
 from functools import partial
 from pathlib import Path
 from typing import Any
@@ -54,9 +56,9 @@ ROLL_LOAD_S = 8.0
 """Duration of a full sync in the ``slow-refresh`` fault."""
 FREEZE_S = 12.0
 """Duration of a freeze; long enough for Sentinel to fail over."""
-SHUTDOWN_WAIT_S = 15.0
-"""How long a stopping primary waits for a replica; ``PrimaryShutdownWait`` in the pod agent."""
-NO_HANDOVER = b"handover: this node is still the primary"
+GIVING_UP_S = 5.0
+"""How long before its exit a primary without a successor may refuse writes; about 2 s if idle."""
+PRIMARY_EXIT = re.compile(r"^(\S+) \[redis\] \d+:M .* is now ready to exit", re.MULTILINE)
 RUNS = 10
 VOLUME_MB = 1024
 """Volume size in the lab's ``field`` profile."""
@@ -156,11 +158,13 @@ def _kill_all_pods(injector: Injector) -> None:
 
 
 def _drain(injector: Injector) -> None:
-    """Delete all pods. The primary must serve until it hands over, or its wait has run out."""
+    """Delete all pods. Clients may see errors only if the primary exits without a handover."""
     injector.delete_pods(*injector.cluster.alive())
-    if any(NO_HANDOVER in output for _, output in injector.logs.printed()):
-        injector.log("no new pod was in sync in time for a handover")
-        injector.outage_from_s = injector.start_s + SHUTDOWN_WAIT_S
+    log = b"\n".join(output for _, output in injector.logs.printed()).decode(errors="replace")
+    if found := PRIMARY_EXIT.search(log):
+        injector.log("the primary has stopped without a handover")
+        ago_s = time.time() - datetime.fromisoformat(found[1].replace("Z", "+00:00")).timestamp()
+        injector.outage_from_s = time.monotonic() - ago_s - GIVING_UP_S
 
 
 def _switchover(injector: Injector) -> None:
