@@ -196,23 +196,26 @@ def stored_numbers(
     return json.loads(out)
 
 
+def read_numbers(access: wire.Access, keys: Iterable[str]) -> dict[str, list[int]]:
+    """Read the writers' lists from the primary, in a process that can reach it."""
+    host = wire.Sentinels(access).primary_host()
+    found: dict[str, list[int]] = {}
+    with wire.connect(host, wire.REDIS_PORT, access.redis_password, access) as client:
+        for key in keys:
+            numbers = found[key] = []
+            # Read in chunks: one large reply would block Redis and delay Sentinel's PING.
+            while True:
+                chunk: Any = client.lrange(key, len(numbers), len(numbers) + CHUNK - 1)
+                if not chunk:
+                    break
+                numbers.extend(int(number) for number in chunk)
+    return found
+
+
 def main() -> None:
     """Read settings from stdin, and print the writers' lists on the primary as JSON."""
     settings = wire.read_settings()
-    access = wire.Access.from_mapping(settings)
-    host = wire.Sentinels(access).primary_host()
-    client = wire.connect(host, wire.REDIS_PORT, access.redis_password, access)
-    found: dict[str, list[int]] = {}
-    for key in settings["keys"]:
-        numbers: list[int] = []
-        # Read in chunks: one large reply would block Redis and delay Sentinel's PING.
-        while True:
-            chunk: Any = client.lrange(key, len(numbers), len(numbers) + CHUNK - 1)
-            if not chunk:
-                break
-            numbers.extend(int(number) for number in chunk)
-        found[key] = numbers
-    print(json.dumps(found))
+    print(json.dumps(read_numbers(wire.Access.from_mapping(settings), settings["keys"])))
 
 
 if __name__ == "__main__":

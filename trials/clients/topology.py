@@ -18,7 +18,7 @@ from typing import Any, Protocol
 
 from redis.exceptions import RedisError, ResponseError
 
-from trials.clients import wire
+from trials.clients import checker, wire
 
 _USABLE = "OK"
 # Just after a failover, Sentinel flags nodes as "disconnected". Clients can already use them, but
@@ -204,7 +204,7 @@ class Probe:
         units = application["units"]
         leaving = sorted(name for name, unit in units.items() if unit["life"] != "alive")
         hosts = {name: unit["host"] for name, unit in units.items() if unit["life"] == "alive"}
-        views = self._query(hosts)
+        views = {unit: _from_json(view) for unit, view in self._request(hosts=hosts).items()}
         return views, application["scale"], [f"{name} is still leaving" for name in leaving]
 
     def problems(self) -> list[str]:
@@ -212,7 +212,18 @@ class Probe:
         views, planned, found = self.query()
         return found + problems(views, planned)
 
-    def _query(self, hosts: Mapping[str, str]) -> dict[str, NodeView]:
+    def stored(self, keys: Sequence[str]) -> dict[str, list[int]]:
+        """Read the writers' lists from the primary, by key.
+
+        Raises:
+            RuntimeError: the primary is unknown or unreachable.
+        """
+        reply = self._request(keys=keys)
+        if "error" in reply:
+            raise RuntimeError(f"Reading back failed: {reply['error']}")
+        return reply["lists"]
+
+    def _request(self, **request: Any) -> dict[str, Any]:
         if self._process is None or self._process.poll() is not None:
             self._process = self._model.spawn(
                 [sys.executable, "-m", "trials.clients.topology"],
@@ -222,12 +233,12 @@ class Probe:
                 cwd=Path(__file__).parents[2],
             )
             self._send(self._access.to_json())
-        self._send(json.dumps(hosts))
+        self._send(json.dumps(request))
         assert self._process.stdout is not None
         line = self._process.stdout.readline()
         if not line:
             raise RuntimeError(f"The probe of {self._app} exited unexpectedly")
-        return {unit: _from_json(view) for unit, view in json.loads(line).items()}
+        return json.loads(line)
 
     def _send(self, line: str) -> None:
         assert self._process is not None and self._process.stdin is not None
@@ -262,12 +273,12 @@ def fetch_access(model: Lab, app: str) -> wire.Access:
     alive = {name: unit for name, unit in units.items() if unit["life"] == "alive"}
     if not alive:
         raise RuntimeError(f"There is no unit of {app}")
-    unit = min(alive, key=_number)
+    unit = min(alive, key=unit_number)
     redis = _results(model, unit, "get-initial-admin-password", "redis-password")
     sentinel = _results(model, unit, "get-sentinel-password", "sentinel-password")
     return wire.Access(
         name=app,
-        hosts=tuple(alive[name]["host"] for name in sorted(alive, key=_number)),
+        hosts=tuple(alive[name]["host"] for name in sorted(alive, key=unit_number)),
         redis_password=redis["redis-password"],
         sentinel_password=sentinel["sentinel-password"],
         # The previous charm has a single admin user and returns no username.
@@ -275,7 +286,7 @@ def fetch_access(model: Lab, app: str) -> wire.Access:
     )
 
 
-def _number(unit: str) -> int:
+def unit_number(unit: str) -> int:
     return int(unit.rpartition("/")[2])
 
 
@@ -403,11 +414,18 @@ def _try_query(query: Callable[[str], Any], host: str) -> tuple[Any, str]:
 
 
 def main() -> None:
-    """For each JSON line of hosts on stdin, print their Redis and Sentinel state as JSON."""
-    reader = Reader(wire.Access.from_mapping(wire.read_settings()))
-    for line in sys.stdin:
-        views = reader.query(json.loads(line))
-        print(json.dumps({unit: asdict(view) for unit, view in views.items()}), flush=True)
+    """Answer each JSON request on stdin: the state of ``hosts``, or the lists at ``keys``."""
+    access = wire.Access.from_mapping(wire.read_settings())
+    reader = Reader(access)
+    for request in map(json.loads, sys.stdin):
+        if "hosts" in request:
+            reply = {unit: asdict(view) for unit, view in reader.query(request["hosts"]).items()}
+        else:
+            try:
+                reply = {"lists": checker.read_numbers(access, request["keys"])}
+            except (wire.NoPrimaryError, RedisError, OSError) as e:
+                reply = {"error": f"{type(e).__name__}: {e}"}
+        print(json.dumps(reply), flush=True)
 
 
 if __name__ == "__main__":
