@@ -10,33 +10,38 @@ import os
 import subprocess
 import time
 from collections.abc import Callable, Iterator, Mapping
-from contextlib import contextmanager
+from contextlib import closing, contextmanager
 from dataclasses import dataclass, field, replace
-from functools import cached_property
 from pathlib import Path
 from typing import Any
 
 from lab import Model
 from lab.network import CLIENTS
-from lab.waiting import WaitTimeout, wait_until_clear
+from lab.waiting import wait_until_clear
 from trials import preload, servers
-from trials.clients import checker, checksum, topology, wire
+from trials.clients import checker, checksum, wire
 from trials.clients.writer import WriterProcess
-from trials.cluster import HOLD_S, POLL_S, ROOT, ClusterError
+from trials.cluster import (
+    HOLD_S,
+    POLL_S,
+    ROLL_LIMIT_S,
+    ROOT,
+    SETTLE_LIMIT_S,
+    Cluster,
+    ClusterError,
+)
 
-LIMIT_S = 300.0
-"""Default timeout, generous enough for a busy machine."""
+LIMIT_S = SETTLE_LIMIT_S
+BOTH_SIDES_LIMIT_S = ROLL_LIMIT_S
+"""Timeout for a side to settle, which may be refreshed, or deployed together with the other."""
 BARE_PASSWORD = "of-the-old-server"
 
 
 def until(
     problems: Callable[[], list[str]], hold_s: float = 0.0, limit_s: float = LIMIT_S
 ) -> None:
-    """Call ``wait_until_clear``, and raise ``ClusterError`` on a timeout."""
-    try:
-        wait_until_clear(problems, limit_s, hold_s=hold_s)
-    except WaitTimeout as e:
-        raise ClusterError(str(e)) from e
+    """Wait until ``problems`` has returned nothing for ``hold_s``."""
+    wait_until_clear(problems, limit_s, hold_s=hold_s)
 
 
 @dataclass(frozen=True)
@@ -106,53 +111,29 @@ def source_secret(bare: Node) -> dict[str, str]:
     return {"url": f"redis://:{bare.password}@{bare.host}:{bare.port}/0"}
 
 
-class Application:
-    """A Redis application in a model that may contain several, such as a source and a standby."""
+class Application(Cluster):
+    """A source or a standby, whose nodes are addressed as ``Node``, like a bare Redis."""
 
     def __init__(self, model: Model, name: str):
-        self.model = model
-        self.name = name
+        super().__init__(model, app=name)
         self.tls = False
 
-    def deploy(
+    def deploy(  # pyright: ignore[reportIncompatibleMethodOverride]
         self, units: int, config: Mapping[str, Any] | None = None, charm: Path = ROOT
     ) -> Application:
         """Deploy the application without waiting."""
-        self.model.deploy(charm, app=self.name, units=units, config=config)
+        self.charm = charm
+        super().deploy(units, config or {}, {})
         return self
-
-    # Inspection
-
-    def _status(self) -> dict[str, Any]:
-        return self.model.status()["applications"][self.name]
-
-    def units(self) -> list[str]:
-        return sorted(self._status()["units"])
-
-    def leader(self) -> str:
-        """Wait for a leader and return it."""
-        found: list[str] = []
-
-        def problems() -> list[str]:
-            found[:] = [name for name, unit in self._status()["units"].items() if unit["leader"]]
-            return [] if found else [f"{self.name} has no leader"]
-
-        until(problems)
-        return found[0]
-
-    @cached_property
-    def access(self) -> wire.Access:
-        name = self.model.config(self.name).get("primary-name") or self.name
-        return replace(topology.fetch_access(self.model, self.name), name=name)
 
     @property
     def service(self) -> Node:
         """The primary Service."""
         domain = self.access.hosts[0].split(".", 2)[2]
-        return self._redis_at(f"{self.name}.{domain}")
+        return self._redis_at(f"{self.app}.{domain}")
 
     def redis(self, unit: str) -> Node:
-        return self._redis_at(self._status()["units"][unit]["host"])
+        return self._redis_at(self.host(unit))
 
     def _redis_at(self, host: str) -> Node:
         return Node(self.model, host, str(self.access.redis_password), tls=self.tls)
@@ -162,77 +143,52 @@ class Application:
         return replace(self.redis(unit), password=password, port=wire.SENTINEL_PORT)
 
     def primary(self) -> str:
-        """Wait until all reachable Sentinels agree on the primary, and return its unit."""
+        """Wait until all reachable Sentinels agree on the primary, and return its unit.
+
+        The role of a standby's primary is that of a replica, so only Sentinel knows it.
+        """
         named: set[str] = set()
 
         def disagreement() -> list[str]:
             answers = (self.sentinel(u).ask("SENTINEL MASTERS", limit_s=2) for u in self.units())
             named.clear()
             named.update(lines[lines.index("ip") + 1] for lines in answers if "ip" in lines)
-            return [] if len(named) == 1 else [f"the Sentinels of {self.name} name {named}"]
+            return [] if len(named) == 1 else [f"the Sentinels of {self.app} name {named}"]
 
         until(disagreement)
         return next(unit for unit in self.units() if self.redis(unit).host in named)
 
-    def replicas(self) -> list[str]:
-        primary = self.primary()
-        return [unit for unit in self.units() if unit != primary]
+    def shows(self, current: str, text: str = "") -> list[str]:
+        """Describe the application status unless it is ``current`` and contains ``text``."""
+        return self.status_mismatch(self.app, current, text)
 
-    def shows(self, current: str, words: str = "") -> list[str]:
-        """Describe the application status unless it is ``current`` and contains ``words``."""
-        status = self._status()["status"]
-        if status["current"] == current and words in status["message"]:
-            return []
-        return [f"{self.name} is {status['current']}: {status['message']}; not {current}: {words}"]
-
-    def not_idle(self) -> list[str]:
-        """Return the units that are missing, busy or not active."""
-        status = self._status()
-        found = [
-            f"{name} is {unit['agent']['current']} and {unit['workload']}"
-            for name, unit in status["units"].items()
-            if (unit["agent"]["current"], unit["workload"]["current"]) != ("idle", "active")
-        ]
-        if status["rolling"] or len(status["units"]) != status["scale"]:
-            found.append(f"{self.name} is scaling or rolling")
-        return found
-
-    # Operations
-
-    def run(self, action: str, params: Mapping[str, Any] | None = None) -> dict[str, Any]:
-        """Run an action on the leader; return its results, or raise ``ClusterError``."""
-        result = self.model.run(self.leader(), action, params, timeout_s=LIMIT_S)
-        if result.status != "completed":
-            raise ClusterError(f"{action} of {self.name} failed: {result.message}")
-        return {key: value for key, value in result.results.items() if key != "return-code"}
+    def _unsettled(self) -> list[str]:
+        return self.not_idle() + self.rolling() + self.not_active(self.status()["scale"])
 
     def set_source(self, content: Mapping[str, str]) -> str:
         """Set ``replicate-from`` to a new secret, and return the secret's ID."""
-        secret = self.model.add_secret(content)
-        self.model.grant_secret(secret, self.name)
-        self.model.config(self.name, {"replicate-from": secret})
-        return secret
+        return self.set_secret("replicate-from", content)
 
     def until_active(self) -> None:
-        until(lambda: self.not_idle() + self.shows("active"), HOLD_S)
+        until(self._unsettled, HOLD_S, BOTH_SIDES_LIMIT_S)
 
     def until_standby(self) -> None:
         """Wait until the application is an active standby with all replication links up."""
 
         def problems() -> list[str]:
-            return self.not_idle() + self.shows("active", "follows ") or [
+            return self._unsettled() + self.shows("active", "follows ") or [
                 f"{unit} has no link"
                 for unit in self.units()
                 if self.redis(unit).info().get("master_link_status") != "up"
             ]
 
-        until(problems, HOLD_S)
+        until(problems, HOLD_S, BOTH_SIDES_LIMIT_S)
 
     def until_serving(self) -> None:
         """Wait until the application is active and healthy, and its primary accepts writes."""
         self.until_active()
-        with topology.Probe(self.model, self.name, self.access) as probe:
-            until(probe.problems)
+        with closing(self):
+            until(lambda: self.problems(self.status()["scale"]))
         until(
             lambda: [reply for reply in self.service.ask("SET probe 1") or ["–"] if reply != "OK"]
         )

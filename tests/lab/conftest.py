@@ -6,7 +6,7 @@
 from __future__ import annotations
 
 import os
-from collections.abc import Callable, Generator, Iterator
+from collections.abc import Callable, Generator, Iterator, Mapping
 from typing import Any
 
 import pytest
@@ -57,12 +57,17 @@ def lab_home(tmp_path_factory: pytest.TempPathFactory) -> Iterator[None]:
 
 @pytest.fixture(scope="module")
 def shared(tmp_path_factory: pytest.TempPathFactory, request: pytest.FixtureRequest):
-    """The module's cluster, deployed on first use with its ``CONFIG`` and ``SETTINGS``."""
+    """The module's cluster, deployed on first use.
+
+    The module may define ``CONFIG``, further arguments of ``Cluster`` as ``SETTINGS``, and a
+    function ``set_up`` that receives the formed cluster.
+    """
     name = request.module.__name__.rsplit("test_", 1)[1].replace("_", "-")
     settings = getattr(request.module, "SETTINGS", {})
     config = getattr(request.module, "CONFIG", {})
     cluster = SharedCluster(
-        lambda: Cluster(name, tmp_path_factory.mktemp(name), config, **settings)
+        lambda: Cluster(name, tmp_path_factory.mktemp(name), config, **settings),
+        getattr(request.module, "set_up", None),
     )
     yield cluster
     cluster.drop()
@@ -87,16 +92,14 @@ def pair_or_trio(request: pytest.FixtureRequest) -> Cluster:
 
 
 @pytest.fixture
-def make_cluster(
-    tmp_path_factory: pytest.TempPathFactory, request: pytest.FixtureRequest
-) -> Iterator[Callable[..., Cluster]]:
+def make_cluster(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Callable[..., Cluster]]:
     """A factory for clusters that are destroyed after the test."""
     clusters: list[Cluster] = []
 
-    def make(units: int, **settings: Any) -> Cluster:
+    def make(units: int, resources: Mapping[str, str] | None = None, **settings: Any) -> Cluster:
         name = f"own-{os.getpid()}-{len(clusters)}"
         clusters.append(Cluster(name, tmp_path_factory.mktemp("own"), **settings))
-        clusters[-1].form(units)
+        clusters[-1].form(units, resources)
         return clusters[-1]
 
     yield make

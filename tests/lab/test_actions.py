@@ -5,9 +5,7 @@
 
 from __future__ import annotations
 
-import json
 import time
-from collections.abc import Iterable
 
 import pytest
 
@@ -17,52 +15,7 @@ from tests.lab.helpers.lab_cluster import APP, PORTS, Cluster, cli
 from trials.clients import checker, wire
 from trials.cluster import ClusterError
 
-
-def test_check_service_reports_state_and_changes_nothing(pair: Cluster):
-    model, primary = pair.model, pair.primary()
-
-    def state() -> tuple[object, ...]:
-        statuses = {unit: reported["workload"] for unit, reported in pair.units().items()}
-        return statuses, model.databags(APP), pair.views()
-
-    before = state()
-    for unit in pair.units():
-        results = model.run(unit, "check-service").results
-        assert results["result"] == "Service is running"
-        assert results["role"] == ("primary" if unit == primary else "replica")
-        if unit == primary:
-            assert results["replicas-in-sync"] == "1"
-        else:
-            assert (results["primary"], results["link"]) == (pair.host(primary), "up")
-            assert results["primary-unit"] == primary
-        expected = {
-            "sentinel": "running",
-            "sentinel-primary": pair.host(primary),
-            "sentinel-primary-unit": primary,
-            "sentinel-quorum": "2",
-            "sentinel-majority": "yes",
-            "sentinel-replicas": "1",
-            "sentinel-others": "1",
-        }
-        assert {name: results[name] for name in expected} == expected
-    # Poll, because a Sentinel may briefly report a missed reply.
-    pair.until(lambda: [] if state() == before else ["the state has changed"], limit_s=60)
-
-
-def test_status_action_lists_all_units_from_any_unit(pair: Cluster):
-    pair.settle()
-    primary = pair.primary()
-    for unit in pair.units():
-        results = pair.model.run(unit, "status").results
-        rows = json.loads(results["json"])
-        assert [row["unit"] for row in rows] == sorted(pair.units())
-        assert results["primary"] == primary
-        for row in rows:
-            assert row["role"] == ("primary" if row["unit"] == primary else "replica")
-            assert row["link"] == ("-" if row["unit"] == primary else "up")
-            assert (row["sentinel"], row["sentinel-primary"]) == ("ok", primary)
-            assert row["memory"] > 0
-        assert len(results["table"].splitlines()) == len(rows) + 1
+pytestmark = pytest.mark.extended
 
 
 def test_check_service_reports_frozen_redis(pair: Cluster):
@@ -193,90 +146,30 @@ def down_after(cluster: Cluster) -> set[int]:
     return found
 
 
-def run_ids(cluster: Cluster) -> list[str]:
-    """Return the run_id of every Redis and Sentinel, to detect restarts."""
-    return [
-        line
-        for unit in cluster.units()
-        for kind in PORTS
-        for line in cluster.ask(unit, kind, "INFO server")
-        if line.startswith("run_id")
-    ]
-
-
 @pytest.mark.long
 def test_down_after_reaches_every_sentinel_without_restart(trio: Cluster):
-    before = run_ids(trio)
+    before = trio.run_ids(*PORTS)
     default = trio.model.config(APP)["down-after"]
     assert down_after(trio) == {default}
     for value in (default + 1000, default):
         trio.model.config(APP, {"down-after": value})
         trio.until(lambda: [f"{ms} ms" for ms in down_after(trio) ^ {value}])  # noqa: B023
     assert len(before) == 6
-    assert run_ids(trio) == before
+    assert trio.run_ids(*PORTS) == before
 
 
 @pytest.mark.long
 def test_invalid_down_after_blocks_and_keeps_current_value(pair: Cluster):
     low, high = DOWN_AFTER_LIMITS_MS
-    before = (run_ids(pair), down_after(pair), pair.recorded_primary())
+    before = (pair.run_ids(*PORTS), down_after(pair), pair.recorded_primary())
     for value in (low - 1, high + 1):
         pair.model.config(APP, {"down-after": value})
         text = f'down-after cannot be "{value}": set it to a number from {low} to {high}'
         for unit in pair.units():
             pair.wait_for_status(unit, "blocked", text)
-        assert (run_ids(pair), down_after(pair), pair.recorded_primary()) == before
+        assert (pair.run_ids(*PORTS), down_after(pair), pair.recorded_primary()) == before
         pair.until(pair.not_served)
     pair.model.config(APP, {"down-after": None})
-
-
-def config_get(cluster: Cluster, unit: str, names: Iterable[str]) -> dict[str, str]:
-    lines = cluster.ask(unit, "redis", *(f"CONFIG GET {name}" for name in names))
-    return dict(zip(lines[::2], lines[1::2], strict=True))
-
-
-def test_redis_options_apply_to_all_units_and_survive_restart(pair: Cluster):
-    wanted = {
-        "maxmemory": "64M",
-        "maxmemory-policy": "allkeys-lru",
-        "maxclients": 5000,
-        "notify-keyspace-events": "Ex",
-        "client-output-buffer-limit-pubsub": "64M 16M 30",
-        "timeout": 3600,
-    }
-    reported = {
-        "maxmemory": "67108864",
-        "maxmemory-policy": "allkeys-lru",
-        "maxclients": "6000",
-        "notify-keyspace-events": "xE",
-        "timeout": "3600",
-    }
-
-    def problems() -> list[str]:
-        found = {unit: config_get(pair, unit, reported) for unit in pair.alive()}
-        return [f"{unit}: {each}" for unit, each in found.items() if each != reported]
-
-    before = run_ids(pair)
-    pair.model.config(APP, wanted)
-    pair.until(problems)
-    assert run_ids(pair) == before
-    limits = "client-output-buffer-limit"
-    for unit in pair.alive():
-        assert config_get(pair, unit, [limits])[limits].endswith(" pubsub 67108864 16777216 30")
-    pair.kill_server(pair.replicas()[0], "redis")
-    pair.settle()
-    assert problems() == []
-    # With an invalid option the last valid value stays in effect, even in a new pod.
-    pair.model.config(APP, {"maxmemory": "2X", "maxmemory-policy": "lru"})
-    pair.wait_for_status(APP, "blocked", 'maxmemory cannot be "2X": set it to ')
-    assert problems() == []
-    replica = pair.replicas()[0]
-    with pair.restarting("redis", replica):
-        pair.model.kill_pod(replica)
-    pair.until(lambda: pair.problems(2))
-    pair.until(problems)
-    pair.model.config(APP, dict.fromkeys(wanted))
-    pair.until(lambda: [] if problems() else ["the options are still set"])
 
 
 @pytest.mark.long
@@ -313,10 +206,12 @@ def test_databases_are_added_while_clients_write(trio: Cluster):
 
     def not_applied() -> list[str]:
         try:
-            found = {unit: config_get(trio, unit, ["databases"]) for unit in trio.alive()}
+            found = {
+                unit: trio.ask(unit, "redis", "CONFIG GET databases") for unit in trio.alive()
+            }
         except ClusterError as e:
             return [str(e)]
-        return [f"{unit}: {each}" for unit, each in found.items() if each["databases"] != "32"]
+        return [f"{unit}: {each}" for unit, each in found.items() if each != ["databases", "32"]]
 
     started_s = time.monotonic()
     trio.model.config(APP, {"databases": 32})

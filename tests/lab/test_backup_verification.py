@@ -15,20 +15,19 @@ from tests.golden.backups import download, upload
 from tests.lab.helpers.backups import backup_ids, run_action
 from tests.lab.helpers.lab_cluster import APP, Cluster
 from trials import object_store
+from trials.cluster import SETTLE_LIMIT_S
 
 pytestmark = pytest.mark.long
-LIMIT_S = 240.0
+LIMIT_S = 60 + SETTLE_LIMIT_S
+"""The schedule starts a restore test once a minute."""
 
 
 @pytest.fixture
 def cluster(tmp_path: Path) -> Iterator[Cluster]:
-    cluster = Cluster("restore-tests", tmp_path)
-    try:
+    with Cluster("restore-tests", tmp_path) as cluster:
         cluster.form(1)
         with object_store.related(cluster.model, APP, tmp_path):
             yield cluster
-    finally:
-        cluster.destroy()
 
 
 def test_scheduled_restore_test_reports_corrupt_backup(cluster: Cluster, tmp_path: Path):

@@ -1,7 +1,10 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""Backup and restore with a real S3 server, under client writes."""
+"""Backup and restore with a real S3 server, under client writes.
+
+A restore discards newer writes, so the tests that check for lost writes come first.
+"""
 
 from __future__ import annotations
 
@@ -16,40 +19,34 @@ import pytest
 
 from constants import RESTORE_STATE
 from core.values.backups import name_at
-from lab.waiting import wait_until_clear
-from tests.functional.helpers.restore import KEY, OTHER_KEY
 from tests.lab.helpers.aof_damage import TRUNCATE_BASE, sh
-from tests.lab.helpers.backups import backup_ids, run_action, writes_missing_from_backup
-from tests.lab.helpers.lab_cluster import APP, LIGHT_PERIOD_S, LIMIT_S, Cluster
+from tests.lab.helpers.backups import (
+    backup_ids,
+    log_lines,
+    order_keys,
+    run_action,
+    wait_for_restore_point,
+)
+from tests.lab.helpers.lab_cluster import APP, LIGHT_PERIOD_S, Cluster
 from tests.lab.security.helpers.certificates import enable_tls_with_provider
-from tests.lab.security.helpers.tls_cluster import TlsCluster
-from trials import cluster as trials_cluster
 from trials import object_store, pitr
 from trials.ca import CertificateAuthority
 from trials.preload import fill_mb
+
+pytestmark = pytest.mark.long
 
 
 @pytest.fixture(scope="module")
 def cluster(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Cluster]:
     """Three units and an object store with TLS, whose CA is known only from the relation."""
     folder = tmp_path_factory.mktemp("backups")
-    cluster = Cluster("backups", folder)
-    cluster.period_s = LIGHT_PERIOD_S
-    try:
+    with Cluster("backups", folder, period_s=LIGHT_PERIOD_S) as cluster:
         cluster.form(3)
         with object_store.related(cluster.model, APP, folder, CertificateAuthority("store CA")):
             cluster.model.wait_idle()
             yield cluster
-    finally:
-        cluster.destroy()
 
 
-def log_lines(cluster: Cluster, *args: str) -> list[str]:
-    """Return the lines of the Juju log that contain all the given strings."""
-    return [line for line in cluster.model.log() if all(each in line for each in args)]
-
-
-@pytest.mark.long
 def test_create_backup_works_on_any_unit(cluster: Cluster):
     primary, replicas = cluster.primary(), cluster.replicas()
     names = []
@@ -62,7 +59,6 @@ def test_create_backup_works_on_any_unit(cluster: Cluster):
     cluster.settle()
 
 
-@pytest.mark.long
 def test_wrong_s3_credentials_fail_backup_and_show_in_status(cluster: Cluster):
     valid = cluster.model.config(object_store.APP)["info"]
     unit = cluster.replicas()[0]
@@ -82,7 +78,6 @@ def test_wrong_s3_credentials_fail_backup_and_show_in_status(cluster: Cluster):
     cluster.settle()
 
 
-@pytest.mark.long
 def test_cancelled_backup_is_not_listed(cluster: Cluster):
     unit = cluster.replicas()[0]
     cluster.ask(cluster.primary(), "redis", *(f"SET slow:{number} 1" for number in range(30)))
@@ -97,7 +92,6 @@ def test_cancelled_backup_is_not_listed(cluster: Cluster):
     assert results["backup-id"] not in backup_ids(cluster)
 
 
-@pytest.mark.long
 def test_killed_backup_is_reported_without_juju_event(cluster: Cluster):
     unit = cluster.replicas()[0]
     cluster.ask(cluster.primary(), "redis", *(f"SET slow:{number} 1" for number in range(30)))
@@ -115,7 +109,6 @@ def job_lock_path(unit: str) -> str:
     return f"/var/lib/juju/agents/unit-{unit.replace('/', '-')}/charm/job/job.lock"
 
 
-@pytest.mark.long
 def test_scheduled_backup_runs_without_juju_event(cluster: Cluster):
     def wait_for_next_backup() -> None:
         due = name_at(time.time() + 60)[:16]
@@ -134,7 +127,6 @@ def test_scheduled_backup_runs_without_juju_event(cluster: Cluster):
     cluster.settle()
 
 
-@pytest.mark.long
 @pytest.mark.very_long
 def test_retention_keeps_last_seven_nightly_backups(cluster: Cluster):
     # Start the hooks' clock at noon, so that it passes neither midnight nor 02:00 by itself.
@@ -185,96 +177,10 @@ def run_nightly_backup(cluster: Cluster, days_ahead: float) -> None:
     assert cluster.model.exec(leader, "charm", wait_command).returncode == 0
 
 
-def set_backup_key(cluster: Cluster, name: str, key: str) -> None:
-    """Set the backup-key option to a new secret with an age key."""
-    secret = cluster.model.add_secret({"key": key}, name)
-    cluster.model.grant_secret(secret, APP)
-    cluster.model.config(APP, {"backup-key": secret})
-
-
-def order_keys(cluster: Cluster, unit: str) -> set[str]:
-    return set(filter(None, cluster.ask(unit, "redis", "KEYS order:*")))
-
-
-def test_restore_recovers_deleted_data(cluster: Cluster):
-    """Follows docs/how-to/back-up.md, under client writes.
-
-    The restore discards newer writes, so tests that check for lost writes must run earlier.
-    """
-    primary = cluster.primary()
-    set_backup_key(cluster, "first", KEY)
-    orders = {f"order:{number}" for number in range(50)}
-    assert cluster.ask(primary, "redis", *(f"SET {each} paid" for each in orders)) == ["OK"] * 50
-    backup_s = time.monotonic()
-    backup = run_action(cluster, cluster.replicas()[0], "create-backup")["backup-id"]
-    cluster.until(lambda: [] if backup in backup_ids(cluster) else ["the backup is not listed"])
-
-    assert cluster.ask(primary, "redis", "FLUSHALL", "SET order:new paid") == ["OK", "OK"]
-
-    # A restore with the wrong key is rejected without a switchover.
-    set_backup_key(cluster, "second", OTHER_KEY)
-    refused = cluster.model.run(cluster.leader(), "restore", {"backup-id": backup})
-    assert "the backup-key secret does not decrypt it" in refused.message
-    assert cluster.primary() == primary
-    cluster.model.update_secret("second", {"key": f"{OTHER_KEY}\n{KEY}"})
-
-    results = run_action(cluster, cluster.leader(), "restore", **{"backup-id": backup})
-    assert results["restore"] == f"initiated for {backup}"
-    cluster.until(
-        lambda: cluster.status_mismatch(cluster.leader(), "active", f"{backup} was restored")
-    )
-    cluster.until(
-        lambda: [unit for unit in cluster.units() if order_keys(cluster, unit) != orders],
-        hold_s=1.0,
-    )
-    assert cluster.primary() == primary
-    assert writes_missing_from_backup(cluster, backup_s) == {}
-    assert len(log_lines(cluster, f"Backup {backup} finished")) == 1
-    assert len(log_lines(cluster, f"Backup {backup} was restored")) == 1
-
-    # Undo the restore with the backup that was taken automatically before it.
-    run_action(cluster, cluster.leader(), "restore", **{"backup-id": results["saved-as"]})
-    cluster.until(
-        lambda: [unit for unit in cluster.units() if order_keys(cluster, unit) != {"order:new"}]
-    )
-
-
-def wait_for_restore_point(cluster: trials_cluster.Cluster) -> str:
-    """Wait until all writes so far are archived, and return a restore time that has them."""
-    for _ in range(2):
-        # Wait twice: the recovery window may start only after the first timestamp, which then
-        # cannot be restored.
-        moment = pitr.moment_at(time.monotonic() + 1)
-        wait_until_clear(lambda at=moment: pitr.not_recorded(cluster, at), LIMIT_S)
-    return moment
-
-
-def test_point_in_time_dry_run_keeps_data_and_restore_replaces_it(cluster: Cluster):
-    """Follows docs/how-to/back-up.md."""
-    cluster.model.config(APP, {"continuous-backup": True})
-    cluster.model.wait_idle(LIMIT_S, hold_s=1.0)
-    leader, primary = cluster.leader(), cluster.primary()
-    wait_for_restore_point(cluster)
-    assert cluster.ask(primary, "redis", "FLUSHALL", "SET order:past paid") == ["OK", "OK"]
-    params = {"restore-to-time": wait_for_restore_point(cluster)}
-    assert cluster.ask(primary, "redis", "RENAME order:past order:present") == ["OK"]
-
-    run_action(cluster, leader, "restore", **params, **{"dry-run": True})
-    cluster.wait_for_status(leader, "active", f"{params['restore-to-time']} passed")
-    assert order_keys(cluster, primary) == {"order:present"}
-
-    run_action(cluster, leader, "restore", **params)
-    cluster.until(lambda: pitr.not_restored(cluster, leader, params["restore-to-time"]))
-    cluster.until(lambda: [u for u in cluster.units() if order_keys(cluster, u) != {"order:past"}])
-    cluster.wait_for_status(APP, "active", "Continuous backup has a gap")
-    cluster.model.config(APP, {"continuous-backup": False})
-    cluster.model.wait_idle(LIMIT_S, hold_s=1.0)
-
-
-@pytest.mark.long
 def test_full_cache_is_restored_to_point_in_time_without_restart(tmp_path):
-    cluster = Cluster("full-cache", tmp_path, {"maxmemory-policy": "allkeys-lru"}, memory_mb=512)
-    try:
+    with Cluster(
+        "full-cache", tmp_path, {"maxmemory-policy": "allkeys-lru"}, memory_mb=512
+    ) as cluster:
         cluster.form(1)
         (unit,) = cluster.alive()
         with object_store.related(cluster.model, APP, tmp_path):
@@ -294,11 +200,8 @@ def test_full_cache_is_restored_to_point_in_time_without_restart(tmp_path):
             cluster.until(lambda: pitr.not_restored(cluster, unit, moment))
             assert order_keys(cluster, unit) == {"order:past"}
             assert server[0] in cluster.model.pids(unit, "redis", "redis-server")
-    finally:
-        cluster.destroy()
 
 
-@pytest.mark.long
 def test_no_unit_is_active_while_primary_loads_backup(cluster: Cluster):
     primary, leader = cluster.primary(), cluster.leader()
     # While loading, Redis serves clients once per 1024 bytes read. Use large random values, so
@@ -325,7 +228,6 @@ def test_no_unit_is_active_while_primary_loads_backup(cluster: Cluster):
     cluster.until(lambda: cluster.health_problems(3))
 
 
-@pytest.mark.long
 @pytest.mark.parametrize("phase", [".", "loading", "restored"])
 def test_status_reports_outcome_of_restore_interrupted_by_pod_kill(cluster: Cluster, phase: str):
     cluster.model.wait_idle(hold_s=3.0)
@@ -348,10 +250,8 @@ def test_status_reports_outcome_of_restore_interrupted_by_pod_kill(cluster: Clus
     cluster.until(lambda: cluster.health_problems(3))
 
 
-@pytest.mark.long
 def test_new_application_with_newer_server_restores_backup(cluster: Cluster):
     model, unit = cluster.model, "copy/0"
-    model.config(APP, {"backup-key": None})
     assert cluster.ask(cluster.primary(), "redis", "SET order:moved paid") == ["OK"]
     backup = run_action(cluster, cluster.leader(), "create-backup")["backup-id"]
     model.deploy(cluster.charm, app="copy", resources={"redis-image": "valkey-9"})
@@ -373,11 +273,9 @@ def test_new_application_with_newer_server_restores_backup(cluster: Cluster):
     assert found.stdout.strip() == "paid"
 
 
-@pytest.mark.long
 def test_restore_works_with_tls_without_restarting_redis(tmp_path):
     """The leader sends the backup to another unit, which has a different certificate."""
-    cluster = TlsCluster("restore-tls", tmp_path)
-    try:
+    with Cluster("restore-tls", tmp_path, hook_errors_only=True) as cluster:
         cluster.form(3)
         with object_store.related(cluster.model, APP, tmp_path):
             fill_mb(cluster, 20)
@@ -386,11 +284,7 @@ def test_restore_works_with_tls_without_restarting_redis(tmp_path):
             cluster.model.elect(leader)
             cluster.settle()
 
-            def run_ids() -> list[str]:
-                infos = (cluster.ask(unit, "redis", "INFO server") for unit in cluster.units())
-                return [line for info in infos for line in info if line.startswith("run_id")]
-
-            before = run_ids()
+            before = cluster.run_ids("redis")
             backup = run_action(cluster, leader, "create-backup")["backup-id"]
             cluster.until(
                 lambda: [] if backup in backup_ids(cluster) else ["the backup is not listed"]
@@ -400,15 +294,12 @@ def test_restore_works_with_tls_without_restarting_redis(tmp_path):
             cluster.wait_for_status(leader, "active", f"{backup} was restored")
             cluster.until(lambda: cluster.health_problems(3))
             assert [unit for unit in cluster.units() if order_keys(cluster, unit)] == []
-            assert (run_ids(), len(before)) == (before, 3)
-    finally:
-        cluster.destroy()
+            assert (cluster.run_ids("redis"), len(before)) == (before, 3)
 
 
-@pytest.mark.long
 def test_single_unit_with_unreadable_aof_recovers_from_backup(tmp_path):
-    cluster, unit = trials_cluster.Cluster("unreadable"), f"{APP}/0"
-    try:
+    unit = f"{APP}/0"
+    with Cluster("unreadable", tmp_path, period_s=None) as cluster:
         cluster.form(1)
         with object_store.related(cluster.model, APP, tmp_path):
             cluster.model.wait_idle()
@@ -427,5 +318,3 @@ def test_single_unit_with_unreadable_aof_recovers_from_backup(tmp_path):
             cluster.restore(1)
             run_action(cluster, unit, "restore", **{"backup-id": backup})
             assert order_keys(cluster, unit) == {"order:1"}
-    finally:
-        cluster.destroy()

@@ -5,16 +5,14 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping
 from pathlib import Path
-from typing import Any
 
 import pytest
 
 from lab import bases
 from lab.client import cache
 from lab.packing import pack
-from tests.lab.helpers.lab_cluster import APP, ROOT, Cluster
+from tests.lab.helpers.lab_cluster import APP, ROLL_LIMIT_S, ROOT, Cluster
 
 DEPLOYED, PACKED = "ubuntu@22.04", "ubuntu@24.04"
 UNITS = 3
@@ -31,17 +29,10 @@ def require_both_pythons():
             pytest.skip(str(e))
 
 
-class OldBaseCluster(Cluster):
-    """A cluster deployed on the base of the Charmhub charm."""
-
-    def deploy(
-        self,
-        units: int,
-        config: Mapping[str, Any],
-        resources: Mapping[str, str],
-        base: str | None = DEPLOYED,
-    ) -> None:
-        super().deploy(units, config, resources, base)
+def form_on_old_base(cluster: Cluster, units: int) -> None:
+    """Deploy on the base of the Charmhub charm."""
+    cluster.deploy(units, cluster.config, {}, DEPLOYED)
+    cluster.until_formed(units)
 
 
 @pytest.mark.long
@@ -49,9 +40,8 @@ def test_charm_packed_for_another_python_does_not_take_down_all_units(tmp_path: 
     """Kubernetes considers the first broken pod ready, so the rollout continues past it."""
     wrong = tmp_path / "wrong"
     pack(ROOT, wrong, cache(), PACKED)
-    cluster = OldBaseCluster("foreign-python", tmp_path, profile="field")
-    try:
-        cluster.form(UNITS)
+    with Cluster("foreign-python", tmp_path, profile="field") as cluster:
+        form_on_old_base(cluster, UNITS)
         last, *others = sorted(cluster.units())
         since = len(cluster.model.hooks())
         # Like `juju refresh --path`, this keeps the old base without a warning.
@@ -59,7 +49,7 @@ def test_charm_packed_for_another_python_does_not_take_down_all_units(tmp_path: 
         text = "Packed for Python 3.12, this pod has 3.10: "
         text += f"juju refresh {APP} --path ./redis-k8s_{DEPLOYED}-amd64.charm"
         for unit in others:
-            cluster.wait_for_status(unit, "blocked", text)
+            cluster.wait_for_status(unit, "blocked", text, ROLL_LIMIT_S)
         cluster.wait_for_status(last, "waiting", "", hold_s=POD_TERMINATION_S)
         assert last not in {
             h.unit for h in cluster.model.hooks(since) if h.name == "upgrade-charm"
@@ -70,15 +60,12 @@ def test_charm_packed_for_another_python_does_not_take_down_all_units(tmp_path: 
         cluster.model.refresh(APP, ROOT)
         cluster.settle(UNITS)
         assert cluster.model.status()["applications"][APP]["base"] == DEPLOYED
-    finally:
-        cluster.destroy()
 
 
 @pytest.mark.long
 def test_refresh_can_change_base(tmp_path: Path):
-    cluster = OldBaseCluster("new-base", tmp_path)
-    try:
-        cluster.form(1)
+    with Cluster("new-base", tmp_path) as cluster:
+        form_on_old_base(cluster, 1)
         cluster.model.refresh(APP, ROOT, PACKED)
         cluster.until(cluster.rolling)
         code = "import sys; print('%d.%d' % sys.version_info[:2])"
@@ -86,5 +73,3 @@ def test_refresh_can_change_base(tmp_path: Path):
         output = cluster.model.exec(unit, "charm", ["/charm/python/bin/python3", "-c", code])
         assert output.stdout.strip() == bases.PYTHONS[PACKED]
         cluster.settle(1)
-    finally:
-        cluster.destroy()

@@ -17,6 +17,9 @@ import pytest
 from lab.pods.root import ACCOUNT
 from tests.lab.helpers.lab_cluster import APP, PORTS, Cluster, cli
 
+pytestmark = pytest.mark.extended
+
+
 PASSWORD_RESULT = re.compile(r"\S*action-set( (redis-password|sentinel-password|username)=\S+)+ ")
 """The only command line that may contain a password: action-set accepts results only as
 arguments."""

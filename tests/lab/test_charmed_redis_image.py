@@ -15,10 +15,12 @@ import pytest
 
 from lab import LabError, Model, sandbox
 from lab.waiting import wait_until
-from tests.lab.helpers.lab_cluster import APP, PORTS, ROOT
+from tests.lab.helpers.lab_cluster import APP, LIMIT_S, PORTS, ROOT
+
+pytestmark = pytest.mark.extended
+
 
 UNITS = 2
-LIMIT_S = 400.0
 INTERVAL_S = 0.05
 PROBER = r"""
 import json, selectors, socket, sys, time

@@ -44,8 +44,7 @@ def wait_for_bound(cluster: Cluster, unit: str, low_mb: int, high_mb: int) -> No
 
 @pytest.mark.long
 def test_slow_readers_do_not_end_primary(tmp_path: Path):
-    cluster = Cluster("slow-readers", tmp_path, RELAXED, memory_mb=LIMIT_MB)
-    try:
+    with Cluster("slow-readers", tmp_path, RELAXED, memory_mb=LIMIT_MB) as cluster:
         cluster.form(2)
         primary = cluster.primary()
         cluster.ask(primary, "redis", "SETRANGE large 10000000 x")
@@ -63,5 +62,3 @@ def test_slow_readers_do_not_end_primary(tmp_path: Path):
         wait_for_bound(cluster, primary, LIMIT_MB // 4, LIMIT_MB // 3)
         cluster.settle()
         assert cluster.primary() == primary
-    finally:
-        cluster.destroy()

@@ -18,11 +18,13 @@ from tests.lab.helpers.backups import run_action
 from tests.lab.helpers.lab_cluster import APP, Cluster
 from trials import object_store, pitr
 from trials.chaos import archive_lag
+from trials.cluster import SETTLE_LIMIT_S
 from trials.preload import fill
 
 pytestmark = pytest.mark.long
 
-LIMIT_S = 180.0
+LIMIT_S = 60 + SETTLE_LIMIT_S
+"""Archiving can pause for a minute, until Juju has elected another leader."""
 STALLED = "Continuous backup is stalled"
 ARCHIVER_PORT = "port=65537"
 
@@ -34,15 +36,12 @@ def folder(tmp_path_factory: pytest.TempPathFactory) -> Path:
 
 @pytest.fixture(scope="module")
 def archiving_cluster(folder: Path) -> Iterator[Cluster]:
-    cluster = Cluster("recording", folder)
-    try:
+    with Cluster("recording", folder) as cluster:
         cluster.form(3)
         with object_store.related(cluster.model, APP, folder):
             cluster.model.config(APP, {"continuous-backup": True})
             wait_until_archived(cluster)
             yield cluster
-    finally:
-        cluster.destroy()
 
 
 @pytest.fixture

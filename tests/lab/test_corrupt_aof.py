@@ -6,14 +6,14 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
+from pathlib import Path
 
 import pytest
 
 from lab.waiting import wait_until
 from tests.lab.helpers.aof_damage import FIND_AOF, KILL, TRUNCATE_BASE, sh
-from tests.lab.helpers.lab_cluster import wait_until_active, wait_with_log
+from tests.lab.helpers.lab_cluster import Cluster
 from tests.lab.helpers.manual import how_to_text
-from trials.cluster import Cluster
 
 REPLICA_LIMIT_S = 15.0
 APPEND_ZEROS = f"{FIND_AOF}; head -c 512 /dev/zero >>$part; {KILL}"
@@ -29,12 +29,9 @@ EXTRACT_COMMANDS = """LC_ALL=C sed -n '2,${/^\\*[0-9]*\\r$/,$p}' *.end >whole"""
 
 
 @pytest.fixture
-def cluster() -> Iterator[Cluster]:
-    cluster = Cluster("test-damaged-log")
-    try:
+def cluster(tmp_path: Path) -> Iterator[Cluster]:
+    with Cluster("test-damaged-log", tmp_path, period_s=None) as cluster:
         yield cluster
-    finally:
-        cluster.destroy()
 
 
 def damage(cluster: Cluster, unit: str, script: str) -> None:
@@ -67,14 +64,13 @@ def not_in_sync(cluster: Cluster, unit: str) -> list[str]:
 def test_unit_with_corrupt_aof_resyncs_from_peers(cluster: Cluster, script: str):
     cluster.form(3)
     primary = cluster.primary()
-    assert primary is not None
     keys = [f"SET key-{n} {'x' * 64}" for n in range(200)]
     assert cluster.ask(primary, "redis", *keys, "WAIT 2 5000")[-1] == "2"
     replica = next(unit for unit in cluster.alive() if unit != primary)
     for unit in (replica, primary):
         damage(cluster, unit, script)
-        wait_with_log(cluster, lambda u=unit: not_in_sync(cluster, u), REPLICA_LIMIT_S)
-        wait_until_active(cluster)
+        cluster.until(lambda u=unit: not_in_sync(cluster, u), REPLICA_LIMIT_S)
+        cluster.until_healthy()
         assert cluster.ask(unit, "redis", "DBSIZE") == ["200"]
         assert "appendonlydir" in sh(cluster, unit, "ls /var/lib/redis/damaged-log")
     assert cluster.primary() != primary
@@ -89,7 +85,7 @@ def wait_for_corrupt_bytes(cluster: Cluster, unit: str) -> int:
         at = status["current"], " bytes are corrupt: run repair-data" in status["message"]
         return [] if at == ("blocked", True) else [str(status)]
 
-    wait_with_log(cluster, problems)
+    cluster.until(problems)
     return int(status["message"].split()[0])
 
 
@@ -97,10 +93,11 @@ def repair(cluster: Cluster, unit: str, size: int) -> None:
     result = cluster.model.run(unit, "repair-data", {"bytes": size})
     assert result.status == "completed", result.message
     assert int(result.results["before"]) - int(result.results["after"]) == size
-    wait_until_active(cluster)
+    cluster.until_healthy()
     assert sh(cluster, unit, "cat /var/lib/redis/damaged-log/*.end | wc -c").strip() == str(size)
 
 
+@pytest.mark.extended
 def test_repair_data_truncates_corrupt_aof_and_keeps_tail_for_replay(cluster: Cluster):
     cluster.form(1)
     (unit,) = cluster.alive()

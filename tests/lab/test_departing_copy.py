@@ -12,6 +12,9 @@ import pytest
 from tests.lab.helpers import quorum
 from tests.lab.helpers.lab_cluster import APP, Cluster
 
+pytestmark = pytest.mark.extended
+
+
 OUTAGE_S = 10.0
 
 

@@ -23,7 +23,7 @@ import constants as c
 from core.acl_policy import acl
 from lab import LabError
 from tests.lab.helpers import listener
-from tests.lab.helpers.lab_cluster import APP, ROOT, Cluster, cli
+from tests.lab.helpers.lab_cluster import APP, PERIOD_S, ROLL_LIMIT_S, ROOT, Cluster, cli
 from trials import writers
 from trials.clients.checker import WriteLog
 from trials.cluster import ClusterError
@@ -313,7 +313,7 @@ def test_refresh_refuses_no_write_while_dns_is_cached_for_30_s(
         cluster.switch_to(f"{APP}/1")
     cluster.settle()
     # Sentinel's clients resolve the pods' names themselves, and may reach the wrong pod.
-    client = writers.named(cluster.model, cluster.access, tmp_path, period_s=cluster.period_s)
+    client = writers.named(cluster.model, cluster.access, tmp_path, period_s=PERIOD_S)
     logs = {**cluster.logs, "name": WriteLog(client.log)}
     stale_since_s: dict[tuple[str, str], float] = {}
     longest_s: dict[tuple[str, str], float] = {}
@@ -331,7 +331,7 @@ def test_refresh_refuses_no_write_while_dns_is_cached_for_30_s(
         cluster.model.refresh(APP, cluster.charm)
         # Fill the cache as late as possible, so that the old addresses stay longest.
         cluster.model.settings({"dns_cache_s": LONG_CACHE_S})
-        cluster.until(unfinished)
+        cluster.until(unfinished, ROLL_LIMIT_S)
         cluster.settle()
     finally:
         assert writers.stop([client]) == []

@@ -8,7 +8,7 @@ from __future__ import annotations
 import json
 import time
 from collections.abc import Iterator
-from contextlib import ExitStack, contextmanager
+from contextlib import contextmanager
 from pathlib import Path
 
 import pytest
@@ -17,18 +17,18 @@ import constants as c
 from lab.waiting import wait_until
 from tests.lab.helpers import quorum
 from tests.lab.helpers.backups import run_action, writes_missing_from_backup
-from tests.lab.helpers.lab_cluster import APP, Cluster
+from tests.lab.helpers.lab_cluster import APP, LIMIT_S, Cluster
 from tests.lab.security.helpers.certificates import enable_tls_with_provider
-from tests.lab.security.helpers.tls_cluster import TlsCluster
-from trials import cluster as trials_cluster
 from trials import object_store, servers
 from trials.ca import CertificateAuthority
 from trials.clients import wire
 from trials.logs import LogMarks
 
+pytestmark = pytest.mark.extended
+
+
 CONFIG = {"failover-quorum": True, "down-after": 5000}
 ALL_KEYS_ON_ALL_UNITS = [len(quorum.KEYS)] * 3
-WAIT_S = 120.0
 
 
 @pytest.fixture
@@ -38,11 +38,9 @@ def cluster(trio: Cluster) -> Cluster:
 
 
 @pytest.fixture
-def dedicated(tmp_path: Path) -> Iterator[TlsCluster]:
+def dedicated(tmp_path: Path) -> Iterator[Cluster]:
     """Three units for one test, without the check for lost writes at teardown."""
-    cluster = TlsCluster("quorum", tmp_path, CONFIG)
-    with ExitStack() as stack:
-        stack.callback(cluster.destroy)
+    with Cluster("quorum", tmp_path, CONFIG, hook_errors_only=True) as cluster:
         cluster.form(3)
         quorum.wait_until_in_effect(cluster)
         yield cluster
@@ -157,7 +155,7 @@ def test_switchover_begins_only_if_quorum_can_confirm_it(cluster: Cluster):
         assert (refused.status, silent in refused.message) == ("failed", True), refused
         assert (cluster.primary(), write_errors(cluster, since_s)) == (primary, [])
     # The status must change without update-status, which runs every five minutes.
-    cluster.until(lambda: [silent] * (not cluster.status_mismatch(APP, "active", silent)), WAIT_S)
+    cluster.until(lambda: [silent] * (not cluster.status_mismatch(APP, "active", silent)), LIMIT_S)
 
     with quorum_port_blocked(cluster, first):
         cluster.wait_for_status(APP, "active", f"no answer from {first} on", tick=True)
@@ -227,13 +225,13 @@ def test_force_failover_recovers_from_loss_of_primary_volume(dedicated: Cluster)
 
 
 @pytest.mark.long
-def test_quorum_works_with_tls_rotation_refresh_and_restore(dedicated: TlsCluster, tmp_path: Path):
+def test_quorum_works_with_tls_rotation_refresh_and_restore(dedicated: Cluster, tmp_path: Path):
     enable_tls_with_provider(dedicated)
     dedicated.settle()
     before = dedicated.ask(dedicated.primary(), "redis", "CONFIG GET masterauth")
     for user in ("replication", "operator"):
         run_action(dedicated, dedicated.leader(), "rotate-passwords", user=user)
-        dedicated.model.wait_idle(300, hold_s=2.0)
+        dedicated.model.wait_idle(LIMIT_S, hold_s=2.0)
         dedicated.settle()
     assert dedicated.ask(dedicated.primary(), "redis", "CONFIG GET masterauth") != before
     dedicated.kill_server(dedicated.replicas()[0], "redis")
@@ -242,7 +240,7 @@ def test_quorum_works_with_tls_rotation_refresh_and_restore(dedicated: TlsCluste
     dedicated.settle()
 
     with object_store.related(dedicated.model, APP, tmp_path, CertificateAuthority("store CA")):
-        dedicated.model.wait_idle(300, hold_s=1.0)
+        dedicated.model.wait_idle(LIMIT_S, hold_s=1.0)
         backup_s, leader = time.monotonic(), dedicated.leader()
         backup = run_action(dedicated, leader, "create-backup")["backup-id"]
         dedicated.wait_for_status(leader, "active", "")
@@ -258,9 +256,9 @@ def test_quorum_works_with_tls_rotation_refresh_and_restore(dedicated: TlsCluste
 
 
 @pytest.mark.long
-def test_confirmed_write_survives_restart_of_primary_with_full_volume():
+def test_confirmed_write_survives_restart_of_primary_with_full_volume(tmp_path: Path):
     # No background writers, so that the SET below is the first write to hit the full volume.
-    cluster = trials_cluster.Cluster("full", settings={"storage_mb": 64}, config=CONFIG)
+    cluster = Cluster("full", tmp_path, CONFIG, period_s=None, storage_mb=64)
     model, value = cluster.model, "x" * 20_000
     try:
         cluster.form(3)
@@ -268,7 +266,7 @@ def test_confirmed_write_survives_restart_of_primary_with_full_volume():
         wait_until(
             lambda: model.exec(primary, "redis", record).returncode == 0,
             "the first generation",
-            WAIT_S,
+            LIMIT_S,
             interval_s=0.2,
         )
         cluster.restore(3)
@@ -282,7 +280,7 @@ def test_confirmed_write_survives_restart_of_primary_with_full_volume():
         wait_until(
             lambda: model.exec(primary, "redis", record).returncode,
             "the record is removed",
-            WAIT_S,
+            LIMIT_S,
             interval_s=0.2,
         )
         # Restart Redis before Sentinel fails over, with enough free space to start.
@@ -309,13 +307,13 @@ def test_failed_fsync_makes_primary_volume_count_as_lost(dedicated: Cluster):
     for command, is_stored in ((fail, False), (heal, True), (fail, False)):
         dedicated.model.exec(primary, "redis", command)
         wait_until(
-            lambda wanted=is_stored: has_record() == wanted, "the record", WAIT_S, interval_s=0.2
+            lambda wanted=is_stored: has_record() == wanted, "the record", LIMIT_S, interval_s=0.2
         )
     logs = LogMarks(dedicated.model)
     wait_until(
         lambda: any((b"counts as a lost volume" in text for _, text in logs.printed())),
         "the log",
-        WAIT_S,
+        LIMIT_S,
         interval_s=0.2,
     )
     assert dedicated.ask(primary, "redis", "SET job 1", "WAIT 2 0") == ["OK", "2"]

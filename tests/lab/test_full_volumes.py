@@ -22,15 +22,12 @@ ALL_KEYS_ON_ALL_UNITS = [len(quorum.KEYS)] * 3
 def cluster(request: pytest.FixtureRequest, tmp_path: Path) -> Iterator[Cluster]:
     """Three units with small volumes and confirmed writes."""
     config = {"failover-quorum": True, "down-after": 5000, "persistence": request.param}
-    cluster = Cluster(f"full-{request.param}", tmp_path, config, storage_mb=64)
-    try:
+    with Cluster(f"full-{request.param}", tmp_path, config, storage_mb=64) as cluster:
         cluster.form(3)
         quorum.wait_until_in_effect(cluster)
         writes = [f"SET {key} 1" for key in quorum.KEYS]
         assert int(cluster.ask(cluster.primary(), "redis", *writes, "WAIT 1 0")[-1]) >= 1
         yield cluster
-    finally:
-        cluster.destroy()
 
 
 def fill_all_volumes(cluster: Cluster) -> None:

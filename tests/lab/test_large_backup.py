@@ -40,6 +40,7 @@ MEMORY_MB = 200
 GAP_S = 0.2
 """Maximum write pause during a backup, on an otherwise idle machine."""
 LIMIT_S = 600.0
+"""Timeout for a dump, a load or a full sync of the data."""
 POLL_S = 1.0
 BASELINE_FILE = "plain.rdb"
 BATCH_KEYS = 1000
@@ -155,12 +156,11 @@ def measured(cluster: Cluster, unit: str) -> Iterator[Measurement]:
 
 
 def test_large_backup_and_restore_stay_within_pause_and_memory_limits(tmp_path: Path):
-    cluster = Cluster("large", tmp_path, storage_mb=str(5 * SIZE_MB))
-    try:
+    with Cluster("large", tmp_path, storage_mb=str(5 * SIZE_MB)) as cluster:
         cluster.form(UNITS)
         with object_store.related(cluster.model, APP, tmp_path, CertificateAuthority("store CA")):
             fill_mb(cluster, SIZE_MB)
-            cluster.settle()
+            cluster.settle(limit_s=LIMIT_S)
             before = digests(cluster, cluster.primary())
 
             unit = next(iter(cluster.replicas()), cluster.primary())
@@ -169,7 +169,7 @@ def test_large_backup_and_restore_stay_within_pause_and_memory_limits(tmp_path: 
                 copy_s = time_baseline_dump(cluster, unit)
             with measured(cluster, unit):
                 start_s = time_baseline_start(cluster, unit)
-            cluster.settle()
+            cluster.settle(limit_s=LIMIT_S)
 
             asked_s = time.monotonic()
             with measured(cluster, unit) as saved:
@@ -185,8 +185,8 @@ def test_large_backup_and_restore_stay_within_pause_and_memory_limits(tmp_path: 
             leader = cluster.leader()
             with measured(cluster, leader) as restored:
                 run_action(cluster, leader, "restore", **{"backup-id": backup})
-                cluster.wait_for_status(leader, "active", f"{backup} was restored")
-                cluster.until(lambda: cluster.health_problems(UNITS))
+                cluster.wait_for_status(leader, "active", f"{backup} was restored", LIMIT_S)
+                cluster.until(lambda: cluster.health_problems(UNITS), LIMIT_S)
             print(f"a start of Redis: {start_s:.1f} s")
             print(f"restore: {restored.seconds:.1f} s; {restored}")
             print(f"its gap: {restored.gap_s / start_s:.2f} times a start")
@@ -195,5 +195,3 @@ def test_large_backup_and_restore_stay_within_pause_and_memory_limits(tmp_path: 
 
             assert saved.gap_s < GAP_S
             assert max(saved.memory_mb, restored.memory_mb) < MEMORY_MB
-    finally:
-        cluster.destroy()

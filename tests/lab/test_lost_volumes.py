@@ -6,14 +6,17 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
+from pathlib import Path
 
 import pytest
 
-from tests.lab.helpers.lab_cluster import wait_until_active, wait_with_log
-from trials.cluster import APP, Cluster
+from tests.lab.helpers.lab_cluster import APP, Cluster
+from trials.cluster import FORMING_LIMIT_S
+
+pytestmark = pytest.mark.extended
 
 OUTAGE_S = 3.0
-LIMIT_S = 400.0
+LIMIT_S = 60 + FORMING_LIMIT_S
 """The timeout of each wait. It includes the minute that a unit with data waits for the lost
 primary."""
 NO_DATA = "No unit has any data"
@@ -24,14 +27,11 @@ IMPORT_AOF = (
 
 
 @pytest.fixture
-def cluster(request: pytest.FixtureRequest) -> Iterator[Cluster]:
+def cluster(request: pytest.FixtureRequest, tmp_path: Path) -> Iterator[Cluster]:
     """A cluster of three units, unless parametrized with another number."""
-    cluster = Cluster("test-lost-volumes")
-    try:
+    with Cluster("test-lost-volumes", tmp_path, period_s=None) as cluster:
         cluster.form(getattr(request, "param", 3))
         yield cluster
-    finally:
-        cluster.destroy()
 
 
 def erase_volumes(cluster: Cluster, units: list[str]) -> None:
@@ -50,20 +50,20 @@ def wait_until_blocked(cluster: Cluster) -> None:
         at = status["current"], status["message"].startswith(NO_DATA)
         return [] if at == ("blocked", True) else [str(status)]
 
-    wait_with_log(cluster, problems, LIMIT_S)
+    cluster.until(problems, LIMIT_S)
 
 
 @pytest.mark.parametrize("cluster", [2], indirect=True)
 def test_no_unit_starts_empty_before_operator_allows_it(cluster: Cluster):
     erase_volumes(cluster, cluster.alive())
     wait_until_blocked(cluster)
-    assert cluster.primary() is None
+    assert "no Redis is the primary" in cluster.problems(2)
     leader = cluster.leader()
     wrong = cluster.model.run(leader, "start-empty", {"application": "other"})
     assert (wrong.status, APP in wrong.message) == ("failed", True)
     started = cluster.model.run(leader, "start-empty", {"application": APP})
     assert started.status == "completed", started.message
-    wait_until_active(cluster, LIMIT_S)
+    cluster.until_healthy(LIMIT_S)
     again = cluster.model.run(cluster.leader(), "start-empty", {"application": APP})
     assert (again.status, "data exists" in again.message) == ("failed", True)
 
@@ -71,7 +71,7 @@ def test_no_unit_starts_empty_before_operator_allows_it(cluster: Cluster):
 @pytest.mark.long
 def test_cluster_resumes_when_saved_files_are_copied_back(cluster: Cluster):
     """Follows the recovery procedure in docs/how-to/back-up.md."""
-    unit = str(cluster.primary())
+    unit = cluster.primary()
     assert cluster.ask(unit, "redis", "SET colour blue") == ["OK"]
     kept = cluster.model.exec(unit, "redis", ["sh", "-c", EXPORT_AOF]).stdout
     erase_volumes(cluster, cluster.alive())
@@ -82,7 +82,7 @@ def test_cluster_resumes_when_saved_files_are_copied_back(cluster: Cluster):
     assert f"copy saved files to {waiting_unit}," in message
     result = cluster.model.exec(waiting_unit, "redis", ["sh", "-c", IMPORT_AOF], stdin=kept)
     assert result.returncode == 0, result
-    wait_until_active(cluster, LIMIT_S)
+    cluster.until_healthy(LIMIT_S)
     assert cluster.ask(waiting_unit, "redis", "GET colour") == ["blue"]
 
 
@@ -90,12 +90,12 @@ def test_cluster_resumes_when_saved_files_are_copied_back(cluster: Cluster):
 def test_scaling_from_zero_with_new_volumes_waits_for_operator(cluster: Cluster):
     cluster.model.settings({"new_volumes": True})
     cluster.model.remove_unit(APP, 3)
-    wait_with_log(cluster, lambda: list(cluster.units()), LIMIT_S)
+    cluster.until(lambda: list(cluster.units()), LIMIT_S)
     cluster.model.add_unit(APP, 3)
     wait_until_blocked(cluster)
     started = cluster.model.run(cluster.leader(), "start-empty", {"application": APP})
     assert started.status == "completed", started.message
-    wait_until_active(cluster, LIMIT_S)
+    cluster.until_healthy(LIMIT_S)
 
 
 @pytest.mark.long
@@ -104,8 +104,8 @@ def test_start_empty_option_applies_only_when_no_unit_has_data(cluster: Cluster)
     primary, *_, kept = cluster.alive()
     assert cluster.ask(primary, "redis", "SET kept yes", "WAIT 2 5000") == ["OK", "2"]
     erase_volumes(cluster, [unit for unit in cluster.alive() if unit != kept])
-    wait_until_active(cluster, LIMIT_S)
+    cluster.until_healthy(LIMIT_S)
     assert cluster.ask(kept, "redis", "GET kept") == ["yes"]
     erase_volumes(cluster, cluster.alive())
-    wait_until_active(cluster, LIMIT_S)
+    cluster.until_healthy(LIMIT_S)
     assert cluster.ask(kept, "redis", "GET kept") == [""]

@@ -19,10 +19,13 @@ from lab.client import cache
 from lab.kubernetes.objects import partition_of
 from lab.timeouts import scaled
 from tests.lab.helpers import quorum
-from tests.lab.helpers.lab_cluster import APP, ROOT, Cluster
+from tests.lab.helpers.lab_cluster import APP, ROLL_LIMIT_S, ROOT, Cluster
 from tests.lab.helpers.releases import RECENT, unpack
 from trials.chaos import rollouts
 from trials.cluster import TRIAL_ERRORS
+
+pytestmark = pytest.mark.extended
+
 
 UNITS = [f"{APP}/{number}" for number in range(3)]
 PAUSE = "pause-after-unit-refresh"
@@ -36,12 +39,9 @@ seconds."""
 @pytest.fixture(scope="module")
 def cluster(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Cluster]:
     """Three units on three nodes."""
-    cluster = Cluster("maintenance", tmp_path_factory.mktemp("maintenance"), nodes=3)
-    try:
+    with Cluster("maintenance", tmp_path_factory.mktemp("maintenance"), nodes=3) as cluster:
         cluster.form(3)
         yield cluster
-    finally:
-        cluster.destroy()
 
 
 def budgets(cluster: Cluster) -> dict[str, int]:
@@ -67,7 +67,7 @@ def wait_for_end_of_refresh(cluster: Cluster) -> None:
         status = cluster.model.objects("statefulsets")[APP]["status"]
         return differs(status["currentRevision"], status["updateRevision"])
 
-    cluster.until(unfinished)
+    cluster.until(unfinished, ROLL_LIMIT_S)
     cluster.settle()
 
 
@@ -218,8 +218,7 @@ def resume(cluster: Cluster) -> None:
 def test_old_and_new_agents_fail_over_together_and_roll_back(
     release: str, has_quorum: bool, tmp_path: Path
 ):
-    cluster = Cluster("mixed", tmp_path, nodes=3)
-    cluster.charm = unpack(release, tmp_path)
+    cluster = Cluster("mixed", tmp_path, charm=unpack(release, tmp_path), nodes=3)
 
     def wait_until_healthy() -> None:
         cluster.until(lambda: cluster.problems(3) + cluster.not_served(), hold_s=3.0)
@@ -288,8 +287,7 @@ def test_pod_deleted_during_paused_refresh_returns_on_new_revision(cluster: Clus
 @pytest.mark.long
 def test_drains_during_pause_keep_majority(tmp_path: Path):
     """A recreated pod of the old revision can pass its readiness probe while Redis is down."""
-    cluster = Cluster("drains", tmp_path, nodes=4, probe_s=5)
-    try:
+    with Cluster("drains", tmp_path, nodes=4, probe_s=5) as cluster:
         cluster.form(3)
         start_paused_refresh(cluster)
 
@@ -303,8 +301,6 @@ def test_drains_during_pause_keep_majority(tmp_path: Path):
         wait_for_end_of_refresh(cluster)
         assert cluster.primary() == UNITS[0]
         cluster.until(lambda: differs(budgets(cluster), {BUDGET: 1}))
-    finally:
-        cluster.destroy()
 
 
 @pytest.mark.long
@@ -337,8 +333,7 @@ def test_refresh_stays_paused_across_controller_restart(cluster: Cluster):
 
 @pytest.mark.long
 def test_rollback_is_offered_only_while_primary_has_old_rdb_format(tmp_path: Path):
-    cluster = Cluster("rollback", tmp_path)
-    try:
+    with Cluster("rollback", tmp_path) as cluster:
         cluster.form(4)
         units = [f"{APP}/{number}" for number in range(4)]
         cluster.model.trust(APP)
@@ -361,8 +356,6 @@ def test_rollback_is_offered_only_while_primary_has_old_rdb_format(tmp_path: Pat
         cluster.wait_for_status(units[2], "blocked", "cannot read the data of the")
         cluster.wait_for_status(APP, "blocked", "paused, 3 of 4 pods")
         assert "To roll back" not in json.dumps(cluster.model.status())
-    finally:
-        cluster.destroy()
 
 
 @pytest.mark.long

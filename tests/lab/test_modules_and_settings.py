@@ -5,7 +5,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterator
+from collections.abc import Callable
 from pathlib import Path
 
 import pytest
@@ -15,24 +15,13 @@ from tests.lab.helpers.lab_cluster import APP, LIMIT_S, Cluster
 from trials import object_store
 from trials.cluster import ROLL_LIMIT_S, ClusterError
 
+pytestmark = pytest.mark.extended
+
+
 ADD, COUNT = "FT.SUGADD words hello 1", "FT.SUGLEN words"
 """RediSearch commands that write and read a key of a module data type."""
 IMAGE = {"redis-image": "redis-modules"}
-Form = Callable[..., Cluster]
-
-
-@pytest.fixture
-def form(tmp_path: Path) -> Iterator[Form]:
-    created: list[Cluster] = []
-
-    def make(units: int, config: dict[str, str], resources: dict[str, str] = IMAGE) -> Cluster:
-        created.append(Cluster(f"modules-{units}", tmp_path, config))
-        created[-1].form(units, resources)
-        return created[-1]
-
-    yield make
-    for cluster in created:
-        cluster.destroy()
+Make = Callable[..., Cluster]
 
 
 def wait_for_reply(cluster: Cluster, command: str, text: str, status: str = "active") -> None:
@@ -48,11 +37,6 @@ def wait_for_reply(cluster: Cluster, command: str, text: str, status: str = "act
     cluster.until(lambda: wrong_replies() + cluster.status_mismatch(APP, status, ""))
 
 
-def run_ids(cluster: Cluster) -> set[str]:
-    lines = (line for unit in cluster.units() for line in cluster.ask(unit, "redis", "INFO"))
-    return {line for line in lines if line.startswith("run_id:")}
-
-
 def has_module_key(cluster: Cluster, unit: str) -> bool:
     return cluster.ask(unit, "redis", COUNT) == ["1"]
 
@@ -65,9 +49,7 @@ def assert_config_blocks(cluster: Cluster, config: dict[str, str], text: str) ->
 def check_prefix_user(cluster: Cluster, unit: str) -> None:
     """Check that a prefix-restricted user gets only vetted module commands, also on ACL LOAD."""
     password = "a-long-password"
-    secret = cluster.model.add_secret({"acl": f"user shop on >{password} ~shop:* +@all"})
-    cluster.model.grant_secret(secret, APP)
-    cluster.model.config(APP, {"users": secret})
+    cluster.set_secret("users", {"acl": f"user shop on >{password} ~shop:* +@all"})
     wait_for_reply(cluster, "ACL USERS", "shop")
     cluster.model.wait_idle()
     for before in ("PING", "ACL LOAD"):
@@ -78,8 +60,10 @@ def check_prefix_user(cluster: Cluster, unit: str) -> None:
 
 
 @pytest.mark.long
-def test_module_data_blocks_unloading_and_needs_module_to_restore(form: Form, tmp_path: Path):
-    cluster = form(3, {})
+def test_module_data_blocks_unloading_and_needs_module_to_restore(
+    make_cluster: Make, tmp_path: Path
+):
+    cluster = make_cluster(3, IMAGE)
     with object_store.related(cluster.model, APP, tmp_path):
         cluster.model.wait_idle()
         assert cluster.ask(cluster.primary(), "redis", ADD) == ["1"]
@@ -105,9 +89,9 @@ def test_module_data_blocks_unloading_and_needs_module_to_restore(form: Form, tm
         cluster.until(lambda: [u for u in cluster.units() if not has_module_key(cluster, u)])
 
 
-def test_single_unit_applies_redis_conf_and_unloads_module(form: Form):
-    cluster = form(1, {"redis-conf": "io-threads 2\nhz 20"})
-    unit, first = cluster.primary(), run_ids(cluster)
+def test_single_unit_applies_redis_conf_and_unloads_module(make_cluster: Make):
+    cluster = make_cluster(1, IMAGE, config={"redis-conf": "io-threads 2\nhz 20"})
+    unit, first = cluster.primary(), cluster.run_ids("redis")
     assert cluster.ask(unit, "redis", "CONFIG GET io-threads") == ["io-threads", "2"]
     assert not [line for line in cluster.model.log() if "RestartRedis" in line]
 
@@ -119,7 +103,7 @@ def test_single_unit_applies_redis_conf_and_unloads_module(form: Form):
     cluster.model.config(APP, {"redis-conf": f"IO-Threads 2\r\n{limit} # slow readers\r\n"})
     wait_for_reply(cluster, "CONFIG GET hz", "hz 10")
     wait_for_reply(cluster, "CONFIG GET client-output-buffer-limit", f"normal {2**30} 0 0")
-    assert run_ids(cluster) == first
+    assert cluster.run_ids("redis") == first
 
     check_prefix_user(cluster, unit)
 
@@ -131,7 +115,7 @@ def test_single_unit_applies_redis_conf_and_unloads_module(form: Form):
     cluster.model.wait_idle()
     # On Redis 7 the threads are safe.
     assert cluster.ask(unit, "redis", "CONFIG GET io-threads") == ["io-threads", "2"]
-    assert run_ids(cluster) == first
+    assert cluster.run_ids("redis") == first
     cluster.model.config(APP, {"persistence": "fast"})
     wait_for_reply(cluster, f"CONFIG GET {skips_fsync}", f"{skips_fsync} yes")
 
@@ -150,10 +134,10 @@ def count_starts(cluster: Cluster, unit: str) -> int:
 
 
 @pytest.mark.long
-def test_io_threads_follows_image_with_failover_quorum(form: Form):
+def test_io_threads_follows_image_with_failover_quorum(make_cluster: Make):
     # Unlike Redis 7.0, this version can read the data of Valkey 8.1.
     config = {"redis-conf": "io-threads 4", "failover-quorum": True}
-    cluster = form(3, config, {"redis-image": "redis-7.2"})
+    cluster = make_cluster(3, {"redis-image": "redis-7.2"}, config=config)
     wait_for_reply(cluster, "CONFIG GET io-threads", "io-threads 4")
 
     def change_image(image: str, threads: int, status: str, text: str) -> None:

@@ -21,6 +21,9 @@ from lab.client import cache
 from lab.waiting import WaitTimeout, wait_until
 from tests.lab.helpers.lab_cluster import APP, LIMIT_S, PORTS, ROOT, Cluster
 
+pytestmark = pytest.mark.extended
+
+
 UNIT = f"{APP}/0"
 IMAGES = {
     # The lab simulates this tag with Redis 7.0; the next entry covers a real 7.2.
@@ -229,18 +232,6 @@ def test_image_without_server_blocks_unit_until_another_is_attached(
     unit.until_status("active")
 
 
-@pytest.fixture
-def form(tmp_path: Path) -> Iterator[Callable[[str], Cluster]]:
-    cluster = Cluster("whole", tmp_path)
-
-    def make(image: str) -> Cluster:
-        cluster.form(2, {"redis-image": image})
-        return cluster
-
-    yield make
-    cluster.destroy()
-
-
 def check_switchover_and_metrics(cluster: Cluster) -> None:
     """Assert that a switchover loses no write and that every unit serves metrics."""
     cluster.switch_to(cluster.replicas()[0])
@@ -255,20 +246,20 @@ def check_switchover_and_metrics(cluster: Cluster) -> None:
 
 
 def test_minimal_image_with_only_redis_programs_works(
-    tmp_path: Path, form: Callable[[str], Cluster]
+    tmp_path: Path, make_cluster: Callable[..., Cluster]
 ):
     tree = ImageTree(tmp_path / "image", "redis:8")
     for folder in ("usr/bin", "usr/sbin"):
         shutil.rmtree(tree.path / folder)
-    check_switchover_and_metrics(form(str(tree.path)))
+    check_switchover_and_metrics(make_cluster(2, {"redis-image": str(tree.path)}))
 
 
 @pytest.mark.long
 @pytest.mark.parametrize("image", IMAGES)
 def test_documented_image_supports_switchover_and_metrics(
-    image: str, form: Callable[[str], Cluster]
+    image: str, make_cluster: Callable[..., Cluster]
 ):
-    cluster = form(image)
+    cluster = make_cluster(2, {"redis-image": image})
     for unit in cluster.units().values():
         assert unit["version"].startswith(IMAGES[image].replace(" ", "-"))
     check_switchover_and_metrics(cluster)

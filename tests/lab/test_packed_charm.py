@@ -36,17 +36,13 @@ def make_pack(project: Path, *variables: str) -> None:
 
 
 def fail_over(charm: Path, folder: Path) -> None:
-    cluster = Cluster("packed", folder)
-    cluster.charm = charm
-    try:
+    with Cluster("packed", folder, charm=charm) as cluster:
         cluster.form(3)
         former = cluster.primary()
         cluster.model.kill_pod(former, hold_s=12)
         cluster.until(lambda: ["no failover"] if cluster.recorded_primary() == former else [])
         cluster.settle()
         assert cluster.primary() != former
-    finally:
-        cluster.destroy()
 
 
 @pytest.mark.parametrize("tls_files", ["yes", "no"])

@@ -5,7 +5,6 @@
 
 from __future__ import annotations
 
-import time
 from collections.abc import Iterator
 from concurrent.futures import ThreadPoolExecutor
 
@@ -14,45 +13,31 @@ import pytest
 import constants as c
 from lab.waiting import wait_until_clear
 from tests.functional.helpers.restore import KEY, OTHER_KEY
-from tests.lab.helpers.backups import run_action
+from tests.lab.helpers.backups import run_action, wait_for_restore_point
+from tests.lab.helpers.lab_cluster import APP, LIMIT_S, Cluster
 from trials import object_store, pitr
-from trials.cluster import APP, Cluster
 
 pytestmark = pytest.mark.long
-LIMIT_S = 180.0
 
 
 @pytest.fixture(scope="module")
 def cluster(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Cluster]:
-    cluster = Cluster("rewind")
-    try:
+    with Cluster("rewind", tmp_path_factory.mktemp("rewind"), period_s=None) as cluster:
         cluster.form(3)
         # A test slows down the loading of the base backup, which needs a key in it.
         write(cluster, "SET order first")
-        with object_store.related(cluster.model, APP, tmp_path_factory.mktemp("store")):
+        with object_store.related(cluster.model, APP, cluster.folder):
             cluster.model.config(
                 APP, {"backup-key": grant_backup_key(cluster, APP), "continuous-backup": True}
             )
             cluster.model.wait_idle(LIMIT_S)
             yield cluster
-    finally:
-        cluster.destroy()
 
 
 def grant_backup_key(cluster: Cluster, app: str, key: str = KEY) -> str:
     secret = cluster.model.add_secret({"key": key})
     cluster.model.grant_secret(secret, app)
     return secret
-
-
-def wait_for_restore_point(cluster: Cluster) -> str:
-    """Wait until all writes so far are archived, and return a restore time that has them."""
-    for _ in range(2):
-        # Wait twice: the recovery window may start only after the first timestamp, which then
-        # cannot be restored. Add a second, because write times are only that accurate.
-        moment = pitr.moment_at(time.monotonic() + 1)
-        wait_until_clear(lambda at=moment: pitr.not_recorded(cluster, at), LIMIT_S)
-    return moment
 
 
 def write(cluster: Cluster, *commands: str) -> None:

@@ -8,13 +8,12 @@ from __future__ import annotations
 import re
 import time
 from collections.abc import Callable
+from pathlib import Path
 
 import pytest
 
-from lab.waiting import wait_until
 from tests.lab.helpers import quorum
 from tests.lab.helpers.lab_cluster import APP, Cluster
-from trials import cluster as trials_cluster
 from trials.clients import checker
 
 ROUNDS = 3
@@ -24,7 +23,6 @@ MAX_LOSS_S = {"durable": 0.0, "fast": 2.0}
 """Maximum age of a lost write, by value of the persistence option."""
 BUSY_FACTOR = 10.0
 """Factor by which time limits are relaxed for a busy machine."""
-WAIT_S = 120.0
 
 
 def check_and_repair(cluster: Cluster) -> list[str]:
@@ -57,20 +55,15 @@ def test_power_loss_loses_only_writes_that_were_not_synced_to_disk(
 
 
 @pytest.mark.long
-def test_write_confirmed_by_waitaof_survives_power_loss_of_all_units():
+def test_write_confirmed_by_waitaof_survives_power_loss_of_all_units(tmp_path: Path):
     config = {"persistence": "durable", "failover-quorum": True, "down-after": 5000}
-    cluster = trials_cluster.Cluster("waitaof", settings={"disks": True}, config=config)
+    cluster = Cluster("waitaof", tmp_path, config, period_s=None, disks=True)
     model = cluster.model
     try:
         cluster.form(3, {"redis-image": "redis-7.2"})
-        primary = str(cluster.primary())
+        primary = cluster.primary()
         confirming, stale = (unit for unit in cluster.alive() if unit != primary)
-        wait_until(
-            lambda: "in effect: WAIT" in str(model.run(cluster.leader(), "status").results),
-            "quorum",
-            WAIT_S,
-            interval_s=0.2,
-        )
+        quorum.wait_until_in_effect(cluster)
         cluster.restore(3)
         model.freeze(stale, "redis")
         model.cut(stale, [primary])

@@ -27,9 +27,7 @@ added before the refresh, writes pause for 4-5 s."""
 def test_extra_unit_keeps_write_pause_short_during_refresh(tmp_path: Path):
     with tarfile.open(CHARM) as archive:
         archive.extractall(tmp_path / "charm")
-    cluster = Cluster("old-revision", tmp_path, profile="field")
-    cluster.charm = tmp_path / "charm"
-    try:
+    with Cluster("old-revision", tmp_path, charm=tmp_path / "charm", profile="field") as cluster:
         cluster.form(3, IMAGE)
         cluster.model.add_unit(APP, 1)
         cluster.settle(4)
@@ -41,5 +39,3 @@ def test_extra_unit_keeps_write_pause_short_during_refresh(tmp_path: Path):
             assert checker.longest_gap_s(log.read(), started_s, ended_s) < GAP_S, mode
         cluster.model.remove_unit(APP, 1)
         cluster.settle(3)
-    finally:
-        cluster.destroy()

@@ -6,7 +6,6 @@
 from __future__ import annotations
 
 import json
-import time
 from collections.abc import Iterator
 from pathlib import Path
 
@@ -15,41 +14,24 @@ import pytest
 from lab import Model
 from lab.waiting import wait_until_clear
 from tests.golden import backups
-from tests.lab.clients.helpers import shops
 from tests.lab.helpers.lab_cluster import APP, LIMIT_S, ROOT, Cluster
-from tests.lab.helpers.releases import CHARMS, PREVIOUS, unpack
-from trials import cluster as trials_cluster
+from tests.lab.helpers.releases import CHARMS, PREVIOUS, refresh_with_client, unpack
 from trials import object_store, pitr, sides
-from trials.clients import topology
+
+pytestmark = pytest.mark.extended
+
 
 WITH_STANDBY = [name for name, path in CHARMS.items() if path.with_name("standby").exists()]
 UNIT = f"{APP}/0"
 
 
-RELEASES = [
-    name if name == PREVIOUS else pytest.param(name, marks=pytest.mark.long) for name in CHARMS
-]
-
-
-@pytest.mark.parametrize("release", RELEASES)
+@pytest.mark.long
+@pytest.mark.parametrize("release", [name for name in CHARMS if name != PREVIOUS])
 def test_refresh_keeps_writes_and_passwords(release: str, tmp_path: Path):
-    cluster = Cluster("released", tmp_path)
-    cluster.charm = unpack(release, tmp_path)
-    try:
+    """test_refresh_tls_and_removal.py starts from the latest release."""
+    with Cluster("released", tmp_path, charm=unpack(release, tmp_path)) as cluster:
         cluster.form(3)
-        shop = shops.Shop(cluster, "shop", shops.charm(tmp_path))
-        shop.integrate()
-        cluster.until(shop.not_served)
-        url, access = shop.connection()["url"], topology.fetch_access(cluster.model, APP)
-        cluster.model.refresh(APP, ROOT)
-        cluster.settle(3)
-        now_s = time.monotonic()
-        cluster.until(lambda: shop.not_served(now_s))
-        assert shop.lost() == []
-        assert shop.connection()["url"] == url
-        assert topology.fetch_access(cluster.model, APP) == access
-    finally:
-        cluster.destroy()
+        refresh_with_client(cluster)
 
 
 @pytest.mark.long
@@ -77,7 +59,7 @@ def test_standby_replicates_through_refresh_and_is_promoted(release: str, tmp_pa
         standby.until_active()
         writers.start("standby", standby.service)
 
-        model.refresh(standby.name, ROOT)
+        model.refresh(standby.app, ROOT)
         standby.until_standby()
         until_replicated()
         assert writers.order() == ["main"]
@@ -94,58 +76,45 @@ def test_standby_replicates_through_refresh_and_is_promoted(release: str, tmp_pa
         model.destroy()
 
 
-def run_action(
-    cluster: trials_cluster.Cluster, action: str, params: dict[str, str | bool]
-) -> dict[str, str]:
-    result = cluster.model.run(UNIT, action, params)
-    assert result.status == "completed", result
-    return result.results
-
-
-def list_and_restore(cluster: trials_cluster.Cluster, file: Path) -> None:
+def list_and_restore(cluster: Cluster, file: Path) -> None:
     """Upload a golden backup and its manifest, then list and restore it through actions."""
     manifest = file.with_suffix(backups.MANIFEST)
     name = json.loads(manifest.read_text())["backup-id"]
     backups.upload(cluster.model, name, file)
     backups.upload(cluster.model, name + backups.MANIFEST, manifest)
-    listed = json.loads(run_action(cluster, "list-backups", {"output": "json"})["backups"])
+    listed = json.loads(cluster.run("list-backups", {"output": "json"})["backups"])
     assert name in [each["backup-id"] for each in listed]
 
     assert cluster.ask(UNIT, "redis", "FLUSHALL") == ["OK"]
-    run_action(cluster, "restore", {"backup-id": name})
+    cluster.run("restore", {"backup-id": name})
     shown = f"{name} was restored"
     cluster.model.wait(
         lambda _: shown in cluster.units()[UNIT]["workload"]["message"], LIMIT_S, shown
     )
     assert cluster.ask(UNIT, "redis", *backups.READS) == list(backups.READS.values())
-    cluster.model.wait_idle(LIMIT_S, hold_s=1.0)
+    cluster.model.wait_idle(LIMIT_S, hold_s=0.3)
 
 
 @pytest.fixture(scope="module")
-def with_store(tmp_path_factory: pytest.TempPathFactory) -> Iterator[trials_cluster.Cluster]:
+def with_store(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Cluster]:
     """One unit with an object store and the decryption keys of all golden backups."""
-    cluster = trials_cluster.Cluster("released-backups")
-    try:
+    with Cluster("released-backups", tmp_path_factory.mktemp("store"), period_s=None) as cluster:
         cluster.form(1)
         keys = {(each / backups.KEY_FILE).read_text() for each in backups.FOLDERS.values()}
-        secret = cluster.model.add_secret({"key": "".join(keys)}, "backup-key")
-        cluster.model.grant_secret(secret, APP)
-        cluster.model.config(APP, {"backup-key": secret})
-        with object_store.related(cluster.model, APP, tmp_path_factory.mktemp("store")):
-            cluster.model.wait_idle(LIMIT_S, hold_s=1.0)
+        cluster.set_secret("backup-key", {"key": "".join(keys)})
+        with object_store.related(cluster.model, APP, cluster.folder):
+            cluster.model.wait_idle(LIMIT_S, hold_s=0.3)
             yield cluster
-    finally:
-        cluster.destroy()
 
 
 @pytest.mark.parametrize("release", backups.FOLDERS)
-def test_backups_are_listed_and_restored(with_store: trials_cluster.Cluster, release: str):
+def test_backups_are_listed_and_restored(with_store: Cluster, release: str):
     for kind in backups.KINDS:
         list_and_restore(with_store, backups.FOLDERS[release] / kind)
 
 
 @pytest.mark.parametrize("release", backups.RESTORE_TESTS)
-def test_restore_test_result_is_listed(with_store: trials_cluster.Cluster, release: str):
+def test_restore_test_result_is_listed(with_store: Cluster, release: str):
     file = backups.RESTORE_TESTS[release] / "result.json"
     backups.upload(with_store.model, backups.RESTORE_TEST, file)
     stored = json.loads(file.read_text())
@@ -157,15 +126,15 @@ def test_restore_test_result_is_listed(with_store: trials_cluster.Cluster, relea
     )
 
 
-def restore_to(cluster: trials_cluster.Cluster, moment: str) -> None:
+def restore_to(cluster: Cluster, moment: str) -> None:
     assert cluster.ask(UNIT, "redis", "FLUSHALL") == ["OK"]
-    run_action(cluster, "restore", {"restore-to-time": moment, "skip-backup": True})
+    cluster.run("restore", {"restore-to-time": moment, "skip-backup": True})
     wait_until_clear(lambda: pitr.not_restored(cluster, UNIT, moment), sides.LIMIT_S)
-    cluster.model.wait_idle(LIMIT_S, hold_s=1.0)
+    cluster.model.wait_idle(LIMIT_S, hold_s=0.3)
 
 
 @pytest.mark.parametrize("release", backups.TIMELINES)
-def test_timelines_are_listed_and_restored(with_store: trials_cluster.Cluster, release: str):
+def test_timelines_are_listed_and_restored(with_store: Cluster, release: str):
     cluster = with_store
     for file in (backups.TIMELINES[release] / kind for kind in backups.KINDS):
         recorded = json.loads(file.with_suffix(".json").read_text())

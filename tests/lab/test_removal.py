@@ -6,28 +6,27 @@
 from __future__ import annotations
 
 import secrets
-from collections.abc import Iterable, Iterator, Mapping
+from collections.abc import Callable, Iterator
 from contextlib import ExitStack
 from pathlib import Path
-from typing import Any, TypeVar
+from typing import Any
 
 import pytest
 
-from lab import Model, network, sandbox
-from lab.kubernetes.kinds import KINDS
 from lab.kubernetes.objects import partition_of
 from tests.functional.helpers.restore import KEY
 from tests.lab.helpers import quorum
 from tests.lab.helpers.backups import backup_ids, run_action
 from tests.lab.helpers.lab_cluster import APP, LIGHT_PERIOD_S, LIMIT_S, ROOT, Cluster
-from tests.lab.helpers.stub_client import STUB_CLIENT
+from tests.lab.helpers.removal import remains, remove, wait_until_removed
+from tests.lab.helpers.stub_client import CLIENTS, COS, STUB_CLIENT, TRACING, relate_stub
 from tests.lab.security.helpers import certificates
-from tests.lab.security.helpers.tls_cluster import TlsCluster
+from tests.lab.security.helpers.mutual_tls import CLIENTS_CA, UNITS_CA, write_pem
 from trials import object_store, sides
-from trials.ca import CertificateAuthority
 
-C = TypeVar("C", bound=Cluster)
-UNITS_CA, CLIENTS_CA = CertificateAuthority("unit CA"), CertificateAuthority("client CA")
+pytestmark = pytest.mark.extended
+
+
 EVERYTHING = {
     "enable-tls": True,
     "tls-auth-clients": True,
@@ -35,120 +34,56 @@ EVERYTHING = {
     "continuous-backup": True,
     "expose-external": "loadbalancer",
 }
-CLIENTS = (("redis", "redis-1"), ("valkey-client", "valkey-1"))
-COS = (("metrics-endpoint", "metrics"), ("grafana-dashboard", "dashboards"), ("logging", "logs"))
-TRACING = (("charm-tracing", "traces"), ("receive-ca-cert", "authorities"))
-"""Only in a long test, because with tracing the charm skips no hook, and each takes longer."""
-PROGRAMS = ("redis-server", "valkey-server", "-sentinel ", "pod-agent", "-m backups.")
-"""Parts of the command lines of all that the charm starts."""
-
-
-class FullCluster(TlsCluster):
-    """Valkey with every feature on from the start, which takes the fewest hooks."""
-
-    period_s = LIGHT_PERIOD_S
-
-    def __init__(self, folder: Path, servers: ExitStack, **settings: Any):
-        super().__init__("everything", folder, EVERYTHING, **settings)
-        self._servers = servers
-
-    def deploy(
-        self,
-        units: int,
-        config: Mapping[str, Any],
-        resources: Mapping[str, str],
-        base: str | None = None,
-    ) -> None:
-        model = self.model
-        model.deploy(certificates.CHARM, app="ca", settings=self._settings)
-        model.deploy(STUB_CLIENT, app="stub")
-        contents = {"tls-client-ca": {"tls-ca": CLIENTS_CA.pem}, "backup-key": {"key": KEY}}
-        ids = {option: model.add_secret(content) for option, content in contents.items()}
-        image = {"redis-image": "valkey-9"}
-        model.deploy(ROOT, APP, units, config={**config, **ids}, resources=image, trust=True)
-        for secret in ids.values():
-            model.grant_secret(secret, APP)
-        model.integrate(f"{APP}:certificates", "ca:certificates")
-        self.relate(CLIENTS + COS)
-        self._servers.enter_context(object_store.related(model, APP, self._folder))
-
-    def relate(self, endpoints: Iterable[tuple[str, str]]) -> None:
-        for ours, theirs in endpoints:
-            self.model.integrate(f"{APP}:{ours}", f"stub:{theirs}")
-
-    def tls_settings(self) -> dict[str, Any]:
-        issued, file = CLIENTS_CA.issue(), self._folder / "client.pem"
-        file.write_text(issued.cert + issued.key)
-        return {"ca": certificates.ca_bundle(self), "certificate": str(file)}
-
-
-class FilesCluster(TlsCluster):
-    """Redis with TLS from the file resources."""
-
-    period_s = LIGHT_PERIOD_S
-
-    def form(self, units: int, resources: Mapping[str, str] | None = None) -> None:
-        self._config["enable-tls"] = True
-        super().form(units, UNITS_CA.issue("any").write(self._folder))
-
-    def tls_settings(self) -> dict[str, Any]:
-        issued, file = UNITS_CA.issue(), self._folder / "client.pem"
-        file.write_text(issued.cert + issued.key)
-        return {"ca": UNITS_CA.pem, "certificate": str(file)}
+EVERYTHING_LIMIT_S = 300.0
+"""Timeout for the hooks of all relations at once, or for a backup that loads for two minutes."""
+Make = Callable[..., Cluster]
 
 
 @pytest.fixture
-def stack() -> Iterator[ExitStack]:
-    """Cleans up after the report of a failed test has the cluster's diagnostics."""
+def new_cluster(tmp_path: Path) -> Iterator[Make]:
+    """Makes a cluster that is not deployed yet, and destroys it after the test."""
     with ExitStack() as stack:
-        yield stack
+        options: dict[str, Any] = {"period_s": LIGHT_PERIOD_S, "hook_errors_only": True}
+        yield lambda *args, **settings: stack.enter_context(
+            Cluster("removal", tmp_path, *args, **options, **settings)
+        )
 
 
-def form(stack: ExitStack, cluster: C, units: int) -> C:
-    stack.callback(cluster.destroy)
-    cluster.form(units)
-    return cluster
-
-
-def deploy_with_tls(stack: ExitStack, folder: Path, files: Mapping[str, str]) -> Cluster:
-    """Deploy two units without waiting, and without writers."""
-    cluster = TlsCluster("unformed", folder)
-    Cluster.running.append(cluster)
-    stack.callback(cluster.destroy)
-    cluster.deploy(2, {"enable-tls": True}, files)
-    return cluster
-
-
-def remains(model: Model) -> list[str]:
-    """Return the application's Kubernetes objects, Juju secrets and processes."""
-    found = [f"{kind}/{name}" for kind in KINDS for name in model.objects(kind) if APP in name]
-    owners = (secret["owner"] for secret in model.secrets().values())
-    found += [f"secret of {owner}" for owner in owners if owner.startswith(APP)]
-    # A standby's source runs at the clients' address.
-    running = [line for line in sandbox.leftovers(model.dir) if network.CLIENTS not in line]
-    return found + [line for line in running if any(each in line for each in PROGRAMS)]
-
-
-def wait_until_removed(cluster: Cluster, *apps: str) -> None:
-    """Wait until the applications are gone; assert that no hook failed and nothing is left."""
+def form_with_everything(cluster: Cluster) -> Cluster:
+    """Deploy three units of Valkey with every feature on at once, which takes the fewest hooks."""
     model = cluster.model
+    model.deploy(certificates.CHARM, app="ca", settings=cluster.settings)
+    model.deploy(STUB_CLIENT, app="stub")
+    contents = {"tls-client-ca": {"tls-ca": CLIENTS_CA.pem}, "backup-key": {"key": KEY}}
+    ids = {option: model.add_secret(content) for option, content in contents.items()}
+    config, image = {**cluster.config, **EVERYTHING, **ids}, {"redis-image": "valkey-9"}
+    model.deploy(ROOT, APP, 3, config=config, resources=image, trust=True)
+    for secret in ids.values():
+        model.grant_secret(secret, APP)
+    model.integrate(f"{APP}:certificates", "ca:certificates")
+    relate_stub(cluster, CLIENTS + COS)
+    cluster.servers.enter_context(object_store.related(model, APP, cluster.folder))
+    cluster.until(lambda: cluster.not_active(3), EVERYTHING_LIMIT_S)
+    client = write_pem(CLIENTS_CA.issue(), cluster.folder / "client.pem")
+    cluster.until_formed(3, lambda: {"ca": certificates.ca_bundle(cluster), "certificate": client})
+    return cluster
 
-    def problems() -> list[str]:
-        assert [(hook.unit, hook.name) for hook in model.hooks() if hook.rc > 0] == []
-        return sorted(model.status()["applications"].keys() & apps)
 
-    cluster.until(problems)
-    assert cluster.errors() == []
-    assert remains(model) == []
+def deploy_with_tls(cluster: Cluster, units: int) -> None:
+    """Deploy with TLS from the file resources, without waiting."""
+    files = UNITS_CA.issue("any").write(cluster.folder)
+    cluster.deploy(units, {**cluster.config, "enable-tls": True}, files)
 
 
-def remove(cluster: Cluster) -> None:
-    cluster.model.remove_application(APP)
-    wait_until_removed(cluster, APP)
+def form_with_tls(cluster: Cluster, units: int) -> Cluster:
+    deploy_with_tls(cluster, units)
+    client = write_pem(UNITS_CA.issue(), cluster.folder / "client.pem")
+    cluster.until_formed(units, lambda: {"ca": UNITS_CA.pem, "certificate": client})
+    return cluster
 
 
-def test_application_with_everything_on_is_used_and_removed(stack: ExitStack, tmp_path: Path):
-    cluster = form(stack, FullCluster(tmp_path, stack), 3)
+def test_application_with_everything_on_is_used_and_removed(new_cluster: Make):
+    cluster = form_with_everything(new_cluster())
     model, leader = cluster.model, cluster.leader()
     quorum.wait_until_in_effect(cluster)
     assert cluster.ask(cluster.primary(), "redis", "SET order paid", "WAIT 2 0") == ["OK", "2"]
@@ -160,25 +95,25 @@ def test_application_with_everything_on_is_used_and_removed(stack: ExitStack, tm
     for each in ("primary-external", "majority", f"secret of {APP}/2", "pod-agent", "backups."):
         assert each in before
 
-    remove(cluster)
+    remove(cluster, EVERYTHING_LIMIT_S)
 
     assert [each["owner"] for each in model.secrets().values()].count("user") == 2
 
 
 @pytest.mark.long
-def test_model_with_everything_on_is_destroyed(stack: ExitStack, tmp_path: Path):
+def test_model_with_everything_on_is_destroyed(new_cluster: Make):
     """The units see their application and its relations die before they are dying themselves."""
-    cluster = form(stack, FullCluster(tmp_path, stack, cleanup_delay_s=20), 3)
+    cluster = form_with_everything(new_cluster(cleanup_delay_s=20))
     model = cluster.model
-    cluster.relate(TRACING)
-    model.wait_idle(LIMIT_S)
+    relate_stub(cluster, TRACING)
+    model.wait_idle(EVERYTHING_LIMIT_S)
     apps = list(model.status()["applications"])
     for app in apps:
         model.remove_application(app)
     for secret_id, secret in model.secrets().items():
         if secret["owner"] == "user":
             model.remove_secret(secret_id)
-    wait_until_removed(cluster, *apps)
+    wait_until_removed(cluster, *apps, limit_s=EVERYTHING_LIMIT_S)
     assert model.secrets() == {}
 
 
@@ -189,24 +124,28 @@ def test_model_with_everything_on_is_destroyed(stack: ExitStack, tmp_path: Path)
     ids=["juju-3.6", "juju-4.0"],
 )
 def test_application_with_certificate_files_is_removed(
-    stack: ExitStack, tmp_path: Path, settings: dict[str, Any]
+    new_cluster: Make, settings: dict[str, Any]
 ):
-    remove(form(stack, FilesCluster("files", tmp_path, {"tls-auth-clients": True}, **settings), 2))
+    remove(form_with_tls(new_cluster({"tls-auth-clients": True}, **settings), 2))
 
 
 @pytest.mark.long
-def test_blocked_application_is_removed(stack: ExitStack, tmp_path: Path):
+def test_blocked_application_is_removed(new_cluster: Make):
     """Without a certificate, it has never started."""
-    cluster = deploy_with_tls(stack, tmp_path, {})
+    cluster = new_cluster()
+    cluster.deploy(2, {"enable-tls": True}, {})
     cluster.wait_for_status(f"{APP}/1", "blocked", "Not enough certificates")
     remove(cluster)
 
 
 @pytest.mark.long
-def test_standby_is_removed_and_its_source_keeps_serving(stack: ExitStack, tmp_path: Path):
-    cluster = deploy_with_tls(stack, tmp_path, UNITS_CA.issue("any").write(tmp_path))
-    source = stack.enter_context(sides.bare_redis(cluster.model, tmp_path / "source"))
-    sides.Application(cluster.model, APP).set_source(sides.source_secret(source))
+def test_standby_is_removed_and_its_source_keeps_serving(new_cluster: Make):
+    cluster = new_cluster()
+    deploy_with_tls(cluster, 2)
+    source = cluster.servers.enter_context(
+        sides.bare_redis(cluster.model, cluster.folder / "source")
+    )
+    cluster.set_secret("replicate-from", sides.source_secret(source))
     cluster.wait_for_status(APP, "active", "follows ")
     cluster.until(lambda: cluster.not_active(2))
     cluster.until(lambda: ["no link"] * (source.info()["connected_slaves"] != "1"))
@@ -216,9 +155,9 @@ def test_standby_is_removed_and_its_source_keeps_serving(stack: ExitStack, tmp_p
 
 
 @pytest.mark.long
-def test_application_is_removed_while_primary_loads_backup(stack: ExitStack, tmp_path: Path):
-    cluster = form(stack, FilesCluster("restore", tmp_path), 2)
-    stack.enter_context(object_store.related(cluster.model, APP, tmp_path))
+def test_application_is_removed_while_primary_loads_backup(new_cluster: Make):
+    cluster = form_with_tls(new_cluster(), 2)
+    cluster.servers.enter_context(object_store.related(cluster.model, APP, cluster.folder))
     cluster.model.wait_idle(LIMIT_S)
     primary, leader = cluster.primary(), cluster.leader()
     writes = (f"SET slow:{n} {secrets.token_hex(600)}" for n in range(1500))
@@ -230,12 +169,12 @@ def test_application_is_removed_while_primary_loads_backup(stack: ExitStack, tmp
     assert cluster.ask(primary, "redis", f"CONFIG SET {slow}") == ["OK"]
     run_action(cluster, leader, "restore", **{"backup-id": backup})
     cluster.wait_for_status(leader, "maintenance", "verifying and loading")
-    remove(cluster)
+    remove(cluster, EVERYTHING_LIMIT_S)
 
 
 @pytest.mark.long
-def test_application_is_removed_during_paused_refresh(stack: ExitStack, tmp_path: Path):
-    cluster = form(stack, FilesCluster("paused", tmp_path), 3)
+def test_application_is_removed_during_paused_refresh(new_cluster: Make):
+    cluster = form_with_tls(new_cluster(), 3)
     model = cluster.model
     model.trust(APP)
     model.config(APP, {"pause-after-unit-refresh": "first"})

@@ -7,24 +7,21 @@ from __future__ import annotations
 
 import re
 from collections.abc import Iterator
+from pathlib import Path
 
 import pytest
 
-from tests.lab.helpers.lab_cluster import wait_until_active, wait_with_log
+from tests.lab.helpers.lab_cluster import APP, Cluster
 from tests.lab.helpers.manual import how_to_text
-from trials.cluster import APP, Cluster
 
 UNIT = f"{APP}/0"
 
 
 @pytest.fixture
-def cluster() -> Iterator[Cluster]:
-    cluster = Cluster("test-restore")
-    try:
+def cluster(tmp_path: Path) -> Iterator[Cluster]:
+    with Cluster("test-restore", tmp_path, period_s=None) as cluster:
         cluster.form(1)
         yield cluster
-    finally:
-        cluster.destroy()
 
 
 def documented_script(prefix: str) -> str:
@@ -40,7 +37,7 @@ def wait_for_message(cluster: Cluster, text: str) -> None:
         message = cluster.units()[UNIT]["workload"]["message"]
         return [] if message.startswith(text) else [message]
 
-    wait_with_log(cluster, problems, 60.0)
+    cluster.until(problems, 60.0)
 
 
 @pytest.mark.long
@@ -57,11 +54,11 @@ def test_documented_commands_save_and_restore_snapshot(cluster: Cluster):
     result = cluster.model.exec(UNIT, "redis", ["sh", "-c", copy])
     assert result.returncode == 0, result
     cluster.model.kill_pod(UNIT, graceful=True)
-    wait_until_active(cluster)
+    cluster.until_healthy()
     assert cluster.ask(UNIT, "redis", "GET colour", "GET more") == ["blue", ""]
     # The restored data must now be in the AOF, and survive another restart.
     cluster.model.kill_pod(UNIT, graceful=True)
-    wait_until_active(cluster)
+    cluster.until_healthy()
     assert cluster.ask(UNIT, "redis", "GET colour", "GET more") == ["blue", ""]
 
 
@@ -75,7 +72,7 @@ def test_documented_command_rebuilds_damaged_aof_manifest(cluster: Cluster):
     result = cluster.model.exec(UNIT, "redis", ["sh", "-c", documented_script("ls")])
     assert result.returncode == 0, result
     cluster.model.kill_pod(UNIT, graceful=True)
-    wait_until_active(cluster)
+    cluster.until_healthy()
     assert cluster.ask(UNIT, "redis", "GET colour") == ["blue"]
 
 
@@ -97,5 +94,5 @@ def test_snapshot_with_more_databases_loads_after_option_is_raised(cluster: Clus
     cluster.model.kill_pod(UNIT, graceful=True)
     wait_for_message(cluster, "dump.rdb was written with more than 16")
     cluster.model.config(APP, {"databases": 32})
-    wait_until_active(cluster)
+    cluster.until_healthy()
     assert cluster.ask(UNIT, "redis", "SELECT 20", "GET colour") == ["OK", "green"]

@@ -6,20 +6,21 @@
 from __future__ import annotations
 
 from pathlib import Path
+from typing import Any
 
 import pytest
 
 import constants as c
 from lab.waiting import wait_until_clear
-from tests.lab.helpers.lab_cluster import APP, LIMIT_S, RELAXED, ROOT, cli
+from tests.lab.helpers.lab_cluster import APP, LIMIT_S, RELAXED, ROOT, Cluster, cli
 from tests.lab.helpers.releases import unpack
-from trials import sides
+from tests.lab.security.helpers.checks import SWITCH_LIMIT_S
 from trials.ca import CertificateAuthority
-from trials.cluster import Cluster
+from trials.cluster import FORMING_LIMIT_S, ROLL_LIMIT_S
 
 pytestmark = pytest.mark.long
 
-JUJU_4 = {"juju_version": "4.0.15"}
+JUJU_4: dict[str, Any] = {"juju_version": "4.0.15"}
 OLD = "210abee"
 """A release without the failover-quorum and tls-auth-clients options."""
 UNITS = [f"{APP}/{number}" for number in range(3)]
@@ -33,14 +34,14 @@ def not_on_latest_revision(cluster: Cluster) -> list[str]:
 
 def test_rollback_with_newer_options_completes_and_refresh_restores_them(tmp_path: Path):
     kept = {"tls-auth-clients": True, "failover-quorum": True}
-    cluster = Cluster("back-mutual", settings=JUJU_4)
+    cluster = Cluster("back-mutual", tmp_path, period_s=None, **JUJU_4)
     model = cluster.model
     certificate = ("--cert", c.CLIENT_CERT, "--key", c.CLIENT_CERT)
     try:
         files = CertificateAuthority("unit CA").issue("redis").write(tmp_path)
         cluster.deploy(len(UNITS), {**RELAXED, "enable-tls": True, **kept}, files)
         model.trust(APP)
-        wait_until_clear(lambda: cluster.not_active(len(UNITS)), LIMIT_S)
+        wait_until_clear(lambda: cluster.not_active(len(UNITS)), FORMING_LIMIT_S)
         model.wait_idle(LIMIT_S, hold_s=3.0)
         password = model.run(UNITS[0], "get-initial-admin-password").results["redis-password"]
 
@@ -56,9 +57,9 @@ def test_rollback_with_newer_options_completes_and_refresh_restores_them(tmp_pat
             """Refresh the leader last, so that units run against the other revision's databag."""
             model.elect(UNITS[0])
             model.refresh(APP, charm, config=config)
-            wait_until_clear(lambda: not_on_latest_revision(cluster), LIMIT_S, hold_s=3.0)
+            wait_until_clear(lambda: not_on_latest_revision(cluster), ROLL_LIMIT_S, hold_s=3.0)
 
-        wait_until_clear(quorum_not_in_effect, sides.LIMIT_S)
+        wait_until_clear(quorum_not_in_effect, LIMIT_S)
         assert "PONG" not in replies("PING")
         assert "OK" in replies(*certificate, "SET", "order", "paid")
 
@@ -67,10 +68,10 @@ def test_rollback_with_newer_options_completes_and_refresh_restores_them(tmp_pat
 
         refresh(ROOT, {"tls-auth-clients": True})
         wait_until_clear(
-            lambda: [each for each in replies("PING") if each == "PONG"], sides.LIMIT_S
+            lambda: [each for each in replies("PING") if each == "PONG"], SWITCH_LIMIT_S
         )
         model.config(APP, {"failover-quorum": True})
-        wait_until_clear(quorum_not_in_effect, sides.LIMIT_S)
+        wait_until_clear(quorum_not_in_effect, LIMIT_S)
         assert replies(*certificate, "GET", "order") == ["paid"] * len(UNITS)
         assert [hook for hook in model.hooks() if hook.rc > 0 and not hook.cut_off] == []
     finally:
@@ -79,13 +80,8 @@ def test_rollback_with_newer_options_completes_and_refresh_restores_them(tmp_pat
 
 def test_short_passwords_keep_working_after_rollback_that_refuses_them(tmp_path: Path):
     logins = {"default": "Xk3vB9qLm2", "shop": "eight-88"}
-    cluster = Cluster("back-short")
+    cluster = Cluster("back-short", tmp_path, period_s=None)
     model, unit = cluster.model, UNITS[0]
-
-    def grant(option: str, content: dict[str, str]) -> None:
-        secret = model.add_secret(content)
-        model.grant_secret(secret, APP)
-        model.config(APP, {option: secret})
 
     def problems(current: str, text: str) -> list[str]:
         status = model.status()["applications"][APP]["status"]
@@ -98,8 +94,8 @@ def test_short_passwords_keep_working_after_rollback_that_refuses_them(tmp_path:
     try:
         cluster.form(1)
         assert cluster.ask(unit, "redis", "SET x kept") == ["OK"]
-        grant("system-users", {"default": logins["default"]})
-        grant("users", {"acl": f"user shop on >{logins['shop']} ~* +get"})
+        cluster.set_secret("system-users", {"default": logins["default"]})
+        cluster.set_secret("users", {"acl": f"user shop on >{logins['shop']} ~* +get"})
         wait_until_clear(lambda: problems("active", ""), LIMIT_S)
         assert model.run(unit, "status").results["short-passwords"].endswith("default, shop")
 

@@ -10,6 +10,9 @@ from collections.abc import Callable
 import pytest
 
 from tests.lab.helpers.lab_cluster import APP, PORTS, Cluster
+from trials.cluster import FORMING_LIMIT_S, limit_for
+
+pytestmark = pytest.mark.long
 
 Make = Callable[..., Cluster]
 
@@ -35,19 +38,6 @@ def scale_to_zero_and_back(cluster: Cluster, units: int) -> None:
     cluster.settle(units)
 
 
-def test_scaling_up_and_down_survives_removal_of_primary_and_leader(make_cluster: Make):
-    cluster = make_cluster(1, departed="early", leavers="highest")
-    cluster.assert_no_loss_or_error()
-    (view,) = cluster.views().values()
-    assert view.redis and view.redis.role == "primary"
-    assert view.sentinel and (view.sentinel.quorum, view.sentinel.others) == (1, 0)
-    scale_up(cluster, 3)
-    cluster.switch_to(f"{APP}/2")
-    cluster.model.elect(f"{APP}/2")
-    assert scale_down(cluster, 1) == [f"{APP}/1", f"{APP}/2"]
-
-
-@pytest.mark.long
 def test_scaling_through_1_3_5_3_1_0_3_units(make_cluster: Make):
     cluster = make_cluster(1, departed="early", leavers="highest")
     scale_up(cluster, 3)
@@ -60,7 +50,6 @@ def test_scaling_through_1_3_5_3_1_0_3_units(make_cluster: Make):
     scale_to_zero_and_back(cluster, 3)
 
 
-@pytest.mark.long
 @pytest.mark.parametrize("departed", ["late", "never"])
 def test_lowest_units_are_removed_including_primary_and_leader(make_cluster: Make, departed: str):
     cluster = make_cluster(3, departed=departed, leavers="lowest")
@@ -69,7 +58,6 @@ def test_lowest_units_are_removed_including_primary_and_leader(make_cluster: Mak
     scale_up(cluster, 3)
 
 
-@pytest.mark.long
 def test_scaling_from_5_to_1_to_0_and_back_without_departed_events(make_cluster: Make):
     cluster = make_cluster(5, departed="never", leavers="highest")
     cluster.switch_to(f"{APP}/3")
@@ -77,7 +65,6 @@ def test_scaling_from_5_to_1_to_0_and_back_without_departed_events(make_cluster:
     scale_to_zero_and_back(cluster, 3)
 
 
-@pytest.mark.long
 @pytest.mark.parametrize("killed", [False, True])
 def test_removed_primary_waits_until_remaining_unit_has_its_data(make_cluster: Make, killed: bool):
     cluster = make_cluster(2)
@@ -93,7 +80,6 @@ def test_removed_primary_waits_until_remaining_unit_has_its_data(make_cluster: M
     cluster.settle(1)
 
 
-@pytest.mark.long
 def test_removed_primary_waits_for_replica_after_unit_agent_restart(
     make_cluster: Make,
 ):
@@ -116,7 +102,6 @@ def test_removed_primary_waits_for_replica_after_unit_agent_restart(
     assert ran[-3:] == ["redis-peers-relation-broken", "stop", "remove"]
 
 
-@pytest.mark.long
 def test_two_units_that_replicate_from_each_other_are_repaired(make_cluster: Make):
     """Simulates a handover whose target dies before any Sentinel sees its promotion."""
     cluster = make_cluster(2)
@@ -127,7 +112,6 @@ def test_two_units_that_replicate_from_each_other_are_repaired(make_cluster: Mak
     assert cluster.primary() == target
 
 
-@pytest.mark.long
 def test_units_added_before_leader_has_recorded_failover_find_new_primary(make_cluster: Make):
     cluster = make_cluster(3)
     old = cluster.primary()
@@ -136,7 +120,10 @@ def test_units_added_before_leader_has_recorded_failover_find_new_primary(make_c
     assert cluster.primary() != old
     assert cluster.recorded_primary() == old
     cluster.model.add_unit(APP, 3)
-    cluster.until(lambda: ["no repair yet"] * ("RenewSentinel" not in str(cluster.model.log())))
+    cluster.until(
+        lambda: ["no repair yet"] * ("RenewSentinel" not in str(cluster.model.log())),
+        limit_for(6, FORMING_LIMIT_S),
+    )
     cluster.model.return_pod(old)
     cluster.settle(6)
     assert cluster.primary() != old

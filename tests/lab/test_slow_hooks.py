@@ -12,6 +12,9 @@ import constants as c
 from tests.lab.helpers.lab_cluster import APP, Cluster
 from tests.lab.helpers.stub_client import REDIS_ENDPOINTS, STUB_CLIENT
 
+pytestmark = pytest.mark.extended
+
+
 FLOOD = f"while echo now >{c.CONFIG_DIR}/requests; do sleep 0.25; done >/dev/null 2>&1 &"
 NOTICE = "pebble-custom-notice"
 

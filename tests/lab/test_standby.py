@@ -20,6 +20,7 @@ from lab import Model
 from tests.lab.helpers.charmhub import CHARMHUB_CHARM
 from tests.lab.helpers.shared_cluster import FAILED
 from tests.lab.security.helpers import certificates
+from tests.lab.security.helpers.checks import SWITCH_LIMIT_S
 from trials import object_store, servers, sides
 from trials.bench import hook_cost
 from trials.cluster import ROOT, ClusterError
@@ -95,7 +96,7 @@ def assert_replicating(app: Application, writers: SideWriters) -> None:
 def promote(app: Application, writers: SideWriters) -> None:
     """Promote the standby, and assert that no write was lost."""
     assert app.run(PROMOTE)["lost"] == "nothing"
-    writers.until_served(app.name)
+    writers.until_served(app.app)
     assert writers.lost(app.service) == []
     app.until_serving()
 
@@ -115,7 +116,7 @@ def test_migration_into_application_with_data_needs_confirmation(
     app.until_serving()
     app.service.ask("SET own data")
     writers.start("old", old)
-    with object_store.related(model, app.name, tmp_path):
+    with object_store.related(model, app.app, tmp_path):
         app.set_source(sides.source_secret(old))
         until(lambda: app.shows("blocked", "replace-data=true"))
         with pytest.raises(ClusterError, match="replace-data"):
@@ -144,13 +145,13 @@ def test_migration_into_application_with_data_needs_confirmation(
             assert (found["redis_source_link_up"], found["redis_writes_held"]) == ("1", "1")
 
         promote(app, writers)
-        model.config(app.name, {"replicate-from": None})
+        model.config(app.app, {"replicate-from": None})
         app.until_serving()
     wait_until_replicated(app, writers)
     assert writers.order() == ["old", "new"]
     assert {app.redis(unit).checksum() for unit in app.units()} == {old.checksum()}
     assert old.info()["sync_full"] == "1"
-    assert metrics(app, app.units()[0])["redis_writes_held"] == "0"
+    assert metrics(app, app.alive()[0])["redis_writes_held"] == "0"
 
     # Automatic failover works again after the promotion.
     model.kill_pod(app.primary(), hold_s=OUTAGE_S)
@@ -178,7 +179,7 @@ def test_unusable_source_blocks_with_reason_and_changes_no_data(
     old.ask("ACL SETUSER copy +psync")
     until(lambda: app.shows("blocked", "maxmemory"))
     assert app.service.ask("DBSIZE") == ["0"]
-    model.config(app.name, {"maxmemory": "200M"})
+    model.config(app.app, {"maxmemory": "200M"})
     app.until_standby()
 
     # The source's ACL user lacks the permission to fence it.
@@ -195,7 +196,7 @@ def test_unusable_source_blocks_with_reason_and_changes_no_data(
     until(lambda: old.ask("SET late 1") and app.shows("blocked", "Split brain"))
     assert metrics(app, "new/0")["redis_source_accepts_writes"] == "1"
     assert any("promotion: verified the fence" in line for line in model.log())
-    model.config(app.name, {"replicate-from": None})
+    model.config(app.app, {"replicate-from": None})
     app.until_serving()
 
 
@@ -223,10 +224,10 @@ def test_standby_survives_pod_kills_scaling_and_refresh(
     assert_replicating(app, writers)
     app.run("rotate-passwords", {"user": c.REPLICATION_USER})
     assert_replicating(app, writers)
-    model.refresh(app.name, ROOT)
+    model.refresh(app.app, ROOT)
     assert_replicating(app, writers)
     for units in (1, 3):
-        model.scale_application(app.name, units)
+        model.scale_application(app.app, units)
         assert_replicating(app, writers)
     for unit in app.units():
         model.kill_pod(unit)
@@ -285,7 +286,7 @@ def test_failed_replicated_command_blocks_until_cause_is_fixed(model: Model, tmp
         assert {app.redis(unit).ask("GET balance")[0] for unit in app.units()} == {"100"}
         assert metrics(app, app.leader())["redis_source_diverged"] == "1"
 
-        model.config(app.name, {"databases": 32})
+        model.config(app.app, {"databases": 32})
         until(
             lambda: (
                 [] if app.service.info().get("db20") else app.shows("active") or ["no full sync"]
@@ -338,14 +339,14 @@ def test_migration_survives_interruption_at_each_step(
 
 def writability_misreported(app: Application) -> list[str]:
     accepts = app.service.ask("SET probe 1") == ["OK"]
-    message = app.model.status()["applications"][app.name]["status"]["message"]
+    message = app.model.status()["applications"][app.app]["status"]["message"]
     denies = message.startswith((WRITES_HELD, "Read-only", "follows "))
-    return [f"{app.name} accepts writes: {accepts}, and says: {message}"] * (accepts == denies)
+    return [f"{app.app} accepts writes: {accepts}, and says: {message}"] * (accepts == denies)
 
 
 def run_interrupted(app: Application, action: str, params: dict[str, bool] | None = None) -> None:
     """Run an action with action-set failing, so that Juju discards the action's changes."""
-    app.model.settings({"tool_faults": f"action-set@{app.name}:always"})
+    app.model.settings({"tool_faults": f"action-set@{app.app}:always"})
     with pytest.raises(ClusterError):
         app.run(action, params)
     app.model.settings({"tool_faults": ""})
@@ -358,16 +359,16 @@ def test_standby_survives_failover_of_charmhub_source_and_keeps_sentinels_separa
     model: Model, writers: SideWriters
 ):
     source = Application(model, "old").deploy(3, charm=CHARMHUB_CHARM)
-    hook_cost.wait_for(model, source.name, 3, hook_cost.LIMIT_S)
+    hook_cost.wait_for(model, source.app, 3, hook_cost.LIMIT_S)
     first = source.primary()
     source.redis(first).fill(2)
     wanted = source.redis(first).checksum()
     writers.start("old", source.redis(first))
-    app = Application(model, "new").deploy(3, {"primary-name": source.name})
+    app = Application(model, "new").deploy(3, {"primary-name": source.app})
     app.set_source(
         {
             "sentinels": source.access.hosts[0].partition(".")[2],
-            "primary-name": source.name,
+            "primary-name": source.app,
             "password": str(source.access.redis_password),
             "sentinel-password": str(source.access.sentinel_password),
         }
@@ -397,9 +398,9 @@ def test_standby_survives_failover_of_charmhub_source_and_keeps_sentinels_separa
     for side, units in ((source, others), (app, app.units())):
         for unit in units:
             for kind in ("SENTINELS", "REPLICAS"):
-                lines = side.sentinel(unit).ask(f"SENTINEL {kind} {source.name}")
+                lines = side.sentinel(unit).ask(f"SENTINEL {kind} {source.app}")
                 hosts = [lines[n + 1] for n, line in enumerate(lines) if line == "ip"]
-                assert len(hosts) == 2 and all(h.startswith(f"{side.name}-") for h in hosts), hosts
+                assert len(hosts) == 2 and all(h.startswith(f"{side.app}-") for h in hosts), hosts
 
     promote(app, writers)
     assert writers.order() == ["old", "second", "new"]
@@ -414,7 +415,7 @@ def deploy_main_and_standby(
 ) -> tuple[Application, Application]:
     """Deploy a source and a standby with the same primary-name, each with a writer."""
     main = Application(model, "main").deploy(units)
-    standby = Application(model, "standby").deploy(units, {"primary-name": main.name})
+    standby = Application(model, "standby").deploy(units, {"primary-name": main.app})
     main.until_serving()
     main.service.fill(2)
     writers.start("main", main.service)
@@ -477,7 +478,7 @@ def test_standby_does_not_count_for_wait_or_min_replicas_of_source(
 
     # A single-unit source does not set min-replicas-to-write, and the standby replicates directly
     # from its primary.
-    model.scale_application(main.name, 1)
+    model.scale_application(main.app, 1)
     main.until_serving()
     wait_until_replicated(standby, writers)
     standby.until_standby()
@@ -568,11 +569,14 @@ def test_standby_survives_enabling_tls_and_removal_of_its_primary(model: Model):
         standby.until_standby()
 
     def turn_on_tls(app: Application) -> None:
-        model.integrate(f"{app.name}:certificates", "ca:certificates")
+        model.integrate(f"{app.app}:certificates", "ca:certificates")
         model.wait_idle(sides.LIMIT_S)
-        model.config(app.name, {"enable-tls": True})
+        model.config(app.app, {"enable-tls": True})
         app.tls = True
-        until(lambda: [u for u in app.units() if app.redis(u).ask("PING") != ["PONG"]])
+        until(
+            lambda: [u for u in app.units() if app.redis(u).ask("PING") != ["PONG"]],
+            limit_s=SWITCH_LIMIT_S,
+        )
         app.until_active()
 
     def links() -> list[str]:
@@ -590,7 +594,7 @@ def test_standby_survives_enabling_tls_and_removal_of_its_primary(model: Model):
 
     if standby.primary() != "standby/2":
         standby.run("switchover", {"unit": "standby/2"})
-    model.scale_application(standby.name, 2)
+    model.scale_application(standby.app, 2)
     assert_replicates("primary-is-removed")
     assert standby.run(PROMOTE)["lost"] == "nothing"
     assert standby.service.ask("SET own 1") == ["OK"]
@@ -605,8 +609,8 @@ def test_continuous_backup_of_standby_undoes_flush_on_source(
     def listed(result: str) -> list[dict[str, str]]:
         return json.loads(app.run("list-backups", {"output": "json"}).get(result, "[]"))
 
-    with object_store.related(model, app.name, tmp_path):
-        model.config(app.name, {"continuous-backup": True})
+    with object_store.related(model, app.app, tmp_path):
+        model.config(app.app, {"continuous-backup": True})
         model.wait_idle(sides.LIMIT_S)
         until(lambda: [] if listed("periods") else ["no recovery window"])
         writers.stop()

@@ -10,11 +10,10 @@ import itertools
 import os
 import time
 from collections.abc import Callable, Iterator
-from pathlib import Path
 
 import pytest
 
-from tests.lab.helpers.lab_cluster import APP, Cluster
+from tests.lab.helpers.lab_cluster import APP, ROLL_LIMIT_S, Cluster
 from trials.clients import checker
 from trials.cluster import TRIAL_ERRORS
 
@@ -29,18 +28,6 @@ SERVERS = {
     "valkey-9": "valkey_version:9.",
 }
 """The expected version line of INFO, by image."""
-
-
-@pytest.fixture
-def form(tmp_path: Path) -> Iterator[Callable[[str], Cluster]]:
-    cluster = Cluster("versions", tmp_path)
-
-    def make(image: str) -> Cluster:
-        cluster.form(3, {"redis-image": image})
-        return cluster
-
-    yield make
-    cluster.destroy()
 
 
 def version_mismatch(cluster: Cluster, image: str, *units: str) -> list[str]:
@@ -89,8 +76,8 @@ def timed(cluster: Cluster, label: str) -> Iterator[None]:
 
 
 @pytest.mark.long
-def test_upgrade_from_redis_to_valkey_needs_one_handover(form: Callable[[str], Cluster]):
-    cluster = form("charmed-redis")
+def test_upgrade_from_redis_to_valkey_needs_one_handover(make_cluster: Callable[..., Cluster]):
+    cluster = make_cluster(3, {"redis-image": "charmed-redis"})
     run_pre_refresh_check(cluster)
     before = len(primaries(cluster))
     attach(cluster, "valkey-8.1")
@@ -111,9 +98,9 @@ def test_upgrade_from_redis_to_valkey_needs_one_handover(form: Callable[[str], C
 @pytest.mark.parametrize("number", range(ROUNDS))
 @pytest.mark.very_long
 def test_rollback_works_until_last_handover(
-    form: Callable[[str], Cluster], old: str, new: str, number: int
+    make_cluster: Callable[..., Cluster], old: str, new: str, number: int
 ):
-    cluster = form(old)
+    cluster = make_cluster(3, {"redis-image": old})
     output: set[str] = set()
 
     def problems(unit: str) -> list[str]:
@@ -125,7 +112,7 @@ def test_rollback_works_until_last_handover(
         run_pre_refresh_check(cluster)
         with timed(cluster, f"{upgrade}, rolled back after {reached}"):
             attach(cluster, new)
-            cluster.until(lambda unit=reached: problems(unit))
+            cluster.until(lambda unit=reached: problems(unit), ROLL_LIMIT_S)
             attach(cluster, old)
             wait_for_image(cluster, old)
     assert any(f"is safe while {THIRD} is the primary" in text for text in output), output

@@ -23,6 +23,8 @@ pytestmark = [pytest.mark.long, pytest.mark.very_long, pytest.mark.timeout(3600)
 
 HANDOVERS = int(os.environ.get("CLIENT_HANDOVERS", "10"))
 """Number of handovers per test."""
+RECONNECT_LIMIT_S = 240.0
+"""After a dead node, some clients need a minute to notice that their connection is gone."""
 
 
 @pytest.fixture
@@ -92,7 +94,9 @@ def wait_until_served(cluster: Cluster, clients: Collection[Client], event: str)
     """Wait until a new job or message of each client has arrived."""
     before = {client: client.last for client in clients}
     with sending(clients, 1.0):
-        cluster.until(lambda: [line for c in clients for line in c.not_served(before[c])])
+        cluster.until(
+            lambda: [line for c in clients for line in c.not_served(before[c])], RECONNECT_LIMIT_S
+        )
     print(f"Errors after {event}:", {c.name: c.errors() for c in clients if c.errors()})
 
 

@@ -15,9 +15,8 @@ import pytest
 from tests.lab.clients.helpers import programs
 from tests.lab.clients.helpers.programs import LANGUAGES, Program
 from tests.lab.clients.helpers.shops import Shop, charm
-from tests.lab.helpers.lab_cluster import APP
+from tests.lab.helpers.lab_cluster import APP, Cluster
 from tests.lab.security.helpers.checks import enable_tls
-from tests.lab.security.helpers.tls_cluster import TlsCluster
 from trials.ca import CertificateAuthority
 from trials.clients import checker
 
@@ -39,7 +38,7 @@ def shop(ca: CertificateAuthority, tmp_path_factory: pytest.TempPathFactory) -> 
     folder = tmp_path_factory.mktemp("languages")
     domain = "languages.svc.cluster.local"
     names = [f"{APP}-{number}.{APP}-endpoints.{domain}" for number in range(3)]
-    cluster = TlsCluster("languages", folder)
+    cluster = Cluster("languages", folder, hook_errors_only=True)
     cluster.form(3, resources=ca.issue(f"{APP}.{domain}", *names).write(folder))
     client = Shop(cluster, "shop", charm(folder))
     client.integrate()
@@ -55,7 +54,6 @@ def connection(
 ) -> dict[str, Any]:
     """The connection settings from the relation, first without TLS and then with it."""
     cluster = shop.cluster
-    assert isinstance(cluster, TlsCluster)
     if request.param == "tls":
         enable_tls(cluster, ca.pem)
         cluster.until(lambda: [] if shop.connection()["ca"] else ["the client has no CA yet"])

@@ -11,10 +11,12 @@ from __future__ import annotations
 import time
 from collections.abc import Callable, Iterator
 from pathlib import Path
+from typing import Any
 
 import pytest
 
 from tests.lab.clients.helpers.relations import (
+    MANY_LIMIT_S,
     assert_writes_survive,
     change_password,
     client_leftovers,
@@ -29,6 +31,12 @@ from tests.lab.clients.helpers.relations import (
     switch_over,
     valkey_leftovers,
 )
+from tests.lab.clients.helpers.service import (
+    GAP_S,
+    ServiceWriter,
+    assert_service_follows,
+    routing_problems,
+)
 from tests.lab.clients.helpers.shops import (
     BEFORE,
     FIRST_WRITE_S,
@@ -41,16 +49,12 @@ from tests.lab.clients.helpers.tenants import Tenant
 from tests.lab.helpers.lab_cluster import APP, ROOT, Cluster
 from tests.lab.helpers.stub_client import REDIS_ENDPOINTS, STUB_CLIENT
 from tests.lab.security.helpers.checks import enable_tls
-from tests.lab.security.helpers.tls_cluster import TlsCluster
 from trials.ca import CertificateAuthority
-from trials.clients import checker
-from trials.clients.checker import WriteLog
-from trials.clients.writer import WriterProcess
-from trials.writers import named
 
-SETTINGS = {"service_delay_s": 0.1}
-GAP_S = 30.0
-"""Maximum write pause; generous, to allow for a busy machine."""
+pytestmark = pytest.mark.extended
+
+
+SETTINGS: dict[str, Any] = {"service_delay_s": 0.1}
 
 
 @pytest.fixture
@@ -87,25 +91,6 @@ def test_example_charm_works_across_switchover(pair: Cluster):
     assert pair.model.run(f"{name}/0", "count").results["count"] == "2"
     pair.model.remove_application(name)
     pair.until(lambda: client_leftovers(pair))
-
-
-def test_redis_relation_grants_and_revokes_access(pair: Cluster, shop: Shop):
-    hooks = len(pair.model.hooks())
-    related_s = shop.integrate()
-    pair.until(shop.not_served)
-    print(f"current library: first write after {shop.first_write_s(related_s):.2f} s")
-    assert shop.first_write_s(related_s) < time_limit(FIRST_WRITE_S)
-    # The client did not get its credentials before Redis accepted them.
-    assert shop.errors() == set()
-    url = shop.connection()["url"]
-    assert url.startswith("redis://relation-") and f"@{APP}.{pair.model.name}.svc" in url
-    assert all(len(rules) == 1 for rules in client_users(pair).values())
-    pair.settle()
-    shop.remove_relation()
-    pair.until(lambda: client_leftovers(pair))
-    pair.until(lambda: [] if not shop.connection().get("url") else ["the client still has a URL"])
-    assert {hook.rc for hook in pair.model.hooks(hooks)} == {0}
-    assert passwordless_units(pair) == []
 
 
 def test_valkey_relation_grants_and_revokes_access(pair: Cluster, tenant: Tenant):
@@ -220,20 +205,18 @@ def test_allowed_old_library_connects_promptly_and_survives_refresh(trio: Cluste
 NO_TLS = "forum uses an old redis library without TLS support"
 
 
-class ClusterWithOldClient(TlsCluster):
-    """A cluster that is expected to block because one client does not support TLS."""
-
-    expected_block = NO_TLS
-
-
 @pytest.mark.long
 def test_enabling_tls_cuts_off_only_passwordless_clients(folder: Path, tmp_path: Path):
     ca, domain = CertificateAuthority("clients"), "clients-tls.svc.cluster.local"
     names = [f"{APP}-{number}.{APP}-endpoints.{domain}" for number in range(3)]
-    cluster = ClusterWithOldClient(
-        "clients-tls", tmp_path, {PASSWORDLESS_OPTION: "forum"}, **SETTINGS
-    )
-    try:
+    with Cluster(
+        "clients-tls",
+        tmp_path,
+        {PASSWORDLESS_OPTION: "forum"},
+        expected_block=NO_TLS,
+        hook_errors_only=True,
+        **SETTINGS,
+    ) as cluster:
         cluster.form(3, resources=ca.issue(f"{APP}.{domain}", *names).write(tmp_path))
         shop, old = (
             Shop(cluster, "shop", charm(folder)),
@@ -252,8 +235,6 @@ def test_enabling_tls_cuts_off_only_passwordless_clients(folder: Path, tmp_path:
         assert shop.connection()["url"].startswith("rediss://")
         assert old.not_served(since_s) != []
         assert shop.lost() == old.lost() == []
-    finally:
-        cluster.destroy()
 
 
 def run_unauthenticated(cluster: Cluster, host: str, *commands: str) -> str:
@@ -279,14 +260,14 @@ def test_many_relations_are_added_and_removed_while_leader_dies(trio: Cluster, n
         found = [bag for bag in bags if not bag[APP].get("user-secret")]
         return [f"{len(found)} of {len(bags)} have no user"] if found or len(bags) < number else []
 
-    trio.until(unserved, limit_s=200)
-    trio.settle(limit_s=200)
+    trio.until(unserved, limit_s=MANY_LIMIT_S)
+    trio.settle(limit_s=MANY_LIMIT_S)
     assert all(len(rules) == number for rules in client_users(trio).values())
     for endpoint in REDIS_ENDPOINTS[:number]:
         trio.model.remove_relation(f"{APP}:redis", f"stub:{endpoint}")
     replace_leader(trio)
-    trio.until(lambda: client_leftovers(trio), limit_s=200)
-    trio.settle(limit_s=200)
+    trio.until(lambda: client_leftovers(trio), limit_s=MANY_LIMIT_S)
+    trio.settle(limit_s=MANY_LIMIT_S)
     trio.model.remove_application("stub")
     # Exit code -9: the hook was killed with the leader's pod.
     failed = [hook for hook in trio.model.hooks(hooks) if hook.rc not in (0, -9)]
@@ -308,15 +289,12 @@ def test_relation_survives_transient_hook_tool_failures(
 @pytest.mark.long
 def test_client_related_during_deployment_sees_no_errors(folder: Path, tmp_path: Path):
     """Deploys and relates without waiting for Redis, as a bundle does."""
-    cluster = Cluster("bundle", tmp_path)
-    try:
+    with Cluster("bundle", tmp_path) as cluster:
         cluster.model.deploy(ROOT, app=APP, units=1)
         shop = Shop(cluster, "shop", charm(folder))
         shop.integrate()
         cluster.until(shop.not_served)
         assert shop.errors() == set()
-    finally:
-        cluster.model.destroy()
 
 
 @pytest.mark.long
@@ -339,75 +317,11 @@ def test_relation_can_be_removed_while_credentials_are_being_granted(
     cluster.until(lambda: shop.not_served(since_s))
 
 
-class ServiceWriter:
-    """A writer that uses the primary Service and keeps its connection after an error reply."""
-
-    def __init__(self, cluster: Cluster, folder: Path):
-        self._cluster = cluster
-        self._process: WriterProcess = named(
-            cluster.model, cluster.access, folder, f"{folder.name}-", period_s=0.01, client="keep"
-        )
-        self._log = WriteLog(folder / "keep")
-        cluster.until(self.not_served)
-
-    def not_served(self, since_s: float = 0.0) -> list[str]:
-        """Return a problem until enough writes started after ``since_s`` have succeeded."""
-        acknowledged = [w for w in checker.acknowledged(self._log.read()) if w.start_s > since_s]
-        last = self._log.read()[-1:] or ["nothing tried"]
-        return [] if len(acknowledged) > 20 else [f"writes through the Service fail: {last[0]}"]
-
-    def gap_s(self, since_s: float) -> float:
-        return checker.longest_gap_s(self._log.read(), since_s, time.monotonic())
-
-    def acknowledged(self, since_s: float, until_s: float) -> int:
-        writes = checker.acknowledged(self._log.read())
-        return sum(since_s < w.start_s and w.end_s < until_s for w in writes)
-
-    def assert_no_write_lost(self) -> None:
-        """Assert that no acknowledged write was lost."""
-        written = list(self._log.read())
-        key = self._process.key
-        stored = checker.stored_numbers(self._cluster.model.spawn, self._cluster.access, [key])
-        assert checker.lost(written, stored[key]) == []
-
-    def stop(self) -> None:
-        self._process.stop()
-
-
 @pytest.fixture
 def client(pair_or_trio: Cluster, tmp_path: Path) -> Iterator[ServiceWriter]:
     client = ServiceWriter(pair_or_trio, tmp_path)
     yield client
     client.stop()
-
-
-def routing_problems(cluster: Cluster) -> list[str]:
-    """Return a problem unless the pods' role labels and the Service selector are correct."""
-    primary = cluster.primary()
-    pods = cluster.model.objects("pods")
-    found = {unit: pods[unit.replace("/", "-")] for unit in cluster.units()}
-    roles = {unit: pod["metadata"]["labels"].get("role") for unit, pod in found.items()}
-    wanted = {unit: "primary" if unit == primary else "replica" for unit in roles}
-    selector = cluster.model.objects("services")[APP]["spec"]["selector"]
-    return [] if (roles, selector.get("role")) == (wanted, "primary") else [f"{roles} {selector}"]
-
-
-def assert_service_follows(
-    cluster: Cluster, client: ServiceWriter, fault: Callable[[Cluster], None]
-) -> None:
-    """Inject a fault, and assert that the Service routes to the primary without write loss."""
-    cluster.until(lambda: routing_problems(cluster))
-    since_s = time.monotonic()
-    fault(cluster)
-    cluster.settle()
-    cluster.until(lambda: client.not_served(since_s) + routing_problems(cluster))
-    print(f"{fault.__name__}: {client.gap_s(since_s):.2f} s without an acknowledged write")
-    assert client.gap_s(since_s) < GAP_S
-    client.assert_no_write_lost()
-
-
-def test_primary_service_follows_switchover(pair: Cluster, client: ServiceWriter):
-    assert_service_follows(pair, client, switch_over)
 
 
 @pytest.mark.long
@@ -487,19 +401,3 @@ def test_trust_creates_role_services_owned_by_statefulset(trio: Cluster, client:
     trio.model.trust(APP, False)
     trio.settle()
     client.assert_no_write_lost()
-
-
-@pytest.mark.parametrize(
-    "mode", ["forbidden", *(pytest.param(m, marks=pytest.mark.long) for m in ("off", "absent"))]
-)
-def test_charm_works_without_kubernetes_api(tmp_path: Path, mode: str):
-    cluster = Cluster(f"kube-{mode}", tmp_path, kube_api=mode)
-    try:
-        cluster.form(1)
-        cluster.settle(1)
-        logs = ["/charm/bin/pebble", "logs", "-n", "all", "primary-service"]
-        assert cluster.model.exec(f"{APP}/0", "sentinel", logs).stdout.count("be routed") == 1
-        assert "role" not in cluster.model.objects("services")[APP]["spec"]["selector"]
-        assert {hook.rc for hook in cluster.model.hooks()} == {0}
-    finally:
-        cluster.destroy()

@@ -13,6 +13,7 @@ import statistics
 import time
 from collections import defaultdict
 from collections.abc import Iterator, Mapping, Sequence
+from typing import Any
 
 import pytest
 
@@ -65,7 +66,7 @@ def shops(
 ) -> Iterator[Sequence[Shop]]:
     """One client of each kind, not yet related; with and without Kubernetes API access."""
     folder = tmp_path_factory.mktemp("rounds")
-    api = {} if request.param == "found" else {"kube_api": "forbidden"}
+    api: dict[str, Any] = {} if request.param == "found" else {"kube_api": "forbidden"}
     cluster = Cluster("rounds", folder, {PASSWORDLESS_OPTION: "forum"}, **api)
     cluster.form(3)
     clients = [Shop(cluster, "shop", charm(folder)), Shop(cluster, "forum", charm(folder, BEFORE))]

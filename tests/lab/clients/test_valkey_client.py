@@ -14,6 +14,7 @@ import pytest
 
 import messages
 from tests.lab.clients.helpers.relations import (
+    MANY_LIMIT_S,
     assert_writes_survive,
     change_password,
     client_users,
@@ -30,7 +31,6 @@ from tests.lab.clients.helpers.tenants import FORMS, Tenant
 from tests.lab.helpers.lab_cluster import APP, Cluster
 from tests.lab.helpers.stub_client import STUB_CLIENT, VALKEY_ENDPOINTS
 from tests.lab.security.helpers.checks import enable_tls
-from tests.lab.security.helpers.tls_cluster import TlsCluster
 from trials.ca import CertificateAuthority
 
 SETTINGS = {"service_delay_s": 0.1}
@@ -109,8 +109,7 @@ def test_invalid_request_shows_in_status_and_keeps_existing_users(trio: Cluster)
 def test_applications_keep_writing_when_tls_is_turned_on(tmp_path: Path):
     ca, domain = CertificateAuthority("tenants"), "tenants-tls.svc.cluster.local"
     names = [f"{APP}-{number}.{APP}-endpoints.{domain}" for number in range(3)]
-    cluster = TlsCluster("tenants-tls", tmp_path, service_delay_s=0.1)
-    try:
+    with Cluster("tenants-tls", tmp_path, service_delay_s=0.1, hook_errors_only=True) as cluster:
         cluster.form(3, resources=ca.issue(f"{APP}.{domain}", *names).write(tmp_path))
         tenants = [Tenant(cluster, f"tenant-{form}", tmp_path, form) for form in FORMS]
         for each in tenants:
@@ -127,8 +126,6 @@ def test_applications_keep_writing_when_tls_is_turned_on(tmp_path: Path):
                 cluster.until(lambda each=each, since_s=since_s: each.not_served(since_s))
                 assert each.connection()["url"].startswith("rediss://")
                 assert each.lost() == []
-    finally:
-        cluster.destroy()
 
 
 @pytest.mark.long
@@ -136,13 +133,10 @@ def test_applications_keep_writing_when_tls_is_turned_on(tmp_path: Path):
 @pytest.mark.very_long
 def test_ten_relations_are_added_and_removed_with_tls(tmp_path: Path):
     ca = CertificateAuthority("tenants")
-    cluster = TlsCluster("tenants", tmp_path, service_delay_s=0.1)
-    try:
+    with Cluster("tenants", tmp_path, service_delay_s=0.1, hook_errors_only=True) as cluster:
         cluster.form(3, resources=ca.issue("redis").write(tmp_path))
         enable_tls(cluster, ca.pem)
         add_and_remove_relations(cluster, 10)
-    finally:
-        cluster.destroy()
 
 
 def add_and_remove_relations(cluster: Cluster, number: int) -> None:
@@ -160,15 +154,15 @@ def add_and_remove_relations(cluster: Cluster, number: int) -> None:
         answered = [bag for bag in bags if bag[APP].get("requests", "").count("secret-user") == 2]
         return [] if len(answered) == number else [f"{len(answered)} are answered: {bags}"]
 
-    cluster.until(unserved, limit_s=200)
-    cluster.settle(limit_s=200)
+    cluster.until(unserved, limit_s=MANY_LIMIT_S)
+    cluster.settle(limit_s=MANY_LIMIT_S)
     assert all(len(rules) == 2 * number for rules in client_users(cluster).values())
     assert len(valkey_secrets(cluster)) == 4 * number
     for endpoint in VALKEY_ENDPOINTS[:number]:
         cluster.model.remove_relation(f"{APP}:valkey-client", f"stub:{endpoint}")
     replace_leader(cluster)
-    cluster.until(lambda: valkey_leftovers(cluster))
-    cluster.settle(limit_s=200)
+    cluster.until(lambda: valkey_leftovers(cluster), MANY_LIMIT_S)
+    cluster.settle(limit_s=MANY_LIMIT_S)
     cluster.model.remove_application("stub")
     # Exit code -9: the hook was killed with the leader's pod.
     failed = [hook for hook in cluster.model.hooks(hooks) if hook.rc not in (0, -9)]

@@ -81,3 +81,17 @@ def test_client_is_notified_of_new_primary(trio: Cluster, shop: Shop, fault: str
     print(f"{shop.name} {fault}: notified {notified_s - switched_s:.2f} s after the switch")
     assert notified_s - switched_s < time_limit(NOTIFIED_S)
     assert shop.lost() == []
+
+
+@pytest.mark.parametrize(
+    "mode", ["forbidden", *(pytest.param(m, marks=pytest.mark.long) for m in ("off", "absent"))]
+)
+@pytest.mark.real_processes
+def test_charm_works_without_kubernetes_api(tmp_path: Path, mode: str):
+    with Cluster(f"kube-{mode}", tmp_path, kube_api=mode) as cluster:
+        cluster.form(1)
+        cluster.settle(1)
+        logs = ["/charm/bin/pebble", "logs", "-n", "all", "primary-service"]
+        assert cluster.model.exec(f"{APP}/0", "sentinel", logs).stdout.count("be routed") == 1
+        assert "role" not in cluster.model.objects("services")[APP]["spec"]["selector"]
+        assert {hook.rc for hook in cluster.model.hooks()} == {0}

@@ -6,16 +6,16 @@
 from __future__ import annotations
 
 import json
+import time
 
 from tests.lab.helpers.lab_cluster import Cluster
+from trials import pitr
 from trials.clients import checker
 
 
-def run_action(cluster: Cluster, unit: str, action: str, **params: str) -> dict[str, str]:
-    """Run an action, assert that it completed, and return its results."""
-    result = cluster.model.run(unit, action, params)
-    assert result.status == "completed", result
-    return result.results
+def run_action(cluster: Cluster, unit: str, action: str, **params: object) -> dict[str, str]:
+    """Run an action that must complete, and return its results."""
+    return cluster.run(action, params, unit)
 
 
 def backup_ids(cluster: Cluster) -> list[str]:
@@ -25,10 +25,29 @@ def backup_ids(cluster: Cluster) -> list[str]:
 
 def writes_missing_from_backup(cluster: Cluster, backup_s: float) -> dict[str, set[int]]:
     """Return, for each writer, the writes from before the backup that are missing from Redis."""
-    written, stored = cluster.writers.written(), cluster.writers.stored(cluster.access)
+    written, stored = cluster.writers.written(), cluster.stored(*cluster.writers.keys.values())
     found = {
         mode: set(checker.lost(writes, stored[cluster.writers.keys[mode]]))
         - checker.newer_than(writes, stored[cluster.writers.keys[mode]], backup_s)
         for mode, writes in written.items()
     }
     return {mode: numbers for mode, numbers in found.items() if numbers}
+
+
+def log_lines(cluster: Cluster, *args: str) -> list[str]:
+    """Return the lines of the Juju log that contain all the given strings."""
+    return [line for line in cluster.model.log() if all(each in line for each in args)]
+
+
+def order_keys(cluster: Cluster, unit: str) -> set[str]:
+    return set(filter(None, cluster.ask(unit, "redis", "KEYS order:*")))
+
+
+def wait_for_restore_point(cluster: Cluster) -> str:
+    """Wait until all writes so far are archived, and return a restore time that has them."""
+    for _ in range(2):
+        # Wait twice: the recovery window may start only after the first timestamp, which then
+        # cannot be restored. Add a second, because write times are only that accurate.
+        moment = pitr.moment_at(time.monotonic() + 1)
+        cluster.until(lambda at=moment: pitr.not_recorded(cluster, at))
+    return moment

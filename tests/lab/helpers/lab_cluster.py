@@ -15,21 +15,17 @@ from pathlib import Path
 from typing import Any, ClassVar
 
 from lab import LabError, sandbox
-from lab.waiting import WaitTimeout, wait_until_clear
+from lab.waiting import wait_until
 from trials import cluster
 from trials.clients import checker, topology, wire
 from trials.clients.checker import WriteLog
-from trials.clients.writer import Mode, Write
-from trials.cluster import APP, PORTS, ROLL_LIMIT_S, ROOT
+from trials.clients.writer import Write
+from trials.cluster import APP, FORMING_LIMIT_S, PORTS, ROLL_LIMIT_S, ROOT, limit_for
 from trials.writers import Writers
 
-__all__ = ["APP", "LIMIT_S", "PORTS", "ROOT", "Cluster", "cli"]
+__all__ = ["APP", "LIMIT_S", "PORTS", "ROLL_LIMIT_S", "ROOT", "STABLE_S", "Cluster", "cli"]
 
-LIMIT_S = 400.0
-"""Default timeout, sized for a busy machine; an idle one needs less than a quarter of it."""
-STABLE_S = 1.5
-"""How long a cluster must stay healthy to count as settled."""
-TICK_S = 5.0
+LIMIT_S, STABLE_S = cluster.SETTLE_LIMIT_S, cluster.HOLD_S
 STALLED_S = 1.0
 """A writer counts as stalled after this long without an acknowledged write."""
 PERIOD_S = 0.02
@@ -50,36 +46,69 @@ def cli(kind: str, *args: str) -> list[str]:
 
 
 class Cluster(cluster.Cluster):
-    """A deployed application with background writers, and assertions on its health.
+    """Adds background writers and assertions. As a context manager, it destroys its model.
 
     Args:
         name: the model name.
         folder: the directory for the writers' logs.
-        config: the application config.
+        period_s: the interval between the writes of each client; None starts no writers.
+        hook_errors_only: let the charm log errors, as ops does for a secret that is not granted.
+        expected_block: the text of a blocked status that health checks ignore.
         settings: the lab settings of the model.
+
+    Attributes:
+        servers: closed when the cluster is destroyed; for an object store, for example.
     """
 
     running: ClassVar[list[Cluster]] = []
     """Running clusters, whose diagnostics are attached to a test failure."""
-    period_s: float = PERIOD_S
-    """Interval between the writes of each client."""
     default_config: ClassVar[Mapping[str, Any]] = {}
     """Config defaults for new clusters, set by ``conftest.py``."""
 
     def __init__(
-        self, name: str, folder: Path, config: Mapping[str, Any] | None = None, **settings: Any
+        self,
+        name: str,
+        folder: Path,
+        config: Mapping[str, Any] | None = None,
+        *,
+        charm: Path = ROOT,
+        period_s: float | None = PERIOD_S,
+        hook_errors_only: bool = False,
+        expected_block: str = "",
+        **settings: Any,
     ):
-        super().__init__(name, settings=settings, config={**self.default_config, **(config or {})})
-        self.forming_limit_s = LIMIT_S
-        self._folder = folder
+        super().__init__(name, charm, settings, {**self.default_config, **(config or {})})
+        self.folder = folder
+        self.servers = contextlib.ExitStack()
+        self._period_s = period_s
+        self._hook_errors_only = hook_errors_only
+        self._expected_block = expected_block
         self._writers: Writers | None = None
-
-    def form(self, units: int, resources: Mapping[str, str] | None = None) -> None:
-        """Deploy, wait until the cluster is healthy, and start the writers."""
         Cluster.running.append(self)
-        super().form(units, resources)
-        self._writers = Writers(self.model, self.access, self._folder, period_s=self.period_s)
-        self.until(self.not_served)
+
+    def __enter__(self) -> Cluster:
+        return self
+
+    def __exit__(self, *_: object) -> None:
+        self.destroy()
+
+    def until_formed(
+        self,
+        units: int,
+        tls_settings: Callable[[], Mapping[str, Any]] = dict,
+        report: cluster.Reporter | None = None,
+    ) -> None:
+        """Wait until a new deployment is healthy, and start the writers."""
+        super().until_formed(units, tls_settings, report)
+        self.start_writers()
+
+    def start_writers(self, prefix: str = "") -> None:
+        """Replace the writers, if any. Their records are dropped, as a restore requires."""
+        if self._writers is not None:
+            assert self._writers.stop() == []
+        if self._period_s is not None:
+            self._writers = Writers(self.model, self.access, self.folder, prefix, self._period_s)
+            self.until(self.not_served)
 
     def destroy(self) -> None:
         """Stop the writers, destroy the model, and assert that it leaked no resources."""
@@ -88,39 +117,26 @@ class Cluster(cluster.Cluster):
             # The test has failed. Print now: the model will be gone when pytest reports it.
             print(self.diagnostics())
         writer_errors = [] if self._writers is None else self._writers.stop()
-        super().destroy()
+        try:
+            self.servers.close()
+        finally:
+            super().destroy()
         assert writer_errors == []
         assert sandbox.leftovers(self.model.dir) == []
 
     @property
     def writers(self) -> Writers:
-        assert self._writers is not None, "the cluster has not been formed"
+        assert self._writers is not None, "the cluster has no writers"
         return self._writers
 
     @property
-    def logs(self) -> Mapping[Mode, WriteLog]:
+    def logs(self) -> Mapping[str, WriteLog]:
         """The log of each background writer, keyed by how that writer connects."""
         return self.writers.logs
 
     def primary(self) -> str:
         """Wait until exactly one unit is the primary, and return it."""
-        found: list[str] = []
-
-        def problems() -> list[str]:
-            views = self.views()
-            roles = {unit: v.redis.role for unit, v in views.items() if v.redis}
-            found[:] = [unit for unit, role in roles.items() if role == "primary"]
-            return [] if len(found) == 1 else [f"expected exactly one primary: {roles}"]
-
-        self.until(problems)
-        return found[0]
-
-    def replicas(self) -> list[str]:
-        primary = self.primary()
-        return sorted(unit for unit in self.units() if unit != primary)
-
-    def leader(self) -> str:
-        return next(name for name, unit in self.units().items() if unit["leader"])
+        return str(wait_until(super().primary, "exactly one primary", LIMIT_S, interval_s=0.2))
 
     def pod_ids(self, *numbers: int) -> list[str | None]:
         pods = self.model.objects("pods")
@@ -154,29 +170,6 @@ class Cluster(cluster.Cluster):
                     found |= set(json.loads(content.get(key, "{}")).values())
         return found
 
-    def until(
-        self,
-        problems: Callable[[], list[str]],
-        limit_s: float = LIMIT_S,
-        hold_s: float = 0.0,
-        tick: bool = False,
-    ) -> None:
-        """Wait until ``problems`` has returned an empty list for ``hold_s`` seconds.
-
-        With ``tick``, run update-status on all units every few seconds while waiting.
-        """
-        ticked_s = 0.0
-
-        def poll() -> list[str]:
-            nonlocal ticked_s
-            if tick and time.monotonic() - ticked_s > TICK_S:
-                ticked_s = time.monotonic()
-                for unit in self.units():
-                    self.model.update_status(unit)
-            return problems()
-
-        wait_until_clear(poll, limit_s, hold_s=hold_s)
-
     def refresh_credentials(self) -> None:
         """Fetch the current admin credentials. The writers keep their open connections."""
         access = topology.fetch_access(self.model, APP)
@@ -191,45 +184,38 @@ class Cluster(cluster.Cluster):
         super().learn(**changes)
         self.writers.reconfigure(**dataclasses.asdict(self.access))
 
+    def use_tls(self, ca: str, either: bool = False) -> None:
+        """Make new client connections use TLS with ``ca``, or plaintext if it is empty.
+
+        With ``either``, clients detect the transport of each node.
+        """
+        self.learn(ca=ca, either=either)
+
     def settle(
-        self, units: int | None = None, tick: bool = False, limit_s: float = LIMIT_S
+        self,
+        units: int | None = None,
+        tick: bool = False,
+        limit_s: float = FORMING_LIMIT_S,
+        hold_s: float = STABLE_S,
     ) -> None:
         """Wait until the cluster is healthy, then assert that no write was lost.
 
         ``units`` defaults to the application's scale. A rollout must finish first, because the
         cluster can look healthy between two pod replacements.
         """
-        self.until(self.rolling, limit_s=ROLL_LIMIT_S)
-        if units is None:
-            units = self.model.status()["applications"][APP]["scale"]
-        self.until(
-            lambda: self.health_problems(units), hold_s=STABLE_S, tick=tick, limit_s=limit_s
-        )
+        count = self.status()["scale"] if units is None else units
+        self.until(self.rolling, limit_for(count, ROLL_LIMIT_S))
+        self.until(lambda: self.health_problems(count), limit_for(count, limit_s), hold_s, tick)
         self.assert_no_loss_or_error()
 
+    def not_active(self, units: int) -> list[str]:
+        """Return the non-active statuses, except the expected one."""
+        expected = self._expected_block
+        return [each for each in super().not_active(units) if not (expected and expected in each)]
+
     def health_problems(self, units: int) -> list[str]:
-        """Return all problems with statuses, roles, replication, Sentinels and writers."""
-        return self.not_active(units) + self.problems(units) + self.not_served()
-
-    def wait_for_status(
-        self,
-        unit: str,
-        current: str,
-        text: str,
-        limit_s: float = LIMIT_S,
-        hold_s: float = 0.0,
-        tick: bool = False,
-    ) -> None:
-        """Wait until a unit, or ``APP``, has a status whose message contains ``text``."""
-        self.until(lambda: self.status_mismatch(unit, current, text), limit_s, hold_s, tick)
-
-    def status_mismatch(self, unit: str, current: str, text: str) -> list[str]:
-        """Return a problem unless a unit, or ``APP``, has the expected status and message."""
-        app = self.model.status()["applications"][APP]
-        status = app["status"] if unit == APP else app["units"][unit]["workload"]
-        if status["current"] == current and text in status["message"]:
-            return []
-        return [f"{unit} is {status['current']}: {status['message']}; not {current}: {text}"]
+        """Return the problems with statuses, or else with the topology and the writers."""
+        return self.not_active(units) or self.problems(units) + self.not_served()
 
     def status_never_seen(self, unit: str, current: str, text: str) -> list[str]:
         """Return a problem unless the status is in the history of a unit, even a removed one."""
@@ -246,7 +232,7 @@ class Cluster(cluster.Cluster):
         """Assert that no acknowledged write was lost and that no hook has failed."""
         # Read the write logs before the data, or a write in between would appear lost.
         written = self.writers.written()
-        stored = self.writers.stored(self.access)
+        stored = self.stored(*self.writers.keys.values())
         assert self.writers.ended() == []
         for mode, writes in written.items():
             assert checker.acknowledged(writes), f"nothing was ever acknowledged ({mode})"
@@ -277,14 +263,20 @@ class Cluster(cluster.Cluster):
         }
 
     def errors(self) -> list[str]:
+        """Return the logged errors that fail a test."""
+        lines = self.logged_errors()
+        return [
+            each for each in lines if not self._hook_errors_only or "juju.worker.uniter" in each
+        ]
+
+    def logged_errors(self) -> list[str]:
         """Return the ERROR lines of the Juju log."""
         # Match the level column, because a warning may quote an "ERROR" from Juju.
         return [line for line in self.model.log() if line.split()[2:3] == ["ERROR"]]
 
     def switch_to(self, unit: str) -> None:
         """Make a unit the primary."""
-        result = self.model.run(self.leader(), "switchover", {"unit": unit})
-        assert result.status == "completed", result
+        self.run("switchover", {"unit": unit})
         assert self.primary() == unit
 
     @contextlib.contextmanager
@@ -300,7 +292,11 @@ class Cluster(cluster.Cluster):
                 return [str(e)]
             return [f"{kind} of {unit} was not restarted" for unit in same]
 
-        self.until(problems)
+        self.until(problems, LIMIT_S if len(units) == 1 else ROLL_LIMIT_S)
+
+    def run_ids(self, *kinds: str) -> list[str]:
+        """Return the run_id of each unit's ``redis`` or ``sentinel``, to detect restarts."""
+        return [self._run_id(unit, kind) for unit in self.units() for kind in kinds]
 
     def _run_id(self, unit: str, kind: str) -> str:
         lines = self.ask(unit, kind, "INFO server")
@@ -347,25 +343,3 @@ class Cluster(cluster.Cluster):
             return f"--- {unit} {container}\n{self.model.exec(unit, container, command).stdout}"
         except LabError as e:
             return f"--- {unit} {container}\n{e}"
-
-
-def wait_with_log(
-    deployed: cluster.Cluster,
-    problems: Callable[[], list[str]],
-    limit_s: float = cluster.SETTLE_LIMIT_S,
-    hold_s: float = 0.0,
-) -> None:
-    """Wait until there are no problems; on a timeout, print the tail of the Juju log."""
-    try:
-        wait_until_clear(problems, limit_s, hold_s=hold_s)
-    except WaitTimeout:
-        print(*deployed.model.log()[-LOG_TAIL:], sep="\n")
-        raise
-
-
-def wait_until_active(deployed: cluster.Cluster, limit_s: float = cluster.SETTLE_LIMIT_S) -> None:
-    """Wait until a cluster without background writers is healthy and all units are active."""
-    units = deployed.model.status()["applications"][APP]["scale"]
-    wait_with_log(
-        deployed, lambda: deployed.problems(units) + deployed.not_active(units), limit_s, STABLE_S
-    )

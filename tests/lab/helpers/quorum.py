@@ -7,7 +7,7 @@ from __future__ import annotations
 
 from dataclasses import dataclass
 
-from tests.lab.helpers.lab_cluster import APP, LIMIT_S, Cluster
+from tests.lab.helpers.lab_cluster import APP, Cluster
 from trials.clients import wire
 
 RECORD = "/var/lib/redis/quorum.json"
@@ -55,7 +55,7 @@ def kill_primary_with_stale_replica(cluster: Cluster) -> Roles:
     assert cluster.ask(roles.primary, "redis", *writes, "WAIT 1 0")[-1] == "1"
     with cluster.restarting("redis", roles.confirming):
         # Kill both within down-after, or Sentinel promotes the replica that has the keys.
-        cluster.model.kill_pod(roles.primary, hold_s=LIMIT_S)
+        cluster.model.kill_pod(roles.primary, hold_s=3600)
         assert cluster.model.kill_process(roles.confirming, "redis", wire.SERVER)
     cluster.model.heal(roles.stale)
     cluster.model.thaw(roles.stale, "redis")

@@ -4,18 +4,37 @@
 """The released charms in ``tests/golden``."""
 
 import tarfile
+import time
 from pathlib import Path
 
-from tests.lab.helpers.lab_cluster import ROOT
+from tests.lab.clients.helpers import shops
+from tests.lab.helpers.lab_cluster import APP, ROOT, Cluster
+from trials.clients import topology
 
 CHARMS = {path.parent.name: path for path in sorted(ROOT.glob("tests/golden/*/charm.tar.xz"))}
 RECENT = ("b74b3d3", "edbb934")
 """The latest releases, oldest first. They support ``failover-quorum`` and a paused refresh."""
 PREVIOUS = RECENT[-1]
-"""The latest release. Refresh tests for older releases are marked ``long``."""
+"""The latest release. ``make test`` refreshes from it, and long tests from the older ones."""
 
 
 def unpack(release: str, folder: Path) -> Path:
     with tarfile.open(CHARMS[release]) as archive:
         archive.extractall(folder / "charm")
     return folder / "charm"
+
+
+def refresh_with_client(cluster: Cluster) -> shops.Shop:
+    """Relate a client, refresh to this charm, and assert that writes and passwords are kept."""
+    shop = shops.Shop(cluster, "shop", shops.charm(cluster.folder))
+    shop.integrate()
+    cluster.until(shop.not_served)
+    url, access = shop.connection()["url"], topology.fetch_access(cluster.model, APP)
+    cluster.model.refresh(APP, ROOT)
+    cluster.settle()
+    now_s = time.monotonic()
+    cluster.until(lambda: shop.not_served(now_s))
+    assert shop.lost() == []
+    assert shop.connection()["url"] == url
+    assert topology.fetch_access(cluster.model, APP) == access
+    return shop

@@ -16,25 +16,28 @@ from tests.lab.helpers.lab_cluster import LIGHT_PERIOD_S, STABLE_S, Cluster
 from tests.lab.observability.helpers import collector
 from tests.lab.observability.helpers.collector import AlertTiming
 from tests.lab.observability.helpers.faults import FAULTS, Fault
-from tests.lab.security.helpers.tls_cluster import TlsCluster
 from tests.prometheus import Prometheus
+
+pytestmark = pytest.mark.extended
 
 
 @pytest.fixture(scope="module")
-def cluster(tmp_path_factory: pytest.TempPathFactory) -> Iterator[TlsCluster]:
+def cluster(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Cluster]:
     """Three units with a metrics-endpoint relation."""
-    cluster = TlsCluster("alerts", tmp_path_factory.mktemp("alerts"), storage_mb=64)
-    cluster.period_s = LIGHT_PERIOD_S
-    try:
+    with Cluster(
+        "alerts",
+        tmp_path_factory.mktemp("alerts"),
+        period_s=LIGHT_PERIOD_S,
+        storage_mb=64,
+        hook_errors_only=True,
+    ) as cluster:
         cluster.form(3)
         collector.relate(cluster)
         yield cluster
-    finally:
-        cluster.destroy()
 
 
 @pytest.fixture(scope="module")
-def prom(cluster: TlsCluster, tmp_path_factory: pytest.TempPathFactory) -> Iterator[Prometheus]:
+def prom(cluster: Cluster, tmp_path_factory: pytest.TempPathFactory) -> Iterator[Prometheus]:
     with collector.scraping(cluster, tmp_path_factory.mktemp("prometheus")) as found:
         cluster.until(lambda: collector.not_up(found))
         # RedisPrimaryMoved compares with earlier samples.
@@ -52,14 +55,14 @@ def table() -> Iterator[list[AlertTiming]]:
     print("", head, "|---|---|---|---|---|", *(each.row() for each in timings), sep="\n")
 
 
-def wait_until_no_alerts(cluster: TlsCluster, found: Prometheus) -> None:
+def wait_until_no_alerts(cluster: Cluster, found: Prometheus) -> None:
     """Wait until the cluster is healthy and no alert is active. Lost writes are not checked."""
-    cluster.until(lambda: cluster.health_problems(3), hold_s=STABLE_S, tick=True, limit_s=150)
+    cluster.until(lambda: cluster.health_problems(3), hold_s=STABLE_S, tick=True)
     cluster.until(lambda: sorted(found.alerts()))
-    assert Cluster.errors(cluster) == []
+    assert cluster.logged_errors() == []
 
 
-def test_healthy_cluster_is_scraped_without_alerts(cluster: TlsCluster, prom: Prometheus):
+def test_healthy_cluster_is_scraped_without_alerts(cluster: Cluster, prom: Prometheus):
     roles = prom.query('count by (role) (redis_instance_info{kind="redis"})')
     found = {each["metric"]["role"]: each["value"][1] for each in roles}
     assert found == {"master": "1", "slave": "2"}
@@ -68,7 +71,7 @@ def test_healthy_cluster_is_scraped_without_alerts(cluster: TlsCluster, prom: Pr
     wait_until_no_alerts(cluster, prom)
 
 
-def test_every_dashboard_query_returns_data(cluster: TlsCluster, prom: Prometheus):
+def test_every_dashboard_query_returns_data(cluster: Cluster, prom: Prometheus):
     boards = [json.loads(path.read_text()) for path in DASHBOARDS_FOLDER.glob("*.json")]
     queries = {
         target["expr"]: panel["title"]
@@ -85,7 +88,7 @@ def test_every_dashboard_query_returns_data(cluster: TlsCluster, prom: Prometheu
     cluster.until(empty)
 
 
-def test_recording_rules_provide_derived_metrics(cluster: TlsCluster, prom: Prometheus):
+def test_recording_rules_provide_derived_metrics(cluster: Cluster, prom: Prometheus):
     cluster.switch_to(cluster.replicas()[0])
     wanted = (
         'redis_planned_units{kind="redis"} == 3',
@@ -107,7 +110,7 @@ def test_every_alert_rule_is_covered_by_fault():
     ],
 )
 def test_alerts_fire_on_fault_and_clear_afterwards(
-    cluster: TlsCluster, prom: Prometheus, table: list[AlertTiming], fault: Fault
+    cluster: Cluster, prom: Prometheus, table: list[AlertTiming], fault: Fault
 ):
     wait_until_no_alerts(cluster, prom)
     timings = collector.time_alerts(

@@ -27,13 +27,10 @@ UNITS = 3
 
 @pytest.fixture(scope="module")
 def cluster(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Cluster]:
-    cluster = Cluster("logs", tmp_path_factory.mktemp("logs"))
-    try:
+    with Cluster("logs", tmp_path_factory.mktemp("logs")) as cluster:
         cluster.form(UNITS)
         cluster.model.deploy(HERE / "watcher-charm", app="watcher")
         yield cluster
-    finally:
-        cluster.destroy()
 
 
 class Receiver:

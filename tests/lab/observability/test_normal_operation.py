@@ -16,7 +16,7 @@ from pathlib import Path
 
 import pytest
 
-from tests.lab.helpers.lab_cluster import APP, ROOT
+from tests.lab.helpers.lab_cluster import APP, ROLL_LIMIT_S, ROOT, Cluster
 from tests.lab.observability.helpers import collector
 from tests.lab.security.helpers.certificates import (
     certificate_ids,
@@ -24,7 +24,6 @@ from tests.lab.security.helpers.certificates import (
     wait_for_renewal,
 )
 from tests.lab.security.helpers.rotation import rotate, rotation_pending
-from tests.lab.security.helpers.tls_cluster import TlsCluster
 from tests.prometheus import Prometheus
 
 MINUTES = float(os.environ.get("LIFE_MINUTES", "5"))
@@ -32,59 +31,51 @@ PICTURE = os.environ.get("LIFE_PICTURE", "")
 UNITS = 3
 INTERVAL_S = 5
 """The scrape interval."""
-LIMIT_S = 240.0
-"""Timeout of one operation on a busy machine."""
-
-
-class SoakCluster(TlsCluster):
-    """A cluster with slow writers, so that an hour of writes can be read back in one request."""
-
-    period_s = 0.2
+LIMIT_S = ROLL_LIMIT_S
+"""Timeout of one operation, the longest of which is a refresh."""
 
 
 @pytest.fixture
-def cluster(tmp_path: Path) -> Iterator[TlsCluster]:
-    cluster = SoakCluster("life", tmp_path)
-    try:
+def cluster(tmp_path: Path) -> Iterator[Cluster]:
+    # Slow writers, so that an hour of writes can be read back in one request.
+    with Cluster("life", tmp_path, period_s=0.2, hook_errors_only=True) as cluster:
         cluster.form(UNITS)
         enable_tls_with_provider(cluster)
         cluster.settle(UNITS)
         collector.relate(cluster)
         yield cluster
-    finally:
-        cluster.destroy()
 
 
-def scale_up(cluster: TlsCluster) -> None:
+def scale_up(cluster: Cluster) -> None:
     cluster.model.add_unit(APP)
 
 
-def scale_down(cluster: TlsCluster) -> None:
+def scale_down(cluster: Cluster) -> None:
     cluster.model.remove_unit(APP)
 
 
-def switch(cluster: TlsCluster) -> None:
+def switch(cluster: Cluster) -> None:
     cluster.switch_to(cluster.replicas()[0])
 
 
-def change_passwords(cluster: TlsCluster) -> None:
+def change_passwords(cluster: Cluster) -> None:
     serial = rotate(cluster)
     cluster.until(lambda: rotation_pending(cluster, serial), limit_s=LIMIT_S)
     cluster.refresh_credentials()
 
 
-def rotate_ca(cluster: TlsCluster) -> None:
+def rotate_ca(cluster: Cluster) -> None:
     before = certificate_ids(cluster)
     cluster.model.config("ca", {"authority": 2})
     wait_for_renewal(cluster, before, has_new_ca=True)
 
 
-def refresh(cluster: TlsCluster) -> None:
+def refresh(cluster: Cluster) -> None:
     cluster.model.refresh(APP, ROOT)
     cluster.until(cluster.rolling, limit_s=LIMIT_S)
 
 
-EVENTS: tuple[Callable[[TlsCluster], None], ...] = (
+EVENTS: tuple[Callable[[Cluster], None], ...] = (
     change_passwords,
     scale_up,
     scale_down,
@@ -115,7 +106,7 @@ def scrape_gaps(prom: Prometheus, since_s: float) -> dict[str, int]:
 @pytest.mark.very_long
 @pytest.mark.timeout(MINUTES * 60 + len(EVENTS) * LIMIT_S + 600)
 def test_normal_operation_raises_no_alert_and_is_scraped_throughout(
-    cluster: TlsCluster, tmp_path: Path
+    cluster: Cluster, tmp_path: Path
 ):
     folder = tmp_path / "prometheus"
     folder.mkdir()

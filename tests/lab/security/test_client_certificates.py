@@ -5,9 +5,6 @@
 
 from __future__ import annotations
 
-import json
-import subprocess
-import sys
 import time
 from collections.abc import Iterator
 from pathlib import Path
@@ -16,113 +13,47 @@ import pytest
 
 from tests.lab.helpers import quorum
 from tests.lab.helpers.backups import backup_ids, run_action
-from tests.lab.helpers.lab_cluster import APP, PORTS
+from tests.lab.helpers.lab_cluster import APP, Cluster
 from tests.lab.security.helpers.certificates import (
     certificate_ids,
     enable_tls_with_provider,
     wait_for_renewal,
 )
-from tests.lab.security.helpers.checks import enable_tls, longest_gap_s, scrape_problems
-from tests.lab.security.helpers.tls import SWITCH_LIMIT_S
-from tests.lab.security.helpers.tls_cluster import TlsCluster
+from tests.lab.security.helpers.checks import (
+    SWITCH_LIMIT_S,
+    enable_tls,
+    longest_gap_s,
+)
+from tests.lab.security.helpers.mutual_tls import (
+    AGENT_PORT,
+    CLIENTS_CA,
+    SERVER_PORTS,
+    UNITS_CA,
+    replies,
+    set_mutual_tls,
+    write_pem,
+)
 from trials import object_store, sides
-from trials.ca import CertificateAuthority, IssuedCertificate
-
-UNITS_CA, CLIENTS_CA = CertificateAuthority("unit CA"), CertificateAuthority("client CA")
-SERVER_PORTS, AGENT_PORT = tuple(PORTS.values()), 6382
-CLIENT = """
-import socket, ssl, sys
-host, port, *certificate = sys.argv[1:]
-context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
-context.check_hostname, context.verify_mode = False, ssl.CERT_NONE
-if certificate:
-    context.load_cert_chain(*certificate)
-connection = context.wrap_socket(socket.create_connection((host, int(port)), 20))
-for _ in sys.stdin:
-    try:
-        connection.sendall(b"*1\\r\\n$4\\r\\nPING\\r\\n")
-        print(connection.recv(7).decode() or "closed", flush=True)
-    except (ssl.SSLError, ConnectionError):
-        print("closed", flush=True)
-"""
+from trials.ca import CertificateAuthority
 
 
 @pytest.fixture
-def cluster(tmp_path: Path) -> Iterator[TlsCluster]:
-    cluster = TlsCluster("mutual", tmp_path)
+def cluster(tmp_path: Path) -> Iterator[Cluster]:
+    cluster = Cluster("mutual", tmp_path, hook_errors_only=True)
     yield cluster
     cluster.destroy()
 
 
-def write_pem(issued: IssuedCertificate, path: Path) -> str:
-    path.write_text(issued.cert + issued.key)
-    return str(path)
-
-
-def start_client(
-    cluster: TlsCluster, unit: str, port: int, *certificate: str
-) -> subprocess.Popen[str]:
-    """Start a TLS client that sends a PING on one connection for each line of its stdin."""
-    argv = [sys.executable, "-c", CLIENT, cluster.host(unit), str(port), *certificate]
-    return cluster.model.spawn(argv, stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True)
-
-
-def replies(cluster: TlsCluster, *certificate: str, ports=SERVER_PORTS) -> set[str]:
-    """Return the distinct replies of all nodes to a PING without a password."""
-    started = [
-        start_client(cluster, u, port, *certificate) for u in cluster.units() for port in ports
-    ]
-    return {each.communicate("\n", timeout=60)[0].strip() for each in started}
-
-
-def set_client_ca(cluster: TlsCluster, ca: str) -> str:
-    secret = cluster.model.add_secret({"tls-ca": ca})
-    cluster.model.grant_secret(secret, APP)
-    cluster.model.config(APP, {"tls-client-ca": secret})
-    return secret
-
-
-def set_mutual_tls(cluster: TlsCluster, is_on: bool) -> None:
-    def problems() -> list[str]:
-        records = [json.loads(cluster.peer_databags()[unit]["tls"]) for unit in cluster.units()]
-        stages = {"".join(each[kind].split("/")[2:]) for each in records for kind in PORTS}
-        return [] if stages == {"requires" * is_on} else [f"the nodes are at {stages}"]
-
-    cluster.model.config(APP, {"tls-auth-clients": is_on})
-    cluster.until(problems, limit_s=SWITCH_LIMIT_S)
-    cluster.settle()
-
-
-def test_client_needs_trusted_certificate_and_password(cluster: TlsCluster, tmp_path: Path):
-    cluster.form(1, resources=UNITS_CA.issue("any").write(tmp_path))
-    (unit,) = cluster.units()
-    enable_tls(cluster, UNITS_CA.pem)
-    own = write_pem(UNITS_CA.issue(), tmp_path / "own.pem")
-    other = write_pem(CLIENTS_CA.issue(), tmp_path / "other.pem")
-    cluster.learn(certificate=own)
-    earlier = start_client(cluster, unit, PORTS["redis"])
-    assert earlier.stdin and earlier.stdout
-    print(file=earlier.stdin, flush=True)
-    assert earlier.stdout.readline() == "-NOAUTH\n"
-
-    set_mutual_tls(cluster, True)
-
-    assert earlier.communicate("\n\n", timeout=60)[0].endswith("closed\n")
-    assert replies(cluster) == replies(cluster, other) == {"closed"}
-    assert replies(cluster, own) == {"-NOAUTH"}
-    assert scrape_problems(cluster, unit, "tls", UNITS_CA.pem) == []
-
-
 @pytest.mark.long
 def test_mutual_tls_toggles_under_load_with_client_ca_from_secret(
-    cluster: TlsCluster, tmp_path: Path
+    cluster: Cluster, tmp_path: Path
 ):
     cluster.form(3)
     enable_tls_with_provider(cluster)
     quorum.set_enabled(cluster, True)
     certificate = write_pem(CLIENTS_CA.issue(), tmp_path / "client.pem")
     cluster.learn(certificate=certificate)
-    secret = set_client_ca(cluster, CLIENTS_CA.pem)
+    secret = cluster.set_secret("tls-client-ca", {"tls-ca": CLIENTS_CA.pem})
     primary, since_s = cluster.primary(), time.monotonic()
 
     set_mutual_tls(cluster, True)
@@ -157,7 +88,7 @@ def test_mutual_tls_toggles_under_load_with_client_ca_from_secret(
 
 @pytest.mark.long
 def test_mutual_tls_supports_failover_scaling_backups_and_standby(
-    cluster: TlsCluster, tmp_path: Path
+    cluster: Cluster, tmp_path: Path
 ):
     cluster.form(2, resources=UNITS_CA.issue("any").write(tmp_path))
     issued = UNITS_CA.issue()

@@ -15,6 +15,7 @@ from tests.lab.helpers.lab_cluster import APP, ROOT, Cluster
 from trials import object_store
 from trials.cluster import ClusterError
 
+SETTINGS = {"hook_errors_only": True}
 PASSWORD = "a-long-password"
 
 
@@ -41,9 +42,7 @@ def nodes_with_user(cluster: Cluster) -> list[str]:
 @pytest.mark.long
 def test_custom_user_survives_pod_kill_and_can_be_changed_and_removed(pair: Cluster):
     model, line = pair.model, f"user reports on >{PASSWORD} ~a:* +@read (~b:* +strlen)\r\n"
-    secret = model.add_secret({"acl": line})
-    model.grant_secret(secret, APP)
-    model.config(APP, {"users": secret})
+    secret = pair.set_secret("users", {"acl": line})
     pair.until(lambda: unexpected_replies(pair, "STRLEN b:1", "0"))
     pair.until(lambda: unexpected_replies(pair, "PING", "PONG", "sentinel"))
     assert unexpected_replies(pair, "SET a:1 x", "NOPERM") == []
@@ -76,9 +75,7 @@ def test_custom_user_survives_refresh_and_restore_of_older_backup(
         model.wait_idle()
         cluster.ask(cluster.primary(), "redis", "SET a:colour blue")
         backup = model.run(cluster.leader(), "create-backup").results["backup-id"]
-        secret = model.add_secret({"acl": f"user reports on >{PASSWORD} ~a:* +@read"})
-        model.grant_secret(secret, APP)
-        model.config(APP, {"users": secret})
+        cluster.set_secret("users", {"acl": f"user reports on >{PASSWORD} ~a:* +@read"})
         cluster.ask(cluster.primary(), "redis", "SET a:colour red")
         cluster.until(lambda: unexpected_replies(cluster, "GET a:colour", "red"))
 

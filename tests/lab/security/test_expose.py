@@ -16,14 +16,16 @@ from pathlib import Path
 import pytest
 
 from lab.timeouts import scaled
-from tests.lab.helpers.lab_cluster import APP, LIMIT_S, Cluster
+from tests.lab.helpers.lab_cluster import APP, LIMIT_S, PERIOD_S, Cluster
 from tests.lab.security.helpers.certificates import ca_bundle, enable_tls_with_provider
-from tests.lab.security.helpers.tls_cluster import TlsCluster
 from trials import writers
 from trials.ca import CertificateAuthority
 from trials.clients import checker
 from trials.clients.checker import WriteLog
 from trials.clients.writer import WriterProcess
+
+pytestmark = pytest.mark.extended
+
 
 PASSWORDS = {"shop": "password-of-the-shop", "reports": "password-of-the-reports"}
 USERS = f"""
@@ -84,20 +86,17 @@ def external_services(cluster: Cluster) -> dict[str, list[int]]:
 
 
 @pytest.fixture
-def trio_with_tls(tmp_path_factory: pytest.TempPathFactory) -> Iterator[TlsCluster]:
+def trio_with_tls(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Cluster]:
     """Three units with TLS certificates from a related CA charm."""
-    cluster = TlsCluster("expose", tmp_path_factory.mktemp("expose"))
-    try:
+    with Cluster("expose", tmp_path_factory.mktemp("expose"), hook_errors_only=True) as cluster:
         cluster.form(3)
         enable_tls_with_provider(cluster)
         yield cluster
-    finally:
-        cluster.destroy()
 
 
 @pytest.mark.long
 def test_external_tls_client_with_custom_user_follows_primary(
-    trio_with_tls: TlsCluster, tmp_path: Path
+    trio_with_tls: Cluster, tmp_path: Path
 ):
     cluster, model = trio_with_tls, trio_with_tls.model
 
@@ -131,14 +130,14 @@ def test_external_tls_client_with_custom_user_follows_primary(
     access = dataclasses.replace(
         cluster.access, redis_user="shop", redis_password=PASSWORDS["shop"]
     )
-    inside = writers.named(model, access, tmp_path, "shop:", cluster.period_s)
+    inside = writers.named(model, access, tmp_path, "shop:", PERIOD_S)
     outside = WriterProcess(
         model.spawn_outside,
         dataclasses.replace(access, hosts=(primary.rpartition(":")[0],)),
         key="shop:outside",
         log=tmp_path / "outside",
         mode="stay",
-        period_s=cluster.period_s,
+        period_s=PERIOD_S,
     )
     logs = [WriteLog(inside.log), WriteLog(outside.log)]
 
@@ -225,7 +224,7 @@ def until_equal(cluster: Cluster, read: Callable[[], object], wanted: object) ->
 
 @pytest.mark.long
 def test_invalid_config_never_widens_exposure(tmp_path: Path):
-    cluster = TlsCluster("widen", tmp_path)
+    cluster = Cluster("widen", tmp_path, hook_errors_only=True)
     model = cluster.model
     primary, internal = f"{APP}-primary-external", {"a.io/internal": "true"}
 
@@ -278,7 +277,7 @@ def test_invalid_config_never_widens_exposure(tmp_path: Path):
 def test_tls_can_be_turned_off_when_expired_certificate_keeps_redis_down(
     tmp_path: Path, option: str
 ):
-    cluster, validity_s = TlsCluster("expired", tmp_path), scaled(75)
+    cluster, validity_s = Cluster("expired", tmp_path, hook_errors_only=True), scaled(75)
     model = cluster.model
     issued = CertificateAuthority("first").issue("redis", days=validity_s / 86400)
     expires_s = time.monotonic() + validity_s

@@ -15,7 +15,8 @@ from pathlib import Path
 import pytest
 from cryptography import x509
 
-from tests.lab.helpers.lab_cluster import APP, PORTS
+from tests.lab.helpers.lab_cluster import APP, LIGHT_PERIOD_S, PERIOD_S, PORTS, Cluster
+from tests.lab.helpers.stub_client import CLIENTS, COS, STUB_CLIENT, TRACING, relate_stub
 from tests.lab.security.helpers.certificates import (
     ca_bundle,
     certificate_ids,
@@ -33,25 +34,52 @@ from tests.lab.security.helpers.leaks import (
     find_leaks,
     not_refused,
     probe_nodes,
+    recording_acls,
     run_python,
     search_container,
     unexpected_ports,
 )
-from tests.lab.security.helpers.related_cluster import OBSERVABILITY, RelatedCluster
 from tests.lab.security.helpers.rotation import rotate_all_and_check
 from tests.lab.security.helpers.rounds import ROUNDS, UNITS, gap_limit, maybe_kill_leader
-from tests.lab.security.helpers.tls_cluster import TlsCluster
 from trials.ca import CertificateAuthority
 from trials.columns import RedisColumns
 
-CLUSTER = RelatedCluster
-"""The cluster class that the ``shared`` fixture deploys for this module."""
+pytestmark = pytest.mark.extended
+
+
+REFUSED = "stub uses an old redis library"
+SETTINGS = {
+    "period_s": PERIOD_S if ROUNDS > 1 else LIGHT_PERIOD_S,
+    "hook_errors_only": True,
+    "expected_block": REFUSED,
+}
+OBSERVABILITY = (*COS, *TRACING)
+RULES: dict[str, set[str]] = {}
+"""All ACL rules seen on each node while the relations were being added."""
 TLS_ALERT = 0x15
 STRICT_S = {"issue": 0.2, "authority": 1.0}
 
 
+def set_up(cluster: Cluster) -> None:
+    """Relate three clients, one of which does not support passwords, while recording the ACLs."""
+
+    def missing_secrets() -> list[str]:
+        labels = [str(secret["label"]) for secret in cluster.model.secrets(APP).values()]
+        prefixes = ("relation-", "valkey-client.")
+        return [start for start in prefixes if not any(each.startswith(start) for each in labels)]
+
+    with recording_acls(cluster, cluster.folder) as rules:
+        cluster.model.deploy(STUB_CLIENT, app="stub")
+        relate_stub(cluster, (*CLIENTS, ("redis", "old-library")))
+        cluster.until(lambda: cluster.status_mismatch(APP, "blocked", REFUSED) + missing_secrets())
+        cluster.settle()
+        # Let the last unit publish that it has created the new users.
+        cluster.model.wait_idle(hold_s=0.3)
+    RULES.update(rules)
+
+
 @pytest.fixture
-def tls_cluster(cluster: RelatedCluster) -> RelatedCluster:
+def tls_cluster(cluster: Cluster) -> Cluster:
     """The shared cluster with TLS enabled. TLS stays on for all later tests."""
     if not cluster.access.ca:
         enable_tls_with_provider(cluster)
@@ -60,8 +88,8 @@ def tls_cluster(cluster: RelatedCluster) -> RelatedCluster:
 
 
 @pytest.mark.long
-def test_no_user_is_passwordless_while_relations_are_added(cluster: RelatedCluster):
-    for node, rules in cluster.rules.items():
+def test_no_user_is_passwordless_while_relations_are_added(cluster: Cluster):
+    for node, rules in RULES.items():
         names = {rule.split()[1] for rule in rules if rule}
         # Both kinds of relation have created users: relation-N and relation-N-REQUEST.
         clients = [name.split("-") for name in names if name.startswith("relation-")]
@@ -70,7 +98,7 @@ def test_no_user_is_passwordless_while_relations_are_added(cluster: RelatedClust
         assert [rule for rule in rules if " nopass " in rule] == [], node
 
 
-def test_rotation_of_all_passwords_leaks_no_secret(cluster: TlsCluster, tmp_path: Path):
+def test_rotation_of_all_passwords_leaks_no_secret(cluster: Cluster, tmp_path: Path):
     before = collect_secrets(cluster)
     # The search includes the passwords of the three client users.
     assert len([name for name in before if name.endswith(" password")]) == 3
@@ -82,7 +110,7 @@ def test_rotation_of_all_passwords_leaks_no_secret(cluster: TlsCluster, tmp_path
     assert acl_denials(cluster) == []
 
 
-def test_leak_search_finds_planted_secret(cluster: TlsCluster):
+def test_leak_search_finds_planted_secret(cluster: Cluster):
     unit = next(iter(cluster.units()))
     cluster.model.exec(unit, "redis", ["sh", "-c", "echo planted-value >/tmp/p; chmod 644 /tmp/p"])
     found = search_container(cluster, unit, "redis", {"planted": "planted-value"})
@@ -90,12 +118,12 @@ def test_leak_search_finds_planted_secret(cluster: TlsCluster):
     cluster.model.exec(unit, "redis", ["rm", "/tmp/p"])
 
 
-def test_no_port_accepts_client_without_password(cluster: TlsCluster):
+def test_no_port_accepts_client_without_password(cluster: Cluster):
     assert unexpected_ports(cluster) == []
     assert not_refused(probe_nodes(cluster, ca=None)) == []
 
 
-def test_probe_detects_planted_passwordless_user(cluster: TlsCluster):
+def test_probe_detects_planted_passwordless_user(cluster: Cluster):
     unit, status = next(iter(cluster.units().items()))
     for kind, port in PORTS.items():
         cluster.ask(unit, kind, "ACL SETUSER anybody on nopass +ping")
@@ -105,7 +133,7 @@ def test_probe_detects_planted_passwordless_user(cluster: TlsCluster):
         assert found == [(repr(request), "+OK\r\n+PONG\r\n")]
 
 
-def test_exporter_rejects_foreign_scrape_target(cluster: TlsCluster):
+def test_exporter_rejects_foreign_scrape_target(cluster: Cluster):
     program = r"""
 import http.client, json, select, socket, sys
 exporter = http.client.HTTPConnection(json.load(sys.stdin), 9121, timeout=30)
@@ -121,8 +149,8 @@ print(json.dumps([status, len(select.select([listener], [], [], 0)[0])]))
 
 
 @pytest.mark.long
-def test_observability_relations_open_no_port_and_leak_no_secret(cluster: RelatedCluster):
-    cluster.relate(OBSERVABILITY)
+def test_observability_relations_open_no_port_and_leak_no_secret(cluster: Cluster):
+    relate_stub(cluster, OBSERVABILITY)
     cluster.settle()
     cluster.model.wait_idle()
     assert {name.partition(":")[0] for name in cluster.model.databags(APP)} >= dict(
@@ -134,7 +162,7 @@ def test_observability_relations_open_no_port_and_leak_no_secret(cluster: Relate
 
 
 @pytest.mark.long
-def test_no_system_user_is_denied_command_in_normal_operation(cluster: TlsCluster):
+def test_no_system_user_is_denied_command_in_normal_operation(cluster: Cluster):
     """A missing permission leaves an ACL LOG entry until the server restarts."""
 
     def settle_and_check(units: int) -> None:
@@ -162,7 +190,7 @@ def test_no_system_user_is_denied_command_in_normal_operation(cluster: TlsCluste
     settle_and_check(UNITS)
 
 
-def test_each_unit_has_certificate_with_its_names(tls_cluster: TlsCluster):
+def test_each_unit_has_certificate_with_its_names(tls_cluster: Cluster):
     table = json.loads(tls_cluster.model.run(tls_cluster.leader(), "status").results["json"])
     ends = {row["unit"]: row["certificate-end"] for row in table}
     for unit in tls_cluster.units():
@@ -181,7 +209,7 @@ def test_each_unit_has_certificate_with_its_names(tls_cluster: TlsCluster):
     assert acl_denials(tls_cluster) == []
 
 
-def test_lab_status_works_over_tls_without_running_actions(tls_cluster: TlsCluster):
+def test_lab_status_works_over_tls_without_running_actions(tls_cluster: Cluster):
     since = len(tls_cluster.model.hooks())
     shown = RedisColumns(tls_cluster.model)
     columns = shown.of(tls_cluster.model.status())
@@ -192,7 +220,7 @@ def test_lab_status_works_over_tls_without_running_actions(tls_cluster: TlsClust
     assert [hook for hook in tls_cluster.model.hooks(since) if "get-" in hook.name] == []
 
 
-def test_tls_ports_reject_plaintext_and_unauthenticated_clients(tls_cluster: TlsCluster):
+def test_tls_ports_reject_plaintext_and_unauthenticated_clients(tls_cluster: Cluster):
     assert unexpected_ports(tls_cluster) == []
     for request, reply in probe_nodes(tls_cluster, ca=None, attempts=[["PING"]]):
         # A plaintext client gets a TLS alert or no reply.
@@ -206,7 +234,7 @@ def test_tls_ports_reject_plaintext_and_unauthenticated_clients(tls_cluster: Tls
     assert not_refused(probe_nodes(tls_cluster, ca_bundle(tls_cluster))) == []
 
 
-def test_no_secret_leaks_with_tls(tls_cluster: TlsCluster):
+def test_no_secret_leaks_with_tls(tls_cluster: Cluster):
     wanted = collect_secrets(tls_cluster)
     assert len([name for name in wanted if "private-key" in name]) == len(tls_cluster.units())
     assert find_leaks(tls_cluster, wanted) == []
@@ -216,7 +244,7 @@ def test_no_secret_leaks_with_tls(tls_cluster: TlsCluster):
 @pytest.mark.parametrize("number", range(ROUNDS))
 @pytest.mark.parametrize("change", ["issue", "authority"])
 def test_certificate_renewal_and_ca_rotation_do_not_disrupt_clients(
-    tls_cluster: TlsCluster, change: str, number: int
+    tls_cluster: Cluster, change: str, number: int
 ):
     before, primary, old = (
         certificate_ids(tls_cluster),

@@ -49,8 +49,7 @@ def enforce(cluster: Cluster) -> None:
 
 @pytest.mark.long
 def test_failover_backup_and_restore_work_under_network_policy(tmp_path: Path):
-    cluster = Cluster("policy", tmp_path)
-    try:
+    with Cluster("policy", tmp_path) as cluster:
         cluster.form(3)
         with object_store.related(cluster.model, APP, tmp_path, CertificateAuthority("store CA")):
             cluster.model.wait_idle(LIMIT_S, hold_s=1.0)
@@ -75,5 +74,3 @@ def test_failover_backup_and_restore_work_under_network_policy(tmp_path: Path):
             cluster.wait_for_status(leader, "active", f"{backup} was restored")
             assert cluster.ask(primary, "redis", "GET order") == ["paid"]
             assert cluster.errors() == []
-    finally:
-        cluster.destroy()

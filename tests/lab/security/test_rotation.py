@@ -9,7 +9,7 @@ from pathlib import Path
 
 import pytest
 
-from tests.lab.helpers.lab_cluster import APP
+from tests.lab.helpers.lab_cluster import APP, Cluster
 from tests.lab.security.helpers.checks import acl_denials, credentials
 from tests.lab.security.helpers.rotation import (
     USERS,
@@ -19,20 +19,20 @@ from tests.lab.security.helpers.rotation import (
     rotation_pending,
 )
 from tests.lab.security.helpers.rounds import ROUNDS
-from tests.lab.security.helpers.tls_cluster import TlsCluster
+
+SETTINGS = {"hook_errors_only": True}
 
 
-# In `make test`, test_leaks.py covers the same rotation.
 @pytest.mark.long
 @pytest.mark.parametrize("number", range(ROUNDS))
 def test_all_passwords_rotate_and_no_login_is_refused(
-    cluster: TlsCluster, tmp_path: Path, number: int
+    cluster: Cluster, tmp_path: Path, number: int
 ):
     rotate_all_and_check(cluster, tmp_path, number)
 
 
 @pytest.mark.long
-def test_rotated_passwords_survive_primary_pod_kill(trio: TlsCluster):
+def test_rotated_passwords_survive_primary_pod_kill(trio: Cluster):
     serial = rotate(trio)
     trio.until(lambda: rotation_pending(trio, serial))
     trio.refresh_credentials()
@@ -42,7 +42,7 @@ def test_rotated_passwords_survive_primary_pod_kill(trio: TlsCluster):
 
 
 @pytest.mark.long
-def test_password_of_single_user_can_be_rotated(trio: TlsCluster):
+def test_password_of_single_user_can_be_rotated(trio: Cluster):
     before = passwords(trio)
     serial = rotate(trio, user="replication")
     trio.until(lambda: rotation_pending(trio, serial))
@@ -51,7 +51,7 @@ def test_password_of_single_user_can_be_rotated(trio: TlsCluster):
 
 
 @pytest.mark.long
-def test_new_leader_finishes_interrupted_rotation(trio: TlsCluster):
+def test_new_leader_finishes_interrupted_rotation(trio: Cluster):
     before = passwords(trio)
     serial = rotate(trio)
     leader = trio.leader()
@@ -66,7 +66,7 @@ def test_new_leader_finishes_interrupted_rotation(trio: TlsCluster):
 
 
 @pytest.mark.long
-def test_system_users_secret_applies_valid_passwords_and_rejects_invalid_ones(trio: TlsCluster):
+def test_system_users_secret_applies_valid_passwords_and_rejects_invalid_ones(trio: Cluster):
     leader = trio.leader()
     chosen = "chosen-by-the-operator"
     model = trio.model

@@ -13,11 +13,15 @@ from pathlib import Path
 import pytest
 
 import constants as c
-from tests.lab.helpers.lab_cluster import APP
-from tests.lab.security.helpers.checks import acl_denials, detect_transport, scrape_problems
+from tests.lab.helpers.lab_cluster import APP, Cluster
+from tests.lab.security.helpers.checks import (
+    SWITCH_LIMIT_S,
+    acl_denials,
+    detect_transport,
+    scrape_problems,
+)
 from tests.lab.security.helpers.rounds import ROUNDS
-from tests.lab.security.helpers.tls import SWITCH_LIMIT_S, UNITS, switch_tls
-from tests.lab.security.helpers.tls_cluster import TlsCluster
+from tests.lab.security.helpers.tls import UNITS, switch_tls
 from trials.ca import CertificateAuthority
 from trials.clients import wire
 
@@ -32,10 +36,10 @@ def ca() -> CertificateAuthority:
 @pytest.fixture(scope="module")
 def cluster(
     ca: CertificateAuthority, tmp_path_factory: pytest.TempPathFactory
-) -> Iterator[TlsCluster]:
+) -> Iterator[Cluster]:
     """Three units with certificate files attached and TLS still off."""
     folder = tmp_path_factory.mktemp("files")
-    cluster = TlsCluster("sec-files", folder)
+    cluster = Cluster("sec-files", folder, hook_errors_only=True)
     files = ca.issue("whatever").write(folder)
     # Add a byte order mark and a non-ASCII comment, as some editors do.
     path = Path(files["ca-cert-file"])
@@ -45,7 +49,7 @@ def cluster(
     cluster.destroy()
 
 
-def private_key_problems(cluster: TlsCluster, unit: str, has_tls: bool) -> list[str]:
+def private_key_problems(cluster: Cluster, unit: str, has_tls: bool) -> list[str]:
     search = ["grep", "-rl", "PRIVATE KEY", "/etc/redis-k8s"]
     found = {each: cluster.model.exec(unit, each, search).stdout for each in ("redis", "sentinel")}
     return [f"keys in {name}: {keys!r}" for name, keys in found.items() if bool(keys) != has_tls]
@@ -53,7 +57,7 @@ def private_key_problems(cluster: TlsCluster, unit: str, has_tls: bool) -> list[
 
 @pytest.mark.long
 @pytest.mark.parametrize("number", range(ROUNDS))
-def test_tls_toggles_under_load(cluster: TlsCluster, ca: CertificateAuthority, number: int):
+def test_tls_toggles_under_load(cluster: Cluster, ca: CertificateAuthority, number: int):
     if cluster.access.ca:
         switch_tls(cluster, False, ca, -1)
     primary = cluster.primary()
@@ -76,7 +80,7 @@ def test_tls_toggles_under_load(cluster: TlsCluster, ca: CertificateAuthority, n
 
 
 @pytest.fixture
-def tls_enabled(cluster: TlsCluster, ca: CertificateAuthority) -> None:
+def tls_enabled(cluster: Cluster, ca: CertificateAuthority) -> None:
     """Enable TLS on the module's cluster, unless an earlier test has done so."""
     if not cluster.access.ca:
         switch_tls(cluster, True, ca, -1)
@@ -85,7 +89,7 @@ def tls_enabled(cluster: TlsCluster, ca: CertificateAuthority) -> None:
 @pytest.mark.long
 @pytest.mark.usefixtures("tls_enabled")
 def test_redis_in_other_mode_than_recorded_is_switched_back(
-    cluster: TlsCluster, ca: CertificateAuthority
+    cluster: Cluster, ca: CertificateAuthority
 ):
     unit = cluster.replicas()[0]
 
@@ -115,7 +119,7 @@ def test_redis_in_other_mode_than_recorded_is_switched_back(
 
 @pytest.mark.long
 @pytest.mark.usefixtures("tls_enabled")
-def test_killed_pod_returns_with_tls(cluster: TlsCluster):
+def test_killed_pod_returns_with_tls(cluster: Cluster):
     cluster.model.kill_pod(cluster.primary())
     cluster.settle(UNITS)
     assert acl_denials(cluster) == []
@@ -124,7 +128,7 @@ def test_killed_pod_returns_with_tls(cluster: TlsCluster):
 @pytest.mark.long
 @pytest.mark.usefixtures("tls_enabled")
 def test_certificate_and_key_are_replaced_separately_without_outage(
-    cluster: TlsCluster, ca: CertificateAuthority, tmp_path: Path
+    cluster: Cluster, ca: CertificateAuthority, tmp_path: Path
 ):
     """Each attach-resource rolls all pods; in between, the key and certificate do not match."""
     newer = ca.issue("newer").write(tmp_path)
@@ -182,7 +186,7 @@ def test_invalid_certificate_files_are_rejected_with_reason(ca: CertificateAutho
 def test_enabling_tls_is_taken_back_after_stalled_servers_have_restarted(
     ca: CertificateAuthority, tmp_path: Path, stalled: list[str]
 ):
-    cluster, unit = TlsCluster("sec-back", tmp_path), f"{APP}/0"
+    cluster, unit = Cluster("sec-back", tmp_path, hook_errors_only=True), f"{APP}/0"
     try:
         cluster.form(1, resources=ca.issue("whatever").write(tmp_path))
         for container in stalled:

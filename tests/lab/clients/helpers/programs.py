@@ -135,7 +135,4 @@ class Program:
         assert self._process.poll() is None, f"{self.key} exited unexpectedly"
         self._process.kill()
         self._process.wait()
-        stored = checker.stored_numbers(
-            self._cluster.model.spawn, self._cluster.access, [self._list]
-        )
-        return checker.lost(self.writes(), stored[self._list])
+        return checker.lost(self.writes(), self._cluster.stored(self._list)[self._list])

@@ -20,6 +20,8 @@ from tests.lab.helpers.lab_cluster import APP, ROOT, Cluster
 from trials.clients import checker, wire
 from trials.cluster import ClusterError
 
+MANY_LIMIT_S = 200.0
+"""Timeout for the hooks of ten relations that are added or removed at once."""
 TOOLS = {"relation-set", *(f"secret-{each}" for each in ("add", "set", "grant", "remove"))}
 """The hook tools that the charm uses to grant and revoke a client's credentials."""
 

@@ -151,6 +151,4 @@ class Shop:
     def lost(self) -> list[int]:
         """Return the acknowledged writes that Redis has lost."""
         written = self.writes()
-        spawn, access = self._model.spawn, self.cluster.access
-        stored = checker.stored_numbers(spawn, access, [self.unit])
-        return checker.lost(written, stored[self.unit])
+        return checker.lost(written, self.cluster.stored(self.unit)[self.unit])

@@ -22,7 +22,6 @@ from tests.lab.security.helpers.certificates import (
     enable_tls_with_provider,
     wait_for_renewal,
 )
-from tests.lab.security.helpers.tls_cluster import TlsCluster
 from trials import object_store, pitr, sides
 from trials.clients import wire
 
@@ -51,10 +50,10 @@ class Fault:
 
     name: str
     alerts: tuple[str, ...]
-    inject: Callable[[TlsCluster], object]
-    undo: Callable[[TlsCluster], object] = lambda _: None
+    inject: Callable[[Cluster], object]
+    undo: Callable[[Cluster], object] = lambda _: None
     is_short: bool = False
-    """Whether the fault runs in ``make test``; the others are marked ``long``."""
+    """Whether the fault runs in ``make extended``; the others are marked ``long``."""
 
 
 def _shell(
@@ -283,11 +282,11 @@ def _freeze_exporter(cluster: Cluster) -> None:
     cluster.model.freeze(cluster.replicas()[0], "redis", "serve-metrics")
 
 
-def _use_expiring_certificates(cluster: TlsCluster) -> None:
+def _use_expiring_certificates(cluster: Cluster) -> None:
     enable_tls_with_provider(cluster, days=6)
 
 
-def _renew(cluster: TlsCluster) -> None:
+def _renew(cluster: Cluster) -> None:
     before = certificate_ids(cluster)
     cluster.model.config("ca", {"days": 90, "issue": 2})
     wait_for_renewal(cluster, before, has_new_ca=False)
@@ -388,7 +387,7 @@ class _StandbyFaults:
 
     def unfence_source(self, cluster: Cluster) -> None:
         source = self._begin(cluster)
-        sides.Application(cluster.model, APP).run("promote-to-primary")
+        cluster.run("promote-to-primary")
         source.ask("CONFIG SET min-replicas-to-write 0")
 
     def remove_source(self, cluster: Cluster) -> None:
@@ -401,7 +400,7 @@ class _StandbyFaults:
 
     def end(self, cluster: Cluster) -> None:
         self._stack.close()
-        sides.Application(cluster.model, APP).run("promote-to-primary", {"force": True})
+        cluster.run("promote-to-primary", {"force": True})
         cluster.model.config(APP, {"replicate-from": None})
 
 

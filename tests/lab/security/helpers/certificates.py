@@ -9,17 +9,14 @@ import json
 from pathlib import Path
 
 from lab.waiting import wait_until_clear
-from tests.lab.helpers.lab_cluster import APP
-from tests.lab.security.helpers.checks import not_renewed, transport_mismatch
+from tests.lab.helpers.lab_cluster import APP, Cluster
+from tests.lab.security.helpers.checks import SWITCH_LIMIT_S, not_renewed, transport_mismatch
 from tests.lab.security.helpers.leaks import run_python
-from tests.lab.security.helpers.tls_cluster import TlsCluster
 
 CHARM = Path(__file__).parents[1] / "ca-charm"
-LIMIT_S = 600.0
-"""Enabling TLS takes about 25 consecutive hooks on the leader."""
 
 
-def enable_tls_with_provider(cluster: TlsCluster, days: int = 90) -> None:
+def enable_tls_with_provider(cluster: Cluster, days: int = 90) -> None:
     """Deploy and relate a CA charm that issues certificates for ``days``, and enable TLS."""
     cluster.model.deploy(CHARM, app="ca", config={"days": days})
     cluster.model.integrate(f"{APP}:certificates", "ca:certificates")
@@ -27,22 +24,22 @@ def enable_tls_with_provider(cluster: TlsCluster, days: int = 90) -> None:
     cluster.use_tls("not known yet", either=True)
     more = "redis.example.com, 10.0.0.1"
     cluster.model.config(APP, {"enable-tls": True, "certificate-extra-sans": more})
-    cluster.until(lambda: transport_mismatch(cluster, "tls"), limit_s=LIMIT_S)
+    cluster.until(lambda: transport_mismatch(cluster, "tls"), limit_s=SWITCH_LIMIT_S)
     cluster.use_tls(ca_bundle(cluster))
 
 
-def ca_bundle(cluster: TlsCluster) -> str:
+def ca_bundle(cluster: Cluster) -> str:
     """Return the CA certificates of all units as one PEM bundle."""
     records = [json.loads(cluster.peer_databags()[unit]["tls"]) for unit in cluster.units()]
     return "".join(sorted({pem for record in records for pem in record["authorities"]}))
 
 
-def certificate_ids(cluster: TlsCluster) -> dict[str, str]:
+def certificate_ids(cluster: Cluster) -> dict[str, str]:
     """Return, by unit, the ID of the certificate and CA bundle that Redis serves."""
     return {u: json.loads(cluster.peer_databags()[u]["tls"])["redis"] for u in cluster.units()}
 
 
-def wait_for_renewal(cluster: TlsCluster, before: dict[str, str], has_new_ca: bool) -> None:
+def wait_for_renewal(cluster: Cluster, before: dict[str, str], has_new_ca: bool) -> None:
     """Wait until the certificates in ``before`` are replaced, adding new CAs to the clients."""
     trusted = ca_bundle(cluster)
     cluster.use_tls(trusted)
@@ -56,10 +53,10 @@ def wait_for_renewal(cluster: TlsCluster, before: dict[str, str], has_new_ca: bo
             cluster.use_tls(trusted)
         return problems
 
-    wait_until_clear(poll, LIMIT_S, interval_s=0.3)
+    wait_until_clear(poll, SWITCH_LIMIT_S, interval_s=0.3)
 
 
-def hostname_errors(cluster: TlsCluster, ca: str) -> list[str]:
+def hostname_errors(cluster: Cluster, ca: str) -> list[str]:
     """Connect to each documented host name with hostname verification; return the errors."""
     program = """
 import json, sys, redis

@@ -11,12 +11,14 @@ import sys
 import time
 from collections.abc import Mapping
 
-from tests.lab.helpers.lab_cluster import APP, PORTS, cli
-from tests.lab.security.helpers.tls_cluster import TlsCluster
+from tests.lab.helpers.lab_cluster import APP, PORTS, Cluster, cli
 from trials.clients import checker
 
+SWITCH_LIMIT_S = 240.0
+"""Timeout for a change of TLS or of certificates, which takes up to 25 hooks on each unit."""
 
-def longest_gap_s(cluster: TlsCluster, since_s: float) -> float:
+
+def longest_gap_s(cluster: Cluster, since_s: float) -> float:
     """Return the longest write pause of any client after ``since_s``."""
     until_s = time.monotonic()
     return max(
@@ -24,7 +26,7 @@ def longest_gap_s(cluster: TlsCluster, since_s: float) -> float:
     )
 
 
-def acl_denials(cluster: TlsCluster) -> list[str]:
+def acl_denials(cluster: Cluster) -> list[str]:
     """Return the ACL LOG entries of every Redis and Sentinel."""
     found = []
     for unit in cluster.units():
@@ -35,20 +37,20 @@ def acl_denials(cluster: TlsCluster) -> list[str]:
     return found
 
 
-def credentials(cluster: TlsCluster) -> dict[str, str]:
+def credentials(cluster: Cluster) -> dict[str, str]:
     """Return the latest revision of the application's credentials secret."""
     (found,) = [s for s in cluster.model.secrets(APP).values() if s["label"] == "credentials"]
     revisions = found["revisions"]
     return revisions[max(revisions, key=int)]
 
 
-def detect_transport(cluster: TlsCluster, unit: str, kind: str) -> str:
+def detect_transport(cluster: Cluster, unit: str, kind: str) -> str:
     """Return "plain" if the node answers a plaintext PING, otherwise "tls"."""
     result = cluster.model.exec(unit, kind, ["timeout", "2", *cli(kind, "PING")])
     return "plain" if "NOAUTH" in result.stdout + result.stderr else "tls"
 
 
-def scrape_problems(cluster: TlsCluster, unit: str, kind: str, ca: str = "") -> list[str]:
+def scrape_problems(cluster: Cluster, unit: str, kind: str, ca: str = "") -> list[str]:
     """Scrape a unit over "plain" or "tls", and return a problem if that fails."""
     program = """
 import ssl, sys, urllib.request
@@ -71,7 +73,7 @@ print(urllib.request.urlopen(url, timeout=60, context=context).read().decode())
     return [] if "redis_up 1" in out else [f"{unit}: no metrics in {kind}: {err}"]
 
 
-def transport_mismatch(cluster: TlsCluster, wanted: str) -> list[str]:
+def transport_mismatch(cluster: Cluster, wanted: str) -> list[str]:
     """Return the units that have not completely switched to "tls" or "plain"."""
     found = []
     for unit in cluster.units():
@@ -85,16 +87,16 @@ def transport_mismatch(cluster: TlsCluster, wanted: str) -> list[str]:
     return found
 
 
-def enable_tls(cluster: TlsCluster, ca: str) -> None:
+def enable_tls(cluster: Cluster, ca: str) -> None:
     """Enable TLS with the attached certificates, signed by ``ca``, and wait until settled."""
     cluster.use_tls(ca, either=True)
     cluster.model.config(APP, {"enable-tls": True})
-    cluster.until(lambda: transport_mismatch(cluster, "tls"), limit_s=240)
+    cluster.until(lambda: transport_mismatch(cluster, "tls"), SWITCH_LIMIT_S)
     cluster.use_tls(ca)
     cluster.settle()
 
 
-def not_renewed(cluster: TlsCluster, before: Mapping[str, str], has_new_ca: bool) -> list[str]:
+def not_renewed(cluster: Cluster, before: Mapping[str, str], has_new_ca: bool) -> list[str]:
     """Return a problem for each node that has not finished replacing its certificate.
 
     ``before`` has the old certificate IDs. With ``has_new_ca``, the CA must have changed too.

@@ -13,8 +13,7 @@ from collections.abc import Iterable, Iterator, Mapping, Sequence
 from contextlib import ExitStack, contextmanager
 from pathlib import Path
 
-from tests.lab.helpers.lab_cluster import APP, PORTS
-from tests.lab.security.helpers.tls_cluster import TlsCluster
+from tests.lab.helpers.lab_cluster import APP, PORTS, Cluster
 
 EXPECTED_PORTS = {*PORTS.values(), 9121}
 HEALTH_PORTS = range(38811, 38815)
@@ -101,7 +100,7 @@ ATTEMPTS = (
 WATCH_EVERY_S = 0.02
 
 
-def collect_secrets(cluster: TlsCluster) -> dict[str, str]:
+def collect_secrets(cluster: Cluster) -> dict[str, str]:
     """Return every password and one line of each private key, by location in Juju secrets."""
     found = {}
     for secret in cluster.model.secrets(APP).values():
@@ -122,7 +121,7 @@ def search_texts(secrets: dict[str, str], texts: dict[str, str]) -> list[str]:
     return [f"{n} in {w}" for w, text in texts.items() for n, v in secrets.items() if v in text]
 
 
-def find_leaks(cluster: TlsCluster, secrets: dict[str, str], **texts: str) -> list[str]:
+def find_leaks(cluster: Cluster, secrets: dict[str, str], **texts: str) -> list[str]:
     """Return where secrets appear in Juju, Pebble, the containers or the extra ``texts``."""
     model = cluster.model
     texts |= {
@@ -145,7 +144,7 @@ def find_leaks(cluster: TlsCluster, secrets: dict[str, str], **texts: str) -> li
 
 
 def search_container(
-    cluster: TlsCluster, unit: str, container: str, secrets: dict[str, str]
+    cluster: Cluster, unit: str, container: str, secrets: dict[str, str]
 ) -> list[str]:
     """Return where secrets appear in a container's processes or non-private files."""
     # Search through /proc from outside, because the images have no Python.
@@ -154,7 +153,7 @@ def search_container(
     return found
 
 
-def run_python(cluster: TlsCluster, program: str, payload: object) -> object:
+def run_python(cluster: Cluster, program: str, payload: object) -> object:
     """Run a Python program on the model's network, with JSON input and output."""
     process = cluster.model.spawn(
         [sys.executable, "-c", program],
@@ -167,7 +166,7 @@ def run_python(cluster: TlsCluster, program: str, payload: object) -> object:
     return json.loads(out)
 
 
-def unexpected_ports(cluster: TlsCluster) -> list[str]:
+def unexpected_ports(cluster: Cluster) -> list[str]:
     """Return the listening ports other than those of Redis, Sentinel, metrics and Pebble."""
     found = {unit: open_ports(cluster, unit) for unit in cluster.units()}
     assert all(ports >= EXPECTED_PORTS for ports in found.values()), found
@@ -179,7 +178,7 @@ def unexpected_ports(cluster: TlsCluster) -> list[str]:
     ]
 
 
-def open_ports(cluster: TlsCluster, unit: str) -> set[int]:
+def open_ports(cluster: Cluster, unit: str) -> set[int]:
     """Return a pod's listening TCP ports, except those bound to loopback."""
     command = ["cat", "/proc/net/tcp", "/proc/net/tcp6"]
     process = cluster.model.spawn(command, beside=unit, stdout=subprocess.PIPE, text=True)
@@ -192,7 +191,7 @@ def open_ports(cluster: TlsCluster, unit: str) -> set[int]:
     return found
 
 
-def acl_users(cluster: TlsCluster) -> set[str]:
+def acl_users(cluster: Cluster) -> set[str]:
     """Return the names of all users that any Redis or Sentinel knows."""
     return {
         name
@@ -203,7 +202,7 @@ def acl_users(cluster: TlsCluster) -> set[str]:
 
 
 @contextmanager
-def recording_acls(cluster: TlsCluster, folder: Path) -> Iterator[Mapping[str, set[str]]]:
+def recording_acls(cluster: Cluster, folder: Path) -> Iterator[Mapping[str, set[str]]]:
     """Poll ACL LIST on every node during the block, and yield the rules seen, by node.
 
     The result is filled when the block exits. TLS must be off, and the admin passwords must not
@@ -228,7 +227,7 @@ def recording_acls(cluster: TlsCluster, folder: Path) -> Iterator[Mapping[str, s
 
 
 def probe_nodes(
-    cluster: TlsCluster, ca: str | None, attempts: Sequence[Iterable[str]] | None = None
+    cluster: Cluster, ca: str | None, attempts: Sequence[Iterable[str]] | None = None
 ) -> list[tuple[str, str]]:
     """Probe every Redis and Sentinel without valid credentials; return (request, reply) pairs.
 

@@ -9,14 +9,12 @@ import threading
 import time
 from pathlib import Path
 
-from tests.lab.helpers.lab_cluster import cli
+from tests.lab.helpers.lab_cluster import Cluster, cli
 from tests.lab.security.helpers.checks import acl_denials, credentials, longest_gap_s
 from tests.lab.security.helpers.rounds import gap_limit, maybe_kill_leader
-from tests.lab.security.helpers.tls_cluster import TlsCluster
 from trials.clients.login import LoginLog
 from trials.clients.process import ClientProcess
 
-CLIENTS = 4
 USERS = {
     "default": "redis-password",
     "sentinel-default": "sentinel-password",
@@ -28,12 +26,12 @@ USERS = {
 }
 
 
-def passwords(cluster: TlsCluster) -> dict[str, str]:
+def passwords(cluster: Cluster) -> dict[str, str]:
     content = credentials(cluster)
     return {user: content[key] for user, key in USERS.items()}
 
 
-def rotation_pending(cluster: TlsCluster, serial: int) -> list[str]:
+def rotation_pending(cluster: Cluster, serial: int) -> list[str]:
     """Return a problem until all units have finished rotating to secret version ``serial``."""
     content = credentials(cluster)
     if content["next"] != "{}" or content["previous"] != "{}":
@@ -50,7 +48,7 @@ def rotation_pending(cluster: TlsCluster, serial: int) -> list[str]:
 class LoginClients:
     """Clients that repeatedly log in to every node with the secret's current passwords."""
 
-    def __init__(self, cluster: TlsCluster, folder: Path):
+    def __init__(self, cluster: Cluster, folder: Path, count: int):
         self._cluster = cluster
         self._ended = threading.Event()
         units = len(cluster.units())
@@ -63,7 +61,7 @@ class LoginClients:
                 log=folder / f"logins-{number}",
                 settings=settings,
             )
-            for number in range(CLIENTS)
+            for number in range(count)
         ]
         self._thread = threading.Thread(target=self._track_passwords)
         self._thread.start()
@@ -93,7 +91,7 @@ class LoginClients:
         return found
 
 
-def rotate(cluster: TlsCluster, **params: str) -> int:
+def rotate(cluster: Cluster, **params: str) -> int:
     """Start a rotation, and return the version number that the secret will have at its end."""
     serial = int(credentials(cluster)["serial"])
     result = cluster.model.run(cluster.leader(), "rotate-passwords", params)
@@ -101,16 +99,16 @@ def rotate(cluster: TlsCluster, **params: str) -> int:
     return serial + 3
 
 
-def accepts(cluster: TlsCluster, unit: str, kind: str, user: str, password: str) -> bool:
+def accepts(cluster: Cluster, unit: str, kind: str, user: str, password: str) -> bool:
     text = f"AUTH {user} {password}\n"
     result = cluster.model.exec(unit, kind, cli(kind), stdin=text)
     return result.stdout.startswith("OK")
 
 
-def rotate_all_and_check(cluster: TlsCluster, folder: Path, number: int = 0) -> str:
+def rotate_all_and_check(cluster: Cluster, folder: Path, number: int = 0, clients: int = 4) -> str:
     """Rotate all passwords, assert that no login is rejected, and return the action result."""
     before, serial = passwords(cluster), int(credentials(cluster)["serial"])
-    logins = LoginClients(cluster, folder)
+    logins = LoginClients(cluster, folder, clients)
     try:
         started_s = time.monotonic()
         result = cluster.model.run(cluster.leader(), "rotate-passwords")

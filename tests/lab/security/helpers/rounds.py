@@ -8,7 +8,7 @@ from __future__ import annotations
 import os
 
 from lab.timeouts import scaled
-from tests.lab.security.helpers.tls_cluster import TlsCluster
+from tests.lab.helpers.lab_cluster import Cluster
 
 ROUNDS = int(os.environ.get("SECURITY_ROUNDS", "1"))
 UNITS = 3 if ROUNDS > 1 else 2
@@ -22,7 +22,7 @@ def gap_limit(strict_s: float, loose_s: float) -> float:
     return strict_s if ROUNDS > 1 else scaled(loose_s)
 
 
-def maybe_kill_leader(cluster: TlsCluster, number: int) -> bool:
+def maybe_kill_leader(cluster: Cluster, number: int) -> bool:
     """Kill the leader's pod if this is one of ``KILL_ROUNDS``; return whether it was killed."""
     if number not in KILL_ROUNDS:
         return False

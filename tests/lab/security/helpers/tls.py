@@ -7,19 +7,16 @@ from __future__ import annotations
 
 import time
 
-from tests.lab.helpers.lab_cluster import APP
-from tests.lab.security.helpers.checks import longest_gap_s, transport_mismatch
+from tests.lab.helpers.lab_cluster import APP, Cluster
+from tests.lab.security.helpers.checks import SWITCH_LIMIT_S, longest_gap_s, transport_mismatch
 from tests.lab.security.helpers.rounds import maybe_kill_leader
-from tests.lab.security.helpers.tls_cluster import TlsCluster
 from trials.ca import CertificateAuthority
 
 UNITS = 3
-SWITCH_LIMIT_S = 240.0
-"""Timeout for turning TLS on or off, which takes about a dozen hooks per unit."""
 
 
 def switch_tls(
-    cluster: TlsCluster, on: bool, ca: CertificateAuthority, number: int
+    cluster: Cluster, on: bool, ca: CertificateAuthority, number: int
 ) -> tuple[float, bool]:
     """Turn TLS on or off; return the longest write pause and whether a pod was killed."""
     cluster.use_tls(ca.pem, either=True)
