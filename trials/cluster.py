@@ -433,7 +433,7 @@ class Cluster:
     def run(
         self, action: str, params: Mapping[str, Any] | None = None, unit: str = ""
     ) -> dict[str, Any]:
-        """Return an action's results, or raise ``ClusterError``. ``unit`` defaults to the leader."""
+        """Run an action, by default on the leader; return results or raise ``ClusterError``."""
         if not unit:
             self.until(
                 lambda: [] if any(u["leader"] for u in self.units().values()) else ["no leader"]

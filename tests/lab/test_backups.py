@@ -22,6 +22,7 @@ from core.values.backups import name_at
 from tests.lab.helpers.aof_damage import TRUNCATE_BASE, sh
 from tests.lab.helpers.backups import (
     backup_ids,
+    create_backup,
     log_lines,
     order_keys,
     run_action,
@@ -208,8 +209,7 @@ def test_no_unit_is_active_while_primary_loads_backup(cluster: Cluster):
     # that it does so often.
     writes = (f"SET slow:{n} {secrets.token_hex(600)}" for n in range(600))
     cluster.ask(primary, "redis", "FLUSHALL", *writes)
-    backup = run_action(cluster, leader, "create-backup")["backup-id"]
-    cluster.until(lambda: [] if backup in backup_ids(cluster) else ["the backup is not listed"])
+    backup = create_backup(cluster, leader)
     slow = "key-load-delay 80000 loading-process-events-interval-bytes 1024"
     assert cluster.ask(primary, "redis", f"CONFIG SET {slow}") == ["OK"]
     run_action(cluster, leader, "restore", **{"backup-id": backup})
@@ -285,10 +285,7 @@ def test_restore_works_with_tls_without_restarting_redis(tmp_path):
             cluster.settle()
 
             before = cluster.run_ids("redis")
-            backup = run_action(cluster, leader, "create-backup")["backup-id"]
-            cluster.until(
-                lambda: [] if backup in backup_ids(cluster) else ["the backup is not listed"]
-            )
+            backup = create_backup(cluster, leader)
             assert cluster.ask(primary, "redis", "SET order:later 1") == ["OK"]
             run_action(cluster, leader, "restore", **{"backup-id": backup})
             cluster.wait_for_status(leader, "active", f"{backup} was restored")

@@ -9,13 +9,14 @@ import json
 import subprocess
 import sys
 from collections.abc import Iterator, Sequence
+from pathlib import Path
 from typing import Any
 
 import pytest
 
-from lab import LabError, Model, sandbox
+from lab import LabError, Model
 from lab.waiting import wait_until
-from tests.lab.helpers.lab_cluster import APP, LIMIT_S, PORTS, ROOT
+from tests.lab.helpers.lab_cluster import APP, LIMIT_S, PORTS, ROOT, Cluster
 
 pytestmark = pytest.mark.extended
 
@@ -86,11 +87,9 @@ class Probers:
 
 
 @pytest.fixture
-def model() -> Iterator[Model]:
-    model = Model("image")
-    yield model
-    model.destroy()
-    assert sandbox.leftovers(model.dir) == []
+def model(tmp_path: Path) -> Iterator[Model]:
+    with Cluster("image", tmp_path) as cluster:
+        yield cluster.model
 
 
 def is_active(model: Model) -> bool:

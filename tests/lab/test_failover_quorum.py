@@ -258,11 +258,10 @@ def test_quorum_works_with_tls_rotation_refresh_and_restore(dedicated: Cluster, 
 @pytest.mark.long
 def test_confirmed_write_survives_restart_of_primary_with_full_volume(tmp_path: Path):
     # No background writers, so that the SET below is the first write to hit the full volume.
-    cluster = Cluster("full", tmp_path, CONFIG, period_s=None, storage_mb=64)
-    model, value = cluster.model, "x" * 20_000
-    try:
+    with Cluster("full", tmp_path, CONFIG, period_s=None, storage_mb=64) as cluster:
+        model, value = cluster.model, "x" * 20_000
         cluster.form(3)
-        primary, record = str(cluster.primary()), ["test", "-e", quorum.RECORD]
+        primary, record = cluster.primary(), ["test", "-e", quorum.RECORD]
         wait_until(
             lambda: model.exec(primary, "redis", record).returncode == 0,
             "the first generation",
@@ -289,8 +288,6 @@ def test_confirmed_write_survives_restart_of_primary_with_full_volume(tmp_path: 
         assert model.kill_process(primary, "redis", wire.SERVER)
         cluster.restore(3)
         assert [cluster.ask(unit, "redis", "GET job") for unit in cluster.alive()] == [[value]] * 3
-    finally:
-        cluster.destroy()
 
 
 @pytest.mark.long

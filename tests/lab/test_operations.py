@@ -25,7 +25,7 @@ from tests.lab.clients.helpers.relations import (
 from tests.lab.clients.helpers.service import ServiceWriter, assert_service_follows
 from tests.lab.clients.helpers.shops import FIRST_WRITE_S, Shop, charm, time_limit
 from tests.lab.helpers.backups import (
-    backup_ids,
+    create_backup,
     log_lines,
     order_keys,
     run_action,
@@ -207,8 +207,7 @@ def test_restore_recovers_deleted_data(cluster: Cluster):
     orders = {f"order:{number}" for number in range(50)}
     assert cluster.ask(primary, "redis", *(f"SET {each} paid" for each in orders)) == ["OK"] * 50
     backup_s = time.monotonic()
-    backup = run_action(cluster, cluster.replicas()[0], "create-backup")["backup-id"]
-    cluster.until(lambda: [] if backup in backup_ids(cluster) else ["the backup is not listed"])
+    backup = create_backup(cluster, cluster.replicas()[0])
 
     assert cluster.ask(primary, "redis", "FLUSHALL", "SET order:new paid") == ["OK", "OK"]
 

@@ -5,7 +5,6 @@
 
 from __future__ import annotations
 
-import os
 import re
 import shutil
 import subprocess
@@ -16,10 +15,9 @@ from pathlib import Path
 import pytest
 import yaml
 
-from lab import Model, images, sandbox
+from lab import images
 from lab.client import cache
-from lab.waiting import WaitTimeout, wait_until
-from tests.lab.helpers.lab_cluster import APP, LIMIT_S, PORTS, ROOT, Cluster
+from tests.lab.helpers.lab_cluster import APP, PORTS, Cluster
 
 pytestmark = pytest.mark.extended
 
@@ -68,63 +66,35 @@ class ImageTree:
         (self.path / LAYER).write_text(yaml.safe_dump(layer))
 
 
-class SingleUnit:
-    """A single-unit deployment on a custom image."""
+def steal_redis_port(cluster: Cluster, start: str) -> None:
+    """Stop Redis, and run ``start`` in the sentinel container to take its port.
 
-    def __init__(self, model: Model):
-        self.model = model
+    Retries, because the charm may restart its own Redis first.
+    """
+    ask = "for _ in $(seq 20); do redis-cli PING || :; sleep 0.05; done"
+    for _ in range(20):
+        sh(cluster, "redis", "/charm/bin/pebble stop redis")
+        if "PONG" in sh(cluster, "sentinel", f"{start}; {ask}"):
+            return
+    raise AssertionError(f"this command never got the Redis port: {start}")
 
-    def status(self) -> tuple[str, str]:
-        status = self.model.status()["applications"][APP]["units"][UNIT]["workload"]
-        return status["current"], status["message"]
 
-    def until(self, description: str, condition: Callable[[], bool], tick: bool = False) -> None:
-        def poll() -> bool:
-            is_met = condition()
-            if tick and not is_met:
-                self.model.update_status(UNIT)
-            return is_met
+def sh(cluster: Cluster, container: str, script: str) -> str:
+    result = cluster.model.exec(UNIT, container, ["sh", "-c", script])
+    assert result.returncode == 0, result
+    return result.stdout
 
-        try:
-            wait_until(poll, description, LIMIT_S, interval_s=0.5)
-        except WaitTimeout:
-            log = [line for line in self.model.log() if " DEBUG " not in line]
-            print(self.status(), *log[-40:], sep="\n")
-            raise
 
-    def steal_redis_port(self, start: str) -> None:
-        """Stop Redis, and run ``start`` in the sentinel container to take its port.
+def running(cluster: Cluster, container: str) -> set[str]:
+    """Return the active Pebble services of a container."""
+    lines = sh(cluster, container, "/charm/bin/pebble services").splitlines()[1:]
+    return {line.split()[0] for line in lines if line.split()[2] == "active"}
 
-        Retries, because the charm may restart its own Redis first.
-        """
-        ask = "for _ in $(seq 20); do redis-cli PING || :; sleep 0.05; done"
-        for _ in range(20):
-            self.sh("redis", "/charm/bin/pebble stop redis")
-            if "PONG" in self.sh("sentinel", f"{start}; {ask}"):
-                return
-        raise AssertionError(f"this command never got the Redis port: {start}")
 
-    def until_status(self, current: str, message: str = "", tick: bool = False) -> None:
-        def holds() -> bool:
-            found = self.status()
-            return found[0] == current and message in found[1]
-
-        self.until(f"{current} {message}", holds, tick)
-
-    def sh(self, container: str, script: str) -> str:
-        result = self.model.exec(UNIT, container, ["sh", "-c", script])
-        assert result.returncode == 0, result
-        return result.stdout
-
-    def running(self, container: str) -> set[str]:
-        """Return the active Pebble services of a container."""
-        lines = self.sh(container, "/charm/bin/pebble services").splitlines()[1:]
-        return {line.split()[0] for line in lines if line.split()[2] == "active"}
-
-    def without_password(self, kind: str) -> str:
-        """Return the reply to an unauthenticated INFO."""
-        script = f"redis-cli -p {PORTS[kind]} INFO 2>&1 || :"
-        return self.sh(kind, script)
+def without_password(cluster: Cluster, kind: str) -> str:
+    """Return the reply to an unauthenticated INFO."""
+    script = f"redis-cli -p {PORTS[kind]} INFO 2>&1 || :"
+    return sh(cluster, kind, script)
 
 
 @pytest.fixture
@@ -133,21 +103,16 @@ def tree(tmp_path: Path) -> ImageTree:
 
 
 @pytest.fixture
-def deploy() -> Iterator[Callable[[ImageTree], SingleUnit]]:
-    model = Model(f"images-{os.getpid()}")
-
-    def make(tree: ImageTree) -> SingleUnit:
-        model.deploy(ROOT, app=APP, resources={"redis-image": str(tree.path)})
-        return SingleUnit(model)
-
-    yield make
-    model.destroy()
-    assert sandbox.leftovers(model.dir) == []
+def cluster(tmp_path: Path) -> Iterator[Cluster]:
+    with Cluster("images", tmp_path, period_s=None) as cluster:
+        yield cluster
 
 
-def test_image_services_are_stopped_and_release_redis_port(
-    tree: ImageTree, deploy: Callable[[ImageTree], SingleUnit]
-):
+def deploy(cluster: Cluster, tree: ImageTree) -> None:
+    cluster.deploy(1, {}, {"redis-image": str(tree.path)})
+
+
+def test_image_services_are_stopped_and_release_redis_port(tree: ImageTree, cluster: Cluster):
     tree.add_services(
         redis="redis-server",
         redis_exporter="/bin/redis_exporter",
@@ -155,81 +120,84 @@ def test_image_services_are_stopped_and_release_redis_port(
         cache="redis-server",
         agent="sleep 100000",
     )
-    unit = deploy(tree)
-    unit.until_status("active")
+    deploy(cluster, tree)
+    cluster.wait_for_status(UNIT, "active")
     for container, others in (("redis", {"sentinel"}), ("sentinel", {"redis", "redis_exporter"})):
-        assert container in unit.running(container)
-        assert unit.running(container) & {*others, "cache", "agent"} == set()
-        assert "NOAUTH" in unit.without_password(container)
+        assert container in running(cluster, container)
+        assert running(cluster, container) & {*others, "cache", "agent"} == set()
+        assert "NOAUTH" in without_password(cluster, container)
 
     # A manually started image service takes the Redis port; the charm must reclaim it.
-    unit.sh("sentinel", "/charm/bin/pebble start --no-wait agent")
-    unit.steal_redis_port("/charm/bin/pebble start --no-wait cache")
+    sh(cluster, "sentinel", "/charm/bin/pebble start --no-wait agent")
+    steal_redis_port(cluster, "/charm/bin/pebble start --no-wait cache")
     # Check the port first, because the active status may be stale.
-    unit.until("Redis has its port", lambda: "NOAUTH" in unit.without_password("redis"), tick=True)
-    unit.until_status("active", tick=True)
-    assert "redis" in unit.running("redis")
-    assert unit.running("sentinel") & {"cache", "agent"} == set()
+    cluster.until(
+        lambda: [] if "NOAUTH" in without_password(cluster, "redis") else ["Redis lacks its port"],
+        tick=True,
+    )
+    cluster.wait_for_status(UNIT, "active", tick=True)
+    assert "redis" in running(cluster, "redis")
+    assert running(cluster, "sentinel") & {"cache", "agent"} == set()
 
 
 @pytest.mark.long
 def test_status_names_an_unforeseen_cause_that_keeps_redis_from_starting(
-    tree: ImageTree, deploy: Callable[[ImageTree], SingleUnit]
+    tree: ImageTree, cluster: Cluster
 ):
-    unit = deploy(tree)
-    unit.until_status("active")
+    deploy(cluster, tree)
+    cluster.wait_for_status(UNIT, "active")
     obstacle = "/etc/redis-k8s/live/redis.conf.new"
-    unit.sh("redis", f"mkdir {obstacle}; /charm/bin/pebble signal KILL redis")
-    unit.until_status("blocked", "redis.conf.new: is a directory")
-    unit.sh("redis", f"rm -r {obstacle}")
-    unit.until_status("active")
+    sh(cluster, "redis", f"mkdir {obstacle}; /charm/bin/pebble signal KILL redis")
+    cluster.wait_for_status(UNIT, "blocked", "redis.conf.new: is a directory")
+    sh(cluster, "redis", f"rm -r {obstacle}")
+    cluster.wait_for_status(UNIT, "active")
 
 
 @pytest.mark.long
-def test_unit_blocks_while_another_process_holds_redis_port(
-    tree: ImageTree, deploy: Callable[[ImageTree], SingleUnit]
-):
-    unit = deploy(tree)
-    unit.until_status("active")
-    unit.steal_redis_port("redis-server --port 6379 --daemonize yes --pidfile /tmp/foreign")
-    unit.until_status("blocked", "Port 6379 is in use by another process in the pod", tick=True)
-    pid = unit.sh("sentinel", "cat /tmp/foreign").strip()
-    unit.sh("sentinel", f"kill {pid}")
-    unit.until_status("active", tick=True)
+def test_unit_blocks_while_another_process_holds_redis_port(tree: ImageTree, cluster: Cluster):
+    deploy(cluster, tree)
+    cluster.wait_for_status(UNIT, "active")
+    steal_redis_port(cluster, "redis-server --port 6379 --daemonize yes --pidfile /tmp/foreign")
+    cluster.wait_for_status(
+        UNIT, "blocked", "Port 6379 is in use by another process in the pod", tick=True
+    )
+    pid = sh(cluster, "sentinel", "cat /tmp/foreign").strip()
+    sh(cluster, "sentinel", f"kill {pid}")
+    cluster.wait_for_status(UNIT, "active", tick=True)
 
 
 @pytest.mark.long
-def test_image_with_another_user_runs_as_that_user(
-    tree: ImageTree, deploy: Callable[[ImageTree], SingleUnit]
-):
+def test_image_with_another_user_runs_as_that_user(tree: ImageTree, cluster: Cluster):
     tree.rename_user("redis", "_daemon_")
-    unit = deploy(tree)
-    unit.until_status("active")
+    deploy(cluster, tree)
+    cluster.wait_for_status(UNIT, "active")
     for container in PORTS:
-        plan = yaml.safe_load(unit.sh(container, "/charm/bin/pebble plan"))["services"]
+        plan = yaml.safe_load(sh(cluster, container, "/charm/bin/pebble plan"))["services"]
         assert plan[container]["user"] == plan[container]["group"] == "_daemon_"
-        owner = unit.sh(container, "stat -c %U:%G:%a /var/lib/redis/sentinel/sentinel.conf")
+        owner = sh(cluster, container, "stat -c %U:%G:%a /var/lib/redis/sentinel/sentinel.conf")
         assert owner == "_daemon_:_daemon_:600\n"
-        owners = unit.sh(container, "stat -c %U:%G /etc/redis-k8s /etc/redis-k8s/cluster.json")
+        owners = sh(cluster, container, "stat -c %U:%G /etc/redis-k8s /etc/redis-k8s/cluster.json")
         assert set(owners.split()) == {"root:_daemon_"}
-    number = unit.sh("redis", "id -u _daemon_").strip()
+    number = sh(cluster, "redis", "id -u _daemon_").strip()
     for container in PORTS:
         # Ignore processes that exit while being read.
-        about = unit.sh(container, "cat /proc/[0-9]*/status 2>/dev/null || :")
+        about = sh(cluster, container, "cat /proc/[0-9]*/status 2>/dev/null || :")
         assert re.findall(r"Name:\tredis-server\n(?:.*\n)*?Uid:\t(\d+)", about) == [number]
 
 
 def test_image_without_server_blocks_unit_until_another_is_attached(
-    tree: ImageTree, deploy: Callable[[ImageTree], SingleUnit]
+    tree: ImageTree, cluster: Cluster
 ):
     tree.drop("usr/bin/redis-server")
-    unit = deploy(tree)
-    unit.until_status(
-        "blocked", "redis-image: the image of container redis has no redis-server or valkey-server"
+    deploy(cluster, tree)
+    cluster.wait_for_status(
+        UNIT,
+        "blocked",
+        "redis-image: the image of container redis has no redis-server or valkey-server",
     )
-    assert unit.running("redis") == unit.running("sentinel") == set()
-    unit.model.attach_resource(APP, "redis-image", "charmed-redis")
-    unit.until_status("active")
+    assert running(cluster, "redis") == running(cluster, "sentinel") == set()
+    cluster.model.attach_resource(APP, "redis-image", "charmed-redis")
+    cluster.wait_for_status(UNIT, "active")
 
 
 def check_switchover_and_metrics(cluster: Cluster) -> None:

@@ -57,9 +57,8 @@ def test_power_loss_loses_only_writes_that_were_not_synced_to_disk(
 @pytest.mark.long
 def test_write_confirmed_by_waitaof_survives_power_loss_of_all_units(tmp_path: Path):
     config = {"persistence": "durable", "failover-quorum": True, "down-after": 5000}
-    cluster = Cluster("waitaof", tmp_path, config, period_s=None, disks=True)
-    model = cluster.model
-    try:
+    with Cluster("waitaof", tmp_path, config, period_s=None, disks=True) as cluster:
+        model = cluster.model
         cluster.form(3, {"redis-image": "redis-7.2"})
         primary = cluster.primary()
         confirming, stale = (unit for unit in cluster.alive() if unit != primary)
@@ -78,8 +77,6 @@ def test_write_confirmed_by_waitaof_survives_power_loss_of_all_units(tmp_path: P
         assert [cluster.ask(u, "redis", exists) for u in cluster.alive()] == [
             [str(len(writes))]
         ] * 3
-    finally:
-        cluster.destroy()
 
 
 def cut_power(cluster: Cluster, already_lost: set[int]) -> tuple[set[int], float]:

@@ -16,7 +16,7 @@ import pytest
 from lab.kubernetes.objects import partition_of
 from tests.functional.helpers.restore import KEY
 from tests.lab.helpers import quorum
-from tests.lab.helpers.backups import backup_ids, run_action
+from tests.lab.helpers.backups import create_backup, run_action
 from tests.lab.helpers.lab_cluster import APP, LIGHT_PERIOD_S, LIMIT_S, ROOT, Cluster
 from tests.lab.helpers.removal import remains, remove, wait_until_removed
 from tests.lab.helpers.stub_client import CLIENTS, COS, STUB_CLIENT, TRACING, relate_stub
@@ -162,8 +162,7 @@ def test_application_is_removed_while_primary_loads_backup(new_cluster: Make):
     primary, leader = cluster.primary(), cluster.leader()
     writes = (f"SET slow:{n} {secrets.token_hex(600)}" for n in range(1500))
     cluster.ask(primary, "redis", *writes)
-    backup = run_action(cluster, leader, "create-backup")["backup-id"]
-    cluster.until(lambda: [] if backup in backup_ids(cluster) else ["the backup is not listed"])
+    backup = create_backup(cluster, leader)
     # Loading takes two minutes. Redis answers the charm between two keys.
     slow = "key-load-delay 80000 loading-process-events-interval-bytes 1024"
     assert cluster.ask(primary, "redis", f"CONFIG SET {slow}") == ["OK"]

@@ -12,6 +12,7 @@ import pytest
 
 import constants as c
 from lab.waiting import wait_until_clear
+from tests.lab.helpers import quorum
 from tests.lab.helpers.lab_cluster import APP, LIMIT_S, RELAXED, ROOT, Cluster, cli
 from tests.lab.helpers.releases import unpack
 from tests.lab.security.helpers.checks import SWITCH_LIMIT_S
@@ -34,10 +35,9 @@ def not_on_latest_revision(cluster: Cluster) -> list[str]:
 
 def test_rollback_with_newer_options_completes_and_refresh_restores_them(tmp_path: Path):
     kept = {"tls-auth-clients": True, "failover-quorum": True}
-    cluster = Cluster("back-mutual", tmp_path, period_s=None, **JUJU_4)
-    model = cluster.model
-    certificate = ("--cert", c.CLIENT_CERT, "--key", c.CLIENT_CERT)
-    try:
+    with Cluster("back-mutual", tmp_path, period_s=None, **JUJU_4) as cluster:
+        model = cluster.model
+        certificate = ("--cert", c.CLIENT_CERT, "--key", c.CLIENT_CERT)
         files = CertificateAuthority("unit CA").issue("redis").write(tmp_path)
         cluster.deploy(len(UNITS), {**RELAXED, "enable-tls": True, **kept}, files)
         model.trust(APP)
@@ -49,17 +49,13 @@ def test_rollback_with_newer_options_completes_and_refresh_restores_them(tmp_pat
             command = cli("redis", "--tls", "--insecure", "-a", password, *args)
             return [model.exec(unit, "redis", command).stdout.strip() for unit in UNITS]
 
-        def quorum_not_in_effect() -> list[str]:
-            text = model.run(UNITS[0], "status").results.get("failover-quorum", "off")
-            return [] if text.startswith("in effect") else [text]
-
         def refresh(charm: Path, config: dict[str, bool]) -> None:
             """Refresh the leader last, so that units run against the other revision's databag."""
             model.elect(UNITS[0])
             model.refresh(APP, charm, config=config)
             wait_until_clear(lambda: not_on_latest_revision(cluster), ROLL_LIMIT_S, hold_s=3.0)
 
-        wait_until_clear(quorum_not_in_effect, LIMIT_S)
+        quorum.wait_until_in_effect(cluster)
         assert "PONG" not in replies("PING")
         assert "OK" in replies(*certificate, "SET", "order", "paid")
 
@@ -71,11 +67,9 @@ def test_rollback_with_newer_options_completes_and_refresh_restores_them(tmp_pat
             lambda: [each for each in replies("PING") if each == "PONG"], SWITCH_LIMIT_S
         )
         model.config(APP, {"failover-quorum": True})
-        wait_until_clear(quorum_not_in_effect, LIMIT_S)
+        quorum.wait_until_in_effect(cluster)
         assert replies(*certificate, "GET", "order") == ["paid"] * len(UNITS)
         assert [hook for hook in model.hooks() if hook.rc > 0 and not hook.cut_off] == []
-    finally:
-        cluster.destroy()
 
 
 def test_short_passwords_keep_working_after_rollback_that_refuses_them(tmp_path: Path):
@@ -84,9 +78,8 @@ def test_short_passwords_keep_working_after_rollback_that_refuses_them(tmp_path:
     model, unit = cluster.model, UNITS[0]
 
     def problems(current: str, text: str) -> list[str]:
-        status = model.status()["applications"][APP]["status"]
-        if status["current"] != current or text not in status["message"]:
-            return [str(status)]
+        if mismatch := cluster.status_mismatch(APP, current, text):
+            return mismatch
         commands = (cli("redis", "--user", u, "--pass", p, "GET", "x") for u, p in logins.items())
         replies = [model.exec(unit, "redis", command).stdout.strip() for command in commands]
         return cluster.rolling() + [f"GET: {each}" for each in replies if each != "kept"]

@@ -23,6 +23,13 @@ def backup_ids(cluster: Cluster) -> list[str]:
     return [each["backup-id"] for each in json.loads(found)]
 
 
+def create_backup(cluster: Cluster, unit: str) -> str:
+    """Create a backup, wait until it is listed, and return its ID."""
+    backup = run_action(cluster, unit, "create-backup")["backup-id"]
+    cluster.until(lambda: [] if backup in backup_ids(cluster) else ["the backup is not listed"])
+    return backup
+
+
 def writes_missing_from_backup(cluster: Cluster, backup_s: float) -> dict[str, set[int]]:
     """Return, for each writer, the writes from before the backup that are missing from Redis."""
     written, stored = cluster.writers.written(), cluster.stored(*cluster.writers.keys.values())

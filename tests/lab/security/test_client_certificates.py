@@ -12,7 +12,7 @@ from pathlib import Path
 import pytest
 
 from tests.lab.helpers import quorum
-from tests.lab.helpers.backups import backup_ids, run_action
+from tests.lab.helpers.backups import create_backup, run_action
 from tests.lab.helpers.lab_cluster import APP, Cluster
 from tests.lab.security.helpers.certificates import (
     certificate_ids,
@@ -124,10 +124,7 @@ def test_mutual_tls_supports_failover_scaling_backups_and_standby(
             lambda: [] if "periods" in run_action(cluster, leader, "list-backups") else ["none"]
         )
         cluster.wait_for_status(leader, "active", "", hold_s=2.0)
-        backup = run_action(cluster, leader, "create-backup")["backup-id"]
-        cluster.until(
-            lambda: [] if backup in backup_ids(cluster) else ["the backup is not listed"]
-        )
+        backup = create_backup(cluster, leader)
         cluster.ask(cluster.primary(), "redis", "DEL order")
         run_action(cluster, leader, "restore", **{"backup-id": backup})
         cluster.wait_for_status(leader, "active", f"{backup} was restored")

@@ -11,7 +11,7 @@ from pathlib import Path
 import pytest
 import yaml
 
-from tests.lab.helpers.backups import backup_ids, run_action
+from tests.lab.helpers.backups import create_backup, run_action
 from tests.lab.helpers.lab_cluster import APP, LIMIT_S, Cluster
 from trials import object_store
 from trials.ca import CertificateAuthority
@@ -65,10 +65,7 @@ def test_failover_backup_and_restore_work_under_network_policy(tmp_path: Path):
             primary, leader = cluster.primary(), cluster.replicas()[0]
             cluster.model.elect(leader)
             assert cluster.ask(primary, "redis", "SET order paid") == ["OK"]
-            backup = run_action(cluster, leader, "create-backup")["backup-id"]
-            cluster.until(
-                lambda: [] if backup in backup_ids(cluster) else ["the backup is not listed"]
-            )
+            backup = create_backup(cluster, leader)
             assert cluster.ask(primary, "redis", "DEL order") == ["1"]
             run_action(cluster, leader, "restore", **{"backup-id": backup})
             cluster.wait_for_status(leader, "active", f"{backup} was restored")

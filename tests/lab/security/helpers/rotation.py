@@ -94,8 +94,7 @@ class LoginClients:
 def rotate(cluster: Cluster, **params: str) -> int:
     """Start a rotation, and return the version number that the secret will have at its end."""
     serial = int(credentials(cluster)["serial"])
-    result = cluster.model.run(cluster.leader(), "rotate-passwords", params)
-    assert result.status == "completed", result
+    cluster.run("rotate-passwords", params)
     return serial + 3
 
 
