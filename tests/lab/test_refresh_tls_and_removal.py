@@ -58,7 +58,9 @@ def test_failover_quorum_takes_effect_and_confirms_writes(cluster: Cluster):
 
 
 def test_client_needs_trusted_certificate_and_password(cluster: Cluster, tmp_path: Path):
-    unit = cluster.primary()
+    # One unit needs far fewer hooks. security/test_leaks.py has TLS between units.
+    cluster.restore(1)
+    (unit,) = cluster.units()
     enable_tls(cluster, UNITS_CA.pem)
     own = write_pem(UNITS_CA.issue(), tmp_path / "own.pem")
     other = write_pem(CLIENTS_CA.issue(), tmp_path / "other.pem")
