@@ -34,6 +34,8 @@ BY_FILE := --dist loadgroup --no-loadscope-reorder
 UNIT := tests/unit
 FUNCTIONAL := tests/functional
 LAB := tests/lab lab/selftests trials/selftests
+ALL := $(LAB) $(FUNCTIONAL) $(UNIT)
+USUAL_TESTS := not long and not extended
 SCRIPTS := dispatch src/wrong-python scripts/setup .ci/run
 SHFMT := $(BIN)/shfmt -i 4 -ci
 # scripts/setup creates this environment only if it finds Python 3.12.
@@ -53,7 +55,7 @@ all: setup
 
 ##@ Getting started
 
-USUAL := demo setup check format test unit functional lab long chaos-matrix pack help-all
+USUAL := demo setup check format test extended unit functional lab long pack help-all
 help: ## List the usual targets
 	@$(MAKE) --no-print-directory help-all | grep -E $(foreach name,$(USUAL),-e '^  $(name) ')
 
@@ -72,7 +74,7 @@ tools: ## Install only the Python packages and Go
 ##@ Checks that need neither root nor the lab
 
 check: $(tools_done) ## Lint, types, pure unit tests and a short simulation
-	@$(MAKE) $(IN_PARALLEL) unit static lint agent ARGS='-m "not long and not hooks"' GO_ARGS=-short
+	@$(MAKE) $(IN_PARALLEL) unit static lint agent ARGS='-m "$(USUAL_TESTS) and not hooks"' GO_ARGS=-short
 
 format: $(tools_done) ## Format the code, and apply the linter's fixes
 	$(BIN)/ruff check --fix .
@@ -98,7 +100,7 @@ lint: $(tools_done) ## Lint the code and the docs
 		else echo "Skipping actionlint: it is not installed"; fi
 
 static: $(tools_done) ## Check the types of the source
-	$(BIN)/pyright
+	$(BIN)/pyrefly check --python-interpreter-path $(BIN)/python --min-severity error
 
 unit: $(tools_done) ## Python unit tests (ARGS)
 	$(PYTEST) -q -n $(shell nproc) --maxprocesses 8 $(BY_FILE) $(UNIT) $(ARGS)
@@ -120,11 +122,12 @@ collect: $(tools_done) ## Check that the integration tests can be imported
 
 # One pytest run, so that its last line counts all tests. For LAB_COMPILED, see lab/README.md.
 test: $(setup_done) ## All checks, each mechanism against real servers, and each feature once in the lab
-	@$(MAKE) $(IN_PARALLEL) lint static collect agent
-	LAB_COMPILED=1 $(PYTEST) -m "not long and not extended" -n auto $(BY_FILE) $(LAB) $(FUNCTIONAL) $(UNIT)
+	@$(MAKE) $(IN_PARALLEL) lint static agent GO_ARGS=-short
+	LAB_COMPILED=1 $(PYTEST) -m "$(USUAL_TESTS)" -n auto $(BY_FILE) $(ALL) $(ARGS)
 
 extended: $(setup_done) ## The further variants that CI runs for every commit (ARGS)
-	LAB_COMPILED=1 $(PYTEST) -m "extended and not long" -n auto $(BY_FILE) $(LAB) $(FUNCTIONAL) $(UNIT) $(ARGS)
+	@$(MAKE) $(IN_PARALLEL) agent collect
+	LAB_COMPILED=1 $(PYTEST) -m "extended and not long" -n auto $(BY_FILE) $(ALL) $(ARGS)
 
 functional: $(setup_done) ## The adapters and the pod agent, long tests included
 	$(PYTEST) $(FUNCTIONAL)
@@ -133,7 +136,7 @@ lab: $(setup_done) ## The whole charm in the lab, long tests included
 	$(PYTEST) $(LAB)
 
 PART := all
-LONG_all := $(LAB) $(FUNCTIONAL) $(UNIT)
+LONG_all := $(ALL)
 LONG_core := $(wildcard tests/lab/test_*.py)
 LONG_features := $(LAB) $(addprefix --ignore=,$(LONG_core))
 LONG_components := $(FUNCTIONAL) $(UNIT)
@@ -143,7 +146,7 @@ long: $(setup_done) ## The tests marked long; all take hours (GROUP: see tests/R
 
 long-slice: $(setup_done) ## About ten minutes of the long tests, the next ones with each commit (SLICE)
 	LAB_COMPILED=1 $(PYTEST) -v -m "long and not very_long" \
-		--slice $(or $(SLICE),$$(git rev-list --count HEAD)) $(LONG_all) $(ARGS)
+		--slice $(or $(SLICE),$$(git rev-list --count HEAD)) $(ALL) $(ARGS)
 
 # Agent processes run as other users, and write their race reports and coverage counters here.
 REPORTS_DIR := reports=$$(mktemp -d) && trap 'rm -r $$reports' EXIT && chmod 777 $$reports

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import builtins
 import itertools
 import os
 import re
@@ -43,7 +44,7 @@ class Model(Kubectl, StatusQueries, Faults):
         super().__init__(name)
 
     @staticmethod
-    def list() -> list[str]:
+    def list() -> builtins.list[str]:
         """Return the names of all models, including dead ones that were not destroyed."""
         return sorted(path.name for path in home().iterdir()) if home().exists() else []
 
@@ -167,11 +168,11 @@ class Model(Kubectl, StatusQueries, Faults):
         shutil.copyfile(path, kept)
         return kept
 
-    def add_unit(self, app: str, n: int = 1) -> list[str]:
+    def add_unit(self, app: str, n: int = 1) -> builtins.list[str]:
         """Add units and return their names."""
         return self._request("add_unit", app=app, count=n)
 
-    def remove_unit(self, app: str, n: int = 1) -> list[str]:
+    def remove_unit(self, app: str, n: int = 1) -> builtins.list[str]:
         """Scale down and return the departing units, chosen by the ``leavers`` setting."""
         return self._request("remove_unit", app=app, count=n)
 

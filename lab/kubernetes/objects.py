@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import builtins
 import copy
 import itertools
 import re
@@ -139,7 +140,7 @@ class Objects:
         """Return the stored objects by name, without copying. The caller must hold the lock."""
         return self._all[kind]
 
-    def selected(self, selector: Mapping[str, str]) -> list[str]:
+    def selected(self, selector: Mapping[str, str]) -> builtins.list[str]:
         """Return the names of the pods matching a selector. An empty selector matches none."""
         with self._lock:
             return [

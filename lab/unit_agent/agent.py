@@ -87,7 +87,7 @@ class Agent:
                     target=pod.terminate, args=(grace_s, self._agent_done), daemon=True
                 )
                 self._ending.start()
-                self._dispatch.signal(signal.SIGTERM)
+                self._dispatch.send_signal(signal.SIGTERM)
             else:
                 self._state.lost = True
                 self._state.log("INFO", "kubelet", "the pod is lost, and its network silent")

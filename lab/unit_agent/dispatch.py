@@ -94,7 +94,7 @@ class Dispatch:
         with model.lock:
             self._process = process
             if self._state.end is not None and hook.kind != "stop":
-                self.signal(signal.SIGTERM)
+                self.send_signal(signal.SIGTERM)
         self._supervise(process, context, out, err)
         _, status, usage = os.wait4(process.pid, 0)
         wall = time.monotonic() - begun
@@ -115,7 +115,7 @@ class Dispatch:
         self._state.log("INFO", "juju.worker.uniter.operation", f'ran "{name}" {kind}, exit {rc}')
         return rc, context
 
-    def signal(self, number: signal.Signals) -> None:
+    def send_signal(self, number: signal.Signals) -> None:
         """Signal the running hook's process group, if any."""
         if self._process is not None:
             try:

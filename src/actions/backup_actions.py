@@ -6,7 +6,7 @@
 import json
 import logging
 import signal
-from collections.abc import Callable, Hashable, Sequence
+from collections.abc import Callable, Hashable, Mapping, Sequence
 from dataclasses import replace
 
 import ops
@@ -277,7 +277,7 @@ def _kind_of_flush(row: Row) -> Hashable:
     return _application(row), row["before"], row.get("database")
 
 
-def _json(rows: Sequence[Row]) -> str:
+def _json(rows: Sequence[Mapping[str, object]]) -> str:
     return json.dumps(rows, separators=(",", ":"))
 
 

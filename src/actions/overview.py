@@ -97,7 +97,7 @@ def _row(state: ClusterState, host: str, primary_offset: int | None) -> Row:
     else:
         is_settled = names_current_primary(state, host) and knows_all_units(state, sentinel, host)
         row["sentinel"] = "ok" if is_settled else "settling"
-    row["sentinel-primary"] = sentinel and state.unit(sentinel.primary_host)
+    row["sentinel-primary"] = state.unit(sentinel.primary_host) if sentinel else None
     return row
 
 

@@ -9,6 +9,7 @@ Nodes are identified by host, the unit's DNS name, because IP addresses change.
 import re
 from collections.abc import Iterable, Mapping
 from dataclasses import dataclass, field, replace
+from typing import Any
 
 import constants as c
 from core.acl_policy.acl import Credentials, CustomUser
@@ -263,13 +264,13 @@ class ClusterState:
     def quorum_setting(self) -> int:
         return self.quorum + (c.HELD_QUORUM if self.suspends_failover else 0)
 
-    def with_pod(self, **changes: object) -> "ClusterState":
+    def with_pod(self, **changes: Any) -> "ClusterState":
         return replace(self, pod=replace(self.pod, **changes))
 
-    def with_volume(self, **changes: object) -> "ClusterState":
+    def with_volume(self, **changes: Any) -> "ClusterState":
         return replace(self, volume=replace(self.volume, **changes))
 
-    def with_passwords(self, **changes: object) -> "ClusterState":
+    def with_passwords(self, **changes: Any) -> "ClusterState":
         return replace(self, passwords=replace(self.passwords, **changes))
 
     @property

@@ -427,7 +427,7 @@ def _mode_at_start(state: ClusterState, node: str) -> Mode:
     own = state.tls.records.get(state.host)
     primary = state.tls.records.get(state.recorded_primary or "")
     modes = [_mode(getattr(record, node)) for record in (own, primary) if record]
-    modes += map(_mode, (state.tls.sentinel, state.tls.redis, own and own.sentinel))
+    modes += map(_mode, (state.tls.sentinel, state.tls.redis, own.sentinel if own else None))
     modes += (_mode(getattr(state.tls.records.get(h, TlsRecord()), node)) for h in state.planned)
     return next((each for each in modes if each), wants(state))
 

@@ -149,9 +149,9 @@ def _write_credentials(hook: Hook, credentials: Credentials) -> None:
 
 def _create_users(step: rotation.CreateUsersOnPeers, _: Hook, state: ClusterState) -> None:
     credentials, access = rotation.for_clients(state), state.access
-    assert credentials
 
     def create(node: tuple[str, str]) -> None:
+        assert credentials
         kind, host = node
         # On Sentinel, create only relation users. Its ``default`` user is unrelated to Redis's.
         names = [n for n in step.users if kind == c.REDIS or acl.is_relation_user(n)]

@@ -126,7 +126,7 @@ def connect(
     Raises:
         redis.RedisError: the connection or the authentication failed.
     """
-    options = {"host": host, "port": port, **_options(password)}
+    options: dict[str, Any] = {"host": host, "port": port, **_options(password)}
     if access and password is not None:
         options["username"] = access.redis_user if port == REDIS_PORT else access.sentinel_user
     if access and access.ca and not (access.either and not speaks_tls(host, port)):

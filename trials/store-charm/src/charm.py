@@ -25,7 +25,7 @@ class Store(ops.CharmBase):
         for relation in self.model.relations["s3-credentials"]:
             if self.provider.is_protocol_ready(relation):
                 # The library declares the id a str, but passes it to ops, which needs the int.
-                self.provider.set_storage_connection_info(relation.id, info)  # pyright: ignore[reportArgumentType]
+                self.provider.set_storage_connection_info(relation.id, info)  # pyrefly: ignore[bad-argument-type]
         self.unit.status = ops.ActiveStatus()
 
 
