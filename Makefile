@@ -8,10 +8,12 @@ SHELL := /bin/bash
 ifdef BIN
 setup_done :=
 tools_done :=
+lab_done :=
 else
 BIN := .venv/bin
 setup_done := setup
 tools_done := tools
+lab_done := lab-setup
 endif
 
 # scripts/setup may have installed Go into the virtual environment.
@@ -62,11 +64,14 @@ help: ## List the usual targets
 help-all: ## List all targets, with fault injection, soak tests and benchmarks
 	@awk -F ':.*## ' '/^##@/ {print "\n" substr($$0, 5)} /^[a-z-]+:.*## / {printf "  %-19s %s\n", $$1, $$2}' Makefile
 
-demo: $(setup_done) ## Deploy in the lab, inject faults and count lost writes (IMAGE)
+demo: $(lab_done) ## Deploy in the lab, inject faults and count lost writes (IMAGE)
 	@$(PYTHON_M) trials.demo $(IMAGE_FLAG)
 
 setup: ## Install everything that the targets need
 	@scripts/setup
+
+lab-setup: ## Install only what the lab and the demo need
+	@scripts/setup --lab
 
 tools: ## Install only the Python packages and Go
 	@scripts/setup --tools
@@ -100,7 +105,7 @@ lint: $(tools_done) ## Lint the code and the docs
 		else echo "Skipping actionlint: it is not installed"; fi
 
 static: $(tools_done) ## Check the types of the source
-	$(BIN)/pyrefly check --python-interpreter-path $(BIN)/python --min-severity error
+	$(BIN)/pyrefly check --python-interpreter-path $(BIN)/python
 
 unit: $(tools_done) ## Python unit tests (ARGS)
 	$(PYTEST) -q -n $(shell nproc) --maxprocesses 8 $(BY_FILE) $(UNIT) $(ARGS)

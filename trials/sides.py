@@ -20,6 +20,7 @@ from lab.network import CLIENTS
 from lab.waiting import wait_until_clear
 from trials import preload, servers
 from trials.clients import checker, checksum, wire
+from trials.clients.checksum import Checksum
 from trials.clients.writer import WriterProcess
 from trials.cluster import (
     HOLD_S,
@@ -85,7 +86,7 @@ class Node:
             if (reply := self.ask(script, limit_s=60)) != [""]:
                 raise ClusterError(f"{self.host} was not filled: {reply}")
 
-    def checksum(self) -> checksum.Checksum:
+    def checksum(self) -> Checksum:
         """Return the checksum of the preloaded keys."""
         return checksum.of(self.model.spawn, self.access, "filler-*")
 
@@ -118,7 +119,7 @@ class Application(Cluster):
         super().__init__(model, app=name)
         self.tls = False
 
-    def deploy(  # pyright: ignore[reportIncompatibleMethodOverride]
+    def deploy(  # pyrefly: ignore[bad-override]
         self, units: int, config: Mapping[str, Any] | None = None, charm: Path = ROOT
     ) -> Application:
         """Deploy the application without waiting."""

@@ -254,7 +254,7 @@ class Model(Kubectl, StatusQueries, Faults):
         unit: str,
         action: str,
         params: Mapping[str, Any] | None = None,
-        timeout_s: float = 180,
+        timeout_s: float = 120,
     ) -> ActionResult:
         """Run an action and wait for its result.
 

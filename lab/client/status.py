@@ -57,7 +57,7 @@ class StatusQueries(Connection):
             # Limit the polling rate: running hooks change the status many times a second.
             time.sleep(min(STATUS_EVERY_S, left))
 
-    def wait_idle(self, timeout_s: float = 300, hold_s: float = 1.0) -> dict[str, Any]:
+    def wait_idle(self, timeout_s: float = 240, hold_s: float = 1.0) -> dict[str, Any]:
         """Wait until scaling and rollouts are done and all units stay idle for ``hold_s``.
 
         Raises:

@@ -56,7 +56,7 @@ def _recovery_lines(title: str, of_run: Callable[[Run], Recovery | None]) -> lis
         label: str, of: Callable[[Recovery], float | None], target: float | None = None
     ) -> Line:
         return Line(
-            f"{title}: {label}", lambda run: (recovery := of_run(run)) and of(recovery), target
+            f"{title}: {label}", lambda run: of(found) if (found := of_run(run)) else None, target
         )
 
     return [
