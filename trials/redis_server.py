@@ -18,14 +18,11 @@ from lab.client import cache
 from lab.images import image as lab_image
 from lab.timeouts import scaled
 from lab.waiting import wait_until
+from trials import processes
 from trials.clients import raw, wire
 from trials.servers import START_LIMIT_S, ServerError
 
 REPLY_LIMIT_S = scaled(60.0)
-# The shell becomes the server, and leaves a watchdog that reads the launcher's pipe. When the pipe
-# closes, however the launcher ended, the watchdog kills the process group. A parent death signal
-# would miss the children that the server forks to save its data.
-_WATCHED = 'exec 3<&0 </dev/null; (read _ <&3; kill -KILL 0) & exec "$@" 3<&-'
 
 
 class RedisServer:
@@ -76,7 +73,7 @@ class RedisServer:
             command += ["--aclfile", self._write("users.acl", acl)]
         elif password:
             command += ["--requirepass", password, "--masterauth", password]
-        self._command = [*command, *options]
+        self.command = [*command, *options]
         self.client = self.connect()
         self.start()
 
@@ -97,12 +94,13 @@ class RedisServer:
         log = self.folder / "log"
         port = str(self.port if self.host else 0)
         with log.open("a") as output:
-            self.process = subprocess.Popen(
-                ["sh", "-c", _WATCHED, "sh", *self._command, "--port", port],
-                stdin=subprocess.PIPE,
+            self.process = processes.start(
+                [*self.command, "--port", port],
+                stdin=subprocess.DEVNULL,
                 stdout=output,
                 stderr=output,
-                start_new_session=True,
+                # Keep SIGXFSZ ignored, so that a file size limit acts like a full volume.
+                restore_signals=False,
             )
 
         def replies() -> bool:
@@ -121,14 +119,12 @@ class RedisServer:
 
     def kill(self) -> None:
         """Kill the server and its children, and keep its folder for the next ``start``."""
-        self.process.kill()
-        self.process.communicate()
+        processes.kill(self.process)
 
     def shut_down(self) -> None:
         """Stop the server with SIGTERM, or raise ``ServerError`` if it does not exit cleanly."""
         self.process.terminate()
         code = self.process.wait(REPLY_LIMIT_S)
-        self.kill()
         if code:
             raise ServerError(f"the server exited with code {code}")
 

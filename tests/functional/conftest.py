@@ -163,6 +163,18 @@ def make_cluster(
 
 
 @pytest.fixture
+def node(make_cluster: Callable[..., RealCluster]) -> Node:
+    """Return a single running node that belongs to this test alone."""
+    return start_single(make_cluster(1))
+
+
+@pytest.fixture
+def new_node(make_cluster: Callable[..., RealCluster]) -> Node:
+    """Return a single node whose servers have not started."""
+    return next(iter(make_cluster(1).nodes.values()))
+
+
+@pytest.fixture
 def make_source() -> Iterator[SourceFactory]:
     """Yield a factory of source servers. The first listens at the address of ``SOURCE``."""
     made: list[RedisServer] = []

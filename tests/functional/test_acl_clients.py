@@ -25,10 +25,10 @@ from tests.functional.helpers.real_cluster import (
     ACCESS,
     APP,
     CREDENTIALS,
-    NO_RETRY,
     TIMEOUT_S,
     Node,
     RealCluster,
+    login,
     wait_until,
 )
 from workload import node_users
@@ -59,21 +59,9 @@ def cluster(real_cluster: RealCluster) -> Iterator[RealCluster]:
         yield real_cluster
 
 
-def login(host: str, port: int = c.REDIS_PORT) -> redis.Redis:
-    return redis.Redis(
-        host,
-        port,
-        username=USER,
-        password=PASSWORD,
-        decode_responses=True,
-        socket_timeout=TIMEOUT_S,
-        retry=NO_RETRY,
-    )
-
-
 def allows_anonymous(host: str) -> bool:
     """Return whether Redis accepts commands without a password."""
-    with redis.Redis(host, socket_timeout=TIMEOUT_S, retry=NO_RETRY) as node:
+    with login(host) as node:
         try:
             return bool(node.execute_command("ROLE"))
         except redis.RedisError:
@@ -100,7 +88,7 @@ def test_client_may_ask_sentinel_for_topology(cluster: RealCluster):
         assert dry_run(admin, command) == "OK", command
     for command in commands.SENTINEL_DENIED:
         assert dry_run(admin, command) != "OK", command
-    client = login(node.host, c.SENTINEL_PORT)
+    client = login(node.host, USER, PASSWORD, c.SENTINEL_PORT)
     named: Any = client.execute_command("SENTINEL GET-MASTER-ADDR-BY-NAME", APP)
     assert named[0] == node.host
     # The replies must contain no password.
@@ -110,7 +98,7 @@ def test_client_may_ask_sentinel_for_topology(cluster: RealCluster):
 
 
 def test_script_has_no_more_permissions_than_its_caller(node: Node):
-    client = login(node.host)
+    client = login(node.host, USER, PASSWORD)
     assert client.eval("return redis.call('set', KEYS[1], 'x')", 1, "key") == "OK"
     for inner in (
         "'publish', '__sentinel__:hello', 'x'",
@@ -124,7 +112,7 @@ def test_script_has_no_more_permissions_than_its_caller(node: Node):
 
 @pytest.mark.extended
 def test_common_client_commands_work(cluster: RealCluster):
-    client = login(cluster.primary)
+    client = login(cluster.primary, USER, PASSWORD)
     with client.pipeline(transaction=True) as pipe:
         pipe.set("a", 1)
         pipe.incr("a")
@@ -146,7 +134,7 @@ def test_common_client_commands_work(cluster: RealCluster):
 
 
 def test_caches_and_job_queues_work(node: Node):
-    client = login(node.host)
+    client = login(node.host, USER, PASSWORD)
     client.client_setname("worker")
     # An rq worker finds its own address with CLIENT LIST.
     assert "worker" in [each["name"] for each in client.client_list()]
@@ -159,7 +147,7 @@ def test_caches_and_job_queues_work(node: Node):
 
 
 def test_client_cannot_block_handover(node: Node):
-    client = login(node.host)
+    client = login(node.host, USER, PASSWORD)
     hidden = client.pubsub()
     # A subscription to the handover channel acts as the handover lock. Clients are denied
     # SUBSCRIBE on it, and their pattern subscriptions must not count as a lock.
@@ -179,7 +167,7 @@ def test_client_with_access_to_all_channels_cannot_block_handover(cluster: RealC
     everywhere = [node.client() for node in cluster.nodes.values()]
     for node in everywhere:
         node.execute_command("ACL", "SETUSER", USER, "&*")
-    listeners = [login(primary).pubsub() for _ in range(3)]
+    listeners = [login(primary, USER, PASSWORD).pubsub() for _ in range(3)]
     for listener in listeners:
         listener.subscribe(c.HANDOVER_CHANNEL)
         listener.get_message(timeout=TIMEOUT_S)
@@ -200,7 +188,7 @@ def test_client_with_access_to_all_channels_cannot_block_handover(cluster: RealC
 def test_removed_user_is_disconnected_from_every_node(cluster: RealCluster):
     for host in cluster.hosts:
         for kind, port in ((c.REDIS, c.REDIS_PORT), (c.SENTINEL, c.SENTINEL_PORT)):
-            client = login(host, port)
+            client = login(host, USER, PASSWORD, port)
             assert client.ping()
             connection = client.connection_pool.get_connection()
             node_users.remove_user(host, kind, USER, ACCESS)
@@ -208,14 +196,8 @@ def test_removed_user_is_disconnected_from_every_node(cluster: RealCluster):
                 connection.send_command("PING")
                 connection.read_response()
             with pytest.raises(redis.AuthenticationError):
-                login(host, port).ping()
+                login(host, USER, PASSWORD, port).ping()
     wait_until(cluster.is_settled, "the cluster is settled")
-
-
-def default_client(host: str, password: str | None = None) -> redis.Redis:
-    return redis.Redis(
-        host, c.REDIS_PORT, password=password, socket_timeout=TIMEOUT_S, retry=NO_RETRY
-    )
 
 
 def test_anonymous_access_is_restricted_and_disabling_it_disconnects_clients(shared_node: Node):
@@ -226,26 +208,19 @@ def test_anonymous_access_is_restricted_and_disabling_it_disconnects_clients(sha
     entries = {entry.name: entry for entry in opened.acl(c.REDIS)}
     (protected_default,) = [e for e in CREDENTIALS.acl(c.REDIS) if e.name == "default"]
     with pytest.raises(redis.AuthenticationError):
-        default_client(host).ping()
+        login(host).ping()
     assert not allows_anonymous(host) and not allows_anonymous(UNUSED_HOST)
     node_users.set_users(host, c.REDIS, [entries["admin"]], ACCESS)
     node_users.set_users(host, c.REDIS, [entries["default"]], ACCESS)
     assert node_users.read(host, c.REDIS, ACCESS).accepted["default"] == {NO_PASSWORD}
     assert allows_anonymous(host)
-    inside = default_client(host)
-    assert inside.set("key", "value") and inside.get("key") == b"value"
-    assert default_client(host, "whatever").ping()
+    inside = login(host)
+    assert inside.set("key", "value") and inside.get("key") == "value"
+    assert login(host, None, "whatever").ping()
     for command in ("CONFIG GET masterauth", "ACL LIST", "FLUSHALL", "FUNCTION FLUSH"):
         with pytest.raises(NoPermissionError):
             inside.execute_command(command)
-    admin = redis.Redis(
-        host,
-        c.REDIS_PORT,
-        username="admin",
-        password=CREDENTIALS["default"],
-        socket_timeout=TIMEOUT_S,
-        retry=NO_RETRY,
-    )
+    admin = login(host, "admin", CREDENTIALS["default"])
     assert admin.execute_command("ACL LIST")
     connection = inside.connection_pool.get_connection()
     node_users.set_users(host, c.REDIS, [protected_default], ACCESS, disconnect=True)
@@ -254,10 +229,10 @@ def test_anonymous_access_is_restricted_and_disabling_it_disconnects_clients(sha
         connection.send_command("ACL", "LIST")
         connection.read_response()
     with pytest.raises(redis.AuthenticationError):
-        default_client(host).ping()
+        login(host).ping()
     with pytest.raises(redis.AuthenticationError):
-        default_client(host, "whatever").ping()
-    assert default_client(host, CREDENTIALS["default"]).execute_command("ACL LIST")
+        login(host, None, "whatever").ping()
+    assert login(host, None, CREDENTIALS["default"]).execute_command("ACL LIST")
     assert admin.ping()
     node_users.remove_user(host, c.REDIS, "admin", ACCESS)
 
@@ -273,7 +248,7 @@ def test_user_applied_to_other_nodes_matches_their_acl_files(
         (entry,) = [e for e in credentials.acl(kind) if e.name == USER]
         for _ in range(2):
             node_users.set_users(host, kind, [entry], ACCESS)
-            assert login(host, port).ping()
+            assert login(host, USER, PASSWORD, port).ping()
         wanted = password_rotation.expected(credentials, kind).accepted
         assert node_users.read(host, kind, ACCESS).accepted == wanted
         node_users.remove_user(host, kind, USER, ACCESS)

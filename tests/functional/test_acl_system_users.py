@@ -10,7 +10,7 @@ import redis
 from redis.exceptions import NoPermissionError
 
 import constants as c
-from tests.functional.helpers.real_cluster import APP, CREDENTIALS, TIMEOUT_S, Node
+from tests.functional.helpers.real_cluster import APP, CREDENTIALS, Node, login
 
 HELLO = "__sentinel__:hello"
 REDIS_COMMANDS = {
@@ -106,12 +106,7 @@ def test_sentinel_command_is_allowed_only_for_users_that_need_it(shared_node: No
     ["CONFIG GET masterauth", "SLOWLOG GET", "ACL LIST", "MONITOR", "GET k", "PSYNC ? -1"],
 )
 def test_exporter_password_gives_access_to_no_secret(shared_node: Node, command: str):
-    client = redis.Redis(
-        shared_node.host,
-        username=c.EXPORTER_USER,
-        password=CREDENTIALS["exporter"],
-        socket_timeout=TIMEOUT_S,
-    )
+    client = login(shared_node.host, c.EXPORTER_USER, CREDENTIALS["exporter"])
     secrets = (CREDENTIALS["replication"], CREDENTIALS["default"], CREDENTIALS["operator"])
     assert not any(secret in str(client.execute_command("INFO")) for secret in secrets)
     with pytest.raises(NoPermissionError):

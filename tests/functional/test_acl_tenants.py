@@ -17,14 +17,7 @@ from core.acl_policy import acl
 from core.acl_policy.acl import User
 from decisions import password_rotation
 from tests.functional.helpers import client_commands as commands
-from tests.functional.helpers.real_cluster import (
-    ACCESS,
-    APP,
-    CREDENTIALS,
-    NO_RETRY,
-    TIMEOUT_S,
-    Node,
-)
+from tests.functional.helpers.real_cluster import ACCESS, APP, CREDENTIALS, TIMEOUT_S, Node, login
 from workload import node_users
 
 USER, OTHER = "relation-1-0123456789abcdef", "relation-2-v0"
@@ -49,18 +42,6 @@ def node(shared_node: Node) -> Iterator[Node]:
     yield shared_node
     for port in c.NODE_PORTS.values():
         shared_node.client(port).execute_command("ACL", "DELUSER", *names)
-
-
-def login(host: str, user: str = USER, port: int = c.REDIS_PORT) -> redis.Redis:
-    return redis.Redis(
-        host,
-        port,
-        username=user,
-        password=PASSWORD,
-        decode_responses=True,
-        socket_timeout=TIMEOUT_S,
-        retry=NO_RETRY,
-    )
 
 
 def dry_run(node: redis.Redis, command: str, user: str = USER) -> str:
@@ -94,7 +75,7 @@ def test_tenant_cannot_access_keys_and_channels_of_others(node: Node):
     ):
         assert dry_run(admin, command) != "OK", command
     assert dry_run(admin, "GET forum:a", OTHER) == "OK"
-    shop, forum = login(node.host), login(node.host, OTHER)
+    shop, forum = login(node.host, USER, PASSWORD), login(node.host, OTHER, PASSWORD)
     assert shop.set("shop:a", "mine") and forum.set("forum:a", "theirs")
     with pytest.raises(NoPermissionError):
         shop.get("forum:a")
@@ -141,7 +122,7 @@ def test_tenant_may_ask_sentinel_for_topology(node: Node):
         assert dry_run(admin, command) == "OK", command
     for command in commands.SENTINEL_DENIED:
         assert dry_run(admin, command) != "OK", command
-    client = login(node.host, port=c.SENTINEL_PORT)
+    client = login(node.host, USER, PASSWORD, c.SENTINEL_PORT)
     named: Any = client.execute_command("SENTINEL GET-MASTER-ADDR-BY-NAME", APP)
     assert named[0] == node.host
 
@@ -152,11 +133,11 @@ def test_tenant_is_limited_to_its_prefix_and_disconnected_on_removal(node: Node)
     words = rule.split()
     assert "~shop:*" in words and "&shop:*" in words and "&*" not in words and "~*" not in words
     # Removing the user closes its connections immediately.
-    client = login(node.host)
+    client = login(node.host, USER, PASSWORD)
     connection = client.connection_pool.get_connection()
     node_users.remove_user(node.host, c.REDIS, USER, ACCESS)
     with pytest.raises(redis.ConnectionError):
         connection.send_command("PING")
         connection.read_response()
     with pytest.raises(redis.AuthenticationError):
-        login(node.host).ping()
+        login(node.host, USER, PASSWORD).ping()

@@ -13,7 +13,7 @@ from pathlib import Path
 import pytest
 import redis
 
-from constants import ELIGIBLE, REDIS_PORT, REPLICATION_USER, SENTINEL_PERIODS_MS, STAY_CHANNEL
+from constants import ELIGIBLE, REDIS_PORT, REPLICATION_USER, SENTINEL_PERIODS_MS
 from core.parsers import options
 from core.state import ClusterState
 from core.values.access import Access
@@ -23,7 +23,7 @@ from sentinel import Sentinel
 from tests.fakes import Cluster
 from tests.functional.helpers.addresses import EXTERNAL_HOST, UNUSED_HOST
 from tests.functional.helpers.charm_options import DEFAULTS
-from tests.functional.helpers.pod_agent import handover_lock
+from tests.functional.helpers.pod_agent import handover_lock, no_writes_lost, seen_as_stopping
 from tests.functional.helpers.real_cluster import (
     CREDENTIALS,
     DOWN_AFTER_MS,
@@ -31,7 +31,7 @@ from tests.functional.helpers.real_cluster import (
     RealCluster,
     wait_until,
 )
-from workload.redis_node import RedisNode, connect, query_all
+from workload.redis_node import RedisNode, query_all
 
 AnyCluster = Cluster | RealCluster
 
@@ -228,35 +228,29 @@ def test_refused_error_includes_server_reply(real_cluster: RealCluster):
         RedisNode(host, Access(real_cluster.app, "wrong-pw")).view()
     assert wrong.value.reply.startswith("WRONGPASS invalid username-password pair")
     node.config_set("maxclients", 1)
-    try:
-        # Repeat to show that the error reply is never lost to the closing connection.
-        for _ in range(20):
-            with pytest.raises(RefusedError) as full:
-                real_cluster.redis(host).view()
-            assert full.value.refusal is ErrorKind.CLIENTS
-            assert full.value.reply == "max number of clients reached"
-    finally:
-        node.config_set("maxclients", 10000)
+    # Repeat to show that the error reply is never lost to the closing connection.
+    for _ in range(20):
+        with pytest.raises(RefusedError) as full:
+            real_cluster.redis(host).view()
+        assert full.value.refusal is ErrorKind.CLIENTS
+        assert full.value.reply == "max number of clients reached"
+    node.config_set("maxclients", 10000)
 
 
 def test_redis_running_script_reports_busy(real_cluster: RealCluster):
     host = real_cluster.replicas[0]
     node = real_cluster.nodes[host].client()
     node.config_set("busy-reply-threshold", 50)
-    try:
-        script = real_cluster.nodes[host].client().connection_pool.get_connection()
-        script.send_command("EVAL", "while true do end", 0)
-        wait_until(lambda: is_busy(node), "the script runs")
-        with pytest.raises(RefusedError) as busy:
-            real_cluster.redis(host).view()
-        assert busy.value.refusal is ErrorKind.OTHER
-        assert busy.value.reply.startswith("BUSY Redis is busy") and "SCRIPT KILL" in str(
-            busy.value
-        )
-    finally:
-        node.script_kill()
-        wait_until(lambda: not is_busy(node), "the script has ended")
-        node.config_set("busy-reply-threshold", 5000)
+    script = real_cluster.nodes[host].client().connection_pool.get_connection()
+    script.send_command("EVAL", "while true do end", 0)
+    wait_until(lambda: is_busy(node), "the script runs")
+    with pytest.raises(RefusedError) as busy:
+        real_cluster.redis(host).view()
+    assert busy.value.refusal is ErrorKind.OTHER
+    assert busy.value.reply.startswith("BUSY Redis is busy") and "SCRIPT KILL" in str(busy.value)
+    node.script_kill()
+    wait_until(lambda: not is_busy(node), "the script has ended")
+    node.config_set("busy-reply-threshold", 5000)
 
 
 def is_busy(node: redis.Redis) -> bool:
@@ -266,25 +260,16 @@ def is_busy(node: redis.Redis) -> bool:
         return True
 
 
-def test_absent_node_is_unreachable(cluster: AnyCluster):
-    with pytest.raises(UnreachableError, match=f"{UNUSED_HOST}:6379"):
-        cluster.redis(UNUSED_HOST).view()
-    with pytest.raises(UnreachableError, match=f"{UNUSED_HOST}:26379"):
-        cluster.sentinel(UNUSED_HOST).view()
-
-
-def test_killed_node_is_unreachable(cluster: AnyCluster):
-    host = cluster.replicas[0]
-    cluster.kill(host)
-    with pytest.raises(UnreachableError, match=host):
+@pytest.mark.parametrize("kind", ["absent", "killed", "unresolved"])
+def test_missing_node_is_unreachable(cluster: AnyCluster, kind: str):
+    hosts = {"absent": UNUSED_HOST, "unresolved": "redis-k8s-9.invalid"}
+    host = hosts.get(kind, cluster.replicas[0])
+    if kind == "killed":
+        cluster.kill(host)
+    with pytest.raises(UnreachableError, match=f"{host}:6379"):
         cluster.redis(host).view()
-    with pytest.raises(UnreachableError, match=host):
+    with pytest.raises(UnreachableError, match=f"{host}:26379"):
         cluster.sentinel(host).view()
-
-
-def test_name_that_does_not_resolve_is_unreachable(cluster: AnyCluster):
-    with pytest.raises(UnreachableError, match="redis-k8s-9.invalid"):
-        cluster.redis("redis-k8s-9.invalid").view()
 
 
 @pytest.mark.extended
@@ -331,12 +316,6 @@ def test_changed_sentinel_option_is_reported(cluster: AnyCluster, name, value):
     sentinel.set_option(name, before)
 
 
-def test_changed_quorum_is_reported(cluster: AnyCluster):
-    sentinel = cluster.sentinel(cluster.hosts[0])
-    sentinel.set_option("quorum", "3")
-    assert sentinel.view().quorum == 3
-
-
 @pytest.mark.parametrize(("name", "value"), [("quorum", "0"), ("no-such-option", "1")])
 def test_invalid_sentinel_option_is_refused(cluster: AnyCluster, name, value):
     with pytest.raises(RefusedError, match=cluster.hosts[0]):
@@ -346,6 +325,7 @@ def test_invalid_sentinel_option_is_refused(cluster: AnyCluster, name, value):
 def test_unreachable_quorum_is_reported_as_no_majority(cluster: AnyCluster):
     sentinel = cluster.sentinel(cluster.hosts[0])
     sentinel.set_option("quorum", "4")
+    assert sentinel.view().quorum == 4
     assert not sentinel.view().has_majority
 
 
@@ -453,12 +433,10 @@ def test_sentinel_reset_reports_nodes_that_are_not_rediscovered(cluster: AnyClus
 
 def test_handover_loses_no_writes_and_leaves_cluster_healthy(cluster: AnyCluster):
     source, target = cluster.primary, cluster.replicas[0]
-    with cluster.writer() as writer:
+    with no_writes_lost(cluster):
         move_primary(cluster, target)
-        writer.wait_for_writes()
     assert cluster.primary == target
     assert not cluster.redis(source).view().is_primary
-    assert writer.lost() == set()
     cluster.settle()
     assert cluster.primary == target
 
@@ -466,12 +444,10 @@ def test_handover_loses_no_writes_and_leaves_cluster_healthy(cluster: AnyCluster
 @pytest.mark.extended
 def test_consecutive_handovers_lose_no_writes(cluster: AnyCluster):
     first = cluster.primary
-    with cluster.writer() as writer:
+    with no_writes_lost(cluster):
         move_primary(cluster, cluster.replicas[0])
         cluster.settle()
         move_primary(cluster, first)
-        writer.wait_for_writes()
-    assert writer.lost() == set()
 
 
 def is_writable(cluster: AnyCluster, host: str) -> bool:
@@ -524,8 +500,7 @@ def test_handover_lock_is_reported_while_held(
 def test_redis_view_reports_stopping_pod(real_cluster: RealCluster):
     node = real_cluster.primary_node
     assert not node.redis.view().is_stopping
-    with connect(node.host, REDIS_PORT, real_cluster.access) as client, client.pubsub() as stay:
-        stay.subscribe(STAY_CHANNEL)
+    with seen_as_stopping([node]):
         wait_until(lambda: node.redis.view().is_stopping, "the stop is reported")
         assert node.redis.view().handover_locks == 0
     wait_until(lambda: not node.redis.view().is_stopping, "the stop is cleared")

@@ -20,12 +20,11 @@ import redis
 import constants as c
 from lab.client import cache
 from lab.images import image
-from tests.functional.helpers import processes
 from tests.functional.helpers.pod_agent import (
     ClusterFactory,
     handover_lock,
-    start_single,
     switch_to_tls,
+    wait_for_log,
     wait_for_sentinel_pings,
     write_guard,
 )
@@ -35,6 +34,8 @@ from tests.functional.helpers.real_cluster import (
     RealCluster,
     wait_until,
 )
+from tests.functional.helpers.restore import start_on_image
+from trials import processes
 from workload import agent_reports
 
 FSYNC_FAILED = "cannot be fsynced"
@@ -122,12 +123,14 @@ def unwritten_bytes_during_slow_fsyncs(node: Node, client: redis.Redis) -> int:
     return peak
 
 
-def damage_of(node: Node):
+def start_damaged(node: Node):
+    """Start Redis, and return the pod agent's report of the damage to its AOF."""
+    node.start_redis()
+    wait_until(node.host_path(c.DAMAGED).exists, "the damage is reported")
     return agent_reports.damage(node.host_path(c.DAMAGED).read_text())
 
 
-def test_writes_acknowledged_while_disk_is_busy_survive_crash(make_cluster: ClusterFactory):
-    node = start_single(make_cluster(1))
+def test_writes_acknowledged_while_disk_is_busy_survive_crash(node: Node):
     client = node.client()
     acknowledged = 0
     with faulty_fsync(node, "delay_enter=5000000"):
@@ -156,10 +159,7 @@ def test_writes_acknowledged_while_disk_is_busy_survive_crash(make_cluster: Clus
 def test_waitaof_confirms_and_no_write_is_postponed(
     make_cluster: ClusterFactory, name: str, tls: bool
 ):
-    cluster = make_cluster(1)
-    (node,) = cluster.nodes.values()
-    node.set(server="valkey-server" if name.startswith("valkey") else "redis-server")
-    start_single(cluster, image(name, cache()).root)
+    node, _ = start_on_image(make_cluster, name)
     client = switch_to_tls(node) if tls else node.client(timeout_s=TIMEOUT_S)
     assert unwritten_bytes_during_slow_fsyncs(node, client) == 0
     if name != "redis-7.0":
@@ -191,9 +191,8 @@ def test_idle_servers_get_few_fsync_requests_until_a_client_waits(make_cluster: 
 
 
 @pytest.mark.extended
-def test_everysec_postpones_acknowledged_writes(make_cluster: ClusterFactory):
+def test_everysec_postpones_acknowledged_writes(node: Node):
     """Shows why the agent schedules fsyncs itself instead of using appendfsync everysec."""
-    node = start_single(make_cluster(1))
     client = node.client()
     os.kill(node.agent_pid, signal.SIGSTOP)
     client.config_set("appendfsync", "everysec")
@@ -201,37 +200,33 @@ def test_everysec_postpones_acknowledged_writes(make_cluster: ClusterFactory):
 
 
 @pytest.mark.extended
-def test_appendfsync_is_reset_after_failed_fsync_request(make_cluster: ClusterFactory):
-    node = start_single(make_cluster(1))
+def test_appendfsync_is_reset_after_failed_fsync_request(node: Node):
     client = node.client()
     # Imitate Redis accepting the switch to everysec and refusing the switch back.
     client.execute_command("ACL SETUSER", c.OPERATOR_USER, "-config|set")
-    wait_until(lambda: "appendfsync cannot be reset" in node.log("redis"), "the request fails")
+    wait_for_log(node, "appendfsync cannot be reset")
     client.config_set("appendfsync", "everysec")
     client.execute_command("ACL SETUSER", c.OPERATOR_USER, "+config|set")
     wait_until(lambda: fsync_policy(client) == "no", "appendfsync is reset")
 
 
 @pytest.mark.extended
-def test_failed_fsync_that_only_redis_sees_is_reported(make_cluster: ClusterFactory):
-    node = start_single(make_cluster(1))
+def test_failed_fsync_that_only_redis_sees_is_reported(node: Node):
     client = node.client()
     with faulty_fsync(node, "error=EIO"):
         wait_until(lambda: write_error(client) == "MISCONF", "writes are refused")
-        wait_until(lambda: FSYNC_FAILED in node.log("redis"), "the agent reports the failure")
+        wait_for_log(node, FSYNC_FAILED)
 
 
-def test_writes_are_refused_if_aof_cannot_be_written(make_cluster: ClusterFactory):
-    node = start_single(make_cluster(1))
+def test_writes_are_refused_if_aof_cannot_be_written(node: Node):
     client = node.client()
     with faulty_fsync(node, "error=EIO"), faulty_fsync(node, "error=EIO", agent=True):
         wait_until(lambda: write_error(client) == "MISCONF", "writes are refused")
-        wait_until(lambda: FSYNC_FAILED in node.log("redis"), "the agent reports the failure")
+        wait_for_log(node, FSYNC_FAILED)
 
 
 @pytest.mark.parametrize("agent", [False, True], ids=["redis", "agent"])
-def test_aof_is_rewritten_after_failed_fsync(make_cluster: ClusterFactory, agent: bool):
-    node = start_single(make_cluster(1))
+def test_aof_is_rewritten_after_failed_fsync(node: Node, agent: bool):
     client = node.client()
 
     def write_and_fail() -> bool:
@@ -241,13 +236,12 @@ def test_aof_is_rewritten_after_failed_fsync(make_cluster: ClusterFactory, agent
     with faulty_fsync(node, "error=EIO", agent=agent):
         wait_until(write_and_fail, "the agent reports the failure")
         wait_until(lambda: fsync_policy(client) == "everysec", "Redis fsyncs by itself")
-    wait_until(lambda: "has every write again" in node.log("redis"), "the file is rewritten")
+    wait_for_log(node, "has every write again")
     wait_until(lambda: fsync_policy(client) == "no", "the agent fsyncs again")
     assert client.info("persistence")["aof_rewrites"] > 0
     wait_until(lambda: not write_error(client), "writes are accepted again")
     count = client.incr("count")
-    node.kill("redis")
-    node.start_redis()
+    node.restart_redis()
     wait_until(lambda: client.get("count") == str(count), "Redis loads every write")
 
 
@@ -314,8 +308,7 @@ def test_primary_is_fenced_while_failed_snapshot_stops_writes(real_cluster: Real
 
 
 @pytest.mark.extended
-def test_single_unit_accepts_writes_as_soon_as_its_volume_has_space(make_cluster: ClusterFactory):
-    node = start_single(make_cluster(1))
+def test_single_unit_accepts_writes_as_soon_as_its_volume_has_space(node: Node):
     client = node.client()
     with full_volume(node):
         wait_until(lambda: write_error(client) == "MISCONF", "writes are refused")
@@ -326,10 +319,8 @@ def test_single_unit_accepts_writes_as_soon_as_its_volume_has_space(make_cluster
 
 
 @pytest.mark.extended
-def test_aof_stays_complete_through_rewrite(make_cluster: ClusterFactory):
-    cluster = make_cluster(1)
-    (node,) = cluster.nodes.values()
-    client = start_single(cluster).client()
+def test_aof_stays_complete_through_rewrite(node: Node):
+    client = node.client()
     for _ in range(3):
         client.incr("count")
         client.bgrewriteaof()
@@ -348,25 +339,19 @@ def test_aof_stays_complete_through_rewrite(make_cluster: ClusterFactory):
     ],
     ids=["short base", "checksum of the base", "end"],
 )
-def test_damage_report_names_corrupt_aof_file(make_cluster: ClusterFactory, part, damage):
-    node = start_single(make_cluster(1))
+def test_damage_report_names_corrupt_aof_file(node: Node, part, damage):
     node.client().set("key", "value")
     node.kill("redis")
     (path,) = node.host_path(f"{c.STORAGE_DIR}/appendonlydir").glob(part)
     path.write_bytes(damage(path.read_bytes()))
-    node.start_redis()
-    wait_until(node.host_path(c.DAMAGED).exists, "the damage is reported")
-    damaged, total, name = astuple(damage_of(node))[:3]
+    damaged, total, name = astuple(start_damaged(node))[:3]
     assert name == path.name
     assert damaged == (512 if part == "*.incr.aof" else total)
 
 
 @pytest.mark.parametrize("has_snapshot", [False, True])
-def test_lost_manifest_is_reported_as_damage_and_files_stay(
-    make_cluster: ClusterFactory, has_snapshot: bool
-):
+def test_lost_manifest_is_reported_as_damage_and_files_stay(node: Node, has_snapshot: bool):
     """Without a manifest Redis would start empty, or from an old RDB, and overwrite the AOF."""
-    node = start_single(make_cluster(1))
     if has_snapshot:
         node.client().save()
     node.client().set("key", "value")
@@ -374,9 +359,7 @@ def test_lost_manifest_is_reported_as_damage_and_files_stay(
     (manifest,) = node.host_path(f"{c.STORAGE_DIR}/appendonlydir").glob("*.manifest")
     listed = manifest.read_bytes()
     manifest.unlink()
-    node.start_redis()
-    wait_until(node.host_path(c.DAMAGED).exists, "the damage is reported")
-    assert damage_of(node).file == manifest.name
+    assert start_damaged(node).file == manifest.name
     node.kill("redis")
     manifest.write_bytes(listed)
     node.start_redis()
@@ -385,15 +368,12 @@ def test_lost_manifest_is_reported_as_damage_and_files_stay(
 
 
 @pytest.mark.parametrize("name", [b"SXT", b"\x01ET", b"S\xffT"])
-def test_corrupt_command_name_is_located_in_aof(make_cluster: ClusterFactory, name: bytes):
-    node = start_single(make_cluster(1))
+def test_corrupt_command_name_is_located_in_aof(node: Node, name: bytes):
     node.client().incr("before")
     node.client().set("key", "value")
     node.kill("redis")
     (path,) = node.host_path(f"{c.STORAGE_DIR}/appendonlydir").glob("*.incr.aof")
     content = path.read_bytes()
     path.write_bytes(content.replace(b"SET", name))
-    node.start_redis()
-    wait_until(node.host_path(c.DAMAGED).exists, "the damage is reported")
-    damaged = damage_of(node).bytes
+    damaged = start_damaged(node).bytes
     assert damaged == len(content) - content.rindex(b"*3")

@@ -91,22 +91,20 @@ def test_restarted_primary_accepts_writes_during_connection_flood(limited_cluste
             wait_until(lambda: connections(node) > 2 * CLIENT_LIMIT, "the flood has connected")
             wait_until(lambda: connections(node) < 2 * CLIENT_LIMIT, "excess clients are closed")
             assert first.client_id() == number
-            node.kill("redis")
-            node.start_redis()
+            node.restart_redis()
             with limited_cluster.writer() as writer:
                 writer.wait_for_writes()
 
 
-def test_clients_cannot_exhaust_sentinel_connections(make_cluster):
-    (node,) = make_cluster(1).nodes.values()
-    base = node.host_path(c.SENTINEL_BASE)
+def test_clients_cannot_exhaust_sentinel_connections(new_node: Node):
+    base = new_node.host_path(c.SENTINEL_BASE)
     usual = f"maxclients {10000 + c.CLIENTS_ROOM}"
     base.write_text(base.read_text().replace(usual, f"maxclients {CLIENT_LIMIT + c.CLIENTS_ROOM}"))
-    node.start_sentinel(c.AGENT, "run-sentinel")
-    wait_until(lambda: node.sentinel.view() is not None, "Sentinel answers the charm")
-    with node.client(c.SENTINEL_PORT) as first:
+    new_node.start_sentinel(c.AGENT, "run-sentinel")
+    wait_until(lambda: new_node.sentinel.view() is not None, "Sentinel answers the charm")
+    with new_node.client(c.SENTINEL_PORT) as first:
         number = first.client_id()
-        with connection_flood(node.host, c.SENTINEL_PORT):
+        with connection_flood(new_node.host, c.SENTINEL_PORT):
             wait_until(
                 lambda: first.info()["total_connections_received"] > FLOOD_SIZE,
                 "the flood has connected",
@@ -115,7 +113,7 @@ def test_clients_cannot_exhaust_sentinel_connections(make_cluster):
                 lambda: first.info()["connected_clients"] < 2 * CLIENT_LIMIT,
                 "excess clients are closed",
             )
-            wait_until(lambda: node.sentinel.view() is not None, "the charm can connect")
+            wait_until(lambda: new_node.sentinel.view() is not None, "the charm can connect")
             assert first.client_id() == number
 
 

@@ -11,7 +11,7 @@ import pytest
 import redis
 
 import constants as c
-from tests.functional.helpers.pod_agent import ClusterFactory, start_single, wait_for_log
+from tests.functional.helpers.pod_agent import wait_for_log
 from tests.functional.helpers.real_cluster import TIMEOUT_S, Node, wait_until
 
 SECRET = "not-for-the-log"
@@ -19,11 +19,6 @@ SPIN = (
     "local function now() local t = redis.call('time') return t[1] * 1e6 + t[2] end "
     "local began = now() while now() - began < ARGV[1] * 1000 do end"
 )
-
-
-@pytest.fixture
-def node(make_cluster: ClusterFactory) -> Node:
-    return start_single(make_cluster(1))
 
 
 def test_slow_command_is_logged_without_its_arguments(node: Node):

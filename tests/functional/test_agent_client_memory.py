@@ -115,8 +115,7 @@ def test_agent_is_exempt_from_eviction(node: Node):
 def test_redis_conf_overrides_bound_until_its_line_is_removed(node: Node):
     setup = Setup(settings=(Setting(c.CLIENT_BOUND_SETTING, "0"),))
     node.write_files(setup=SetupView(recorded=setup))
-    node.kill("redis")
-    node.start_redis()
+    node.restart_redis()
     wait_until(lambda: bounds(node)[1], "replies are bounded")
     assert bounds(node)[0] == 0
     node.write_files()

@@ -14,7 +14,6 @@ import constants as c
 from tests.functional.helpers.addresses import BLOCK
 from tests.functional.helpers.pod_agent import (
     ClusterFactory,
-    clear_log,
     start_single,
     switch_to_tls,
     wait_for_log,
@@ -32,7 +31,7 @@ def node(make_cluster: ClusterFactory) -> Node:
     node = start_single(make_cluster(1))
     node.set(connectionTTL=10 * TIMEOUT_S)
     node.wait_for_check()
-    clear_log(node)
+    node.clear_logs()
     return node
 
 
@@ -53,7 +52,7 @@ def wait_for_reuse(client: redis.Redis) -> None:
 def test_connection_closed_by_redis_fails_no_request(node: Node, tls: bool):
     client = switch_to_tls(node) if tls else node.client()
     wait_for_reuse(client)
-    clear_log(node)
+    node.clear_logs()
     client.client_kill_filter(_type="normal")
     wait_for_reuse(client)
     assert NO_REPLY not in node.log("redis")

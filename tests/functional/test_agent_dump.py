@@ -15,13 +15,7 @@ from typing import Any
 import pytest
 
 import constants as c
-from tests.functional.helpers.pod_agent import (
-    KEYS,
-    ClusterFactory,
-    fill,
-    start_single,
-    wait_for_no_replicas,
-)
+from tests.functional.helpers.pod_agent import KEYS, ClusterFactory, fill, wait_for_no_replicas
 from tests.functional.helpers.real_cluster import TIMEOUT_S, Node, RealCluster, wait_until
 from tests.functional.helpers.restore import fill_cluster
 
@@ -70,9 +64,7 @@ def test_dump_is_taken_from_replica_on_every_unit(real_cluster: RealCluster):
     assert full_sync_count(real_cluster, node.host) == before
 
 
-def test_single_unit_is_dumped_and_its_sentinel_discovers_no_replica(make_cluster: ClusterFactory):
-    cluster = make_cluster(1)
-    node = start_single(cluster)
+def test_single_unit_is_dumped_and_its_sentinel_discovers_no_replica(node: Node):
     with node.client() as client:
         # Slow the dump, so that it spans Sentinel's INFO poll, which runs once a second.
         client.config_set("rdb-key-save-delay", 500)
@@ -94,8 +86,7 @@ def measure(node: Node) -> dict[str, int]:
     return json.loads(node.log("run").splitlines()[-1])
 
 
-def test_dump_reports_data_size_and_progress(make_cluster: ClusterFactory):
-    node = start_single(make_cluster(1))
+def test_dump_reports_data_size_and_progress(node: Node):
     fill(node)
     assert measure(node)["bytes"] > 100 * KEYS
     node.client().config_set("rdb-key-save-delay", 2000)
@@ -105,9 +96,8 @@ def test_dump_reports_data_size_and_progress(make_cluster: ClusterFactory):
     process.wait()
 
 
-def test_dump_progress_rises_steadily_with_few_large_values(make_cluster: ClusterFactory):
+def test_dump_progress_rises_steadily_with_few_large_values(node: Node):
     """Redis itself updates its progress only every 1024 keys."""
-    node = start_single(make_cluster(1))
     for number in range(20):
         node.client().set(f"large:{number}", os.urandom(PART_BYTES // 2))
     reader = f"head -c {PART_BYTES} >/dev/null; echo taken; read go <{c.CONFIG_DIR}/go"
@@ -124,8 +114,7 @@ def test_dump_progress_rises_steadily_with_few_large_values(make_cluster: Cluste
     assert percents == pytest.approx([10, 20, 30], abs=5)
 
 
-def test_error_of_dump_aborted_by_redis_does_not_blame_object_store(make_cluster: ClusterFactory):
-    node = start_single(make_cluster(1))
+def test_error_of_dump_aborted_by_redis_does_not_blame_object_store(node: Node):
     fill(node)
     node.client().config_set("rdb-key-save-delay", 10000)
     process = node.spawn("sh", "-c", f"exec {c.AGENT} dump >/dev/null", log="dump")
@@ -137,8 +126,7 @@ def test_error_of_dump_aborted_by_redis_does_not_blame_object_store(make_cluster
     assert "did not send a complete RDB file; see its log" in node.log("dump")
 
 
-def test_stalled_store_is_reported_in_error(make_cluster: ClusterFactory):
-    node = start_single(make_cluster(1))
+def test_stalled_store_is_reported_in_error(node: Node):
     node.set(tend=0)
     for number in range(20):
         node.client().set(f"large:{number}", os.urandom(PART_BYTES // 2))
@@ -156,15 +144,13 @@ def test_concurrent_dump_is_refused(real_cluster: RealCluster):
     for client in slow:
         client.config_set(SYNC_DELAY, 3600)
     process = node.spawn("sh", "-c", f"{c.AGENT} dump >/dev/null", log="slow")
-    try:
-        wait_until(
-            lambda: any("slave0" in each.info("replication") for each in slow), "the dump starts"
-        )
-        for each in real_cluster.nodes.values():
-            assert run_dump(each) == (1, "another backup is in progress\n")
-    finally:
-        for client in slow:
-            client.config_set(SYNC_DELAY, usual)
+    wait_until(
+        lambda: any("slave0" in each.info("replication") for each in slow), "the dump starts"
+    )
+    for each in real_cluster.nodes.values():
+        assert run_dump(each) == (1, "another backup is in progress\n")
+    for client in slow:
+        client.config_set(SYNC_DELAY, usual)
     assert process.wait(timeout=TIMEOUT_S) == 0, node.log("slow")
     dump_report(node)
 
@@ -173,23 +159,19 @@ def test_dump_fails_if_rdb_check_fails(real_cluster: RealCluster):
     node = real_cluster.primary_node
     node.script("charm/shims/redis-check-rdb", "#!/bin/sh\necho Bad bytes\nexit 1\n")
     ended = "(the checker exited with exit status 1)"
-    try:
-        assert run_dump(node) == (1, f"the RDB file is corrupt: Bad bytes {ended}\n")
-    finally:
-        node.host_path("/charm/shims/redis-check-rdb").unlink()
+    assert run_dump(node) == (1, f"the RDB file is corrupt: Bad bytes {ended}\n")
+    node.host_path("/charm/shims/redis-check-rdb").unlink()
 
 
-def test_dump_fails_if_no_redis_has_data(make_cluster: ClusterFactory):
-    cluster = make_cluster(1)
-    code, output = run_dump(*cluster.nodes.values())
+def test_dump_fails_if_no_redis_has_data(new_node: Node):
+    code, output = run_dump(new_node)
     assert code == 1
     assert output.startswith("no Redis has the data now")
     assert output.endswith("connection refused\n")
 
 
 def test_primary_is_dumped_unless_its_replica_is_catching_up(make_cluster: ClusterFactory):
-    cluster = make_cluster(2)
-    cluster.form()
+    cluster = make_cluster(2).form()
     primary, replica = cluster.nodes.values()
     primary.client().config_set(SYNC_DELAY, 600, "repl-diskless-sync-max-replicas", 0)
     replica.kill("redis")

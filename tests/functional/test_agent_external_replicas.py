@@ -5,56 +5,34 @@
 
 from __future__ import annotations
 
-import contextlib
 import json
-import subprocess
 from collections.abc import Iterator
-from pathlib import Path
 
 import pytest
 import redis
 
 import constants as c
-from tests.functional.helpers import processes
 from tests.functional.helpers.addresses import EXTERNAL_HOST
 from tests.functional.helpers.pod_agent import (
     NOTICE,
-    ClusterFactory,
-    clear_log,
-    start_single,
+    no_writes_lost,
+    wait_for_eligibility,
     wait_for_link,
     wait_for_log,
 )
-from tests.functional.helpers.real_cluster import (
-    CREDENTIALS,
-    NO_RETRY,
-    Node,
-    RealCluster,
-    wait_until,
-)
+from tests.functional.helpers.real_cluster import CREDENTIALS, Node, RealCluster, wait_until
+from tests.functional.helpers.source import accepts_writes
+from trials.redis_server import RedisServer
 from workload.redis_node import BACKUP_PORT
 
 pytestmark = pytest.mark.extended
 
 
 @pytest.fixture
-def external(tmp_path: Path) -> Iterator[redis.Redis]:
+def external() -> Iterator[redis.Redis]:
     """A Redis with the default settings."""
-    words = [
-        "--bind",
-        EXTERNAL_HOST,
-        "--bind-source-addr",
-        EXTERNAL_HOST,
-        "--protected-mode",
-        "no",
-    ]
-    words += ["--dir", str(tmp_path), "--save", "", "--repl-diskless-sync-delay", "0"]
-    server = processes.start(["redis-server", *words], stdout=subprocess.DEVNULL)
-    client = redis.Redis(EXTERNAL_HOST, c.REDIS_PORT, decode_responses=True, retry=NO_RETRY)
-    wait_until(client.ping, "the server responds")
-    yield client
-    server.kill()
-    server.wait()
+    with RedisServer("--bind-source-addr", EXTERNAL_HOST, host=EXTERNAL_HOST) as server:
+        yield server.client
 
 
 def attach(external: redis.Redis, cluster: RealCluster, priority: int = 100) -> None:
@@ -74,12 +52,6 @@ def was_external_promoted(cluster: RealCluster) -> bool:
     return f"+promoted-slave slave {EXTERNAL_HOST}" in logs
 
 
-def accepts_writes(node: Node) -> bool:
-    with contextlib.suppress(redis.ResponseError):
-        return bool(node.client().set("probe", 1))
-    return False
-
-
 @pytest.mark.real_timing
 def test_failover_prefers_units_to_synced_external_replica(
     real_cluster: RealCluster, external: redis.Redis
@@ -88,18 +60,13 @@ def test_failover_prefers_units_to_synced_external_replica(
     attach(external, real_cluster)
     wait_for_log(first, f"these replicas are not units addresses={EXTERNAL_HOST}:{c.REDIS_PORT}")
     assert first.redis.view().replicas == {EXTERNAL_HOST, *real_cluster.replicas}
-    with real_cluster.writer() as writer:
+    with no_writes_lost(real_cluster):
         target = real_cluster.replicas[0]
         real_cluster.hand_over(first.host, target)
         wait_until(lambda: real_cluster.named == {target}, "a new primary is reported")
         for host in real_cluster.replicas:
-            wait_until(
-                lambda h=host: real_cluster.redis(h).view().priority == c.ELIGIBLE,
-                "the replica is eligible",
-            )
+            wait_for_eligibility(real_cluster.nodes[host])
         attach(external, real_cluster)
-        writer.wait_for_writes()
-    assert writer.lost() == set()
     real_cluster.kill(target)
     others = set(real_cluster.hosts) - {target}
     wait_until(
@@ -115,15 +82,15 @@ def test_external_replica_does_not_count_towards_min_replicas_to_write(
     attach(external, real_cluster)
     for host in real_cluster.replicas:
         real_cluster.nodes[host].freeze("redis")
-    wait_until(lambda: not accepts_writes(primary), "writes are refused")
+    wait_until(lambda: not accepts_writes(primary.client()), "writes are refused")
     wait_for_log(primary, "external replicas do not count")
     wait_for_log(primary, "units=0 required=1")
     wait_until(
         lambda: external.info()["master_link_status"] == "up", "the external replica is in sync"
     )
-    assert not accepts_writes(primary)
+    assert not accepts_writes(primary.client())
     real_cluster.thaw(real_cluster.replicas[0])
-    wait_until(lambda: accepts_writes(primary), "writes are accepted again")
+    wait_until(lambda: accepts_writes(primary.client()), "writes are accepted again")
 
 
 @pytest.mark.parametrize("can_sync", [True, False], ids=["copied", "refused"])
@@ -131,7 +98,6 @@ def test_replicaof_on_primary_is_undone_and_reported(
     real_cluster: RealCluster, external: redis.Redis, can_sync: bool
 ):
     primary = real_cluster.primary_node
-    clear_log(primary)
     primary.client().delete("theirs")
     primary.client().set("ours", 1)
     external.set("theirs", 1)
@@ -148,7 +114,8 @@ def test_replicaof_on_primary_is_undone_and_reported(
         f"REPLICAOF was run on the primary, and is undone address={EXTERNAL_HOST}:{c.REDIS_PORT}",
     )
     wait_until(
-        lambda: accepts_writes(primary) and NOTICE in primary.notices, "writes are accepted again"
+        lambda: accepts_writes(primary.client()) and NOTICE in primary.notices,
+        "writes are accepted again",
     )
     report = json.loads(primary.host_path(c.REPLICAOF_REPORT).read_text())
     assert (report["address"], report["copied"]) == (f"{EXTERNAL_HOST}:{c.REDIS_PORT}", can_sync)
@@ -161,7 +128,7 @@ def test_replicaof_to_restore_port_is_not_mistaken_for_restore(real_cluster: Rea
     primary = real_cluster.primary_node
     primary.client().replicaof(EXTERNAL_HOST, BACKUP_PORT)
     wait_for_log(primary, f"and is undone address={EXTERNAL_HOST}:{BACKUP_PORT}")
-    wait_until(lambda: accepts_writes(primary), "writes are accepted again")
+    wait_until(lambda: accepts_writes(primary.client()), "writes are accepted again")
 
 
 def test_replica_pointed_at_external_server_returns_to_primary(
@@ -177,19 +144,16 @@ def test_replica_pointed_at_external_server_returns_to_primary(
 
 
 @pytest.mark.real_timing
-def test_promotion_of_external_replica_is_undone(
-    make_cluster: ClusterFactory, external: redis.Redis
-):
+def test_promotion_of_external_replica_is_undone(node: Node, external: redis.Redis):
     """With one unit, Sentinel has no other replica to choose."""
-    cluster = make_cluster(1)
-    node = start_single(cluster)
     node.client().set("kept", 1)
-    attach(external, cluster)
+    attach(external, node.cluster)
     node.freeze("redis")
-    wait_until(lambda: cluster.named == {EXTERNAL_HOST}, "the external replica is promoted")
+    wait_until(lambda: node.cluster.named == {EXTERNAL_HOST}, "the external replica is promoted")
     node.thaw()
     wait_for_log(node, f"the Sentinels have promoted {EXTERNAL_HOST}")
     wait_until(
-        lambda: cluster.named == {node.host} and accepts_writes(node), "the unit is primary again"
+        lambda: node.cluster.named == {node.host} and accepts_writes(node.client()),
+        "the unit is primary again",
     )
     assert node.client().get("kept") == "1"

@@ -13,7 +13,6 @@ from redis.exceptions import MasterDownError
 import constants as c
 from tests.functional.helpers.pod_agent import (
     KEYS,
-    clear_log,
     delay_next_load,
     fill,
     is_reachable,
@@ -32,7 +31,6 @@ def node(real_cluster: RealCluster) -> Iterator[Node]:
     real_cluster.replicate("precious")
     node = real_cluster.replica_nodes[0]
     node.kill("redis")
-    clear_log(node)
     node.set(largeBytes=1, source=0.5)
     yield node
     node.kill("redis")
@@ -54,14 +52,8 @@ def test_replica_with_large_dataset_syncs_without_loading_its_own_file(
         assert client.config_get("replica-serve-stale-data")["replica-serve-stale-data"] == "yes"
     # The synced data must now be on the replica's volume.
     real_cluster.primary_node.freeze("redis")
-    try:
-        node.kill("redis")
-        node.start_redis()
-        wait_until(
-            lambda: {"precious", "later"} <= real_cluster.keys(node.host), "the data is loaded"
-        )
-    finally:
-        real_cluster.primary_node.thaw()
+    node.restart_redis()
+    wait_until(lambda: {"precious", "later"} <= real_cluster.keys(node.host), "the data is loaded")
 
 
 @pytest.mark.extended
@@ -85,7 +77,7 @@ def test_completed_full_sync_is_kept_when_primary_dies(real_cluster: RealCluster
     wait_until(lambda: len(real_cluster.keys(node.host)) == KEYS, "the data is replicated")
     delay_next_load(node)
     node.kill("redis")
-    clear_log(node)
+    node.clear_logs()
     real_cluster.write(primary.host, "later")
     node.set(largeBytes=1, source=0.5)
     node.start_redis()
@@ -148,7 +140,4 @@ def test_manually_promoted_replica_loads_its_own_file(real_cluster: RealCluster,
         client.replicaof("NO", "ONE")
     wait_for_log(node, "was promoted")
     real_cluster.primary_node.freeze("redis")
-    try:
-        wait_for_local_data(real_cluster, node)
-    finally:
-        real_cluster.primary_node.thaw()
+    wait_for_local_data(real_cluster, node)

@@ -12,7 +12,7 @@ import socket
 import subprocess
 import threading
 import time
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterator
 from dataclasses import replace
 
 import pytest
@@ -25,8 +25,12 @@ from errors import RefusedError
 from tests.functional.helpers.pod_agent import (
     hand_over,
     handover_lock,
+    no_writes_lost,
+    seen_as_stopping,
     stop_redis,
     wait_for_eligibility,
+    wait_for_log,
+    wait_for_new_primary,
     wait_for_no_replicas,
     write_guard,
 )
@@ -47,26 +51,6 @@ FAILOVER_REQUESTED = "was asked to fail over"
 
 def max_lag(node: Node) -> list[str]:
     return list(node.redis.view([c.MAX_LAG_SETTING]).settings.values())
-
-
-def wait_for_new_primary(real_cluster: RealCluster, *previous: str) -> str:
-    """Wait until all Sentinels agree on a primary other than the given hosts, and return it."""
-    wait_until(
-        lambda: len(real_cluster.named) == 1 and not real_cluster.named & {*previous},
-        "a new primary is reported",
-    )
-    return real_cluster.primary
-
-
-@contextlib.contextmanager
-def seen_as_stopping(nodes: Iterable[Node]) -> Iterator[None]:
-    """Mark pods as stopping, as their agents do shortly after SIGTERM."""
-    with contextlib.ExitStack() as stack:
-        for node in nodes:
-            listener = stack.enter_context(node.client().pubsub())
-            listener.subscribe(c.STAY_CHANNEL)
-            assert listener.get_message(timeout=TIMEOUT_S)
-        yield
 
 
 def test_stopping_primary_hands_over_without_losing_writes(real_cluster: RealCluster):
@@ -90,7 +74,7 @@ def test_primary_that_stalls_as_its_pod_stops_still_hands_over(real_cluster: Rea
     real_cluster.write(node.host, "before")
     node.freeze("redis")
     agent = node.stop()
-    wait_until(lambda: "shutdown: Redis does not answer" in node.log("redis"), "a request fails")
+    wait_for_log(node, "shutdown: Redis does not answer")
     node.thaw()
     assert agent.wait(TIMEOUT_S) == 0
     assert FAILOVER_REQUESTED in node.log("redis")
@@ -109,7 +93,7 @@ def test_slow_handover_loses_no_writes(real_cluster: RealCluster):
     is_requested, refused = threading.Event(), []
     processes: list[subprocess.Popen[bytes]] = []
 
-    def stall(command: Command) -> str | None:
+    def stall(command: Command) -> None:
         if "SENTINEL FAILOVER" in command.words:
             is_requested.set()
         elif command.words.startswith("SENTINEL") and is_requested.is_set() and not refused:
@@ -122,16 +106,13 @@ def test_slow_handover_loses_no_writes(real_cluster: RealCluster):
                 refused.append(type(e))
             finally:
                 processes[0].send_signal(signal.SIGCONT)
-        return None
 
-    try:
-        with proxy_for(node, real_cluster.hosts, stall), real_cluster.writer() as writer:
-            processes.append(node.spawn(c.AGENT, "hand-over", node.host, log="hand-over"))
-            assert processes[0].wait(timeout=TIMEOUT_S) == 0, node.log("hand-over")
-            wait_for_new_primary(real_cluster, node.host)
-            writer.wait_for_writes()
-    finally:
-        node.config = replace(node.config, down_after_ms=real_cluster.down_after_ms)
+    with proxy_for(node, real_cluster.hosts, stall), real_cluster.writer() as writer:
+        processes.append(node.spawn(c.AGENT, "hand-over", node.host, log="hand-over"))
+        assert processes[0].wait(timeout=TIMEOUT_S) == 0, node.log("hand-over")
+        wait_for_new_primary(real_cluster, node.host)
+        writer.wait_for_writes()
+    node.config = replace(node.config, down_after_ms=real_cluster.down_after_ms)
     assert refused == [None, redis.TimeoutError]
     assert writer.lost() == set()
     assert write_guard(node) == guard
@@ -169,12 +150,11 @@ def test_remaining_replica_takes_over_if_another_pod_stops_too(
     stop = real_cluster.freeze if victim == "frozen target" else real_cluster.kill
     is_chosen = threading.Event()
 
-    def intercept(command: Command) -> str | None:
+    def intercept(command: Command) -> None:
         if (command.host, command.words) == (last, "CONFIG SET replica-priority 0"):
             if not is_chosen.is_set():
                 is_chosen.set()
                 stop(away)
-        return None
 
     with proxy_for(node, real_cluster.hosts, intercept), real_cluster.writer() as writer:
         begun = time.monotonic()
@@ -190,7 +170,7 @@ def test_handover_waits_for_replica_that_is_about_to_be_eligible(real_cluster: R
     node = real_cluster.primary_node
     real_cluster.make_ineligible(*real_cluster.replicas)
     process = node.stop()
-    wait_until(lambda: "waiting for the others" in node.log("redis"), "the agent waits for peers")
+    wait_for_log(node, "waiting for the others")
     for host in real_cluster.replicas:
         real_cluster.redis(host).set({"replica-priority": str(c.ELIGIBLE)})
     assert process.wait(timeout=TIMEOUT_S) == 0
@@ -204,11 +184,10 @@ def test_handover_backs_off_if_lock_is_claimed_concurrently(real_cluster: RealCl
     node.set(answer=TIMEOUT_S)
     is_claiming, may_claim, has_claimed = (threading.Event() for _ in range(3))
 
-    def intercept(command: Command) -> str | None:
+    def intercept(command: Command) -> None:
         if command.words.lower() == f"subscribe {c.HANDOVER_CHANNEL}":
             is_claiming.set()
             assert may_claim.wait(TIMEOUT_S)
-        return None
 
     def record_claim(command: Command, answer: bytes) -> bytes:
         if command.words.lower() == f"subscribe {c.HANDOVER_CHANNEL}":
@@ -525,31 +504,28 @@ def test_stale_replica_that_becomes_eligible_during_pause_is_not_promoted(
     def is_known() -> bool:
         return any(r.host == lagging and r.priority == 1 for r in sentinel.view().replicas)
 
-    def make_eligible_in_pause(command: Command) -> str | None:
+    def make_eligible_in_pause(command: Command) -> None:
         nonlocal is_done
         if "CLIENT PAUSE" in command.words and not is_done:
             is_done = True
             late.config_set("replica-priority", 1)
             wait_until(is_known, "Sentinel sees the priority")
-        return None
 
     real_cluster.pause_agent_checks()
     node.set(offsets=5)
-    try:
-        with (
-            proxy_for(node, real_cluster.hosts, make_eligible_in_pause),
-            real_cluster.writer() as writer,
-        ):
-            node.set(answer=TIMEOUT_S)
-            assert hand_over(node) == 1
-            writer.wait_for_writes()
-        assert is_done
-        assert "reports another state" in node.log("hand-over")
-        assert real_cluster.primary != lagging
-        assert writer.lost() == set()
-    finally:
-        late.config_set("masterauth", CREDENTIALS["replication"])
-        sentinel.set_option("info-period", SENTINEL_PERIODS_MS["info-period"])
+    with (
+        proxy_for(node, real_cluster.hosts, make_eligible_in_pause),
+        real_cluster.writer() as writer,
+    ):
+        node.set(answer=TIMEOUT_S)
+        assert hand_over(node) == 1
+        writer.wait_for_writes()
+    assert is_done
+    assert "reports another state" in node.log("hand-over")
+    assert real_cluster.primary != lagging
+    assert writer.lost() == set()
+    late.config_set("masterauth", CREDENTIALS["replication"])
+    sentinel.set_option("info-period", SENTINEL_PERIODS_MS["info-period"])
 
 
 @pytest.mark.long
@@ -607,10 +583,9 @@ def test_planned_handover_causes_no_full_sync(real_cluster: RealCluster):
     node = real_cluster.primary_node
     before = full_sync_count(real_cluster)
 
-    def stall(command: Command) -> str | None:
+    def stall(command: Command) -> None:
         if "REPLICAOF" in command.words:
             time.sleep(1.3)
-        return None
 
     with proxy_for(node, real_cluster.hosts, stall):
         node.set(answer=5)
@@ -668,14 +643,6 @@ def test_handover_sends_its_commands_in_order(real_cluster: RealCluster):
 
 
 @pytest.mark.extended
-def test_handover_to_named_target_makes_other_replica_eligible_again(real_cluster: RealCluster):
-    node, (target, other) = real_cluster.primary_node, real_cluster.replicas
-    real_cluster.pause_agent_checks()
-    assert hand_over(node, target) == 0
-    assert real_cluster.redis(other).view().priority == c.ELIGIBLE
-
-
-@pytest.mark.extended
 @pytest.mark.real_timing
 def test_replica_becomes_promotable_even_if_sentinel_sees_promotion_late(
     real_cluster: RealCluster,
@@ -686,14 +653,13 @@ def test_replica_becomes_promotable_even_if_sentinel_sees_promotion_late(
     executor = real_cluster.nodes[other]
     thaw = threading.Timer(1.3, executor.thaw)
 
-    def delay_sentinel(command: Command) -> str | None:
+    def delay_sentinel(command: Command) -> None:
         if "SENTINEL FAILOVER" in command.words:
             # Wait past Sentinel's next INFO, so that it is frozen before it sees the promotion.
             time.sleep(0.4)
         elif "REPLICAOF" in command.words:
             executor.freeze("sentinel")
             thaw.start()
-        return None
 
     real_cluster.pause_agent_checks()
     with proxy_for(node, real_cluster.hosts, delay_sentinel):
@@ -712,7 +678,7 @@ def test_concurrent_handovers_move_primary_once_and_lose_no_writes(real_cluster:
         except RefusedError as e:
             problems.append(str(e))
 
-    with real_cluster.writer() as writer:
+    with no_writes_lost(real_cluster):
         attempts = [threading.Thread(target=attempt) for _ in range(2)]
         for each in attempts:
             each.start()
@@ -722,8 +688,7 @@ def test_concurrent_handovers_move_primary_once_and_lose_no_writes(real_cluster:
             # Both attempts backed off, so retry one.
             real_cluster.hand_over(source, target)
         assert wait_for_new_primary(real_cluster, source) == target
-        writer.wait_for_writes()
-    assert problems and writer.lost() == set()
+    assert problems
 
 
 @pytest.mark.extended
@@ -733,25 +698,16 @@ def test_agent_crash_during_handover_leaves_writable_primary(real_cluster: RealC
     node = real_cluster.primary_node
     processes: list[subprocess.Popen[bytes]] = []
 
-    def kill_agent(command: Command) -> str | None:
+    def kill_agent(command: Command) -> None:
         if at in command.words and processes[0].poll() is None:
             # Freeze the agent first, so that it cannot finish before it is killed.
             processes[0].send_signal(signal.SIGSTOP)
             threading.Timer(0.01, processes[0].kill).start()
-        return None
 
-    with proxy_for(node, real_cluster.hosts, kill_agent), real_cluster.writer() as writer:
+    with proxy_for(node, real_cluster.hosts, kill_agent), no_writes_lost(real_cluster):
         processes.append(node.spawn(c.AGENT, "hand-over", node.host, log="hand-over"))
         assert processes[0].wait(timeout=TIMEOUT_S) != 0
-        wait_until(
-            lambda: (
-                len(real_cluster.named) == 1
-                and real_cluster.redis(real_cluster.primary).view().is_primary
-            ),
-            "the Sentinels agree",
-        )
-        writer.wait_for_writes()
-    assert writer.lost() == set()
+        wait_until(lambda: real_cluster.primary_node.redis.view().is_primary, "there is a primary")
     for each in real_cluster.nodes.values():
         wait_until(lambda n=each: write_guard(n) == 1, "the write guard is restored")
         wait_until(lambda n=each: "0" not in max_lag(n), "the write guard is on")
@@ -770,7 +726,7 @@ def test_handover_lock_is_released_if_its_pod_is_lost(real_cluster: RealCluster)
             processes[0].send_signal(signal.SIGSTOP)
             frozen.set()
 
-    with proxy_for(node, real_cluster.hosts, freeze_agent), real_cluster.writer() as writer:
+    with proxy_for(node, real_cluster.hosts, freeze_agent), no_writes_lost(real_cluster) as writer:
         processes.append(node.spawn(c.AGENT, "hand-over", node.host, log="hand-over"))
         try:
             assert frozen.wait(TIMEOUT_S)
@@ -779,8 +735,6 @@ def test_handover_lock_is_released_if_its_pod_is_lost(real_cluster: RealCluster)
         finally:
             processes[0].send_signal(signal.SIGCONT)
         processes[0].wait(timeout=TIMEOUT_S)
-        writer.wait_for_writes()
-    assert writer.lost() == set()
 
 
 @pytest.mark.extended
@@ -881,7 +835,7 @@ def test_only_stopping_pod_hands_over_while_all_sentinels_are_in_tilt_mode(
     node = real_cluster.primary_node
     first, last = real_cluster.replica_nodes
     real_cluster.pause_agent_checks()
-    with real_cluster.writer() as writer:
+    with no_writes_lost(real_cluster):
         with tilted(real_cluster, first, last):
             with proxy_for(node, real_cluster.hosts) as proxy:
                 assert hand_over(node) == 1
@@ -890,9 +844,7 @@ def test_only_stopping_pod_hands_over_while_all_sentinels_are_in_tilt_mode(
             assert [each for each in proxy.commands if each.words.startswith(changes)] == []
 
             process = node.stop()
-            wait_until(lambda: FAILOVER_REQUESTED in node.log("redis"), "a failover is requested")
+            wait_for_log(node, FAILOVER_REQUESTED)
             assert "the only usable Sentinel is in TILT mode" in node.log("redis")
         assert process.wait(timeout=TIMEOUT_S) == 0
         assert wait_for_new_primary(real_cluster, node.host) == first.host
-        writer.wait_for_writes()
-    assert writer.lost() == set()

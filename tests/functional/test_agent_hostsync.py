@@ -12,7 +12,6 @@ import signal
 import socket
 import sys
 import time
-from collections.abc import Callable
 from pathlib import Path
 
 import pytest
@@ -21,7 +20,7 @@ import constants as c
 from lab.kubernetes.ca import make_ca, write_account
 from tests.functional.helpers import nameserver
 from tests.functional.helpers.pod_agent import RESOLVER_ENV
-from tests.functional.helpers.real_cluster import WAIT_S, Node, RealCluster, wait_until
+from tests.functional.helpers.real_cluster import WAIT_S, Node, wait_until
 
 DOMAIN = "redis-k8s-endpoints.demo.svc.cluster.local"
 OWN, ONE, TWO = (f"redis-k8s-{number}.{DOMAIN}" for number in range(3))
@@ -74,6 +73,12 @@ class HostSync:
         wait_until(lambda: pid_file.exists() and pid_file.read_text() != "", "the service starts")
         self._pid = int(pid_file.read_text())
 
+    def start_with(self, **addresses: str) -> None:
+        """Start the service with DNS records for peers, and wait until /etc/hosts has them."""
+        self.change(**{peer: [address] for peer, address in addresses.items()})
+        self.start()
+        self.wait_for(**addresses)
+
     def start_with_api(self) -> None:
         """Start the service with a service account, and the Kubernetes API too."""
         folder, authority = self._node.directory, make_ca(nameserver.ADDRESS, ())
@@ -89,7 +94,7 @@ class HostSync:
 
     def logged(self, text: str) -> int:
         """Return how often the service has logged a text."""
-        return (self._node.directory / "names.log").read_text().count(text)
+        return self._node.log("names").count(text)
 
     def terminate(self) -> None:
         """Send SIGTERM, as Pebble does when the pod is deleted."""
@@ -165,10 +170,9 @@ class HostSync:
 
 
 @pytest.fixture
-def hostsync(make_cluster: Callable[..., RealCluster]) -> HostSync:
+def hostsync(new_node: Node) -> HostSync:
     """Return the service that updates /etc/hosts, not yet started, for one of three nodes."""
-    (node,) = make_cluster(1).nodes.values()
-    return HostSync(node)
+    return HostSync(new_node)
 
 
 def pod(address: str, phase: str = "Running") -> dict:
@@ -214,9 +218,7 @@ def test_missing_name_does_not_block_other_names(hostsync: HostSync):
 
 @pytest.mark.extended
 def test_unanswered_lookup_does_not_block_other_names(hostsync: HostSync):
-    hostsync.change(one=["10.1.0.11"], two=["10.1.0.12"])
-    hostsync.start()
-    hostsync.wait_for(one="10.1.0.11", two="10.1.0.12")
+    hostsync.start_with(one="10.1.0.11", two="10.1.0.12")
     hostsync.change(one=["10.1.0.21"], two="silent")
     hostsync.wait_for(UPDATE_TIMEOUT_S, one="10.1.0.21", two="10.1.0.12")
 
@@ -237,9 +239,7 @@ def test_new_peer_gets_unreachable_address_until_its_name_resolves(hostsync: Hos
 
 @pytest.mark.extended
 def test_removed_name_gets_unreachable_address_after_some_seconds(hostsync: HostSync):
-    hostsync.change(one=["10.1.0.11"], two=["10.1.0.12"])
-    hostsync.start()
-    hostsync.wait_for(one="10.1.0.11", two="10.1.0.12")
+    hostsync.start_with(one="10.1.0.11", two="10.1.0.12")
     begun_s = time.monotonic()
     hostsync.change(one=None)
     hostsync.wait_for(one=UNREACHABLE[ONE], two="10.1.0.12")
@@ -284,9 +284,7 @@ def test_dual_stack_pod_recognises_both_own_addresses(hostsync: HostSync, own: t
 
 @pytest.mark.long
 def test_reused_address_belongs_to_its_latest_owner(hostsync: HostSync):
-    hostsync.change(one=["10.1.0.11"], two=["10.1.0.12"])
-    hostsync.start()
-    hostsync.wait_for(one="10.1.0.11", two="10.1.0.12")
+    hostsync.start_with(one="10.1.0.11", two="10.1.0.12")
     hostsync.change(two=["10.1.0.11"])
     hostsync.assert_stable(4, one=UNREACHABLE[ONE], two="10.1.0.11")
     hostsync.change(one=None)
@@ -301,9 +299,7 @@ def test_reused_address_belongs_to_its_latest_owner(hostsync: HostSync):
 @pytest.mark.long
 @pytest.mark.parametrize("fault", ["silent", "failing"])
 def test_last_addresses_stay_while_name_server_fails(hostsync: HostSync, fault: str):
-    hostsync.change(one=["10.1.0.11"], two=["10.1.0.12"])
-    hostsync.start()
-    hostsync.wait_for(one="10.1.0.11", two="10.1.0.12")
+    hostsync.start_with(one="10.1.0.11", two="10.1.0.12")
     hostsync.change(own=fault, one=fault, two=fault)
     hostsync.assert_stable(10, one="10.1.0.11", two="10.1.0.12")
     # Kubernetes rewrites /etc/hosts whenever a container of the pod starts.
@@ -384,9 +380,7 @@ def test_service_exits_soon_when_pod_is_stopped(hostsync: HostSync):
 @pytest.mark.extended
 def test_addresses_are_updated_while_stopping_pod_waits_for_peers(hostsync: HostSync):
     """The peer that a stopping pod waits for comes back with a new address."""
-    hostsync.change(one=["10.1.0.11"])
-    hostsync.start()
-    hostsync.wait_for(one="10.1.0.11")
+    hostsync.start_with(one="10.1.0.11")
     hostsync.let_redis_stay(True)
     hostsync.terminate()
     hostsync.change(one=["10.1.0.21"])

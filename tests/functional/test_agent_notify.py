@@ -39,6 +39,10 @@ class HookProcess(subprocess.Popen):
         assert self.stdout.readline()
 
 
+def report_failover(node: Node) -> None:
+    assert node.run(c.AGENT, "+failover-end", f"master redis-k8s {node.host} 6379") == 0
+
+
 def hook(node: Node) -> HookProcess:
     argv, folder = [sys.executable, "-c", HOOK, node.host], Path(c.__file__).parent
     return HookProcess(argv, cwd=folder, stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True)
@@ -63,10 +67,9 @@ def test_requested_notice_is_delayed_while_planned_unit_is_missing(real_cluster:
         assert len(node.notices) == notices + 2
 
 
-def test_scheduled_notice_survives_restart_of_service(make_cluster: ClusterFactory):
-    (node,) = make_cluster(1).nodes.values()
-    alarm = node.host_path(c.ALARM)
-    with notice_service(node):
+def test_scheduled_notice_survives_restart_of_service(new_node: Node):
+    alarm = new_node.host_path(c.ALARM)
+    with notice_service(new_node):
         # Replace the alarm file with a pipe, whose open() blocks until the service reads it. The
         # second read proves that the service has finished processing the first.
         for _ in range(2):
@@ -74,36 +77,32 @@ def test_scheduled_notice_survives_restart_of_service(make_cluster: ClusterFacto
             with alarm.open("w") as pipe:
                 alarm.unlink()
                 pipe.write(str(int(time.time()) + 3600))
-    assert node.notices == []
+    assert new_node.notices == []
     alarm.write_text(str(int(time.time())))
-    with notice_service(node):
-        wait_until(lambda: node.notices == [NOTICE], "the charm is notified")
+    with notice_service(new_node):
+        wait_until(lambda: new_node.notices == [NOTICE], "the charm is notified")
 
 
-def test_no_request_is_dropped_while_service_is_restarted(make_cluster: ClusterFactory):
-    (node,) = make_cluster(1).nodes.values()
-    with notice_service(node):
+def test_no_request_is_dropped_while_service_is_restarted(new_node: Node):
+    with notice_service(new_node):
         pass
-    assert node.run(c.AGENT, "+failover-end", f"master redis-k8s {node.host} 6379") == 0
-    assert node.notices == [NOTICE]
+    report_failover(new_node)
+    assert new_node.notices == [NOTICE]
     with pytest.raises(WorkloadError, match="Connection refused"):
-        WakeService(node.host).notify_later()
+        WakeService(new_node.host).notify_later()
 
 
 @pytest.mark.extended
-def test_notice_waits_for_a_hook_that_outlives_a_restart_of_the_service(
-    make_cluster: ClusterFactory,
-):
-    (node,) = make_cluster(1).nodes.values()
-    with hook(node) as process:
-        with notice_service(node):
+def test_notice_waits_for_a_hook_that_outlives_a_restart_of_the_service(new_node: Node):
+    with hook(new_node) as process:
+        with notice_service(new_node):
             process.tell("announce_hook()")
-        with notice_service(node):
+        with notice_service(new_node):
             process.tell("notify()")
             time.sleep(1)
-            assert node.notices == []
+            assert new_node.notices == []
             process.kill()
-            wait_until(lambda: node.notices == [NOTICE], "the charm is notified")
+            wait_until(lambda: new_node.notices == [NOTICE], "the charm is notified")
 
 
 @pytest.mark.extended
@@ -118,23 +117,21 @@ def test_service_sends_notices_itself_only_while_the_sender_is_down(make_cluster
         wait_until(lambda: node.notices == [NOTICE], "the service notifies the charm")
 
 
-def test_notice_that_pebble_rejects_is_sent_again(make_cluster: ClusterFactory):
-    (node,) = make_cluster(1).nodes.values()
-    node.script("charm/bin/working", node.host_path("/charm/bin/pebble").read_text())
-    node.script("charm/bin/pebble", '#!/bin/sh\nmv /charm/bin/working "$0"; exit 1\n')
-    with notice_service(node), closing(WakeService(node.host)) as service:
+def test_notice_that_pebble_rejects_is_sent_again(new_node: Node):
+    new_node.script("charm/bin/working", new_node.host_path("/charm/bin/pebble").read_text())
+    new_node.script("charm/bin/pebble", '#!/bin/sh\nmv /charm/bin/working "$0"; exit 1\n')
+    with notice_service(new_node), closing(WakeService(new_node.host)) as service:
         service.notify()
-        wait_until(lambda: node.notices == [NOTICE], "the charm is notified")
+        wait_until(lambda: new_node.notices == [NOTICE], "the charm is notified")
 
 
 @pytest.mark.extended
 @pytest.mark.skipif(os.geteuid() != 0, reason="another user needs root")
-def test_other_user_cannot_hold_notices_back(make_cluster: ClusterFactory):
-    (node,) = make_cluster(1).nodes.values()
-    with notice_service(node), hook(node) as process:
+def test_other_user_cannot_hold_notices_back(new_node: Node):
+    with notice_service(new_node), hook(new_node) as process:
         process.tell("close(); os.setuid(65534); service.announce_hook()")
-        assert node.run(c.AGENT, "+failover-end", f"master redis-k8s {node.host} 6379") == 0
-        wait_until(lambda: node.notices == [NOTICE], "the charm is notified")
+        report_failover(new_node)
+        wait_until(lambda: new_node.notices == [NOTICE], "the charm is notified")
 
 
 @pytest.mark.extended

@@ -13,10 +13,8 @@ import pytest
 import constants as c
 from tests.functional.helpers.pod_agent import (
     ClusterFactory,
-    clear_log,
     is_writable_primary,
     set_persistence,
-    start_single,
     wait_for_link,
     wait_for_log,
 )
@@ -25,7 +23,7 @@ from tests.functional.helpers.real_cluster import Node, wait_until
 
 def restart_redis(node: Node) -> None:
     node.kill("redis")
-    clear_log(node)
+    node.clear_logs()
     node.start_redis()
 
 
@@ -61,7 +59,7 @@ def test_promoted_replica_does_not_reload_stale_sync_file_after_crash(
     cluster.hand_over(cluster.primary, node.host)
     wait_until(cluster.is_settled, "the handover has settled")
     cluster.replicate("kept")
-    clear_log(node)
+    node.clear_logs()
     os.kill(node.pid("redis"), signal.SIGKILL)
     wait_for_log(node, "Ready to accept connections")
     wait_until(cluster.is_settled, "the cluster is settled")
@@ -69,39 +67,35 @@ def test_promoted_replica_does_not_reload_stale_sync_file_after_crash(
 
 
 def test_stale_files_are_not_loaded_after_running_without_persistence(
-    make_cluster: ClusterFactory,
+    node: Node,
 ):
-    cluster = make_cluster(1)
-    node = start_single(cluster)
 
     def is_aof_complete(wanted: bool) -> bool:
         view = node.redis.view()
         return view.is_aof_complete == wanted == (not node.host_path(c.OUTDATED).exists())
 
-    cluster.write(node.host, "before")
-    set_persistence(cluster, "none")
+    node.cluster.write(node.host, "before")
+    set_persistence(node.cluster, "none")
     wait_until(lambda: is_aof_complete(False), "the AOF is disabled")
-    cluster.write(node.host, "without")
+    node.cluster.write(node.host, "without")
     restart_redis(node)
     wait_for_log(node, "alone, and without persistence")
     wait_until(lambda: is_writable_primary(node), "the primary accepts writes")
-    assert cluster.keys(node.host) == set()
-    cluster.write(node.host, "first")
-    set_persistence(cluster, "fast")
+    assert node.cluster.keys(node.host) == set()
+    node.cluster.write(node.host, "first")
+    set_persistence(node.cluster, "fast")
     wait_until(lambda: is_aof_complete(True), "the AOF is enabled")
-    cluster.write(node.host, "second")
+    node.cluster.write(node.host, "second")
     restart_redis(node)
-    wait_until(lambda: cluster.keys(node.host) == {"first", "second"}, "the data is loaded")
+    wait_until(lambda: node.cluster.keys(node.host) == {"first", "second"}, "the data is loaded")
 
 
 @pytest.mark.extended
-def test_existing_aof_is_loaded_before_persistence_is_disabled(make_cluster: ClusterFactory):
+def test_existing_aof_is_loaded_before_persistence_is_disabled(node: Node):
     """The persistence option changes while Redis is down."""
-    cluster = make_cluster(1)
-    node = start_single(cluster)
-    cluster.write(node.host, "before")
+    node.cluster.write(node.host, "before")
     node.kill("redis")
-    set_persistence(cluster, "none")
+    set_persistence(node.cluster, "none")
     node.start_redis()
-    wait_until(lambda: cluster.keys(node.host) == {"before"}, "the data is loaded")
+    wait_until(lambda: node.cluster.keys(node.host) == {"before"}, "the data is loaded")
     wait_until(lambda: not node.redis.view().aof_enabled, "the AOF is disabled")

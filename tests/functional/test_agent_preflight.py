@@ -29,12 +29,6 @@ Start = Callable[..., Node]
 
 
 @pytest.fixture
-def node(make_cluster: ClusterFactory) -> Node:
-    (found,) = make_cluster(1).nodes.values()
-    return found
-
-
-@pytest.fixture
 def start(make_cluster: ClusterFactory) -> Start:
     """Return a function that starts a single unit with the given modules."""
 
@@ -92,7 +86,7 @@ def unload_blocker(node: Node, before: Sequence[str], after: Sequence[str]) -> s
         *(pytest.param(n, marks=pytest.mark.extended) for n in ("redis-8.0", "valkey-9")),
     ],
 )
-def test_check_normalises_values_and_detects_settings_that_need_restart(node: Node, name: str):
+def test_check_normalises_values_and_detects_settings_that_need_restart(new_node: Node, name: str):
     text = """
         tcp-backlog 128
         proto-max-bulk-len 1GB
@@ -103,7 +97,9 @@ def test_check_normalises_values_and_detects_settings_that_need_restart(node: No
         proc-title-template "{title} \\"a b\\""
     """
     removed = [Setting("hz", "50", is_removed=True), Setting("gone", "1", is_removed=True)]
-    verdict = check(node, [*parse_settings(text), *removed], image_root=image(name, cache()).root)
+    verdict = check(
+        new_node, [*parse_settings(text), *removed], image_root=image(name, cache()).root
+    )
     assert verdict.version.startswith(name.removeprefix("redis-").replace("-", " ") + ".")
     assert replace(verdict, version="") == preflight.Verdict(
         (
@@ -119,23 +115,25 @@ def test_check_normalises_values_and_detects_settings_that_need_restart(node: No
     )
 
 
-def test_check_reports_server_error_for_each_invalid_setting(node: Node):
-    assert check(node, parse_settings("hz 20 port 1\nhertz 5\nactiverehashing maybe")).faults == (
+def test_check_reports_server_error_for_each_invalid_setting(new_node: Node):
+    assert check(
+        new_node, parse_settings("hz 20 port 1\nhertz 5\nactiverehashing maybe")
+    ).faults == (
         "hz: argument couldn't be parsed into an integer",
         "hertz: the server has no such setting",
         "activerehashing: argument must be 'yes' or 'no'",
     )
-    (fault,) = check(node, parse_settings("io-threads 0")).faults
+    (fault,) = check(new_node, parse_settings("io-threads 0")).faults
     assert fault.startswith("io-threads: argument must be between 1 and")
 
 
-def test_newline_in_value_injects_no_directive(node: Node):
+def test_newline_in_value_injects_no_directive(new_node: Node):
     title = Setting("proc-title-template", 'a"\nhz 77\n')
-    verdict = check(node, [title, Setting("hz", "", is_removed=True)])
+    verdict = check(new_node, [title, Setting("hz", "", is_removed=True)])
     assert [each.value for each in verdict.settings] == [title.value, "10"]
 
 
-def test_stock_redis_conf_is_accepted_without_charm_owned_settings(node: Node):
+def test_stock_redis_conf_is_accepted_without_charm_owned_settings(new_node: Node):
     def is_free(line: str) -> bool:
         try:
             return bool(parse_settings(line))
@@ -146,12 +144,12 @@ def test_stock_redis_conf_is_accepted_without_charm_owned_settings(node: Node):
     with pytest.raises(redis_conf.OptionError, match="remove bind, protected-mode, port, daemon"):
         parse_settings(shipped)
     rest = parse_settings("\n".join(filter(is_free, shipped.splitlines())))
-    assert len(check(node, rest).settings) == len(rest) > 30
+    assert len(check(new_node, rest).settings) == len(rest) > 30
 
 
-def test_invalid_module_file_is_reported(node: Node):
-    node.host_path(SEARCH).write_text("no program")
-    assert "redisearch.so failed to load" in check(node, [], [SEARCH]).module_fault
+def test_invalid_module_file_is_reported(new_node: Node):
+    new_node.host_path(SEARCH).write_text("no program")
+    assert "redisearch.so failed to load" in check(new_node, [], [SEARCH]).module_fault
 
 
 @pytest.mark.extended
@@ -196,9 +194,9 @@ def test_helper_redis_lists_same_commands_as_running_redis(start: Start):
 
 @pytest.mark.extended
 @pytest.mark.parametrize(("name", "module"), [("redis-8.0", "vectorset"), ("valkey-9", "lua")])
-def test_helper_redis_lists_built_in_modules(node: Node, name: str, module: str):
+def test_helper_redis_lists_built_in_modules(new_node: Node, name: str, module: str):
     question, image_root = preflight.commands_request([], []), image(name, cache()).root
-    listed = preflight.server(run_agent(node, "list-commands", question, image_root))
+    listed = preflight.server(run_agent(new_node, "list-commands", question, image_root))
     assert [each.name for each in listed.modules] == [module] and "waitaof" in listed.known
 
 

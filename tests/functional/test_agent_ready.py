@@ -11,10 +11,10 @@ import pytest
 
 import constants as c
 from tests.functional.helpers.pod_agent import (
-    clear_log,
     handover_lock,
     is_writable_primary,
     stop_redis,
+    wait_for_log,
     wait_for_no_replicas,
 )
 from tests.functional.helpers.real_cluster import (
@@ -34,10 +34,10 @@ def is_ready(node: Node) -> bool:
 
 def begin_delayed_stop(node: Node) -> subprocess.Popen[bytes]:
     """Send SIGTERM, and return the agent's process once it is waiting for its peers."""
-    clear_log(node)
+    node.clear_logs()
     node.set(stay=2 * TIMEOUT_S, stayAsPrimary=2 * TIMEOUT_S)
     process = node.stop()
-    wait_until(lambda: WAITING_FOR_PEERS in node.log("redis"), "the agent waits for peers")
+    wait_for_log(node, WAITING_FOR_PEERS)
     assert process.poll() is None
     return process
 
@@ -60,14 +60,12 @@ def test_down_or_loading_redis_is_not_ready(real_cluster: RealCluster):
     conf_file.write_text(
         f"{text}\nkey-load-delay 5000\nloading-process-events-interval-bytes 1024\n"
     )
-    try:
-        real_cluster.start(node.host)
-        loading_client = node.client()
-        wait_until(lambda: loading_client.info("persistence")["loading"] == 1, "Redis is loading")
-        assert not is_ready(node)
-        loading_client.config_set("key-load-delay", 0)
-    finally:
-        conf_file.write_text(text)
+    real_cluster.start(node.host)
+    loading_client = node.client()
+    wait_until(lambda: loading_client.info("persistence")["loading"] == 1, "Redis is loading")
+    assert not is_ready(node)
+    loading_client.config_set("key-load-delay", 0)
+    conf_file.write_text(text)
     wait_until(lambda: is_ready(node), "the node is ready")
 
 
@@ -79,22 +77,18 @@ def test_replica_keeps_its_readiness_when_it_loses_its_primary(real_cluster: Rea
         client.config_set("masterauth", "wrong")
         client.client_kill_filter(_type="master")
         wait_until(lambda: not node.redis.view().link_up, "the link is down")  # noqa: B023
-    try:
-        assert is_ready(first)
-        # A restarted replica is not ready until its first sync.
-        second.kill("redis")
-        conf = second.host_path(c.REDIS_CONF)
-        text = conf.read_text()
-        conf.write_text(text.replace(CREDENTIALS["replication"], "wrong"))
-        try:
-            real_cluster.start(second.host)
-            wait_until(lambda: not second.redis.view().is_primary, "the node is a replica")
-            assert not is_ready(second)
-        finally:
-            conf.write_text(text)
-    finally:
-        for node in (first, second):
-            node.client().config_set("masterauth", CREDENTIALS["replication"])
+    assert is_ready(first)
+    # A restarted replica is not ready until its first sync.
+    second.kill("redis")
+    conf = second.host_path(c.REDIS_CONF)
+    text = conf.read_text()
+    conf.write_text(text.replace(CREDENTIALS["replication"], "wrong"))
+    real_cluster.start(second.host)
+    wait_until(lambda: not second.redis.view().is_primary, "the node is a replica")
+    assert not is_ready(second)
+    conf.write_text(text)
+    for node in (first, second):
+        node.client().config_set("masterauth", CREDENTIALS["replication"])
     wait_until(lambda: is_ready(first) and is_ready(second), "the replicas are in sync")
 
 
@@ -157,7 +151,6 @@ def test_departing_unit_does_not_wait_for_other_pods(real_cluster: RealCluster):
     leaving, away = real_cluster.replica_nodes
     away.kill("redis")
     leaving.write_files(planned=tuple(host for host in real_cluster.hosts if host != leaving.host))
-    clear_log(leaving)
     assert stop_redis(leaving) == 0
     assert WAITING_FOR_PEERS not in leaving.log("redis")
 

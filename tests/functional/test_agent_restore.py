@@ -17,7 +17,7 @@ import redis
 
 import constants as c
 from errors import ErrorKind, RefusedError
-from tests.functional.helpers.pod_agent import KEYS, ClusterFactory, fill, start_single
+from tests.functional.helpers.pod_agent import KEYS, fill
 from tests.functional.helpers.proxy import proxy_for
 from tests.functional.helpers.real_cluster import TIMEOUT_S, Node, RealCluster, wait_until
 from tests.functional.helpers.restore import (
@@ -42,14 +42,12 @@ IPV4, IPV6 = "192.0.2.1", "2001:db8::1"
 
 
 @pytest.fixture
-def single(make_cluster: ClusterFactory) -> Node:
+def single(node: Node) -> Node:
     """Return a single node that holds only the key ``later``, and has an earlier backup."""
-    cluster = make_cluster(1)
-    node = start_single(cluster)
     fill(node)
     take_backup(node)
     node.client().flushall()
-    cluster.write(node.host, "later")
+    node.cluster.write(node.host, "later")
     return node
 
 
@@ -100,11 +98,8 @@ def test_primary_serves_restored_data_to_its_existing_clients(real_cluster, on_p
 @pytest.mark.parametrize(
     "addresses", [(IPV6, IPV4), (IPV4, IPV6), (IPV6,)], ids=["ipv6-first", "ipv4-first", "ipv6"]
 )
-def test_restore_listens_on_each_address_of_its_pod(
-    make_cluster: ClusterFactory, addresses: tuple[str, ...]
-):
-    (node,) = make_cluster(1).nodes.values()
-    node.set(host="pod.example")
+def test_restore_listens_on_each_address_of_its_pod(new_node: Node, addresses: tuple[str, ...]):
+    new_node.set(host="pod.example")
     network = "".join(f"ip address add {each} dev lo && " for each in addresses)
     script = f"""
         printf '%s pod.example\\n' {" ".join(addresses)} >/etc/hosts
@@ -114,9 +109,9 @@ def test_restore_listens_on_each_address_of_its_pod(
         done
     """
     through = ["sh", "-c", f'ip link set lo up && {network} exec "$@"', "sh"]
-    process = node.spawn("bash", "-c", script, log="restore", through=through)
+    process = new_node.spawn("bash", "-c", script, log="restore", through=through)
     try:
-        assert process.wait(timeout=TIMEOUT_S) == 0, node.log("restore")
+        assert process.wait(timeout=TIMEOUT_S) == 0, new_node.log("restore")
     finally:
         os.killpg(process.pid, signal.SIGKILL)
 
@@ -155,8 +150,7 @@ def test_single_unit_persists_restored_data(single: Node):
     assert run_restore(single) == (0, "")
     assert single.client().dbsize() == KEYS
     single.client().set("after", "1")
-    single.kill("redis")
-    single.start_redis()
+    single.restart_redis()
     wait_until(lambda: single.client().dbsize() == KEYS + 1, "the AOF is loaded")
 
 
@@ -190,8 +184,7 @@ def test_single_unit_killed_during_restore_returns_with_its_old_data(
     wait_for_loading(single)
     assert can_restore(single) == (1, "another restore is in progress\n")
     if with_agent:
-        single.kill("redis")
-        single.start_redis()
+        single.restart_redis()
     else:
         os.kill(single.pid("redis"), signal.SIGKILL)
     assert process.wait(timeout=TIMEOUT_S) == 1

@@ -182,8 +182,7 @@ def test_interrupted_restore_is_atomic_without_persistence(make_cluster, victim,
 
 
 def test_primary_of_two_nodes_recovers_if_restoring_pod_is_killed(make_cluster):
-    cluster = make_cluster(2)
-    cluster.form()
+    cluster = make_cluster(2).form()
     primary, restorer = cluster.nodes.values()
     fill_cluster(cluster)
     take_backup(restorer)

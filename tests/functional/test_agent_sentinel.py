@@ -16,12 +16,12 @@ from errors import RefusedError
 from tests.functional.helpers.addresses import UNUSED_HOST
 from tests.functional.helpers.pod_agent import (
     NOTICE,
-    ClusterFactory,
     hand_over,
     last_start_message,
     notice_service,
     wait_for_eligibility,
     wait_for_link,
+    wait_for_new_primary,
     write_guard,
 )
 from tests.functional.helpers.proxy import proxy_for
@@ -43,8 +43,7 @@ def run_switch_script(node: Node, old: str, new: str) -> int:
 
 def test_old_primary_is_demoted_by_local_sentinel_script(real_cluster: RealCluster):
     old, target = real_cluster.primary_node, real_cluster.replicas[0]
-    real_cluster.pause_agent_checks()
-    real_cluster.redis(real_cluster.replicas[1]).set({"replica-priority": "0"})
+    real_cluster.make_ineligible(real_cluster.replicas[1])
     with proxy_for(old, real_cluster.hosts) as proxy:
         real_cluster.sentinel(target).force_failover()
         # The agent must send REPLICAOF; Sentinel would do so only seconds later.
@@ -53,10 +52,7 @@ def test_old_primary_is_demoted_by_local_sentinel_script(real_cluster: RealClust
             "the node is demoted",
         )
     wait_until(lambda: not old.redis.view().is_primary, "the node is demoted")
-    wait_until(
-        lambda: len(real_cluster.named) == 1 and real_cluster.primary != old.host,
-        "a new primary is reported",
-    )
+    wait_for_new_primary(real_cluster, old.host)
     wait_until(
         lambda: all(node.notices for node in real_cluster.nodes.values()), "all units are notified"
     )
@@ -66,8 +62,7 @@ def test_old_primary_is_demoted_by_local_sentinel_script(real_cluster: RealClust
 def test_old_primary_is_ineligible_until_synced_with_new_primary(real_cluster: RealCluster):
     """The old primary's offset includes writes that no other node received."""
     old, target = real_cluster.primary_node, real_cluster.replicas[0]
-    real_cluster.pause_agent_checks()
-    real_cluster.redis(real_cluster.replicas[1]).set({"replica-priority": "0"})
+    real_cluster.make_ineligible(real_cluster.replicas[1])
     real_cluster.sentinel(target).force_failover()
     wait_until(lambda: not old.redis.view().is_primary, "the node is demoted")
     wait_until(lambda: old.redis.view().priority == 0, "the node is ineligible")
@@ -101,8 +96,7 @@ def test_sentinels_with_fresh_state_replace_dead_primary(real_cluster: RealClust
 @pytest.mark.extended
 def test_failover_unpauses_old_primary(real_cluster: RealCluster):
     old, target = real_cluster.primary_node, real_cluster.replicas[0]
-    real_cluster.pause_agent_checks()
-    real_cluster.redis(real_cluster.replicas[1]).set({"replica-priority": "0"})
+    real_cluster.make_ineligible(real_cluster.replicas[1])
     old.client().execute_command("CLIENT", "PAUSE", 600000, "WRITE")
     real_cluster.sentinel(target).force_failover()
     wait_until(lambda: not old.redis.view().is_primary, "the node is demoted")
@@ -115,18 +109,13 @@ def test_failover_unpauses_old_primary(real_cluster: RealCluster):
     wait_until(is_answered, "writes are no longer paused")
 
 
-def test_switch_event_about_other_nodes_leaves_local_redis_unchanged(real_cluster: RealCluster):
-    node = real_cluster.primary_node
-    assert run_switch_script(node, real_cluster.replicas[0], real_cluster.replicas[1]) == 0
+@pytest.mark.parametrize("is_outdated", [False, True], ids=["about other nodes", "outdated"])
+def test_irrelevant_switch_event_demotes_no_node(real_cluster: RealCluster, is_outdated: bool):
+    """The local Sentinel still reports this node as primary."""
+    node, (new, other) = real_cluster.primary_node, real_cluster.replicas
+    assert run_switch_script(node, node.host if is_outdated else other, new) == 0
     assert node.redis.view().is_primary
     assert NOTICE in node.notices
-
-
-def test_outdated_switch_event_demotes_no_node(real_cluster: RealCluster):
-    node = real_cluster.primary_node
-    # The event is stale: the local Sentinel still reports this node as primary.
-    assert run_switch_script(node, node.host, real_cluster.replicas[0]) == 0
-    assert node.redis.view().is_primary
 
 
 @pytest.mark.extended
@@ -161,11 +150,10 @@ def test_stalled_primary_accepts_no_write_while_it_is_replaced(real_cluster: Rea
     wait_until(lambda: write_guard(old) == 1, "the write guard is restored")
 
 
-def test_switch_script_succeeds_if_redis_is_down(make_cluster: ClusterFactory):
+def test_switch_script_succeeds_if_redis_is_down(new_node: Node):
     # Exit code 1 would make Sentinel repeat the call 30 s later.
-    (node,) = make_cluster(1).nodes.values()
-    assert run_switch_script(node, node.host, UNUSED_HOST) == 0
-    assert node.notices == [NOTICE]
+    assert run_switch_script(new_node, new_node.host, UNUSED_HOST) == 0
+    assert new_node.notices == [NOTICE]
 
 
 @pytest.mark.parametrize(
@@ -181,31 +169,27 @@ def test_switch_script_succeeds_if_redis_is_down(make_cluster: ClusterFactory):
         ("+vote-for-leader", False),
     ],
 )
-def test_charm_is_notified_of_relevant_sentinel_events(
-    make_cluster: ClusterFactory, event, is_notified
-):
-    (node,) = make_cluster(1).nodes.values()
-    assert node.run(c.AGENT, event, f"master redis-k8s {UNUSED_HOST} 6379") == 0
-    assert node.notices == ([NOTICE] if is_notified else [])
+def test_charm_is_notified_of_relevant_sentinel_events(new_node: Node, event, is_notified):
+    assert new_node.run(c.AGENT, event, f"master redis-k8s {UNUSED_HOST} 6379") == 0
+    assert new_node.notices == ([NOTICE] if is_notified else [])
 
 
 @pytest.mark.extended
-def test_burst_of_events_notifies_charm_once(make_cluster: ClusterFactory):
-    (node,) = make_cluster(1).nodes.values()
-    with notice_service(node) as notifier:
+def test_burst_of_events_notifies_charm_once(new_node: Node):
+    with notice_service(new_node) as notifier:
         # Freeze the service, so that it receives all events at once.
         notifier.send_signal(signal.SIGSTOP)
         for event in ("+sdown", "+sdown", "-sdown", "-odown"):
-            assert node.run(c.AGENT, event, f"slave {UNUSED_HOST}:6379") == 0
+            assert new_node.run(c.AGENT, event, f"slave {UNUSED_HOST}:6379") == 0
         notifier.send_signal(signal.SIGCONT)
-        wait_until(lambda: node.notices == [NOTICE], "the charm is notified")
+        wait_until(lambda: new_node.notices == [NOTICE], "the charm is notified")
         # Send one more event, whose notice takes at least 1 s. A second notice that arrives any
         # sooner must be a duplicate from the burst.
         begun_s = time.monotonic()
-        assert node.run(c.AGENT, "+odown", f"slave {UNUSED_HOST}:6379") == 0
-        wait_until(lambda: len(node.notices) > 1, "the charm is notified twice")
+        assert new_node.run(c.AGENT, "+odown", f"slave {UNUSED_HOST}:6379") == 0
+        wait_until(lambda: len(new_node.notices) > 1, "the charm is notified twice")
         assert time.monotonic() - begun_s >= 1
-        assert node.notices == [NOTICE, NOTICE]
+        assert new_node.notices == [NOTICE, NOTICE]
 
 
 @pytest.mark.extended

@@ -16,7 +16,7 @@ from core.acl_policy import acl
 from decisions.password_rotation import logins_in_conf
 from lab.client import cache
 from lab.images import image
-from tests.functional.helpers.pod_agent import start_single
+from tests.functional.helpers.pod_agent import seen_as_stopping, start_single
 from tests.functional.helpers.real_cluster import (
     ACCESS,
     APP,
@@ -56,12 +56,15 @@ DAMAGES: dict[str, Callable[[bytes], bytes]] = {
 
 
 @pytest.fixture
-def node(make_cluster: Callable[..., RealCluster]) -> Node:
-    (node,) = make_cluster(1).nodes.values()
-    node.write_sentinel_conf(PRIMARY)
-    conf = node.host_path(c.SENTINEL_CONF)
-    conf.write_text(conf.read_text() + NOPASS_USER + SAVED_STATE)
-    return node
+def node(new_node: Node) -> Node:
+    new_node.write_sentinel_conf(PRIMARY)
+    append(new_node, NOPASS_USER + SAVED_STATE)
+    return new_node
+
+
+def append(node: Node, lines: str) -> None:
+    with node.host_path(c.SENTINEL_CONF).open("a") as conf:
+        conf.write(lines)
 
 
 def start(node: Node, image_root: str = "") -> None:
@@ -129,8 +132,7 @@ def test_initial_down_after_depends_on_saved_sentinel_state(
     node.config = replace(node.config, down_after_ms=2000)
     node.write_files()
     node.write_sentinel_conf(PRIMARY, initialised=initialised)
-    conf = node.host_path(c.SENTINEL_CONF)
-    conf.write_text(conf.read_text() + saved)
+    append(node, saved)
     start(node)
     assert node.sentinel.view().options["down-after-milliseconds"] == str(down_after_ms)
 
@@ -156,9 +158,8 @@ def test_returning_sentinel_drops_promotion_that_no_other_knows(real_cluster: Re
     sentinel_id = lost.client(c.SENTINEL_PORT).execute_command("SENTINEL", "MYID")
     lost.kill()
     lost.write_sentinel_conf(lost.host, initialised=True)
-    with lost.host_path(c.SENTINEL_CONF).open("a") as conf:
-        conf.write(f"sentinel myid {sentinel_id}\nsentinel current-epoch {epoch}\n")
-        conf.write(f"sentinel config-epoch {APP} {epoch}\n")
+    append(lost, f"sentinel myid {sentinel_id}\nsentinel current-epoch {epoch}\n")
+    append(lost, f"sentinel config-epoch {APP} {epoch}\n")
     real_cluster.write(primary, "meanwhile")
 
     start(lost)
@@ -170,9 +171,7 @@ def test_returning_sentinel_drops_promotion_that_no_other_knows(real_cluster: Re
 
 
 def test_only_line_rejected_by_sentinel_is_dropped(node: Node):
-    conf = node.host_path(c.SENTINEL_CONF)
-    same_id = f"sentinel known-sentinel {APP} {PRIMARY} 26379 {OTHER_ID}\n"
-    conf.write_text(conf.read_text() + same_id)
+    append(node, f"sentinel known-sentinel {APP} {PRIMARY} 26379 {OTHER_ID}\n")
     assert node.run(c.AGENT, "run-sentinel") == 1
     assert "Duplicate runid" in node.log("run")
     start(node)
@@ -206,9 +205,7 @@ def test_stopping_sentinel_waits_for_redis_even_after_password_change(make_clust
     def numsub_calls() -> int:
         return node.client().info("commandstats")["cmdstat_pubsub|numsub"]["calls"]
 
-    with node.client().pubsub() as stopping:
-        stopping.subscribe(c.STAY_CHANNEL)
-        assert stopping.get_message(timeout=TIMEOUT_S)
+    with seen_as_stopping([node]):
         process.terminate()
         before = numsub_calls()
         wait_until(

@@ -95,6 +95,10 @@ class Server:
         env = f"KUBERNETES_SERVICE_HOST={ADDRESS} KUBERNETES_SERVICE_PORT={self.api.port}"
         self._spawn("env", *env.split(), c.AGENT, "keep-service", log="service")
 
+    def start_and_route(self) -> None:
+        self.start()
+        self.wait_for_route(0)
+
     def _spawn(self, *argv: str, log: str) -> None:
         names = "".join(f"{address} {host} # redis-k8s\n" for host, address in ADDRESSES.items())
         with_names = 'printf "%s" "$0" >>/etc/hosts; exec "$@"'
@@ -148,6 +152,10 @@ class Server:
         assert found[0]
         return found[0]
 
+    def close_external(self) -> ExternalReport:
+        self.expose("")
+        return self.wait_for_external(lambda report: report.is_closed)
+
     def schedule(self, number: int, internal: str, external: str = "") -> None:
         """Schedule a pod on a new Kubernetes node with the given addresses."""
         addresses = [{"type": "InternalIP", "address": internal}]
@@ -176,8 +184,7 @@ def server(tmp_path: Path) -> Iterator[Server]:
 
 
 def test_label_and_service_follow_primary_without_hook(server: Server):
-    server.start()
-    server.wait_for_route(0)
+    server.start_and_route()
     assert server.roles == ["primary", None, None]
     assert server.selector() == {NAME_LABEL: APP, "role": "primary"}
     server.set_primary(1)
@@ -189,8 +196,7 @@ def test_label_and_service_follow_primary_without_hook(server: Server):
 
 @pytest.mark.extended
 def test_old_primary_keeps_its_label_until_new_one_has_it(server: Server):
-    server.start()
-    server.wait_for_route(0)
+    server.start_and_route()
     # The webhook delays only the first label of a pod, here that of the new primary.
     server.model_operator = "slow"
     server.set_primary(1)
@@ -200,8 +206,7 @@ def test_old_primary_keeps_its_label_until_new_one_has_it(server: Server):
 
 @pytest.mark.extended
 def test_primary_pod_is_labelled_once_it_exists(server: Server):
-    server.start()
-    server.wait_for_route(0)
+    server.start_and_route()
     server.set_primary(2)
     wait_until(lambda: server.roles[0] == "replica", "the old primary gets no more clients")
     server.pod(2, APP)
@@ -211,8 +216,7 @@ def test_primary_pod_is_labelled_once_it_exists(server: Server):
 
 @pytest.mark.extended
 def test_removed_role_label_is_restored(server: Server):
-    server.start()
-    server.wait_for_route(0)
+    server.start_and_route()
     changes = [each for each in server.api.requests if each.startswith("PATCH")]
     del server.objects.of_kind("pods")[f"{APP}-0"]["metadata"]["labels"]["role"]
     wait_until(lambda: server.roles[0] == "primary", "the label is back")
@@ -223,8 +227,7 @@ def test_removed_role_label_is_restored(server: Server):
 @pytest.mark.extended
 def test_slow_webhook_is_waited_for_and_then_skipped(server: Server):
     server.model_operator = "slow"
-    server.start()
-    server.wait_for_route(0)
+    server.start_and_route()
     labels = server.objects.get("pods", f"{APP}-0")["metadata"]["labels"]
     assert labels["model.juju.is/disable-webhook"] == "true"
     assert "cannot be routed" not in server.node.log("service")
@@ -254,8 +257,7 @@ def test_only_replicas_service_requires_ready_pods(server: Server):
     # In the second round the Services exist without the flag, as in an earlier revision.
     for _ in range(2):
         server.node.host_path(c.SERVICE_REPORT).unlink(missing_ok=True)
-        server.start()
-        server.wait_for_route(0)
+        server.start_and_route()
         wait_until(lambda: flags() == wanted, "all Services are updated")
         server.stop()
         assert flags() == wanted
@@ -265,8 +267,7 @@ def test_only_replicas_service_requires_ready_pods(server: Server):
 
 @pytest.mark.extended
 def test_forbidden_request_is_logged_once_and_retried(server: Server):
-    server.start()
-    server.wait_for_route(0)
+    server.start_and_route()
     server.trusted = None
     server.set_primary(1)
     found = server.wait_for_error()
@@ -341,8 +342,7 @@ def test_load_balancers_are_created_reported_updated_and_deleted(server: Server)
     assert [port["port"] for port in repaired["spec"]["ports"]] == [6379]
     assert server.selector(PRIMARY) == {NAME_LABEL: APP, "role": "primary"}
 
-    server.expose("")
-    server.wait_for_external(lambda report: report.is_closed)
+    server.close_external()
     assert not {PRIMARY, REPLICAS} & server.objects.of_kind("services").keys()
 
 
@@ -388,8 +388,7 @@ def test_service_of_earlier_application_is_reported_and_closed_on_request(server
     wait_until(lambda: NOTICE in server.node.notices, "the charm is notified")
     assert agent_reports.service(json.dumps(server.report)).has_external
     assert server.objects.get("services", PRIMARY)["spec"]["type"] == "LoadBalancer"
-    server.expose("")
-    server.wait_for_external(lambda report: report.is_closed)
+    server.close_external()
     assert not agent_reports.service(json.dumps(server.report)).has_external
     assert server.objects.get("services", PRIMARY)["spec"]["type"] == "ClusterIP"
 
@@ -441,8 +440,7 @@ def test_node_ports_are_reported_and_closed_even_after_trust_is_gone(server: Ser
     port = server.objects.get("services", PRIMARY)["spec"]["ports"][0]["nodePort"]
     assert found.primary == (f"10.2.0.2:{port}", f"203.0.113.1:{port}")
     server.trusted = False
-    server.expose("")
-    server.wait_for_external(lambda report: report.is_closed)
+    server.close_external()
     for name in (PRIMARY, REPLICAS):
         assert server.objects.get("services", name)["spec"]["type"] == "ClusterIP"
 
@@ -464,8 +462,7 @@ def test_user_created_service_is_reported_but_not_modified_without_trust(server:
     server.expose("NodePort")
     found = server.wait_for_external(lambda report: report.primary)
     assert found == ExternalReport(found.id, primary=("10.2.0.1:30002",))
-    server.expose("")
-    server.wait_for_external(lambda report: report.is_closed)
+    server.close_external()
     assert server.objects.get("services", "mine") == before
 
 
@@ -478,8 +475,7 @@ def test_foreign_service_with_same_name_is_reported_and_not_adopted(server: Serv
     server.start()
     found = server.wait_for_external(lambda report: report.is_refused)
     assert found.error == f'services "{PRIMARY}" already exists'
-    server.expose("")
-    server.wait_for_external(lambda report: report.is_closed)
+    server.close_external()
     assert server.selector(PRIMARY) == {"app": "web"}
 
 
@@ -512,5 +508,4 @@ def test_closing_external_services_succeeds_without_service_account(server: Serv
     server.expose("NodePort")
     server.start()
     assert "no service account" in server.wait_for_external(lambda report: report.is_refused).error
-    server.expose("")
-    assert server.wait_for_external(lambda report: report.is_closed).error == ""
+    assert server.close_external().error == ""

@@ -63,8 +63,7 @@ def test_abort_after_long_pause_unfences_primary_if_its_only_peer_is_lost(
     The primary's pod agent normally does that, but only with a Sentinel majority, which is lost
     when one of two units is down.
     """
-    cluster = make_cluster(2)
-    cluster.form()
+    cluster = make_cluster(2).form()
     node, target = cluster.nodes.values()
     wait_until(lambda: write_guard(node) == 0, "two units have no write guard")
 
@@ -84,8 +83,7 @@ def test_abort_acknowledges_no_write_if_sentinels_of_two_units_have_failed_over(
     make_cluster: ClusterFactory,
 ):
     """The primary stalls during the pause, and resumes before its agent kills it."""
-    cluster = make_cluster(2)
-    cluster.form()
+    cluster = make_cluster(2).form()
     node, target = cluster.nodes.values()
     wait_until(lambda: write_guard(node) == 0, "two units have no write guard")
     waiting = node.client(timeout_s=TIMEOUT_S).connection_pool.get_connection()
@@ -175,7 +173,7 @@ def test_old_primary_is_ineligible_and_other_replica_eligible_before_demotion(
         node.set(answer=TIMEOUT_S)
         assert hand_over(node, target) == 0
     assert priorities == ["0", "1"]
-    assert priority(node.host) == "1"
+    assert priority(node.host) == priority(other) == "1"
 
 
 def test_replica_agent_ends_abandoned_pause_on_primary(real_cluster: RealCluster):

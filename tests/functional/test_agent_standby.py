@@ -15,12 +15,7 @@ import constants as c
 from core.parsers.source import Source
 from core.values.standby import Link, Promotion, SourceFence, SourceReport
 from tests.functional.helpers.addresses import EXTERNAL_HOST, HOSTS, UNUSED_HOST
-from tests.functional.helpers.pod_agent import (
-    ClusterFactory,
-    peak_memory_bytes,
-    start_single,
-    wait_for_log,
-)
+from tests.functional.helpers.pod_agent import ClusterFactory, peak_memory_bytes, wait_for_log
 from tests.functional.helpers.real_cluster import TIMEOUT_S, Node, wait_until
 from tests.functional.helpers.source import (
     REPLICATION_RULES,
@@ -39,15 +34,11 @@ from trials.ca import CertificateAuthority
 from trials.redis_server import RedisServer
 
 
-def test_source_check_reports_each_problem_without_syncing(
-    make_cluster: ClusterFactory, source_server: RedisServer
-):
-    cluster = make_cluster(1)
-    node = start_single(cluster)
+def test_source_check_reports_each_problem_without_syncing(node: Node, source_server: RedisServer):
     node.client().set("own", 1)
 
     def expect_problem(words: str, source: Source = SOURCE) -> SourceReport:
-        wanted = set_term(cluster, 0, source)
+        wanted = set_term(node.cluster, 0, source)
         return wait_for_report(node, lambda found: found.id == wanted and words in found.problem)
 
     silent = replace(SOURCE, address=f"{UNUSED_HOST}:{c.REDIS_PORT}")
@@ -69,7 +60,7 @@ def test_source_check_reports_each_problem_without_syncing(
         high.flushall()
     wait_for_report(node, lambda found: not found.problem)
     assert source_server.info("sync_full") == 0
-    assert cluster.keys(node.host) == {"own"}
+    assert node.cluster.keys(node.host) == {"own"}
     assert accepts_writes(node.client())
     assert SOURCE.password not in node.log("redis")
 
@@ -79,8 +70,7 @@ def test_source_check_reports_each_problem_without_syncing(
 def test_three_unit_standby_survives_handover_and_is_promoted_without_loss(
     make_cluster: ClusterFactory, source_server: RedisServer
 ):
-    cluster = make_cluster()
-    cluster.form()
+    cluster = make_cluster().form()
     first, second, third = cluster.nodes.values()
     set_term(cluster, 1)
     assert_replicates(cluster, source_server, "first")
@@ -126,14 +116,10 @@ def test_three_unit_standby_survives_handover_and_is_promoted_without_loss(
     assert source_server.info("connected_slaves") == 0
 
 
-def test_promotion_needs_force_if_source_is_down(
-    make_cluster: ClusterFactory, source_server: RedisServer
-):
-    cluster = make_cluster(1)
-    node = start_single(cluster)
+def test_promotion_needs_force_if_source_is_down(node: Node, source_server: RedisServer):
     source_server.client.config_set("repl-diskless-sync", "no")
-    set_term(cluster, 1)
-    assert_replicates(cluster, source_server, "last")
+    set_term(node.cluster, 1)
+    assert_replicates(node.cluster, source_server, "last")
     node.set(linkDown=0.5)
     source_server.kill()
     wait_for_log(node, "there is no link")
@@ -145,14 +131,13 @@ def test_promotion_needs_force_if_source_is_down(
     assert (forced.term, forced.hold, forced.serves) == (2, SourceFence.NONE, True)
     assert "does not answer" in forced.skipped
     assert accepts_writes(node.client())
-    assert "last" in cluster.keys(node.host)
+    assert "last" in node.cluster.keys(node.host)
 
 
 @pytest.mark.extended
 @pytest.mark.real_timing
 def test_charm_source_is_fenced_permanently_and_only_by_its_standby(make_cluster: ClusterFactory):
-    cluster = make_cluster()
-    cluster.form()
+    cluster = make_cluster().form()
     first = cluster.primary_node
     rules = ("on", ">login", "+subscribe", f"&{c.YIELD_CHANNEL}")
     first.client().execute_command("ACL", "SETUSER", c.FOLLOWER_USER, *rules)
@@ -179,35 +164,28 @@ def test_charm_source_is_fenced_permanently_and_only_by_its_standby(make_cluster
 
 
 @pytest.mark.extended
-def test_standby_replicates_from_tls_source_with_private_ca(
-    make_cluster: ClusterFactory, tmp_path: Path
-):
+def test_standby_replicates_from_tls_source_with_private_ca(node: Node, tmp_path: Path):
     ca = CertificateAuthority("theirs")
     paths = ca.issue("another.name").write(tmp_path / "tls")
     options = ["--tls-port", "6390", "--tls-cert-file", paths["cert-file"]]
     options += ["--tls-key-file", paths["key-file"], "--tls-ca-cert-file", paths["ca-cert-file"]]
     own = ca.issue("follower")
     source = replace(SOURCE, address=f"{EXTERNAL_HOST}:6390", tls=True, cert=own.cert, key=own.key)
-    cluster = make_cluster(1)
-    node = start_single(cluster)
     with start_source(*options) as source_server:
-        set_term(cluster, 0, replace(source, authorities=CertificateAuthority("wrong").pem))
+        set_term(node.cluster, 0, replace(source, authorities=CertificateAuthority("wrong").pem))
         wait_for_report(node, lambda found: "unknown authority" in found.problem)
-        set_term(cluster, 1, replace(source, authorities=ca.pem))
-        assert_replicates(cluster, source_server, "secret")
+        set_term(node.cluster, 1, replace(source, authorities=ca.pem))
+        assert_replicates(node.cluster, source_server, "secret")
 
 
 @pytest.mark.extended
-def test_large_value_is_relayed_in_fixed_memory(
-    make_cluster: ClusterFactory, make_source: SourceFactory
-):
-    cluster, size = make_cluster(1), 100 << 20
+def test_large_value_is_relayed_in_fixed_memory(node: Node, make_source: SourceFactory):
+    size = 100 << 20
     # On a busy machine the write can stall the source until the agent drops the link. With this
     # backlog the value still arrives in the replication stream, not in a full sync.
     source_server = make_source("--repl-backlog-size", str(2 * size))
-    node = start_single(cluster)
     source_server.client.set("first", 1)
-    set_term(cluster, 1)
+    set_term(node.cluster, 1)
     wait_until(lambda: node.client().exists("first"), "the full sync is done")
     full_syncs = source_server.info("sync_full")
 

@@ -20,8 +20,8 @@ from core.values.standby import Link, Promotion, SourceFence
 from lab.client import cache
 from lab.images import image
 from tests.functional.helpers.addresses import EXTERNAL_HOST
-from tests.functional.helpers.pod_agent import ClusterFactory, start_single, wait_for_log
-from tests.functional.helpers.real_cluster import ROOT, Node, RealCluster, wait_until
+from tests.functional.helpers.pod_agent import ClusterFactory, wait_for_log
+from tests.functional.helpers.real_cluster import ROOT, Node, wait_until
 from tests.functional.helpers.source import (
     REPLICATION_RULES,
     SOURCE,
@@ -40,15 +40,10 @@ from tests.functional.helpers.source import (
 from trials.redis_server import RedisServer
 
 
-def start_standby(
-    make_cluster: ClusterFactory, source: RedisServer, secret=SOURCE
-) -> tuple[RealCluster, Node]:
-    cluster = make_cluster(1)
-    node = start_single(cluster)
-    set_term(cluster, 1, secret)
-    assert_replicates(cluster, source, "first")
+def start_standby(node: Node, source: RedisServer, secret=SOURCE) -> None:
+    set_term(node.cluster, 1, secret)
+    assert_replicates(node.cluster, source, "first")
     wait_for_report(node, lambda found: found.in_sync_s)
-    return cluster, node
 
 
 def assert_source_refused(node: Node) -> None:
@@ -60,10 +55,8 @@ def assert_source_refused(node: Node) -> None:
 # The source returns with less data
 
 
-def test_source_restarted_from_old_dump_needs_confirmation(
-    make_cluster: ClusterFactory, source_server: RedisServer
-):
-    cluster, node = start_standby(make_cluster, source_server)
+def test_source_restarted_from_old_dump_needs_confirmation(node: Node, source_server: RedisServer):
+    start_standby(node, source_server)
     source_server.client.save()
     source_server.client.set("first", "newer")
     wait_until(lambda: node.client().get("first") == "newer", "the write is replicated")
@@ -73,8 +66,7 @@ def test_source_restarted_from_old_dump_needs_confirmation(
 
     # Neither new writes on the source nor a restart of the standby ends the refusal.
     source_server.client.mset({f"new-{number}": "x" * 1000 for number in range(100)})
-    node.kill("redis")
-    node.start_redis()
+    node.restart_redis()
     wait_until(
         lambda: node.log("redis").count("source: cannot replicate") >= 2, "the source is rechecked"
     )
@@ -82,53 +74,49 @@ def test_source_restarted_from_old_dump_needs_confirmation(
     assert node.client().get("first") == "newer"
     assert source_server.info("sync_full") == 0
 
-    set_term(cluster, 3, confirmed=read_report(node).run_id)
+    set_term(node.cluster, 3, confirmed=read_report(node).run_id)
     wait_until(lambda: node.client().get("first") == "1", "the full sync runs")
 
 
 @pytest.mark.extended
-def test_source_restarted_after_save_needs_no_confirmation(
-    make_cluster: ClusterFactory, source_server: RedisServer
-):
-    cluster, _ = start_standby(make_cluster, source_server)
+def test_source_restarted_after_save_needs_no_confirmation(node: Node, source_server: RedisServer):
+    start_standby(node, source_server)
     source_server.client.shutdown(save=True)
     source_server.kill()
     source_server.start()
-    assert_replicates(cluster, source_server, "second")
+    assert_replicates(node.cluster, source_server, "second")
 
 
 @pytest.mark.extended
 def test_confirmation_does_not_cover_later_data_loss_of_same_source(
-    make_cluster: ClusterFactory, make_source: SourceFactory
+    node: Node, make_source: SourceFactory
 ):
     source, empty = make_source(), make_source()
-    cluster = make_cluster(1)
-    node = start_single(cluster)
     node.client().set("own", 1)
-    set_term(cluster, 1, confirmed=str(source.client.info()["run_id"]))
-    assert_replicates(cluster, source, "precious")
+    set_term(node.cluster, 1, confirmed=str(source.client.info()["run_id"]))
+    assert_replicates(node.cluster, source, "precious")
     wait_for_report(node, lambda found: found.in_sync_s)
     source.replicate(empty)
     assert_source_refused(node)
     source.client.replicaof("NO", "ONE")
     assert "not in sync with the source" in promote(node, "force").skipped
-    assert cluster.keys(node.host) == {"precious"}
+    assert node.cluster.keys(node.host) == {"precious"}
 
 
 @pytest.mark.extended
 @pytest.mark.parametrize("misses_a_write", [False, True], ids=["in-sync", "stale"])
 def test_source_failover_needs_confirmation_only_if_it_loses_replicated_write(
-    make_cluster: ClusterFactory, make_source: SourceFactory, misses_a_write: bool
+    node: Node, make_source: SourceFactory, misses_a_write: bool
 ):
     old, new = make_source(), make_source()
     new.replicate(old)
     with contextlib.closing(Balancer(old)) as address:
-        cluster, node = start_standby(make_cluster, old, address.SOURCE)
+        start_standby(node, old, address.SOURCE)
         wait_until(lambda: new.client.exists("first"), "the replica has the write")
         new.client.replicaof("NO", "ONE")
         # Until Sentinel demotes it, the old primary streams data that the new one never gets.
         if misses_a_write:
-            assert_replicates(cluster, old, "late")
+            assert_replicates(node.cluster, old, "late")
         old.client.publish("__sentinel__:hello", "text")
         offset = old.info("master_repl_offset")
         wait_until(
@@ -137,27 +125,25 @@ def test_source_failover_needs_confirmation_only_if_it_loses_replicated_write(
         address.servers = (new,)
         if misses_a_write:
             assert_source_refused(node)
-            assert cluster.keys(node.host) == {"first", "late"}
+            assert node.cluster.keys(node.host) == {"first", "late"}
         else:
-            assert_replicates(cluster, new, "second")
+            assert_replicates(node.cluster, new, "second")
             assert "may lack writes" not in node.log("redis")
 
 
 @pytest.mark.extended
-def test_sentinel_failover_of_source_needs_no_confirmation(
-    make_cluster: ClusterFactory, make_source: SourceFactory
-):
+def test_sentinel_failover_of_source_needs_no_confirmation(node: Node, make_source: SourceFactory):
     old, new = make_source(), make_source()
     new.replicate(old)
     sentinels = (f"{EXTERNAL_HOST}:{c.SENTINEL_PORT}",)
     secret = replace(SOURCE, address="", sentinels=sentinels, primary_name="old")
     with source_sentinel(old) as sentinel:
-        cluster, node = start_standby(make_cluster, old, secret)
+        start_standby(node, old, secret)
         wait_until(
             lambda: sentinel.execute_command("SENTINEL", "FAILOVER", "old"), "the failover starts"
         )
         wait_until(lambda: new.info("role") == "master", "the replica is promoted")
-        assert_replicates(cluster, new, "second")
+        assert_replicates(node.cluster, new, "second")
         allow(new, *REPLICATION_RULES, "+config")
         wait_until(
             lambda: sentinel.sentinel_master("old")["flags"] == "master", "the failover ends"
@@ -168,7 +154,7 @@ def test_sentinel_failover_of_source_needs_no_confirmation(
 
 @pytest.mark.extended
 def test_source_failover_needs_no_confirmation_after_long_link_outage(
-    make_cluster: ClusterFactory, make_source: SourceFactory
+    node: Node, make_source: SourceFactory
 ):
     old, new, third = servers = [make_source() for _ in range(3)]
     new.replicate(old)
@@ -180,7 +166,7 @@ def test_source_failover_needs_no_confirmation_after_long_link_outage(
         each.client.execute_command("ACL", "SETUSER", c.FOLLOWER_USER, *rules)
         each.client.config_set("min-replicas-to-write", 1)
     with contextlib.closing(Balancer(old)) as address:
-        cluster, node = start_standby(make_cluster, old, secret)
+        start_standby(node, old, secret)
         node.set(linkDown=1)
         old.kill()
         new.client.replicaof("NO", "ONE")
@@ -190,20 +176,18 @@ def test_source_failover_needs_no_confirmation_after_long_link_outage(
         )
         third.replicate(new)
         wait_until(lambda: accepts_writes(new.client), "the source accepts writes")
-        assert_replicates(cluster, new, "second")
+        assert_replicates(node.cluster, new, "second")
 
 
 @pytest.mark.extended
-def test_standby_does_not_sync_from_lagging_source_replica(
-    make_cluster: ClusterFactory, make_source: SourceFactory
-):
+def test_standby_does_not_sync_from_lagging_source_replica(node: Node, make_source: SourceFactory):
     primary, slow = make_source(), make_source()
     slow.replicate(primary)
     with contextlib.closing(Balancer(primary)) as address:
-        cluster, node = start_standby(make_cluster, primary, address.SOURCE)
+        start_standby(node, primary, address.SOURCE)
         wait_until(lambda: slow.client.exists("first"), "the replica has the write")
         slow.client.client_pause(600_000, all=False)
-        assert_replicates(cluster, primary, "precious")
+        assert_replicates(node.cluster, primary, "precious")
         replicated_s = time.time()
         wait_for_report(node, lambda found: found.in_sync_s > replicated_s)
         # After a restart, Redis has neither the replication ID nor the offset.
@@ -211,20 +195,18 @@ def test_standby_does_not_sync_from_lagging_source_replica(
         address.servers = (slow,)
         node.start_redis()
         assert wait_for_report(node, lambda found: "is behind" in found.problem).is_transient
-        assert cluster.keys(node.host) == {"first", "precious"}
+        assert node.cluster.keys(node.host) == {"first", "precious"}
         slow.client.client_unpause()
-        assert_replicates(cluster, primary, "second")
+        assert_replicates(node.cluster, primary, "second")
 
 
 @pytest.mark.extended
 @pytest.mark.parametrize("release", ["210abee", pytest.param("edbb934", marks=pytest.mark.long)])
 def test_standby_state_written_by_release_is_still_honoured(
-    make_cluster: ClusterFactory, source_server: RedisServer, release: str
+    node: Node, source_server: RedisServer, release: str
 ):
     golden = ROOT / "tests/golden" / release / "standby"
     stored = json.loads((golden / "source.json").read_text())
-    cluster = make_cluster(1)
-    node = start_single(cluster)
     node.client().set("precious", 1)
     node.stop().wait()
     for name in ("term", "source.json"):
@@ -232,11 +214,11 @@ def test_standby_state_written_by_release_is_still_honoured(
     assert (read_report(node).link, read_report(node).in_sync_s) == (Link.UP, stored["inSync"])
     # The operator's confirmation covers only the first sync. The agent must see from the
     # replication history on the volume that this sync is over, and refuse another.
-    wanted = set_term(cluster, 1, confirmed=str(source_server.client.info()["run_id"]))
+    wanted = set_term(node.cluster, 1, confirmed=str(source_server.client.info()["run_id"]))
     node.start_redis()
     found = wait_for_report(node, lambda found: found.id == wanted and found.has_diverged)
     assert found.in_sync_s == stored["inSync"]
-    assert cluster.keys(node.host) == {"precious"}
+    assert node.cluster.keys(node.host) == {"precious"}
 
 
 # Commands fail on the standby
@@ -245,17 +227,17 @@ def test_standby_state_written_by_release_is_still_honoured(
 @pytest.mark.extended
 @pytest.mark.parametrize("in_transaction", [False, True], ids=["plain", "transaction"])
 def test_write_to_database_missing_on_standby_changes_no_other_database(
-    make_cluster: ClusterFactory, source_server: RedisServer, in_transaction: bool
+    node: Node, source_server: RedisServer, in_transaction: bool
 ):
     allow(source_server, *REPLICATION_RULES, "+config")
-    cluster, node = start_standby(make_cluster, source_server)
+    start_standby(node, source_server)
     with redis.Redis(EXTERNAL_HOST, db=20) as high, high.pipeline(in_transaction) as batch:
         batch.set("first", "of another tenant").set("second", 1).execute()
     found = wait_for_report(
         node, lambda found: found.failure and "databases to 21" in found.problem
     )
     assert found.failure == "select: DB index is out of range"
-    assert (cluster.keys(node.host), node.client().get("first")) == ({"first"}, "1")
+    assert (node.cluster.keys(node.host), node.client().get("first")) == ({"first"}, "1")
     assert "a replicated command has failed" in promote(node)
     assert write_guard(source_server) == "0"
 
@@ -264,15 +246,15 @@ def test_write_to_database_missing_on_standby_changes_no_other_database(
     with redis.Redis(EXTERNAL_HOST, db=20) as high:
         high.flushdb()
     assert wait_for_report(node, lambda found: not found.problem).failure
-    set_term(cluster, 3, confirmed=found.run_id)
-    assert_replicates(cluster, source_server, "third")
+    set_term(node.cluster, 3, confirmed=found.run_id)
+    assert_replicates(node.cluster, source_server, "third")
     wait_for_report(node, lambda found: found.term == 3 and found.in_sync_s and not found.failure)
     assert promote(node) == Promotion(4, SourceFence.GUARDED, skipped="", serves=True)
 
 
 @pytest.mark.extended
 def test_full_sync_is_refused_if_stream_selects_missing_database(
-    make_cluster: ClusterFactory, make_source: SourceFactory
+    node: Node, make_source: SourceFactory
 ):
     replica, primary = make_source("--databases", "300"), make_source("--databases", "300")
     replica.replicate(primary)
@@ -280,9 +262,7 @@ def test_full_sync_is_refused_if_stream_selects_missing_database(
         high.pipeline(False).rpush("queue", 1).lpop("queue").execute_command(
             "WAIT", 1, 0
         ).execute()
-    cluster = make_cluster(1)
-    node = start_single(cluster)
-    set_term(cluster, 1)
+    set_term(node.cluster, 1)
     assert not wait_for_report(
         node, lambda found: "databases to 201" in found.problem
     ).is_transient
@@ -325,24 +305,21 @@ def test_unknown_replicated_command_is_reported_by_all_units_and_after_restart(
 
 @pytest.mark.extended
 def test_check_recommends_image_for_source_with_newer_format_and_modules(
-    make_cluster: ClusterFactory, make_source: SourceFactory
+    node: Node, make_source: SourceFactory
 ):
     make_source(image="redis-8.0")
-    cluster = make_cluster(1)
-    node = start_single(cluster)
-    set_term(cluster, 0)
-    problem = wait_for_report(node, lambda found: found.problem).problem
-    assert "use the image redis:8.0 or a later one" in problem
+    assert "use the image redis:8.0 or a later one" in checked_problem(node)
 
 
 @pytest.mark.extended
 def test_check_recommends_image_if_source_cannot_write_older_format(
-    make_cluster: ClusterFactory, make_source: SourceFactory
+    node: Node, make_source: SourceFactory
 ):
-    make_source(image="valkey-9").client.execute_command(
-        *"HSETEX cart EX 600 FIELDS 1 a 1".split()
-    )
-    cluster = make_cluster(1)
-    node = start_single(cluster)
-    set_term(cluster, 0)
-    assert "use the image valkey/valkey:9." in wait_for_report(node, lambda r: r.problem).problem
+    source = make_source(image="valkey-9")
+    source.client.execute_command(*"HSETEX cart EX 600 FIELDS 1 a 1".split())
+    assert "use the image valkey/valkey:9." in checked_problem(node)
+
+
+def checked_problem(node: Node) -> str:
+    set_term(node.cluster, 0)
+    return wait_for_report(node, lambda found: found.problem).problem

@@ -20,7 +20,7 @@ from core.acl_policy import acl
 from core.parsers.source import Source
 from core.values.standby import Link, Promotion, SourceFence
 from tests.functional.helpers.addresses import EXTERNAL_HOST
-from tests.functional.helpers.pod_agent import ClusterFactory, start_single
+from tests.functional.helpers.pod_agent import start_single
 from tests.functional.helpers.real_cluster import (
     NO_RETRY,
     TIMEOUT_S,
@@ -49,31 +49,19 @@ PROBE_RULES = ("+del", f"~{c.PROBE_KEY}")
 FENCED = str(c.START_GUARD)
 
 
-@pytest.fixture
-def cluster(make_cluster: ClusterFactory) -> RealCluster:
-    return make_cluster(1)
-
-
-@pytest.fixture
-def node(cluster: RealCluster) -> Node:
-    return start_single(cluster)
-
-
-def follow(
-    cluster: RealCluster, source: RedisServer, *rights: str, secret: Source = SOURCE
-) -> None:
+def follow(node: Node, source: RedisServer, *rights: str, secret: Source = SOURCE) -> None:
     allow(source, *REPLICATION_RULES, *rights)
-    set_term(cluster, 1, secret)
-    assert_replicates(cluster, source, "first")
+    set_term(node.cluster, 1, secret)
+    assert_replicates(node.cluster, source, "first")
 
 
 def promoted(hold: SourceFence) -> Promotion:
     return Promotion(2, hold, skipped="", serves=True)
 
 
-def is_old_source_writable(cluster: RealCluster, node: Node, secret: Source = SOURCE) -> bool:
+def is_old_source_writable(node: Node, secret: Source = SOURCE) -> bool:
     """Start monitoring the former source, and return whether it accepts writes."""
-    wanted = set_term(cluster, 2, secret)
+    wanted = set_term(node.cluster, 2, secret)
     found = wait_for_report(node, lambda found: found.id == wanted)
     assert not found.problem
     return found.accepts_writes
@@ -101,17 +89,17 @@ def repeating(act: Callable[[], object]) -> Iterator[None]:
 
 
 def test_fencing_by_min_replicas_to_write_is_verified_logged_and_monitored(
-    cluster: RealCluster, node: Node, source_server: RedisServer
+    node: Node, source_server: RedisServer
 ):
     source_server.client.config_set("min-replicas-max-lag", 0)  # Disables min-replicas-to-write.
-    follow(cluster, source_server, "+config", *PROBE_RULES)
+    follow(node, source_server, "+config", *PROBE_RULES)
     with counter_writer(source_server.client) as last:
         assert promote(node) == promoted(SourceFence.GUARDED)
     assert int(node.client().get("count")) == last[0]
     assert re.findall(r"promotion: (\w+)", node.log("promote")) == [
         *("started", "found", "the", "fenced", "applied", "verified", "the", "finished")
     ]
-    assert not is_old_source_writable(cluster, node)
+    assert not is_old_source_writable(node)
 
     source_server.kill()
     source_server.start()
@@ -123,15 +111,13 @@ def test_fencing_by_min_replicas_to_write_is_verified_logged_and_monitored(
 
 
 @pytest.mark.extended
-def test_source_without_sentinels_is_paused(
-    cluster: RealCluster, node: Node, source_server: RedisServer
-):
-    follow(cluster, source_server, "+client|pause", *PROBE_RULES)
+def test_source_without_sentinels_is_paused(node: Node, source_server: RedisServer):
+    follow(node, source_server, "+client|pause", *PROBE_RULES)
     assert promote(node) == promoted(SourceFence.PAUSED)
     with redis.Redis(EXTERNAL_HOST, socket_timeout=1, retry=NO_RETRY) as client:
         with pytest.raises(redis.TimeoutError):
             client.set("late", 1)
-    assert not is_old_source_writable(cluster, node)
+    assert not is_old_source_writable(node)
     source_server.client.client_unpause()
     wait_for_report(node, lambda found: found.accepts_writes)
 
@@ -139,10 +125,10 @@ def test_source_without_sentinels_is_paused(
 @pytest.mark.extended
 @pytest.mark.parametrize("is_promoted", [False, True], ids=["failed", "promoted"])
 def test_source_pause_is_extended_only_if_promotion_succeeds(
-    cluster: RealCluster, node: Node, make_source: SourceFactory, is_promoted: bool
+    node: Node, make_source: SourceFactory, is_promoted: bool
 ):
     source = make_source("--slowlog-log-slower-than", "0", "--slowlog-max-len", "100000")
-    follow(cluster, source, "+client|pause")
+    follow(node, source, "+client|pause")
     if is_promoted:
         assert promote(node) == promoted(SourceFence.PAUSED)
     else:
@@ -166,13 +152,11 @@ def test_source_pause_is_extended_only_if_promotion_succeeds(
 
 
 @pytest.mark.extended
-def test_read_on_fenced_source_is_not_reported_as_write(
-    cluster: RealCluster, node: Node, source_server: RedisServer
-):
-    follow(cluster, source_server, "+config")
+def test_read_on_fenced_source_is_not_reported_as_write(node: Node, source_server: RedisServer):
+    follow(node, source_server, "+config")
     source_server.client.pfadd("visitors", "a")
     assert promote(node) == promoted(SourceFence.GUARDED)
-    assert not is_old_source_writable(cluster, node)
+    assert not is_old_source_writable(node)
     source_server.client.pfcount("visitors")  # Caches its result, which counts as a change.
 
     def probes() -> int:
@@ -184,11 +168,9 @@ def test_read_on_fenced_source_is_not_reported_as_write(
 
 
 @pytest.mark.extended
-def test_source_with_sentinel_is_never_paused(
-    cluster: RealCluster, node: Node, source_server: RedisServer
-):
+def test_source_with_sentinel_is_never_paused(node: Node, source_server: RedisServer):
     with source_sentinel(source_server), counter_writer(source_server.client):
-        follow(cluster, source_server, "+client|pause")
+        follow(node, source_server, "+client|pause")
         assert promote(node, quiet_s=TIMEOUT_S).endswith(
             "stop its writers, or give its user +config|get +config|set\n"
         )
@@ -197,9 +179,9 @@ def test_source_with_sentinel_is_never_paused(
 
 @pytest.mark.extended
 def test_unfenceable_source_must_be_idle_and_is_monitored_for_writes(
-    cluster: RealCluster, node: Node, source_server: RedisServer
+    node: Node, source_server: RedisServer
 ):
-    follow(cluster, source_server)
+    follow(node, source_server)
     # Each SAVE resets rdb_changes_since_last_save.
     with repeating(lambda: source_server.client.pipeline(False).incr("count").save().execute()):
         assert "still receives writes" in promote(node, quiet_s=TIMEOUT_S)
@@ -211,16 +193,16 @@ def test_unfenceable_source_must_be_idle_and_is_monitored_for_writes(
     ):
         result = promote(node)
     assert result == promoted(SourceFence.QUIET) and result.checked_s > 0
-    assert not is_old_source_writable(cluster, node)
+    assert not is_old_source_writable(node)
     source_server.client.set("late", 1)
     wait_for_report(node, lambda found: found.accepts_writes)
 
 
 @pytest.mark.extended
 def test_source_write_during_final_catch_up_fails_promotion(
-    cluster: RealCluster, node: Node, source_server: RedisServer
+    node: Node, source_server: RedisServer
 ):
-    follow(cluster, source_server)
+    follow(node, source_server)
     node.set(quiet=3)
     process = node.spawn(c.AGENT, "promote", log="promote")
     wait_until(lambda: "is in sync" in node.log("promote"), "the quiet period starts")
@@ -233,10 +215,8 @@ def test_source_write_during_final_catch_up_fails_promotion(
 
 
 @pytest.mark.extended
-def test_forced_promotion_reports_externally_lifted_fence(
-    cluster: RealCluster, node: Node, source_server: RedisServer
-):
-    follow(cluster, source_server, "+config")
+def test_forced_promotion_reports_externally_lifted_fence(node: Node, source_server: RedisServer):
+    follow(node, source_server, "+config")
     wait_until(lambda: not node.client().info()["aof_rewrite_in_progress"], "the AOF rewrite ends")
     node.client().client_pause(60_000, all=False)
     source_server.client.set("last", 1)
@@ -251,10 +231,7 @@ def test_forced_promotion_reports_externally_lifted_fence(
 @pytest.mark.long
 @pytest.mark.parametrize("has_sentinel", [False, True])
 def test_scripts_on_redis_6_are_stopped_or_fail_promotion(
-    cluster: RealCluster,
-    node: Node,
-    make_source: SourceFactory,
-    has_sentinel: bool,
+    node: Node, make_source: SourceFactory, has_sentinel: bool
 ):
     source, last = make_source(image="redis-6.2"), [0]
     client = redis.Redis(EXTERNAL_HOST, socket_timeout=5, retry=NO_RETRY)
@@ -263,7 +240,7 @@ def test_scripts_on_redis_6_are_stopped_or_fail_promotion(
         last[0] = client.eval("return redis.call('INCR', KEYS[1])", 1, "count")
 
     with source_sentinel(source) if has_sentinel else contextlib.nullcontext():
-        follow(cluster, source, "+config", "+client")
+        follow(node, source, "+config", "+client")
         with repeating(count):
             result = promote(node)
         if has_sentinel:
@@ -275,11 +252,9 @@ def test_scripts_on_redis_6_are_stopped_or_fail_promotion(
 
 
 @pytest.mark.extended
-def test_forced_promotion_keeps_partial_fence(
-    cluster: RealCluster, node: Node, make_source: SourceFactory
-):
+def test_forced_promotion_keeps_partial_fence(node: Node, make_source: SourceFactory):
     source = make_source(image="redis-6.2")
-    follow(cluster, source, "+config")
+    follow(node, source, "+config")
     with repeating(lambda: source.client.eval("return redis.call('INCR', 'count')", 0)):
         assert "still receives writes" in promote(node, "force", quiet_s=TIMEOUT_S).skipped
     assert write_guard(source) == FENCED
@@ -289,17 +264,15 @@ def test_forced_promotion_keeps_partial_fence(
 
 
 @pytest.mark.extended
-def test_only_primary_is_fenced_behind_load_balancer(
-    cluster: RealCluster, node: Node, make_source: SourceFactory
-):
+def test_only_primary_is_fenced_behind_load_balancer(node: Node, make_source: SourceFactory):
     primary, *replicas = servers = [make_source() for _ in range(3)]
     for replica in replicas:
         replica.replicate(primary)
         allow(replica, *REPLICATION_RULES, "+config", *PROBE_RULES)
     with contextlib.closing(Balancer(*servers)) as address, counter_writer(primary.client) as last:
-        follow(cluster, primary, "+config", *PROBE_RULES, secret=address.SOURCE)
+        follow(node, primary, "+config", *PROBE_RULES, secret=address.SOURCE)
         for term in (1, 3, 5):
-            set_term(cluster, term, address.SOURCE, str(primary.client.info()["run_id"]))
+            set_term(node.cluster, term, address.SOURCE, str(primary.client.info()["run_id"]))
             primary.client.config_set("min-replicas-to-write", 0)
             wait_for_report(node, lambda found, term=term: found.term == term and found.in_sync_s)
             assert promote(node) == replace(promoted(SourceFence.GUARDED), term=term + 1)
@@ -309,28 +282,28 @@ def test_only_primary_is_fenced_behind_load_balancer(
 
 @pytest.mark.extended
 def test_replica_only_address_allows_replication_but_not_promotion(
-    cluster: RealCluster, node: Node, make_source: SourceFactory
+    node: Node, make_source: SourceFactory
 ):
     replica, primary = make_source(), make_source()
     replica.replicate(primary)
     allow(replica, *REPLICATION_RULES, "+config")
-    follow(cluster, primary)
+    follow(node, primary)
     assert "reaches only replicas: name its primary" in promote(node)
     assert (write_guard(primary), write_guard(replica)) == ("0", "0")
 
     assert promote(node, "force").serves
-    wanted = set_term(cluster, 2)
+    wanted = set_term(node.cluster, 2)
     assert "only replicas" in wait_for_report(node, lambda found: found.id == wanted).problem
 
 
 @pytest.mark.extended
 def test_sentinel_error_is_reported_while_monitoring_old_source(
-    cluster: RealCluster, node: Node, source_server: RedisServer
+    node: Node, source_server: RedisServer
 ):
     sentinels = (f"{EXTERNAL_HOST}:{c.SENTINEL_PORT}",)
     with source_sentinel(source_server):
         wanted = set_term(
-            cluster, 2, replace(SOURCE, address="", sentinels=sentinels, primary_name="x")
+            node.cluster, 2, replace(SOURCE, address="", sentinels=sentinels, primary_name="x")
         )
         assert "No such master" in wait_for_report(node, lambda found: found.id == wanted).problem
 
@@ -349,11 +322,9 @@ def charm_source(tmp_path: Path) -> Iterator[Node]:
 
 
 @pytest.mark.extended
-def test_charm_source_is_not_fenced_with_admin_password(
-    cluster: RealCluster, node: Node, charm_source: Node
-):
+def test_charm_source_is_not_fenced_with_admin_password(node: Node, charm_source: Node):
     set_term(
-        cluster, 1, Source(SOURCE.address, password=charm_source.state.credentials["default"])
+        node.cluster, 1, Source(SOURCE.address, password=charm_source.state.credentials["default"])
     )
     found = wait_for_report(node, lambda found: found.in_sync_s)
     assert "get-follower-credentials" in found.warning
@@ -364,12 +335,12 @@ def test_charm_source_is_not_fenced_with_admin_password(
 
 @pytest.mark.extended
 def test_interrupted_promotion_from_single_unit_source_can_be_retried(
-    cluster: RealCluster, node: Node, charm_source: Node
+    node: Node, charm_source: Node
 ):
     secret = Source(SOURCE.address, user=c.FOLLOWER_USER, password="login")
     rules = ("on", ">login", *acl.STANDBY_RULES.split())
     charm_source.client().execute_command("ACL", "SETUSER", secret.user, *rules)
-    set_term(cluster, 1, secret)
+    set_term(node.cluster, 1, secret)
     wait_for_report(node, lambda found: found.in_sync_s)
     charm_source.client().set("last", 1)
     login = redis.Redis(EXTERNAL_HOST, username=secret.user, password="login", protocol=2)
@@ -377,12 +348,11 @@ def test_interrupted_promotion_from_single_unit_source_can_be_retried(
         subscription.subscribe(c.YIELD_CHANNEL)
         wait_until(lambda: not accepts_writes(charm_source.client()), "the source is read-only")
     # Kill the pod that runs the promotion, which also breaks the replication link.
-    node.kill("redis")
-    node.start_redis()
+    node.restart_redis()
     wait_until(lambda: node.client().info().get("master_link_status") == "up", "the link is up")
     wait_for_report(node, lambda found: found.link is Link.UP)
     assert promote(node) == promoted(SourceFence.YIELDED)
-    assert "last" in cluster.keys(node.host)
-    assert not is_old_source_writable(cluster, node, secret)
+    assert "last" in node.cluster.keys(node.host)
+    assert not is_old_source_writable(node, secret)
     assert promote(charm_source, "force").serves
     wait_for_report(node, lambda found: found.accepts_writes)

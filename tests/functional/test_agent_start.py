@@ -11,10 +11,10 @@ import redis
 import constants as c
 from tests.functional.helpers.pod_agent import (
     ClusterFactory,
-    clear_log,
     is_reachable,
     is_writable_primary,
     last_start_message,
+    wait_for_eligibility,
     wait_for_link,
     wait_for_log,
     wait_for_sentinel_pings,
@@ -31,8 +31,7 @@ from tests.functional.helpers.real_cluster import (
 
 
 def test_first_primary_starts_empty_and_deletes_may_start_empty_file(make_cluster: ClusterFactory):
-    cluster = make_cluster(3)
-    cluster.form()
+    cluster = make_cluster(3).form()
     first = cluster.nodes[cluster.hosts[0]]
     assert cluster.primary == first.host
     assert "primary, the first in this application" in first.log("redis")
@@ -108,7 +107,7 @@ def test_agent_rereads_peer_list_while_waiting_to_start_redis(make_cluster: Clus
     # must not wait for its peers.
     wait_until(lambda: first.redis.view().is_primary, "the node starts as primary")
     first.kill("redis")
-    clear_log(first)
+    first.clear_logs()
     first.start_redis()
     wait_for_log(first, "waiting: no majority")
     assert not is_reachable(first)
@@ -120,7 +119,6 @@ def test_agent_rereads_peer_list_while_waiting_to_start_redis(make_cluster: Clus
 def test_partial_reply_of_starting_sentinel_is_ignored(real_cluster: RealCluster):
     node = real_cluster.replica_nodes[0]
     node.kill("redis")
-    clear_log(node)
     is_up = False
 
     def rule(command: Command) -> str | None:
@@ -153,7 +151,7 @@ def test_remaining_unit_trusts_newer_sentinel_of_departing_unit(
     remaining.start_redis()
     wait_until(lambda: remaining.redis.view().is_primary, "the node starts as primary")
     remaining.kill("redis")
-    clear_log(remaining)
+    remaining.clear_logs()
     remaining.kill("sentinel")
     remaining.write_sentinel_conf((remaining, departing)[named].host, planned=(remaining.host,))
     remaining.start_sentinel()
@@ -238,8 +236,7 @@ def test_restarted_primary_accepts_no_write_before_most_sentinels_reach_it(
     for sentinel in sentinels:
         for name, value in slow_pings.items():
             sentinel.set_option(name, value)
-    node.kill("redis")
-    node.start_redis()
+    node.restart_redis()
     wait_until(lambda: node.redis.view().is_primary, "the node is primary again")
     wait_until(lambda: node.redis.view().connected_replicas == 2, "the replicas are connected")
     with pytest.raises(redis.ResponseError, match="NOREPLICAS"):
@@ -263,8 +260,7 @@ def test_restarted_primary_accepts_no_write_while_sentinel_reports_it_down(
     real_cluster.make_ineligible(*real_cluster.replicas)
     locked_out.set_option("auth-pass", "wrong")
     wait_until(lambda: locked_out.view().primary_down_ms > 0, "the primary is sdown")
-    node.kill("redis")
-    node.start_redis()
+    node.restart_redis()
     wait_until(lambda: node.redis.view().is_primary, "the node is primary again")
     wait_until(lambda: node.redis.view().connected_replicas == 2, "the replicas are connected")
     others = [host for host in real_cluster.hosts if host != locked_out.host]
@@ -283,7 +279,6 @@ def test_wiped_primary_triggers_failover_and_becomes_replica(real_cluster: RealC
     real_cluster.replicate("precious")
     node.kill("redis")
     node.wipe()
-    clear_log(node)
     node.start_redis()
     wait_until(lambda: not node.redis.view().is_primary, "Redis is running")
     wait_for_log(node, "was asked to fail over")
@@ -309,7 +304,6 @@ def test_killed_primary_fails_over_with_large_dataset_or_continuous_backup(
     node = real_cluster.primary_node
     real_cluster.replicate("much")
     node.kill("redis")
-    clear_log(node)
     node.set(**setting)
     node.start_redis()
     wait_for_log(node, reason)
@@ -326,16 +320,13 @@ def test_primary_that_crashes_at_start_is_replaced_before_down_after_expires(
     node = real_cluster.primary_node
     real_cluster.replicate("precious")
     node.kill("redis")
-    clear_log(node)
     node.set(server="/bin/false")
-    try:
-        node.start_redis()
-        wait_for_log(node, "whose Redis exited before it was ready")
-        wait_until(lambda: node.host not in real_cluster.named, "a new primary is reported")
-    finally:
-        # The running agent may still use /bin/false as its server.
-        node.kill("redis")
-        node.write_files()
+    node.start_redis()
+    wait_for_log(node, "whose Redis exited before it was ready")
+    wait_until(lambda: node.host not in real_cluster.named, "a new primary is reported")
+    # The running agent may still use /bin/false as its server.
+    node.kill("redis")
+    node.write_files()
     assert "precious" in real_cluster.keys(real_cluster.primary)
 
 
@@ -352,18 +343,16 @@ def test_sentinel_without_its_state_is_not_asked_to_fail_over(real_cluster: Real
     # Suppress hello messages, so that the reset Sentinel does not learn the current epoch.
     for host in (node.host, second):
         set_hello_period(real_cluster.nodes[host], 600000)
-    try:
-        node.kill("redis")
-        node.wipe()
-        clear_log(node)
-        real_cluster.kill(first, "sentinel")
-        real_cluster.nodes[first].write_sentinel_conf(node.host, initialised=True)
-        real_cluster.nodes[first].start_sentinel()
-        node.start_redis()
-        wait_for_log(node, f"was asked to fail over sentinel={second} answer=OK")
-    finally:
-        for host in (node.host, second):
-            set_hello_period(real_cluster.nodes[host], 2000)
+    node.kill("redis")
+    node.wipe()
+    node.clear_logs()
+    real_cluster.kill(first, "sentinel")
+    real_cluster.nodes[first].write_sentinel_conf(node.host, initialised=True)
+    real_cluster.nodes[first].start_sentinel()
+    node.start_redis()
+    wait_for_log(node, f"was asked to fail over sentinel={second} answer=OK")
+    for host in (node.host, second):
+        set_hello_period(real_cluster.nodes[host], 2000)
     wait_for_link(node)
     assert f"fail over sentinel={first} " not in node.log("redis")
 
@@ -400,21 +389,15 @@ def test_replica_is_not_eligible_until_it_has_synced_with_restarted_primary(
     for host in (prompt, late):
         real_cluster.nodes[host].apply(tend=0)
     real_cluster.redis(late).set({"masterauth": "wrong"})
-    try:
-        node.kill("redis")
-        node.start_redis()
-        wait_until(
-            lambda: real_cluster.write(node.host, "after") is None, "the primary accepts writes"
-        )
-        assert real_cluster.redis(late).view().priority == c.NOT_ELIGIBLE
-        assert real_cluster.redis(prompt).view().priority == c.ELIGIBLE
-    finally:
-        real_cluster.redis(late).set({"masterauth": CREDENTIALS["replication"]})
-    real_cluster.nodes[late].write_files()
+    node.restart_redis()
     wait_until(
-        lambda: real_cluster.redis(late).view().priority == c.ELIGIBLE,
-        "the replica is eligible again",
+        lambda: real_cluster.write(node.host, "after") is None, "the primary accepts writes"
     )
+    assert real_cluster.redis(late).view().priority == c.NOT_ELIGIBLE
+    assert real_cluster.redis(prompt).view().priority == c.ELIGIBLE
+    real_cluster.redis(late).set({"masterauth": CREDENTIALS["replication"]})
+    real_cluster.nodes[late].write_files()
+    wait_for_eligibility(real_cluster.nodes[late])
     assert "after" in real_cluster.keys(late)
 
 
@@ -441,9 +424,7 @@ def test_start_waits_for_running_failover_to_end(real_cluster: RealCluster):
     sentinel.set_option("failover-timeout", str(round(TIMEOUT_S * 1000)))
     real_cluster.nodes[target].freeze("redis")
     sentinel.force_failover()
-    node.kill("redis")
-    clear_log(node)
-    node.start_redis()
+    node.restart_redis()
     wait_for_log(node, "waiting: ")
     assert not is_reachable(node)
     real_cluster.nodes[target].thaw()
@@ -457,7 +438,7 @@ def kill_and_wait_for_sdown(real_cluster: RealCluster, node: Node) -> None:
         lambda: all(real_cluster.sentinel(h).view().primary_down_ms for h in real_cluster.hosts),
         "the primary is sdown",
     )
-    clear_log(node)
+    node.clear_logs()
 
 
 @pytest.mark.extended

@@ -17,7 +17,6 @@ from lab.images import image
 from tests.functional.helpers.pod_agent import (
     NOTICE,
     ClusterFactory,
-    clear_log,
     is_reachable,
     wait_for_link,
     wait_for_log,
@@ -61,21 +60,18 @@ def version_report(node: Node) -> str:
 
 
 @pytest.mark.parametrize("files", [AOF_FILES, {c.SNAPSHOT: BASE}], ids=["aof", "rdb"])
-def test_unreadable_data_is_refused_and_left_unchanged(
-    make_cluster: ClusterFactory, files: dict[str, bytes]
-):
-    (node,) = make_cluster(1).nodes.values()
-    node.write_sentinel_conf(node.host)
-    node.start_sentinel()
-    written = replace_data(node, files)
-    node.start_redis()
+def test_unreadable_data_is_refused_and_left_unchanged(new_node: Node, files: dict[str, bytes]):
+    new_node.write_sentinel_conf(new_node.host)
+    new_node.start_sentinel()
+    written = replace_data(new_node, files)
+    new_node.start_redis()
     wait_until(
-        lambda: version_report(node) == "volume REDIS0012 Redis 8.0.2", "the data is refused"
+        lambda: version_report(new_node) == "volume REDIS0012 Redis 8.0.2", "the data is refused"
     )
-    wait_until(lambda: NOTICE in node.notices, "the charm is notified")
-    assert not is_reachable(node)
+    wait_until(lambda: NOTICE in new_node.notices, "the charm is notified")
+    assert not is_reachable(new_node)
     assert {path: path.read_bytes() for path in written} == written
-    assert "Can't handle RDB format" not in node.log("redis")
+    assert "Can't handle RDB format" not in new_node.log("redis")
 
 
 @pytest.mark.extended
@@ -100,7 +96,7 @@ def test_replica_does_not_sync_from_primary_with_newer_rdb_format(real_cluster: 
     """The replica would retry the full sync forever, flushing its dataset each time."""
     node = real_cluster.replica_nodes[0]
     node.kill("redis")
-    clear_log(node)
+    node.clear_logs()
     is_newer = True
 
     def imitate_redis_8(command: Command, answer: bytes) -> bytes:

@@ -17,7 +17,12 @@ import redis
 
 import constants as c
 from core.parsers.options import PERSISTENCE
-from tests.functional.helpers.pod_agent import ClusterFactory, wait_for_log, write_guard
+from tests.functional.helpers.pod_agent import (
+    ClusterFactory,
+    no_writes_lost,
+    wait_for_log,
+    write_guard,
+)
 from tests.functional.helpers.real_cluster import Node, RealCluster, wait_until
 
 pytestmark = pytest.mark.skipif(os.geteuid() != 0, reason="mounting a volume needs root")
@@ -87,12 +92,10 @@ def form(make_cluster: ClusterFactory) -> Iterator[Callable[..., RealCluster]]:
 def test_nearly_full_primary_hands_over_to_the_replica_with_room(form):
     cluster = form()
     old, (full, roomy) = cluster.primary_node, (cluster.nodes[h] for h in cluster.replicas)
-    with cluster.writer() as writer:
+    with no_writes_lost(cluster):
         for node in (full, old):
             fill(node, leaving=FULL_BELOW - MIB)
         wait_until(lambda: cluster.named == {roomy.host}, "the replica with room is the primary")
-        writer.wait_for_writes()
-    assert not writer.lost()
     for node in (full, old):
         wait_for_log(node, "not eligible: its volume is full")
         assert EXITED not in node.log("redis")
@@ -105,13 +108,11 @@ def test_durable_primary_that_exits_at_a_failed_write_is_replaced(form):
     cluster = form(persistence="durable")
     old = cluster.primary_node
     old.apply(tend=0)  # The volume fills up between two ticks.
-    with cluster.writer() as writer:
+    with no_writes_lost(cluster):
         fill(old)
         wait_for_log(old, EXITED)
         old.set(tend=0.2)
         wait_until(lambda: old.host not in cluster.named, "a replica is the primary")
-        writer.wait_for_writes()
-    assert not writer.lost()
     free(old)
     wait_until(cluster.is_settled, "the former primary is an eligible replica")
 
@@ -124,13 +125,11 @@ def test_primary_whose_file_system_aborts_is_replaced(form, persistence: str):
     """After an I/O error, ext4 refuses all writes, also to open files."""
     cluster = form(persistence=persistence, mount=mount_ext4)
     old = cluster.primary_node
-    with cluster.writer() as writer:
+    with no_writes_lost(cluster) as writer:
         subprocess.run(["mount", "-o", "remount,abort", volume(old)], check=True)
         wait_until(lambda: old.host not in cluster.named, "a replica is the primary")
         writer.wait_for_writes()
         wait_for_log(old, "volume: it is full, or Redis cannot write to it")
-        writer.wait_for_writes()
-    assert not writer.lost()
     assert old.host not in cluster.named
 
 

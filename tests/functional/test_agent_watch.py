@@ -20,13 +20,11 @@ from tests.functional.helpers.pod_agent import (
     KEYS,
     NOTICE,
     ClusterFactory,
-    clear_log,
     delay_next_load,
     fill,
     handover_lock,
-    is_up,
+    is_reachable,
     remove_load_delay,
-    start_single,
     wait_for_eligibility,
     wait_for_link,
     wait_for_log,
@@ -36,6 +34,7 @@ from tests.functional.helpers.proxy import Command, proxy_for
 from tests.functional.helpers.real_cluster import (
     REPLY_TIMEOUT_S,
     TIMEOUT_S,
+    Node,
     RealCluster,
     wait_until,
 )
@@ -45,9 +44,8 @@ def test_replica_is_eligible_only_after_it_was_in_sync(real_cluster: RealCluster
     primary = real_cluster.primary_node
     node = real_cluster.replica_nodes[0]
     primary.freeze("redis")
-    node.kill("redis")
-    node.start_redis()
-    wait_until(lambda: is_up(node), "Redis is running")
+    node.restart_redis()
+    wait_until(lambda: is_reachable(node), "Redis is running")
     # The replica cannot sync while the primary is frozen.
     view = node.redis.view()
     assert (view.link_up, view.priority) == (False, 0)
@@ -66,21 +64,18 @@ def test_replica_is_eligible_only_after_full_sync_is_persisted(real_cluster: Rea
     delay_us = 1_500_000 // primary.client().dbsize()
     for each in (primary, node):
         each.client().config_set("rdb-key-save-delay", delay_us)
-    try:
-        # This changes the replication ID, so the agent's demotion causes a full sync.
-        node.client().replicaof("NO", "ONE")
-        wait_until(lambda: node.redis.view().priority == c.NOT_ELIGIBLE, "the node is demoted")
-        wait_for_eligibility(node)
-        assert node.redis.view().is_aof_complete
-    finally:
-        for each in (primary, node):
-            each.client().config_set("rdb-key-save-delay", 0)
+    # This changes the replication ID, so the agent's demotion causes a full sync.
+    node.client().replicaof("NO", "ONE")
+    wait_until(lambda: node.redis.view().priority == c.NOT_ELIGIBLE, "the node is demoted")
+    wait_for_eligibility(node)
+    assert node.redis.view().is_aof_complete
+    for each in (primary, node):
+        each.client().config_set("rdb-key-save-delay", 0)
 
 
 @pytest.mark.extended
 def test_eligible_replica_withdraws_while_it_loads_a_full_sync(make_cluster: ClusterFactory):
-    cluster = make_cluster(2)
-    cluster.form()
+    cluster = make_cluster(2).form()
     primary, node = cluster.primary_node, cluster.nodes[cluster.replicas[0]]
     fill(primary)
     assert node.redis.view().priority == c.ELIGIBLE
@@ -113,14 +108,12 @@ def test_primary_does_not_wait_for_replicas_that_are_not_in_sync(real_cluster: R
 @pytest.mark.extended
 def test_replica_replaces_slowly_loading_primary(real_cluster: RealCluster):
     old = real_cluster.primary_node
-    clear_log(old)
     fill(old)
     with old.client() as client:
         client.set("last", "acknowledged")
         wait_until(lambda: client.wait(2, 100) == 2, "the data is replicated")
     delay_next_load(old)
-    old.kill("redis")
-    old.start_redis()
+    old.restart_redis()
     wait_until(
         lambda: real_cluster.primaries_seen_by_others(old.host).isdisjoint({old.host}),
         "a new primary is reported",
@@ -143,9 +136,7 @@ def test_replica_replaces_slowly_loading_primary(real_cluster: RealCluster):
 @pytest.mark.extended
 def test_quickly_loading_primary_keeps_its_role_and_notifies_charm(real_cluster: RealCluster):
     old = real_cluster.primary_node
-    clear_log(old)
-    old.kill("redis")
-    old.start_redis()
+    old.restart_redis()
     wait_until(lambda: NOTICE in old.notices, "the charm is notified")
     assert real_cluster.primary == old.host
     assert "it takes long to load" not in old.log("redis")
@@ -159,9 +150,7 @@ def test_slowly_loading_primary_keeps_its_role_if_no_replica_can_take_over(
     fill(old)
     delay_next_load(old)
     real_cluster.make_ineligible(*real_cluster.replicas)
-    clear_log(old)
-    old.kill("redis")
-    old.start_redis()
+    old.restart_redis()
     wait_for_log(old, "it takes long to load, and no replica can take over")
     remove_load_delay(old)
     # Wait for the role rather than a notice, because Sentinel events send notices too.
@@ -179,16 +168,14 @@ def test_backlog_leaves_room_within_maxmemory(real_cluster: RealCluster):
     def backlogs() -> set[int]:
         return {int(each.config_get("repl-backlog-size")["repl-backlog-size"]) for each in clients}
 
-    try:
-        for each in clients:
-            each.config_set("maxmemory", 16 << 20)
-        wait_until(lambda: backlogs() == {2 << 20}, "each backlog is 1/8 of maxmemory")
-        with real_cluster.primary_node.client() as primary:
-            assert all(primary.set("page", "x" * 100_000) for _ in range(300))
-            primary.delete("page")
-    finally:
-        for each in clients:
-            each.config_set("maxmemory", 0)
+    for each in clients:
+        each.config_set("maxmemory", 16 << 20)
+    wait_until(lambda: backlogs() == {2 << 20}, "each backlog is 1/8 of maxmemory")
+    with real_cluster.primary_node.client() as primary:
+        assert all(primary.set("page", "x" * 100_000) for _ in range(300))
+        primary.delete("page")
+    for each in clients:
+        each.config_set("maxmemory", 0)
     wait_until(lambda: min(backlogs()) >= 64 << 20, "the backlog size is restored")
 
 
@@ -262,7 +249,6 @@ def test_departing_unit_is_not_promoted_and_min_replicas_to_write_follows_unit_c
 
 def test_rogue_primary_is_demoted_to_replica_of_elected_primary(real_cluster: RealCluster):
     node = real_cluster.replica_nodes[0]
-    clear_log(node)
     node.client().replicaof("NO", "ONE")
     wait_for_log(node, f"this Redis replicates from it primary={real_cluster.primary}")
     wait_until(
@@ -299,7 +285,6 @@ def test_fenced_stale_primary_is_demoted_by_its_agent(real_cluster: RealCluster)
     """
     node = real_cluster.primary_node
     second = real_cluster.replica_nodes[0]
-    clear_log(second)
     with second.client().pipeline() as both:
         both.config_set("min-replicas-to-write", c.FAILOVER_GUARD)
         both.replicaof("NO", "ONE")
@@ -332,7 +317,6 @@ def test_script_that_ends_just_before_kill_is_logged(real_cluster: RealCluster):
     """The agent is frozen while it awaits a reply, and resumes after the script has ended."""
     old = real_cluster.primary_node
     script = "local t = redis.call('time')[1] repeat until redis.call('time')[1] - t > 7"
-    clear_log(old)
     agent = old.agent_pid
     with old.client(timeout_s=TIMEOUT_S) as client, ThreadPoolExecutor(1) as pool:
         client.config_set("busy-reply-threshold", 60_000)
@@ -377,7 +361,6 @@ def test_demoted_primary_is_not_restarted_during_slow_full_sync(real_cluster: Re
     fill(primary)
     second = real_cluster.replica_nodes[0]
     before = second.pid("redis")
-    clear_log(second)
     with second.client().pipeline(transaction=False) as batch:
         batch.config_set("key-load-delay", 500)
         batch.config_set("loading-process-events-interval-bytes", 1024)
@@ -394,8 +377,7 @@ def test_demoted_primary_is_not_restarted_during_slow_full_sync(real_cluster: Re
 
 
 @pytest.mark.extended
-def test_stop_waits_for_initial_aof_rewrite(make_cluster: ClusterFactory):
-    node = start_single(make_cluster(1))
+def test_stop_waits_for_initial_aof_rewrite(node: Node):
     fill(node)
     with node.client().pipeline(transaction=False) as batch:
         batch.config_set("rdb-key-save-delay", 1000)

@@ -93,17 +93,15 @@ def server(tmp_path: Path, monkeypatch) -> Iterator[FakeStore]:
         yield made
 
 
-def start_archived(make_cluster: ClusterFactory) -> Node:
+def start_archived(node: Node) -> Node:
     """Start a single Redis whose pod agent publishes the time for continuous backup."""
-    cluster = make_cluster(1)
-    (node,) = cluster.nodes.values()
     node.set(continuousBackup=True)
-    return start_single(cluster)
+    return start_single(node.cluster)
 
 
 @pytest.fixture
-def running(make_cluster: ClusterFactory, server: FakeStore) -> Iterator[RunningArchiver]:
-    with RunningArchiver(start_archived(make_cluster), server) as made:
+def running(new_node: Node, server: FakeStore) -> Iterator[RunningArchiver]:
+    with RunningArchiver(start_archived(new_node), server) as made:
         made.catch_up()
         yield made
 
@@ -246,11 +244,11 @@ def test_buffered_writes_survive_credential_change(running: RunningArchiver):
 
 @pytest.mark.extended
 def test_archiver_starts_on_store_that_denies_missing_objects_and_deletions(
-    make_cluster: ClusterFactory, server: FakeStore
+    new_node: Node, server: FakeStore
 ):
     server.missing = denied = error_reply(403, "AccessDenied")
     server.intercept = lambda request: denied if request.method == "DELETE" else None
-    with RunningArchiver(start_archived(make_cluster), server) as running:
+    with RunningArchiver(start_archived(new_node), server) as running:
         running.catch_up()
 
         assert running.segments()
@@ -258,7 +256,7 @@ def test_archiver_starts_on_store_that_denies_missing_objects_and_deletions(
 
 @pytest.mark.extended
 def test_protected_bucket_is_reported_at_start_and_archiving_resumes_without_protection(
-    make_cluster: ClusterFactory, server: FakeStore
+    new_node: Node, server: FakeStore
 ):
     def refuse_overwrites(request):
         exists = request.path.removeprefix(f"/{BUCKET}/") in server.objects
@@ -266,7 +264,7 @@ def test_protected_bucket_is_reported_at_start_and_archiving_resumes_without_pro
         return error_reply(403, "RetentionPolicyNotMet") if is_refused else None
 
     server.intercept, report = refuse_overwrites, backup_process.archiver_report
-    with RunningArchiver(start_archived(make_cluster), server) as running:
+    with RunningArchiver(start_archived(new_node), server) as running:
         running.client.set("first", 1)
         wait_until(lambda: report().is_store_protected, "the protection is reported")
         assert "RetentionPolicyNotMet" in report().problem
@@ -307,9 +305,8 @@ def test_damaged_segment_leads_to_new_base_backup_and_reported_gap(
 @pytest.mark.extended
 def test_new_key_encrypts_next_segments_of_same_timeline(running: RunningArchiver):
     running.archiver.request = replace(running.archiver.request, keys=KEY)
-    for _ in range(2):
+    for _ in range(3):
         running.catch_up()
-    running.catch_up()
 
     first, *_, last = (running.server.objects[each.path] for each in running.segments())
     assert first.startswith(b"\x1f\x8b") and last.startswith(b"age-encryption.org/")

@@ -28,7 +28,7 @@ from tests.functional.helpers.fake_store import (
     batch_reply,
     error_reply,
 )
-from trials import object_store
+from trials import object_store, processes
 from trials.ca import CertificateAuthority
 
 NAME = "2026-07-20T12:30:00Z"
@@ -504,7 +504,7 @@ def test_tls_is_tunnelled_through_proxy(fake, tmp_path):
 
 @pytest.fixture(scope="module")
 def real_store(tmp_path_factory):
-    with object_store.running(tmp_path_factory.mktemp("store"), subprocess.Popen, HOST) as info:
+    with object_store.running(tmp_path_factory.mktemp("store"), processes.start, HOST) as info:
         yield info
 
 

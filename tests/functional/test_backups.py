@@ -41,7 +41,7 @@ from core.parsers.schedule import Retention
 from core.values.backups import Report, Work, name_at, time_of
 from errors import JobError
 from tests.functional.helpers.addresses import BLOCK
-from trials import object_store
+from trials import object_store, processes
 from trials.ca import CertificateAuthority
 from workload import backup_process
 from workload.backup_agent import Measurement, RestoreOrder
@@ -63,7 +63,7 @@ CA = CertificateAuthority("store CA")
 @pytest.fixture(scope="module")
 def info(tmp_path_factory: pytest.TempPathFactory) -> Iterator[dict[str, Any]]:
     folder = tmp_path_factory.mktemp("store")
-    with object_store.running(folder, subprocess.Popen, HOST, CA) as found:
+    with object_store.running(folder, processes.start, HOST, CA) as found:
         yield found
 
 
@@ -269,8 +269,7 @@ def test_own_backups_are_identified_by_manifest(store: Store):
 
     for name in (OLDER, NAME):
         create(store, FakeAgent([b"x"]), name, ORIGIN)
-    other = OTHER_APP
-    create(store, FakeAgent([b"x"]), "2026-07-21T12:30:00Z", other)
+    create(store, FakeAgent([b"x"]), LATER, OTHER_APP)
     for manual in ("dump.rdb", "dump.rdb.json"):
         store.write(manual, b"put there by hand")
     assert found(0) == [NAME, OLDER]

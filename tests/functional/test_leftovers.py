@@ -10,8 +10,9 @@ import sys
 from pathlib import Path
 
 import constants as c
-from tests.functional.helpers import addresses, agent_binary, processes
+from tests.functional.helpers import addresses, agent_binary
 from tests.functional.helpers.real_cluster import has_exited, wait_until
+from trials import processes
 
 RUN = """
 import sys

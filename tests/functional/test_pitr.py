@@ -153,10 +153,7 @@ def test_random_workload_is_restored_after_its_ttls_expire(
 
 
 @pytest.mark.extended
-def test_key_expired_in_base_backup_survives_if_ttl_was_removed_later(
-    make_cluster: ClusterFactory, store: Store
-):
-    node = start_single(make_cluster(1))
+def test_key_expired_in_base_backup_survives_if_ttl_was_removed_later(node: Node, store: Store):
     client = node.client()
     # The stream selects database 3 before the base backup, and does not repeat the SELECT.
     Recording(node, store)
@@ -267,8 +264,7 @@ def test_dry_run_replays_writes_and_changes_nothing(recording: Recording):
 
 
 @pytest.mark.extended
-def test_replay_respects_memory_and_volume_limits(make_cluster: ClusterFactory, store: Store):
-    node = start_single(make_cluster(1))
+def test_replay_respects_memory_and_volume_limits(node: Node, store: Store):
     recording = Recording(node, store)
     node.client().config_set("rdbcompression", "no")
     with node.host_path(c.REDIS_CONF).open("a") as conf:

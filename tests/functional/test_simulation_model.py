@@ -6,10 +6,10 @@
 A name in brackets is a rule in docs/contribute/design/simulation.md.
 """
 
+import contextlib
 import resource
 import signal
 import socket
-import subprocess
 import time
 from collections.abc import Callable, Iterator
 from pathlib import Path
@@ -18,45 +18,28 @@ from typing import Any
 import pytest
 import redis
 
-from tests.functional.helpers import processes
 from tests.functional.helpers.real_cluster import wait_until
+from trials.redis_server import RedisServer
 
 pytestmark = pytest.mark.extended
 
 HOST = "127.0.0.1"
-REDIS_CONF = ("appendonly yes", "appendfsync no", 'save ""', "repl-diskless-sync-delay 0")
 
 
-class Server:
-    """A Redis or a Sentinel on a free local port."""
+class Server(RedisServer):
+    """A Redis with an AOF, or a Sentinel, on a free local port."""
 
-    def __init__(self, directory: Path, lines: tuple[str, ...]):
-        with socket.socket() as probe:
-            probe.bind((HOST, 0))
-            self.port = probe.getsockname()[1]
-        directory.mkdir()
-        conf = directory / "server.conf"
-        conf.write_text(
-            "\n".join([f"bind {HOST}", f"port {self.port}", f"dir {directory}", *lines])
-        )
-        mode = ["--sentinel"] if lines[0].startswith("sentinel") else []
-        self.argv = ["redis-server", str(conf), *mode]
-        self.client: Any = redis.Redis(HOST, self.port, decode_responses=True, socket_timeout=10)
-
-    def start(self) -> None:
-        # Python ignores SIGXFSZ. If Redis does too, a file size limit acts like a full volume.
-        self.process = processes.start(self.argv, stdout=subprocess.DEVNULL, restore_signals=False)
-        wait_until(self.client.ping, "the server answers")
-
-    def kill(self) -> None:
-        self.process.kill()
-        self.process.wait()
+    def __init__(self, *options: str, sentinel: str = ""):
+        with socket.create_server((HOST, 0)) as probe:
+            port = probe.getsockname()[1]
+        aof = () if sentinel else ("--appendonly", "yes", "--appendfsync", "no")
+        super().__init__(*aof, *options, host=HOST, port=port, sentinel=sentinel)
 
     def do(self, command: str) -> Any:
         return self.client.execute_command(*command.split())
 
-    def info(self, field: str) -> Any:
-        return self.client.info().get(field)
+    def info(self, name: str) -> Any:
+        return self.client.info().get(name)
 
     def wait_for(self, field: str, value: object) -> None:
         wait_until(lambda: self.info(field) == value, f"{field} is {value}")
@@ -79,17 +62,9 @@ Start = Callable[..., Server]
 
 
 @pytest.fixture
-def start(tmp_path: Path) -> Iterator[Start]:
-    servers: list[Server] = []
-
-    def start_server(*lines: str) -> Server:
-        servers.append(Server(tmp_path / str(len(servers)), lines or REDIS_CONF))
-        servers[-1].start()
-        return servers[-1]
-
-    yield start_server
-    for server in servers:
-        server.kill()
+def start() -> Iterator[Start]:
+    with contextlib.ExitStack() as servers:
+        yield lambda *options, **named: servers.enter_context(Server(*options, **named))
 
 
 def start_replicated(start: Start, size: int) -> list[Server]:
@@ -104,12 +79,13 @@ def start_replicated(start: Start, size: int) -> list[Server]:
 
 def start_sentinel(start: Start, primary: Server, *lines: str) -> Server:
     """Start a Sentinel whose quorum is too high for an automatic failover."""
-    sentinel = start(
+    conf = (
         f"sentinel monitor m {HOST} {primary.port} 9",
         "sentinel down-after-milliseconds m 1000",
         "sentinel failover-timeout m 4000",
         *lines,
     )
+    sentinel = start(sentinel="\n".join(conf))
     sentinel.do("SENTINEL DEBUG INFO-PERIOD 500 PING-PERIOD 400 TILT-PERIOD 1000")
     return sentinel
 
@@ -159,7 +135,7 @@ def test_online_replica_gets_no_writes_before_it_acknowledges(start: Start):
 def test_full_sync_empties_the_backlog(start: Start):
     """[first-ack]."""
     _, replica = start_replicated(start, 2)
-    primary = start(*REDIS_CONF, "repl-ping-replica-period 3600")
+    primary = start("--repl-ping-replica-period", "3600")
     replica.follow(primary)
     assert replica.info("repl_backlog_active") == 1
     assert replica.info("repl_backlog_first_byte_offset") == replica.info("master_repl_offset") + 1
@@ -275,7 +251,7 @@ def test_sentinel_promotes_replica_that_restarted_since_last_info(start: Start):
         time.sleep(1)
         return replica.info("role") == "master"
 
-    replica.argv += ["--replicaof", HOST, "0", "--replica-priority", "0"]
+    replica.command += ["--replicaof", HOST, "0", "--replica-priority", "0"]
     wait_until(is_promoted_after_restart, "the ineligible replica is promoted")
 
 

@@ -5,7 +5,6 @@
 
 from __future__ import annotations
 
-import contextlib
 import os
 import socket
 import ssl
@@ -21,8 +20,9 @@ from context.client_certificates import internal_certificate
 from core.values.access import Access, ClientAuth, Mode, ServedCertificate, Transport
 from errors import UnreachableError
 from tests.functional.helpers.addresses import BLOCK
-from tests.functional.helpers.real_cluster import ROOT, wait_until
+from tests.functional.helpers.real_cluster import ROOT
 from trials.ca import CertificateAuthority, IssuedCertificate
+from trials.redis_server import RedisServer
 from workload.redis_node import RedisNode, connect, serve_certificate, served_certificate
 
 HOST = f"{BLOCK}.16"
@@ -33,28 +33,12 @@ def ca() -> CertificateAuthority:
     return CertificateAuthority("of the application")
 
 
-@contextlib.contextmanager
-def serving(issued: IssuedCertificate, folder: Path, port: int, *addresses: str) -> Iterator[None]:
-    """Run a TLS-only Redis with an unrestricted default user."""
-    files = issued.write(folder)
-    conf = folder / "redis.conf"
-    lines = (
-        f"bind {' '.join(addresses)}",
-        "port 0",
-        f"tls-port {port}",
-        f"tls-cert-file {files['cert-file']}",
-        f"tls-key-file {files['key-file']}",
-        f"tls-ca-cert-file {files['ca-cert-file']}",
-        "tls-auth-clients no",
-        f"dir {folder}",
-        f"user {c.OPERATOR_USER} on >pw ~* &* +@all",
-    )
-    conf.write_text("\n".join(lines) + "\n")
-    with subprocess.Popen(["redis-server", str(conf)], stdout=subprocess.DEVNULL) as process:
-        try:
-            yield
-        finally:
-            process.terminate()
+def serving(issued: IssuedCertificate, folder: Path, port: int, *addresses: str) -> RedisServer:
+    """Start a Redis that accepts only TLS over TCP, with an unrestricted default user."""
+    options = ["--bind", *addresses, "--tls-port", str(port), "--tls-auth-clients", "no"]
+    for name, path in issued.write(folder).items():
+        options += [f"--tls-{name}", str(path)]
+    return RedisServer(*options, "--user", c.OPERATOR_USER, "on", ">pw", "~*", "&*", "+@all")
 
 
 @pytest.fixture(scope="module")
@@ -78,7 +62,7 @@ def test_other_mode_is_accepted_only_from_local_redis(tls_redis: None, ca: Certi
         transport = Transport(Mode.PLAIN, ca.pem, own_host=own_host, probes_own_redis=True)
         return RedisNode(HOST, Access("redis-k8s", "pw", transport=transport))
 
-    wait_until(lambda: seen_from(HOST).view().is_primary, "the server responds")
+    assert seen_from(HOST).view().is_primary
     with pytest.raises(UnreachableError):
         seen_from("127.0.0.1").view()
 
@@ -88,7 +72,7 @@ def test_only_application_cas_are_trusted(
     ca: CertificateAuthority,
     tmp_path: Path,
 ):
-    wait_until(lambda: node(ca.pem).view().is_primary, "the server responds")
+    assert node(ca.pem).view().is_primary
     # A CA in the system trust store must not be trusted.
     system = tmp_path / "system.pem"
     system.write_text(ca.pem)
@@ -109,7 +93,7 @@ def test_only_application_cas_are_trusted(
 def test_host_name_is_verified_if_certificate_was_issued_for_hosts(
     tls_redis: None, ca: CertificateAuthority
 ):
-    wait_until(lambda: node(ca.pem).view().is_primary, "the server responds")
+    assert node(ca.pem).view().is_primary
     with pytest.raises(UnreachableError, match="CERTIFICATE_VERIFY_FAILED"):
         node(ca.pem, covers_hostnames=True).view()
 
@@ -131,7 +115,7 @@ def test_unverifiable_certificate_is_accepted_only_from_local_node(
 
     expired = ca.issue(own, HOST, days=-0.5)
     with serving(expired, tmp_path, port, own, HOST):
-        wait_until(lambda: answers(own), "the server responds")
+        assert answers(own)
         with pytest.raises(UnreachableError, match=error):
             answers(HOST)
 
@@ -167,7 +151,7 @@ def test_requiring_client_certificates_rejects_resumed_sessions_but_not_charm(
             return connection.session, connection.session_reused
 
     with serving(expired, tmp_path, c.REDIS_PORT, host):
-        wait_until(lambda: RedisNode(host, access).view().is_primary, "the server responds")
+        assert RedisNode(host, access).view().is_primary
         serve(ClientAuth.PRESENTS)
         session, _ = ping(None)
         session, is_resumed = ping(session)

@@ -7,6 +7,7 @@ import json
 import subprocess
 import time
 from collections.abc import Iterator, Sequence
+from contextlib import ExitStack
 from dataclasses import replace
 from pathlib import Path
 from types import SimpleNamespace
@@ -20,6 +21,7 @@ from trials.clients import checker, topology, wire
 from trials.clients.checker import Gap, WriteLog
 from trials.clients.topology import NodeView, RedisView, SentinelView
 from trials.clients.writer import Write, Writer, WriterProcess
+from trials.redis_server import RedisServer
 
 APP = "redis-k8s"
 PASSWORD = "a-password"
@@ -34,11 +36,26 @@ def is_primary_known(access: wire.Access) -> bool:
         return False
 
 
-def is_sentinel_up(host: str) -> bool:
-    try:
-        return bool(wire.connect(host, wire.SENTINEL_PORT, SENTINEL_PASSWORD).ping())
-    except redis.ConnectionError:
-        return False
+def start_redis(host: str, primary: str) -> RedisServer:
+    options = ["--appendonly", "yes", "--replica-announce-ip", host]
+    if host != primary:
+        options += ["--replicaof", primary, str(wire.REDIS_PORT)]
+    return RedisServer(*options, host=host, password=PASSWORD)
+
+
+def start_sentinel(host: str, primary: str, down_after_ms: int) -> RedisServer:
+    conf = (
+        f"sentinel announce-ip {host}\n"
+        f"sentinel monitor {APP} {primary} {wire.REDIS_PORT} 2\n"
+        f"sentinel auth-pass {APP} {PASSWORD}\n"
+        f"sentinel down-after-milliseconds {APP} {down_after_ms}\n"
+    )
+    server = RedisServer(
+        host=host, port=wire.SENTINEL_PORT, password=SENTINEL_PASSWORD, sentinel=conf
+    )
+    # Speed up discovery: by default Sentinel polls INFO every 10 s, and says hello every 2 s.
+    server.client.execute_command("SENTINEL", "DEBUG", "INFO-PERIOD", 300, "PUBLISH-PERIOD", 300)
+    return server
 
 
 class Cluster:
@@ -46,59 +63,18 @@ class Cluster:
 
     name = "loopback"
 
-    def __init__(self, path: Path, down_after_ms: int):
-        self._down_after_ms = down_after_ms
+    def __init__(self, stack: ExitStack, down_after_ms: int):
         self.hosts = {f"{APP}/{n}": f"127.0.73.{n + 1}" for n in range(3)}
         self.scale = 3
-        self._path = path
-        self._processes: dict[tuple[str, str], subprocess.Popen] = {}
+        self.servers: dict[tuple[str, str], RedisServer] = {}
+        primary = self.hosts[f"{APP}/0"]
         for host in self.hosts.values():
-            self.start_redis(host)
-            self._start_sentinel(host)
-
-    def start_redis(self, host: str) -> None:
-        folder = self._path / f"redis-{host}"
-        folder.mkdir(exist_ok=True)
-        primary = self.hosts[f"{APP}/0"]
-        conf = folder / "redis.conf"
-        if not conf.exists():
-            lines = [f"bind {host}", f"dir {folder}", "appendonly yes", "save ''"]
-            lines += [f"requirepass {PASSWORD}", f"masterauth {PASSWORD}"]
-            lines += ["repl-diskless-sync-delay 0", f"replica-announce-ip {host}"]
-            lines += [f"replicaof {primary} {wire.REDIS_PORT}"] if host != primary else []
-            conf.write_text("\n".join(lines).replace("''", '""') + "\n")
-        self._start("redis", host, ["redis-server", str(conf)])
-
-    def _start_sentinel(self, host: str) -> None:
-        conf = self._path / f"sentinel-{host}.conf"
-        primary = self.hosts[f"{APP}/0"]
-        conf.write_text(
-            f"bind {host}\nport {wire.SENTINEL_PORT}\nrequirepass {SENTINEL_PASSWORD}\n"
-            f"sentinel announce-ip {host}\n"
-            f"sentinel monitor {APP} {primary} {wire.REDIS_PORT} 2\n"
-            f"sentinel auth-pass {APP} {PASSWORD}\n"
-            f"sentinel down-after-milliseconds {APP} {self._down_after_ms}\n"
-        )
-        self._start("sentinel", host, ["redis-sentinel", str(conf)])
-        # Speed up discovery: by default Sentinel polls INFO every 10 s, and says hello every 2 s.
-        wait_until(lambda: is_sentinel_up(host), "Sentinel to start", LIMIT_S)
-        sentinel = wire.connect(host, wire.SENTINEL_PORT, SENTINEL_PASSWORD)
-        sentinel.execute_command("SENTINEL", "DEBUG", "INFO-PERIOD", 300, "PUBLISH-PERIOD", 300)
-
-    def _start(self, kind: str, host: str, argv: list[str]) -> None:
-        log = (self._path / f"{kind}-{host}.log").open("ab")
-        with log:
-            process = subprocess.Popen(argv, stdout=log, stderr=log, stdin=subprocess.DEVNULL)
-        self._processes[(kind, host)] = process
+            self.servers["redis", host] = stack.enter_context(start_redis(host, primary))
+            sentinel = start_sentinel(host, primary, down_after_ms)
+            self.servers["sentinel", host] = stack.enter_context(sentinel)
 
     def kill(self, kind: str, host: str) -> None:
-        process = self._processes.pop((kind, host))
-        process.kill()
-        process.wait()
-
-    def stop(self) -> None:
-        for kind, host in tuple(self._processes):
-            self.kill(kind, host)
+        self.servers[kind, host].kill()
 
     def client(self, host: str) -> redis.Redis:
         return wire.connect(host, wire.REDIS_PORT, PASSWORD)
@@ -123,14 +99,11 @@ class Cluster:
 
 
 @pytest.fixture
-def cluster(tmp_path: Path, request: pytest.FixtureRequest) -> Iterator[Cluster]:
+def cluster(request: pytest.FixtureRequest) -> Iterator[Cluster]:
     """A loopback cluster whose Sentinels detect failures only in ``real_timing`` tests."""
     detects = request.node.get_closest_marker("real_timing") is not None
-    cluster = Cluster(tmp_path, down_after_ms=1000 if detects else 600_000)
-    try:
-        yield cluster
-    finally:
-        cluster.stop()
+    with ExitStack() as stack:
+        yield Cluster(stack, down_after_ms=1000 if detects else 600_000)
 
 
 @pytest.fixture
@@ -226,11 +199,6 @@ def test_pooled_writer_reuses_connection_after_error_replies(
     cluster: Cluster, access: wire.Access
 ):
     host = "127.0.73.2"
-    wait_until(
-        lambda: topology.Reader(access).query({"replica": host})["replica"].redis,
-        "the replica to start",
-        LIMIT_S,
-    )
     replica = cluster.client(host)
     writer = Writer(replace(access, hosts=(host,)), "w", "keep")
 

@@ -41,10 +41,10 @@ def test_server_and_its_fork_die_when_launcher_is_killed(tmp_path: Path):
         env={**os.environ, "TMPDIR": str(tmp_path)},
     ) as launcher:
         server = launcher.stdout.readline().strip()
-        watchdog, fork = Path(f"/proc/{server}/task/{server}/children").read_text().split()
+        (fork,) = Path(f"/proc/{server}/task/{server}/children").read_text().split()
         assert is_running(server) and is_running(fork)
         launcher.kill()
-    wait_until(lambda: not any(map(is_running, (server, watchdog, fork))), "all have exited")
+    wait_until(lambda: not any(map(is_running, (server, fork))), "all have exited")
 
 
 def test_failed_start_reports_the_log():

@@ -25,7 +25,8 @@ from ops import pebble
 
 from lab.programs import tools_dir
 from lab.waiting import wait_until
-from tests.functional.helpers import agent_binary, processes
+from tests.functional.helpers import agent_binary
+from trials import processes
 
 ROOT_ID, USER_ID, OTHER_ID = 0, 1234, 1235
 TOOLS = ("sh", "cat", "chown", "ls", "ln", "mkdir", "mv", "rm", "wc", "awk", "sleep")

@@ -19,15 +19,16 @@ from typing import Any
 import redis
 
 import constants as c
-from tests.functional.helpers import processes
 from tests.functional.helpers.real_cluster import (
     ACCESS,
     CREDENTIALS,
     TIMEOUT_S,
     Node,
     RealCluster,
+    Writer,
     wait_until,
 )
+from trials import processes
 from trials.ca import CertificateAuthority
 from workload.redis_node import connect
 
@@ -46,13 +47,6 @@ def last_start_message(node: Node) -> str:
 
 def wait_for_log(node: Node, text: str) -> None:
     wait_until(lambda: text in node.log("redis"), f"the log contains: {text}")
-
-
-def clear_log(node: Node) -> None:
-    path = node.directory / "redis.log"
-    if path.exists():
-        # Writers append, so they continue at the new end.
-        os.truncate(path, 0)
 
 
 def start_single(cluster: RealCluster, image_root: str = "") -> Node:
@@ -129,6 +123,35 @@ def handover_lock(node: Node) -> Iterator[None]:
         yield
 
 
+@contextlib.contextmanager
+def no_writes_lost(cluster: RealCluster) -> Iterator[Writer]:
+    """Write during the block; assert that writes go on after it, and that none is lost."""
+    with cluster.writer() as writer:
+        yield writer
+        writer.wait_for_writes()
+    assert writer.lost() == set()
+
+
+def wait_for_new_primary(cluster: RealCluster, *previous: str) -> str:
+    """Wait until all Sentinels agree on a primary other than the given hosts, and return it."""
+    wait_until(
+        lambda: len(cluster.named) == 1 and not cluster.named & {*previous},
+        "a new primary is reported",
+    )
+    return cluster.primary
+
+
+@contextlib.contextmanager
+def seen_as_stopping(nodes: Iterable[Node]) -> Iterator[None]:
+    """Mark pods as stopping, as their agents do shortly after SIGTERM."""
+    with contextlib.ExitStack() as stack:
+        for node in nodes:
+            listener = stack.enter_context(node.client().pubsub())
+            listener.subscribe(c.STAY_CHANNEL)
+            assert listener.get_message(timeout=TIMEOUT_S)
+        yield
+
+
 def has_reader(pipe: Path) -> bool:
     """Return whether a process has opened the named pipe for reading."""
     try:
@@ -152,13 +175,9 @@ def notice_service(node: Node, *sender: str) -> Iterator[subprocess.Popen[bytes]
         processes.kill(process)
 
 
-def is_up(node: Node) -> bool:
-    return node.redis.view() is not None
-
-
 def is_reachable(node: Node) -> bool:
     try:
-        return is_up(node)
+        return node.redis.view() is not None
     except Exception:
         return False
 

@@ -42,8 +42,9 @@ from errors import RedisClientError, RefusedError
 from lab.timeouts import scaled
 from lab.waiting import wait_until_clear
 from sentinel import Sentinel
-from tests.functional.helpers import chroot, processes
+from tests.functional.helpers import chroot
 from tests.unit.support.states import CREDENTIALS
+from trials import processes
 from workload import pod_files
 from workload.redis_node import RedisNode, ask, connect
 
@@ -121,8 +122,32 @@ def has_exited(pid: int) -> bool:
     return True
 
 
+def login(
+    host: str,
+    user: str | None = None,
+    password: str | None = None,
+    port: int = c.REDIS_PORT,
+    timeout_s: float = TIMEOUT_S,
+) -> redis.Redis:
+    """Return a plain redis-py client that decodes replies and never retries."""
+    return redis.Redis(
+        host,
+        port,
+        username=user,
+        password=password,
+        decode_responses=True,
+        socket_timeout=timeout_s,
+        retry=NO_RETRY,
+        # Otherwise redis-py reads its package metadata for each new client, which is slow.
+        driver_info=None,
+    )
+
+
 class Node:
     """One Redis and one Sentinel, as in a pod."""
+
+    cluster: RealCluster
+    """Set by the cluster that creates the node as one of its units."""
 
     def __init__(
         self, directory: Path, host: str, planned: tuple[str, ...], timeouts: Timeouts = RELAXED
@@ -248,6 +273,11 @@ class Node:
         """Start Redis through the pod agent, as its Pebble service does."""
         self._start("redis", c.AGENT, "run-redis", image_root=image_root)
 
+    def restart_redis(self) -> None:
+        """Kill Redis and its pod agent, and start them again."""
+        self.kill("redis")
+        self.start_redis()
+
     def start_sentinel(self, *argv: str, image_root: str = "") -> None:
         """Start Sentinel, by default without the pod agent, and wait until it listens."""
         argv = argv or ("redis-server", c.SENTINEL_CONF, "--sentinel")
@@ -365,16 +395,7 @@ class Node:
         password = (
             CREDENTIALS["default"] if port == c.REDIS_PORT else CREDENTIALS["sentinel-default"]
         )
-        return redis.Redis(
-            self.host,
-            port,
-            password=password,
-            decode_responses=True,
-            socket_timeout=timeout_s,
-            retry=NO_RETRY,
-            # Otherwise redis-py reads its package metadata for each new client, which is slow.
-            driver_info=None,
-        )
+        return login(self.host, None, password, port, timeout_s)
 
 
 def _is_settled(views: Mapping[str, tuple[RedisView, SentinelView]]) -> bool:
@@ -407,10 +428,12 @@ class RealCluster:
         self.down_after_ms = timeouts.down_after_ms
         self.hosts = tuple(hosts)
         self.nodes = {h: Node(directory / h, h, self.hosts, timeouts) for h in self.hosts}
+        for node in self.nodes.values():
+            node.cluster = self
 
     # Processes
 
-    def form(self) -> None:
+    def form(self) -> RealCluster:
         """Bootstrap the cluster with the first host as primary."""
         self.start_sentinels()
         first = self.nodes[self.hosts[0]]
@@ -420,6 +443,7 @@ class RealCluster:
         self.settle(_FORMING_PERIODS_MS)
         for node in self.nodes.values():
             self.tune_sentinel(node)
+        return self
 
     def start_sentinels(self, primary: str | None = None) -> None:
         for node in self.nodes.values():

@@ -8,17 +8,18 @@ from __future__ import annotations
 import contextlib
 import json
 import subprocess
-from collections.abc import Callable, Iterator
+from collections.abc import Iterator
 from dataclasses import dataclass
 from pathlib import Path
 
 from tests.functional.helpers.real_cluster import ROOT, wait_until
+from trials import processes
+from trials.servers import Spawn
 
 PREFIX = ROOT / ".cache/vault"
 PROGRAM = PREFIX / "bin/vault"
 TOKEN = "test"
 SIGN = "pki/sign/charm"
-Spawn = Callable[..., subprocess.Popen]
 
 
 class VaultError(Exception):
@@ -71,7 +72,7 @@ class Vault:
 
 
 @contextlib.contextmanager
-def running(folder: Path, host: str, spawn: Spawn = subprocess.Popen) -> Iterator[Vault]:
+def running(folder: Path, host: str, spawn: Spawn = processes.start) -> Iterator[Vault]:
     if not PROGRAM.exists():
         source = ["--override-channels", "--channel", "conda-forge"]
         subprocess.run(["micromamba", "create", "-qy", "-p", PREFIX, *source, "vault"], check=True)

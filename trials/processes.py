@@ -1,9 +1,9 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""Starts programs that cannot outlive the test process, even if that gets SIGKILL.
+"""Starts programs that cannot outlive this process, even if that gets SIGKILL.
 
-Each program inherits a reading end of a pipe that only the test process can write to. When that
+Each program inherits a reading end of a pipe that only this process can write to. When this
 process ends, the kernel signals the owners of the reading ends (``O_ASYNC`` in ``fcntl(2)``).
 Unlike ``PR_SET_PDEATHSIG``, this reaches a whole process group, and does not depend on the thread
 that started the program.
