@@ -22,6 +22,7 @@ from tests.unit.support import invariants, speedups
 from tests.unit.support.interruptions import Sweep, interrupt_each_step
 from tests.unit.support.juju import Juju
 from tests.unit.support.node_users import FakeUsers
+from tests.unit.support.stores import FakeJobs
 from tests.unit.support.sweeps import sampled
 from workload import backup_process
 
@@ -89,6 +90,11 @@ def juju(deploy: Callable[..., Juju], _template: Juju) -> Juju:
 def nodes(juju: Juju, monkeypatch: pytest.MonkeyPatch) -> FakeUsers:
     juju.keeps_stored_state = True
     return FakeUsers(juju, monkeypatch)
+
+
+@pytest.fixture
+def jobs(monkeypatch: pytest.MonkeyPatch) -> FakeJobs:
+    return FakeJobs(monkeypatch)
 
 
 @pytest.fixture(params=sampled(("sample", "rest"), {"sample"}))

@@ -11,6 +11,7 @@ from collections.abc import Callable, Mapping
 from pathlib import Path
 from types import MappingProxyType
 from typing import Any
+from unittest.mock import Mock
 
 import ops
 import pytest
@@ -140,10 +141,7 @@ def test_unreadable_secret_is_read_later(ctx):
 
 @pytest.mark.parametrize("error", [ops.ModelError("permission denied"), ops.SecretNotFoundError()])
 def test_revoked_secret_does_not_raise(ctx, monkeypatch, error):
-    def refuse(*_: Any, **__: Any) -> ops.Secret:
-        raise error
-
-    monkeypatch.setattr(ops.Model, "get_secret", refuse)
+    monkeypatch.setattr(ops.Model, "get_secret", Mock(side_effect=error))
     relation, user = ready()
     seen, _, _ = run(ctx, lambda on: on.relation_changed(relation), relation, secrets=(user,))
     assert seen == [None]

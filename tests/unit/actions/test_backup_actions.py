@@ -14,6 +14,7 @@ from contextlib import nullcontext
 from dataclasses import replace
 from pathlib import Path
 from typing import Any
+from unittest.mock import Mock
 
 import pytest
 from ops import testing
@@ -49,9 +50,10 @@ def app_status(juju: Juju) -> Any:
     return juju.update_status(0).app_status
 
 
-def test_charm_requests_keys_from_integrator(juju: Juju):
+def test_charm_requests_keys_from_integrator_and_waits(juju: Juju):
     relate(juju)
-    juju.client_event(0, "created", STORE)
+    after = juju.client_event(0, "created", STORE)
+    assert after.app_status == testing.WaitingStatus(messages.STORE_AWAITED)
     asked = json.loads(juju.related[STORE].local_app_data["requested-secrets"])
     assert {"access-key", "secret-key"} <= set(asked)
 
@@ -94,22 +96,11 @@ def test_two_integrators_block_app(juju: Juju):
     assert app_status(juju) == testing.BlockedStatus(messages.MANY_STORES)
 
 
-def test_app_waits_for_integrator_data(juju: Juju):
-    relate(juju)
-    after = juju.client_event(0, "created", STORE)
-    assert after.app_status == testing.WaitingStatus(messages.STORE_AWAITED)
-
-
 @pytest.mark.hooks
 def test_backup_packages_are_imported_lazily():
     lines = "import sys, charm; print({'object_storage', 'obstore', 'cronsim'} & {*sys.modules})"
     printed = subprocess.check_output([sys.executable, "-c", lines], cwd=Path(c.__file__).parent)
     assert printed == b"set()\n"
-
-
-@pytest.fixture
-def jobs(monkeypatch: pytest.MonkeyPatch) -> FakeJobs:
-    return FakeJobs(monkeypatch)
 
 
 @pytest.fixture
@@ -574,10 +565,7 @@ def test_restore_warns_about_backup_of_other_application(stored: Juju, jobs: Fak
 
 
 def test_list_backups_fails_on_store_error(stored: Juju, monkeypatch: Any):
-    def fail(*_: object) -> None:
-        raise JobError("http://store:9000: AccessDenied")
-
-    monkeypatch.setattr(JOB, "ask", fail)
+    monkeypatch.setattr(JOB, "ask", Mock(side_effect=JobError("http://store:9000: AccessDenied")))
     with pytest.raises(testing.ActionFailed, match="AccessDenied"):
         stored.action(0, "list-backups")
 
@@ -645,11 +633,8 @@ def test_rare_flush_is_listed_among_routine_flushes(stored: Juju, monkeypatch: A
 
 
 def test_undeletable_state_file_does_not_stop_scheduled_backup(scheduled, jobs, monkeypatch):
-    def read_only(*_: object) -> None:
-        raise WorkloadError("read-only file system")
-
     scheduled.path(0, c.REDIS, c.BACKUP_STATE).write_text(NAMES[1])
-    monkeypatch.setattr(Workload, "remove", read_only)
+    monkeypatch.setattr(Workload, "remove", Mock(side_effect=WorkloadError("read-only")))
 
     scheduled.update_status(0)
 

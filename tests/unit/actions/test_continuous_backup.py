@@ -17,8 +17,9 @@ from ops import hookcmds, testing
 import constants as c
 import messages
 from core.values.backups import ArchiverReport, Work
+from tests.unit.support.hook_tools import fails
 from tests.unit.support.juju import Juju
-from tests.unit.support.stores import KEYS, S3, FakeJobs, failed, relate
+from tests.unit.support.stores import KEYS, S3, failed, relate
 from workload import backup_process
 from workload.agent import PodAgent
 from workload.backup_process import ARCHIVER
@@ -112,11 +113,8 @@ def test_departing_leader_archives_until_its_stop_hook(juju: Juju, archivers, ha
 def test_archiver_of_departing_leader_runs_until_stop_even_without_goal_state(
     juju: Juju, archivers, monkeypatch
 ):
-    def fail():
-        raise hookcmds.Error(returncode=1, cmd=["goal-state"], stderr="connection lost")
-
     juju.update_status(0)
-    monkeypatch.setattr(hookcmds, "goal_state", fail)
+    monkeypatch.setattr(hookcmds, "goal_state", fails("goal-state"))
     juju.related.clear()
     juju.update_status(0)
     assert archivers[0].poll() is None
@@ -131,8 +129,7 @@ def test_departing_leader_without_archiver_or_store_reports_stall(juju: Juju, ar
     assert archivers == []
 
 
-def test_departing_leader_starts_archiver_but_no_base_backup(juju: Juju, archivers, monkeypatch):
-    jobs = FakeJobs(monkeypatch)
+def test_departing_leader_starts_archiver_but_no_base_backup(juju: Juju, archivers, jobs):
     juju.dying.add(0)
     juju.update_status(0)
     backup_process.save_archiver_report(ArchiverReport(lacks_base_s=jobs.now_s - 1))
@@ -159,8 +156,7 @@ def test_missing_store_blocks_and_lag_metric_follows_option(juju: Juju):
     assert not juju.path(0, c.REDIS, c.ARCHIVE_PROGRESS).exists()
 
 
-def test_base_backup_starts_once_per_archiver_request(juju, archivers, monkeypatch):
-    jobs = FakeJobs(monkeypatch)
+def test_base_backup_starts_once_per_archiver_request(juju, archivers, jobs):
     juju.update_status(0)
     assert jobs.started == []
 
@@ -179,8 +175,7 @@ def test_base_backup_starts_once_per_archiver_request(juju, archivers, monkeypat
     assert len(jobs.started) == 2
 
 
-def test_status_about_archive_gap_expires(juju: Juju, archivers, monkeypatch):
-    jobs = FakeJobs(monkeypatch)
+def test_status_about_archive_gap_expires(juju: Juju, archivers, jobs):
     juju.update_status(0)
     backup_process.save_archiver_report(ArchiverReport(gap_ms=jobs.now_s * 1000))
 
@@ -202,9 +197,8 @@ def test_status_about_archive_gap_expires(juju: Juju, archivers, monkeypatch):
     ],
 )
 def test_unbounded_archive_suggests_schedule_and_retention(
-    juju, archivers, monkeypatch, days, options, advice
+    juju, archivers, jobs, days, options, advice
 ):
-    jobs = FakeJobs(monkeypatch)
     juju.config.update(options)
     juju.update_status(0)
     oldest_ms = (jobs.now_s - days * 24 * 3600) * 1000

@@ -37,7 +37,7 @@ def promoted(juju: Juju, monkeypatch: pytest.MonkeyPatch) -> list[str]:
     monkeypatch.setattr(PodAgent, "show_quorum", lambda _, at: QuorumReport(at, is_waiting=True))
     juju.config = {"failover-quorum": True}
     for _ in range(2):
-        juju.run(0, lambda on, _: on.config_changed())
+        juju.config_changed(0)
     return found
 
 

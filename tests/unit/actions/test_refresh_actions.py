@@ -142,7 +142,7 @@ def test_only_pausing_refresh_requires_juju_trust(juju: Juju):
     report(juju, forbidden=True)
     assert juju.update_status(0).app_status == testing.ActiveStatus()
     juju.config = {PAUSE: " First"}
-    shown = juju.run(0, lambda on, _: on.config_changed()).app_status
+    shown = juju.config_changed(0).app_status
     assert (shown.name, shown.message.split(":")[0]) == ("blocked", f"{PAUSE} needs trust")
     assert json.loads((config_dir(juju, 0) / "cluster.json").read_text())["pauseAfter"] == "first"
 
@@ -151,7 +151,7 @@ def test_config_changed_signals_possible_trust_change_to_agent(juju: Juju):
     signal = config_dir(juju, 1) / Path(c.TRUST_SIGNAL).name
     juju.update_status(1)
     assert not signal.exists()
-    juju.run(1, lambda on, _: on.config_changed())
+    juju.config_changed(1)
     assert signal.exists()
 
 

@@ -46,11 +46,6 @@ class FakeTester:
 
 
 @pytest.fixture
-def jobs(monkeypatch: pytest.MonkeyPatch) -> FakeJobs:
-    return FakeJobs(monkeypatch)
-
-
-@pytest.fixture
 def tester(juju: Juju, jobs: FakeJobs, monkeypatch: pytest.MonkeyPatch) -> FakeTester:
     """Set the schedule, which starts the first restore test."""
     made = FakeTester(monkeypatch)

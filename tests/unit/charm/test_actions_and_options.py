@@ -35,10 +35,16 @@ from tests.unit.support.whole_charm import (
 # Configuration
 
 
-def test_down_after_is_applied_to_sentinel_and_redis(juju: Juju):
-    juju.config = {"down-after": 5000}
+def configure(juju: Juju, **config: Any) -> list[dict[str, str]]:
+    """Apply a config change on all units, and return the settings of each Redis."""
+    juju.config = {name.replace("_", "-"): value for name, value in config.items()}
     for number in range(3):
-        juju.run(number, lambda on, _: on.config_changed())
+        juju.config_changed(number)
+    return [juju.cluster.redises[host(number)].settings for number in range(3)]
+
+
+def test_down_after_is_applied_to_sentinel_and_redis(juju: Juju):
+    configure(juju, down_after=5000)
     wanted = sentinel_options(ClusterState("redis-k8s", host(0), config=Config(5000)))
     for sentinel in juju.cluster.sentinels.values():
         assert sentinel.options["down-after-milliseconds"] == "5000"
@@ -49,7 +55,7 @@ def test_down_after_is_applied_to_sentinel_and_redis(juju: Juju):
 def test_options_are_applied_live_and_written_to_redis_conf(juju: Juju):
     juju.config = {"maxmemory": "64M", "maxmemory-policy": "allkeys-lru"}
     for number in range(3):
-        juju.run(number, lambda on, _: on.config_changed())
+        juju.config_changed(number)
         settings = juju.cluster.redises[host(number)].settings
         assert settings["maxmemory"] == "67108864"
         assert settings["maxmemory-policy"] == "allkeys-lru"
@@ -80,17 +86,9 @@ def test_primary_name_is_fixed_after_first_start(deploy: Deploy):
 
     assert names() == {"primary"}
     juju.config = {"primary-name": "other"}
-    after = juju.run(0, lambda on, _: on.config_changed())
+    after = juju.config_changed(0)
     assert after.unit_status == ops.BlockedStatus(messages.NAME_STAYS.format(name="primary"))
     assert names() == {"primary"}
-
-
-def configure(juju: Juju, **config: Any) -> list[dict[str, str]]:
-    """Apply a config change on all units, and return the settings of each Redis."""
-    juju.config = {name.replace("_", "-"): value for name, value in config.items()}
-    for number in range(3):
-        juju.run(number, lambda on, _: on.config_changed())
-    return [juju.cluster.redises[host(number)].settings for number in range(3)]
 
 
 def test_maxmemory_percentage_is_relative_to_container_limit(juju: Juju):
@@ -126,11 +124,11 @@ def test_manual_setting_is_reported_and_kept_until_option_changes(juju: Juju):
     own = juju.cluster.redises[host(1)].settings
     own["timeout"] = "77"
     for _ in range(2):
-        shown = juju.run(1, lambda on, _: on.config_changed()).unit_status
+        shown = juju.config_changed(1).unit_status
         assert shown == testing.ActiveStatus(messages.BY_HAND.format(settings="timeout 77"))
         assert own["timeout"] == "77"
     assert configure(juju, timeout=5)[1]["timeout"] == "5"
-    assert juju.run(1, lambda on, _: on.config_changed()).unit_status == ACTIVE
+    assert juju.config_changed(1).unit_status == ACTIVE
 
 
 def test_option_that_is_taken_back_while_redis_is_down_is_applied_again(juju: Juju):
@@ -163,7 +161,7 @@ def test_manual_setting_is_kept_while_redis_does_not_answer(juju: Juju):
 def test_option_rejected_by_redis_blocks_unit(juju: Juju):
     refuse(juju, "CONFIG SET", "not so many clients")
     juju.config = {"maxclients": 10**6}
-    shown = juju.run(1, lambda on, _: on.config_changed()).unit_status
+    shown = juju.config_changed(1).unit_status
     assert isinstance(shown, testing.BlockedStatus)
     assert shown.message.startswith("Redis rejected an option: ")
     assert "not so many clients" in shown.message
@@ -172,7 +170,7 @@ def test_option_rejected_by_redis_blocks_unit(juju: Juju):
 def test_more_databases_cause_rolling_restart_with_primary_last(juju: Juju):
     assert "databases 16" in juju.file(0, c.REDIS, c.REDIS_CONF).splitlines()
     juju.config = {"databases": 32}
-    shown = juju.run(0, lambda on, _: on.config_changed()).app_status
+    shown = juju.config_changed(0).app_status
     units = "redis-k8s/0, redis-k8s/1, redis-k8s/2"
     assert shown == testing.MaintenanceStatus(
         messages.RESTARTING.format(options="databases", units=units)
@@ -197,7 +195,7 @@ def test_more_databases_cause_rolling_restart_with_primary_last(juju: Juju):
 
 def test_reducing_databases_blocks_unit(juju: Juju):
     juju.config = {"databases": 8}
-    shown = juju.run(0, lambda on, _: on.config_changed()).unit_status
+    shown = juju.config_changed(0).unit_status
     assert isinstance(shown, testing.BlockedStatus)
     assert shown.message.startswith('databases cannot be "8": set it to 16 or more')
     juju.config = {}
@@ -207,13 +205,11 @@ def test_reducing_databases_blocks_unit(juju: Juju):
 def test_invalid_option_keeps_last_valid_value(juju: Juju):
     """The value is kept on every unit, in redis.conf, and across a leader change."""
     good = {"maxmemory": "64M", "maxmemory-policy": "allkeys-lru", "persistence": "none"}
-    juju.config = good
-    for number in range(3):
-        juju.run(number, lambda on, _: on.config_changed())
+    configure(juju, **good)
     juju.leader = 1
     juju.config = {"maxmemory": "2X", "maxmemory-policy": "lru", "persistence": "no", "timeout": 5}
     for number in range(3):
-        shown = juju.run(number, lambda on, _: on.config_changed()).unit_status
+        shown = juju.config_changed(number).unit_status
         assert isinstance(shown, testing.BlockedStatus)
         assert shown.message.startswith('maxmemory cannot be "2X": set it to ')
         settings = juju.cluster.redises[host(number)].settings
@@ -238,21 +234,16 @@ def test_new_application_uses_default_for_invalid_option(
 
 
 @pytest.mark.parametrize("value", [-1, 0, 5, 10**9])
-def test_out_of_range_value_blocks_and_changes_nothing(juju: Juju, value):
+def test_out_of_range_value_blocks_and_changes_nothing_until_corrected(juju: Juju, value):
     before = {h: dict(s.options) for h, s in juju.cluster.sentinels.items()}
     files = juju.file(0, c.REDIS, c.REDIS_CONF)
     juju.config = {"down-after": value}
     for number in range(3):
-        after = juju.run(number, lambda on, _: on.config_changed())
+        after = juju.config_changed(number)
         assert isinstance(after.unit_status, testing.BlockedStatus)
         assert "down-after" in after.unit_status.message
     assert {h: s.options for h, s in juju.cluster.sentinels.items()} == before
     assert juju.file(0, c.REDIS, c.REDIS_CONF) == files
-
-
-def test_corrected_option_unblocks_unit(juju: Juju):
-    juju.config = {"down-after": 5}
-    juju.update_status(0)
     juju.config = {}
     assert all_active(juju)
 
@@ -388,7 +379,7 @@ def test_switchover_to_stopped_replica_fails(juju: Juju):
 def test_failed_switchover_ignores_waits_of_other_features(juju: Juju):
     # No pod agent reports a quorum here, so the leader keeps waiting for one.
     juju.config = {"failover-quorum": True}
-    juju.run(0, lambda on, _: on.config_changed())
+    juju.config_changed(0)
     juju.cluster.kill(host(2), "redis")
     with pytest.raises(testing.ActionFailed, match="no replica can take over: redis-k8s/2 does"):
         juju.action(0, "switchover", unit="redis-k8s/2")

@@ -5,9 +5,9 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable
 from dataclasses import replace
 from typing import Any
+from unittest.mock import Mock
 
 import ops
 import pytest
@@ -18,26 +18,11 @@ import messages
 from context import peers
 from core.steps import ForceFailover, Handover, ResetSentinel
 from decisions import plan
+from tests.unit.support.hook_tools import fails, failure
 from tests.unit.support.juju import Juju, host
-from tests.unit.support.plans import written
+from tests.unit.support.plans import of_kind, written
 from tests.unit.support.states import H0, H2, at_rest
-
-Deploy = Callable[..., Juju]
-
-
-def failure(tool: str, text: str = "ERROR connection is shut down") -> ops.ModelError:
-    """Return the error that ops raises when a hook tool fails."""
-    error = ops.ModelError(text)
-    error.__cause__ = hookcmds.Error(returncode=1, cmd=[tool], stderr=text)
-    return error
-
-
-def fails(tool: str) -> Any:
-    def call(*_: Any, **__: Any) -> Any:
-        error = failure(tool)
-        raise error.__cause__ if tool == "goal-state" and error.__cause__ else error
-
-    return call
+from tests.unit.support.whole_charm import Deploy
 
 
 def test_leader_uses_recorded_units_if_goal_state_fails(juju: Juju, monkeypatch):
@@ -68,7 +53,7 @@ def test_departing_primary_hands_over_without_goal_state(juju: Juju, monkeypatch
 def test_bootstrap_waits_for_goal_state(deploy: Deploy, monkeypatch):
     juju = deploy(1)
     monkeypatch.setattr(hookcmds, "goal_state", fails("goal-state"))
-    after = juju.run(0, lambda on, _: on.config_changed())
+    after = juju.config_changed(0)
     assert (juju.app_data, juju.secret) == ({}, None)
     assert after.unit_status == testing.UnknownStatus()
 
@@ -103,10 +88,7 @@ def test_failed_revision_removal_does_not_fail_hook(deploy: Deploy, monkeypatch,
     secret = juju.secret
     assert secret is not None
 
-    def refuse(*_: Any) -> None:
-        raise error
-
-    monkeypatch.setattr(ops.SecretRemoveEvent, "remove_revision", refuse)
+    monkeypatch.setattr(ops.SecretRemoveEvent, "remove_revision", Mock(side_effect=error))
     juju.run(0, lambda on, _: on.secret_remove(secret, revision=1))
 
 
@@ -135,7 +117,7 @@ def test_no_irreversible_step_while_units_are_unknown():
     steps = plan.next_steps(replace(cluster_state, leaving=frozenset({H2})))
     assert cluster_state.host == H0
     assert not written(steps, c.UNITS_KEY)
-    assert not any(isinstance(s, ResetSentinel | Handover | ForceFailover) for s in steps)
+    assert not of_kind(steps, ResetSentinel, Handover, ForceFailover)
 
 
 def test_storage_without_a_mount_point_does_not_fail_the_hook(juju: Juju, monkeypatch):

@@ -26,7 +26,7 @@ def bootstrapped(juju: Juju) -> Juju:
 
 def test_unit_waits_for_peer_relation(deploy: Deploy):
     juju = deploy(1)
-    after = juju.run(0, lambda on, _: on.config_changed(), relations=set())
+    after = juju.config_changed(0, relations=set())
     assert after.unit_status == testing.WaitingStatus(messages.NO_PEERS)
 
 
@@ -74,12 +74,8 @@ def test_units_form_one_cluster(deploy: Deploy, size):
     assert juju.app_data["initialised"] == "true"
     quorums = {sentinel.quorum for sentinel in juju.cluster.sentinels.values()}
     assert quorums == {size // 2 + 1}
-
-
-def test_only_first_primary_may_start_empty(deploy: Deploy):
-    juju = bootstrapped(deploy(3))
-    assert not juju.path(1, c.REDIS, c.EMPTY_PRIMARY_PERMIT).exists()
-    assert not juju.path(2, c.REDIS, c.EMPTY_PRIMARY_PERMIT).exists()
+    # Only the first primary may start empty.
+    assert not any(juju.path(n, c.REDIS, c.EMPTY_PRIMARY_PERMIT).exists() for n in range(1, size))
 
 
 def test_legacy_passwords_move_from_databag_to_secret(deploy: Deploy):
@@ -127,7 +123,7 @@ def test_redis_starts_before_juju_lists_storage(deploy: Deploy):
     """Kubernetes starts no container before its volume is mounted."""
     juju = deploy(1)
     juju.first_hook(0)
-    juju.run(0, lambda on, _: on.update_status(), storages=set())
+    juju.update_status(0, storages=set())
     assert c.REDIS in juju.services(0, c.REDIS)
 
 
@@ -154,16 +150,11 @@ def test_workload_version_has_no_space_for_juju_to_hide(juju: Juju, monkeypatch)
     assert juju.update_status(0).workload_version == "valkey-9.1.0"
 
 
-def test_non_leader_queries_only_itself_and_primary(juju: Juju):
+@pytest.mark.parametrize(("number", "queried"), [(0, [0, 1, 2]), (2, [0, 2])])
+def test_leader_queries_all_units_and_others_only_themselves_and_primary(juju, number, queried):
     juju.cluster.command_log.clear()
-    juju.update_status(2)
-    assert {asked for asked, _, _ in juju.cluster.command_log} == {host(0), host(2)}
-
-
-def test_leader_queries_all_units(juju: Juju):
-    juju.cluster.command_log.clear()
-    juju.update_status(0)
-    assert {asked for asked, _, _ in juju.cluster.command_log} == {host(n) for n in range(3)}
+    juju.update_status(number)
+    assert {asked for asked, _, _ in juju.cluster.command_log} == {host(n) for n in queried}
 
 
 # Secrets

@@ -17,6 +17,7 @@ import messages
 from decisions.failover import DEPARTURE_TIMEOUT_S
 from errors import RefusedError
 from loop import status
+from tests.unit.support.hook_tools import fails
 from tests.unit.support.juju import DOWN_AFTER_MS, Juju, host
 from tests.unit.support.sweeps import sampled
 from tests.unit.support.whole_charm import ACTIVE, Deploy, all_active, refuse, settle
@@ -63,14 +64,10 @@ def test_recorded_primary_stays_while_sentinels_are_down(juju: Juju):
     assert after.unit_status != ACTIVE
 
 
-def lose_the_majority(juju: Juju) -> None:
+def test_lost_majority_sets_waiting_and_requeues_until_it_returns(juju: Juju):
     for number in (1, 2):
         juju.cluster.kill(host(number))
     juju.cluster.advance(3 * DOWN_AFTER_MS / 1000)
-
-
-def test_lost_majority_sets_waiting_and_requeues(juju: Juju):
-    lose_the_majority(juju)
     after = juju.peers_changed(0, by=1)
     no_majority = testing.WaitingStatus(
         "Waiting for majority: 1 of 3 Sentinels answer, 2 are needed; "
@@ -78,11 +75,6 @@ def test_lost_majority_sets_waiting_and_requeues(juju: Juju):
     )
     assert after.unit_status == after.app_status == no_majority
     assert juju.requeued
-
-
-def test_units_are_active_when_majority_returns(juju: Juju):
-    lose_the_majority(juju)
-    juju.peers_changed(0, by=1)
     for number in (1, 2):
         juju.cluster.start(host(number))
     juju.cluster.settle()
@@ -257,11 +249,7 @@ def test_departing_primary_stops_waiting_on_scale_to_zero(deploy: Deploy):
 def test_departing_primary_tolerates_goal_state_failure(deploy: Deploy, monkeypatch):
     juju = departing_without_replica(deploy)
     original = hookcmds.goal_state
-
-    def fail() -> hookcmds.GoalState:
-        raise hookcmds.Error(returncode=1, cmd=["goal-state"], stderr="connection is shut down")
-
-    call_later(juju, 10, lambda: monkeypatch.setattr(hookcmds, "goal_state", fail))
+    call_later(juju, 10, lambda: monkeypatch.setattr(hookcmds, "goal_state", fails("goal-state")))
     call_later(juju, 30, lambda: monkeypatch.setattr(hookcmds, "goal_state", original))
     call_later(juju, 30, lambda: juju.dying.add(1))
     juju.stop(0)
@@ -315,7 +303,7 @@ def test_failover_in_progress_sets_waiting_and_requeues(juju: Juju):
     assert juju.requeued
 
 
-def test_rejected_handover_blocks_with_reason(juju: Juju):
+def test_rejected_handover_blocks_with_reason_and_is_logged(juju: Juju):
     juju.dying = {0}
     refuse(juju, "SENTINEL FAILOVER", "NOGOODSLAVE No suitable replica to promote")
     after = juju.departed(0, 0)
@@ -323,12 +311,6 @@ def test_rejected_handover_blocks_with_reason(juju: Juju):
     assert "NOGOODSLAVE" in after.unit_status.message
     assert juju.cluster.redises[host(0)].paused_until == 0.0
     assert juju.cluster.primaries == [host(0)]
-
-
-def test_handover_failure_is_logged(juju: Juju):
-    juju.dying = {0}
-    refuse(juju, "SENTINEL FAILOVER", "NOGOODSLAVE No suitable replica to promote")
-    juju.departed(0, 0)
     logged = [(line.level, line.message) for line in juju.context(0).juju_log]
     assert ("WARNING", "Handover failed: NOGOODSLAVE No suitable replica to promote") in logged
 

@@ -74,9 +74,9 @@ def test_departing_unit_does_not_save_new_certificate(
     paths = CertificateAuthority("CA").issue("any").write(tmp_path)
     files = {testing.Resource(name=name, path=path) for name, path in paths.items()}
     calls = refuse(monkeypatch, ops.Unit, "add_secret", NO_SECRET)
-    juju.run(2, lambda on, _: on.config_changed(), resources=files)
+    juju.config_changed(2, resources=files)
     assert calls == []
-    juju.run(1, lambda on, _: on.config_changed(), resources=files)
+    juju.config_changed(1, resources=files)
     assert calls
 
 

@@ -33,7 +33,7 @@ with pytest.MonkeyPatch.context() as patch, tempfile.TemporaryDirectory() as fol
     after = juju.run(0, created, relations={{*juju.state(0).relations, relation}})
     # A wrong quorum makes the hook execute a step.
     juju.cluster.sentinels[next(iter(juju.cluster.sentinels))].quorum = 3
-    juju.run(0, lambda on, _: on.config_changed())
+    juju.config_changed(0)
     spans = juju.context(0).trace_data
     text = " ".join(str(dict(span.attributes)) for span in spans)
     print(json.dumps({{

@@ -5,7 +5,6 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable
 from dataclasses import replace
 from typing import Any
 
@@ -20,9 +19,10 @@ from core.values.pod import ContainerView, Image
 from decisions.password_rotation import RestoreUsers
 from decisions.plan import next_steps
 from errors import ErrorKind
-from loop import status
 from tests.unit.support.juju import Juju, image_of
+from tests.unit.support.plans import of_kind
 from tests.unit.support.states import H0, at_rest, with_redis
+from tests.unit.support.whole_charm import Deploy
 from workload.agent import PodAgent
 
 NEW = ContainerView(ready=True)
@@ -31,10 +31,6 @@ NEW = ContainerView(ready=True)
 def fresh_pod() -> ClusterState:
     """Return the state of a unit whose containers have just started."""
     return replace(at_rest(), redis={}, sentinels={}).with_pod(redis=NEW, sentinel=NEW)
-
-
-def unit_status(state: ClusterState) -> ops.StatusBase:
-    return ops.StatusBase._get_highest_priority(list(status.unit_statuses(state)))
 
 
 # Images and ports
@@ -48,12 +44,8 @@ def with_container(state: ClusterState, name: str, **changes: Any) -> ClusterSta
 def test_unsuitable_image_gets_no_files_or_services(container: str):
     image = Image(missing=("redis-cli or valkey-cli",))
     state = with_container(fresh_pod(), container, current=False, running=frozenset(), image=image)
-    of_container = [
-        step
-        for step in next_steps(state)
-        if (isinstance(step, StartService | WriteFiles) and step.container == container)
-    ]
-    assert of_container == []
+    steps = of_kind(next_steps(state), StartService, WriteFiles)
+    assert container not in [step.container for step in steps]
     other = "sentinel" if container == "redis" else "redis"
     assert StartService(other, other) in next_steps(state)
 
@@ -80,22 +72,7 @@ def test_foreign_server_on_redis_port_gets_no_passwords():
     assert RestoreUsers("redis") not in next_steps(ended)
 
 
-# Statuses
-
-
-def test_status_names_missing_programs_and_container():
-    lacking = ContainerView(ready=True, image=Image(missing=("awk", "redis-cli or valkey-cli")))
-    shown = unit_status(at_rest().with_pod(redis=lacking))
-    assert shown == ops.BlockedStatus(
-        "Attach a different redis-image: the image of container redis has no awk; no redis-cli "
-        "or valkey-cli"
-    )
-
-
 # The whole charm
-
-
-Deploy = Callable[..., Juju]
 
 
 def run(juju: Juju, hooks: int = 4) -> testing.State:
@@ -149,7 +126,7 @@ def test_image_is_inspected_only_when_writing_files(
     before = run(juju)
     assert {c.REDIS, c.SENTINEL} == set(inspected)
     inspected.clear()
-    juju.run(0, lambda on, _: on.update_status(), stored_states=before.stored_states)
+    juju.update_status(0, stored_states=before.stored_states)
     assert inspected == []
 
 

@@ -22,11 +22,16 @@ from workload.container import Workload
 from workload.redis_node import RedisNode
 
 
-def test_recreated_pod_gets_its_files_back(juju: Juju):
-    before = juju.file(1, c.REDIS, c.REDIS_CONF)
+def recreate_pod(juju: Juju) -> None:
+    """Leave unit 1 without processes and Pebble layers."""
     juju.cluster.kill(host(1))
     juju.set_container(1, c.REDIS, layers={}, service_statuses={}, check_infos=frozenset())
     juju.set_container(1, c.SENTINEL, layers={}, service_statuses={})
+
+
+def test_recreated_pod_gets_its_files_back(juju: Juju):
+    before = juju.file(1, c.REDIS, c.REDIS_CONF)
+    recreate_pod(juju)
     juju.path(1, c.REDIS, c.REDIS_CONF).unlink()
     conf = juju.path(1, c.SENTINEL, c.SENTINEL_CONF)
     kept = conf.read_text() + "sentinel myid 0123\n"
@@ -40,9 +45,7 @@ def test_recreated_pod_gets_its_files_back(juju: Juju):
 
 
 def test_no_server_starts_until_files_of_other_application_are_replaced(juju: Juju, monkeypatch):
-    juju.cluster.kill(host(1))
-    juju.set_container(1, c.REDIS, layers={}, service_statuses={}, check_infos=frozenset())
-    juju.set_container(1, c.SENTINEL, layers={}, service_statuses={})
+    recreate_pod(juju)
     conf = juju.path(1, c.SENTINEL, c.SENTINEL_CONF)
     conf.write_text("sentinel monitor other 10.1.1.1 6379 2\n")
     (conf.parent / "owner").write_text("somebody else")
@@ -149,16 +152,10 @@ def test_failed_file_write_requeues_through_pebble_notice(
     """The service that normally triggers the next hook needs the files that failed to write."""
     done: list[str] = []
     monkeypatch.setattr(Workload, "notify", lambda each: done.append(each.name))
-
-    def fail(*_: object) -> None:
-        raise WorkloadError("it takes too long")
-
-    juju.cluster.kill(host(1))
-    juju.set_container(1, c.REDIS, layers={}, service_statuses={}, check_infos=frozenset())
-    juju.set_container(1, c.SENTINEL, layers={}, service_statuses={})
+    recreate_pod(juju)
     juju.path(1, c.REDIS, c.REDIS_CONF).unlink()
-    monkeypatch.setattr(Workload, "write", fail)
-    juju.run(1, lambda on, _: on.config_changed())
+    monkeypatch.setattr(Workload, "write", Mock(side_effect=WorkloadError("it takes too long")))
+    juju.config_changed(1)
     assert done == [c.SENTINEL]
 
 

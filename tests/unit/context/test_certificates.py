@@ -11,6 +11,7 @@ import time
 from collections.abc import Callable
 from dataclasses import dataclass
 from pathlib import Path
+from unittest.mock import Mock
 
 import ops
 import ops.testing
@@ -27,6 +28,7 @@ pytestmark = pytest.mark.hooks
 ROOT_CA = CertificateAuthority("the authority")
 GOOD = ROOT_CA.issue("redis")
 OTHER = ROOT_CA.issue("redis")
+WRONG_KEY = IssuedCertificate(GOOD.cert, OTHER.key, GOOD.ca)
 META = {
     "name": "holder",
     "resources": {n: {"type": "file", "filename": n} for n in certificates.FILES},
@@ -116,10 +118,6 @@ def unit(tmp_path: Path) -> Unit:
     return Unit(tmp_path)
 
 
-def wrong_key() -> IssuedCertificate:
-    return IssuedCertificate(GOOD.cert, OTHER.key, GOOD.ca)
-
-
 def test_valid_files_are_saved_in_unit_secret(unit: Unit):
     found, problem = unit.attach(GOOD)
     assert found and problem == ""
@@ -136,12 +134,10 @@ def test_valid_files_are_saved_in_unit_secret(unit: Unit):
 def test_unreadable_files_keep_last_certificate(
     unit: Unit, monkeypatch: pytest.MonkeyPatch, reason: str
 ):
-    def fail(*_: object) -> Path:
-        raise ops.ModelError(f"ERROR could not download resource: {reason}")
-
+    error = ops.ModelError(f"ERROR could not download resource: {reason}")
     before, _ = unit.attach(GOOD)
     assert before and not Holder.found.is_unreadable
-    monkeypatch.setattr(ops.model.Resources, "fetch", fail)
+    monkeypatch.setattr(ops.model.Resources, "fetch", Mock(side_effect=error))
     assert unit.attach(OTHER, served=f"{before.name}/ca") == (before, "")
     assert Holder.found.is_unreadable and Holder.found.kept
 
@@ -174,7 +170,7 @@ def test_saved_or_served_certificate_is_not_saved_again(unit: Unit):
 @pytest.mark.parametrize(
     ("files", "words"),
     [
-        (wrong_key(), "key-file does not match cert-file"),
+        (WRONG_KEY, "key-file does not match cert-file"),
         (IssuedCertificate("", "", ""), "attach cert-file, key-file, ca-cert-file"),
     ],
     ids=["wrong", "missing"],
@@ -191,12 +187,12 @@ def test_invalid_files_are_reported_and_served_certificate_stays(
 
 def test_saved_certificate_does_not_enable_tls(unit: Unit):
     unit.attach(GOOD)
-    found, problem = unit.attach(wrong_key(), served="plain")
+    found, problem = unit.attach(WRONG_KEY, served="plain")
     assert found is None and problem
 
 
 def test_invalid_files_without_fallback_give_no_certificate(unit: Unit):
-    found, problem = unit.attach(wrong_key(), served="before/authorities")
+    found, problem = unit.attach(WRONG_KEY, served="before/authorities")
     assert found is None and problem
 
 
@@ -204,7 +200,7 @@ def test_new_files_replace_saved_certificate(unit: Unit):
     unit.attach(GOOD)
     newer, problem = unit.attach(OTHER, served="before/authorities")
     assert newer and problem == ""
-    again, _ = unit.attach(wrong_key(), served=f"{newer.name}/authorities")
+    again, _ = unit.attach(WRONG_KEY, served=f"{newer.name}/authorities")
     assert again and again.key == OTHER.key
 
 

@@ -30,6 +30,7 @@ from tests.unit.support.plans import (
     RUNNING_REDIS,
     acting_steps,
     bootstrapping,
+    of_kind,
     reasons,
     written,
 )
@@ -45,14 +46,17 @@ def test_stable_state_needs_no_steps(size, is_leader):
         assert next_steps(at_rest(size, host=host, is_leader=is_leader)) == ()
 
 
-def test_any_unit_may_stay_primary():
-    assert next_steps(at_rest(of=H2)) == ()
+IDLE = {
+    "any unit may stay primary": at_rest(of=H2),
+    "no peer relation": ClusterState(app=APP, host=H0, is_leader=True, has_peer_relation=False),
+    "new non-leader": ClusterState(app=APP, host=H1, planned=(H0, H1), pod=PodView(redis=READY)),
+    "new departing leader": ClusterState(APP, H0, is_leader=True, leaving=frozenset({H0})),
+}
 
 
-def test_no_steps_without_peer_relation():
-    assert (
-        next_steps(ClusterState(app=APP, host=H0, is_leader=True, has_peer_relation=False)) == ()
-    )
+@pytest.mark.parametrize("state", IDLE.values(), ids=IDLE)
+def test_no_steps_are_planned(state: ClusterState):
+    assert next_steps(state) == ()
 
 
 @pytest.mark.parametrize(
@@ -93,16 +97,6 @@ def test_primary_name_is_recorded_with_first_primary():
     )
     wrong = replace(state, config=Config(primary_name=None, problem="primary-name cannot be …"))
     assert not written(acting_steps(wrong), c.PRIMARY_KEY)
-
-
-def test_non_leader_waits_for_leader():
-    state = ClusterState(app=APP, host=H1, planned=(H0, H1), pod=PodView(redis=READY))
-    assert next_steps(state) == ()
-
-
-def test_departing_leader_does_not_bootstrap():
-    state = ClusterState(app=APP, host=H0, is_leader=True, leaving=frozenset({H0}))
-    assert next_steps(state) == ()
 
 
 def test_lost_primary_record_is_rebuilt_from_sentinels():
@@ -176,7 +170,7 @@ def test_containers_start_independently():
 
 def test_existing_sentinel_conf_is_kept():
     steps = acting_steps(bootstrapping().with_volume(has_sentinel_conf=True))
-    assert not any(isinstance(step, WriteSentinelConf) for step in steps)
+    assert not of_kind(steps, WriteSentinelConf)
     assert StartService("sentinel", "sentinel") in steps
 
 
@@ -196,16 +190,11 @@ def test_auxiliary_services_are_started():
 
 def test_data_timestamp_is_published_before_redis_starts():
     state = bootstrapping(initialised=True).with_volume(data_time=7.0)
+    publish = SetUnitData(c.DATA_TIME_KEY, "7.0")
     steps = acting_steps(state)
-    assert steps.index(SetUnitData(c.DATA_TIME_KEY, "7.0")) < steps.index(
-        StartService("redis", "redis")
-    )
-    assert SetUnitData(c.DATA_TIME_KEY, "7.0") not in acting_steps(
-        replace(state, data_times={H0: 7.0})
-    )
-    assert SetUnitData(c.DATA_TIME_KEY, "7.0") in acting_steps(
-        replace(state, data_times={H0: 6.0})
-    )
+    assert steps.index(publish) < steps.index(StartService("redis", "redis"))
+    assert publish not in acting_steps(replace(state, data_times={H0: 7.0}))
+    assert publish in acting_steps(replace(state, data_times={H0: 6.0}))
 
 
 def test_data_timestamp_is_cleared_for_empty_volume():

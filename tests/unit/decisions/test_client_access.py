@@ -22,11 +22,12 @@ from core.acl_policy.acl import (
     digest,
 )
 from core.state import ClientsView, ClusterState, PasswordsView
-from core.steps import PublishAppData, PublishUnitData, SetAppData
+from core.steps import PublishAppData, PublishUnitData, SetAppData, Step
 from core.values import redis_interface
 from core.values.access import PLAIN, Mode, ServedCertificate, TlsRecord, TlsView
 from core.values.pod import ServiceView
 from core.values.redis_interface import Client
+from core.values.valkey_interface import ClientRequest, ValkeyClient
 from decisions import client_access, password_rotation, plan, primary_service
 from decisions.client_access import (
     RevokeSecret,
@@ -35,6 +36,7 @@ from decisions.client_access import (
 from decisions.password_rotation import ChangeRelationUsers, CreateUsersOnPeers
 from loop import status
 from tests.unit.support.application import CLIENT_PLANNERS, HOSTS, Application
+from tests.unit.support.plans import of_kind
 from tests.unit.support.states import (
     APP,
     CREDENTIALS,
@@ -74,6 +76,8 @@ SERVED = Client(
     unit_data=UNIT_DATA,
     app_data={**APP_DATA, redis_interface.USER: "secret:abc", redis_interface.USER_VERSION: "1"},
 )
+UNSERVED = replace(SERVED, app_data=APP_DATA, taken={})
+NEW = replace(SERVED, app_data={}, taken={})
 OLD = Client(2, "old", supports_secrets={"old/0": False}, unit_data=UNIT_DATA, app_data=APP_DATA)
 
 
@@ -97,6 +101,10 @@ def related(
         clients=view,
     ).with_passwords(serials=reached if serials is None else serials)
     return replace(state, **changes)  # type: ignore[arg-type]
+
+
+def leader_steps(state: ClusterState) -> list[Step]:
+    return list(client_access.leader_steps(state))
 
 
 def publish(relation: int, values: dict[str, str]) -> PublishAppData:
@@ -137,14 +145,14 @@ def test_published_address_stays_while_primary_is_unknown():
     client = replace(SERVED, unit_data={**UNIT_DATA, redis_interface.HOST: H0})
     state = related(client, name="")
     assert list(client_access.unit_steps(with_redis(state, h0=None))) == []
-    assert list(client_access.leader_steps(with_redis(state, h0=None))) == []
+    assert leader_steps(with_redis(state, h0=None)) == []
 
 
 def test_departing_unit_publishes_nothing():
     client = Client(1, "shop")
     state = related(client, leaving=frozenset({H0}), planned=(H1, H2))
     assert list(client_access.unit_steps(state)) == []
-    assert list(client_access.leader_steps(state)) == []
+    assert leader_steps(state) == []
 
 
 @pytest.mark.parametrize(
@@ -169,7 +177,7 @@ def test_leader_records_whether_service_routes_to_primary(report, name, steps):
         app_data={**SERVED.app_data, redis_interface.LEADER_HOST: host, **since},
     )
     state = related(client, name=name, service=report)
-    assert tuple(client_access.leader_steps(state)) == steps
+    assert tuple(leader_steps(state)) == steps
 
 
 def test_service_name_uses_domain_of_hosts():
@@ -184,44 +192,29 @@ def test_service_name_uses_domain_of_hosts():
 
 
 def test_only_client_with_secret_support_gets_user():
-    able = replace(SERVED, app_data=APP_DATA, taken={})
-    state = related(able, OLD, credentials=CREDENTIALS)
-    assert list(client_access.leader_steps(state)) == [ChangeRelationUsers((RELATION_USER,))]
+    state = related(UNSERVED, OLD, credentials=CREDENTIALS)
+    assert leader_steps(state) == [ChangeRelationUsers((RELATION_USER,))]
 
 
 def test_users_are_created_early_for_relations_without_units():
     new = Client(1, "shop")
-    able, old = (
-        Client(3, "able", supports_secrets={"able/0": True}),
-        Client(4, "old", supports_secrets={"old/0": False}),
-    )
-    steps = client_access.leader_steps(related(new, old, credentials=CREDENTIALS))
-    assert not [step for step in steps if isinstance(step, ChangeRelationUsers)]
-    steps = client_access.leader_steps(related(new, old, able, credentials=CREDENTIALS))
-    (change,) = [step for step in steps if isinstance(step, ChangeRelationUsers)]
+    able = Client(3, "able", supports_secrets={"able/0": True})
+    old = Client(4, "old", supports_secrets={"old/0": False})
+    steps = leader_steps(related(new, old, credentials=CREDENTIALS))
+    assert not of_kind(steps, ChangeRelationUsers)
+    steps = leader_steps(related(new, old, able, credentials=CREDENTIALS))
+    (change,) = of_kind(steps, ChangeRelationUsers)
     assert [user.name for user in change.new] == ["relation-1", "relation-3"]
     for supports_secrets in ({}, {"shop/0": False}):
-        steps = list(
-            client_access.leader_steps(related(replace(new, supports_secrets=supports_secrets)))
-        )
-        assert not [
-            step for step in steps if isinstance(step, ChangeRelationUsers | ShareCredentials)
-        ]
-    steps = list(
-        client_access.leader_steps(related(replace(new, supports_secrets={"shop/0": True})))
-    )
+        steps = leader_steps(related(replace(new, supports_secrets=supports_secrets)))
+        assert not of_kind(steps, ChangeRelationUsers, ShareCredentials)
+    steps = leader_steps(related(replace(new, supports_secrets={"shop/0": True})))
     assert ShareCredentials(1, RELATION_USER.name, 1) in steps
 
 
 def test_one_unit_with_secret_support_is_enough():
-    mixed = Client(
-        1,
-        "shop",
-        supports_secrets={"shop/0": False, "shop/1": True},
-        unit_data=UNIT_DATA,
-        app_data=APP_DATA,
-    )
-    assert list(client_access.leader_steps(related(mixed, credentials=CREDENTIALS))) == [
+    mixed = replace(UNSERVED, supports_secrets={"shop/0": False, "shop/1": True})
+    assert leader_steps(related(mixed, credentials=CREDENTIALS)) == [
         ChangeRelationUsers((RELATION_USER,))
     ]
 
@@ -231,8 +224,8 @@ def test_user_changes_are_batched():
         Client(n, f"app{n}", supports_secrets={f"app{n}/0": True}, unit_data=UNIT_DATA)
         for n in range(2, 12)
     ]
-    steps = list(client_access.leader_steps(related(*clients)))
-    (change,) = [step for step in steps if isinstance(step, ChangeRelationUsers)]
+    steps = leader_steps(related(*clients))
+    (change,) = of_kind(steps, ChangeRelationUsers)
     assert [user.name for user in change.new] == [f"relation-{n}" for n in range(2, 12)]
     assert change.gone == ("relation-1",)
     # The secret must be revoked before its user is removed, because afterwards the charm has no
@@ -243,9 +236,7 @@ def test_user_changes_are_batched():
 def test_relation_1_and_relation_10_are_distinct():
     ten = replace(SERVED, id=10, app_data=APP_DATA)
     state = related(SERVED, ten)
-    (change,) = [
-        s for s in client_access.leader_steps(state) if isinstance(s, ChangeRelationUsers)
-    ]
+    (change,) = of_kind(leader_steps(state), ChangeRelationUsers)
     assert [user.name for user in change.new] == ["relation-10"]
     assert change.gone == ()
 
@@ -262,48 +253,50 @@ def test_relation_1_and_relation_10_are_distinct():
     ],
     ids=lambda changes: next(iter(changes)),
 )
-def test_users_do_not_change_on_incomplete_state(changes):
-    able = replace(SERVED, id=5, app_data=APP_DATA)
-    state = replace(related(able), **changes)
-    assert not [
-        s
-        for s in client_access.leader_steps(state)
-        if isinstance(s, ChangeRelationUsers | RevokeSecret)
-    ]
+@pytest.mark.parametrize(
+    "clients",
+    [
+        ClientsView((replace(SERVED, id=5, app_data=APP_DATA),), name=NAME),
+        ClientsView(valkey=(ValkeyClient(5, "shop", (ClientRequest("a", "*", ""),)),), name=NAME),
+    ],
+    ids=["redis", "valkey-client"],
+)
+def test_users_do_not_change_on_incomplete_state(clients: ClientsView, changes):
+    complete = replace(related(), clients=clients)
+    assert of_kind(leader_steps(complete), ChangeRelationUsers)
+    state = replace(complete, **changes)
+    assert not of_kind(leader_steps(state), ChangeRelationUsers, RevokeSecret)
 
 
 def test_secret_changes_once_per_hook():
     credentials = replace(WITH_RELATION_USER, next={"default": "next-pw"})
     state = related(replace(SERVED, id=5, app_data=APP_DATA), credentials=credentials)
     assert list(password_rotation.leader_steps(state)) != []
-    assert not [s for s in client_access.leader_steps(state) if isinstance(s, ChangeRelationUsers)]
+    assert not of_kind(leader_steps(state), ChangeRelationUsers)
 
 
 def test_credentials_are_shared_after_all_nodes_have_user():
-    new = replace(SERVED, app_data={}, taken={})
     # Only the leader has applied the new secret revision so far.
-    state = related(new, serials={H0: WITH_RELATION_USER.serial})
-    steps = list(client_access.leader_steps(state))
+    state = related(NEW, serials={H0: WITH_RELATION_USER.serial})
+    steps = leader_steps(state)
     assert steps == [
         CreateUsersOnPeers(("relation-1",), (H1, H2), (H1, H2)),
         ShareCredentials(1, "relation-1", 1),
         publish(1, APP_DATA),
     ]
-    reached = related(new)
-    assert list(client_access.leader_steps(reached)) == steps[1:]
+    reached = related(NEW)
+    assert leader_steps(reached) == steps[1:]
     assert steps[0].aborts_plan
 
 
 def test_user_creation_skips_unit_that_is_down():
-    new = replace(SERVED, app_data={}, taken={})
-    state = with_sentinels(with_redis(related(new, serials={H0: 2}), h2=None), h2=None)
-    first, *_ = client_access.leader_steps(state)
+    state = with_sentinels(with_redis(related(NEW, serials={H0: 2}), h2=None), h2=None)
+    first, *_ = leader_steps(state)
     assert first == CreateUsersOnPeers(("relation-1",), (H1,), (H1,))
 
 
 def test_nothing_is_published_without_primary():
-    new = replace(SERVED, app_data={}, taken={})
-    assert list(client_access.leader_steps(with_redis(related(new), h0=None))) == []
+    assert leader_steps(with_redis(related(NEW), h0=None)) == []
 
 
 def test_published_data_follows_tls_state():
@@ -311,35 +304,29 @@ def test_published_data_follows_tls_state():
     record = TlsRecord(Mode.TLS, ("-----CA-----",), redis=serves, sentinel=serves)
     view = TlsView(active=True, records=dict.fromkeys((H1, H2), record))
     state = related(SERVED, tls=replace(view, records={**view.records, H0: record}))
-    (step,) = client_access.leader_steps(state)
+    (step,) = leader_steps(state)
     assert step == publish(1, {redis_interface.TLS: "true", redis_interface.CA: "-----CA-----\n"})
     # Clients keep using plain text until the primary serves TLS.
     plain = replace(record, redis=PLAIN)
     late = related(SERVED, tls=replace(view, records={**view.records, H0: plain}))
-    assert list(client_access.leader_steps(late)) == []
+    assert leader_steps(late) == []
     back = replace(
         SERVED, app_data={**SERVED.app_data, redis_interface.TLS: "true", redis_interface.CA: "x"}
     )
-    (step,) = client_access.leader_steps(related(back))
+    (step,) = leader_steps(related(back))
     assert step == publish(1, {redis_interface.TLS: "false", redis_interface.CA: ""})
 
 
 def test_existing_relation_announces_secret_support_after_user_exists():
     served = {redis_interface.LEADER_HOST: H0}
-    before = Client(
-        1, "shop", supports_secrets={"shop/0": True}, unit_data=UNIT_DATA, app_data=served
-    )
-    (step,) = [
-        s for s in client_access.leader_steps(related(before)) if isinstance(s, PublishAppData)
-    ]
+    before = replace(UNSERVED, app_data=served)
+    (step,) = of_kind(leader_steps(related(before)), PublishAppData)
     assert redis_interface.SUPPORTS_SECRETS not in dict(step.values)
     after = replace(
         before,
         app_data={**served, redis_interface.USER: "secret:abc", redis_interface.USER_VERSION: "1"},
     )
-    (step,) = [
-        s for s in client_access.leader_steps(related(after)) if isinstance(s, PublishAppData)
-    ]
+    (step,) = of_kind(leader_steps(related(after)), PublishAppData)
     assert dict(step.values)[redis_interface.SUPPORTS_SECRETS] == "1"
 
 
@@ -348,42 +335,37 @@ def test_existing_relation_announces_secret_support_after_user_exists():
 
 def test_passwordless_client_is_rejected_by_default():
     state = related(SERVED, OLD)
-    assert list(client_access.leader_steps(state)) == []
+    assert leader_steps(state) == []
     assert client_access.refused(state) == ("old",) and client_access.anonymous_apps(state) == ()
     (shown,) = status.app_statuses(state)
     assert (shown.name, shown.message) == ("blocked", messages.OLD_LIBRARY.format(apps="old"))
 
 
 ALLOWED = frozenset({"old"})
+OPEN_ACCESS = AnonymousAccess(acl.REDIS_CLIENT_RULES, since=0)
+OPENED = password_rotation.with_relation_users(CREDENTIALS, {}, (), OPEN_ACCESS)
 
 
 def test_custom_primary_name_is_published():
     state = related(SERVED)
     state = replace(state, config=replace(state.config, primary_name="primary"))
-    assert list(client_access.leader_steps(state)) == [
-        publish(1, {redis_interface.SENTINEL_NAME: "primary"})
-    ]
+    assert leader_steps(state) == [publish(1, {redis_interface.SENTINEL_NAME: "primary"})]
 
 
 def test_allow_list_makes_default_user_passwordless_with_restricted_acl():
     old = replace(OLD, app_data={}, unit_data={})
     state = related(old, credentials=CREDENTIALS, open_to=ALLOWED)
-    (change,) = client_access.leader_steps(state)
-    assert change == ChangeRelationUsers(
-        anonymous=AnonymousAccess(acl.REDIS_CLIENT_RULES, since=0)
-    )
+    (change,) = leader_steps(state)
+    assert change == ChangeRelationUsers(anonymous=OPEN_ACCESS)
     # The address is published only after passwordless access is enabled.
     assert list(client_access.unit_steps(state)) == []
-    opened = password_rotation.with_relation_users(
-        CREDENTIALS, {}, (), AnonymousAccess(acl.REDIS_CLIENT_RULES, 0)
-    )
-    state = related(old, credentials=opened, open_to=ALLOWED, serials={H0: 2})
+    state = related(old, credentials=OPENED, open_to=ALLOWED, serials={H0: 2})
     assert list(client_access.unit_steps(state)) == [publish_unit(2, UNIT_DATA)]
-    assert list(client_access.leader_steps(state)) == [
+    assert leader_steps(state) == [
         CreateUsersOnPeers((ADMIN_ALIAS, "default"), (H1, H2), (H1, H2)),
         publish(2, APP_DATA),
     ]
-    state = related(OLD, credentials=opened, open_to=ALLOWED)
+    state = related(OLD, credentials=OPENED, open_to=ALLOWED)
     (shown,) = status.app_statuses(state)
     assert (shown.name, shown.message) == ("active", messages.OPEN.format(apps="old"))
 
@@ -399,13 +381,9 @@ def test_allow_list_makes_default_user_passwordless_with_restricted_acl():
     ],
 )
 def test_passwordless_access_closes_when_unneeded(clients, open_to):
-    opened = password_rotation.with_relation_users(
-        WITH_RELATION_USER, {}, (), AnonymousAccess(acl.REDIS_CLIENT_RULES, 0)
-    )
+    opened = password_rotation.with_relation_users(WITH_RELATION_USER, {}, (), OPEN_ACCESS)
     state = related(*clients, credentials=opened, open_to=open_to)
-    (change,) = [
-        s for s in client_access.leader_steps(state) if isinstance(s, ChangeRelationUsers)
-    ]
+    (change,) = of_kind(leader_steps(state), ChangeRelationUsers)
     assert change.anonymous == AnonymousAccess("", since=0)
 
 
@@ -417,20 +395,17 @@ def from_legacy(*clients: Client, was_open: bool = True, kept: tuple[int, ...] =
 
 
 def test_legacy_clients_keep_passwordless_access():
-    opens = ChangeRelationUsers(anonymous=AnonymousAccess(acl.REDIS_CLIENT_RULES, since=0))
+    opens = ChangeRelationUsers(anonymous=OPEN_ACCESS)
     state = from_legacy(OLD).with_passwords(are_in_databag=True)
     # The peer data stays unchanged while units of the legacy charm may read it.
-    assert list(client_access.leader_steps(state)) == [opens]
-    assert list(client_access.leader_steps(from_legacy(OLD))) == [
+    assert leader_steps(state) == [opens]
+    assert leader_steps(from_legacy(OLD)) == [
         SetAppData(c.OPEN_KEY, "2"),
         SetAppData(c.CLOSED_KEY, ""),
         opens,
     ]
-    assert list(client_access.leader_steps(from_legacy(OLD, was_open=False, kept=(2,)))) == [opens]
-    opened = password_rotation.with_relation_users(
-        CREDENTIALS, {}, (), AnonymousAccess(acl.REDIS_CLIENT_RULES, 0)
-    )
-    state = from_legacy(OLD, was_open=False, kept=(2,), credentials=opened)
+    assert leader_steps(from_legacy(OLD, was_open=False, kept=(2,))) == [opens]
+    state = from_legacy(OLD, was_open=False, kept=(2,), credentials=OPENED)
     assert plan.next_steps(state) == ()
     (shown,) = status.app_statuses(state)
     assert (shown.name, shown.message) == ("active", messages.OPEN_STILL.format(apps="old"))
@@ -451,37 +426,32 @@ def test_option_overrides_legacy_passwordless_access(
 ):
     state = from_legacy(OLD, was_open=was_open, kept=(2,), open_to=frozenset({chosen}))
     assert client_access.anonymous_apps(state) == anonymous_apps
-    assert SetAppData(c.OPEN_KEY, "") in client_access.leader_steps(state)
+    assert SetAppData(c.OPEN_KEY, "") in leader_steps(state)
 
 
 def test_ended_relation_is_dropped_from_passwordless_list():
-    assert SetAppData(c.OPEN_KEY, "") in client_access.leader_steps(
-        from_legacy(was_open=False, kept=(2,))
-    )
-    assert SetAppData(c.OPEN_KEY, "") in client_access.leader_steps(from_legacy())
+    assert SetAppData(c.OPEN_KEY, "") in leader_steps(from_legacy(was_open=False, kept=(2,)))
+    assert SetAppData(c.OPEN_KEY, "") in leader_steps(from_legacy())
 
 
 def test_passwordless_client_is_rejected_with_tls():
     base = related(OLD, credentials=CREDENTIALS, open_to=ALLOWED)
     state = replace(base, config=replace(base.config, tls=True))
-    assert not [s for s in client_access.leader_steps(state) if isinstance(s, ChangeRelationUsers)]
+    assert not of_kind(leader_steps(state), ChangeRelationUsers)
     assert client_access.refused_clients(state) == messages.OLD_LIBRARY_TLS.format(apps="old")
 
 
 def test_separate_admin_user_remains_after_passwordless_access_ends():
     assert CREDENTIALS.administrator(c.REDIS) == "default"
-    opened = password_rotation.with_relation_users(
-        CREDENTIALS, {}, (), AnonymousAccess(acl.REDIS_CLIENT_RULES, 0)
-    )
-    closed = password_rotation.with_relation_users(opened, {}, (), AnonymousAccess("", 0))
-    for credentials in (opened, closed):
+    closed = password_rotation.with_relation_users(OPENED, {}, (), AnonymousAccess("", 0))
+    for credentials in (OPENED, closed):
         assert credentials.administrator(c.REDIS) == ADMIN_ALIAS
         assert credentials.administrator(c.SENTINEL) == "default"
         entries = {entry.name: entry for entry in credentials.acl(c.REDIS)}
         assert entries[ADMIN_ALIAS].digests == (digest("admin-pw"),)
         assert entries[ADMIN_ALIAS].rights == "~* &* +@all"
         assert ADMIN_ALIAS not in {entry.name for entry in credentials.acl(c.SENTINEL)}
-    (open_rule,) = [entry for entry in opened.acl(c.REDIS) if entry.name == "default"]
+    (open_rule,) = [entry for entry in OPENED.acl(c.REDIS) if entry.name == "default"]
     assert open_rule.rights.split()[0] == NO_PASSWORD and "-@admin" in open_rule.rights
     (closed_rule,) = [entry for entry in closed.acl(c.REDIS) if entry.name == "default"]
     assert closed_rule == [e for e in CREDENTIALS.acl(c.REDIS) if e.name == "default"][0]
@@ -524,10 +494,10 @@ def test_ten_relations_are_added_and_removed_despite_hook_failures(seed: int):
     assert app.juju.secret.passwords.keys() == CREDENTIALS.passwords.keys()
 
 
-def with_two_served(rng: random.Random) -> Application:
-    """Return an application with two clients that have read their credentials."""
+def with_served(rng: random.Random, *names: str) -> Application:
+    """Return an application with clients that have read their credentials."""
     app = Application(CLIENT_PLANNERS)
-    numbers = [app.juju.relate("one"), app.juju.relate("two")]
+    numbers = [app.juju.relate(name) for name in names]
     app.run_random_hooks(rng)
     for number in numbers:
         app.juju.run_client_hook(number)
@@ -537,7 +507,7 @@ def with_two_served(rng: random.Random) -> Application:
 @seeds(40)
 def test_client_password_stays_valid_during_rotation(seed: int):
     rng = random.Random(seed)
-    app = with_two_served(rng)
+    app = with_served(rng, "one", "two")
     before = passwords_in_use(app)
     new = {"relation-1": "second", "default": "another-admin-pw"}
     app.start_rotation(new)
@@ -563,28 +533,19 @@ def test_client_password_stays_valid_during_rotation(seed: int):
 @seeds(20)
 def test_requested_password_change_happens_once(seed: int):
     rng = random.Random(seed)
-    app = with_two_served(rng)
+    app = with_served(rng, "one", "two")
     before = passwords_in_use(app)
     app.juju.redis_relations[1].unwanted_versions = frozenset({"1"})
     app.run_random_hooks(rng, failure_rate=0.3)
     app.juju.run_client_hook(1)
     app.run_random_hooks(rng, failure_rate=0.3)
-    assert (
-        databag(app, 1)[redis_interface.USER_VERSION],
-        databag(app, 2)[redis_interface.USER_VERSION],
-    ) == (
-        "2",
-        "1",
-    )
+    assert [databag(app, n)[redis_interface.USER_VERSION] for n in (1, 2)] == ["2", "1"]
     assert passwords_in_use(app)[1] != before[1] and passwords_in_use(app)[2] == before[2]
     assert app.juju.secret.previous == {} and app.juju.secret.next == {}
 
 
 def test_slow_client_does_not_block_other_rotations():
-    app = Application(CLIENT_PLANNERS)
-    app.juju.relate("slow")
-    app.run_random_hooks(random.Random(0))
-    app.juju.run_client_hook(1)
+    app = with_served(random.Random(0), "slow")
     app.start_rotation({"relation-1": "second"})
     for host in HOSTS * 4:
         app.run_hook(host)
@@ -601,21 +562,14 @@ def test_slow_client_does_not_block_other_rotations():
 def test_relation_removed_during_rotation_is_cleaned_up():
     for hooks in range(8):
         rng = random.Random(hooks)
-        app = Application(CLIENT_PLANNERS)
-        number = app.juju.relate("one")
-        app.run_random_hooks(rng)
-        app.juju.run_client_hook(number)
+        app = with_served(rng, "one")
         app.start_rotation({"relation-1": "second"})
         for _ in range(hooks):
             app.run_hook(rng.choice(HOSTS))
-        del app.juju.redis_relations[number]
+        del app.juju.redis_relations[1]
         app.run_random_hooks(rng)
         assert app.relation_users() == {host: set() for host in HOSTS}
-        assert (app.juju.client_secrets, app.juju.secret.previous, app.juju.secret.next) == (
-            {},
-            {},
-            {},
-        )
+        assert app.juju.client_secrets == app.juju.secret.previous == app.juju.secret.next == {}
 
 
 @seeds(20)

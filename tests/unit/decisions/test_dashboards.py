@@ -134,11 +134,8 @@ def test_panels_do_not_overlap(stem: str):
 
 def test_relation_created_publishes_dashboards(juju: Juju):
     viewer = testing.Relation(c.DASHBOARDS_RELATION, id=NUMBER, remote_app_name="grafana")
-
-    def created(on: Any, state: testing.State) -> Any:
-        return on.relation_created(state.get_relations(c.DASHBOARDS_RELATION)[0])
-
-    state = juju.run(0, created, relations={*juju.state(0).relations, viewer})
+    relations = {*juju.state(0).relations, viewer}
+    state = juju.run(0, lambda on, _: on.relation_created(viewer), relations=relations)
     (found,) = state.get_relations(c.DASHBOARDS_RELATION)
     assert set(json.loads(found.local_app_data[DASHBOARDS])["templates"]) == {
         f"file:{stem}" for stem in FILES

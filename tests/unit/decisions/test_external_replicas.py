@@ -13,11 +13,12 @@ import pytest
 
 import constants as c
 from core.state import ClusterState
-from core.steps import AllowPromotion, Requeue, ResetSentinel
+from core.steps import AllowPromotion, ResetSentinel
 from core.values.nodes import KnownReplica
 from core.values.pod import UndoneReplicaOf
 from decisions import plan
 from loop import status
+from tests.unit.support.plans import acting_steps
 from tests.unit.support.states import H0, H1, H2, all_sentinels, at_rest, replica, with_redis
 
 OUTSIDE = "10.0.0.9"
@@ -33,10 +34,6 @@ def promoted(priority: int, has_keys: bool = True) -> ClusterState:
     view = replica(OUTSIDE, link_up=False, priority=priority, has_keys=has_keys)
     state = with_redis(at_rest(of=H1), h0=view, h1=view, h2=view)
     return all_sentinels(state, primary_host=OUTSIDE)
-
-
-def actions(state: ClusterState) -> list[object]:
-    return [step for step in plan.next_steps(state) if not isinstance(step, Requeue)]
 
 
 @pytest.mark.parametrize(
@@ -66,26 +63,28 @@ def test_external_replica_is_only_reported():
 
 
 def test_disconnected_external_replica_triggers_sentinel_reset():
-    assert actions(with_external_replica(at_rest())) == [ResetSentinel(H0, replicas=2, others=2)]
+    assert acting_steps(with_external_replica(at_rest())) == (
+        ResetSentinel(H0, replicas=2, others=2),
+    )
 
 
 def test_promoted_external_replica_is_reported_not_recorded():
     state = promoted(c.ELIGIBLE)
-    assert actions(state) == []
+    assert acting_steps(state) == ()
     for statuses in (status.unit_statuses(state), status.app_statuses(state)):
         assert f"promoted {OUTSIDE}, which is not a unit" in next(statuses).message
 
 
 def test_last_primary_replaces_external_primary_if_none_is_eligible():
     state = promoted(c.NOT_ELIGIBLE)
-    assert actions(state) == [AllowPromotion(H1)]
-    assert actions(with_redis(state, h1=None)) == []
+    assert acting_steps(state) == (AllowPromotion(H1),)
+    assert acting_steps(with_redis(state, h1=None)) == ()
 
 
 def test_empty_last_primary_does_not_replace_external_primary():
     state = promoted(c.NOT_ELIGIBLE)
     state = with_redis(state, h1=replace(state.redis[H1], has_keys=False))
-    assert actions(replace(state, data_times={H0: 1.0, H2: 2.0})) == [AllowPromotion(H2)]
+    assert acting_steps(replace(state, data_times={H0: 1.0, H2: 2.0})) == (AllowPromotion(H2),)
 
 
 @pytest.mark.parametrize(("copied", "words"), [(True, "replaced all data"), (False, "no data")])

@@ -14,9 +14,10 @@ from core.parsers.options import Config
 from core.state import ClusterState
 from core.steps import AllowPromotion, ForceFailover, Handover, SetQuorum
 from core.triggers import Departure, Switchover
+from core.values.nodes import RedisView
 from decisions.failover import REVIVE_AFTER_MS
 from errors import ErrorKind
-from tests.unit.support.plans import acting_steps, leaving, reasons, with_priority
+from tests.unit.support.plans import acting_steps, leaving, of_kind, reasons, with_priority
 from tests.unit.support.states import (
     H0,
     H1,
@@ -34,14 +35,15 @@ from tests.unit.support.states import (
 # Recovery after a full outage
 
 
-def after_outage(down_ms: int, priority: int = 0) -> ClusterState:
+def unsynced(**changes: object) -> RedisView:
+    """Return the view of a replica that has not synced, and so may not be promoted."""
+    return replica(H0, link_up=False, priority=0, settings=with_priority(0), **changes)
+
+
+def after_outage(down_ms: int) -> ClusterState:
     """Return a state after a full outage: the primary is down and no replica has synced."""
     state = with_redis(at_rest(host=H1), h0=None)
-    views = {
-        h: replica(H0, link_up=False, priority=priority, settings=with_priority(priority))
-        for h in (H1, H2)
-    }
-    state = replace(state, redis=views, data_times={H1: 10.0, H2: 20.0})
+    state = replace(state, redis={H1: unsynced(), H2: unsynced()}, data_times={H1: 10.0, H2: 20.0})
     return all_sentinels(with_sentinels(state, h0=None), primary_down_ms=down_ms)
 
 
@@ -63,7 +65,7 @@ def test_lowest_unit_wins_tie():
 def test_data_in_memory_wins_without_persistence():
     """Data on the volumes is ignored."""
     state = replace(after_outage(REVIVE_AFTER_MS), config=Config(persistence="none"))
-    old = replica(H0, link_up=False, priority=0, settings=with_priority(0), has_keys=True)
+    old = unsynced(has_keys=True)
     assert acting_steps(with_redis(state, h1=old)) == (AllowPromotion(H1),)
 
 
@@ -76,7 +78,7 @@ def test_empty_unit_is_never_promoted():
 
 def test_promotion_waits_until_all_units_load_their_data():
     """The pod agent defers loading a large AOF when it expects a full sync."""
-    unread = replica(H0, link_up=False, priority=0, settings=with_priority(0), aof_enabled=False)
+    unread = unsynced(aof_enabled=False)
     for each in ("h1", "h2"):
         state = with_redis(after_outage(REVIVE_AFTER_MS), **{each: unread})
         assert acting_steps(state) == ()
@@ -91,15 +93,7 @@ def with_offsets(
 ) -> ClusterState:
     """Give replicas a (replication ID, offset) in the stream of the lost primary."""
     views = {
-        h: replica(
-            H0,
-            link_up=False,
-            priority=0,
-            settings=with_priority(0),
-            has_keys=has_keys,
-            history=history,
-            offset_bytes=offset,
-        )
+        h: unsynced(has_keys=has_keys, history=history, offset_bytes=offset)
         for h, (history, offset) in streams.items()
     }
     return with_redis(state, **views)
@@ -139,7 +133,7 @@ def test_promotion_needs_majority_and_primary_down():
 
 def test_leader_lets_departing_primary_hand_over():
     state = leaving(at_rest(4, host=H1), H0)
-    assert not any(isinstance(s, Handover) for s in acting_steps(state))
+    assert not of_kind(acting_steps(state), Handover)
     assert "redis-k8s/0 is being removed and runs its own switchover" in reasons(state)
 
 
@@ -206,7 +200,7 @@ def test_failover_is_forced_if_sentinel_missed_promotion():
     state = with_redis(without_units(at_rest(2, host=H1), H0), h1=primary())
     assert acting_steps(state)[-1] == ForceFailover(H1)
     unaware = with_sentinels(state, h1=replace(state.sentinels[H1], primary_down_ms=0))
-    assert not any(isinstance(s, ForceFailover) for s in acting_steps(unaware))
+    assert not of_kind(acting_steps(unaware), ForceFailover)
 
 
 def test_forced_failover_skips_sentinel_that_lost_its_state():
@@ -226,25 +220,21 @@ def test_forced_failover_waits_for_all_sentinels_to_report_down():
     assert (
         "some Sentinels have not noticed yet that the primary is down: redis-k8s/4"
     ) in reasons(unaware)
-    assert not any(isinstance(s, ForceFailover) for s in acting_steps(unaware))
-    assert not any(
-        isinstance(s, ForceFailover) for s in acting_steps(with_sentinels(state, h4=None))
-    )
+    assert not of_kind(acting_steps(unaware), ForceFailover)
+    assert not of_kind(acting_steps(with_sentinels(state, h4=None)), ForceFailover)
 
 
 def test_failover_is_not_forced_while_all_replicas_have_priority_zero():
     state = without_units(at_rest(5, host=H3), H0, H1, H2)
-    unfit = replica(H0, link_up=False, priority=0, settings=with_priority(0))
-    state = with_redis(state, h3=unfit, h4=unfit)
+    state = with_redis(state, h3=unsynced(), h4=unsynced())
     state = replace(state, data_times={H3: 5.0, H4: 4.0})
-    assert not any(isinstance(s, ForceFailover) for s in acting_steps(state))
+    assert not of_kind(acting_steps(state), ForceFailover)
     assert AllowPromotion(H3) in acting_steps(state)
 
 
 def test_promotion_waits_for_data_reports_of_all_units():
     state = without_units(at_rest(5, host=H3), H0, H1, H2)
-    unfit = replica(H0, link_up=False, priority=0, settings=with_priority(0))
-    state = replace(with_redis(state, h3=unfit, h4=None), data_times={H3: 5.0})
+    state = replace(with_redis(state, h3=unsynced(), h4=None), data_times={H3: 5.0})
     text = "waiting for all units to report their data: no report from redis-k8s/4"
     assert text in reasons(state)
     assert AllowPromotion(H3) not in acting_steps(state)
@@ -253,19 +243,20 @@ def test_promotion_waits_for_data_reports_of_all_units():
 def test_demoted_primary_needs_no_handover():
     state = leaving(at_rest(4, host=H1), H0)
     state = with_redis(state, h0=replica(H1), h1=primary())
-    assert not any(isinstance(s, ForceFailover | Handover) for s in acting_steps(state))
+    assert not of_kind(acting_steps(state), ForceFailover, Handover)
     assert any("do not report the new primary" in reason for reason in reasons(state))
 
 
 # Switchover
 
 
-def test_switchover_hands_over_to_requested_unit():
-    assert acting_steps(replace(at_rest(), trigger=Switchover(H2))) == (Handover(H0, H2),)
-
-
-def test_switchover_without_target_picks_first_candidate():
-    assert acting_steps(replace(at_rest(), trigger=Switchover(None))) == (Handover(H0, H1),)
+@pytest.mark.parametrize(
+    ("target", "steps"),
+    [(H2, (Handover(H0, H2),)), (None, (Handover(H0, H1),)), (H0, ())],
+    ids=["requested unit", "first candidate", "current primary"],
+)
+def test_switchover_hands_over_to_target(target: str | None, steps: tuple[Handover, ...]):
+    assert acting_steps(replace(at_rest(), trigger=Switchover(target))) == steps
 
 
 def test_switchover_waits_for_target_to_sync():
@@ -277,54 +268,32 @@ def test_switchover_waits_for_target_to_sync():
     ]
 
 
-@pytest.mark.parametrize(
-    ("changed", "unfit"),
-    [
-        ({"h2": None}, "redis-k8s/2 does not answer"),
-        ({"h2": primary()}, "redis-k8s/2 is a primary itself"),
-        ({"h2": replica(H1)}, "redis-k8s/2 replicates from redis-k8s/1"),
-        ({"h2": replica(H0, link_up=False)}, "redis-k8s/2 is not in sync yet"),
-        (
-            {"h2": replica(H0, is_rewriting_aof=True, priority=0)},
-            "redis-k8s/2 has not written all data to its append-only file yet",
-        ),
-    ],
-)
-def test_unsuitable_target_is_reported_with_reason(changed, unfit):
-    state = with_redis(replace(at_rest(), trigger=Switchover(H2)), **changed)
-    assert messages.WHY_NOBODY_FIT.format(units=unfit) in reasons(state)
+TO_H2 = replace(at_rest(), trigger=Switchover(H2))
+UNFIT_TARGETS = {
+    "redis-k8s/2 does not answer": with_redis(TO_H2, h2=None),
+    "redis-k8s/2 is a primary itself": with_redis(TO_H2, h2=primary()),
+    "redis-k8s/2 replicates from redis-k8s/1": with_redis(TO_H2, h2=replica(H1)),
+    "redis-k8s/2 has not written all data to its append-only file yet": with_redis(
+        TO_H2, h2=replica(H0, is_rewriting_aof=True, priority=0)
+    ),
+    "redis-k8s/2 is loading its data": replace(
+        with_redis(TO_H2, h2=None), redis_refusals={H2: ErrorKind.LOADING}
+    ),
+    "Sentinel of redis-k8s/2 does not answer": with_sentinels(TO_H2, h2=None),
+    "Sentinel of redis-k8s/2 has not seen the last failover yet": with_sentinels(
+        TO_H2, h2=replace(TO_H2.sentinels[H2], config_epoch=0)
+    ),
+}
 
 
-def test_loading_target_is_reported():
-    state = with_redis(replace(at_rest(), trigger=Switchover(H2)), h2=None)
-    loads = replace(state, redis_refusals={H2: ErrorKind.LOADING})
-    assert messages.WHY_NOBODY_FIT.format(units="redis-k8s/2 is loading its data") in reasons(
-        loads
-    )
-
-
-@pytest.mark.parametrize(
-    ("view", "unfit"),
-    [
-        (None, "Sentinel of redis-k8s/2 does not answer"),
-        (
-            replace(at_rest().sentinels[H2], config_epoch=0),
-            "Sentinel of redis-k8s/2 has not seen the last failover yet",
-        ),
-    ],
-)
-def test_unsuitable_target_sentinel_is_reported(view, unfit):
-    state = with_sentinels(replace(at_rest(), trigger=Switchover(H2)), h2=view)
-    assert messages.WHY_NOBODY_FIT.format(units=unfit) in reasons(state)
+@pytest.mark.parametrize("unfit", UNFIT_TARGETS)
+def test_unsuitable_target_is_reported_with_reason(unfit: str):
+    assert messages.WHY_NOBODY_FIT.format(units=unfit) in reasons(UNFIT_TARGETS[unfit])
 
 
 def test_single_unit_switchover_reports_no_candidate():
     state = replace(at_rest(1), trigger=Switchover(None))
     assert reasons(state) == [messages.WHY_NOBODY_FIT.format(units=messages.UNFIT_NOBODY)]
-
-
-def test_switchover_to_current_primary_does_nothing():
-    assert acting_steps(replace(at_rest(), trigger=Switchover(H0))) == ()
 
 
 def test_switchover_requires_leader():

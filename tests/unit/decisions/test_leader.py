@@ -15,7 +15,14 @@ from core.steps import ResetSentinel, SetAppData, SetQuorum
 from core.values.nodes import KnownReplica
 from decisions.health import sentinel_matches_topology
 from decisions.plan import next_steps
-from tests.unit.support.plans import acting_steps, bootstrapping, leaving, reasons, written
+from tests.unit.support.plans import (
+    acting_steps,
+    bootstrapping,
+    leaving,
+    of_kind,
+    reasons,
+    written,
+)
 from tests.unit.support.states import (
     H0,
     H1,
@@ -40,32 +47,24 @@ def test_leader_records_planned_units():
     assert acting_steps(replace(changed, is_leader=False)) == ()
 
 
+MOVED = replace(at_rest(of=H1), recorded_primary=H0)
+
+
 def test_recorded_primary_follows_sentinel_majority():
-    assert acting_steps(replace(at_rest(of=H1), recorded_primary=H0)) == (
-        SetAppData(c.PRIMARY_KEY, H1),
-    )
+    assert acting_steps(MOVED) == (SetAppData(c.PRIMARY_KEY, H1),)
 
 
-def test_recorded_primary_stays_without_majority():
-    state = with_sentinels(replace(at_rest(of=H1), recorded_primary=H0), h1=None, h2=None)
+@pytest.mark.parametrize(
+    "state",
+    [
+        with_sentinels(MOVED, h1=None, h2=None),
+        with_sentinels(at_rest(), h2=sentinel(H2, (H0, H1, H2), of=H1)),
+        with_redis(MOVED, h0=primary(), h1=replica(H0)),
+    ],
+    ids=["no majority", "one dissenting Sentinel", "successor not promoted"],
+)
+def test_recorded_primary_stays(state: ClusterState):
     assert not written(next_steps(state), c.PRIMARY_KEY)
-
-
-def test_one_dissenting_sentinel_is_ignored():
-    other = sentinel(H2, (H0, H1, H2), of=H1)
-    state = with_sentinels(at_rest(), h2=other)
-    assert not written(next_steps(state), c.PRIMARY_KEY)
-
-
-def test_live_primary_stays_recorded_until_successor_is_promoted():
-    state = replace(at_rest(of=H1), recorded_primary=H0)
-    both = with_redis(state, h0=primary(), h1=replica(H0))
-    assert not written(next_steps(both), c.PRIMARY_KEY)
-
-
-def test_only_leader_records_primary():
-    state = replace(at_rest(of=H1, host=H1, is_leader=False), recorded_primary=H0)
-    assert acting_steps(state) == ()
 
 
 def test_first_running_primary_initialises_application():
@@ -113,7 +112,7 @@ def test_quorum_is_only_lowered_without_majority():
 def test_unconfigured_sentinel_gets_no_quorum():
     blank = replace(sentinel(H1, (H0, H1, H2)), primary_host=None, quorum=0)
     state = with_sentinels(at_rest(), h1=blank)
-    assert not any(isinstance(s, SetQuorum) for s in next_steps(state))
+    assert not of_kind(next_steps(state), SetQuorum)
 
 
 def test_one_of_three_sentinels_is_not_a_majority():
@@ -130,11 +129,6 @@ def test_departing_sentinels_are_not_counted():
     assert state.agreed_primary == H4
 
 
-def test_leader_does_nothing_unless_it_queried_all_units():
-    state = all_sentinels(replace(at_rest(), queried_all=False), quorum=99)
-    assert acting_steps(state) == ()
-
-
 # Sentinel failover
 
 
@@ -145,8 +139,15 @@ def test_leader_waits_during_failover():
     assert "a failover is in progress" in reasons(state)
 
 
-def test_leader_leaves_failed_primary_to_sentinel():
-    state = all_sentinels(with_redis(at_rest(host=H1), h0=None), primary_down_ms=9000)
+NO_STEPS = {
+    "failed primary": all_sentinels(with_redis(at_rest(host=H1), h0=None), primary_down_ms=9000),
+    "not all units queried": all_sentinels(replace(at_rest(), queried_all=False), quorum=99),
+    "outdated record, not the leader": replace(MOVED, host=H1, is_leader=False),
+}
+
+
+@pytest.mark.parametrize("state", NO_STEPS.values(), ids=NO_STEPS)
+def test_unit_does_not_interfere(state: ClusterState):
     assert acting_steps(state) == ()
 
 
@@ -185,36 +186,28 @@ def test_stale_sentinel_entry_also_triggers_reset():
     )
 
 
-@pytest.mark.parametrize(
-    "fault",
-    [
-        lambda w: with_sentinels(w, h1=None),
-        lambda w: with_redis(w, h1=None),
-        lambda w: with_redis(w, h2=replica(H0, link_up=False)),
-        lambda w: with_sentinels(w, h1=replace(w.sentinels[H1], in_tilt=True)),
-        lambda w: with_sentinels(w, h1=replace(w.sentinels[H1], primary_down_ms=1)),
-        lambda w: with_sentinels(w, h1=replace(w.sentinels[H1], primary_host=H1)),
-        lambda w: replace(w, leaving=frozenset({H3}), redis={**w.redis, H3: replica(H0)}),
-        lambda w: replace(
-            w,
-            leaving=frozenset({H3}),
-            sentinels={**w.sentinels, H3: sentinel(H3, (H0, H1, H2, H3))},
-        ),
-    ],
-    ids=[
-        "a silent Sentinel",
-        "a silent Redis",
-        "a link down",
-        "tilt",
-        "the primary down",
-        "another opinion",
-        "its Redis still runs",
-        "its Sentinel still runs",
-    ],
-)
-def test_sentinel_reset_waits_for_healthy_cluster(fault):
-    state = fault(with_stale_entries(at_rest(), H3))
-    assert not any(isinstance(s, ResetSentinel) for s in next_steps(state))
+STALE = with_stale_entries(at_rest(), H3)
+UNHEALTHY = {
+    "a silent Sentinel": with_sentinels(STALE, h1=None),
+    "a silent Redis": with_redis(STALE, h1=None),
+    "a link down": with_redis(STALE, h2=replica(H0, link_up=False)),
+    "tilt": with_sentinels(STALE, h1=replace(STALE.sentinels[H1], in_tilt=True)),
+    "the primary down": with_sentinels(STALE, h1=replace(STALE.sentinels[H1], primary_down_ms=1)),
+    "another opinion": with_sentinels(STALE, h1=replace(STALE.sentinels[H1], primary_host=H1)),
+    "its Redis still runs": replace(
+        STALE, leaving=frozenset({H3}), redis={**STALE.redis, H3: replica(H0)}
+    ),
+    "its Sentinel still runs": replace(
+        STALE,
+        leaving=frozenset({H3}),
+        sentinels={**STALE.sentinels, H3: sentinel(H3, (H0, H1, H2, H3))},
+    ),
+}
+
+
+@pytest.mark.parametrize("state", UNHEALTHY.values(), ids=UNHEALTHY)
+def test_sentinel_reset_waits_for_healthy_cluster(state: ClusterState):
+    assert not of_kind(next_steps(state), ResetSentinel)
     assert "Sentinels still list removed units: redis-k8s/3" in reasons(state)
 
 
@@ -227,9 +220,7 @@ def test_sentinel_reset_proceeds_if_removed_units_were_majority():
 
 def test_sentinel_reset_without_majority_requires_all_sentinels_reachable():
     state = all_sentinels(with_stale_entries(at_rest(), H3, H4), has_majority=False)
-    assert not any(
-        isinstance(s, ResetSentinel) for s in next_steps(with_sentinels(state, h2=None))
-    )
+    assert not of_kind(next_steps(with_sentinels(state, h2=None)), ResetSentinel)
 
 
 # Helpers

@@ -13,13 +13,13 @@ import constants as c
 import messages
 from core.state import ClusterState, PasswordsView
 from core.steps import SetUnitData, StartService
-from core.values.pod import ContainerView, LegacyData, PodView
+from core.values.pod import LegacyData
 from decisions import legacy_upgrade
 from decisions.legacy_upgrade import SKEW_S
 from decisions.plan import next_steps
 from loop.status import unit_statuses
-from tests.unit.support.plans import written
-from tests.unit.support.states import APP, CREDENTIALS, H0, H1, H2
+from tests.unit.support.plans import bootstrapping, of_kind, written
+from tests.unit.support.states import H0, H1, H2
 
 NOTHING = LegacyData()
 
@@ -27,19 +27,11 @@ NOTHING = LegacyData()
 def after_refresh(**legacy_data: LegacyData) -> ClusterState:
     """Return the leader's state after the refresh, with each unit's data given as ``h0=...``."""
     hosts = {"h0": H0, "h1": H1, "h2": H2}
-    ready = ContainerView(ready=True)
-    return ClusterState(
-        app=APP,
-        host=H0,
-        is_leader=True,
-        planned=(H0, H1, H2),
+    return bootstrapping(
         recorded_primary=H2,
-        recorded_units=(H0, H1, H2),
         record_committed=False,
-        credentials=CREDENTIALS,
         legacy_data={hosts[name]: find for name, find in legacy_data.items()},
         passwords=PasswordsView(are_in_databag=True),
-        pod=PodView(redis=ready, sentinel=ready),
     )
 
 
@@ -48,37 +40,21 @@ def chosen(*legacy_data: LegacyData) -> str | None:
     return legacy_upgrade.newest_data(dict(zip(hosts, legacy_data, strict=True)), hosts)
 
 
-def test_highest_offset_wins_within_one_replication_id():
-    assert (
-        chosen(LegacyData(2000, "a", 10), LegacyData(1500, "a", 30), LegacyData(1600, "a", 20))
-        == H1
-    )
-    assert (
-        chosen(LegacyData(2000, "a", 10), LegacyData(1500, "a", 10), LegacyData(1600, "a", 10))
-        == H0
-    )
+NEWEST = {
+    "highest offset": (H1, [(2000, "a", 10), (1500, "a", 30), (1600, "a", 20)]),
+    "equal offsets": (H0, [(2000, "a", 10), (1500, "a", 10), (1600, "a", 10)]),
+    # Unit 2 was the primary, its pod was replaced first, and its clock is ahead.
+    "latest replication ID": (H0, [(1000, "b", 50), (990, "b", 40), (1100, "a", 30)]),
+    "offset of earlier ID": (H1, [(1000, "b", 40), (990, "b", 50), (1100, "a", 99)]),
+    # A Redis that was killed leaves no offset.
+    "no offset, later": (H1, [(1000, "a", 10), (1500, "", 0), (900, "a", 20)]),
+    "no offset, as late": (H0, [(1500, "a", 10), (1500, "", 0), (900, "a", 20)]),
+}
 
 
-def test_latest_replication_id_wins_after_failover():
-    """Unit 2 was the primary, its pod was replaced first, and its clock is ahead."""
-    assert (
-        chosen(LegacyData(1000, "b", 50), LegacyData(990, "b", 40), LegacyData(1100, "a", 30))
-        == H0
-    )
-    assert (
-        chosen(LegacyData(1000, "b", 40), LegacyData(990, "b", 50), LegacyData(1100, "a", 99))
-        == H1
-    )
-
-
-def test_timestamps_decide_if_offset_is_unknown():
-    """A Redis that was killed leaves no offset."""
-    assert (
-        chosen(LegacyData(1000, "a", 10), LegacyData(1500, "", 0), LegacyData(900, "a", 20)) == H1
-    )
-    assert (
-        chosen(LegacyData(1500, "a", 10), LegacyData(1500, "", 0), LegacyData(900, "a", 20)) == H0
-    )
+@pytest.mark.parametrize(("winner", "found"), NEWEST.values(), ids=NEWEST)
+def test_newest_data_is_chosen_by_replication_id_offset_and_time(winner: str, found: list):
+    assert chosen(*(LegacyData(*each) for each in found)) == winner
 
 
 def test_last_seen_primary_outranks_timestamps():
@@ -110,7 +86,7 @@ def test_choice_of_primary_waits_for_all_units_to_report():
     state = after_refresh(h0=LegacyData(2000), h1=LegacyData(1500))
     steps = next_steps(state)
     assert not written(steps, c.PRIMARY_KEY) + written(steps, c.INITIALISED_KEY)
-    assert not any(isinstance(s, StartService) for s in steps)
+    assert not of_kind(steps, StartService)
     shown = [status.message for status in unit_statuses(state)]
     assert shown[0] == messages.NO_LEGACY_REPORT.format(units="redis-k8s/2")
 
@@ -121,7 +97,7 @@ def test_leader_records_newest_unit_as_primary():
     )
     assert written(steps, c.PRIMARY_KEY) == [H0]
     assert written(steps, c.INITIALISED_KEY) == ["true"]
-    assert not any(isinstance(step, StartService) for step in steps)
+    assert not of_kind(steps, StartService)
 
 
 def test_application_without_data_bootstraps_normally():

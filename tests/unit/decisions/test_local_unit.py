@@ -15,7 +15,7 @@ from core.parsers.options import Config
 from core.steps import RenewSentinel, Requeue, SetRedis, SetSentinel
 from decisions.plan import next_steps
 from decisions.redis_config import max_lag_s, min_replicas, pause_ms
-from tests.unit.support.plans import acting_steps, leaving, reasons
+from tests.unit.support.plans import acting_steps, leaving, of_kind, reasons
 from tests.unit.support.states import (
     H0,
     H1,
@@ -110,7 +110,7 @@ def test_new_sentinel_that_monitors_replaced_primary_is_renewed(changes: dict, i
         h1=replace(sentinel(H1, (H1,), of=H1, config_epoch=2), **changes),
         h2=sentinel(H2, (H2,), of=H0, config_epoch=0),
     )
-    renewals = [step for step in next_steps(state) if isinstance(step, RenewSentinel)]
+    renewals = of_kind(next_steps(state), RenewSentinel)
     assert renewals == [RenewSentinel(H1)] * is_renewed
     for known, epoch in [((H0, H2), 0), ((H2,), 1)]:
         established = sentinel(H2, known, of=H0, config_epoch=epoch)
@@ -139,7 +139,7 @@ def test_startup_down_after_ends_when_primary_is_reachable(host):
 
 def test_startup_down_after_stays_while_primary_is_unreachable():
     steps = next_steps(just_started(reaches_primary=False))
-    assert not any(isinstance(step, SetSentinel) for step in steps)
+    assert not of_kind(steps, SetSentinel)
 
 
 @pytest.mark.parametrize("change", ["down", "link", "fence"])
@@ -154,7 +154,7 @@ def test_startup_down_after_stays_until_local_redis_is_ready(change):
     }[change]
     redis = {h: view for h, view in state.redis.items() if h != state.host} | changed
     steps = next_steps(replace(state, redis=redis))
-    assert not any(isinstance(step, SetSentinel) for step in steps)
+    assert not of_kind(steps, SetSentinel)
 
 
 @pytest.mark.parametrize("name", OPTIONS)
@@ -168,7 +168,7 @@ def test_drifted_sentinel_option_is_corrected(name):
 def test_departing_sentinel_is_not_reconfigured():
     state = leaving(at_rest(host=H2, is_leader=False), H2)
     own = replace(state.sentinels[H2], options={})
-    assert not any(isinstance(s, SetSentinel) for s in next_steps(with_sentinels(state, h2=own)))
+    assert not of_kind(next_steps(with_sentinels(state, h2=own)), SetSentinel)
 
 
 def test_non_leader_does_not_requeue_for_stale_recorded_primary():

@@ -50,6 +50,12 @@ def wanted(state: ClusterState) -> dict[str, dict[str, str]]:
     return {step.container: dict(step.targets) for step in steps if isinstance(step, SendLogs)}
 
 
+def log_layers(state: ClusterState) -> dict[str, Any]:
+    """Return the planned Pebble layers, by container."""
+    steps: list[Any] = list(logs_and_dashboards.unit_steps(state))
+    return {step.container: pod_files.log_layer(state, step) for step in steps}
+
+
 def test_forwarding_waits_for_public_cas():
     state = make_state({"loki/0": URL})
     pod = replace(state.pod, redis=replace(state.pod.redis, lacks_agent=True))
@@ -58,14 +64,9 @@ def test_forwarding_waits_for_public_cas():
 
 def test_both_containers_forward_to_every_loki_unit():
     cluster_state = make_state({"loki/0": URL, "loki/1": OTHER})
-    steps = list(logs_and_dashboards.unit_steps(cluster_state))
-    assert [step.container for step in steps if isinstance(step, SendLogs)] == [
-        c.REDIS,
-        c.SENTINEL,
-    ]
-    for step in steps:
-        assert isinstance(step, SendLogs)
-        targets = pod_files.log_layer(cluster_state, step)["log-targets"]
+    assert list(log_layers(cluster_state)) == [c.REDIS, c.SENTINEL]
+    for layer in log_layers(cluster_state).values():
+        targets = layer["log-targets"]
         assert sorted(t["location"] for t in targets.values()) == [URL, OTHER]
         assert all(t["services"] == ["all"] for t in targets.values())
     assert wanted(make_state({"loki/0": URL, "loki/1": OTHER}, wanted(cluster_state))) == {}
@@ -73,9 +74,7 @@ def test_both_containers_forward_to_every_loki_unit():
 
 def test_logs_carry_juju_topology_labels():
     cluster_state = make_state({"loki/0": URL})
-    step = next(iter(logs_and_dashboards.unit_steps(cluster_state)))
-    assert isinstance(step, SendLogs)
-    (target,) = pod_files.log_layer(cluster_state, step)["log-targets"].values()
+    (target,) = log_layers(cluster_state)[c.REDIS]["log-targets"].values()
     assert target["labels"] == {
         "product": "Juju",
         "charm": c.CHARM,
@@ -90,9 +89,7 @@ def test_logs_carry_juju_topology_labels():
 
 def test_changed_url_disables_old_target():
     cluster_state = make_state({"loki/0": OTHER}, wanted(make_state({"loki/0": URL})))
-    step = next(iter(logs_and_dashboards.unit_steps(cluster_state)))
-    assert isinstance(step, SendLogs)
-    targets = pod_files.log_layer(cluster_state, step)["log-targets"]
+    targets = log_layers(cluster_state)[c.REDIS]["log-targets"]
     assert {t["location"]: t["services"] for t in targets.values()} == {
         URL: ["-all"],
         OTHER: ["all"],
@@ -103,9 +100,8 @@ def test_forwarding_stops_without_endpoints():
     cluster_state = make_state({}, wanted(make_state({"loki/0": URL})))
     steps = list(logs_and_dashboards.unit_steps(cluster_state))
     assert steps == [SendLogs(c.REDIS, ()), SendLogs(c.SENTINEL, ())]
-    for step in steps:
-        assert isinstance(step, SendLogs)
-        (target,) = pod_files.log_layer(cluster_state, step)["log-targets"].values()
+    for layer in log_layers(cluster_state).values():
+        (target,) = layer["log-targets"].values()
         assert target["services"] == ["-all"]
 
 
@@ -142,19 +138,10 @@ def relation(text: str | None) -> testing.Relation:
     )
 
 
-def changed(on: Any, state: testing.State) -> Any:
-    (found,) = state.get_relations(c.LOGS_RELATION)
-    return on.relation_changed(found, remote_unit=0)
-
-
-def broken(on: Any, state: testing.State) -> Any:
-    (found,) = state.get_relations(c.LOGS_RELATION)
-    return on.relation_broken(found)
-
-
-def run(juju: Juju, event: Any, loki: testing.Relation) -> testing.State:
+def run(juju: Juju, event: str, loki: testing.Relation) -> testing.State:
+    """Run a hook of the relation with Loki on the leader."""
     relations = {*juju.state(0).relations, loki}
-    return juju.run(0, event, relations=relations)
+    return juju.run(0, lambda on, _: getattr(on, f"relation_{event}")(loki), relations=relations)
 
 
 def targets(state: testing.State) -> dict[str, dict[str, list[str]]]:
@@ -166,7 +153,7 @@ def targets(state: testing.State) -> dict[str, dict[str, list[str]]]:
 
 
 def test_relation_configures_pebble_and_publishes_metadata(stateful: Juju):
-    state = run(stateful, changed, relation(json.dumps({"url": URL})))
+    state = run(stateful, "changed", relation(json.dumps({"url": URL})))
     assert targets(state) == {c.REDIS: {URL: ["all"]}, c.SENTINEL: {URL: ["all"]}}
     (found,) = state.get_relations(c.LOGS_RELATION)
     metadata = json.loads(found.local_app_data["metadata"])
@@ -175,14 +162,12 @@ def test_relation_configures_pebble_and_publishes_metadata(stateful: Juju):
 
 @pytest.mark.parametrize("text", [None, "", "{", "[]", "{}", '{"url": 3}', '{"url": "file:///x"}'])
 def test_invalid_endpoint_is_ignored(stateful: Juju, text: str | None):
-    assert targets(run(stateful, changed, relation(text))) == {c.REDIS: {}, c.SENTINEL: {}}
+    assert targets(run(stateful, "changed", relation(text))) == {c.REDIS: {}, c.SENTINEL: {}}
 
 
 def test_log_layer_is_valid_pebble_layer():
     cluster_state = make_state({"loki/0": URL})
-    step = next(iter(logs_and_dashboards.unit_steps(cluster_state)))
-    assert isinstance(step, SendLogs)
-    layer = pebble.Layer(yaml.safe_dump(pod_files.log_layer(cluster_state, step)))
+    layer = pebble.Layer(yaml.safe_dump(log_layers(cluster_state)[c.REDIS]))
     (target,) = layer.log_targets.values()
     assert (target.type, target.override, target.location) == ("loki", "replace", URL)
 
@@ -200,11 +185,11 @@ def test_unreachable_pebble_is_updated_by_next_hook(
 
     with monkeypatch.context() as patch:
         patch.setattr(Workload, "view", fail)
-        assert targets(run(stateful, changed, loki)) == {c.REDIS: {URL: ["all"]}, c.SENTINEL: {}}
-    after = run(stateful, lambda on, _: on.update_status(), loki)
+        assert targets(run(stateful, "changed", loki)) == {c.REDIS: {URL: ["all"]}, c.SENTINEL: {}}
+    after = stateful.update_status(0, relations={*stateful.state(0).relations, loki})
     assert targets(after) == {c.REDIS: {URL: ["all"]}, c.SENTINEL: {URL: ["all"]}}
     with monkeypatch.context() as patch:
         patch.setattr(Workload, "view", fail)
-        run(stateful, broken, loki)
+        run(stateful, "broken", loki)
     ended = stateful.update_status(0)
     assert targets(ended) == {c.REDIS: {URL: ["-all"]}, c.SENTINEL: {URL: ["-all"]}}

@@ -316,18 +316,13 @@ def collected(juju: Juju) -> Juju:
     return juju
 
 
-def hook(juju: Juju, number: int, relation: testing.Relation, event: Any) -> testing.Relation:
-    """Run a hook with the metrics relation, and return the updated relation."""
+def hook(juju: Juju, number: int, relation: testing.Relation) -> testing.Relation:
+    """Run relation-created for the metrics relation, and return the updated relation."""
     relations = {*juju.state(number).relations, relation}
-    after = juju.run(number, event, relations=relations)
+    after = juju.run(number, lambda on, _: on.relation_created(relation), relations=relations)
     (found,) = after.get_relations(c.METRICS_RELATION)
     assert isinstance(found, testing.Relation)
     return found
-
-
-def created(on: Any, state: testing.State) -> Any:
-    (relation,) = state.get_relations(c.METRICS_RELATION)
-    return on.relation_created(relation)
 
 
 RELATION = testing.Relation(c.METRICS_RELATION, id=COLLECTOR, remote_app_name="prometheus")
@@ -335,7 +330,7 @@ RELATION = testing.Relation(c.METRICS_RELATION, id=COLLECTOR, remote_app_name="p
 
 def test_databags_follow_prometheus_scrape_interface(collected: Juju):
     for number in range(3):
-        found = hook(collected, number, RELATION, created)
+        found = hook(collected, number, RELATION)
         unit = found.local_unit_data
         assert unit["prometheus_scrape_unit_name"] == f"{APP}/{number}"
         assert unit["prometheus_scrape_unit_fqdn"] == host(number)
@@ -360,6 +355,6 @@ def test_databags_follow_prometheus_scrape_interface(collected: Juju):
 )
 def test_leader_detects_rejected_jobs(collected: Juju, event: str, is_rejected: bool):
     with mock.patch.object(metrics, "jobs", wraps=metrics.jobs) as jobs:
-        hook(collected, 0, replace(RELATION, remote_app_data={"event": event}), created)
+        hook(collected, 0, replace(RELATION, remote_app_data={"event": event}))
     state, _ = jobs.call_args.args
     assert (COLLECTOR in state.metrics.rejected_by) is is_rejected

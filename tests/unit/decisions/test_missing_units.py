@@ -32,15 +32,8 @@ def lose(size: int, *numbers: int, is_noticed: bool = True) -> ClusterState:
     lost = {state.planned[number] for number in numbers}
     known = state.own_sentinel.replicas
     replicas = tuple(replace(each, down=is_noticed and each.host in lost) for each in known)
-    return replace(
-        state,
-        redis={host: view for host, view in state.redis.items() if host not in lost},
-        sentinels={
-            host: replace(view, replicas=replicas)
-            for host, view in state.sentinels.items()
-            if host not in lost
-        },
-    )
+    silent = {f"h{number}": None for number in numbers}
+    return all_sentinels(with_sentinels(with_redis(state, **silent), **silent), replicas=replicas)
 
 
 @pytest.mark.parametrize(

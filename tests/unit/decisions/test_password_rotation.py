@@ -15,11 +15,11 @@ import messages
 from core.acl_policy import acl
 from core.acl_policy.acl import Credentials
 from core.acl_policy.passwords import problem, sealed
-from core.state import ClusterState, PasswordsView
+from core.state import PasswordsView
 from core.steps import Requeue
 from decisions import password_rotation
 from tests.unit.support.application import HOSTS, PASSWORD_PLANNERS, Application
-from tests.unit.support.plans import written
+from tests.unit.support.plans import bootstrapping, written
 from tests.unit.support.states import at_rest
 from tests.unit.support.sweeps import seeds
 
@@ -108,10 +108,7 @@ def test_configured_password_waits_for_running_rotation():
 
 def test_rotation_waits_for_departing_unit():
     credentials = password_rotation.begin(FIRST, {"default": "a-new-password"}).credentials
-    state = ClusterState(
-        app="redis-k8s",
-        host=HOSTS[0],
-        is_leader=True,
+    state = bootstrapping(
         planned=HOSTS[:2],
         credentials=credentials,
         passwords=PasswordsView(serials=dict.fromkeys(HOSTS[:2], 2)),
@@ -133,11 +130,7 @@ def test_hook_requeues_if_acl_cannot_be_read():
 
 
 def test_databag_passwords_are_removed_after_last_legacy_unit():
-    state = ClusterState(
-        app="redis-k8s",
-        host=HOSTS[0],
-        is_leader=True,
-        planned=HOSTS,
+    state = bootstrapping(
         credentials=FIRST,
         initialised=True,
         passwords=PasswordsView(are_in_databag=True, serials=dict.fromkeys(HOSTS[:2], 1)),

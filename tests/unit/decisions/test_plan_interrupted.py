@@ -15,6 +15,7 @@ from core.steps import AllowEmptyPrimary, ResetSentinel
 from core.triggers import Departure, Stop, Switchover
 from decisions import password_rotation
 from tests.unit.support.interruptions import Sweep, settled, step_types
+from tests.unit.support.plans import of_kind
 from tests.unit.support.simulation import ClusterSimulation
 
 pytestmark = pytest.mark.hooks
@@ -22,43 +23,29 @@ pytestmark = pytest.mark.hooks
 
 @pytest.mark.parametrize("size", [1, 3])
 def test_bootstrap_survives_interruption(monkeypatch, sweep: Sweep, size: int):
-    def prepare() -> ClusterSimulation:
-        return ClusterSimulation(monkeypatch, size)
-
-    app = sweep(prepare)
+    app = sweep(lambda: ClusterSimulation(monkeypatch, size))
     assert step_types(app)[:2] == ["CreateCredentials", "SetAppData"]
-    assert len([s for s in app.executed if isinstance(s, AllowEmptyPrimary)]) == 1
+    assert len(of_kind(app.executed, AllowEmptyPrimary)) == 1
     assert app.juju.app_data["initialised"] == "true"
 
 
-def test_replica_pod_restart_survives_interruption(monkeypatch, sweep: Sweep):
-    def prepare() -> ClusterSimulation:
-        app = settled(monkeypatch, 3)
-        app.recreate_pod(app.cluster.replicas[0])
-        return app
+def recreated(monkeypatch: pytest.MonkeyPatch, pods: str) -> ClusterSimulation:
+    app = settled(monkeypatch, 3)
+    one = {"primary": [app.cluster.primary], "replica": app.cluster.replicas[:1]}
+    for host in app.planned if pods == "all" else one[pods]:
+        app.recreate_pod(host)
+    return app
 
-    app = sweep(prepare)
+
+def test_replica_pod_restart_survives_interruption(monkeypatch, sweep: Sweep):
+    app = sweep(lambda: recreated(monkeypatch, "replica"))
     assert "StartService" in step_types(app)
     assert "WriteSentinelConf" not in step_types(app)
 
 
-def test_primary_pod_restart_survives_interruption(monkeypatch, sweep: Sweep):
-    def prepare() -> ClusterSimulation:
-        app = settled(monkeypatch, 3)
-        app.recreate_pod(app.cluster.primary)
-        return app
-
-    sweep(prepare)
-
-
-def test_restart_of_all_pods_survives_interruption(monkeypatch, sweep: Sweep):
-    def prepare() -> ClusterSimulation:
-        app = settled(monkeypatch, 3)
-        for host in app.planned:
-            app.recreate_pod(host)
-        return app
-
-    sweep(prepare)
+@pytest.mark.parametrize("pods", ["primary", "all"])
+def test_restart_of_primary_pod_survives_interruption(monkeypatch, sweep: Sweep, pods: str):
+    sweep(lambda: recreated(monkeypatch, pods))
 
 
 @pytest.mark.parametrize(
@@ -70,25 +57,19 @@ def test_restart_of_all_pods_survives_interruption(monkeypatch, sweep: Sweep):
     ],
 )
 def test_scale_up_rejects_no_writes(monkeypatch, sweep: Sweep, before: int, after: int):
-    def prepare() -> ClusterSimulation:
-        return settled(monkeypatch, before)
-
     def play(app: ClusterSimulation) -> None:
         app.add_units(f"redis-k8s-{number}" for number in range(before, after))
 
-    app = sweep(prepare, play)
+    app = sweep(lambda: settled(monkeypatch, before), play)
     assert app.writer and app.writer.refused == []
 
 
 def test_replica_removal_resets_each_sentinel(monkeypatch, sweep: Sweep):
-    def prepare() -> ClusterSimulation:
-        return settled(monkeypatch, 4)
-
     def play(app: ClusterSimulation) -> None:
         app.begin_removal(app.cluster.replicas[-1])
         app.remove_unit(app.leaving[0], peers_notified="late")
 
-    app = sweep(prepare, play)
+    app = sweep(lambda: settled(monkeypatch, 4), play)
     assert [s.host for s in app.executed if isinstance(s, ResetSentinel)] == app.planned
 
 
@@ -131,15 +112,12 @@ def test_departing_primary_hands_over(
 def test_scale_down_survives_removal_of_primary_and_leader(
     monkeypatch, sweep: Sweep, before: int, stay: list[int], peers_notified: str
 ):
-    def prepare() -> ClusterSimulation:
-        return settled(monkeypatch, before)
-
     def play(app: ClusterSimulation) -> None:
         app.begin_removal(*(h for n, h in enumerate(list(app.planned)) if n not in stay))
         for host in list(app.leaving):
             app.remove_unit(host, peers_notified)
 
-    app = sweep(prepare, play, exhaustive=False)
+    app = sweep(lambda: settled(monkeypatch, before), play, exhaustive=False)
     assert len(app.planned) == len(stay)
 
 
@@ -156,14 +134,11 @@ def test_last_remaining_unit_forces_failover(monkeypatch, sweep: Sweep, size: in
 
 
 def test_switchover_survives_interruption(monkeypatch, sweep: Sweep):
-    def prepare() -> ClusterSimulation:
-        return settled(monkeypatch, 3)
-
     def play(app: ClusterSimulation) -> None:
         # Juju does not retry a failed action.
         app.reconcile(app.leader, Switchover(app.planned[2]))
 
-    app = sweep(prepare, play)
+    app = sweep(lambda: settled(monkeypatch, 3), play)
     assert app.cluster.primary == app.planned[2]
 
 

@@ -18,7 +18,7 @@ from core.values.pod import ContainerView
 from decisions.failover import DEPARTURE_TIMEOUT_S, may_yet_hand_over
 from decisions.plan import next_steps
 from errors import ErrorKind
-from tests.unit.support.plans import READY, RUNNING_REDIS, acting_steps, leaving, reasons
+from tests.unit.support.plans import READY, RUNNING_REDIS, acting_steps, leaving, of_kind, reasons
 from tests.unit.support.states import (
     H0,
     H1,
@@ -33,13 +33,15 @@ from tests.unit.support.states import (
     with_sentinels,
 )
 
+DEPARTING = leaving(at_rest(4, is_leader=False), H0)
+
 
 def test_departing_primary_hands_over_to_first_candidate():
-    assert Handover(H0, H1) in acting_steps(leaving(at_rest(4, is_leader=False), H0))
+    assert Handover(H0, H1) in acting_steps(DEPARTING)
 
 
 def test_shutdown_waits_for_local_sentinel_failover():
-    state = replace(leaving(at_rest(4, is_leader=False), H0), trigger=Stop())
+    state = replace(DEPARTING, trigger=Stop())
     state = with_redis(state, h0=replica(H1), h1=primary())
     busy = replace(state.sentinels[H0], failing_over=True)
     assert ShutDown() not in acting_steps(with_sentinels(state, h0=busy))
@@ -47,45 +49,29 @@ def test_shutdown_waits_for_local_sentinel_failover():
 
 
 def test_handover_waits_for_other_handover():
-    state = leaving(at_rest(4, is_leader=False), H0)
-    claimed = with_redis(state, h0=primary(handover_locks=1))
+    claimed = with_redis(DEPARTING, h0=primary(handover_locks=1))
     assert "another unit is running a switchover" in reasons(claimed)
-    assert not any(isinstance(s, Handover) for s in acting_steps(claimed))
+    assert not of_kind(acting_steps(claimed), Handover)
 
 
-def test_target_whose_sentinel_lost_state_is_skipped():
-    """The other Sentinels would revert its failover, losing the writes made since."""
-    state = leaving(at_rest(4, is_leader=False), H0)
-    blank = replace(state.sentinels[H1], config_epoch=0)
-    assert Handover(H0, H2) in acting_steps(with_sentinels(state, h1=blank))
+UNFIT_H1 = {
+    "silent": with_redis(DEPARTING, h1=None),
+    "not in sync": with_redis(DEPARTING, h1=replica(H0, link_up=False)),
+    "follows another": with_redis(DEPARTING, h1=replica(H4)),
+    "primary": with_redis(DEPARTING, h1=primary()),
+    # If killed now, the target would restart with its data from before the full sync.
+    "incomplete AOF": with_redis(DEPARTING, h1=replica(H0, is_rewriting_aof=True, priority=0)),
+    "silent Sentinel": with_sentinels(DEPARTING, h1=None),
+    # The other Sentinels would revert its failover, losing the writes made since.
+    "Sentinel lost its state": with_sentinels(
+        DEPARTING, h1=replace(DEPARTING.sentinels[H1], config_epoch=0)
+    ),
+}
 
 
-def test_target_is_skipped_until_aof_is_complete():
-    """If killed now, the target would restart with its data from before the full sync."""
-    state = leaving(at_rest(4, is_leader=False), H0)
-    assert Handover(H0, H2) in acting_steps(
-        with_redis(state, h1=replica(H0, is_rewriting_aof=True, priority=0))
-    )
-
-
-@pytest.mark.parametrize(
-    "unfit",
-    [
-        None,
-        replica(H0, link_up=False),
-        replica(H4),
-        primary(),
-    ],
-    ids=["silent", "not in sync", "follows another", "primary"],
-)
-def test_only_synced_replica_is_target(unfit):
-    state = with_redis(leaving(at_rest(4, is_leader=False), H0), h1=unfit)
-    assert Handover(H0, H2) in acting_steps(state)
-
-
-def test_replica_without_sentinel_is_skipped():
-    state = with_sentinels(leaving(at_rest(4, is_leader=False), H0), h1=None)
-    assert Handover(H0, H2) in acting_steps(state)
+@pytest.mark.parametrize("fault", UNFIT_H1)
+def test_unfit_target_is_skipped(fault: str):
+    assert Handover(H0, H2) in acting_steps(UNFIT_H1[fault])
 
 
 def test_handover_waits_for_synced_replica():
@@ -102,7 +88,7 @@ def test_handover_waits_for_synced_replica():
 def test_handover_waits_for_failover():
     state = all_sentinels(leaving(at_rest(3, is_leader=False), H0), failing_over=True)
     assert "a failover is in progress" in reasons(state)
-    assert not any(isinstance(s, Handover) for s in acting_steps(state))
+    assert not of_kind(acting_steps(state), Handover)
 
 
 def test_departing_unit_is_never_target():
@@ -187,9 +173,7 @@ def test_replica_stays_while_remaining_primary_is_down():
     refused = replace(orphaned, redis_refusals={H0: ErrorKind.LOGIN})
     assert ShutDown() in acting_steps(refused)
     # Only the stop hook waits.
-    assert not any(
-        isinstance(s, Requeue) for s in next_steps(replace(orphaned, trigger=Routine()))
-    )
+    assert not of_kind(next_steps(replace(orphaned, trigger=Routine())), Requeue)
 
 
 def test_replica_does_not_wait_for_departing_primary():
@@ -271,5 +255,5 @@ def test_pod_restart_does_not_shut_down_unit():
 
 def test_last_unit_leaves_without_handover():
     state = leaving(at_rest(1, is_leader=True), H0)
-    assert not any(isinstance(s, Handover) for s in next_steps(state))
+    assert not of_kind(next_steps(state), Handover)
     assert ShutDown(keeps_state=True) in acting_steps(replace(state, trigger=Stop()))

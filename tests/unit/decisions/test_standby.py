@@ -19,6 +19,7 @@ from core.values.standby import Link, Order
 from decisions import plan
 from decisions.standby import StartBackup, action_results, agent_source, blocked_status
 from loop import status
+from tests.unit.support.plans import of_kind
 from tests.unit.support.standby_states import (
     ORDER,
     SECRET,
@@ -86,7 +87,7 @@ def test_report_on_old_secret_content_is_ignored():
 
 def test_replication_does_not_start_during_refresh():
     state = replace(reported(requested()), rollout=RolloutView("new", "old", {H2: "new"}))
-    assert not any(isinstance(step, SetAppData) for step in plan.next_steps(state))
+    assert not of_kind(plan.next_steps(state), SetAppData)
 
 
 def test_replication_waits_until_writes_and_failovers_are_fenced():

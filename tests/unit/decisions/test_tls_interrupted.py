@@ -8,6 +8,7 @@ Each step gets only one kind of interruption, since all combinations would take 
 
 from __future__ import annotations
 
+import functools
 import pickle
 
 import pytest
@@ -38,11 +39,16 @@ def served(app: ClusterSimulation) -> set[ServedCertificate]:
     return {serves for (_, host), serves in app.cluster.serves.items() if host in app.planned}
 
 
+def enabling_tls(monkeypatch: pytest.MonkeyPatch) -> ClusterSimulation:
+    app = settled(monkeypatch, 3)
+    attach_certificates(app, 1, "ca-1")
+    app.wants_tls = True
+    return app
+
+
 def with_tls(monkeypatch: pytest.MonkeyPatch) -> ClusterSimulation:
     if not _tls_app:
-        app = settled(monkeypatch, 3)
-        attach_certificates(app, 1, "ca-1")
-        app.wants_tls = True
+        app = enabling_tls(monkeypatch)
         app.settle()
         app.executed.clear()
         _tls_app.append(pickle.dumps(app))
@@ -57,12 +63,7 @@ def assert_all_serve(app: ClusterSimulation, number: int, ca: str) -> None:
 
 
 def test_enabling_tls_survives_interruption(monkeypatch, sweep: Sweep):
-    def prepare() -> ClusterSimulation:
-        app = settled(monkeypatch, 3)
-        attach_certificates(app, 1, "ca-1")
-        app.wants_tls = True
-        return app
-
+    prepare = functools.partial(enabling_tls, monkeypatch)
     sweep(prepare, check=lambda app: assert_all_serve(app, 1, "ca-1"), exhaustive=False)
 
 
@@ -158,17 +159,12 @@ def test_client_auth_toggles_together_with_tls(monkeypatch):
 
 @pytest.mark.long
 def test_enabling_tls_with_client_auth_survives_interruption(monkeypatch):
-    app = settled(monkeypatch, 3)
-    attach_certificates(app, 1, "ca-1")
-    app.wants_tls = True
-    check_transition(monkeypatch, app, ClientAuth.REQUIRES)
+    check_transition(monkeypatch, enabling_tls(monkeypatch), ClientAuth.REQUIRES)
 
 
 @pytest.mark.parametrize("hooks", sampled(range(1, 12), {4, 8}))
 def test_client_auth_enabled_halfway_through_tls_rejects_no_unit(monkeypatch, hooks: int):
-    app = settled(monkeypatch, 3)
-    attach_certificates(app, 1, "ca-1")
-    app.wants_tls = True
+    app = enabling_tls(monkeypatch)
     for host in (app.planned[::-1] * 4)[:hooks]:
         app.reconcile(host)
     app.wants_client_auth = True
@@ -179,9 +175,8 @@ def test_client_auth_enabled_halfway_through_tls_rejects_no_unit(monkeypatch, ho
 
 def with_redis_switched(monkeypatch: pytest.MonkeyPatch) -> ClusterSimulation:
     """Turn on TLS and client certificates, up to the hook in which the last Redis switches."""
-    app = settled(monkeypatch, 3)
-    attach_certificates(app, 1, "ca-1")
-    app.wants_tls = app.wants_client_auth = True
+    app = enabling_tls(monkeypatch)
+    app.wants_client_auth = True
     for host in app.planned * 3:
         app.reconcile(host)
         if all(app.cluster.serves["redis", each].cert for each in app.planned):

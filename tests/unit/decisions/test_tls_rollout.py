@@ -34,9 +34,11 @@ def material(host: str, ca: str = "ca-1", number: int = 1) -> Material:
     return Material("cert", "key", ca, certificate_name(host, number), 4e9, True)
 
 
-def enabling_tls() -> Application:
+def enabling_tls(*with_certificate: str) -> Application:
     app = Application(TLS_PLANNERS)
     app.wants_tls = True
+    for host in with_certificate:
+        app.units[host].certificate = material(host)
     return app
 
 
@@ -144,9 +146,7 @@ def test_rollout_completes_without_update_status(seed: int):
 
 
 def test_tls_waits_until_every_unit_has_certificate():
-    app = enabling_tls()
-    for host in HOSTS[:2]:
-        app.units[host].certificate = material(host)
+    app = enabling_tls(*HOSTS[:2])
     run_with_restarts(app, random.Random(1))
     assert in_use(app) == {PLAIN}
     app.units[HOSTS[2]].certificate = material(HOSTS[2])
@@ -155,9 +155,7 @@ def test_tls_waits_until_every_unit_has_certificate():
 
 
 def test_invalid_certificate_keeps_current_one_in_use():
-    app = enabling_tls()
-    for host in HOSTS:
-        app.units[host].certificate = material(host)
+    app = enabling_tls(*HOSTS)
     run_with_restarts(app, random.Random(1))
     before = in_use(app)
     app.units[HOSTS[1]].certificate = None
@@ -168,9 +166,7 @@ def test_invalid_certificate_keeps_current_one_in_use():
 @seeds(20)
 def test_aborted_rollout_ends_in_plain_text(seed: int):
     rng = random.Random(seed)
-    app = enabling_tls()
-    for host in HOSTS:
-        app.units[host].certificate = material(host)
+    app = enabling_tls(*HOSTS)
     for _ in range(rng.randrange(25)):
         app.run_hook(rng.choice(HOSTS))
     app.wants_tls = False
@@ -183,9 +179,7 @@ def test_aborted_rollout_ends_in_plain_text(seed: int):
 def test_pod_recreated_while_disabling_tls_recovers(seed: int, has_certificate: bool):
     """This also holds if the certificate was removed along with its provider."""
     rng = random.Random(seed)
-    app = enabling_tls()
-    for host in HOSTS:
-        app.units[host].certificate = material(host)
+    app = enabling_tls(*HOSTS)
     run_with_restarts(app, rng)
     app.wants_tls = False
     for _ in range(rng.randrange(12)):

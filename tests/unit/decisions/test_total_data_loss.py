@@ -40,43 +40,21 @@ def test_data_is_lost_when_every_unit_reports_empty():
     assert START_EMPTY not in next_steps(LOST)
 
 
-@pytest.mark.parametrize(
-    ("state", "reason"),
-    [
-        (replace(LOST, empty=frozenset({H0, H2})), "no report from redis-k8s/1"),
-        (replace(LOST, leaving=frozenset({H3})), "no report from redis-k8s/3"),
-        (
-            replace(LOST, redis={H1: replica(H2)}),
-            "data exists, or is about to be synced, on redis-k8s/1",
-        ),
-        (
-            replace(LOST, redis={H1: IN_MEMORY}),
-            "data exists, or is about to be synced, on redis-k8s/1",
-        ),
-        (
-            replace(LOST, redis={H1: UNREAD}),
-            "data exists, or is about to be synced, on redis-k8s/1",
-        ),
-        (
-            replace(LOST, redis_refusals={H1: ErrorKind.LOADING}),
-            "data exists, or is about to be synced, on redis-k8s/1",
-        ),
-        (replace(LOST, initialised=False), "has not started yet"),
-        (replace(LOST, units_known=False), "redis-k8s"),
-        (replace(LOST, queried_all=False), "redis-k8s"),
-    ],
-    ids=[
-        "silent",
-        "leaves",
-        "answers",
-        "in memory",
-        "on its volume",
-        "loads",
-        "new",
-        "units unknown",
-        "others not asked",
-    ],
-)
+H1_HAS_DATA = "data exists, or is about to be synced, on redis-k8s/1"
+MAY_HAVE_DATA = {
+    "silent": (replace(LOST, empty=frozenset({H0, H2})), "no report from redis-k8s/1"),
+    "leaves": (replace(LOST, leaving=frozenset({H3})), "no report from redis-k8s/3"),
+    "answers": (replace(LOST, redis={H1: replica(H2)}), H1_HAS_DATA),
+    "in memory": (replace(LOST, redis={H1: IN_MEMORY}), H1_HAS_DATA),
+    "on its volume": (replace(LOST, redis={H1: UNREAD}), H1_HAS_DATA),
+    "loads": (replace(LOST, redis_refusals={H1: ErrorKind.LOADING}), H1_HAS_DATA),
+    "new": (replace(LOST, initialised=False), "has not started yet"),
+    "units unknown": (replace(LOST, units_known=False), "redis-k8s"),
+    "others not asked": (replace(LOST, queried_all=False), "redis-k8s"),
+}
+
+
+@pytest.mark.parametrize(("state", "reason"), MAY_HAVE_DATA.values(), ids=MAY_HAVE_DATA)
 def test_no_empty_start_while_data_may_exist(state: ClusterState, reason: str):
     asked = replace(state, config=Config(start_empty=True))
     assert not has_lost_all(asked)

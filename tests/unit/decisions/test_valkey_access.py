@@ -8,12 +8,10 @@ from __future__ import annotations
 import random
 from dataclasses import replace
 
-import pytest
-
 import constants as c
 from core.acl_policy import acl
 from core.acl_policy.acl import Credentials, User, digest
-from core.state import ClientsView, ClusterState, PasswordsView
+from core.state import ClientsView, ClusterState
 from core.steps import SetAppData
 from core.values import valkey_interface
 from core.values.access import Mode, ServedCertificate, TlsRecord, TlsView
@@ -25,6 +23,7 @@ from decisions.client_access import Reply, RevokeSecret
 from decisions.password_rotation import ChangeRelationUsers, CreateUsersOnPeers
 from tests.unit.support import exposure
 from tests.unit.support.application import CLIENT_PLANNERS, HOSTS, Application
+from tests.unit.support.plans import of_kind
 from tests.unit.support.states import (
     APP,
     CREDENTIALS,
@@ -148,40 +147,16 @@ def with_answer(state: ClusterState, answer: Answer) -> ClusterState:
     return replace(state, clients=replace(state.clients, valkey=(client,)))
 
 
-@pytest.mark.parametrize(
-    "changes",
-    [
-        {"passwords": PasswordsView(written=CREDENTIALS)},
-        {"passwords": PasswordsView(are_committed=False)},
-        {"units_known": False},
-        {"is_leader": False},
-        {"leaving": frozenset({H0}), "planned": (H1, H2)},
-    ],
-    ids=lambda changes: next(iter(changes)),
-)
-def test_users_do_not_change_on_incomplete_state(changes):
-    state = replace(related_to(replace(NEW, id=5)), **changes)
-    assert not [
-        s
-        for s in client_access.leader_steps(state)
-        if isinstance(s, ChangeRelationUsers | RevokeSecret)
-    ]
-
-
 def test_secret_changes_once_per_hook():
     rotating = replace(WITH_RELATION_USER, next={"default": "next-pw"})
     state = related_to(SERVED, replace(NEW, id=5), credentials=rotating)
     assert list(password_rotation.leader_steps(state)) != []
-    assert not [
-        s
-        for s in client_access.leader_steps(state)
-        if isinstance(s, ChangeRelationUsers | RevokeSecret)
-    ]
+    assert not of_kind(client_access.leader_steps(state), ChangeRelationUsers, RevokeSecret)
     client = Client(9, "forum", supports_secrets={"forum/0": True}, unit_data={"hostname": NAME})
     state = related_to(SERVED, replace(NEW, id=5))
     both = replace(state.clients, related=(client,))
     steps = plan.next_steps(replace(state, clients=both))
-    (change,) = [step for step in steps if isinstance(step, ChangeRelationUsers)]
+    (change,) = of_kind(steps, ChangeRelationUsers)
     assert [user.name for user in change.new] == [f"relation-5-{ID}", "relation-9"]
 
 

@@ -15,7 +15,6 @@ from core.state import ClientsView, ClusterState
 from core.steps import (
     InstallAgent,
     PublishUnitData,
-    Requeue,
     SetAppData,
     SetQuorum,
     SetRedis,
@@ -30,6 +29,7 @@ from core.values.redis_interface import Client
 from errors import WorkloadError
 from loop import reconciler
 from loop.reconciler import Decision, LoopState, Outcome, next_decision
+from tests.unit.support.plans import of_kind
 from tests.unit.support.states import (
     H0,
     H1,
@@ -59,23 +59,23 @@ def leaving_primary(trigger: Trigger, **views: object) -> ClusterState:
     return with_redis(replace(state, trigger=trigger), **views)  # type: ignore[arg-type]
 
 
+def assert_ends(decision: Decision, *reasons: str) -> None:
+    assert (decision.outcome, decision.act, decision.reasons) == (Outcome.END, (), reasons)
+
+
 def test_stable_state_ends_hook_without_requeue():
-    decision = next_decision(INITIAL, at_rest(), NOW_S)
-    assert (decision.outcome, decision.act, decision.reasons) == (Outcome.END, (), ())
+    assert_ends(next_decision(INITIAL, at_rest(), NOW_S))
 
 
 def test_executed_steps_exclude_requeues():
     decision = next_decision(INITIAL, QUORUM_WRONG, NOW_S)
     assert decision.act == tuple(SetQuorum(h, 2) for h in (H0, H1, H2))
-    assert decision.outcome is not Outcome.END and not any(
-        isinstance(s, Requeue) for s in decision.act
-    )
+    assert decision.outcome is not Outcome.END
 
 
 def test_repeated_plan_ends_hook_as_stuck():
     first = next_decision(INITIAL, DRIFTED, NOW_S)
-    second = next_decision(first.loop, DRIFTED, NOW_S + 1)
-    assert (second.outcome, second.act, second.reasons) == (Outcome.END, (), (messages.WHY_STUCK,))
+    assert_ends(next_decision(first.loop, DRIFTED, NOW_S + 1), messages.WHY_STUCK)
 
 
 def test_different_plan_counts_as_progress():
@@ -87,12 +87,7 @@ def test_different_plan_counts_as_progress():
 
 
 def test_exhausted_time_budget_ends_hook_and_requeues():
-    decision = next_decision(RUNNING, DRIFTED, LATE_S)
-    assert (decision.outcome, decision.act, decision.reasons) == (
-        Outcome.END,
-        (),
-        (messages.WHY_OUT_OF_TIME,),
-    )
+    assert_ends(next_decision(RUNNING, DRIFTED, LATE_S), messages.WHY_OUT_OF_TIME)
 
 
 def test_first_pass_runs_steps_even_if_time_budget_is_spent():
@@ -213,11 +208,8 @@ def test_hook_ends_after_publishing_new_primary():
     """
     state = with_redis(with_stale_client(H0), h1=None)
     decision = next_decision(INITIAL, state, NOW_S)
-    assert any(
-        dict(each.values)["hostname"] == H0
-        for each in decision.act
-        if isinstance(each, PublishUnitData)
-    )
+    published = of_kind(decision.act, PublishUnitData)
+    assert any(dict(each.values)["hostname"] == H0 for each in published)
     assert (decision.outcome, decision.reasons[-1]) == (
         Outcome.END_AFTER_STEPS,
         messages.WHY_OUT_OF_TIME,

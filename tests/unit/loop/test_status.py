@@ -77,6 +77,8 @@ def own_sentinel(**changes: object) -> ClusterState:
 
 
 CERT = ServedCertificate("cert1", "ca1")
+IN_PLAIN = TlsRecord(Mode.PLAIN, redis=PLAIN, sentinel=PLAIN)
+ALL_PLAIN = TlsView(active=True, records=dict.fromkeys((H0, H1, H2), IN_PLAIN))
 REFUSED = replace(REPLICA, credentials=None).with_passwords(are_refused=True)
 ALL_DEPARTING = replace(
     at_rest(),
@@ -101,10 +103,23 @@ INELIGIBLE = tuple(KnownReplica(h, priority=0, link_up=False, down=False) for h 
 DISAGREEING = {h: replace(at_rest().sentinels[h], primary_host=h) for h in (H0, H1)}
 WRONGPASS = "WRONGPASS invalid username-password pair or user is disabled."
 BUSY = "BUSY Redis is busy running a script. You can only call SCRIPT KILL or SHUTDOWN NOSAVE."
+FULL = "max number of clients reached"
+NO_LOGIN = (
+    "Cannot authenticate to redis-k8s/{}: see the unit status; another application may have the "
+    "address"
+)
 RESTORE_USERS = (
     "restore the users default and operator "
     "(WRONGPASS invalid username-password pair or user is disabled)"
 )
+NO_REPLICA = (
+    "The primary redis-k8s/0 is down, and no replica can take over: waiting for it to come back"
+)
+PRIMARY_ERROR = f"The primary redis-k8s/0 returned an error: see its unit status ({FULL})"
+FAILOVER = "Failover in progress: another unit is taking over from redis-k8s/0"
+PRIMARY_DOWN = "The primary redis-k8s/0 is down: waiting for the failover"
+BAD_CONF = "redis-conf is not applied: line 1 has no value"
+BAD_OPTION = 'down-after cannot be "5": set it to a number from 1000 to 60000'
 NO_CERTIFICATE = "Waiting for the certificate of redis-k8s/1 from the certificates relation"
 HANDOVER_FAILED = replace(at_rest(), handover_problem="NOGOODSLAVE", trigger=Departure(H2))
 MID_ROTATION = replace(
@@ -143,6 +158,21 @@ def with_job(state: ClusterState, report: Report) -> ClusterState:
     return replace(state, backups=BackupsView(is_wanted=True, reports=(report,)))
 
 
+def archiving(report: ArchiverReport) -> ClusterState:
+    return replace(at_rest(), backups=BackupsView(archiver=ArchiverView(report=report)))
+
+
+def exited(container: str, last_words: str) -> ClusterState:
+    """Return the state of a replica whose Redis or Sentinel keeps exiting."""
+    view = replace(getattr(REPLICA.pod, container), ended=last_words)
+    gone = {"redis" if container == "redis" else "sentinels": {}}
+    return replace(REPLICA, **gone).with_pod(**{container: view})
+
+
+def refreshing(state: ClusterState, refresh: Refresh) -> ClusterState:
+    return replace(state, maintenance=MaintenanceView(refresh=refresh))
+
+
 def restoring(state: ClusterState) -> ClusterState:
     return replace(state, backups=BackupsView(restoring=frozenset({H2})))
 
@@ -162,32 +192,32 @@ def waits_for_evidence(**found) -> ClusterState:
     return replace(at_rest(), failover_quorum=QuorumView(report=report))
 
 
-AWAITS_EVIDENCE = (
-    "waiting",
-    "Failover waits for redis-k8s/1: redis-k8s/0 may lack writes confirmed by WAIT; see "
-    "force-failover",
-    waits_for_evidence(silent=(H1,)),
-)
+Table = dict[str, list[tuple]]
+"""By severity, rows of a message followed by the states that cause it."""
+
 FOREIGN = replace(
     with_redis(at_rest(host=H1), h0=primary(has_keys=True), h1=None),
     foreign_data=ForeignDataView(reports={H1: VolumeReport(1.0, "")}),
 ).with_volume(mark=Mark.OTHER, data_time=1.0)
-FOREIGN_DATA_CASES = [
+
+BOTH: Table = {}
+"""Statuses of both the unit and the application."""
+BOTH["blocked"] = [
+    # An invalid option takes precedence.
+    (BAD_OPTION, replace(own_sentinel(has_majority=False), config=Config(problem=BAD_OPTION))),
     (
-        "blocked",
-        (
-            "redis-k8s/1 has data of another deployment: run choose-data there with keep=volume "
-            "or keep=application"
-        ),
+        "redis-k8s/1 has data of another deployment: run choose-data there with keep=volume "
+        "or keep=application",
         FOREIGN,
     ),
+    ("Switchover failed: NOGOODSLAVE", HANDOVER_FAILED),
+]
+BOTH["waiting"] = [
     (
-        "waiting",
         "Adopting the data of another deployment",
         with_redis(FOREIGN, h0=primary()),
     ),
     (
-        "waiting",
         "Adopting the data of another deployment: waiting for redis-k8s/0, redis-k8s/2",
         replace(
             FOREIGN,
@@ -197,145 +227,81 @@ FOREIGN_DATA_CASES = [
             ),
         ),
     ),
-]
-UNIT_CASES: list[tuple[str, str, ClusterState]] = [
-    *FOREIGN_DATA_CASES,
-    AWAITS_EVIDENCE,
     (
-        "blocked",
-        "redis-conf is not applied: line 1 has no value",
-        replace(
-            at_rest(),
-            setup=SetupView(None, problem="redis-conf is not applied: line 1 has no value"),
-        ),
+        "Failover waits for redis-k8s/1: redis-k8s/0 may lack writes confirmed by WAIT; see "
+        "force-failover",
+        waits_for_evidence(silent=(H1,)),
     ),
     (
-        "waiting",
-        f"Refresh, 1 of 2 pods: Redis or Sentinel has not started on {APP}/1. "
-        f"Rollback: see juju run {APP}/0 status. To roll back: juju refresh {APP} --path OLD_FILE",
-        replace(
-            all_sentinels(at_rest(2), has_majority=False),
-            maintenance=MaintenanceView(refresh=Refresh(Phase.STARTING, H1, (H1,), 2)),
-        ),
-    ),
-    ("maintenance", "Creating database backup...", with_job(REPLICA, Report(Work.BACKUP, "a", 0))),
-    ("maintenance", "Restoring data...", with_job(REPLICA, RESTORE)),
-    ("maintenance", messages.RESTORE_LOADS, restoring(REPLICA)),
-    (
-        "waiting",
         "The Sentinels promoted 10.0.0.9, which is not a unit: waiting for a unit to take over",
         all_sentinels(at_rest(), primary_host="10.0.0.9"),
     ),
+]
+BOTH["active"] = [
+    # A rejected switchover action sets no status.
+    ("", replace(HANDOVER_FAILED, trigger=Switchover(H1))),
+    ("", at_rest()),
+]
+
+UNIT: Table = {}
+"""Statuses of the unit."""
+UNIT["blocked"] = [
+    (BAD_CONF, replace(at_rest(), setup=SetupView(None, problem=BAD_CONF))),
     (
-        "maintenance",
-        messages.RESTORE_LOADS,
-        with_job(REPLICA, replace(RESTORE, state=JobState.LOADS)),
-    ),
-    (
-        "active",
-        "Continuous backup is stalled: it is full",
-        replace(
-            at_rest(),
-            backups=BackupsView(archiver=ArchiverView(report=ArchiverReport("it is full"))),
-        ),
-    ),
-    ("active", "Backup dump.rdb was restored", with_job(at_rest(), RESTORE.done(0))),
-    (
-        "maintenance",
-        "Turning TLS on: waiting for redis-k8s/2",
-        switching(own_sentinel(has_majority=False)),
-    ),
-    (
-        "maintenance",
-        "The pod is stopping",
-        replace(REPLICA, trigger=Stop()).with_pod(redis=ContainerView()),
-    ),
-    (
-        "blocked",
         "Attach a different redis-image: the image of container redis has no awk; no redis-cli "
         "or valkey-cli",
         with_unsuitable_image(REPLICA),
     ),
     (
-        "blocked",
         "Port 6379 is in use by another process in the pod: "
         "stop it, or attach a different redis-image",
-        replace(REPLICA, redis={}).with_pod(
-            redis=replace(
-                REPLICA.pod.redis, ended="Failed listening on port 6379 (TCP), aborting."
-            )
-        ),
+        exited("redis", "Failed listening on port 6379 (TCP), aborting."),
     ),
     (
-        "blocked",
         "No unit has any data: attach the old volumes, copy saved files to redis-k8s/0, or run "
         "start-empty on the leader",
         lost_all(REPLICA),
     ),
     (
-        "blocked",
-        (
-            "512 of 4096 bytes are corrupt: run repair-data on redis-k8s/0 or restore a backup "
-            "(a.incr.aof)"
-        ),
+        "512 of 4096 bytes are corrupt: run repair-data on redis-k8s/0 or restore a backup "
+        "(a.incr.aof)",
         at_rest().with_volume(damage=AofDamage(512, 4096, "a.incr.aof", "Bad file format")),
     ),
     (
-        "blocked",
-        ('Redis cannot load dump.rdb: restore a backup. It reports "Wrong signature"'),
+        'Redis cannot load dump.rdb: restore a backup. It reports "Wrong signature"',
         at_rest().with_volume(damage=AofDamage(4096, 4096, "dump.rdb", "Wrong signature")),
     ),
     (
-        "blocked",
-        (
-            "Redis 7.0.15 cannot read this volume, written by Redis 8.0.2: attach an image "
-            "with that version or newer"
-        ),
+        "Redis 7.0.15 cannot read this volume, written by Redis 8.0.2: attach an image "
+        "with that version or newer",
         at_rest().with_volume(
             unsupported_data=UnsupportedData(None, "Redis 8.0.2", "Redis 7.0.15")
         ),
     ),
     (
-        "blocked",
-        (
-            "Redis 7.0.15 cannot read the data of the primary redis-k8s/1, Valkey 8.1.1: attach "
-            "that version or newer"
-        ),
+        "Redis 7.0.15 cannot read the data of the primary redis-k8s/1, Valkey 8.1.1: attach "
+        "that version or newer",
         at_rest().with_volume(
             unsupported_data=UnsupportedData(H1, "Valkey 8.1.1", "Redis 7.0.15")
         ),
     ),
     (
-        "blocked",
         messages.CLIENT_AUTH_NEEDS_TLS,
         replace(
             REPLICA, tls=TlsView(clients=MutualTlsView(problem=messages.CLIENT_AUTH_NEEDS_TLS))
         ),
     ),
     (
-        "blocked",
         "cert-file is not a certificate in PEM format",
         replace(REPLICA, tls=TlsView(problem="cert-file is not a certificate in PEM format")),
     ),
     (
-        "blocked",
         "system-users: secret not found",
         REPLICA.with_passwords(problem="system-users: secret not found"),
     ),
+    (BAD_OPTION, replace(REPLICA, config=Config(problem=BAD_OPTION))),
+    (f"Cannot authenticate to Redis: {RESTORE_USERS}", with_redis_error(REPLICA)),
     (
-        "blocked",
-        'down-after cannot be "5": set it to a number from 1000 to 60000',
-        replace(
-            REPLICA,
-            config=Config(
-                problem='down-after cannot be "5": set it to a number from 1000 to 60000'
-            ),
-        ),
-    ),
-    ("blocked", "Switchover failed: NOGOODSLAVE", HANDOVER_FAILED),
-    ("blocked", f"Cannot authenticate to Redis: {RESTORE_USERS}", with_redis_error(REPLICA)),
-    (
-        "blocked",
         f"Cannot authenticate to Sentinel: {RESTORE_USERS}",
         replace(
             with_sentinels(REPLICA, h1=None),
@@ -344,44 +310,24 @@ UNIT_CASES: list[tuple[str, str, ClusterState]] = [
         ),
     ),
     (
-        "blocked",
-        (
-            "Cannot connect to Redis: close unused connections, or raise maxclients (max "
-            "number of clients reached)"
-        ),
-        with_redis_error(REPLICA, ErrorKind.CLIENTS, "max number of clients reached"),
+        "Cannot connect to Redis: close unused connections, or raise maxclients (max "
+        "number of clients reached)",
+        with_redis_error(REPLICA, ErrorKind.CLIENTS, FULL),
     ),
     (
-        "blocked",
         "Redis returned an error: BUSY Redis is busy running a script. You can only call SCRIPT "
         "KILL or SHUTDOWN NOSAVE",
         with_redis_error(REPLICA, ErrorKind.OTHER, BUSY),
     ),
     (
-        "waiting",
-        (
-            "The primary redis-k8s/0 returned an error: see its unit status (max number of "
-            "clients reached)"
-        ),
-        replace(
-            with_redis(all_sentinels(REPLICA, primary_down_ms=3000), h0=None),
-            redis_refusals={H0: ErrorKind.CLIENTS},
-            replies={("redis", H0): "max number of clients reached"},
-        ),
-    ),
-    (
-        "blocked",
-        (
-            "The password of default, sentinel-default was changed on this unit only: use the "
-            "system-users option, or run rotate-passwords"
-        ),
+        "The password of default, sentinel-default was changed on this unit only: use the "
+        "system-users option, or run rotate-passwords",
         REPLICA.with_passwords(
             redis_logins=logins_of("redis", default="by hand"),
             sentinel_logins=logins_of("sentinel", default="by hand"),
         ),
     ),
     (
-        "blocked",
         "Redis rejected an option: redis-k8s/1:6379 refused: not so many clients",
         replace(
             REPLICA,
@@ -389,97 +335,92 @@ UNIT_CASES: list[tuple[str, str, ClusterState]] = [
         ),
     ),
     (
-        "blocked",
-        (
-            "Redis rejects writes, the data has reached 64 MiB: raise maxmemory, or set a "
-            "maxmemory-policy that evicts keys"
-        ),
+        "Redis rejects writes, the data has reached 64 MiB: raise maxmemory, or set a "
+        "maxmemory-policy that evicts keys",
         with_redis(REPLICA, h1=primary(is_full=True, settings={"maxmemory": str(2**26)})),
     ),
     (
-        "blocked",
         "The volume is full: free up space, or expand its PersistentVolumeClaim with kubectl",
         REPLICA.with_volume(free_bytes=c.MIN_FREE_BYTES - 1),
     ),
     (
-        "blocked",
-        (
-            "Redis cannot access /var/lib/redis/sentinel and chown failed: change its "
-            "owner on the storage side"
-        ),
+        "Redis cannot access /var/lib/redis/sentinel and chown failed: change its "
+        "owner on the storage side",
         REPLICA.with_volume(unusable_path="/var/lib/redis/sentinel"),
     ),
     (
-        "blocked",
         "Redis cannot write to its volume: see kubectl logs redis-k8s-1 -c redis",
         with_redis(REPLICA, h1=replica(H0, persists=False)),
     ),
     (
-        "blocked",
-        ("dump.rdb was written with more than 16 databases: raise the databases option to match"),
+        "dump.rdb was written with more than 16 databases: raise the databases option to match",
         at_rest().with_volume(
             damage=AofDamage(99, 99, "dump.rdb", "FATAL: more than 16 databases.")
         ),
     ),
     (
-        "blocked",
         'Redis cannot start, see its log or roll back: "Bad directive"',
-        replace(REPLICA, redis={}).with_pod(
-            redis=replace(REPLICA.pod.redis, ended="Bad directive")
-        ),
+        exited("redis", "Bad directive"),
     ),
     (
-        "blocked",
         messages.SENTINEL_EXITS.format(words="exit status 127", pod="redis-k8s-1"),
-        replace(REPLICA, sentinels={}).with_pod(
-            sentinel=replace(REPLICA.pod.sentinel, ended="exit status 127")
+        exited("sentinel", "exit status 127"),
+    ),
+]
+UNIT["waiting"] = [
+    (
+        f"Refresh, 1 of 2 pods: Redis or Sentinel has not started on {APP}/1. "
+        f"Rollback: see juju run {APP}/0 status. To roll back: juju refresh {APP} --path OLD_FILE",
+        refreshing(
+            all_sentinels(at_rest(2), has_majority=False), Refresh(Phase.STARTING, H1, (H1,), 2)
         ),
     ),
     (
-        "waiting",
+        PRIMARY_ERROR,
+        replace(
+            with_redis(all_sentinels(REPLICA, primary_down_ms=3000), h0=None),
+            redis_refusals={H0: ErrorKind.CLIENTS},
+            replies={("redis", H0): FULL},
+        ),
+    ),
+    (
         "Waiting for Juju to set up the peer relation",
         ClusterState(app=APP, host=H1, has_peer_relation=False),
     ),
     (
-        "waiting",
         "Waiting for Kubernetes to start container redis",
         REPLICA.with_pod(redis=ContainerView()),
     ),
     (
-        "waiting",
         "Waiting for Kubernetes to start container redis and container sentinel",
         REPLICA.with_pod(redis=ContainerView(), sentinel=ContainerView()),
     ),
-    ("waiting", "Waiting for Juju to return the secret with the passwords", REFUSED),
+    ("Waiting for Juju to return the secret with the passwords", REFUSED),
     (
-        "waiting",
         "Waiting for the leader to choose a primary",
         replace(REPLICA, recorded_primary=None),
+        replace(REPLICA, credentials=None),
     ),
-    ("waiting", "Waiting for the leader to choose a primary", replace(REPLICA, credentials=None)),
-    ("waiting", NO_CERTIFICATE, replace(REPLICA, tls=TlsView(awaits_issue=True))),
     (
-        "waiting",
         NO_CERTIFICATE,
+        replace(REPLICA, tls=TlsView(awaits_issue=True)),
         replace(REPLICA, tls=TlsView(awaits_issue=True), redis={}, sentinels={}),
     ),
     (
-        "waiting",
         "Waiting for Sentinel to answer on port 26379",
         with_sentinels(REPLICA, h1=None),
+        # This is shown before an outage of Redis.
+        with_redis(with_sentinels(REPLICA, h1=None), h1=None),
     ),
     (
-        "waiting",
         "Waiting for Sentinel to answer: its service is not running",
         with_sentinels(REPLICA, h1=None).with_pod(sentinel=ContainerView(ready=True)),
     ),
     (
-        "waiting",
         "Waiting for majority: 1 of 2 Sentinels answer, 2 are needed; no answer from redis-k8s/0",
         with_sentinels(PAIR, h0=None, h1=replace(PAIR.sentinels[H1], has_majority=False)),
     ),
     (
-        "waiting",
         "Waiting for majority: 3 of 7 Sentinels answer, 4 are needed; "
         "no answer from redis-k8s/3, redis-k8s/4, redis-k8s/9, redis-k8s/10",
         own_sentinel(
@@ -487,109 +428,71 @@ UNIT_CASES: list[tuple[str, str, ClusterState]] = [
         ),
     ),
     (
-        "waiting",
         "Waiting for majority: Sentinel of redis-k8s/1 has discovered 1 of 3, 2 are needed",
         own_sentinel(has_majority=False, others=frozenset()),
     ),
     (
-        "waiting",
         "Waiting for majority: Sentinel of redis-k8s/1 lists 3 and reaches fewer than 2",
         own_sentinel(has_majority=False),
-    ),
-    (
-        "waiting",
-        "Waiting for majority: Sentinel of redis-k8s/1 lists 3 and reaches fewer than 2",
         replace(
             own_sentinel(has_majority=False),
             queried_all=False,
             sentinels={H1: replace(REPLICA.sentinels[H1], has_majority=False)},
         ),
     ),
-    ("waiting", "Waiting for Redis...", with_redis(REPLICA, h1=None)),
+    ("Waiting for Redis...", with_redis(REPLICA, h1=None)),
+    (FAILOVER, own_sentinel(failing_over=True)),
     (
-        "waiting",
-        "Failover in progress: another unit is taking over from redis-k8s/0",
-        own_sentinel(failing_over=True),
-    ),
-    (
-        "waiting",
         "Switchover failed: NOGOODSLAVE",
         replace(REPLICA, handover_problem="NOGOODSLAVE"),
+        replace(NO_SUCCESSOR, handover_problem="NOGOODSLAVE"),
     ),
+    (PRIMARY_DOWN, with_redis(own_sentinel(primary_down_ms=1), h0=None)),
     (
-        "waiting",
-        "The primary redis-k8s/0 is down: waiting for the failover",
-        with_redis(own_sentinel(primary_down_ms=1), h0=None),
-    ),
-    (
-        "waiting",
         "The primary redis-k8s/0 accepts writes, but Sentinel of redis-k8s/1 flags it down",
         own_sentinel(primary_down_ms=1),
     ),
+    (NO_REPLICA, with_redis(own_sentinel(primary_down_ms=1, replicas=INELIGIBLE), h0=None)),
     (
-        "waiting",
-        (
-            "The primary redis-k8s/0 is down, and no replica can take over: waiting for it "
-            "to come back"
-        ),
-        with_redis(own_sentinel(primary_down_ms=1, replicas=INELIGIBLE), h0=None),
-    ),
-    (
-        "waiting",
-        (
-            "Cannot authenticate to redis-k8s/0: see the unit status; another application may "
-            "have the address"
-        ),
+        NO_LOGIN.format(0),
         replace(
             with_redis(REPLICA, h1=replica(H0, link_up=False)),
             redis_refusals={H0: ErrorKind.LOGIN},
         ),
     ),
     (
-        "waiting",
         "Waiting for the replica to sync with redis-k8s/0",
         with_redis(REPLICA, h1=replica(H0, link_up=False)),
     ),
     (
-        "waiting",
-        (
-            "Cannot take over as primary: Redis failed to rewrite its append-only file; "
-            "see kubectl logs redis-k8s-1 -c redis"
-        ),
+        "Cannot take over as primary: Redis failed to rewrite its append-only file; "
+        "see kubectl logs redis-k8s-1 -c redis",
         with_redis(
             REPLICA, h1=replica(H0, priority=0, is_rewriting_aof=True, rewrite_failed=True)
         ),
     ),
     (
-        "waiting",
         "Primary rejects writes: 0 of 1 required replicas in sync",
         with_redis(at_rest(), h0=primary(connected_replicas=0)),
     ),
     (
-        "waiting",
         "Primary rejects writes; the status action says why",
         with_redis(at_rest(), h0=primary(settings={"min-replicas-to-write": c.START_GUARD})),
     ),
     (
-        "waiting",
-        (
-            "Sentinel of redis-k8s/1 reports redis-k8s/2 as primary, but the leader expects "
-            "redis-k8s/0"
-        ),
+        "Sentinel of redis-k8s/1 reports redis-k8s/2 as primary, but the leader expects "
+        "redis-k8s/0",
         own_sentinel(primary_host=H2),
     ),
     (
-        "waiting",
         "Sentinel of redis-k8s/1 reports none as primary, but the leader expects redis-k8s/0",
         own_sentinel(primary_host=None),
     ),
     (
-        "waiting",
         "Sentinel of redis-k8s/1 still lists removed units: redis-k8s/3",
         own_sentinel(others=frozenset({H0, H2, H3})),
     ),
     (
-        "waiting",
         "Sentinel of redis-k8s/1 still lists removed units: redis-k8s/3, redis-k8s/4",
         own_sentinel(
             others=frozenset({H0, H2, H3}),
@@ -597,64 +500,70 @@ UNIT_CASES: list[tuple[str, str, ClusterState]] = [
         ),
     ),
     (
-        "waiting",
         "Sentinel of redis-k8s/1 has not discovered redis-k8s/2",
         own_sentinel(others=frozenset({H0})),
     ),
     (
-        "waiting",
         "Sentinel of redis-k8s/1 has not discovered redis-k8s/1, redis-k8s/2",
         own_sentinel(replicas=()),
     ),
-    ("waiting", "Sentinel of redis-k8s/1 has quorum 1, expected 2", own_sentinel(quorum=1)),
+    ("Sentinel of redis-k8s/1 has quorum 1, expected 2", own_sentinel(quorum=1)),
     (
-        "waiting",
         "Removing unit: no replica can take over: redis-k8s/1 does not answer",
         NO_SUCCESSOR,
     ),
+]
+UNIT["maintenance"] = [
+    ("Creating database backup...", with_job(REPLICA, Report(Work.BACKUP, "a", 0))),
+    ("Restoring data...", with_job(REPLICA, RESTORE)),
     (
-        "waiting",
-        "Switchover failed: NOGOODSLAVE",
-        replace(NO_SUCCESSOR, handover_problem="NOGOODSLAVE"),
+        messages.RESTORE_LOADS,
+        restoring(REPLICA),
+        with_job(REPLICA, replace(RESTORE, state=JobState.LOADS)),
     ),
-    ("maintenance", "Removing unit", replace(REPLICA, leaving=frozenset({H1}))),
-    # Redis has already been shut down.
     (
-        "maintenance",
+        "Turning TLS on: waiting for redis-k8s/2",
+        switching(own_sentinel(has_majority=False)),
+    ),
+    (
+        "The pod is stopping",
+        replace(REPLICA, trigger=Stop()).with_pod(redis=ContainerView()),
+    ),
+    (
         "Removing unit",
-        replace(
-            REPLICA,
-            leaving=frozenset({H1}),
-            redis={},
-        ),
+        replace(REPLICA, leaving=frozenset({H1})),
+        # Redis has already been shut down.
+        replace(REPLICA, leaving=frozenset({H1}), redis={}),
     ),
-    ("maintenance", "Redis is loading its data", with_redis_error(REPLICA, ErrorKind.LOADING)),
+    ("Redis is loading its data", with_redis_error(REPLICA, ErrorKind.LOADING)),
+]
+UNIT["active"] = [
+    # The login error of another unit is not shown.
+    ("", replace(REPLICA, redis_refusals={H0: ErrorKind.LOGIN})),
     (
-        "active",
-        (
-            "All 100 client connections are in use, and new ones are closed: raise maxclients, or "
-            "set timeout for idle ones"
-        ),
+        "Continuous backup is stalled: it is full",
+        archiving(ArchiverReport("it is full")),
+    ),
+    ("Backup dump.rdb was restored", with_job(at_rest(), RESTORE.done(0))),
+    (
+        "All 100 client connections are in use, and new ones are closed: raise maxclients, or "
+        "set timeout for idle ones",
         with_redis(REPLICA, h1=replica(H0, clients=100, settings={"maxclients": "1100"})),
     ),
     (
-        "active",
         "The volume is slow: Redis waited 2.3 s for a write",
         with_redis(REPLICA, h1=replica(H0, slow_write_ms=2340)),
     ),
     (
-        "active",
-        (
-            "Low disk space, expand the volume: rewriting the append-only file may need 1200 MiB, "
-            "and has 1000 MiB"
-        ),
+        "Low disk space, expand the volume: rewriting the append-only file may need 1200 MiB, "
+        "and has 1000 MiB",
         with_redis(
             REPLICA, h1=replica(H0, dataset_bytes=400 << 20, aof_bytes=400 << 20)
         ).with_volume(free_bytes=600 << 20),
     ),
-    ("active", "", REPLICA),
-    ("active", "", at_rest()),
+    ("", REPLICA, at_rest(host=H1)),
 ]
+
 RELATION_USER = User("relation-1", by="an application", rights=acl.RULES)
 TWO_PASSWORDS = replace(
     password_rotation.with_relation_users(CREDENTIALS, {RELATION_USER: "new-client-pw"}, gone=()),
@@ -676,97 +585,48 @@ def with_remote_primary(**changes: object) -> ClusterState:
     return with_redis(at_rest(of=H1), h1=primary(**changes))
 
 
-WRITE_FAILURES = [
-    ("waiting", messages.PRIMARY_FENCED, with_remote_primary(settings=FENCE)),
+NO_WRITES: Table = {}
+"""Statuses of an application whose primary rejects writes."""
+NO_WRITES["blocked"] = [
     (
-        "waiting",
-        "Primary rejects writes: 0 of 1 required replicas in sync",
-        with_remote_primary(connected_replicas=0),
-    ),
-    (
-        "blocked",
         "Redis cannot write to its volume: see kubectl logs redis-k8s-1 -c redis",
         with_remote_primary(persists=False),
     ),
     (
-        "blocked",
         messages.MEMORY_FULL.format(size=64),
         with_remote_primary(is_full=True, settings={"maxmemory": str(64 << 20)}),
     ),
 ]
-NEW_POD = replace(at_rest(), queried_all=False, redis={}, sentinels={})
-APP_CASES: list[tuple[str, str, ClusterState]] = [
+NO_WRITES["waiting"] = [
+    (messages.PRIMARY_FENCED, with_remote_primary(settings=FENCE)),
     (
-        "blocked",
+        "Primary rejects writes: 0 of 1 required replicas in sync",
+        with_remote_primary(connected_replicas=0),
+    ),
+]
+
+NEW_POD = replace(at_rest(), queried_all=False, redis={}, sentinels={})
+APPLICATION: Table = {}
+"""Other statuses of the application."""
+APPLICATION["blocked"] = [
+    (
         "Primary rejects writes, the volume of redis-k8s/1 is full: free up space, or expand its "
         "PersistentVolumeClaim",
         replace(with_remote_primary(settings=FENCE), shortages={H1: "volume"}),
     ),
-    *FOREIGN_DATA_CASES,
-    *WRITE_FAILURES,
-    ("waiting", messages.NO_REDIS, NEW_POD),
-    ("active", "", with_redis(at_rest(), h1=replica(H0, persists=False, is_full=True))),
-    AWAITS_EVIDENCE,
+    (messages.NO_EVIDENCE.format(leader=f"{APP}/leader"), waits_for_evidence()),
+    (messages.CANNOT_START.format(unit=f"{APP}/2", reason="why", app=APP), BROKEN),
     (
-        "waiting",
-        messages.YIELDING.format(unit=f"{APP}/2", primary=f"{APP}/0"),
-        waits_for_evidence(successor=H2),
-    ),
-    ("blocked", messages.NO_EVIDENCE.format(leader=f"{APP}/leader"), waits_for_evidence()),
-    (
-        "active",
-        "Continuous backup is stalled: why",
-        replace(
-            at_rest(), backups=BackupsView(archiver=ArchiverView(report=ArchiverReport("why")))
-        ),
-    ),
-    (
-        "active",
-        "failover-quorum is not in effect: it starts when all units answer",
-        replace(at_rest(), failover_quorum=QuorumView(True)),
-    ),
-    (
-        "active",
-        messages.QUORUM_UNCONFIRMED,
-        replace(at_rest(), failover_quorum=QuorumView(True, Activation(1, True))),
-    ),
-    ("blocked", messages.CANNOT_START.format(unit=f"{APP}/2", reason="why", app=APP), BROKEN),
-    (
-        "blocked",
         f"Refresh failed, {APP}/2 cannot start. Rollback: see juju run {APP}/0 status. why. "
         f"To roll back: juju refresh {APP} --path OLD_FILE --resource redis-image=redis:7",
-        replace(
-            BROKEN,
-            maintenance=MaintenanceView(refresh=Refresh(Phase.STARTING, H2, (H2,), 3, "redis:7")),
-        ),
+        refreshing(BROKEN, Refresh(Phase.STARTING, H2, (H2,), 3, "redis:7")),
     ),
-    # The unit recovered on an older release, which does not clear the failure key.
-    ("active", "", replace(at_rest(), start_failures={H2: "why"})),
-    ("blocked", messages.HOLDS_WRITES.format(leader=f"{APP}/leader"), standby_states.held()),
+    (messages.HOLDS_WRITES.format(leader=f"{APP}/leader"), standby_states.held()),
     (
-        "waiting",
-        messages.SOURCE_NO_LINK.format(source="old:6379"),
-        standby_states.following(link=Link.DOWN),
-    ),
-    ("maintenance", messages.SOURCE_CHECKED.format(source="old:6379"), standby_states.requested()),
-    (
-        "maintenance",
-        messages.SOURCE_COPIED.format(source="old:6379"),
-        standby_states.following(link=Link.COPYING),
-    ),
-    (
-        "blocked",
         messages.EXPOSE_NEEDS_TRUST.format(app="redis-k8s"),
         reported(exposed(record=ASKED), needs_trust=True),
     ),
     (
-        "waiting",
-        messages.EXPOSE_PENDING.format(service="outside"),
-        reported(exposed(record=ASKED), pending="outside"),
-    ),
-    ("maintenance", messages.EXPOSE_OPENING, exposed(record=ASKED)),
-    (
-        "blocked",
         messages.PAUSE_NEEDS_TRUST.format(app=APP),
         replace(
             at_rest(),
@@ -775,7 +635,6 @@ APP_CASES: list[tuple[str, str, ClusterState]] = [
         ),
     ),
     (
-        "blocked",
         messages.REFRESH_PAUSED.format(
             change="Refresh",
             done=1,
@@ -784,270 +643,232 @@ APP_CASES: list[tuple[str, str, ClusterState]] = [
             remarks=f"Rollback: see juju run {APP}/0 status. "
             f"To roll back: juju refresh {APP} --path OLD_FILE",
         ),
-        replace(
-            at_rest(), maintenance=MaintenanceView(refresh=Refresh(Phase.PAUSED, H1, (H2,), 3))
-        ),
+        refreshing(at_rest(), Refresh(Phase.PAUSED, H1, (H2,), 3)),
     ),
     (
-        "blocked",
         messages.REFRESH_PAUSED.format(
             change="Refresh", done=2, all=3, unit=f"{APP}/2", remarks=messages.NO_ROLLBACK
         ),
-        replace(
-            at_rest(),
-            formats={H0: 12, H1: 11, H2: 12},
-            maintenance=MaintenanceView(refresh=Refresh(Phase.PAUSED, H1, (H0, H2), 3)),
+        refreshing(
+            replace(at_rest(), formats={H0: 12, H1: 11, H2: 12}),
+            Refresh(Phase.PAUSED, H1, (H0, H2), 3),
         ),
     ),
     (
-        "waiting",
+        "forum uses an old redis library without passwords: refresh its charm, or add it to "
+        "applications-without-password",
+        OLD_CLIENT,
+    ),
+    (
+        "forum uses an old redis library without TLS support: refresh its charm",
+        replace(OLD_CLIENT, config=Config(tls=True)),
+    ),
+    (
+        "users: the secret is larger than 64 KiB",
+        at_rest().with_passwords(users_problem=messages.USERS_TOO_LARGE.format(most=64)),
+    ),
+    (
+        messages.MANY_STORES,
+        replace(at_rest(), backups=BackupsView(problem=messages.MANY_STORES)),
+    ),
+    (
+        messages.STORE_PROTECTED,
+        archiving(ArchiverReport("locked", is_store_protected=True)),
+    ),
+    (
+        "Add a unit to apply databases: restarting Redis would lose the only copy of the data",
+        replace(at_rest(1), config=Config(more_databases=32, persistence="none")),
+    ),
+]
+APPLICATION["waiting"] = [
+    (messages.NO_REDIS, NEW_POD),
+    (
+        messages.YIELDING.format(unit=f"{APP}/2", primary=f"{APP}/0"),
+        waits_for_evidence(successor=H2),
+    ),
+    (
+        messages.SOURCE_NO_LINK.format(source="old:6379"),
+        standby_states.following(link=Link.DOWN),
+    ),
+    (
+        messages.EXPOSE_PENDING.format(service="outside"),
+        reported(exposed(record=ASKED), pending="outside"),
+    ),
+    (
         messages.STORE_AWAITED,
         replace(at_rest(), backups=BackupsView(is_store_awaited=True)),
     ),
     (
-        "maintenance",
-        messages.RESTORE_LOADS,
-        restoring(with_redis_error(at_rest(), ErrorKind.LOADING)),
-    ),
-    (
-        "waiting",
-        "The Sentinels promoted 10.0.0.9, which is not a unit: waiting for a unit to take over",
-        all_sentinels(at_rest(), primary_host="10.0.0.9"),
-    ),
-    ("blocked", "Switchover failed: NOGOODSLAVE", HANDOVER_FAILED),
-    (
-        "waiting",
         "Waiting for Juju to set up the peer relation",
         ClusterState(app=APP, host=H0, has_peer_relation=False),
     ),
     (
-        "waiting",
-        ("Waiting for Juju to return the secret with the passwords"),
+        "Waiting for Juju to return the secret with the passwords",
         replace(REFUSED, is_leader=True),
     ),
     (
-        "waiting",
         "Waiting for the leader to choose a primary",
         replace(at_rest(), recorded_primary=None),
     ),
     (
-        "waiting",
         "Waiting for the first primary to start",
         replace(at_rest(), initialised=False, queried_all=False, redis={}, sentinels={}),
     ),
     (
-        "waiting",
         "Waiting for majority: 1 of 3 Sentinels answer, 2 are needed; "
         "no answer from redis-k8s/1, redis-k8s/2",
         with_sentinels(at_rest(), h1=None, h2=None),
     ),
     (
-        "waiting",
         "Waiting for majority: the Sentinels disagree on the primary: redis-k8s/0, redis-k8s/1",
         replace(at_rest(), sentinels=DISAGREEING),
     ),
+    (FAILOVER, all_sentinels(at_rest(), failing_over=True)),
     (
-        "waiting",
-        "Failover in progress: another unit is taking over from redis-k8s/0",
-        all_sentinels(at_rest(), failing_over=True),
-    ),
-    (
-        "waiting",
         "Switchover failed: NOGOODSLAVE",
         replace(at_rest(), handover_problem="NOGOODSLAVE"),
     ),
     (
-        "waiting",
-        "The primary redis-k8s/0 is down: waiting for the failover",
+        PRIMARY_DOWN,
         all_sentinels(with_redis(at_rest(), h0=None), reaches_primary=False),
+        # A Redis outage takes precedence over a client problem.
+        all_sentinels(with_redis(OLD_CLIENT, h0=None), reaches_primary=False),
     ),
     (
-        "waiting",
         "The primary redis-k8s/0 answers the Sentinels, but not the charm on redis-k8s/0",
         with_redis(at_rest(), h0=None),
     ),
     (
-        "waiting",
-        (
-            "The primary redis-k8s/0 is down, and no replica can take over: waiting for it "
-            "to come back"
-        ),
+        NO_REPLICA,
         all_sentinels(with_redis(at_rest(), h0=None), replicas=INELIGIBLE, reaches_primary=False),
     ),
     (
-        "waiting",
         "The primary redis-k8s/0 is loading its data: waiting for it to answer",
         with_redis_error(at_rest(), ErrorKind.LOADING),
     ),
+    (NO_LOGIN.format(0), with_redis_error(at_rest())),
+    (PRIMARY_ERROR, with_redis_error(at_rest(), ErrorKind.CLIENTS, FULL)),
     (
-        "waiting",
-        (
-            "Cannot authenticate to redis-k8s/0: see the unit status; another application may "
-            "have the address"
-        ),
-        with_redis_error(at_rest()),
-    ),
-    (
-        "waiting",
-        (
-            "The primary redis-k8s/0 returned an error: see its unit status (max number of "
-            "clients reached)"
-        ),
-        with_redis_error(at_rest(), ErrorKind.CLIENTS, "max number of clients reached"),
-    ),
-    (
-        "waiting",
-        (
-            "Cannot authenticate to redis-k8s/1: see the unit status; another application may "
-            "have the address"
-        ),
+        NO_LOGIN.format(1),
         replace(with_sentinels(at_rest(), h1=None), sentinel_refusals={H1: ErrorKind.LOGIN}),
     ),
     (
-        "waiting",
         "The Sentinels report redis-k8s/0 as primary, but it is a replica of redis-k8s/1",
         with_redis(at_rest(), h0=replica(H1)),
     ),
     (
-        "waiting",
         "No units: add some with juju scale-application, unless the application is being removed",
         ALL_DEPARTING,
     ),
     (
-        "waiting",
         "Waiting for majority: 1 of 3 Sentinels answer, 2 are needed; "
         "no answer from redis-k8s/1 (max number of clients reached), redis-k8s/2",
         replace(
             with_sentinels(at_rest(), h1=None, h2=None),
-            replies={("sentinel", H1): "max number of clients reached"},
+            replies={("sentinel", H1): FULL},
         ),
     ),
     (
-        "maintenance",
-        "Rotating passwords: waiting for redis-k8s/1",
-        MID_ROTATION.with_passwords(serials={H0: 2, H2: 2}),
-    ),
-    (
-        "maintenance",
-        "Rotating passwords",
-        MID_ROTATION.with_passwords(serials={H0: 2, H1: 2, H2: 2}),
-    ),
-    ("maintenance", "Rotating passwords: waiting for shop to use the new one", UNCONFIRMED),
-    (
-        "blocked",
-        (
-            "forum uses an old redis library without passwords: refresh its charm, or add it to "
-            "applications-without-password"
-        ),
-        OLD_CLIENT,
-    ),
-    (
-        "waiting",
         "Waiting for all units of forum to announce their support for passwords",
         replace(
             at_rest(),
             clients=ClientsView((Client(1, "forum", {"forum/0": True, "forum/1": False}),)),
         ),
     ),
+]
+APPLICATION["maintenance"] = [
+    (messages.SOURCE_CHECKED.format(source="old:6379"), standby_states.requested()),
     (
-        "blocked",
-        "forum uses an old redis library without TLS support: refresh its charm",
-        replace(OLD_CLIENT, config=Config(tls=True)),
+        messages.SOURCE_COPIED.format(source="old:6379"),
+        standby_states.following(link=Link.COPYING),
+    ),
+    (messages.EXPOSE_OPENING, exposed(record=ASKED)),
+    (
+        messages.RESTORE_LOADS,
+        restoring(with_redis_error(at_rest(), ErrorKind.LOADING)),
     ),
     (
-        "blocked",
-        "users: the secret is larger than 64 KiB",
-        at_rest().with_passwords(users_problem=messages.USERS_TOO_LARGE.format(most=64)),
+        "Rotating passwords: waiting for redis-k8s/1",
+        MID_ROTATION.with_passwords(serials={H0: 2, H2: 2}),
     ),
     (
-        "active",
-        f"shop sent an invalid valkey-client request: {messages.WHY_BAD_ID}",
-        BAD_REQUEST,
+        "Rotating passwords",
+        MID_ROTATION.with_passwords(serials={H0: 2, H1: 2, H2: 2}),
     ),
+    ("Rotating passwords: waiting for shop to use the new one", UNCONFIRMED),
     (
-        "blocked",
-        messages.MANY_STORES,
-        replace(at_rest(), backups=BackupsView(problem=messages.MANY_STORES)),
-    ),
-    (
-        "blocked",
-        messages.STORE_PROTECTED,
-        replace(
-            at_rest(),
-            backups=BackupsView(
-                archiver=ArchiverView(report=ArchiverReport("locked", is_store_protected=True))
-            ),
-        ),
-    ),
-    ("active", "Redis is open without a password for forum", PASSWORDLESS),
-    # A Redis outage takes precedence over a client problem.
-    (
-        "waiting",
-        "The primary redis-k8s/0 is down: waiting for the failover",
-        all_sentinels(with_redis(OLD_CLIENT, h0=None), reaches_primary=False),
-    ),
-    (
-        "maintenance",
         "Turning TLS on: waiting for redis-k8s/0, redis-k8s/1, redis-k8s/2",
         replace(at_rest(), tls=TlsView(wanted=True, active=True)),
     ),
     (
-        "maintenance",
         "Turning TLS off: waiting for redis-k8s/1",
         replace(
             at_rest(),
-            tls=TlsView(
-                active=True,
-                records={
-                    H0: TlsRecord(Mode.PLAIN, redis=PLAIN, sentinel=PLAIN),
-                    H1: TlsRecord(Mode.PLAIN, redis=PLAIN, sentinel=CERT),
-                    H2: TlsRecord(Mode.PLAIN, redis=PLAIN, sentinel=PLAIN),
-                },
+            tls=replace(
+                ALL_PLAIN, records={**ALL_PLAIN.records, H1: replace(IN_PLAIN, sentinel=CERT)}
             ),
         ),
     ),
     (
-        "maintenance",
         "Checking modules and redis-conf: waiting for all units to be ready",
         replace(at_rest(), setup=SetupView(SetupRequest("json"))),
     ),
     (
-        "maintenance",
         "Restarting Redis to apply modules: waiting for redis-k8s/0",
         replace(at_rest(1), setup=SetupView(recorded=Setup(modules=("json",)))),
     ),
     (
-        "maintenance",
         "Restarting Redis to apply databases: waiting for redis-k8s/0, redis-k8s/1, redis-k8s/2",
         replace(at_rest(), config=Config(more_databases=32)),
     ),
+]
+APPLICATION["active"] = [
+    # A lost majority is not reported unless all units were queried.
+    ("", with_sentinels(replace(at_rest(), queried_all=False), h1=None, h2=None)),
     (
-        "blocked",
-        ("Add a unit to apply databases: restarting Redis would lose the only copy of the data"),
-        replace(at_rest(1), config=Config(more_databases=32, persistence="none")),
+        "",
+        with_redis(at_rest(), h1=replica(H0, persists=False, is_full=True)),
+        # The unit recovered on an older release, which does not clear the failure key.
+        replace(at_rest(), start_failures={H2: "why"}),
+        # A departing unit is not part of the TLS rollout.
+        replace(at_rest(), leaving=frozenset({"gone"}), tls=ALL_PLAIN),
     ),
     (
-        "active",
+        "Continuous backup is stalled: why",
+        archiving(ArchiverReport("why")),
+    ),
+    (
+        "failover-quorum is not in effect: it starts when all units answer",
+        replace(at_rest(), failover_quorum=QuorumView(True)),
+    ),
+    (
+        messages.QUORUM_UNCONFIRMED,
+        replace(at_rest(), failover_quorum=QuorumView(True, Activation(1, True))),
+    ),
+    (
+        f"shop sent an invalid valkey-client request: {messages.WHY_BAD_ID}",
+        BAD_REQUEST,
+    ),
+    ("Redis is open without a password for forum", PASSWORDLESS),
+    (
         "Charm refresh in progress: waiting for redis-k8s/0, redis-k8s/1",
         replace(at_rest(), initialised=True, rollout=RolloutView("old", "old", {H2: "new"})),
     ),
-    ("active", "", at_rest()),
-    # A departing unit is not part of the TLS rollout.
-    (
-        "active",
-        "",
-        replace(
-            at_rest(),
-            leaving=frozenset({"gone"}),
-            tls=TlsView(
-                active=True,
-                records=dict.fromkeys(
-                    (H0, H1, H2), TlsRecord(Mode.PLAIN, redis=PLAIN, sentinel=PLAIN)
-                ),
-            ),
-        ),
-    ),
 ]
+
+
+def cases_of(*tables: Table) -> list[tuple[str, str, ClusterState]]:
+    return [
+        (severity, text, state)
+        for table in tables
+        for severity, rows in table.items()
+        for text, *states in rows
+        for state in states
+    ]
+
+
+UNIT_CASES = cases_of(BOTH, UNIT)
+APP_CASES = cases_of(BOTH, NO_WRITES, APPLICATION)
 
 
 @pytest.mark.parametrize(("severity", "text", "state"), UNIT_CASES)
@@ -1084,7 +905,7 @@ def test_every_status_rule_is_displayed_in_some_test_case(
         ), rule
 
 
-@pytest.mark.parametrize("state", [state for _, _, state in WRITE_FAILURES])
+@pytest.mark.parametrize("state", [state for _, _, state in cases_of(NO_WRITES)])
 def test_units_that_report_rejected_writes_poll_until_writes_resume(state: ClusterState):
     assert plan.next_steps(state) == (Requeue(messages.WHY_NO_WRITES),)
     assert Requeue(messages.WHY_NOT_SERVING) in plan.next_steps(replace(state, host=H1))
@@ -1140,7 +961,7 @@ def loading(state: ClusterState) -> ClusterState:
         (container_not_ready, "Waiting for Kubernetes to start container redis"),
         (no_majority, "Waiting for majority: Sentinel of redis-k8s/1 lists 3"),
         (silent, "Waiting for Sentinel to answer on port 26379"),
-        (fails_over, "Failover in progress: another unit is taking over from redis-k8s/0"),
+        (fails_over, FAILOVER),
         (down, "The primary redis-k8s/0 is down: waiting"),
         (wrong_quorum, "Sentinel of redis-k8s/1 has quorum 1, expected 2"),
     ],
@@ -1158,7 +979,7 @@ def test_loading_status_does_not_hide_problem(
     ("fault", "words"),
     [
         (silent, "Waiting for majority: 1 of 3 Sentinels answer, 2 are needed"),
-        (fails_over, "Failover in progress: another unit is taking over from redis-k8s/0"),
+        (fails_over, FAILOVER),
         (down, "The primary redis-k8s/0 is down: waiting"),
     ],
 )
@@ -1204,7 +1025,7 @@ def test_tls_status_hides_side_effects_but_not_lost_units():
 
 def test_removed_unit_does_not_wait_for_peer_relation(juju: Juju):
     juju.dying.add(0)
-    after = juju.run(0, lambda on, _: on.update_status(), relations=set())
+    after = juju.update_status(0, relations=set())
     assert after.unit_status == ops.MaintenanceStatus("Removing unit")
     assert after.app_status.message != messages.NO_PEERS
 
@@ -1215,12 +1036,6 @@ def test_departing_unit_hides_waiting_statuses():
     assert unit_status(gone) == ops.MaintenanceStatus("Removing unit")
     full = replace(REPLICA, leaving=leaving).with_volume(free_bytes=0)
     assert unit_status(full).name == "blocked"
-
-
-@pytest.mark.parametrize("host", [H0, H1])
-def test_stable_state_is_active(host):
-    assert unit_status(at_rest(host=host)) == ops.ActiveStatus()
-    assert app_status(at_rest()) == ops.ActiveStatus()
 
 
 @pytest.mark.parametrize("host", [H0, H1, H2])
@@ -1236,33 +1051,11 @@ def test_former_primary_is_waiting_until_its_sentinel_learns_of_the_failover():
     assert "but the leader expects redis-k8s/1" in unit_status(state).message
 
 
-def test_lost_majority_is_not_reported_unless_all_units_were_queried():
-    partial = with_sentinels(replace(at_rest(), queried_all=False), h1=None, h2=None)
-    assert app_status(partial) == ops.ActiveStatus()
-
-
 def test_rotating_password_is_not_reported_as_manual_change():
     changed = REPLICA.with_passwords(redis_logins=logins_of("redis", default="next"))
     assert "password of default" in unit_status(changed).message
     rotates = replace(changed, credentials=replace(CREDENTIALS, serial=2))
     assert "password of default" not in unit_status(rotates).message
-
-
-def test_login_error_of_other_unit_is_not_shown():
-    assert (
-        unit_status(replace(REPLICA, redis_refusals={H0: ErrorKind.LOGIN})) == ops.ActiveStatus()
-    )
-
-
-def test_invalid_option_takes_precedence():
-    state = replace(own_sentinel(has_majority=False), config=Config(problem="Set it right"))
-    assert unit_status(state) == ops.BlockedStatus("Set it right")
-    assert app_status(state) == ops.BlockedStatus("Set it right")
-
-
-def test_rejected_switchover_action_sets_no_status():
-    state = replace(at_rest(), handover_problem="NOGOODSLAVE", trigger=Switchover(H1))
-    assert unit_status(state) == app_status(state) == ops.ActiveStatus()
 
 
 def test_hostnames_in_errors_become_unit_names():
@@ -1278,11 +1071,6 @@ def test_foreign_hostname_is_unchanged():
     state = at_rest()
     for host in ("10.1.2.3", "my-redis-k8s-1.demo", "redis-k8s-endpoints"):
         assert state.unit(host) == state.with_unit_names(host) == host
-
-
-def test_sentinel_outage_is_shown_before_redis_outage():
-    state = with_redis(with_sentinels(REPLICA, h1=None), h1=None)
-    assert unit_status(state).message == "Waiting for Sentinel to answer on port 26379"
 
 
 @pytest.mark.parametrize(("days", "warns"), [(8, False), (6, True), (0.1, True)])

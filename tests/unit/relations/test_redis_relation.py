@@ -5,7 +5,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterator
+from collections.abc import Iterator
 from typing import Any
 from unittest import mock
 
@@ -22,8 +22,10 @@ from core.acl_policy.acl import NO_PASSWORD
 from core.values import redis_interface
 from tests.unit.support.client_charm import CLIENT_UNIT_DATA, META, SHOP, relate
 from tests.unit.support.client_charm import Client as Shop
+from tests.unit.support.hook_tools import fails, record_secret_reads
 from tests.unit.support.juju import APP, Juju, Related, host
 from tests.unit.support.node_users import ALL_NODES, FakeUsers, content, juju_password, settle
+from tests.unit.support.whole_charm import lose_primary
 
 
 def remove_relation(juju: Juju, number: int = SHOP) -> None:
@@ -33,6 +35,14 @@ def remove_relation(juju: Juju, number: int = SHOP) -> None:
     for unit in (1, 2, 0):
         juju.client_event(unit, "broken", number)
     del juju.related[number]
+
+
+@pytest.fixture
+def served(juju: Juju, nodes: FakeUsers) -> FakeUsers:
+    """Return the users of the nodes after a client has related and got its own."""
+    relate(juju)
+    settle(juju)
+    return nodes
 
 
 def test_client_gets_user_on_every_node(juju: Juju, nodes: FakeUsers):
@@ -55,24 +65,17 @@ def test_client_gets_user_on_every_node(juju: Juju, nodes: FakeUsers):
         assert "user relation-11 on #" in juju.file(unit, c.REDIS, c.USERS_ACL)
 
 
-def test_client_can_request_new_password(juju: Juju, nodes: FakeUsers):
-    relate(juju)
-    settle(juju)
+def test_client_can_request_new_password(juju: Juju, served: FakeUsers):
     before = content(juju.client_secrets[0])
-    juju.related[SHOP].units = {
-        0: {
-            **CLIENT_UNIT_DATA,
-            redis_interface.USER_VERSION: "1",
-            redis_interface.ROTATION_REQUEST: "1",
-        }
-    }
+    request = {redis_interface.USER_VERSION: "1", redis_interface.ROTATION_REQUEST: "1"}
+    juju.related[SHOP].units[0] |= request
     juju.client_event(0, "changed", SHOP, remote_unit=0)
     settle(juju)
     after = content(juju.client_secrets[0])
     assert after["version"] == "2" and after["password"] != before["password"]
     both = {acl.digest(each["password"]) for each in (before, after)}
     for place in ALL_NODES:
-        assert nodes.users[place]["relation-11"] == both
+        assert served.users[place]["relation-11"] == both
 
 
 def test_retry_after_failed_hook_replaces_uncommitted_password(
@@ -80,7 +83,7 @@ def test_retry_after_failed_hook_replaces_uncommitted_password(
 ):
     juju.related[SHOP] = Related("shop", {0: dict(CLIENT_UNIT_DATA)})
     with monkeypatch.context() as patch, pytest.raises(testing.errors.UncaughtCharmError):
-        patch.setattr(app_secrets, "grant", _refuse)
+        patch.setattr(app_secrets, "grant", mock.Mock(side_effect=RuntimeError("the hook ends")))
         juju.client_event(0, "changed", SHOP, remote_unit=0)
     lost = dict(nodes.users[host(0), c.REDIS])["relation-11"]
     # Juju discards the writes of the failed hook.
@@ -139,13 +142,7 @@ def test_secret_serial_is_never_reused(juju: Juju, nodes: FakeUsers):
     assert content(juju.secret)["serial"] == juju.app_data["credentials-serial"] == "3"
 
 
-def _refuse(*_: Any, **__: Any) -> None:
-    raise RuntimeError("the hook ends here")
-
-
-def test_library_reads_published_data(juju: Juju, nodes: FakeUsers):
-    relate(juju)
-    settle(juju)
+def test_library_reads_published_data(juju: Juju, served: FakeUsers):
     (secret,) = juju.client_secrets
     related = juju.related[SHOP]
     relation = testing.Relation(
@@ -182,54 +179,46 @@ def _rows() -> Iterator[str]:
                 yield "| | `port` |"
 
 
-def test_databags_contain_no_password(juju: Juju, nodes: FakeUsers):
-    relate(juju)
-    settle(juju)
+def test_databags_contain_no_password(juju: Juju, served: FakeUsers):
     password = juju_password(juju, "relation-11-password")
     bags = [juju.app_data, *juju.unit_data.values()]
     bags += [juju.related[SHOP].local_app_data, *juju.related[SHOP].local_unit_data.values()]
     assert not [bag for bag in bags if password in str(bag)]
 
 
-def test_relation_removal_deletes_user_and_secret(juju: Juju, nodes: FakeUsers):
-    relate(juju)
-    settle(juju)
+def test_relation_removal_deletes_user_and_secret(juju: Juju, served: FakeUsers):
     remove_relation(juju)
     settle(juju)
     assert juju.client_secrets == ()
-    assert nodes.with_user("relation-11") == set()
-    assert set(nodes.killed) == {(host(n), "relation-11") for n in range(3)}
+    assert served.with_user("relation-11") == set()
+    assert set(served.killed) == {(host(n), "relation-11") for n in range(3)}
     assert "relation-11" not in str(content(juju.secret))  # type: ignore[arg-type]
     for unit in range(3):
         assert "relation-11" not in juju.file(unit, c.REDIS, c.USERS_ACL)
 
 
-def test_resumed_relation_gets_user_again(juju: Juju, nodes: FakeUsers):
+def test_resumed_relation_gets_user_again(juju: Juju, served: FakeUsers):
     """Suspending a relation fires relation-broken, but the relation keeps its ID and databags."""
-    relate(juju)
-    settle(juju)
     kept = juju.related[SHOP]
     remove_relation(juju)
     settle(juju)
-    assert nodes.with_user("relation-11") == set() and juju.client_secrets == ()
+    assert served.with_user("relation-11") == set() and juju.client_secrets == ()
     juju.related[SHOP] = kept
     for unit in range(juju.size):
         juju.client_event(unit, "created", SHOP)
     juju.client_event(0, "changed", SHOP, remote_unit=0)
     settle(juju)
-    assert nodes.with_user("relation-11") == ALL_NODES
+    assert served.with_user("relation-11") == ALL_NODES
     (secret,) = juju.client_secrets
     assert juju.related[SHOP].local_app_data[redis_interface.USER] == secret.id
 
 
-def test_unit_removal_keeps_relation_user(juju: Juju, nodes: FakeUsers):
-    relate(juju)
-    settle(juju)
+def test_unit_removal_keeps_relation_user(juju: Juju, served: FakeUsers):
     juju.dying = {0}
     juju.client_event(0, "departed", SHOP, remote_unit=0)
     juju.client_event(0, "broken", SHOP)
     assert [secret.label for secret in juju.client_secrets] == ["relation-11"]
-    assert nodes.with_user("relation-11") == ALL_NODES
+    assert served.with_user("relation-11") == ALL_NODES
 
 
 def test_old_library_blocks_app_until_upgraded(juju: Juju, nodes: FakeUsers):
@@ -283,14 +272,7 @@ def test_legacy_passwordless_access_stays_until_option_is_set(juju: Juju, nodes:
     assert not any(NO_PASSWORD in known["default"] for known in nodes.users.values())
 
 
-def test_admin_user_is_default_without_passwordless_clients(juju: Juju):
-    results = juju.action(0, "get-initial-admin-password")
-    assert results == {"redis-password": "admin-pw", "username": "default"}
-
-
-def test_action_rotates_relation_password(juju: Juju, nodes: FakeUsers):
-    relate(juju)
-    settle(juju)
+def test_action_rotates_relation_password(juju: Juju, served: FakeUsers):
     juju.related[SHOP].units[0]["user-version"] = "1"
     before = juju_password(juju, "relation-11-password")
     assert juju.action(0, "rotate-passwords", user="relation-11") == {"users": "relation-11"}
@@ -300,7 +282,7 @@ def test_action_rotates_relation_password(juju: Juju, nodes: FakeUsers):
     assert password != before and content(secret)["password"] == password
     assert content(secret)["version"] == "2"
     both = {acl.digest(before), acl.digest(password)}
-    assert all(nodes.users[place]["relation-11"] == both for place in ALL_NODES)
+    assert all(served.users[place]["relation-11"] == both for place in ALL_NODES)
     waits = messages.ROTATING_CLIENT.format(apps="shop")
     assert after.app_status == testing.MaintenanceStatus(waits)
     with pytest.raises(testing.ActionFailed) as failed:
@@ -309,13 +291,11 @@ def test_action_rotates_relation_password(juju: Juju, nodes: FakeUsers):
     juju.related[SHOP].units[0]["user-version"] = "2"
     juju.client_event(0, "changed", SHOP, remote_unit=0)
     after = settle(juju)
-    assert all(nodes.users[place]["relation-11"] == {acl.digest(password)} for place in ALL_NODES)
+    assert all(served.users[place]["relation-11"] == {acl.digest(password)} for place in ALL_NODES)
     assert after.app_status == testing.ActiveStatus()
 
 
-def test_new_password_is_shared_after_all_nodes_accept_it(juju: Juju, nodes: FakeUsers):
-    relate(juju)
-    settle(juju)
+def test_new_password_is_shared_after_all_nodes_accept_it(juju: Juju, served: FakeUsers):
     juju.related[SHOP].units[0]["user-version"] = "1"
     serial = int(juju_password(juju, "serial"))
     juju.action(0, "rotate-passwords", user="relation-11")
@@ -325,23 +305,21 @@ def test_new_password_is_shared_after_all_nodes_accept_it(juju: Juju, nodes: Fak
     juju.update_status(0)
     given = content(juju.client_secrets[0])
     assert given["version"] == "2"
-    assert all(acl.digest(given["password"]) in nodes.users[p]["relation-11"] for p in ALL_NODES)
+    assert all(acl.digest(given["password"]) in served.users[p]["relation-11"] for p in ALL_NODES)
     juju.related[SHOP].units[0]["user-version"] = "2"
     juju.client_event(0, "changed", SHOP, remote_unit=0)
     assert settle(juju).app_status == testing.ActiveStatus()
     assert int(juju_password(juju, "serial")) == serial + 2
 
 
-def test_rotating_unknown_relation_user_fails(juju: Juju, nodes: FakeUsers):
+def test_rotating_unknown_relation_userfails(juju: Juju, nodes: FakeUsers):
     with pytest.raises(testing.ActionFailed) as failed:
         juju.action(0, "rotate-passwords", user="relation-11")
     wanted = messages.NO_SUCH_RELATION.format(user="relation-11", users="none")
     assert failed.value.message == wanted
 
 
-def test_obsolete_secret_revision_is_removed(juju: Juju, nodes: FakeUsers):
-    relate(juju)
-    settle(juju)
+def test_obsolete_secret_revision_is_removed(juju: Juju, served: FakeUsers):
     (secret,) = juju.client_secrets
     seen = []
     with pytest.MonkeyPatch.context() as patch:
@@ -353,28 +331,16 @@ def test_obsolete_secret_revision_is_removed(juju: Juju, nodes: FakeUsers):
 # Hook tool failures
 
 
-def failed(tool: str) -> ops.ModelError:
-    error = ops.ModelError("connection is shut down")
-    error.__cause__ = hookcmds.Error(returncode=1, cmd=[tool], stderr="connection is shut down")
-    return error
-
-
-def test_each_unit_publishes_new_primary_in_own_hook(juju: Juju, nodes: FakeUsers):
-    relate(juju)
-    settle(juju)
-    juju.cluster.kill(host(0), c.REDIS)
-    juju.cluster.eventually(lambda: juju.cluster.named == {host(1)}, "the failover completes")
+def test_each_unit_publishes_new_primary_in_own_hook(juju: Juju, served: FakeUsers):
+    lose_primary(juju)
     # A non-leader updates its databag independently of the leader.
     juju.update_status(2)
     assert juju.related[SHOP].local_unit_data[2]["hostname"] == host(1)
     assert juju.related[SHOP].local_unit_data[1]["hostname"] == host(0)
 
 
-def test_uncommitted_address_is_republished(juju: Juju, nodes: FakeUsers):
-    relate(juju)
-    settle(juju)
-    juju.cluster.kill(host(0), c.REDIS)
-    juju.cluster.eventually(lambda: juju.cluster.named == {host(1)}, "the failover completes")
+def test_uncommitted_address_is_republished(juju: Juju, served: FakeUsers):
+    lose_primary(juju)
     juju.cluster.start(host(0))
     before = dict(juju.related[SHOP].local_unit_data[2])
     for unit in (0, 1, 0, 1, 2):
@@ -385,23 +351,21 @@ def test_uncommitted_address_is_republished(juju: Juju, nodes: FakeUsers):
 
 
 @pytest.mark.extended
-def test_user_is_removed_after_goal_state_recovers(juju: Juju, nodes: FakeUsers, monkeypatch):
-    relate(juju)
-    settle(juju)
+def test_user_is_removed_after_goal_state_recovers(juju: Juju, served: FakeUsers, monkeypatch):
     with monkeypatch.context() as patch:
-        patch.setattr(hookcmds, "goal_state", mock.Mock(side_effect=GOAL_STATE_FAILED))
+        patch.setattr(hookcmds, "goal_state", fails("goal-state"))
         remove_relation(juju)
-    assert nodes.with_user("relation-11") == ALL_NODES
+    assert served.with_user("relation-11") == ALL_NODES
     # Any later hook finishes the removal.
     for _ in range(4):
         for unit in range(juju.size):
             juju.update_status(unit)
-    assert nodes.with_user("relation-11") == set() and juju.client_secrets == ()
+    assert served.with_user("relation-11") == set() and juju.client_secrets == ()
 
 
 def test_client_is_served_after_secret_get_recovers(juju: Juju, nodes: FakeUsers, monkeypatch):
     with monkeypatch.context() as patch:
-        patch.setattr(ops.Model, "get_secret", _fails("secret-get"))
+        patch.setattr(ops.Model, "get_secret", fails("secret-get"))
         relate(juju)
     assert juju.client_secrets == ()
     for unit in range(juju.size):
@@ -410,27 +374,8 @@ def test_client_is_served_after_secret_get_recovers(juju: Juju, nodes: FakeUsers
     assert redis_interface.USER in juju.related[SHOP].local_app_data
 
 
-GOAL_STATE_FAILED = hookcmds.Error(returncode=1, cmd=["goal-state"])
-
-
-def _fails(tool: str) -> Callable[..., Any]:
-    def fail(*_: Any, **__: Any) -> Any:
-        raise failed(tool)
-
-    return fail
-
-
-def test_leader_does_not_track_shared_secrets(juju: Juju, nodes: FakeUsers, monkeypatch):
-    relate(juju)
-    settle(juju)
-    read: list[str | None] = []
-    get_secret = ops.Model.get_secret
-
-    def get(model: ops.Model, *, id: str | None = None, label: str | None = None) -> ops.Secret:
-        read.append(label)
-        return get_secret(model, id=id, label=label)
-
-    monkeypatch.setattr(ops.Model, "get_secret", get)
+def test_leader_does_not_track_shared_secrets(juju: Juju, served: FakeUsers, monkeypatch):
+    read = record_secret_reads(monkeypatch)
     juju.action(0, "rotate-passwords", user="relation-11")
     settle(juju)
     remove_relation(juju)

@@ -18,9 +18,11 @@ import constants as c
 import messages
 from core.acl_policy import acl
 from relations import valkey_client
+from tests.unit.support.hook_tools import record_secret_reads
 from tests.unit.support.juju import APP, Juju, Related, host
 from tests.unit.support.node_users import ALL_NODES, FakeUsers, content, juju_password, settle
 from tests.unit.support.sweeps import sampled
+from tests.unit.support.whole_charm import lose_primary
 from workload.container import Workload
 
 with warnings.catch_warnings():
@@ -70,6 +72,13 @@ def label(group: str, identity: str = ID) -> str:
 
 def answers(juju: Juju) -> list[dict[str, str]]:
     return json.loads(juju.related[SHOP].local_app_data["requests"])
+
+
+@pytest.fixture
+def served(juju: Juju, nodes: FakeUsers) -> FakeUsers:
+    """Return the users of the nodes after ``REQUEST`` has been answered."""
+    relate(juju, v1(REQUEST))
+    return nodes
 
 
 def test_each_request_gets_user_on_every_node(juju: Juju, nodes: FakeUsers):
@@ -157,8 +166,7 @@ def read_as_requirer(juju: Juju, event: str = "changed") -> list[Any]:
     return list(SEEN)
 
 
-def test_requirer_library_reads_response(juju: Juju, nodes: FakeUsers):
-    relate(juju, v1(REQUEST))
+def test_requirer_library_reads_response(juju: Juju, served: FakeUsers):
     (read,) = read_as_requirer(juju)
     assert (read.request_id, read.resource, read.salt) == (ID, "shop:*", "salt")
     assert (read.username, read.tls) == (USER, False)
@@ -237,33 +245,31 @@ def test_withdrawn_request_removes_only_its_user(juju: Juju, nodes: FakeUsers):
 
 
 @pytest.mark.extended
-def test_resumed_relation_gets_users_again(juju: Juju, nodes: FakeUsers):
-    relate(juju, v1(REQUEST))
+def test_resumed_relation_gets_users_again(juju: Juju, served: FakeUsers):
     kept = juju.related[SHOP]
     remove_relation(juju)
     assert juju.client_secrets == ()
     juju.related[SHOP] = kept
     juju.client_event(0, "created", SHOP)
     send_request(juju, v1(REQUEST))
-    assert nodes.with_user(USER) == ALL_NODES
+    assert served.with_user(USER) == ALL_NODES
     ids = {secret.label: secret.id for secret in juju.client_secrets}
     (answer,) = answers(juju)
     assert (answer["secret-user"], answer["secret-tls"]) == (ids[label("user")], ids[label("tls")])
 
 
 @pytest.mark.extended
-def test_redis_and_valkey_relations_coexist(juju: Juju, nodes: FakeUsers):
-    relate(juju, v1(REQUEST))
+def test_redis_and_valkey_relations_coexist(juju: Juju, served: FakeUsers):
     juju.related[11] = Related("forum", {0: {"user-secrets": "1"}})
     for unit in range(3):
         juju.client_event(unit, "created", 11)
     # Both relations need a secret change in the same hook.
     send_request(juju, v1(REQUEST, {**REQUEST, "request-id": OTHER}))
     settle(juju)
-    assert nodes.with_user("relation-11") == nodes.with_user(USER) == ALL_NODES
-    assert nodes.with_user(f"relation-{SHOP}-{OTHER}") == ALL_NODES
+    assert served.with_user("relation-11") == served.with_user(USER) == ALL_NODES
+    assert served.with_user(f"relation-{SHOP}-{OTHER}") == ALL_NODES
     remove_relation(juju)
-    assert nodes.with_user("relation-11") == ALL_NODES and nodes.with_user(USER) == set()
+    assert served.with_user("relation-11") == ALL_NODES and served.with_user(USER) == set()
     assert set(secrets(juju)) == {"relation-11"}
 
 
@@ -288,19 +294,17 @@ def test_redis_and_valkey_relations_coexist(juju: Juju, nodes: FakeUsers):
     ],
 )
 def test_request_that_becomes_invalid_is_reported_and_still_served(
-    juju: Juju, nodes: FakeUsers, remote_app_data: dict[str, str], why: str
+    juju: Juju, served: FakeUsers, remote_app_data: dict[str, str], why: str
 ):
-    relate(juju, v1(REQUEST))
     before, given = dict(juju.related[SHOP].local_app_data), secrets(juju)
     after = send_request(juju, remote_app_data)
     noted = testing.ActiveStatus(messages.BAD_REQUEST.format(app="shop", why=why))
     assert after.app_status == noted and after.unit_status == testing.ActiveStatus()
     assert juju.update_status(0).app_status == noted
     assert (juju.related[SHOP].local_app_data, secrets(juju)) == (before, given)
-    assert nodes.with_user(USER) == ALL_NODES
+    assert served.with_user(USER) == ALL_NODES
     # Endpoints are still updated after a failover.
-    juju.cluster.kill(host(0), c.REDIS)
-    juju.cluster.eventually(lambda: juju.cluster.named == {host(1)}, "the failover completes")
+    lose_primary(juju)
     juju.update_status(0)
     assert answers(juju)[0]["endpoints"] == f"{host(1)}:6379"
     assert send_request(juju, v1(REQUEST)).app_status != noted
@@ -319,33 +323,31 @@ def release(juju: Juju, revision: int, group: str = "user") -> None:
     (secret,) = [s for s in juju.client_secrets if s.label == label(group)]
     with pytest.MonkeyPatch.context() as patch:
         patch.setattr(ops.SecretRemoveEvent, "remove_revision", lambda _: None)
-        juju.run(0, lambda on, _: on.secret_remove(secret, revision=revision))
+        juju.run(juju.leader, lambda on, _: on.secret_remove(secret, revision=revision))
 
 
-def test_old_password_works_until_revision_is_obsolete(juju: Juju, nodes: FakeUsers):
-    relate(juju, v1(REQUEST))
+def test_old_password_works_until_revision_is_obsolete(juju: Juju, served: FakeUsers):
     before = juju_password(juju, f"{USER}-password")
     assert juju.action(0, "rotate-passwords", user=USER) == {"users": USER}
     after = settle(juju)
     password = juju_password(juju, f"{USER}-password")
     assert secrets(juju)[label("user")] == {"username": USER, "password": password}
     both = {acl.digest(before), acl.digest(password)}
-    assert password != before and all(nodes.users[p][USER] == both for p in ALL_NODES)
+    assert password != before and all(served.users[p][USER] == both for p in ALL_NODES)
     waits = messages.ROTATING_CLIENT.format(apps="shop")
     assert after.app_status == testing.MaintenanceStatus(waits)
     # Removal of another secret's revision, or of an unrelated revision, has no effect.
     release(juju, 1, "tls")
     release(juju, 7)
     settle(juju)
-    assert all(nodes.users[p][USER] == both for p in ALL_NODES)
+    assert all(served.users[p][USER] == both for p in ALL_NODES)
     release(juju, 1)
     after = settle(juju)
-    assert all(nodes.users[p][USER] == {acl.digest(password)} for p in ALL_NODES)
+    assert all(served.users[p][USER] == {acl.digest(password)} for p in ALL_NODES)
     assert after.app_status == testing.ActiveStatus()
 
 
-def test_new_password_is_shared_after_all_nodes_accept_it(juju: Juju, nodes: FakeUsers):
-    relate(juju, v1(REQUEST))
+def test_new_password_is_shared_after_all_nodes_accept_it(juju: Juju, served: FakeUsers):
     before = juju_password(juju, f"{USER}-password")
     juju.action(0, "rotate-passwords", user=USER)
     for unit in (0, 1, 0, 2):
@@ -353,24 +355,22 @@ def test_new_password_is_shared_after_all_nodes_accept_it(juju: Juju, nodes: Fak
         assert secrets(juju)[label("user")]["password"] == before
     juju.update_status(0)
     given = secrets(juju)[label("user")]["password"]
-    assert given != before and all(acl.digest(given) in nodes.users[p][USER] for p in ALL_NODES)
+    assert given != before and all(acl.digest(given) in served.users[p][USER] for p in ALL_NODES)
 
 
 @pytest.mark.extended
-def test_second_rotation_revokes_oldest_password(juju: Juju, nodes: FakeUsers):
-    relate(juju, v1(REQUEST))
+def test_second_rotation_revokes_oldest_password(juju: Juju, served: FakeUsers):
     seen = [juju_password(juju, f"{USER}-password")]
     for _ in range(2):
         juju.action(0, "rotate-passwords", user=USER)
         settle(juju)
         seen.append(juju_password(juju, f"{USER}-password"))
     wanted = {acl.digest(password) for password in seen[1:]}
-    assert len(set(seen)) == 3 and all(nodes.users[p][USER] == wanted for p in ALL_NODES)
+    assert len(set(seen)) == 3 and all(served.users[p][USER] == wanted for p in ALL_NODES)
 
 
 @pytest.mark.extended
-def test_new_leader_finishes_rotation(juju: Juju, nodes: FakeUsers):
-    relate(juju, v1(REQUEST))
+def test_new_leader_finishes_rotation(juju: Juju, served: FakeUsers):
     juju.action(0, "rotate-passwords", user=USER)
     juju.leader = 1
     for _ in range(4):
@@ -378,20 +378,16 @@ def test_new_leader_finishes_rotation(juju: Juju, nodes: FakeUsers):
             juju.run(unit, lambda on, state: on.relation_changed(juju.peers(state)))
     password = juju_password(juju, f"{USER}-password")
     assert secrets(juju)[label("user")]["password"] == password
-    (secret,) = [s for s in juju.client_secrets if s.label == label("user")]
-    with pytest.MonkeyPatch.context() as patch:
-        patch.setattr(ops.SecretRemoveEvent, "remove_revision", lambda _: None)
-        patch.setattr(Workload, "notify", notify := mock.Mock())
-        juju.run(1, lambda on, _: on.secret_remove(secret, revision=1))
+    with mock.patch.object(Workload, "notify") as notify:
+        release(juju, 1)
     notify.assert_called_once()
     juju.update_status(1)
     for unit in (0, 2, 1):
         juju.run(unit, lambda on, state: on.relation_changed(juju.peers(state)))
-    assert all(nodes.users[p][USER] == {acl.digest(password)} for p in ALL_NODES)
+    assert all(served.users[p][USER] == {acl.digest(password)} for p in ALL_NODES)
 
 
-def test_obsolete_secret_revisions_are_removed(juju: Juju, nodes: FakeUsers):
-    relate(juju, v1(REQUEST))
+def test_obsolete_secret_revisions_are_removed(juju: Juju, served: FakeUsers):
     seen = []
     with pytest.MonkeyPatch.context() as patch:
         patch.setattr(ops.SecretRemoveEvent, "remove_revision", lambda event: seen.append(event))
@@ -406,14 +402,7 @@ def test_leader_does_not_track_shared_secrets(juju: Juju, nodes: FakeUsers, monk
 
     The old password in that revision would then stay valid forever.
     """
-    read: list[str | None] = []
-    get_secret = ops.Model.get_secret
-
-    def get(model: ops.Model, *, id: str | None = None, label: str | None = None) -> ops.Secret:
-        read.append(label)
-        return get_secret(model, id=id, label=label)
-
-    monkeypatch.setattr(ops.Model, "get_secret", get)
+    read = record_secret_reads(monkeypatch)
     relate(juju, v1(REQUEST))
     juju.action(0, "rotate-passwords", user=USER)
     settle(juju)
@@ -422,22 +411,19 @@ def test_leader_does_not_track_shared_secrets(juju: Juju, nodes: FakeUsers, monk
     assert juju.client_secrets == () and set(read) == {c.SECRET_LABEL}
 
 
-def test_leader_publishes_new_primary_after_failover(juju: Juju, nodes: FakeUsers):
-    relate(juju, v1(REQUEST))
+def test_leader_publishes_new_primary_after_failover(juju: Juju, served: FakeUsers):
     for unit in range(3):
         juju.update_status(unit)
-    juju.cluster.kill(host(0), c.REDIS)
-    juju.cluster.eventually(lambda: juju.cluster.named == {host(1)}, "the failover completes")
+    lose_primary(juju)
     juju.update_status(0)
     (read,) = read_as_requirer(juju)
     assert read.endpoints == f"{host(1)}:6379"
 
 
 def test_missed_endpoint_update_is_published_by_next_hook(
-    juju: Juju, nodes: FakeUsers, monkeypatch
+    juju: Juju, served: FakeUsers, monkeypatch
 ):
     """This happens when a switchover uses up the hook's time budget."""
-    relate(juju, v1(REQUEST))
     juju.update_status(0)
     with pytest.MonkeyPatch.context() as patch:
         patch.setattr(valkey_client, "reply", lambda *_: None)

@@ -215,8 +215,11 @@ class Juju:
 
     # Events
 
-    def update_status(self, number: int) -> testing.State:
-        return self.run(number, lambda on, _: on.update_status())
+    def update_status(self, number: int, **changes: Any) -> testing.State:
+        return self.run(number, lambda on, _: on.update_status(), **changes)
+
+    def config_changed(self, number: int, **changes: Any) -> testing.State:
+        return self.run(number, lambda on, _: on.config_changed(), **changes)
 
     def first_hook(self, number: int) -> testing.State:
         """Run the first hook that the charm handles on a new unit."""

@@ -7,23 +7,26 @@ from __future__ import annotations
 
 from collections.abc import Iterable
 from dataclasses import replace
+from typing import Any
 
 from core.state import ClusterState
 from core.steps import Requeue, SetAppData, SetUnitData, Step
 from core.values.pod import ContainerView, PodView
 from decisions.plan import next_steps
-from tests.unit.support.states import APP, CREDENTIALS, H0, H1, H2, SETTINGS
+from tests.unit.support.states import APP, CREDENTIALS, H0, H1, H2, SETTINGS, running
 
 READY = ContainerView(ready=True)
-
-RUNNING_REDIS = ContainerView(
-    ready=True, current=True, running=frozenset({"redis"}), services=frozenset({"redis"})
-)
+RUNNING_REDIS = running("redis")
 
 
 def acting_steps(state: ClusterState) -> tuple[Step, ...]:
     """Return the planned steps other than Requeue."""
     return tuple(s for s in next_steps(state) if not isinstance(s, Requeue))
+
+
+def of_kind(steps: Iterable[Step], *kinds: type[Step]) -> list[Any]:
+    """Return the steps of the given types."""
+    return [step for step in steps if isinstance(step, kinds)]
 
 
 def written(steps: Iterable[Step], key: str) -> list[str]:

@@ -32,8 +32,6 @@ IMAGE = Image(server="redis-server", user="redis", group="redis")
 APP = "redis-k8s"
 H0, H1, H2, H3, H4 = (f"redis-k8s-{number}" for number in range(5))
 OPTIONS = sentinel_options(ClusterState(app=APP, host=H0))
-PAUSE_MS = 1500
-"""The longest write pause of a handover at the default ``down-after``."""
 SETTINGS = {
     "min-replicas-to-write": "1",
     "min-replicas-max-lag": str(max_lag_s(ClusterState(app=APP, host=H0))),
@@ -86,6 +84,12 @@ def sentinel(host: str, hosts: Iterable[str], of: str = H0, **changes: Any) -> S
     return replace(view, **changes)
 
 
+def running(service: str) -> ContainerView:
+    """Return the view of an up-to-date container that runs its service."""
+    services = frozenset({service})
+    return ContainerView(ready=True, current=True, running=services, services=services)
+
+
 def at_rest(size: int = 3, host: str = H0, is_leader: bool = True, of: str = H0) -> ClusterState:
     """Return one unit's view of a stable application whose primary is ``of``."""
     hosts = (H0, H1, H2, H3, H4)[:size]
@@ -107,20 +111,7 @@ def at_rest(size: int = 3, host: str = H0, is_leader: bool = True, of: str = H0)
         redis={h: with_guard(primary() if h == of else replica(of)) for h in hosts},
         sentinels={h: sentinel(h, hosts, of) for h in hosts},
         queried_all=True,
-        pod=PodView(
-            redis=ContainerView(
-                ready=True,
-                current=True,
-                running=frozenset({"redis"}),
-                services=frozenset({"redis"}),
-            ),
-            sentinel=ContainerView(
-                ready=True,
-                current=True,
-                running=frozenset({"sentinel"}),
-                services=frozenset({"sentinel"}),
-            ),
-        ),
+        pod=PodView(redis=running("redis"), sentinel=running("sentinel")),
         volume=VolumeView(has_sentinel_conf=True),
     )
 

@@ -9,7 +9,8 @@ from collections.abc import Callable
 
 from ops import testing
 
-from tests.unit.support.juju import Juju
+import constants as c
+from tests.unit.support.juju import Juju, host
 
 ACTIVE = testing.ActiveStatus()
 
@@ -69,3 +70,9 @@ def refuse(juju: Juju, command: str, reason: str) -> None:
             raise redis.ResponseError(reason)
 
     juju.cluster.before_command = check
+
+
+def lose_primary(juju: Juju) -> None:
+    """Kill the Redis of unit 0, and wait until the Sentinels have promoted unit 1."""
+    juju.cluster.kill(host(0), c.REDIS)
+    juju.cluster.eventually(lambda: juju.cluster.named == {host(1)}, "the failover completes")
