@@ -126,7 +126,7 @@ collect: $(tools_done) ## Check that the integration tests can be imported
 ##@ Tests with real Redis, Sentinel and Pebble
 
 # One pytest run, so that its last line counts all tests. For LAB_COMPILED, see lab/README.md.
-test: $(setup_done) ## All checks, each mechanism against real servers, and each feature once in the lab
+test: $(setup_done) ## All checks, each mechanism against real servers, and the main features in the lab
 	@$(MAKE) $(IN_PARALLEL) lint static agent GO_ARGS=-short
 	LAB_COMPILED=1 $(PYTEST) -m "$(USUAL_TESTS)" -n auto $(BY_FILE) $(ALL) $(ARGS)
 
