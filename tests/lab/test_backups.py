@@ -301,7 +301,7 @@ def test_single_unit_with_unreadable_aof_recovers_from_backup(tmp_path):
         with object_store.related(cluster.model, APP, tmp_path):
             cluster.model.wait_idle()
             cluster.ask(unit, "redis", "SET order:1 paid")
-            backup = run_action(cluster, unit, "create-backup")["backup-id"]
+            backup = create_backup(cluster, unit)
 
             def wait_for_message(text: str) -> None:
                 cluster.model.wait(lambda _: text in str(cluster.not_active(1)), 120, text)
@@ -314,4 +314,5 @@ def test_single_unit_with_unreadable_aof_recovers_from_backup(tmp_path):
             run_action(cluster, unit, "start-empty", application=APP)
             cluster.restore(1)
             run_action(cluster, unit, "restore", **{"backup-id": backup})
+            cluster.wait_for_status(unit, "active", f"{backup} was restored")
             assert order_keys(cluster, unit) == {"order:1"}

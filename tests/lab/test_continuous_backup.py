@@ -14,7 +14,7 @@ from pathlib import Path
 import pytest
 
 from tests.lab.helpers.archive_reader import ArchivedWindow, read_windows
-from tests.lab.helpers.backups import run_action
+from tests.lab.helpers.backups import assert_restore_is_refused, run_action
 from tests.lab.helpers.lab_cluster import APP, Cluster
 from trials import object_store, pitr
 from trials.chaos import archive_lag
@@ -265,8 +265,8 @@ def test_buffer_overflow_leaves_gap_that_restore_rejects(cluster: Cluster, folde
         return [] if is_this_gap and status["current"] == "active" else [str(status)]
 
     cluster.until(gap_not_shown)
-    refused = cluster.model.run(cluster.leader(), "restore", {"restore-to-time": time_in_gap})
-    assert "in a gap" in refused.message
+    params = {"restore-to-time": time_in_gap}
+    assert_restore_is_refused(cluster, cluster.leader(), params, "in a gap")
 
 
 def timestamps_stopped(cluster: Cluster, unit: str) -> bool:

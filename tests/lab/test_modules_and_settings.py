@@ -10,7 +10,7 @@ from pathlib import Path
 
 import pytest
 
-from tests.lab.helpers.backups import run_action
+from tests.lab.helpers.backups import assert_restore_is_refused, create_backup, run_action
 from tests.lab.helpers.lab_cluster import APP, LIMIT_S, Cluster
 from trials import object_store
 from trials.cluster import ROLL_LIMIT_S, ClusterError
@@ -73,14 +73,14 @@ def test_module_data_blocks_unloading_and_needs_module_to_restore(
         assert_config_blocks(
             cluster, {"modules": "none"}, "database 0 has keys of its type trietype0"
         )
-        backup = {"backup-id": run_action(cluster, cluster.leader(), "create-backup")["backup-id"]}
+        backup = {"backup-id": create_backup(cluster, cluster.leader())}
 
         assert cluster.ask(cluster.primary(), "redis", "DEL words") == ["1"]
         cluster.tick(cluster.leader())
         wait_for_reply(cluster, COUNT, "unknown command")
         cluster.settle()
-        failed = cluster.model.run(cluster.leader(), "restore", backup)
-        assert "no matching module type 'trietype0'" in failed.message
+        reason = "no matching module type 'trietype0'"
+        assert_restore_is_refused(cluster, cluster.leader(), backup, reason)
 
         cluster.model.config(APP, {"modules": "search", "redis-conf": "io-threads 2"})
         wait_for_reply(cluster, "CONFIG GET io-threads", "io-threads 2")

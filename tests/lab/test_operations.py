@@ -25,6 +25,7 @@ from tests.lab.clients.helpers.relations import (
 from tests.lab.clients.helpers.service import ServiceWriter, assert_service_follows
 from tests.lab.clients.helpers.shops import FIRST_WRITE_S, Shop, charm, time_limit
 from tests.lab.helpers.backups import (
+    assert_restore_is_refused,
     create_backup,
     log_lines,
     order_keys,
@@ -213,13 +214,8 @@ def test_restore_recovers_deleted_data(cluster: Cluster):
 
     # A restore with the wrong key is rejected without a switchover.
     cluster.set_secret("backup-key", {"key": OTHER_KEY}, "second")
-    refused = cluster.model.run(cluster.leader(), "restore", {"backup-id": backup})
     reason = "the backup-key secret does not decrypt it"
-    if refused.status == "completed":
-        # The action waits only a few seconds for the outcome. A later one shows in the status.
-        cluster.wait_for_status(cluster.leader(), "active", f"was not restored: {reason}")
-    else:
-        assert reason in refused.message
+    assert_restore_is_refused(cluster, cluster.leader(), {"backup-id": backup}, reason)
     assert cluster.primary() == primary
     cluster.model.update_secret("second", {"key": f"{OTHER_KEY}\n{KEY}"})
 

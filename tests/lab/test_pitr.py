@@ -13,7 +13,7 @@ import pytest
 import constants as c
 from lab.waiting import wait_until_clear
 from tests.functional.helpers.restore import KEY, OTHER_KEY
-from tests.lab.helpers.backups import run_action, wait_for_restore_point
+from tests.lab.helpers.backups import assert_restore_is_refused, run_action, wait_for_restore_point
 from tests.lab.helpers.lab_cluster import APP, LIMIT_S, Cluster
 from trials import object_store, pitr
 
@@ -117,13 +117,15 @@ def test_other_application_with_newer_server_restores_point_in_time(cluster: Clu
     )
     model.config("copy", {"backup-key": grant_backup_key(cluster, "copy", OTHER_KEY)})
     model.wait_idle()
-    assert "does not decrypt it" in model.run(unit, "restore", params).message
+    assert_restore_is_refused(cluster, unit, params, "does not decrypt it")
     model.config("copy", {"backup-key": grant_backup_key(cluster, "copy")})
     model.wait_idle()
-    assert APP in run_action(cluster, unit, "restore", **params)["warning"]
+    warning = run_action(cluster, unit, "restore", **params).get("warning")
     model.wait(
         lambda status: "was restored" in unit_status(status)["message"], LIMIT_S, "the restore"
     )
+    # A warning that comes after the action has returned shows only in the status.
+    assert APP in (warning or unit_status(model.status())["message"])
     password = run_action(cluster, unit, "get-initial-admin-password")["redis-password"]
     found = model.exec(unit, "redis", ["valkey-cli", "-a", password, "GET", "order"])
     assert found.stdout.strip() == "copied"

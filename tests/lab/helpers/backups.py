@@ -7,6 +7,7 @@ from __future__ import annotations
 
 import json
 import time
+from collections.abc import Mapping
 
 from tests.lab.helpers.lab_cluster import Cluster
 from trials import pitr
@@ -28,6 +29,25 @@ def create_backup(cluster: Cluster, unit: str) -> str:
     backup = run_action(cluster, unit, "create-backup")["backup-id"]
     cluster.until(lambda: [] if backup in backup_ids(cluster) else ["the backup is not listed"])
     return backup
+
+
+def assert_restore_is_refused(
+    cluster: Cluster, unit: str, params: Mapping[str, str], reason: str
+) -> None:
+    """Run the restore action on a unit of any application, and assert that it fails."""
+    result = cluster.model.run(unit, "restore", params)
+    if result.status != "completed":
+        assert reason in result.message
+        return
+
+    # The action waits only a few seconds for the outcome. A later one shows in the status.
+    def problems() -> list[str]:
+        units = cluster.model.status()["applications"][unit.partition("/")[0]]["units"]
+        status = units[unit]["workload"]
+        shown_reason = status["message"].partition("was not restored: ")[2]
+        return [] if status["current"] == "active" and reason in shown_reason else [str(status)]
+
+    cluster.until(problems)
 
 
 def writes_missing_from_backup(cluster: Cluster, backup_s: float) -> dict[str, set[int]]:
