@@ -325,7 +325,8 @@ class Cluster(cluster.Cluster):
         """Return unit statuses, the state of running hooks, and the tail of each log."""
         parts = [f"--- model {self.model.name} at {time.strftime('%X')}"]
         try:
-            units = self.units()
+            # The application may not be deployed yet, or already be removed.
+            units = self.units() if self.app in self.model.status()["applications"] else {}
             parts += [f"{unit} {json.dumps(status)}" for unit, status in units.items()]
             # A hung hook logs nothing, but wchan shows where its threads are blocked.
             threads = "cd /proc; for t in [0-9]*/task/*; do echo $t $(cat $t/comm $t/wchan); done"
