@@ -17,6 +17,7 @@ from tests.lab.observability.helpers import collector
 from tests.lab.observability.helpers.collector import AlertTiming
 from tests.lab.observability.helpers.faults import FAULTS, Fault
 from tests.prometheus import Prometheus
+from trials.cluster import FORMING_LIMIT_S
 
 pytestmark = pytest.mark.extended
 
@@ -57,7 +58,8 @@ def table() -> Iterator[list[AlertTiming]]:
 
 def wait_until_no_alerts(cluster: Cluster, found: Prometheus) -> None:
     """Wait until the cluster is healthy and no alert is active. Lost writes are not checked."""
-    cluster.until(lambda: cluster.health_problems(3), hold_s=STABLE_S, tick=True)
+    # A fault may have replaced all units.
+    cluster.until(lambda: cluster.health_problems(3), FORMING_LIMIT_S, STABLE_S, tick=True)
     cluster.until(lambda: sorted(found.alerts()))
     assert cluster.logged_errors() == []
 
