@@ -312,7 +312,7 @@ def test_new_password_is_shared_after_all_nodes_accept_it(juju: Juju, served: Fa
     assert int(juju_password(juju, "serial")) == serial + 2
 
 
-def test_rotating_unknown_relation_userfails(juju: Juju, nodes: FakeUsers):
+def test_rotating_unknown_relation_user_fails(juju: Juju, nodes: FakeUsers):
     with pytest.raises(testing.ActionFailed) as failed:
         juju.action(0, "rotate-passwords", user="relation-11")
     wanted = messages.NO_SUCH_RELATION.format(user="relation-11", users="none")
