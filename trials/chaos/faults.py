@@ -56,8 +56,6 @@ ROLL_LOAD_S = 8.0
 """Duration of a full sync in the ``slow-refresh`` fault."""
 FREEZE_S = 12.0
 """Duration of a freeze; long enough for Sentinel to fail over."""
-GIVING_UP_S = 5.0
-"""How long before its exit a primary without a successor may refuse writes; about 2 s if idle."""
 PRIMARY_EXIT = re.compile(r"^(\S+) \[redis\] \d+:M .* is now ready to exit", re.MULTILINE)
 RUNS = 10
 VOLUME_MB = 1024
@@ -164,7 +162,7 @@ def _drain(injector: Injector) -> None:
     if found := PRIMARY_EXIT.search(log):
         injector.log("the primary has stopped without a handover")
         ago_s = time.time() - datetime.fromisoformat(found[1].replace("Z", "+00:00")).timestamp()
-        injector.outage_from_s = time.monotonic() - ago_s - GIVING_UP_S
+        injector.primary_exit_s = time.monotonic() - ago_s
 
 
 def _switchover(injector: Injector) -> None:

@@ -52,7 +52,7 @@ class Injector:
         ranked: the units at the start of the trial, the primary first.
         logs: the positions in the logs at the start of the trial.
         has_isolated_primary: a partition or a freeze may have hit the primary.
-        outage_from_s: the monotonic time from which even a planned change may cause errors.
+        primary_exit_s: the monotonic time at which a primary had to exit without a handover.
     """
 
     def __init__(self, cluster: Cluster, number: int, folder: Path, expects_writes: bool = True):
@@ -69,7 +69,7 @@ class Injector:
         self.ranked = sorted(cluster.alive(), key=lambda unit: unit != primary)
         self.logs = LogMarks.now(cluster.model)
         self.has_isolated_primary = False
-        self.outage_from_s = math.inf
+        self.primary_exit_s = math.inf
         self._folder = folder
         self._expects_writes = expects_writes
         self._lock = threading.Lock()

@@ -26,6 +26,10 @@ from trials.writers import BY_SENTINEL, Writers, service_host, stop
 
 WARM_UP_S = 1.0
 """Duration of undisturbed writes before the fault."""
+SHUTDOWN_WAIT_S = 15.0
+"""How long a stopping primary waits for a replica; ``PrimaryShutdownWait`` in the pod agent."""
+GIVING_UP_S = 5.0
+"""How long before its exit a primary without a successor may refuse writes; about 2 s if idle."""
 
 
 class Measured(Profile):
@@ -113,7 +117,10 @@ class Measured(Profile):
         trial.failed_retries = replies.failed_retries(seen)
         trial.retry_s = replies.longest_retry_s(seen)
         if not plan.allowed.errors and plan.units > 1:
-            injector.failures += planned_change_errors(seen, injector.outage_from_s)
+            exit_s = injector.primary_exit_s
+            injector.failures += planned_change_errors(seen, exit_s - GIVING_UP_S)
+            if is_premature_exit(seen, injector.start_s, exit_s):
+                injector.failures.append("the primary did not wait for a replica to take over")
 
     def should_keep(self, trial: Trial) -> bool:
         return self._keep or super().should_keep(trial)
@@ -128,6 +135,12 @@ def planned_change_errors(seen: list[replies.Observation], until_s: float) -> li
         for kind, by_client in found.items()
         if by_client
     ]
+
+
+def is_premature_exit(seen: list[replies.Observation], began_s: float, exit_s: float) -> bool:
+    """Whether a stopping primary cut its wait short, although it still accepted writes."""
+    has_refused = any(each.kind == "NOREPLICAS" and each.at_s < exit_s for each in seen)
+    return exit_s < began_s + SHUTDOWN_WAIT_S and not has_refused
 
 
 @contextmanager
