@@ -41,7 +41,7 @@ class Event:
 
 @dataclass(frozen=True)
 class Allowed:
-    """What does not fail a round. Lost writes are counted even if they are allowed.
+    """The outcomes that do not fail a round. Lost writes are counted even if they are allowed.
 
     Attributes:
         any_loss: any acknowledged write may be lost.

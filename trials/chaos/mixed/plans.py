@@ -64,7 +64,7 @@ class Operation:
 
     @property
     def allowed(self) -> Allowed:
-        """What guarantees.md allows the round to lose."""
+        """The losses that guarantees.md allows in this round."""
         has_quorum = self.before.has_quorum and self.during.has_quorum
         crashes, isolates = self.has(*_CRASHES), self.has(*ISOLATIONS)
         splits = isolates and max(self.before.units, self.during.units) > 1
