@@ -34,7 +34,6 @@ class MemoryLimit:
         """
         top, self._unified = _hierarchy()
         self._path = top / group / name
-        limit = str(limit_mb << 20)
         try:
             if self._unified:
                 (top / "cgroup.subtree_control").write_text("+memory")
@@ -42,16 +41,35 @@ class MemoryLimit:
                 (self._path.parent / "cgroup.subtree_control").write_text("+memory")
             self._path.mkdir(parents=True)
             if self._unified:
-                self._write("memory.max", limit)
                 self._write("memory.oom.group", "1")
-                swap, allowed = "memory.swap.max", "0"
-            else:
-                self._write("memory.limit_in_bytes", limit)
-                swap, allowed = "memory.memsw.limit_in_bytes", limit
-            if (self._path / swap).exists():
-                self._write(swap, allowed)
+                if (self._path / "memory.swap.max").exists():
+                    self._write("memory.swap.max", "0")
         except OSError as e:
             raise MemoryLimitError(f"memory cannot be limited here: {e}") from e
+        self.resize(limit_mb)
+
+    @property
+    def mount(self) -> tuple[Path, str]:
+        """The cgroup's directory, and where a container runtime shows it to the container."""
+        return self._path, "/sys/fs/cgroup" if self._unified else "/sys/fs/cgroup/memory"
+
+    def resize(self, limit_mb: int) -> None:
+        """Set the limit, also while processes run.
+
+        Raises:
+            MemoryLimitError: cgroup v1 refuses a limit below what the processes use.
+        """
+        names = ["memory.max" if self._unified else "memory.limit_in_bytes"]
+        with_swap = self._path / "memory.memsw.limit_in_bytes"
+        try:
+            if with_swap.exists():
+                # The limit that includes swap may never be the lower one.
+                is_raised = limit_mb << 20 > int(with_swap.read_text())
+                names.insert(0 if is_raised else 1, with_swap.name)
+            for name in names:
+                self._write(name, str(limit_mb << 20))
+        except OSError as e:
+            raise MemoryLimitError(f"memory cannot be limited to {limit_mb} MiB: {e}") from e
 
     def add_process(self, pid: int, kill_all: Callable[[], None]) -> None:
         """Move a process, and thus its future children, into the cgroup.

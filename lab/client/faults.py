@@ -22,6 +22,15 @@ class Faults(Exec):
         """
         self._request("oom", unit=unit, container=container)
 
+    def resize_memory(self, unit: str, memory_mb: int) -> None:
+        """Change the memory limit of a pod's workload containers, like an in-place pod resize.
+
+        Nothing restarts, and no hook runs. A replacement pod has the model's ``memory_mb`` again.
+        If a container cannot shrink that far, this raises LabError, and its next start has the
+        new limit.
+        """
+        self._request("resize_memory", unit=unit, memory_mb=memory_mb)
+
     def kill_pod(
         self, unit: str, graceful: bool = False, hold_s: float = 0.0, grace_s: float = 30.0
     ) -> None:

@@ -25,7 +25,7 @@ class Controller:
         self.model = Model(model_dir.name)
         self.network = Network(model_dir.name)
         self.agents: dict[str, Agent] = {}
-        self.cluster = Cluster(self.model, self.network, self.agents)
+        self.cluster = Cluster(self.model, self.network, self.agents, self._grow_volume)
         self._volumes: dict[str, Volume] = {}
         self._timers: list[tuple[float, int, Callable[[], None]]] = []
         self._timer_numbers = itertools.count()
@@ -42,6 +42,9 @@ class Controller:
                 make = Disk if settings.disks else Volume
                 self._volumes[storage.id] = make(name, settings.storage_mb or None)
             return self._volumes[storage.id]
+
+    def _grow_volume(self, storage: Storage, size_mb: int) -> None:
+        self.volume(storage).grow(size_mb)
 
     def pods_changed(self, app: str) -> None:
         """Update an application's DNS records and Service routes after a pod change."""
@@ -77,6 +80,7 @@ class Controller:
 
     def _remove_volumes(self, storages: Iterable[Storage]) -> None:
         for storage in storages:
+            self.cluster.claims.drop(storage)
             if volume := self._volumes.pop(storage.id, None):
                 volume.remove()
 

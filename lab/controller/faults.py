@@ -12,6 +12,7 @@ from typing import Any
 from lab.controller.requests import Requests
 from lab.model import ModelError
 from lab.pods import Disk, Pod
+from lab.pods.spec import PodError
 from lab.unit_agent import SYSTEM_PATH
 
 FILL_CHUNK = 1 << 20
@@ -74,6 +75,13 @@ class Faults(Requests):
         if container not in pod.workloads:
             raise ModelError(f"{unit} has no workload container {container}")
         pod.kill_container(container)
+
+    def op_resize_memory(self, unit: str, memory_mb: int) -> None:
+        """Change the memory limit of a running pod."""
+        try:
+            self._pod(unit).resize_memory(memory_mb)
+        except PodError as e:
+            raise ModelError(str(e)) from e
 
     def op_kill_pod(self, unit: str, graceful: bool, hold_s: float, grace_s: float) -> None:
         """Delete a pod. Its replacement starts after ``hold_s``."""

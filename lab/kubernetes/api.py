@@ -129,6 +129,12 @@ class Api:
         query = dict(urllib.parse.parse_qsl(url.query))
         path, verb = self._authorized(account, method, url.path)
         resource, name = path.resource, path.name
+        if node := re.fullmatch(r"fieldSelector=spec\.nodeName(?:=|%3D)([\w.-]+)", url.query):
+            found = self.objects.list(resource)
+            items = [each for each in found["items"] if each["spec"].get("nodeName") == node[1]]
+            return {**found, "items": items}
+        if resource == "events":
+            query.pop("fieldSelector", None)  # The lab records none.
         if set(query) - {"labelSelector", "limit", "fieldManager", "timeout"} or "watch" in query:
             raise ApiError(400, "BadRequest", f"the lab does not know {url.query}")
         if verb == "get":
@@ -169,7 +175,8 @@ class Api:
         trusted = self.is_trusted(account)
         if trusted is None or not (trusted or in_role):
             raise _forbidden(user, verb, path)
-        if not is_served:
+        lists_all_pods = (method, text) == ("GET", "/api/v1/pods")
+        if not (is_served or lists_all_pods):
             raise ApiError(404, "NotFound", "the server could not find the requested resource")
         return path, verb
 

@@ -10,10 +10,16 @@ import math
 import re
 from collections.abc import Collection, Mapping, Set
 
-from lab.kubernetes.errors import ApiError, InvalidError
+from lab.kubernetes.errors import InvalidError
 from lab.kubernetes.kinds import Object
 
 _LIMITS = ("minAvailable", "maxUnavailable")
+_TAKES_VALUES = {
+    "In": True,
+    "NotIn": True,  # codespell:ignore
+    "Exists": False,
+    "DoesNotExist": False,
+}
 
 
 def check(spec: Object) -> None:
@@ -21,7 +27,6 @@ def check(spec: Object) -> None:
 
     Raises:
         InvalidError: Kubernetes would reject the spec.
-        ApiError: the lab does not support the selector.
     """
     limits = {key: spec[key] for key in _LIMITS if key in spec}
     if len(limits) > 1:
@@ -30,8 +35,9 @@ def check(spec: Object) -> None:
         pattern = r"(100|\d?\d)%" if isinstance(value, str) else r"\d+"
         if not re.fullmatch(pattern, str(value)):
             raise InvalidError(f"spec.{key}: Invalid value: {value!r}")
-    if set(spec.get("selector") or {}) - {"matchLabels"}:
-        raise ApiError(400, "BadRequest", "the lab selects pods by matchLabels")
+    for each in (spec.get("selector") or {}).get("matchExpressions") or []:
+        if _TAKES_VALUES.get(each.get("operator")) != bool(each.get("values")):
+            raise InvalidError(f"spec.selector.matchExpressions: Invalid value: {each!r}")
 
 
 def covers(budget: Object, pod: Object) -> bool:
@@ -39,7 +45,46 @@ def covers(budget: Object, pod: Object) -> bool:
     selector = budget["spec"].get("selector")
     if selector is None:
         return False
-    return selector.get("matchLabels", {}).items() <= pod["metadata"]["labels"].items()
+    labels = pod["metadata"]["labels"]
+    return selector.get("matchLabels", {}).items() <= labels.items() and all(
+        _holds(each, labels) for each in selector.get("matchExpressions") or []
+    )
+
+
+def _holds(expression: Object, labels: Mapping[str, str]) -> bool:
+    key, operator = expression["key"], expression["operator"]
+    is_found = (
+        labels.get(key) in expression["values"] if _TAKES_VALUES[operator] else key in labels
+    )
+    return is_found == (operator in ("In", "Exists"))
+
+
+class Controller:
+    """Recounts a budget after a change of it, or of a pod that it selects afterwards.
+
+    As in Kubernetes, a pod that loses a label and so leaves the budget causes no recount.
+    """
+
+    def __init__(self) -> None:
+        self._seen: dict[str, tuple[Object, dict[str, tuple[str, bool]]]] = {}
+
+    def status(
+        self,
+        budget: Object,
+        pods: Collection[Object],
+        ready: Set[str],
+        replicas: Mapping[str, int],
+    ) -> Object:
+        """Return the budget's next status; the arguments are those of the function ``status``."""
+        covered = [pod["metadata"] for pod in pods if covers(budget, pod)]
+        versions = {pod["uid"]: (pod["resourceVersion"], pod["name"] in ready) for pod in covered}
+        uid, inputs = budget["metadata"]["uid"], {"spec": budget["spec"], "scale": dict(replicas)}
+        old_inputs, old_versions = self._seen.get(uid, ({}, {}))
+        self._seen[uid] = (inputs, versions)
+        is_none_deleted = old_versions.keys() <= {pod["metadata"]["uid"] for pod in pods}
+        if inputs == old_inputs and versions.items() <= old_versions.items() and is_none_deleted:
+            return budget["status"]
+        return status(budget, pods, ready, replicas)
 
 
 def status(
@@ -55,11 +100,14 @@ def status(
     spec = budget["spec"]
     covered = [pod["metadata"] for pod in pods if covers(budget, pod)]
     owners = {owner["name"] for pod in covered for owner in pod.get("ownerReferences", [])}
+    # The scale of the owners also counts pods that are missing or not selected.
     expected = sum(replicas.get(owner, 0) for owner in owners)
     if "maxUnavailable" in spec:
         desired = max(0, expected - _number(spec["maxUnavailable"], expected))
     else:
-        desired = _number(spec.get("minAvailable", 0), expected)
+        least = spec.get("minAvailable", 0)
+        expected = len(covered) if isinstance(least, int) else expected
+        desired = _number(least, expected)
     healthy = sum(pod["name"] in ready for pod in covered)
     return {
         "expectedPods": expected,

@@ -23,6 +23,10 @@ _ALL = (*_READ, "patch", "create", "delete")
 KINDS = {
     "pods": Kind("Pod", "v1", (*_READ, "patch", "delete")),
     "services": Kind("Service", "v1", _ALL),
+    "persistentvolumeclaims": Kind("PersistentVolumeClaim", "v1", (*_READ, "patch")),
+    "resourcequotas": Kind("ResourceQuota", "v1", _READ),
+    "events": Kind("Event", "v1", _READ),
+    "limitranges": Kind("LimitRange", "v1", _READ),
     "nodes": Kind("Node", "v1", _READ, is_namespaced=False),
     "statefulsets": Kind("StatefulSet", "apps/v1", (*_READ, "patch")),
     "controllerrevisions": Kind("ControllerRevision", "apps/v1", _READ),

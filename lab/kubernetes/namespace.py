@@ -6,41 +6,52 @@ import itertools
 import secrets
 import threading
 import time
-from collections.abc import Collection, Mapping, Set
+from collections.abc import Callable, Collection, Mapping, Set
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
-from typing import Any
 
 from lab import sandbox
 from lab.families import in_family
 from lab.kubernetes import budgets
 from lab.kubernetes.api import PORT, Api
 from lab.kubernetes.ca import make_ca, write_account
+from lab.kubernetes.claims import Claims
 from lab.kubernetes.kinds import Object
 from lab.kubernetes.netfilter import Endpoint
 from lab.kubernetes.nodes import Nodes
 from lab.kubernetes.objects import NAME_LABEL, PLACEHOLDER, Objects, grace_of, is_expired
+from lab.kubernetes.proxy import Proxy, Routes, Slice
+from lab.kubernetes.quantities import requested_mb
 from lab.kubernetes.runner import Runner
 from lab.kubernetes.statefulsets import REVISION_LABEL, Revision, StatefulSets
 from lab.kubernetes.webhook import Webhook
-from lab.model import Application, Model, Unit
+from lab.model import Application, Model, Storage, Unit
 from lab.network import LOAD_BALANCERS, Network, NetworkError
 
 _PROBE_INTERVAL_S = 1.0
+_SCHEDULING_INTERVAL_S = 0.5
 _PROBE_THREADS = 16
 
 
 class Cluster:
     """Simulates the Kubernetes control plane and kube-proxy for one model."""
 
-    def __init__(self, model: Model, network: Network, agents: Mapping[str, Runner]) -> None:
+    def __init__(
+        self,
+        model: Model,
+        network: Network,
+        agents: Mapping[str, Runner],
+        grow: Callable[[Storage, int], None],
+    ) -> None:
         """Start the API server and the routing and probing threads."""
         self._model = model
         self._network = network
         self._agents = agents
         self.objects = Objects(model.lock, model.next_service_address)
         self.nodes = Nodes(model, self.objects)
+        self.claims = Claims(model, self.objects, grow)
         self._sets = StatefulSets(model, self.objects, agents, self.changed)
+        self._budgets = budgets.Controller()
         self._load_balancers = itertools.count(1)
         address = model.kubernetes_address
         ipv6_address = in_family(address, "ipv6")
@@ -50,6 +61,8 @@ class Cluster:
         # Latest readiness probe result, by pod name and address.
         self._probed: dict[tuple[str, str], bool] = {}
         self._wake = threading.Event()
+        self._applied: tuple[Routes, str, str] | None = None
+        self._proxy = Proxy(lambda: model.settings, self._apply_routes)
         certificate = sandbox.RUN / "kube-apiserver.pem"
         certificate.write_text(self._ca.api)
         network.add_controller_address(address)
@@ -63,7 +76,7 @@ class Cluster:
             changed=self.changed,
             webhook=Webhook(lambda: model.settings.model_operator),
         )
-        for work, name in ((self._route_loop, "kube-proxy"), (self._probe_loop, "kubelet")):
+        for work, name in ((self._route_loop, "endpoints"), (self._probe_loop, "kubelet")):
             threading.Thread(target=work, name=name, daemon=True).start()
 
     @property
@@ -84,10 +97,8 @@ class Cluster:
         with self._model.lock:
             self._end_deleted_pods()
             self._sets.roll()
-            ready = self._ready_pods()
-            # The kubelet reports a pod's address whatever the delays of kube-proxy.
-            self._update_pod_statuses(ready)
-            self._update_counts(ready)
+            # Not left to the routing thread, which could merge this change with the next one.
+            self._update_endpoints()
         self.schedule_routing()
 
     def _end_deleted_pods(self) -> None:
@@ -138,16 +149,22 @@ class Cluster:
     def add_pod(self, unit: Unit) -> Revision:
         """Create a unit's Pod object and return its revision.
 
-        Blocks, with the pod Pending, while all nodes are cordoned.
+        Blocks, with the pod Pending, while no node takes it.
         """
         with self._model.lock:
-            if self.nodes.choose(unit) is None:
-                self._make_pod(unit, None)
-                self._model.work.wait_for(lambda: self.nodes.choose(unit))
-            return self._make_pod(unit, self.nodes.choose(unit))
+            revision, is_made = self._sets.revision_for(unit), False
+            while not (node := self.nodes.choose(unit, requested_mb(revision.pod_spec))):
+                if not is_made:
+                    self._make_pod(unit, revision, None)
+                    self.schedule_routing()
+                    is_made = True
+                self._model.work.wait(_SCHEDULING_INTERVAL_S)
+                if "deletionTimestamp" in self.objects.of_kind("pods")[unit.pod]["metadata"]:
+                    revision, is_made = self._sets.revision_for(unit), False
+            self._make_pod(unit, revision, node)
+            return revision
 
-    def _make_pod(self, unit: Unit, node: str | None) -> Revision:
-        revision = self._sets.revision_for(unit)
+    def _make_pod(self, unit: Unit, revision: Revision, node: str | None) -> None:
         unit.charm_dir, unit.charm_version = revision.charm_dir, revision.charm_version
         labels = {
             NAME_LABEL: unit.app,
@@ -155,17 +172,18 @@ class Cluster:
             "apps.kubernetes.io/pod-index": str(unit.number),
             "statefulset.kubernetes.io/pod-name": unit.pod,
         }
-        spec = revision.pod_spec
+        spec: Object = {**revision.pod_spec, "volumes": self.claims.mount(unit, self.namespace)}
         status: Object = {"phase": "Pending", "conditions": []}
         if node is not None:
             spec["nodeName"] = node
             status["hostIP"] = self.nodes.addresses[node]
         owner = self._sets.owner(unit.app)
-        self.objects.make(
+        pod = self.objects.make(
             "pods", self.namespace, unit.pod, labels, owner, spec=spec, status=status
         )
+        if revision.annotations:
+            pod["metadata"]["annotations"] = dict(revision.annotations)
         self._update_counts(self._ready_pods())
-        return revision
 
     def account_files(self, unit: Unit) -> Path | None:
         """Write the service account files; return their directory, or None without an API."""
@@ -227,7 +245,7 @@ class Cluster:
         pods = self.objects.of_kind("pods").values()
         replicas = {name: len(app.units) for name, app in self._model.apps.items()}
         for name, budget in self.objects.of_kind("poddisruptionbudgets").items():
-            status = budgets.status(budget, pods, ready, replicas)
+            status = self._budgets.status(budget, pods, ready, replicas)
             self.objects.set_part("poddisruptionbudgets", name, "status", status)
 
     # Service routing.
@@ -237,27 +255,27 @@ class Cluster:
         self._wake.set()
 
     def _route_loop(self) -> None:
-        before: tuple[Any, str, str] | None = None
-        changed_s = 0.0
         while True:
             self._wake.wait()
-            settings = self._model.settings
-            earliest_s = changed_s + settings.service_pause_s - time.monotonic()
-            time.sleep(max(settings.service_delay_s, earliest_s))
             self._wake.clear()
-            routes, mode = self._routes(), self._model.settings.kube_api
-            api = self._model.kubernetes_address
-            if (routes, mode, api) == before:
-                continue
-            changed_s = time.monotonic()
-            try:
-                self._network.route(routes)
-                (self._network.block if mode == "silent" else self._unblock)(None, api)
-            except NetworkError as e:
-                if before is None or before[0] != routes:
-                    text = f"Services lead nowhere: {e}"
-                    self._model.log.write("controller", "WARNING", "lab.kubernetes", text)
-            before = (routes, mode, api)
+            with self._model.lock:
+                for name, service in self.objects.of_kind("services").items():
+                    self._update_ports(name, service)
+                    self._update_load_balancer(name, service)
+                self._update_endpoints()
+
+    def _apply_routes(self, routes: Routes) -> None:
+        mode, api = self._model.settings.kube_api, self._model.kubernetes_address
+        before, self._applied = self._applied, (routes, mode, api)
+        if self._applied == before:
+            return
+        try:
+            self._network.route(routes)
+            (self._network.block if mode == "silent" else self._unblock)(None, api)
+        except NetworkError as e:
+            if before is None or before[0] != routes:
+                text = f"Services lead nowhere: {e}"
+                self._model.log.write("controller", "WARNING", "lab.kubernetes", text)
 
     def _unblock(self, _: None, address: str) -> None:
         self._network.unblock(address)
@@ -292,37 +310,40 @@ class Cluster:
     def _ready_pods(self) -> set[str]:
         return {agent.unit.pod for agent in self._agents.values() if self._is_ready(agent)}
 
-    def _routes(self) -> dict[Endpoint, list[Endpoint]]:
-        """Refresh object statuses and DNS records, and return each Service port's endpoints."""
-        with self._model.lock:
-            ready = self._ready_pods()
-            addresses = self._update_pod_statuses(ready)
-            self._update_counts(ready)
-            routes: dict[Endpoint, list[Endpoint]] = {}
-            services = self.objects.of_kind("services")
-            for name, service in services.items():
-                self._update_ports(name, service)
-                self._update_load_balancer(name, service)
-                spec = service["spec"]
-                found = [
-                    addresses[pod]
-                    for pod in self.objects.selected(spec.get("selector", {}))
-                    if addresses.get(pod)
-                    and (pod in ready or spec.get("publishNotReadyAddresses"))
-                ]
-                for port in spec.get("ports", []):
-                    if spec["clusterIP"] != "None" and port.get("protocol", "TCP") == "TCP":
-                        target = port.get("targetPort", port["port"])
-                        # Named target ports never match: the containers declare none.
-                        ends = [(at, target) for at in found] if isinstance(target, int) else []
-                        routes.update(dict.fromkeys(self._frontends(service, port), ends))
-                self._update_dns(name, spec, found)
-            for host in self._dns_records.keys() - set(map(self._model.service, services)):
-                self._network.drop_name(host)
-                del self._dns_records[host]
-            if self._model.settings.kube_api == "off":
-                routes[self._model.kubernetes_address, PORT] = []
-            return routes
+    def _update_endpoints(self) -> None:
+        """Refresh object statuses and DNS records, and tell kube-proxy. Needs the model's lock."""
+        ready = self._ready_pods()
+        addresses = self._update_pod_statuses(ready)
+        self._update_counts(ready)
+        mode, api = self._model.settings.kube_api, self._model.kubernetes_address
+        slices = {
+            "default/kubernetes": Slice({(api, PORT): []} if mode == "off" else {}, (mode, api))
+        }
+        services = self.objects.of_kind("services")
+        for name, service in services.items():
+            spec = service["spec"]
+            pods = self.objects.selected(spec.get("selector", {}))
+            readiness = {addresses[pod]: pod in ready for pod in pods if addresses.get(pod)}
+            found = [
+                at for at in readiness if readiness[at] or spec.get("publishNotReadyAddresses")
+            ]
+            if spec["clusterIP"] != "None":
+                slices[name] = Slice(self._routes(service, found), readiness)
+            self._update_dns(name, spec, found)
+        for host in self._dns_records.keys() - set(map(self._model.service, services)):
+            self._network.drop_name(host)
+            del self._dns_records[host]
+        self._proxy.update(slices)
+
+    def _routes(self, service: Object, addresses: list[str]) -> Routes:
+        routes: Routes = {}
+        for port in service["spec"].get("ports", []):
+            if port.get("protocol", "TCP") == "TCP":
+                target = port.get("targetPort", port["port"])
+                # Named target ports never match: the containers declare none.
+                ends = [(at, target) for at in addresses] if isinstance(target, int) else []
+                routes.update(dict.fromkeys(self._frontends(service, port), ends))
+        return routes
 
     def _frontends(self, service: Object, port: Object) -> list[Endpoint]:
         """Return the ClusterIP, node port and load balancer addresses of a Service port."""
@@ -356,6 +377,9 @@ class Cluster:
             }
             if node := pod["spec"].get("nodeName"):
                 status["hostIP"] = self.nodes.addresses[node]
+            else:
+                why = {"reason": "Unschedulable", "message": self.nodes.why_unschedulable()}
+                status["conditions"].append({"type": "PodScheduled", "status": "False", **why})
             if address:
                 status["containerStatuses"] = [
                     {"name": container, "state": {"running": {"startedAt": at}}}

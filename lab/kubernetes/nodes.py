@@ -6,6 +6,7 @@ from collections import Counter
 
 from lab.families import in_family
 from lab.kubernetes.objects import NAME_LABEL, Objects
+from lab.kubernetes.quantities import requested_mb
 from lab.model import Model, Unit
 from lab.network import NODES
 
@@ -50,6 +51,7 @@ class Nodes:
                         {"type": "Hostname", "address": name},
                     ],
                     "conditions": [{"type": "Ready", "status": "True"}],
+                    "allocatable": {"memory": f"{self._model.settings.node_memory_mb}Mi"},
                 }
                 self._objects.set_part("nodes", name, "status", status)
             self._model.touch()
@@ -68,11 +70,29 @@ class Nodes:
                 self._objects.set_part("nodes", name, "spec", spec)
             self._model.touch()
 
-    def choose(self, unit: Unit) -> str | None:
-        """Return the node for a unit's next pod; None if all are cordoned."""
+    def why_unschedulable(self) -> str:
+        """Return the scheduler's message for a pod that ``choose`` finds no node for."""
+        nodes = self._objects.of_kind("nodes").values()
+        causes = Counter(
+            "node(s) were unschedulable"
+            if each["spec"].get("unschedulable")
+            else "Insufficient memory"
+            for each in nodes
+        )
+        text = ", ".join(sorted(f"{count} {cause}" for cause, count in causes.items()))
+        return f"0/{len(nodes)} nodes are available: {text}."
+
+    def _unrequested_mb(self, node: str) -> int:
+        specs = [pod["spec"] for pod in self._objects.of_kind("pods").values()]
+        requested = sum(requested_mb(spec) for spec in specs if spec.get("nodeName") == node)
+        return self._model.settings.node_memory_mb - requested
+
+    def choose(self, unit: Unit, memory_mb: int) -> str | None:
+        """Return the node for a unit's next pod; None if all are cordoned or lack the memory."""
         with self._model.lock:
             nodes = self._objects.of_kind("nodes")
             free = [name for name, node in nodes.items() if not node["spec"].get("unschedulable")]
+            free = [name for name in free if self._unrequested_mb(name) >= memory_mb]
             if not free:
                 return None
             if self._model.settings.scheduler == "pack":

@@ -16,6 +16,7 @@ from lab.kubernetes import budgets, services
 from lab.kubernetes.errors import ApiError, InvalidError
 from lab.kubernetes.kinds import KINDS, Object
 from lab.kubernetes.patches import MERGE, merged
+from lab.kubernetes.quantities import memory_mb
 
 EXPIRED = {"activeDeadlineSeconds": 1}
 """The only change to a pod's spec that the lab supports. It ends the pod."""
@@ -54,6 +55,8 @@ class Objects:
         self._service_address = service_address
         self._versions = itertools.count(1000)
         self._all: dict[str, dict[str, Object]] = {kind: {} for kind in KINDS}
+        self.admission: dict[str, Callable[[str, Object, Object], None]] = {}
+        """By kind, what checks an object's name, new spec and old spec, and may raise."""
 
     # Operations for the cluster's own controllers.
 
@@ -271,6 +274,8 @@ class Objects:
                 return _statefulset_spec(spec, before)
             if kind == "poddisruptionbudgets":
                 budgets.check(spec)
+            elif kind in self.admission:
+                self.admission[kind](name, spec, before)
             elif spec not in (before, {**before, **EXPIRED}):
                 raise InvalidError("spec: Forbidden: pod updates may not change fields")
         except InvalidError as e:
@@ -294,10 +299,21 @@ def partition_of(statefulset: Object) -> int | None:
     return statefulset["spec"]["updateStrategy"].get("rollingUpdate", {}).get("partition")
 
 
+def _fixed_part(spec: Object) -> Object:
+    pod = spec.get("template", {}).get("spec", {})
+    containers = [{**each, "resources": None} for each in pod.get("containers", [])]
+    return {**spec, "updateStrategy": None, "template": {**pod, "containers": containers}}
+
+
 def _statefulset_spec(spec: Object, before: Object) -> Object:
     field, strategy = "spec.updateStrategy", spec.get("updateStrategy", {})
-    if {**spec, "updateStrategy": None} != {**before, "updateStrategy": None}:
-        raise ApiError(400, "BadRequest", f"of a StatefulSet the lab changes only {field}")
+    if _fixed_part(spec) != _fixed_part(before):
+        changeable = f"{field}, and the annotations and resources of the pods"
+        raise ApiError(400, "BadRequest", f"of a StatefulSet the lab changes only {changeable}")
+    for each in spec.get("template", {}).get("spec", {}).get("containers", []):
+        request, limit = (memory_mb(each.get("resources", {}), p) for p in ("requests", "limits"))
+        if 0 < limit < request:
+            raise InvalidError("resources.requests: must be less than or equal to memory limit")
     if strategy.get("type") == "OnDelete":
         if "rollingUpdate" in strategy:
             why = "only allowed for updateStrategy 'RollingUpdate'"

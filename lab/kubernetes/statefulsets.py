@@ -10,6 +10,7 @@ Source: Kubernetes, pkg/controller/statefulset/stateful_set_control.go, with the
 from __future__ import annotations
 
 import hashlib
+import json
 import threading
 from collections.abc import Callable, Mapping, Set
 from dataclasses import dataclass
@@ -36,20 +37,48 @@ class Revision:
     python: str
     resources: Mapping[str, str]
     charm_version: int
+    container_resources: Mapping[str, Object]
+    annotations: Mapping[str, str]
 
     @classmethod
-    def of(cls, app: Application) -> Revision:
-        """Return the application's latest revision."""
-        digest = hashlib.sha256(f"{app.charm_dir} {app.charm_version}".encode()).hexdigest()
-        name = f"{app.name}-{digest[:10]}"
+    def of(cls, app: Application, template: Object) -> Revision:
+        """Return the application's latest revision, with what clients added to ``template``.
+
+        Juju updates a StatefulSet by a strategic merge patch, which keeps such additions.
+        Source: Juju 3.6, ``Apply`` in internal/provider/kubernetes/resources/statefulset.go.
+        """
+        sizes = {
+            each["name"]: given
+            for each in template.get("spec", {}).get("containers", [])
+            if (given := {key: value for key, value in each.get("resources", {}).items() if value})
+        }
+        annotations = template.get("metadata", {}).get("annotations", {})
+        content = json.dumps(
+            [app.charm_dir, app.charm_version, sizes, annotations], sort_keys=True
+        )
+        name = f"{app.name}-{hashlib.sha256(content.encode()).hexdigest()[:10]}"
         images, resources = dict(app.images), dict(app.resources)
-        return cls(name, app.charm_dir, app.meta, images, app.python, resources, app.charm_version)
+        return cls(
+            name,
+            app.charm_dir,
+            app.meta,
+            images,
+            app.python,
+            resources,
+            app.charm_version,
+            sizes,
+            annotations,
+        )
 
     @property
     def pod_spec(self) -> Object:
         """The Kubernetes pod spec for this revision."""
         containers = [
-            {"name": name, "image": self.resources.get(self.meta.images.get(name, ""), "")}
+            {
+                "name": name,
+                "image": self.resources.get(self.meta.images.get(name, ""), ""),
+                "resources": self.container_resources.get(name, {}),
+            }
             for name in ("charm", *self.meta.containers)
         ]
         args = ["init", "--charm-modified-version", str(self.charm_version)]
@@ -79,12 +108,12 @@ class StatefulSets:
     def add(self, app: Application, namespace: str, labels: Mapping[str, str]) -> None:
         """Create the StatefulSet of a new application."""
         self._make(app.name, namespace, labels)
-        self._current[app.name] = Revision.of(app)
+        self._current[app.name] = self._latest(app)
 
     def recreate(self, name: str) -> None:
         """Delete a StatefulSet with the Orphan policy and create it again.
 
-        The new StatefulSet adopts only the pods, which keep running.
+        The new StatefulSet adopts only the pods, which keep running. Its template is Juju's own.
 
         Source: Juju 3.6, ``EnsureStorage`` in internal/provider/kubernetes/application.
         """
@@ -124,13 +153,13 @@ class StatefulSets:
         """Return the revision for a unit's next pod, honouring the partition."""
         if unit.number < (partition_of(self._object(unit.app)) or 0):
             return self._current[unit.app]
-        return Revision.of(self._model.apps[unit.app])
+        return self._latest(self._model.apps[unit.app])
 
     def update_status(self, ready: Set[str]) -> None:
         """Update each StatefulSet's spec and status, given the names of the ready pods."""
         for name, current in self._current.items():
             app = self._model.apps[name]
-            update = Revision.of(app)
+            update = self._latest(app)
             pods = self._objects.selected({NAME_LABEL: name})
             status = {
                 "replicas": len(pods),
@@ -142,7 +171,10 @@ class StatefulSets:
             }
             # Juju lowers ``replicas`` only after the departing units are dead.
             spec = {**self._object(name)["spec"], "replicas": len(app.units)}
-            spec["template"] = {"spec": update.pod_spec}
+            spec["template"] = {
+                "metadata": {"annotations": update.annotations},
+                "spec": update.pod_spec,
+            }
             if update.name not in self._objects.of_kind("controllerrevisions"):
                 namespace = self._object(name)["metadata"]["namespace"]
                 labels, owner = {NAME_LABEL: name}, self.owner(name)
@@ -154,7 +186,12 @@ class StatefulSets:
         """Start a rollout for each new revision, unless the partition blocks it."""
         for name, current in self._current.items():
             app = self._model.apps[name]
-            if app.rolling or app.removed or current.name == Revision.of(app).name:
+            if app.rolling or app.removed:
+                continue
+            # A template that is changed back has the current revision again, but not every pod.
+            pods = self._objects.selected({NAME_LABEL: name})
+            are_current = pods == self._objects.selected({REVISION_LABEL: current.name})
+            if current.name == self._latest(app).name and (are_current or self._is_complete(app)):
                 continue
             is_at_partition = all(self._is_updated(agent.unit) for agent in self._released(app))
             if not is_at_partition or self._is_complete(app):
@@ -179,11 +216,17 @@ class StatefulSets:
                     # A missing or terminating pod restarts with the new revision anyway.
                     if waiting[0].is_up:
                         waiting[0].delete_pod(graceful=True, hold_s=0.0)
+                    elif self._is_pending_and_outdated(waiting[0].unit):
+                        self._objects.mark_terminating(waiting[0].unit.pod)
                 model.seen.wait(_READY_POLL_S)
+
+    def _is_pending_and_outdated(self, unit: Unit) -> bool:
+        pod = self._objects.of_kind("pods").get(unit.pod)
+        return pod is not None and "nodeName" not in pod["spec"] and not self._is_updated(unit)
 
     def _finish(self, app: Application) -> None:
         if not app.removed and self._is_complete(app):
-            self._current[app.name] = Revision.of(app)
+            self._current[app.name] = self._latest(app)
         app.rolling = False
         self._rolled()
         self._model.touch()
@@ -210,8 +253,11 @@ class StatefulSets:
         return is_rolling_update and all(map(self._is_updated, alive))
 
     def _is_updated(self, unit: Unit) -> bool:
-        update = Revision.of(self._model.apps[unit.app])
+        update = self._latest(self._model.apps[unit.app])
         return unit.pod in self._objects.selected({REVISION_LABEL: update.name})
+
+    def _latest(self, app: Application) -> Revision:
+        return Revision.of(app, self._object(app.name)["spec"].get("template", {}))
 
     def _object(self, name: str) -> Object:
         return self._objects.of_kind("statefulsets")[name]

@@ -24,7 +24,7 @@ PROFILES: Mapping[str, Mapping[str, Any]] = {
         "reuse_addresses": True,
         "tool_cost_ms": 5.0,
         "service_delay_s": 0.05,
-        "service_pause_s": 1.2,
+        "service_pause_s": 1.0,
     },
     "busy": {"tool_cost_ms": 300.0},
 }
@@ -53,6 +53,8 @@ class Settings:
     ip_families: str = "ipv4"
     reuse_addresses: bool = False
     storage_mb: int = 0
+    storage_quota_mb: int = 0
+    expansion: Literal["online", "restart", "failing", "forbidden"] = "online"
     new_volumes: bool = False
     disks: bool = False
     tool_cost_ms: float = 0.0
@@ -69,6 +71,7 @@ class Settings:
     service_delay_s: float = 0.0
     service_pause_s: float = 0.0
     nodes: int = 1
+    node_memory_mb: int = 65536
     scheduler: Literal["spread", "pack"] = "spread"
     load_balancer: Literal["ok", "pending"] = "ok"
     profile: str = "none"
@@ -96,6 +99,7 @@ class Settings:
             "dns_mode": ("ok", "silent"),
             "upstream": ("nxdomain", "silent", "wildcard"),
             "ip_families": tuple(CHOICES),
+            "expansion": ("online", "restart", "failing", "forbidden"),
             "notices": ("root", "all"),
             "kube_api": ("ok", "off", "silent", "forbidden", "absent"),
             "model_operator": ("ok", "slow", "gone"),

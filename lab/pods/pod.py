@@ -11,6 +11,7 @@ import subprocess
 import threading
 import time
 from collections.abc import Callable, Mapping, Sequence
+from dataclasses import replace
 from pathlib import Path
 from typing import IO, Literal
 
@@ -329,6 +330,18 @@ class Pod:
         """Resume the processes stopped by ``freeze`` with the same arguments."""
         signal_all(self._targets(container, pid), signal.SIGCONT)
 
+    def resize_memory(self, limit_mb: int) -> None:
+        """Change the memory limit of the workload containers, and of their later restarts."""
+        if not (self.spec.memory_mb and limit_mb):
+            raise PodError(f"a resize cannot add or remove the memory limit of {self.spec.name}")
+        self.spec = replace(self.spec, memory_mb=limit_mb)
+        for container in list(self._containers.values()):
+            try:
+                if container.limit is not None and not container.ending:
+                    container.limit.resize(limit_mb)
+            except MemoryLimitError as e:
+                raise PodError(f"{container.name} of {self.spec.name}: {e}") from e
+
     def cut(self, from_pods: Sequence[Pod] | None = None) -> None:
         """Partition the pod from the whole network, or only from ``from_pods``."""
         for other in [None] if from_pods is None else [pod.ip for pod in from_pods]:
@@ -376,20 +389,23 @@ class Pod:
             command, environment = ["pause"], {"PATH": PATH}
         else:
             command, environment = pebble(self._specs[name], self.spec.charm_uid)
+        limit = self._create_limit(name, root)
         process = launch(
             self.spec.name,
             name,
             command,
             environment,
             namespace=self._namespace,
-            make_root=lambda: make_root(self.spec, name, root, self._data, tools, self._names()),
+            make_root=lambda: make_root(
+                self.spec, name, root, self._data, tools, self._names(), limit
+            ),
             program=tools / "hooktool",
             log_file=self._log_file(name),
         )
         container = Container(name, root, process)
         self._containers[name] = container
-        if name in self._specs and self.spec.memory_mb:
-            self._limit(container)
+        if limit is not None:
+            self._limit(container, limit)
         watch = threading.Thread(
             target=self._watch, args=(container,), name=f"{self.spec.name}/{name}", daemon=True
         )
@@ -406,13 +422,23 @@ class Pod:
             self._network.nsswitch_conf,
         )
 
-    def _limit(self, container: Container) -> None:
-        """Apply the memory limit to a container right after it starts."""
+    def _create_limit(self, name: str, root: Path) -> MemoryLimit | None:
+        spec = self._specs.get(name)
+        limit_mb = (spec.memory_mb or self.spec.memory_mb) if spec else 0
+        if not limit_mb:
+            return None
+        group = f"{self.spec.name}-{root.name}-{self._base.name}"
         try:
-            name = f"{self.spec.name}-{container.root.name}-{self._base.name}"
-            container.limit = MemoryLimit(sandbox.mark(), name, self.spec.memory_mb)
-            container.limit.add_process(container.process.pid, container.process.kill)
-        except (MemoryLimitError, OSError) as e:
+            return MemoryLimit(sandbox.mark(), group, limit_mb)
+        except MemoryLimitError as e:
+            raise PodError(f"{name} of {self.spec.name}: {e}") from e
+
+    def _limit(self, container: Container, limit: MemoryLimit) -> None:
+        """Apply the memory limit to a container right after it starts."""
+        container.limit = limit
+        try:
+            limit.add_process(container.process.pid, container.process.kill)
+        except OSError as e:
             raise PodError(f"{container.name} of {self.spec.name}: {e}") from e
 
     def _watch(self, container: Container) -> None:

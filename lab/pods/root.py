@@ -9,6 +9,7 @@ from pathlib import Path
 
 from lab import sandbox
 from lab.images import Image
+from lab.memory import MemoryLimit
 from lab.pods import charm_user
 from lab.pods.spec import PYTHON_BIN, PodError, PodSpec
 
@@ -30,7 +31,13 @@ class NameFiles:
 
 
 def make_root(
-    pod: PodSpec, name: str, base: Path, data: Path, tools: Path, names: NameFiles
+    pod: PodSpec,
+    name: str,
+    base: Path,
+    data: Path,
+    tools: Path,
+    names: NameFiles,
+    limit: MemoryLimit | None,
 ) -> Path:
     """Mount a container's root file system and return its path.
 
@@ -39,6 +46,7 @@ def make_root(
         base: an empty directory for the container's writable layer.
         data: the pod's emptyDir.
         tools: directory with the pebble and hooktool binaries.
+        limit: the cgroup of a workload container with a memory limit.
     """
     workload = next((spec for spec in pod.containers if spec.name == name), None)
     top = base / "root"
@@ -82,7 +90,7 @@ def make_root(
     else:
         _bind(tools / "pebble", top, "/charm/bin/pebble", read_only=True)
         _bind(data / "containers" / name, top, "/charm/container")
-        _expose_memory_limit(top, pod.memory_mb)
+        _expose_cgroup(top, limit)
         if pod.charm_uid:
             charm_user.write_identities(top, pod.charm_uid)
         mounts = workload.mounts
@@ -93,11 +101,15 @@ def make_root(
     return top
 
 
-def _expose_memory_limit(top: Path, limit_mb: int) -> None:
-    """Expose the memory limit at its cgroup v2 path."""
+def _expose_cgroup(top: Path, limit: MemoryLimit | None) -> None:
+    """Show the container its own memory cgroup, or the file of cgroup v2 that says it has none."""
     place = top / "sys/fs/cgroup"
     sandbox.mount("tmpfs", place, "tmpfs", data="mode=0555")
-    (place / "memory.max").write_text(f"{limit_mb << 20 or 'max'}\n")
+    if limit is None:
+        (place / "memory.max").write_text("max\n")
+    else:
+        source, target = limit.mount
+        _bind(source, top, target, read_only=True)
 
 
 def overlay(lower: Path, base: Path, target: Path) -> None:

@@ -45,6 +45,7 @@ class ContainerSpec:
         env: environment for Pebble, in addition to Juju's variables.
         index: position in name order; Pebble listens on port 38813 + index.
         image: root file system; None for the host's.
+        memory_mb: memory limit; 0 for that of the pod's spec.
     """
 
     name: str
@@ -52,6 +53,7 @@ class ContainerSpec:
     env: Mapping[str, str] = field(default_factory=dict)
     index: int = 0
     image: Image | None = None
+    memory_mb: int = 0
 
 
 @dataclass(frozen=True)
@@ -123,6 +125,11 @@ class Volume:
             sandbox.mount("volume", self.path, "tmpfs", data=f"size={size_mb}m,mode=0755")
         (self.path / "lost+found").mkdir(mode=0o700)
 
+    def grow(self, size_mb: int) -> None:
+        """Resize the mounted file system, if it has a size."""
+        if self._limited:
+            sandbox.mount("volume", self.path, flags=sandbox.MS_REMOUNT, data=f"size={size_mb}m")
+
     def remove(self) -> None:
         if self._limited:
             sandbox.umount(self.path)
@@ -164,6 +171,9 @@ class Disk(Volume):
         done = subprocess.run(command, capture_output=True, text=True)
         if done.returncode:
             raise OSError(f"{command[0]}: {done.stderr.strip()}")
+
+    def grow(self, size_mb: int) -> None:
+        raise PodError("the lab does not grow a volume on a loop device")
 
     def lose_power(self) -> None:
         """Shut the file system down without flushing, even in the middle of a write."""

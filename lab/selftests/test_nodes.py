@@ -125,8 +125,32 @@ def test_budget_allows_eviction_by_ready_count(
     )
 
 
+def test_pod_that_leaves_selector_counts_as_unavailable_from_next_recount():
+    owned = {"resourceVersion": "1", "ownerReferences": [{"name": "app"}]}
+    pods = [{"metadata": {"name": n, "uid": n, "labels": {"role": n}, **owned}} for n in "abc"]
+    selector = {"matchExpressions": [{"key": "role", "operator": "Exists"}]}
+    found = {"metadata": {"uid": "1"}, "spec": {"selector": selector, "maxUnavailable": 1}}
+    controller = budgets.Controller()
+
+    def allowed() -> int:
+        found["status"] = controller.status(found, pods, set("abc"), {"app": 3})
+        return found["status"]["disruptionsAllowed"]
+
+    assert allowed() == 1
+    pods[0]["metadata"] |= {"labels": {}, "resourceVersion": "2"}
+    assert allowed() == 1
+    pods[1]["metadata"]["resourceVersion"] = "3"
+    assert allowed() == 0
+
+
 @pytest.mark.parametrize(
-    "spec", [{"minAvailable": 1, "maxUnavailable": 1}, {"minAvailable": -1}, {"minAvailable": "1"}]
+    "spec",
+    [
+        {"minAvailable": 1, "maxUnavailable": 1},
+        {"minAvailable": -1},
+        {"minAvailable": "1"},
+        {"selector": {"matchExpressions": [{"key": "role", "operator": "In"}]}},
+    ],
 )
 def test_invalid_budget_is_rejected(spec: dict):
     with pytest.raises(InvalidError):

@@ -133,7 +133,11 @@ def test_exceeding_memory_limit_kills_whole_container() -> None:
     deaths: list[str] = []
     pod.on_death(lambda name, _: deaths.append(name))
     pod.start()
-    assert pod.run("one", ["cat", "/sys/fs/cgroup/memory.max"], env=ENV).stdout == f"{64 << 20}\n"
+    limit = ["sh", "-c", "cd /sys/fs/cgroup; cat memory.max || cat memory/memory.limit_in_bytes"]
+    assert pod.run("one", limit, env=ENV).stdout == f"{64 << 20}\n"
+    for limit_mb in (96, 72):
+        pod.resize_memory(limit_mb)
+        assert pod.run("one", limit, env=ENV).stdout == f"{limit_mb << 20}\n"
     # Start it through Pebble, as a charm would, so that it runs in the container's cgroup.
     pebble = {**ENV, "PEBBLE_SOCKET": "/charm/container/pebble.socket"}
     greedy = ["/charm/bin/pebble", "exec", "tail", "/dev/zero"]
@@ -141,7 +145,7 @@ def test_exceeding_memory_limit_kills_whole_container() -> None:
     wait_until(lambda: deaths, "container is killed")
     assert deaths == ["one"]
     pod.restart_container("one")
-    assert pod.run("one", ["true"], env=ENV).returncode == 0
+    assert pod.run("one", limit, env=ENV).stdout == f"{72 << 20}\n"
     pod.kill()
 
 

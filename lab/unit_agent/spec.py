@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from pathlib import Path
 
+from lab.kubernetes.quantities import memory_mb
 from lab.model import Unit
 from lab.pods import JUJU_UID, ContainerSpec, Mount, PodSpec
 from lab.tools import TOOLS
@@ -34,6 +35,7 @@ def pod_spec(host: Host, unit: Unit) -> PodSpec:
             },
             index,
             revision.images.get(resource),
+            memory_mb(revision.container_resources.get(name, {}), "limits"),
         )
         for index, (name, mounts) in enumerate(revision.meta.containers.items())
         for resource in [revision.meta.images.get(name, "")]
