@@ -232,6 +232,9 @@ bench: $(setup_done) ## Deployment, scaling and failover (CHARM, IMAGE, BESIDE, 
 bench-changes: $(setup_done) ## Hooks and restarts of each routine change (BESIDE, ARGS)
 	@$(PYTHON_M) trials.bench.changes $(if $(BESIDE),--beside $(BESIDE)) $(ARGS)
 
+bench-handover: $(setup_done) ## The longest request in 20 switchovers and 20 deleted pods (ARGS)
+	@$(PYTHON_M) trials.bench.handover $(ARGS)
+
 bench-throughput: $(setup_done) ## Requests per second, compared with a bare Redis
 	@$(PYTHON_M) trials.bench.throughput
 
@@ -255,6 +258,9 @@ bench-backup: $(setup_done) ## A backup compared with rclone, and replay compare
 
 bench-large-backup: $(setup_done) ## Backup and restore of 1 GB under writes
 	$(PYTEST) tests/lab/test_large_backup.py -s
+
+bench-large-data: $(setup_done) ## Routine operations with 1.5 and 15 million keys under writes (IMAGE, ARGS)
+	@$(PYTHON_M) trials.bench.large_data $(IMAGE_FLAG) $(ARGS)
 
 bench-archiver: $(setup_done) ## The cost of continuous backup, and the loss with all pods and volumes (ARGS)
 	@$(PYTHON_M) trials.bench.archiver $(ARGS)

@@ -8,7 +8,9 @@ status:
   description: |
     Show all units of the application, as a table and as JSON: role, replication link, lag, memory,
     version, and the state of each Sentinel. If the primary refuses writes, show why. Also show the
-    statuses in full, and during a refresh the rollback command. Runs on any unit and changes nothing.
+    progress of each full sync, the statuses in full, the unmet items of the production checklist, this
+    unit's charm version, and during a refresh the rollback command. Runs on any unit and changes
+    nothing.
   additionalProperties: false
 
 get-initial-admin-password:
@@ -44,7 +46,7 @@ revoke-follower-credentials:
 switchover:
   description: |
     Make another unit the primary without losing an acknowledged write. Run it on the leader.
-    Writes pause for one or two seconds.
+    Writes usually pause for less than three seconds.
   params:
     unit:
       type: string
@@ -110,8 +112,8 @@ pre-refresh-check:
   description: |
     Prepare a refresh. Fails unless all units are in sync and no other change is in progress. Switches
     the primary to the unit that is refreshed last, so that the refresh needs only one switchover, and
-    returns which images can read the data and until when a rollback is possible. Run it on the
-    leader.
+    returns which images can read the data and until when a rollback is possible. Without trust, it
+    also warns that the refresh does not wait for syncs. Run it on the leader.
   additionalProperties: false
 
 resume-refresh:
@@ -123,8 +125,8 @@ resume-refresh:
       type: boolean
       default: true
       description: |
-        If false, refresh the next pod even if a refreshed unit is not running or lacks the data. This
-        can lose data.
+        If false, refresh the next pod even if a refreshed unit is not running or cannot take over yet.
+        This can lose data.
   additionalProperties: false
 
 force-refresh-start:
@@ -140,7 +142,7 @@ force-refresh-start:
       type: boolean
       default: true
       description: |
-        Fail unless the refreshed unit has shown that it can read the data, by syncing it.
+        Fail unless the refreshed unit has synced the data and can take over.
     run-pre-refresh-checks:
       type: boolean
       default: true
@@ -196,8 +198,8 @@ choose-data:
 create-backup:
   description: |
     Back up all data to the related object store. Runs on any unit, and takes the snapshot from a
-    replica. The action returns after ten seconds at most; the backup continues, and the unit status
-    shows its progress.
+    replica. The action returns after ten seconds, or up to 30 if a base backup is running. The backup
+    continues, and the unit status shows its progress.
   additionalProperties: false
 
 cancel-backup:

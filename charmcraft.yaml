@@ -62,10 +62,11 @@ parts:
     # The bytecode is hash-based, because unpacking resets the modification times.
     override-build: |
       craftctl default
-      # A hash of the source. Units compare it during a refresh, and backups record it.
       cd "$CRAFT_PART_SRC"
+      charm_version=7
+      # A hash of the source follows the number, because units compare this file to detect a refresh.
       find agent src templates dispatch requirements.txt -type f ! -name "*.pyc" | LC_ALL=C sort | xargs sha256sum |
-        sha256sum | cut -c 1-12 >"$CRAFT_PART_INSTALL/version"
+        sha256sum | cut -c 1-12 | sed "s/^/$charm_version+/" >"$CRAFT_PART_INSTALL/version"
       cd "$CRAFT_PART_INSTALL"
       find src venv -depth -name __pycache__ -exec rm -r {} ";"
       cd venv
@@ -81,13 +82,15 @@ parts:
       sed -i '$a __path__.append(__path__[0].replace("packages.zip/", ""))' cryptography/hazmat/bindings/__init__.py
       sed -i '1i __path__.append(__path__[0].replace("packages.zip/", ""))' yaml/__init__.py
       cd ..
-      # An __init__.py of up to 512 bytes has only a docstring, so its bytecode is enough.
-      find src -name __init__.py -size -513c -exec python3 -m compileall -q --invalidation-mode unchecked-hash -b {} +
-      find src -name __init__.py -size -513c -delete
-      # Keep the charm's other source, for tracebacks and for debugging in a pod. Dependencies keep only bytecode.
-      python3 -m compileall -q --invalidation-mode checked-hash src
+      # The charm's packages go into src.zip, with their source for tracebacks. Dependencies keep only bytecode.
       python3 -m compileall -q --invalidation-mode unchecked-hash -b venv
       find venv -name "*.py" -delete
+      mkdir venv/src
+      for init in src/*/__init__.py; do
+        python3 -m compileall -q --invalidation-mode unchecked-hash -b "${init%/*}"
+        mv "${init%/*}" venv/src
+      done
+      python3 -m compileall -q --invalidation-mode checked-hash src
       cd venv
       # Pure Python packages go into a zip archive. The tracing packages get a separate one (see dispatch).
       mkdir -p packages tracing/opentelemetry
@@ -101,13 +104,14 @@ parts:
       mv packages/cryptography/hazmat/bindings/*.so cryptography/hazmat/bindings
       python3 - <<'END'
       import pathlib, shutil, zipfile
-      for folder in map(pathlib.Path, ("packages", "tracing")):
+      for folder in map(pathlib.Path, ("packages", "tracing", "src")):
           # Uncompressed, so that hooks need not inflate it.
           with zipfile.ZipFile(f"{folder}.zip", "w", strict_timestamps=False) as archive:
               for path in sorted(folder.rglob("*")):
                   archive.write(path, path.relative_to(folder))
           shutil.rmtree(folder)
       END
+      mv src.zip ..
     # lib is not shipped: it is for client charms.
     # charmcraft adds metadata, config, actions and the manifest.
     prime:
@@ -116,6 +120,7 @@ parts:
       - icon.svg
       - requirements.txt
       - src
+      - src.zip
       - templates
       - venv
       - version

@@ -13,14 +13,29 @@ options:
       Keep the writes that WAIT has confirmed on a majority of the units (WAIT 1 with three units,
       WAIT 2 with five) through a failover. A new primary accepts writes only once it is verified to
       have all of them; until then the application waits. Needs three units or more, and persistence.
+  memory:
+    type: string
+    default: ""
+    description: |
+      The memory that Kubernetes reserves for each unit's Redis, and its limit, such as 8G. A change
+      replaces the pods one at a time, and maxmemory follows. A size that the data does not fit is
+      refused. Needs juju trust, and cannot be combined with the mem constraint. If empty, the charm
+      sets no limit.
+  volume-size:
+    type: string
+    default: ""
+    description: |
+      The size to which the charm grows each unit's volume, such as 20G, even if it is full. Plan for
+      four times maxmemory. A volume never shrinks. Needs juju trust, and a storage class that allows
+      expansion. If empty, the volumes keep their size.
   maxmemory:
     type: string
     default: 60%
     description: |
       How much memory the data may use on each unit: a percentage of the memory limit of the
-      container, from 1% to 90%; a size such as 512M or 2G; or 0 for no limit. Redis needs the rest
-      for replication and for rewriting its append-only file. A percentage has no effect if the
-      container has no memory limit.
+      container, from 1% to 90%; a size from 4M, such as 2G; or 0 for no limit. Redis needs the rest
+      for replication and for rewriting its append-only file, and gets a lower maxmemory while the
+      container is nearly full. A percentage has no effect if the container has no memory limit.
   maxmemory-policy:
     type: string
     default: noeviction
@@ -46,8 +61,8 @@ options:
     type: int
     default: 10000
     description: |
-      The maximum number of client connections to each Redis, from 100 to 1000000. Further connections
-      are rejected.
+      The maximum number of client connections to each Redis, from 100 to 1000000. Beyond it, the
+      newest connections are closed or rejected.
   notify-keyspace-events:
     type: string
     default: ""
@@ -144,7 +159,7 @@ options:
     description: |
       When a refresh pauses until you run the resume-refresh action. first: after the first unit. all:
       after each unit. none: never. first and all need "juju trust". With trust and any value, the
-      next pod is replaced only once the refreshed units have the data.
+      next pod is replaced only once the refreshed units can take over.
   system-users:
     type: secret
     description: |

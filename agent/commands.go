@@ -6,15 +6,14 @@ import (
 	"fmt"
 	"io"
 	"os"
-	"os/signal"
 	"slices"
 	"strconv"
 	"strings"
-	"syscall"
 	"time"
 
 	"pod-agent/internal/config"
 	"pod-agent/internal/failover/handover"
+	"pod-agent/internal/failover/promotion"
 	"pod-agent/internal/failover/quorum"
 	"pod-agent/internal/failover/standby"
 	"pod-agent/internal/failover/supervisor"
@@ -24,8 +23,10 @@ import (
 	"pod-agent/internal/monitoring/metrics"
 	"pod-agent/internal/pod/hostsync"
 	"pod-agent/internal/pod/image"
+	"pod-agent/internal/pod/status"
 	"pod-agent/internal/pod/volume"
 	"pod-agent/internal/redis/preflight"
+	"pod-agent/internal/util/errlog"
 	"pod-agent/internal/util/files"
 )
 
@@ -40,17 +41,18 @@ type command struct {
 type runner func(ctx context.Context, arguments []string) error
 
 var commands = []command{
-	// The second CPU keeps the replication relay of a standby from delaying the control loop.
 	{"run-redis", "", `Starts Redis in the role that a majority of Sentinels gives it, and supervises it. Until there is
 a role, it waits and logs the reason. On SIGTERM it first waits until the other units have the data, and hands the
-primary over to one of them.`, withSmallRuntime(2, runRedis)},
+primary over to one of them. Answers the readiness check.`, withSmallRuntime(untilStopped(runRedis))},
 	{"run-sentinel", "", `Starts Sentinel with the charm's settings and Sentinel's saved state. On SIGTERM it keeps
-Sentinel running until the Redis of this pod has exited.`, withSmallRuntime(1, asService(supervisor.RunSentinel))},
-	{"hand-over", "SOURCE [TARGET]", `Replaces the primary on host SOURCE with a replica (TARGET, if given),
+Sentinel running until the Redis of this pod has exited.`, withSmallRuntime(asService(supervisor.RunSentinel))},
+	{"hand-over", "SOURCE [TARGET...]", `Replaces the primary on host SOURCE with the best replica (of the TARGETs, if given),
 without losing a write. Prints its steps to stdout. If it fails, or its outcome is not known yet,
 it says why on stderr.`, withCluster(handOver)},
-	{"allow-promotion", "HOST", `Makes the Redis on HOST eligible for promotion although it has not been in sync.
-This is a last resort.`, withCluster(allowPromotion)},
+	{"allow-promotion", "REQUEST", `Ranks the units that the JSON object REQUEST permits, logs the reasons, and makes the best
+one eligible although it has not been in sync. This is a last resort.`, withCluster(allowPromotion)},
+	{"prepare-failover", "REQUEST", `Ranks like "allow-promotion", but makes no unit eligible. Prints as JSON in the last line
+which Sentinel would promote the best one.`, withCluster(prepareFailover)},
 	{"show-quorum", "PRIMARY", `Prints as JSON whether the primary on host PRIMARY waits for evidence, and for which units.
 Needs the option failover-quorum.`, withCluster(showQuorum)},
 	{"force-failover", "PRIMARY HOST [confirm]", `Prints as JSON which units may have confirmed writes that HOST lacks. With
@@ -70,23 +72,23 @@ with the result. The backup may be encrypted with any key in BACKUP_KEYS, and co
 ` + exchangeHelp, withCluster(restore)},
 	{"can-restore", "[PORT]", `Reads a request and the start of a backup, and fails if these show that "restore" would.
 ` + exchangeHelp, withCluster(canRestore)},
-	{"is-ready", "", `Exits with 0 if the Redis of this pod has the data.`, withCluster(isReady)},
 	{"keep-names", "", `Keeps a line for each peer in /etc/hosts, with its address from the Kubernetes API or the cluster
-DNS.`, withSmallRuntime(1, asService(hostsync.Run))},
+DNS.`, asService(hostsync.Run)},
 	{"keep-service", "", `Keeps the label role=primary on the pod of the primary, and the application's Service selecting
 it. Creates APP-primary and APP-replicas if permitted. Also reports shared nodes, and with trust keeps the
-disruption budget and the partition of the StatefulSet.`, withSmallRuntime(1, asService(runKubernetesControllers))},
+disruption budget and the partition of the StatefulSet.`, asService(runKubernetesControllers)},
 	{"show-refresh", "", `Prints as JSON the state of a refresh. Needs trust.`, withCluster(showRefresh)},
 	{"release-pod", "[resume]", `Lets Kubernetes replace the next pod of a refresh, whatever blocks it, and prints its name.
 "resume" also ends the pause after the first unit. Needs trust.`, withCluster(releasePod)},
-	{"serve-metrics", "", `Serves the metrics of Redis at /metrics and those of Sentinel at /scrape.`, withSmallRuntime(1, withCluster(serveMetrics))},
+	{"serve-metrics", "", `Serves the metrics of Redis at /metrics and those of Sentinel at /scrape.`, withSmallRuntime(withCluster(serveMetrics))},
 	{"wake-charm", "NAME [SENDER]", `Sends the charm a Pebble notice when another command requests one, or the charm does on the
 socket NAME. While the service on the socket SENDER runs, it leaves the sending to that one.
-Runs as root, because some Juju versions read only root's notices.`, withSmallRuntime(1, wakeCharm)},
+Runs as root, because some Juju versions read only root's notices.`, wakeCharm},
 	{"linger", "", `On SIGTERM, marks this container as stopping, and keeps its Pebble running until Juju's unit
-agent has exited.`, linger},
+agent has exited.`, untilStopped(linger)},
 	{"inspect", "", `Prints as JSON the server, user, modules and memory limit of this container, and what its image lacks.`, inspect},
-	{"restrict", "", `Keeps all users but root from reading the pod's Kubernetes token, and from replacing Pebble's socket.`, restrict},
+	{"restrict", "", `Keeps all users but root from reading the pod's Kubernetes token, and from replacing Pebble's socket.
+Then replaces this container's copy of the agent with a link to the pod's, if that is safe.`, restrict},
 	{"check-settings", "", `Reads module files and settings as JSON from stdin, tries them on a helper Redis, and prints
 as JSON what it accepts and what it rejects.`, checkSettings},
 	{"list-commands", "", `Reads module files and settings as JSON from stdin, and prints as JSON the commands and
@@ -102,66 +104,65 @@ user's symlinks as root is unsafe.`, readFile},
 	{"write", "FILE", `Replaces FILE atomically with stdin.`, writeFile},
 }
 
-func runRedis(ctx context.Context, _ []string) error {
-	ctx, stop := signal.NotifyContext(ctx, syscall.SIGTERM, syscall.SIGINT)
-	defer stop()
-	return supervisor.RunRedis(ctx)
-}
-
-func linger(ctx context.Context, _ []string) error {
-	ctx, stop := signal.NotifyContext(ctx, syscall.SIGTERM, syscall.SIGINT)
-	defer stop()
-	return notify.Linger(ctx)
-}
-
-func handOver(ctx context.Context, c *config.Cluster, arguments []string) error {
-	source, wanted := arguments[0], arguments[1:min(2, len(arguments))]
-	return handover.Execute(ctx, c, source, wanted...)
-}
-
-func allowPromotion(ctx context.Context, c *config.Cluster, arguments []string) error {
-	return handover.AllowPromotion(ctx, c, arguments[0])
-}
-
-func showQuorum(ctx context.Context, c *config.Cluster, arguments []string) error {
-	report, err := quorum.Show(ctx, c, arguments[0])
-	if err != nil {
-		return err
-	}
-	return json.NewEncoder(os.Stdout).Encode(report)
-}
-
-func forceFailover(ctx context.Context, c *config.Cluster, arguments []string) error {
-	forced, err := quorum.Force(ctx, c, arguments[0], arguments[1], slices.Contains(arguments[2:], "confirm"))
-	if err != nil {
-		return err
-	}
-	return json.NewEncoder(os.Stdout).Encode(forced)
-}
-
-func promote(ctx context.Context, c *config.Cluster, arguments []string) error {
-	result, err := standby.Promote(ctx, c, slices.Contains(arguments, "force"))
+// printJSON prints the result of a command, unless it has failed.
+func printJSON(result any, err error) error {
 	if err != nil {
 		return err
 	}
 	return json.NewEncoder(os.Stdout).Encode(result)
 }
 
-func isReady(ctx context.Context, c *config.Cluster, _ []string) error {
-	return supervisor.CheckReady(ctx, c)
+func runRedis(ctx context.Context, _ []string) error { return supervisor.RunRedis(ctx) }
+
+func linger(ctx context.Context, _ []string) error { return notify.Linger(ctx) }
+
+func handOver(ctx context.Context, c *config.Cluster, arguments []string) error {
+	return handover.Execute(ctx, c, arguments[0], arguments[1:]...)
+}
+
+func allowPromotion(ctx context.Context, c *config.Cluster, arguments []string) error {
+	var request promotion.Request
+	if err := json.Unmarshal([]byte(arguments[0]), &request); err != nil {
+		return fmt.Errorf("read the request: %w", err)
+	}
+	return promotion.Allow(ctx, c, request)
+}
+
+func prepareFailover(ctx context.Context, c *config.Cluster, arguments []string) error {
+	var request promotion.Request
+	if err := json.Unmarshal([]byte(arguments[0]), &request); err != nil {
+		return fmt.Errorf("read the request: %w", err)
+	}
+	sentinel, err := promotion.Prepare(ctx, c, request)
+	return printJSON(map[string]string{"sentinel": sentinel}, err)
+}
+
+func showQuorum(ctx context.Context, c *config.Cluster, arguments []string) error {
+	return printJSON(quorum.Show(ctx, c, arguments[0]))
+}
+
+func forceFailover(ctx context.Context, c *config.Cluster, arguments []string) error {
+	return printJSON(quorum.Force(ctx, c, arguments[0], arguments[1], slices.Contains(arguments[2:], "confirm")))
+}
+
+func promote(ctx context.Context, c *config.Cluster, arguments []string) error {
+	return printJSON(standby.Promote(ctx, c, slices.Contains(arguments, "force")))
+}
+
+// helpersStatus is the status that root writes in the container "sentinel".
+type helpersStatus struct {
+	Service     service.Status     `json:"service,omitzero"`
+	Maintenance maintenance.Report `json:"maintenance,omitzero"`
 }
 
 func runKubernetesControllers(ctx context.Context, c *config.Cluster) error {
-	go maintenance.Run(ctx, c)
-	return service.Run(ctx, c)
+	const file status.File[helpersStatus] = config.HelpersStatus
+	go maintenance.Run(ctx, c, func(found maintenance.Report) { file.Update(func(s *helpersStatus) { s.Maintenance = found }) })
+	return service.Run(ctx, c, func(found service.Status) { file.Update(func(s *helpersStatus) { s.Service = found }) })
 }
 
 func showRefresh(ctx context.Context, c *config.Cluster, _ []string) error {
-	report, err := maintenance.Show(ctx, c)
-	if err != nil {
-		return err
-	}
-	return json.NewEncoder(os.Stdout).Encode(report)
+	return printJSON(maintenance.Show(ctx, c))
 }
 
 func releasePod(ctx context.Context, c *config.Cluster, arguments []string) error {
@@ -178,22 +179,20 @@ func wakeCharm(ctx context.Context, arguments []string) error {
 	return notify.Serve(ctx, arguments[0], strings.Join(arguments[1:], ""))
 }
 
-func inspect(context.Context, []string) error {
-	return json.NewEncoder(os.Stdout).Encode(image.Inspect())
-}
+func inspect(context.Context, []string) error { return printJSON(image.Inspect(), nil) }
 
-func restrict(context.Context, []string) error { return image.Restrict() }
+func restrict(context.Context, []string) error {
+	err := image.Restrict()
+	errlog.Warn(image.ShareExecutable(config.Agent, config.SharedAgent, config.CharmUID), "this container keeps its own copy of the agent")
+	return err
+}
 
 func checkSettings(ctx context.Context, _ []string) error {
 	var request preflight.SettingsRequest
 	if err := json.NewDecoder(os.Stdin).Decode(&request); err != nil {
 		return fmt.Errorf("read the request: %w", err)
 	}
-	verdict, err := preflight.CheckSettings(ctx, request)
-	if err != nil {
-		return err
-	}
-	return json.NewEncoder(os.Stdout).Encode(verdict)
+	return printJSON(preflight.CheckSettings(ctx, request))
 }
 
 func listCommands(ctx context.Context, _ []string) error {
@@ -201,11 +200,7 @@ func listCommands(ctx context.Context, _ []string) error {
 	if err := json.NewDecoder(os.Stdin).Decode(&request); err != nil {
 		return fmt.Errorf("read the request: %w", err)
 	}
-	commands, err := preflight.ListCommands(ctx, request)
-	if err != nil {
-		return err
-	}
-	return json.NewEncoder(os.Stdout).Encode(commands)
+	return printJSON(preflight.ListCommands(ctx, request))
 }
 
 func checkModulesOff(ctx context.Context, c *config.Cluster, _ []string) error {
@@ -233,11 +228,7 @@ func showSnapshot(_ context.Context, arguments []string) error {
 	if err != nil {
 		return err
 	}
-	position, err := volume.ShutdownPosition(config.Snapshot, time.UnixMilli(lastWriteMS))
-	if err != nil {
-		return err
-	}
-	return json.NewEncoder(os.Stdout).Encode(position)
+	return printJSON(volume.ShutdownPosition(config.Snapshot, time.UnixMilli(lastWriteMS)))
 }
 
 func ownVolume(_ context.Context, arguments []string) error { return volume.Chown(arguments[0]) }

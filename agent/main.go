@@ -83,21 +83,27 @@ func withCluster(run func(ctx context.Context, c *config.Cluster, arguments []st
 	}
 }
 
-// withSmallRuntime wraps a command that mostly waits, and limits it to the given number of CPUs. By default, Go lets even a tiny
+// withSmallRuntime wraps a command that mostly waits, and limits it to one CPU. By default, Go lets even a tiny
 // heap grow to 4 MiB, keeps an allocation cache for each CPU of the node, and wakes a second thread for each timer.
-func withSmallRuntime(cpus int, run runner) runner {
+func withSmallRuntime(run runner) runner {
 	return func(ctx context.Context, arguments []string) error {
-		runtime.GOMAXPROCS(min(cpus, runtime.GOMAXPROCS(0)))
+		runtime.GOMAXPROCS(1)
+		image.RaiseTimerSlack()
 		debug.SetGCPercent(50)
 		return run(ctx, arguments)
 	}
 }
 
-// asService wraps a command that shuts down gracefully: a stop signal cancels its context instead of killing the process.
-func asService(run func(ctx context.Context, c *config.Cluster) error) runner {
-	return withCluster(func(ctx context.Context, c *config.Cluster, _ []string) error {
+// untilStopped wraps a command that shuts down gracefully: a stop signal cancels its context instead of killing the process.
+func untilStopped(run runner) runner {
+	return func(ctx context.Context, arguments []string) error {
 		ctx, stop := signal.NotifyContext(ctx, syscall.SIGTERM, syscall.SIGINT)
 		defer stop()
-		return run(ctx, c)
-	})
+		return run(ctx, arguments)
+	}
+}
+
+// asService combines untilStopped and withCluster.
+func asService(run func(ctx context.Context, c *config.Cluster) error) runner {
+	return untilStopped(withCluster(func(ctx context.Context, c *config.Cluster, _ []string) error { return run(ctx, c) }))
 }

@@ -16,11 +16,6 @@ from typing import cast
 import ops
 
 import constants as c
-from actions.backup_actions import BackupActions
-from actions.cluster_actions import Actions
-from actions.refresh_actions import RefreshActions
-from actions.standby_actions import StandbyActions
-from actions.standby_credentials import StandbyCredentialsActions
 from context.hook import Hook, Memory
 from core.state import ClusterState
 from core.triggers import Departure, Routine, Stop, Trigger
@@ -29,6 +24,9 @@ from loop import backup_steps, reconciler, status
 from relations import object_stores, valkey_client
 
 logger = logging.getLogger(__name__)
+# Each log line costs a hook tool call. These libraries log every status and every routine check.
+for library in ("ops.charm", "charmlibs"):
+    logging.getLogger(library).setLevel(logging.INFO)
 
 
 class RedisK8sCharm(ops.CharmBase):
@@ -55,11 +53,8 @@ class RedisK8sCharm(ops.CharmBase):
             self._tracing = ops.tracing.Tracing(
                 self, c.TRACES_RELATION, ca_relation_name=c.TRACES_TRUST_RELATION
             )
-        self._actions = Actions(self, self._hook)
-        self._standby_credentials_actions = StandbyCredentialsActions(self, self._hook)
-        self._standby_actions = StandbyActions(self, self._hook)
-        self._refresh_actions = RefreshActions(self, self._hook)
-        self._backup_actions = BackupActions(self, self._hook, self._reconcile)
+        if self._hook.context.action_name:
+            self._observe_actions()
 
         on = self.on
         framework.observe(on[c.PEER_RELATION].relation_changed, self._on_peers_changed)
@@ -97,6 +92,18 @@ class RedisK8sCharm(ops.CharmBase):
         framework.observe(on.stop, self._on_stop)
         framework.observe(on.collect_unit_status, self._on_collect_unit_status)
         framework.observe(on.collect_app_status, self._on_collect_app_status)
+
+    def _observe_actions(self) -> None:
+        # Imported lazily: hooks need none of the action handlers.
+        from actions.backup_actions import BackupActions
+        from actions.cluster_actions import Actions
+        from actions.refresh_actions import RefreshActions
+        from actions.standby_actions import StandbyActions
+        from actions.standby_credentials import StandbyCredentialsActions
+
+        groups = (Actions, RefreshActions, StandbyActions, StandbyCredentialsActions)
+        self._actions = [group(self, self._hook) for group in groups]
+        self._backup_actions = BackupActions(self, self._hook, self._reconcile)
 
     def _on_peers_changed(self, event: ops.RelationChangedEvent) -> None:
         """Reconcile: the leader records the primary that Sentinel elected and sets the quorum."""
@@ -159,7 +166,7 @@ class RedisK8sCharm(ops.CharmBase):
         This runs on every config-changed, because ``juju trust`` has no event of its own.
         """
         state = self._hook.state
-        if state and c.SERVICE_KEEPER in state.pod.sentinel.running:
+        if state and c.HELPERS_SERVICE in state.pod.sentinel.running:
             try:
                 self._hook.sentinel_agent.signal_trust()
             except WorkloadError as e:

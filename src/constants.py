@@ -84,7 +84,7 @@ DATA_TIME_KEY = "data-time"
 START_FAILURE_KEY = "start-failure"
 """Why Redis or Sentinel cannot start on the unit. Volume problems are not reported here."""
 SHORTAGE_KEY = "shortage"
-"""``memory`` or ``volume`` while the unit's primary refuses writes because that is full."""
+"""What the unit's primary lacks, so that it refuses writes or a full sync starts over."""
 RESTORING_KEY = "restoring"
 """``true`` while Redis verifies and loads a backup that this unit has downloaded."""
 EMPTY_KEY = "empty"
@@ -111,25 +111,19 @@ SENTINEL = "sentinel"
 EXPORTER_SERVICE = "redis_exporter"
 MEMORY_MARK = "MEMORY_LIMIT"
 """The environment variable that stores the container's memory limit, in bytes. It is set on the
-Pebble service WAKE_SERVICE."""
-NAMES_SERVICE = "names"
-"""Pebble service that syncs the peers' addresses into /etc/hosts."""
-SERVICE_KEEPER = "primary-service"
-"""Pebble service that updates pod labels, so that the Kubernetes Service routes to the primary."""
+Pebble service HELPERS_SERVICE."""
 DATA_CHECK = "data"
 """Pebble readiness check that passes once Redis has its data."""
-WAKE_SERVICE = "wake"
-"""Pebble service that triggers hooks by sending notices. It runs as root, because some Juju
-versions ignore the notices of other users."""
-LINGER_SERVICE = "linger"
-"""Pebble service that keeps Pebble running in a terminating pod until Juju's unit agent exits, for
-at most 22 s."""
+HELPERS_SERVICE = "helpers"
+"""Pebble service with all that needs root: it sends notices, and keeps Pebble running in a
+terminating pod. In ``sentinel`` it also maintains /etc/hosts and the Kubernetes objects."""
 
 REDIS_PORT = 6379
 SENTINEL_PORT = 26379
 NODE_PORTS = {REDIS: REDIS_PORT, SENTINEL: SENTINEL_PORT}
 QUORUM_PORT = 6382
 """The port on which pod agents exchange votes for ``failover-quorum``."""
+READINESS_PORT = 6383
 EXPORTER_PORT = 9121
 FENCE_PATH = "/fence"
 """The URL path at which the exporter reports why the primary in its pod refuses writes."""
@@ -138,7 +132,7 @@ NOTICE_KEY = "charmhub.io/redis-k8s/look-again"
 """The key of all the charm's Pebble notices. With a single key, a burst of notices triggers only
 one Juju event."""
 WAKE_SOCKET_PREFIX = "redis-k8s/wake/"
-"""With a container's name, the abstract Unix socket of its WAKE_SERVICE."""
+"""With a container's name, the abstract Unix socket of its HELPERS_SERVICE."""
 
 REPL_TIMEOUT_S = 10
 MAX_LAG_SETTING = "min-replicas-max-lag"
@@ -202,7 +196,7 @@ CLUSTER_JSON = f"{CONFIG_DIR}/cluster.json"
 ALARM = f"{CONFIG_DIR}/alarm"
 """A file with the Unix time at which the pod agent should trigger the next hook."""
 STOPPING_MARKER = f"{CONFIG_DIR}/stopping"
-"""Marker file that shows that the pod is stopping. LINGER_SERVICE writes it on termination."""
+"""Marker file that shows that the pod is stopping. HELPERS_SERVICE writes it on termination."""
 ARCHIVE_PROGRESS = f"{CONFIG_DIR}/archive-progress.json"
 """A file with the metrics of continuous backup: the time up to which writes are archived, and the
 number of gaps in the archive. It exists only on the leader."""
@@ -222,35 +216,18 @@ TLS_DIR = f"{CONFIG_DIR}/tls"
 """Certificates, keys and CA bundles, named by digest."""
 CLIENT_CERT = f"{TLS_DIR}/client.pem"
 """The application's own client certificate, and its key."""
-MAINTENANCE_REPORT = f"{CONFIG_DIR}/maintenance.json"
-"""The pod agent's report on pod placement and refresh progress (``maintenance.Report``)."""
 TRUST_SIGNAL = f"{CONFIG_DIR}/trust-signal"
 """The charm writes this file when ``juju trust`` may have been run. The pod agent then retries the
 Kubernetes requests that were forbidden."""
-SERVICE_REPORT = f"{CONFIG_DIR}/service.json"
-"""The pod agent's report on the primary Service and the external Services (``ServiceView``)."""
-MAXMEMORY_MARKER = f"{LIVE_DIR}/maxmemory-reached"
-"""Exists while the pod agent sees the local primary refuse writes at ``maxmemory``."""
-REPLICAOF_REPORT = f"{LIVE_DIR}/replicaof.json"
-"""The pod agent's report of the last manual ``REPLICAOF`` on the primary."""
+HELPERS_STATUS = f"{CONFIG_DIR}/helpers-status.json"
+REDIS_STATUS = f"{LIVE_DIR}/redis-status.json"
+SENTINEL_STATUS = f"{LIVE_DIR}/sentinel-status.json"
+"""The pod agent's status files: one for each container and user."""
 SENTINEL_FALLBACK = f"{LIVE_DIR}/sentinel.conf"
 """Exists, and replaces SENTINEL_CONF, if the volume could not be written when Sentinel started."""
-SENTINEL_SERVES = f"{LIVE_DIR}/sentinel-serves"
-"""A file that identifies the TLS certificate with which Sentinel was started."""
 EMPTY_PRIMARY_PERMIT = f"{LIVE_DIR}/may-start-empty"
 REPAIR_PERMIT = f"{LIVE_DIR}/may-repair"
 """Contains the number of bytes that the pod agent may truncate from a corrupt AOF."""
-DAMAGED = f"{LIVE_DIR}/damaged"
-UNREAD = f"{LIVE_DIR}/unread"
-"""Files that report why Redis cannot start. DAMAGED reports corrupt data, and UNREAD reports an
-unsupported data format."""
-SENTINEL_ENDED = f"{LIVE_DIR}/sentinel-ended"
-"""A file with Sentinel's exit status and last output, written when Sentinel is in a crash loop."""
-ENDED = f"{LIVE_DIR}/ended"
-"""A file with the Redis server's last output, written when the server is in a crash loop."""
-FAILOVER = f"{LIVE_DIR}/failover"
-"""A file about the last failover led by this unit's Sentinel. It contains the Unix time at which
-the replica was promoted, and the primary's downtime in milliseconds."""
 SNAPSHOT = "dump.rdb"
 DATABASES = 16
 """Redis's default number of databases."""
@@ -323,6 +300,10 @@ CLIENT_BOUND_SETTING = "maxmemory-clients"
 REPLY_LIMIT_SETTING = "client-output-buffer-limit normal"
 CLIENT_BOUNDS = (CLIENT_BOUND_SETTING, REPLY_LIMIT_SETTING)
 """The pod agent derives these settings from the memory limit, unless ``redis-conf`` has them."""
+REPLICA_LIMIT = "client-output-buffer-limit slave"
+TENACITY_SETTING = "maxmemory-eviction-tenacity"
+MEMORY_SETTINGS = (REPLICA_LIMIT, TENACITY_SETTING)
+"""The pod agent sets these even without a memory limit, unless ``redis-conf`` has them."""
 
 # Sentinel.
 ELIGIBLE = 1
@@ -362,3 +343,6 @@ interval, so that at least one hook sees the slow write."""
 
 QUOTES = "\"'`\u00ab\u00bb\u2018\u2019\u201a\u201b\u201c\u201d\u201e\u201f\u2039\u203a"
 """Quotation marks that editors and chat clients may put around a value."""
+
+STATUS_WIDTH = 120
+"""How many characters of a message ``juju status`` shows."""

@@ -49,6 +49,10 @@ class NoRoomError(JobError):
     """The pod has too little memory or disk space for a restore; the backup may be intact."""
 
 
+class DumpAbortedError(JobError):
+    """Redis did not finish a snapshot, as when the pod agent ends its fork to save memory."""
+
+
 class ActionError(AdapterError):
     """An action failed; the message is shown to the operator."""
 

@@ -22,10 +22,9 @@ REFUSES_CLIENTS = (
     "Cannot connect to {node}: close unused connections, or raise maxclients ({reply})"
 )
 REFUSES = "{node} returned an error: {reply}"
-VOLUME_FULL = "The volume is full: free up space, or expand its PersistentVolumeClaim with kubectl"
+VOLUME_FULL = "The volume is full: free up space, or raise the volume-size option"
 PRIMARY_VOLUME_FULL = (
-    "Primary rejects writes, the volume of {unit} is full: free up space, or expand its "
-    "PersistentVolumeClaim"
+    "Primary rejects writes, the volume of {unit} is full: free up space, or raise volume-size"
 )
 UNUSABLE = "Redis cannot access {path} and chown failed: change its owner on the storage side"
 CANNOT_PERSIST = "Redis cannot write to its volume: see kubectl logs {pod} -c redis"
@@ -137,8 +136,31 @@ TOO_FEW_DATABASES = (
     "{file} was written with more than {databases} databases: raise the databases option to match"
 )
 MEMORY_FULL = (
-    "Redis rejects writes, the data has reached {size} MiB: raise maxmemory, or set a "
-    "maxmemory-policy that evicts keys"
+    "Redis rejects writes, the data has reached {size} MiB: raise maxmemory or memory, or set an "
+    "evicting maxmemory-policy"
+)
+CONTAINER_FULL = "Redis rejects writes, its container is out of memory: raise the memory limit"
+SIZE_NEEDS_TRUST = "{option} needs trust: run juju trust {app} --scope=cluster"
+SIZE_REFUSED = "Kubernetes refuses {options}: {reason}"
+SIZE_WAITS = "Waiting for {unit} before the pods restart for {options}"
+MEMORY_HAS_CONSTRAINT = "{options} is not applied: the constraint mem={size} sets the limit"
+MEMORY_BELOW_MAXMEMORY = "{options} is not applied: maxmemory needs {size}, or must be lowered"
+MEMORY_BELOW_DATA = "{options} is not applied: the data of {unit} needs {size}"
+MEMORY_LACKS_ROOM = "{options} is not applied: {size} too much for {reason}"
+MEMORY_UNSCHEDULABLE = "No node has {options} for {unit}, lower it or add a node: {reason}"
+MEMORY_REJECTED = "Kubernetes rejects the pod of {unit} with {options}: {reason}"
+VOLUME_NOT_EXPANDABLE = "{options} is not applied: the storage class does not allow expansion"
+VOLUME_GROWS = "Growing the volume of {unit} to {options}"
+FULL_VOLUME_GROWS = "Primary rejects writes, its volume is full. {reason}"
+VOLUME_AWAITS_RESTART = "Restarting the pods one at a time, which {options} needs"
+VOLUME_BELOW_OPTION = "The file system has {size}, less than volume-size={needed}"
+MAXMEMORY_LOWERED = "The container is nearly out of memory, so maxmemory is lowered"
+FORK_ENDED = "A snapshot or rewrite ran out of memory, and writes may be slowed: raise the limit"
+SYNC_LACKS_MEMORY = (
+    "Full sync starts over, {unit} lacks memory for copy-on-write: raise its limit, or write less"
+)
+SYNC_OVERFLOWS = (
+    "Full sync starts over, writes overflow the replica buffer of {unit}: add memory or write less"
 )
 MANY_CLIENTS = (
     "All {most} client connections are in use, and new ones are closed: raise maxclients, or set "
@@ -317,9 +339,18 @@ TLS_CHANGES = "Turning TLS {on_or_off}: waiting for {units}"
 QUORUM_NOT_IN_EFFECT = "failover-quorum is not in effect: {reason}"
 QUORUM_UNCONFIRMED = "failover-quorum: the primary does not see three units yet"
 QUORUM_LACKS_VOTES = "failover-quorum lacks votes: {reason}"
-UNITS_MISSING = "Degraded: no answer from {units}"
-NO_REDUNDANCY = "Degraded, cannot survive another failure: no answer from {units}"
-OWN_REDIS_MISSING = "Degraded: waiting for Redis to start on {units}"
+DEGRADED = "Degraded"
+NO_REDUNDANCY = "Degraded, cannot survive another failure"
+ONLY_COPY = "only {unit} has the data"
+NO_ANSWER_FROM = "no answer from {units}"
+REDIS_TO_START = "waiting for Redis to start on {units}"
+UNITS_TO_SYNC = "waiting for {units} to sync"
+UNITS_INELIGIBLE = "{units} cannot take over yet"
+SYNC_WAITS = "waiting for {unit} to send the data"
+SYNC_RECEIVES = "receiving the data, {size} MiB so far"
+SYNC_LOADS_KEYS = "loading the data, {keys} keys"
+SYNC_LOADS_FILE = "loading the data, {percent}%"
+SYNC_WRITES_AOF = "in sync, writing its append-only file, {percent}%"
 UNITS_STARTING = "Adding units: waiting for {units} to start"
 FOLLOWS = "follows {source} as a read-only standby"
 SOURCE_WARNING = "source warning: {warning}"
@@ -381,7 +412,7 @@ FOREIGN_BACKUP = "the backup is from another application: {app} in model {model}
 """Appended to RESTORED, and returned by the ``restore`` action."""
 NOT_DELETED = "Old backups were not deleted: {reason}"
 VOLUME_LOW = (
-    "Low disk space, expand the volume: rewriting the append-only file may need {needed} MiB, "
+    "Low disk space, raise volume-size: rewriting the append-only file may need {needed} MiB, "
     "and has {room} MiB"
 )
 SLOW_VOLUME = "The volume is slow: Redis waited {seconds:.1f} s for a write"
@@ -415,6 +446,12 @@ PROMOTION_UNKNOWN = "The promotion may have happened: run status. The pod agent 
 NOT_WHILE_HELD = "the application is read-only: run promote-to-primary first"
 NOT_NOW = "Do not refresh now: {reason}"
 NOTHING_HELD = "No refresh is paused"
+REFRESH_WITHOUT_TRUST = (
+    "Without trust, Kubernetes may replace the next pod while the last one still syncs. One unit "
+    "may then have the only copy of the data, and if its pod stops too, clients wait until it "
+    "has restarted; with persistence=none the data is lost. To refresh one synced pod at a time, "
+    "first run: juju trust {app} --scope=cluster"
+)
 HOLD_NEEDS_TRUST = "Pausing a refresh needs trust: run juju trust {app} --scope=cluster"
 REFRESH_STAYS = (
     "The refresh stays paused: {reason}. To continue and risk data loss, add {check}=false"
@@ -473,7 +510,6 @@ WHY_ROTATING = "password rotation is in progress"
 WHY_NO_ANSWER = "Redis or Sentinel does not answer"
 WHY_NOT_SERVING = "Redis is not ready yet"
 WHY_NO_WRITES = "the primary rejects writes"
-WHY_FEW_REPLICAS = "min-replicas-to-write is temporarily lowered on the primary"
 WHY_NOT_COMPLETE = "Sentinel has not discovered all units yet"
 WHY_SILENT_PRIMARY = "the Redis of this unit is the primary and does not answer"
 WHY_NO_SUCCESSOR = "no remaining unit is the primary yet"
@@ -489,7 +525,6 @@ WHY_DATA_EXISTS = "data exists, or is about to be synced, on {units}"
 WHY_NEVER_BEGAN = "the first primary has not started yet, and does not need this action"
 WHY_NEWEST = "waiting for the unit with the newest data to take over"
 WHY_DEPARTING_COPY = "the remaining units are empty, waiting for {unit} to take over"
-WHY_SENTINEL_BEHIND = "the Sentinel of {unit} does not answer, or has an old config epoch"
 WHY_NOT_NOTICED = "some Sentinels have not noticed yet that the primary is down: {units}"
 WHY_NOBODY_FIT = "no replica can take over: {units}"
 WHY_NOT_ALL_FIT = "some replicas could not take over: {units}"
@@ -499,7 +534,7 @@ WHY_REPLACED = "Kubernetes is replacing the pod of {unit}"
 WHY_NOT_STARTED = "Redis or Sentinel has not started on {unit}"
 WHY_IMAGE_LACKS = "the image has no {names}"
 WHY_EXITS = '{server} fails with "{words}"'
-WHY_NOT_COPIED = "{unit} does not have the data yet"
+WHY_NOT_JOINED = "{unit} cannot take over yet"
 WHY_MIXED = "a refresh is in progress, units run different versions: {versions}"
 WHY_RESTARTS = "Redis is being restarted to apply {options}"
 WHY_SETUP = "modules or redis-conf are being applied"
@@ -621,8 +656,19 @@ ONLY_NODE = (
     + _spread
 )
 VOLUME_BELOW_MAXMEMORY = (
-    "The volume has {size} MiB, and data up to maxmemory may need {needed} MiB: expand the "
-    "volume, or lower maxmemory"
+    "The volume has {size} MiB, and data up to maxmemory may need {needed} MiB: raise "
+    "volume-size, or lower maxmemory"
+)
+ADVISE_UNITS = "Fewer than three units cannot fail over: juju scale-application {app} 3"
+ADVISE_TRUST = "Drains and refreshes do not wait for a sync: juju trust {app} --scope=cluster"
+ADVISE_MEMORY = "Redis has no memory limit: juju config {app} memory={size}"
+ADVISE_VOLUME = "The volume is too small for maxmemory: juju config {app} volume-size={size}"
+ADVISE_STORE = "Backups have no object store: juju integrate {app} s3-integrator"
+ADVISE_BACKUPS = "No backups are scheduled: juju config {app} backup-schedule=daily"
+ADVISE_RESTORE_TESTS = "Restores are not tested: juju config {app} backup-verify-schedule=daily"
+ADVISE_PASSWORD = (
+    "Redis is open without a password for {apps}. Once they can log in: juju config {app} "
+    "applications-without-password=none"
 )
 
 # The status action's writes-refused, if the primary's pod agent gives no reason.

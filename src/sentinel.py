@@ -12,7 +12,6 @@ import re
 from collections.abc import Mapping
 
 import redis
-import tenacity
 
 import constants as c
 from core.values.access import Access
@@ -97,6 +96,9 @@ class Sentinel:
 
     def reset(self, replicas: int, others: int, budget_s: float) -> None:
         """Reset, then wait until the given numbers of replicas and Sentinels are rediscovered."""
+        # Imported lazily: few hooks reset a Sentinel.
+        import tenacity
+
         with self._connect() as client:
             ask(client, "SENTINEL", "RESET", self._name)
 

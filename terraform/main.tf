@@ -32,7 +32,7 @@ check "constraints" {
 check "storage_directives" {
   assert {
     condition     = jsonencode(coalesce(var.storage_directives, {})) == jsonencode(coalesce(juju_application.redis.storage_directives, {}))
-    error_message = "A change of storage_directives is not applied, since it would destroy the application and its volumes. Expand the volumes with kubectl, and set the variable back to ${jsonencode(juju_application.redis.storage_directives)}."
+    error_message = "A change of storage_directives is not applied, since it would destroy the application and its volumes. Grow the volumes with the option volume-size, and set the variable back to ${jsonencode(juju_application.redis.storage_directives)}."
   }
 }
 

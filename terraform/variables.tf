@@ -56,7 +56,7 @@ variable "revision" {
 }
 
 variable "storage_directives" {
-  description = "Size or pool of the storage database, at creation. The default is 1 GiB, and Juju cannot grow it. A later change is ignored with a warning, since it would destroy the application."
+  description = "Size or pool of the storage database, at creation. The default is 1 GiB, and the option volume-size grows it. A later change is ignored with a warning, since it would destroy the application."
   type        = map(string)
   default     = {}
 }

@@ -12,7 +12,7 @@ _PATHS = {
     "security": r"security/|acl|tls|certificate|vault",
     "standby": r"standby|migration",
     "backups": r"backup|pitr|restore|archiver",
-    "upgrades": r"refresh|rollback|versions|image|charmhub|maintenance|stranded|test_base",
+    "upgrades": r"refresh|rollback|versions|image|charmhub|maintenance|drains|stranded|test_base",
     "failover": r"failover|test_failures|quorum|fault|mixed|agent|volume|aof|power|scal|copy|dns",
     "operations": r"",
 }

@@ -6,6 +6,7 @@
 from collections.abc import Iterator
 
 from lab.waiting import wait_until_clear
+from trials.clients import small_keys
 from trials.cluster import Cluster, ClusterError
 
 VALUE_BYTES = 10_000
@@ -45,6 +46,24 @@ def fill(cluster: Cluster, keys: int, value_bytes: int) -> None:
         replies = cluster.ask(unit, "redis", script, f"WAIT {replicas} 10000")
         if replies[-1:] != [str(replicas)]:
             raise ClusterError(f"{unit} was not filled: {replies}")
+    _rewrite_aofs(cluster, REWRITE_LIMIT_S)
+
+
+def fill_small(cluster: Cluster, keys: int, limit_s: float) -> None:
+    """Write the keys of ``small_keys``, and rewrite every unit's AOF within ``limit_s``."""
+    # Automatic rewrites at each doubling of the AOF would cost more than the writes.
+    units, name = cluster.alive(), "auto-aof-rewrite-percentage"
+    before = {
+        unit: cluster.ask(unit, "redis", f"CONFIG GET {name}", f"CONFIG SET {name} 0")[1]
+        for unit in units
+    }
+    small_keys.write(cluster.model.spawn, cluster.access, keys, len(units) - 1)
+    _rewrite_aofs(cluster, limit_s)
+    for unit, value in before.items():
+        cluster.ask(unit, "redis", f"CONFIG SET {name} {value}")
+
+
+def _rewrite_aofs(cluster: Cluster, limit_s: float) -> None:
     # Rewrite the AOF into RDB format. Redis keeps replying to clients while it loads that format,
     # but only rarely while it replays logged commands.
     for each in cluster.alive():
@@ -57,7 +76,7 @@ def fill(cluster: Cluster, keys: int, value_bytes: int) -> None:
         busy = [each for each, lines in replies.items() if "aof_rewrite_in_progress:1" in lines]
         return [f"{each} is rewriting its AOF" for each in busy]
 
-    wait_until_clear(rewrites, REWRITE_LIMIT_S)
+    wait_until_clear(rewrites, limit_s, interval_s=1.0)
 
 
 def fill_mb(cluster: Cluster, size_mb: int) -> None:

@@ -89,7 +89,7 @@ class RedisServer:
 
     # Process
 
-    def start(self) -> None:
+    def start(self, limit_s: float = START_LIMIT_S) -> None:
         """Start the server with the data in its folder, and wait until it replies."""
         log = self.folder / "log"
         port = str(self.port if self.host else 0)
@@ -112,7 +112,7 @@ class RedisServer:
                 return False
 
         try:
-            wait_until(replies, "the server replies", START_LIMIT_S, interval_s=0.02)
+            wait_until(replies, "the server replies", limit_s, interval_s=0.02)
         except BaseException:
             self.close()
             raise

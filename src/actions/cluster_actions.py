@@ -18,6 +18,7 @@ from actions.overview import (
     service_results,
     status_rows,
     status_table,
+    sync_results,
 )
 from context.hook import Hook
 from core.acl_policy import acl, passwords
@@ -27,6 +28,7 @@ from core.steps import PermitRepair, SetAppData
 from core.triggers import Overview, Routine, Switchover
 from core.values.failover_quorum import ForcedFailover
 from decisions import (
+    advice,
     disk_space,
     external_access,
     failover_quorum,
@@ -76,17 +78,19 @@ class Actions(ops.Object):
         rows = status_rows(state)
         primary = state.unit(state.agreed_primary)
         results = {"primary": primary, "table": status_table(rows), "json": json.dumps(rows)}
+        results["charm-version"] = self._hook.version
         if note := placement.note(state):
             results["nodes"] = note
         if note := disk_space.too_small_for_maxmemory(state):
             results["volume"] = note
         replies = query_all(possible_primaries(state), lambda h: fence_reasons(h, state.transport))
-        results |= refusal_results(state, replies)
+        results |= refusal_results(state, replies) | sync_results(state)
         results |= password_rotation.action_results(state)
         results |= restore_tests.action_results(state)
         results |= failover_quorum.action_results(state)
         results |= standby.action_results(state, time.time())
         results |= refresh_hold.action_results(state)
+        results |= advice.action_results(state, has_store=bool(self._hook.stores))
         return results | external_access.action_results(state) | self._full_statuses()
 
     def _full_statuses(self) -> dict[str, str]:
@@ -223,7 +227,8 @@ class Actions(ops.Object):
         last = state.planned[0]
         if state.agreed_primary != last:
             state = self._switch(state, last)
-        return versions.refresh_check_results(state, formats([last], state).get(last))
+        results = versions.refresh_check_results(state, formats([last], state).get(last))
+        return results | refresh_hold.check_results(state)
 
     @action
     def _on_start_empty(self, event: ops.ActionEvent) -> dict[str, str]:

@@ -34,7 +34,7 @@ def service_results(state: ClusterState) -> dict[str, str]:
         else:
             outside = sum(not state.is_unit(host) for host in redis.replicas)
             results["replicas-in-sync"] = str(max(0, redis.connected_replicas - outside))
-            # An alias kept for older scripts.
+            # The name up to charm version 2, kept for scripts.
             results["replicas-in-step"] = results["replicas-in-sync"]
     if sentinel is not None:
         results["sentinel"] = "running"
@@ -111,6 +111,31 @@ def _link(redis: RedisView) -> str:
     if redis.is_primary:
         return "refuses writes" if redis.refuses_writes else "-"
     return "up" if redis.link_up else "down"
+
+
+def sync_results(state: ClusterState) -> dict[str, str]:
+    """Return ``sync``, with one line for each unit that is getting its data."""
+    found = {state.unit(host): _sync_progress(state, host) for host in state.planned}
+    lines = [f"{unit}: {text}" for unit, text in found.items() if text]
+    return {"sync": "\n".join(lines)} if lines else {}
+
+
+def _sync_progress(state: ClusterState, host: str) -> str | None:
+    redis, primary = state.redis.get(host), state.redis.get(state.agreed_primary or "")
+    if loading := state.loading.get(host):
+        if loading.loaded_percent is not None:
+            return messages.SYNC_LOADS_FILE.format(percent=loading.loaded_percent)
+        total = f" of {primary.key_count:,}" if primary else ""
+        return messages.SYNC_LOADS_KEYS.format(keys=f"{loading.keys:,}{total}")
+    if redis is None or redis.is_primary:
+        return None
+    if redis.progress.received_bytes:
+        return messages.SYNC_RECEIVES.format(size=redis.progress.received_bytes // 2**20)
+    if not redis.link_up:
+        return messages.SYNC_WAITS.format(unit=state.unit(redis.primary_host))
+    if redis.priority == c.NOT_ELIGIBLE and not health.is_persisted(state, redis):
+        return messages.SYNC_WRITES_AOF.format(percent=redis.progress.fork_percent)
+    return None
 
 
 def status_table(found: Sequence[Row]) -> str:

@@ -18,9 +18,9 @@ import messages
 from backups.store import MissingError, Store, StoreError
 from core.backup_format import damage, timelines
 from core.backup_format.damage import Damage, Mark
-from core.backup_format.manifests import MANIFEST, Manifest, Origin
+from core.backup_format.manifests import MANIFEST, Manifest
 from core.backup_format.timelines import Base, MissingSegments, RecoveryWindow, Segment, Timeline
-from core.values.backups import name_at, time_of
+from core.values.backups import Origin, name_at, time_of
 from core.values.restore_tests import RestoreTest
 
 logger = logging.getLogger(__name__)

@@ -5,10 +5,11 @@
 
 import json
 from collections.abc import Sequence
-from dataclasses import asdict, dataclass
+from dataclasses import dataclass
 
 from core.backup_format import timelines
 from core.backup_format.timelines import RecoveryWindow
+from core.values.record import Record
 
 
 @dataclass(frozen=True)
@@ -39,7 +40,7 @@ class FlushEntry:
 
 
 @dataclass(frozen=True)
-class History:
+class History(Record):
     """The recovery windows and flushes of all applications in a store, newest first."""
 
     spans: tuple[Span, ...] = ()
@@ -61,9 +62,6 @@ class History:
             tuple(sorted(spans, key=lambda each: (each.from_ms, each.until_ms), reverse=True)),
             tuple(sorted(deletions, key=lambda each: each.time_ms, reverse=True)),
         )
-
-    def encode(self) -> str:
-        return json.dumps(asdict(self))
 
     @classmethod
     def decode(cls, text: str) -> "History":

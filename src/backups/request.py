@@ -5,13 +5,11 @@
 
 import hashlib
 import json
-from dataclasses import asdict, dataclass, field
+from dataclasses import dataclass, field
 
-from core.backup_format.manifests import Manifest, Origin
 from core.parsers.schedule import Retention
-from core.values.backups import Report, Work, name_at
-
-__all__ = ["JobRequest", "Manifest", "Origin", "StoreSettings"]
+from core.values.backups import Origin, Report, Work, name_at
+from core.values.record import Record
 
 
 @dataclass(frozen=True)
@@ -24,7 +22,7 @@ class StoreSettings:
 
 
 @dataclass(frozen=True)
-class JobRequest:
+class JobRequest(Record):
     """The parameters of a job or of the archiver."""
 
     work: Work
@@ -82,10 +80,6 @@ class JobRequest:
         """A digest that identifies the encryption key; empty without encryption."""
         first = self.keys.partition("\n")[0]
         return hashlib.sha256(first.encode()).hexdigest()[:16] if first else ""
-
-    def encode(self) -> str:
-        # Sort for a stable digest: Juju returns the store settings in varying order.
-        return json.dumps(asdict(self), sort_keys=True)
 
     @classmethod
     def decode(cls, text: str) -> "JobRequest":

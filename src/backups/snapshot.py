@@ -20,14 +20,16 @@ import messages
 from backups import archive
 from backups.job import CancelledError, Job, Transfer
 from backups.store import Store, StoreError
-from core.backup_format.manifests import MANIFEST, Manifest, Origin
-from core.values.backups import name_at
-from errors import AdapterError, JobError, WorkloadError
+from core.backup_format.manifests import MANIFEST, Manifest
+from core.values.backups import Origin, name_at
+from errors import AdapterError, DumpAbortedError, JobError, WorkloadError
 
 logger = logging.getLogger(__name__)
 
 UNFINISHED = ".unfinished"
 """The suffix of the in-progress marker."""
+DUMP_TRIES = 3
+"""The pod agent ends two forks that run out of memory, and slows writes for the third."""
 
 
 def create(job: Job) -> None:
@@ -49,11 +51,7 @@ def create(job: Job) -> None:
         store.delete(mark)
         raise JobError(messages.BACKUP_EXISTS)
     try:
-        with job.agent.dump(request.keys) as dump:
-            transfer = Transfer(dump.receive(), lambda _, rate: show_progress(job, rate))
-            # The upload completes only after the pod agent has verified the whole file.
-            store.write(name, transfer, expected_bytes)
-            summary = Manifest.decode(dump.result())
+        summary, transfer = _upload(job, name, expected_bytes)
     except (JobError, WorkloadError, CancelledError):
         _remove_unfinished(store, origin, [mark])
         raise
@@ -69,6 +67,22 @@ def create(job: Job) -> None:
     store.write(f"{name}{MANIFEST}", manifest.encode().encode())
     job.reporter.update(stored=name, stored_bytes=transfer.size)
     _remove_unfinished(store, origin, [mark, *marks])
+
+
+def _upload(
+    job: Job, name: str, expected_bytes: int, tries: int = DUMP_TRIES
+) -> tuple[Manifest, Transfer]:
+    try:
+        with job.agent.dump(job.request.keys) as dump:
+            transfer = Transfer(dump.receive(), lambda _, rate: show_progress(job, rate))
+            # The upload completes only after the pod agent has verified the whole file.
+            job.store.write(name, transfer, expected_bytes)
+            return Manifest.decode(dump.result()), transfer
+    except DumpAbortedError as e:
+        if tries == 1:
+            raise
+        logger.warning("The backup starts over: %s", e)
+    return _upload(job, name, expected_bytes, tries - 1)
 
 
 def show_progress(job: Job, rate: int) -> None:

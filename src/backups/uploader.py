@@ -10,8 +10,9 @@ from dataclasses import replace
 from backups import archive
 from backups.store import Store
 from core.backup_format.damage import Mark
-from core.backup_format.manifests import Manifest, Origin
+from core.backup_format.manifests import Manifest
 from core.backup_format.timelines import Segment, Timeline
+from core.values.backups import Origin
 from workload.backup_agent import CutSegment
 
 CHECK_PERIOD_S = 60.0

@@ -59,7 +59,11 @@ def check(
     own, *sent = _certificates(cert, cert_name)
     trusted = _certificates(ca, ca_name)
     try:
-        public = serialization.load_pem_private_key(key.encode(), password=None).public_key()
+        # Validating an RSA key is slow. Only certificates from the relation cover the hostnames,
+        # and the TLS library has validated their keys.
+        public = serialization.load_pem_private_key(
+            key.encode(), password=None, unsafe_skip_rsa_key_validation=covers_hostnames
+        ).public_key()
     except (ValueError, TypeError, UnsupportedAlgorithm) as e:
         raise MaterialError(messages.NOT_A_KEY.format(name=key_name)) from e
     if not _has_key(own, public):

@@ -7,6 +7,7 @@ import ipaddress
 import textwrap
 from collections.abc import Callable, Iterable
 from dataclasses import dataclass, field
+from datetime import datetime, timezone
 
 import ops
 from charmlibs.interfaces.tls_certificates import (
@@ -21,6 +22,7 @@ from constants import CERTIFICATES_RELATION
 
 _LONGEST_COMMON_NAME = 64
 _LONGEST_REASON = 300
+_RENEWAL_FRACTION = 0.8
 _SERVICE_SUFFIXES = ("", "-endpoints", "-primary", "-replicas")
 
 
@@ -77,12 +79,13 @@ class CertificateRequest(ops.Object):
             CERTIFICATES_RELATION,
             certificate_requests=lambda _: self._requests(),
             refresh_events=events,
-            renewal_relative_time=0.8,
+            renewal_relative_time=_RENEWAL_FRACTION,
             # The Vault charm's default role signs only RSA keys.
             key_algorithm=KeyAlgorithm.RSA,
         )
         for event in events:
             self.framework.observe(event, self._replace_unsigned_key)
+        self.framework.observe(charm.on.update_status, self._catch_up)
 
     def answer(self) -> Answer:
         issued, key = self._library.get_assigned_certificates()
@@ -98,6 +101,20 @@ class CertificateRequest(ops.Object):
         ca = "\n".join(each for each in chain if each != cert)
         csr = best.certificate_signing_request
         return Answer(cert, str(key), ca, bool(self._extra - csr.sans_dns - csr.sans_ip), refusal)
+
+    def _catch_up(self, event: ops.EventBase) -> None:
+        """Make up for a missed event, if there is work: a sync reads secrets four times."""
+        if not self._is_settled():
+            self._library.sync()
+            self._replace_unsigned_key(event)
+
+    def _is_settled(self) -> bool:
+        """Whether only the wanted request is published, and it is signed and needs no renewal."""
+        issued, _ = self._library.get_assigned_certificates()
+        if not issued or list(map(_attributes_of, self._published())) != [self._wanted]:
+            return False
+        start, end = issued[0].certificate.validity_start_time, issued[0].certificate.expiry_time
+        return datetime.now(timezone.utc) < start + (end - start) * _RENEWAL_FRACTION
 
     def _refusal(self) -> str:
         for csr in self._published():
@@ -129,7 +146,7 @@ class CertificateRequest(ops.Object):
         return [self._wanted]
 
     def _replace_unsigned_key(self, _: ops.EventBase) -> None:
-        """Replace an ECDSA key from an earlier charm revision with an RSA key.
+        """Replace an ECDSA key from charm version 5 or older with an RSA key.
 
         The ECDSA key is kept if the provider has issued a certificate for it. The charm cannot
         wait for an explicit rejection, because some providers never publish errors.

@@ -64,7 +64,7 @@ class UnitCertificate:
         """
         names = {*extra.split(","), *(external or ())} - {""}
         on = charm.on
-        events = [on.config_changed, on.upgrade_charm, on.update_status]
+        events = [on.config_changed, on.upgrade_charm]
         if external is not None:
             events.append(on[PEER_RELATION].relation_changed)
         self._request = CertificateRequest(charm, host, names, events, self._kept_key)

@@ -5,10 +5,9 @@
 
 import logging
 from collections.abc import Mapping, Sequence
-from dataclasses import dataclass
 from functools import cached_property
 from pathlib import Path
-from typing import Protocol
+from typing import NamedTuple, Protocol
 
 import ops
 from ops import hookcmds
@@ -47,8 +46,7 @@ class StoreLibrary(Protocol):
     def fetch_relation_data(self) -> Mapping[int, Mapping[str, str]]: ...
 
 
-@dataclass(frozen=True)
-class FailedHandover:
+class FailedHandover(NamedTuple):
     primary: str | None
     """The host that was the primary when the handover was attempted."""
     cause: str
@@ -97,7 +95,7 @@ class Hook:
 
     @property
     def version(self) -> str:
-        """The digest of the charm's source, written at pack time; empty if not packed."""
+        """The charm's version number and source digest, as ``N+DIGEST``; empty if not packed."""
         file = self.charm.charm_dir / "version"
         return file.read_text().strip() if file.exists() else ""
 

@@ -5,15 +5,15 @@
 
 import contextlib
 import enum
+import functools
 import json
 import logging
 import pathlib
 import re
 from collections.abc import Iterator, Sequence
-from dataclasses import dataclass
+from typing import NamedTuple
 
 import ops
-import tenacity
 from ops import hookcmds
 
 import constants as c
@@ -63,8 +63,7 @@ def ordinal(unit: str) -> int:
     return int(unit.rsplit("/", 1)[1])
 
 
-@dataclass(frozen=True)
-class UnitPlan:
+class UnitPlan(NamedTuple):
     """The names of the staying and the departing units, each sorted by unit number."""
 
     staying: Sequence[str]
@@ -75,16 +74,14 @@ class UnitPlan:
     """The endpoints that have a relation; None if unknown."""
 
 
-# Retry once, because goal-state can fail briefly while a unit is removed. More retries would not
-# help with a broken cross-model relation, which makes goal-state fail permanently.
-@tenacity.retry(
-    retry=tenacity.retry_if_exception_type(hookcmds.Error),
-    stop=tenacity.stop_after_attempt(2),
-    reraise=True,
-)
 def planned_units() -> UnitPlan:
     """Return the units from goal-state, which lists a new unit even before its pod exists."""
-    found = hookcmds.goal_state()
+    try:
+        found = hookcmds.goal_state()
+    except hookcmds.Error:
+        # goal-state can fail briefly while a unit is removed. More retries would not help with a
+        # broken cross-model relation, which makes it fail permanently.
+        found = hookcmds.goal_state()
     names = sorted(found.units, key=ordinal)
     leaving = [name for name in names if found.units[name].status == "dying"]
     staying = [name for name in names if name not in leaving]
@@ -120,6 +117,7 @@ class Peers:
         self._relation = model.get_relation(c.PEER_RELATION)
         self._units = {model.unit, *self._relation.units} if self._relation else set()
         self.relation_id = self._relation.id if self._relation else None
+        self._option_secrets: dict[tuple[str, Revision], dict[str, str]] = {}
 
     def app_data(self, key: str) -> str:
         return self._relation.data[self._model.app].get(key, "") if self._relation else ""
@@ -170,7 +168,7 @@ class Peers:
         return {
             "modules": request.modules,
             "redis-conf": request.conf,
-            # Earlier revisions did not store these three options, so infer their values from other
+            # Charm version 5 did not store these three options, so infer their values from other
             # databag keys.
             "failover-quorum": json.dumps(Activation.decode(self.app_data(c.QUORUM_KEY)).is_on),
             "tls-auth-clients": json.dumps(bool(self.app_data(c.CLIENT_AUTH_KEY))),
@@ -206,14 +204,17 @@ class Peers:
         """
         return {key: text for key in c.PLAIN_PASSWORD_KEYS if (text := self.app_data(key))}
 
+    @functools.cached_property
+    def _credentials(self) -> ops.Secret:
+        return self._model.get_secret(label=c.SECRET_LABEL)
+
     def secret(self) -> dict[str, str] | None:
         """Return the credentials secret's content, or None if it is not created yet."""
         try:
-            secret = self._model.get_secret(label=c.SECRET_LABEL)
-            content = secret.get_content()
+            content = self._credentials.get_content()
             if int(content.get("serial", "1")) < int(self.app_data(c.SERIAL_KEY) or "1"):
                 # Without ``refresh``, Juju returns the revision that this unit tracks.
-                content = secret.get_content(refresh=True)
+                content = self._credentials.get_content(refresh=True)
         except ops.SecretNotFoundError as e:
             # The leader creates the secret before it writes the unit list to the peer databag. If
             # the unit list is there, the secret must exist, and Juju's "not found" is wrong.
@@ -229,7 +230,7 @@ class Peers:
 
         The copy in the databag can be behind, because Juju reverts the databag when a hook fails.
         """
-        return int(self._model.get_secret(label=c.SECRET_LABEL).peek_content().get("serial", "1"))
+        return int(self._credentials.peek_content().get("serial", "1"))
 
     @translate_secret_errors()
     def add_secret(self, content: dict[str, str]) -> None:
@@ -237,25 +238,36 @@ class Peers:
 
     @translate_secret_errors()
     def change_secret(self, content: dict[str, str]) -> None:
-        self._model.get_secret(label=c.SECRET_LABEL).set_content(content)
+        self._credentials.set_content(content)
         # Triggers relation-changed on all units.
         self.set_app_data(c.SERIAL_KEY, content["serial"])
 
     def option_secret(
         self, option: str, secret_id: str, revision: Revision = Revision.LATEST
     ) -> dict[str, str]:
-        """Return the content of the Juju secret that a config option refers to."""
+        """Return the content of the Juju secret that a config option refers to.
+
+        Juju is asked once in a hook. A later change of the secret triggers another hook.
+        """
+        if (secret_id, revision) not in self._option_secrets:
+            self._option_secrets[secret_id, revision] = self._read(option, secret_id, revision)
+        return self._option_secrets[secret_id, revision]
+
+    def forget_option_secrets(self) -> None:
+        self._option_secrets.clear()
+
+    def _read(self, option: str, secret_id: str, revision: Revision) -> dict[str, str]:
         try:
-            secret = self._model.get_secret(id=secret_id)
+            # ``Model.get_secret`` would first read the tracked revision too.
             if revision is Revision.PEEKED:
-                content = secret.peek_content()
+                content = hookcmds.secret_get(id=secret_id, peek=True)
             else:
-                content = secret.get_content(refresh=revision is Revision.LATEST)
-            # A value read from a file keeps its trailing newline.
-            return {key: text.strip() for key, text in content.items()}
-        except ops.SecretNotFoundError as e:
-            raise SecretError(messages.SECRET_NOT_THERE.format(option=option)) from e
-        except ops.ModelError as e:
-            logger.info("%s", e)
+                content = hookcmds.secret_get(id=secret_id, refresh=revision is Revision.LATEST)
+        except hookcmds.Error as e:
+            if "not found" in e.stderr.lower():
+                raise SecretError(messages.SECRET_NOT_THERE.format(option=option)) from e
+            logger.info("%s", e.stderr)
             text = messages.SECRET_NOT_GRANTED.format(option=option, app=self._model.app.name)
             raise SecretError(text) from e
+        # A value read from a file keeps its trailing newline.
+        return {key: text.strip() for key, text in content.items()}

@@ -21,7 +21,7 @@ from core.values.exposure import ExposureView
 from core.values.failover_quorum import QuorumView
 from core.values.foreign_data import ForeignDataView
 from core.values.maintenance import MaintenanceView
-from core.values.nodes import Logins, RedisView, SentinelView
+from core.values.nodes import Logins, Progress, RedisView, SentinelView
 from core.values.observability import DashboardsView, LogsView, MetricsView
 from core.values.pod import ContainerView, LegacyData, PodView, ServiceView, VolumeView
 from core.values.redis_interface import Client
@@ -167,6 +167,8 @@ class ClusterState:
     """The RDB version of each host. Collected only if server versions differ."""
     redis_refusals: Mapping[str, ErrorKind] = field(default_factory=dict)
     sentinel_refusals: Mapping[str, ErrorKind] = field(default_factory=dict)
+    loading: Mapping[str, Progress] = field(default_factory=dict)
+    """The progress of each Redis that is loading its data, if it has reported any."""
     replies: Mapping[tuple[str, str], str] = field(default_factory=dict)
     """Error replies, by node kind and host."""
     transport: Transport = Transport()

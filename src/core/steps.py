@@ -9,7 +9,10 @@ from dataclasses import dataclass, field
 import messages
 
 
+@dataclass(frozen=True)
 class Step:
+    """The base of all steps. Only a subclass that adds fields has to be a dataclass itself."""
+
     leader_only = False
     aborts_plan = False
     """Whether to skip the remaining steps if this step fails."""
@@ -87,7 +90,6 @@ class ClaimVolume(Step):
     keeps_data: bool
 
 
-@dataclass(frozen=True)
 class AllowEmptyPrimary(Step):
     """Allow the pod agent to start a primary without data, to bootstrap the application."""
 
@@ -111,14 +113,12 @@ class StopService(Step):
     service: str
 
 
-@dataclass(frozen=True)
 class RewriteAof(Step):
     """Rewrite the local AOF, so that it contains no commands for deleted keys."""
 
     aborts_plan = True
 
 
-@dataclass(frozen=True)
 class RestartRedis(Step):
     """Restart the Redis of this unit, after a handover if it is primary."""
 
@@ -162,32 +162,32 @@ class ResetSentinel(Step):
 
 @dataclass(frozen=True)
 class Handover(Step):
-    """Move the primary role to a replica without losing a write."""
+    """Move the primary role to the best of ``targets`` without losing a write."""
 
     source: str
-    target: str
+    targets: tuple[str, ...]
 
 
 @dataclass(frozen=True)
 class AllowPromotion(Step):
-    """As a last resort, let Sentinel promote a replica that has not synced with the primary."""
+    """As a last resort, let Sentinel promote the best of ``hosts``, though it has not synced."""
 
     leader_only = True
-    host: str
+    hosts: tuple[str, ...]
 
 
 @dataclass(frozen=True)
 class AllowDepartingPromotion(Step):
-    """Like ``AllowPromotion``, but for a departing replica, and not limited to the leader."""
+    """Like ``AllowPromotion``, but for departing replicas, and not limited to the leader."""
 
-    host: str
+    hosts: tuple[str, ...]
 
 
 @dataclass(frozen=True)
 class ForceFailover(Step):
-    """Make a host's Sentinel promote a replica without a vote."""
+    """Make a Sentinel promote the best of ``hosts`` without a vote, if that one is eligible."""
 
-    host: str
+    hosts: tuple[str, ...]
 
 
 @dataclass(frozen=True)

@@ -62,29 +62,24 @@ class RemoveFile(Step):
     path: str
 
 
-@dataclass(frozen=True)
 class StartArchiver(Step):
     leader_only = True
 
 
-@dataclass(frozen=True)
 class UpdateArchiver(Step):
     """Send new credentials and keys to the running archiver, without losing buffered writes."""
 
     leader_only = True
 
 
-@dataclass(frozen=True)
 class StopArchiver(Step):
     pass
 
 
-@dataclass(frozen=True)
 class LogArchiver(Step):
     """Forward the archiver's log to Juju."""
 
 
-@dataclass(frozen=True)
 class StartLagMetric(Step):
     """Initialise the continuous backup lag metric, so that lag shows even if no upload works."""
 
@@ -131,7 +126,7 @@ def end_steps(view: BackupsView) -> Iterator[Step]:
 
 def _end_backup(view: BackupsView) -> Iterator[Step]:
     report, noted = view.latest_backup, view.volume.backup if view.volume else ""
-    if report is None and (began_s := time_of(noted)) is not None:
+    if noted and report is None and (began_s := time_of(noted)) is not None:
         lost = Report(Work.BACKUP, noted, began_s)
         yield EndJob(lost.failed(messages.JOB_UNFINISHED, view.now_s, retry_after_s=0))
     elif report and not report.is_logged:

@@ -34,7 +34,6 @@ from decisions.redis_config import (
     due,
     keeps_startup_down_after,
     max_lag_s,
-    min_replicas,
     sentinel_options,
 )
 
@@ -97,8 +96,8 @@ def workload_steps(state: ClusterState) -> Iterator[s.Step]:
             yield s.WriteFiles(c.SENTINEL)
         if c.SENTINEL not in state.pod.sentinel.running:
             # Sync /etc/hosts first: without DNS, each lookup blocks Sentinel for seconds.
-            if c.NAMES_SERVICE not in state.pod.sentinel.running:
-                yield s.StartService(c.SENTINEL, c.NAMES_SERVICE)
+            if c.HELPERS_SERVICE not in state.pod.sentinel.running:
+                yield s.StartService(c.SENTINEL, c.HELPERS_SERVICE)
             if not state.volume.has_sentinel_conf:
                 yield s.WriteSentinelConf(state.recorded_primary)
             if may_start:
@@ -152,7 +151,7 @@ def own_sentinel_steps(state: ClusterState) -> Iterator[s.Step]:
         if primary is not None:
             yield s.RenewSentinel(primary)
         return
-    agreed = state.agreed_primary
+    agreed = state.agreed_primary or _winner_of_tie(state, sentinel)
     if agreed and agreed != sentinel.primary_host and _has_stale_primary(state, sentinel, agreed):
         yield s.RenewSentinel(agreed)
         return
@@ -163,6 +162,16 @@ def own_sentinel_steps(state: ClusterState) -> Iterator[s.Step]:
         waits = name == "down-after-milliseconds" and keeps_startup_down_after(state, sentinel)
         if sentinel.options.get(name) != value and not waits:
             yield s.SetSentinel(state.host, name, value)
+
+
+def _winner_of_tie(state: ClusterState, sentinel: SentinelView) -> str | None:
+    """Return the only primary, if Sentinels with the same epoch are split evenly over it."""
+    views = [state.sentinels[host] for host in state.planned if host in state.sentinels]
+    named = [view.primary_host for view in views if view.config_epoch == sentinel.config_epoch > 0]
+    serving = [host for host in state.planned if is_primary(state, host) or state.is_loading(host)]
+    if len(serving) == 1 and 2 * named.count(serving[0]) == len(named) == len(state.planned):
+        return serving[0]
+    return None
 
 
 def _has_stale_primary(state: ClusterState, sentinel: SentinelView, agreed: str) -> bool:
@@ -226,8 +235,6 @@ def requeue_steps(state: ClusterState) -> Iterator[s.Step]:
         # Poll until Sentinel knows all units. A change of primary needs no polling, because the
         # leader writes it to the peer databag, which triggers an event.
         yield s.Requeue(messages.WHY_NOT_COMPLETE)
-    elif redis.is_primary and redis.write_guard < min_replicas(state):
-        yield s.Requeue(messages.WHY_FEW_REPLICAS)
     elif disk_space.full(state) and not state.config.persists:
         # Only with persistence does the pod agent report that there is room again.
         yield s.Requeue(messages.VOLUME_FULL)

@@ -262,7 +262,7 @@ def _create_on_peers(state: ClusterState, steps: list[Step]) -> Iterator[Step]:
 
 
 def _application_data(state: ClusterState, client: Client) -> dict[str, str]:
-    # An earlier charm release may have set up this relation without ``SUPPORTS_SECRETS``. In that
+    # The previous charm may have set up this relation without ``SUPPORTS_SECRETS``. In that
     # case, add the field only after the client's credentials have been shared.
     published = client.app_data
     is_served = (

@@ -42,12 +42,16 @@ def too_small_for_data(state: ClusterState) -> str | None:
     return messages.VOLUME_LOW.format(room=room >> 20, needed=needed >> 20)
 
 
+def needed_for_maxmemory(redis: RedisView) -> int:
+    # One more copy for dump.rdb, which holds a full sync until the AOF is rewritten.
+    return (_COPIES + 1) * int(redis.settings.get("maxmemory", 0))
+
+
 def too_small_for_maxmemory(state: ClusterState) -> str | None:
     redis, size = state.own_redis, state.volume.size_bytes
     if redis is None or size is None or not state.config.persists:
         return None
-    # One more copy for dump.rdb, which a full sync leaves behind.
-    needed = (_COPIES + 1) * int(redis.settings.get("maxmemory", 0))
+    needed = needed_for_maxmemory(redis)
     if size >= needed:
         return None
     return messages.VOLUME_BELOW_MAXMEMORY.format(size=size >> 20, needed=needed >> 20)

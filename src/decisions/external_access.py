@@ -56,7 +56,7 @@ def _report(state: ClusterState) -> ExternalReport | None:
 
 
 def record_steps(state: ClusterState) -> Iterator[Step]:
-    """Add the load balancer annotations to an ``ExposureRecord`` from an earlier charm revision.
+    """Add the load balancer annotations to an ``ExposureRecord`` from charm version 4.
 
     The annotations are copied from the option values saved in the peer databag, so this function
     must run before the leader overwrites those values.

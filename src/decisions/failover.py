@@ -6,12 +6,15 @@
 ``leader_steps`` manages the whole application. ``leaving_steps`` runs on a departing unit. That
 unit hands over the primary role, and delays its removal while it may have the only copy of data.
 
+The charm decides when the primary changes, and which units are permitted. The pod agent ranks
+them.
+
 Juju's goal-state, not the event, determines which units remain (``planned``) and which are being
 removed (``leaving``). The ``quorum`` is a majority of the planned units. A unit is ``stopping`` in
 the last hook of its pod.
 """
 
-from collections.abc import Iterator, Mapping
+from collections.abc import Collection, Iterable, Iterator, Mapping
 
 import constants as c
 import messages
@@ -19,8 +22,10 @@ from core import steps as s
 from core.state import ClusterState
 from core.triggers import Departure
 from core.values.nodes import SentinelView
-from decisions import candidates, external_replicas, failover_quorum, health, recovery
+from core.values.promotion import PromotionRequest
+from decisions import candidates, external_replicas, health, recovery
 from decisions.health import down_ms, is_primary, knows_latest_epoch
+from decisions.redis_config import min_replicas
 
 REVIVE_AFTER_MS = 60_000
 """How long to wait for a lost primary's pod to return."""
@@ -103,14 +108,14 @@ def _external_primary_steps(state: ClusterState) -> Iterator[s.Step]:
     """
     silent = [host for host in state.planned if host not in state.redis]
     last = state.recorded_primary
-    if best_replica(state) is not None:
+    if _eligible(state, state.planned):
         yield s.Requeue(messages.WHY_FAILING_OVER)
     elif silent:
         yield s.Requeue(messages.WHY_DATA_UNKNOWN.format(units=state.units(silent)))
     elif last in state.planned and (state.redis[last].has_keys or len(state.planned) == 1):
-        yield s.AllowPromotion(last)
+        yield s.AllowPromotion((last,))
     else:
-        yield from _promote_newest_data(state)
+        yield from _promote_newest_data(state, departing=())
 
 
 def _record_primary_steps(state: ClusterState) -> Iterator[s.Step]:
@@ -166,23 +171,19 @@ def _is_stable(state: ClusterState, host: str, primary: str) -> bool:
 
 def handover_steps(state: ClusterState, source: str) -> Iterator[s.Step]:
     """Move the primary role from a live node to an eligible replica."""
-    # The pod agent refuses a target that does not vote, so try the others first.
-    silent = failover_quorum.silent_members(state)
-    targets = sorted(candidates.candidates(state, source), key=lambda host: host in silent)
+    targets = tuple(candidates.candidates(state, source))
     ordered = state.ordered.target if state.ordered else None
     if state.failing_over:
         yield s.Requeue(messages.WHY_FAILING_OVER)
     elif state.redis[source].handover_locks:
         yield s.Requeue(messages.WHY_HANDOVER_RUNNING)
     elif ordered is not None and ordered in targets:
-        yield s.Handover(source, ordered)
+        yield s.Handover(source, (ordered,))
     elif ordered is not None:
         why = candidates.why_not(state, source, ordered) or messages.UNFIT_NOBODY
         yield s.Requeue(messages.WHY_NOBODY_FIT.format(units=why))
     elif targets:
-        # Replication lag does not affect the choice. The handover pauses writes until the chosen
-        # replica has caught up.
-        yield s.Handover(source, targets[0])
+        yield s.Handover(source, targets)
     else:
         why = candidates.why_others_cannot(state, source) or messages.UNFIT_NOBODY
         yield s.Requeue(messages.WHY_NOBODY_FIT.format(units=why))
@@ -199,26 +200,26 @@ def replace_steps(state: ClusterState, primary: str) -> Iterator[s.Step]:
         elif primary != state.host:
             yield s.Requeue(messages.WHY_OWN_HANDOVER.format(unit=state.unit(primary)))
         return
-    best = best_replica(state)
+    eligible = _eligible(state, state.planned)
     if len(state.planned) == 1 and is_primary(state, state.planned[0]):
         # The only remaining unit is already the primary. This happens when a departing unit's
         # Sentinel promotes it, and then stops before announcing the failover.
-        best = state.planned[0]
+        eligible = state.planned
     if primary in state.redis:
         yield from _finish_missed_handover(state, primary)
         yield s.Requeue(messages.WHY_NOT_NAMED)
-    elif best is None and primary in state.leaving and down_ms(state) < REVIVE_AFTER_MS:
+    elif not eligible and primary in state.leaving and down_ms(state) < REVIVE_AFTER_MS:
         # The primary's unit still exists, so Kubernetes may bring its pod back. Wait for the pod.
         yield s.Requeue(messages.WHY_NO_OTHER)
-    elif best is None and all(host in state.redis for host in state.planned):
-        yield from _promote_newest_data(state)
-    elif best is None:
+    elif not eligible and all(host in state.redis for host in state.planned):
+        yield from _promote_newest_data(state, state.leaving)
+    elif not eligible:
         silent = state.units(h for h in state.planned if h not in state.redis)
         yield s.Requeue(messages.WHY_DATA_UNKNOWN.format(units=silent))
     elif all(h in state.sentinels and state.sentinels[h].primary_down_ms for h in state.planned):
         # Removed Sentinels cannot vote, so there may never be a majority again. Forcing is safe
         # because all remaining Sentinels report the primary as down.
-        yield s.ForceFailover(best)
+        yield s.ForceFailover(eligible)
     else:
         down = {h for h, view in state.sentinels.items() if view.primary_down_ms}
         unaware = state.units(set(state.planned) - down)
@@ -240,19 +241,19 @@ def revive_steps(state: ClusterState, primary: str) -> Iterator[s.Step]:
         yield s.Requeue(messages.WHY_SILENT.format(unit=state.unit(primary)))
     if primary in state.redis or lacks_majority or waited_ms == 0:
         return
-    best = best_replica(state)
-    if departing := recovery.departing_copy(state):
+    eligible = _eligible(state, state.planned)
+    if departing := recovery.departing_copies(state):
         # Leave it to ``departing_copy_steps``. An empty primary would erase that copy.
-        yield s.Requeue(messages.WHY_DEPARTING_COPY.format(unit=state.unit(departing)))
-    elif is_suspended and best is not None:
-        yield s.ForceFailover(best)
+        yield s.Requeue(messages.WHY_DEPARTING_COPY.format(unit=state.units(departing)))
+    elif is_suspended and eligible:
+        yield s.ForceFailover(eligible)
     elif waited_ms < REVIVE_AFTER_MS:
-        if best is None:
+        if not eligible:
             yield s.Requeue(messages.WHY_NO_OTHER)
-    elif best is None:
-        yield from _promote_newest_data(state)
+    elif not eligible:
+        yield from _promote_newest_data(state, state.leaving)
     else:
-        yield s.ForceFailover(best)
+        yield s.ForceFailover(eligible)
 
 
 def departing_copy_steps(state: ClusterState) -> Iterator[s.Step]:
@@ -261,8 +262,8 @@ def departing_copy_steps(state: ClusterState) -> Iterator[s.Step]:
     The empty primary's unit decides, because the leader may be the one that waits to leave.
     """
     is_empty = state.volume.is_empty and state.own_redis is None
-    best = recovery.departing_copy(state)
-    if not (is_empty and state.agreed_primary == state.host) or best is None:
+    copies = recovery.departing_copies(state)
+    if not (is_empty and state.agreed_primary == state.host) or not copies:
         return
     if state.failing_over or any(is_primary(state, host) for host in state.leaving):
         return
@@ -274,13 +275,10 @@ def departing_copy_steps(state: ClusterState) -> Iterator[s.Step]:
     ]
     if unknown and down_ms(state) < REVIVE_AFTER_MS:
         yield s.Requeue(messages.WHY_DATA_UNKNOWN.format(units=state.units(unknown)))
-    elif state.redis[best].priority == c.NOT_ELIGIBLE:
-        yield s.AllowDepartingPromotion(best)
-    elif knows_latest_epoch(state, best):
-        # Too few Sentinels may be left for a vote.
-        yield s.ForceFailover(best)
     else:
-        yield s.Requeue(messages.WHY_SENTINEL_BEHIND.format(unit=state.unit(best)))
+        yield s.AllowDepartingPromotion(copies)
+        # Too few Sentinels may be left for a vote.
+        yield from _force_once_eligible(state, copies)
 
 
 def _finish_missed_handover(state: ClusterState, primary: str) -> Iterator[s.Step]:
@@ -295,58 +293,58 @@ def _finish_missed_handover(state: ClusterState, primary: str) -> Iterator[s.Ste
     view = state.redis.get(target)
     if view is None or view.primary_host != primary or (old.has_keys and not view.has_keys):
         return
-    if view.priority == c.NOT_ELIGIBLE:
-        yield s.AllowPromotion(target)
-    elif target in state.sentinels:
-        yield s.ForceFailover(target)
+    # Only ``target`` has the writes since its promotion. No clock may overrule that, so permit
+    # only the units whose offsets can be compared with its own.
+    others = [h for h in state.planned if h in state.redis and h not in (primary, target)]
+    hosts = (target, *(h for h in others if state.redis[h].history == view.history))
+    yield s.AllowPromotion(hosts)
+    yield from _force_once_eligible(state, hosts)
 
 
-def _promote_newest_data(state: ClusterState) -> Iterator[s.Step]:
-    """Allow Sentinel to promote the unit with the newest data, and no other."""
+def _promote_newest_data(state: ClusterState, departing: Collection[str]) -> Iterator[s.Step]:
+    """Have the unit with the newest data promoted, among the planned ones and ``departing``."""
     some_skipped = any(health.has_skipped_loading(state, view) for view in state.redis.values())
-    if some_skipped or any(map(state.is_loading, state.planned)):
+    if some_skipped or any(map(state.is_loading, (*state.planned, *departing))):
         yield s.Requeue(messages.WHY_NEWEST)
         return
-    # If the application has never had data, all units tie and the first unit is promoted.
-    times = state.data_times if state.initialised else dict.fromkeys(state.planned, 0.0)
-    if not state.config.persists:
-        times = {h: float(view.has_keys and view.offset_bytes) for h, view in state.redis.items()}
-    replicas = [h for h in state.planned if h in state.redis and h in times]
-    newest = _highest_offset_replica(state) or max(replicas, key=lambda h: times[h], default=None)
     with_keys = {host for host, view in state.redis.items() if view.has_keys}
-    if newest is None:
+    # A unit without a data time began with an empty volume.
+    needs_data = state.initialised and state.config.persists
+    suitable = {*with_keys, *state.data_times} if needs_data else {*state.planned}
+    staying = [h for h in state.planned if h in state.redis and h in suitable]
+    hosts = (*staying, *sorted(with_keys.intersection(departing)))
+    if not hosts:
         yield s.Requeue(messages.WHY_NO_OTHER)
-    elif with_keys and with_keys <= state.leaving:
+    elif with_keys and with_keys.isdisjoint(hosts):
         yield s.Requeue(messages.WHY_DATA_EXISTS.format(units=state.units(with_keys)))
     else:
-        yield s.AllowPromotion(newest)
+        yield s.AllowPromotion(hosts)
+        if down_ms(state):
+            yield from _force_once_eligible(state, hosts)
         yield s.Requeue(messages.WHY_NEWEST)
 
 
-def _highest_offset_replica(state: ClusterState) -> str | None:
-    """Return the replica with the highest offset, or None if offsets are not comparable."""
-    # Offsets are comparable only if all replicas share one replication ID (``history``). The ID
-    # differs on a replica that has restarted or has never synced with the last primary.
-    replicas = [h for h in state.planned if h != state.agreed_primary]
-    views = {h: state.redis[h] for h in replicas if h in state.redis}
-    histories = {view.history for view in views.values()}
-    if len(views) < len(replicas) or len(histories) != 1 or "" in histories:
-        return None
-    best = max(replicas, key=lambda h: views[h].offset_bytes)
-    return best if views[best].has_keys else None
+def _force_once_eligible(state: ClusterState, hosts: tuple[str, ...]) -> Iterator[s.Step]:
+    if _eligible(state, hosts):
+        yield s.ForceFailover(hosts)
 
 
-def best_replica(state: ClusterState) -> str | None:
-    """Return the promotable replica with the highest offset, ignoring departing units."""
-    eligible = [
-        h
-        for h in state.planned
-        if (redis := state.redis.get(h))
-        and not redis.is_primary
-        and redis.priority != c.NOT_ELIGIBLE
-        and knows_latest_epoch(state, h)
-    ]
-    return max(eligible, key=lambda h: state.redis[h].offset_bytes, default=None)
+def _eligible(state: ClusterState, hosts: Iterable[str]) -> tuple[str, ...]:
+    """Return those of ``hosts`` that are replicas which Sentinel may promote."""
+    replicas = [h for h in hosts if h in state.redis and not is_primary(state, h)]
+    return tuple(h for h in replicas if state.redis[h].priority != c.NOT_ELIGIBLE)
+
+
+def promotion_request(state: ClusterState, hosts: Iterable[str]) -> PromotionRequest:
+    """Return the request with which the pod agent chooses one of ``hosts``."""
+    return PromotionRequest(
+        primary=state.agreed_primary or "",
+        permitted=list(hosts),
+        redis=sorted(state.redis),
+        # A departing unit may stop its Sentinel in the middle of the failover.
+        sentinels=sorted(state.sentinels, key=lambda host: (host in state.leaving, host)),
+        dataTimes=dict(state.data_times) if state.config.persists else {},
+    )
 
 
 # Steps of a departing unit
@@ -368,10 +366,30 @@ def leaving_steps(state: ClusterState) -> Iterator[s.Step]:
         # Let the local Sentinel finish its failover. Stopping it now would leave replicas attached
         # to the old primary.
         yield s.Requeue(messages.WHY_STILL_FAILS_OVER)
-    elif state.stopping and (
+    elif (state.stopping or _is_spare(state)) and (
         c.REDIS in state.pod.redis.running or c.SENTINEL in state.pod.sentinel.running
     ):
         yield s.ShutDown(keeps_state=not state.planned)
+
+
+def _is_spare(state: ClusterState) -> bool:
+    """Whether the remaining units are configured for their number, and can fail over alone.
+
+    A departing replica then stops at once, so that the leader resets the Sentinels while Juju
+    runs the unit's other hooks, of which there is one for each peer.
+    """
+    primary = health.primary_of(state)
+    if primary not in state.planned or not state.units_known or state.failover_quorum.activation:
+        return False
+    return (
+        # The leader has told the clients about the remaining units.
+        state.recorded_units == state.planned
+        and not (state.is_leader or state.failing_over or state.handing_over)
+        and all(_is_stable(state, host, primary) for host in state.planned)
+        and all(state.sentinels[host].quorum == state.quorum for host in state.planned)
+        and len(candidates.candidates(state, primary)) == len(state.planned) - 1
+        and state.redis[primary].write_guard == min_replicas(state) > 0
+    )
 
 
 def is_needed(state: ClusterState) -> bool:
@@ -391,8 +409,11 @@ def is_needed(state: ClusterState) -> bool:
         return is_named_primary or (leaves_no_primary and state.initialised)
     if redis.is_primary:
         return True
-    followed = redis.primary_host
-    if not leaves_no_primary or followed not in state.planned:
+    followed = redis.primary_host or ""
+    # A departing primary that is up stays until it has handed over.
+    if not leaves_no_primary or is_primary(state, followed) or not state.is_unit(followed):
+        return False
+    if followed not in state.planned and not health.may_have_data(state, redis):
         return False
     # The local Redis replicates from ``followed``, which is not confirmed as the primary. If
     # ``followed`` answered the charm with an error, it is at least running and has the data, so
@@ -420,7 +441,8 @@ def may_yet_hand_over(state: ClusterState) -> bool:
 def _is_replaced(state: ClusterState) -> bool:
     """Whether another host is primary, and a Sentinel with the latest epoch confirms it."""
     agreed = state.agreed_primary
-    if agreed in (None, state.host) or not is_primary(state, agreed):
+    # Most Sentinels name the old primary until a failover ends, even if it promotes this unit.
+    if agreed in (None, state.host) or not is_primary(state, agreed) or state.failing_over:
         return False
     # A restarted Sentinel reports the former primary until the others update it.
     return any(

@@ -10,6 +10,7 @@ import messages
 from core.state import ClusterState
 from core.triggers import Overview
 from core.values.nodes import KnownReplica, RedisView, SentinelView
+from core.values.pod import SyncDelay
 from errors import ErrorKind
 
 
@@ -32,7 +33,8 @@ def failing_primary(state: ClusterState) -> str | None:
     redis = state.redis.get(host) if host else None
     if redis is None or not redis.should_accept_writes:
         return None
-    return host if redis.fails_writes or host in state.shortages else None
+    is_short = state.shortages.get(str(host)) not in (None, *(each.value for each in SyncDelay))
+    return host if redis.fails_writes or is_short else None
 
 
 def too_few_joined(state: ClusterState) -> bool:

@@ -32,7 +32,6 @@ from core.values.nodes import Logins
 from errors import ErrorKind
 
 
-@dataclass(frozen=True)
 class CreateCredentials(Step):
     leader_only = True
 

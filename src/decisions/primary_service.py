@@ -30,7 +30,7 @@ def leader_steps(state: ClusterState) -> Iterator[Step]:
         # Service may still route to the primary.
         if state.clients.name and (report.leads_to or report.forbidden):
             yield SetAppData(c.SERVICE_HOST_KEY, "")
-    elif not state.clients.name and c.SERVICE_KEEPER in state.pod.sentinel.running:
+    elif not state.clients.name and c.HELPERS_SERVICE in state.pod.sentinel.running:
         # Poll: the pod agent triggers a hook only when an error appears or clears.
         yield Requeue(messages.WHY_NO_KUBERNETES)
 

@@ -73,14 +73,13 @@ def unit_steps(state: ClusterState) -> Iterator[Step]:
         yield SetUnitData(c.EMPTY_KEY, "true" if state.volume.is_empty else "")
 
 
-def departing_copy(state: ClusterState) -> str | None:
-    """Return the departing unit to take the data from, if all remaining units are empty."""
-    views = {host: state.redis[host] for host in sorted(state.leaving) if host in state.redis}
-    if not views or not _are_planned_units_empty(state):
-        return None
-    best = max(views, key=lambda host: (views[host].has_keys, views[host].offset_bytes))
+def departing_copies(state: ClusterState) -> tuple[str, ...]:
+    """Return the departing units that may supply the data, if all remaining units are empty."""
+    if not _are_planned_units_empty(state):
+        return ()
+    hosts = sorted(state.leaving & state.redis.keys())
     # With persistence, only the operator may decide to start empty.
-    return best if views[best].has_keys or not state.config.persists else None
+    return tuple(h for h in hosts if state.redis[h].has_keys or not state.config.persists)
 
 
 def why_no_repair(state: ClusterState, confirmed: int) -> str | None:

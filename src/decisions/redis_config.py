@@ -74,23 +74,20 @@ _ALL_EVENTS = "g$lshzxetd"
 
 
 def wanted(state: ClusterState) -> dict[str, str]:
-    settings = dict(state.config.settings)
-    if state.config.memory_percent:
-        limit = state.pod.redis.memory_bytes or 0
-        settings["maxmemory"] = str(limit * state.config.memory_percent // 100)
-    return settings
+    """Return the settings that the charm applies. The pod agent applies ``maxmemory``."""
+    return {name: value for name, value in state.config.settings if name != "maxmemory"}
 
 
 def client_memory_overrides(state: ClusterState) -> tuple[str, ...]:
-    """Return the names of the bounds on client buffers that ``redis-conf`` sets."""
+    """Return the names of the pod agent's memory settings that ``redis-conf`` sets."""
     names = (each.name for each in state.setup.in_use.settings if not each.is_removed)
-    return tuple(name for name in names if name in c.CLIENT_BOUNDS)
+    return tuple(name for name in names if name in (*c.CLIENT_BOUNDS, *c.MEMORY_SETTINGS))
 
 
 def is_left_to_agent(state: ClusterState, setting: Setting) -> bool:
     """Whether the pod agent, not the server's default, replaces a line that ``redis-conf`` had."""
-    has_limit = state.pod.redis.memory_bytes is not None
-    return has_limit and setting.is_removed and setting.name in c.CLIENT_BOUNDS
+    client_bounds = () if state.pod.redis.memory_bytes is None else c.CLIENT_BOUNDS
+    return setting.is_removed and setting.name in (*client_bounds, *c.MEMORY_SETTINGS)
 
 
 def _conf_settings(state: ClusterState) -> list[Setting]:
@@ -162,6 +159,8 @@ def manual_change_status(state: ClusterState) -> str | None:
     if redis is None:
         return None
     left = _differing(state).keys() - due(state).keys()
+    if state.pod.memory.is_manual:
+        left.add("maxmemory")
     settings = ", ".join(f"{name} {redis.settings.get(name)}" for name in sorted(left))
     return messages.BY_HAND.format(settings=settings) if settings else None
 

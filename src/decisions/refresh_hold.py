@@ -89,7 +89,7 @@ def remarks(state: ClusterState, refresh: Refresh, cause: str = "") -> str:
 
 
 def _wait_reason(state: ClusterState, refresh: Refresh) -> str:
-    texts = {Phase.STARTING: messages.WHY_NOT_STARTED, Phase.COPYING: messages.WHY_NOT_COPIED}
+    texts = {Phase.STARTING: messages.WHY_NOT_STARTED, Phase.COPYING: messages.WHY_NOT_JOINED}
     return texts.get(refresh.phase, messages.WHY_REPLACED).format(unit=state.unit(refresh.pod))
 
 
@@ -128,6 +128,12 @@ def action_results(state: ClusterState) -> dict[str, str]:
     return {"rollback": _rollback_command(state, refresh) or _rollback_hint(state, refresh)}
 
 
+def check_results(state: ClusterState) -> dict[str, str]:
+    """Return the ``warning`` of ``pre-refresh-check`` if the pod agent cannot hold a refresh."""
+    is_at_risk = state.maintenance.is_forbidden and len(state.planned) > 1
+    return {"warning": messages.REFRESH_WITHOUT_TRUST.format(app=state.app)} if is_at_risk else {}
+
+
 # Action preconditions
 
 
@@ -153,7 +159,7 @@ def why_not_force(state: ClusterState, checks: frozenset[str]) -> str | None:
     if CHECK_WORKLOAD in checks and refresh.phase is Phase.STARTING:
         return _failed(_wait_reason(state, refresh), CHECK_WORKLOAD)
     if CHECK_DATA in checks and refresh.phase is not Phase.PAUSED:
-        return _failed(messages.WHY_NOT_COPIED.format(unit=state.unit(refresh.pod)), CHECK_DATA)
+        return _failed(messages.WHY_NOT_JOINED.format(unit=state.unit(refresh.pod)), CHECK_DATA)
     if CHECK_OTHERS in checks and (reason := _why_others_are_unfit(state, refresh)):
         return _failed(reason, CHECK_OTHERS)
     return None

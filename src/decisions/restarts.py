@@ -17,7 +17,7 @@ import messages
 from core.state import ClusterState
 from core.steps import Requeue, RestartRedis, RewriteAof, SetAppData, SetRedis, Step, WriteFiles
 from core.values.nodes import RedisView
-from decisions import pending_restart, server_setup, tls_rollout, upgrade
+from decisions import pending_restart, redundancy, server_setup, tls_rollout, upgrade
 from decisions.pending_restart import EXIT, ON_ERROR, exits_on_errors
 
 MAX_SENTINEL_DELAY_S = 300
@@ -53,7 +53,18 @@ def _may_restart(state: ClusterState, redis: RedisView) -> bool:
         return False
     if len(state.planned) == 1:
         return state.config.persists and redis.is_aof_complete
-    return not redis.is_primary or redis.connected_replicas > 0
+    return _are_others_in_sync(state, redis)
+
+
+def _are_others_in_sync(state: ClusterState, redis: RedisView) -> bool:
+    """Whether the other units have the data. A drain may have begun since the lock was granted."""
+    primary = redis if redis.is_primary else state.redis.get(redis.primary_host or "")
+    if primary is None:
+        return False
+    # The primary's count also includes external replicas, a standby and the archiver.
+    in_sync = min(primary.connected_replicas, len(primary.replicas.intersection(state.planned)))
+    is_counted = redis.is_primary or redis.link_up
+    return 1 + in_sync - is_counted >= len(state.planned) - 1
 
 
 def leader_steps(state: ClusterState) -> Iterator[Step]:
@@ -70,6 +81,10 @@ def leader_steps(state: ClusterState) -> Iterator[Step]:
 
 def _grant_to_sentinel(state: ClusterState, requests: list[str]) -> Iterator[Step]:
     recorded, now_s = state.tls.sentinel_lock or "", int(state.backups.now_s)
+    if state.queried_all:
+        # A unit that is down would keep the lock until the others' certificates have expired.
+        answering = {*state.redis, *state.redis_refusals, *state.sentinels}
+        requests = [host for host in requests if host in answering] or requests
     if recorded in requests:
         return
     host = next((h for h in requests if _is_only_sentinel_down(state, h)), requests[0])
@@ -123,7 +138,8 @@ def _grant_to_redis(state: ClusterState) -> Iterator[Step]:
     needs_operator = pending_restart.loses_only_copy(state) or (risks_data and state.setup.problem)
     if state.stopping or needs_operator:
         return
-    yield Requeue(pending_restart.reason(state))
+    if not redundancy.is_syncing(state):
+        yield Requeue(pending_restart.reason(state))
     if risks_data or state.restarting in pending or upgrade.upgrade_blocker(state):
         return
     # Wait until each unit has set its Redis to exit on replication errors.

@@ -27,7 +27,6 @@ class StartRestoreTest(Step):
     """The disk space that the test must leave free for Redis."""
 
 
-@dataclass(frozen=True)
 class StopRestoreTest(Step):
     """Kill the running restore test without recording a result."""
 

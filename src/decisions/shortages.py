@@ -3,6 +3,8 @@
 
 """Reports a primary that refuses writes because its memory or its volume is full.
 
+It also publishes why the full syncs from that primary start over; ``memory`` has the statuses.
+
 The pod agent wakes only the charm in its own pod. That unit publishes the cause, which gives the
 leader a hook in which to set the application's status. The cause counts only while Redis bears it
 out, because a unit that is rolled back or runs no hooks cannot withdraw it.
@@ -15,9 +17,11 @@ import messages
 from core.state import ClusterState
 from core.steps import SetUnitData, Step
 from core.values.nodes import RedisView
-from decisions import disk_space
+from decisions import disk_space, sizing
 
 MEMORY, VOLUME = "memory", "volume"
+CONTAINER = "container"
+"""Like MEMORY, at a ``maxmemory`` that the pod agent has lowered."""
 _NEAR_LIMIT = 0.8
 """A share of ``maxmemory`` below the one at which the pod agent withdraws its report."""
 
@@ -34,16 +38,21 @@ def _own_shortage(state: ClusterState) -> str:
         return ""
     if redis.fails_writes and state.config.persists and disk_space.full(state):
         return VOLUME
-    return MEMORY if redis.is_full or state.pod.has_reached_maxmemory else ""
+    report = state.pod.memory
+    if redis.is_full or state.pod.has_reached_maxmemory:
+        return CONTAINER if report.is_lowered else MEMORY
+    return report.delay.value if report.delay else ""
 
 
 def memory_status(state: ClusterState) -> str | None:
     redis = state.own_redis
     if redis is None or not redis.is_primary:
         return None
-    is_reported = state.shortages.get(state.host) == MEMORY and _may_be_full(redis)
-    if not (redis.is_full or is_reported):
+    cause = state.shortages.get(state.host)
+    if not (redis.is_full or (cause in (MEMORY, CONTAINER) and _may_be_full(redis))):
         return None
+    if cause == CONTAINER:
+        return messages.CONTAINER_FULL
     return messages.MEMORY_FULL.format(size=int(redis.settings.get("maxmemory", 0)) // 2**20)
 
 
@@ -55,4 +64,8 @@ def _may_be_full(redis: RedisView) -> bool:
 def volume_status(state: ClusterState) -> str | None:
     redis = state.own_redis
     is_full = redis and redis.fails_writes and state.shortages.get(state.host) == VOLUME
-    return messages.PRIMARY_VOLUME_FULL.format(unit=state.unit(state.host)) if is_full else None
+    if not is_full:
+        return None
+    if progress := sizing.volume_progress(state):
+        return messages.FULL_VOLUME_GROWS.format(reason=progress)
+    return messages.PRIMARY_VOLUME_FULL.format(unit=state.unit(state.host))

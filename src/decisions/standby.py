@@ -15,7 +15,7 @@ A standby is a read-only application that replicates from another Redis, called 
 import hashlib
 import hmac
 from collections.abc import Iterator
-from dataclasses import asdict, astuple, dataclass, replace
+from dataclasses import asdict, astuple, replace
 
 import constants as c
 import messages
@@ -107,7 +107,6 @@ def has_data(primary: RedisView | None) -> bool:
 # Steps
 
 
-@dataclass(frozen=True)
 class TrackSourceSecret(Step):
     """Make Juju track the latest revision of the ``replicate-from`` secret, once validated.
 

@@ -41,7 +41,7 @@ def _cause(state: ClusterState) -> str:
 
 
 def app_status(state: ClusterState) -> str | None:
-    # Ignore hosts whose servers respond. After a rollback, the earlier charm release does not
+    # Ignore hosts whose servers respond. After a rollback, charm versions up to 4 do not
     # clear the failure from the unit's databag.
     failed = state.start_failures.keys() - (state.redis.keys() & state.sentinels.keys())
     host = next((each for each in reversed(state.planned) if each in failed), None)

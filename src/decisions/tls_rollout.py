@@ -52,7 +52,6 @@ class KeepMaterial(Step):
     material: Material
 
 
-@dataclass(frozen=True)
 class ForgetMaterial(Step):
     """Remove the secret with this unit's saved certificate and key."""
 
@@ -67,7 +66,6 @@ class RestartSentinel(Step):
     serve: ServedCertificate
 
 
-@dataclass(frozen=True)
 class KillClients(Step):
     """Close the local Redis connections that predate a TLS change."""
 
@@ -129,7 +127,7 @@ def redis_tls(state: ClusterState) -> ServedCertificate | None:
 
 def _awaits_client_auth(state: ClusterState) -> bool:
     """Whether to let all units learn of ``tls-auth-clients`` first, which saves a restart each."""
-    # An older charm revision never publishes that it has.
+    # Charm versions up to 5 never publish that it has.
     is_one_revision = all(state.rollout.of(host) == state.rollout.own for host in state.planned)
     return state.tls.wanted and is_one_revision and not mutual_tls.is_known_to_all(state)
 

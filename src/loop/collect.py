@@ -26,17 +26,19 @@ from core.triggers import Routine, Stop, Trigger
 from core.values.access import Access, Mode, TlsRecord, Transport
 from core.values.failover_quorum import Activation, QuorumReport, QuorumView
 from core.values.nodes import RedisView, SentinelView
-from core.values.pod import ContainerView, LegacyData, PodView, ServiceView
+from core.values.pod import ContainerView, LegacyData, PodView
 from decisions import foreign_data, pending_restart, redis_config, server_setup
 from decisions.health import is_stalled, may_be_empty, needs_all_hosts, primary_of, roles_disagree
 from errors import ErrorKind, RedisClientError, RefusedError, WorkloadError
 from loop import collect_backups, collect_relations, collect_setup, collect_users
 from loop.collect_foreign_data import add_mark, foreign_data_view
-from loop.collect_maintenance import maintenance_view
+from loop.collect_maintenance import with_revision
 from loop.collect_standby import standby_view
 from relations import object_stores, observability
 from workload import pod_files, redis_node
 from workload.agent_commands import CommandError
+from workload.agent_reports import HelpersStatus, RedisStatus, SentinelStatus
+from workload.redis_node import LoadingError
 
 logger = logging.getLogger(__name__)
 T = TypeVar("T")
@@ -237,7 +239,7 @@ def _with_nodes(state: ClusterState, query_all: bool) -> ClusterState:
     nearest = {state.host, state.recorded_primary or state.host}
     hosts = {*state.planned, *state.leaving} if query_all else nearest
     guards = (c.MAX_LAG_SETTING, "min-replicas-to-write", "replica-priority", c.TERM_SETTING)
-    settings = {*guards, *redis_config.wanted(state), *pending_restart.SETTINGS_READ}
+    settings = {*guards, "maxmemory", *redis_config.wanted(state), *pending_restart.SETTINGS_READ}
     settings |= {each.name for each in state.setup.in_use.settings}
     asks_modules = state.setup.recorded is not None or server_setup.is_new(state)
     is_running = state.pod.redis.running or state.pod.sentinel.running
@@ -267,6 +269,7 @@ def _with_nodes(state: ClusterState, query_all: bool) -> ClusterState:
         sentinels={h: a for (_, h), a in answers.items() if isinstance(a, SentinelView)},
         redis_refusals={h: e.refusal for (kind, h), e in refused.items() if kind == c.REDIS},
         sentinel_refusals={h: e.refusal for (kind, h), e in refused.items() if kind == c.SENTINEL},
+        loading={h: e.progress for (_, h), e in refused.items() if isinstance(e, LoadingError)},
         replies={n: e.reply for n, e in refused.items() if e.refusal is not ErrorKind.LOADING},
         queried_all=query_all,
     )
@@ -350,38 +353,35 @@ def _with_diagnostics(hook: Hook, state: ClusterState) -> ClusterState:
         state = state.with_volume(unusable_path=_read(agent.unusable, None))
     sentinel_answers = state.own_sentinel is not None or state.host in state.sentinel_refusals
     if c.SENTINEL in state.pod.sentinel.services and not sentinel_answers:
-        ended = _read(hook.sentinel_agent.last_output, None)
+        ended = _read(hook.sentinel_agent.sentinel_status, SentinelStatus()).ended
         state = state.with_pod(sentinel=replace(state.pod.sentinel, ended=ended))
     if may_be_empty(state):
         # If Pebble fails, assume that the volume has data.
         state = state.with_volume(is_empty=_read(lambda: not hook.redis.data_time(), False))
     if is_stalled(state) and state.own_redis is None:
-        ended = _read(agent.last_output, None)
-        state = state.with_pod(redis=replace(state.pod.redis, ended=ended))
-        state = state.with_volume(
-            damage=_read(agent.damage, None),
-            unsupported_data=_read(agent.unsupported_data, None),
-        )
+        found = _read(agent.redis_status, RedisStatus())
+        state = state.with_pod(redis=replace(state.pod.redis, ended=found.ended))
+        state = state.with_volume(damage=found.damage, unsupported_data=found.unsupported_data)
     return state
 
 
 def _with_reports(hook: Hook, state: ClusterState) -> ClusterState:
     """Add the pod agent's reports."""
-    if c.SERVICE_KEEPER in state.pod.sentinel.running:
-        state = replace(state, service=_read(hook.sentinel_agent.service_report, ServiceView()))
-    view = _read(lambda: maintenance_view(hook, state), state.maintenance)
-    state = replace(state, maintenance=view)
-    undone = _read(hook.redis_agent.undone_replicaof, None) if state.own_redis else None
-    if undone and time.time() < undone.time.timestamp() + c.REPLICAOF_SHOWN_S:
-        state = state.with_pod(undone_replicaof=undone)
-    if (redis := state.own_redis) and redis.is_primary and redis.settings.get("maxmemory") != "0":
-        is_reached = _read(lambda: hook.redis.exists(c.MAXMEMORY_MARKER), False)
-        state = state.with_pod(has_reached_maxmemory=is_reached)
+    if c.HELPERS_SERVICE in state.pod.sentinel.running:
+        service, maintenance = _read(hook.sentinel_agent.helpers_status, HelpersStatus())
+        state = replace(state, service=service, maintenance=with_revision(hook, maintenance))
+    if redis := state.own_redis:
+        found = _read(hook.redis_agent.redis_status, RedisStatus())
+        state, undone = state.with_pod(memory=found.memory), found.undone_replicaof
+        if undone and time.time() < undone.time.timestamp() + c.REPLICAOF_SHOWN_S:
+            state = state.with_pod(undone_replicaof=undone)
+        if redis.is_primary and redis.settings.get("maxmemory") != "0":
+            state = state.with_pod(has_reached_maxmemory=found.is_at_maxmemory)
     if state.standby.secret and state.pod.redis.ready:
         report = _read(hook.redis_agent.source_report, None)
         state = replace(state, standby=replace(state.standby, report=report))
     if state.metrics.collectors and state.pod.sentinel.ready:
-        led = _read(hook.sentinel_agent.led_failover, "")
+        led = _read(hook.sentinel_agent.sentinel_status, SentinelStatus()).led_failover
         state = replace(state, metrics=replace(state.metrics, led=led))
     return _with_quorum_report(hook, state)
 

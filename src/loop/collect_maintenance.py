@@ -6,17 +6,12 @@
 import re
 from dataclasses import replace
 
-import constants as c
 from context.hook import Hook
-from core.state import ClusterState
 from core.values.maintenance import MaintenanceView
 
 
-def maintenance_view(hook: Hook, state: ClusterState) -> MaintenanceView:
-    """Return the pod agent's report on pod placement and refresh progress."""
-    if c.SERVICE_KEEPER not in state.pod.sentinel.running:
-        return MaintenanceView()
-    view = hook.sentinel_agent.maintenance_report()
+def with_revision(hook: Hook, view: MaintenanceView) -> MaintenanceView:
+    """During a refresh, add the revision of this unit's charm."""
     return replace(view, charmhub_revision=_charmhub_revision(hook)) if view.refresh else view
 
 

@@ -189,7 +189,7 @@ def add_served_certificates(hook: Hook, state: ClusterState) -> ClusterState:
         if state.own_redis is not None:
             redis_tls = redis_node.served_certificate(state.host, state.access)
         if state.own_sentinel is not None:
-            sentinel_tls = hook.sentinel_agent.sentinel_tls()
+            sentinel_tls = hook.sentinel_agent.sentinel_status().serves
     except AdapterError as e:
         logger.info("The certificates that this unit serves are not known: %s", e)
     view = replace(state.tls, redis=redis_tls, sentinel=sentinel_tls)

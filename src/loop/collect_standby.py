@@ -9,17 +9,24 @@ from dataclasses import replace
 import constants as c
 from context.hook import Hook
 from context.peers import Revision
-from core.parsers import source
-from core.values.standby import Order, StandbyView
+from core.values.standby import Order, Source, StandbyView
 from errors import SecretError
 
 OPTION = "replicate-from"
 
 
+def parse_source(content: dict[str, str]) -> Source:
+    # Imported lazily: only a standby needs the parser, whose patterns are slow to compile.
+    from core.parsers import source
+
+    return source.parse(content)
+
+
 def standby_view(hook: Hook) -> StandbyView:
+    order = hook.peers.app_data(c.ORDER_KEY)
     view = StandbyView(
         term=int(hook.peers.app_data(c.TERM_KEY) or 0),
-        order=Order.decode(hook.peers.app_data(c.ORDER_KEY)),
+        order=Order.decode(order) if order else None,
         secret=hook.options[OPTION],
     )
     if not view.secret:
@@ -31,10 +38,10 @@ def standby_view(hook: Hook) -> StandbyView:
     try:
         latest = read(Revision.PEEKED)
         has_new_revision = latest != read(Revision.TRACKED)
-        return replace(view, source=source.parse(latest), has_new_revision=has_new_revision)
+        return replace(view, source=parse_source(latest), has_new_revision=has_new_revision)
     except SecretError as e:
         view = replace(view, problem=str(e))
     # Fall back to the last valid revision, if there is one, so that replication continues.
     with contextlib.suppress(SecretError):
-        view = replace(view, source=source.parse(read(Revision.TRACKED)))
+        view = replace(view, source=parse_source(read(Revision.TRACKED)))
     return view

@@ -16,7 +16,6 @@ from core import steps as s
 from core.acl_policy import acl, module_rules, passwords
 from core.acl_policy.acl import Credentials
 from core.acl_policy.commands import Server
-from core.parsers import source
 from core.state import ClusterState
 from core.steps import Step
 from core.values import redis_interface, valkey_interface
@@ -25,10 +24,12 @@ from core.values.pod import Image
 from decisions import password_rotation as rotation
 from decisions import server_setup, tls_rollout
 from decisions.client_access import Reply, RevokeSecret, ShareCredentials
+from decisions.failover import promotion_request
 from decisions.logs_and_dashboards import SendLogs
 from decisions.standby import TrackSourceSecret
 from errors import WorkloadError
 from loop import backup_steps, setup_check
+from loop.collect_standby import parse_source
 from relations import valkey_client
 from sentinel import Sentinel
 from workload import node_users, pod_files, redis_node
@@ -96,7 +97,7 @@ def _claim_volume(step: s.ClaimVolume, hook: Hook, state: ClusterState) -> None:
 
 def _hand_over(step: s.Handover, hook: Hook, state: ClusterState) -> None:
     """Have the pod agent pause writes, let the target catch up, and send SENTINEL FAILOVER."""
-    hook.any_agent(state).hand_over(step.source, step.target)
+    hook.any_agent(state).hand_over(step.source, *step.targets)
 
 
 def _shut_down(step: s.ShutDown, hook: Hook, state: ClusterState) -> None:
@@ -114,7 +115,12 @@ def _shut_down(step: s.ShutDown, hook: Hook, state: ClusterState) -> None:
 def _allow_promotion(
     step: s.AllowPromotion | s.AllowDepartingPromotion, hook: Hook, state: ClusterState
 ) -> None:
-    hook.any_agent(state).allow_promotion(step.host)
+    hook.any_agent(state).allow_promotion(promotion_request(state, step.hosts))
+
+
+def _force_failover(step: s.ForceFailover, hook: Hook, state: ClusterState) -> None:
+    host = hook.any_agent(state).prepare_failover(promotion_request(state, step.hosts))
+    Sentinel(host, state.access).force_failover()
 
 
 def _create_credentials(_: rotation.CreateCredentials, hook: Hook, __: ClusterState) -> None:
@@ -226,7 +232,8 @@ def _reply(step: Reply, hook: Hook, state: ClusterState) -> None:
 def _track_source_secret(_: TrackSourceSecret, hook: Hook, state: ClusterState) -> None:
     option, secret_id = "replicate-from", state.standby.secret
     # Validate again, since the operator may have changed the secret after it was collected.
-    source.parse(hook.peers.option_secret(option, secret_id, Revision.PEEKED))
+    hook.peers.forget_option_secrets()
+    parse_source(hook.peers.option_secret(option, secret_id, Revision.PEEKED))
     hook.peers.option_secret(option, secret_id, Revision.LATEST)
 
 
@@ -247,7 +254,9 @@ EXECUTORS: dict[type[Step], Callable[[Any, Hook, ClusterState], object]] = {
     s.PermitRepair: lambda step, hook, _: hook.redis_agent.permit_repair(step.bytes),
     s.StartService: lambda step, hook, _: hook.container(step.container).start(step.service),
     s.StopService: lambda step, hook, _: hook.container(step.container).stop(step.service),
-    s.RewriteAof: lambda _, __, state: RedisNode(state.host, state.access).rewrite_aof(),
+    s.RewriteAof: lambda _, hook, state: RedisNode(state.host, state.access).rewrite_aof(
+        hook.redis.aof_base_files
+    ),
     s.RestartRedis: lambda _, hook, __: hook.redis.restart(c.REDIS, wait_s=c.RESTART_LIMIT_S),
     s.ShutDown: _shut_down,
     s.SetRedis: lambda step, _, state: RedisNode(step.host, state.access).set(
@@ -263,7 +272,7 @@ EXECUTORS: dict[type[Step], Callable[[Any, Hook, ClusterState], object]] = {
     s.Handover: _hand_over,
     s.AllowPromotion: _allow_promotion,
     s.AllowDepartingPromotion: _allow_promotion,
-    s.ForceFailover: lambda step, _, state: Sentinel(step.host, state.access).force_failover(),
+    s.ForceFailover: _force_failover,
     rotation.CreateCredentials: _create_credentials,
     rotation.ChangeSecret: lambda step, hook, _: _write_credentials(hook, step.credentials),
     rotation.ChangeRelationUsers: _change_users,

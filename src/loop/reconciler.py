@@ -12,7 +12,7 @@ import logging
 import time
 from collections.abc import Callable, Iterable
 from dataclasses import dataclass, replace
-from typing import Protocol
+from typing import NamedTuple, Protocol
 
 import ops
 from opentelemetry import trace
@@ -25,9 +25,9 @@ from context.peers import planned_units
 from core.state import ClusterState
 from core.steps import LOCAL_REASONS, ForceFailover, Handover, Requeue, SetRedis, Step
 from core.triggers import Routine, Switchover, Trigger
-from decisions import plan, redis_config
+from decisions import plan, redis_config, redundancy
 from decisions.failover import is_needed, may_yet_hand_over
-from decisions.health import primary_of
+from decisions.health import needs_all_hosts, primary_of
 from errors import AdapterError, ErrorKind, RefusedError, SecretRefusedError, WorkloadError
 from loop import status
 from loop.collect import collect, with_current_nodes, with_new_relations
@@ -62,8 +62,7 @@ class Outcome(enum.Enum):
     OVERRUN = "go on past the deadline, since this unit must not leave yet"
 
 
-@dataclass(frozen=True)
-class Decision:
+class Decision(NamedTuple):
     """The result of one planning pass."""
 
     outcome: Outcome
@@ -282,7 +281,23 @@ def reconcile(hook: Hook, trigger: Trigger) -> ClusterState:
         # Statuses are computed from ``hook.state``. Set it only if the list of units is known.
         # Otherwise the previous statuses stay in place.
         hook.state = state
+        _watch_copies(hook, state)
+        hook.sentinel_agent.wake.watch_peers(bool(decision.reasons) or depends_on_peers(state))
     return state
+
+
+def depends_on_peers(state: ClusterState) -> bool:
+    """Whether any other unit's replica or Sentinel can change this unit's steps or status."""
+    if needs_all_hosts(state) or state.backups.restoring or state.failover_quorum.activation:
+        return True
+    return not all(isinstance(each, ops.ActiveStatus) for each in status.unit_statuses(state))
+
+
+def _watch_copies(hook: Hook, state: ClusterState) -> None:
+    """Have the pod agent wake the leader when a replica gains or loses the data."""
+    found = redundancy.copies(state) if state.is_leader and not state.is_leaving else None
+    counts = (len(found.current), len(found.eligible)) if found else None
+    hook.sentinel_agent.wake.watch_copies(counts)
 
 
 def current_statuses(
@@ -321,7 +336,7 @@ def schedule_hook(hook: Hook, reasons: tuple[str, ...], state: ClusterState) -> 
         else:
             return
     logger.info("The pod agent cannot wake the charm: %s", "; ".join(errors))
-    has_service = any(c.WAKE_SERVICE in each.services for each in state.containers.values())
+    has_service = any(c.HELPERS_SERVICE in each.services for each in state.containers.values())
     if has_service or state.passwords.are_in_databag or _UNFINISHED.intersection(reasons):
         # No service listens yet, and Juju may send no other event. Send the notice directly.
         time.sleep(c.NOTICE_PAUSE_S)

@@ -13,7 +13,8 @@ A departing unit's long-running hook sets its status directly (``waiting_to_leav
 import re
 import time
 from collections.abc import Callable, Iterator, Sequence
-from dataclasses import dataclass, replace
+from dataclasses import replace
+from typing import NamedTuple
 
 import ops
 
@@ -31,18 +32,20 @@ from decisions import (
     foreign_data,
     health,
     legacy_upgrade,
-    missing_units,
+    memory,
     password_rotation,
     placement,
     plan,
     primary_service,
     recovery,
     redis_config,
+    redundancy,
     refresh_hold,
     restarts,
     restore_tests,
     server_setup,
     shortages,
+    sizing,
     standby,
     start_failure,
     tls_rollout,
@@ -57,8 +60,7 @@ from decisions.versions import rollback_note, unsupported_data
 LEAVING = ops.MaintenanceStatus(messages.LEAVING)
 
 
-@dataclass(frozen=True)
-class Rule:
+class Rule(NamedTuple):
     """A status type and the function that produces its message."""
 
     severity: type[ops.StatusBase]
@@ -66,8 +68,7 @@ class Rule:
     """Returns the message, or None if the rule does not apply."""
 
 
-@dataclass(frozen=True)
-class Rules:
+class Rules(NamedTuple):
     """The status rules of a unit or application.
 
     If several rules apply, ops shows the most severe status. Among equals, the first rule wins.
@@ -79,15 +80,22 @@ class Rules:
     """Progress and lesser problems, shown only if no rule in ``problems`` applies."""
     notes: tuple[Callable[[ClusterState], str | None], ...] = ()
     """Messages that are joined into the active status. ``juju status`` may show only the first."""
+    warning: Callable[[ClusterState], str | None] = lambda _: None
+    """A message that is added to any status other than active."""
 
     def statuses(self, state: ClusterState) -> Iterator[ops.StatusBase]:
         """Yield the statuses that apply, or active if none does."""
         notes = "; ".join(text for note in self.notes if (text := note(state)))
-        yield from (
-            list(_matching(self.problems, state))
-            or list(_matching(self.otherwise, state))
-            or [ops.ActiveStatus(notes)]
-        )
+        found = list(_matching(self.problems, state)) or list(_matching(self.otherwise, state))
+        if warning := self.warning(state):
+            found = [type(each)(_with_warning(each.message, warning)) for each in found]
+        yield from found or [ops.ActiveStatus(notes)]
+
+
+def _with_warning(message: str, warning: str) -> str:
+    """Append a warning, or put it first if ``juju status`` would cut it off."""
+    text = f"{message}; {warning}"
+    return text if len(text) <= c.STATUS_WIDTH else f"{warning}; {message}"
 
 
 def _matching(rules: Sequence[Rule], state: ClusterState) -> Iterator[ops.StatusBase]:
@@ -331,6 +339,18 @@ def _of_failing_primary(
     return applied
 
 
+def _with_refused_size(
+    text: Callable[[ClusterState], str | None],
+) -> Callable[[ClusterState], str | None]:
+    """Append to a fault's status why ``memory`` or ``volume-size`` is not applied."""
+
+    def applied(state: ClusterState) -> str | None:
+        fault, refusal = text(state), sizing.blocked_status(state)
+        return _with_warning(fault, refusal) if fault and refusal else fault
+
+    return applied
+
+
 # Helpers that hide expected faults during a restore or a TLS rollout
 
 
@@ -455,6 +475,7 @@ UNIT_RULES = Rules(
         Rule(ops.WaitingStatus, _failing_over),
         Rule(ops.WaitingStatus, _handover_failed),
         Rule(ops.WaitingStatus, _unless(_primary_down, _is_restoring, _is_switching_tls)),
+        Rule(ops.WaitingStatus, memory.sync_status),
         Rule(ops.WaitingStatus, _unless(_no_link, _is_restoring)),
         Rule(ops.WaitingStatus, recovery.aof_rewrite_status),
         Rule(ops.WaitingStatus, _unless(_refuses_writes, _is_restoring)),
@@ -475,7 +496,9 @@ UNIT_RULES = Rules(
         _expires_soon,
         backup_progress.archiver_stalled,
         backup_progress.ended,
+        sizing.unit_note,
         disk_space.too_small_for_data,
+        memory.unit_note,
         redis_config.client_limit_note,
         recovery.slow,
         primary_service.stale_note,
@@ -502,11 +525,12 @@ APP_RULES = Rules(
     problems=(
         *COMMON,
         Rule(ops.BlockedStatus, foreign_data.app_status),
-        Rule(ops.BlockedStatus, start_failure.app_status),
+        Rule(ops.BlockedStatus, sizing.pod_down_status),
+        Rule(ops.BlockedStatus, _with_refused_size(start_failure.app_status)),
         Rule(ops.BlockedStatus, failover_quorum.blocked_status),
-        Rule(ops.BlockedStatus, _of_failing_primary(shortages.volume_status)),
+        Rule(ops.BlockedStatus, _with_refused_size(_of_failing_primary(shortages.volume_status))),
         Rule(ops.BlockedStatus, _of_failing_primary(recovery.aof_write_status)),
-        Rule(ops.BlockedStatus, _of_failing_primary(shortages.memory_status)),
+        Rule(ops.BlockedStatus, _with_refused_size(_of_failing_primary(shortages.memory_status))),
         Rule(ops.WaitingStatus, foreign_data.waiting_status),
         Rule(ops.WaitingStatus, failover_quorum.waiting_status),
         Rule(ops.WaitingStatus, _no_peers),
@@ -531,6 +555,7 @@ APP_RULES = Rules(
         Rule(ops.BlockedStatus, backup_progress.store_protected),
         Rule(ops.BlockedStatus, refresh_hold.needs_trust),
         Rule(ops.BlockedStatus, refresh_hold.paused),
+        Rule(ops.BlockedStatus, sizing.blocked_status),
         Rule(ops.WaitingStatus, standby.waiting_status),
         Rule(ops.WaitingStatus, backup_progress.store_awaited),
         Rule(ops.WaitingStatus, client_access.awaited_clients),
@@ -543,9 +568,11 @@ APP_RULES = Rules(
         Rule(ops.BlockedStatus, restarts.only_copy_status),
         Rule(ops.MaintenanceStatus, restarts.status),
         Rule(ops.MaintenanceStatus, server_setup.waiting_status),
+        Rule(ops.MaintenanceStatus, sizing.progress_status),
     ),
     notes=(
-        missing_units.note,
+        redundancy.note,
+        memory.sync_note,
         backup_progress.archiver_stalled,
         standby.note,
         standby.warning_note,
@@ -563,6 +590,7 @@ APP_RULES = Rules(
         external_replicas.replicas_note,
         redis_config.memory_limit_note,
     ),
+    warning=redundancy.only_copy_warning,
 )
 """Status rules of the application, evaluated on the leader."""
 

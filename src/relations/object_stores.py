@@ -15,8 +15,7 @@ import ops
 import messages
 from backups.request import JobRequest, StoreSettings
 from context.hook import Hook
-from core.backup_format.manifests import Origin
-from core.values.backups import Work
+from core.values.backups import Origin, Work
 from errors import JobError
 
 logger = logging.getLogger(__name__)

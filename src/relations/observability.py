@@ -25,10 +25,10 @@ from core.values.observability import (
 
 logger = logging.getLogger(__name__)
 
-RULES_FOLDER = pathlib.Path(__file__).parents[1] / "prometheus_alert_rules"
+RULES_FOLDER = pathlib.Path(__file__).parents[2] / "src/prometheus_alert_rules"
 LOKI_ENDPOINT = "endpoint"
 """The key under which each Loki unit publishes ``{"url": …}``."""
-DASHBOARDS_FOLDER = pathlib.Path(__file__).parents[1] / "grafana_dashboards"
+DASHBOARDS_FOLDER = pathlib.Path(__file__).parents[2] / "src/grafana_dashboards"
 
 
 def metrics_view(hook: Hook) -> MetricsView:
@@ -65,8 +65,8 @@ def _reports_invalid_jobs(event: str) -> bool:
 
 @functools.cache
 def read_rules() -> tuple[AlertGroup, ...]:
-    files = [yaml.safe_load(path.read_text()) for path in sorted(RULES_FOLDER.glob("*.rules"))]
-    return tuple(group for file in files for group in file["groups"])
+    texts = [path.read_text() for path in sorted(RULES_FOLDER.glob("*.rules"))]
+    return tuple(group for text in texts for group in yaml.load(text, yaml.CSafeLoader)["groups"])
 
 
 def logs_view(hook: Hook) -> LogsView:
@@ -98,6 +98,6 @@ def dashboards_view(hook: Hook) -> DashboardsView:
 @functools.cache
 def read_dashboards() -> Mapping[str, str]:
     return {
-        path.stem: base64.b64encode(lzma.compress(path.read_bytes())).decode()
+        path.stem: base64.b64encode(lzma.compress(path.read_bytes(), preset=0)).decode()
         for path in sorted(DASHBOARDS_FOLDER.glob("*.json"))
     }

@@ -9,7 +9,9 @@ Report files are read through Pebble, so their content must not be trusted.
 """
 
 import io
+import json
 import logging
+import os
 import pathlib
 import re
 from collections.abc import Sequence
@@ -19,17 +21,16 @@ import ops
 import constants as c
 import messages
 from core.acl_policy.commands import Server
-from core.values import access
-from core.values.access import ServedCertificate
 from core.values.backups import RestoreStatus
 from core.values.failover_quorum import ForcedFailover, QuorumReport
 from core.values.maintenance import MaintenanceView
-from core.values.pod import AofDamage, Image, ServiceView, UndoneReplicaOf, UnsupportedData
+from core.values.pod import Image
+from core.values.promotion import PromotionRequest
 from core.values.server_setup import Setting
 from core.values.standby import Promotion, SourceReport
 from errors import RefusedError, WorkloadError
-from workload import agent_reports, backup_agent, preflight
-from workload.agent_commands import AgentCommands, CommandError, WakeService, log_output
+from workload import agent_reports, preflight
+from workload.agent_commands import LIMIT_S, AgentCommands, CommandError, WakeService, log_output
 from workload.container import File, Workload, pebble_errors
 
 logger = logging.getLogger(__name__)
@@ -51,6 +52,22 @@ _KUBERNETES_LIMIT_S = 60.0
 
 Juju's admission webhook may delay each change by 10 seconds.
 """
+
+
+def _offer_shared_copy() -> None:
+    """Put one file with the agent beside both Pebble sockets, for ``restrict`` to link to."""
+    first, second = (
+        pathlib.Path("/charm/containers", name, "pod-agent") for name in (c.REDIS, c.SENTINEL)
+    )
+    try:
+        with open(os.open(first, os.O_WRONLY | os.O_CREAT | os.O_EXCL, 0o700), "wb") as copy:
+            copy.write(_AGENT.read_bytes())
+            os.fchmod(copy.fileno(), 0o755)
+        second.hardlink_to(first)
+    except FileExistsError:
+        pass  # The directories last as long as the pod.
+    except OSError as e:
+        logger.info("The containers cannot share one copy of the pod agent: %s", e)
 
 
 class PodAgent:
@@ -88,6 +105,7 @@ class PodAgent:
             logger.warning("Cannot add the public CAs to the trust store: %s", e)
         with pebble_errors(self._container) as container, _AGENT.open("rb") as program:
             container.push(c.AGENT, program, make_dirs=True, permissions=0o755)
+        _offer_shared_copy()
 
     def restrict(self) -> None:
         """Keep the Redis user away from the pod's Kubernetes token and from Pebble's socket."""
@@ -190,17 +208,34 @@ class PodAgent:
     def permit_repair(self, size_bytes: int) -> None:
         self._commands.write_as_user(c.REPAIR_PERMIT, f"{size_bytes}\n")
 
-    def allow_promotion(self, host: str) -> None:
-        self._commands.order("allow-promotion", host)
+    def allow_promotion(self, request: PromotionRequest) -> None:
+        """Make the best permitted replica eligible."""
+        self._commands.order("allow-promotion", json.dumps(request))
 
-    def hand_over(self, source: str, target: str) -> None:
-        """Make the replica ``target`` the primary.
+    def prepare_failover(self, request: PromotionRequest) -> str:
+        """Return the host of a Sentinel that would promote the best permitted replica.
+
+        Raises:
+            RefusedError: none would now.
+        """
+        output = io.StringIO()
+        try:
+            words = ("prepare-failover", json.dumps(request))
+            self._commands.run(words, output, None, None, LIMIT_S)
+        except CommandError as e:
+            raise RefusedError(e.cause) from e
+        finally:
+            log_output("prepare-failover", output.getvalue())
+        return agent_reports.ready_sentinel(output.getvalue())
+
+    def hand_over(self, source: str, *targets: str) -> None:
+        """Make the best of the replicas ``targets`` the primary.
 
         Raises:
             RefusedError: ``source`` is still the primary, or the outcome is unknown.
         """
         try:
-            self._commands.order("hand-over", source, target, limit_s=c.HANDOVER_LIMIT_S)
+            self._commands.order("hand-over", source, *targets, limit_s=c.HANDOVER_LIMIT_S)
         except CommandError as e:
             raise RefusedError(e.cause) from e
 
@@ -238,9 +273,6 @@ class PodAgent:
 
     # Nodes and refreshes
 
-    def maintenance_report(self) -> MaintenanceView:
-        return agent_reports.maintenance(self._files.report(c.MAINTENANCE_REPORT))
-
     def show_refresh(self) -> MaintenanceView:
         """Query Kubernetes for the progress of a refresh."""
         return agent_reports.maintenance(
@@ -273,42 +305,29 @@ class PodAgent:
 
     def start_lag_metric(self, time_ms: int) -> None:
         """Start measuring the lag of continuous backup from ``time_ms``."""
+        # Imported lazily: no other hook needs the formats of continuous backup.
+        from workload import backup_agent
+
         text = backup_agent.encode(backup_agent.ArchiveProgress(time_ms))
         with pebble_errors(self._container) as container:
             container.push(c.ARCHIVE_PROGRESS, text, permissions=0o644)
 
     # Report files
 
-    def last_output(self) -> str | None:
-        """Return the last output of Redis or Sentinel if it is crash-looping; otherwise None."""
-        path = c.SENTINEL_ENDED if self.name == c.SENTINEL else c.ENDED
-        return agent_reports.last_output(self._files.report(path))
+    def redis_status(self) -> agent_reports.RedisStatus:
+        return agent_reports.redis_status(self._files.report(c.REDIS_STATUS))
 
-    def damage(self) -> AofDamage | None:
-        return agent_reports.damage(self._files.report(c.DAMAGED))
+    def sentinel_status(self) -> agent_reports.SentinelStatus:
+        return agent_reports.sentinel_status(self._files.report(c.SENTINEL_STATUS))
 
-    def unsupported_data(self) -> UnsupportedData | None:
-        return agent_reports.unsupported_data(self._files.report(c.UNREAD))
-
-    def service_report(self) -> ServiceView:
-        return agent_reports.service(self._files.report(c.SERVICE_REPORT))
-
-    def undone_replicaof(self) -> UndoneReplicaOf | None:
-        return agent_reports.undone_replicaof(self._files.report(c.REPLICAOF_REPORT))
+    def helpers_status(self) -> agent_reports.HelpersStatus:
+        return agent_reports.helpers_status(self._files.report(c.HELPERS_STATUS))
 
     def source_report(self) -> SourceReport | None:
         return agent_reports.source(self._files.report(c.SOURCE_REPORT))
 
     def restore_status(self) -> RestoreStatus | None:
         return agent_reports.restore_status(self._files.report(c.RESTORE_STATE))
-
-    def led_failover(self) -> str:
-        """Return the end time and downtime of the last failover led by this unit's Sentinel."""
-        return agent_reports.failover(self._files.report(c.FAILOVER))
-
-    def sentinel_tls(self) -> ServedCertificate | None:
-        """Return the TLS configuration that Sentinel started with; None if it has not started."""
-        return access.parse(self._files.report(c.SENTINEL_SERVES))
 
 
 class _LoggedOutput(io.StringIO):

@@ -17,7 +17,7 @@ import ops
 from ops import pebble
 
 import constants as c
-from errors import JobError, NoRoomError, WorkloadError
+from errors import DumpAbortedError, JobError, NoRoomError, WorkloadError
 from workload.container import translate_pebble_errors
 
 logger = logging.getLogger(__name__)
@@ -27,6 +27,7 @@ LIMIT_S = 5.0
 _CONNECT_LIMIT_S = 30.0
 _BLOCK_BYTES = 1 << 20
 NO_ROOM_EXIT_CODE = 75
+_ERRORS = {NO_ROOM_EXIT_CODE: NoRoomError, 76: DumpAbortedError}
 _UCRED = struct.Struct("iII")
 """The PID, UID and GID of a socket's peer."""
 
@@ -207,6 +208,21 @@ class WakeService:
         with contextlib.suppress(WorkloadError):
             self._send(f"reconciled {int(began_s * 1000)}\n")
 
+    def watch_copies(self, counts: tuple[int, int] | None) -> None:
+        """Tell the service, if it runs, what the application's status says about the replicas.
+
+        Args:
+            counts: how many replicas have the data, and how many are eligible. The service sends
+                a notice once Sentinel reports other numbers. None ends the watch.
+        """
+        with contextlib.suppress(WorkloadError):
+            self._send("copies {} {}\n".format(*counts) if counts else "copies\n")
+
+    def watch_peers(self, is_wanted: bool) -> None:
+        """Tell the service, if it runs, whether to report every node that goes down or up."""
+        with contextlib.suppress(WorkloadError):
+            self._send(f"peers {is_wanted:d}\n")
+
     def notify(self) -> None:
         """Request a notice without a delay. Raises WorkloadError if the service does not run."""
         self._send("now\n")
@@ -215,8 +231,9 @@ class WakeService:
         """Request a notice after a delay. Raises WorkloadError if the service does not run.
 
         Args:
-            units: if given, the service polls this pod. It sends the notice once Redis serves
-                and Sentinel knows this many units, when their state changes, or within 30 s.
+            units: if given, the service polls this pod. It sends the notice once Redis could be
+                the primary and Sentinel knows this many units, or when their state changes.
+                Otherwise it does so within 30 s, or within 2 minutes while Redis gets its data.
         """
         self._send("later\n" if units is None else f"here {units}\n")
 
@@ -243,7 +260,7 @@ class WakeService:
             self._connection.sendall((self._greeting + text).encode())
         except OSError as e:
             self.close()
-            raise WorkloadError(f"service {c.WAKE_SERVICE} of {self._name}: {e}") from e
+            raise WorkloadError(f"service {c.HELPERS_SERVICE} of {self._name}: {e}") from e
 
 
 def _process_age_ms() -> int:
@@ -256,7 +273,7 @@ def _process_age_ms() -> int:
 
 def exchange_error(exit_code: int, stderr: str) -> JobError:
     """Return the error for a failed streaming command."""
-    kind = NoRoomError if exit_code == NO_ROOM_EXIT_CODE else JobError
+    kind = _ERRORS.get(exit_code, JobError)
     return kind(stderr.strip() or f"the pod agent exited with {exit_code}")
 
 

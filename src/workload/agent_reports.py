@@ -7,17 +7,30 @@ The Redis user can write most of these files, so every report is validated.
 """
 
 import json
+import logging
 import re
+from collections.abc import Callable
 from datetime import datetime, timezone
-from typing import TypeVar
+from typing import NamedTuple, TypeVar
 
+from core.values import access
 from core.values.backups import RestorePhase, RestoreStatus
 from core.values.exposure import ExternalReport
 from core.values.failover_quorum import Candidate, ForcedFailover, QuorumReport
-from core.values.maintenance import MaintenanceView, Phase, Refresh, SharedNode
-from core.values.pod import AofDamage, Image, ServiceView, UndoneReplicaOf, UnsupportedData
+from core.values.maintenance import MaintenanceView, Phase, Refresh, Resize, SharedNode
+from core.values.pod import (
+    AofDamage,
+    Image,
+    MemoryReport,
+    ServiceView,
+    SyncDelay,
+    UndoneReplicaOf,
+    UnsupportedData,
+)
 from core.values.standby import Link, Promotion, SourceFence, SourceReport
 from errors import WorkloadError
+
+logger = logging.getLogger(__name__)
 
 T = TypeVar("T")
 
@@ -52,10 +65,6 @@ class _Report:
         """Return the strings in the JSON array field ``name``; empty if the field is absent."""
         return tuple(map(str, self.value(name, list))) if name in self._fields else ()
 
-    def optional_flag(self, name: str) -> bool:
-        """Return the boolean field ``name``; False if the field is absent."""
-        return name in self._fields and self.value(name, bool)
-
     def text(self, name: str, pattern: str) -> str:
         text = self.value(name, str)
         if not re.fullmatch(pattern, text, re.ASCII):
@@ -73,6 +82,70 @@ class _Report:
         fields = self._fields.get(name)
         return None if fields is None else _Report(json.dumps(fields))
 
+    def section(self, name: str, parse: "Callable[[_Report], T]") -> T | None:
+        """Parse a part of a status, if present. An invalid one is logged, and hides no other."""
+        try:
+            return parse(part) if (part := self.part(name)) else None
+        except WorkloadError as e:
+            logger.warning("%s", e)
+            return None
+
+
+class RedisStatus(NamedTuple):
+    """The charm's part of the Go type ``status.Redis``."""
+
+    ended: str | None = None
+    damage: AofDamage | None = None
+    unsupported_data: UnsupportedData | None = None
+    undone_replicaof: UndoneReplicaOf | None = None
+    memory: MemoryReport = MemoryReport()
+    is_at_maxmemory: bool = False
+
+
+class SentinelStatus(NamedTuple):
+    """The charm's part of the Go type ``status.Sentinel``."""
+
+    ended: str | None = None
+    serves: access.ServedCertificate | None = None
+    led_failover: str = ""
+
+
+class HelpersStatus(NamedTuple):
+    service: ServiceView = ServiceView()
+    maintenance: MaintenanceView = MaintenanceView()
+
+
+def redis_status(text: str) -> RedisStatus:
+    report = _Report(text or "{}")
+    return RedisStatus(
+        _ended(report),
+        report.section("damage", _damage),
+        report.section("unreadable", _unsupported_data),
+        report.section("replicaOf", _undone_replicaof),
+        report.section("memory", _memory) or MemoryReport(),
+        report.optional("isAtMaxMemory", False),
+    )
+
+
+def sentinel_status(text: str) -> SentinelStatus:
+    report = _Report(text or "{}")
+    serves = access.parse(report.optional("serves", ""))
+    return SentinelStatus(_ended(report), serves, report.section("failover", _failover) or "")
+
+
+def _failover(report: _Report) -> str:
+    """Return a failover in the form of the peer databag."""
+    text = f"{report.value('time', int)} {report.value('tookMs', int)}"
+    return text if re.fullmatch(r"\d{10} \d{1,9}", text) else ""
+
+
+def helpers_status(text: str) -> HelpersStatus:
+    report = _Report(text or "{}")
+    return HelpersStatus(
+        report.section("service", _service) or ServiceView(),
+        report.section("maintenance", _maintenance) or MaintenanceView(),
+    )
+
 
 def image(text: str) -> Image:
     """Parse the output of ``pod-agent inspect``."""
@@ -87,17 +160,9 @@ def image(text: str) -> Image:
     )
 
 
-def last_output(text: str) -> str | None:
+def _ended(report: _Report) -> str | None:
     """Condense server output into one short line."""
-    return " ".join(text.split())[:_REASON_LIMIT] or None
-
-
-def failover(text: str) -> str:
-    """Return ``text`` if it is a valid failover report, or else an empty string.
-
-    The report has two numbers: the Unix time at which the failover ended, and the downtime in ms.
-    """
-    return text if re.fullmatch(r"\d{10} \d{1,9}", text) else ""
+    return " ".join(report.optional("ended", "").split())[:_REASON_LIMIT] or None
 
 
 def position(text: str) -> tuple[str, int]:
@@ -105,39 +170,36 @@ def position(text: str) -> tuple[str, int]:
     return report.value("history", str), report.value("offset", int)
 
 
-def damage(text: str) -> AofDamage | None:
-    """Parse the pod agent's report on a corrupt AOF (Go type ``DamageReport``)."""
-    if not text:
-        return None
-    report = _Report(text)
+def _damage(report: _Report) -> AofDamage:
     # Cut the error message at the first unprintable character: it may quote corrupt AOF bytes.
     reason = re.split("[^ -~]", report.value("reason", str))[0][:_REASON_LIMIT]
     damaged, total = report.value("bytes", int), report.value("total", int)
     return AofDamage(damaged, total, report.text("file", _NAME), reason)
 
 
-def unsupported_data(text: str) -> UnsupportedData | None:
-    """Parse the report on an unsupported data format (Go type ``UnreadableReport``)."""
-    if not text:
-        return None
-    report = _Report(text)
+def _unsupported_data(report: _Report) -> UnsupportedData:
     source = report.text("source", _NAME)
     primary = None if source == "volume" else source
     return UnsupportedData(primary, report.text("theirs", _SERVER), report.text("own", _SERVER))
 
 
-def service(text: str) -> ServiceView:
-    """Parse the pod agent's report on the Kubernetes Services (Go type ``service.reportFile``)."""
-    if not text:
-        return ServiceView()
-    report = _Report(text)
+def _memory(report: _Report) -> MemoryReport:
+    delay = report.text("delay", "|".join(("", *(each.value for each in SyncDelay))))
+    return MemoryReport(
+        is_lowered=report.value("isLowered", bool),
+        is_manual=report.value("isManual", bool),
+        delay=SyncDelay(delay) if delay else None,
+    )
+
+
+def _service(report: _Report) -> ServiceView:
     external = report.part("external")
     return ServiceView(
         leads_to=report.value("leadsTo", str),
         error=report.value("error", str),
         forbidden=report.value("forbidden", bool),
         external=_external(external) if external else None,
-        has_external=report.optional_flag("hasExternal"),
+        has_external=report.optional("hasExternal", False),
     )
 
 
@@ -156,15 +218,30 @@ def _external(report: _Report) -> ExternalReport:
 
 
 def maintenance(text: str) -> MaintenanceView:
-    """Parse the report on refresh progress and pod placement (Go type ``maintenance.Report``)."""
-    if not text:
-        return MaintenanceView()
-    report = _Report(text)
+    """Parse the output of ``pod-agent show-refresh`` (Go type ``maintenance.Report``)."""
+    return _maintenance(_Report(text)) if text else MaintenanceView()
+
+
+def _maintenance(report: _Report) -> MaintenanceView:
     refresh, node = report.part("refresh"), report.part("sharedNode")
     return MaintenanceView(
         is_forbidden=report.value("forbidden", bool),
         refresh=_refresh(refresh) if refresh else None,
         shared_node=_shared_node(node) if node else None,
+        memory=_resize(report.part("memory")),
+        volume=_resize(report.part("volume")),
+    )
+
+
+def _resize(report: _Report | None) -> Resize | None:
+    if report is None:
+        return None
+    return Resize(
+        wanted_bytes=report.value("wanted", int),
+        cause=report.text("cause", _NAME),
+        pod=report.optional("pod", ""),
+        size_bytes=report.optional("bytes", 0),
+        detail=" ".join(report.optional("detail", "").split())[:_PROBLEM_LIMIT],
     )
 
 
@@ -177,7 +254,7 @@ def _refresh(report: _Report) -> Refresh:
         old_image=report.value("oldImage", str),
         ahead=report.optional_texts("ahead"),
         without_hooks=report.optional_texts("withoutHooks"),
-        keeps_charm=report.optional_flag("keepsCharm"),
+        keeps_charm=report.optional("keepsCharm", False),
     )
 
 
@@ -233,6 +310,11 @@ def quorum(primary: str, text: str) -> QuorumReport:
     )
 
 
+def ready_sentinel(text: str) -> str:
+    """Parse the last line of the output of ``pod-agent prepare-failover``."""
+    return _Report(text.strip().rpartition("\n")[2]).text("sentinel", _NAME)
+
+
 def forced_failover(text: str) -> ForcedFailover:
     """Parse the last output line of ``pod-agent force-failover`` (Go type ``quorum.Forced``)."""
     report = _Report(text.rstrip().rpartition("\n")[2])
@@ -260,11 +342,7 @@ def _printable(text: str) -> str:
     return re.sub("[^ -~]", "?", text)[:_PROBLEM_LIMIT]
 
 
-def undone_replicaof(text: str) -> UndoneReplicaOf | None:
-    """Parse the report on a ``REPLICAOF`` command that the pod agent has reverted."""
-    if not text:
-        return None
-    report = _Report(text)
+def _undone_replicaof(report: _Report) -> UndoneReplicaOf:
     try:
         time = datetime.fromtimestamp(report.value("time", int), timezone.utc)
     except (ValueError, OverflowError, OSError) as e:

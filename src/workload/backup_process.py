@@ -248,8 +248,7 @@ def save_archiver_report(report: ArchiverReport) -> None:
 
 
 def archiver_report() -> ArchiverReport:
-    text = _load(_ARCHIVER_REPORT)
-    return ArchiverReport() if text is None else ArchiverReport.decode(text)
+    return ArchiverReport.decode(_load(_ARCHIVER_REPORT) or "")
 
 
 def save_archiver_digest(digest: str) -> None:

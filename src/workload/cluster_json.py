@@ -43,6 +43,14 @@ class ExporterSettings:
 
 
 @dataclass(frozen=True)
+class MaxMemory:
+    """The option ``maxmemory``: a size, or a percentage of the container's memory limit."""
+
+    bytes: int
+    percent: int
+
+
+@dataclass(frozen=True)
 class ClusterJson:
     """The content of ``cluster.json``, which the pod agent's ``config`` package reads.
 
@@ -88,6 +96,7 @@ class ClusterJson:
     sentinel: TlsFiles
     external: ExternalServices | None
     metrics: ExporterSettings
+    max_memory: MaxMemory
     term: int | None = None
     """A counter of the application's switches between writable and read-only; None if zero."""
     source: AgentSource | None = None
@@ -96,7 +105,9 @@ class ClusterJson:
     client_cert: str | None = None
     """The path of the pod agent's client certificate and key, if it needs one."""
     client_memory_overrides: tuple[str, ...] | None = None
-    """The bounds on client buffers that ``redis-conf`` sets, and the pod agent leaves alone."""
+    """The memory settings that ``redis-conf`` sets, and the pod agent leaves alone."""
+    memory_bytes: int | None = None
+    volume_bytes: int | None = None
 
     def encode(self) -> str:
         return json.dumps(asdict(self, dict_factory=_json_object), indent=2)

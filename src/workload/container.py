@@ -7,6 +7,7 @@ import contextlib
 import functools
 import logging
 import os
+import time
 from collections.abc import Iterable, Iterator
 from dataclasses import dataclass, field
 from http import HTTPStatus
@@ -75,23 +76,22 @@ class Workload:
             services = client.get_services()
             plan = client.get_plan()
             running = frozenset(s.name for s in services if s.is_running())
-            # On shutdown, Pebble stops WAKE_SERVICE at once. So look for STOPPING_MARKER only if
-            # that service is not running. This saves a request in most hooks.
-            has_no_wake = c.WAKE_SERVICE in plan.services.keys() - running
-            is_stopping = has_no_wake and self._container.exists(c.STOPPING_MARKER)
+            # Pebble reports a service as inactive from the moment that it sends the stop signal.
+            lacks_helpers = c.HELPERS_SERVICE in plan.services.keys() - running
+            is_stopping = lacks_helpers and self._has_recent_stop()
         except (pebble.Error, OSError) as e:
             logger.debug("Pebble of %s does not answer: %s", self.name, e)
             return ContainerView()
         # Recognise the charm's services by their command. The image may define its own services
         # with the same names.
         own = {n: s for n, s in plan.services.items() if s.command.startswith(f"{c.AGENT} ")}
-        wake = own.get(c.WAKE_SERVICE)
-        memory = wake.environment.get(c.MEMORY_MARK) if wake else None
+        helpers = own.get(c.HELPERS_SERVICE)
+        memory = helpers.environment.get(c.MEMORY_MARK) if helpers else None
         return ContainerView(
             ready=True,
             is_stopping=is_stopping,
             memory_bytes=int(memory) if memory else None,
-            current=wake is not None and fingerprint in (None, wake.summary),
+            current=helpers is not None and fingerprint in (None, helpers.summary),
             running=running & own.keys(),
             services=frozenset(own),
             foreign=running - own.keys(),
@@ -99,6 +99,13 @@ class Workload:
                 n: t.location for n, t in plan.log_targets.items() if "all" in t.services
             },
         )
+
+    def _has_recent_stop(self) -> bool:
+        # No shutdown outlasts the kill delay: an older marker is from "pebble stop helpers".
+        if not self._container.exists(c.STOPPING_MARKER):
+            return False
+        (marker,) = self._container.list_files(c.STOPPING_MARKER)
+        return time.time() - marker.last_modified.timestamp() < 2 * c.PEBBLE_KILL_DELAY_S
 
     def write(self, files: Iterable[File], user: str, group: str) -> None:
         with pebble_errors(self._container) as container:
@@ -161,6 +168,12 @@ class Workload:
                 logger.warning("Ignoring %s, which is not a small regular file", path)
         return ""
 
+    def aof_base_files(self) -> frozenset[str]:
+        """Return the names of the AOF's base files. Each rewrite that succeeds makes a new one."""
+        with pebble_errors(self._container) as container:
+            found = container.list_files(f"{c.STORAGE_DIR}/appendonlydir", pattern="*.base.*")
+        return frozenset(file.name for file in found)
+
     def exists(self, path: str) -> bool:
         with pebble_errors(self._container) as container:
             return container.exists(path)
@@ -172,13 +185,12 @@ class Workload:
 
     def drop_sentinel_state(self) -> None:
         """Delete Sentinel's files, so that a future unit on this volume does not inherit them."""
-        with pebble_errors(self._container) as container:
-            container.remove_path(c.SENTINEL_DIR, recursive=True)
+        self.remove(c.SENTINEL_DIR)
 
     def drop_data(self) -> None:
         """Delete the data files, and any permission to start as a primary without them."""
         self.remove(c.EMPTY_PRIMARY_PERMIT)
-        for name in ("dump.rdb", "appendonly.aof", "appendonlydir"):
+        for name in (c.SNAPSHOT, "appendonly.aof", "appendonlydir"):
             self.remove(f"{c.STORAGE_DIR}/{name}")
 
     def notify(self) -> None:

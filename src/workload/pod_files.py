@@ -23,13 +23,18 @@ from core.values.pod import Image
 from decisions import external_access, mutual_tls, redis_config, server_setup, standby, tls_rollout
 from decisions.logs_and_dashboards import SendLogs
 from decisions.redis_config import max_lag_s, min_replicas, pause_ms, start_down_after_ms
-from workload.cluster_json import ClusterJson, ExporterSettings, TlsFiles
+from workload.cluster_json import ClusterJson, ExporterSettings, MaxMemory, TlsFiles
 from workload.container import File
 
 if TYPE_CHECKING:
     import jinja2
 
 _TEMPLATES = pathlib.Path(__file__).parents[2] / "templates"
+_HELPERS = {
+    c.REDIS: f"linger 'wake-charm {c.REDIS} {c.SENTINEL}'",
+    c.SENTINEL: f"linger 'wake-charm {c.SENTINEL}' keep-names keep-service",
+}
+"""The pod agent's commands that need root. For safety, they read only root-owned files."""
 
 
 def fingerprint(state: ClusterState) -> str:
@@ -146,7 +151,7 @@ def redis_layer(state: ClusterState, image: Image) -> LayerDict:
             "timeout": "3s",
             # Tolerate one failure, so that a quick restart does not drop the pod from Services.
             "threshold": 2,
-            "exec": {"command": f"{c.AGENT} is-ready", "user": image.user, "group": image.group},
+            "http": {"url": f"http://127.0.0.1:{c.READINESS_PORT}/readyz"},
         }
     }
     return {**_layer(state, c.REDIS, image, services), "checks": checks}
@@ -155,10 +160,6 @@ def redis_layer(state: ClusterState, image: Image) -> LayerDict:
 def sentinel_layer(state: ClusterState, image: Image) -> LayerDict:
     services: dict[str, ServiceDict] = {
         c.SENTINEL: _service("Sentinel", "run-sentinel", image.user, image.group),
-        # This service needs root to write /etc/hosts. For safety, it reads only root-owned files.
-        c.NAMES_SERVICE: _service("Addresses of the peers in /etc/hosts", "keep-names"),
-        # Runs as root, since other users may be unable to read the service account token.
-        c.SERVICE_KEEPER: _service("Labels for the primary Service", "keep-service"),
     }
     return _layer(state, c.SENTINEL, image, services)
 
@@ -191,16 +192,13 @@ def log_layer(state: ClusterState, step: SendLogs) -> LayerDict:
 def _layer(
     state: ClusterState, container: str, image: Image, services: dict[str, ServiceDict]
 ) -> LayerDict:
-    sender = f" {c.SENTINEL}" if container == c.REDIS else ""
-    wake: ServiceDict = {
+    helpers: ServiceDict = {
         # Store a digest of the configuration in the service's summary field, so that later hooks
         # can tell whether this container's files are up to date.
-        **_service(fingerprint(state), f"wake-charm {container}{sender}"),
+        **_service(fingerprint(state), f"run-helpers {_HELPERS[container]}"),
         "environment": {c.MEMORY_MARK: str(image.memory_bytes or "")},
     }
-    linger = _service("Keeps Pebble running until the last hook has ended", "linger")
-    common = {c.WAKE_SERVICE: wake, c.LINGER_SERVICE: linger}
-    return {"summary": "redis-k8s", "services": {**services, **common}}
+    return {"summary": "redis-k8s", "services": {**services, c.HELPERS_SERVICE: helpers}}
 
 
 def _service(summary: str, command: str, user: str = "root", group: str = "root") -> ServiceDict:
@@ -264,11 +262,16 @@ def _cluster_json(state: ClusterState, image: Image) -> str:
         sentinel=_files_of(tls_rollout.sentinel_tls(state) or PLAIN),
         external=external_access.services(state),
         metrics=exporter,
+        max_memory=MaxMemory(
+            int(dict(state.config.settings).get("maxmemory", 0)), state.config.memory_percent or 0
+        ),
         term=state.standby.term or None,
         source=standby.agent_source(state),
         failover_quorum=_quorum_activation(state),
         client_cert=c.CLIENT_CERT if _client_certificate(state) else None,
         client_memory_overrides=redis_config.client_memory_overrides(state) or None,
+        memory_bytes=state.config.memory_bytes or None,
+        volume_bytes=state.config.volume_bytes or None,
     )
     return cluster.encode()
 

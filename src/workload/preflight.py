@@ -12,7 +12,7 @@ from core.acl_policy.commands import Module, Server
 from core.values.guarantees import UNKNOWN_VERSION
 from core.values.server_setup import Setting
 from errors import WorkloadError
-from workload.redis_node import version_in
+from workload.redis_node import value_of_class, version_in
 
 
 @dataclass(frozen=True)
@@ -69,17 +69,10 @@ def verdict(text: str, asked: Sequence[Setting]) -> Verdict:
         for each in asked:
             name, _, kind = each.name.partition(" ")
             if name in taken:
-                value = _of_class(taken[name]["value"], kind) if kind else taken[name]["value"]
+                value = value_of_class(taken[name]["value"], kind)
                 settings.append(replace(each, value=value, is_live=taken[name]["isLive"]))
         version = version_in(answer["info"]) if "info" in answer else UNKNOWN_VERSION
     except (ValueError, KeyError) as e:
         raise WorkloadError(f"The pod agent's check of the settings cannot be read: {e}") from e
     faults = tuple(answer.get("faults", ()))
     return Verdict(tuple(settings), faults, answer.get("moduleFault", ""), version)
-
-
-def _of_class(value: str, kind: str) -> str:
-    """Extract one client class's limits from a ``client-output-buffer-limit`` value."""
-    words = value.split()
-    at = words.index(kind) + 1
-    return " ".join(words[at : at + 3])

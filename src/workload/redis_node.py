@@ -29,7 +29,7 @@ import constants as c
 import messages
 from core.state import ClusterState
 from core.values.access import Access, Mode, ServedCertificate, Transport, served_by, tls_settings
-from core.values.nodes import RedisView
+from core.values.nodes import Progress, RedisView
 from core.values.server_setup import module_name
 from errors import ErrorKind, RedisClientError, RefusedError, UnreachableError, WorkloadError
 from workload import agent_reports
@@ -46,6 +46,14 @@ BACKUP_PORT = 6380
 
 The primary loads the backup by replicating from this port.
 """
+
+
+class LoadingError(RefusedError):
+    """Redis is loading its data, and has reported how far it has come."""
+
+    def __init__(self, text: str, progress: Progress):
+        super().__init__(text, ErrorKind.LOADING)
+        self.progress = progress
 
 
 def speaks_tls(host: str, port: int) -> bool:
@@ -245,6 +253,22 @@ def _databases(info: Mapping[str, Any]) -> list[Mapping[str, int]]:
     return [each for name, each in info.items() if re.fullmatch(r"db\d+", str(name))]
 
 
+def _progress(info: Mapping[str, Any]) -> Progress:
+    # The size of a full sync is unknown until it has ended, and Redis then reports 0 or 1 byte.
+    size, loaded = (
+        int(info.get("loading_total_bytes", 0)),
+        int(info.get("loading_loaded_bytes", 0)),
+    )
+    keys, saved = (int(info.get(f"current_save_keys_{n}", 0)) for n in ("total", "processed"))
+    is_syncing = info.get("master_sync_in_progress")
+    return Progress(
+        keys=sum(each["keys"] for each in _databases(info)),
+        loaded_percent=100 * loaded // size if size > 1 else None,
+        received_bytes=int(info.get("master_sync_read_bytes", 0)) if is_syncing else None,
+        fork_percent=100 * saved // max(1, keys),
+    )
+
+
 def _count_handover_locks(client: redis.Redis) -> int:
     """Count the connections that hold the handover lock.
 
@@ -300,21 +324,22 @@ def _slow_write_ms(latest: Iterable[Any], now_s: int) -> int:
     return max((int(ms) for name, _, ms, *_ in recent if name.startswith("aof-write")), default=0)
 
 
-def _by_class(found: Mapping[str, str], names: Iterable[str]) -> dict[str, str]:
-    """Pick the named settings from a ``CONFIG GET`` reply.
+def value_of_class(value: str, kind: str) -> str:
+    """Return the limits of client class ``kind`` in a value like ``normal 0 0 0 slave 1 2 3``.
 
-    A name such as ``client-output-buffer-limit pubsub`` selects one client class from a value like
-    ``normal 0 0 0 slave 1 2 3 pubsub 4 5 6``.
+    Without a class, return the whole value.
     """
-    settings = {}
-    for name in names:
-        setting, _, kind = name.partition(" ")
-        if setting not in found:
-            continue
-        words = found[setting].split()
-        at = words.index(kind) + 1 if kind else 0
-        settings[name] = " ".join(words[at : at + 3]) if kind else found[setting]
-    return settings
+    if not kind:
+        return value
+    words = value.replace("replica", "slave").split()
+    at = words.index(kind) + 1
+    return " ".join(words[at : at + 3])
+
+
+def _named_settings(found: Mapping[str, str], names: Iterable[str]) -> dict[str, str]:
+    """Pick settings from a ``CONFIG GET`` reply. A name may end with a client class."""
+    parts = ((name, *name.partition(" ")) for name in names)
+    return {name: value_of_class(found[key], kind) for name, key, _, kind in parts if key in found}
 
 
 def _modules(client: redis.Redis) -> frozenset[str]:
@@ -365,7 +390,7 @@ class RedisNode:
             # Report Redis as loading, because its replies would mislead. Redis looks empty while
             # it loads data, and a primary reports the replica role while it restores a backup.
             text = messages.NODE_LOADS.format(host=self.host, port=c.REDIS_PORT)
-            raise RefusedError(text, ErrorKind.LOADING)
+            raise LoadingError(text, _progress(info))
         follows_source = _follows_source(info)
         is_primary = role[0] == "master" or follows_source
         return RedisView(
@@ -387,6 +412,7 @@ class RedisNode:
             ),
             rewrite_failed=info.get("aof_last_bgrewrite_status", "ok") != "ok",
             slow_write_ms=_slow_write_ms(latest, int(info["server_time_usec"]) // 1_000_000),
+            progress=_progress(info),
             has_keys=bool(_databases(info)),
             key_count=sum(each["keys"] for each in _databases(info)),
             has_functions=bool(info.get("number_of_libraries")),
@@ -397,7 +423,7 @@ class RedisNode:
             clients=int(info.get("connected_clients", 0)),
             version=version_in(info),
             uptime_s=int(info["uptime_in_seconds"]),
-            settings=_by_class(flat(replies[4]), names) if names else {},
+            settings=_named_settings(flat(replies[4]), names) if names else {},
             modules=modules,
         )
 
@@ -407,9 +433,14 @@ class RedisNode:
             # FUNCTION DUMP output ends with a 2-byte RDB version, followed by an 8-byte checksum.
             return int.from_bytes(client.function_dump()[-10:-8], "little")  # type: ignore
 
-    def rewrite_aof(self) -> None:
-        """Rewrite the AOF and wait for completion."""
+    def rewrite_aof(self, base_files: Callable[[], frozenset[str]]) -> None:
+        """Rewrite the AOF and wait for completion.
+
+        Redis reports no error for a rewrite that the pod agent has ended to save memory. So the
+        rewrite is repeated until ``base_files`` returns a new name.
+        """
         deadline_s = time.monotonic() + c.MODULE_OFF_LIMIT_S
+        old_files = base_files()
         with self._connect() as client:
             ask(client, "BGREWRITEAOF")
             while time.monotonic() < deadline_s:
@@ -417,7 +448,9 @@ class RedisNode:
                 if not (info["aof_rewrite_in_progress"] or info["aof_rewrite_scheduled"]):
                     if info["aof_last_bgrewrite_status"] != "ok":
                         raise RefusedError("the append-only file could not be rewritten")
-                    return
+                    if base_files() - old_files:
+                        return
+                    ask(client, "BGREWRITEAOF")
                 time.sleep(c.PASS_PAUSE_S)
         raise RefusedError(
             f"the append-only file was not rewritten within {c.MODULE_OFF_LIMIT_S:g} s"

@@ -6,7 +6,8 @@ module "redis" {
   app_name           = "redis-k8s"
   model_uuid         = var.model_uuid
   units              = 3
-  constraints        = "arch=amd64 mem=4096M tags=anti-pod.app.kubernetes.io/name=redis-k8s,anti-pod.topology-key=kubernetes.io/hostname"
+  trust              = true
+  constraints        = "arch=amd64 tags=anti-pod.app.kubernetes.io/name=redis-k8s,anti-pod.topology-key=kubernetes.io/hostname"
   resources          = { redis-image = "redis:7.2.16" }
   storage_directives = { database = "16G" }
 
@@ -14,6 +15,8 @@ module "redis" {
     backup-retention = "7, 30d"
     backup-schedule  = "0 2 * * *"
     enable-tls       = "true"
+    memory           = "4G"
+    volume-size      = "16G"
   }
 }
 

@@ -104,8 +104,12 @@ class Cluster(CommandHandler):
     def thaw(self, host: str) -> None:
         self.redises[host].frozen = self.sentinels[host].frozen = False
 
-    def hand_over(self, source: str, target: str) -> None:
-        """Simulate the pod agent's handover; raises RefusedError."""
+    def best(self, hosts: Iterable[str]) -> str:
+        """Simulate the pod agent's choice of a successor for a lost primary."""
+        return max(hosts, key=lambda host: self.redises[host].offset)
+
+    def hand_over(self, source: str, target: str, *_others: str) -> None:
+        """Simulate the pod agent's handover to the first target; raises RefusedError."""
         old, new, watcher = self.redises[source], self.redises[target], self.sentinels[target]
         claim = (source, c.HANDOVER_CHANNEL, self.now)
         fit = old.running and old.primary is None and new.running and new.primary == source

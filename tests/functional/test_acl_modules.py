@@ -10,11 +10,9 @@ registers their names, versions, commands and categories, which is all that an A
 from __future__ import annotations
 
 import shutil
-import subprocess
 from collections.abc import Callable, Iterator, Mapping
 from contextlib import AbstractContextManager, contextmanager
 from dataclasses import replace
-from pathlib import Path
 
 import pytest
 import redis
@@ -27,6 +25,7 @@ from decisions import password_rotation
 from lab import images
 from lab.client import cache
 from tests.functional.helpers.images import ACCESS, HOST, IMAGES, running
+from tests.functional.helpers.libraries import build_library
 from tests.functional.helpers.real_cluster import CREDENTIALS
 from workload import node_users
 from workload.redis_node import ask, connect
@@ -56,10 +55,8 @@ Start = Callable[..., AbstractContextManager[redis.Redis]]
 def start(tmp_path_factory: pytest.TempPathFactory) -> Start:
     """Return a function that runs an image's server with stub modules."""
     folder = tmp_path_factory.mktemp("modules")
-    source = Path(__file__).parent / "helpers/commands_module.c"
     first, *copies = files = [folder / f"{number}.so" for number in range(len(MODULES))]
-    compiler = ["gcc", "-shared", "-fPIC", "-nostdlib", "-fno-stack-protector"]
-    subprocess.run([*compiler, "-o", first, source], check=True)
+    build_library("commands_module.c", first)
     for file in copies:
         shutil.copy(first, file)
 

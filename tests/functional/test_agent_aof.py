@@ -10,6 +10,7 @@ import os
 import signal
 import time
 from collections.abc import Iterator
+from concurrent.futures import ThreadPoolExecutor
 from contextlib import AbstractContextManager
 from dataclasses import astuple
 from pathlib import Path
@@ -36,7 +37,6 @@ from tests.functional.helpers.real_cluster import (
 )
 from tests.functional.helpers.restore import start_on_image
 from trials import processes
-from workload import agent_reports
 
 FSYNC_FAILED = "cannot be fsynced"
 
@@ -126,8 +126,8 @@ def unwritten_bytes_during_slow_fsyncs(node: Node, client: redis.Redis) -> int:
 def start_damaged(node: Node):
     """Start Redis, and return the pod agent's report of the damage to its AOF."""
     node.start_redis()
-    wait_until(node.host_path(c.DAMAGED).exists, "the damage is reported")
-    return agent_reports.damage(node.host_path(c.DAMAGED).read_text())
+    wait_until(lambda: node.redis_status.damage is not None, "the damage is reported")
+    return node.redis_status.damage
 
 
 def test_writes_acknowledged_while_disk_is_busy_survive_crash(node: Node):
@@ -243,6 +243,52 @@ def test_aof_is_rewritten_after_failed_fsync(node: Node, agent: bool):
     count = client.incr("count")
     node.restart_redis()
     wait_until(lambda: client.get("count") == str(count), "Redis loads every write")
+
+
+def end_next_rewrite(node: Node) -> None:
+    """End a rewrite as the pod agent does near the memory limit, and let later ones be quick."""
+    client = node.client()
+    wait_until(lambda: client.info()["aof_rewrite_in_progress"], "a rewrite has started")
+    client.config_set("rdb-key-save-delay", 0)
+    pid = node.pid("redis")
+    os.kill(int(Path(f"/proc/{pid}/task/{pid}/children").read_text()), signal.SIGUSR1)
+
+
+def slow_down_rewrites(node: Node) -> None:
+    client = node.client()
+    wait_until(lambda: client.set("key", 1), "writes are accepted")
+    client.config_set("rdb-key-save-delay", 60_000_000)
+
+
+def base_files(node: Node) -> frozenset[str]:
+    return frozenset(each.name for each in node.host_path(c.STORAGE_DIR).glob("*/*.base.*"))
+
+
+@pytest.mark.extended
+def test_rewrite_that_was_ended_does_not_count_as_a_repair(node: Node):
+    slow_down_rewrites(node)
+    before = base_files(node)
+
+    def write_and_fail() -> bool:
+        write_error(node.client())
+        return FSYNC_FAILED in node.log("redis")
+
+    with faulty_fsync(node, "error=EIO", agent=True):
+        wait_until(write_and_fail, "the agent reports the failure")
+    end_next_rewrite(node)
+    wait_for_log(node, "has every write again")
+    assert base_files(node) - before
+
+
+@pytest.mark.extended
+def test_charm_repeats_a_rewrite_that_was_ended(node: Node):
+    slow_down_rewrites(node)
+    before = base_files(node)
+    with ThreadPoolExecutor() as pool:
+        rewrite = pool.submit(node.redis.rewrite_aof, lambda: base_files(node))
+        end_next_rewrite(node)
+        rewrite.result()
+    assert base_files(node) - before
 
 
 def test_primary_stays_fenced_after_full_volume_until_sentinels_see_it_up(

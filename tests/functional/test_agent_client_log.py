@@ -5,6 +5,7 @@
 
 from __future__ import annotations
 
+import json
 import re
 
 import pytest
@@ -79,7 +80,7 @@ def test_denials_are_logged_without_passwords_and_keys(node: Node):
     assert SECRET not in node.log("redis")
     # The logins of fenced replicas are counted, and not logged.
     assert node.log("redis").count("user=(unknown)") == 1
-    assert node.host_path(f"{c.LIVE_DIR}/fenced-logins").read_text() == "2"
+    assert json.loads(node.status_text())["fencedLogins"] == 2
     assert len([each for each in admin.acl_log(128) if each["username"] == "shop"]) == 3
 
 

@@ -21,7 +21,7 @@ MIB = 2**20
 LIMIT = 128 * MIB
 """The memory limit that the pod agent sees. Nothing enforces it."""
 MAXMEMORY = LIMIT * c.DEFAULT_MEMORY_PERCENT // 100
-BOUND_WHEN_FULL = 34 * MIB
+BOUND_WHEN_FULL = 38 * MIB
 
 
 def bounds(node: Node) -> tuple[int, ...]:

@@ -15,9 +15,11 @@ from typing import Any
 import pytest
 
 import constants as c
+from errors import DumpAbortedError
 from tests.functional.helpers.pod_agent import KEYS, ClusterFactory, fill, wait_for_no_replicas
 from tests.functional.helpers.real_cluster import TIMEOUT_S, Node, RealCluster, wait_until
 from tests.functional.helpers.restore import fill_cluster
+from workload.agent_commands import exchange_error
 
 pytestmark = pytest.mark.extended
 
@@ -122,7 +124,7 @@ def test_error_of_dump_aborted_by_redis_does_not_blame_object_store(node: Node):
     server = node.pid("redis")
     (child,) = Path(f"/proc/{server}/task/{server}/children").read_text().split()
     os.kill(int(child), signal.SIGKILL)
-    assert process.wait(timeout=TIMEOUT_S) == 1
+    assert isinstance(exchange_error(process.wait(timeout=TIMEOUT_S), ""), DumpAbortedError)
     assert "did not send a complete RDB file; see its log" in node.log("dump")
 
 

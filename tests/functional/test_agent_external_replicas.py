@@ -5,7 +5,6 @@
 
 from __future__ import annotations
 
-import json
 from collections.abc import Iterator
 
 import pytest
@@ -117,8 +116,9 @@ def test_replicaof_on_primary_is_undone_and_reported(
         lambda: accepts_writes(primary.client()) and NOTICE in primary.notices,
         "writes are accepted again",
     )
-    report = json.loads(primary.host_path(c.REPLICAOF_REPORT).read_text())
-    assert (report["address"], report["copied"]) == (f"{EXTERNAL_HOST}:{c.REDIS_PORT}", can_sync)
+    report = primary.redis_status.undone_replicaof
+    assert report
+    assert (report.address, report.copied) == (f"{EXTERNAL_HOST}:{c.REDIS_PORT}", can_sync)
     assert real_cluster.keys(primary.host) & {"ours", "theirs"} == {
         "theirs" if can_sync else "ours"
     }

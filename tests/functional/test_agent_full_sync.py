@@ -5,24 +5,53 @@
 
 from __future__ import annotations
 
+import os
+import signal
 from collections.abc import Iterator
 
 import pytest
 from redis.exceptions import MasterDownError
 
 import constants as c
+from lab.client import cache
+from lab.images import image
+from tests.functional.helpers.libraries import build_library
 from tests.functional.helpers.pod_agent import (
     KEYS,
+    ClusterFactory,
     delay_next_load,
     fill,
+    has_rewritten,
     is_reachable,
     remove_load_delay,
+    wait_for_aof,
     wait_for_eligibility,
     wait_for_log,
 )
 from tests.functional.helpers.real_cluster import CREDENTIALS, Node, RealCluster, wait_until
 
 LOADED = "DB loaded from"
+FROM_SOCKET = "to parser"
+SNAPSHOT = f"{c.STORAGE_DIR}/{c.SNAPSHOT}"
+ANSWER_OFTEN = "loading-process-events-interval-bytes 1024"
+
+
+def setting(node: Node, name: str) -> str:
+    with node.client() as client:
+        return client.config_get(name)[name]
+
+
+def add_to_conf(node: Node, line: str) -> None:
+    with node.host_path(c.REDIS_CONF).open("a") as conf:
+        conf.write(f"{line}\n")
+
+
+def finish_earlier_sync(node: Node) -> None:
+    """Leave no rewrite, snapshot or log line of the sync by which a replica has joined."""
+    wait_for_aof(node)
+    node.host_path(SNAPSHOT).unlink(missing_ok=True)
+    node.wait_for_check()
+    node.clear_logs()
 
 
 @pytest.fixture
@@ -30,6 +59,7 @@ def node(real_cluster: RealCluster) -> Iterator[Node]:
     """Yield a killed replica whose pod agent treats the dataset on its volume as large."""
     real_cluster.replicate("precious")
     node = real_cluster.replica_nodes[0]
+    finish_earlier_sync(node)
     node.kill("redis")
     node.set(largeBytes=1, source=0.5)
     yield node
@@ -48,8 +78,9 @@ def test_replica_with_large_dataset_syncs_without_loading_its_own_file(
     assert LOADED not in node.log("redis")
     assert real_cluster.keys(node.host) == real_cluster.keys(real_cluster.primary)
     assert node.redis.view().is_aof_complete
-    with node.client() as client:
-        assert client.config_get("replica-serve-stale-data")["replica-serve-stale-data"] == "yes"
+    assert FROM_SOCKET in node.log("redis") and not node.host_path(SNAPSHOT).exists()
+    assert setting(node, "replica-serve-stale-data") == "yes"
+    assert setting(node, "repl-diskless-load") == "disabled"
     # The synced data must now be on the replica's volume.
     real_cluster.primary_node.freeze("redis")
     node.restart_redis()
@@ -86,8 +117,16 @@ def test_completed_full_sync_is_kept_when_primary_dies(real_cluster: RealCluster
     for host in real_cluster.replicas:
         if host != node.host:
             real_cluster.redis(host).set({"replica-priority": str(c.NOT_ELIGIBLE)})
-    primary.kill("redis")
-    remove_load_delay(node)
+    # The pod agent must never see the link up.
+    os.kill(node.agent_pid, signal.SIGSTOP)
+    try:
+        remove_load_delay(node)
+        client = node.client()
+        wait_until(lambda: client.info()["master_link_status"] == "up", "the sync is complete")
+        primary.kill("redis")
+        wait_until(lambda: client.info()["master_link_status"] == "down", "the link is lost")
+    finally:
+        os.kill(node.agent_pid, signal.SIGCONT)
     wait_until(lambda: node.redis.view().is_aof_complete, "the synced data is persisted")
     assert "later" in real_cluster.keys(node.host)
     assert "; restarting" not in node.log("redis")
@@ -141,3 +180,121 @@ def test_manually_promoted_replica_loads_its_own_file(real_cluster: RealCluster,
     wait_for_log(node, "was promoted")
     real_cluster.primary_node.freeze("redis")
     wait_for_local_data(real_cluster, node)
+
+
+def test_later_full_sync_frees_old_data_in_the_background_and_leaves_no_snapshot(
+    real_cluster: RealCluster,
+):
+    primary, node = real_cluster.primary_node, real_cluster.replica_nodes[0]
+    real_cluster.replicate("precious")
+    finish_earlier_sync(node)
+    primary.client().save()
+    primary.client().bgrewriteaof()
+    client = node.client()
+    freed = client.info()["lazyfreed_objects"]
+    with client.pipeline() as batch:
+        batch.replicaof("NO", "ONE").replicaof(primary.host, c.REDIS_PORT).execute()
+    wait_for_log(node, "dump.rdb is deleted")
+    assert FROM_SOCKET not in node.log("redis") and not node.host_path(SNAPSHOT).exists()
+    wait_until(lambda: client.info()["lazyfreed_objects"] > freed, "the old keys are freed")
+
+    wait_until(lambda: client.info()["uptime_in_seconds"] > 2, "a save differs from the start")
+    client.save()
+    client.bgrewriteaof()
+    wait_until(lambda: node.redis.view().is_aof_complete, "the AOF is newer than the snapshot")
+    for each in (primary, node):
+        each.wait_for_check()
+        each.wait_for_check()
+        assert each.host_path(SNAPSHOT).exists(), "an operator has saved it"
+        each.host_path(SNAPSHOT).unlink()
+
+
+def outdated_replica(make_cluster: ClusterFactory, name: str) -> tuple[Node, Node, str]:
+    """Return a primary with ``KEYS`` more keys than its killed replica, and their image's root."""
+    cluster, root = make_cluster(2), str(image(name, cache()).root) if name else ""
+    primary, node = cluster.nodes.values()
+    cluster.start_sentinels()
+    primary.host_path(c.EMPTY_PRIMARY_PERMIT).touch()
+    for each in (primary, node):
+        each.set(server="valkey-server" if name.startswith("valkey") else "redis-server")
+        each.start_redis(root)
+    wait_for_eligibility(node)
+    wait_until(lambda: primary.client().set("precious", 1), "the primary accepts writes")
+    wait_for_local_data(cluster, node)
+    node.kill("redis")
+    node.clear_logs()
+    node.set(largeBytes=1, source=0.5)
+    wait_until(lambda: fill(primary) is None, "the primary accepts writes without its replica")
+    return primary, node, root
+
+
+@pytest.mark.extended
+@pytest.mark.parametrize("name", ["redis-7.0", "charmed-redis", "redis-8.8", "valkey-9"])
+def test_sync_that_breaks_off_leaves_the_old_data(make_cluster: ClusterFactory, name: str):
+    primary, node, root = outdated_replica(make_cluster, name)
+    primary.client().config_set("rdb-key-save-delay", 5000)
+    # Each round trip to a loading Redis takes one interval of the transfer.
+    add_to_conf(node, ANSWER_OFTEN)
+    node.start_redis(root)
+    client = node.client()
+    wait_until(lambda: "db0" in client.info(), "a part of the data is loaded")
+    info = client.info()
+    assert (info["loading"], info["aof_enabled"], info["slave_priority"]) == (1, 0, 0)
+    os.killpg(primary.pid("redis"), signal.SIGKILL)  # Redis 8 sends the data from its child.
+    primary.kill("redis")
+    wait_for_log(node, "finds no primary to sync from")
+    wait_until(lambda: node.cluster.keys(node.host) == {"precious"}, "the old data is loaded")
+    assert FROM_SOCKET in node.log("redis")
+
+
+@pytest.mark.extended
+def test_replica_that_dies_in_its_first_rewrite_has_the_old_data(make_cluster: ClusterFactory):
+    primary, node, _ = outdated_replica(make_cluster, "")
+    add_to_conf(node, "rdb-key-save-delay 100000")
+    node.start_redis()
+    wait_until(lambda: node.client().info()["aof_rewrite_in_progress"], "the rewrite runs")
+    node.wait_for_check()
+    assert node.redis.view().priority == c.NOT_ELIGIBLE
+    os.killpg(node.pid("redis"), signal.SIGKILL)
+    for each in (node, primary):
+        each.kill("redis")
+    node.start_redis()
+    wait_until(lambda: node.cluster.keys(node.host) == {"precious"}, "the old data is loaded")
+
+
+@pytest.mark.extended
+def test_module_without_error_handling_syncs_through_a_file(make_cluster: ClusterFactory):
+    primary, node, _ = outdated_replica(make_cluster, "")
+    module = f"{c.CONFIG_DIR}/aux.so"
+    build_library("auxiliary_module.c", node.host_path(module))
+    add_to_conf(node, f"loadmodule {module}")
+    primary.client().config_set("rdb-key-save-delay", 300)
+    node.start_redis()
+    wait_for_eligibility(node)
+    assert node.client().dbsize() == KEYS + 1
+    assert "Skipping diskless-load" in node.log("redis") and FROM_SOCKET not in node.log("redis")
+    wait_until(lambda: not node.host_path(SNAPSHOT).exists(), "the snapshot is deleted")
+
+
+@pytest.mark.extended
+def test_data_that_hardly_compresses_is_synced_uncompressed(make_cluster: ClusterFactory):
+    primary, node, _ = outdated_replica(make_cluster, "")
+    client, padding = primary.client(), 1 << 20
+    client.set("random", os.urandom(4 * padding))
+    client.set("padding", bytes(padding))
+    client.bgrewriteaof()
+    wait_until(lambda: has_rewritten(client.info()), "the AOF is rewritten")
+    compressed = client.info()["aof_base_size"]
+    primary.set(largeBytes=1)
+    wait_until(lambda: setting(primary, "rdbcompression") == "no", "the primary is prepared")
+    # The replica's agent decides during the load, which therefore lasts until it has.
+    add_to_conf(node, f"key-load-delay 10000\n{ANSWER_OFTEN}")
+    node.start_redis()
+    wait_until(lambda: setting(node, "rdbcompression") == "no", "the replica is prepared")
+    remove_load_delay(node)
+    wait_for_eligibility(node)
+    info = node.client().info()
+    for size in (info["total_net_repl_input_bytes"], info["aof_base_size"]):
+        assert size > compressed + padding // 2
+    for each in (primary, node):
+        wait_until(lambda n=each: setting(n, "rdbcompression") == "yes", "compression is on again")

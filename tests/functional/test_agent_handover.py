@@ -266,14 +266,17 @@ def test_stopping_replica_starts_no_handover(real_cluster: RealCluster):
 def test_primary_does_not_raise_min_replicas_to_write_for_stopping_replicas(
     real_cluster: RealCluster,
 ):
-    """The last replica to stop sets the primary's min-replicas-to-write to 0.
+    """The last replica to stop withdraws, and sets the primary's min-replicas-to-write to 0.
 
     That replica stays connected briefly afterwards, which must not make the primary's pod agent
     raise the setting again.
     """
     primary = real_cluster.primary_node
     with seen_as_stopping(real_cluster.replica_nodes):
-        primary.client().config_set("min-replicas-to-write", 0)
+        with handover_lock(primary):
+            primary.client().config_set("min-replicas-to-write", 0)
+            for replica in real_cluster.replica_nodes:
+                replica.client().config_set("replica-priority", 0)
         primary.wait_for_check()
         assert write_guard(primary) == 0
     wait_until(lambda: write_guard(primary) == 1, "the write guard is raised")
@@ -604,28 +607,35 @@ def test_handover_sends_its_commands_in_order(real_cluster: RealCluster):
     with proxy_for(node, real_cluster.hosts) as proxy:
         assert hand_over(node) == 0
     mutations = re.compile("PAUSE|REPLICAOF|FAILOVER|CONFIG SET|CLIENT KILL TYPE")
+    sent: list[str] = []
     done: list[str] = []
     for command in proxy.commands:
         step = f"{names[command.host]}: {command.words}"
         for host, name in names.items():
             step = step.replace(host, name)
-        if mutations.search(step) and step not in done[-3:]:
-            done.append(step)
-    # The other replica's priority is restored concurrently with the demotion. The order of those
-    # commands varies, so check them separately.
-    admission = [
-        "new: CONFIG SET min-replicas-to-write 1",
+        if mutations.search(step):
+            sent.append(step)
+            if step not in done[-3:]:
+                done.append(step)
+    # The target is released concurrently with the demotion, and its pause may be interrupted for
+    # Sentinel. So check those commands separately.
+    requested = done.index("other: SENTINEL FAILOVER redis-k8s") + 1
+    assert [step for step in sent if not step.startswith("old")][-5:-1] == [
         f"other: CONFIG SET replica-priority {c.ELIGIBLE}",
+        "new: CONFIG SET min-replicas-to-write 1",
+        f"new: CONFIG SET {c.MAX_LAG_SETTING} {max_lag_s(node.state)}",
+        "new: CLIENT UNPAUSE",
     ]
-    assert done.index(admission[0]) < done.index(admission[1])
-    done = [step for step in done if step not in admission]
+    done[requested:] = [step for step in done[requested:] if step.startswith("old")]
     assert done[: done.index("old: REPLICAOF new 16379") + 1] == [
         "other: CONFIG SET replica-priority 0",
-        "new: CONFIG SET min-replicas-to-write 0",
         f"old: CONFIG SET {c.PING_SETTING} {1000000000}",
         f"old: CONFIG SET {c.MAX_LAG_SETTING} 0",
         f"old: CLIENT PAUSE {365 * 86_400_000} WRITE",
         f"old: CONFIG SET min-replicas-to-write {c.START_GUARD}",
+        f"new: CONFIG SET {c.MAX_LAG_SETTING} 0",
+        f"new: CLIENT PAUSE {365 * 86_400_000} WRITE",
+        f"new: CONFIG SET min-replicas-to-write {c.START_GUARD}",
         "other: SENTINEL FAILOVER redis-k8s",
         "old: CONFIG SET replica-priority 0",
         f"old: CLIENT PAUSE {pause_ms(node.state)} WRITE",
@@ -791,7 +801,7 @@ def test_handover_with_unknown_outcome_fails_without_retry_or_rollback(real_clus
     assert 1 <= log.count("does not report the outcome") <= 3
     words = [command.words for command in proxy.commands]
     assert f"CONFIG SET replica-priority {c.ELIGIBLE}" not in words
-    assert "CLIENT UNPAUSE" not in words
+    assert "CLIENT UNPAUSE" not in proxy.words(node.host)
 
 
 @contextlib.contextmanager

@@ -6,6 +6,7 @@
 from __future__ import annotations
 
 import os
+import socket
 import subprocess
 import sys
 import time
@@ -18,8 +19,8 @@ import pytest
 import constants as c
 from errors import WorkloadError
 from tests.functional.helpers.addresses import UNUSED_HOST
-from tests.functional.helpers.pod_agent import NOTICE, ClusterFactory, notice_service
-from tests.functional.helpers.real_cluster import Node, RealCluster, wait_until
+from tests.functional.helpers.pod_agent import NOTICE, ClusterFactory, has_reader, notice_service
+from tests.functional.helpers.real_cluster import TIMEOUT_S, Node, RealCluster, wait_until
 from workload.agent_commands import WakeService
 
 HOOK = """
@@ -65,6 +66,44 @@ def test_requested_notice_is_delayed_while_planned_unit_is_missing(real_cluster:
         assert took_s(len(real_cluster.nodes) + 1) > 6
         assert took_s(len(real_cluster.nodes)) < 6
         assert len(node.notices) == notices + 2
+
+
+@pytest.mark.extended
+def test_leader_is_notified_when_sentinel_counts_other_copies(real_cluster: RealCluster):
+    node, replica = real_cluster.replica_nodes
+    with notice_service(node), closing(WakeService(node.host)) as service:
+        before = len(node.notices)
+        service.watch_copies((2, 2))
+        replica.kill("redis")
+        wait_until(lambda: len(node.notices) > before, "the lost replica is reported")
+        service.watch_copies((1, 1))
+        before = len(node.notices)
+        real_cluster.start(replica.host)
+        wait_until(lambda: len(node.notices) > before, "its return is reported")
+
+
+@pytest.mark.extended
+def test_other_units_node_is_a_minor_event_only_while_enough_are_left(real_cluster: RealCluster):
+    node, other = real_cluster.replica_nodes
+    path = node.host_path(f"{c.CONFIG_DIR}/requests")
+    if not path.exists():
+        os.mkfifo(path)
+    with open(path, "r+b", buffering=0) as pipe:
+
+        def requests(role: str, host: str) -> bytes:
+            """Return the request for an event, and any that the real Sentinel has caused."""
+            assert node.run(c.AGENT, "+sdown", f"{role} name {host} 6379") == 0
+            return pipe.read(4096)
+
+        wait_until(lambda: b"if-watched" in requests("slave", other.host), "a replica is in sync")
+        assert b"soon" in requests("slave", node.host)
+        assert b"soon" in requests("master", real_cluster.primary)
+        node.sentinel.set_quorum(4)
+        assert b"soon" in requests("sentinel", other.host)
+        node.sentinel.set_quorum(2)
+        for each in (node, other):
+            each.kill("redis")
+        wait_until(lambda: b"if-watched" not in requests("slave", other.host), "both are down")
 
 
 def test_scheduled_notice_survives_restart_of_service(new_node: Node):
@@ -176,3 +215,15 @@ def test_hosts_entries_survive_dns_outage_and_are_dropped_with_their_unit(
     node.write_sentinel_conf(node.host)
     node.start_sentinel()
     wait_until(has(others, kept), "a unit that Sentinel does not know is dropped")
+
+
+def test_failed_helper_starts_again_in_the_same_process(real_cluster: RealCluster):
+    node = real_cluster.primary_node
+    with socket.socket(socket.AF_UNIX) as occupant:
+        occupant.bind(f"\0{c.WAKE_SOCKET_PREFIX}{node.host}")
+        process = node.spawn(c.AGENT, "run-helpers", f"wake-charm {node.host}", log="helpers")
+        wait_until(lambda: "already in use" in node.log("helpers"), "the failure is logged")
+    wait_until(lambda: has_reader(node.host_path(f"{c.CONFIG_DIR}/requests")), "the helper runs")
+    process.terminate()
+    assert process.wait(timeout=TIMEOUT_S) == 0
+    assert node.log("helpers").count("one has failed") == 1

@@ -6,7 +6,6 @@
 from __future__ import annotations
 
 import shutil
-import subprocess
 from collections.abc import Callable, Sequence
 from dataclasses import replace
 from pathlib import Path
@@ -19,6 +18,7 @@ from core.parsers import redis_conf
 from core.values.server_setup import Setting
 from lab.client import cache
 from lab.images import image
+from tests.functional.helpers.libraries import build_library
 from tests.functional.helpers.pod_agent import ClusterFactory, start_single
 from tests.functional.helpers.real_cluster import ACCESS, TIMEOUT_S, Node, wait_until
 from tests.functional.helpers.restore import BACKUP, run_restore, take_backup
@@ -45,9 +45,7 @@ def start(make_cluster: ClusterFactory) -> Start:
 def with_module_files(node: Node) -> Node:
     root = Path(image("redis-modules", cache()).root)
     shutil.copy(root / "usr/local/lib/redis/modules/redisearch.so", node.host_path(SEARCH))
-    source = Path(__file__).parent / "helpers/auxiliary_module.c"
-    compiler = ["gcc", "-shared", "-fPIC", "-nostdlib", "-fno-stack-protector"]
-    subprocess.run([*compiler, "-o", node.host_path(AUXILIARY), source], check=True)
+    build_library("auxiliary_module.c", node.host_path(AUXILIARY))
     return node
 
 
@@ -93,10 +91,15 @@ def test_check_normalises_values_and_detects_settings_that_need_restart(new_node
         ActiveRehashing NO
         hash-max-ziplist-entries 99
         latency-tracking-info-percentiles 50 99
-        client-output-buffer-limit normal 1mb 0 0
+        client-output-buffer-limit normal 1mb 0 0 replica 2gb 0 0
         proc-title-template "{title} \\"a b\\""
     """
     removed = [Setting("hz", "50", is_removed=True), Setting("gone", "1", is_removed=True)]
+    charm_defaults = {
+        "replica-lazy-flush": "yes",
+        "loading-process-events-interval-bytes": "65536",
+    }
+    removed += [Setting(each, "", is_removed=True) for each in charm_defaults]
     verdict = check(
         new_node, [*parse_settings(text), *removed], image_root=image(name, cache()).root
     )
@@ -109,8 +112,10 @@ def test_check_normalises_values_and_detects_settings_that_need_restart(new_node
             Setting("hash-max-ziplist-entries", "99"),
             Setting("latency-tracking-info-percentiles", "50 99"),
             Setting("client-output-buffer-limit normal", f"{2**20} 0 0"),
+            Setting("client-output-buffer-limit slave", f"{2**31} 0 0"),
             Setting("proc-title-template", '{title} "a b"'),
             Setting("hz", "10", is_removed=True),
+            *(Setting(*each, is_removed=True) for each in charm_defaults.items()),
         )
     )
 
@@ -220,7 +225,7 @@ def test_module_data_is_restored_and_loads_only_with_module(start: Start):
     node.kill("redis")
     conf.write_text(with_modules.replace(f"loadmodule {SEARCH}\n", ""))
     node.start_redis()
-    wait_until(node.host_path(c.DAMAGED).exists, "the damage is reported")
+    wait_until(lambda: node.redis_status.damage is not None, "the damage is reported")
     conf.write_text(with_modules)
     wait_until(lambda: words() == 1, "the data is loaded")
 

@@ -6,6 +6,8 @@
 from __future__ import annotations
 
 import subprocess
+from contextlib import closing
+from http.client import HTTPConnection
 
 import pytest
 
@@ -24,12 +26,18 @@ from tests.functional.helpers.real_cluster import (
     RealCluster,
     wait_until,
 )
+from workload.redis_node import LoadingError
 
 WAITING_FOR_PEERS = "waiting for the others to have the data"
 
 
 def is_ready(node: Node) -> bool:
-    return node.run(c.AGENT, "is-ready") == 0
+    with closing(HTTPConnection(node.host, c.READINESS_PORT, timeout=TIMEOUT_S)) as connection:
+        try:
+            connection.request("GET", "/readyz")
+        except ConnectionRefusedError:
+            return False
+        return connection.getresponse().status == 200
 
 
 def begin_delayed_stop(node: Node) -> subprocess.Popen[bytes]:
@@ -51,19 +59,23 @@ def test_down_or_loading_redis_is_not_ready(real_cluster: RealCluster):
     node = real_cluster.replica_nodes[0]
     conf_file = node.host_path(c.REDIS_CONF)
     real_cluster.primary_node.client().eval(
-        "for n = 1, 2000 do redis.call('SET', 'filler:' .. n, n) end", 0
+        "for n = 1, 50000 do redis.call('SET', 'filler:' .. n, n) end", 0
     )
-    wait_until(lambda: "filler:2000" in real_cluster.keys(node.host), "the data is replicated")
+    wait_until(lambda: "filler:50000" in real_cluster.keys(node.host), "the data is replicated")
     node.kill("redis")
     assert not is_ready(node)
     text = conf_file.read_text()
+    # While it loads an AOF, Redis answers only after every 1024 commands.
     conf_file.write_text(
-        f"{text}\nkey-load-delay 5000\nloading-process-events-interval-bytes 1024\n"
+        f"{text}\nkey-load-delay 300\nloading-process-events-interval-bytes 1024\n"
     )
     real_cluster.start(node.host)
     loading_client = node.client()
     wait_until(lambda: loading_client.info("persistence")["loading"] == 1, "Redis is loading")
     assert not is_ready(node)
+    with pytest.raises(LoadingError) as loading:
+        node.redis.view()
+    assert 0 <= loading.value.progress.loaded_percent < 100
     loading_client.config_set("key-load-delay", 0)
     conf_file.write_text(text)
     wait_until(lambda: is_ready(node), "the node is ready")

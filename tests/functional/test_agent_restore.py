@@ -190,7 +190,7 @@ def test_single_unit_killed_during_restore_returns_with_its_old_data(
     assert process.wait(timeout=TIMEOUT_S) == 1
     assert single.client().keys() == ["later"]
     assert (restore_leftovers(single), single.client().function_list()) == (set(), [])
-    assert not single.host_path(c.DAMAGED).exists()
+    assert not single.redis_status.damage
 
 
 @pytest.mark.extended
@@ -360,3 +360,22 @@ def test_encrypted_backup_is_restored_only_with_its_key(single: Node):
     # An unencrypted backup is restored even if a key is set.
     backup.write_bytes(plain)
     assert start_restore(single, keys=KEY).wait(timeout=TIMEOUT_S) == 0
+
+
+@pytest.mark.extended
+def test_restored_cache_evicts_nothing_for_its_old_data(node: Node):
+    client, each = (
+        node.client(),
+        "for n = 1, ARGV[1] do redis.call('SET', ARGV[2] .. n, ARGV[3]) end",
+    )
+    client.eval(each, 0, 8000, "large:", "x" * 10_000)
+    take_backup(node)
+    client.flushall()
+    for batch in range(100):
+        client.eval(each, 0, 10_000, f"small:{batch}:", "value")
+    client.config_set("maxmemory", "110mb", "maxmemory-policy", "allkeys-lru")
+    assert run_restore(node) == (0, "")
+    client = node.client()
+    assert client.dbsize() == 8000
+    assert client.info("memory")["lazyfreed_objects"] < 100_000, "the old keys go before the load"
+    assert client.config_get("replica-lazy-flush") == {"replica-lazy-flush": "yes"}

@@ -11,7 +11,12 @@ import threading
 import pytest
 
 import constants as c
-from tests.functional.helpers.pod_agent import fill, remove_load_delay, set_persistence
+from tests.functional.helpers.pod_agent import (
+    fill,
+    promotion_request,
+    remove_load_delay,
+    set_persistence,
+)
 from tests.functional.helpers.proxy import proxy_for
 from tests.functional.helpers.real_cluster import TIMEOUT_S, wait_until
 from tests.functional.helpers.restore import (
@@ -177,7 +182,11 @@ def test_interrupted_restore_is_atomic_without_persistence(make_cluster, victim,
             remove_load_delay(restore.primary)
         else:
             # The charm runs this command as a last resort when no replica is eligible.
-            assert restore.restorer.run(c.AGENT, "allow-promotion", restore.other.host) == 0
+            request = promotion_request(cluster, restore.primary, restore.other)
+            wait_until(
+                lambda: restore.restorer.run(c.AGENT, "allow-promotion", request) == 0,
+                "no Sentinel is failing over, and the promotion is allowed",
+            )
         restore.assert_outcome(expected, writer)
 
 

@@ -192,38 +192,27 @@ def test_burst_of_events_notifies_charm_once(new_node: Node):
         assert new_node.notices == [NOTICE, NOTICE]
 
 
-@pytest.mark.extended
-def test_failover_start_time_is_not_reused_for_next_failover(real_cluster: RealCluster):
-    node = real_cluster.primary_node
-    record = node.host_path(c.FAILOVER)
-    for event in ("+try-failover", "+promoted-slave"):
-        assert node.run(c.AGENT, event, "of a test") == 0
-    record.unlink()
-
-    assert node.run(c.AGENT, "+promoted-slave", "of a test") == 0
-
-    assert not record.exists()
-    assert "its duration cannot be recorded" in node.log("run")
-
-
 @pytest.mark.real_timing
 def test_crashed_primary_is_replaced_and_returns_as_replica(real_cluster: RealCluster):
     """The failover also notifies the charm, is timed by its leader, and causes no ACL denial."""
-    old, witness = real_cluster.primary_node, real_cluster.replica_nodes[0]
     nodes = real_cluster.nodes.values()
+    for node in nodes:
+        node.kill("sentinel")
+        node.start_sentinel(c.AGENT, "run-sentinel")
+    real_cluster.settle()
+    old, witness = real_cluster.primary_node, real_cluster.replica_nodes[0]
     clients = [node.client(port) for node in nodes for port in (c.REDIS_PORT, c.SENTINEL_PORT)]
     for client in clients:
         client.acl_log_reset()
-    records = [node.host_path(c.FAILOVER) for node in nodes]
-    for record in records:
-        record.unlink(missing_ok=True)
+    for node in nodes:
+        node.host_path(c.SENTINEL_STATUS).unlink(missing_ok=True)
     began_s = time.time()
     old.kill("redis")
     wait_until(
-        lambda: any(record.exists() and record.read_text() for record in records),
+        lambda: any(node.sentinel_status.led_failover for node in nodes),
         "the duration is recorded",
     )
-    (text,) = [record.read_text() for record in records if record.exists()]
+    (text,) = filter(None, (node.sentinel_status.led_failover for node in nodes))
     ended_s, took_ms = map(int, text.split())
     # The recorded end time has a resolution of whole seconds.
     assert began_s - 2 < ended_s < time.time() + 2
@@ -236,6 +225,9 @@ def test_crashed_primary_is_replaced_and_returns_as_replica(real_cluster: RealCl
     assert last_start_message(old) == f"replica primary={real_cluster.primary}"
     real_cluster.settle()
     assert [entry for client in clients for entry in client.acl_log()] == []
+    for node in nodes:
+        node.kill("sentinel")  # Later tests expect Sentinel without its agent.
+        real_cluster.start(node.host)
 
 
 @pytest.mark.extended

@@ -16,6 +16,7 @@ from core.acl_policy import acl
 from decisions.password_rotation import logins_in_conf
 from lab.client import cache
 from lab.images import image
+from tests.functional.helpers.libraries import build_library
 from tests.functional.helpers.pod_agent import seen_as_stopping, start_single
 from tests.functional.helpers.real_cluster import (
     ACCESS,
@@ -170,6 +171,20 @@ def test_returning_sentinel_drops_promotion_that_no_other_knows(real_cluster: Re
     lost.kill("sentinel")  # Later tests expect Sentinel without its agent.
 
 
+def test_sentinel_is_restarted_with_its_state_after_the_clock_is_set_back(node: Node):
+    build_library("clock_step.c", node.host_path("/charm/clock.so"))
+    command = ("env", "LD_PRELOAD=/charm/clock.so", c.AGENT, "run-sentinel")
+    node.start_sentinel(*command)
+    wait_until(lambda: node.sentinel.view() is not None, "Sentinel answers the charm")
+    node.host_path("/charm/set-back").touch()
+    wait_until(lambda: not node.is_running("sentinel"), "the service exits, to be restarted")
+    assert f"it no longer pings {PRIMARY}" in node.log("sentinel")
+    node.start_sentinel(*command)
+    seen = node.client(c.SENTINEL_PORT).sentinel_masters()[APP]
+    assert (seen["ip"], seen["config-epoch"], seen["num-slaves"]) == (PRIMARY, 7, 1)
+    assert seen["last-ping-reply"] >= 0
+
+
 def test_only_line_rejected_by_sentinel_is_dropped(node: Node):
     append(node, f"sentinel known-sentinel {APP} {PRIMARY} 26379 {OTHER_ID}\n")
     assert node.run(c.AGENT, "run-sentinel") == 1
@@ -186,7 +201,7 @@ def test_second_consecutive_start_failure_is_reported_with_cause(node: Node):
     for _ in range(2):
         conf.write_text(refused)
         assert node.run(c.AGENT, "run-sentinel") == 1
-        reports.append(node.host_path(c.SENTINEL_ENDED).read_text())
+        reports.append(node.sentinel_status.ended or "")
     assert reports[0] == ""
     assert reports[1].startswith("exit status 1: Duplicate runid")
 

@@ -9,6 +9,7 @@ import json
 import subprocess
 import threading
 from collections.abc import Callable, Iterator
+from contextlib import contextmanager
 from dataclasses import replace
 from pathlib import Path
 from typing import Any
@@ -17,20 +18,23 @@ import pytest
 
 import constants as c
 from core.values.exposure import ExposureRecord, ExposureView, ExternalReport
+from core.values.pod import ServiceView
 from decisions import external_access
 from lab.kubernetes.api import Api
 from lab.kubernetes.ca import make_ca, write_account
 from lab.kubernetes.objects import NAME_LABEL, Objects
-from lab.kubernetes.webhook import Webhook
+from lab.kubernetes.webhook import EXEMPT_LABEL, Webhook
 from tests.functional.helpers.addresses import BLOCK
 from tests.functional.helpers.pod_agent import NOTICE
 from tests.functional.helpers.real_cluster import (
     ACCESS,
     TIMEOUT_S,
     Node,
+    login,
     wait_for_port,
     wait_until,
 )
+from tests.unit.support.states import CREDENTIALS
 from workload import agent_reports
 from workload.redis_node import connect
 
@@ -39,6 +43,9 @@ HOSTS = tuple(f"{APP}-{number}.{APP}-endpoints.demo" for number in range(3))
 ADDRESSES = {host: f"{BLOCK}.{31 + number}" for number, host in enumerate(HOSTS)}
 OWNER = {"apiVersion": "apps/v1", "kind": "StatefulSet", "name": APP, "uid": "1-2"}
 PRIMARY, REPLICAS = f"{APP}-primary-external", f"{APP}-replicas-external"
+POD_NAME = "statefulset.kubernetes.io/pod-name"
+AT_REST = {NAME_LABEL: APP, "role": "primary"}
+NARROWED = {NAME_LABEL: APP, POD_NAME: f"{APP}-1"}
 MARK = {"redis-k8s/annotations": ""}
 
 
@@ -84,7 +91,8 @@ class Server:
         )
 
     def pod(self, number: int, app: str) -> None:
-        name, labels = f"{app}-{number}", {NAME_LABEL: app}
+        name = f"{app}-{number}"
+        labels = {NAME_LABEL: app, POD_NAME: name}
         self.objects.make("pods", NAMESPACE, name, labels, OWNER, spec={}, status={})
 
     def start(self) -> None:
@@ -92,6 +100,9 @@ class Server:
         self.node.write_sentinel_conf(HOSTS[0])
         self._spawn("redis-server", c.SENTINEL_CONF, "--sentinel", log="sentinel")
         wait_for_port(ADDRESSES[HOSTS[0]], c.SENTINEL_PORT)
+        self.start_agent()
+
+    def start_agent(self) -> None:
         env = f"KUBERNETES_SERVICE_HOST={ADDRESS} KUBERNETES_SERVICE_PORT={self.api.port}"
         self._spawn("env", *env.split(), c.AGENT, "keep-service", log="service")
 
@@ -111,6 +122,30 @@ class Server:
         self._processes[-1].terminate()
         return self._processes[-1].wait(timeout=TIMEOUT_S)
 
+    def kill_agent(self) -> None:
+        self._processes[-1].kill()
+        self._processes[-1].wait(timeout=TIMEOUT_S)
+
+    @contextmanager
+    def handing_over(
+        self, is_locked: bool = True, narrowing_limit_s: float = TIMEOUT_S
+    ) -> Iterator[None]:
+        """Route to a Redis in the first pod, and hold its handover lock during the block."""
+        address = ADDRESSES[HOSTS[0]]
+        self.node.set(answer=3 * narrowing_limit_s)
+        self._spawn("redis-server", c.REDIS_CONF, log="redis")
+        wait_for_port(address, c.REDIS_PORT)
+        pods = self.objects.of_kind("pods")
+        joined = {"redis-k8s/stage": "joined", EXEMPT_LABEL: "true"}
+        for number in range(2):
+            pods[f"{APP}-{number}"]["metadata"]["labels"] |= {"role": "replica", **joined}
+        self.start_and_route()
+        with login(address, "operator", CREDENTIALS["operator"]).pubsub() as lock:
+            if is_locked:
+                lock.subscribe(c.HANDOVER_CHANNEL)
+                assert lock.get_message(timeout=TIMEOUT_S)
+            yield
+
     def set_primary(self, number: int) -> None:
         with connect(ADDRESSES[HOSTS[0]], c.SENTINEL_PORT, ACCESS) as client:
             client.execute_command("SENTINEL", "REMOVE", APP)
@@ -118,8 +153,11 @@ class Server:
 
     @property
     def report(self) -> dict:
-        path = self.node.host_path(c.SERVICE_REPORT)
-        return json.loads(path.read_text()) if path.exists() else {}
+        return json.loads(self.node.status_text(c.HELPERS_STATUS)).get("service", {})
+
+    @property
+    def view(self) -> ServiceView:
+        return agent_reports.helpers_status(self.node.status_text(c.HELPERS_STATUS)).service
 
     def wait_for_route(self, number: int) -> None:
         wanted = {"leadsTo": HOSTS[number], "error": "", "forbidden": False}
@@ -142,8 +180,7 @@ class Server:
         found: list[ExternalReport | None] = [None]
 
         def is_reported() -> bool:
-            text = json.dumps(self.report) if self.report else ""
-            found[0] = report = agent_reports.service(text).external
+            found[0] = report = self.view.external
             return bool(
                 report and self.wanted and report.id == self.wanted.id and predicate(report)
             )
@@ -189,9 +226,76 @@ def test_label_and_service_follow_primary_without_hook(server: Server):
     assert server.selector() == {NAME_LABEL: APP, "role": "primary"}
     server.set_primary(1)
     server.wait_for_route(1)
-    assert server.roles == ["replica", "primary", None]
+    # The first pod runs no Redis, so it must get no reads either.
+    assert server.roles == [None, "primary", None]
     assert server.node.notices == []
     assert server.stop_agent() == 0
+
+
+@pytest.mark.parametrize(
+    "last_step", [1, *(pytest.param(step, marks=pytest.mark.extended) for step in (2, 3, 4))]
+)
+def test_service_moves_in_one_change_although_agent_is_killed(server: Server, last_step: int):
+    selectors, endpoints, killed = [], [], threading.Event()
+
+    def after_write() -> None:
+        selectors.append(server.selector())
+        endpoints.append(server.objects.selected(server.selector()))
+        if len(selectors) == last_step:
+            server.kill_agent()
+            killed.set()
+
+    with server.handing_over():
+        server.api.changed = after_write
+        server.set_primary(1)
+        assert killed.wait(TIMEOUT_S)
+    assert selectors == [NARROWED, NARROWED, NARROWED, AT_REST][:last_step]
+    server.node.set(host=HOSTS[1])
+    server.start_agent()
+    wait_until(lambda: selectors[-1] == AT_REST, "the other pod's agent restores the selector")
+    assert server.roles == ["replica", "primary", None]
+    assert all(each == [f"{APP}-1"] for each in endpoints)
+
+
+@pytest.mark.extended
+@pytest.mark.parametrize(
+    "reason", ["no handover", "another revision", "terminating", "primary too", "deadline"]
+)
+def test_only_labels_move_where_narrowing_is_unsafe(server: Server, reason: str):
+    selectors = []
+    limit_s = 1 if reason == "deadline" else TIMEOUT_S
+    with server.handing_over(is_locked=reason != "no handover", narrowing_limit_s=limit_s):
+        if reason == "another revision":
+            del server.objects.of_kind("pods")[f"{APP}-1"]["metadata"]["labels"]["redis-k8s/stage"]
+        elif reason == "terminating":
+            server.objects.mark_terminating(f"{APP}-1")
+        elif reason == "primary too":
+            spec = {"type": "NodePort", "selector": AT_REST, "ports": [{"port": 6379}]}
+            server.objects.create("services", NAMESPACE, {"metadata": {"name": "x"}, "spec": spec})
+        elif reason == "deadline":
+            server.model_operator = "gone"
+        server.api.changed = lambda: selectors.append(server.selector())
+        server.set_primary(1)
+        server.wait_for_route(1)
+    assert selectors == [AT_REST, AT_REST]
+    assert server.roles == ["replica", "primary", None]
+    assert reason in server.node.log("service")
+
+
+@pytest.mark.extended
+def test_narrowed_selector_is_restored_while_no_primary_is_known(server: Server):
+    server.objects.of_kind("services")[APP]["spec"]["selector"] = dict(NARROWED)
+    server.start_agent()
+    wait_until(lambda: server.selector() == AT_REST, "the selector is restored")
+
+
+@pytest.mark.extended
+def test_selector_that_names_another_pod_is_restored_before_route_is_reported(server: Server):
+    # An older agent adds the role, and leaves the name.
+    spec = {"selector": NARROWED | AT_REST, "publishNotReadyAddresses": True}
+    server.objects.of_kind("services")[APP]["spec"] |= spec
+    server.start_and_route()
+    assert server.selector() == AT_REST
 
 
 @pytest.mark.extended
@@ -200,7 +304,7 @@ def test_old_primary_keeps_its_label_until_new_one_has_it(server: Server):
     # The webhook delays only the first label of a pod, here that of the new primary.
     server.model_operator = "slow"
     server.set_primary(1)
-    wait_until(lambda: server.roles[0] == "replica", "the old primary is relabelled")
+    wait_until(lambda: server.roles[0] is None, "the old primary is relabelled")
     assert server.roles[1] == "primary"
 
 
@@ -208,7 +312,7 @@ def test_old_primary_keeps_its_label_until_new_one_has_it(server: Server):
 def test_primary_pod_is_labelled_once_it_exists(server: Server):
     server.start_and_route()
     server.set_primary(2)
-    wait_until(lambda: server.roles[0] == "replica", "the old primary gets no more clients")
+    wait_until(lambda: server.roles[0] is None, "the old primary gets no more clients")
     server.pod(2, APP)
     server.wait_for_route(2)
     assert server.objects.get("pods", f"{APP}-2")["metadata"]["labels"]["role"] == "primary"
@@ -256,7 +360,7 @@ def test_only_replicas_service_requires_ready_pods(server: Server):
     server.trusted = True
     # In the second round the Services exist without the flag, as in an earlier revision.
     for _ in range(2):
-        server.node.host_path(c.SERVICE_REPORT).unlink(missing_ok=True)
+        server.node.host_path(c.HELPERS_STATUS).unlink(missing_ok=True)
         server.start_and_route()
         wait_until(lambda: flags() == wanted, "all Services are updated")
         server.stop()
@@ -386,10 +490,10 @@ def test_service_of_earlier_application_is_reported_and_closed_on_request(server
     create_orphan_service(server, PRIMARY, annotations=MARK)
     server.start()
     wait_until(lambda: NOTICE in server.node.notices, "the charm is notified")
-    assert agent_reports.service(json.dumps(server.report)).has_external
+    assert server.view.has_external
     assert server.objects.get("services", PRIMARY)["spec"]["type"] == "LoadBalancer"
     server.close_external()
-    assert not agent_reports.service(json.dumps(server.report)).has_external
+    assert not server.view.has_external
     assert server.objects.get("services", PRIMARY)["spec"]["type"] == "ClusterIP"
 
 

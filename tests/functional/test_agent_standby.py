@@ -12,8 +12,7 @@ import pytest
 import redis
 
 import constants as c
-from core.parsers.source import Source
-from core.values.standby import Link, Promotion, SourceFence, SourceReport
+from core.values.standby import Link, Promotion, Source, SourceFence, SourceReport
 from tests.functional.helpers.addresses import EXTERNAL_HOST, HOSTS, UNUSED_HOST
 from tests.functional.helpers.pod_agent import ClusterFactory, peak_memory_bytes, wait_for_log
 from tests.functional.helpers.real_cluster import TIMEOUT_S, Node, wait_until

@@ -17,8 +17,7 @@ import redis
 
 import constants as c
 from core.acl_policy import acl
-from core.parsers.source import Source
-from core.values.standby import Link, Promotion, SourceFence
+from core.values.standby import Link, Promotion, Source, SourceFence
 from tests.functional.helpers.addresses import EXTERNAL_HOST
 from tests.functional.helpers.pod_agent import start_single
 from tests.functional.helpers.real_cluster import (

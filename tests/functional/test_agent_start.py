@@ -58,14 +58,14 @@ def test_empty_node_does_not_become_primary_without_may_start_empty_file(
 def test_unforeseen_failure_to_start_is_reported_until_it_is_gone(real_cluster: RealCluster):
     node = real_cluster.replica_nodes[0]
     node.kill("redis")
-    obstacle, report = node.host_path(f"{c.LIVE_DIR}/redis.conf.new"), node.host_path(c.ENDED)
+    obstacle = node.host_path(f"{c.LIVE_DIR}/redis.conf.new")
     obstacle.mkdir()
     node.start_redis()
-    wait_until(report.exists, "the agent reports the cause")
-    assert report.read_text() == f"open {c.LIVE_DIR}/redis.conf.new: is a directory"
+    wait_until(lambda: bool(node.redis_status.ended), "the agent reports the cause")
+    assert node.redis_status.ended == f"open {c.LIVE_DIR}/redis.conf.new: is a directory"
     assert not is_reachable(node)
     obstacle.rmdir()
-    wait_until(lambda: is_reachable(node) and not report.exists(), "Redis starts")
+    wait_until(lambda: is_reachable(node) and not node.redis_status.ended, "Redis starts")
 
 
 @pytest.mark.extended
@@ -74,11 +74,10 @@ def test_unreadable_configuration_is_reported_until_it_is_rewritten(real_cluster
     node.kill("redis")
     node.host_path(c.CLUSTER_JSON).write_text("{")
     node.start_redis()
-    report = node.host_path(c.ENDED)
-    wait_until(report.exists, "the agent reports the cause")
-    assert report.read_text().startswith(f"parse {c.CLUSTER_JSON}")
+    wait_until(lambda: bool(node.redis_status.ended), "the agent reports the cause")
+    assert str(node.redis_status.ended).startswith(f"parse {c.CLUSTER_JSON}")
     node.write_files()
-    wait_until(lambda: is_reachable(node) and not report.exists(), "Redis starts")
+    wait_until(lambda: is_reachable(node) and not node.redis_status.ended, "Redis starts")
 
 
 def test_start_waits_for_majority_of_sentinels(make_cluster: ClusterFactory):

@@ -53,10 +53,8 @@ def replace_data(node: Node, files: dict[str, bytes]) -> dict[Path, bytes]:
 
 def version_report(node: Node) -> str:
     """Return the agent's report of unreadable data, without the local server's version."""
-    note = node.host_path(c.UNREAD)
-    if not note.exists():
-        return ""
-    return "{source} {format} {theirs}".format_map(json.loads(note.read_text()))
+    found = json.loads(node.status_text()).get("unreadable")
+    return "{source} {format} {theirs}".format_map(found) if found else ""
 
 
 @pytest.mark.parametrize("files", [AOF_FILES, {c.SNAPSHOT: BASE}], ids=["aof", "rdb"])
@@ -88,7 +86,7 @@ def test_replica_sets_unreadable_data_aside_and_syncs_from_compatible_primary(
     assert real_cluster.keys(node.host) == real_cluster.keys(real_cluster.primary)
     aside = node.host_path(f"{c.STORAGE_DIR}/other-version/appendonlydir")
     assert {path.name: path.read_bytes() for path in aside.iterdir()} == AOF_FILES
-    assert not node.host_path(c.UNREAD).exists()
+    assert not version_report(node)
 
 
 @pytest.mark.extended
@@ -117,7 +115,7 @@ def test_replica_does_not_sync_from_primary_with_newer_rdb_format(real_cluster: 
         is_newer = False
     wait_for_log(node, f"replica primary={real_cluster.primary}")
     wait_for_link(node)
-    assert not node.host_path(c.UNREAD).exists()
+    assert not version_report(node)
 
 
 @pytest.mark.extended
@@ -135,7 +133,7 @@ def test_valkey_8_does_not_replicate_from_valkey_9(make_cluster: ClusterFactory)
         if node is new:
             wait_until(lambda: new.redis.view().is_primary, "Valkey 9 is primary")
     refused = f"{new.host} VALKEY080 Valkey 9."
-    wait_until(lambda: old.host_path(c.UNREAD).exists(), "Valkey 8 refuses")
+    wait_until(lambda: old.redis_status.unsupported_data is not None, "Valkey 8 refuses")
     assert version_report(old).startswith(refused)
     assert not is_reachable(old)
     assert {path: path.read_bytes() for path in written} == written

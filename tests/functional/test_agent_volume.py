@@ -7,6 +7,7 @@ from __future__ import annotations
 
 import contextlib
 import os
+import shutil
 import subprocess
 from collections.abc import Callable, Iterator
 from dataclasses import replace
@@ -20,6 +21,7 @@ from core.parsers.options import PERSISTENCE
 from tests.functional.helpers.pod_agent import (
     ClusterFactory,
     no_writes_lost,
+    wait_for_eligibility,
     wait_for_log,
     write_guard,
 )
@@ -98,9 +100,15 @@ def test_nearly_full_primary_hands_over_to_the_replica_with_room(form):
         wait_until(lambda: cluster.named == {roomy.host}, "the replica with room is the primary")
     for node in (full, old):
         wait_for_log(node, "not eligible: its volume is full")
+        wait_until(lambda n=node: is_published_as_full(n), "other pods can see the full volume")
         assert EXITED not in node.log("redis")
         free(node)
     wait_until(cluster.is_settled, "all replicas are eligible again")
+    wait_until(lambda: not is_published_as_full(full), "other pods can see the room")
+
+
+def is_published_as_full(node: Node) -> bool:
+    return "yes" in node.client().config_get("cluster-replica-no-failover").values()
 
 
 @pytest.mark.extended
@@ -276,3 +284,62 @@ def test_replica_that_cannot_store_a_full_sync_waits_before_the_next(
         subprocess.run([*remount, "remount,rw"], check=True)
         replica.start_redis()
     wait_until(lambda: "large" in cluster.keys(replica.host), "the replica has synced")
+
+
+def run_jobs(client: redis.Redis, size: int) -> None:
+    """Make the AOF grow by ``size`` bytes, and leave no keys."""
+    job = "x" * (MIB // 4)
+    for _ in range(size // len(job)):
+        client.rpush("jobs", job)
+        client.lpop("jobs")
+        assert client.wait(1, 10_000) == 1
+
+
+@pytest.mark.extended
+def test_drained_queue_does_not_fill_the_volume(form):
+    """Redis itself rewrites no AOF below 64 MiB, which is the size of the volume."""
+    cluster = form(2)
+    primary, replica = cluster.nodes.values()
+
+    def has_room(node: Node) -> bool:
+        return shutil.disk_usage(volume(node)).free >= 2 * FULL_BELOW
+
+    for _ in range(VOLUME_BYTES // (2 * MIB)):
+        run_jobs(primary.client(), 2 * MIB)
+        wait_until(lambda: has_room(primary) and has_room(replica), "the agents keep room")
+    for node in (primary, replica):
+        wait_for_log(node, "rewritten to free space")
+        assert EXITED not in node.log("redis")
+    wait_until(cluster.is_settled, "the replica is eligible")
+
+
+@pytest.mark.extended
+def test_stopped_replica_deletes_an_old_snapshot_but_not_what_is_set_aside(form):
+    primary, replica = form(2).nodes.values()
+    replica.kill("redis")
+    kept = volume(replica) / "damaged-log" / c.SNAPSHOT
+    kept.parent.mkdir()
+    kept.write_text("for the operator")
+    (volume(replica) / "reserve").unlink()
+    fill(replica)
+    snapshot = (volume(replica) / "filler").rename(volume(replica) / c.SNAPSHOT)
+    os.utime(snapshot, (0, 0))
+    wait_until(lambda: accepts_writes(primary), "the primary accepts writes")
+    replica.start_redis()
+    wait_for_eligibility(replica)
+    assert replica.client().get("probe") and kept.exists()
+
+
+@pytest.mark.extended
+def test_replica_that_cannot_persist_a_sync_from_the_socket_waits_before_the_next(form):
+    cluster = form(2)
+    primary, replica = cluster.nodes.values()
+    replica.kill("redis")
+    wait_until(lambda: primary.client().set("large", os.urandom(3 * FULL_BELOW)), "it is written")
+    fill(replica, leaving=2 * FULL_BELOW)
+    replica.set(largeBytes=1)
+    replica.start_redis()
+    wait_for_log(replica, "waiting: a full sync would fail")
+    assert "to parser" in replica.log("redis")
+    free(replica)
+    wait_for_eligibility(replica)

@@ -77,6 +77,8 @@ def normal(units: Sequence[str] = UNITS) -> dict[str, str]:
             series("redis_rejected_connections_total", unit): steady(),
             series("redis_evicted_keys_total", unit): steady(),
             series("redis_memory_used_bytes", unit): steady(80),
+            series("redis_container_memory_used_bytes", unit): steady(87),
+            series("redis_container_memory_limit_bytes", unit): steady(100),
             series("redis_memory_max_bytes", unit): steady(0 if is_primary else 100),
             series("redis_errors_total", unit, err="ERR"): f"0+1x{MINUTES}",
             series("redis_errors_total", unit, err="WRONGPASS"): f"0+1x{MINUTES}",
@@ -156,6 +158,10 @@ FAULTS: dict[str, Mapping[str, str]] = {
     },
     "RedisReplicaLinkDown": {series("redis_master_link_up", "1"): after("1", "0")},
     "RedisReplicasMissing": {series("redis_connected_slaves", "0"): after("2", "1")},
+    # Both replicas have been syncing for a minute, which is too short for RedisReplicaLinkDown.
+    "RedisOnlyOneCopy": {
+        series("redis_master_link_up", unit): after("1", "0", minutes=59) for unit in ("1", "2")
+    },
     "RedisCertificateExpires": {
         # promtool's clock starts at the Unix epoch.
         series("redis_certificate_expiry_timestamp_seconds", "1"): steady(DAY_S * 6)
@@ -175,6 +181,9 @@ FAULTS: dict[str, Mapping[str, str]] = {
         role("1", "master"): after("_", "1", 58),
     },
     "RedisMemoryNearlyFull": {series("redis_memory_used_bytes", "1"): after("80", "95")},
+    "RedisContainerMemoryHigh": {
+        series("redis_container_memory_used_bytes", "1"): after("87", "89")
+    },
     "RedisEvictsKeys": {series("redis_evicted_keys_total", "0"): RISING},
     "RedisConnectionsNearlyFull": {
         series("redis_rejected_connections_total", "0"): RISING,
@@ -226,6 +235,14 @@ OTHER_FAULTS: dict[str, tuple[str, Mapping[str, str]]] = {
     "a replica of a standby without its link": (
         "RedisReplicaLinkDown",
         {**STANDBY, series("redis_master_link_up", "1"): after("1", "0")},
+    ),
+    "a standby of two units without its source": (
+        "RedisSourceLinkDown",
+        {
+            **FAULTS["RedisSourceLinkDown"],
+            series("redis_planned_units", ""): steady(2),
+            series("redis_master_link_up", "2"): ended(),
+        },
     ),
     "an overdue restore test": (
         "RedisRestoreTestFailed",
@@ -321,6 +338,7 @@ def test_no_alert_fires_in_normal_operation(tmp_path: Path):
     cases = {
         "healthy": (normal(), {minute: [] for minute in (1, 6, 30, 60, MINUTES - 1)}),
         "healthy standby": (normal() | STANDBY, {32: [], 60: []}),
+        "one unit": (normal(["0"]), {60: []}),
         "first start": (fresh, {16: [], 30: []}),
         "refresh of nine units": (nine, {60: []}),
     }

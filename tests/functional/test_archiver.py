@@ -7,6 +7,7 @@ from __future__ import annotations
 
 import hashlib
 import itertools
+import json
 import os
 import random
 import threading
@@ -180,12 +181,40 @@ def test_stall_is_reported_with_its_cause_and_ends_by_itself(
 
 
 @pytest.mark.extended
+def test_agent_acknowledges_stream_while_it_hands_over_huge_segment(new_node: Node):
+    """Redis drops a replica that is silent for ``repl-timeout``."""
+    client = start_archived(new_node).client(timeout_s=60)
+    client.config_set("auto-aof-rewrite-percentage", 0, "repl-timeout", int(TIMEOUT_S))
+
+    def archiver_lag_s() -> int:
+        return client.info("replication")["slave0"]["lag"]
+
+    def acknowledgements() -> int:
+        return client.info("commandstats")["cmdstat_replconf"]["calls"]
+
+    with NodeAgent(new_node).exchange("record", {"BACKUP_KEYS": ""}) as exchange:
+        exchange.send([b'{"timeline": "", "positions": []}\n'])
+        with exchange.reader() as output:
+            while "Reading from" not in json.loads(output.readline()).get("note", ""):
+                pass
+            client.set("large", os.urandom(32 * MIB))
+            while (size := json.loads(output.readline()).get("bytes", 0)) < 32 * MIB:
+                output.read(size)
+            # An agent whose output is blocked stays silent, so that Redis buffers no more for it.
+            wait_until(lambda: archiver_lag_s() >= 2, "the agent is blocked")
+            before = acknowledgements()
+
+            output.read(8 * MIB)
+
+            wait_until(lambda: acknowledgements() > before, "the agent acknowledges")
+
+
+@pytest.mark.extended
 def test_huge_value_is_archived_and_replayed_in_bounded_memory(
     running: RunningArchiver,
 ):
     client, value = running.client, os.urandom(100 * MIB)
-    # The agent sends no acknowledgement while it compresses, which is slow on a busy machine.
-    client.config_set("repl-timeout", int(TIMEOUT_S), "auto-aof-rewrite-percentage", 0)
+    client.config_set("auto-aof-rewrite-percentage", 0)
     recording = Recording(running.node, process.open_store(running.archiver.request))
     client.set("large", value)
     client.set("next", os.urandom(8 * MIB))

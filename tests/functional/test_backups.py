@@ -33,13 +33,13 @@ import pytest
 
 from backups import archive, snapshot, worker
 from backups.job import CancelledError, Job, Reporter
-from backups.request import JobRequest, Manifest, Origin, StoreSettings
+from backups.request import JobRequest, StoreSettings
 from backups.restore import restore as run_restore
 from backups.store import PART_BYTES, Store, StoreError, signature
-from core.backup_format.manifests import MANIFEST
+from core.backup_format.manifests import MANIFEST, Manifest
 from core.parsers.schedule import Retention
-from core.values.backups import Report, Work, name_at, time_of
-from errors import JobError
+from core.values.backups import Origin, Report, Work, name_at, time_of
+from errors import DumpAbortedError, JobError
 from tests.functional.helpers.addresses import BLOCK
 from trials import object_store, processes
 from trials.ca import CertificateAuthority
@@ -138,6 +138,27 @@ def test_late_backup_failure_leaves_no_object(store: Store):
     with pytest.raises(JobError, match="^the RDB file is corrupt$"):
         create(store, agent, NAME, ORIGIN)
     assert store.names() == []
+
+
+def test_backup_that_redis_aborts_is_tried_three_times(store: Store):
+    class AbortingAgent(FakeAgent):
+        aborts = 5
+
+        def receive(self) -> Iterator[bytes]:
+            if self.aborts:
+                self.aborts -= 1
+                yield from DATA[-20:]
+                raise DumpAbortedError("aborted")
+            yield from super().receive()
+
+    agent = AbortingAgent(DATA[:2])
+    with pytest.raises(JobError, match="^aborted$"):
+        create(store, agent, NAME, ORIGIN)
+    assert (agent.aborts, store.names()) == (2, [])
+    create(store, agent, NAME, ORIGIN)
+    (manifest,) = archive.read_manifests(store, [NAME])
+    assert b"".join(store.stream(NAME)) == b"".join(DATA[:2])
+    assert manifest.sha256 == hashlib.sha256(b"".join(DATA[:2])).hexdigest()
 
 
 def test_object_without_manifest_is_not_listed(store: Store):

@@ -5,12 +5,12 @@
 
 from __future__ import annotations
 
-import ast
 import os
 import re
 import shutil
 import subprocess
 import sys
+import zipfile
 from collections.abc import Mapping
 from pathlib import Path
 
@@ -31,8 +31,8 @@ from scripts.pack import GLIBC
 pytestmark = pytest.mark.extended
 
 ROOT = Path(__file__).parents[2]
-MAX_FILES = 350
-PATH = "src:venv:venv/packages.zip"
+MAX_FILES = 70
+PATH = "src:src.zip:venv:venv/packages.zip"
 """The PYTHONPATH that the dispatch script sets."""
 MODULES = sorted(
     ".".join(path.relative_to(ROOT / "src").with_suffix("").parts).removesuffix(".__init__")
@@ -139,16 +139,12 @@ def _checkers() -> list[linters.BaseChecker]:
     return [checker() for checker in linters.CHECKERS]
 
 
-def is_empty_init(path: Path) -> bool:
-    """Return whether a file is an ``__init__.py`` with only a docstring."""
-    return path.name == "__init__.py" and len(ast.parse((ROOT / path).read_text()).body) == 1
-
-
 def test_every_charm_file_is_primed(packed: Packed, checkout: Path):
+    with zipfile.ZipFile(packed.charm / "src.zip") as archive:
+        zipped = {Path("src", name) for name in archive.namelist()}
     for name in ("src", "templates"):
         files = {p.relative_to(checkout) for p in (checkout / name).rglob("*") if p.is_file()}
-        shipped = [path.with_suffix(".pyc") if is_empty_init(path) else path for path in files]
-        assert [path for path in shipped if not (packed.charm / path).exists()] == []
+        assert [path for path in files - zipped if not (packed.charm / path).exists()] == []
     # lib/ holds the library for client charms; this charm does not import it.
     left_out = {"lab", "lib", "trials", "tests", "docs", "scripts", ".git"}
     assert left_out.isdisjoint(path.name for path in packed.charm.iterdir())
@@ -167,7 +163,8 @@ def test_version_changes_with_source(packed: Packed, checkout: Path, tmp_path: P
 
     (source / "src/charm.pyc").write_text("compiled")
     first = version()
-    assert first == (packed.charm / "version").read_text() and len(first.strip()) == 12
+    assert first == (packed.charm / "version").read_text()
+    assert re.fullmatch(r"\d+\+[0-9a-f]{12}\n", first)
     (source / "templates/redis.conf.j2").write_text("changed")
     assert version() != first
 
@@ -226,19 +223,40 @@ def test_packed_bytecode_is_used_regardless_of_mtime(packed: Packed):
     # Juju resets each file's mtime when it unpacks the charm.
     for path in packed.charm.rglob("*.py"):
         os.utime(path, (1, 1))
-    done = packed.run("python3", "-v", "-c", f"import {', '.join(MODULES)}", PYTHONPATH=PATH)
+    code = "; ".join(f"import {name}; print({name}.__file__)" for name in MODULES)
+    done = packed.run("python3", "-v", "-c", code, PYTHONPATH=PATH)
     assert done.returncode == 0, done.stderr[-2000:]
     # python -v prints the origin of each code object: bytecode quoted, source unquoted.
     origins = re.findall(rf"# code object from '?{packed.charm}/([^'\n]+)", done.stderr)
-    assert len(origins) >= len(MODULES)
-    assert [name for name in origins if not name.endswith(".pyc")] == []
+    assert origins and [name for name in origins if not name.endswith(".pyc")] == []
+    # A module from an archive is named after the entry that was loaded.
+    files = dict(zip(MODULES, done.stdout.split(), strict=True))
+    assert [n for n, file in files.items() if "." in n and not file.endswith(".pyc")] == []
 
 
-def test_traceback_shows_charm_source(packed: Packed):
-    done = packed.run(
-        "python3", "-c", "from context import peers; peers.ordinal('a/b')", PYTHONPATH=PATH
-    )
-    assert "return int(" in done.stderr
+def test_logged_traceback_shows_charm_source(packed: Packed):
+    code = """
+import logging
+from context import peers
+try:
+    peers.ordinal("a/b")
+except ValueError:
+    logging.exception("Uncaught")
+"""
+    assert "return int(" in packed.run("python3", "-c", code, PYTHONPATH=PATH).stderr
+
+
+def test_zipped_modules_find_rules_and_dashboards(packed: Packed):
+    code = "from relations.observability import *; assert read_rules() and read_dashboards()"
+    done = packed.run("python3", "-c", code, PYTHONPATH=PATH)
+    assert done.returncode == 0, done.stderr
+
+
+def test_extracted_source_takes_precedence(packed: Packed, tmp_path: Path):
+    packed.run("python3", "-m", "zipfile", "-e", "src.zip", str(tmp_path))
+    code = "from core import steps; print(steps.__file__)"
+    done = packed.run("python3", "-c", code, PYTHONPATH=f"{tmp_path}:{PATH}")
+    assert done.stdout == f"{tmp_path}/core/steps.py\n"
 
 
 def test_importing_charm_skips_rarely_needed_packages(packed: Packed):

@@ -6,6 +6,7 @@
 from __future__ import annotations
 
 import dataclasses
+import os
 import re
 from collections.abc import Iterator
 
@@ -129,19 +130,17 @@ def test_redis_user_cannot_change_charm_files_and_other_users_cannot_read_secret
 def test_only_services_for_hosts_labels_and_notices_run_as_root(configured: Container):
     plan = configured.ops.get_plan().services
     by_root = {name: plan[name].command for name in plan if plan[name].user == "root"}
-    wanted = {
-        c.NAMES_SERVICE: "keep-names",
-        c.SERVICE_KEEPER: "keep-service",
-        c.WAKE_SERVICE: "wake-charm sentinel",
-        c.LINGER_SERVICE: "linger",
-    }
-    assert by_root == {name: f"{c.AGENT} {command}" for name, command in wanted.items()}
+    helpers = "linger 'wake-charm sentinel' keep-names keep-service"
+    assert by_root == {c.HELPERS_SERVICE: f"{c.AGENT} run-helpers {helpers}"}
     assert {plan[name].user for name in plan.keys() - by_root} == {"redis"}
 
 
 def test_redis_user_sends_pebble_notices_through_root_service(configured: Container):
     configured.as_root("mkdir -p /charm/bin; ln -sf /charm/pebble /charm/bin/pebble")
-    configured.ops.start(c.WAKE_SERVICE)
+    Workload(configured.ops).add_layer(
+        pod_files.redis_layer(STATE, PodAgent(configured.ops).image())
+    )
+    configured.ops.start(c.HELPERS_SERVICE)
     wait_until(
         lambda: has_reader(configured.path(c.CONFIG_DIR) / "requests"),
         "the service reads its pipe",
@@ -152,7 +151,11 @@ def test_redis_user_sends_pebble_notices_through_root_service(configured: Contai
         lambda: c.NOTICE_KEY in [each.key for each in configured.ops.get_notices()],
         "the notice is recorded",
     )
-    configured.ops.stop(c.WAKE_SERVICE)
+    configured.ops.stop(c.HELPERS_SERVICE)
+    assert Workload(configured.ops).view(None).is_stopping
+    # Pebble has outlived any shutdown, so only this service was stopped.
+    os.utime(configured.path(c.STOPPING_MARKER), (0, 0))
+    assert not Workload(configured.ops).view(None).is_stopping
 
 
 def test_sentinel_file_outside_the_volume_is_read_if_it_exists(configured: Container):
@@ -199,12 +202,12 @@ def test_sentinel_directory_symlinked_to_root_directory_is_not_written(configure
 
 def test_sentinel_file_symlinked_to_root_file_is_not_read(configured: Container):
     configured.as_user(f"mkdir {c.SENTINEL_DIR}; ln -s /vault/secret {c.SENTINEL_CONF}")
-    configured.as_user(f"ln -s /vault/secret {c.SENTINEL_SERVES}")
+    configured.as_user(f"ln -s /vault/secret {c.SENTINEL_STATUS}")
     agent = PodAgent(configured.ops)
     with pytest.raises(WorkloadError) as caught:
         agent.sentinel_conf()
     assert SECRET not in str(caught.value)
-    assert agent.sentinel_tls() is None
+    assert agent.sentinel_status().serves is None
     agent.write_sentinel_conf(pod_files.sentinel_conf(STATE, H0), "mark")
     assert configured.path("/vault/secret").read_text() == f"{SECRET}\n"
 
@@ -220,16 +223,16 @@ def test_root_does_not_follow_symlinks_in_runtime_directory(configured: Containe
 
 @pytest.mark.parametrize("plant", ["ln -s /vault/secret", "printf %2000000s x >"])
 def test_report_that_is_a_link_or_huge_is_not_read(configured: Container, plant: str):
-    configured.as_user(f"{plant} {c.ENDED}")
-    assert Workload(configured.ops).report(c.ENDED) == ""
+    configured.as_user(f"{plant} {c.REDIS_STATUS}")
+    assert Workload(configured.ops).report(c.REDIS_STATUS) == ""
     assert Workload(configured.ops).report("/missing/directory") == ""
 
 
 def test_served_certificate_file_with_invalid_content_is_ignored(configured: Container):
     tls_of = ServedCertificate("c0ffee", "abc")
     for text, served in (("plain", PLAIN), ("c0ffee/abc", tls_of), (SECRET, None)):
-        configured.as_user(f"echo {text} >{c.SENTINEL_SERVES}")
-        assert PodAgent(configured.ops).sentinel_tls() == served
+        configured.as_user(f"""echo '{{"serves": "{text}"}}' >{c.SENTINEL_STATUS}""")
+        assert PodAgent(configured.ops).sentinel_status().serves == served
     assert digest("x").isalnum()
 
 
@@ -309,9 +312,9 @@ def test_image_services_never_run_and_are_overridden():
         assert active(pod) == set()
         workload.write(pod_files.redis_files(STATE, detected), detected.user, detected.group)
         workload.add_layer(pod_files.redis_layer(STATE, detected))
-        for service in ("redis", "wake"):
+        for service in ("redis", "helpers"):
             workload.start(service)
-        wait_until(lambda: {"redis", "wake"} <= active(pod), "the charm's services run")
+        wait_until(lambda: {"redis", "helpers"} <= active(pod), "the charm's services run")
         assert "agent" not in active(pod)
         assert pod.ops.get_plan().services["redis"].command == f"{c.AGENT} run-redis"
         assert workload.view(None).foreign == frozenset()

@@ -20,6 +20,7 @@ from tests.lab.helpers.lab_cluster import APP, PORTS, Cluster, cli
 pytestmark = pytest.mark.extended
 
 
+AGENT = "/opt/redis-k8s/pod-agent"
 PASSWORD_RESULT = re.compile(r"\S*action-set( (redis-password|sentinel-password|username)=\S+)+ ")
 """The only command line that may contain a password: action-set accepts results only as
 arguments."""
@@ -132,12 +133,26 @@ def test_redis_user_has_no_token_pebble_or_new_privileges(trio: Cluster, contain
     assert run(read_token, "root") == ""
     assert "Permission denied" in run(read_token)
     assert "Permission denied" in run("mv /charm/container/pebble.socket /charm/container/moved")
+    assert "Permission denied" in run(f"touch {AGENT}")
     pebble = "HOME=/tmp PEBBLE_SOCKET=/charm/container/pebble.socket /charm/bin/pebble"
     for command in ("exec id", f"pull {ACCOUNT}/token /tmp/token", f"stop {container}"):
         assert "access denied" in run(f"{pebble} {command}")
     servers = "$(grep -lE '^Name:.(redis-server|pod-agent)' /proc/[0-9]*/task/*/status)"
     flags = run(f"grep -hs NoNewPrivs $(grep -ls '^Uid:.'$(id -u redis) {servers})", "root")
     assert set(flags.splitlines()) == {"NoNewPrivs:\t1"}
+
+
+def test_containers_of_a_pod_run_one_file_of_the_agent(trio: Cluster):
+    argv = ["stat", "--dereference", "--format=%h links to %d:%i", AGENT]
+    (found,) = {trio.model.exec(trio.leader(), container, argv).stdout for container in PORTS}
+    assert found.startswith("2 links")
+
+
+@pytest.mark.parametrize("container", ["redis", "sentinel"])
+def test_server_does_not_inherit_timer_slack_of_the_agent(trio: Cluster, container: str):
+    script = "grep -ls redis-server /proc/[0-9]*/comm | sed s/comm/timerslack_ns/ | xargs cat"
+    done = trio.model.exec(trio.leader(), container, ["sh", "-c", script])
+    assert set(done.stdout.split()) == {"50000"}, done
 
 
 def test_hooks_run_without_root(trio: Cluster):

@@ -200,6 +200,26 @@ def test_refresh_leaves_no_gap(cluster: Cluster, window: ArchivedWindow):
     assert_has_every_write(cluster, window)
 
 
+def test_drains_in_turn_leave_no_gap(tmp_path: Path):
+    """The leader's pod goes just after a full sync, and the only older backlog goes next."""
+    with Cluster("archived-drains", tmp_path, nodes=4, probe_s=5) as cluster:
+        cluster.form(3)
+        cluster.model.trust(APP)
+        cluster.servers.enter_context(object_store.related(cluster.model, APP, tmp_path))
+        cluster.model.config(APP, {"continuous-backup": True})
+        window = wait_until_archived(cluster)[-1]
+        assert cluster.model.objects("poddisruptionbudgets")
+        first, last = (unit for unit in cluster.units() if unit != cluster.leader())
+
+        for unit in (first, cluster.leader(), last):
+            node = cluster.model.objects("pods")[unit.replace("/", "-")]["spec"]["nodeName"]
+            cluster.model.drain(node)
+            cluster.model.uncordon(node)
+        cluster.settle(limit_s=LIMIT_S)
+
+        assert_has_every_write(cluster, window)
+
+
 def test_restore_starts_new_timeline(cluster: Cluster):
     count = len(wait_until_archived(cluster))
     name = run_action(cluster, cluster.leader(), "create-backup")["backup-id"]

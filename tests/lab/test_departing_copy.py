@@ -53,3 +53,20 @@ def test_departing_leader_with_only_copy_is_not_held_up_by_quorum(
     assert cluster.ask(departing, "redis", "CONFIG SET replica-priority 0") == ["OK"]
     cluster.model.remove_unit(APP, 2)
     cluster.settle(1)
+
+
+@pytest.mark.long
+def test_departing_replica_replaces_departing_primary_that_lost_its_data(
+    make_cluster: Callable[..., Cluster],
+):
+    cluster = make_cluster(3)
+    staying, departing, primary = cluster.alive()
+    cluster.switch_to(primary)
+    cluster.settle(3)
+    for unit in (staying, primary):
+        cluster.model.kill_pod(unit, hold_s=OUTAGE_S)
+        cluster.model.empty_disk(unit, "database")
+    assert cluster.ask(departing, "redis", "CONFIG SET replica-priority 0") == ["OK"]
+    cluster.model.remove_unit(APP, 2)
+    cluster.settle(1)
+    assert any("promotion: the best candidate" in line for line in cluster.model.log())

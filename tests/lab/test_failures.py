@@ -293,14 +293,10 @@ def test_replica_abandons_stale_primary_address(trio: Cluster):
         state = trio.ask(unit, "redis", "INFO replication")
         return [] if "master_link_status:down" in state else ["the replica has reconnected"]
 
-    def pebble(*args: str) -> None:
-        result = trio.model.exec(unit, "sentinel", ["/charm/bin/pebble", *args])
-        assert result.returncode == 0, result
-
     # The service reads the last known addresses from /etc/hosts only when it starts.
-    pebble("stop", "names")
+    trio.model.freeze(unit, "sentinel", "run-helpers")
     trio.until(break_link)
-    pebble("start", "names")
+    assert trio.model.kill_process(unit, "sentinel", "run-helpers")
     trio.until(
         lambda: (
             []

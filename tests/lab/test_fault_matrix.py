@@ -132,6 +132,9 @@ def test_one_retry_is_enough_while_service_routes_to_old_and_new_primary(tmp_pat
     cluster = Cluster("test-labels", settings={"service_delay_s": 0, "service_pause_s": 1.2})
     try:
         cluster.form(3)
+        # With a second Service of the primary, the agents move only the labels.
+        spec = {"selector": {"role": "primary"}, "ports": [{"port": 6379}]}
+        cluster.model.create_object("services", {"metadata": {"name": "own"}, "spec": spec})
         cluster.restore(3)
         result = run(cluster, "switchover", 3, tmp_path)
     finally:

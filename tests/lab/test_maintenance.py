@@ -19,8 +19,8 @@ from lab.client import cache
 from lab.kubernetes.objects import partition_of
 from lab.timeouts import scaled
 from tests.lab.helpers import quorum
-from tests.lab.helpers.lab_cluster import APP, ROLL_LIMIT_S, ROOT, Cluster
-from tests.lab.helpers.releases import RECENT, unpack
+from tests.lab.helpers.lab_cluster import APP, ROOT, Cluster
+from tests.lab.helpers.releases import RECENT, unpack, wait_for_end_of_refresh
 from trials.chaos import rollouts
 from trials.cluster import TRIAL_ERRORS
 
@@ -60,15 +60,6 @@ def differs(found: object, wanted: object) -> list[str]:
 def trust(cluster: Cluster) -> None:
     cluster.model.trust(APP)
     cluster.until(lambda: differs(budgets(cluster), {BUDGET: 1}))
-
-
-def wait_for_end_of_refresh(cluster: Cluster) -> None:
-    def unfinished() -> list[str]:
-        status = cluster.model.objects("statefulsets")[APP]["status"]
-        return differs(status["currentRevision"], status["updateRevision"])
-
-    cluster.until(unfinished, ROLL_LIMIT_S)
-    cluster.settle()
 
 
 def fewest_sentinels(cluster: Cluster, change: Callable[[], object]) -> int:
@@ -262,7 +253,7 @@ def test_pebble_outlives_stop_hook_and_sends_no_notice_during_shutdown(cluster: 
     assert "stop" in [each.name for each in cluster.model.hooks(hooks) if each.unit == primary]
     for log in logs:
         stopping = log[log.rindex("Stopping all running services") :]
-        assert "GET /v1/plan" in stopping and 'Service "linger" stopped' in stopping
+        assert "GET /v1/plan" in stopping and 'Service "helpers" stopped' in stopping
         assert "POST /v1/notices" not in stopping and "POST /v1/services" not in stopping
     cluster.settle()
 

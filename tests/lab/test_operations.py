@@ -37,6 +37,7 @@ from tests.lab.helpers.lab_cluster import APP, LIMIT_S, PORTS, Cluster
 from tests.lab.helpers.shared_cluster import SharedCluster, healthy_cluster
 from tests.lab.security.helpers.rotation import rotate_all_and_check
 from trials import object_store, pitr
+from trials.bench import idle
 from trials.ca import CertificateAuthority
 
 SETTINGS = {"departed": "early", "leavers": "highest", "service_delay_s": 0.1}
@@ -91,6 +92,19 @@ def test_check_service_reports_state_and_changes_nothing(pair: Cluster):
         assert {name: results[name] for name in expected} == expected
     # Poll, because a Sentinel may briefly report a missed reply.
     pair.until(lambda: [] if state() == before else ["the state has changed"], limit_s=60)
+
+
+def test_idle_pod_has_five_agent_processes_and_readiness_starts_none(pair: Cluster):
+    commands = ["run-helpers", "run-helpers", "run-redis", "run-sentinel", "serve-metrics"]
+
+    def problems() -> list[str]:
+        names = [each.name for each in idle.measure_processes(pair, 0.1)]
+        found = sorted(name.split()[1] for name in names if name.startswith(idle.AGENT))
+        return [] if found == sorted(2 * commands) else [f"the agent runs as {found}"]
+
+    pair.until(problems)
+    plan = pair.model.exec(pair.primary(), "redis", ["/charm/bin/pebble", "plan"]).stdout
+    assert "/readyz" in plan and "exec:" not in plan
 
 
 def test_status_action_lists_all_units_from_any_unit(pair: Cluster):

@@ -340,7 +340,8 @@ def test_migration_survives_interruption_at_each_step(
 def writability_misreported(app: Application) -> list[str]:
     accepts = app.service.ask("SET probe 1") == ["OK"]
     message = app.model.status()["applications"][app.app]["status"]["message"]
-    denies = message.startswith((WRITES_HELD, "Read-only", "follows "))
+    parts = (message, *message.split("; "))
+    denies = any(each.startswith((WRITES_HELD, "Read-only", "follows ")) for each in parts)
     return [f"{app.app} accepts writes: {accepts}, and says: {message}"] * (accepts == denies)
 
 

@@ -20,7 +20,7 @@ pytestmark = pytest.mark.hooks
 
 ROOT = Path(__file__).parents[2]
 TAG = sys.implementation.cache_tag
-PATH = "src:venv:venv/packages.zip"
+PATH = "src:src.zip:venv:venv/packages.zip"
 TRACED_PATH = f"{PATH}:venv/tracing.zip"
 
 
@@ -77,7 +77,9 @@ def test_redundant_events_are_skipped(packed: Path):
 
 
 def test_unobserved_events_are_skipped(packed: Path):
-    joined = (f"{name}-relation-joined" for name in (c.CLIENT_RELATION, c.VALKEY_RELATION))
+    cos = (c.METRICS_RELATION, c.DASHBOARDS_RELATION, c.LOGS_RELATION)
+    endpoints = (c.CLIENT_RELATION, c.VALKEY_RELATION, c.CERTIFICATES_RELATION, *cos)
+    joined = (f"{name}-relation-joined" for name in endpoints)
     checks = (f"{c.REDIS}-pebble-check-{word}" for word in ("failed", "recovered"))
     for name in (*joined, *checks, "leader-settings-changed"):
         assert dispatch(packed, f"hooks/{name}") == ""

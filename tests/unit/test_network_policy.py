@@ -24,7 +24,8 @@ def test_units_reach_all_non_loopback_ports():
     numbers = map(int, re.findall(r"\wPort\s*= (\d+)$", contract, re.MULTILINE))
     # Values above 65535 are only announced to Sentinel; nothing listens on them.
     of_agent = {each for each in numbers if each < 1 << 16}
-    needed = (of_agent | {*c.NODE_PORTS.values(), c.EXPORTER_PORT}) - {c.RELAY_PORT}
+    on_loopback = {c.RELAY_PORT, c.READINESS_PORT}
+    needed = (of_agent | {*c.NODE_PORTS.values(), c.EXPORTER_PORT}) - on_loopback
     assert ports([rule for rule in POLICY["ingress"] if "from" in rule]) == needed
     assert ports([rule for rule in POLICY["egress"] if "to" in rule]) == needed
 

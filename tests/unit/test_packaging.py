@@ -86,7 +86,7 @@ def test_only_charm_files_are_packed(charm_part: dict):
     assert packed.isdisjoint({"lab", "trials", "tests", "docs", ".venv", "scripts"})
     assert all("*" not in entry and not entry.startswith("-") for entry in packed)
     # craft-parts fails if a primed path is missing.
-    made = {const.VENV_DIRNAME, "version"}
+    made = {const.VENV_DIRNAME, "version", "src.zip"}
     assert [e for e in packed - made if not (ROOT / e).exists()] == []
 
 

@@ -10,9 +10,9 @@ from string import Formatter
 import pytest
 
 import messages
+from constants import STATUS_WIDTH
 from core.parsers import options
 
-SHOWN = 120
 MIN_DETAIL = 35
 """How much of a text of unknown length has to remain visible."""
 UNIT = "redis-k8s/1"
@@ -58,10 +58,10 @@ def filled(template: str) -> str:
 def test_every_status_fits():
     texts = {name: filled(getattr(messages, name)) for name in STATUSES}
     assert len(texts) > 100
-    assert {name: text for name, text in texts.items() if len(text) > SHOWN} == {}
+    assert {name: text for name, text in texts.items() if len(text) > STATUS_WIDTH} == {}
 
 
 @pytest.mark.parametrize("name", [n for n, each in options.OPTIONS.items() if each.valid_values])
 def test_valid_values_of_an_option_begin_in_sight_after_a_long_value(name: str):
     text = options._invalid_message(name, "x" * 1000, options.OPTIONS[name].valid_values)
-    assert text.index("set it to ") + MIN_DETAIL <= SHOWN
+    assert text.index("set it to ") + MIN_DETAIL <= STATUS_WIDTH

@@ -14,7 +14,7 @@ from typing import TYPE_CHECKING
 from trials.clients import table
 
 if TYPE_CHECKING:
-    from trials.bench.hook_cost import Costs, Recovery, Run
+    from trials.bench.hook_cost import Costs, Recovery, Run, Scaling
 
 NO_SLOWER = 1.0
 """Target ratio: the first charm must become active and writable no later than the second."""
@@ -69,6 +69,18 @@ def _recovery_lines(title: str, of_run: Callable[[Run], Recovery | None]) -> lis
     ]
 
 
+def _scaling_lines(title: str) -> list[Line]:
+    def read(of: Callable[[Scaling], float | None]) -> Callable[[Run], float | None]:
+        return lambda run: of(run.scaled[title]) if title in run.scaled else None
+
+    return [
+        Line(f"{title}: until active, s", read(lambda each: each.active_s), NO_SLOWER),
+        Line(f"{title}: until active and idle, s", read(lambda each: each.idle_s), NO_SLOWER),
+        Line(f"{title}: CPU of all hooks, s", read(lambda each: each.hooks.total.cpu_s)),
+        Line(f"{title}: hooks", read(lambda each: each.hooks.total.hooks)),
+    ]
+
+
 RECOVERY_LINES = (
     *_recovery_lines("all pods deleted", lambda run: run.all_pods),
     *_recovery_lines("the primary's pod deleted", lambda run: run.one_pod),
@@ -100,6 +112,8 @@ def show(results: Mapping[str, Sequence[Run]]) -> str:
         pair = [[run for run in runs if run.units == units] for runs in (ours, theirs)]
         lost_pods = any(run.all_pods for runs in pair for run in runs)
         lines = (*RECOVERY_LINES, *LINES) if lost_pods else LINES
+        for title in dict.fromkeys(title for run in pair[0] for title in run.scaled):
+            lines += tuple(_scaling_lines(title))
         parts.append(
             f"{units} units, {len(pair[0])} turns each: median (lowest to highest)\n"
             + table.render(

@@ -5,7 +5,7 @@
 
 Run ``make bench``, ``make bench CHARM=DIR``, or ``make bench BESIDE=DIR`` to compare two charms.
 Any charm whose units become active will do; its check-service action, if any, must be read-only. A
-comparison also measures recovery from pod deletion, if the charm has the password actions.
+comparison also measures scaling and pod deletion, if the charm has the password actions.
 """
 
 import json
@@ -113,6 +113,15 @@ class Recovery:
 
 
 @dataclass
+class Scaling:
+    """The time until all units stayed active, and also idle, after a change of their number."""
+
+    active_s: float | None
+    idle_s: float | None
+    hooks: Costs
+
+
+@dataclass
 class Run:
     """Measurements of one deployment.
 
@@ -127,6 +136,7 @@ class Run:
         related: ``rest`` and ``look``, measured again with a related application.
         one_pod: recovery from deleting the primary's pod, if measured.
         all_pods: recovery from deleting all pods at once, if measured.
+        scaled: adding two units and removing them again, by a title such as ``3 to 5``.
     """
 
     units: int
@@ -139,6 +149,7 @@ class Run:
     related: tuple[Costs, Costs] | None = None
     one_pod: Recovery | None = None
     all_pods: Recovery | None = None
+    scaled: dict[str, Scaling] = field(default_factory=dict)
 
     @property
     def cpu_per_unit_s(self) -> float:
@@ -154,6 +165,9 @@ class Run:
         for each in filter(None, (self.one_pod, self.all_pods)):
             if None in (each.no_write_s, each.active_s) or each.hooks.total.failed:
                 yield "did not recover cleanly from pod deletion"
+        for title, scaling in self.scaled.items():
+            if scaling.active_s is None or scaling.hooks.total.failed:
+                yield f"did not scale cleanly from {title}"
 
 
 def _states(model: Model, app: str) -> dict[str, str]:
@@ -283,6 +297,13 @@ def measure_idle(model: Model, app: str, rounds: int, has_action: bool) -> tuple
     return costs(rest), costs(look)
 
 
+def scale(model: Model, app: str, units: int, limit_s: float) -> Scaling:
+    before, start_s = len(model.hooks()), time.monotonic()
+    model.scale_application(app, units)
+    watch = wait_for(model, app, units, limit_s)
+    return Scaling(watch.shown_s(start_s), watch.until_idle_s(start_s), costs(model.hooks(before)))
+
+
 def delete_pods(model: Model, app: str, limit_s: float) -> tuple[Recovery, Recovery]:
     """Delete the primary's pod, then all pods, as kubectl does, while a client writes."""
     access = topology.fetch_access(model, app)
@@ -356,7 +377,7 @@ def measure(
         image: the workload image; empty for the charm's default.
         settings: lab settings.
         related: an application to relate for a second idle measurement.
-        delete: also measure pod deletion, if the charm has the ``PASSWORD_ACTIONS``.
+        delete: also measure scaling and pod deletion, if the charm has the ``PASSWORD_ACTIONS``.
     """
     limit_s = LIMIT_S + LIMIT_PER_UNIT_S * units
     with runner.destroying(Model(f"bench-{os.getpid()}-{units}")) as model:
@@ -376,7 +397,10 @@ def measure(
             related.join(model, app)
             again = measure_idle(model, app, rounds, has_action)
         one_pod = all_pods = None
+        scaled: dict[str, Scaling] = {}
         if delete and active_s is not None and PASSWORD_ACTIONS <= meta.actions.keys():
+            for old, new in ((units, units + 2), (units + 2, units)):
+                scaled[f"{old} to {new}"] = scale(model, app, new, limit_s)
             one_pod, all_pods = delete_pods(model, app, limit_s)
         return Run(
             units=units,
@@ -389,6 +413,7 @@ def measure(
             related=again,
             one_pod=one_pod,
             all_pods=all_pods,
+            scaled=scaled,
         )
 
 

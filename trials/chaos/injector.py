@@ -212,7 +212,7 @@ class Injector:
             CLIENT_LIMIT_S,
             interval_s=POLL_S,
         )
-        self.run_shell(unit, f"sed -i '/^key-load-delay /d;/^loading-process-/d' {CONF}")
+        self.run_shell(unit, f"sed -i '/^key-load-delay /d;/^loading-.* 1024$/d' {CONF}")
 
     def run_shell(self, unit: str, script: str) -> str:
         """Run a script in a unit's Redis container; return stdout, or raise ``TrialError``."""

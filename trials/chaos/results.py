@@ -23,7 +23,7 @@ class Trial:
         gap_keep_s: the longest write gap of the ``keep`` client, if it ran.
         error_replies: error counts of the `replies` clients, by error code and client.
         failed_retries: counts of requests that failed twice, by client and cause.
-        retry_s: the longest request that succeeded on retry.
+        retry_s: the longest successful request of the clients that wait and retry once.
         moves: how often the ``follow`` client changed hosts.
         lost: lost acknowledged writes of the ``follow`` client.
         lost_hold: lost acknowledged writes of the ``hold`` client.

@@ -115,11 +115,11 @@ class Measured(Profile):
         seen = self._replies.seen()
         trial.error_replies = replies.count(seen)
         trial.failed_retries = replies.failed_retries(seen)
-        trial.retry_s = replies.longest_retry_s(seen)
+        trial.retry_s = replies.longest_request_s(seen)
         if not plan.allowed.errors and plan.units > 1:
             exit_s = injector.primary_exit_s
             injector.failures += planned_change_errors(seen, exit_s - GIVING_UP_S)
-            if is_premature_exit(seen, injector.start_s, exit_s):
+            if exit_s < injector.start_s + SHUTDOWN_WAIT_S:
                 injector.failures.append("the primary did not wait for a replica to take over")
 
     def should_keep(self, trial: Trial) -> bool:
@@ -135,12 +135,6 @@ def planned_change_errors(seen: list[replies.Observation], until_s: float) -> li
         for kind, by_client in found.items()
         if by_client
     ]
-
-
-def is_premature_exit(seen: list[replies.Observation], began_s: float, exit_s: float) -> bool:
-    """Whether a stopping primary cut its wait short, although it still accepted writes."""
-    has_refused = any(each.kind == "NOREPLICAS" and each.at_s < exit_s for each in seen)
-    return exit_s < began_s + SHUTDOWN_WAIT_S and not has_refused
 
 
 @contextmanager

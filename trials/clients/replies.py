@@ -28,6 +28,8 @@ from trials.clients.process import ClientProcess, Record, run_client
 
 PERIOD_S = 0.025
 TIMEOUT_S = 3.0
+SLOW_S = 0.1
+"""The duration from which a request is recorded even if it needed no retry."""
 _KEY = "error-replies"
 _WRITE = f"INCR {_KEY}"
 STYLES: dict[str, Sequence[str]] = {
@@ -44,19 +46,19 @@ Reply = str | list["Reply"] | None
 
 @dataclass(frozen=True)
 class Observation(Record):
-    """An error reply, a retry, or the first success of a client.
+    """An error reply, a retry, a slow request, or the first success of a client.
 
     Attributes:
         client: how it finds the primary and its key in ``STYLES``, such as ``Service blocked``.
         kind: the error code, such as ``READONLY``; empty without an error reply.
-        retry_s: the duration of a request that succeeded at its second attempt.
+        took_s: the duration of a successful request that was slow or retried.
         retry_error: why the second attempt of a request got no reply either.
         at_s: the monotonic time at which the request ended.
     """
 
     client: str
     kind: str = ""
-    retry_s: float = 0.0
+    took_s: float = 0.0
     retry_error: str = ""
     at_s: float = field(default_factory=time.monotonic, compare=False)
 
@@ -160,24 +162,25 @@ class _Client:
         is_served = False
         while not ended.wait(PERIOD_S):
             try:
-                retry_s = self._request()
+                took_s = self._request()
             except _RefusedError as e:
                 for kind in e.args:
                     record(Observation(self._name, kind))
             except OSError as e:
                 record(Observation(self._name, retry_error=type(e).__name__))
             else:
-                if retry_s or not is_served:
-                    record(Observation(self._name, retry_s=retry_s))
+                if took_s or not is_served:
+                    record(Observation(self._name, took_s=took_s))
                 is_served = True
         self._disconnect()
 
     def _request(self) -> float:
-        """Send a request with one retry; return the total duration if retried, else 0."""
+        """Send a request with one retry; return the total duration if slow or retried, else 0."""
         start_s = time.monotonic()
         with suppress(OSError):
             self._attempt()
-            return 0.0
+            took_s = time.monotonic() - start_s
+            return took_s if took_s >= SLOW_S else 0.0
         self._attempt()
         return time.monotonic() - start_s
 
@@ -238,9 +241,9 @@ def failed_retries(seen: Sequence[Observation]) -> dict[str, int]:
     return dict(Counter(f"{s.client} ({s.retry_error})" for s in seen if s.retry_error))
 
 
-def longest_retry_s(seen: Sequence[Observation]) -> float:
-    """Return the longest duration of a retried request, excluding blocking commands."""
-    return max((each.retry_s for each in seen if not each.client.endswith("blocked")), default=0.0)
+def longest_request_s(seen: Sequence[Observation]) -> float:
+    """Return the longest duration of a request with its retry, excluding blocking commands."""
+    return max((each.took_s for each in seen if not each.client.endswith("blocked")), default=0.0)
 
 
 class RepliesProcess(ClientProcess):

@@ -115,6 +115,9 @@ def test_comparison_has_targets_for_pod_deletion():
     text = comparison.show({"ours": [ours], "theirs": [theirs]})
     assert line_of(text, "all pods deleted: no write").endswith("5 10 0.50 <= 1.00 met")
     assert line_of(text, "the primary's pod deleted: until").endswith("1.50 <= 1.00 not met")
+    ours.scaled, theirs.scaled = ({"3 to 5": hook_cost.Scaling(s, s, hooks)} for s in (4.0, 8.0))
+    text = comparison.show({"ours": [ours], "theirs": [theirs]})
+    assert line_of(text, "3 to 5: until active, s").endswith("4 8 0.50 <= 1.00 met")
 
 
 def test_one_timed_out_run_misses_target():

@@ -12,6 +12,7 @@ from trials.chaos import guarantees
 from trials.chaos.mixed import plans
 from trials.chaos.mixed.commands import Backup
 from trials.chaos.mixed.configurations import ALL_PAIRS, Configuration, configurations
+from trials.chaos.mixed.plans import NEARLY_FULL, SLOW_SYNC
 from trials.chaos.rounds import Event
 from trials.clients import checker
 from trials.clients.writer import Write
@@ -35,6 +36,7 @@ def test_seed_determines_rounds_that_use_every_command_and_shortage():
     assert rounds == draw(1) != draw(2)
     assert {each.command for each in rounds} == set(plans.COMMANDS)
     assert {fault.verb for each in rounds for fault in each.faults} >= set(plans.SHORTAGES)
+    assert {name for each in rounds for name in each.conditions} == {SLOW_SYNC, NEARLY_FULL}
 
 
 WRITES = [Write(number, number / 20, number / 20, "host") for number in range(400)]
@@ -72,6 +74,26 @@ def passes(plan: plans.Operation, missing, writes=WRITES, isolates_primary=False
 def test_round_excuses_only_documented_losses(plan, isolates_primary, may_lose):
     passed = [each for each in (OLD, NEW) if passes(plan, each, WRITES, isolates_primary)]
     assert passed == may_lose
+
+
+@pytest.mark.parametrize(
+    ("before", "command", "verb", "possible"),
+    [
+        (DEFAULT, "refresh", "cut", (SLOW_SYNC, NEARLY_FULL)),
+        (DEFAULT, "rotate", "kill-pod", (SLOW_SYNC, NEARLY_FULL)),
+        (DEFAULT, "rotate", "elect", (NEARLY_FULL,)),
+        (DEFAULT, "rollback", "kill-pod", ()),
+        (replace(DEFAULT, units=1), "refresh", "cut", (NEARLY_FULL,)),
+        (CACHE, "refresh", "cut", (NEARLY_FULL,)),
+        (replace(CACHE, trust=True), "refresh", "cut", (SLOW_SYNC, NEARLY_FULL)),
+    ],
+)
+def test_conditions_are_drawn_where_they_matter_and_excuse_nothing(
+    before, command, verb, possible
+):
+    plan = replace(round_of(before, [verb]), command=command)
+    assert plan.possible_conditions == possible
+    assert replace(plan, conditions=possible).allowed == plan.allowed
 
 
 def test_unconfirmed_write_must_survive_planned_changes():

@@ -159,17 +159,6 @@ def test_planned_change_excuses_only_errors_from_start_of_outage():
     assert len(trial.planned_change_errors(seen, until_s=float("inf"))) == 2
 
 
-@pytest.mark.parametrize(
-    ("refused_s", "exit_s", "is_premature"),
-    [(2.0, 3.0, False), (9.0, 3.0, True), (20.0, 16.0, False)],
-)
-def test_stopping_primary_may_exit_early_only_if_it_refuses_writes(
-    refused_s: float, exit_s: float, is_premature: bool
-):
-    seen = [Observation("Service plain", "NOREPLICAS", at_s=refused_s)]
-    assert trial.is_premature_exit(seen, 0.0, exit_s) == is_premature
-
-
 def test_demo_warns_about_busy_machine():
     quick, slow = demo.Step("kill", 0.0, 5.0), demo.Step("scale", 0.0, 90.0)
     assert demo.busy_note(0.1, [quick]) is None

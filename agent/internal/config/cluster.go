@@ -2,7 +2,7 @@
 package config
 
 import (
-	"bytes"
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"maps"
@@ -10,6 +10,7 @@ import (
 	"slices"
 	"strings"
 	"sync/atomic"
+	"syscall"
 	"time"
 )
 
@@ -49,8 +50,20 @@ type Cluster struct {
 	ContinuousBackup bool
 	FailoverQuorum   string // ID that changes each time the failover-quorum option is enabled; empty while the option is off
 
-	ClientMemoryOverrides []string // those of ClientBoundSetting and ReplyLimitSetting that redis-conf sets
+	MaxMemory             MaxMemory
+	ClientMemoryOverrides []string // those settings of package memory that redis-conf sets
+
+	MemoryBytes, VolumeBytes int // the options memory and volume-size, multiples of a MiB; 0 if empty
 }
+
+// HasSize reports whether the option memory or volume-size is set.
+func (c *Cluster) HasSize() bool { return c.MemoryBytes != 0 || c.VolumeBytes != 0 }
+
+// MaxMemory is the value of the maxmemory option: a size, or a percentage of the container's memory limit.
+type MaxMemory struct{ Bytes, Percent int }
+
+// For returns maxmemory for a container with the given limit. For both, 0 means unlimited.
+func (m MaxMemory) For(limit int) int { return cmp.Or(m.Bytes, limit*m.Percent/100) }
 
 // ServerCertificate names the TLS files of a server. Empty paths mean plain text.
 type ServerCertificate struct {
@@ -154,30 +167,44 @@ var DefaultLimits = Limits{
 	LargeBytes:          32 << 20,
 }
 
+// fileVersion tells the versions of a file apart, except for rewrites within the resolution of the file system's clock.
+type fileVersion struct {
+	inode     uint64
+	changedAt syscall.Timespec
+}
+
+// settleTime exceeds that resolution. A file that was younger than this when it was read is read again.
+const settleTime = 2 * time.Second
+
 type parsedFile struct {
-	text    []byte
+	version fileVersion
 	cluster *Cluster
 }
 
-// lastParsed saves parsing an unchanged file. It compares the text, because two quick rewrites can leave a file with the same
-// inode, size and modification time.
 var lastParsed atomic.Pointer[parsedFile]
 
-// Load reads cluster.json. The caller may modify the result.
-func Load() (*Cluster, error) {
-	text, err := os.ReadFile(ClusterJSON)
+// Load reads cluster.json. The caller may modify the result. Only tests replace this function.
+var Load = func() (*Cluster, error) { return load(ClusterJSON, time.Now()) }
+
+func load(path string, now time.Time) (*Cluster, error) {
+	var stat syscall.Stat_t
+	isSettled := syscall.Stat(path, &stat) == nil && now.Sub(time.Unix(stat.Ctim.Unix())).Abs() > settleTime
+	version := fileVersion{stat.Ino, stat.Ctim}
+	if last := lastParsed.Load(); isSettled && last != nil && last.version == version {
+		return last.cluster.clone(), nil
+	}
+	text, err := os.ReadFile(path)
 	if err != nil {
 		return nil, err
 	}
-	if last := lastParsed.Load(); last != nil && bytes.Equal(text, last.text) {
-		return last.cluster.clone(), nil
-	}
 	cluster := &Cluster{Limits: DefaultLimits}
 	if err := json.Unmarshal(text, cluster); err != nil {
-		return nil, fmt.Errorf("parse %s: %w", ClusterJSON, err)
+		return nil, fmt.Errorf("parse %s: %w", path, err)
 	}
-	lastParsed.Store(&parsedFile{text, cluster})
-	return cluster.clone(), nil
+	if isSettled {
+		lastParsed.Store(&parsedFile{version, cluster.clone()})
+	}
+	return cluster, nil
 }
 
 // clone returns a deep copy.

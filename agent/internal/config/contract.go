@@ -14,18 +14,13 @@ const (
 	ArchiveProgress = Dir + "archive-progress.json" // progress of continuous backup
 	StoppingMarker  = Dir + "stopping"              // exists while Pebble is stopping its services
 	RequestPipe     = Dir + "requests"
-	ServiceReport   = Dir + "service.json"
+	HelpersStatus   = Dir + "helpers-status.json"
+	// The charm writes TrustSignal when "juju trust" may have been run. The pod agent then retries forbidden Kubernetes requests.
+	TrustSignal = Dir + "trust-signal"
 )
 
 // PublicCAs is where the charm copies the charm container's CA bundle, so that the workload container trusts the same CAs.
 const PublicCAs = "/etc/ssl/certs/redis-k8s-public-cas.pem"
-
-// Files used by the Go package "maintenance", which manages the PodDisruptionBudget and the StatefulSet partition.
-const (
-	MaintenanceReport = Dir + "maintenance.json"
-	// The charm writes TrustSignal when "juju trust" may have been run. The pod agent then retries forbidden Kubernetes requests.
-	TrustSignal = Dir + "trust-signal"
-)
 
 // Files that the Redis user can write. Processes that run as root must not trust them.
 const (
@@ -39,27 +34,14 @@ const (
 	EmptyPrimaryPermit = LiveDir + "may-start-empty"
 	RepairPermit       = LiveDir + "may-repair"
 
-	// Reports to the charm.
-	DamageReport       = LiveDir + "damaged"
-	UnreadableReport   = LiveDir + "unread"
-	RedisExitReport    = LiveDir + "ended"
-	SentinelExitReport = LiveDir + "sentinel-ended"
-	FailoverReport     = LiveDir + "failover"
-	ReplicaOfReport    = LiveDir + "replicaof.json"
-	SentinelCertReport = LiveDir + "sentinel-serves"
-
-	// MaxMemoryMarker exists while the local primary refuses writes at maxmemory.
-	MaxMemoryMarker = LiveDir + "maxmemory-reached"
-	// FenceReport lists the reasons for which the local primary refuses writes; see control.Reason.
-	FenceReport = LiveDir + "fence.json"
-	// QuorumWaiting is a status file for the metrics exporter. It exists while the failover-quorum option blocks writes on the
-	// local primary, because too few units have confirmed that the primary's data is complete.
-	QuorumWaiting = LiveDir + "quorum-waiting.json"
-	// FencedLogins holds, for the metrics exporter, how many logins of replicas failover-quorum has refused.
-	FencedLogins = LiveDir + "fenced-logins"
+	RedisStatus    = LiveDir + "redis-status.json"
+	SentinelStatus = LiveDir + "sentinel-status.json"
 )
 
-// FencePath is the URL path at which the exporter serves FenceReport to the charm of any unit.
+// ReadinessPort is the local port on which the supervisor of Redis answers Pebble's readiness check.
+const ReadinessPort = 6383
+
+// FencePath is the URL path at which the exporter tells the charm of any unit why the local primary refuses writes.
 const FencePath = "/fence"
 
 // Paths on the persistent volume.
@@ -106,6 +88,10 @@ const (
 	// ClientBoundSetting bounds the buffers of all clients together, and ReplyLimitSetting the replies of one client.
 	ClientBoundSetting = "maxmemory-clients"
 	ReplyLimitSetting  = "client-output-buffer-limit normal"
+	// ReplicaLimitSetting bounds the writes that a replica has yet to receive.
+	ReplicaLimitSetting = "client-output-buffer-limit slave"
+	// TenacitySetting determines how long a command may wait for the eviction of keys.
+	TenacitySetting = "maxmemory-eviction-tenacity"
 	// StartGuard is a min-replicas-to-write value that can never be met, so the primary refuses all writes. It is set after a
 	// restart, in a network partition and during a handover.
 	StartGuard = 1000
@@ -115,10 +101,21 @@ const (
 
 	StaleDataSetting   = "replica-serve-stale-data"
 	CompressionSetting = "rdbcompression"
+	SocketLoadSetting  = "repl-diskless-load"
 
 	PingSetting = "repl-ping-replica-period"
 	// PingSeconds is the normal value of repl-ping-replica-period. A handover raises the setting temporarily.
 	PingSeconds = 1
+)
+
+// Redis Cluster settings that have no effect here. They are repurposed to tell other pods about the volume.
+const (
+	// WrittenAtSetting is the last write to the volume of a replica without a link, in Unix milliseconds.
+	WrittenAtSetting = "cluster-node-timeout"
+	// NotWritten is its value otherwise. It is the default of Redis, which agents up to charm version 6 leave in place.
+	NotWritten = 15000
+	// LacksVolumeSetting is "yes" while the volume is full or failing.
+	LacksVolumeSetting = "cluster-replica-no-failover"
 )
 
 // Constants for replication between a source and a standby application.
@@ -191,3 +188,9 @@ const (
 	// SentinelWait is how long to wait for a Sentinel to report a change.
 	SentinelWait = 3 * time.Second
 )
+
+// The executable of the agent, and the copy that the charm offers to both containers.
+const Agent, SharedAgent = "/opt/redis-k8s/pod-agent", "/charm/container/pod-agent"
+
+// CharmUID is the user that Juju gives a charm with "charm-user: non-root".
+const CharmUID = 170

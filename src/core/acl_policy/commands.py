@@ -4,7 +4,7 @@
 """The command and category names that ACL rules can use."""
 
 from collections.abc import Iterable
-from dataclasses import dataclass
+from typing import NamedTuple
 
 _CATEGORIES = """
     @admin @all @bitmap @blocking @connection @dangerous @fast @geo @hash @hyperloglog @keyspace
@@ -68,8 +68,7 @@ BUILT_IN = ("vectorset", "lua")
 """Built-in features that appear in ``MODULE LIST``. Their commands respect ACL key patterns."""
 
 
-@dataclass(frozen=True)
-class Module:
+class Module(NamedTuple):
     name: str
     version: int
     """The module's version number, as reported by ``MODULE LIST``."""
@@ -80,8 +79,7 @@ class Module:
         return Module(name, version, frozenset(each.lower() for each in commands))
 
 
-@dataclass(frozen=True)
-class Server:
+class Server(NamedTuple):
     """The commands, ACL categories and modules of one Redis server.
 
     The defaults describe the features that every supported server has.

@@ -26,8 +26,8 @@ from core.acl_policy.acl import (
 
 # The credentials secret
 #
-# Users with custom ACL rules are not stored under the secret's ``users`` key. An older charm
-# revision would ignore their rules there, and give each user full access to its key prefix. They
+# Users with custom ACL rules are not stored under the secret's ``users`` key. Charm versions
+# up to 3 would ignore their rules there, and give each user full access to its key prefix. They
 # are stored under the following keys, which older revisions do not read.
 
 _CHOSEN, _CHOSEN_PREVIOUS, _CUSTOM_USERS = "chosen-users", "chosen-previous", "operator-users"

@@ -8,21 +8,10 @@ from dataclasses import asdict, dataclass, fields
 from typing import Any
 
 from core.backup_format.timelines import Base
+from core.values.backups import Origin
 
 MANIFEST = ".json"
 """The suffix of a manifest's object name."""
-
-
-@dataclass(frozen=True)
-class Origin:
-    """The application and unit that created a backup."""
-
-    application: str = ""
-    model: str = ""
-    unit: str = ""
-    revision: str = ""
-    deployment: str = ""
-    """An ID of the deployment. It changes if the application is redeployed under the same name."""
 
 
 @dataclass(frozen=True)

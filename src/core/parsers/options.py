@@ -29,6 +29,10 @@ class Config:
     """Names and values as in ``redis.conf``, such as ``client-output-buffer-limit pubsub``."""
     memory_percent: int | None = None
     """``maxmemory`` as a percentage of the memory limit; None if it is an absolute size."""
+    memory_bytes: int = 0
+    """The option ``memory``; 0 if it is empty."""
+    volume_bytes: int = 0
+    """The option ``volume-size``; 0 if it is empty."""
     persistence: str = "fast"
     """``durable``, ``fast`` or ``none``."""
     databases: int = 16
@@ -108,6 +112,15 @@ def _memory(text: str) -> str | None:
     found = re.fullmatch(_SIZE, text.upper(), re.ASCII)
     size = _bytes(found[1], found[2]) if found else -1
     return str(size) if size == 0 or MIN_MEMORY_BYTES <= size <= _MAX_BYTES else None
+
+
+def _resource_size(text: str) -> str | None:
+    if not text:
+        return ""
+    found = re.fullmatch(_SIZE, text.upper(), re.ASCII)
+    size = _bytes(found[1], found[2]) if found else 0
+    # Whole MiB, as Kubernetes gets them.
+    return str(size + -size % 2**20) if 2**27 <= size <= 2**50 else None
 
 
 def _one_of(*words: str) -> Callable[[str], str | None]:
@@ -200,7 +213,10 @@ _SCHEDULE = Option(
     "nothing, the five fields of cron, such as 0 2 * * *, or hourly, daily, weekly, monthly or "
     "yearly",
 )
+_RESOURCE_SIZE = Option(_resource_size, "nothing, or a size of 128M or more, such as 8G")
 OPTIONS: Mapping[str, Option] = {
+    "memory": _RESOURCE_SIZE,
+    "volume-size": _RESOURCE_SIZE,
     "maxmemory": Option(
         _memory,
         f"a percentage from 1% to {MAX_PERCENT}%, 0, or a size of 4M or more, such as 512M or 2G",
@@ -384,6 +400,8 @@ def config(accepted: Mapping[str, str], databases: int | None) -> Config:
         down_after_ms=int(accepted["down-after"]),
         settings=tuple(settings.items()),
         memory_percent=percent,
+        memory_bytes=int(accepted["memory"] or 0),
+        volume_bytes=int(accepted["volume-size"] or 0),
         persistence=accepted["persistence"],
         databases=present,
         more_databases=chosen if chosen > present else 0,

@@ -32,7 +32,7 @@ _OWNED = (
     # Replication and failover.
     "replicaof|replica-priority|replica-announce.*|replica-serve-stale-data|replica-read-only",
     "repl-diskless-(sync|sync-delay|load)|repl-ping-replica-period|repl-timeout|repl-backlog-size",
-    f"min-replicas-to-write|{BUFFER_LIMIT} replica|propagation-error-behavior|import-mode",
+    "min-replicas-to-write|propagation-error-behavior|import-mode",
     "dual-channel-replication-enabled",
     # Without lazy freeing, a large delete could block Redis long enough to trigger a failover. The
     # charm needs the latency monitor to report slow AOF writes.
@@ -121,9 +121,10 @@ def _settings_in(line: str) -> list[tuple[str, str]]:
         raise ValueError("has a character that is not printable ASCII")
     if name != BUFFER_LIMIT:
         return [(name, value)]
-    parts = value.lower().split()
+    # After a rollback, charm version 6 looks up the recorded class in the reply of CONFIG GET.
+    parts = value.lower().replace("replica", "slave").split()
     groups = [parts[at : at + 4] for at in range(0, len(parts), 4)]
-    classes = ("normal", "pubsub", "replica", "slave")
+    classes = ("normal", "pubsub", "slave")
     if not groups or any(len(group) < 4 or group[0] not in classes for group in groups):
         raise ValueError("needs a class, two sizes and seconds, such as normal 64mb 32mb 60")
     return [(f"{name} {kind}", " ".join(limits)) for kind, *limits in groups]

@@ -9,13 +9,13 @@ No error quotes a value, since a mistyped URL may have its password anywhere.
 import ipaddress
 import re
 from collections.abc import Mapping
-from dataclasses import dataclass, field
 
 import constants as c
 import messages
 from core.parsers import pem, source_url
 from core.parsers.options import plain
 from core.parsers.source_url import BOOLEANS, WHITESPACE, Tls
+from core.values.standby import Source
 from errors import SecretError
 
 MAX_KIB = 512
@@ -43,36 +43,6 @@ _ADDRESS = re.compile(r"(?:\[(?P<ipv6>.+)\]|(?P<name>[^: ]+))(?:(?: ?: ?| )(?P<p
 _NOT_AN_ADDRESS = re.compile(r"[/@=]|^-|^(?:tls|ssl):?$", re.IGNORECASE)
 """Detects list items such as ``--tls`` that would otherwise parse as hostnames."""
 _HOST_NAME = re.compile(r"(?:[\w-]{1,63}\.)*(?![0-9]+\.?$)[\w-]{1,63}\.?", re.ASCII)
-
-
-@dataclass(frozen=True)
-class Source:
-    """The external Redis server that a standby application replicates from.
-
-    Addresses have the form ``host:port``, or ``[address]:port`` for IPv6.
-    """
-
-    address: str = ""
-    """The address of the source; empty if it is discovered through Sentinel."""
-    sentinels: tuple[str, ...] = ()
-    primary_name: str = ""
-    replicas: tuple[str, ...] = ()
-    """The addresses of the source's replicas, if the source runs this charm."""
-    user: str = ""
-    """The ACL user to log in as; empty for the ``default`` user."""
-    password: str = field(default="", repr=False)
-    sentinel_user: str = ""
-    sentinel_password: str = field(default="", repr=False)
-    tls: bool = False
-    authorities: str = field(default="", repr=False)
-    """The CAs to trust, in PEM format. If empty, the public CAs and the image's CAs are used."""
-    cert: str = field(default="", repr=False)
-    key: str = field(default="", repr=False)
-
-    @property
-    def name(self) -> str:
-        """The source's name in status messages."""
-        return self.address or f"{self.primary_name} at {self.sentinels[0]}"
 
 
 def parse(content: Mapping[str, str]) -> Source:

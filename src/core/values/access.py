@@ -9,6 +9,7 @@ import json
 import re
 from collections.abc import Mapping
 from dataclasses import asdict, dataclass, field
+from typing import NamedTuple
 
 import constants as c
 from core.parsers import pem
@@ -43,8 +44,7 @@ class InternalCertificate:
         return self.cert + self.key
 
 
-@dataclass(frozen=True)
-class Transport:
+class Transport(NamedTuple):
     mode: Mode = Mode.PLAIN
     authorities: str = ""
     covers_hostnames: bool = False
@@ -54,7 +54,7 @@ class Transport:
     """The charm's client certificate. It is always sent to the local Redis and Sentinel."""
     presents_to_all: bool = False
     """Whether to send the client certificate to other units too. False without mutual TLS, because
-    a unit that still runs an older charm revision would reject the certificate."""
+    a unit that still runs charm version 4 or older would reject the certificate."""
     probes_own_redis: bool = False
     """Whether to accept either mode from the local Redis, whatever ``mode`` says."""
 

@@ -5,11 +5,13 @@
 
 import enum
 import json
-from dataclasses import asdict, dataclass, replace
+from dataclasses import dataclass, replace
 from datetime import datetime, timezone
+from typing import NamedTuple
 
 import messages
 from core.parsers import timestamps
+from core.values.record import Record
 
 RETRY_S = 3600.0
 """The delay before a failed scheduled backup is retried. There is no retry if the next scheduled
@@ -68,7 +70,19 @@ class JobState(str, enum.Enum):
 
 
 @dataclass(frozen=True)
-class Report:
+class Origin:
+    """The application and unit that created a backup."""
+
+    application: str = ""
+    model: str = ""
+    unit: str = ""
+    revision: str = ""
+    deployment: str = ""
+    """An ID of the deployment. It changes if the application is redeployed under the same name."""
+
+
+@dataclass(frozen=True)
+class Report(Record):
     """The progress or result of a backup or restore. Times are Unix times."""
 
     work: Work
@@ -95,9 +109,6 @@ class Report:
     """The number of keys that a restore verified."""
     data_bytes: int = 0
     """The size of the verified data as an RDB file."""
-
-    def encode(self) -> str:
-        return json.dumps(asdict(self))
 
     @classmethod
     def decode(cls, text: str) -> "Report":
@@ -148,8 +159,7 @@ class RestorePhase(str, enum.Enum):
     FAILED = "failed"
 
 
-@dataclass(frozen=True)
-class RestoreStatus:
+class RestoreStatus(NamedTuple):
     """The pod agent's report on the latest restore."""
 
     name: str
@@ -158,8 +168,7 @@ class RestoreStatus:
     cause: str = ""
 
 
-@dataclass(frozen=True)
-class VolumeJobState:
+class VolumeJobState(NamedTuple):
     """Job state stored on the volume, which survives a pod restart."""
 
     backup: str = ""
@@ -169,8 +178,7 @@ class VolumeJobState:
     """The file ``RESTORE_INCOMING`` exists. It may still be empty or incomplete."""
 
 
-@dataclass(frozen=True)
-class BackupFiles:
+class BackupFiles(NamedTuple):
     """The backup control files that the charm has written for the pod agent."""
 
     alarm_s: int | None = None
@@ -179,7 +187,7 @@ class BackupFiles:
 
 
 @dataclass(frozen=True)
-class ArchiverReport:
+class ArchiverReport(Record):
     """The health of continuous backup."""
 
     store_problem: str = ""
@@ -196,13 +204,6 @@ class ArchiverReport:
     resumed before this archiver process started."""
     oldest_ms: int = 0
     """The Unix time of the oldest archived writes, in milliseconds; 0 if unknown."""
-
-    def encode(self) -> str:
-        return json.dumps(asdict(self))
-
-    @classmethod
-    def decode(cls, text: str) -> "ArchiverReport":
-        return cls(**json.loads(text))
 
     @property
     def problem(self) -> str:

@@ -6,9 +6,11 @@
 import json
 import re
 from collections.abc import Mapping
-from dataclasses import asdict, dataclass, field
+from dataclasses import dataclass, field
+from typing import NamedTuple
 
 from constants import QUOTES
+from core.values.record import Record
 
 _TYPES = {"false": "", "nodeport": "NodePort", "loadbalancer": "LoadBalancer"}
 """The Service type for each value of ``expose-external``."""
@@ -99,7 +101,7 @@ def configured_annotations(accepted: Mapping[str, str]) -> Annotations:
 
 
 @dataclass(frozen=True)
-class ExposureRecord:
+class ExposureRecord(Record):
     """The external access settings that the leader stores in the peer databag.
 
     The Services are created from these settings, never directly from the charm's options.
@@ -115,7 +117,7 @@ class ExposureRecord:
     names: tuple[str, ...] = ()
     """The current and recent external hostnames, for certificate SANs."""
     annotations: Annotations | None = field(default_factory=dict)
-    """The load balancer annotations of each Service. None if an earlier charm revision, which did
+    """The load balancer annotations of each Service. None if charm version 4, which did
     not store annotations, wrote this record."""
     is_primary_only: bool = False
     needs_tls: bool = False
@@ -125,9 +127,6 @@ class ExposureRecord:
     @property
     def may_be_open(self) -> bool:
         return bool(self.type) or self.is_closing
-
-    def encode(self) -> str:
-        return json.dumps(asdict(self), sort_keys=True)
 
     @classmethod
     def decode(cls, text: str) -> "ExposureRecord":
@@ -159,8 +158,7 @@ class ExternalServices:
     is_primary_only: bool
 
 
-@dataclass(frozen=True)
-class ExternalReport:
+class ExternalReport(NamedTuple):
     """The pod agent's report on the external Services."""
 
     id: str

@@ -3,25 +3,20 @@
 
 """State of ``failover-quorum``, from the peer databag and from the pod agent's report."""
 
-import json
-from dataclasses import asdict, dataclass
+from dataclasses import dataclass
+from typing import NamedTuple
+
+from core.values.record import Record
 
 
 @dataclass(frozen=True)
-class Activation:
+class Activation(Record):
     """Whether ``failover-quorum`` is in effect, as stored by the leader in the peer databag."""
 
     number: int = 0
     """How many times ``failover-quorum`` has been turned on. Units ignore quorum state that was
     saved under a lower number."""
     is_on: bool = False
-
-    def encode(self) -> str:
-        return json.dumps(asdict(self), sort_keys=True)
-
-    @classmethod
-    def decode(cls, text: str) -> "Activation":
-        return cls(**json.loads(text or "{}"))
 
 
 @dataclass(frozen=True)
@@ -44,8 +39,7 @@ class QuorumReport:
     the unreachable hosts (listed in ``silent``) respond."""
 
 
-@dataclass(frozen=True)
-class Candidate:
+class Candidate(NamedTuple):
     """A unit that ``force-failover`` could promote, with the writes that its vote shows."""
 
     host: str
@@ -59,8 +53,7 @@ class Candidate:
     """The hosts that may have confirmed writes which this unit lacks."""
 
 
-@dataclass(frozen=True)
-class ForcedFailover:
+class ForcedFailover(NamedTuple):
     at_risk: tuple[str, ...]
     """The hosts that may be ahead of the unit being promoted. Their extra writes could be lost,
     even if those writes were acknowledged."""

@@ -3,13 +3,14 @@
 
 """The peer databag records about data that another deployment has left on a volume."""
 
-import json
 from collections.abc import Mapping
-from dataclasses import asdict, dataclass, field
+from dataclasses import dataclass, field
+
+from core.values.record import Record
 
 
 @dataclass(frozen=True)
-class VolumeReport:
+class VolumeReport(Record):
     """Published by a unit while it has foreign data, or takes part in an adoption."""
 
     time_s: float = 0.0
@@ -22,15 +23,11 @@ class VolumeReport:
     """The number of the adoption in which the operator wants this data to be kept."""
 
     def encode(self) -> str:
-        return "" if self == VolumeReport() else json.dumps(asdict(self))
-
-    @classmethod
-    def decode(cls, text: str) -> "VolumeReport":
-        return cls(**json.loads(text or "{}"))
+        return "" if self == VolumeReport() else super().encode()
 
 
 @dataclass(frozen=True)
-class Adoption:
+class Adoption(Record):
     """The leader's latest attempt to make foreign data the application's."""
 
     number: int = 0
@@ -40,13 +37,6 @@ class Adoption:
     """While they do, the operator's choice, if any. Then the adopted unit; empty if cancelled."""
     origin: str = ""
     """The origin of the adopted data. Other copies from there are not foreign any more."""
-
-    def encode(self) -> str:
-        return json.dumps(asdict(self))
-
-    @classmethod
-    def decode(cls, text: str) -> "Adoption":
-        return cls(**json.loads(text or "{}"))
 
 
 @dataclass(frozen=True)

@@ -4,11 +4,10 @@
 """The Redis settings that can break docs/explanation/guarantees.md, and when they do."""
 
 import re
-from dataclasses import dataclass
+from typing import NamedTuple
 
 
-@dataclass(frozen=True)
-class Guarded:
+class Guarded(NamedTuple):
     """A Redis setting that can cause data loss unless it keeps its default value."""
 
     default: str
@@ -63,8 +62,7 @@ def canonical_name(name: str) -> str:
     return name.replace("slave", "replica").replace("primary", "master")
 
 
-@dataclass(frozen=True)
-class Guarantees:
+class Guarantees(NamedTuple):
     """The options that determine the durability of writes."""
 
     persistence: str = "fast"

@@ -1,10 +1,11 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""The pod agent's report on pod placement and refresh progress."""
+"""The pod agent's report on pod placement, refresh progress and sizes."""
 
 import enum
 from dataclasses import dataclass
+from typing import NamedTuple
 
 NO_PAUSE = "none"
 PAUSES = (NO_PAUSE, "first", "all")
@@ -55,6 +56,17 @@ class SharedNode:
     """This is the only Kubernetes node that the charm can see."""
 
 
+class Resize(NamedTuple):
+    """Why the option ``memory`` or ``volume-size`` is not in effect."""
+
+    wanted_bytes: int
+    cause: str
+    """A value of the Go type ``maintenance.Cause``, which explains the other fields."""
+    pod: str = ""
+    size_bytes: int = 0
+    detail: str = ""
+
+
 @dataclass(frozen=True)
 class MaintenanceView:
     is_forbidden: bool = False
@@ -63,3 +75,5 @@ class MaintenanceView:
     shared_node: SharedNode | None = None
     charmhub_revision: int | None = None
     """This unit's charm revision during a refresh; None for a local charm."""
+    memory: Resize | None = None
+    volume: Resize | None = None

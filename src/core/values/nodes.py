@@ -5,6 +5,7 @@
 
 from collections.abc import Mapping
 from dataclasses import dataclass, field
+from typing import NamedTuple
 
 import constants as c
 from core.values.standby import is_read_only_term
@@ -20,6 +21,19 @@ class Logins:
     """Maps each setting for outgoing logins, such as ``masterauth``, to its password hash."""
     fitted: frozenset[str] = frozenset()
     """The users whose ACL rules have been adapted to the loaded modules."""
+
+
+class Progress(NamedTuple):
+    """How far a Redis has come with getting or writing its data."""
+
+    keys: int = 0
+    """The keys that are loaded so far."""
+    loaded_percent: int | None = None
+    """How much of a file is loaded; None for a full sync that is loaded from the socket."""
+    received_bytes: int | None = None
+    """How much of a full sync is stored in a file; None unless one is being received."""
+    fork_percent: int = 0
+    """The share of the keys that the running fork has written."""
 
 
 @dataclass(frozen=True)
@@ -56,6 +70,7 @@ class RedisView:
     rewrite finishes."""
     rewrite_failed: bool = False
     """The last AOF rewrite failed. Redis retries within an hour."""
+    progress: Progress = Progress()
     has_keys: bool = False
     key_count: int = 0
     has_functions: bool = False

@@ -3,13 +3,13 @@
 
 """State and data formats of the metrics, logging and dashboard relations."""
 
-import json
 from collections.abc import Iterable, Mapping
-from dataclasses import asdict, dataclass, field, replace
+from dataclasses import dataclass, field, replace
 from typing import TypedDict
 
 from core.steps import RelationView
 from core.values.backups import JobState, Report, Work, time_of
+from core.values.record import Record
 
 
 class AlertRule(TypedDict):
@@ -69,20 +69,12 @@ class ScrapeJob(TypedDict, total=False):
 
 
 @dataclass(frozen=True)
-class BackupRecord:
+class BackupRecord(Record):
     """Unix start times of the last successful and the last failed backup; 0 if there was none."""
 
     made_s: int = 0
     size_bytes: int = 0
     failed_s: int = 0
-
-    def encode(self) -> str:
-        return json.dumps(asdict(self))
-
-    @classmethod
-    def decode(cls, text: str) -> "BackupRecord":
-        found = json.loads(text or "{}")
-        return cls(found.get("made_s", 0), found.get("size_bytes", 0), found.get("failed_s", 0))
 
     @classmethod
     def of(cls, report: Report) -> "BackupRecord":

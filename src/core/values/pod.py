@@ -7,6 +7,7 @@ import enum
 from collections.abc import Mapping
 from dataclasses import dataclass, field
 from datetime import datetime
+from typing import NamedTuple
 
 from core.values.exposure import ExternalReport
 
@@ -27,8 +28,7 @@ class AofDamage:
         return self.bytes >= self.total
 
 
-@dataclass(frozen=True)
-class UnsupportedData:
+class UnsupportedData(NamedTuple):
     """Describes data in a format that this unit's Redis version cannot read."""
 
     primary: str | None
@@ -57,8 +57,7 @@ class ServiceView:
     while this pod agent does not manage the external Services."""
 
 
-@dataclass(frozen=True)
-class UndoneReplicaOf:
+class UndoneReplicaOf(NamedTuple):
     """An operator's ``REPLICAOF`` on the primary, which the pod agent has undone."""
 
     time: datetime
@@ -66,6 +65,26 @@ class UndoneReplicaOf:
     address: str
     copied: bool
     """A full sync from ``address`` replaced the application's data."""
+
+
+class SyncDelay(enum.Enum):
+    """Why a full sync, an AOF rewrite or a snapshot has had to start over."""
+
+    FORK = "fork"
+    """Copy-on-write did not fit in the container."""
+    BUFFER = "buffer"
+    """The writes that a replica had yet to receive did not fit in its output buffer."""
+
+
+@dataclass(frozen=True)
+class MemoryReport:
+    """The pod agent's measures to keep Redis within the memory limit."""
+
+    is_lowered: bool = False
+    """``maxmemory`` is below the option's value, because the container is nearly full."""
+    is_manual: bool = False
+    """An operator has changed ``maxmemory`` with ``CONFIG SET``."""
+    delay: SyncDelay | None = None
 
 
 @dataclass(frozen=True)
@@ -132,6 +151,7 @@ class PodView:
     """A manual ``REPLICAOF`` that the pod agent reverted recently, if any."""
     has_reached_maxmemory: bool = False
     """The pod agent sees the local primary refuse writes at ``maxmemory``."""
+    memory: MemoryReport = MemoryReport()
 
 
 class Mark(enum.Enum):

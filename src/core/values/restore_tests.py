@@ -6,6 +6,7 @@
 import enum
 import json
 from dataclasses import asdict, dataclass
+from typing import NamedTuple
 
 import messages
 from core.values.backups import name_at, size_text, target_text
@@ -75,8 +76,7 @@ class RestoreTest:
             return None
 
 
-@dataclass(frozen=True)
-class RestoreTestsView:
+class RestoreTestsView(NamedTuple):
     enabled_s: int = 0
     """When the leader first saw ``backup-verify-schedule`` set, or 0 if it has not yet."""
     latest: RestoreTest | None = None

@@ -10,10 +10,12 @@ databag as a ``Setup``. Units apply that ``Setup``, never the options directly.
 import json
 import re
 from collections.abc import Iterable
-from dataclasses import asdict, dataclass, replace
+from dataclasses import dataclass, replace
+from typing import NamedTuple
 
 from core.values.guarantees import Guarantees
 from core.values.nodes import RedisView
+from core.values.record import Record
 
 ALL, NONE = "all", "none"
 """Values of the option ``modules``."""
@@ -78,7 +80,7 @@ class Setting:
 
 
 @dataclass(frozen=True)
-class Setup:
+class Setup(Record):
     """The modules and settings that every Redis server should have."""
 
     request: SetupRequest = SetupRequest()
@@ -86,11 +88,8 @@ class Setup:
     modules: tuple[str, ...] = ()
     settings: tuple[Setting, ...] = ()
 
-    def encode(self) -> str:
-        return json.dumps(asdict(self), sort_keys=True)
-
-    @staticmethod
-    def decode(text: str) -> "Setup":
+    @classmethod
+    def decode(cls, text: str) -> "Setup":
         found = json.loads(text)
         lines = tuple((name, value) for name, value in found["request"]["lines"])
         return Setup(
@@ -100,8 +99,7 @@ class Setup:
         )
 
 
-@dataclass(frozen=True)
-class CheckResult:
+class CheckResult(NamedTuple):
     """The result of validating ``modules`` and ``redis-conf``; all None if inconclusive."""
 
     accepted: Setup | None = None

@@ -4,10 +4,10 @@
 """State of a standby and its source; see docs/contribute/design/standby-protocol.md."""
 
 import enum
-import json
-from dataclasses import asdict, dataclass, field, fields
+from dataclasses import dataclass, field
+from typing import NamedTuple
 
-from core.parsers.source import Source
+from core.values.record import Record
 
 
 def is_read_only_term(term: int) -> bool:
@@ -19,7 +19,7 @@ def is_read_only_term(term: int) -> bool:
 
 
 @dataclass(frozen=True)
-class Order:
+class Order(Record):
     """The leader's request that this application replicate from an external Redis.
 
     ``term`` counts the application's switches between writable and read-only. The request is valid
@@ -42,16 +42,35 @@ class Order:
     is_ready: bool = False
     """The pod agent may start replicating."""
 
-    def encode(self) -> str:
-        return json.dumps(asdict(self), sort_keys=True)
 
-    @classmethod
-    def decode(cls, text: str) -> "Order | None":
-        """Parse the JSON from the peer databag, ignoring fields added by later charm revisions."""
-        if not text:
-            return None
-        found = json.loads(text)
-        return cls(**{each.name: found[each.name] for each in fields(cls) if each.name in found})
+@dataclass(frozen=True)
+class Source:
+    """The external Redis server that a standby application replicates from.
+
+    Addresses have the form ``host:port``, or ``[address]:port`` for IPv6.
+    """
+
+    address: str = ""
+    """The address of the source; empty if it is discovered through Sentinel."""
+    sentinels: tuple[str, ...] = ()
+    primary_name: str = ""
+    replicas: tuple[str, ...] = ()
+    """The addresses of the source's replicas, if the source runs this charm."""
+    user: str = ""
+    """The ACL user to log in as; empty for the ``default`` user."""
+    password: str = field(default="", repr=False)
+    sentinel_user: str = ""
+    sentinel_password: str = field(default="", repr=False)
+    tls: bool = False
+    authorities: str = field(default="", repr=False)
+    """The CAs to trust, in PEM format. If empty, the public CAs and the image's CAs are used."""
+    cert: str = field(default="", repr=False)
+    key: str = field(default="", repr=False)
+
+    @property
+    def name(self) -> str:
+        """The source's name in status messages."""
+        return self.address or f"{self.primary_name} at {self.sentinels[0]}"
 
 
 @dataclass(frozen=True)
@@ -77,8 +96,7 @@ class Link(str, enum.Enum):
     UP = "up"
 
 
-@dataclass(frozen=True)
-class SourceReport:
+class SourceReport(NamedTuple):
     """The pod agent's latest report on replication from an external Redis (the source)."""
 
     id: str

@@ -16,6 +16,8 @@ VOLUMES = {c.CONFIG_DIR: "etc", c.STORAGE_DIR: "data", "/charm": "charm"}
 """The folders that all commands of a node share, and their names in the node's directory."""
 _OPTIONAL = {"/etc/ssl": "ssl", "/sys": "sys", "/var/run": "run"}
 """Folders that are copied from the node's directory if a test has created them there."""
+CGROUP = "cgroup"
+"""A link in the node's directory to the memory cgroup that its commands see, if there is one."""
 _PROGRAMS = ("bin", "sbin", "lib", "lib32", "lib64", "usr")
 _ETC = ("passwd", "group", "hosts", "nsswitch.conf", "resolv.conf", "ld.so.cache")
 _PATH = "/charm/shims:/usr/local/bin:/usr/bin:/bin"
@@ -37,6 +39,9 @@ def prepare(node: Path, image_root: str = "") -> list[str]:
     mounts = {inside: node / name for inside, name in VOLUMES.items()}
     for folder in ("/dev", "/proc", "/etc/alternatives", *agent_binary.OUTPUT_FOLDERS):
         mounts[folder] = Path(folder)
+    if (node / CGROUP).is_symlink():
+        is_unified = (node / CGROUP / "memory.max").exists()
+        mounts["/sys/fs/cgroup" if is_unified else "/sys/fs/cgroup/memory"] = node / CGROUP
     for name in _PROGRAMS:
         source = Path(image_root or "/", name)
         if source.is_symlink():

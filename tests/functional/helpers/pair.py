@@ -12,8 +12,7 @@ import time
 from collections.abc import Callable, Collection, Iterator
 
 import constants as c
-from core.parsers.source import Source
-from core.values.standby import SourceReport
+from core.values.standby import Source, SourceReport
 from lab.client import cache
 from lab.images import image
 from tests.functional.helpers.addresses import EXTERNAL_HOST

@@ -6,6 +6,7 @@
 from __future__ import annotations
 
 import contextlib
+import json
 import os
 import secrets
 import subprocess
@@ -19,6 +20,7 @@ from typing import Any
 import redis
 
 import constants as c
+from core.values.promotion import PromotionRequest
 from tests.functional.helpers.real_cluster import (
     ACCESS,
     CREDENTIALS,
@@ -101,6 +103,11 @@ def wait_for_eligibility(node: Node) -> None:
     wait_until(lambda: node.redis.view().priority == c.ELIGIBLE, f"{node.host} is eligible")
 
 
+def wait_for_aof(node: Node) -> None:
+    """Wait for the rewrite that follows a full sync, which ``settle`` does not."""
+    wait_until(lambda: node.redis.view().is_aof_complete, f"the AOF of {node.host} is complete")
+
+
 def wait_for_no_replicas(primary: Node) -> None:
     """Wait until a primary and its pod agent have noticed that no replica is connected."""
     wait_until(lambda: primary.redis.view().connected_replicas == 0, "no replica is left")
@@ -112,6 +119,16 @@ def hand_over(node: Node, *target: str) -> int:
     (node.directory / "hand-over.log").unlink(missing_ok=True)
     process = node.spawn(c.AGENT, "hand-over", node.host, *target, log="hand-over")
     return process.wait(timeout=TIMEOUT_S)
+
+
+def promotion_request(cluster: RealCluster, primary: Node, *permitted: Node) -> str:
+    """Return the argument with which the charm has the successor of a lost primary chosen."""
+    others = [host for host in cluster.hosts if host != primary.host]
+    hosts = [node.host for node in permitted]
+    request = PromotionRequest(
+        primary=primary.host, permitted=hosts, redis=others, sentinels=others, dataTimes={}
+    )
+    return json.dumps(request)
 
 
 @contextlib.contextmanager
@@ -202,6 +219,7 @@ def fill(node: Node) -> None:
 
 def delay_next_load(node: Node) -> None:
     """Make the node's Redis take 20 s to load its data on later starts."""
+    wait_for_aof(node)
     with node.client() as client:
         client.bgrewriteaof()
         wait_until(lambda: has_rewritten(client.info("persistence")), "the AOF is rewritten")

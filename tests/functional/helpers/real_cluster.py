@@ -45,7 +45,7 @@ from sentinel import Sentinel
 from tests.functional.helpers import chroot
 from tests.unit.support.states import CREDENTIALS
 from trials import processes
-from workload import pod_files
+from workload import agent_reports, pod_files
 from workload.redis_node import RedisNode, ask, connect
 
 APP = "redis-k8s"
@@ -244,6 +244,18 @@ class Node:
             if path.startswith(prefix):
                 return self.directory / name / path.removeprefix(prefix).lstrip("/")
         raise ValueError(path)
+
+    def status_text(self, path: str = c.REDIS_STATUS) -> str:
+        file = self.host_path(path)
+        return file.read_text() if file.exists() else "{}"
+
+    @property
+    def redis_status(self) -> agent_reports.RedisStatus:
+        return agent_reports.redis_status(self.status_text())
+
+    @property
+    def sentinel_status(self) -> agent_reports.SentinelStatus:
+        return agent_reports.sentinel_status(self.status_text(c.SENTINEL_STATUS))
 
     def spawn(
         self, *argv: str, log: str, through: Sequence[str] = (), image_root: str = ""

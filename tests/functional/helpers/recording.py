@@ -20,11 +20,11 @@ from dataclasses import replace
 import constants as c
 from backups import archive, restore, snapshot
 from backups.job import Job, Reporter
-from backups.request import JobRequest, Origin, StoreSettings
+from backups.request import JobRequest, StoreSettings
 from backups.store import Store
 from core.backup_format.timelines import Segment, Timeline
 from core.parsers.timestamps import format_ms
-from core.values.backups import Report, Work
+from core.values.backups import Origin, Report, Work
 from tests.functional.helpers.pod_agent import peak_memory_bytes
 from tests.functional.helpers.real_cluster import CREDENTIALS, TIMEOUT_S, Node
 from workload.agent_commands import Exchange, exchange_error

@@ -16,8 +16,7 @@ from dataclasses import replace
 import redis
 
 import constants as c
-from core.parsers.source import Source
-from core.values.standby import Order, Promotion, SourceReport, StandbyView
+from core.values.standby import Order, Promotion, Source, SourceReport, StandbyView
 from decisions.standby import agent_source
 from tests.functional.helpers.addresses import EXTERNAL_HOST
 from tests.functional.helpers.real_cluster import TIMEOUT_S, Node, RealCluster, wait_until

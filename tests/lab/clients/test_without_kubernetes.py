@@ -91,7 +91,7 @@ def test_charm_works_without_kubernetes_api(tmp_path: Path, mode: str):
     with Cluster(f"kube-{mode}", tmp_path, kube_api=mode) as cluster:
         cluster.form(1)
         cluster.settle(1)
-        logs = ["/charm/bin/pebble", "logs", "-n", "all", "primary-service"]
+        logs = ["/charm/bin/pebble", "logs", "-n", "all", "helpers"]
         assert cluster.model.exec(f"{APP}/0", "sentinel", logs).stdout.count("be routed") == 1
         assert "role" not in cluster.model.objects("services")[APP]["spec"]["selector"]
         assert {hook.rc for hook in cluster.model.hooks()} == {0}

@@ -8,7 +8,7 @@ import time
 from pathlib import Path
 
 from tests.lab.clients.helpers import shops
-from tests.lab.helpers.lab_cluster import APP, ROOT, Cluster
+from tests.lab.helpers.lab_cluster import APP, ROLL_LIMIT_S, ROOT, Cluster
 from trials.clients import topology
 
 CHARMS = {path.parent.name: path for path in sorted(ROOT.glob("tests/golden/*/charm.tar.xz"))}
@@ -22,6 +22,15 @@ def unpack(release: str, folder: Path) -> Path:
     with tarfile.open(CHARMS[release]) as archive:
         archive.extractall(folder / "charm")
     return folder / "charm"
+
+
+def wait_for_end_of_refresh(cluster: Cluster) -> None:
+    def unfinished() -> list[str]:
+        status = cluster.model.objects("statefulsets")[APP]["status"]
+        return [] if status["currentRevision"] == status["updateRevision"] else [str(status)]
+
+    cluster.until(unfinished, ROLL_LIMIT_S)
+    cluster.settle()
 
 
 def refresh_with_client(cluster: Cluster) -> shops.Shop:

@@ -15,7 +15,7 @@ from tests import prometheus
 from tests.lab.helpers.lab_cluster import LIGHT_PERIOD_S, STABLE_S, Cluster
 from tests.lab.observability.helpers import collector
 from tests.lab.observability.helpers.collector import AlertTiming
-from tests.lab.observability.helpers.faults import FAULTS, Fault
+from tests.lab.observability.helpers.faults import FAULTS, LIMIT_MB, Fault
 from tests.prometheus import Prometheus
 from trials.cluster import FORMING_LIMIT_S
 
@@ -30,6 +30,7 @@ def cluster(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Cluster]:
         tmp_path_factory.mktemp("alerts"),
         period_s=LIGHT_PERIOD_S,
         storage_mb=64,
+        memory_mb=LIMIT_MB,
         hook_errors_only=True,
     ) as cluster:
         cluster.form(3)

@@ -23,7 +23,8 @@ import constants as c
 import messages
 from actions.backup_actions import RESULT_LIMIT_BYTES
 from backups.history import History
-from backups.request import Manifest, StoreSettings
+from backups.request import StoreSettings
+from core.backup_format.manifests import Manifest
 from core.backup_format.timelines import Base, Flush, RecoveryWindow, Segment, Timeline
 from core.parsers.schedule import Retention
 from core.parsers.timestamps import parse_ms

@@ -34,8 +34,9 @@ def config_dir(juju: Juju, number: int) -> Path:
 def report(juju: Juju, **fields: Any) -> None:
     """Stub every pod agent's maintenance report, as a file and as ``show-refresh`` output."""
     text = json.dumps({"forbidden": False, "refresh": None, "sharedNode": None, **fields})
+    status = json.dumps({"maintenance": json.loads(text)})
     for number in range(juju.size):
-        (config_dir(juju, number) / Path(c.MAINTENANCE_REPORT).name).write_text(text)
+        (config_dir(juju, number) / Path(c.HELPERS_STATUS).name).write_text(status)
         shows = testing.Exec([c.AGENT, "show-refresh"], stdout=text)
         juju.set_container(number, c.SENTINEL, execs={shows, *image_of()})
 
@@ -79,7 +80,7 @@ def test_paused_refresh_shows_resume_and_rollback_commands(juju: Juju):
 def test_change_of_pod_resources_is_not_called_refresh(juju: Juju):
     report(juju, refresh=refresh("copying", image="redis:7.2.16") | {"keepsCharm": True})
     assert juju.update_status(0).app_status == testing.ActiveStatus(
-        f"Pod update, 1 of 3 pods: {APP}/2 does not have the data yet. "
+        f"Pod update, 1 of 3 pods: {APP}/2 cannot take over yet. "
         "To roll back, undo the change to the pods"
     )
 
@@ -88,7 +89,7 @@ def test_refreshed_leader_refers_to_unit_statuses_for_rollback_command(juju: Juj
     """The ``status`` action of an earlier revision does not return the command."""
     report(juju, refresh=refresh("copying"))
     juju.leader = 2
-    progress = f"Refresh, 1 of 3 pods: {APP}/2 does not have the data yet"
+    progress = f"Refresh, 1 of 3 pods: {APP}/2 cannot take over yet"
     assert juju.update_status(2).app_status.message == f"{progress}. {IN_YAML}"
     shown = juju.update_status(0).unit_status.message
     assert shown == (
@@ -123,9 +124,9 @@ def test_highest_unit_lists_units_on_which_juju_runs_no_hooks(juju: Juju):
 
 def test_broken_image_blocks_app_until_unit_starts(juju: Juju):
     report(juju, refresh=refresh("starting", image="redis:7.2.16"))
-    ended = juju.path(2, c.SENTINEL, c.SENTINEL_ENDED)
+    ended = juju.path(2, c.SENTINEL, c.SENTINEL_STATUS)
     ended.parent.mkdir(exist_ok=True)
-    ended.write_text("exit status 127: no libssl")
+    ended.write_text(json.dumps({"ended": "exit status 127: no libssl"}))
     juju.cluster.freeze(host(2))
     assert juju.update_status(2).unit_status.name == "blocked"
     assert juju.peers_changed(0, by=2).app_status == testing.BlockedStatus(
@@ -203,7 +204,7 @@ def test_refresh_action_releases_next_pod(
         ("resume-refresh", {}, {}, "No refresh is paused"),
         ("resume-refresh", {}, {"refresh": refresh("replacing")}, "No refresh is paused"),
         ("resume-refresh", {}, {"forbidden": True}, "juju trust"),
-        ("resume-refresh", {}, {"refresh": refresh("copying")}, "does not have the data"),
+        ("resume-refresh", {}, {"refresh": refresh("copying")}, "cannot take over yet"),
         ("force-refresh-start", {}, {"refresh": refresh("paused")}, "at least one"),
         ("force-refresh-start", NO_DATA, {"refresh": refresh("starting")}, "container=false"),
         ("force-refresh-start", NO_OTHERS, {"refresh": refresh("copying")}, "compatibility=false"),
@@ -240,3 +241,16 @@ def test_status_action_has_the_statuses_that_juju_status_cuts(juju: Juju):
         juju.run(number, lambda on, _: on.action("status"), **statuses)
         results = juju.context(number).action_results
         assert (results["unit-status"], results.get("app-status")) == ("active", expected)
+
+
+def test_status_action_shows_charm_version_of_its_unit(juju: Juju):
+    juju.charms = {0: "7+0123456789ab", 1: "8+ba9876543210"}
+    assert {n: juju.action(n, "status")["charm-version"] for n in juju.charms} == juju.charms
+
+
+def test_pre_refresh_check_warns_only_without_trust(juju: Juju):
+    report(juju)
+    assert "warning" not in juju.action(0, "pre-refresh-check")
+    report(juju, forbidden=True)
+    warning = juju.action(0, "pre-refresh-check")["warning"]
+    assert "the only copy" in warning and warning.endswith(f"juju trust {APP} --scope=cluster")

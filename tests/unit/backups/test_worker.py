@@ -16,9 +16,10 @@ import pytest
 
 import messages
 from backups import archive, job, process, snapshot, worker
-from backups.request import JobRequest, Manifest, Origin, StoreSettings
+from backups.request import JobRequest, StoreSettings
 from backups.store import StoreError
-from core.values.backups import JobState, Work, time_of
+from core.backup_format.manifests import Manifest
+from core.values.backups import JobState, Origin, Work, time_of
 from errors import JobError
 from tests.unit.support import archives
 from workload import backup_process

@@ -20,7 +20,7 @@ from actions.cluster_actions import _why_not_switched
 from core.parsers.options import Config
 from core.state import ClusterState
 from decisions.redis_config import sentinel_options
-from tests.unit.support.juju import MEMORY_BYTES, Juju, host, image_of
+from tests.unit.support.juju import Juju, host, image_of
 from tests.unit.support.states import H1, at_rest, with_redis
 from tests.unit.support.whole_charm import (
     ACTIVE,
@@ -57,10 +57,10 @@ def test_options_are_applied_live_and_written_to_redis_conf(juju: Juju):
     for number in range(3):
         juju.config_changed(number)
         settings = juju.cluster.redises[host(number)].settings
-        assert settings["maxmemory"] == "67108864"
+        assert juju.agent_config(number, c.REDIS)["maxMemory"] == {"bytes": 2**26, "percent": 0}
         assert settings["maxmemory-policy"] == "allkeys-lru"
         lines = juju.file(number, c.REDIS, c.REDIS_CONF).splitlines()
-        assert {"maxmemory 67108864", "maxmemory-policy allkeys-lru"} <= set(lines)
+        assert "maxmemory-policy allkeys-lru" in lines
     assert all_active(juju)
 
 
@@ -91,11 +91,10 @@ def test_primary_name_is_fixed_after_first_start(deploy: Deploy):
     assert names() == {"primary"}
 
 
-def test_maxmemory_percentage_is_relative_to_container_limit(juju: Juju):
-    percent = MEMORY_BYTES // 100
-    assert juju.cluster.redises[host(0)].settings["maxmemory"] == str(MEMORY_BYTES * 60 // 100)
-    for settings in configure(juju, maxmemory="25%"):
-        assert int(settings["maxmemory"]) // percent == 25
+def test_maxmemory_percentage_is_passed_to_pod_agent(juju: Juju):
+    assert juju.agent_config(0, c.REDIS)["maxMemory"] == {"bytes": 0, "percent": 60}
+    configure(juju, maxmemory="25%")
+    assert juju.agent_config(0, c.REDIS)["maxMemory"] == {"bytes": 0, "percent": 25}
     assert all_active(juju)
 
 
@@ -103,9 +102,9 @@ def test_percentage_without_memory_limit_warns_only_if_explicit(juju: Juju):
     for number in range(3):
         for name in (c.REDIS, c.SENTINEL):
             juju.set_container(number, name, execs=image_of(memory_bytes=None))
-    assert {s["maxmemory"] for s in configure(juju, timeout=1)} == {"0"}
+    configure(juju, timeout=1)
     assert juju.update_status(0).app_status == ACTIVE
-    assert {s["maxmemory"] for s in configure(juju, maxmemory="25%")} == {"0"}
+    configure(juju, maxmemory="25%")
     assert juju.update_status(0).app_status == testing.ActiveStatus(messages.NO_LIMIT)
     configure(juju, maxmemory="0")
     assert all_active(juju)
@@ -213,10 +212,11 @@ def test_invalid_option_keeps_last_valid_value(juju: Juju):
         assert isinstance(shown, testing.BlockedStatus)
         assert shown.message.startswith('maxmemory cannot be "2X": set it to ')
         settings = juju.cluster.redises[host(number)].settings
-        assert (settings["maxmemory"], settings["maxmemory-policy"]) == ("67108864", "allkeys-lru")
+        assert settings["maxmemory-policy"] == "allkeys-lru"
+        assert juju.agent_config(number, c.REDIS)["maxMemory"] == {"bytes": 2**26, "percent": 0}
         assert settings["timeout"] == "5", "valid options are still applied"
         lines = juju.file(number, c.REDIS, c.REDIS_CONF).splitlines()
-        assert {"maxmemory 67108864", "maxmemory-policy allkeys-lru"} <= set(lines)
+        assert "maxmemory-policy allkeys-lru" in lines
         assert juju.agent_config(number, c.REDIS)["persistence"] == "none"
     juju.config = good
     assert all_active(juju)

@@ -37,6 +37,8 @@ NON_DEFAULTS = {
     **dict.fromkeys(SECRETS, "secret:d0gq3nvmp25c77uv4k7g"),
     **{name: "a.io/internal=true" for name in OPTIONS if name.endswith("-annotations")},
     **{name: "daily" for name in OPTIONS if name.endswith("-schedule")},
+    "memory": "2G",
+    "volume-size": "4G",
     "maxmemory": "1G",
     "maxmemory-policy": "allkeys-lru",
     "persistence": "durable",

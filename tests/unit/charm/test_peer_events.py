@@ -265,7 +265,7 @@ def test_last_unit_keeps_sentinel_state(deploy: Deploy):
 
 
 def test_hook_in_stopping_pod_starts_no_service(juju: Juju):
-    stopped = {c.WAKE_SERVICE: ServiceStatus.INACTIVE}
+    stopped = {c.HELPERS_SERVICE: ServiceStatus.INACTIVE}
     before = juju.container(1, c.REDIS).service_statuses
     juju.set_container(1, c.REDIS, service_statuses={**before, **stopped})
     juju.path(1, c.REDIS, c.STOPPING_MARKER).touch()
@@ -276,7 +276,7 @@ def test_hook_in_stopping_pod_starts_no_service(juju: Juju):
 
 def test_leader_in_stopping_pod_keeps_app_status(juju: Juju):
     before = juju.container(0, c.REDIS).service_statuses
-    stopped = {**before, c.WAKE_SERVICE: ServiceStatus.INACTIVE}
+    stopped = {**before, c.HELPERS_SERVICE: ServiceStatus.INACTIVE}
     juju.set_container(0, c.REDIS, service_statuses=stopped)
     juju.path(0, c.REDIS, c.STOPPING_MARKER).touch()
     shown = juju.update_status(0).app_status
@@ -318,8 +318,8 @@ def test_rejected_handover_blocks_with_reason_and_is_logged(juju: Juju):
 def test_uncertain_handover_does_not_block_if_primary_moved(
     juju: Juju, monkeypatch: pytest.MonkeyPatch
 ):
-    def hand_over(_: PodAgent, source: str, target: str) -> None:
-        juju.cluster.hand_over(source, target)
+    def hand_over(_: PodAgent, source: str, *targets: str) -> None:
+        juju.cluster.hand_over(source, *targets)
         juju.cluster.settle()
         raise RefusedError("the outcome is open")
 

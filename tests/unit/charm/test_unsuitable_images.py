@@ -106,7 +106,7 @@ def test_valkey_image_uses_valkey_binary_and_user(deploy: Deploy):
     for name in (c.REDIS, c.SENTINEL):
         assert juju.agent_config(0, name)["server"] == "valkey-server"
         services = after.get_container(name).plan.services
-        by_root = {c.NAMES_SERVICE, c.SERVICE_KEEPER, c.WAKE_SERVICE, c.LINGER_SERVICE}
+        by_root = {c.HELPERS_SERVICE}
         users = {n: (s.user, s.group) for n, s in services.items() if n not in by_root}
         assert set(users.values()) == {("valkey", "valkey")}
 

@@ -136,7 +136,7 @@ def test_full_volume_blocks_unit(juju: Juju, monkeypatch):
     shown = type("Usage", (), dict(zip(("total", "used", "free"), usage, strict=True)))
     monkeypatch.setattr("shutil.disk_usage", lambda path: shown)
     assert juju.update_status(1).unit_status == testing.BlockedStatus(
-        "The volume is full: free up space, or expand its PersistentVolumeClaim with kubectl"
+        "The volume is full: free up space, or raise the volume-size option"
     )
 
 

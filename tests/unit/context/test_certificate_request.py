@@ -7,7 +7,7 @@ from __future__ import annotations
 
 import json
 from dataclasses import replace
-from datetime import timedelta
+from datetime import datetime, timedelta, timezone
 
 import ops
 import pytest
@@ -74,6 +74,10 @@ class Unit:
         context = testing.Context(charm, meta=META)
         self.state = context.run(context.on.upgrade_charm(), self.state)
         return Current.found
+
+    def update_status(self) -> None:
+        context = testing.Context(Current, meta=META)
+        self.state = context.run(context.on.update_status(), self.state)
 
     def renew(self) -> None:
         (secret,) = (each for each in self.state.secrets if each.expire)
@@ -158,6 +162,30 @@ def test_old_certificate_is_renewed_while_new_request_is_rejected():
     renewed = unit.sign(OLD_NAME)
     found = unit.run()
     assert found.material.cert == renewed and found.problem.endswith("unknown name")
+
+
+@pytest.mark.parametrize(("age", "is_renewed"), [(0.7, False), (0.9, True)])
+def test_update_status_makes_up_for_a_missed_renewal(
+    monkeypatch: pytest.MonkeyPatch, age: float, is_renewed: bool
+):
+    unit = Unit(Current)
+    unit.sign(HOST)
+    unit.run()
+    before, start = unit.requests(), datetime.now(timezone.utc) - age * LIFETIME
+    monkeypatch.setattr(tls.Certificate, "validity_start_time", start)
+    monkeypatch.setattr(tls.Certificate, "expiry_time", start + LIFETIME)
+    unit.update_status()
+    assert (unit.requests() != before) == is_renewed
+
+
+def test_update_status_publishes_and_withdraws_requests():
+    unit = Unit(Released)
+    unit.sign(OLD_NAME)
+    unit.update_status()
+    assert unit.requests().keys() == {OLD_NAME, HOST}
+    unit.sign(HOST)
+    unit.update_status()
+    assert unit.requests().keys() == {HOST}
 
 
 def test_early_rollback_reuses_old_request():

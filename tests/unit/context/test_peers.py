@@ -6,6 +6,7 @@
 from __future__ import annotations
 
 import datetime
+from unittest.mock import Mock
 
 import ops
 import pytest
@@ -77,9 +78,13 @@ def test_tls_record_format_is_stable(record: TlsRecord, text: str):
 
 
 @pytest.mark.hooks
-def test_trailing_newline_is_stripped_from_password():
+def test_option_secret_is_read_once_and_stripped(monkeypatch: pytest.MonkeyPatch):
     context = testing.Context(ops.CharmBase, meta=META, app_name="redis-k8s")
-    secret = testing.Secret({"default": "a-chosen-password\r\n"})
-    with context(context.on.update_status(), testing.State(secrets={secret})) as manager:
-        found = peers.Peers(manager.charm.model, HOSTS).option_secret("system-users", secret.id)
+    secret_get = Mock(return_value={"default": "a-chosen-password\r\n"})
+    monkeypatch.setattr(peers.hookcmds, "secret_get", secret_get)
+    with context(context.on.update_status(), testing.State()) as manager:
+        reader = peers.Peers(manager.charm.model, HOSTS)
+        found = reader.option_secret("system-users", "secret:a")
+        assert reader.option_secret("system-users", "secret:a") == found
+    secret_get.assert_called_once_with(id="secret:a", refresh=True)
     assert found == {"default": "a-chosen-password"}

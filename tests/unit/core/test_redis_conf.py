@@ -67,7 +67,6 @@ def test_formatting_differences_are_ignored(text: str):
         ("MaxMemory 1gb", "for maxmemory use the option maxmemory"),
         ("save 60 1\nappendonly no", "for save, appendonly use the option persistence"),
         ("loadmodule /a.so", "use the option modules"),
-        ("client-output-buffer-limit normal 0 0 0 slave 0 0 0", "buffer-limit slave, which"),
         ("client-output-buffer-limit pubsub 0 0 0", "option client-output-buffer-limit-pubsub"),
         ("#" * (redis_conf.MAX_BYTES + 1), "more than 256 KiB"),
         ("".join(f"a{number} 1\n" for number in range(301)), "more than 300 settings"),
@@ -120,6 +119,12 @@ def test_reserved_setting_is_rejected_and_dropped_from_earlier_record(line: str)
     assert redis_conf.without_reserved_settings(recorded) == replace(recorded, settings=kept)
 
 
+@pytest.mark.parametrize("kind", ["replica", "slave"])
+def test_replica_buffer_may_be_set(kind: str):
+    lines = redis_conf.request("", f"client-output-buffer-limit {kind} 2gb 0 0").lines
+    assert lines == ((c.REPLICA_LIMIT, "2gb 0 0"),)
+
+
 def test_error_hides_values():
     text = refusal("requirepass hunter2\nldap.bind_passwd hunter2\nmasterauth 'hunter2\nhunter2")
     assert "requirepass" in text and "ldap.bind_passwd" in text and "hunter2" not in text
@@ -132,6 +137,10 @@ def test_charm_managed_settings_are_rejected():
     others = "slaveof slave-priority min-slaves-to-write min-slaves-max-lag repl-ping-slave-period"
     others += " primaryauth primaryuser include rename-command user logfile cluster-enabled"
     tls = tls_settings(ServedCertificate("a", "b"))
+    # The charm only changes the defaults of these. Users could always set them.
+    for name in ("replica-lazy-flush", "loading-process-events-interval-bytes"):
+        written.remove(name)
+        assert redis_conf.request("", f"{name} 1")
     for name in (*written, *redis_config.wanted(state), *tls, *others.split()):
         assert name in refusal(f"{name} 1")
 

@@ -9,7 +9,7 @@ import traceback
 import pytest
 
 from core.parsers import source
-from core.parsers.source import Source
+from core.values.standby import Source
 from errors import SecretError
 
 PASSWORD = "s3cret"

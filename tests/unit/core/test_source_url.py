@@ -11,7 +11,7 @@ from urllib.parse import quote
 import pytest
 
 from core.parsers import source
-from core.parsers.source import Source
+from core.values.standby import Source
 from errors import SecretError
 from tests.unit.support.sweeps import sampled
 

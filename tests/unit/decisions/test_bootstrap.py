@@ -119,7 +119,7 @@ def test_services_do_not_start_before_juju_commits_state(kept):
 def test_first_primary_may_start_empty():
     assert acting_steps(bootstrapping()) == (
         WriteFiles("sentinel"),
-        StartService("sentinel", "names"),
+        StartService("sentinel", "helpers"),
         WriteSentinelConf(H0),
         StartService("sentinel", "sentinel"),
         WriteFiles("redis"),
@@ -182,9 +182,9 @@ def test_changed_files_are_written_without_restart():
 
 
 def test_auxiliary_services_are_started():
-    services = frozenset({"redis", "redis_exporter", "wake"})
+    services = frozenset({"redis", "redis_exporter", "helpers"})
     state = at_rest().with_pod(redis=replace(RUNNING_REDIS, services=services))
-    helpers = ("redis_exporter", "wake")
+    helpers = ("helpers", "redis_exporter")
     assert next_steps(state) == tuple(StartService("redis", helper) for helper in helpers)
 
 

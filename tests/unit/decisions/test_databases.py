@@ -113,6 +113,21 @@ def test_lock_holder_restarts_only_when_safe():
         assert [*restarts.unit_steps(other)] == [REQUEUE]
 
 
+@pytest.mark.parametrize(("has", "holder"), [((16, 32, 32), H0), ((16, 16, 16), H1)])
+@pytest.mark.parametrize(
+    ("in_sync", "listed"),
+    [(1, {H1}), (1, {H1, H2}), (2, {H1}), (2, {H1, "10.1.2.3"})],
+    ids=["gone", "syncing", "standby-counted", "external-counted"],
+)
+def test_lock_holder_waits_for_pod_evicted_after_grant(
+    has: tuple[int, int, int], holder: str, in_sync: int, listed: set[str]
+):
+    own = state(*has, host=holder, restarting=holder, ready=True)
+    primary = replace(own.redis[H0], connected_replicas=in_sync, replicas=frozenset(listed))
+    drained = {H0: primary, H1: own.redis[H1]}
+    assert [*restarts.unit_steps(replace(own, redis=drained))] == [REQUEUE]
+
+
 def test_single_unit_waits_for_aof_rewrite():
     view = {"databases": "16", **READY, **SETTINGS}
     rest = replace(at_rest(1), config=Config(databases=32), initialised=True, restarting=H0)

@@ -77,14 +77,16 @@ def test_promoted_external_replica_is_reported_not_recorded():
 
 def test_last_primary_replaces_external_primary_if_none_is_eligible():
     state = promoted(c.NOT_ELIGIBLE)
-    assert acting_steps(state) == (AllowPromotion(H1),)
+    assert acting_steps(state) == (AllowPromotion((H1,)),)
     assert acting_steps(with_redis(state, h1=None)) == ()
 
 
 def test_empty_last_primary_does_not_replace_external_primary():
     state = promoted(c.NOT_ELIGIBLE)
     state = with_redis(state, h1=replace(state.redis[H1], has_keys=False))
-    assert acting_steps(replace(state, data_times={H0: 1.0, H2: 2.0})) == (AllowPromotion(H2),)
+    assert acting_steps(replace(state, data_times={H0: 1.0, H2: 2.0})) == (
+        AllowPromotion((H0, H2)),
+    )
 
 
 @pytest.mark.parametrize(("copied", "words"), [(True, "replaced all data"), (False, "no data")])

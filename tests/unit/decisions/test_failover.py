@@ -15,7 +15,7 @@ from core.state import ClusterState
 from core.steps import AllowPromotion, ForceFailover, Handover, SetQuorum
 from core.triggers import Departure, Switchover
 from core.values.nodes import RedisView
-from decisions.failover import REVIVE_AFTER_MS
+from decisions.failover import REVIVE_AFTER_MS, promotion_request
 from errors import ErrorKind
 from tests.unit.support.plans import acting_steps, leaving, of_kind, reasons, with_priority
 from tests.unit.support.states import (
@@ -53,20 +53,22 @@ def test_recovery_waits_for_old_primary_first():
     assert acting_steps(state) == ()
 
 
-def test_newest_data_is_promoted_after_timeout():
-    assert acting_steps(after_outage(REVIVE_AFTER_MS)) == (AllowPromotion(H2),)
+def test_units_with_data_are_permitted_after_timeout():
+    state = after_outage(REVIVE_AFTER_MS)
+    assert acting_steps(state) == (AllowPromotion((H1, H2)),)
+    assert promotion_request(state, (H2,)) == {
+        "primary": H0,
+        "permitted": [H2],
+        "redis": [H1, H2],
+        "sentinels": [H1, H2],
+        "dataTimes": {H1: 10.0, H2: 20.0},
+    }
 
 
-def test_lowest_unit_wins_tie():
-    state = replace(after_outage(REVIVE_AFTER_MS), data_times={H1: 10.0, H2: 10.0})
-    assert acting_steps(state) == (AllowPromotion(H1),)
-
-
-def test_data_in_memory_wins_without_persistence():
-    """Data on the volumes is ignored."""
+def test_volumes_are_ignored_without_persistence():
     state = replace(after_outage(REVIVE_AFTER_MS), config=Config(persistence="none"))
-    old = unsynced(has_keys=True)
-    assert acting_steps(with_redis(state, h1=old)) == (AllowPromotion(H1),)
+    assert promotion_request(state, (H1, H2))["dataTimes"] == {}
+    assert acting_steps(replace(state, data_times={})) == (AllowPromotion((H1, H2)),)
 
 
 def test_empty_unit_is_never_promoted():
@@ -84,7 +86,7 @@ def test_promotion_waits_until_all_units_load_their_data():
         assert acting_steps(state) == ()
         assert reasons(state)
     loads = with_redis(after_outage(REVIVE_AFTER_MS), h2=None)
-    assert acting_steps(loads) == (AllowPromotion(H1),)
+    assert acting_steps(loads) == (AllowPromotion((H1,)),)
     assert acting_steps(replace(loads, redis_refusals={H2: ErrorKind.LOADING})) == ()
 
 
@@ -99,27 +101,16 @@ def with_offsets(
     return with_redis(state, **views)
 
 
-@pytest.mark.parametrize("times", [{}, {H2: 20.0}])
-def test_highest_offset_wins_among_running_replicas(times):
-    """Data timestamps are ignored: they date from before Redis started and miss later writes."""
-    state = replace(after_outage(REVIVE_AFTER_MS), data_times=times)
-    promotable = acting_steps(with_offsets(state, h1=("a", 101), h2=("a", 100)))
-    assert promotable == (AllowPromotion(H1),)
-
-
-def test_offsets_of_different_replication_ids_are_not_compared():
-    """A replica of an earlier primary may have a higher offset but lack the latest writes."""
-    state = after_outage(REVIVE_AFTER_MS)
-    promotable = (AllowPromotion(H2),)
-    assert acting_steps(with_offsets(state, h1=("a", 101), h2=("b", 1))) == promotable
-    silent = with_offsets(replace(state, data_times={}), h1=("a", 101))
-    assert acting_steps(with_redis(silent, h2=None)) == ()
+def test_unit_that_began_empty_is_permitted_once_it_has_keys():
+    state = replace(after_outage(REVIVE_AFTER_MS), data_times={H2: 20.0})
+    assert acting_steps(state) == (AllowPromotion((H2,)),)
+    assert acting_steps(with_offsets(state, h1=("a", 101))) == (AllowPromotion((H1, H2)),)
 
 
 def test_failover_is_forced_once_replica_is_eligible():
     state = after_outage(REVIVE_AFTER_MS)
     promotable = replica(H0, link_up=False, priority=100)
-    assert acting_steps(with_redis(state, h2=promotable)) == (ForceFailover(H2),)
+    assert acting_steps(with_redis(state, h2=promotable)) == (ForceFailover((H2,)),)
 
 
 def test_promotion_needs_majority_and_primary_down():
@@ -139,7 +130,7 @@ def test_leader_lets_departing_primary_hand_over():
 
 def test_leader_hands_over_on_departed_event():
     state = replace(leaving(at_rest(4, host=H1), H0), trigger=Departure(H0))
-    assert Handover(H0, H1) in acting_steps(state)
+    assert Handover(H0, (H1, H2, H3)) in acting_steps(state)
 
 
 def without_units(state: ClusterState, *hosts: str) -> ClusterState:
@@ -153,12 +144,28 @@ def without_units(state: ClusterState, *hosts: str) -> ClusterState:
     return all_sentinels(state, primary_down_ms=6000, has_majority=False)
 
 
-def test_removed_primary_is_replaced_by_best_replica():
+def test_removed_primary_is_replaced_by_eligible_replica():
     state = without_units(at_rest(5, host=H3), H0, H1, H2)
-    assert acting_steps(with_redis(state, h4=replica(H0, offset_bytes=101)))[-1] == ForceFailover(
-        H4
-    )
-    assert acting_steps(state)[-1] == ForceFailover(H3)
+    assert acting_steps(state)[-1] == ForceFailover((H3, H4))
+    assert acting_steps(with_redis(state, h3=unsynced()))[-1] == ForceFailover((H4,))
+
+
+def test_departing_replica_with_last_copy_replaces_removed_primary():
+    state = leaving(without_units(at_rest(host=H1), H0), H2)
+    state = with_redis(state, h1=unsynced(), h2=unsynced(has_keys=True))
+    assert acting_steps(state)[-1] == AllowPromotion((H2,))
+    allowed = with_redis(state, h2=replica(H0, link_up=False, has_keys=True))
+    assert acting_steps(allowed)[-1] == ForceFailover((H2,))
+    assert not of_kind(acting_steps(all_sentinels(allowed, primary_down_ms=0)), ForceFailover)
+
+
+@pytest.mark.parametrize(("history", "hosts"), [("a", (H1, H2)), ("b", (H1,))])
+def test_replication_cycle_permits_units_with_history_of_target(
+    history: str, hosts: tuple[str, ...]
+):
+    state = with_redis(at_rest(host=H1), h0=replica(H1, link_up=False))
+    state = with_offsets(state, h1=("a", 1), h2=(history, 2))
+    assert acting_steps(state) == (AllowPromotion(hosts),)
 
 
 @pytest.mark.parametrize("leaves", [False, True])
@@ -171,9 +178,9 @@ def test_replication_cycle_is_resolved_to_handover_target(leaves: bool):
         h0=replica(H1, link_up=False, has_keys=True),
         h1=replica(H0, link_up=False, priority=0, has_keys=True),
     )
-    assert AllowPromotion(H1) in acting_steps(cycle)
+    assert AllowPromotion((H1,)) in acting_steps(cycle)
     promotable = with_redis(cycle, h1=replica(H0, link_up=False, priority=100, has_keys=True))
-    assert ForceFailover(H1) in acting_steps(promotable)
+    assert ForceFailover((H1,)) in acting_steps(promotable)
     for other in (
         all_sentinels(promotable, failing_over=True),
         # The target restarted without data.
@@ -181,13 +188,13 @@ def test_replication_cycle_is_resolved_to_handover_target(leaves: bool):
         with_redis(promotable, h1=primary()),
         with_redis(promotable, h1=None),
     ):
-        assert ForceFailover(H1) not in acting_steps(other)
+        assert ForceFailover((H1,)) not in acting_steps(other)
 
 
 def test_departing_primary_is_awaited_before_promoting_older_data():
     state = replace(without_units(at_rest(2, host=H1), H0), data_times={H1: 10.0})
     state = with_redis(state, h1=replica(H0, link_up=False, priority=0))
-    promotable = AllowPromotion(H1)
+    promotable = AllowPromotion((H1,))
     assert promotable in acting_steps(state)
     # The old primary's unit still exists, although its pod is down.
     leaves = replace(state, leaving=frozenset({H0}))
@@ -198,20 +205,14 @@ def test_departing_primary_is_awaited_before_promoting_older_data():
 
 def test_failover_is_forced_if_sentinel_missed_promotion():
     state = with_redis(without_units(at_rest(2, host=H1), H0), h1=primary())
-    assert acting_steps(state)[-1] == ForceFailover(H1)
+    assert acting_steps(state)[-1] == ForceFailover((H1,))
     unaware = with_sentinels(state, h1=replace(state.sentinels[H1], primary_down_ms=0))
     assert not of_kind(acting_steps(unaware), ForceFailover)
 
 
-def test_forced_failover_skips_sentinel_that_lost_its_state():
-    state = without_units(at_rest(5, host=H3), H0, H1, H2)
-    blank = replace(state.sentinels[H3], config_epoch=0)
-    assert acting_steps(with_sentinels(state, h3=blank))[-1] == ForceFailover(H4)
-
-
 def test_quorum_is_lowered_before_forced_failover():
     steps = acting_steps(without_units(at_rest(5, host=H3), H0, H1, H2))
-    assert steps.index(SetQuorum(H3, 2)) < steps.index(ForceFailover(H3))
+    assert steps.index(SetQuorum(H3, 2)) < steps.index(ForceFailover((H3, H4)))
 
 
 def test_forced_failover_waits_for_all_sentinels_to_report_down():
@@ -229,7 +230,7 @@ def test_failover_is_not_forced_while_all_replicas_have_priority_zero():
     state = with_redis(state, h3=unsynced(), h4=unsynced())
     state = replace(state, data_times={H3: 5.0, H4: 4.0})
     assert not of_kind(acting_steps(state), ForceFailover)
-    assert AllowPromotion(H3) in acting_steps(state)
+    assert AllowPromotion((H3, H4)) in acting_steps(state)
 
 
 def test_promotion_waits_for_data_reports_of_all_units():
@@ -237,7 +238,7 @@ def test_promotion_waits_for_data_reports_of_all_units():
     state = replace(with_redis(state, h3=unsynced(), h4=None), data_times={H3: 5.0})
     text = "waiting for all units to report their data: no report from redis-k8s/4"
     assert text in reasons(state)
-    assert AllowPromotion(H3) not in acting_steps(state)
+    assert not of_kind(acting_steps(state), AllowPromotion)
 
 
 def test_demoted_primary_needs_no_handover():
@@ -252,8 +253,8 @@ def test_demoted_primary_needs_no_handover():
 
 @pytest.mark.parametrize(
     ("target", "steps"),
-    [(H2, (Handover(H0, H2),)), (None, (Handover(H0, H1),)), (H0, ())],
-    ids=["requested unit", "first candidate", "current primary"],
+    [(H2, (Handover(H0, (H2,)),)), (None, (Handover(H0, (H1, H2)),)), (H0, ())],
+    ids=["requested unit", "any candidate", "current primary"],
 )
 def test_switchover_hands_over_to_target(target: str | None, steps: tuple[Handover, ...]):
     assert acting_steps(replace(at_rest(), trigger=Switchover(target))) == steps

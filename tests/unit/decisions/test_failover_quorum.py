@@ -10,10 +10,10 @@ import pytest
 import constants as c
 from core.parsers.options import Config
 from core.state import ClusterState
-from core.steps import Handover, Requeue, SetAppData
+from core.steps import Requeue, SetAppData
 from core.values.failover_quorum import Activation, QuorumReport, QuorumView
 from core.values.standby import StandbyView
-from decisions import failover, failover_quorum
+from decisions import failover_quorum
 from tests.unit.support.states import H0, H1, H2, at_rest, with_redis
 
 ON = Activation(1, True)
@@ -87,7 +87,6 @@ def test_member_that_does_not_vote_is_named_and_polled():
     assert failover_quorum.note(seen) == text
     assert failover_quorum.action_results(seen) == {"failover-quorum": text}
     assert list(failover_quorum.leader_steps(seen)) == [Requeue(reason)]
-    assert list(failover.handover_steps(seen, H0)) == [Handover(H0, H2)]
     # The status Degraded names a unit that is down.
     down = with_redis(seen, h1=None)
     assert (failover_quorum.note(down), list(failover_quorum.leader_steps(down))) == (None, [])

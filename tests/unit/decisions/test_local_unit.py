@@ -117,6 +117,17 @@ def test_new_sentinel_that_monitors_replaced_primary_is_renewed(changes: dict, i
         assert RenewSentinel(H1) not in next_steps(with_sentinels(state, h2=established))
 
 
+@pytest.mark.parametrize(("own", "other", "is_renewed"), [(2, 2, 1), (3, 2, 0), (0, 0, 0)])
+def test_two_sentinels_with_one_epoch_settle_on_serving_primary(own, other, is_renewed):
+    state = with_sentinels(
+        with_redis(replace(at_rest(host=H1, is_leader=False), planned=(H0, H1)), h1=None, h2=None),
+        h0=sentinel(H0, (H0, H1), of=H0, config_epoch=other),
+        h1=sentinel(H1, (H0, H1), of=H1, config_epoch=own),
+        h2=None,
+    )
+    assert of_kind(next_steps(state), RenewSentinel) == [RenewSentinel(H0)] * is_renewed
+
+
 def test_sentinel_options_follow_config():
     state = replace(at_rest(), config=Config(down_after_ms=3000))
     assert SetSentinel(H0, "down-after-milliseconds", "3000") in next_steps(state)

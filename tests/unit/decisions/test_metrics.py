@@ -34,6 +34,7 @@ from tests.unit.support.plans import written
 from tests.unit.support.states import H0, IMAGE, at_rest
 from trials.ca import CertificateAuthority
 from workload import pod_files
+from workload.agent_reports import SentinelStatus
 
 UUID = "6f0e5c1a-8a2f-4d1f-9a4b-0f6f0b1f4c55"
 ROOT = Path(__file__).parents[3]
@@ -165,7 +166,7 @@ def test_failover_is_published_only_with_metrics_relation():
 
     It would therefore publish the same failover again in every hook.
     """
-    agent = SimpleNamespace(led_failover=lambda: "1797786020 2400")
+    agent = SimpleNamespace(sentinel_status=lambda: SentinelStatus(led_failover="1797786020 2400"))
     hook: Any = SimpleNamespace(sentinel_agent=agent)
     alone = replace(STATE, metrics=MetricsView(), redis={})
     assert not list(metrics.unit_steps(collect._with_reports(hook, alone)))

@@ -130,3 +130,21 @@ def test_lock_holder_waits_for_change_of_primary(fault: str):
     kinds = {type(step) for step in tls_rollout.unit_steps(FAULTS[fault](state))}
     assert Requeue in kinds
     assert tls_rollout.RestartSentinel not in kinds
+
+
+def test_dead_unit_loses_lock_to_unit_that_answers():
+    def updates(lock: str, now_s: int = 0) -> dict[str, str]:
+        state = with_sentinels(with_redis(renewing(H1, H2, lock=lock), h1=None), h1=None)
+        return lock_updates(replace(state, backups=replace(state.backups, now_s=now_s)))
+
+    assert updates(H1) == {c.SENTINEL_RESTART_KEY: DELAYED}
+    assert updates(DELAYED, restarts.MAX_SENTINEL_DELAY_S) == {c.SENTINEL_RESTART_KEY: H2}
+
+
+def test_unit_keeps_lock_while_its_sentinel_restarts():
+    assert lock_updates(with_sentinels(renewing(H1, H2, lock=H1), h1=None)) == {}
+
+
+def test_dead_unit_does_not_keep_lock_for_redis():
+    state = FAULTS["unit down"](replace(at_rest(), restarting=H2))
+    assert lock_updates(state) == {c.REDIS_RESTART_KEY: ""}

@@ -13,6 +13,7 @@ import messages
 from core.state import ClusterState
 from core.steps import Handover, Requeue, ShutDown, StartService
 from core.triggers import Routine, Stop
+from core.values.failover_quorum import Activation, QuorumView
 from core.values.nodes import RedisView
 from core.values.pod import ContainerView
 from decisions.failover import DEPARTURE_TIMEOUT_S, may_yet_hand_over
@@ -36,8 +37,8 @@ from tests.unit.support.states import (
 DEPARTING = leaving(at_rest(4, is_leader=False), H0)
 
 
-def test_departing_primary_hands_over_to_first_candidate():
-    assert Handover(H0, H1) in acting_steps(DEPARTING)
+def test_departing_primary_hands_over_to_any_candidate():
+    assert Handover(H0, (H1, H2, H3)) in acting_steps(DEPARTING)
 
 
 def test_shutdown_waits_for_local_sentinel_failover():
@@ -46,6 +47,41 @@ def test_shutdown_waits_for_local_sentinel_failover():
     busy = replace(state.sentinels[H0], failing_over=True)
     assert ShutDown() not in acting_steps(with_sentinels(state, h0=busy))
     assert ShutDown() in acting_steps(state)
+
+
+def scaled_down(*hosts: str, guard: int = 1) -> ClusterState:
+    """Return the last of five units' state, once the others have adapted to ``hosts`` leaving."""
+    state = leaving(at_rest(5, host=H4, is_leader=False), *hosts)
+    state = all_sentinels(replace(state, recorded_units=state.planned), quorum=state.quorum)
+    settings = {**state.redis[H0].settings, "min-replicas-to-write": str(guard)}
+    return with_redis(state, h0=replace(state.redis[H0], settings=settings))
+
+
+SPARE = scaled_down(H3, H4)
+NOT_SPARE = {
+    "two units remain": scaled_down(H2, H3, H4, guard=0),
+    "the primary leaves": scaled_down(H0, H4),
+    "old write guard": scaled_down(H3, H4, guard=2),
+    "old quorum": with_sentinels(SPARE, h1=replace(SPARE.sentinels[H1], quorum=3)),
+    "old list of units": replace(SPARE, recorded_units=(H0, H1, H2, H3, H4)),
+    "no goal-state": replace(SPARE, units_known=False),
+    "leader": replace(SPARE, is_leader=True),
+    "silent primary": with_redis(SPARE, h0=None),
+    "silent Sentinel": with_sentinels(SPARE, h0=None),
+    "ineligible replica": with_redis(SPARE, h1=replica(H0, priority=0)),
+    "failover": all_sentinels(SPARE, failing_over=True),
+    "handover": with_redis(SPARE, h0=replace(SPARE.redis[H0], handover_locks=1)),
+    "failover quorum": replace(SPARE, failover_quorum=QuorumView(True, Activation(1, True))),
+}
+
+
+def test_spare_replica_shuts_down_before_its_last_hook():
+    assert ShutDown() in acting_steps(SPARE)
+
+
+@pytest.mark.parametrize("obstacle", NOT_SPARE)
+def test_replica_runs_until_its_last_hook_unless_it_is_spare(obstacle: str):
+    assert ShutDown() not in acting_steps(NOT_SPARE[obstacle])
 
 
 def test_handover_waits_for_other_handover():
@@ -71,7 +107,7 @@ UNFIT_H1 = {
 
 @pytest.mark.parametrize("fault", UNFIT_H1)
 def test_unfit_target_is_skipped(fault: str):
-    assert Handover(H0, H2) in acting_steps(UNFIT_H1[fault])
+    assert Handover(H0, (H2, H3)) in acting_steps(UNFIT_H1[fault])
 
 
 def test_handover_waits_for_synced_replica():
@@ -92,7 +128,7 @@ def test_handover_waits_for_failover():
 
 
 def test_departing_unit_is_never_target():
-    assert Handover(H0, H3) in acting_steps(leaving(at_rest(5, is_leader=False), H0, H1, H2))
+    assert Handover(H0, (H3, H4)) in acting_steps(leaving(at_rest(5, is_leader=False), H0, H1, H2))
 
 
 def test_shutdown_happens_only_in_stop_hook():
@@ -125,7 +161,7 @@ def test_primary_stays_until_remaining_unit_has_its_data(silent):
     assert messages.WHY_NOBODY_FIT.format(
         units=f"redis-k8s/1 is not in sync yet, redis-k8s/2 {unfit}"
     ) in reasons(state)
-    assert Handover(H0, H1) in acting_steps(with_redis(state, h1=replica(H0)))
+    assert Handover(H0, (H1,)) in acting_steps(with_redis(state, h1=replica(H0)))
 
 
 def test_shutdown_waits_for_remaining_sentinel():
@@ -136,6 +172,13 @@ def test_shutdown_waits_for_remaining_sentinel():
 
 def test_shutdown_is_not_planned_with_handover():
     assert ShutDown() not in acting_steps(stopping_primary())
+
+
+def test_unit_stays_while_a_failover_promotes_it():
+    state = all_sentinels(stopping_primary(4, h1=primary()), primary_host=H1)
+    assert ShutDown() in acting_steps(state)
+    leader = replace(state.sentinels[H2], failing_over=True)
+    assert ShutDown() not in acting_steps(with_sentinels(state, h2=leader))
 
 
 def test_shutdown_follows_promotion_of_other_unit():
@@ -179,6 +222,14 @@ def test_replica_stays_while_remaining_primary_is_down():
 def test_replica_does_not_wait_for_departing_primary():
     both = replace(leaving(at_rest(3, host=H1, is_leader=False), H0, H1), trigger=Stop())
     assert ShutDown() in acting_steps(both)
+
+
+def test_replica_with_data_stays_while_departing_primary_is_down():
+    both = replace(leaving(at_rest(3, host=H1, is_leader=False), H0, H1), trigger=Stop())
+    state = with_redis(both, h0=None, h1=replace(OUT_OF_SYNC, has_keys=True), h2=OUT_OF_SYNC)
+    assert ShutDown() not in acting_steps(state)
+    assert ShutDown() in acting_steps(with_redis(state, h1=OUT_OF_SYNC))
+    assert ShutDown() in acting_steps(with_redis(state, h2=primary()))
 
 
 @pytest.mark.parametrize("recorded", [H0, H1])

@@ -115,7 +115,7 @@ def limited(setup: Setup, settings: dict[str, str]) -> ClusterState:
     return found.with_pod(redis=replace(found.pod.redis, memory_bytes=2**30))
 
 
-@pytest.mark.parametrize("name", c.CLIENT_BOUNDS)
+@pytest.mark.parametrize("name", [*c.CLIENT_BOUNDS, *c.MEMORY_SETTINGS])
 def test_client_bound_in_redis_conf_overrides_pod_agent(name: str):
     found = limited(Setup(settings=(Setting("hz", "10"), Setting(name, "0"))), {name: "123"})
     assert redis_config.due(found) == {name: "0"}
@@ -131,6 +131,11 @@ def test_removed_client_bound_is_left_to_pod_agent_only_with_memory_limit(name: 
     assert (redis_config.due(found), redis_config.client_memory_overrides(found)) == ({}, ())
     assert redis_config.manual_change_status(replace(found, applied_settings={name: "0"})) is None
     assert [*server_setup.leader_steps(found)] == [SetAppData(c.SETUP_KEY, Setup().encode())]
+
+
+def test_removed_replica_buffer_is_always_left_to_pod_agent():
+    setup = Setup(settings=(Setting(c.REPLICA_LIMIT, "1 0 0", is_removed=True),))
+    assert redis_config.due(state(setup, settings={c.REPLICA_LIMIT: "2 0 0"})) == {}
 
 
 def test_client_bound_is_applied_again_when_it_returns_to_redis_conf():

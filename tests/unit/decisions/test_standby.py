@@ -179,7 +179,7 @@ def test_writes_stay_fenced_if_option_is_reset_or_changed():
 def test_leader_fails_over_standby_primary():
     state = with_redis(replace(following(), host=H1), h0=None)
     assert any(isinstance(step, Requeue) for step in plan.next_steps(state))
-    assert ForceFailover(H1) in plan.next_steps(all_sentinels(state, primary_down_ms=1))
+    assert ForceFailover((H1, H2)) in plan.next_steps(all_sentinels(state, primary_down_ms=1))
 
 
 def test_source_changes_fingerprint_and_repr_hides_password():

@@ -114,8 +114,8 @@ def test_first_unit_is_promoted_if_sentinels_report_removed_unit():
         redis={H0: replica(H1, link_up=False, priority=0)},
         empty=frozenset({H0}),
     ).with_volume(is_empty=True)
-    assert AllowPromotion(H0) in next_steps(state)
-    assert AllowPromotion(H0) not in next_steps(replace(state, initialised=True))
+    assert AllowPromotion((H0,)) in next_steps(state)
+    assert AllowPromotion((H0,)) not in next_steps(replace(state, initialised=True))
 
 
 def test_operator_is_asked_only_if_charm_does_not_start_empty_by_itself():
@@ -138,17 +138,17 @@ SCALING_DOWN = replace(
 )
 
 
-def test_newest_departing_replica_is_promoted_if_remaining_units_are_empty():
-    assert AllowDepartingPromotion(H2) in next_steps(SCALING_DOWN)
+def test_departing_replica_is_promoted_if_remaining_units_are_empty():
+    assert AllowDepartingPromotion((H1, H2)) in next_steps(SCALING_DOWN)
     allowed = replace(SCALING_DOWN, redis={H2: replace(DEPARTING, priority=1)})
-    assert ForceFailover(H2) in next_steps(allowed)
+    assert ForceFailover((H2,)) in next_steps(allowed)
 
 
 def test_empty_departing_replica_is_promoted_only_without_persistence():
     state = replace(SCALING_DOWN, redis={H2: replace(DEPARTING, has_keys=False)})
     assert not list(departing_copy_steps(state))
     cache = replace(state, config=Config(persistence="none"))
-    assert list(departing_copy_steps(cache)) == [AllowDepartingPromotion(H2)]
+    assert list(departing_copy_steps(cache)) == [AllowDepartingPromotion((H2,))]
 
 
 @pytest.mark.parametrize(
@@ -183,14 +183,7 @@ H1_SILENT = replace(SCALING_DOWN, redis={H2: DEPARTING})
 def test_unit_with_unknown_data_is_awaited_for_first_minute(state: ClusterState):
     (wait,) = departing_copy_steps(replace(state, sentinels=at_rest().sentinels))
     assert wait.reason.endswith(f"no report from {state.unit(H1)}")
-    assert list(departing_copy_steps(state)) == [AllowDepartingPromotion(H2)]
-
-
-def test_silent_sentinel_of_departing_copy_is_named():
-    sentinels = {host: SCALING_DOWN.sentinels[host] for host in (H0, H1)}
-    state = replace(SCALING_DOWN, redis={H2: replace(DEPARTING, priority=1)}, sentinels=sentinels)
-    (wait,) = departing_copy_steps(state)
-    assert f"Sentinel of {state.unit(H2)} does not answer" in wait.reason
+    assert list(departing_copy_steps(state)) == [AllowDepartingPromotion((H2,))]
 
 
 def test_leader_promotes_no_empty_replica_beside_departing_copy():
@@ -203,10 +196,11 @@ def test_leader_promotes_no_empty_replica_beside_departing_copy():
         empty=frozenset({H0, H1}),
         redis={H1: replace(DEPARTING, has_keys=False), H2: DEPARTING},
     )
-    assert AllowDepartingPromotion(H2) in next_steps(state)
-    assert AllowPromotion(H1) not in next_steps(state)
-    assert AllowPromotion(H1) not in next_steps(replace(state, empty=frozenset({H0})))
-    assert AllowPromotion(H1) in next_steps(replace(state, redis={H1: state.redis[H1]}))
+    assert AllowDepartingPromotion((H2,)) in next_steps(state)
+    assert not any(isinstance(step, AllowPromotion) for step in next_steps(state))
+    # The pod agent ranks an empty unit last.
+    assert AllowPromotion((H1, H2)) in next_steps(replace(state, empty=frozenset({H0})))
+    assert AllowPromotion((H1,)) in next_steps(replace(state, redis={H1: state.redis[H1]}))
 
 
 def test_failure_to_start_is_not_reported_as_lost_data():

@@ -24,6 +24,7 @@ from core.steps import (
 )
 from core.triggers import Departure, Routine, Stop, Switchover, Trigger
 from core.values import redis_interface
+from core.values.failover_quorum import Activation, QuorumView
 from core.values.pod import ContainerView
 from core.values.redis_interface import Client
 from errors import WorkloadError
@@ -304,3 +305,15 @@ def test_failed_step_does_not_skip_later_steps():
     reconciler.execute_all(steps, take, lambda step, error: failed.append((step, str(error))))
     assert taken == steps
     assert failed == [(SetQuorum(H0, 2), "no answer")]
+
+
+def test_only_an_active_follower_ignores_its_peers():
+    state = at_rest(host=H1, is_leader=False)
+    assert not reconciler.depends_on_peers(state)
+    for other in (
+        replace(state, is_leader=True),
+        all_sentinels(state, has_majority=False),
+        replace(state, backups=replace(state.backups, restoring=frozenset({H2}))),
+        replace(state, failover_quorum=QuorumView(True, Activation(1, is_on=True))),
+    ):
+        assert reconciler.depends_on_peers(other)

@@ -24,7 +24,7 @@ from core.values.access import PLAIN, Mode, MutualTlsView, ServedCertificate, Tl
 from core.values.backups import ArchiverReport, ArchiverView, BackupsView, JobState, Report, Work
 from core.values.failover_quorum import Activation, QuorumReport, QuorumView
 from core.values.foreign_data import Adoption, ForeignDataView, VolumeReport
-from core.values.maintenance import MaintenanceView, Phase, Refresh
+from core.values.maintenance import MaintenanceView, Phase, Refresh, Resize
 from core.values.nodes import KnownReplica, Logins
 from core.values.pod import AofDamage, ContainerView, Image, Mark, UnsupportedData
 from core.values.redis_interface import Client
@@ -335,12 +335,12 @@ UNIT["blocked"] = [
         ),
     ),
     (
-        "Redis rejects writes, the data has reached 64 MiB: raise maxmemory, or set a "
-        "maxmemory-policy that evicts keys",
+        "Redis rejects writes, the data has reached 64 MiB: raise maxmemory or memory, or set an "
+        "evicting maxmemory-policy",
         with_redis(REPLICA, h1=primary(is_full=True, settings={"maxmemory": str(2**26)})),
     ),
     (
-        "The volume is full: free up space, or expand its PersistentVolumeClaim with kubectl",
+        "The volume is full: free up space, or raise the volume-size option",
         REPLICA.with_volume(free_bytes=c.MIN_FREE_BYTES - 1),
     ),
     (
@@ -461,6 +461,11 @@ UNIT["waiting"] = [
         ),
     ),
     (
+        "Full sync starts over, redis-k8s/0 lacks memory for copy-on-write: raise its limit, or "
+        "write less",
+        replace(with_redis(REPLICA, h1=replica(H0, link_up=False)), shortages={H0: "fork"}),
+    ),
+    (
         "Waiting for the replica to sync with redis-k8s/0",
         with_redis(REPLICA, h1=replica(H0, link_up=False)),
     ),
@@ -555,7 +560,7 @@ UNIT["active"] = [
         with_redis(REPLICA, h1=replica(H0, slow_write_ms=2340)),
     ),
     (
-        "Low disk space, expand the volume: rewriting the append-only file may need 1200 MiB, "
+        "Low disk space, raise volume-size: rewriting the append-only file may need 1200 MiB, "
         "and has 1000 MiB",
         with_redis(
             REPLICA, h1=replica(H0, dataset_bytes=400 << 20, aof_bytes=400 << 20)
@@ -610,8 +615,8 @@ APPLICATION: Table = {}
 """Other statuses of the application."""
 APPLICATION["blocked"] = [
     (
-        "Primary rejects writes, the volume of redis-k8s/1 is full: free up space, or expand its "
-        "PersistentVolumeClaim",
+        "Primary rejects writes, the volume of redis-k8s/1 is full: free up space, or raise "
+        "volume-size",
         replace(with_remote_primary(settings=FENCE), shortages={H1: "volume"}),
     ),
     (messages.NO_EVIDENCE.format(leader=f"{APP}/leader"), waits_for_evidence()),
@@ -625,6 +630,24 @@ APPLICATION["blocked"] = [
     (
         messages.EXPOSE_NEEDS_TRUST.format(app="redis-k8s"),
         reported(exposed(record=ASKED), needs_trust=True),
+    ),
+    (
+        "No node has memory=1G for redis-k8s/2, lower it or add a node: why",
+        replace(
+            with_remote_primary(settings=FENCE),
+            config=Config(memory_bytes=2**30),
+            maintenance=MaintenanceView(
+                memory=Resize(2**30, "unschedulable", "redis-k8s-2", detail="why")
+            ),
+        ),
+    ),
+    (
+        "memory needs trust: run juju trust redis-k8s --scope=cluster",
+        replace(
+            at_rest(),
+            config=Config(memory_bytes=2**30),
+            maintenance=MaintenanceView(is_forbidden=True),
+        ),
     ),
     (
         messages.PAUSE_NEEDS_TRUST.format(app=APP),
@@ -820,6 +843,14 @@ APPLICATION["maintenance"] = [
     (
         "Restarting Redis to apply databases: waiting for redis-k8s/0, redis-k8s/1, redis-k8s/2",
         replace(at_rest(), config=Config(more_databases=32)),
+    ),
+    (
+        "Growing the volume of redis-k8s/1 to volume-size=1G",
+        replace(
+            at_rest(),
+            config=Config(volume_bytes=2**30),
+            maintenance=MaintenanceView(volume=Resize(2**30, "growing", "redis-k8s-1")),
+        ),
     ),
 ]
 APPLICATION["active"] = [
@@ -1084,3 +1115,17 @@ def test_certificate_expiry_warns_one_week_ahead(days: float, warns: bool):
     records = {H0: state.tls.records[H0]}
     others = replace(state, tls=replace(state.tls, records=records))
     assert unit_status(others) == ops.ActiveStatus()
+
+
+def test_refused_size_hides_no_fault():
+    view = MaintenanceView(volume=Resize(2**30, "not-expandable"))
+
+    def refused(state: ClusterState) -> ops.StatusBase:
+        config = replace(state.config, volume_bytes=2**30)
+        return app_status(replace(state, config=config, maintenance=view))
+
+    fenced = with_remote_primary(settings=FENCE)
+    for state in (waits_for_evidence(), fenced):
+        assert refused(state) == app_status(state)
+    full = replace(fenced, shortages={H1: "volume"})
+    assert refused(full).message == f"{refused(at_rest()).message}; {app_status(full).message}"

@@ -11,9 +11,9 @@ from dataclasses import asdict
 from backups import archive
 from backups.store import MissingError, ProtectedError, StoreError
 from backups.uploader import Uploader
-from core.backup_format.manifests import Manifest, Origin
+from core.backup_format.manifests import Manifest
 from core.backup_format.timelines import Flush, MissingSegments, Segment
-from core.values.backups import Work, name_at
+from core.values.backups import Origin, Work, name_at
 from workload.backup_agent import CutSegment
 
 ORIGIN = Origin("redis", "prod", "redis/0", deployment="prod/1")

@@ -24,7 +24,7 @@ from core.steps import (
     Step,
 )
 from decisions.failover import is_needed
-from decisions.health import is_primary
+from decisions.health import is_primary, is_serving
 
 Rule = Callable[[ClusterState, tuple[Step, ...]], Iterator[str]]
 
@@ -34,11 +34,6 @@ def check(state: ClusterState, steps: tuple[Step, ...]) -> None:
     for rule in RULES:
         for text in rule(state, steps):
             raise AssertionError(f"{text}\nplan: {steps}\nstate: {state}")
-
-
-def _primary_by(state: ClusterState, executor: str) -> str | None:
-    view = state.sentinels.get(executor)
-    return None if view is None else view.primary_host
 
 
 def leader_only(state: ClusterState, steps: tuple[Step, ...]) -> Iterator[str]:
@@ -53,7 +48,7 @@ def no_forced_failover_from_live_primary(
     """SENTINEL FAILOVER on a live primary loses up to ten seconds of acknowledged writes."""
     for step in steps:
         if isinstance(step, ForceFailover):
-            primary = _primary_by(state, step.host)
+            primary = state.agreed_primary
             if primary is None or is_primary(state, primary):
                 yield f"forced failover from a live or unknown primary: {step}"
             if state.failing_over:
@@ -75,15 +70,16 @@ def handover_is_possible(state: ClusterState, steps: tuple[Step, ...]) -> Iterat
     if len(handovers) > 1:
         yield "two handovers in one plan"
     for step in handovers:
-        source, target = state.redis.get(step.source), state.redis.get(step.target)
+        source = state.redis.get(step.source)
         if state.failing_over or state.handing_over:
             yield "handover during another handover or a failover"
         if source is None or not source.is_primary:
             yield "handover source is not a primary"
-        if target is None or target.is_primary or not target.link_up or not target.priority:
-            yield "handover target is out of sync or ineligible"
-        if step.target not in state.planned:
-            yield "handover target is departing"
+        for target in map(state.redis.get, step.targets):
+            if target is None or target.is_primary or not target.link_up or not target.priority:
+                yield "handover target is out of sync or ineligible"
+        if not step.targets or not {*step.targets} <= {*state.planned}:
+            yield "handover target may be departing"
 
 
 def promotion_is_the_last_resort(state: ClusterState, steps: tuple[Step, ...]) -> Iterator[str]:
@@ -109,10 +105,13 @@ def no_start_on_uncommitted_state(state: ClusterState, steps: tuple[Step, ...]) 
 
 
 def shutdown_only_on_removal(state: ClusterState, steps: tuple[Step, ...]) -> Iterator[str]:
-    """A unit shuts down permanently only in the stop hook of its removal."""
+    """Only a departing unit shuts down; before its last hook, only if three others serve."""
     if any(isinstance(step, ShutDown) for step in steps):
-        if not (state.is_leaving and state.stopping):
-            yield "shutdown outside the stop hook of a departing unit"
+        serving = [host for host in state.planned if is_serving(state.redis.get(host))]
+        if not state.is_leaving:
+            yield "shutdown of a unit that stays"
+        if not state.stopping and len(serving) < max(3, len(state.planned)):
+            yield "shutdown before the last hook, although too few remaining units serve"
         if is_needed(state):
             yield "shutdown of a unit that may hold the only copy of the data"
 

@@ -129,6 +129,9 @@ class _InlineThread(threading.Thread):
         self.run()
 
 
+_HELPERS_STATUS = PodAgent.helpers_status
+
+
 class Juju:
     """A deployed application whose hooks the test runs one at a time."""
 
@@ -162,7 +165,9 @@ class Juju:
             self.cluster.add(host(number))
         self.service = ServiceView(error="no service account", forbidden=True)
         """The pod agent's report on the primary Service."""
-        monkeypatch.setattr(PodAgent, "service_report", lambda _: self.service)
+        monkeypatch.setattr(
+            PodAgent, "helpers_status", lambda a: _HELPERS_STATUS(a)._replace(service=self.service)
+        )
         monkeypatch.setattr(redis_node, "threading", SimpleNamespace(Thread=_InlineThread))
         monkeypatch.setattr(reconciler, "time", self.cluster)
         clock = SimpleNamespace(time=time.time, monotonic=self.cluster.monotonic)
@@ -175,10 +180,14 @@ class Juju:
         monkeypatch.setattr(
             PodAgent, "hand_over", lambda _, *hosts: self.cluster.hand_over(*hosts)
         )
+        monkeypatch.setattr(
+            PodAgent, "prepare_failover", lambda _, asked: self.cluster.best(asked["permitted"])
+        )
         monkeypatch.setattr(AgentCommands, "write_as_user", lambda _, *f: self._write(File(*f)))
         monkeypatch.setattr(PodAgent, "sentinel_conf", lambda _: self._sentinel_conf())
         self._secret_tools = SecretTools()
         monkeypatch.setattr(app_secrets, "hookcmds", self._secret_tools)
+        monkeypatch.setattr(hookcmds, "secret_get", self._secret_tools.secret_get)
         # ops.testing does not mock goal-state.
         monkeypatch.setattr(hookcmds, "goal_state", self._goal_state)
         monkeypatch.setattr(Workload, "start", self._on_start(Workload.start))
@@ -406,7 +415,7 @@ class Juju:
 
     def _notify_later(self, units: int | None = None) -> None:
         active = self.services(self._number, c.SENTINEL) | self.services(self._number, c.REDIS)
-        if c.WAKE_SERVICE not in active:
+        if c.HELPERS_SERVICE not in active:
             raise WorkloadError("the wake service is not running")
         self.requeued = True
 

@@ -412,7 +412,7 @@ class ClusterSimulation(Application):
                 assert unit.sentinel_conf and unit.sentinel_base
                 unit.nodes[c.SENTINEL] = copy.deepcopy(unit.sentinel_base)
                 cluster.start_sentinel(host, unit.sentinel_conf, state.quorum)
-            case StartService("sentinel", "names"):
+            case StartService("sentinel", "helpers"):
                 assert "sentinel" in unit.fingerprints
             case StartService("redis", "redis"):
                 assert "redis" in unit.fingerprints and unit.users_acl
@@ -424,12 +424,12 @@ class ClusterSimulation(Application):
                 cluster.sentinel(target).set_option(name, value)
             case SetQuorum(target, quorum):
                 cluster.sentinel(target).set_option("quorum", str(quorum))
-            case Handover(source, target):
-                cluster.hand_over(source, target)
-            case AllowPromotion(target) | AllowDepartingPromotion(target):
-                cluster.redises[target].settings["replica-priority"] = str(c.ELIGIBLE)
-            case ForceFailover(target):
-                cluster.sentinel(target).force_failover()
+            case Handover(source, targets):
+                cluster.hand_over(source, *targets)
+            case AllowPromotion(hosts) | AllowDepartingPromotion(hosts):
+                cluster.redises[cluster.best(hosts)].settings["replica-priority"] = str(c.ELIGIBLE)
+            case ForceFailover(hosts):
+                cluster.sentinel(cluster.best(hosts)).force_failover()
             case ResetSentinel(target, replicas, others):
                 cluster.sentinel(target).reset(replicas, others, c.RESET_BUDGET_S)
             case ShutDown(keeps_state):

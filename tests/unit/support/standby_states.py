@@ -9,9 +9,8 @@ from dataclasses import replace
 from typing import Any
 
 import constants as c
-from core.parsers.source import Source
 from core.state import ClusterState
-from core.values.standby import Link, Order, SourceReport, StandbyView
+from core.values.standby import Link, Order, Source, SourceReport, StandbyView
 from decisions.standby import agent_source
 from tests.unit.support.states import H0, all_sentinels, at_rest, with_redis
 

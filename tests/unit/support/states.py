@@ -94,6 +94,7 @@ def at_rest(size: int = 3, host: str = H0, is_leader: bool = True, of: str = H0)
     """Return one unit's view of a stable application whose primary is ``of``."""
     hosts = (H0, H1, H2, H3, H4)[:size]
     write_guard = {"min-replicas-to-write": write_guard_of(size)}
+    served = primary(replicas=frozenset(hosts) - {of})
 
     def with_guard(view: RedisView) -> RedisView:
         return replace(view, settings={**view.settings, **write_guard})
@@ -108,7 +109,7 @@ def at_rest(size: int = 3, host: str = H0, is_leader: bool = True, of: str = H0)
         initialised=True,
         credentials=CREDENTIALS,
         config=Config(),
-        redis={h: with_guard(primary() if h == of else replica(of)) for h in hosts},
+        redis={h: with_guard(served if h == of else replica(of)) for h in hosts},
         sentinels={h: sentinel(h, hosts, of) for h in hosts},
         queried_all=True,
         pod=PodView(redis=running("redis"), sentinel=running("sentinel")),

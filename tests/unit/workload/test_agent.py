@@ -13,24 +13,26 @@ import pytest
 from ops import pebble
 
 import constants as c
+from core.values.promotion import PromotionRequest
 from errors import RefusedError, WorkloadError
 from tests.unit.support.broken_pebble import FAILURES, BrokenContainer
 from tests.unit.support.states import IMAGE
 from workload.agent import PodAgent
 from workload.container import File
 
+REQUEST = PromotionRequest(primary="a", permitted=["b"], redis=["b"], sentinels=[], dataTimes={})
 CALLS: dict[str, Callable[[PodAgent], Any]] = {
     "image": lambda agent: agent.image(),
     "check_settings": lambda agent: agent.check_settings(IMAGE, (), ()),
     "check_modules_off": lambda agent: agent.check_modules_off(IMAGE, "a", (), ()),
     "list_commands": lambda agent: agent.list_commands(IMAGE, (), ()),
-    "service_report": lambda agent: agent.service_report(),
-    "undone_replicaof": lambda agent: agent.undone_replicaof(),
-    "maintenance_report": lambda agent: agent.maintenance_report(),
+    "helpers_status": lambda agent: agent.helpers_status(),
+    "redis_status": lambda agent: agent.redis_status(),
     "show_refresh": lambda agent: agent.show_refresh(),
     "release_pod": lambda agent: agent.release_pod(ends_pause=True),
     "signal_trust": lambda agent: agent.signal_trust(),
-    "allow_promotion": lambda agent: agent.allow_promotion("a"),
+    "allow_promotion": lambda agent: agent.allow_promotion(REQUEST),
+    "prepare_failover": lambda agent: agent.prepare_failover(REQUEST),
     "restrict": lambda agent: agent.restrict(),
     "chown_storage": lambda agent: agent.chown_storage("redis", "redis"),
     "shutdown_position": lambda agent: agent.shutdown_position(1.0),
@@ -42,17 +44,13 @@ CALLS: dict[str, Callable[[PodAgent], Any]] = {
     "has_sentinel_conf": lambda agent: agent.has_sentinel_conf("mark"),
     "write_sentinel_conf": lambda agent: agent.write_sentinel_conf(File("/x", "text"), "mark"),
     "sentinel_conf": lambda agent: agent.sentinel_conf(),
-    "sentinel_tls": lambda agent: agent.sentinel_tls(),
+    "sentinel_status": lambda agent: agent.sentinel_status(),
     "set_alarm": lambda agent: agent.set_alarm(1),
     "start_lag_metric": lambda agent: agent.start_lag_metric(1),
     "alarm": lambda agent: agent.alarm(),
     "restore_status": lambda agent: agent.restore_status(),
     "is_installed": lambda agent: agent.is_installed(),
     "install": lambda agent: agent.install(),
-    "last_output": lambda agent: agent.last_output(),
-    "damage": lambda agent: agent.damage(),
-    "unsupported_data": lambda agent: agent.unsupported_data(),
-    "led_failover": lambda agent: agent.led_failover(),
     "hand_over": lambda agent: agent.hand_over("a", "b"),
     "show_quorum": lambda agent: agent.show_quorum("a"),
     "force_failover": lambda agent: agent.force_failover("a", "b", is_confirmed=True),
@@ -121,11 +119,18 @@ def test_killed_dry_run_counts_as_refused():
         agent.force_failover("a", "b", is_confirmed=False)
 
 
+def test_prepared_failover_logs_ranking_and_returns_sentinel(caplog: pytest.LogCaptureFixture):
+    assert stub_agent(f'{LINES}\n{{"sentinel": "c"}}\n').prepare_failover(REQUEST) == "c"
+    assert LINES in caplog.text
+    with pytest.raises(RefusedError, match="^not yet$"):
+        stub_agent(LINES, "not yet", EXIT_1).prepare_failover(REQUEST)
+
+
 def test_silent_failure_reports_exit_code():
     with pytest.raises(
         WorkloadError, match="allow-promotion in container redis: it exited with 1"
     ):
-        stub_agent("", error=EXIT_1).allow_promotion("a")
+        stub_agent("", error=EXIT_1).allow_promotion(REQUEST)
 
 
 def test_command_result_stays_out_of_logs_and_errors(caplog: pytest.LogCaptureFixture):

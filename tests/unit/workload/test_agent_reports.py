@@ -16,7 +16,8 @@ from workload import agent_reports
 
 
 def unreadable(source: str, theirs: str, own: str) -> str:
-    return json.dumps({"source": source, "format": "REDIS0012", "theirs": theirs, "own": own})
+    found = {"source": source, "format": "REDIS0012", "theirs": theirs, "own": own}
+    return json.dumps({"unreadable": found, "ended": "the\n cause"})
 
 
 @pytest.mark.parametrize(
@@ -34,13 +35,17 @@ def unreadable(source: str, theirs: str, own: str) -> str:
     ],
 )
 def test_unsupported_data_report_is_parsed(note: str, found: UnsupportedData | None):
-    assert agent_reports.unsupported_data(note) == found
+    assert agent_reports.redis_status(note).unsupported_data == found
 
 
-@pytest.mark.parametrize(
-    "note", ['{"source": "volume"', unreadable("volume", "Redis 8.0.2", "Redis <script>")]
-)
-def test_malformed_report_is_rejected(note: str):
+@pytest.mark.parametrize("text", ['{"ended": "x"', "[1]", '{"ended": 1}'])
+def test_malformed_status_is_rejected(text: str):
     """Reports are untrusted: the Redis user can write to them."""
     with pytest.raises(WorkloadError, match="A report of the pod agent"):
-        agent_reports.unsupported_data(note)
+        agent_reports.redis_status(text)
+
+
+def test_invalid_part_of_status_is_logged_and_hides_no_other(caplog: pytest.LogCaptureFixture):
+    found = agent_reports.redis_status(unreadable("volume", "Redis 8.0.2", "Redis <script>"))
+    assert found == agent_reports.RedisStatus(ended="the cause")
+    assert "no valid own" in caplog.text

@@ -28,7 +28,7 @@ CALLS: dict[str, Callable[[Workload], Any]] = {
     "stop": lambda w: w.stop("redis"),
     "notify": lambda w: w.notify(),
     "data_time": lambda w: w.data_time(),
-    "report": lambda w: w.report(c.DAMAGED),
+    "report": lambda w: w.report(c.REDIS_STATUS),
     "restart": lambda w: w.restart("sentinel"),
     "drop_data": lambda w: w.drop_data(),
     "drop_sentinel_state": lambda w: w.drop_sentinel_state(),
@@ -50,10 +50,10 @@ def test_unreachable_pebble_is_not_ready(error):
 
 
 def container(fingerprint: str, active: set[str], **commands: str) -> MagicMock:
-    """Return a mock container with the services redis and wake, plus ``commands``."""
-    known = {"redis": f"{c.AGENT} run-redis", "wake": f"{c.AGENT} wake-charm", **commands}
+    """Return a mock container with the services redis and helpers, plus ``commands``."""
+    known = {"redis": f"{c.AGENT} run-redis", "helpers": f"{c.AGENT} run-helpers", **commands}
     services = {name: {"override": "replace", "command": known[name]} for name in known}
-    services["wake"]["summary"] = fingerprint
+    services["helpers"]["summary"] = fingerprint
     layer = {"services": services}
     fake = MagicMock()
     fake.name = "redis"
@@ -76,14 +76,14 @@ def test_view_lists_services_and_matches_fingerprint():
         ready=True,
         current=True,
         running=frozenset({"redis"}),
-        services=frozenset({"redis", "wake"}),
+        services=frozenset({"redis", "helpers"}),
     )
 
 
 def test_image_services_are_not_mistaken_for_charm_services_of_same_name():
     fake = container("print", {"redis", "agent"}, redis="redis-server", agent="/usr/bin/agent")
     view = Workload(fake).view("print")
-    assert (view.running, view.services) == (frozenset(), frozenset({"wake"}))
+    assert (view.running, view.services) == (frozenset(), frozenset({"helpers"}))
     assert view.foreign == {"redis", "agent"}
 
 

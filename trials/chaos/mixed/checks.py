@@ -10,7 +10,7 @@ from signal import SIGKILL, SIGTERM
 from lab.waiting import WaitTimeout, wait_until_clear
 from trials import pitr
 from trials.chaos.mixed.deployment import Deployment
-from trials.cluster import APP, PORTS
+from trials.cluster import APP, PORTS, Cluster
 from trials.logs import LogMarks
 
 AGREE_LIMIT_S = 150.0
@@ -134,7 +134,7 @@ def until_archived(deployment: Deployment) -> None:
         wait_until_clear(lambda: pitr.not_recorded(deployment, now), ARCHIVE_LIMIT_S, interval_s=5)
 
 
-def crashes(deployment: Deployment) -> list[str]:
+def crashes(deployment: Cluster) -> list[str]:
     """Describe the hooks that have failed and the containers that have ended, since deployment.
 
     A hook that was killed with its pod, or cut off from the controller, is not the charm's fault.

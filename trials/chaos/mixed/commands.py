@@ -15,6 +15,7 @@ from lab import LabError, LabTimeout
 from lab.waiting import wait_until_clear
 from trials import pitr
 from trials.chaos.injector import Injector, TrialError
+from trials.chaos.mixed import conditions
 from trials.chaos.mixed.configurations import Configuration
 from trials.chaos.mixed.deployment import Deployment
 from trials.chaos.mixed.plans import CHANGES, Operation
@@ -98,9 +99,10 @@ def run(
         _change(deployment, injector, plan, lambda: _apply(deployment, plan.during))
         _apply(deployment, plan.before)
     elif plan.command == "redis-conf":
-        options = {"redis-conf": RESTART_SETTING}
+        lines = conditions.redis_conf(plan)
+        options = {"redis-conf": f"{lines}\n{RESTART_SETTING}".strip()}
         _change(deployment, injector, plan, lambda: model.config(APP, options))
-        model.config(APP, {"redis-conf": None})
+        model.config(APP, {"redis-conf": lines or None})
     elif plan.command == "rotate":
         _run_action(deployment, injector, "rotate-passwords", {})
     elif plan.command == "switchover":

@@ -3,8 +3,8 @@
 
 """Draws the rounds of a deployment from a seed, and says what each may lose.
 
-A round is one operator command, and up to two faults that begin meanwhile. Each round ends in the
-configuration of its deployment, so it can be repeated alone.
+A round is one operator command, and up to two faults that begin meanwhile. It may run under
+conditions. Each round ends in the configuration of its deployment, so it can be repeated alone.
 """
 
 import random
@@ -17,6 +17,8 @@ CHANGES = ("persistence", "tls", "quorum", "continuous_backup", "units")
 """Commands that change a field of the configuration, and then take the change back."""
 COMMANDS = (*CHANGES, "redis-conf", "rotate", "switchover", "refresh", "rollback", "restore")
 SHORTAGES = ("full-volume", "full-volumes", "full-memory", "slow-readers")
+SLOW_SYNC, NEARLY_FULL = "slow-sync", "nearly-full"
+CONDITION_CHANCE = 0.3
 ISOLATIONS = ("cut", "freeze")
 _CRASHES = ("kill-process", "kill-pod", "kill-all")
 _WEIGHTS = {
@@ -38,6 +40,7 @@ class Operation:
         command: one of ``COMMANDS``.
         at_s: the command's offset from the start of the round.
         undo_s: the time until the change is taken back; None to let it complete first.
+        conditions: ``SLOW_SYNC`` and ``NEARLY_FULL``, which last for the whole round.
     """
 
     before: Configuration
@@ -46,6 +49,7 @@ class Operation:
     at_s: float
     undo_s: float | None
     faults: tuple[Event, ...]
+    conditions: tuple[str, ...] = ()
 
     def __str__(self) -> str:
         command = self.command
@@ -53,7 +57,7 @@ class Operation:
             command += f"={getattr(self.during, command)}"
         if self.undo_s is not None and self.command in (*CHANGES, "redis-conf"):
             command += f" for {self.undo_s:.1f} s"
-        return ", ".join([f"{self.at_s:.1f} {command}", *map(str, self.faults)])
+        return ", ".join([f"{self.at_s:.1f} {command}", *map(str, self.faults), *self.conditions])
 
     def has(self, *verbs: str) -> bool:
         return any(fault.verb in verbs for fault in self.faults)
@@ -97,6 +101,22 @@ class Operation:
         """Whether writes must go on while one volume is full."""
         return self.fewest_units >= QUORUM_UNITS
 
+    @property
+    def possible_conditions(self) -> tuple[str, ...]:
+        """The conditions that affect this round, and under which its guarantees hold."""
+        # The previous releases handle neither.
+        if self.command == "rollback":
+            return ()
+        reloads = self.command in ("units", "redis-conf", "refresh", "restore") or self.has(
+            *_CRASHES, "delete-pod"
+        )
+        has_replica = max(self.before.units, self.during.units) > 1
+        # Without trust a refresh does not wait for a sync, and a cache has no other copy.
+        is_cache = self.before.persistence == "none"
+        loses_cache = is_cache and self.command == "refresh" and not self.before.trust
+        is_slow = reloads and has_replica and not loses_cache
+        return (SLOW_SYNC, NEARLY_FULL) if is_slow else (NEARLY_FULL,)
+
 
 def draw(seed: int, deployment: int, number: int, configuration: Configuration) -> Operation:
     """Return what happens in a round of a deployment. Its rounds have different commands."""
@@ -121,4 +141,6 @@ def draw(seed: int, deployment: int, number: int, configuration: Configuration) 
         faults.append(Event(at_s, verb, target, rng.randrange(5), duration_s))
     faults.sort(key=lambda each: each.at_s)
     at_s = rng.uniform(0.0, MAX_DELAY_S / 2)
-    return Operation(configuration, during, command, at_s, undo_s, tuple(faults))
+    plan = Operation(configuration, during, command, at_s, undo_s, tuple(faults))
+    drawn = [each for each in plan.possible_conditions if rng.random() < CONDITION_CHANCE]
+    return replace(plan, conditions=tuple(drawn))

@@ -10,7 +10,7 @@ from dataclasses import replace
 from trials import writers
 from trials.chaos import events
 from trials.chaos.injector import Injector
-from trials.chaos.mixed import checks, commands, plans, shortages
+from trials.chaos.mixed import checks, commands, conditions, plans, shortages
 from trials.chaos.mixed.deployment import Deployment
 from trials.chaos.results import Trial
 from trials.chaos.rounds import Event, Round
@@ -32,6 +32,7 @@ class Mixed(Profile):
         """
         print(f"  round {name}: {operation}", flush=True)
         deployment, units = self.deployment, operation.before.units
+        conditions.begin(deployment, operation)
         self._operation = operation
         self._backup = commands.back_up(deployment) if operation.command == "restore" else None
         self._password, self._primary = deployment.access.redis_password, deployment.primary()
@@ -43,9 +44,12 @@ class Mixed(Profile):
 
         plan = Round(f"round {name}", 0, units, units, operation.allowed, operation.faults, act)
         trial = self.run(plan, deployment.folder / f"round-{name}")
-        if trial.wrong or self._has_effect:
+        if trial.wrong:
             return trial.wrong
-        return self.play(replace(operation, faults=()), f"{name}-again")
+        conditions.end(deployment, operation)
+        if self._has_effect:
+            return []
+        return self.play(replace(operation, faults=(), conditions=()), f"{name}-again")
 
     def inject(self, event: Event, injector: Injector) -> None:
         if event.verb in plans.SHORTAGES:

@@ -31,6 +31,8 @@ const (
 	segmentBytes = 16 << 20
 	busyAge      = 2 * time.Second  // a segment that contains writes is closed after this long
 	idleAge      = 10 * time.Second // a segment without writes is closed after this long
+	// UploadLag is how far the object store of a working archiver can be behind the stream: the longest segment and its upload.
+	UploadLag = idleAge + 5*time.Second
 	// Number of initial segments that are closed early (after busyAge), even without writes. A point-in-time restore is
 	// impossible until a segment has been uploaded, so the first uploads should follow the base backup quickly.
 	eagerSegments = 10
@@ -75,6 +77,7 @@ type archiver struct {
 	lastCut   time.Time
 	source    string
 	packed    spool.Buffer
+	keepAlive func() // acknowledges the stream if that is due; nil between connections
 }
 
 // Run reads the replication stream and outputs segments and status messages (see Frame). It returns only if the output fails.
@@ -187,6 +190,13 @@ func (r *archiver) beginTimeline(ctx context.Context, s survey) error {
 func (r *archiver) read(ctx context.Context, stream *replication.Stream, source link) error {
 	block := make([]byte, 256<<10)
 	lastRead, lastAck, surveyed, confirmed := time.Now(), time.Now(), time.Now(), time.Now()
+	var ackErr error
+	r.keepAlive = func() {
+		if ackErr == nil && time.Since(lastAck) > pollInterval {
+			lastAck, ackErr = time.Now(), r.acknowledge(stream, source)
+		}
+	}
+	defer func() { r.keepAlive = nil }()
 	for r.outputErr == nil && (source.until == 0 || r.segmenter.end().Offset < source.until) {
 		size, err := stream.ReadWithin(block, pollInterval)
 		if size > 0 {
@@ -206,11 +216,8 @@ func (r *archiver) read(ctx context.Context, stream *replication.Stream, source 
 		// This call blocks if the upload is slow. Meanwhile Redis buffers the stream, until client-output-buffer-limit or
 		// repl-timeout is exceeded.
 		r.cutIfDue()
-		if time.Since(lastAck) > pollInterval {
-			lastAck = time.Now()
-			if err := r.acknowledge(stream, source); err != nil {
-				return err
-			}
+		if r.keepAlive(); ackErr != nil {
+			return ackErr
 		}
 		if (isSilent || source.info.IsPrimary()) && time.Since(surveyed) > silenceLimit {
 			// Stay connected for a while if Redis is slow to reply, because Redis may be busy receiving a very large value. If
@@ -279,7 +286,7 @@ func (r *archiver) cut() {
 	}
 	err := r.segmenter.cut(func(s segment.Segment) error {
 		defer r.packed.Reset()
-		if err := segment.Write(&r.packed, s, r.keys); err != nil {
+		if err := segment.Write(keepingAlive{&r.packed, r.keepAlive}, s, r.keys); err != nil {
 			return fmt.Errorf("pack a segment: %w", err)
 		}
 		s.Marks = nil
@@ -299,6 +306,20 @@ func (r *archiver) send(frame Frame, content io.Reader) {
 		r.outputErr = json.NewEncoder(r.to).Encode(frame)
 	}
 	if r.outputErr == nil && content != nil {
-		_, r.outputErr = io.Copy(r.to, content)
+		_, r.outputErr = io.Copy(keepingAlive{r.to, r.keepAlive}, content)
 	}
+}
+
+// keepingAlive is a writer that keeps the replication link alive for as long as it makes progress. Packing and sending a huge value
+// can take longer than repl-timeout, after which Redis drops a silent replica.
+type keepingAlive struct {
+	to        io.Writer
+	keepAlive func()
+}
+
+func (w keepingAlive) Write(block []byte) (int, error) {
+	if w.keepAlive != nil {
+		w.keepAlive()
+	}
+	return w.to.Write(block)
 }

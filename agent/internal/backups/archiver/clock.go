@@ -2,7 +2,6 @@ package archiver
 
 import (
 	"context"
-	"fmt"
 	"strconv"
 	"time"
 
@@ -11,6 +10,7 @@ import (
 	"pod-agent/internal/redis/resp"
 	"pod-agent/internal/util/errlog"
 	"pod-agent/internal/util/files"
+	"pod-agent/internal/util/poll"
 )
 
 const (
@@ -30,7 +30,7 @@ func PublishTime(ctx context.Context, c *config.Cluster, exited <-chan struct{})
 	clock := node.Connect(node.LocalRedis(c).Server, c.Limits.SlowReplyTimeout, timeChannel)
 	defer func() { files.CloseQuietly(clock) }()
 	for loaded := time.Now(); ; {
-		pause := time.Second
+		pause := poll.Aligned(time.Second)
 		if c.ContinuousBackup {
 			pause = tickPeriodMS * time.Millisecond
 			err := clock.Eval(ctx, tickScript, nil, timeChannel).Err()
@@ -48,7 +48,7 @@ func PublishTime(ctx context.Context, c *config.Cluster, exited <-chan struct{})
 			return
 		case <-time.After(pause):
 		}
-		if time.Since(loaded) >= time.Second {
+		if !c.ContinuousBackup || time.Since(loaded) >= time.Second {
 			wasOn := c.ContinuousBackup
 			c, loaded = c.Reload(), time.Now()
 			if wasOn && !c.ContinuousBackup {
@@ -73,6 +73,5 @@ func isOff(command resp.Command) bool {
 
 // encodeTick returns the PUBLISH command for the timestamp timeMS, exactly as it appears in the replication stream.
 func encodeTick(timeMS int64) string {
-	text := strconv.FormatInt(timeMS, 10)
-	return fmt.Sprintf("*3\r\n$7\r\nPUBLISH\r\n$%d\r\n%s\r\n$%d\r\n%s\r\n", len(timeChannel), timeChannel, len(text), text)
+	return resp.Encode("PUBLISH", timeChannel, strconv.FormatInt(timeMS, 10))
 }

@@ -1,8 +1,6 @@
 package archiver
 
 import (
-	"encoding/json"
-
 	"pod-agent/internal/config"
 	"pod-agent/internal/util/files"
 )
@@ -14,14 +12,4 @@ type Progress struct {
 }
 
 // ReadProgress returns the continuous backup status, or nil if this pod does not run the archiver.
-func ReadProgress() (*Progress, error) {
-	text, err := files.ReadIfExists(config.ArchiveProgress)
-	if text == "" {
-		return nil, err
-	}
-	var progress Progress
-	if err := json.Unmarshal([]byte(text), &progress); err != nil {
-		return nil, err
-	}
-	return &progress, nil
-}
+func ReadProgress() (*Progress, error) { return files.ReadJSON[*Progress](config.ArchiveProgress) }

@@ -32,8 +32,6 @@ const (
 var (
 	totalMemory     = regexp.MustCompile(`MemTotal: +(\d+) kB`)
 	availableMemory = regexp.MustCompile(`MemAvailable: +(\d+) kB`)
-	// Matches the anonymous memory in memory.stat (cgroup v2 or v1). This figure excludes the reclaimable page cache.
-	anonymousMemory = regexp.MustCompile(`(?m)^(?:anon|rss) (\d+)$`)
 )
 
 // watchDryRun aborts the dry run if memory or disk space runs low, or if the charm disconnects. It aborts by exiting this process,
@@ -98,12 +96,8 @@ func checkHeadroom(request RestoreRequest, memoryBytes, diskBytes int64) error {
 // checkContainerMemory returns an error if the container is close to its memory limit. Limiting the temporary Redis is not enough,
 // because redis-check-rdb and continuous backup use memory in the same container.
 func checkContainerMemory() error {
-	limit := image.MemoryLimit()
-	for _, name := range []string{"memory.stat", "memory/memory.stat"} {
-		stat, _ := os.ReadFile("/sys/fs/cgroup/" + name) // Each cgroup version has only one of these files.
-		if used := int64(maxMatch(anonymousMemory, stat)); limit > 0 && used > limit/100*maxContainerMemoryPercent {
-			return errlog.ResourceError("the sentinel container uses %d MiB of memory, and is limited to %d", used>>20, limit>>20)
-		}
+	if found := image.ReadMemory(); found.Used > found.Limit/100*maxContainerMemoryPercent {
+		return errlog.ResourceError("the sentinel container uses %d MiB of memory, and is limited to %d", found.Used>>20, found.Limit>>20)
 	}
 	return nil
 }

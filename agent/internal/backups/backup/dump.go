@@ -22,6 +22,7 @@ import (
 	"pod-agent/internal/redis/node"
 	"pod-agent/internal/redis/rdb"
 	"pod-agent/internal/redis/replication"
+	"pod-agent/internal/util/errlog"
 	"pod-agent/internal/util/files"
 	"pod-agent/internal/util/poll"
 )
@@ -77,7 +78,7 @@ func Dump(ctx context.Context, c *config.Cluster, to io.WriteCloser) (Summary, e
 		return Summary{}, fmt.Errorf("the store is too slow: it accepted nothing for %.0f s, and the sync from %s was aborted: %w",
 			store.longestWait.Seconds(), config.PodOf(source.Host), err)
 	case err != nil:
-		return Summary{}, fmt.Errorf("Redis on %s did not send a complete RDB file; see its log: %w", config.PodOf(source.Host), err)
+		return Summary{}, errlog.AbortedError("Redis on %s did not send a complete RDB file; see its log: %w", config.PodOf(source.Host), err)
 	}
 	if err := stored.Close(); err != nil {
 		return Summary{}, fmt.Errorf("the upload of the backup stopped early: %w", err)

@@ -131,6 +131,11 @@ func replaceData(ctx context.Context, c *config.Cluster, port *net.TCPListener) 
 	if err != nil {
 		return fmt.Errorf("the primary cannot be prepared: %w", err)
 	}
+	undo, err := flushBeforeLoading(ctx, primary)
+	if err != nil {
+		return fmt.Errorf("the primary cannot be prepared: %w", err)
+	}
+	defer undo()
 	if err := primary.Do(ctx,
 		node.Pause(c),
 		node.ConfigSet(config.GuardSetting, config.StartGuard),
@@ -145,6 +150,20 @@ func replaceData(ctx context.Context, c *config.Cluster, port *net.TCPListener) 
 		errlog.Warn(primary.Do(ctx, node.Unpause()), "restore: writes cannot be unpaused; the pause will expire")
 	}
 	return nil
+}
+
+// flushBeforeLoading makes the primary free its old data before it loads the backup. Large values load faster than small ones are
+// freed, and both together may exceed the memory limit.
+func flushBeforeLoading(ctx context.Context, primary node.Redis) (undo func(), err error) {
+	const name = "replica-lazy-flush"
+	before, err := primary.Settings(ctx, name)
+	if err != nil {
+		return nil, err
+	}
+	undo = func() {
+		errlog.Warn(primary.Set(ctx, name, before[name]), "restore: "+name+" stays off until Redis restarts")
+	}
+	return undo, primary.Set(ctx, name, "no")
 }
 
 // makeReplicasIneligible sets replica-priority 0 on all replicas, to prevent a failover during the restore. The primary runs as a

@@ -16,6 +16,7 @@ import (
 
 	"pod-agent/internal/config"
 	"pod-agent/internal/pod/image"
+	"pod-agent/internal/redis/memory"
 	"pod-agent/internal/redis/node"
 	"pod-agent/internal/redis/rdb"
 	"pod-agent/internal/redis/tempredis"
@@ -66,11 +67,15 @@ func CanRestore(ctx context.Context, c *config.Cluster, request RestoreRequest, 
 func checkMemory(ctx context.Context, c *config.Cluster, used int64, isForRedis bool) error {
 	maximum := tempredis.MemoryBudget()
 	if isForRedis {
-		memory, err := node.LocalRedis(c).Info(ctx, node.Memory)
+		info, err := node.LocalRedis(c).Info(ctx, node.Memory)
 		if err != nil {
 			return fmt.Errorf("Redis does not respond: %w", err)
 		}
-		maximum = cmp.Or(int64(memory.MaxMemory), image.MemoryLimit())
+		capacity, err := memory.Capacity(c, info.MaxMemory)
+		if err != nil {
+			return err
+		}
+		maximum = int64(capacity)
 	}
 	// Subtract 10%, because used_memory includes buffers as well as data.
 	if maximum > 0 && used*9/10 > maximum {

@@ -160,7 +160,8 @@ func outcome(ctx context.Context, c *config.Cluster, cause error) (isCertain boo
 // and removes its temporary files. It never returns.
 func FinalizeKilledRestores(ctx context.Context, c *config.Cluster) {
 	migrateStatus()
-	for range time.Tick(time.Second) {
+	for {
+		time.Sleep(poll.Aligned(time.Second))
 		if !files.Exists(markFile) && !files.Exists(config.RestoreIncoming) {
 			continue
 		}

@@ -1,7 +1,6 @@
 package backup
 
 import (
-	"encoding/json"
 	"strings"
 	"time"
 
@@ -30,20 +29,13 @@ type Status struct {
 }
 
 // save writes the status. Errors are only logged, so that they do not fail the restore.
-func (s Status) save() {
-	text, err := json.Marshal(s)
-	if err == nil {
-		err = files.WriteAtomic(config.RestoreState, string(text))
-	}
-	errlog.Warn(err, "restore: its status cannot be recorded for the charm")
-}
+func (s Status) save() { files.WriteReport(config.RestoreState, s) }
 
 // advanceStatus changes the restore's phase from `from` to `to`. It does nothing if the restore is in any other phase.
 func advanceStatus(from, to Phase, cause string) {
-	text, err := files.ReadIfExists(config.RestoreState)
+	status, err := files.ReadJSON[Status](config.RestoreState)
 	errlog.Warn(err, "restore: its status cannot be read")
-	var status Status
-	if json.Unmarshal([]byte(text), &status) == nil && status.Phase == from {
+	if status.Phase == from {
 		status.Phase, status.Cause = to, cause
 		status.save()
 	}
@@ -57,7 +49,7 @@ func migrateStatus() {
 	}
 }
 
-// parseOldStatus parses the status file of an older agent (commit 210abee). The first line has the start time and the backup's
+// parseOldStatus parses the status file of an agent up to charm version 4. The first line has the start time and the backup's
 // name. The rest is the phase or an error message.
 func parseOldStatus(text string) (_ Status, isOld bool) {
 	line, state, _ := strings.Cut(text, "\n")

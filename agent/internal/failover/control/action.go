@@ -37,7 +37,7 @@ const (
 	StartPrimary       Kind = "start Redis as the primary"
 	StartFencedPrimary Kind = "start Redis as a fenced primary"
 	StartReplica       Kind = "start Redis as a replica"        // of Host
-	StartEmptyReplica  Kind = "start Redis as an empty replica" // of Host, without loading the AOF
+	StartEmptyReplica  Kind = "start Redis as an empty replica" // of Host; it loads from the socket instead of the AOF
 	Stop               Kind = "stop Redis"                      // it is started again
 	Kill               Kind = "kill Redis"                      // likewise
 	KillStalled        Kind = "kill the stalled Redis"          // likewise; logs the cause of the stall
@@ -51,9 +51,10 @@ const (
 	ResumePings        Kind = "reset repl-ping-replica-period"
 	ServeStaleData     Kind = "turn on replica-serve-stale-data"
 	EnableAOF          Kind = "turn on the append-only file"
+	RewriteAOF         Kind = "rewrite the append-only file"
+	DisableSocketLoad  Kind = "turn off repl-diskless-load"
 	EnableCompression  Kind = "turn on rdbcompression"
 	DisableCompression Kind = "turn off rdbcompression"
-	ResizeBacklog      Kind = "resize the replication backlog" // for a maxmemory of Value
 	ResetStats         Kind = "reset the count of failed commands"
 	Resume             Kind = "unpause writes"
 	CloseReplicaLinks  Kind = "close the replication links"
@@ -88,6 +89,7 @@ const (
 	ReportUnreadable Kind = "report data of an unsupported format"  // on Host or, if that is empty, on the volume
 	CreateReserve    Kind = "reserve space on the volume"           // Value bytes
 	ReleaseReserve   Kind = "release the reserve"
+	RemoveSnapshot   Kind = "remove the superseded dump.rdb"
 	DiscardPermit    Kind = "remove the permission to start as empty"
 	ReportMemoryFull Kind = "report refused writes at maxmemory"
 	ReportMemoryFree Kind = "withdraw the report on maxmemory"

@@ -6,11 +6,13 @@
 //	guard.go     how many replicas a primary needs otherwise
 //	primary.go   when a primary gives up its role
 //	replica.go   when a replica may be promoted
+//	request.go   how a failover is requested
+//	sync.go      how a full sync is made faster
 //	volume.go    what a full or failing volume changes in these
 //
-// election.go, standby.go, restore.go, external.go and maxmemory.go add the rules of one feature each.
+// election.go, standby.go, restore.go, external.go, durable.go, third_unit.go and maxmemory.go add the rules of one feature each.
 //
-// Planned changes are sequences outside this package: a switchover (package handover), a stopping pod (supervisor/shutdown.go),
+// Planned changes are sequences outside this package: a switchover (package handover), a stopping pod (package shutdown),
 // and a primary that yields after a lost election (quorum/wait.go). They hold the handover lock. Meanwhile these rules make no
 // replica eligible, and lower a fence only if the holder is a restore or a stopping replica.
 package control
@@ -42,6 +44,7 @@ func Decide(s *Snapshot, m Memory, now time.Time) Decision {
 	t := tick{s, Decision{Memory: m, Pause: cmp.Or(s.Cluster.Limits.CheckInterval, waiting)}, now}
 	t.Memory.StandbyEpoch = max(m.StandbyEpoch, s.Cluster.StandbyEpoch, s.Volume.StandbyEpoch)
 	t.watchVolume()
+	t.withdrawUnawareReplica()
 	switch {
 	case s.Process.Started.IsZero():
 		t.start()
@@ -62,16 +65,16 @@ func Decide(s *Snapshot, m Memory, now time.Time) Decision {
 func (t *tick) supervise() (isReady bool) {
 	r := &t.Redis
 	t.remember()
+	t.rememberPosition()
 	t.elect()
 	t.adjustCompression()
+	t.endSocketLoad()
 	t.watchMaxMemory()
-	if r.MaxMemory != t.Process.BacklogMaxMemory {
-		t.emit(Action{Kind: ResizeBacklog, Value: r.MaxMemory})
-	}
+	t.releaseStaleLock()
 	switch {
 	case r.IsRestoring(t.Cluster):
 		t.receiveBackup()
-	case r.IsSuspended() && !r.IsLocked:
+	case r.IsSuspended() && (!r.IsLocked || t.hasPromotedTarget() && t.isNamedPodSilent()):
 		t.endAbandonedPause()
 	case !t.syncEpoch():
 	case r.Loading:
@@ -83,6 +86,8 @@ func (t *tick) supervise() (isReady bool) {
 		t.yieldIfSlow()
 	case t.Memory.IsEmpty:
 		t.awaitFirstSync()
+	case t.isPromotedEmpty():
+		t.restart("this node has no data, and was promoted before its first sync")
 	case r.IsPrimary():
 		t.ensureAOF()
 		return t.supervisePrimary()
@@ -106,6 +111,9 @@ func (t *tick) remember() {
 		m.primary = primaryMemory{predecessor: r.PrimaryHost, replicatedAt: t.now}
 	} else {
 		m.replica = replicaMemory{}
+		if t.Sentinel.Advertised == t.Cluster.Host {
+			m.primary.wasNamed, m.primary.namedInEpoch = true, max(m.primary.namedInEpoch, t.Sentinel.Epoch) // A renewal resets it.
+		}
 	}
 	if r.Link != topology.LinkUp || r.IsEligible() {
 		m.replica.catchUpTo = topology.Position{}
@@ -189,18 +197,6 @@ func (t *tick) wait(message string) {
 func (t *tick) restart(reason string) {
 	t.Memory.HasLoaded = true
 	t.do(Action{Kind: Stop}.warn("guarded start: " + reason + "; restarting"))
-}
-
-// requestFailover asks the Sentinels on hosts to fail over, unless an earlier request may still be running.
-func (t *tick) requestFailover(hosts []string, reason string) {
-	interval := FailoverRetry
-	if t.Process.IsFailoverRefused {
-		interval = time.Second // Sentinel has refreshed its view of the replicas by then.
-	}
-	if len(hosts) > 0 && t.since(t.Memory.requestedAt) >= interval {
-		t.Memory.requestedAt = t.now
-		t.do(Action{Kind: RequestFailover, Hosts: hosts}.info(reason))
-	}
 }
 
 // otherUnits returns the hosts of all other units, including those that are being removed.

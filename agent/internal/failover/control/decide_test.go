@@ -21,6 +21,7 @@ type unit struct {
 func healthyRedis(host, primary string) topology.Redis {
 	r := topology.Redis{Host: host, Reply: topology.Replied, Guard: 1, MaxLag: 2, PingSeconds: 1, Compresses: true}
 	r.Info = topology.Info{Role: topology.RoleReplica, Priority: config.Eligible, AOFEnabled: true, HasKeys: true}
+	r.Stream.ReplID = "stream"
 	if host != primary {
 		r.PrimaryHost, r.Link = primary, topology.LinkUp
 		return r
@@ -153,6 +154,78 @@ func TestFenceStaysUntilNoReasonIsLeft(t *testing.T) {
 	u.expect(SetGuard)
 }
 
+func TestScaleDownDoesNotLowerTheGuardOfAReplacedPrimary(t *testing.T) {
+	u := healthyUnit(t, a)
+	u.Cluster.Peers, u.Cluster.Leaving, u.Cluster.MinReplicas = []string{a, b}, []string{c}, 0
+	u.Redis.Replicas, u.Redis.GoodReplicas = nil, 0
+	u.others.Sentinels = []topology.Sentinel{reports(a, a), reports(c, c, epoch(1))}
+	u.expect()
+	u.others.Sentinels = u.others.Sentinels[:1]
+	u.expect(SetGuard)
+}
+
+func TestPrimaryStepsDownOnceItsOwnSentinelHasReplacedIt(t *testing.T) {
+	u := healthyUnit(t, a)
+	u.others = topology.Survey{}
+	// The Sentinel is renewed, and then hears of an earlier failover.
+	for _, own := range []topology.Sentinel{reports(a, a, epoch(5)), reports(a, a), reports(a, b, epoch(4))} {
+		u.Sentinel, u.others.Sentinels = own, []topology.Sentinel{own}
+		u.expect()
+	}
+	u.Sentinel = reports(a, b, epoch(6))
+	u.others.Sentinels = []topology.Sentinel{u.Sentinel, reports(c, a, epoch(7))}
+	u.expect(SetGuard)
+	u.Redis.Guard, u.others.Sentinels = config.StartGuard, u.others.Sentinels[:1]
+	u.expect(StepDown)
+}
+
+func TestStalledPrimaryWithASilentSuccessorIsKilledOnlyWithACompleteAOF(t *testing.T) {
+	for hasAOF, want := range map[bool][]Kind{true: {KillStalled}, false: nil} {
+		u := healthyUnit(t, a)
+		u.Redis.AOFEnabled = hasAOF
+		u.tick(nil)
+		u.Redis = topology.Redis{Host: a, Reply: topology.Stalled}
+		u.others = topology.Survey{Sentinels: []topology.Sentinel{reports(a, b, epoch(1))}}
+		u.expect(want...)
+	}
+}
+
+func TestGuardCountsAStoppingReplicaUntilItWithdraws(t *testing.T) {
+	for priority, want := range map[int][]Kind{config.Eligible: {SetGuard}, config.NotEligible: nil} {
+		u := healthyUnit(t, a)
+		u.Redis.Guard, u.Redis.Replicas, u.others.Redis = 0, u.Redis.Replicas[:1], u.others.Redis[:1]
+		u.others.Redis[0].IsStopping, u.others.Redis[0].Priority = true, priority
+		u.expect(want...)
+	}
+}
+
+func TestLastUnitWithoutPersistenceWaitsAMinuteForSilentDepartingUnits(t *testing.T) {
+	u := healthyUnit(t, a)
+	u.Cluster.Peers, u.Cluster.Leaving, u.Cluster.Persistence = []string{a}, []string{b}, config.NoPersistence
+	u.Process, u.Redis, u.Volume.Data = Process{}, topology.Redis{}, topology.NoData
+	u.others = topology.Survey{Sentinels: []topology.Sentinel{reports(a, a)}}
+	u.expect()
+	u.now = u.now.Add(departingCopyWait)
+	u.expect(StartPrimary)
+}
+
+func TestPauseWithoutAFenceIsReportedAsHandover(t *testing.T) {
+	u := healthyUnit(t, a)
+	u.Redis.MaxLag, u.Redis.IsLocked = 0, true
+	u.expect()
+	u.expectReasons(HandingOver)
+}
+
+func TestReplicaOfAFencedPrimaryWaitsForItsOwnSentinel(t *testing.T) {
+	u := healthyUnit(t, b)
+	u.Redis.Priority, u.others.Redis[0].Guard, u.Sentinel = config.NotEligible, config.StartGuard, reports(a, c)
+	u.expect()
+	u.others.Redis[0].LacksVolume = true // It needs a successor.
+	u.expect(SetPriority)
+	u.Sentinel, u.others.Redis[0].LacksVolume = reports(a, b), false
+	u.expect(SetPriority)
+}
+
 func TestRepliesFromBeforeAPromotionAreIgnored(t *testing.T) {
 	u := healthyUnit(t, b)
 	u.Redis = healthyRedis(a, a)
@@ -181,7 +254,6 @@ func TestReplicaBecomesEligibleOnlyOnceThePrimaryStreamsToIt(t *testing.T) {
 func TestReplicaBecomesEligibleOnceItHasTheWritesThatQueuedUp(t *testing.T) {
 	u := healthyUnit(t, b)
 	own, primary := &u.Redis.Stream, &u.others.Redis[0].Stream
-	primary.ReplID = "stream"
 	for range 2 {
 		u.Redis.Priority, primary.Offset = config.NotEligible, own.Offset+1000
 		u.expect()

@@ -40,7 +40,9 @@ func (t *tick) fence() {
 	default:
 		t.Memory.primary.reached = stopwatch{}
 		t.adjustGuard()
-		if r.GoodReplicas < r.Guard && t.Quorum.IsClosed {
+		if r.IsSuspended() {
+			reasons = HandingOver
+		} else if r.GoodReplicas < r.Guard && t.Quorum.IsClosed {
 			reasons = NoQuorum
 		} else if r.GoodReplicas < r.Guard {
 			reasons = TooFewReplicas
@@ -55,7 +57,7 @@ func (t *tick) fence() {
 	t.Memory.Reasons = reasons
 }
 
-// reasonsToFence returns the reasons that raise the fence. They need no reply from another pod.
+// reasonsToFence returns the reasons that raise the fence. They wait for no other pod.
 func (t *tick) reasonsToFence() (found Reasons) {
 	if t.Memory.StandbyEpoch.IsReadOnly() || t.Redis.ReplicatesSource {
 		return ReadOnly
@@ -72,6 +74,9 @@ func (t *tick) reasonsToFence() (found Reasons) {
 	}
 	if t.checkExternalReplicas() {
 		found |= ExternalReplicas
+	}
+	if t.checkStalledFailover() || !t.Redis.IsFenced() && t.hasSwitchedAway(t.Sentinel) {
+		found |= FailingOver
 	}
 	if found != 0 {
 		t.Memory.primary.doubtedAt, t.Memory.primary.reached = t.now, stopwatch{}
@@ -92,6 +97,7 @@ func (t *tick) checkPartition() bool {
 	if isKnown := m.hasHadReplica || t.since(m.replicatedAt) >= promotionGrace; t.Redis.Guard == 0 && isKnown {
 		own.Replicas = withObservedPriorities(own.Replicas)
 	}
+	own.Replicas = t.withLinkedEligible(own.Replicas)
 	hasLost := hasLostReplicas(c, own, own.DownAfterMS/2)
 	isStalled := func(link topology.Replica) bool {
 		seen, _ := own.Replica(link.Host)
@@ -108,6 +114,25 @@ func (t *tick) checkPartition() bool {
 		t.again(soon)
 	}
 	return isPartitioned(c, own, own.DownAfterMS/2)
+}
+
+// checkStalledFailover reports whether a Sentinel that was silent when the fence was lowered is back, and still fails over. It goes
+// on however late, but only after its TILT period.
+func (t *tick) checkStalledFailover() bool {
+	m := &t.Memory.primary
+	if m.unheardAt.IsZero() || t.Redis.IsFenced() || t.since(m.unheardAt) < time.Second {
+		return false
+	}
+	switch peers := t.peers(); {
+	case peers == nil:
+	case IsBeingReplaced(t.Cluster.Host, peers.Sentinels):
+		return true
+	case t.lacksSentinel(peers):
+		m.unheardAt = t.now
+	default:
+		m.unheardAt = time.Time{}
+	}
+	return false
 }
 
 // reasonToStayFenced returns the first reason against lowering the fence, or 0.
@@ -150,6 +175,9 @@ func (t *tick) checkSentinels(peers *topology.Survey) Reasons {
 	upFor := min(peers.Began.Sub(t.Process.Started), peers.Began.Sub(m.doubtedAt))
 	standing := acceptanceOf(t.Cluster, peers.Sentinels, int(upFor.Milliseconds()))
 	reachedFor := m.reached.measure(standing != unreached, t.now)
+	if t.lacksSentinel(peers) && (t.Redis.Guard == config.FailoverGuard || !m.abandonedAt.IsZero()) {
+		m.unheardAt = t.now
+	}
 	switch {
 	case standing == contested:
 		return FailingOver
@@ -159,6 +187,8 @@ func (t *tick) checkSentinels(peers *topology.Survey) Reasons {
 		return FailingOver
 	case t.lacksSentinel(peers) && t.showsFailover(peers):
 		return FailingOver
+	case t.Cluster.FailoverQuorum != "" && slices.ContainsFunc(peers.Redis, t.isSuccessor):
+		return FailingOver // It can win an election although Sentinel has forgotten its promotion.
 	}
 	return 0
 }
@@ -171,9 +201,14 @@ func (t *tick) lacksSentinel(peers *topology.Survey) bool {
 // showsFailover reports whether the Redis servers show a failover: a Sentinel has just fenced this one, a handover was
 // interrupted, or another is promoted.
 func (t *tick) showsFailover(peers *topology.Survey) bool {
-	isPromoted := func(other topology.Redis) bool { return other.IsPrimary() && !other.IsFenced() }
+	isPromoted := func(other topology.Redis) bool { return t.isSuccessor(other) || other.IsPrimary() && !other.IsFenced() }
 	isJustFenced := t.Redis.Guard == config.FailoverGuard && t.since(t.Memory.ChangedAt) < sdownGrace
 	return isJustFenced || t.since(t.Memory.primary.abandonedAt) < sdownGrace || slices.ContainsFunc(peers.Redis, isPromoted)
+}
+
+// isSuccessor reports whether another Redis is a promoted replica of the local one.
+func (t *tick) isSuccessor(other topology.Redis) bool {
+	return other.IsPrimary() && other.Stream.FormerReplID != "" && other.Stream.FormerReplID == t.Redis.Stream.ReplID
 }
 
 // prepareReplicas reports whether the replicas are ready for the primary to accept writes.

@@ -18,7 +18,10 @@ func (t *tick) adjustGuard() {
 	case r.IsLocked, r.Guard == c.MinReplicas && online >= r.Guard:
 		return
 	case r.Guard > c.MinReplicas:
-		t.do(Action{Kind: SetGuard, Value: c.MinReplicas})
+		// A guard that is not met may be all that stops a replaced primary.
+		if r.GoodReplicas >= r.Guard || t.peers() != nil && !mayBeSuperseded(c.Host, t.Peers.Sentinels) {
+			t.do(Action{Kind: SetGuard, Value: c.MinReplicas})
+		}
 		return
 	case online < r.Guard:
 		t.again(waiting)
@@ -46,13 +49,14 @@ func (t *tick) guardRange(peers *topology.Survey) (least, most int) {
 
 // GuardRange returns the bounds for the min-replicas-to-write of a primary whose possible replicas are on hosts.
 //
-// least counts the replicas that are eligible, or online and about to become so, unless they are stopping. most also counts
-// every other planned unit that may be eligible. So a unit in an unknown state, as in a scale-up, leaves the guard as it is.
+// least counts the replicas that are eligible, or online and about to become so; a stopping one only while it is both eligible
+// and online. most also counts every other planned unit that may be eligible. So a unit in an unknown state, as in a scale-up,
+// leaves the guard as it is.
 func GuardRange(c *config.Cluster, hosts, online []string, peers *topology.Survey, witness topology.Sentinel) (least, most int) {
 	for _, host := range hosts {
 		other, found := peers.RedisAt(host), EligibilityOf(host, peers, witness)
 		isStaying, isPlanned := slices.Contains(online, host) && !other.IsStopping, slices.Contains(c.Peers, host)
-		if isStaying && other.IsReplica() || isPlanned && found == Promotable && !other.IsStopping {
+		if isStaying && other.IsReplica() || isPlanned && found == Promotable && (!other.IsStopping || slices.Contains(online, host)) {
 			least++
 		}
 		if isStaying || isPlanned && found != Unpromotable {

@@ -8,7 +8,7 @@ import (
 // nearMaxMemory returns a primary that uses 90% of its maxmemory.
 func nearMaxMemory(t *testing.T) *unit {
 	u := healthyUnit(t, a)
-	u.Redis.MaxMemory, u.Redis.UsedMemory, u.Process.BacklogMaxMemory = 100*mib, 90*mib, 100*mib
+	u.Redis.MaxMemory, u.Redis.UsedMemory = 100*mib, 90*mib
 	return u
 }
 

@@ -24,7 +24,10 @@ type primaryMemory struct {
 	reached          stopwatch // a majority of the Sentinels gets replies from the fenced primary
 	hasHadReplica    bool      // since Redis became the primary
 	hasLostReplicas  bool
-	externalReplicas string // as last reported
+	wasNamed         bool // by the local Sentinel
+	namedInEpoch     int
+	unheardAt        time.Time // when a Sentinel that may have begun a failover was last found silent; zero once all have replied
+	externalReplicas string    // as last reported
 }
 
 // supervisePrimary decides for a primary that has loaded its data, and reports whether it is ready.
@@ -32,10 +35,6 @@ func (t *tick) supervisePrimary() (isReady bool) {
 	r, m := &t.Redis, &t.Memory
 	t.dropUnwrittenBackup()
 	t.fence()
-	for _, each := range r.StaleLockHolders {
-		t.do(Action{Kind: CloseClient, Value: each.ID}.
-			warn("handover: the holder of the lock is unresponsive; the lock is released", "holder", each.Address))
-	}
 	if r.ReplicatesSource {
 		t.superviseSourceLink()
 	}
@@ -61,6 +60,11 @@ func (t *tick) supervisePrimary() (isReady bool) {
 	return isReady
 }
 
+// isPromotedEmpty reports whether a Sentinel has mistaken this Redis for its former process. Its replicas would erase their data.
+func (t *tick) isPromotedEmpty() bool {
+	return t.Redis.IsMaster() && !t.Redis.IsEligible() && !t.Redis.HasKeys && !t.Redis.IsFenced() && !t.Memory.HasServed
+}
+
 func (t *tick) undoHandoverSettings() {
 	if t.Redis.Priority != config.Eligible {
 		t.do(Action{Kind: SetPriority, Value: config.Eligible})
@@ -70,19 +74,47 @@ func (t *tick) undoHandoverSettings() {
 	}
 }
 
+func (t *tick) releaseStaleLock() {
+	for _, each := range t.Redis.StaleLockHolders {
+		t.do(Action{Kind: CloseClient, Value: each.ID}.
+			warn("handover: the holder of the lock is unresponsive; the lock is released", "holder", each.Address))
+	}
+}
+
 // endAbandonedPause ends the CLIENT PAUSE of a handover whose agent has died. The fence stays, because the failover may still be
 // running.
 func (t *tick) endAbandonedPause() {
-	t.Memory.primary.abandonedAt = t.now
-	if t.Redis.IsReplica() || t.keepsRole() {
+	// No Sentinel was asked to replace the target. A handover stops the PINGs of the old primary only.
+	m := &t.Memory.primary
+	if isTarget := t.since(m.replicatedAt) < promotionGrace && t.Redis.PingSeconds == config.PingSeconds; !isTarget {
+		m.abandonedAt = t.now
+	}
+	if named := t.Sentinel.Advertised; t.hasPromotedTarget() {
+		// If the target has failed too, Sentinel must see this priority before it chooses.
+		t.do(Action{Kind: StepDown, Host: named}.warn("watch: another node is the primary; this Redis replicates from it", "primary", named))
+	} else if t.Redis.IsReplica() || t.keepsRole() {
 		t.do(Action{Kind: Resume}.info("watch: no handover is in progress; writes are unpaused"))
 	}
+}
+
+// hasPromotedTarget reports whether the handover of this paused primary has only its demotion left to do.
+func (t *tick) hasPromotedTarget() bool {
+	return t.Redis.IsPrimary() && !t.Redis.IsEligible() && slices.Contains(t.otherUnits(), t.Sentinel.Advertised)
+}
+
+// isNamedPodSilent reports whether both servers in the pod of the named primary have stopped answering the local Sentinel. If the
+// handover ran there, its lock outlasts down-after.
+func (t *tick) isNamedPodSilent() bool {
+	own, limitMS := t.Sentinel, t.Sentinel.DownAfterMS/2
+	return own.PongAgeMS >= limitMS && slices.ContainsFunc(own.Others, func(other topology.KnownNode) bool {
+		return other.Host == own.Recorded && other.SilentMS >= limitMS
+	})
 }
 
 // keepsRole demotes the local primary if Sentinel has promoted another unit. Sentinel itself would wait 8 s. It returns false
 // in that case, and until the other pods have been asked.
 //
-// This is a fallback for AfterSwitch.
+// This is a fallback for AfterSwitch, which cannot demote a stalled or loading Redis.
 func (t *tick) keepsRole() bool {
 	if t.Sentinel.Advertised == t.Cluster.Host {
 		return true
@@ -92,10 +124,26 @@ func (t *tick) keepsRole() bool {
 		return false
 	}
 	host, isReplaced := t.servingSuccessor(peers)
+	if !isReplaced && !t.Redis.IsSuspended() {
+		host, isReplaced = t.localSuccessor(peers)
+	}
 	if isReplaced {
 		t.do(Action{Kind: StepDown, Host: host}.warn("watch: another node is the primary; this Redis replicates from it", "primary", host))
 	}
 	return !isReplaced
+}
+
+// hasSwitchedAway reports whether the local Sentinel has replaced this primary by another unit. One that has never named it may just
+// be late.
+func (t *tick) hasSwitchedAway(own topology.Sentinel) bool {
+	c, m := t.Cluster, &t.Memory.primary
+	return m.wasNamed && own.Epoch > m.namedInEpoch && own.Advertised != c.Host && c.IsUnit(own.Advertised)
+}
+
+// localSuccessor returns the unit to which the local Sentinel has switched, unless another Sentinel has switched back since.
+func (t *tick) localSuccessor(peers *topology.Survey) (host string, exists bool) {
+	own := peers.SentinelAt(t.Cluster.Host)
+	return own.Advertised, t.hasSwitchedAway(own) && mayBeSuperseded(t.Cluster.Host, peers.Sentinels)
 }
 
 // takeRoleBack makes a former primary the primary again, and reports whether it is doing so. Its successor has lost its volume
@@ -103,7 +151,9 @@ func (t *tick) keepsRole() bool {
 // promotes that instead.
 func (t *tick) takeRoleBack() bool {
 	c, r := t.Cluster, &t.Redis
-	if r.Link == topology.LinkUp || !r.HasKeys || t.Sentinel.Advertised != c.Host {
+	// After two failovers with the same epoch, the local Sentinel alone may name the successor.
+	mayBeNamed := t.Sentinel.Advertised == c.Host || t.Sentinel.ReportsDown() && t.Sentinel.PongAgeMS < t.Sentinel.DownAfterMS
+	if r.Link == topology.LinkUp || !r.HasKeys || !mayBeNamed {
 		return false
 	}
 	peers := t.peers()
@@ -150,7 +200,12 @@ func (t *tick) killIfReplaced() {
 	case peers.SentinelAt(t.Cluster.Host).Advertised == t.Cluster.Host:
 		local.role = topology.RolePrimary // Redis may have been promoted since its last reply.
 	case local.role == topology.RolePrimary:
-		if host, isReplaced := t.servingSuccessor(peers); isReplaced {
+		host, isReplaced := t.servingSuccessor(peers)
+		// If the successor is silent, this unit may have the only copy, so that must be on the volume.
+		if named, exists := t.localSuccessor(peers); !isReplaced && exists {
+			host, isReplaced = named, t.Memory.aof.IsComplete && peers.RedisAt(named).Reply != topology.Replied
+		}
+		if isReplaced {
 			t.do(Action{Kind: KillStalled}.warn("watch: another node is the primary; this Redis is stalled, and is killed", "primary", host))
 		}
 	}
@@ -173,8 +228,8 @@ func (t *tick) servingSuccessor(peers *topology.Survey) (host string, exists boo
 	return host, true
 }
 
-// yieldIfSlow requests a failover while the local primary is loading a large dataset. No write can be lost, because the primary
-// is fenced.
+// yieldIfSlow requests a failover while the local primary is loading a large dataset. The primary is fenced, so it takes no
+// new write.
 func (t *tick) yieldIfSlow() {
 	c, r := t.Cluster, &t.Redis
 	took, done := t.since(t.Process.Started), time.Duration(r.LoadedPercent)
@@ -192,7 +247,7 @@ func (t *tick) yieldIfSlow() {
 		t.restart("another node is primary, and this one would take long to load")
 	} else if slices.ContainsFunc(peers.Sentinels, isUnsettled) {
 		return
-	} else if executors := executorsToYield(c, peers.Sentinels); len(executors) > 0 {
+	} else if executors := executorsToYield(c, peers.Sentinels); len(executors) > 0 && !t.outranksReplicas(peers) {
 		t.requestFailover(executors, "guarded start: it takes long to load")
 	} else {
 		t.wait("guarded start: it takes long to load, and no replica can take over")

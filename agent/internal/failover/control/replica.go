@@ -21,6 +21,8 @@ type replicaMemory struct {
 	checkedAt time.Time // when it last looked for an abandoned pause
 	// catchUpTo is where the primary's stream ended when the replica was otherwise ready to become eligible.
 	catchUpTo topology.Position
+	// isUncounted means that it was eligible as one of two units, and has not seen a write guard on the primary since.
+	isUncounted bool
 }
 
 // superviseReplica decides whether Sentinel may promote the local replica, and reports whether the replica is ready. A missing
@@ -41,7 +43,7 @@ func (t *tick) superviseReplica() (isReady bool) {
 	switch {
 	case hasWithdrawn || r.Link != topology.LinkUp || !t.isPersisted():
 		return false
-	case !c.IsPlanned() || r.Priority == config.Eligible: // An older revision may have set another non-zero priority.
+	case !c.IsPlanned() || r.Priority == config.Eligible: // Charm versions up to 3 set another non-zero priority.
 		return true
 	case !hasUsualGuard || t.primary() == nil:
 	case t.reasonToStayIneligible() != "":
@@ -56,15 +58,21 @@ func (t *tick) superviseReplica() (isReady bool) {
 // reasonToStayIneligible returns why a replica that has all data on its volume must not be promoted yet, or "".
 func (t *tick) reasonToStayIneligible() string {
 	primary := t.primary()
+	mayBeHeld := primary.IsFenced() && !primary.LacksVolume && !primary.HasDiskError && !t.Memory.StandbyEpoch.IsReadOnly()
 	switch online := primary.OnlineUnits(t.Cluster); {
 	case t.Process.IsStopping:
 		return "its pod is stopping"
 	case t.lacksVolume() || t.Redis.HasDiskError:
 		return "its volume is full or failing"
+	case t.Redis.WouldEvictForOldData():
+		return "it is still freeing its old data"
 	case t.missesPings() || !primary.IsPrimary() || !slices.Contains(online, t.Cluster.Host):
 		return "the primary does not confirm the link"
 	case primary.IsLocked:
 		return "the handover lock is held"
+	case mayBeHeld && t.Sentinel.Advertised != primary.Host:
+		// Sentinels that do not know of that promotion could promote this replica with the same epoch.
+		return "the local Sentinel does not name its fenced primary"
 	case primary.Guard < min(len(online), t.Cluster.MinReplicas):
 		// It could be promoted across a partition while the old primary still accepts writes.
 		return "the write guard of the primary does not count it yet"
@@ -81,7 +89,12 @@ func (t *tick) hasCaughtUp(primary topology.Stream) bool {
 	if end.ReplID != primary.ReplID {
 		*end = topology.Position{ReplID: primary.ReplID, Offset: primary.Offset}
 	}
-	return t.Redis.Stream.Offset >= end.Offset && !t.Redis.AwaitsStream(t.Memory.StandbyEpoch)
+	return HasCaughtUp(&t.Redis.Info, end.Offset, t.Memory.StandbyEpoch)
+}
+
+// HasCaughtUp reports whether a replica in sync gets the stream of its primary, and has reached an offset in it.
+func HasCaughtUp(replica *topology.Info, offset int64, epoch config.StandbyEpoch) bool {
+	return replica.Stream.Offset >= offset && !replica.AwaitsStream(epoch)
 }
 
 // withdraw makes the replica ineligible if there is a reason, and reports whether it does.
@@ -100,6 +113,8 @@ func (t *tick) reasonToWithdraw() string {
 		*behind = stopwatch{}
 	}
 	switch {
+	case t.hasLostUnguardedPrimary():
+		return "a third unit has joined, and the unreachable primary has no write guard"
 	case !r.IsEligible():
 		return ""
 	case r.Link == topology.LinkUp && !t.Cluster.IsPlanned():
@@ -128,14 +143,16 @@ func (t *tick) isLeftBehind() bool {
 	return peers != nil && slices.ContainsFunc(peers.Redis, func(other topology.Redis) bool {
 		// A replica that stays has the writes even if it is not eligible, as with a full volume.
 		stays := !other.IsStopping && slices.Contains(t.Cluster.Peers, other.Host)
-		return (stays || other.IsEligible()) && isLeftBehind(t.Redis.Info, other.Info)
+		isUnguarded := len(t.Cluster.Peers) == 2 // The primary goes on without this replica; see hasThirdVoter.
+		return (stays || other.IsEligible() || isUnguarded) && isLeftBehind(t.Redis.Info, other.Info)
 	})
 }
 
 // isLeftBehind reports whether a replica has received nothing from its primary for several seconds, while another is in sync.
+// Their replication IDs differ if the primary has restarted, or was promoted, meanwhile.
 func isLeftBehind(own, other topology.Info) bool {
 	isCurrent := other.IsInSyncWith(own.PrimaryHost) && other.SilentSeconds <= 1
-	return own.IsStale() && isCurrent && other.Stream.ReplID == own.Stream.ReplID && other.Offset > own.Offset
+	return own.IsStale() && isCurrent && (other.Stream.ReplID != own.Stream.ReplID || other.Offset > own.Offset)
 }
 
 // missesPings reports whether the primary's replication PINGs are overdue. The primary of a standby sends none of its own, and
@@ -150,9 +167,11 @@ func (t *tick) resetGuard() (isSet bool) {
 	}
 	if r.Guard == usual {
 		return true
+	} else if r.IsFenced() && r.IsLocked && r.IsEligible() {
+		return false // It is the target of a handover.
 	}
 	if r.Guard == 0 && r.IsEligible() {
-		// A handover sets 0 on its target, so that the first clients need not wait for a replica.
+		// Up to charm version 6, a handover sets 0 on its target, so that the first clients need not wait for a replica.
 		if primary := t.primary(); primary == nil || primary.IsLocked {
 			return false
 		}
@@ -183,6 +202,7 @@ func (t *tick) awaitFirstSync() {
 	switch hasSynced := r.Link == topology.LinkUp || r.HasKeys; {
 	case hasSynced && !r.ServesStaleData:
 		t.do(Action{Kind: ServeStaleData})
+		t.ensureAOF()
 	case hasSynced:
 		m.IsEmpty = false
 		t.again(urgent)

@@ -12,10 +12,9 @@ import (
 // started it has died.
 
 type restoreMemory struct {
-	isActive       bool      // Redis is receiving a backup, or has received one and does not accept writes yet
-	bytes          int       // received so far
-	progressAt     time.Time // when bytes last grew
-	isUncompressed bool      // rdbcompression was turned off
+	isActive   bool      // Redis is receiving a backup, or has received one and does not accept writes yet
+	bytes      int       // received so far
+	progressAt time.Time // when bytes last grew
 }
 
 // receiveBackup makes Redis a master again once the backup is loaded or the transfer has stalled.
@@ -27,27 +26,12 @@ func (t *tick) receiveBackup() {
 		m.bytes, m.progressAt = r.SyncedBytes, t.now
 	}
 	switch hasBackup := !r.LinkNeverUp; {
-	case r.Loading, !hasBackup && t.since(m.progressAt) < config.TransferTimeout:
+	case r.Loading, r.WouldEvictForOldData(), !hasBackup && t.since(m.progressAt) < config.TransferTimeout:
 	case hasBackup || t.Restore.HasOldData:
 		t.do(Action{Kind: EndTransfer}.info("restore: this Redis is the primary again", "restored", hasBackup))
 	case t.Restore.HasDroppedOldData:
 		// The AOF still has the data from before the restore.
 		t.restart("Redis has dropped its data, and has not loaded the backup")
-	}
-}
-
-// adjustCompression turns rdbcompression off for the AOF rewrite that follows the load of a backup. Writes are refused until the
-// rewrite ends, and it is much faster without compression.
-func (t *tick) adjustCompression() {
-	r, m := &t.Redis, &t.Memory.restore
-	switch {
-	case r.Compresses:
-		if m.isUncompressed = t.Restore.FitsUncompressed && t.Cluster.Persists(); m.isUncompressed {
-			t.do(Action{Kind: DisableCompression})
-		}
-	case m.isUncompressed && !r.Loading && !r.AOFRewriteDue:
-		// The rewrite has forked, and its process keeps the old setting.
-		t.do(Action{Kind: EnableCompression})
 	}
 }
 

@@ -63,9 +63,14 @@ func successor(c *config.Cluster, sentinels []topology.Sentinel) (host string, i
 // least one Sentinel with the highest config epoch. No Sentinel may be running a failover to replace this host.
 func IsUndisputed(c *config.Cluster, sentinels []topology.Sentinel) bool {
 	named, _ := topology.MajorityPrimary(c.Peers, sentinels)
+	return named == c.Host && !mayBeSuperseded(c.Host, sentinels)
+}
+
+// mayBeSuperseded reports whether no Sentinel with the highest config epoch names host, or one is replacing it.
+func mayBeSuperseded(host string, sentinels []topology.Sentinel) bool {
 	latest := topology.LatestEpoch(sentinels)
-	isCurrent := func(s topology.Sentinel) bool { return s.Advertised == c.Host && s.Epoch == latest }
-	return named == c.Host && slices.ContainsFunc(sentinels, isCurrent) && !isBeingReplaced(c.Host, sentinels)
+	isCurrent := func(s topology.Sentinel) bool { return s.Advertised == host && s.Epoch == latest }
+	return !slices.ContainsFunc(sentinels, isCurrent) || IsBeingReplaced(host, sentinels)
 }
 
 // hasLostReplicas reports whether the primary has lost contact with replicas that could replace it. Two conditions must hold:
@@ -82,7 +87,11 @@ func hasLostReplicas(c *config.Cluster, own topology.Sentinel, limitMS int) bool
 			promotable++
 		}
 	}
-	return left < c.MinReplicas && promotable > 0
+	needed := c.MinReplicas
+	if hasThirdVoter(c, own) {
+		needed = max(needed, 1) // The Sentinel of a third unit votes before that unit is planned, and after.
+	}
+	return left < needed && promotable > 0
 }
 
 // withObservedPriorities returns a copy of replicas with Sentinel's placeholder priorities corrected. After a failover, Sentinel
@@ -129,7 +138,7 @@ func Executors(primary string, hosts []string, sentinels []topology.Sentinel) []
 	return append(ready, tilted...)
 }
 
-// executorsToYield returns the Executors that may replace a primary which has its data: those that see an eligible unit. Any
+// executorsToYield returns the Executors that may replace a restarting primary: those that see an eligible unit. Any
 // other could promote a former primary that lacks writes, because Sentinel assumes priority 100 until it sees that as a replica.
 func executorsToYield(c *config.Cluster, sentinels []topology.Sentinel) []string {
 	isEligible := func(r topology.KnownNode) bool { return r.Priority == config.Eligible && r.IsUp() }
@@ -138,8 +147,18 @@ func executorsToYield(c *config.Cluster, sentinels []topology.Sentinel) []string
 	})
 }
 
-// isBeingReplaced reports whether a Sentinel is running a failover away from host.
-func isBeingReplaced(host string, sentinels []topology.Sentinel) bool {
+// mayChooseFormerProcess reports whether a Sentinel could promote a new Redis on host because the former one was eligible. Once
+// its INFO is older than a second, Sentinel asks again as soon as it has reconnected.
+func mayChooseFormerProcess(host string, sentinels []topology.Sentinel) bool {
+	return slices.ContainsFunc(sentinels, func(s topology.Sentinel) bool {
+		seen, _ := s.Replica(host)
+		chosen, _ := s.Chosen()
+		return s.IsFailingOver() && chosen == host || seen.Priority == config.Eligible && seen.InfoAgeMS <= 1000
+	})
+}
+
+// IsBeingReplaced reports whether a Sentinel is running a failover away from host.
+func IsBeingReplaced(host string, sentinels []topology.Sentinel) bool {
 	return slices.ContainsFunc(sentinels, func(s topology.Sentinel) bool { return s.Recorded == host && s.IsFailingOver() })
 }
 

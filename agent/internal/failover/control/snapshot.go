@@ -31,14 +31,17 @@ type Process struct {
 	Started           time.Time // zero while Redis is not running
 	IsStopping        bool      // the pod is terminating
 	HasCrashed        bool      // the previous process exited before it had loaded its data
+	IsCompressionSet  bool      // the option redis-conf sets rdbcompression
 	IsFailoverRefused bool      // every Sentinel refused the last RequestFailover
-	BacklogMaxMemory  int       // the maxmemory for which the replication backlog was last sized
 }
 
 // Volume is the state of this unit's volume.
 type Volume struct {
 	Data          topology.Data // set only while Redis is not running
+	AOFBytes      int64         // likewise
+	WrittenAt     time.Time     // likewise; the last write to the data files
 	IsLarge       bool          // likewise; a failover or a full sync is faster than loading the AOF
+	HasEmptyAOF   bool          // likewise
 	MayStartEmpty bool          // the charm allows this unit to be the primary without data
 	StandbyEpoch  config.StandbyEpoch
 	ErrorAt       time.Time // when Redis last logged a failed write
@@ -50,6 +53,7 @@ type Space struct {
 	SizeBytes, FreeBytes int64
 	HasReserve           bool // config.ReserveFile occupies its space
 	HasAOF               bool
+	SupersededSnapshotAt time.Time // when dump.rdb was written, if that was before the last rewrite of the AOF
 }
 
 // Upstream describes the primary that the local Redis would sync from.
@@ -92,26 +96,32 @@ type Memory struct {
 	IsEmpty      bool                // Redis started without loading its AOF, and has not synced yet
 	ChangedAt    time.Time           // when local last changed; older replies of other pods are ignored
 
-	local        localState
-	aof          topology.AOFProgress
-	isSlow       bool      // the previous process was replaced because it loaded slowly
-	waitsFor     string    // the last message of tick.wait
-	requestedAt  time.Time // of the last RequestFailover or HandOver
-	electedAt    time.Time // of the last election task
-	reportedDown stopwatch // Redis is not running, and a Sentinel reports it down as the primary
-	unsure       stopwatch // Redis is not running, and a silent Sentinel may have promoted it
-	primary      primaryMemory
-	replica      replicaMemory
-	standby      standbyMemory
-	restore      restoreMemory
-	volume       volumeMemory
-	oom          oomMemory
+	local          localState
+	aof            topology.AOFProgress
+	isSlow         bool      // the previous process was replaced because it loaded slowly
+	isUncompressed bool      // the agent has turned rdbcompression off
+	waitsFor       string    // the last message of tick.wait
+	requestedAt    time.Time // of the last RequestFailover or HandOver
+	electedAt      time.Time // of the last election task
+	reportedDown   stopwatch // Redis is not running, and a Sentinel reports it down as the primary
+	alone          stopwatch // Redis is not running, and no other Sentinel answers
+	unsure         stopwatch // Redis is not running, and a silent Sentinel may have promoted it
+	primary        primaryMemory
+	replica        replicaMemory
+	standby        standbyMemory
+	restore        restoreMemory
+	volume         volumeMemory
+	oom            oomMemory
+	durable        durableMemory
 }
 
 // AfterExit returns the memory with which the agent starts Redis again.
 func (m Memory) AfterExit(hasFailedToWrite bool) Memory {
 	m.volume.hasJustFailed = m.volume.hasJustFailed || hasFailedToWrite
-	return Memory{StandbyEpoch: m.StandbyEpoch, isSlow: m.isSlow, volume: m.volume, oom: oomMemory{isReported: m.oom.isReported}}
+	return Memory{
+		StandbyEpoch: m.StandbyEpoch, isSlow: m.isSlow, volume: m.volume, durable: m.durable,
+		oom: oomMemory{isReported: m.oom.isReported},
+	}
 }
 
 // localState is the part of the local Redis that other pods change in a failover or a handover.

@@ -12,6 +12,9 @@ import (
 // sentinelRetry is how long Sentinel waits before it repeats an aborted failover: twice its failover-timeout.
 const sentinelRetry = 8 * time.Second
 
+// departingCopyWait is how long the last unit without persistence waits for silent departing units, which may have the data.
+const departingCopyWait = time.Minute
+
 // start chooses the role of a Redis that is not running. Normally it becomes the primary only if it has its data and a majority
 // of the Sentinels names it. The Sentinels of departing units do not count towards the majority.
 func (t *tick) start() {
@@ -19,7 +22,10 @@ func (t *tick) start() {
 	if peers == nil {
 		return
 	}
-	c, sentinels := t.Cluster, peers.Sentinels
+	c, sentinels, data := t.Cluster, peers.Sentinels, t.Volume.Data
+	if t.Volume.HasEmptyAOF && slices.ContainsFunc(peers.Redis, func(other topology.Redis) bool { return other.HasKeys }) {
+		data = topology.NoData // A replica has such a file before its first sync.
+	}
 	primary, isNamed := topology.MajorityPrimary(c.Peers, sentinels)
 	latest := topology.LatestEpoch(sentinels)
 	isCurrent := func(s topology.Sentinel) bool {
@@ -29,8 +35,9 @@ func (t *tick) start() {
 		return s.Recorded == c.Host && s.ReportsDown() && !s.IsFailingOver()
 	})
 	t.Memory.reportedDown.measure(isDown, t.now)
-	mayBePromoted := t.Volume.Data == topology.AOF && t.lacksSentinel(peers) && isYielding(peers.RedisAt(primary), c.Host)
-	unsureFor := t.Memory.unsure.measure(mayBePromoted, t.now)
+	mayBePromoted := t.lacksSentinel(peers) && isYielding(peers.RedisAt(primary), c.Host)
+	mayBeMistaken := (data == topology.NoData || peers.RedisAt(primary).IsFenced()) && mayChooseFormerProcess(c.Host, sentinels)
+	unsureFor := t.Memory.unsure.measure(mayBePromoted || mayBeMistaken, t.now)
 
 	switch {
 	case isNamed && !slices.ContainsFunc(sentinels, isCurrent):
@@ -39,18 +46,21 @@ func (t *tick) start() {
 	case mayBePromoted && unsureFor < promotionGrace:
 		// As a replica of the old primary, this unit would lose the writes since its promotion.
 		t.waitToStart("the primary is being replaced, and a Sentinel that may have promoted this node does not answer")
+	case mayBeMistaken && primary != c.Host && unsureFor < promotionGrace:
+		// Promoted before its sync, an empty Redis would erase the data of all units.
+		t.waitToStart("a Sentinel has not noticed the restart of this node, and could promote it")
 	case isNamed && primary != c.Host:
 		t.startAsReplica(primary, peers)
 	case !isNamed && t.Volume.MayStartEmpty && t.Volume.Data == topology.NoData:
 		t.startAsPrimary(StartPrimary, "the first in this application")
 	case !isNamed:
 		t.waitToStart("no majority of the Sentinels names a primary")
-	case isBeingReplaced(c.Host, sentinels):
+	case IsBeingReplaced(c.Host, sentinels):
 		t.waitToStart("a failover from this node is under way")
-	case t.Volume.Data == topology.AOF || t.Volume.Data == topology.Snapshot:
-		t.startWithData(sentinels, isDown)
+	case data == topology.AOF || data == topology.Snapshot:
+		t.startWithData(peers, isDown)
 	default:
-		t.startWithoutData(sentinels, isDown)
+		t.startWithoutData(data, sentinels, isDown)
 	}
 }
 
@@ -71,8 +81,9 @@ func isYielding(primary *topology.Redis, host string) bool {
 }
 
 // startWithData decides for a unit that the Sentinels name as the primary, and that can load its data.
-func (t *tick) startWithData(sentinels []topology.Sentinel, isDown bool) {
-	c, m := t.Cluster, &t.Memory
+func (t *tick) startWithData(peers *topology.Survey, isDown bool) {
+	c, m, sentinels := t.Cluster, &t.Memory, peers.Sentinels
+	m.durable.writtenAt = t.Volume.WrittenAt
 	isReplaceable := slices.ContainsFunc(sentinels, func(s topology.Sentinel) bool {
 		return slices.ContainsFunc(s.Replicas, topology.KnownNode.MayBePromoted)
 	})
@@ -86,12 +97,14 @@ func (t *tick) startWithData(sentinels []topology.Sentinel, isDown bool) {
 	case isDown && isReplaceable && t.since(m.reportedDown.since) <= failoverWait:
 		// Sentinel is about to fail over, and would demote this unit.
 		t.waitToStart("the Sentinels have noticed the absence of this node")
+	case yields && isReplaceable && t.outranksReplicas(peers):
+		t.startAsPrimary(StartFencedPrimary, "with fsynced writes that its replicas may lack")
 	case yields && isReplaceable && m.requestedAt.IsZero() && !isDown && len(executors) > 0:
 		// A loading Redis still replies to PING, so Sentinel might never fail over by itself.
 		t.requestFailover(executors, "guarded start: the Sentinels name this node, "+reason)
 	case yields && t.since(m.requestedAt) < FailoverRetry:
 		t.waitToStart("a replica is about to replace this node")
-	case t.Volume.Data == topology.AOF && c.IsSingleUnit() && !t.lacksVolume():
+	case t.Volume.Data == topology.AOF && len(t.otherUnits()) == 0 && !t.lacksVolume():
 		t.startAsPrimary(StartPrimary, "named by a majority, with its data")
 	default:
 		// Sentinel may have seen Redis down, and may still fail over. With only a snapshot, new writes would not be persisted yet.
@@ -116,12 +129,14 @@ func (t *tick) reasonToYield() string {
 }
 
 // startWithoutData decides for a unit that the Sentinels name as the primary, but that would erase the data of its replicas.
-func (t *tick) startWithoutData(sentinels []topology.Sentinel, isDown bool) {
-	c, data := t.Cluster, t.Volume.Data
-	switch executors := Executors(c.Host, c.Others(c.Host), sentinels); {
+func (t *tick) startWithoutData(data topology.Data, sentinels []topology.Sentinel, isDown bool) {
+	c := t.Cluster
+	isAlone := c.IsSingleUnit() && len(sentinels) == 1
+	aloneFor := t.Memory.alone.measure(isAlone, t.now)
+	switch executors := executorsToYield(c, sentinels); {
 	case data == topology.NoData && t.Volume.MayStartEmpty:
 		t.startAsPrimary(StartPrimary, "the first in this application")
-	case data == topology.NoData && !c.Persists() && c.IsSingleUnit() && len(sentinels) == 1:
+	case data == topology.NoData && !c.Persists() && isAlone && (len(c.Leaving) == 0 || aloneFor >= departingCopyWait):
 		t.startAsPrimary(StartPrimary, "alone, and without persistence")
 	case len(executors) > 0 && !isDown && t.since(t.Memory.requestedAt) >= FailoverRetry:
 		t.requestFailover(executors, fmt.Sprintf("guarded start: the Sentinels name this node, which has no data that it can load (%s)", data))
@@ -138,6 +153,11 @@ func (t *tick) startWithoutData(sentinels []topology.Sentinel, isDown bool) {
 func (t *tick) startAsReplica(host string, peers *topology.Survey) {
 	data, upstream := t.Volume.Data, t.Upstream
 	isUnloadable := data == topology.Damaged || data == topology.Incompatible
+	primary := peers.RedisAt(host)
+	canSync := upstream.AcceptsReplicas && primary.SyncState() == topology.HasData
+	// Redis cannot skip a snapshot unless that is deleted, and it would be the only copy on this volume.
+	isLarge := t.Volume.IsLarge || t.hasLargeDataset(primary) && data != topology.Snapshot
+	syncFreesSpace := canSync && t.rewriteFreesSpace(t.Volume.AOFBytes, primary.DatasetMemory)
 	switch {
 	case data == topology.Incompatible && (upstream.IsUnreadable || !upstream.AcceptsReplicas):
 		t.emit(Action{Kind: ReportUnreadable})
@@ -148,10 +168,9 @@ func (t *tick) startAsReplica(host string, peers *topology.Survey) {
 		t.waitToStart("Redis cannot load the data of this node, and the primary does not answer as a primary")
 	case isUnloadable:
 		t.do(Action{Kind: Quarantine, Host: host})
-	case upstream.AcceptsReplicas && (t.isVolumeExhausted() || t.awaitsVolumeRetry()):
+	case upstream.AcceptsReplicas && (t.isVolumeExhausted() && !syncFreesSpace || t.awaitsVolumeRetry()):
 		t.waitToStart("a full sync would fail, because the volume is full or failing")
-	case (t.Volume.IsLarge || t.Memory.isSlow || t.Process.HasCrashed) &&
-		upstream.AcceptsReplicas && peers.RedisAt(host).SyncState() == topology.HasData:
+	case canSync && (isLarge || t.Memory.isSlow || t.Process.HasCrashed):
 		// An AOF stores no replication offset, so a full sync is needed anyway. The AOF stays until the new data is persisted.
 		t.launch(Action{Kind: StartEmptyReplica, Host: host}.
 			info("guarded start: replica, by full sync without loading local data", "primary", host))
@@ -166,7 +185,8 @@ func (t *tick) startAsPrimary(kind Kind, reason string) {
 
 // launch emits an action that starts Redis, and resets the memory for the new process.
 func (t *tick) launch(a Action) {
-	t.Memory = Memory{StandbyEpoch: t.Memory.StandbyEpoch, IsEmpty: a.Kind == StartEmptyReplica, volume: t.Memory.volume}
+	m := t.Memory
+	t.Memory = Memory{StandbyEpoch: m.StandbyEpoch, IsEmpty: a.Kind == StartEmptyReplica, volume: m.volume, durable: m.durable}
 	a.Value = int(t.Memory.StandbyEpoch)
 	t.emit(a)
 }

@@ -100,28 +100,29 @@ func TestStartupRole(t *testing.T) {
 			[]topology.Sentinel{reports(a, a), reports(b, a, down), reports(c, a, flags("s_down", "master", "failover_in_progress"))},
 			Facts{DownFor: time.Hour}, nil, switching},
 		// The node has no usable data, or should be replaced by a replica.
-		"empty":                 {all, Facts{Data: topology.NoData}, nil, asks},
-		"empty, recent request": {all, Facts{Data: topology.NoData, SinceRequest: lately}, nil, empty},
-		"empty, old request":    {all, Facts{Data: topology.NoData, SinceRequest: again}, nil, asks},
+		"empty":                 {able, Facts{Data: topology.NoData}, nil, asks},
+		"empty, recent request": {able, Facts{Data: topology.NoData, SinceRequest: lately}, nil, empty},
+		"empty, old request":    {able, Facts{Data: topology.NoData, SinceRequest: again}, nil, asks},
 		"empty, sdown":          {missed[:2], Facts{Data: topology.NoData, DownFor: time.Hour}, nil, empty},
 		"empty, one Sentinel lost its state": {
-			[]topology.Sentinel{reports(a, a, epoch(3)), reports(b, a), reports(c, a, epoch(3))}, Facts{Data: topology.NoData}, nil, "ask [host-2]"},
+			[]topology.Sentinel{reports(a, a, epoch(3)), reports(b, a, withReplica(c, 1)), reports(c, a, epoch(3), withReplica(c, 1))}, Facts{Data: topology.NoData}, nil, "ask [host-2]"},
 		"empty, only local Sentinel is current": {
-			[]topology.Sentinel{reports(a, a, epoch(3)), reports(b, a), reports(c, a)}, Facts{Data: topology.NoData}, nil, empty},
+			[]topology.Sentinel{reports(a, a, epoch(3)), reports(b, a), able[2]}, Facts{Data: topology.NoData}, nil, empty},
+		"empty, priority unseen":    {unseen, Facts{Data: topology.NoData}, nil, empty},
 		"empty and alone":           {all[:1], Facts{Data: topology.NoData}, alone, empty},
-		"empty without persistence": {all, Facts{Data: topology.NoData, Cluster: volatile}, nil, asks},
+		"empty without persistence": {able, Facts{Data: topology.NoData, Cluster: volatile}, nil, asks},
 		"empty without persistence, and alone": {
 			all[:1], Facts{Data: topology.NoData, Cluster: volatile}, alone, "primary: alone, and without persistence"},
 		"empty without persistence, peer departing": {
 			[]topology.Sentinel{reports(a, a), reports(d, a)}, Facts{Data: topology.NoData, Cluster: volatile}, alone, empty},
-		"damaged":                 {all, Facts{Data: topology.Damaged}, nil, asks},
-		"damaged, recent request": {all, Facts{Data: topology.Damaged, SinceRequest: lately}, nil, broken},
+		"damaged":                 {able, Facts{Data: topology.Damaged}, nil, asks},
+		"damaged, recent request": {able, Facts{Data: topology.Damaged, SinceRequest: lately}, nil, broken},
 		"damaged and alone":       {all[:1], Facts{Data: topology.Damaged}, alone, broken},
 		"damaged, bootstrap":      {all[:1], Facts{Data: topology.Damaged, MayStartEmpty: true}, alone, broken},
 		"damaged, another node is primary": {
 			[]topology.Sentinel{reports(a, b), reports(b, b), reports(c, b)}, Facts{Data: topology.Damaged}, nil, follows},
-		"incompatible":                 {all, Facts{Data: topology.Incompatible}, nil, asks},
-		"incompatible, recent request": {all, Facts{Data: topology.Incompatible, SinceRequest: lately}, nil, "refuse"},
+		"incompatible":                 {able, Facts{Data: topology.Incompatible}, nil, asks},
+		"incompatible, recent request": {able, Facts{Data: topology.Incompatible, SinceRequest: lately}, nil, "refuse"},
 		"incompatible, single unit":    {all[:1], Facts{Data: topology.Incompatible}, alone, "refuse"},
 		"incompatible, another node is primary": {
 			[]topology.Sentinel{reports(a, b), reports(b, b), reports(c, b)}, Facts{Data: topology.Incompatible}, nil, follows},

@@ -11,9 +11,10 @@ import (
 // A unit lacks its volume if that is nearly full, or if Redis has lately failed to write to it. As the primary it refuses writes
 // and hands over. As a replica it is not eligible. With persistence off, only a full sync needs the volume.
 //
-//	free space is below   and then
-//	config.FullBelow      the unit lacks its volume
-//	an eighth of that     the reserve file is deleted; without one, a replica stops before a write fails
+//	free space is below                     and then
+//	a new AOF and twice config.FullBelow    the AOF is rewritten, if that frees space
+//	config.FullBelow                        the unit lacks its volume
+//	an eighth of that                       the reserve file is deleted; without one, a replica stops before a write fails
 //
 // The reserve is for a volume that fills up between two ticks. It leaves room for the writes that Redis still has in memory, for
 // the state of Sentinel, and for the record of failover-quorum.
@@ -23,6 +24,8 @@ const (
 	volumeHandoverDelay = 2500 * time.Millisecond
 	// After Redis has failed to write, the unit lacks its volume for a pause that doubles with each failure, within these limits.
 	minVolumeRetry, maxVolumeRetry = 5 * time.Second, 5 * time.Minute
+	// Redis deletes the old AOF in the background, so the space may become free after the rewrite has ended.
+	rewriteGrace = time.Second
 )
 
 type volumeMemory struct {
@@ -33,6 +36,8 @@ type volumeMemory struct {
 	freeBytes     int64 // at measuredAt
 	measuredAt    time.Time
 	lacking       stopwatch
+	rewritingAt   time.Time     // when an AOF rewrite was last running or about to start
+	rewritePause  time.Duration // before the next rewrite, if the last one has not freed the space
 }
 
 // watchVolume keeps the reserve, and remembers how the volume has changed.
@@ -42,7 +47,7 @@ func (t *tick) watchVolume() {
 		if t.since(m.failedAt) > 2*maxVolumeRetry {
 			m.pause = 0
 		}
-		m.pause = min(max(2*m.pause, minVolumeRetry), maxVolumeRetry)
+		m.pause = nextVolumeRetry(m.pause)
 		m.hasJustFailed, m.failedAt, m.freeAtFailure = false, t.now, v.FreeBytes
 	}
 	switch lacks, lacked := t.lacksVolume(), !m.lacking.since.IsZero(); {
@@ -52,6 +57,7 @@ func (t *tick) watchVolume() {
 		t.emit(Action{Kind: NotifyCharm}.info("volume: it is used again", "free_bytes", v.FreeBytes))
 	}
 	m.lacking.measure(t.lacksVolume(), t.now)
+	t.reclaimSpace()
 
 	room := v.FreeBytes - t.fullBelow()
 	switch {
@@ -72,6 +78,61 @@ func (t *tick) watchVolume() {
 	m.freeBytes, m.measuredAt = v.FreeBytes, t.now
 }
 
+// reclaimSpace removes what the volume no longer needs: the snapshot of a full sync, and the history in the AOF. Redis itself
+// keeps the first for ever, and rewrites the second only once it has doubled, however little data is left.
+func (t *tick) reclaimSpace() {
+	v, m, r := t.Volume, &t.Memory.volume, &t.Redis
+	if t.fullBelow() == 0 {
+		return
+	}
+	if !r.HasCompleteAOF() {
+		m.rewritingAt = t.now
+	}
+	isShort := v.FreeBytes < int64(min(r.AOFBytes, r.DatasetMemory))+2*t.fullBelow()
+	hasData := r.SyncState() == topology.HasData && r.AOFEnabled
+	// The temporary file of a fork makes space short only for a moment.
+	isIdle := hasData && !r.Saving && t.since(m.rewritingAt) >= rewriteGrace
+	switch {
+	case v.SupersededSnapshotAt.IsZero():
+	case hasData && t.isFromSync(v.SupersededSnapshotAt):
+		t.emit(Action{Kind: RemoveSnapshot}.info("volume: a full sync's dump.rdb is deleted, since the AOF supersedes it"))
+	case isShort && (isIdle || v.Data == topology.AOF):
+		t.emit(Action{Kind: RemoveSnapshot}.warn("volume: an old dump.rdb is deleted to free space", "free_bytes", v.FreeBytes))
+	}
+	switch {
+	case !r.HasCompleteAOF():
+	case !isShort || !t.rewriteFreesSpace(int64(r.AOFBytes), r.DatasetMemory):
+		m.rewritePause = 0
+	case !hasData || r.Saving || r.IsLocked:
+	case r.HasDiskError:
+		// The writes that Redis could not append would be in the new AOF twice.
+	case v.FreeBytes >= t.fullBelow() && v.FreeBytes-int64(r.DatasetMemory) < t.fullBelow():
+		// The rewrite itself would fill the volume, and a primary would refuse writes.
+	case t.since(m.rewritingAt) >= m.rewritePause:
+		m.rewritingAt, m.rewritePause = t.now, nextVolumeRetry(m.rewritePause)
+		t.do(Action{Kind: RewriteAOF}.info("volume: the append-only file is rewritten to free space", "free_bytes", v.FreeBytes))
+	}
+}
+
+// isFromSync reports whether a snapshot that was written at that time is from a full sync of the running replica. Any other may
+// be an operator's: saved with SAVE, BGSAVE or the setting save, or left from before this Redis started.
+func (t *tick) isFromSync(writtenAt time.Time) bool {
+	lastSave := int64(t.Redis.LastSave)
+	hasSaved := lastSave > t.Process.Started.Unix()+1 // Until its first save, Redis reports the second in which it started.
+	return !t.Redis.IsMaster() && writtenAt.After(t.Process.Started) && (!hasSaved || writtenAt.Unix() > lastSave)
+}
+
+// rewriteFreesSpace reports whether a new AOF fits beside the old one, and is so much smaller that it is worth a fork. The size
+// of the data in memory stands for the size of the new file, which is usually less.
+func (t *tick) rewriteFreesSpace(aofBytes int64, datasetMemory int) bool {
+	newBytes := int64(datasetMemory)
+	return newBytes < t.Volume.FreeBytes && aofBytes-newBytes >= max(t.fullBelow(), newBytes/4)
+}
+
+func nextVolumeRetry(pause time.Duration) time.Duration {
+	return min(max(2*pause, minVolumeRetry), maxVolumeRetry)
+}
+
 // fullBelow returns the free space below which the volume counts as full, or 0 if the space does not matter or is unknown.
 func (t *tick) fullBelow() int64 {
 	if !t.Cluster.Persists() || t.Volume.SizeBytes == 0 {
@@ -83,6 +144,9 @@ func (t *tick) fullBelow() int64 {
 func (t *tick) lacksVolume() bool {
 	return t.Volume.FreeBytes < t.fullBelow() || t.Cluster.Persists() && t.awaitsVolumeRetry()
 }
+
+// LacksVolume reports whether the volume was full or failing at the last decision.
+func (m Memory) LacksVolume() bool { return !m.volume.lacking.since.IsZero() }
 
 // isVolumeExhausted reports whether the next writes may fail. A rewrite or a full sync frees its space again when it fails.
 func (t *tick) isVolumeExhausted() bool {
@@ -114,13 +178,15 @@ func (t *tick) handOverIfVolumeLacks() {
 }
 
 // stopIfVolumeFails stops a replica that cannot store the data of its primary, and reports whether it does. Redis would crash at
-// the first failed write, and would repeat a failed full sync every second.
+// the first failed write, and would repeat a failed full sync every second. A sync from the socket fails only with its AOF rewrite.
 func (t *tick) stopIfVolumeFails() (isStopping bool) {
-	if v := t.Volume; t.Redis.Link == topology.LinkUp && !v.HasReserve && t.isVolumeExhausted() {
+	v, isLinked := t.Volume, t.Redis.Link == topology.LinkUp
+	awaitsSync := !isLinked || !t.Memory.HasServed && !t.isPersisted()
+	if isLinked && !v.HasReserve && t.isVolumeExhausted() && t.since(t.Memory.volume.rewritingAt) >= rewriteGrace {
 		// While no writes arrive, this replica can serve reads.
 		primary := t.primary()
 		isStopping = primary != nil && primary.IsPrimary() && (!primary.IsFenced() || primary.ReplicatesSource)
-	} else if t.Redis.Link != topology.LinkUp && t.mayBackOff() && v.ErrorAt.After(t.Process.Started) && t.since(v.ErrorAt) < reconnectGrace {
+	} else if awaitsSync && t.mayBackOff() && v.ErrorAt.After(t.Process.Started) && t.since(v.ErrorAt) < reconnectGrace {
 		// Without a primary, this replica may be needed for its data.
 		primary := t.primary()
 		isStopping = primary != nil && primary.IsPrimary() && primary.SyncState() == topology.HasData

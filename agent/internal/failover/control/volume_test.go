@@ -163,3 +163,89 @@ func TestFullPrimaryBecomesReadOnlyForItsStandby(t *testing.T) {
 	u.Redis.Guard, u.Redis.IsFenceRequested = config.StartGuard, true
 	u.expect(NotifyCharm, StoreEpoch, SetEpoch)
 }
+
+func TestSupersededSnapshotIsRemovedIfItIsFromASyncOrSpaceIsShort(t *testing.T) {
+	for name, each := range map[string]struct {
+		primary            string
+		writtenAt, savedAt time.Duration // since the start of Redis
+		free               int64
+		isRemoved          bool
+	}{
+		"a sync":                {b, time.Minute, 0, 500 * mib, true},
+		"a sync at the start":   {b, time.Millisecond, time.Second, 500 * mib, true},
+		"a sync after a save":   {b, time.Minute, 30 * time.Second, 500 * mib, true},
+		"saved on a replica":    {b, time.Minute, time.Minute, 500 * mib, false},
+		"older than Redis":      {b, -time.Minute, 0, 500 * mib, false},
+		"copied to a primary":   {a, time.Minute, 0, 500 * mib, false},
+		"saved, space is short": {a, time.Minute, time.Minute, 63 * mib, true},
+	} {
+		t.Run(name, func(t *testing.T) {
+			u := withFree(t, each.primary, each.free)
+			u.Volume.SupersededSnapshotAt = u.Process.Started.Add(each.writtenAt)
+			u.Redis.LastSave = int(u.Process.Started.Add(each.savedAt).Unix())
+			if each.isRemoved {
+				u.expect(RemoveSnapshot)
+			} else {
+				u.expect()
+			}
+		})
+	}
+}
+
+func TestSpaceThatARewriteTakesDoesNotCostTheOperatorsSnapshot(t *testing.T) {
+	u := withFree(t, a, 500*mib)
+	u.Volume.SupersededSnapshotAt = u.Process.Started.Add(-time.Minute)
+	u.expect()
+	u.Volume.FreeBytes, u.Redis.AOFRewriting = 63*mib, true
+	u.expect()
+	u.Redis.AOFRewriting = false
+	u.expect()
+	u.now = u.now.Add(rewriteGrace)
+	u.expect(RemoveSnapshot)
+}
+
+func TestAOFIsRewrittenBeforeTheVolumeIsFullIfThatHelps(t *testing.T) {
+	for name, each := range map[string]struct {
+		change func(*unit)
+		want   []Kind
+	}{
+		"it helps":            {func(*unit) {}, []Kind{RewriteAOF}},
+		"there is room":       {func(u *unit) { u.Volume.FreeBytes = 164 * mib }, nil},
+		"it would not fit":    {func(u *unit) { u.Volume.FreeBytes = 100 * mib }, nil},
+		"it would fill it up": {func(u *unit) { u.Volume.FreeBytes = 131 * mib }, nil},
+		"it is full anyway": {
+			func(u *unit) { u.Volume.FreeBytes, u.Redis.DatasetMemory = 31*mib, 20*mib },
+			[]Kind{SetGuard, NotifyCharm, RewriteAOF},
+		},
+		"it would free little": {func(u *unit) { u.Redis.AOFBytes = 131 * mib }, nil},
+		"one is running":       {func(u *unit) { u.Redis.AOFRewriting = true }, nil},
+		"a write has failed":   {func(u *unit) { u.Redis.HasDiskError = true }, []Kind{SetGuard}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			u := withFree(t, a, 163*mib)
+			u.Redis.DatasetMemory, u.Redis.AOFBytes = 100*mib, 800*mib
+			each.change(u)
+			u.expect(each.want...)
+		})
+	}
+}
+
+func TestRewriteThatFreesNothingIsRepeatedLaterEachTime(t *testing.T) {
+	u := withFree(t, a, 60*mib)
+	u.Redis.AOFBytes = 800 * mib
+	for _, pause := range []time.Duration{5, 10, 20} {
+		u.expect(RewriteAOF)
+		u.now = u.now.Add(pause*time.Second - 100*time.Millisecond)
+		u.expect()
+		u.now = u.now.Add(100 * time.Millisecond)
+	}
+}
+
+func TestExhaustedReplicaStartsIfASyncShrinksItsAOF(t *testing.T) {
+	u := withFree(t, b, 3*mib)
+	u.exit(false)
+	u.Volume.HasReserve, u.Volume.AOFBytes, u.Volume.IsLarge, u.others.Redis[0].DatasetMemory = false, 900*mib, true, 4*mib
+	u.expect(NotifyCharm)
+	u.others.Redis[0].DatasetMemory = mib
+	u.expect(StartEmptyReplica)
+}

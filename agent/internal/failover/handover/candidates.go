@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"pod-agent/internal/config"
+	"pod-agent/internal/failover/control"
 	"pod-agent/internal/failover/quorum"
 	"pod-agent/internal/failover/topology"
 	"pod-agent/internal/redis/node"
@@ -42,7 +43,7 @@ func Prepare(ctx context.Context, c *config.Cluster, source string, wanted ...st
 		} else {
 			h.unelectable = err
 		}
-		h.preferSameVersion(ctx)
+		h.rankTargets(ctx)
 		return h, nil
 	}
 	for _, host := range config.Without(wanted, others...) {
@@ -54,19 +55,17 @@ func Prepare(ctx context.Context, c *config.Cluster, source string, wanted ...st
 	return nil, fmt.Errorf("no replica can take over now: %w", rejection)
 }
 
-// preferSameVersion moves the targets that run the current primary's Redis version to the front. Promoting a newer version could
-// make it impossible to roll back a refresh.
-func (h *Handover) preferSameVersion(ctx context.Context) {
+// rankTargets puts the best target first. Their data does not differ, because the target catches up while writes are paused.
+func (h *Handover) rankTargets(ctx context.Context) {
 	if len(h.targets) < 2 {
 		return
 	}
 	// Errors only affect the order; the handover checks its target again.
 	own, _ := h.redis.Info(ctx, node.General)
-	same := poll.Filter(h.targets, func(host string) bool {
+	h.targets = topology.Hosts(topology.Rank(poll.All(h.targets, func(host string) topology.Candidate {
 		info, _ := node.RedisAt(h.cluster, host).Info(ctx, node.General)
-		return info.Server == own.Server
-	})
-	h.targets = append(same, config.Without(h.targets, same...)...)
+		return topology.Candidate{Host: host, OtherVersion: info.Server != own.Server}
+	})))
 }
 
 func sourceRedis(c *config.Cluster, source string) node.Redis {
@@ -82,6 +81,10 @@ func (h *Handover) checkCandidate(ctx context.Context, host string, sentinels []
 	info, infoErr := redis.Info(ctx, node.Replication)
 	switch verdict := topology.EvaluateTarget(host, info, h.source, sentinels, func() bool { return redis.IsStopping(ctx) }); verdict {
 	case topology.Fit:
+		if control.IsBeingReplaced(host, sentinels) {
+			// That Sentinel would adopt only the new epoch, and then end its failover by naming the source in that epoch.
+			return fmt.Errorf("a Sentinel has not ended its failover from %s", name)
+		}
 		return nil
 	case topology.Unreachable:
 		return fmt.Errorf("%s does not answer (%v)", name, errlog.RootCause(infoErr))

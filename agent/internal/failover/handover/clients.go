@@ -33,31 +33,31 @@ type redirect struct {
 func (h *Handover) redirectClients(ctx context.Context, primary string, responsive []string) {
 	service, err := h.redis.ProbeService(ctx)
 	errlog.Warn(err, "handover: the primary Service cannot be probed")
-	r := redirect{h, node.RedisAt(h.cluster, primary), service, time.Now().Add(redirectLimit)}
+	r := redirect{h, node.RedisAt(h.cluster, primary), service, poll.Now().Add(redirectLimit)}
 
 	// Disconnect the clients anyway if the wait takes too long. For example, a Kubernetes API outage keeps the Service from
 	// moving, and that must not block clients that use Sentinel.
-	overdue := time.AfterFunc(2*h.cluster.Limits.ReplyTimeout, func() {
+	stopOverdue := poll.AfterFunc(2*h.cluster.Limits.ReplyTimeout, func() {
 		slog.Warn("handover: a Sentinel or the primary Service is late; clients may have to reconnect more than once")
 		h.disconnectClients(ctx)
 	})
 	r.waitForService(ctx, service.RoutesOnlyToSuccessor)
 	r.waitForSentinels(ctx, responsive)
-	overdue.Stop()
+	stopOverdue()
 	h.disconnectClients(ctx)
-	slog.Info("handover: the clients are disconnected", "paused", time.Since(h.pausedAt).Round(time.Millisecond))
+	slog.Info("handover: the clients are disconnected", "paused", poll.Since(h.pausedAt).Round(time.Millisecond))
 
 	r.waitForSentinels(ctx, config.Without(h.cluster.PeersAndLeaving(), responsive...))
 	r.waitForService(ctx, service.HasSettled)
 	// A client may have been given the old address just now.
-	time.Sleep(poll.Short)
+	poll.Sleep(poll.Short)
 }
 
 // waitForSentinels waits until SENTINEL MASTER shows the new primary on each host. Some clients use that command for discovery.
 // On the Sentinel that runs the failover, the reply changes only after the other replicas have been reconfigured.
 func (r *redirect) waitForSentinels(ctx context.Context, hosts []string) {
 	poll.Each(hosts, func(host string) {
-		if !poll.Until(time.Until(r.deadline), poll.Fast, func() bool {
+		if !poll.Until(r.deadline.Sub(poll.Now()), poll.Fast, func() bool {
 			state, err := node.SentinelAt(r.cluster, host).State(ctx)
 			return err != nil || state.Recorded != r.source // An unreachable Sentinel cannot misdirect clients.
 		}) {
@@ -78,11 +78,11 @@ func (r *redirect) waitForService(ctx context.Context, check func(context.Contex
 		case !r.primary.IsPrimary(ctx):
 			slog.Warn("handover: the new primary does not answer as a primary; not waiting for the Service", "primary", r.primary.Host)
 			r.service = nil
-		case time.Now().After(r.deadline):
+		case poll.Now().After(r.deadline):
 			slog.Warn("handover: the primary Service has not moved yet; its clients may get READONLY")
 			r.service = nil
 		default:
-			time.Sleep(poll.Fast)
+			poll.Sleep(poll.Fast)
 		}
 	}
 }

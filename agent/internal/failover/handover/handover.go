@@ -7,7 +7,7 @@ import (
 	"fmt"
 	"log/slog"
 	"slices"
-	"sync"
+	"sync/atomic"
 	"time"
 
 	"pod-agent/internal/config"
@@ -19,7 +19,7 @@ import (
 )
 
 // Handover is a coordinated failover. It makes the target the only eligible replica, pauses writes until the target has caught
-// up, sends SENTINEL FAILOVER, redirects the clients, and demotes the old primary. See tryTarget.
+// up, sends SENTINEL FAILOVER, redirects the clients, and demotes the old primary. See tryTarget, and hold for the target.
 type Handover struct {
 	cluster    *config.Cluster
 	source     string              // host of the current primary
@@ -34,10 +34,11 @@ type Handover struct {
 	pausedAt   time.Time // zero until this attempt pauses writes
 	failures   errlog.Log
 
+	finalOffset int   // of the paused primary
 	unelectable error // why failover-quorum would let none of the targets accept writes; nil if it would
 }
 
-// ErrOutcomeUnknown means that the handover timed out waiting for Sentinel to complete or abort the failover.
+// ErrOutcomeUnknown means that Sentinel has neither completed the failover nor left everything as it was.
 var ErrOutcomeUnknown = errors.New("the outcome of the handover is not known yet")
 
 const (
@@ -45,6 +46,7 @@ const (
 	maxNoReplies = 3
 
 	guardNotRestored = "handover: the write guard of the target is not restored yet; its own agent will do that"
+	notEligibleYet   = "handover: a replica is not eligible again yet; its own agent will do that"
 
 	// noPing is a repl-ping-replica-period so long that the primary stops sending PINGs. Each PING advances the replication
 	// offset. A replica that received one more PING than the promoted replica would be ahead of it and need a full sync.
@@ -76,11 +78,6 @@ func Execute(ctx context.Context, c *config.Cluster, source string, wanted ...st
 		return errors.New("the Sentinel of each replica that could take over is in TILT mode")
 	}
 	return h.Run(ctx)
-}
-
-// AllowPromotion sets a non-zero replica-priority on host, so that Sentinel may promote it even if it has not been in sync.
-func AllowPromotion(ctx context.Context, c *config.Cluster, host string) error {
-	return node.RedisAt(c, host).SetPriority(ctx, config.Eligible)
 }
 
 // Run tries the targets in order until a handover succeeds. Targets with the primary's Redis version come first. Within that
@@ -137,9 +134,13 @@ func (h *Handover) Run(ctx context.Context) error {
 
 // chooseExecutor returns the host whose Sentinel will run the failover. That Sentinel will be the slowest to report the new
 // primary. Clients tend to query the first unit's Sentinel, so the last host in targets is preferred.
+//
+// The next target, targets[0], comes last. If its pod were cut off with both the promotion and the only Sentinel that knows of it,
+// the old primary would resume, and lose its writes when that Sentinel returns.
 func (h *Handover) chooseExecutor(targets []string) string {
 	hosts := append(config.Without(h.candidates, h.tried...), targets[len(targets)-1])
 	slices.Reverse(hosts)
+	hosts = append(config.Without(hosts, targets[0]), targets[0])
 	return append(control.Executors(h.source, hosts, h.sentinels), hosts[0])[0] // tryTarget checks the Sentinel again.
 }
 
@@ -168,9 +169,11 @@ func (h *Handover) tryTarget(ctx context.Context, target, executor string) error
 	// Set replica-priority 0 on the other replicas, and note which of them respond. The handover later waits only for these
 	// replicas to catch up. Waiting for an unresponsive replica would prolong the write pause.
 	present := poll.Filter(c.Others(target, h.source), func(host string) bool { return h.makeIneligible(ctx, host) })
-	// Set min-replicas-to-write 0 on the target, or clients would get NOREPLICAS after the promotion until a replica connects.
-	// That is safe, because no other replica can be promoted until the setting is restored.
-	errlog.Warn(node.RedisAt(c, target).SetGuard(ctx, 0), "handover: the write guard of the target cannot be lowered")
+	held, err := h.lockTarget(ctx, target, executor)
+	if err != nil {
+		return fmt.Errorf("the handover lock of the target cannot be taken: %w", err)
+	}
+	defer held.end(ctx)
 	promotesOnly := func(s topology.Sentinel) error { return h.checkPromotesOnly(s, target) }
 	if err := h.waitForSentinel(ctx, sentinel, promotesOnly); err != nil {
 		return fmt.Errorf("the %s is not ready: %w", sentinel, err)
@@ -184,14 +187,17 @@ func (h *Handover) tryTarget(ctx context.Context, target, executor string) error
 		}
 	}
 
-	h.pausedAt = time.Now()
-	if err := h.redis.Suspend(ctx); err != nil {
+	h.pausedAt = poll.Now()
+	if err := h.pauseWrites(ctx); err != nil {
 		return h.abort(ctx, fmt.Errorf("writes cannot be paused: %w", err))
 	}
 	if !poll.Until(c.Limits.CatchUpTimeout, poll.Fast, func() bool { return h.haveCaughtUp(ctx, target, present) }) {
 		if _, err := h.checkCaughtUp(ctx, target); err != nil {
 			return h.abort(ctx, fmt.Errorf("%s did not catch up in time: %w", config.ShortName(target), err))
 		}
+	}
+	if err := held.begin(ctx); err != nil {
+		return h.abort(ctx, fmt.Errorf("the target cannot be paused: %w", err))
 	}
 	// Check again: a replica that has just started may have become eligible meanwhile, and may lack writes that the target has.
 	if err := h.queryReady(ctx, sentinel, target); err != nil {
@@ -201,7 +207,7 @@ func (h *Handover) tryTarget(ctx context.Context, target, executor string) error
 	if node.RedisAt(c, target).IsStopping(ctx) {
 		return h.abort(ctx, errStopping(target))
 	}
-	err := sentinel.FailOver(ctx)
+	err = sentinel.FailOver(ctx)
 	if node.HasErrorCode(err, "NOGOODSLAVE") {
 		return h.abort(ctx, err)
 	}
@@ -211,45 +217,67 @@ func (h *Handover) tryTarget(ctx context.Context, target, executor string) error
 		reply = errlog.RootCause(err).Error()
 	}
 	slog.Info("handover: a Sentinel was asked to fail over", "sentinel", executor, "target", target, "answer", reply)
+	held.watchSentinels(ctx)
 	chosen, isSettled := h.waitForOutcome(ctx, sentinel)
 	if !isSettled {
-		// Undo nothing: the target may already accept writes that the other replicas lack, so they must keep priority 0. The old
-		// primary's own agent will end the write pause.
+		// Undo nothing: the target may be promoted and accept writes that the other replicas lack, so they must keep priority 0.
+		// The old primary's own agent will end the write pause.
 		return fmt.Errorf("%w: the %s was asked to fail over to %s (%s), and has named no new primary within %s",
 			ErrOutcomeUnknown, sentinel, config.ShortName(target), reply, config.SentinelWait)
 	}
-	if chosen == h.source {
+	if chosen == h.source && c.FailoverQuorum != "" && held.target.IsPrimary(ctx) {
+		// Its election goes on, so both stay fenced until their agents know the result.
+		h.savedGuard = config.StartGuard
+		return h.abort(ctx, fmt.Errorf("%w: the %s has forgotten that it promoted %s", ErrOutcomeUnknown, sentinel, config.ShortName(target)))
+	} else if chosen == h.source {
 		return h.abort(ctx, fmt.Errorf("the %s aborted the failover", sentinel))
 	}
-	slog.Info("handover: a replica is promoted", "primary", chosen, "paused", time.Since(h.pausedAt).Round(time.Millisecond))
-	h.finish(ctx, chosen)
+	slog.Info("handover: a replica is promoted", "primary", chosen, "paused", poll.Since(h.pausedAt).Round(time.Millisecond))
+	h.finish(ctx, chosen, held)
 	return nil
 }
 
 // finish completes a handover by making the other nodes promotable replicas of the new primary. The old primary is demoted last,
 // after clients have been redirected. Because the old primary misses new writes in the meantime, it gets replica-priority 0
 // until it has caught up.
-func (h *Handover) finish(ctx context.Context, primary string) {
+func (h *Handover) finish(ctx context.Context, primary string, held *hold) {
+	// Skip the targets of failed attempts, which may be down. Their own agents will restore their replica-priority.
+	others := config.Without(h.candidates, append(h.tried, primary)...)
+	var group poll.Group
+	var isHeld bool // The agents then decide which replica is eligible.
+	group.Go(func() {
+		isHeld = primary == held.target.Host && !held.release(ctx, others)
+		if held.end(ctx); !isHeld {
+			poll.Each(others, func(host string) { h.makeEligible(ctx, host, primary) })
+		}
+	})
+
 	priority, err := h.redis.Priority(ctx)
 	wasEligible := err == nil && priority != config.NotEligible
 	h.makeIneligible(ctx, h.source)
-
-	// Skip the targets of failed attempts, which may be down. Their own agents will restore their replica-priority.
-	others := config.Without(h.candidates, append(h.tried, primary)...)
-	var group sync.WaitGroup
-	for _, host := range others {
-		group.Go(func() { h.makeEligible(ctx, host, primary) })
+	var isDemoted atomic.Bool
+	demote := func() {
+		if !isDemoted.Swap(true) {
+			errlog.Warn(h.redis.Demote(ctx, primary), "handover: the old primary cannot be demoted")
+			if h.redis.IsReplica(ctx) {
+				h.resumeWrites(ctx)
+			}
+		}
 	}
+	// Sentinel sees the priority of the old primary only after the demotion. That must come before it replaces the new primary.
+	group.Go(func() {
+		for !isDemoted.Load() && node.RedisAt(h.cluster, primary).IsPrimary(ctx) {
+			poll.Sleep(poll.Short)
+		}
+		demote()
+	})
 	h.redirectClients(ctx, primary, append(config.Without(h.responsive, h.tried...), primary, h.source))
-	errlog.Warn(h.redis.Demote(ctx, primary), "handover: the old primary cannot be demoted")
-	if h.redis.IsReplica(ctx) {
-		h.resumeWrites(ctx)
-	}
+	demote()
 	slog.Info("handover: done", "primary", primary)
 	group.Wait()
 
 	h.failures.Record(h.restoreGuard(ctx, primary), guardNotRestored)
-	if wasEligible && !h.redis.IsStopping(ctx) {
+	if wasEligible && !isHeld && !h.redis.IsStopping(ctx) {
 		h.restorePriorities(ctx, []string{h.source}, primary)
 	}
 }
@@ -349,7 +377,7 @@ func (h *Handover) waitForSentinel(ctx context.Context, sentinel node.Sentinel, 
 // failover. After a long pause, writes therefore stay blocked until the primary's agent has verified that no failover is
 // running.
 func (h *Handover) abort(ctx context.Context, cause error) error {
-	if !h.pausedAt.IsZero() && time.Since(h.pausedAt) > h.cluster.Pause() && h.mayBeReplaced(ctx) {
+	if !h.pausedAt.IsZero() && poll.Since(h.pausedAt) > h.cluster.Pause() && h.mayBeReplaced(ctx) {
 		h.savedGuard = config.StartGuard
 	}
 	h.resumeWrites(ctx)
@@ -367,6 +395,16 @@ func (h *Handover) mayBeReplaced(ctx context.Context) bool {
 	sentinels := node.QuerySentinels(ctx, c, c.Peers)
 	hasBegun := func(s topology.Sentinel) bool { return s.IsFailingOver() || s.Advertised != h.source }
 	return len(sentinels) == len(c.Peers) || slices.ContainsFunc(sentinels, hasBegun)
+}
+
+// pauseWrites suspends the old primary. A fence that was raised since this attempt began is kept for resumeWrites.
+func (h *Handover) pauseWrites(ctx context.Context) error {
+	fence, err := h.redis.SuspendOverFence(ctx)
+	if node.IsTimeout(err) && h.mayBeReplaced(ctx) {
+		fence = config.StartGuard
+	}
+	h.savedGuard = max(h.savedGuard, fence)
+	return err
 }
 
 // resumeWrites unpauses the old primary and restores the settings that the handover changed. If a request fails, the agent in
@@ -387,6 +425,7 @@ func (h *Handover) checkCaughtUp(ctx context.Context, target string) (offset int
 	} else if !source.IsPrimary() {
 		return 0, fmt.Errorf("%s is no longer the primary", config.ShortName(h.source))
 	}
+	h.finalOffset = source.Offset
 	return source.Offset, h.checkOffset(ctx, target, source.Offset)
 }
 
@@ -410,7 +449,7 @@ func (h *Handover) checkOffset(ctx context.Context, host string, offset int) err
 // instead. Targets of earlier, failed attempts are skipped: they may be down, and a timeout would prolong the write pause.
 func (h *Handover) haveCaughtUp(ctx context.Context, target string, others []string) bool {
 	// Renew the write pause. If this process stalled, the primary's pod agent may have assumed it was dead and unpaused writes.
-	if err := h.redis.Suspend(ctx); err != nil {
+	if err := h.pauseWrites(ctx); err != nil {
 		h.failures.Record(err, "handover: the pause cannot be renewed")
 		return false
 	}
@@ -448,26 +487,37 @@ func (h *Handover) waitForOutcome(ctx context.Context, sentinel node.Sentinel) (
 // restorePriorities makes replicas promotable again once they are in sync, so that Sentinel can fail over if primary fails. It
 // retries, because Sentinel closes connections when it reconfigures a replica, and the reply may be lost.
 func (h *Handover) restorePriorities(ctx context.Context, hosts []string, primary string) {
+	// A fixed offset, because a replica under constant load never reaches the current one.
+	end, err := node.RedisAt(h.cluster, primary).Info(ctx, node.Replication)
+	if err != nil && primary != h.source { // If the old primary is lost, Sentinel needs the choice that it had before.
+		h.failures.Record(err, notEligibleYet)
+		return
+	}
 	poll.Each(hosts, func(host string) {
-		err := poll.Retry(h.cluster.Limits.SyncTimeout, poll.Fast, func() error { return h.restorePriority(ctx, host, primary) })
-		errlog.Warn(err, "handover: a replica is not eligible again yet; its own agent will do that", "replica", host)
+		err := poll.Retry(h.cluster.Limits.SyncTimeout, poll.Fast, func() error {
+			if err := h.checkPromotable(ctx, host, primary, end.Offset); err != nil {
+				return err
+			} else if primary != h.source && node.RedisAt(h.cluster, primary).IsLocked(ctx) {
+				return fmt.Errorf("the handover lock of %s is held", config.ShortName(primary))
+			}
+			return node.RedisAt(h.cluster, host).SetPriority(ctx, config.Eligible)
+		})
+		errlog.Warn(err, notEligibleYet, "replica", host)
 	})
 }
 
-func (h *Handover) restorePriority(ctx context.Context, host, primary string) error {
-	redis := node.RedisAt(h.cluster, host)
-	info, err := redis.Info(ctx, node.DefaultSections)
+// checkPromotable returns an error unless the replica on host has the writes of primary up to offset, also on its volume.
+func (h *Handover) checkPromotable(ctx context.Context, host, primary string, offset int) error {
+	info, err := node.RedisAt(h.cluster, host).Info(ctx, node.DefaultSections)
 	switch {
 	case err != nil:
 		return err
 	case !info.IsInSyncWith(primary):
 		return fmt.Errorf("it is not in sync with %s", config.ShortName(primary))
-	case info.AwaitsStream(h.cluster.StandbyEpoch):
-		return errors.New("it has received nothing since its full sync")
+	case !control.HasCaughtUp(&info, int64(offset), h.cluster.StandbyEpoch):
+		return errors.New("it is still catching up")
 	case !info.IsPersisted(h.cluster):
 		return errors.New("its append-only file lacks data")
-	case primary != h.source && node.RedisAt(h.cluster, primary).IsLocked(ctx):
-		return fmt.Errorf("the handover lock of %s is held", config.ShortName(primary))
 	}
-	return redis.SetPriority(ctx, config.Eligible)
+	return nil
 }

@@ -2,19 +2,20 @@ package quorum
 
 import (
 	"context"
-	"net"
+	"io"
 	"sync/atomic"
 
 	"pod-agent/internal/config"
 	"pod-agent/internal/failover/control"
 	"pod-agent/internal/util/files"
+	"pod-agent/internal/util/poll"
 )
 
 // Elector connects a Unit to the control loop: it reports the unit's state, and runs the tasks that the loop decides on. The
 // zero value is ready to use.
 type Elector struct {
 	Unit
-	port       net.Listener
+	port       io.Closer
 	isBusy     atomic.Bool // a task is running
 	backlogTTL int         // original repl-backlog-ttl while keepBacklog has disabled it; otherwise 0
 }
@@ -53,7 +54,7 @@ func (e *Elector) Observe(ctx context.Context) control.Quorum {
 
 func (e *Elector) reconcilePort(ctx context.Context, c *config.Cluster) (err error) {
 	if isDesired := c.FailoverQuorum != ""; isDesired && e.port == nil {
-		e.port, err = e.listen(ctx, c)
+		e.port, err = Local.Listen(ctx, c, e.handle)
 	} else if !isDesired && e.port != nil {
 		files.CloseQuietly(e.port)
 		e.port = nil
@@ -64,10 +65,10 @@ func (e *Elector) reconcilePort(ctx context.Context, c *config.Cluster) (err err
 // Start runs a task in the background, and passes its result to done. The last Observe must have reported IsIdle.
 func (e *Elector) Start(ctx context.Context, c *config.Cluster, a control.Action, done func(error)) {
 	e.isBusy.Store(true)
-	go func() {
+	poll.Go(func() {
 		defer e.isBusy.Store(false)
 		done((&task{e, c}).run(ctx, a))
-	}()
+	})
 }
 
 func (k *task) run(ctx context.Context, a control.Action) error {

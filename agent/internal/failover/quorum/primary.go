@@ -12,10 +12,8 @@ import (
 	"pod-agent/internal/config"
 	"pod-agent/internal/failover/control"
 	"pod-agent/internal/failover/topology"
-	"pod-agent/internal/juju/notify"
 	"pod-agent/internal/redis/node"
 	"pod-agent/internal/util/errlog"
-	"pod-agent/internal/util/files"
 	"pod-agent/internal/util/poll"
 )
 
@@ -105,7 +103,7 @@ func (k *task) campaign(ctx context.Context, own Response) error {
 // and to report its final offset. If the replies show that this unit has every write that a majority acknowledged, this unit wins
 // and lets the replicas connect.
 func (k *task) startGeneration(ctx context.Context, g Generation) error {
-	began := time.Now()
+	began := poll.Now()
 	own, err := k.unit.promise(ctx, k.cluster, g)
 	if err != nil {
 		if k.unit.IsClosed() {
@@ -127,7 +125,7 @@ func (k *task) startGeneration(ctx context.Context, g Generation) error {
 	k.report(&Status{})
 	k.attach(ctx, own, func(all responses) bool { return all.votes().IsMajority(g.Members, k.existing()) })
 	slog.Info("quorum: a generation has started, with this unit as its primary",
-		"generation", g.Number, "members", len(g.Members), "took", time.Since(began).Round(time.Millisecond))
+		"generation", g.Number, "members", len(g.Members), "took", poll.Since(began).Round(time.Millisecond))
 	return nil
 }
 
@@ -244,7 +242,7 @@ func (k *task) whilePaused(ctx context.Context, change func() error) error {
 	} else if guard >= config.StartGuard {
 		return change()
 	}
-	pausedAt := time.Now()
+	pausedAt := poll.Now()
 	if err = redis.Suspend(ctx); err == nil {
 		err = change()
 		poll.Until(c.Limits.CatchUpTimeout, poll.Fast, func() bool {
@@ -254,7 +252,7 @@ func (k *task) whilePaused(ctx context.Context, change func() error) error {
 	}
 	// Suspend raised min-replicas-to-write. If the pause was short, restore the old value now. A long pause may have triggered a
 	// Sentinel failover. In that case writes stay blocked until the agent's supervisor loop finds them safe.
-	if time.Since(pausedAt) < c.Pause() {
+	if poll.Since(pausedAt) < c.Pause() {
 		err = errlog.Join(err, redis.SetGuard(ctx, guard))
 	}
 	return errlog.Join(err, redis.Resume(ctx))
@@ -267,12 +265,9 @@ func (k *task) report(found *Status) {
 	if reflect.DeepEqual(before, found) || !before.needsAttention() && !found.needsAttention() {
 		return
 	}
-	if found == nil || !found.IsWaiting {
-		files.Discard(config.QuorumWaiting)
-	} else {
-		files.WriteReport(config.QuorumWaiting, found)
+	if found != nil && found.IsWaiting {
 		slog.Warn("quorum: this primary may lack confirmed writes, and waits",
 			"silent", shortNames(found.Silent), "successor", config.ShortName(found.Successor))
 	}
-	notify.Charm(notify.Soon)
+	Local.Announce(found)
 }

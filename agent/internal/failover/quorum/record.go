@@ -14,9 +14,9 @@ type storedRecord struct {
 	Record     Record
 }
 
-// loadRecord reads this unit's election state from the volume. activation is an ID that changes each time failover-quorum is
+// LoadRecord reads this unit's election state from the volume. activation is an ID that changes each time failover-quorum is
 // enabled. State saved under another ID is deleted as outdated, because failovers may have happened while the option was off.
-func loadRecord(activation string) (Record, error) {
+func (container) LoadRecord(activation string) (Record, error) {
 	text, err := files.ReadIfExists(config.QuorumRecord)
 	if err != nil || text == "" {
 		return Record{}, err
@@ -30,7 +30,9 @@ func loadRecord(activation string) (Record, error) {
 	return Record{}, files.RemoveDurably(config.QuorumRecord)
 }
 
-func storeRecord(activation string, record Record) error {
+func (container) RemoveRecord() error { return files.RemoveDurably(config.QuorumRecord) }
+
+func (container) StoreRecord(activation string, record Record) error {
 	text, err := json.Marshal(storedRecord{activation, record})
 	if err != nil {
 		return err

@@ -1,24 +1,16 @@
 package quorum
 
 import (
-	"bufio"
 	"context"
-	"crypto/subtle"
-	"crypto/tls"
 	"encoding/json"
 	"errors"
 	"fmt"
-	"io"
-	"net"
 	"slices"
-	"strings"
-	"time"
 
 	"pod-agent/internal/config"
 	"pod-agent/internal/redis/node"
-	"pod-agent/internal/redis/resp"
 	"pod-agent/internal/util/errlog"
-	"pod-agent/internal/util/files"
+	"pod-agent/internal/util/poll"
 )
 
 // Agents exchange RESP requests on config.QuorumPort, using Redis's TLS settings and the charm's password.
@@ -41,14 +33,8 @@ type request struct {
 	Floor      int64
 }
 
-const (
-	maxWords       = 8
-	maxWordBytes   = 64 << 10
-	maxConnections = 64
-
-	// Multiplier of Limits.ReplyTimeout for requests that save election state to the volume, which may be slow.
-	storeTimeoutFactor = 5
-)
+// Multiplier of Limits.ReplyTimeout for requests that save election state to the volume, which may be slow.
+const storeTimeoutFactor = 5
 
 // call sends a request to the agent of a host.
 func call(ctx context.Context, c *config.Cluster, host string, action verb, r request) (Response, error) {
@@ -96,7 +82,7 @@ func (all responses) ready() responses {
 func gather(known responses, hosts []string, failures *errlog.Log, call func(host string) (Response, error), isEnough func(responses) bool) responses {
 	incoming := make(chan *Response, len(hosts))
 	for _, host := range hosts {
-		go func() {
+		poll.Go(func() {
 			response, err := call(host)
 			failures.Record(err, "quorum: a unit did not vote", "unit", config.ShortName(host))
 			if err == nil {
@@ -104,101 +90,20 @@ func gather(known responses, hosts []string, failures *errlog.Log, call func(hos
 			} else {
 				incoming <- nil
 			}
-		}()
+		})
 	}
 	for range hosts {
 		if isEnough != nil && isEnough(known) {
 			break
 		}
-		if response := <-incoming; response != nil {
+		if response := poll.Receive(incoming); response != nil {
 			known = append(known, *response)
 		}
 	}
 	return known
 }
 
-// listen opens the quorum port and serves requests in the background until the listener is closed.
-func (u *Unit) listen(ctx context.Context, c *config.Cluster) (net.Listener, error) {
-	// Like Redis, listen on all addresses unless the host is an IP address.
-	port, err := net.ListenTCP("tcp", &net.TCPAddr{IP: net.ParseIP(c.Host), Port: config.QuorumPort})
-	if err != nil {
-		return nil, err
-	}
-	go func() {
-		var failures errlog.Log
-		slots := make(chan struct{}, maxConnections)
-		for {
-			slots <- struct{}{}
-			connection, err := port.Accept()
-			if errors.Is(err, net.ErrClosed) {
-				return
-			}
-			failures.Record(err, "quorum: a connection cannot be accepted")
-			go func() {
-				defer func() { <-slots }()
-				if err == nil {
-					defer files.CloseQuietly(connection)
-					failures.Record(u.serve(ctx, c.Reload(), connection), "quorum: a request cannot be answered")
-				}
-			}()
-		}
-	}()
-	return port, nil
-}
-
-// serve handles one connection to the quorum port. Any pod can reach the port, so malformed requests and dropped connections are
-// not returned as errors.
-func (u *Unit) serve(ctx context.Context, c *config.Cluster, connection net.Conn) error {
-	extendDeadline := func() error {
-		return connection.SetDeadline(time.Now().Add(storeTimeoutFactor * c.Limits.ReplyTimeout))
-	}
-	if err := extendDeadline(); err != nil {
-		return err
-	}
-	if served := c.Metrics.Certificate; served.Cert != "" {
-		settings, err := node.ServerTLS(c, served.Cert, served.Key)
-		if err != nil {
-			return err
-		}
-		connection = tls.Server(connection, settings)
-	}
-	commands, isAuthenticated := bufio.NewReader(connection), false
-	for {
-		words, readErr := resp.ReadWords(commands, maxWords, maxWordBytes)
-		reply := "-NOAUTH only the pod agents use this port"
-		switch {
-		case readErr != nil:
-		case len(words) == 3 && strings.EqualFold(words[0], "AUTH"):
-			if isAuthenticated = isCharmPassword(ctx, c, words[2]); isAuthenticated {
-				reply = "+OK"
-			}
-		case len(words) == 2 && isAuthenticated:
-			// Keep a connection in use open, unless the password or the certificate has changed since it was accepted.
-			current := c.Reload()
-			if current.Password == c.Password && current.Metrics.Certificate == c.Metrics.Certificate {
-				if err := extendDeadline(); err != nil {
-					return err
-				}
-			}
-			if text, err := u.handle(ctx, current, verb(words[0]), words[1]); err != nil {
-				reply = "-ERR " + strings.Join(strings.Fields(err.Error()), " ")
-			} else {
-				reply = "+" + string(text)
-			}
-		}
-		if _, err := io.WriteString(connection, reply+"\r\n"); err != nil || readErr != nil {
-			return nil
-		}
-	}
-}
-
-// isCharmPassword reports whether password is valid for the charm's Redis user. It accepts the configured password, and any
-// password that the local Redis accepts. The second check is needed because units learn a rotated password at different times.
-func isCharmPassword(ctx context.Context, c *config.Cluster, password string) bool {
-	return subtle.ConstantTimeCompare([]byte(password), []byte(c.Password)) == 1 || node.LocalRedis(c).AcceptsPassword(ctx, password)
-}
-
-func (u *Unit) handle(ctx context.Context, c *config.Cluster, action verb, payload string) ([]byte, error) {
+func (u *Unit) handle(ctx context.Context, c *config.Cluster, action, payload string) ([]byte, error) {
 	var r request
 	if err := json.Unmarshal([]byte(payload), &r); err != nil {
 		return nil, err
@@ -206,7 +111,7 @@ func (u *Unit) handle(ctx context.Context, c *config.Cluster, action verb, paylo
 		return nil, errors.New("the option does not apply on this unit yet")
 	}
 	response, err := Response{}, fmt.Errorf("no such request: %.20q", action)
-	switch action {
+	switch verb(action) {
 	case verbVote:
 		response, err = u.vote(ctx, c)
 	case verbPromise:

@@ -52,3 +52,30 @@ func TestHandoverNeedsVotesOfTargetAndMajority(t *testing.T) {
 		}
 	}
 }
+
+func TestLaterPromiseNeedsMajorityOfItsMembers(t *testing.T) {
+	before, after := []string{"a", "b", "c"}, []string{"a", "b", "c", "d", "e"}
+	joined := Record{Joined: Generation{1, "a", before}}
+	promised := Record{Joined: joined.Joined, Promised: []Generation{{2, "c", after}}}
+	if votes := (Votes{VoteOf("a", joined, Progress{}, true), VoteOf("b", promised, Progress{}, true)}); votes.Prove("a", after) {
+		t.Error("two of five members prove the primary")
+	}
+}
+
+func TestRecordRefusesEarlierGenerations(t *testing.T) {
+	members := []string{"a", "b", "c"}
+	record := Record{Joined: Generation{1, "a", members}, Promised: []Generation{{3, "b", members}}}
+	if _, err := record.Promise(Generation{3, "c", members}); err == nil {
+		t.Error("one generation is promised twice")
+	}
+	if _, err := record.Join(Generation{2, "c", members}); err == nil {
+		t.Error("an earlier generation is joined")
+	}
+}
+
+func TestReplicaBelowItsFloorHasNothing(t *testing.T) {
+	record := Record{Joined: Generation{1, "a", []string{"a", "b", "c"}}}
+	if vote := VoteOf("b", record, Progress{HasJoined: true, ReplID: "id", Floor: 9, Offset: 5}, true); vote.Has != (Position{}) {
+		t.Errorf("it has %v", vote.Has)
+	}
+}

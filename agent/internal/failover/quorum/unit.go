@@ -6,14 +6,13 @@ import (
 	"errors"
 	"log/slog"
 	"slices"
-	"sync"
 	"sync/atomic"
 
 	"pod-agent/internal/config"
 	"pod-agent/internal/failover/topology"
 	"pod-agent/internal/redis/node"
 	"pod-agent/internal/util/errlog"
-	"pod-agent/internal/util/files"
+	"pod-agent/internal/util/poll"
 )
 
 // Unit holds this unit's quorum state and controls replication on the local Redis. The zero value is ready to use.
@@ -21,7 +20,7 @@ import (
 // A unit is "blank" if it has no saved election state (Record), because it is new or has lost its volume. A primary is "open"
 // once it has won an election and created the ACL user that its replicas log in as. Without that user it is "closed".
 type Unit struct {
-	lock       sync.Mutex
+	lock       poll.Mutex
 	host       string
 	activation string // ID that changes each time failover-quorum is enabled; empty while it is off
 	record     Record
@@ -140,11 +139,11 @@ func (u *Unit) publish() { u.isClosed.Store(!u.record.IsBlank() && !u.redis.isOp
 
 func (u *Unit) forget() error {
 	u.record, u.isUnstored = Record{}, false
-	return files.RemoveDurably(config.QuorumRecord)
+	return Local.RemoveRecord()
 }
 
 func (u *Unit) activate(c *config.Cluster) error {
-	record, err := loadRecord(c.FailoverQuorum)
+	record, err := Local.LoadRecord(c.FailoverQuorum)
 	if err == nil {
 		u.host, u.activation, u.record, u.isUnstored = c.Host, c.FailoverQuorum, record, false
 		u.publish()
@@ -165,9 +164,9 @@ func (u *Unit) store(record Record, err error) error {
 	}
 	isUnstored := u.mayLackWrites(record)
 	if isUnstored {
-		err = files.RemoveDurably(config.QuorumRecord)
+		err = Local.RemoveRecord()
 	} else {
-		err = storeRecord(u.activation, record)
+		err = Local.StoreRecord(u.activation, record)
 	}
 	if err != nil {
 		return err
@@ -352,14 +351,16 @@ func (u *Unit) join(ctx context.Context, c *config.Cluster, g Generation, proces
 		} else if p.progress.IsAttached && u.record.Joined.Number == g.Number {
 			// The primary repeats a slow request. Reconnecting would make it refuse writes, if this is its only replica so far.
 			return nil
-		} else if err := u.store(u.record.Join(g)); err != nil {
+		}
+		// Close first: a former primary that is still open with the new record would act as the primary of g.
+		joined, err := u.record.Join(g)
+		if err == nil {
+			err = u.close(ctx, c)
+		}
+		if err := u.store(joined, err); err != nil {
 			return err
 		}
-		closeErr := u.close(ctx, c)
 		p.progress, p.isChosen = Progress{HasJoined: true, Floor: floor}, false
-		if closeErr != nil {
-			return closeErr
-		}
 		user := config.FencedUser
 		if slices.Contains(g.Members, c.Host) {
 			user = userOf(u.activation, g)

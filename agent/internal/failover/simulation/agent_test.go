@@ -1,12 +1,18 @@
 package simulation
 
 import (
-	"cmp"
-	"slices"
-	"strconv"
+	"context"
+	"strings"
 
+	"pod-agent/internal/config"
 	"pod-agent/internal/failover/control"
+	"pod-agent/internal/failover/handover"
+	"pod-agent/internal/failover/quorum"
+	"pod-agent/internal/failover/shutdown"
 	"pod-agent/internal/failover/topology"
+	"pod-agent/internal/redis/node"
+	"pod-agent/internal/util/errlog"
+	"pod-agent/internal/util/poll"
 )
 
 // agent is the state of supervisor.loop.
@@ -15,10 +21,16 @@ type agent struct {
 	process        control.Process
 	peers, primary *query
 	lastSentinel   topology.Sentinel
-	election       *task
 	tickAt         instant
 	snapshot       control.Snapshot
 
+	voter    quorum.Elector
+	election *task          // a slow call of voter.Observe
+	elected  control.Quorum // its result
+	handle   quorum.Handler // nil while the port is closed
+	status   *quorum.Status // as last announced
+
+	isSuspended      bool // a script holds back its ticks
 	hasFailedToWrite bool // Redis has exited for that reason
 }
 
@@ -26,11 +38,12 @@ func (u *unit) startAgent() {
 	a := &agent{}
 	u.agent = a
 	u.spawn(func(t *task) {
+		var tickedAt instant
+		isDue := func() bool { return !a.isSuspended && t.now > tickedAt && (a.hasReply() || t.now >= a.tickAt) }
 		for {
 			t.tick(a)
-			for isDue := false; !isDue; isDue = a.hasReply() || t.now >= a.tickAt {
-				t.sleep(step)
-			}
+			tickedAt = t.now
+			t.suspend(never, isDue)
 		}
 	})
 }
@@ -43,6 +56,7 @@ func (a *agent) hasReply() bool {
 func (t *task) tick(a *agent) {
 	if t.redis == nil && !a.process.Started.IsZero() {
 		a.process = control.Process{HasCrashed: !a.memory.HasLoaded, IsStopping: a.process.IsStopping}
+		a.voter.NoteExit()
 		a.memory, a.hasFailedToWrite = a.memory.AfterExit(a.hasFailedToWrite), false
 	}
 	if t.redis == nil && a.process.IsStopping {
@@ -70,8 +84,8 @@ func (t *task) tick(a *agent) {
 
 func (t *task) observe(a *agent) *control.Snapshot {
 	s := &a.snapshot
-	*s = control.Snapshot{Cluster: t.cluster, Process: a.process, Quorum: t.observeQuorum()}
-	s.Volume.Space = t.space()
+	*s = control.Snapshot{Cluster: t.cluster, Process: a.process, Quorum: t.observeQuorum(a)}
+	s.Volume.Space, s.Volume.MayStartEmpty = t.space(), t.mayStartEmpty
 	if a.peers.poll() {
 		s.Peers, a.peers = a.peers.result, nil
 	}
@@ -81,6 +95,8 @@ func (t *task) observe(a *agent) *control.Snapshot {
 	if t.redis == nil {
 		if s.Peers, s.Volume.Data = t.survey(), topology.NoData; t.volume.aof != nil {
 			s.Volume.Data, s.Volume.IsLarge = topology.AOF, t.copyTime > second
+		} else if t.volume.isBlank {
+			s.Volume.Data, s.Volume.HasEmptyAOF = topology.AOF, true
 		}
 		named, _ := topology.MajorityPrimary(t.cluster.Peers, s.Peers.Sentinels)
 		s.Upstream = t.observeUpstream(s.Peers.RedisAt(named))
@@ -91,7 +107,7 @@ func (t *task) observe(a *agent) *control.Snapshot {
 	} else if t.sentinel == nil || t.since(t.sentinel.ranAt) > replyTimeout {
 		a.lastSentinel = topology.Sentinel{}
 	}
-	t.poll(replyTimeout, func() bool { return t.redisReply(t.unit) != topology.Stalled })
+	t.awaitReply(t.unit, (*unit).redisReply, replyTimeout)
 	s.Sentinel, s.Redis = a.lastSentinel, t.readRedis(t.unit)
 	if s.Redis.Reply == topology.Stalled {
 		s.Peers = t.survey()
@@ -102,79 +118,151 @@ func (t *task) observe(a *agent) *control.Snapshot {
 }
 
 func (t *task) observeUpstream(primary *topology.Redis) control.Upstream {
-	return control.Upstream{AcceptsReplicas: primary.IsPrimary() && (!t.hasQuorum || t.at(primary.Host).redis.isOpen())}
+	if !primary.IsPrimary() {
+		return control.Upstream{}
+	}
+	upstream := t.at(primary.Host).redis
+	return control.Upstream{AcceptsReplicas: !t.hasQuorum || upstream != nil && (upstream.isOpen() || upstream.login == config.ReplicationUser)}
+}
+
+// observeQuorum waits for the election state for at most one step.
+func (t *task) observeQuorum(a *agent) (state control.Quorum) {
+	if !t.hasQuorum {
+		return state
+	}
+	if a.election == nil {
+		a.election = t.fork(func() { a.elected = a.voter.Observe(context.Background()) })
+		a.election.run()
+	}
+	if t.await(step, func() bool { return a.election.isDone }) {
+		state, a.election = a.elected, nil
+	}
+	state.IsClosed, state.IsWaiting = a.voter.IsClosed(), a.voter.IsWaiting()
+	return state
 }
 
 func (t *task) applyAll(seen *topology.Redis, actions []control.Action) {
-	isOutdated := false
+	ctx, c, isOutdated := context.Background(), t.cluster, false
 	for _, a := range actions {
+		record := func(err error) { errlog.Warn(err, "cannot "+string(a.Kind)) }
 		switch a.Kind {
 		case control.Log, control.ReportReady, control.NotifyCharm:
 		case control.StartPrimary, control.StartFencedPrimary, control.StartReplica, control.StartEmptyReplica:
 			t.note(string(a.Kind), a.Host)
-			t.startRedis(a)
-			t.agent.process = control.Process{Started: t.clock(), IsStopping: t.agent.process.IsStopping}
+			record(t.launch(a))
+		case control.DiscardPermit:
+			t.mayStartEmpty = false
 		case control.Stop, control.Kill, control.KillStalled:
 			t.note(string(a.Kind))
 			t.killRedis()
 			return
 		case control.RequestFailover:
-			t.spawn(func(t *task) { t.requestFailover(a.Hosts) })
+			poll.Go(func() { t.requestFailover(a.Hosts) })
 		case control.HandOver:
 			t.note(string(a.Kind))
-			t.spawn(func(t *task) { t.handOver(t.unit) })
+			poll.Go(func() { record(handover.Execute(ctx, c, c.Host)) })
 		case control.WithdrawReplica, control.ResumePrimary:
-			t.spawn(func(t *task) { t.onRedis(t.at(a.Host), func(r *redis) { r.apply(nil, a) }) })
+			poll.Go(func() { record(t.send(node.RedisAt(c, a.Host), nil, a)) })
 		case control.Bootstrap, control.Campaign, control.Maintain, control.JoinUnchecked:
-			t.startElectionTask(a.Kind)
+			t.agent.voter.Start(ctx, c, a, record)
 		default:
-			isOutdated = isOutdated || !t.onRedis(t.unit, func(r *redis) { r.apply(seen, a) })
+			if !isOutdated {
+				t.note(string(a.Kind), a.Host, a.Message)
+				isOutdated = node.IsTimeout(t.send(node.LocalRedis(c), seen, a))
+			}
 		}
 	}
 }
 
-func (r *redis) apply(seen *topology.Redis, a control.Action) {
-	r.note(string(a.Kind), cmp.Or(a.Host, strconv.Itoa(a.Value)))
-	switch a.Kind {
+func (t *task) launch(a control.Action) error {
+	settings, err := t.agent.voter.Prepare(t.volume.aof != nil || t.volume.isBlank, a.Kind == control.StartEmptyReplica)
+	if err != nil {
+		return err
+	}
+	login := config.ReplicationUser
+	for _, line := range settings {
+		_, login, _ = strings.Cut(line, " ")
+	}
+	t.startRedis(a, login)
+	t.agent.process = control.Process{Started: t.clock(), IsStopping: t.agent.process.IsStopping}
+	return nil
+}
+
+// send is supervisor.send.
+func (t *task) send(to node.Redis, seen *topology.Redis, a control.Action) error {
+	switch ctx := context.Background(); a.Kind {
 	case control.SetGuard:
-		r.changeGuard(seen, a.Value)
+		return to.ChangeGuard(ctx, seen, a.Value)
 	case control.SetPriority:
-		r.priority = a.Value
+		return to.SetPriority(ctx, a.Value)
 	case control.WithdrawReplica:
-		r.withdraw()
+		return to.SetPriority(ctx, config.NotEligible)
+	case control.ResumePings:
+		return to.Set(ctx, config.PingSetting, config.PingSeconds)
 	case control.ServeStaleData:
-		r.servesStaleData = true
+		return to.Set(ctx, config.StaleDataSetting, "yes")
 	case control.EnableAOF:
-		r.hasAOF, r.rewrittenAt = true, r.now+r.copyTime
+		return to.Set(ctx, "appendonly", "yes")
 	case control.Resume, control.ResumePrimary:
-		r.isPaused = false
+		return to.Resume(ctx)
 	case control.CloseReplicaLinks:
-		r.closeLinks()
+		return to.Disconnect(ctx, node.ReplicaLinks)
 	case control.CloseClient:
-		r.locks = slices.DeleteFunc(r.locks, func(l *lock) bool { return l.id == a.Value })
+		return to.Do(ctx, node.Command{"CLIENT", "KILL", "ID", a.Value})
 	case control.Promote:
-		r.promote()
+		return to.TakeMasterRole(ctx)
 	case control.Follow:
-		r.demote(r.at(a.Host))
+		return to.Demote(ctx, a.Host)
 	case control.StepDown:
-		if r.withdraw(); !r.isLoading() {
-			r.demote(r.at(a.Host))
-		}
-	default:
-		r.fail("the model cannot %s", a.Kind)
+		return to.StepDown(ctx, a.Host)
 	}
+	t.fail("the model cannot %s", a.Kind)
+	return nil
 }
 
-func (t *task) requestFailover(executors []string) {
-	t.agent.process.IsFailoverRefused = false
+func (u *unit) requestFailover(executors []string) {
+	a := u.agent
+	a.process.IsFailoverRefused = false
 	for _, host := range executors {
-		u, isAccepted := t.at(host), false
-		hasReplied := t.onSentinel(u, func(s *sentinel) { isAccepted = s.force() })
-		if isAccepted || !hasReplied && t.sentinelReply(u) != topology.Refused {
+		err := node.SentinelAt(u.cluster, host).FailOver(context.Background())
+		if isRefused := node.IsConnRefused(err) || node.HasErrorCode(err, "NOGOODSLAVE"); !isRefused {
 			return
 		}
 	}
-	t.agent.process.IsFailoverRefused = true
+	a.process.IsFailoverRefused = true
+}
+
+// handOver runs the command "pod-agent handover" in this pod.
+func (u *unit) handOver(source *unit, wanted ...string) (kill func()) {
+	owner, isKilled := u.agent, false
+	u.spawnWhile(func() bool { return owner != nil && u.agent == owner && !isKilled }, func(*task) {
+		errlog.Warn(handover.Execute(context.Background(), u.cluster, source.host, wanted...), "the handover has failed")
+	})
+	return func() {
+		u.note("FAULT: the handover is killed")
+		isKilled = true
+	}
+}
+
+// stopPod terminates the pod. Kubernetes then recreates it, unless its unit has been removed.
+func (u *unit) stopPod() {
+	if !u.isUp || u.agent.process.IsStopping {
+		return
+	}
+	u.note("pod stops")
+	u.agent.process.IsStopping = true
+	u.spawn(func(t *task) {
+		stop := func() {
+			poll.Sleep(step + u.upTo(2*step))
+			u.killRedis()
+		}
+		if r := u.redis; r != nil {
+			shutdown.Run(context.Background(), u.cluster, shutdown.Process{IsRunning: func() bool { return u.redis == r }, Stop: stop})
+		}
+		t.sleep(2 * step) // Sentinel stops after Redis.
+		u.killPod()
+		u.after(second+u.upTo(4*second), u.startPod)
+	})
 }
 
 func (u *unit) killRedis() {

@@ -2,21 +2,33 @@ package simulation
 
 import (
 	"slices"
+	"time"
 
 	"pod-agent/internal/config"
+	"pod-agent/internal/failover/topology"
 )
 
 const reviveAfter = 60 * second
 
 // configure writes cluster.json.
-func (u *unit) configure() {
-	u.cluster = &config.Cluster{
-		Host: u.host, Peers: u.planned, Leaving: u.leaving, MinReplicas: len(u.planned) / 2, MaxLag: maxLag,
+func (u *unit) configure() { u.cluster = u.configFor(u.planned, u.leaving) }
+
+func (u *unit) configFor(planned, leaving []string) *config.Cluster {
+	c := &config.Cluster{
+		Host: u.host, Peers: planned, Leaving: leaving, MaxLag: maxLag,
+		App: "u", Local: localHost, RedisPort: redisPort, SentinelPort: sentinelPort, User: charmUser, SystemUsers: []string{charmUser},
 		PauseMS: int(downAfter/ms) - 500, Limits: config.DefaultLimits,
 	}
-	if u.hasQuorum {
-		u.cluster.FailoverQuorum = "on"
+	if n := len(planned); n >= 3 {
+		c.MinReplicas = n - (n/2 + 1)
 	}
+	if u.isVolatile {
+		c.Persistence = config.NoPersistence
+	}
+	if u.hasQuorum {
+		c.FailoverQuorum = "on"
+	}
+	return c
 }
 
 func (u *unit) writeSentinelConf(primary *unit) {
@@ -29,24 +41,37 @@ func (u *unit) writeSentinelConf(primary *unit) {
 // plan changes the units. Each learns of that in a hook of its own.
 func (w *world) plan(planned, leaving []string) {
 	w.planned, w.leaving = planned, leaving
+	w.fewestUnits, w.mostUnits = min(w.fewestUnits, len(planned)), max(w.mostUnits, len(planned))
 	for _, u := range w.units {
 		u.after(w.upTo(2*second), u.configure)
 	}
 }
 
-// scale goes from three units to five, or from five to three.
-func (u *unit) scale() {
-	if len(u.planned) == maxUnits {
-		u.note("scale down")
-		u.plan(hosts[:3], hosts[3:])
-	} else if len(u.leaving) == 0 && !u.units[3].isUp && !u.units[4].isUp {
-		u.note("scale up")
-		u.plan(hosts, nil)
-		for _, added := range u.units[3:] {
-			added.volume = volume{}
-			added.after(u.upTo(3*second), added.startPod)
-		}
+// scale adds or removes the units with the highest numbers, unless the last removal is still in progress.
+func (w *world) scale(size int) {
+	before := len(w.planned)
+	if slices.ContainsFunc(w.units[before:], func(u *unit) bool { return u.isUp }) || len(w.leaving) > 0 {
+		return
+	} else if size < before {
+		w.units[0].note("scale down", size)
+		w.plan(hosts[:size], hosts[size:before])
+		return
 	}
+	w.units[0].note("scale up", size)
+	w.plan(hosts[:size], nil)
+	for _, added := range w.units[before:size] {
+		added.volume = volume{}
+		added.after(w.upTo(3*second), added.startPod)
+	}
+}
+
+// otherSize returns a size to scale to. The option failover-quorum needs three units.
+func (w *world) otherSize() int {
+	sizes := []int{1, 2, 3, 5}
+	if w.hasQuorum {
+		sizes = []int{3, 5}
+	}
+	return oneOf(w, slices.DeleteFunc(sizes, func(n int) bool { return n == len(w.planned) || max(n-len(w.planned), len(w.planned)-n) > 2 })...)
 }
 
 // agreedPrimary returns the unit that a majority of the Sentinels names, or nil.
@@ -67,7 +92,9 @@ func (w *world) agreedPrimary() *unit {
 func (w *world) runCharm() {
 	isBusy := func(u *unit) bool { return u.sentinel == nil || u.sentinel.stage != idle }
 	switch primary := w.agreedPrimary(); {
-	case primary == nil || w.now <= w.faultsUntil || slices.ContainsFunc(w.plannedUnits(), isBusy):
+	case w.now <= w.faultsUntil || slices.ContainsFunc(w.plannedUnits(), isBusy):
+	case primary == nil:
+		w.breakTie()
 	case primary.redis == nil:
 		w.revive(primary)
 	case !primary.redis.isPrimary():
@@ -75,38 +102,67 @@ func (w *world) runCharm() {
 		if target := primary.redis.primary.redis; target != nil && target.primary == primary && target.data != nil {
 			target.appoint()
 		}
-	case primary.redis.isHandingOver():
+	case primary.redis.isHandingOver(), w.knowsLaterFailover(primary):
 	case slices.Contains(w.leaving, primary.host):
-		primary.spawn(func(t *task) { t.handOver(primary) })
+		primary.handOver(primary)
 	default:
 		w.removeUnits()
 		w.repairSentinels(primary)
 	}
 }
 
+// breakTie models _winner_of_tie.
+func (w *world) breakTie() {
+	serving := slices.DeleteFunc(slices.Clone(w.plannedUnits()), func(u *unit) bool { return !u.redis.isPrimary() })
+	if len(serving) != 1 || serving[0].redis.isHandingOver() {
+		return
+	}
+	primary := serving[0]
+	isTied := func(u *unit) bool { return u.sentinel.configEpoch == max(primary.sentinel.configEpoch, 1) }
+	votes := count(w.plannedUnits(), func(u *unit) bool { return u.sentinel.named == primary })
+	if 2*votes == len(w.planned) && count(w.plannedUnits(), isTied) == len(w.planned) {
+		w.repairSentinels(primary)
+	}
+}
+
+func (w *world) knowsLaterFailover(primary *unit) bool {
+	return primary.sentinel == nil || slices.ContainsFunc(w.units, func(u *unit) bool {
+		return u.sentinel != nil && u.sentinel.named != primary && u.sentinel.configEpoch > primary.sentinel.configEpoch
+	})
+}
+
 func (w *world) revive(primary *unit) {
-	var newest *redis
-	for _, u := range w.plannedUnits() {
-		if r := u.redis; r != nil && r.data != nil && (newest == nil || r.data.at > newest.data.at) {
-			newest = r
+	if w.isVolatile && !slices.ContainsFunc(w.units, (*unit).hasCopy) {
+		primary.mayStartEmpty = true
+	}
+	var candidates []topology.Candidate
+	for _, u := range w.units {
+		if r := u.redis; r != nil && r.data != nil {
+			candidates = append(candidates, topology.Candidate{Host: u.host, Stream: r.stream, CurrentAt: time.Unix(0, int64(r.data.at))})
 		}
 	}
-	if newest != nil && w.since(newest.sentinel.servers[primary.id].pongAt) > reviveAfter {
+	if len(candidates) == 0 {
+		return
+	}
+	if newest := w.at(topology.Rank(candidates)[0].Host).redis; w.since(newest.sentinel.servers[primary.id].pongAt) > reviveAfter {
 		newest.appoint()
 	}
 }
 
 func (r *redis) appoint() {
 	r.note("the charm appoints this unit")
-	r.priority, r.wasAppointed = config.Eligible, true
+	r.priority, r.isAppointed = config.Eligible, true
 	r.sentinel.force()
 }
 
+// removeUnits models leaving_steps: a unit that a running failover has promoted stays.
 func (w *world) removeUnits() {
-	if len(w.leaving) > 0 {
+	isPromoted := func(host string) bool { return w.at(host).redis.isPrimary() && w.failoverLeader() != nil }
+	if len(w.leaving) > 0 && !slices.ContainsFunc(w.leaving, isPromoted) {
 		w.plan(w.planned, nil)
-		w.units[3].stopPod()
-		w.units[4].stopPod()
+		for _, u := range w.units[len(w.planned):] {
+			u.stopPod()
+		}
 	}
 }
 

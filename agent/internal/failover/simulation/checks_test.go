@@ -8,37 +8,44 @@ import (
 
 	"pod-agent/internal/config"
 	"pod-agent/internal/failover/control"
-	"pod-agent/internal/failover/quorum"
 )
 
-// write is an acknowledged write. With its predecessors, it is also the dataset that resulted from it; nil is no data.
-type write struct {
-	previous *write
-	number   int // of writes in the dataset
-	at       instant
-}
-
-func (data *write) includes(other *write) bool {
-	for data != nil && data.number > other.number {
-		data = data.previous
-	}
-	return data == other
-}
+// Limits for the promises.
+const (
+	untilApplied   = 700 * ms   // from an agent's request for a state to the effect of its action
+	untilWithdrawn = 7 * second // for an eligible replica that misses writes, and can find that out
+	untilCounted   = 3 * second // for a write guard that does not count an eligible replica
+	untilExplained = 4 * second // for a primary that refuses writes without a named reason
+	maxSplit       = (maxLag + 1) * second
+)
 
 // ledger is what the clients and the checks have seen.
 type ledger struct {
-	acknowledged int    // writes, apart from those whose loss has been accounted for
-	confirmed    *write // the latest write that a majority has confirmed, with failover-quorum
-	lastWriter   *unit
-	splitFor     time.Duration // how long two primaries have been acknowledging writes
-	unsettledAt  instant
+	writes      []*write // since the application last settled
+	confirmed   *write   // the latest write that a majority has confirmed, with failover-quorum
+	lastWriter  *unit
+	splitFor    time.Duration // how long two primaries have acknowledged writes since then
+	unsettledAt instant
 
-	hiddenFor, hiddenWrites time.Duration // how long there has been a hiddenPrimary, and how long it has accepted writes
-	hasRivalFailover        bool          // the other Sentinels have failed over meanwhile
+	fewestUnits, mostUnits int // since then
+	hasLostVolume          bool
+	violation              string
+}
 
-	wasAppointed  bool // the charm or an election has made a unit eligible
-	hasLostVolume bool
-	violation     string
+// history is what the checks have seen of one Redis process.
+type history struct {
+	lastWrite   *write
+	predecessor *unit
+	lastUser    any  // of failover-quorum
+	wasHeld     bool // a handover has promoted it
+	isTarget    bool // and it has not had a replica yet
+	isAppointed bool // the charm or an election has made it eligible
+
+	promotedAt, deposedAt, resumedAt instant
+	replicatedAt                     instant // when enough replicas last got its writes
+	eligibleSince, eligibleAt        instant // the start and the end of its latest time as an eligible replica
+
+	staleFor, uncountedFor, unexplainedFor time.Duration
 }
 
 func (w *world) fail(format string, values ...any) {
@@ -47,39 +54,100 @@ func (w *world) fail(format string, values ...any) {
 
 // runClients writes to every primary that any Sentinel has named, on either side of a partition.
 func (w *world) runClients() {
-	writers, hidden := 0, w.hiddenPrimary()
-	if hidden != nil {
-		w.hiddenFor += step
-	}
+	writers, isExcused := 0, false
 	for _, u := range w.units {
 		r := u.redis
-		if !r.isPrimary() {
+		if r == nil {
+			continue
+		} else if !r.isPrimary() {
+			r.checkReplica()
 			continue
 		}
 		r.hasClients = r.hasClients || slices.ContainsFunc(w.units, func(by *unit) bool { return by.sentinel.isRunning() && by.sentinel.named == u })
-		r.checkReasons()
-		if r.isOpen() && r.isRunning() {
-			r.confirm()
-		}
-		if r.data == nil && (r.acceptsWrites() || r.goodReplicas() > 0) {
-			w.fail("an empty unit serves as the primary: %s", u)
-		} else if r.hasClients && r.acceptsWrites() {
-			r.data = &write{r.data, r.data.number + 1, w.now}
+		r.checkPrimary()
+		if r.hasClients && r.acceptsWrites() && r.data != nil {
+			r.data = &write{r.data, r.data.number + 1, w.now, r, r.riskOfWrite()}
 			r.stream.Offset++
 			r.persist()
-			w.acknowledged, w.lastWriter, writers = w.acknowledged+1, u, writers+1
-			if u == hidden {
-				w.hiddenWrites += step
-			}
+			r.lastWrite, w.writes, w.lastWriter, writers = r.data, append(w.writes, r.data), u, writers+1
+			isHiddenInPair := r.data.atRisk == hidden && w.hiddenPrimary() == u && w.fewestUnits == 2 && r.guard == 0
+			isExcused = isExcused || r.data.atRisk == unguarded || isHiddenInPair
 		}
 	}
-	if w.splitFor += step; writers < 2 {
-		w.splitFor = 0
-	} else if w.splitFor > (maxLag+1)*second {
+	if writers > 1 && !isExcused && lasts(&w.splitFor, true) > maxSplit {
 		w.fail("two primaries acknowledge writes: for %s", w.splitFor)
 	}
 	if !w.isHealthy() {
 		w.unsettledAt = w.now
+	}
+}
+
+// lasts adds a step to the time for which a condition has held, and returns that time.
+func lasts(total *time.Duration, holds bool) time.Duration {
+	if *total += step; !holds {
+		*total = 0
+	}
+	return *total
+}
+
+// isAgentPrompt reports whether nothing keeps the agent of this Redis from acting.
+func (r *redis) isAgentPrompt() bool { return r.isRunning() && r.now >= r.flakyUntil }
+
+func (r *redis) isEligible() bool {
+	return r != nil && !r.isPrimary() && r.priority != config.NotEligible
+}
+
+// receivesFrom reports whether this replica gets the next write of a primary.
+func (r *redis) receivesFrom(primary *redis) bool {
+	return r != nil && r.isStreaming() && r.upstream.source == primary && r.upstream.receivedAt == r.now && primary.links[r.id] == r.upstream
+}
+
+func (r *redis) checkPrimary() {
+	receivers := count(r.units, func(u *unit) bool { return u.redis.receivesFrom(r) && u.sendsTo(r.unit) })
+	if receivers >= max(r.guard, 1) || !r.acceptsWrites() {
+		r.replicatedAt = r.now
+	}
+	if r.isTarget = r.isTarget && receivers == 0; !r.isRunning() {
+		r.resumedAt = r.now
+	} else if r.isOpen() {
+		r.confirm()
+	}
+	if r.data == nil && (r.acceptsWrites() || r.goodReplicas() > 0) {
+		r.fail("an empty unit serves as the primary: %s", r.unit)
+	}
+	eligible := count(r.units, func(u *unit) bool { return u.redis.receivesFrom(r) && u.redis.isEligible() && u.reaches(r.unit) })
+	if lasts(&r.uncountedFor, r.isAgentPrompt() && !r.isLocked() && r.guard < min(eligible, r.cluster.MinReplicas)) > untilCounted {
+		r.fail("the write guard does not count an eligible replica: %s", r.unit)
+	}
+	if lasts(&r.unexplainedFor, !r.acceptsWrites() && r.agent.memory.Reasons == 0 && r.isRunning() && !r.isLoading()) > untilExplained {
+		r.fail("a primary refuses writes without a reason: %s", r.unit)
+	}
+}
+
+// checkReplica requires that a replica which misses writes does not stay eligible, if another replica can tell it so.
+func (r *redis) checkReplica() {
+	if !r.isEligible() {
+		r.staleFor = 0
+		return
+	} else if r.eligibleAt < r.now-step {
+		r.eligibleSince = r.now
+	}
+	r.eligibleAt = r.now
+	primary := r.primary.redis
+	isStale := r.isAgentPrompt() && primary != nil && primary.lastWrite != nil && r.since(primary.lastWrite.at) <= step && !primary.isLocked() &&
+		!r.receivesFrom(primary) && slices.ContainsFunc(r.plannedUnits(), func(u *unit) bool {
+		return u.redis.receivesFrom(primary) && u.redis.isEligible() && r.reaches(u)
+	})
+	if lasts(&r.staleFor, isStale) > untilWithdrawn {
+		r.fail("a replica that misses writes stays eligible: %s", r.unit)
+	}
+}
+
+// checkEligibility runs whenever an agent makes a replica eligible, in the control loop or in a handover.
+func (r *redis) checkEligibility(by *unit) {
+	hasAll := r.hasSynced && r.isPersisted() && len(r.writes) > 0 && r.data == r.writes[len(r.writes)-1] && !r.isLinked()
+	if !hasAll && r.since(r.fitAt) > untilApplied && max(by.frozenUntil, r.frozenUntil, r.stalledUntil) < r.fitAt && !r.isAppointed && !r.isPrimary() {
+		r.fail("a replica is made eligible without the stream, or the data on its volume: %s, by %s", r.unit, by)
 	}
 }
 
@@ -104,7 +172,7 @@ func (r *redis) confirm() {
 			copies++
 		}
 	}
-	if 2*copies > len(r.record.Joined.Members) && !r.confirmed.includes(r.data) {
+	if members := len(r.volume.record.Joined.Members); members > 0 && 2*copies > members && !r.confirmed.includes(r.data) {
 		r.checkConfirmedWrites()
 		r.confirmed = r.data
 	}
@@ -117,28 +185,19 @@ func (r *redis) checkConfirmedWrites() {
 }
 
 // checkPromotion has one exception: Sentinel cannot know that a replica has restarted since its last INFO [stale-info].
-func (r *redis) checkPromotion(chosenBy *redis) {
-	r.hasRivalFailover = r.hasRivalFailover || r.hiddenPrimary() != nil
-	if r == chosenBy && !r.isPrimary() && !r.wasAppointed && !r.hasSynced {
+func (r *redis) checkPromotion(by *sentinel) {
+	if r == by.chosenBy && !r.isPrimary() && !r.isAppointed && !r.hasSynced {
 		r.fail("Sentinel promotes a unit before its full sync: %s", r.unit)
 	}
-}
-
-// checkReasons requires that the agent soon names a reason when its primary refuses writes.
-func (r *redis) checkReasons() {
-	if r.acceptsWrites() || r.agent.memory.Reasons != 0 || !r.isRunning() || r.isLoading() {
-		r.unexplainedFor = 0
-	} else if r.unexplainedFor += step; r.unexplainedFor > 4*second {
-		r.fail("a primary refuses writes without a reason: %s", r.unit)
-	}
+	r.becomePrimary(by)
+	r.wasHeld = by.isForced && r.isLocked()
+	r.promotedAt, r.replicatedAt, r.predecessor, r.isTarget = r.now, r.now, by.primary, r.wasHeld
 }
 
 // checkDecision compares the agent's actions with the true state of its Redis; see docs/contribute/design/fencing.md.
 func (u *unit) checkDecision(s *control.Snapshot, actions []control.Action) {
 	for _, a := range actions {
 		switch r := u.redis; {
-		case a.Kind == control.SetPriority && a.Value == config.Eligible && !r.isPrimary() && !(r.isStreaming() && r.isPersisted()):
-			u.fail("a replica becomes eligible without the stream, or the data on its volume: %s", u)
 		case a.Kind == control.StartReplica && u == u.hiddenPrimary() && u.volume.aof != nil && s.Peers.RedisAt(a.Host).IsSuspended():
 			u.fail("a new primary restarts as a replica of the paused old one: %s", u)
 		case a.Kind == control.SetGuard && a.Value < config.StartGuard && s.Redis.IsFenced() && r.isPrimary() && r.isHandingOver():
@@ -150,7 +209,7 @@ func (u *unit) checkDecision(s *control.Snapshot, actions []control.Action) {
 // isHealthy reports whether all units serve one primary that accepts writes, and no fence, pause or lock is left.
 func (w *world) isHealthy() bool {
 	primary := w.lastWriter
-	if w.now <= w.faultsUntil || len(w.leaving) > 0 || !primary.redis.acceptsWrites() {
+	if w.now <= w.faultsUntil || len(w.leaving) > 0 || !primary.redis.acceptsWrites() || primary.redis.pingSeconds != config.PingSeconds {
 		return false
 	}
 	return !slices.ContainsFunc(w.units, func(u *unit) bool {
@@ -158,8 +217,8 @@ func (w *world) isHealthy() bool {
 		if u.id >= len(w.planned) {
 			return u.isUp
 		}
-		return r == nil || s == nil || u.agent.process.IsStopping || u != primary && !r.follows(primary) ||
-			r.guard != u.cluster.MinReplicas || r.priority != config.Eligible || r.isPaused || len(r.locks) > 0 ||
+		return r == nil || s == nil || w.hasQuorum && u.volume.record.IsBlank() || u.agent.process.IsStopping || u != primary && !r.follows(primary) ||
+			r.guard != u.cluster.MinReplicas || r.priority != config.Eligible || r.isPaused() || r.maxLag != maxLag || r.isLocked() ||
 			s.primary != primary || s.stage != idle || s.isInTilt() || s.count(func(*peer) bool { return true }) != len(w.planned)
 	})
 }
@@ -167,40 +226,32 @@ func (w *world) isHealthy() bool {
 // needsOperator reports whether failover-quorum waits because a record is lost, and no unit has the evidence.
 func (w *world) needsOperator() bool {
 	primary := w.agreedPrimary()
-	if w.since(w.faultsUntil) < 20*second || primary == nil || primary.redis == nil || !primary.redis.isWaiting {
+	if w.since(w.faultsUntil) < 20*second || primary == nil || primary.redis == nil {
 		return false
 	}
-	var votes quorum.Votes
-	for _, host := range w.existing() {
-		votes = append(votes, w.at(host).vote())
-	}
-	_, hasSuccessor := votes.Successor(w.existing())
-	return !hasSuccessor && primary.agent.memory.Reasons&control.NoQuorum != 0 &&
-		slices.ContainsFunc(votes, func(v quorum.Vote) bool { return v.Record.IsBlank() })
+	found := primary.agent.status
+	return found != nil && found.IsWaiting && found.Successor == "" && primary.agent.memory.Reasons&control.NoQuorum != 0 &&
+		slices.ContainsFunc(w.existing(), func(host string) bool { return w.at(host).volume.record.IsBlank() })
 }
 
 func (w *world) isSettled() bool { return w.since(w.unsettledAt) > 1500*ms }
 
 // settle checks that the application recovers within a limit from the end of the faults, and how many writes it has lost.
 func (w *world) settle(limit, maxLoss time.Duration) {
-	w.unsettledAt = w.now
-	w.runUntil(max(0, w.faultsUntil-w.now)+limit, func() bool { return w.isSettled() || maxLoss == anyLoss && w.needsOperator() })
+	w.unsettledAt, limit = w.now, limit+6*w.copyTime
+	mayWait := maxLoss == anyLoss || w.hasLostVolume && w.hasSeen(handoverAsks)
+	w.runUntil(max(0, w.faultsUntil-w.now)+limit, func() bool { return w.isSettled() || mayWait && w.needsOperator() })
 	switch r := w.lastWriter.redis; {
 	case w.isSettled():
-		if w.hiddenFor >= 4*helloPeriod || w.hasRivalFailover {
-			maxLoss = max(maxLoss, w.hiddenWrites) // The other Sentinels undo the promotion: [correction], [pause].
-		}
-		if lost := time.Duration(w.acknowledged-r.data.number) * step; lost > maxLoss {
-			w.fail("acknowledged writes are lost: %s of them, and %s are allowed", lost, maxLoss)
-		}
-		w.acknowledged, w.hiddenFor, w.hiddenWrites, w.hasRivalFailover = r.data.number, 0, 0, false
+		w.checkLosses(r.data, maxLoss)
+		w.splitFor = 0
 		r.checkConfirmedWrites()
 		for _, u := range w.plannedUnits() {
 			if reasons := u.agent.memory.Reasons; reasons != 0 {
 				w.fail("a healthy unit reports a fence: %s, %s", u, reasons)
 			}
 		}
-	case maxLoss == anyLoss && w.needsOperator():
+	case mayWait && w.needsOperator():
 		w.lastWriter.note("an operator is needed")
 	default:
 		w.fail("the application does not recover: within %s", limit)

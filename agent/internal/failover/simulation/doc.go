@@ -1,10 +1,13 @@
-// Package simulation runs the agent's decisions against a model of Redis, Sentinel, volumes and the network, on a simulated clock.
+// Package simulation runs the agent's code against a model of Redis, Sentinel, volumes and the network, on a simulated clock.
 // It has only tests; see docs/contribute/design/simulation.md. A name in brackets, such as [guard], is a rule on that page.
 //
-//	simulation, faults, checks             the histories, and what must hold in them
-//	world, task, survey                    the clock, the pods and the network
-//	redis, replication, sentinel, failover the model of the servers
-//	agent                                  the control loop around the real control.Decide
-//	handover, shutdown, voter, election    the agent's imperative code, modelled
+//	simulation, faults                     the random histories
+//	scripts, handover, stopping,           the scripted ones
+//	election, fence
+//	checks, losses                         what must hold in all of them
+//	world, task, network, survey           the clock, the pods and the network
+//	redis, commands, replication, volume   the model of Redis
+//	sentinel, failover                     the model of Sentinel
+//	seam, agent                            what the agent's real code runs on, and the control loop around it
 //	charm                                  scaling and the charm's repairs, modelled
 package simulation

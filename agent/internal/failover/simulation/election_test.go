@@ -1,142 +1,183 @@
 package simulation
 
 import (
-	"slices"
+	"context"
+	"encoding/json"
+	"testing"
 
 	"pod-agent/internal/config"
 	"pod-agent/internal/failover/control"
 	"pod-agent/internal/failover/quorum"
-	"pod-agent/internal/failover/topology"
 )
 
-// election models quorum.task. Every history begins after the first generation.
-type election struct {
-	*task
-	voters []string
-}
+var fiveWithQuorum = setup{size: 5, hasQuorum: true}
 
-func (u *unit) startElectionTask(kind control.Kind) {
-	r := u.redis
-	if r == nil || kind == control.JoinUnchecked {
-		return
-	}
-	u.agent.election = u.spawnWhile(func() bool { return u.redis == r }, func(t *task) {
-		if e := (election{t, t.cluster.PeersAndLeaving()}); kind == control.Maintain {
-			e.maintain()
-		} else if r.isPrimary() {
-			e.campaign()
-		}
-	})
-}
-
-func (e election) isProven(votes quorum.Votes) bool { return votes.Prove(e.host, e.voters) }
-
-// gather returns the votes of the units that reply and agree. It waits for a silent unit unless the votes are evidence.
-func (e election) gather(agrees func(*unit) bool) quorum.Votes {
-	votes, hasTimeout := append(make(quorum.Votes, 0, len(e.voters)), e.vote()), false
-	for _, host := range e.voters {
-		e.interleave()
-		switch u := e.at(host); {
-		case u == e.unit:
-		case e.redisReply(u) == topology.Stalled:
-			hasTimeout = true
-		case agrees(u) && !e.isUnlucky():
-			votes = append(votes, u.vote())
-		}
-	}
-	if hasTimeout && !e.isProven(votes) {
-		e.sleep(replyTimeout)
-	}
-	return votes
-}
-
-func (e election) campaign() {
-	votes := e.gather(func(*unit) bool { return true })
-	if e.isProven(votes) {
-		e.startGeneration(quorum.Generation{Number: votes.Latest() + 1, Primary: e.host, Members: e.redis.record.Joined.Members})
-		return
-	}
-	e.redis.isChosen, e.redis.isWaiting = false, votes.Latest() > 0
-	if successor, exists := votes.Successor(e.voters); exists {
-		e.failOverTo(e.at(successor))
+func closePorts(units ...*unit) {
+	for _, u := range units {
+		u.agent.handle = nil
 	}
 }
 
-func (e election) startGeneration(g quorum.Generation) {
-	if !e.promise(g) {
-		return
-	}
-	if !e.isProven(e.gather(func(u *unit) bool { return u.promise(g) })) {
-		e.redis.isWaiting = true
-	} else if e.redis.open(g) {
-		e.attach(g)
-	}
-}
-
-func (e election) attach(g quorum.Generation) quorum.Votes {
-	return e.gather(func(u *unit) bool {
-		if r := u.redis; r != nil && !r.record.IsBlank() && !(r.progress.IsAttached && r.record.Joined.Number == g.Number) {
-			e.admit(r, g)
-		}
-		return true
-	})
-}
-
-func (e election) admit(r *redis, g quorum.Generation) {
-	if own := e.vote(); e.redis.validLogin == g.Number {
-		r.join(g, own.Confirmed.Offset)
-	}
-}
-
-func (e election) maintain() {
-	g := e.redis.record.Joined
-	votes := e.attach(g)
-	if votes.Supersede(g) {
-		e.note("closes its superseded generation")
-		e.redis.close()
-		return
-	}
-	for _, vote := range votes {
-		if vote.Record.IsBlank() && votes.AdmitBlank(g, e.voters) {
-			e.onRedis(e.at(vote.Host), func(r *redis) { e.admit(r, g) })
-		}
-	}
-	next := quorum.Generation{Number: votes.Latest() + 1, Primary: e.host, Members: votes.NextMembers(g, e.voters)}
-	if !e.redis.isOpen() || votes.Latest() == g.Number && slices.Equal(next.Members, g.Members) {
-		return
-	}
-	canRenew := e.isProven(votes) && votes.CoveredBy(votes[0]).IsMajority(next.Members, e.voters)
-	if canRenew && e.cluster.IsPlanned() && control.IsUndisputed(e.cluster, e.survey().Sentinels) {
-		e.whileLocked(e.unit, func() {
-			guard, pausedAt := e.redis.guard, e.now
-			e.redis.suspend()
-			e.startGeneration(next)
-			e.poll(e.cluster.Limits.CatchUpTimeout, func() bool { return e.redis.goodReplicas() >= guard })
-			e.endPause(e.unit, pausedAt, guard)
-		})
-	}
-}
-
-func (e election) failOverTo(successor *unit) {
-	c, sentinels := e.cluster, e.survey().Sentinels
-	executors := control.Executors(e.host, c.Peers, sentinels)
-	if len(executors) == 0 || !control.IsUndisputed(c, sentinels) || slices.ContainsFunc(sentinels, topology.Sentinel.IsFailingOver) {
-		return
-	}
-	e.whileLocked(e.unit, func() {
-		if e.note("yields to", successor); !e.onRedis(successor, func(r *redis) { r.volunteer(e.unit) }) {
+// ask sends a request of failover-quorum to this unit.
+func (u *unit) ask(verb string, g quorum.Generation, process string) (response quorum.Response, err error) {
+	u.do(func(ctx context.Context) {
+		var text []byte
+		if text, err = json.Marshal(map[string]any{"Activation": u.cluster.FailoverQuorum, "Generation": g, "Process": process}); err != nil {
 			return
+		} else if text, err = u.agent.handle(ctx, u.cluster, verb, string(text)); err == nil {
+			err = json.Unmarshal(text, &response)
 		}
-		for _, host := range config.Without(e.voters, e.host, successor.host) {
-			e.onRedis(e.at(host), (*redis).withdraw)
-		}
-		if executor := e.at(executors[0]); e.poll(config.SentinelWait, func() (isAccepted bool) {
-			if s := e.readSentinel(executor); s.IsSteady(e.host) && topology.PromotesOnly(c, s, successor.host) {
-				e.onSentinel(executor, func(s *sentinel) { isAccepted = s.force() })
-			}
-			return isAccepted
-		}) {
-			e.poll(control.FailoverRetry, func() bool { return !e.redis.isPrimary() })
-		}
+	})
+	return response, err
+}
+
+func (u *unit) vote() (quorum.Response, error) { return u.ask("VOTE", quorum.Generation{}, "") }
+
+// promiseLater has this unit vote in an election that nobody completes.
+func (u *unit) promiseLater() {
+	_, err := u.ask("PROMISE", quorum.Generation{Number: 9, Primary: u.lastWriter.host, Members: u.planned}, "")
+	u.require(err == nil && u.redis.login == config.FencedUser, "it has promised, and replicates no more")
+}
+
+func (u *unit) restartRedis() {
+	u.killRedis()
+	u.until(func() bool { return u.redis != nil })
+}
+
+func (u *unit) restartWithoutRecord() {
+	u.volume.record = quorum.Record{}
+	u.killRedis()
+	u.startAgent()
+	u.until(func() bool { return u.redis != nil })
+}
+
+// changeInElection restarts the primary, and makes a change while it waits for the promises. That election must fail.
+func changeInElection(change func(a, b, c *unit), cause string) func(w *world, a, b, c *unit) {
+	return func(w *world, a, b, c *unit) {
+		isAsking := false
+		w.before("PROMISE", func() {
+			isAsking = true
+			w.running.sleep(second)
+		})
+		a.killRedis()
+		w.until(func() bool { return isAsking })
+		change(a, b, c)
+		w.runFor(1500 * ms)
+		w.require(w.hasLogged(cause) && !a.redis.isOpen(), "the election fails: "+cause)
+	}
+}
+
+func TestScriptsOfVoters(t *testing.T) {
+	runScripts(t, []script{
+		{"the record goes with the file", withQuorum, func(w *world, a, b, c *unit) {
+			closePorts(b)
+			b.volume.aof = nil
+			b.restartRedis()
+			w.require(b.volume.record.IsBlank() && b.redis.login == config.FencedUser, "it has no record and no login")
+		}},
+		{"a primary that cannot write removes its record", withQuorum, func(w *world, a, b, c *unit) {
+			a.volume.fullUntil = w.lasting(5 * second)
+			a.redis.log()
+			w.runFor(4 * step)
+			w.require(a.volume.record.IsBlank(), "it has no record")
+		}},
+		{"a primary that cannot lock its replicas out does not join", withQuorum, func(w *world, a, b, c *unit) {
+			own, _ := a.ask("VOTE", quorum.Generation{}, "") // Without the process, JOIN fails for another reason.
+			w.before("USERS", func() { a.redis.stalledUntil = w.lasting(1500 * ms) })
+			_, err := a.ask("JOIN", quorum.Generation{Number: 9, Primary: b.host, Members: w.planned}, own.Process)
+			w.require(err != nil && !a.redis.isRunning() && a.volume.record.Joined.Primary == a.host, "it keeps its record")
+		}},
+		{"a demoted primary locks its replicas out", withQuorum, func(w *world, a, b, c *unit) {
+			a.redis.replicaOf(b)
+			w.runFor(4 * step)
+			w.require(!a.redis.isOpen(), "it has no user for replicas")
+		}},
+		{"a stalled replica does not vote", withQuorum, func(w *world, a, b, c *unit) {
+			b.redis.stalledUntil = never
+			_, err := b.vote()
+			w.require(err != nil, "the request fails")
+		}},
+		{"a former primary that has not loaded its file claims nothing", setup{size: 3, hasQuorum: true, copyTime: 3 * second}, func(w *world, a, b, c *unit) {
+			a.restartRedis()
+			a.isolate(10 * second)
+			found, err := a.vote()
+			w.require(err == nil && a.redis.data == nil && found.Vote.Has == quorum.Position{}, "it has nothing")
+		}},
+		{"only the process that was asked joins, and only a member replicates", withQuorum, func(w *world, a, b, c *unit) {
+			g := quorum.Generation{Number: 9, Primary: a.host, Members: []string{a.host, c.host}}
+			_, err := b.ask("JOIN", g, "another")
+			w.require(err != nil, "another process is refused")
+			found, _ := b.vote() // After an error, the next request fails too.
+			_, err = b.ask("JOIN", g, found.Process)
+			w.require(err == nil && b.redis.login == config.FencedUser, "it has joined without a login")
+		}},
+		{"a unit with a record never replicates unchecked", withQuorum, func(w *world, a, b, c *unit) {
+			a.redis.login = config.ReplicationUser
+			b.do(func(ctx context.Context) {
+				b.agent.voter.Start(ctx, b.cluster, control.Action{Kind: control.JoinUnchecked, Host: a.host}, func(error) {})
+			})
+			w.require(b.redis.login != config.ReplicationUser, "it keeps its login")
+		}},
+	})
+}
+
+func TestScriptsOfElections(t *testing.T) {
+	runScripts(t, []script{
+		{"Redis restarts", withQuorum, changeInElection(func(a, b, c *unit) { a.killRedis() }, "has restarted")},
+		{"Redis is demoted", withQuorum, changeInElection(func(a, b, c *unit) { a.redis.replicaOf(b) }, "no longer the primary")},
+		{"its file is incomplete", withQuorum, changeInElection(func(a, b, c *unit) { a.redis.hasAOF, a.copyTime = false, slowCopy }, "not complete")},
+		{"too few promise", withQuorum, changeInElection(func(a, b, c *unit) { closePorts(b, c) }, "too few")},
+		{"a primary without a record yields", withQuorum, func(w *world, a, b, c *unit) {
+			a.restartWithoutRecord()
+			w.untilEvent("quorum: a Sentinel was asked to promote another unit in place of this one")
+			w.require(a.redis.login == config.FencedUser, "it has not replicated unchecked")
+			w.settle(30*second, step)
+		}},
+		{"it does not yield while its role is disputed", withQuorum, func(w *world, a, b, c *unit) {
+			a.restartWithoutRecord()
+			c.sentinel.named, c.sentinel.configEpoch, c.sentinel.helloAt = b, 9, never
+			w.runFor(3 * second)
+			w.require(!b.redis.isAppointed && !c.redis.isAppointed, "no unit has volunteered")
+		}},
+		{"it does not replicate unchecked while the others are silent", withQuorum, func(w *world, a, b, c *unit) {
+			closePorts(b, c)
+			a.restartWithoutRecord()
+			w.runFor(3 * second)
+			w.require(a.redis.login == config.FencedUser, "it has no login")
+		}},
+		{"the first generation waits for every unit", withQuorum, func(w *world, a, b, c *unit) {
+			c.killPod()
+			b.restartWithoutRecord()
+			closePorts(b)
+			a.restartWithoutRecord()
+			b.restartWithoutRecord()
+			w.runFor(10 * second)
+			w.require(a.redis.login == config.ReplicationUser && a.volume.record.IsBlank(), "it replicates without a generation")
+		}},
+		{"a primary without a majority keeps its generation", fiveWithQuorum, func(w *world, a, b, c *unit) {
+			closePorts(w.units[2:]...)
+			b.promiseLater()
+			w.runFor(3 * second)
+			w.require(a.redis.acceptsWrites() && a.redis.isOpen(), "it serves")
+		}},
+		{"a lost volume waits for half of the members", fiveWithQuorum, func(w *world, a, b, c *unit) {
+			closePorts(w.units[2:]...)
+			b.restartWithoutRecord()
+			w.runFor(3 * second)
+			w.require(b.volume.record.IsBlank(), "it has not joined")
+		}},
+		{"the link of a restarted unit is closed before it joins", fiveWithQuorum, func(w *world, a, b, c *unit) {
+			dead := b.redis.upstream
+			b.restartRedis()
+			w.before("VOTE", func() { a.redis.links[b.id] = dead })
+			w.untilEvent("quorum: a unit returns while its former link is open; the replicas reconnect")
+		}},
+		{"a slow renewal leaves a fence", withQuorum, func(w *world, a, b, c *unit) {
+			b.promiseLater()
+			w.before("PROMISE", func() { w.running.sleep(2 * second) })
+			w.until(a.redis.isPaused)
+			w.until(func() bool { return !a.redis.isPaused() })
+			w.require(a.redis.guard >= config.StartGuard, "the primary is fenced")
+		}},
 	})
 }

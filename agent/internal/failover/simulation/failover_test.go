@@ -2,11 +2,13 @@ package simulation
 
 import (
 	"cmp"
+	"context"
 	"slices"
 
 	"pod-agent/internal/config"
 	"pod-agent/internal/failover/control"
 	"pod-agent/internal/failover/topology"
+	"pod-agent/internal/redis/node"
 )
 
 type stage int
@@ -71,8 +73,6 @@ func (s *sentinel) runFailover() {
 		s.named, s.configEpoch, s.helloAt = s.chosen, s.epoch, s.now+step
 		s.enter(reconfiguring)
 		s.onSwitch(s.primary, s.chosen)
-	case s.since(s.stageAt) > failoverTimeout:
-		s.abort()
 	case s.stage == electing && (s.isForced || s.isElected()):
 		s.enter(selecting)
 		s.onElected(s.primary)
@@ -86,6 +86,8 @@ func (s *sentinel) runFailover() {
 	case s.stage == promoting && s.servers[s.chosen.id].isConnected:
 		s.enter(awaitingPromotion)
 		s.sendPromotion(s.chosen.redis)
+	case s.since(s.stageAt) > failoverTimeout: // A step that can be taken is taken however late.
+		s.abort()
 	}
 	if s.seesPrimaryDown() {
 		s.askPeers()
@@ -94,13 +96,14 @@ func (s *sentinel) runFailover() {
 
 // sendPromotion sends REPLICAOF NO ONE once. It may arrive late, but never at another process.
 func (s *sentinel) sendPromotion(r *redis) {
-	chosenBy := s.chosenBy
+	by := *s
 	s.spawnWhile(func() bool { return r != nil && r.unit.redis == r }, func(t *task) {
-		if t.poll(failoverTimeout, func() bool { return s.sendsTo(r.unit) && r.isRunning() }) && !r.isLoading() {
+		arrives := func() bool { return s.sendsTo(r.unit) && r.isRunning() && !(s.servers[r.id].isBlocked && r.isPaused()) }
+		if t.await(failoverTimeout, arrives) && !r.isLoading() {
 			s.note("Sentinel promotes", r.unit)
-			r.checkPromotion(chosenBy)
+			r.checkPromotion(&by)
 			r.promote()
-			r.locks = nil // Sentinel closes the connections of clients.
+			r.disconnectAll() // Sentinel closes the connections of clients.
 		}
 	})
 }
@@ -154,33 +157,38 @@ func (s *sentinel) bestReplica() *unit {
 	if len(fit) == 0 {
 		return nil
 	}
-	s.random.Shuffle(len(fit), func(i, j int) { fit[i], fit[j] = fit[j], fit[i] }) // The run ID breaks ties.
+	// The run ID breaks ties: at random, but in the same way for concurrent failovers.
+	s.random.Shuffle(len(fit), func(i, j int) { fit[i], fit[j] = fit[j], fit[i] })
+	choosers := func(u *unit) int {
+		return count(s.units, func(by *unit) bool { return by.sentinel != nil && by.sentinel.chosen == u })
+	}
 	return slices.MinFunc(fit, func(a, b *unit) int {
 		x, y := &s.servers[a.id], &s.servers[b.id]
-		return cmp.Or(cmp.Compare(x.priority, y.priority), cmp.Compare(y.offset, x.offset))
+		return cmp.Or(cmp.Compare(x.priority, y.priority), cmp.Compare(y.offset, x.offset), cmp.Compare(choosers(b), choosers(a)))
 	})
 }
 
 // reconfigure points the other replicas to the new primary, but not the old primary [forced].
 func (s *sentinel) reconfigure() {
-	if s.since(s.stageAt) > 200*ms {
-		s.monitor(s.chosen)
-		return
-	}
 	for _, u := range s.units {
 		if s.knowsRedis[u.id] && u != s.primary && u != s.chosen {
 			s.repoint(u, s.chosen)
 		}
 	}
+	if s.since(s.stageAt) > 200*ms {
+		s.monitor(s.chosen)
+	}
 }
 
 // onElected is supervisor.OnEvent for +elected-leader [scripts].
 func (s *sentinel) onElected(old *unit) {
-	s.note("Sentinel leads a failover from", old)
+	if s.note("Sentinel leads a failover from", old); old.redis != nil && !s.isForced {
+		old.redis.deposedAt = s.now
+	}
 	s.spawn(func(t *task) {
 		t.sleep(t.upTo(oneOf(t.world, 100*ms, 100*ms, second))) // A busy machine starts the script late.
-		if process := old.redis; t.poll(30*second, func() bool { return t.redisReply(old) != topology.Stalled }) && old.redis == process {
-			t.onRedis(old, func(r *redis) { r.guard = config.FailoverGuard })
+		if process := old.redis; t.awaitReply(old, (*unit).redisReply, 30*second) && old.redis == process {
+			_ = node.RedisAt(t.cluster, old.host).SetGuard(context.Background(), config.FailoverGuard) // The script only logs it.
 		}
 	})
 }
@@ -191,8 +199,8 @@ func (s *sentinel) onSwitch(old, primary *unit) {
 		return
 	}
 	s.spawn(func(t *task) {
-		var seen topology.Redis
-		if t.readSentinel(old).Advertised == primary.host && t.onRedis(old, func(r *redis) { seen = r.state() }) {
+		if ctx := context.Background(); node.LocalSentinel(t.cluster).Advertises(ctx, primary.host) {
+			seen, _ := node.LocalRedis(t.cluster).Observe(ctx) // Without a reply, there is no action.
 			t.applyAll(&seen, control.AfterSwitch(t.cluster, &seen, primary.host))
 		}
 	})

@@ -2,16 +2,12 @@ package simulation
 
 import (
 	"cmp"
+	"slices"
 	"time"
 )
 
-// Limits for lost writes, from docs/explanation/guarantees.md. A client writes once in each step.
-const (
-	unreplicated  = step
-	untilFenced   = 1600 * ms
-	untilReplaced = 4 * second
-	anyLoss       = time.Hour
-)
+// anyLoss leaves the number of lost writes to their rules.
+const anyLoss = time.Hour
 
 type fault struct {
 	name    string
@@ -20,36 +16,34 @@ type fault struct {
 }
 
 var (
-	crashRedis    = fault{"Redis crashes", unreplicated, func(u *unit, _ time.Duration) { u.killRedis() }}
-	stallSentinel = fault{"Sentinel stalls", 0, func(u *unit, d time.Duration) { u.sentinel.stalledUntil = u.lasting(d) }}
-	losePod       = fault{"pod is lost", unreplicated, (*unit).replacePod}
+	crashRedis    = fault{"Redis crashes", step, func(u *unit, _ time.Duration) { u.killRedis() }}
+	stallSentinel = fault{"Sentinel stalls", 0, (*unit).stallSentinel}
+	losePod       = fault{"pod is lost", step, (*unit).replacePod}
+	isolatePod    = fault{"pod is isolated", untilFenced, (*unit).isolate}
 	flakiness     = fault{"replies are late or lost", 0, func(u *unit, d time.Duration) { u.flakyUntil = u.lasting(d) }}
 
 	faults = []fault{
-		crashRedis, stallSentinel, losePod, flakiness,
+		crashRedis, stallSentinel, losePod, isolatePod, flakiness,
 		{"Sentinel crashes", 0, func(u *unit, _ time.Duration) { u.startSentinel() }},
-		{"agent crashes", unreplicated, func(u *unit, _ time.Duration) {
+		{"agent crashes", step, func(u *unit, _ time.Duration) {
 			u.killRedis()
 			u.startAgent()
 		}},
-		{"Redis stalls", untilReplaced, func(u *unit, d time.Duration) { u.redis.stalledUntil = u.lasting(d) }},
-		{"pod freezes", untilReplaced, func(u *unit, d time.Duration) { u.frozenUntil = u.lasting(d) }},
-		{"volume fails", unreplicated, func(u *unit, d time.Duration) {
+		{"Redis stalls", untilGuarded, func(u *unit, d time.Duration) { u.redis.stalledUntil = u.lasting(d) }},
+		{"pod freezes", untilGuarded, func(u *unit, d time.Duration) { u.frozenUntil = u.lasting(d) }},
+		{"volume fails", step, func(u *unit, d time.Duration) {
 			u.volume.fullUntil = u.lasting(d)
 			u.redis.log()
 		}},
-		{"volume is lost", unreplicated, func(u *unit, d time.Duration) {
-			if u.replacePod(d); !u.hasLostVolume { // The guarantees need a majority of the volumes.
+		{"volume is lost", step, func(u *unit, d time.Duration) {
+			// The guarantees need a majority of the volumes.
+			isCopied := slices.ContainsFunc(u.plannedUnits(), func(other *unit) bool { return other != u && other.volume.aof != nil })
+			if u.replacePod(d); isCopied && !u.hasLostVolume {
 				u.volume, u.hasLostVolume = volume{}, true
 			}
 		}},
-		{"pod is isolated", untilFenced, func(u *unit, d time.Duration) {
-			for _, other := range u.units {
-				u.cut(other, d)
-				other.cut(u, d)
-			}
-		}},
-		{"one-way partition", untilReplaced, func(u *unit, d time.Duration) {
+		{"replication lags", 0, (*unit).lag},
+		{"one-way partition", untilGuarded, func(u *unit, d time.Duration) {
 			for _, other := range u.plannedUnits() {
 				if from, to := oneOf(u.world, u, other), oneOf(u.world, u, other); from != to {
 					from.note("cannot send to", to)
@@ -72,6 +66,22 @@ func (u *unit) cut(to *unit, d time.Duration) {
 	}
 }
 
+func (u *unit) isolate(d time.Duration) {
+	for _, other := range u.units {
+		u.cut(other, d)
+		other.cut(u, d)
+	}
+}
+
+// lag holds back the replication stream to this unit, whose link stays up.
+func (u *unit) lag(d time.Duration) {
+	if l := u.redis.upstream; l != nil {
+		l.retransmitAt = u.lasting(d)
+	}
+}
+
+func (u *unit) stallSentinel(d time.Duration) { u.sentinel.stalledUntil = u.lasting(d) }
+
 func (u *unit) replacePod(d time.Duration) {
 	u.killPod()
 	u.after(2*second+d, u.startPod)
@@ -84,7 +94,10 @@ func (u *unit) suffer(f fault) {
 	}
 }
 
-func (u *unit) switchOver() *task { return u.spawn(func(t *task) { t.handOver(t.lastWriter) }) }
+// switchOver hands over to any replica, or to a named one.
+func (u *unit) switchOver() (kill func()) {
+	return u.handOver(u.lastWriter, oneOf(u.world, nil, []string{oneOf(u.world, u.planned...)})...)
+}
 
 // victim returns a unit, and prefers the primary.
 func (w *world) victim() *unit { return oneOf(w, w.lastWriter, oneOf(w, w.plannedUnits()...)) }
@@ -101,7 +114,7 @@ func (w *world) failoverLeader() *unit {
 
 func (w *world) changeAsPlanned() {
 	u := w.victim()
-	oneOf(w, u.stopPod, u.scale, func() { u.switchOver() })()
+	oneOf(w, u.stopPod, func() { w.scale(w.otherSize()) }, func() { u.switchOver() })()
 }
 
 // A profile is a kind of history. The fewer faults it has, the more is guaranteed.
@@ -117,6 +130,8 @@ var profiles = []profile{
 	{"silent-leader", silentLeader},
 	{"overlapping", overlappingFaults},
 	{"full-volumes", fullVolumes},
+	{"outage", outage},
+	{"third-unit", thirdUnit},
 }
 
 func plannedChanges(w *world) {
@@ -124,6 +139,19 @@ func plannedChanges(w *world) {
 		w.changeAsPlanned()
 		w.settle(30*second, 0)
 	}
+}
+
+// outage stops or kills all pods at about the same time.
+func outage(w *world) {
+	isGraceful := w.chance(70)
+	for _, u := range w.plannedUnits() {
+		if isGraceful {
+			u.after(w.upTo(300*ms), u.stopPod)
+		} else {
+			u.replacePod(w.upTo(5 * second))
+		}
+	}
+	w.settle(60*second, 0)
 }
 
 func singleFault(w *world) {
@@ -135,20 +163,26 @@ func singleFault(w *world) {
 	w.settle(30*second, f.maxLoss)
 }
 
+// interruptedHandover allows the loss that the fault would cause without a handover. The application may wait a minute for a new
+// primary that has lost its data before it had an eligible replica.
 func interruptedHandover(w *world) {
-	handover := w.victim().switchOver()
-	w.runUntil(w.upTo(10*second), func() bool { return w.lastWriter.redis.isPaused })
-	w.runFor(w.upTo(600 * ms))
-	if w.chance(50) {
-		handover.note("FAULT: the handover is killed")
-		handover.isAlive = func() bool { return false }
+	killHandover := w.victim().switchOver()
+	w.runUntil(w.upTo(10*second), func() bool { return w.lastWriter.redis.isPaused() })
+	w.runFor(w.upTo(oneOf(w, 600*ms, 600*ms, 3*second)))
+	f := oneOf(w, faults...)
+	if w.chance(30) {
+		killHandover()
+		f = oneOf(w, stallSentinel, flakiness, crashRedis, losePod)
 	}
-	f := oneOf(w, stallSentinel, flakiness, crashRedis, losePod)
-	if f.maxLoss > 0 {
-		f.maxLoss = second // "A new primary is lost just after a handover."
+	cmp.Or(oneOf(w, w.failoverLeader(), nil, nil), oneOf(w, w.plannedUnits()...)).suffer(f)
+	w.settle(40*second+w.waitForEmptyPrimary(), f.maxLoss)
+}
+
+func (w *world) waitForEmptyPrimary() time.Duration {
+	if w.isVolatile || w.hasLostVolume {
+		return reviveAfter
 	}
-	cmp.Or(oneOf(w, w.failoverLeader(), nil), oneOf(w, w.plannedUnits()...)).suffer(f)
-	w.settle(40*second, f.maxLoss)
+	return 0
 }
 
 // silentLeader stalls the Sentinel of a handover while no other knows of its failover. The target may restart too.
@@ -161,7 +195,7 @@ func silentLeader(w *world) {
 		if target := leader.sentinel.chosen; target != nil && w.chance(50) {
 			w.runFor(w.upTo(3 * second))
 			target.suffer(crashRedis)
-			w.settle(40*second, w.hiddenWrites+unreplicated) // A new primary without a replica may lose its writes so far.
+			w.settle(40*second+w.waitForEmptyPrimary(), step)
 		}
 	}
 	w.settle(40*second, 0)

@@ -1,175 +1,154 @@
 package simulation
 
 import (
-	"slices"
+	"context"
+	"testing"
 
 	"pod-agent/internal/config"
-	"pod-agent/internal/failover/control"
 	"pod-agent/internal/failover/topology"
+	"pod-agent/internal/redis/node"
 )
 
-// handover models package handover, with one attempt for each call.
-type handover struct {
-	*task
-	source, target, executor *unit
-	candidates               []string
-	epoch, savedGuard        int
+const (
+	handoverStarts   = "handover: started"
+	handoverAsks     = "handover: a Sentinel was asked to fail over"
+	handoverPromotes = "handover: a replica is promoted"
+	handoverFails    = "the handover has failed"
+)
+
+// failsBefore requires that the running handover fails before an event.
+func (w *world) failsBefore(what string) {
+	w.until(func() bool { return w.hasSeen(handoverFails) || w.hasSeen(what) })
+	w.require(!w.hasSeen(what), "it fails before: "+what)
 }
 
-// whileLocked runs body with the handover lock of a primary, if that is free.
-func (t *task) whileLocked(primary *unit, body func()) {
-	own := &lock{id: t.newID(), holder: t, pingedAt: t.now}
-	if t.redisSays(primary, func(r *redis) bool {
-		isFree := !r.isHandingOver()
-		r.locks = append(r.locks, own)
-		return isFree
-	}) {
-		body()
-	}
-	t.releaseLocks()
-}
-
-func (t *task) releaseLocks() {
-	for _, u := range t.units {
-		if r := u.redis; r != nil {
-			r.locks = slices.DeleteFunc(r.locks, func(l *lock) bool { return l.holder == t })
-		}
+// changeAtPause is a handover from a to b that must not go on after a change. The Sentinel of c would run the failover.
+func changeAtPause(change func(a, b, c *unit)) func(w *world, a, b, c *unit) {
+	return func(w *world, a, b, c *unit) {
+		w.before("PAUSE", func() { change(a, b, c) })
+		a.handOver(a, b.host)
+		w.failsBefore(handoverAsks)
 	}
 }
 
-// prepareHandover returns nil if no replica can take over.
-func (t *task) prepareHandover(source *unit) *handover {
-	sentinels := t.survey().Sentinels
-	h := &handover{task: t, source: source, epoch: topology.LatestEpoch(sentinels)}
-	for _, host := range t.cluster.Others(source.host) {
-		r := t.readRedis(t.at(host))
-		if topology.EvaluateTarget(host, r.Info, source.host, sentinels, func() bool { return r.IsStopping }) == topology.Fit {
-			h.candidates = append(h.candidates, host)
-		}
-	}
-	if len(h.candidates) == 0 {
-		return nil
-	}
-	slices.Reverse(h.candidates)
-	h.target, h.executor = t.at(oneOf(t.world, h.candidates...)), t.at(control.Executors(source.host, h.candidates, sentinels)[0])
-	return h
-}
-
-func (t *task) handOver(source *unit) {
-	t.whileLocked(source, func() {
-		h := t.prepareHandover(source)
-		if h == nil || !t.redisSays(source, (*redis).isPrimary) || !t.onRedis(source, func(r *redis) { h.savedGuard = r.guard }) {
-			return
-		}
-		if t.note("handover starts, to", h.target); !h.singleOutTarget() || !h.switchOver() {
-			t.note("handover is aborted")
-			h.restorePriorities(config.Without(h.candidates, h.target.host), source)
-			t.onRedis(h.target, func(r *redis) { r.guard = t.cluster.MinReplicas })
-		}
+// holdLock takes the handover lock of a unit, for as long as this agent runs.
+func (u *unit) holdLock(of *unit) {
+	u.do(func(ctx context.Context) {
+		_, err := node.RedisAt(u.cluster, of.host).Subscribe(ctx, config.HandoverChannel, config.HandoverChannel)
+		u.require(err == nil, "the lock is taken")
 	})
 }
 
-func (h *handover) singleOutTarget() bool {
-	for _, host := range h.cluster.Others(h.source.host, h.target.host) {
-		h.onRedis(h.at(host), (*redis).withdraw)
-	}
-	h.onRedis(h.target, func(r *redis) { r.guard = 0 })
-	return h.poll(config.SentinelWait, func() bool {
-		s := h.readSentinel(h.executor)
-		seen, _ := s.Replica(h.target.host)
-		return h.isReady(s) && 650 <= seen.InfoAgeMS && seen.InfoAgeMS <= 800
+func TestScriptsOfRefusedHandovers(t *testing.T) {
+	runScripts(t, []script{
+		{"the target could not win the election", withQuorum, func(w *world, a, b, c *unit) {
+			closePorts(b, c)
+			a.handOver(a)
+			w.failsBefore(handoverStarts)
+		}},
+		{"the Sentinels are in TILT mode", three, func(w *world, a, b, c *unit) {
+			b.sentinel.tiltUntil, c.sentinel.tiltUntil = never, never
+			a.handOver(a)
+			w.failsBefore(handoverStarts)
+		}},
+		{"the target lags", three, func(w *world, a, b, c *unit) {
+			b.lag(5 * second)
+			a.handOver(a, b.host)
+			w.failsBefore(handoverAsks)
+			w.settle(30*second, 0)
+		}},
+		{"the target loses its link", three, changeAtPause(func(a, b, c *unit) { b.unlink(second) })},
+		{"the primary is demoted", three, changeAtPause(func(a, b, c *unit) { a.redis.replicaOf(c) })},
+		{"another replica is eligible", three, changeAtPause(func(a, b, c *unit) { c.sentinel.servers[c.id].priority = config.Eligible })},
+		{"Sentinel sees the primary down", three, changeAtPause(func(a, b, c *unit) { c.sentinel.servers[a.id].isDown = true })},
+		{"Sentinel knows a later failover", three, changeAtPause(func(a, b, c *unit) { c.sentinel.configEpoch++ })},
+		{"a long pause leaves a fence", three, func(w *world, a, b, c *unit) {
+			changeAtPause(func(a, b, c *unit) { b.redis.stalledUntil = w.lasting(3 * second) })(w, a, b, c)
+			w.require(a.redis.guard >= config.StartGuard, "the primary is fenced")
+		}},
+		{"Sentinel aborts", three, func(w *world, a, b, c *unit) {
+			a.handOver(a, b.host)
+			w.untilStage(electing).sentinel.servers[b.id].priority = config.NotEligible
+			w.failsBefore(handoverPromotes)
+			w.settle(30*second, 0)
+		}},
+		{"no other target is tried while the outcome is unknown", three, func(w *world, a, b, c *unit) {
+			a.handOver(a)
+			w.untilStage(electing).stallSentinel(6 * second)
+			w.untilEvent(handoverFails)
+			w.require(count(w.events, func(e event) bool { return e.what == handoverStarts }) == 1, "there is one attempt")
+		}},
 	})
 }
 
-func (h *handover) isReady(s topology.Sentinel) bool {
-	return s.IsSteady(h.source.host) && s.Epoch == h.epoch && topology.PromotesOnly(h.cluster, s, h.target.host)
-}
-
-// switchOver returns false if the primary has certainly not changed.
-func (h *handover) switchOver() bool {
-	pausedAt := h.now
-	h.note("handover pauses writes")
-	mayFailOver := h.poll(h.cluster.Limits.CatchUpTimeout, h.hasCaughtUp) && h.isReady(h.readSentinel(h.executor)) &&
-		!h.readRedis(h.target).IsStopping
-	if mayFailOver {
-		h.onSentinel(h.executor, func(s *sentinel) { mayFailOver = s.force() })
-	}
-	if mayFailOver {
-		if primary := h.awaitOutcome(); primary == nil {
-			return true
-		} else if primary != h.source {
-			h.finish(primary)
-			return true
-		}
-	}
-	h.endPause(h.source, pausedAt, h.savedGuard)
-	return false
-}
-
-// endPause leaves a fence if the pause was so long that the Sentinels may be failing over.
-func (t *task) endPause(primary *unit, pausedAt instant, guard int) {
-	if t.since(pausedAt) <= t.cluster.Pause() {
-		t.onRedis(primary, func(r *redis) { r.guard = guard })
-	}
-	t.onRedis(primary, func(r *redis) { r.isPaused = false })
-}
-
-func (h *handover) hasCaughtUp() bool {
-	var offset int64
-	return h.redisSays(h.source, func(r *redis) bool {
-		r.suspend()
-		offset = r.stream.Offset
-		return r.isPrimary()
-	}) && h.redisSays(h.target, func(r *redis) bool { return r.follows(h.source) && r.stream.Offset == offset })
-}
-
-func (h *handover) awaitOutcome() (primary *unit) {
-	h.poll(config.SentinelWait, func() bool {
-		if host, hasChosen := h.readSentinel(h.executor).Chosen(); hasChosen && (host == h.source.host || h.redisSays(h.at(host), (*redis).isPrimary)) {
-			primary = h.at(host)
-		} else {
-			h.onRedis(h.source, func(r *redis) { primary = r.primary })
-		}
-		return primary != nil
-	})
-	return primary
-}
-
-func (h *handover) finish(primary *unit) {
-	h.onRedis(h.source, (*redis).withdraw)
-	redirectedAt := h.now + 1300*ms + h.upTo(second)
-	h.restoreGuard(primary)
-	h.restorePriorities(config.Without(h.candidates, primary.host), primary)
-	h.sleep(redirectedAt - h.now)
-	h.onRedis(h.source, func(r *redis) {
-		r.demote(primary)
-		r.guard = h.savedGuard
-	})
-	h.note("handover is done")
-	if h.restoreGuard(primary); !h.readRedis(h.source).IsStopping {
-		h.restorePriorities([]string{h.source.host}, primary)
-	}
-}
-
-func (h *handover) restoreGuard(primary *unit) {
-	h.poll(h.cluster.Limits.SyncTimeout, func() bool {
-		return h.redisSays(primary, func(r *redis) bool {
-			r.guard = max(r.guard, min(r.goodReplicas(), h.cluster.MinReplicas))
-			return r.guard >= min(len(h.candidates), h.cluster.MinReplicas)
-		})
+func TestScriptsOfHandovers(t *testing.T) {
+	runScripts(t, []script{
+		{"the other replica catches up too", three, func(w *world, a, b, c *unit) {
+			c.lag(5 * second)
+			a.handOver(a, b.host)
+			w.until(a.redis.isPaused)
+			w.require(!w.hasSeen(handoverAsks), "the failover waits")
+			c.lag(0)
+			w.untilEvent(handoverPromotes)
+			w.settle(30*second, 0)
+		}},
+		{"no unit is eligible too early", three, func(w *world, a, b, c *unit) {
+			a.handOver(a, b.host)
+			w.untilEvent(handoverPromotes)
+			w.require(a.redis.priority == config.NotEligible, "the old primary has priority 0")
+			w.until(c.redis.isEligible)
+			w.require(b.setAt(config.GuardSetting, 0) < 0, "the target always has a guard")
+		}},
+		{"a replica without a complete file stays ineligible", three, func(w *world, a, b, c *unit) {
+			c.redis.rewrittenAt = w.lasting(8 * second)
+			a.handOver(a, b.host)
+			w.settle(30*second, 0)
+		}},
+		{"no replica is eligible while the new primary is locked", three, func(w *world, a, b, c *unit) {
+			a.handOver(a, b.host)
+			b.untilWriting()
+			c.holdLock(b)
+			w.untilEvent("handover: done")
+			w.runFor(3 * second)
+			w.require(!a.redis.isEligible(), "the old primary has priority 0")
+		}},
+		{"the old primary is demoted at once if the new one crashes", three, func(w *world, a, b, c *unit) {
+			a.handOver(a, b.host)
+			w.until(func() bool { return a.sentinel.primary == b && c.sentinel.primary == b })
+			b.killRedis()
+			b.volume.aof = nil // So it does not start again.
+			w.require(w.runUntil(second, func() bool { return !a.redis.isPrimary() }), "it is demoted")
+		}},
 	})
 }
 
-func (h *handover) restorePriorities(replicas []string, primary *unit) {
-	h.poll(h.cluster.Limits.SyncTimeout, func() bool {
-		replicas = slices.DeleteFunc(replicas, func(host string) bool {
-			if !h.redisSays(h.at(host), func(r *redis) bool { return r.follows(primary) && r.isStreaming() && r.isPersisted() }) {
-				return false
-			} else if primary != h.source {
-				h.restoreGuard(primary)
-			}
-			return (primary == h.source || !h.readRedis(primary).IsLocked) && h.onRedis(h.at(host), func(r *redis) { r.priority = config.Eligible })
-		})
-		return len(replicas) == 0
+func TestScriptsOfTheLock(t *testing.T) {
+	runScripts(t, []script{
+		{"a concurrent attempt does not get it", three, func(w *world, a, b, c *unit) {
+			w.before("NUMSUB", func() {
+				if a.redis.isLocked() {
+					(&subscriber{holder: w.running, to: a, channel: config.HandoverChannel, name: config.HandoverChannel}).connect()
+				}
+			})
+			b.handOver(a)
+			w.failsBefore(handoverStarts)
+		}},
+		{"a lost holder shows, as in the model", three, func(w *world, a, b, c *unit) {
+			b.holdLock(c)
+			b.killPod()
+			w.runFor(3 * second)
+			c.redis.subscriptions[0].pingedAt -= second // Before its agent notices.
+			a.do(func(ctx context.Context) {
+				found, err := node.RedisAt(a.cluster, c.host).Observe(ctx)
+				w.require(err == nil && len(found.StaleLockHolders) == 1 && len(c.redis.state().StaleLockHolders) == 1, "it is stale")
+			})
+		}},
+		{"a fence that was raised meanwhile stays", three, func(w *world, a, b, c *unit) {
+			a.redis.guard = config.FailoverGuard
+			a.do(func(ctx context.Context) {
+				err := node.LocalRedis(a.cluster).ChangeGuard(ctx, &topology.Redis{Guard: 1, MaxLag: maxLag}, 0)
+				w.require(err == nil && a.redis.guard == config.FailoverGuard, "the primary is fenced")
+			})
+		}},
 	})
 }

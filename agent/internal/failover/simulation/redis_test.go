@@ -1,13 +1,10 @@
 package simulation
 
 import (
-	"slices"
 	"strconv"
-	"time"
 
 	"pod-agent/internal/config"
 	"pod-agent/internal/failover/control"
-	"pod-agent/internal/failover/quorum"
 	"pod-agent/internal/failover/topology"
 )
 
@@ -20,50 +17,45 @@ type redis struct {
 	stream  topology.Stream
 	primary *unit // nil on a primary
 
-	guard, priority int
-	isPaused        bool // node.Redis.Suspend: CLIENT PAUSE, and min-replicas-max-lag 0
-	hasClients      bool
-	hasAOF          bool
-	servesStaleData bool
-	locks           []*lock
+	runID                                string
+	guard, maxLag, priority, pingSeconds int
+	hasClients, hasAOF, servesStaleData  bool
+	subscriptions                        []*subscription
 
-	unexplainedFor time.Duration // how long it has refused writes without a named reason
+	startedAt, loadedAt, rewrittenAt, pausedUntil, stalledUntil instant
 
-	loadedAt, rewrittenAt, stalledUntil instant
+	upstream         *link
+	links            [maxUnits]*link
+	retryAt, heardAt instant
+	hasSynced        bool   // since it started, or it started as the primary
+	login            string // masteruser
+	users            []any  // those that failover-quorum has created
 
-	upstream          *link
-	links             [maxUnits]*link
-	retryAt, heardAt  instant
-	hasSynced         bool // since it started, or it started as the primary
-	login, validLogin int  // failover-quorum: the generations of masteruser, and of the user for replicas
-
-	voter
-}
-
-// lock is a subscription to the handover channel.
-type lock struct {
-	id           int
-	holder       *task
-	pingedAt     instant
-	isWithdrawal bool
+	history
 }
 
 // startRedis loads the AOF, which has neither a replication ID nor an offset [restart].
-func (u *unit) startRedis(a control.Action) {
-	r := &redis{unit: u, guard: u.cluster.MinReplicas, priority: config.Eligible}
-	r.stream.ReplID = strconv.Itoa(u.newID())
+func (u *unit) startRedis(a control.Action, login string) {
+	r := &redis{unit: u, runID: strconv.Itoa(u.newID()), startedAt: u.now, login: login}
+	r.guard, r.maxLag, r.priority, r.pingSeconds = u.cluster.MinReplicas, maxLag, config.Eligible, config.PingSeconds
+	r.stream.ReplID, r.hasSynced, r.replicatedAt = r.runID, a.Host == "", u.now
 	if a.Kind != control.StartEmptyReplica {
-		r.data, r.hasAOF, r.servesStaleData, r.loadedAt = u.volume.aof, true, true, u.now+u.copyTime
+		r.data, r.hasAOF, r.servesStaleData, r.loadedAt = u.volume.aof, !u.isVolatile, true, u.now+u.copyTime
 	}
 	if a.Kind == control.StartFencedPrimary {
-		r.guard, r.hasSynced = config.StartGuard, true
+		r.guard = config.StartGuard
 	} else if a.Host != "" {
 		r.primary, r.priority = u.at(a.Host), config.NotEligible
 	}
 	if u.volume.aof == nil {
-		u.volume.record, r.loadedAt = quorum.Record{}, 0
+		r.loadedAt = 0
 	}
-	u.redis, r.record = r, u.volume.record
+	if a.Host == "" {
+		if u.mayStartEmpty = false; r.data == nil {
+			r.startEmpty()
+		}
+	}
+	u.redis = r
 }
 
 func (w *world) newID() int {
@@ -74,13 +66,20 @@ func (w *world) newID() int {
 func (r *redis) isRunning() bool      { return r != nil && r.now >= max(r.frozenUntil, r.stalledUntil) }
 func (r *redis) isPrimary() bool      { return r != nil && r.primary == nil }
 func (r *redis) isLoading() bool      { return r.now < r.loadedAt }
-func (r *redis) isPersisted() bool    { return r.hasAOF && r.now >= r.rewrittenAt }
-func (r *redis) isLinked() bool       { return r.upstream != nil && r.upstream.isOnline }
+func (r *redis) isPersisted() bool    { return r.isVolatile || r.hasAOF && r.now >= r.rewrittenAt }
+func (r *redis) isLinked() bool       { return r != nil && r.upstream != nil && r.upstream.isOnline }
 func (r *redis) isStreaming() bool    { return r.isLinked() && r.now >= r.upstream.streamsAt }
 func (r *redis) hasData() bool        { return !r.isLoading() && (r.isPrimary() || r.isLinked()) }
-func (r *redis) follows(u *unit) bool { return r.primary == u && r.isLinked() }
-func (r *redis) isHandingOver() bool {
-	return slices.ContainsFunc(r.locks, func(l *lock) bool { return !l.isWithdrawal })
+func (r *redis) follows(u *unit) bool { return r.isLinked() && r.primary == u }
+func (r *redis) isPaused() bool       { return r.now < r.pausedUntil }
+func (r *redis) isOpen() bool         { return r != nil && len(r.users) > 0 }
+func (r *redis) isLocked() bool       { return r.hasLockHolder(config.StoppingChannel) }
+func (r *redis) isHandingOver() bool  { return r.hasLockHolder(config.WithdrawalName) }
+
+func (r *redis) hasLockHolder(except string) bool {
+	return count(r.subscriptions, func(s *subscription) bool {
+		return s.channel == config.HandoverChannel && s.name != except && r.since(s.openedAt) <= r.cluster.Limits.LockTTL
+	}) > 0
 }
 
 func (r *redis) run() {
@@ -91,15 +90,11 @@ func (r *redis) run() {
 	if !r.isPrimary() && !r.isLoading() {
 		r.replicate()
 	}
+	if r.isStreaming() && r.isPersisted() {
+		r.fitAt = r.now
+	}
 	r.persist()
-	// The connection of a lost pod stays open.
-	r.locks = slices.DeleteFunc(r.locks, func(l *lock) bool {
-		isConnected := l.holder.sendsTo(r.unit)
-		if isConnected {
-			l.pingedAt = l.holder.ranAt
-		}
-		return isConnected && l.holder.isDone && r.since(l.pingedAt) < second
-	})
+	r.watchSubscriptions()
 }
 
 // log stands for a log line, which starts the agent's next tick.
@@ -107,14 +102,14 @@ func (r *redis) log() { r.agent.tickAt = 0 }
 
 // persist leaves the old AOF in place until the rewrite after a full sync has ended [rewrite].
 func (r *redis) persist() {
-	if r.isPersisted() && !r.isFull() {
-		r.volume.aof = r.data
+	if r.hasAOF && r.isPersisted() && !r.isFull() {
+		r.volume.aof, r.volume.isBlank = r.data, r.data == nil
 	}
 }
 
 // acceptsWrites implements [guard], [pause] and [misconf].
 func (r *redis) acceptsWrites() bool {
-	return r.isRunning() && r.isPrimary() && !r.isLoading() && !r.isPaused && !r.isFull() && r.goodReplicas() >= r.guard
+	return r.isRunning() && r.isPrimary() && !r.isLoading() && !r.isPaused() && !r.isFull() && (r.maxLag == 0 || r.goodReplicas() >= r.guard)
 }
 
 func (r *redis) goodReplicas() (n int) {
@@ -126,27 +121,19 @@ func (r *redis) goodReplicas() (n int) {
 	return n
 }
 
-func (r *redis) suspend()  { r.isPaused, r.guard = true, config.StartGuard }
-func (r *redis) withdraw() { r.priority = config.NotEligible }
-
-func (r *redis) changeGuard(seen *topology.Redis, guard int) {
-	if r.guard == seen.Guard && r.isPaused == seen.IsSuspended() || r.guard < config.StartGuard {
-		r.guard = guard
-	}
-}
-
-func (r *redis) demote(primary *unit) {
-	r.replicaOf(primary)
-	r.isPaused, r.locks = false, nil
-}
-
 func (r *redis) info() topology.Info {
 	i := topology.Info{
-		Role: topology.RolePrimary, Stream: r.stream, Offset: int(r.stream.Offset), GoodReplicas: r.goodReplicas(),
+		Role: topology.RolePrimary, Stream: r.stream, Offset: int(r.stream.Offset), RunID: r.runID, Uptime: r.since(r.startedAt).Truncate(second),
 		HasKeys: r.data != nil, Loading: r.isLoading(), AOFEnabled: r.hasAOF, AOFRewriting: r.hasAOF && !r.isPersisted(),
 	}
+	if r.guard > 0 && r.maxLag > 0 {
+		i.GoodReplicas = r.goodReplicas()
+	}
+	if r.isFull() {
+		i.LastAOFWrite = topology.WriteFailed
+	}
 	if i.Loading {
-		i.HasLoadedPercent, i.LoadedPercent = true, int(100-100*(r.loadedAt-r.now)/r.copyTime)
+		i.HasLoadedPercent, i.LoadedPercent = true, int(100*r.since(r.startedAt)/(r.loadedAt-r.startedAt))
 	}
 	for id, l := range r.links {
 		if l != nil {
@@ -155,7 +142,7 @@ func (r *redis) info() topology.Info {
 	}
 	if !r.isPrimary() {
 		i.Role, i.PrimaryHost, i.Priority, i.Link = topology.RoleReplica, r.primary.host, r.priority, topology.LinkDown
-		i.Syncing, i.SilentSeconds = r.upstream != nil && !r.isLinked(), int(r.silence()/second)
+		i.Syncing, i.SilentSeconds, i.ReplicaOffset = r.upstream != nil && !r.isLinked(), int(r.silence()/second), i.Offset
 		if r.isLinked() {
 			i.Link = topology.LinkUp
 		}
@@ -166,16 +153,15 @@ func (r *redis) info() topology.Info {
 // state is the result of node.Redis.Observe.
 func (r *redis) state() topology.Redis {
 	s := topology.Redis{
-		Host: r.host, Reply: topology.Replied, Info: r.info(), Guard: r.guard, MaxLag: maxLag, PingSeconds: config.PingSeconds,
+		Host: r.host, Reply: topology.Replied, Info: r.info(), Guard: r.guard, MaxLag: r.maxLag, PingSeconds: r.pingSeconds,
 		ServesStaleData: r.servesStaleData, Compresses: true, LogsNotices: true, HasDiskError: r.isFull(),
-		IsStopping: r.agent.process.IsStopping, IsLocked: len(r.locks) > 0, IsHandingOver: r.isHandingOver(),
+		IsStopping: count(r.subscriptions, func(s *subscription) bool { return s.channel == config.StoppingChannel }) > 0,
+		IsLocked:   r.isLocked(), IsHandingOver: r.isHandingOver(),
 	}
-	if s.Priority = r.priority; r.isPaused {
-		s.MaxLag = 0
-	}
-	for _, l := range r.locks {
-		if r.since(l.pingedAt) > 3*second {
-			s.StaleLockHolders = append(s.StaleLockHolders, topology.Client{ID: l.id})
+	s.Priority = r.priority
+	for _, each := range r.subscriptions {
+		if each.channel == config.HandoverChannel && r.since(each.pingedAt) >= 4*second {
+			s.StaleLockHolders = append(s.StaleLockHolders, topology.Client{ID: each.id})
 		}
 	}
 	return s

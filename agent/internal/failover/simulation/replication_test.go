@@ -5,6 +5,7 @@ import (
 	"strconv"
 	"time"
 
+	"pod-agent/internal/config"
 	"pod-agent/internal/failover/topology"
 )
 
@@ -14,7 +15,7 @@ const replTimeout = 10 * second
 type link struct {
 	source              *redis
 	isOnline            bool
-	replID              string
+	replID, user        string
 	copiedAt            instant // the end of the full sync
 	streamsAt           instant // the first REPLCONF ACK after it [first-ack]
 	ackedAt, receivedAt instant
@@ -90,10 +91,10 @@ func (r *redis) connect() {
 	}
 	r.retryAt = r.now + second
 	source := r.primary.redis
-	if r.redisReply(r.primary) != topology.Replied || !source.hasData() || r.hasQuorum && (r.login == 0 || r.login != source.validLogin) {
+	if r.redisReply(r.primary) != topology.Replied || !source.hasData() || !source.hasUser(r.login) {
 		return
 	}
-	l := &link{source: source, replID: source.stream.ReplID, copiedAt: r.now + r.copyTime, ackedAt: r.now, receivedAt: r.now}
+	l := &link{source: source, user: r.login, replID: source.stream.ReplID, copiedAt: r.now + r.copyTime, ackedAt: r.now, receivedAt: r.now}
 	l.isOnline = source.stream.CanResume(r.stream.ReplID, r.stream.Offset)
 	r.upstream, source.links[r.id], source.stream.HasBacklog = l, l, true
 	if l.isOnline {
@@ -112,13 +113,13 @@ func (r *redis) receive(l *link) {
 		r.note("full sync")
 		offset := l.source.stream.Offset
 		r.stream = topology.Stream{ReplID: l.replID, HasBacklog: true, BacklogFrom: offset, Offset: offset}
-		r.data, r.heardAt, r.hasSynced = l.source.data, r.now, true
+		r.data, r.heardAt, r.hasSynced, r.isAppointed = l.source.data, r.now, true, false
 		l.isOnline, l.streamsAt, r.rewrittenAt = true, r.now.Truncate(second)+second, r.now+r.copyTime
 		r.log()
 		l.source.log()
 	}
-	if r.isStreaming() {
-		if s := l.source; s.stream.Offset == r.stream.BacklogFrom && s.isPrimary() && !s.isPaused {
+	if r.isStreaming() && !r.isPaused() {
+		if s := l.source; s.stream.Offset == r.stream.BacklogFrom && s.isPrimary() && !s.isPaused() && s.pingSeconds == config.PingSeconds {
 			s.stream.Offset++ // Only this first PING matters to a decision.
 		}
 		r.data, r.stream.Offset, r.heardAt, r.hasSynced = l.source.data, l.source.stream.Offset, r.now, true

@@ -34,6 +34,7 @@ type sentinel struct {
 	primary                                 *unit
 	servers                                 [maxUnits]server
 	peers                                   [maxUnits]peer
+	upSince                                 instant // when it last started or stalled
 	ranAt, helloAt, tiltUntil, stalledUntil instant
 	failover
 }
@@ -67,7 +68,7 @@ type peer struct {
 
 func (u *unit) startSentinel() {
 	if u.volume.sentinel.named == nil {
-		u.writeSentinelConf(u.lastWriter)
+		u.writeSentinelConf(u.service.next) // The charm has recorded the same majority.
 	}
 	if saved := &u.volume.sentinel; saved.named == u && saved.configEpoch > 0 {
 		others := config.Without(u.cluster.PeersAndLeaving(), u.host)
@@ -76,7 +77,7 @@ func (u *unit) startSentinel() {
 			saved.named, saved.configEpoch = u.at(primary), 0
 		}
 	}
-	u.sentinel = &sentinel{unit: u, sentinelConf: &u.volume.sentinel, ranAt: u.now - u.upTo(step), helloAt: u.now + u.upTo(helloPeriod)}
+	u.sentinel = &sentinel{unit: u, sentinelConf: &u.volume.sentinel, upSince: u.now, ranAt: u.now - u.upTo(step), helloAt: u.now + u.upTo(helloPeriod)}
 	u.sentinel.monitor(u.sentinel.named)
 }
 
@@ -98,6 +99,9 @@ func (s *sentinel) run() {
 		return
 	} else if gap > 2*second {
 		s.tiltUntil = s.now + tiltPeriod // [tilt]
+	}
+	if s.since(s.ranAt) > 200*ms {
+		s.upSince = s.now
 	}
 	s.ranAt = s.now
 	for _, u := range s.units {
@@ -136,7 +140,7 @@ func (s *sentinel) ping(h *health, reply topology.Reply) {
 func (s *sentinel) watch(u *unit) {
 	v, reply := &s.servers[u.id], s.redisReply(u)
 	// A pause blocks the next hello, and all requests behind it [pause].
-	if v.isBlocked = reply == topology.Replied && u.redis.isPaused && (v.isBlocked || s.now >= s.helloAt); v.isBlocked {
+	if v.isBlocked = reply == topology.Replied && u.redis.isPaused() && (v.isBlocked || s.now >= s.helloAt); v.isBlocked {
 		reply = topology.Stalled
 	}
 	if reply == topology.Replied && s.since(v.infoAt) >= infoPeriod {
@@ -182,7 +186,7 @@ func (s *sentinel) correct(v *server, r *redis) {
 func (s *sentinel) repoint(u, primary *unit) {
 	if s.redisReply(u) == topology.Replied && !u.redis.isLoading() {
 		u.redis.replicaOf(primary)
-		u.redis.locks = nil
+		u.redis.disconnectAll()
 	}
 }
 
@@ -191,7 +195,7 @@ func (s *sentinel) sayHello() {
 	s.helloAt = s.now + helloPeriod
 	for _, u := range s.units {
 		relays := func(via *unit) bool {
-			return s.redisReply(via) == topology.Replied && !via.redis.isPaused && via.reaches(u)
+			return s.redisReply(via) == topology.Replied && !via.redis.isPaused() && via.reaches(u)
 		}
 		other := u.sentinel
 		if other == s || !other.isRunning() || !s.reaches(u) && !slices.ContainsFunc(s.units, relays) {
@@ -223,6 +227,9 @@ func (s *sentinel) state() topology.Sentinel {
 			node := s.describe(u, &v.health)
 			if node.Priority, node.InfoAgeMS = v.priority, s.ageMS(v.infoAt); u == s.chosen {
 				node.Flags = append(node.Flags, "promoted")
+			}
+			if v.isBlocked {
+				node.PendingCommands = 1
 			}
 			found.Replicas = append(found.Replicas, node)
 		}

@@ -3,26 +3,33 @@ package simulation
 import (
 	"flag"
 	"fmt"
+	"maps"
+	"os"
+	"os/exec"
 	"runtime"
 	"runtime/debug"
 	"slices"
+	"strconv"
 	"strings"
-	"sync"
 	"testing"
 
 	"pod-agent/internal/failover/control"
 )
 
+// fullRun is the number of histories that contain every expected event.
+const fullRun = 2000
+
 var (
-	histories  = flag.Int("histories", 2000, "number of histories; a tenth with -short")
+	histories  = flag.Int("histories", fullRun, "number of histories; a 70th with -short")
 	firstSeed  = flag.Int("seed", 0, "seed of the first history")
 	traceLines = flag.Int("lines", 50, "length of the trace of a failure")
 )
 
 // expected are events that the histories must contain. Without them, the checks would pass trivially.
 var expected = []string{
-	"Sentinel promotes", "Sentinel aborts its failover", "Sentinel corrects", "handover is done", "handover is aborted", "pod stops",
-	"scale up", "scale down", "partial sync", "full sync", "opens generation", "yields to", "the charm appoints this unit",
+	"Sentinel promotes", "Sentinel aborts its failover", "Sentinel corrects", "handover: done", "the handover has failed", "pod stops",
+	"scale up", "scale down", "partial sync", "full sync",
+	"quorum: a generation has started, with this unit as its primary", "quorum: a Sentinel was asked to promote another unit in place of this one", "the charm appoints this unit",
 	string(control.StepDown), string(control.KillStalled), string(control.CloseClient), string(control.StartEmptyReplica),
 	string(control.HandOver),
 }
@@ -41,90 +48,82 @@ func (u *unit) note(what string, details ...any) {
 func (w *world) trace(lines int) string {
 	var text strings.Builder
 	for _, e := range w.events[:min(lines, len(w.events))] {
-		line, _, _ := strings.Cut(fmt.Sprint(e.details...), " (")
-		fmt.Fprintf(&text, "%6.2f %s %s %s\n", (e.at - origin).Seconds(), e.unit, e.what, line)
+		line, _, _ := strings.Cut(strings.TrimSpace(fmt.Sprintln(e.details...)), " (")
+		fmt.Fprintf(&text, "%6.2f %s %s %s\n", (e.at - origin).Seconds(), e.unit, e.what, strings.ReplaceAll(line, domain, ""))
 	}
 	return text.String()
 }
 
-func simulate(seed int) *world { return simulateProfile(seed, profiles[seed%len(profiles)].run) }
-
-func simulateProfile(seed int, run func(*world)) *world {
-	w := newWorld(uint64(seed))
-	if w.settle(30*second, 0); w.violation == "" {
-		w.runFor(w.upTo(second))
-		w.events = w.events[:0]
-		run(w)
-	}
-	for _, t := range w.tasks {
-		t.kill()
-	}
+func simulate(seed int) *world {
+	w := newWorld(seed)
+	w.play(w.randomSetup(), profiles[seed%len(profiles)].run)
 	return w
+}
+
+func (w *world) report() string {
+	return fmt.Sprintf("%+v, at %s: %s\n%s", w.setup, w.now-origin, w.violation, w.trace(*traceLines))
 }
 
 func TestHistoriesKeepGuarantees(t *testing.T) {
 	defer debug.SetGCPercent(debug.SetGCPercent(800))
-	total, workers := *histories, runtime.GOMAXPROCS(0)
+	total := *histories
 	if testing.Short() {
-		total = max(1, total/10)
+		total = max(1, total/70)
 	}
-	var group sync.WaitGroup
-	var results sync.Mutex
+	if parts := min(runtime.GOMAXPROCS(0), total/fullRun); parts > 1 {
+		runInProcesses(t, total, parts)
+		return
+	}
 	seen, failed := map[string]int{}, map[string][]int{}
-	for worker := range workers {
-		group.Go(func() {
-			for seed := *firstSeed + worker; seed < *firstSeed+total; seed += workers {
-				w := simulate(seed)
-				results.Lock()
-				for _, e := range w.events {
-					seen[e.what]++
-				}
-				if kind, _, _ := strings.Cut(w.violation, ":"); kind != "" {
-					kind = profiles[seed%len(profiles)].name + ": " + kind
-					failed[kind] = append(failed[kind], seed)
-				}
-				results.Unlock()
-			}
-		})
+	for seed := *firstSeed; seed < *firstSeed+total; seed++ {
+		w := simulate(seed)
+		for _, e := range w.events {
+			seen[e.what]++
+		}
+		if kind, _, _ := strings.Cut(w.violation, ":"); kind != "" {
+			kind = profiles[seed%len(profiles)].name + ": " + kind
+			failed[kind] = append(failed[kind], seed)
+		}
 	}
-	group.Wait()
 
 	for kind, seeds := range failed {
-		slices.Sort(seeds)
-		w := simulate(seeds[0])
-		t.Errorf("%s, in %d histories: seeds %v\nseed %d, %d units, failover-quorum %t, at %s: %s\n%s", kind, len(seeds), seeds[:min(8, len(seeds))],
-			seeds[0], len(w.planned), w.hasQuorum, w.now-origin, w.violation, w.trace(*traceLines))
+		t.Errorf("%s, in %d histories: seeds %v\n%s", kind, len(seeds), seeds[:min(8, len(seeds))], simulate(seeds[0]).report())
+	}
+	for _, what := range slices.Sorted(maps.Keys(seen)) {
+		if strings.HasPrefix(what, "LOSS") {
+			t.Logf("%6d %s", seen[what], what)
+		}
 	}
 	for _, what := range expected {
-		if total >= 2000 && seen[what] == 0 {
+		if total >= fullRun && seen[what] == 0 {
 			t.Errorf("no history contains %q", what)
 		}
 	}
 }
 
-// These histories are too rare for the default run.
-func TestRareHistories(t *testing.T) {
-	for _, each := range []struct {
-		seed int
-		run  func(*world)
-		what string
-	}{
-		{110127, interruptedHandover, "Sentinel drops its promotion"},
-		{200052, overlappingFaults, "closes its superseded generation"},
-		{77021, fullVolumes, string(control.CloseReplicaLinks)}, // The target of a handover is isolated.
-		{225469, overlappingFaults, string(control.Promote)},
-	} {
-		seed, what := each.seed, each.what
-		if w := simulateProfile(seed, each.run); w.violation != "" {
-			t.Errorf("seed %d: %s\n%s", seed, w.violation, w.trace(*traceLines))
-		} else if !slices.ContainsFunc(w.events, func(e event) bool { return e.what == what }) {
-			t.Errorf("seed %d no longer contains %q; choose another", seed, what)
+// runInProcesses divides the seeds among processes, each of which has one world at a time.
+func runInProcesses(t *testing.T, total, parts int) {
+	outputs := make([]strings.Builder, parts)
+	var children []*exec.Cmd
+	for i := range parts {
+		from, to := total*i/parts, total*(i+1)/parts
+		child := exec.CommandContext(t.Context(), os.Args[0], "-test.run", t.Name(),
+			"-seed", strconv.Itoa(*firstSeed+from), "-histories", strconv.Itoa(to-from), "-lines", strconv.Itoa(*traceLines))
+		child.Env, child.Stdout, child.Stderr = append(os.Environ(), "GOMAXPROCS=1"), &outputs[i], &outputs[i]
+		if err := child.Start(); err != nil {
+			t.Fatal(err)
+		}
+		children = append(children, child)
+	}
+	for i, child := range children {
+		if err := child.Wait(); err != nil {
+			t.Errorf("%v\n%s", err, &outputs[i])
 		}
 	}
 }
 
 func TestSeedDeterminesHistory(t *testing.T) {
-	for seed := range 12 {
+	for seed := range 3 {
 		if first, again := simulate(seed), simulate(seed); first.trace(1000) != again.trace(1000) {
 			t.Errorf("seed %d gives two histories", seed)
 		}

@@ -18,6 +18,10 @@ func (u *unit) sentinelReply(to *unit) topology.Reply {
 	return u.reply(to, to.sentinel != nil, to.sentinel.isRunning())
 }
 
+func (u *unit) agentReply(to *unit) topology.Reply {
+	return u.reply(to, to.agent != nil && to.agent.handle != nil, to.now >= to.frozenUntil)
+}
+
 func (u *unit) reply(to *unit, isListening, isRunning bool) topology.Reply {
 	switch {
 	case !u.reaches(to), isListening && !isRunning:

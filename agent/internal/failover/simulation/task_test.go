@@ -2,44 +2,70 @@ package simulation
 
 import (
 	"iter"
+	"math"
 	"runtime/debug"
 	"slices"
 	"time"
-
-	"pod-agent/internal/failover/topology"
 )
 
-// task is a step machine, written as a coroutine. Only one runs at a time, and it can be killed wherever it waits.
+const never = instant(math.MaxInt64)
+
+// task is a goroutine of a simulated process. Only one runs at a time, and it can be killed wherever it waits.
 type task struct {
 	*unit
-	isAlive func() bool
-	wakeAt  instant
-	ranAt   instant // when it was last alive and not frozen
-	isDone  bool
-	yield   func(struct{}) bool
-	resume  func() (struct{}, bool)
-	kill    func()
+	*coroutine
+	isAlive          func() bool
+	body             func(*task)
+	wakeAt           instant
+	isReady          func() bool // ends the wait before wakeAt
+	isKilled, isDone bool
 }
 
 type killed struct{}
 
-// spawn starts a task that ends with the agent of u.
+// coroutine runs one task after the other, because growing a new stack for each would take most of the time.
+type coroutine struct {
+	runs   *task
+	yield  func(struct{}) bool
+	resume func() (struct{}, bool)
+}
+
+var idleCoroutines []*coroutine
+
+func takeCoroutine() *coroutine {
+	if last := len(idleCoroutines) - 1; last >= 0 {
+		c := idleCoroutines[last]
+		idleCoroutines = idleCoroutines[:last]
+		return c
+	}
+	c := &coroutine{}
+	c.resume, _ = iter.Pull(func(yield func(struct{}) bool) {
+		for c.yield = yield; ; yield(struct{}{}) {
+			c.runs.runBody()
+			c.runs, idleCoroutines = nil, append(idleCoroutines, c)
+		}
+	})
+	return c
+}
+
+func (t *task) runBody() {
+	defer func() {
+		t.isDone = true
+		if cause := recover(); cause != nil && cause != (killed{}) {
+			t.fail("panic: %v\n%s", cause, debug.Stack())
+		}
+	}()
+	t.body(t)
+}
+
+// spawn queues a task that ends with the agent of u.
 func (u *unit) spawn(body func(*task)) *task {
 	owner := u.agent
 	return u.spawnWhile(func() bool { return owner != nil && u.agent == owner }, body)
 }
 
 func (u *unit) spawnWhile(isAlive func() bool, body func(*task)) *task {
-	t := &task{unit: u, isAlive: isAlive}
-	t.resume, t.kill = iter.Pull(func(yield func(struct{}) bool) {
-		defer func() {
-			if cause := recover(); cause != nil && cause != (killed{}) {
-				u.fail("panic: %v\n%s", cause, debug.Stack())
-			}
-		}()
-		t.yield = yield
-		body(t)
-	})
+	t := &task{unit: u, isAlive: isAlive, body: body}
 	u.tasks = append(u.tasks, t)
 	return t
 }
@@ -49,76 +75,64 @@ func (u *unit) after(delay time.Duration, change func()) {
 	u.spawnWhile(func() bool { return true }, func(*task) { change() }).wakeAt = u.lasting(delay)
 }
 
+// run continues the task until it waits or ends.
+func (t *task) run() {
+	if t.coroutine == nil {
+		t.coroutine = takeCoroutine()
+		t.runs = t
+	}
+	caller := t.running
+	t.running = t
+	t.resume()
+	t.running = caller
+}
+
+func (t *task) kill() {
+	if t.isKilled = true; t.coroutine != nil && !t.isDone {
+		t.run()
+	}
+	t.isDone = true
+}
+
+// runTasks runs the tasks until all wait for a later step.
 func (w *world) runTasks() {
-	for i := 0; i < len(w.tasks); i++ {
-		switch t := w.tasks[i]; {
-		case !t.isAlive():
-			t.kill()
-			t.isDone = true
-		case w.now >= t.frozenUntil:
-			if t.ranAt = w.now; w.now >= t.wakeAt {
-				_, isRunning := t.resume()
-				t.isDone = !isRunning
+	for hasRun := true; hasRun; {
+		hasRun = false
+		for i := 0; i < len(w.tasks); i++ {
+			switch t := w.tasks[i]; {
+			case t.isDone:
+			case !t.isAlive():
+				t.kill()
+			case w.now >= t.frozenUntil && (w.now >= t.wakeAt || t.isReady != nil && t.isReady()):
+				t.run()
+				hasRun = true
 			}
 		}
 	}
 	w.tasks = slices.DeleteFunc(w.tasks, func(t *task) bool { return t.isDone })
 }
 
-func (t *task) sleep(d time.Duration) {
-	if t.wakeAt = t.now + d; !t.yield(struct{}{}) {
+func (t *task) suspend(wakeAt instant, isReady func() bool) {
+	if t.wakeAt, t.isReady = wakeAt, isReady; !t.isKilled {
+		t.yield(struct{}{})
+	}
+	if t.isKilled {
 		panic(killed{})
 	}
 }
 
-func (t *task) poll(limit time.Duration, holds func() bool) bool {
-	for end := t.now + limit; !holds(); t.sleep(step) {
-		if t.now >= end {
-			return false
-		}
-	}
-	return true
-}
-
-// interleave sometimes lets the world go on between two requests.
-func (t *task) interleave() {
-	if t.isUnlucky() {
-		t.sleep(t.upTo(300 * ms))
-	} else if t.chance(5) {
-		t.sleep(step)
+// sleep waits at least until the next step, if d is positive.
+func (t *task) sleep(d time.Duration) {
+	if d > 0 {
+		t.suspend(t.now+d, nil)
 	}
 }
 
-// request reports whether a server has replied. A request whose reply is lost has still had its effect.
-func (t *task) request(reply func() topology.Reply, effect func()) bool {
-	t.interleave()
-	if !t.poll(replyTimeout, func() bool { return reply() != topology.Stalled }) || reply() != topology.Replied {
-		return false
+// await reports whether a condition holds within a limit.
+func (t *task) await(limit time.Duration, holds func() bool) bool {
+	if holds() {
+		return true
 	}
-	if effect(); t.isUnlucky() {
-		t.sleep(replyTimeout)
-		return false
-	}
-	return true
-}
-
-func (t *task) onRedis(to *unit, effect func(*redis)) bool {
-	return t.request(func() topology.Reply { return t.redisReply(to) }, func() { effect(to.redis) })
-}
-
-// redisSays reports whether the Redis of a unit replies, and the claim is true of it.
-func (t *task) redisSays(to *unit, claim func(*redis) bool) (holds bool) {
-	hasReplied := t.onRedis(to, func(r *redis) { holds = claim(r) })
-	return hasReplied && holds
-}
-
-func (t *task) onSentinel(to *unit, effect func(*sentinel)) bool {
-	return t.request(func() topology.Reply { return t.sentinelReply(to) }, func() { effect(to.sentinel) })
-}
-
-func (t *task) readSentinel(to *unit) (state topology.Sentinel) {
-	if !t.onSentinel(to, func(s *sentinel) { state = s.state() }) {
-		return topology.Sentinel{}
-	}
-	return state
+	t.suspend(t.now+limit, holds)
+	return holds()
 }

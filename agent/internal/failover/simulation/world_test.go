@@ -1,12 +1,14 @@
 package simulation
 
 import (
+	"cmp"
 	"math/rand/v2"
 	"slices"
 	"time"
 
 	"pod-agent/internal/config"
 	"pod-agent/internal/failover/quorum"
+	"pod-agent/internal/redis/node"
 )
 
 const (
@@ -20,18 +22,37 @@ const (
 // instant is a time on the simulated clock. The clock starts at origin, so zero means "long ago".
 type instant = time.Duration
 
-var hosts = []string{"u-0.app", "u-1.app", "u-2.app", "u-3.app", "u-4.app"}
+const domain, serviceHost, localHost = ".u-endpoints.m", "u.m", "localhost"
+
+var hosts = []string{"u-0" + domain, "u-1" + domain, "u-2" + domain, "u-3" + domain, "u-4" + domain}
+
+// setup is the application at the start of a history.
+type setup struct {
+	size       int
+	hasQuorum  bool          // the option failover-quorum
+	isNew      bool          // that option has just been turned on
+	isVolatile bool          // persistence=none
+	copyTime   time.Duration // of loading, a full sync or an AOF rewrite
+}
+
+// slowCopy outlasts the wait of a stopping pod.
+const slowCopy = 20 * second
 
 // world is the state of one history. All choices come from random, so a seed always gives the same history.
 type world struct {
+	setup
 	random *rand.Rand
+	isCalm bool // nothing unlikely happens by chance, as a script needs
 	now    instant
 	units  []*unit
-	tasks  []*task
+
+	tasks       []*task
+	trap        func([]node.Command) // of a script; runs before each request
+	running     *task
+	subscribers []*subscriber
+	service     service
 
 	planned, leaving []string
-	hasQuorum        bool          // the option failover-quorum
-	copyTime         time.Duration // of loading, a full sync or an AOF rewrite
 	cutUntil         [maxUnits][maxUnits]instant
 	flakyUntil       instant // until then, agents are slow and lose replies
 	faultsUntil      instant
@@ -49,36 +70,65 @@ type unit struct {
 	cluster     *config.Cluster
 	volume      volume
 	isUp        bool
+	pod         int // counts the pods of this unit
 	frozenUntil instant
 	redis       *redis
 	sentinel    *sentinel
 	agent       *agent
+
+	mayStartEmpty bool    // the permit of the charm
+	fitAt         instant // when its Redis last got the stream and had the data on its volume
 }
 
 type volume struct {
 	aof       *write
+	isBlank   bool // it has an AOF without a write
 	record    quorum.Record
 	sentinel  sentinelConf
 	fullUntil instant // until then, writes fail
 	lowUntil  instant // until then, the free space is too little
 }
 
-// newWorld starts an application whose volumes have data, and whose last primary was the first unit.
-func newWorld(seed uint64) *world {
-	w := &world{random: rand.New(rand.NewPCG(seed, 0)), now: origin}
-	w.planned, w.hasQuorum, w.copyTime = hosts[:oneOf(w, 3, 3, 5)], w.chance(50), oneOf(w, 100*ms, 400*ms, 3*second)
+func newWorld(seed int) *world {
+	w := &world{random: rand.New(rand.NewPCG(uint64(seed), 0)), now: origin}
 	for id, host := range hosts {
 		w.units = append(w.units, &unit{world: w, id: id, host: host})
 	}
-	w.confirmed, w.lastWriter = &write{}, w.units[0]
+	w.enter()
+	return w
+}
+
+func (w *world) randomSetup() setup {
+	s := setup{size: oneOf(w, 1, 2, 2, 3, 3, 3, 3, 3, 5, 5), isVolatile: w.chance(15), copyTime: oneOf(w, 100*ms, 400*ms, 3*second)}
+	s.hasQuorum, s.isNew = s.size >= 3 && !s.isVolatile && w.chance(50), w.chance(20)
+	if w.chance(5) {
+		s.copyTime = slowCopy
+	}
+	return s
+}
+
+// play starts an application whose last primary was the first unit, and runs a story once it has settled.
+func (w *world) play(s setup, story func(*world)) {
+	w.setup, w.planned, w.copyTime = s, hosts[:s.size], 100*ms
+	w.confirmed, w.lastWriter, w.service.next = &write{}, w.units[0], w.units[0]
+	w.units[0].mayStartEmpty = w.isVolatile
 	for _, u := range w.plannedUnits() {
-		u.volume.aof = w.confirmed
-		if w.hasQuorum {
+		if !w.isVolatile {
+			u.volume.aof = w.confirmed
+		}
+		if w.hasQuorum && !w.isNew {
 			u.volume.record.Joined = quorum.Generation{Number: 1, Primary: hosts[0], Members: w.planned}
 		}
 		u.startPod()
 	}
-	return w
+	if w.settle(30*second, 0); w.violation == "" {
+		w.runFor(w.upTo(second))
+		w.events, w.copyTime = w.events[:0], cmp.Or(s.copyTime, w.copyTime)
+		story(w)
+	}
+	for i := 0; i < len(w.tasks); i++ {
+		w.tasks[i].kill()
+	}
 }
 
 // advance runs every process for one step.
@@ -94,6 +144,8 @@ func (w *world) advance() {
 			u.sentinel.run()
 		}
 	}
+	w.runSubscribers()
+	w.runService()
 	w.runTasks()
 	if w.now%second == 0 {
 		w.runCharm()
@@ -116,7 +168,7 @@ func (w *world) runFor(d time.Duration) { w.runUntil(d, func() bool { return fal
 func (u *unit) startPod() {
 	if !u.isUp && slices.Contains(u.existing(), u.host) {
 		u.note("pod starts")
-		u.isUp = true
+		u.isUp, u.pod = true, u.pod+1
 		u.configure()
 		u.startSentinel()
 		u.startAgent()
@@ -125,7 +177,7 @@ func (u *unit) startPod() {
 
 func (u *unit) killPod() {
 	u.note("pod is gone")
-	u.isUp, u.redis, u.sentinel, u.agent = false, nil, nil, nil
+	u.isUp, u.redis, u.sentinel, u.agent, u.mayStartEmpty = false, nil, nil, nil, false
 }
 
 // sendsTo reports whether packets get from u to other. A request and its reply need reaches.
@@ -133,7 +185,7 @@ func (u *unit) sendsTo(other *unit) bool {
 	return u.isUp && other.isUp && u.now >= u.cutUntil[u.id][other.id]
 }
 func (u *unit) reaches(other *unit) bool { return u.sendsTo(other) && other.sendsTo(u) }
-func (u *unit) isFull() bool             { return u.now < u.volume.fullUntil }
+func (u *unit) isFull() bool             { return u.now < u.volume.fullUntil && !u.isVolatile }
 func (u *unit) String() string           { return config.PodOf(u.host) }
 
 func (w *world) at(host string) *unit             { return w.units[slices.Index(hosts, host)] }
@@ -141,8 +193,14 @@ func (w *world) existing() []string               { return hosts[:len(w.planned)
 func (w *world) plannedUnits() []*unit            { return w.units[:len(w.planned)] }
 func (w *world) clock() time.Time                 { return time.Unix(0, int64(w.now)) }
 func (w *world) since(then instant) time.Duration { return w.now - then }
-func (w *world) chance(percent int) bool          { return w.random.IntN(100) < percent }
 func (w *world) isUnlucky() bool                  { return w.now < w.flakyUntil && w.chance(10) }
+
+func (w *world) chance(percent int) bool {
+	if w.isCalm {
+		return percent > 50
+	}
+	return w.random.IntN(100) < percent
+}
 
 func (w *world) upTo(limit time.Duration) time.Duration {
 	return step * time.Duration(w.random.Int64N(int64(limit/step)+1))

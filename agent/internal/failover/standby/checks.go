@@ -1,7 +1,6 @@
 package standby
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -11,8 +10,8 @@ import (
 
 	"pod-agent/internal/config"
 	"pod-agent/internal/failover/topology"
-	"pod-agent/internal/pod/image"
 	"pod-agent/internal/pod/volume"
+	"pod-agent/internal/redis/memory"
 	"pod-agent/internal/redis/node"
 	"pod-agent/internal/redis/rdb"
 	"pod-agent/internal/redis/replication"
@@ -35,9 +34,13 @@ func checkFit(ctx context.Context, c *config.Cluster, source topology.Info) erro
 	if err != nil {
 		return err
 	}
+	capacity, err := memory.Capacity(c, info.MaxMemory)
+	if err != nil {
+		return err
+	}
 	return topology.CheckFit(source, topology.Capacity{
 		Server:      topology.ReleaseOf(info.Server),
-		MemoryBytes: cmp.Or(info.MaxMemory, int(image.MemoryLimit())),
+		MemoryBytes: capacity,
 		VolumeBytes: int(room),
 		Databases:   databases,
 		Modules:     info.Modules,

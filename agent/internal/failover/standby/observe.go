@@ -97,7 +97,7 @@ func (f *Controller) measure(ctx context.Context, c *config.Cluster, report *Rep
 	if err == nil {
 		defer files.CloseQuietly(source)
 	}
-	f.dropLinkIf(func(l *link) bool { return l.isOutdated(c.Source, source.info, err, report.IsAlone) })
+	f.dropLinkIf(func(l *link) bool { return l.isOutdated(c.Source, source.info, err, report.IsAlone, time.Now()) })
 	primary, isLocal, primaryErr := ownPrimary(ctx, c)
 	report.Link = linkOf(primary)
 	f.saveState(c.Source.StandbyEpoch, primary, &report.SavedState)

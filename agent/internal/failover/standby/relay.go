@@ -24,22 +24,34 @@ import (
 // the source fork.
 const minBackoff, maxBackoff = 2 * time.Second, 5 * time.Minute
 
+// unreachableLimit is how long the polls of the source may fail before the link is closed. A source that forks or is busy misses
+// a poll, and a new link may need a full sync.
+const unreachableLimit = 10 * time.Second
+
 // link is the relay's connection to the source.
 type link struct {
-	sourceID string
-	sender   topology.Info
-	end      context.CancelFunc
+	sourceID  string
+	sender    topology.Info
+	end       context.CancelFunc
+	reachedAt time.Time // when the source last answered
 }
 
 // isOutdated reports whether the link must be closed. source and err are the latest result of findSource.
-func (l *link) isOutdated(wanted *config.Source, source topology.Info, err error, wasAlone bool) bool {
+func (l *link) isOutdated(wanted *config.Source, source topology.Info, err error, wasAlone bool, now time.Time) bool {
+	if !errors.Is(err, errUnreachable) {
+		l.reachedAt = now
+	}
 	switch {
 	case wanted.ID != l.sourceID:
 		return true
+	case errors.Is(err, errShuttingDown):
+		// An open link would delay the shutdown: Redis waits for its replicas to acknowledge the latest offset, and a standby
+		// never reports its real offset to a primary that runs this charm.
+		return l.sender.IsPrimary()
 	case err != nil:
-		// If the link goes to a primary that is now unreachable, close the link without waiting for repl-timeout. If the link
+		// If the link goes to a primary that stays unreachable, close the link without waiting for repl-timeout. If the link
 		// goes to one of the source's replicas, keep it open, because that replica may still have data to send.
-		return errors.Is(err, errUnreachable) && l.sender.IsPrimary()
+		return now.Sub(l.reachedAt) >= unreachableLimit && l.sender.IsPrimary()
 	case source.RunID == l.sender.RunID:
 		// The server is the same process, so do not compare replication IDs: a primary changes its ID when its first replica
 		// connects.
@@ -178,7 +190,7 @@ func (f *Controller) open(ctx context.Context, c *config.Cluster, end context.Ca
 		// The sending server is behind this standby, so it would answer PSYNC with a full sync that could replace newer data.
 		return nil, transientf("the server that sends its data is behind this application")
 	}
-	f.current, f.linkErr = &link{c.Source.ID, sender, end}, nil
+	f.current, f.linkErr = &link{c.Source.ID, sender, end, time.Now()}, nil
 	return &replication.Relay{
 		From: upstream,
 		CheckFullSync: func(head []byte, err error) error {

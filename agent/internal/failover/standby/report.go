@@ -1,8 +1,6 @@
 package standby
 
 import (
-	"encoding/json"
-	"fmt"
 	"time"
 
 	"pod-agent/internal/config"
@@ -54,16 +52,7 @@ type SavedState struct {
 }
 
 // ReadReport returns the latest report, or an empty one if there is none.
-func ReadReport() (report Report, err error) {
-	text, err := files.ReadIfExists(config.SourceReport)
-	if err != nil || text == "" {
-		return Report{}, err
-	}
-	if err := json.Unmarshal([]byte(text), &report); err != nil {
-		return Report{}, fmt.Errorf("read %s: %w", config.SourceReport, err)
-	}
-	return report, nil
-}
+func ReadReport() (Report, error) { return files.ReadJSON[Report](config.SourceReport) }
 
 func linkOf(primary topology.Info) Link {
 	switch {

@@ -26,6 +26,9 @@ import (
 // errUnreachable is wrapped by the errors for a source that cannot be reached.
 var errUnreachable = errors.New("it does not answer")
 
+// errShuttingDown is the error for a source that runs this charm, and waits for its replicas before it exits.
+var errShuttingDown = fmt.Errorf("%w: it is shutting down", errUnreachable)
+
 // transientError is an error that may resolve without intervention, such as a failover of the source.
 type transientError struct{ error }
 
@@ -156,10 +159,7 @@ func checkServes(source *config.Source, info topology.Info) error {
 	case info.Loading:
 		return transientf("it is loading its data")
 	case info.IsShuttingDown && source.IsThisCharm():
-		// Report the source as unreachable, so that the replication link is closed. An open link would delay the shutdown: Redis
-		// waits for its replicas to acknowledge the latest offset, and a standby never reports its real offset to a primary that
-		// runs this charm.
-		return transientf("%w: it is shutting down", errUnreachable)
+		return transientError{errShuttingDown}
 	case info.ReplicatesSource:
 		return errIsStandby
 	case info.SyncState() != topology.HasData:

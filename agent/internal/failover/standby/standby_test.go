@@ -1,6 +1,7 @@
 package standby
 
 import (
+	"errors"
 	"testing"
 	"time"
 
@@ -38,5 +39,22 @@ func TestStandbyCountsTowardsMinReplicasUnlessSourceIsSingleUnit(t *testing.T) {
 			t.Errorf("step %d: want %t", step, each.counts)
 		}
 		wasAlone = isAlone(primary, wasAlone)
+	}
+}
+
+func TestLinkOutlastsMissedPollsButNotALostSource(t *testing.T) {
+	primary, silent := topology.Info{Role: topology.RolePrimary}, explain(errors.New("i/o timeout"))
+	l := link{sender: primary, reachedAt: time.Unix(0, 0)}
+	for _, each := range []struct {
+		second     int64
+		err        error
+		isOutdated bool
+	}{
+		{4, silent, false}, {8, silent, false}, {9, nil, false}, {13, silent, false}, {19, silent, true},
+		{20, nil, false}, {21, transientError{errShuttingDown}, true},
+	} {
+		if l.isOutdated(&config.Source{}, primary, each.err, false, time.Unix(each.second, 0)) != each.isOutdated {
+			t.Errorf("second %d: want %t", each.second, each.isOutdated)
+		}
 	}
 }

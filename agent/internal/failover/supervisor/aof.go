@@ -28,8 +28,8 @@ func maintainAOF(ctx context.Context, server *process, voter *quorum.Unit) {
 	var schedule fsyncSchedule
 	var repair aofRepair
 	hasFailed := false // an fsync failed, and Redis is not yet set to fsync by itself
-	for server.isRunning() {
-		time.Sleep(time.Second)
+	for pause := time.Second; server.isRunning(); pause = schedule.pause(time.Now()) {
+		time.Sleep(pause)
 		cluster, err := config.Load()
 		failures.Record(err, "sync: the settings cannot be read")
 		if err != nil {
@@ -80,6 +80,14 @@ const (
 	// Interval between the requests to an idle Redis.
 	idleFsyncInterval = 10 * time.Second
 )
+
+// pause returns the time until the next pass. After a request it is a full second, or Redis would ignore the next one.
+func (s *fsyncSchedule) pause(now time.Time) time.Duration {
+	if now.Sub(s.requestedAt) < 2*time.Second {
+		return time.Second
+	}
+	return poll.Aligned(time.Second)
+}
 
 // advance records the state of Redis, and reports whether to request an fsync now.
 func (s *fsyncSchedule) advance(state node.FsyncState, now time.Time) (isDue bool) {

@@ -6,6 +6,7 @@ import (
 
 	"pod-agent/internal/config"
 	"pod-agent/internal/failover/topology"
+	"pod-agent/internal/pod/volume"
 	"pod-agent/internal/redis/node"
 	"pod-agent/internal/util/errlog"
 )
@@ -17,7 +18,8 @@ const minRepairPause, maxRepairPause = 2 * time.Second, 5 * time.Minute
 // succeeds proves nothing. The zero value has nothing to repair.
 type aofRepair struct {
 	isNeeded  bool
-	isRunning bool // a rewrite has started since the last failure
+	isRunning bool   // a rewrite has started since the last failure
+	oldBase   string // the base file before that rewrite
 	startedAt time.Time
 	pause     time.Duration
 }
@@ -38,9 +40,11 @@ func (r *aofRepair) advance(ctx context.Context, own node.Redis, failures *errlo
 		err = own.Do(ctx, node.ConfigSet(config.GuardSetting, config.StartGuard), node.ConfigSet("appendonly", "no"))
 		failures.Record(err, "sync: the append-only file cannot be reopened")
 	case r.isRunning:
-		isRepaired = info.LastAOFRewrite == topology.WriteOK && info.LastAOFWrite == topology.WriteOK
+		// Redis reports no error for a rewrite that was ended to save memory.
+		isRepaired = volume.AOFBase() != r.oldBase && info.LastAOFRewrite == topology.WriteOK && info.LastAOFWrite == topology.WriteOK
 		r.isNeeded, r.isRunning = !isRepaired, false
 	case time.Since(r.startedAt) >= r.pause:
+		r.oldBase = volume.AOFBase()
 		err = own.Do(ctx, node.Command{"BGREWRITEAOF"})
 		failures.Record(err, "sync: the append-only file cannot be rewritten")
 		r.isRunning, r.startedAt, r.pause = err == nil, time.Now(), min(max(2*r.pause, minRepairPause), maxRepairPause)

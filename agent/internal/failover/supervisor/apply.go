@@ -12,6 +12,7 @@ import (
 	"pod-agent/internal/failover/handover"
 	"pod-agent/internal/failover/topology"
 	"pod-agent/internal/juju/notify"
+	"pod-agent/internal/pod/status"
 	"pod-agent/internal/pod/volume"
 	"pod-agent/internal/redis/node"
 	"pod-agent/internal/util/files"
@@ -39,8 +40,8 @@ func (l *loop) applyAll(ctx context.Context, s *control.Snapshot, actions []cont
 			go l.requestFailover(ctx, s.Cluster, a)
 		case control.HandOver:
 			go func() { l.record(a, handover.Execute(ctx, s.Cluster, s.Cluster.Host)) }()
-		case control.CreateReserve, control.ReleaseReserve:
-			l.changeReserve(a)
+		case control.CreateReserve, control.ReleaseReserve, control.RemoveSnapshot:
+			l.changeSpace(a)
 		case control.WithdrawReplica, control.SendEpoch, control.ResumePrimary:
 			go func() { l.record(a, send(ctx, s.Cluster, node.RedisAt(s.Cluster, a.Host), nil, a)) }()
 		case control.Bootstrap, control.Campaign, control.Maintain, control.JoinUnchecked:
@@ -77,10 +78,6 @@ func (l *loop) apply(ctx context.Context, s *control.Snapshot, a control.Action)
 	switch a.Kind {
 	case control.StartPrimary, control.StartFencedPrimary, control.StartReplica, control.StartEmptyReplica:
 		return l.startRedis(ctx, a)
-	case control.ResizeBacklog:
-		if err = own.Set(ctx, "repl-backlog-size", backlogBytesWithin(a.Value)); err == nil {
-			l.process.BacklogMaxMemory = a.Value
-		}
 	case control.UndoReplicaOf:
 		return undoReplicaOf(ctx, own, a.Host)
 	case control.EndTransfer:
@@ -98,14 +95,11 @@ func (l *loop) apply(ctx context.Context, s *control.Snapshot, a control.Action)
 	case control.DiscardPermit:
 		files.Discard(config.EmptyPrimaryPermit)
 	case control.ReportReady:
-		if files.Discard(config.RedisExitReport); l.notifiesCharm {
+		if reportEnded(""); l.notifiesCharm {
 			notify.Charm(notify.Now)
 		}
-	case control.ReportMemoryFull:
-		err = files.WriteAtomic(config.MaxMemoryMarker, "")
-		notify.Charm(notify.Now)
-	case control.ReportMemoryFree:
-		files.Discard(config.MaxMemoryMarker)
+	case control.ReportMemoryFull, control.ReportMemoryFree:
+		status.OfRedis.Update(func(r *status.Redis) { r.IsAtMaxMemory = a.Kind == control.ReportMemoryFull })
 		notify.Charm(notify.Now)
 	case control.NotifyCharm:
 		notify.Charm(notify.Soon)
@@ -133,6 +127,10 @@ func send(ctx context.Context, c *config.Cluster, to node.Redis, seen *topology.
 		return to.Set(ctx, config.StaleDataSetting, "yes")
 	case control.EnableAOF:
 		return to.Set(ctx, "appendonly", "yes")
+	case control.RewriteAOF:
+		return to.Do(ctx, node.Command{"BGREWRITEAOF"})
+	case control.DisableSocketLoad:
+		return to.Set(ctx, config.SocketLoadSetting, "disabled")
 	case control.EnableCompression:
 		return to.Set(ctx, config.CompressionSetting, "yes")
 	case control.DisableCompression:
@@ -159,16 +157,19 @@ func send(ctx context.Context, c *config.Cluster, to node.Redis, seen *topology.
 	return errors.ErrUnsupported
 }
 
-// changeReserve takes the place of the next measurement of the volume, so that a slow volume has one request at a time.
-func (l *loop) changeReserve(a control.Action) {
+// changeSpace takes the place of the next measurement of the volume, so that a slow volume has one request at a time.
+func (l *loop) changeSpace(a control.Action) {
 	if l.space.result != nil {
 		return
 	}
 	l.space.start(nil, func() control.Space {
-		if a.Kind == control.CreateReserve {
+		switch a.Kind {
+		case control.CreateReserve:
 			l.record(a, l.reserve.Create(int64(a.Value)))
-		} else {
+		case control.ReleaseReserve:
 			l.record(a, os.Remove(config.ReserveFile))
+		case control.RemoveSnapshot:
+			l.record(a, volume.RemoveSupersededSnapshot())
 		}
 		return l.measureSpace()
 	})
@@ -190,21 +191,14 @@ func (l *loop) requestFailover(ctx context.Context, c *config.Cluster, a control
 	l.isRefused.Store(true)
 }
 
-// UndoneReplicaOf tells the charm that the agent has undone an operator's REPLICAOF on the primary.
-type UndoneReplicaOf struct {
-	Time    int64  `json:"time"`    // Unix time in seconds
-	Address string `json:"address"` // address given to REPLICAOF
-	Copied  bool   `json:"copied"`  // Redis had already synced from Address, which replaced the application's data
-}
-
 func undoReplicaOf(ctx context.Context, own node.Redis, address string) error {
 	before, err := own.Promote(ctx)
 	if err != nil {
 		return err // Redis refuses while it loads the external data.
 	}
-	undone := UndoneReplicaOf{Time: time.Now().Unix(), Address: address, Copied: !before.LinkNeverUp}
+	undone := status.UndoneReplicaOf{Time: time.Now().Unix(), Address: address, Copied: !before.LinkNeverUp}
 	slog.Warn("external Redis: REPLICAOF was run on the primary, and is undone", "address", address, "copied", undone.Copied)
-	files.WriteReport(config.ReplicaOfReport, undone)
+	status.OfRedis.Update(func(s *status.Redis) { s.ReplicaOf = undone })
 	notify.Charm(notify.Now)
 	return nil
 }

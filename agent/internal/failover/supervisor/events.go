@@ -2,20 +2,16 @@ package supervisor
 
 import (
 	"context"
-	"fmt"
 	"log/slog"
-	"os"
-	"strconv"
+	"slices"
 	"strings"
-	"time"
 
 	"pod-agent/internal/config"
 	"pod-agent/internal/failover/control"
+	"pod-agent/internal/failover/topology"
 	"pod-agent/internal/juju/notify"
 	"pod-agent/internal/redis/node"
 	"pod-agent/internal/util/errlog"
-	"pod-agent/internal/util/files"
-	"pod-agent/internal/util/poll"
 )
 
 // Sentinel runs OnEvent and OnSwitch as scripts, and their output appears in Sentinel's log. They never return an error, because
@@ -30,20 +26,31 @@ func OnEvent(ctx context.Context, c *config.Cluster, kind, text string) {
 			fenceDuringFailover(ctx, c, about[2])
 		}
 	case "+sdown", "-sdown", "+odown", "-odown":
-		notify.Charm(notify.Soon)
-	case "+try-failover":
-		errlog.Warn(recordLastReply(ctx, c), "failover: its start cannot be recorded")
-	case "+promoted-slave":
-		errlog.Warn(recordFailover(), "failover: its duration cannot be recorded")
+		notify.Charm(urgencyOfDown(ctx, c, text))
 	case "+failover-end", "+reboot":
 		notify.Charm(notify.Now)
 	default:
 		if reason, isAbort := strings.CutPrefix(kind, "-failover-abort-"); isAbort {
-			files.Discard(failoverSinceFile)
 			notify.Charm(notify.Now)
 			slog.Warn("failover: aborted by this Sentinel", "reason", reason)
 		}
 	}
+}
+
+// urgencyOfDown returns how much it matters to this unit that a node is down, or up again. Another unit's replica or Sentinel does
+// not affect it while enough are left for writes and for a failover. The event text begins with: role, name, host.
+func urgencyOfDown(ctx context.Context, c *config.Cluster, text string) notify.When {
+	about := strings.Fields(text)
+	if len(about) < 3 || about[0] == "master" || about[2] == c.Host {
+		return notify.Soon
+	}
+	sentinel := node.LocalSentinel(c)
+	state, _ := sentinel.State(ctx) // The control loop logs an unreachable Sentinel.
+	inSync := slices.DeleteFunc(state.Replicas, func(r topology.KnownNode) bool { return !r.IsUp() || !r.HasLink })
+	if len(inSync) < max(1, c.MinReplicas) || !sentinel.HasQuorum(ctx) {
+		return notify.Soon
+	}
+	return notify.IfWatched
 }
 
 // fenceDuringFailover makes the old primary refuse writes. Otherwise a stalled primary could resume and acknowledge writes that
@@ -56,40 +63,6 @@ func fenceDuringFailover(ctx context.Context, c *config.Cluster, host string) {
 	} else {
 		slog.Info("failover: the old primary answers, and refuses writes until the failover ends", "host", host)
 	}
-}
-
-// failoverSinceFile stores the time of the old primary's last reply, from which the duration of a failover is measured. A file
-// is needed because Sentinel runs a separate script process for the start of the failover and for the promotion.
-const failoverSinceFile = config.LiveDir + "failover-since"
-
-func recordLastReply(ctx context.Context, c *config.Cluster) error {
-	askedAt := time.Now()
-	// Sentinel syncs its configuration file at the start of a failover, so it may be slow to reply.
-	patient := *c
-	patient.Limits.ReplyTimeout = config.SentinelWait
-	state, err := node.LocalSentinel(&patient).State(ctx)
-	if err != nil {
-		return err
-	}
-	sinceMS := min(askedAt.UnixMilli(), time.Now().UnixMilli()-int64(state.PongAgeMS))
-	return files.WriteAtomic(failoverSinceFile, strconv.FormatInt(sinceMS, 10))
-}
-
-func recordFailover() error {
-	nowMS := time.Now().UnixMilli()
-	// Sentinel runs scripts concurrently, so on a slow disk recordLastReply may still be writing.
-	poll.Until(config.SentinelWait, poll.Short, func() bool { return files.Exists(failoverSinceFile) })
-	defer files.Discard(failoverSinceFile)
-	text, err := os.ReadFile(failoverSinceFile)
-	if err != nil {
-		return err
-	}
-	sinceMS, err := strconv.ParseInt(string(text), 10, 64)
-	if err != nil {
-		return fmt.Errorf("read %s: %w", failoverSinceFile, err)
-	}
-	slog.Info("failover: a replica is promoted", "since_last_reply", time.Duration(nowMS-sinceMS)*time.Millisecond)
-	return files.WriteAtomic(config.FailoverReport, fmt.Sprintf("%d %d\n", nowMS/1000, nowMS-sinceMS))
 }
 
 // OnSwitch is Sentinel's client-reconfig-script, called when the primary has changed.

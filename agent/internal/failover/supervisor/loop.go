@@ -11,10 +11,11 @@ import (
 	"pod-agent/internal/failover/quorum"
 	"pod-agent/internal/failover/standby"
 	"pod-agent/internal/failover/topology"
+	"pod-agent/internal/pod/status"
 	"pod-agent/internal/pod/volume"
+	"pod-agent/internal/redis/memory"
 	"pod-agent/internal/redis/rdb"
 	"pod-agent/internal/util/errlog"
-	"pod-agent/internal/util/files"
 	"pod-agent/internal/util/poll"
 )
 
@@ -26,7 +27,8 @@ type loop struct {
 	standby  standby.Controller
 	failures errlog.Log
 
-	redis         *process // nil until Redis has a role
+	redis         *process        // nil until Redis has a role
+	memoryWatcher *memory.Watcher // of the latest Redis process
 	process       control.Process
 	isRefused     atomic.Bool // becomes control.Process.IsFailoverRefused
 	isStopping    atomic.Bool // becomes control.Process.IsStopping
@@ -37,10 +39,11 @@ type loop struct {
 
 	volume         volume.Volume
 	reserve        volume.Reserve // used only within the query of the space
+	candidacy      candidacy
 	storedEpoch    config.StandbyEpoch
 	writeErrorAt   atomic.Pointer[time.Time] // when Redis last logged a failed write
 	upstreamFormat rdb.Origin                // of the primary's data, if the local server cannot read it
-	unreadable     UnreadableReport          // as last reported
+	unreadable     status.Unreadable         // as last reported
 
 	// Queries that may be slow run in the background.
 	peers        query[peersReply]
@@ -73,6 +76,7 @@ func (l *loop) tick(ctx context.Context) time.Duration {
 	l.applyAll(ctx, snapshot, decision.Actions)
 
 	l.remember(decision.Memory, snapshot.Redis.IsMaster())
+	l.publishCandidacy(ctx, snapshot)
 	l.queryOtherPods(ctx, snapshot, decision)
 	return decision.Pause
 }
@@ -91,7 +95,7 @@ func (l *loop) remember(memory control.Memory, isMaster bool) {
 	case isMaster:
 		slog.Info("fence: this primary accepts writes")
 	}
-	files.WriteReport(config.FenceReport, reasons.List())
+	status.OfRedis.Update(func(s *status.Redis) { s.Fence = uint(reasons) })
 }
 
 // sleep waits for the next tick.
@@ -113,6 +117,7 @@ func (l *loop) sleep(pause time.Duration) {
 // readLog receives the output of Redis.
 func (l *loop) readLog(output string) {
 	l.standby.ReadLog(output)
+	l.memoryWatcher.ReadLog(output)
 	if volume.ShowsWriteError(output) {
 		l.writeErrorAt.Store(new(time.Now()))
 	}

@@ -2,6 +2,7 @@ package supervisor
 
 import (
 	"context"
+	"runtime"
 	"time"
 
 	"pod-agent/internal/backups/backup"
@@ -43,8 +44,10 @@ func (l *loop) observe(ctx context.Context) *control.Snapshot {
 		return s
 	}
 	s.Sentinel = l.observeSentinel(ctx, c)
+	compression, err := config.RedisSetting(config.CompressionSetting)
+	l.failures.Record(err, "watch: the settings of Redis cannot be read")
+	s.Process.IsCompressionSet = compression != ""
 
-	var err error
 	own := node.LocalRedis(c)
 	l.askedAt = time.Now()
 	if s.Redis, err = own.Observe(ctx); s.Redis.Reply != topology.Refused { // Redis is not listening yet, or has exited.
@@ -63,7 +66,8 @@ func (l *loop) observe(ctx context.Context) *control.Snapshot {
 func (l *loop) observeBeforeStart(ctx context.Context, s *control.Snapshot) {
 	c := s.Cluster
 	l.repairVolume()
-	s.Volume.Data, s.Volume.IsLarge = l.volume.Data(), volume.AOFSize() > c.Limits.LargeBytes
+	s.Volume.Data, s.Volume.AOFBytes, s.Volume.WrittenAt = l.volume.Data(), volume.AOFSize(), volume.LastWrite()
+	s.Volume.IsLarge, s.Volume.HasEmptyAOF = s.Volume.AOFBytes > c.Limits.LargeBytes, l.volume.HasEmptyAOF()
 	s.Peers, s.Upstream = l.survey(ctx, c), control.Upstream{}
 	host, _ := topology.MajorityPrimary(c.Peers, s.Peers.Sentinels)
 	if primary := s.Peers.RedisAt(host); primary.Reply == topology.Replied {
@@ -91,7 +95,13 @@ func (l *loop) observeVolume() control.Volume {
 func (l *loop) measureSpace() control.Space {
 	size, free, err := files.Space(config.DataDir)
 	l.failures.Record(err, "volume: it cannot be measured")
-	return control.Space{SizeBytes: size, FreeBytes: free, HasReserve: l.reserve.Exists(), HasAOF: volume.HasAOF()}
+	return control.Space{
+		SizeBytes:            size,
+		FreeBytes:            free,
+		HasReserve:           l.reserve.Exists(),
+		HasAOF:               volume.HasAOF(),
+		SupersededSnapshotAt: volume.SupersededSnapshotTime(),
+	}
 }
 
 func (l *loop) observeSentinel(ctx context.Context, c *config.Cluster) topology.Sentinel {
@@ -121,6 +131,7 @@ func (l *loop) observeSource(ctx context.Context, c *config.Cluster) control.Sta
 	if c.Source == nil {
 		return control.Standby{}
 	}
+	runtime.GOMAXPROCS(2) // The second CPU keeps the replication relay from delaying the control loop.
 	return control.Standby{IsAdmitted: l.standby.Admits(c.Source), HasDiverged: l.standby.HasDiverged(c.Source)}
 }
 

@@ -6,6 +6,7 @@ import (
 	"log/slog"
 	"os"
 	"os/exec"
+	"runtime"
 	"slices"
 	"strings"
 	"sync"
@@ -13,6 +14,7 @@ import (
 	"time"
 
 	"pod-agent/internal/config"
+	"pod-agent/internal/pod/image"
 	"pod-agent/internal/redis/rdb"
 )
 
@@ -38,13 +40,21 @@ func launch(cluster *config.Cluster, readLog func(output string), conf string, o
 	// domains and time out quickly.
 	child.command.Env = append(os.Environ(), "LOCALDOMAIN=.", "RES_OPTIONS=ndots:1 timeout:1 attempts:1")
 	child.command.SysProcAttr = &syscall.SysProcAttr{Setpgid: true, Pdeathsig: syscall.SIGKILL}
-	if err := child.command.Start(); err != nil {
+	started := make(chan error)
+	go func() {
+		// The kernel sends Pdeathsig as soon as the thread that started the server exits, so keep that thread.
+		runtime.LockOSThread()
+		defer runtime.UnlockOSThread()
+		image.RestoreTimerSlack()
+		err := child.command.Start()
+		if started <- err; err == nil {
+			child.exit = child.command.Wait()
+			close(child.exited)
+		}
+	}()
+	if err := <-started; err != nil {
 		return nil, fmt.Errorf("start %s: %w", cluster.Server, err)
 	}
-	go func() {
-		child.exit = child.command.Wait()
-		close(child.exited)
-	}()
 	return child, nil
 }
 

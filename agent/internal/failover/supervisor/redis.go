@@ -3,10 +3,7 @@ package supervisor
 
 import (
 	"context"
-	"errors"
-	"fmt"
 	"log/slog"
-	"runtime"
 	"sync"
 	"syscall"
 	"time"
@@ -14,9 +11,8 @@ import (
 	"pod-agent/internal/backups/backup"
 	"pod-agent/internal/config"
 	"pod-agent/internal/failover/control"
-	"pod-agent/internal/failover/topology"
-	"pod-agent/internal/redis/node"
-	"pod-agent/internal/util/errlog"
+	"pod-agent/internal/failover/shutdown"
+	"pod-agent/internal/pod/status"
 	"pod-agent/internal/util/files"
 )
 
@@ -26,22 +22,24 @@ func RunRedis(ctx context.Context) error {
 	stopped := ctx.Done()
 	ctx = context.WithoutCancel(ctx)
 	syscall.Umask(0o077)
-	// Keep this OS thread alive. Redis is started with Pdeathsig so that it never outlives the agent, but the kernel sends that
-	// signal as soon as the thread that started Redis exits.
-	runtime.LockOSThread()
-	files.Discard(config.DamageReport, config.RepairPermit, config.UnreadableReport, config.RedisExitReport)
-	files.Discard(config.FenceReport, config.QuorumWaiting, config.MaxMemoryMarker)
+	files.Discard(config.RepairPermit)
+	// Only past events outlive the agent.
+	status.OfRedis.Update(func(s *status.Redis) {
+		*s = status.Redis{ReplicaOf: s.ReplicaOf, Interventions: s.Interventions, FencedLogins: s.FencedLogins}
+	})
 	// Notify the charm only of restarts. The first start in a pod happens during a hook, which checks the result itself.
 	l := &loop{notifiesCharm: files.Exists(config.RedisConf), replied: make(signal, 1), logged: make(signal, 1)}
 	if !l.retry(stopped, func() (err error) { l.cluster, err = config.Load(); return err }) {
 		return nil
 	}
+	go serveReadiness(l.cluster)
 	go backup.FinalizeKilledRestores(ctx, l.cluster)
 	l.standby.Load()
 	l.writeErrorAt.Store(&time.Time{})
 	var crashed *process
 	for backoff := time.Duration(0); ; {
-		if !l.retry(stopped, func() error { return l.examineVolume(crashed) }) || l.runUntilExit(ctx, stopped) {
+		isReady := l.retry(stopped, l.memoryWatcher.CheckRoom) && l.retry(stopped, func() error { return l.examineVolume(crashed) })
+		if !isReady || l.runUntilExit(ctx, stopped) {
 			return nil
 		}
 		crashed, backoff = l.noteExit(backoff)
@@ -82,20 +80,20 @@ func (l *loop) runUntilExit(ctx context.Context, stopped <-chan struct{}) (isSto
 		}
 	}
 	// The shutdown must not wait for a tick, because the other services of the pod exit unless they see it begin.
-	var shutdown sync.WaitGroup
+	var stopping sync.WaitGroup
 	cluster, redis := l.cluster, l.redis
-	shutdown.Go(func() {
+	stopping.Go(func() {
 		select {
 		case <-stopped:
 			l.isStopping.Store(true)
-			shutDown(ctx, cluster, redis)
+			shutdown.Run(ctx, cluster, shutdown.Process{IsRunning: redis.isRunning, Stop: redis.stop})
 		case <-redis.exited:
 		}
 	})
 	for redis.isRunning() {
 		l.sleep(l.tick(ctx))
 	}
-	shutdown.Wait()
+	stopping.Wait()
 	return l.isStopping.Load()
 }
 
@@ -110,7 +108,7 @@ func (l *loop) noteExit(lastBackoff time.Duration) (crashed *process, backoff ti
 		backoff = min(2*lastBackoff+100*time.Millisecond, 5*time.Second)
 	}
 	if crashed != nil && lastBackoff > 0 {
-		errlog.Warn(files.WriteAtomic(config.RedisExitReport, crashed.lastLogLine()), "watch: the charm cannot be told why Redis exits")
+		reportEnded(crashed.lastLogLine())
 	}
 	l.voter.NoteExit()
 	const crashReportTime = 5 * time.Second
@@ -118,29 +116,4 @@ func (l *loop) noteExit(lastBackoff time.Duration) (crashed *process, backoff ti
 	l.isRefused.Store(false)
 	l.redis, l.process, l.notifiesCharm = nil, control.Process{HasCrashed: crashed != nil}, true
 	return crashed, backoff
-}
-
-// syncedFile holds the run ID of the last local Redis process that passed the readiness check.
-const syncedFile = config.LiveDir + "synced"
-
-// CheckReady is the readiness check. Redis must be a primary that has loaded its data, or a replica that has synced. A synced
-// replica that loses the link to its primary stays ready, unless the replica restarts.
-func CheckReady(ctx context.Context, c *config.Cluster) error {
-	info, err := node.LocalRedis(c).Info(ctx, node.DefaultSections)
-	if err != nil {
-		return fmt.Errorf("Redis does not respond: %w", err)
-	}
-	synced, err := files.ReadIfExists(syncedFile)
-	wasInSync := err == nil && synced != "" && synced == info.RunID
-	switch progress := info.SyncState(); {
-	case wasInSync && (progress == topology.HasData || progress == topology.Disconnected):
-		return nil
-	case progress == topology.HasData:
-		return files.WriteAtomic(syncedFile, info.RunID)
-	case progress == topology.Loading:
-		return errors.New("Redis is loading its data")
-	case progress == topology.Syncing:
-		return errors.New("Redis is doing a full sync")
-	}
-	return errors.New("Redis is waiting for its data")
 }

@@ -2,8 +2,8 @@ package supervisor
 
 import (
 	"context"
+	"errors"
 	"fmt"
-	"runtime"
 	"slices"
 	"strconv"
 	"strings"
@@ -14,9 +14,9 @@ import (
 	"pod-agent/internal/juju/notify"
 	"pod-agent/internal/monitoring/clientlog"
 	"pod-agent/internal/pod/hosts"
+	"pod-agent/internal/pod/status"
 	"pod-agent/internal/redis/node"
 	"pod-agent/internal/util/errlog"
-	"pod-agent/internal/util/files"
 	"pod-agent/internal/util/poll"
 )
 
@@ -25,7 +25,6 @@ func RunSentinel(ctx context.Context, c *config.Cluster) error {
 	stopped := ctx.Done()
 	ctx = context.WithoutCancel(ctx)
 	syscall.Umask(0o077)
-	runtime.LockOSThread()
 	// Sentinel resolves its peers at startup, and each unknown name may block it for seconds.
 	poll.Until(3*time.Second, poll.Short, func() bool { return hasHostsEntries(c) })
 	conf, err := writeSentinelConf(ctx, c)
@@ -33,15 +32,18 @@ func RunSentinel(ctx context.Context, c *config.Cluster) error {
 		return fmt.Errorf("configure Sentinel: %w", err)
 	}
 	// Notify the charm only of restarts. The first start in a pod happens during a hook, which checks the result itself.
-	notifiesCharm := files.Exists(config.SentinelCertReport)
-	if err := files.WriteAtomic(config.SentinelCertReport, c.Sentinel.Text+"\n"); err != nil {
-		return fmt.Errorf("record the certificate of Sentinel: %w", err)
+	var notifiesCharm bool
+	if !status.OfSentinel.Update(func(s *status.Sentinel) { notifiesCharm, s.Serves = s.Serves != "", c.Sentinel.Text }) {
+		return errors.New("the certificate of Sentinel cannot be recorded")
 	}
-	sentinel, err := launch(c, nil, conf, append([]string{"--sentinel"}, sentinelOptions(c)...)...)
+	sentinel, err := launch(c, startFailoverTimer(ctx, c), conf, append([]string{"--sentinel"}, sentinelOptions(c)...)...)
 	if err != nil {
-		return errlog.Join(err, reportFailedStart(err.Error()))
+		reportFailedStart(err.Error())
+		return err
 	}
-	starting := time.AfterFunc(sentinelStartTime, func() { files.Discard(config.SentinelExitReport) })
+	starting := time.AfterFunc(sentinelStartTime, func() {
+		status.OfSentinel.Update(func(s *status.Sentinel) { s.HasFailed, s.Ended = false, "" })
+	})
 	go limitClients(ctx, sentinel, func(c *config.Cluster) node.Server { return node.LocalSentinel(c).Server })
 	go clientlog.Copy(ctx, node.LocalSentinel(c).Server, sentinel.exited, &clientlog.ACLLogReader{})
 	if notifiesCharm {
@@ -51,11 +53,13 @@ func RunSentinel(ctx context.Context, c *config.Cluster) error {
 	select {
 	case <-sentinel.exited:
 		if starting.Stop() && sentinel.hasFailed() {
-			cause := strings.TrimSuffix(sentinel.exitStatus()+": "+sentinel.lastLogLine(), ": ")
-			errlog.Warn(reportFailedStart(cause), "sentinel: the charm cannot be told why it exits")
+			reportFailedStart(strings.TrimSuffix(sentinel.exitStatus()+": "+sentinel.lastLogLine(), ": "))
 		}
 		// Pebble restarts the service.
 		return errlog.Join(fmt.Errorf("Sentinel exited: %s", sentinel.exitStatus()), dropRefusedLine(sentinel.lines()))
+	case err := <-watchMonitoring(ctx, c, sentinel):
+		sentinel.stop()
+		return err
 	case <-stopped:
 	}
 	// The local Redis may keep running for a while after the stop signal. Keep Sentinel running during that time, so that it
@@ -70,13 +74,14 @@ func RunSentinel(ctx context.Context, c *config.Cluster) error {
 // An exit within this time counts as a failed start.
 const sentinelStartTime = 10 * time.Second
 
-// reportFailedStart records a failed Sentinel start in a file for the charm. The first failure leaves the file empty. The cause
-// is written only when Sentinel fails again.
-func reportFailedStart(cause string) error {
-	if !files.Exists(config.SentinelExitReport) {
-		cause = ""
-	}
-	return files.WriteAtomic(config.SentinelExitReport, cause)
+// reportFailedStart records a failed start. The charm is told the cause only when Sentinel fails again.
+func reportFailedStart(cause string) {
+	status.OfSentinel.Update(func(s *status.Sentinel) {
+		if s.HasFailed {
+			s.Ended = cause
+		}
+		s.HasFailed = true
+	})
 }
 
 // hasHostsEntries reports whether every peer has a line in /etc/hosts. IP addresses need none.

@@ -15,8 +15,9 @@ import (
 	"pod-agent/internal/failover/topology"
 	"pod-agent/internal/juju/notify"
 	"pod-agent/internal/monitoring/clientlog"
+	"pod-agent/internal/pod/status"
 	"pod-agent/internal/pod/volume"
-	"pod-agent/internal/redis/clientmemory"
+	"pod-agent/internal/redis/memory"
 	"pod-agent/internal/redis/node"
 	"pod-agent/internal/redis/rdb"
 	"pod-agent/internal/util/errlog"
@@ -74,10 +75,10 @@ func (l *loop) checkFormat(ctx context.Context, primary *topology.Redis) (_ rdb.
 // startRedis starts Redis in the role that the action names, with the loops that must not wait for a tick.
 func (l *loop) startRedis(ctx context.Context, a control.Action) error {
 	c := l.cluster
-	files.Discard(config.UnreadableReport)
-	l.unreadable = UnreadableReport{}
+	l.unreadable = status.Unreadable{}
+	status.OfRedis.Update(func(s *status.Redis) { s.Unreadable = l.unreadable })
 	if a.Kind == control.StartEmptyReplica {
-		files.Discard(config.Snapshot)
+		files.Discard(config.Snapshot) // Without appendonly, Redis would load it.
 	}
 	if err := l.writeConf(a); err != nil {
 		return err
@@ -93,7 +94,7 @@ func (l *loop) startRedis(ctx context.Context, a control.Action) error {
 	l.redis, l.process = redis, control.Process{Started: redis.started}
 	go limitClients(ctx, redis, func(c *config.Cluster) node.Server { return node.LocalRedis(c).Server })
 	go closeRefusedWriters(ctx, redis, c)
-	go clientmemory.Limit(ctx, c, redis.exited)
+	go l.memoryWatcher.Run(ctx, redis.command.Process.Pid, redis.exited)
 	go clientlog.Copy(ctx, node.LocalRedis(c).Server, redis.exited, &clientlog.SlowlogReader{}, &clientlog.ACLLogReader{})
 	go maintainAOF(ctx, redis, &l.voter.Unit)
 	go archiver.PublishTime(ctx, c, redis.exited)
@@ -106,14 +107,15 @@ func (l *loop) reportStartFailure(cause string) {
 	if cause == l.startFailure {
 		return
 	}
+	reportEnded(cause)
 	if l.startFailure = cause; cause == "" {
-		files.Discard(config.RedisExitReport)
 		l.notifiesCharm = true
 		return
 	}
-	errlog.Warn(files.WriteAtomic(config.RedisExitReport, cause), "guarded start: the charm cannot be told why Redis does not start")
 	notify.Charm(notify.Soon)
 }
+
+func reportEnded(cause string) { status.OfRedis.Update(func(s *status.Redis) { s.Ended = cause }) }
 
 // writeConf writes the file that Redis starts with: the charm's redis.conf plus the settings for its role.
 //
@@ -125,7 +127,9 @@ func (l *loop) writeConf(a control.Action) error {
 	if err != nil {
 		return err
 	}
-	lines := append([]string{string(text)}, replicationBuffers()...)
+	var sizes []string
+	l.memoryWatcher, sizes = memory.NewWatcher(c)
+	lines := append([]string{string(text)}, sizes...)
 	switch l.volume.Data() {
 	case topology.Snapshot:
 		lines = append(lines, "appendonly no")
@@ -142,7 +146,7 @@ func (l *loop) writeConf(a control.Action) error {
 	if err != nil {
 		return err
 	}
-	lines = slices.Concat(lines, roleSettings(c, a), login)
+	lines = slices.Concat(lines, roleSettings(c, a), candidacySettings(c, a), login)
 	if a.Value > 0 {
 		for pair := range slices.Chunk(c.StandbyEpochSettings(config.StandbyEpoch(a.Value)), 2) {
 			lines = append(lines, fmt.Sprintf("%v %v", pair...))
@@ -160,17 +164,9 @@ func roleSettings(c *config.Cluster, a control.Action) []string {
 	case control.StartFencedPrimary:
 		return append(primary, fmt.Sprint(config.GuardSetting, " ", config.StartGuard))
 	case control.StartEmptyReplica:
-		return append(replica, "appendonly no", config.StaleDataSetting+" no")
+		return append(replica, "appendonly no", config.StaleDataSetting+" no", config.SocketLoadSetting+" on-empty-db")
 	}
 	return replica
-}
-
-// UnreadableReport reports an unsupported RDB format to the charm.
-type UnreadableReport struct {
-	Source string `json:"source"` // where the unreadable data is: "volume", or the primary's host
-	Format string `json:"format"`
-	Theirs string `json:"theirs"` // the server that wrote the data
-	Own    string `json:"own"`    // version of the Redis server in this pod
 }
 
 // reportUnreadable tells the charm that the local server cannot read the data of the primary on host or, if host is empty, the
@@ -182,12 +178,12 @@ func (l *loop) reportUnreadable(host string) {
 	}
 	own, err := l.volume.Server.Version()
 	l.failures.Record(err, "guarded start: the version of the server is not known")
-	report := UnreadableReport{cmp.Or(host, "volume"), other.Format, other.Server, own}
+	report := status.Unreadable{Source: cmp.Or(host, "volume"), Format: other.Format, Theirs: other.Server, Own: own}
 	if report == l.unreadable {
 		return
 	}
 	l.unreadable = report
-	files.WriteReport(config.UnreadableReport, report)
+	status.OfRedis.Update(func(s *status.Redis) { s.Unreadable = report })
 	slog.Error("guarded start: this server cannot read the data", "server", own, "source", report.Source, "origin", other)
 	notify.Charm(notify.Now)
 }

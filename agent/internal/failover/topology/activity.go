@@ -16,7 +16,7 @@ func ActivityOf(info Info, commandStats string, writes []string) Activity {
 	activity := Activity{stream: info.RunID + info.Stream.FormerReplID, changes: info.Changes - info.ExpiredFields, lastSave: info.LastSave}
 	f := splitFields(strings.Split(commandStats, "\n"), ":")
 	for _, name := range writes {
-		activity.calls += f.nested("cmdstat_" + name).number("calls")
+		activity.calls += number(part(f["cmdstat_"+name], "calls"))
 	}
 	return activity
 }

@@ -30,20 +30,24 @@ func ParsePairs(reply any) map[string]string {
 	return pairs
 }
 
-// number returns the integer part of a field, or 0 if it is missing or not numeric.
-func (f fields) number(name string) int {
-	text, exists := f[name]
-	if !exists {
-		return 0 // Most fields are missing from a single INFO section, and each parse error would allocate.
+func (f fields) number(name string) int { return number(f[name]) }
+
+// number returns the integer part of a value, or 0 if it is not numeric.
+func number(value string) int {
+	if value == "" {
+		return 0 // A parse error would allocate.
 	}
-	number, err := strconv.ParseFloat(text, 64)
-	if err != nil {
-		return 0
-	}
-	return int(number)
+	whole, _, _ := strings.Cut(value, ".")
+	found, _ := strconv.Atoi(whole) // It is 0 after a syntax error.
+	return found
 }
 
-func (f fields) flag(name string) bool { return f[name] == "1" }
-
-// nested parses a field of the form a=1,b=2.
-func (f fields) nested(name string) fields { return splitFields(strings.Split(f[name], ","), "=") }
+// part returns one value of a list of the form a=1,b=2, or "".
+func part(list, name string) string {
+	for item := range strings.SplitSeq(list, ",") {
+		if key, value, _ := strings.Cut(item, "="); key == name {
+			return value
+		}
+	}
+	return ""
+}

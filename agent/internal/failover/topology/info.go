@@ -6,7 +6,6 @@ import (
 	"net"
 	"slices"
 	"strconv"
-	"strings"
 	"time"
 
 	"pod-agent/internal/config"
@@ -55,8 +54,13 @@ type Info struct {
 
 	// INFO memory; sizes are in bytes
 	UsedMemory, ResidentMemory, DatasetMemory, MaxMemory int
-	ClientMemory                                         int // buffers of all clients but replicas
-	Libraries                                            int // number of function libraries
+	ClientMemory                                         int  // buffers of all clients but replicas
+	ReplicationMemory                                    int  // the backlog and the buffer that all replicas share
+	UncountedMemory                                      int  // buffers of replicas and of the AOF that do not count against maxmemory
+	ReusableMemory                                       int  // resident pages that the allocator holds no data in
+	MayEvict                                             bool // maxmemory-policy is not noeviction
+	IsFreeing                                            bool // deleted or flushed data is being freed in the background
+	Libraries                                            int  // number of function libraries
 
 	// INFO persistence
 	Loading          bool
@@ -64,8 +68,9 @@ type Info struct {
 	HasLoadedPercent bool
 	LoadingMemory    int  // used_memory of the server that wrote the file being loaded
 	Saving           bool // a background save is in progress
-	ForkPercent      int  // progress of the current child process
-	Changes          int  // key changes since LastSave
+	HasModuleFork    bool
+	ForkPercent      int // progress of the current child process
+	Changes          int // key changes since LastSave
 	LastSave         int
 	LastSaveStatus   WriteStatus
 	AOFEnabled       bool
@@ -73,6 +78,8 @@ type Info struct {
 	AOFRewriteDue    bool
 	LastAOFRewrite   WriteStatus
 	LastAOFWrite     WriteStatus
+	AOFBytes         int
+	AOFBaseBytes     int // size after the last rewrite, or of the base file after a start
 	AOFBufferBytes   int
 	PendingFsyncs    int
 
@@ -126,109 +133,6 @@ type Replica struct {
 // feed a standby, but they announce an out-of-range port.
 func (r Replica) HasValidPort() bool { return r.Port < 1<<16 }
 
-// ParseInfo parses the reply to INFO.
-func ParseInfo(text string) Info {
-	f := splitFields(strings.Split(text, "\n"), ":")
-	info := Info{
-		RunID:  f["run_id"],
-		Uptime: time.Duration(f.number("uptime_in_seconds")) * time.Second,
-
-		RunsThisCharm: f["config_file"] == config.RedisConf,
-
-		IsCluster:      f.flag("cluster_enabled"),
-		IsShuttingDown: f["shutdown_in_milliseconds"] != "",
-
-		Clients:    f.number("connected_clients"),
-		MaxClients: f.number("maxclients"),
-
-		UsedMemory:     f.number("used_memory"),
-		ResidentMemory: f.number("used_memory_rss"),
-		DatasetMemory:  f.number("used_memory_dataset"),
-		MaxMemory:      f.number("maxmemory"),
-		ClientMemory:   f.number("mem_clients_normal"),
-		Libraries:      f.number("number_of_libraries"),
-
-		FailedCommands: f.number("unexpected_error_replies"),
-		ErrorReplies:   f.number("total_error_replies"),
-		ExpiredFields:  f.number("expired_subkeys") + f.number("expired_fields"),
-		Channels:       f.number("pubsub_channels"),
-
-		Loading:          f.flag("loading"),
-		LoadedPercent:    f.number("loading_loaded_perc"),
-		HasLoadedPercent: f["loading_loaded_perc"] != "",
-		LoadingMemory:    f.number("loading_rdb_used_mem"),
-		Saving:           f.flag("rdb_bgsave_in_progress"),
-		ForkPercent:      f.number("current_fork_perc"),
-		Changes:          f.number("rdb_changes_since_last_save"),
-		LastSave:         f.number("rdb_last_save_time"),
-		LastSaveStatus:   WriteStatus(f["rdb_last_bgsave_status"]),
-		AOFEnabled:       f.flag("aof_enabled"),
-		AOFRewriting:     f.flag("aof_rewrite_in_progress"),
-		AOFRewriteDue:    f.flag("aof_rewrite_scheduled"),
-		LastAOFRewrite:   WriteStatus(f["aof_last_bgrewrite_status"]),
-		AOFBufferBytes:   f.number("aof_buffer_length"),
-		PendingFsyncs:    f.number("aof_pending_bio_fsync"),
-		LastAOFWrite:     WriteStatus(f["aof_last_write_status"]),
-
-		Role:         Role(f["role"]),
-		HasGuard:     f["min_slaves_good_slaves"] != "",
-		Offset:       f.number("master_repl_offset"),
-		Stream:       parseStream(f),
-		GoodReplicas: f.number("min_slaves_good_slaves"),
-
-		PrimaryHost:   f["master_host"],
-		PrimaryPort:   f.number("master_port"),
-		Link:          Link(f["master_link_status"]),
-		LinkNeverUp:   f["master_link_down_since_seconds"] == "-1",
-		SilentSeconds: max(f.number("master_last_io_seconds_ago"), f.number("master_link_down_since_seconds")),
-		Syncing:       f.flag("master_sync_in_progress"),
-		SyncedBytes:   f.number("master_sync_read_bytes"),
-		ReplicaOffset: f.number("slave_repl_offset"),
-		Priority:      f.number("slave_priority"),
-
-		ReadOnlyErrors: f.nested("errorstat_READONLY").number("count"),
-		OOMErrors:      f.nested("errorstat_OOM").number("count"),
-	}
-	// Valkey also reports redis_version, so check for Valkey first.
-	if version := f["valkey_version"]; version != "" {
-		info.Server = "Valkey " + version
-	} else if version := f["redis_version"]; version != "" {
-		info.Server = "Redis " + version
-	}
-	for number := range f.number("connected_slaves") {
-		replica := f.nested("slave" + strconv.Itoa(number))
-		if replica.number("port") == config.ArchiverPort {
-			continue
-		}
-		info.Replicas = append(info.Replicas, Replica{
-			Host:       replica["ip"],
-			Port:       replica.number("port"),
-			Online:     replica["state"] == "online",
-			LagSeconds: replica.number("lag"),
-		})
-	}
-	if info.IsReplica() && info.PrimaryPort == config.RelayPort && net.ParseIP(info.PrimaryHost).IsLoopback() {
-		info.Role, info.ReplicatesSource = RolePrimary, true
-	}
-	for name, value := range f {
-		if !strings.HasPrefix(value, "keys=") {
-			continue
-		}
-		if number, err := strconv.Atoi(strings.TrimPrefix(name, "db")); err == nil {
-			info.HasKeys, info.Keys = true, info.Keys+f.nested(name).number("keys")
-			info.LastDatabase = max(info.LastDatabase, number)
-		}
-	}
-	for line := range strings.Lines(text) {
-		module, isModule := strings.CutPrefix(line, "module:name=")
-		// Skip Lua, which Valkey lists as a module but Redis has built in.
-		if name, _, _ := strings.Cut(module, ","); isModule && name != "lua" {
-			info.Modules = append(info.Modules, name)
-		}
-	}
-	return info
-}
-
 func (i Info) IsPrimary() bool { return i.Role == RolePrimary }
 func (i Info) IsReplica() bool { return i.Role == RoleReplica }
 
@@ -275,6 +179,15 @@ func (i Info) IsBeingDumped() bool {
 func (i Info) HasFailedFsync() bool {
 	return i.AOFEnabled && i.LastAOFWrite == WriteFailed && i.AOFBufferBytes == 0
 }
+
+// WouldEvictForOldData reports whether a promotion would evict current keys, because the data from before a full sync still counts
+// against maxmemory.
+func (i Info) WouldEvictForOldData() bool {
+	return i.IsFreeing && i.MayEvict && i.MaxMemory > 0 && i.UsedMemory-i.UncountedMemory > i.MaxMemory
+}
+
+// HasFork reports whether Redis has a child process.
+func (i Info) HasFork() bool { return i.Saving || i.AOFRewriting || i.HasModuleFork }
 
 // HasCompleteAOF reports whether the AOF is enabled and no rewrite is running or scheduled.
 func (i Info) HasCompleteAOF() bool { return i.AOFEnabled && !i.AOFRewriting && !i.AOFRewriteDue }

@@ -28,8 +28,12 @@ type Redis struct {
 	StandbyEpoch    config.StandbyEpoch
 	ServesStaleData bool
 	Compresses      bool // rdbcompression
+	LoadsFromSocket bool // repl-diskless-load
 	LogsNotices     bool // loglevel includes changes of role and replication
 	HasDiskError    bool // Redis answers writes and PING with MISCONF
+
+	WrittenAt   time.Time // config.WrittenAtSetting; zero if it is not set
+	LacksVolume bool      // config.LacksVolumeSetting
 
 	IsStopping       bool     // the pod is terminating
 	IsLocked         bool     // the handover lock is held

@@ -45,9 +45,12 @@ type KnownNode struct {
 	Host       string
 	Priority   int
 	Flags      []Flag
+	HasLink    bool // it is a replica in sync with its primary
 	InfoAgeMS  int
 	ReplyAgeMS int // time since the last PING reply, valid or not
 	SilentMS   int // how long the Sentinel has been waiting for a reply
+
+	PendingCommands int // sent to the node, and not answered yet
 }
 
 // ParseSentinel parses the replies to SENTINEL GET-MASTER-ADDR-BY-NAME, MASTER and REPLICAS.
@@ -83,9 +86,7 @@ func ParseSentinel(host string, addressReply, primaryReply, replicasReply any) (
 }
 
 // IsInTilt reports whether the INFO reply of a Sentinel reports TILT mode.
-func IsInTilt(info string) bool {
-	return splitFields(strings.Split(info, "\n"), ":").flag("sentinel_tilt")
-}
+func IsInTilt(info string) bool { return strings.Contains(info, "sentinel_tilt:1") }
 
 // ParseKnownNodes parses the reply to SENTINEL MASTERS, REPLICAS or SENTINELS.
 func ParseKnownNodes(reply any) (nodes []KnownNode) {
@@ -96,9 +97,12 @@ func ParseKnownNodes(reply any) (nodes []KnownNode) {
 			Host:       f["ip"],
 			Priority:   f.number("slave-priority"),
 			Flags:      parseFlags(f["flags"]),
+			HasLink:    f["master-link-status"] == "ok",
 			InfoAgeMS:  f.number("info-refresh"),
 			ReplyAgeMS: f.number("last-ping-reply"),
 			SilentMS:   f.number("last-ping-sent"),
+
+			PendingCommands: f.number("link-pending-commands"),
 		}
 		if slices.Contains(known.Flags, flagDown) {
 			// Sentinel sends no PING to a node that it cannot connect to, so use the age of the last reply instead.

@@ -11,17 +11,6 @@ type Stream struct {
 	BacklogFrom  int64
 }
 
-func parseStream(f fields) Stream {
-	return Stream{
-		ReplID:       f["master_replid"],
-		Offset:       int64(f.number("master_repl_offset")),
-		FormerReplID: f["master_replid2"],
-		FormerUntil:  int64(f.number("second_repl_offset")) - 1,
-		HasBacklog:   f.flag("repl_backlog_active"),
-		BacklogFrom:  int64(f.number("repl_backlog_first_byte_offset")) - 1,
-	}
-}
-
 // CanResume reports whether PSYNC from the given position would get a partial resync.
 func (s Stream) CanResume(replID string, offset int64) bool {
 	return s.HasInBacklog(offset) && (replID == s.ReplID || replID == s.FormerReplID && offset <= s.FormerUntil)
@@ -42,4 +31,9 @@ type Position struct {
 // valid only for a primary, because a replica can have the same replication ID and still lag behind p.
 func (s Stream) Includes(p Position) bool {
 	return p.ReplID != "" && (p.ReplID == s.ReplID || p.ReplID == s.FormerReplID && p.Offset <= s.FormerUntil)
+}
+
+// Covers reports whether this server has received everything that the other has.
+func (s Stream) Covers(other Stream) bool {
+	return s.Includes(Position{other.ReplID, other.Offset}) && s.Offset >= other.Offset
 }

@@ -1,6 +1,7 @@
 package notify
 
 import (
+	"context"
 	"strconv"
 	"strings"
 	"time"
@@ -8,6 +9,7 @@ import (
 	"pod-agent/internal/backups/archiver"
 	"pod-agent/internal/config"
 	"pod-agent/internal/util/files"
+	"pod-agent/internal/util/poll"
 )
 
 // alarm triggers a charm hook at a scheduled time. The time is stored in a file, so that it survives restarts. Because a hook may
@@ -40,9 +42,10 @@ func archiverDeadline(progress *archiver.Progress) string {
 	return strconv.FormatInt(time.UnixMilli(progress.UntilMS).Add(grace).Unix(), 10)
 }
 
-func runAlarms(incoming chan<- message) {
+func runAlarms(ctx context.Context, incoming chan<- message) {
 	var scheduled, stalled alarm
-	for now := range time.Tick(time.Second) {
+	for ctx.Err() == nil {
+		now := <-time.After(poll.Aligned(time.Second))
 		setting, err := files.ReadIfExists(config.Alarm)
 		failures.Record(err, "wake-charm: the alarm cannot be read")
 		progress, err := archiver.ReadProgress()

@@ -19,6 +19,8 @@ type When string
 const (
 	Now  When = "now"
 	Soon When = "soon" // in one second; coalesced with any notice that is already scheduled
+	// IfWatched is Soon for a change in another pod that does not affect this one. The charm says whether it watches those.
+	IfWatched When = "if-watched"
 )
 
 var failures errlog.Log

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"pod-agent/internal/backups/archiver"
+	"pod-agent/internal/failover/topology"
 )
 
 func TestSchedulerDelays(t *testing.T) {
@@ -69,6 +70,11 @@ func TestNoticeWaitsForPendingHooks(t *testing.T) {
 		"after a slow hook":        {hook(1, "later"), 47_200},
 		"after the next hook":      {append(hook(1, "later"), hook(45)...), 91_200},
 		"reconciled since":         {append(hook(1, "now", "later"), hook(45, "reconciled 45000")...), never},
+		"peers watched by default": {[]timedLine{{1, "if-watched"}}, 2000},
+		"peers ignored":            {hook(1, "peers 0", "if-watched", "peers 0"), never},
+		"own pod never ignored":    {hook(1, "peers 0", "soon"), 47_200},
+		"peers watched too late":   {hook(1, "peers 0", "if-watched", "peers 1"), 47_200},
+		"peers seen by next hook":  {append(hook(1, "peers 0", "if-watched"), hook(45, "peers 1")...), never},
 		"clock set back":           {hook(1, "later", "reconciled 9000"), 47_200},
 		"requested while it ran":   {hook(2, "now", "reconciled 1000"), 48_200},
 		"reconciled before due":    {append([]timedLine{{1, "soon"}}, hook(2, "reconciled 1500")...), 48_200},
@@ -149,6 +155,77 @@ func TestAlarmFiresWhenArchiverStalls(t *testing.T) {
 	}{{nil, 1000, false}, {stored, 1014, false}, {stored, 1015, true}, {stored, 1016, false}, {stored, 1045, true}} {
 		if got := stalled.fires(archiverDeadline(each.progress), time.Unix(each.now, 0)); got != each.fires {
 			t.Errorf("%+v: %t", each, got)
+		}
+	}
+}
+
+func TestFullSyncCostsFewHooks(t *testing.T) {
+	replica := topology.Info{Role: topology.RoleReplica, PrimaryHost: "h0", Link: topology.LinkDown}
+	loading, writing, eligible := replica, replica, replica
+	loading.Syncing, loading.Loading = true, true
+	writing.Link, writing.AOFEnabled, writing.AOFRewriting = topology.LinkUp, true, true
+	eligible.Link, eligible.AOFEnabled, eligible.Priority = topology.LinkUp, true, 1
+	for name, each := range map[string]struct {
+		redis   func(second int) topology.Info
+		soonAt  int
+		notices []int
+	}{
+		"a sync": {func(second int) topology.Info {
+			return []topology.Info{loading, loading, writing, eligible}[min(second/30, 3)]
+		}, -1, []int{60, 90}},
+		"a primary without replicas": {func(second int) topology.Info {
+			return topology.Info{Role: topology.RolePrimary, HasGuard: true, GoodReplicas: min(second/40, 1)}
+		}, -1, []int{8, 24, 40}},
+		"a very slow sync": {func(int) topology.Info { return loading }, -1, []int{121}},
+		"another request":  {func(int) topology.Info { return loading }, 50, []int{51, 172}},
+		"no link":          {func(int) topology.Info { return replica }, -1, []int{8, 24, 48, 78, 108, 138, 168, 198}},
+	} {
+		var w scheduler
+		var notices []int
+		for second := range 200 {
+			now := time.Unix(1_800_000_000+int64(second), 0)
+			pod := describePod(each.redis(second), topology.Sentinel{NumReplicas: 2, NumOtherSentinels: 2}, true, 3)
+			if second == each.soonAt {
+				w.handle(t.Context(), parseMessage("soon"), now)
+			}
+			if w.units > 0 {
+				w.notePod(pod, now)
+			}
+			if at, isScheduled := w.nextNotice(); isScheduled && !now.Before(at) {
+				notices = append(notices, second)
+				w.clear()
+			}
+			if w.due.IsZero() && !pod.isHealthy { // The hook asks for the next one.
+				w.handle(t.Context(), parseMessage("here 3"), now)
+				w.baseline = pod.summary
+			}
+		}
+		if !slices.Equal(notices, each.notices) {
+			t.Errorf("%s: notices at %v, want %v", name, notices, each.notices)
+		}
+	}
+}
+
+func TestLeaderIsWokenOnlyForALastingDifferenceInCopies(t *testing.T) {
+	var w copyWatch
+	for _, step := range []struct {
+		second       int64
+		shown, found string
+		fires        bool
+	}{
+		{0, "2 2", "2 2", false},
+		{2, "2 2", "2 2", false},
+		{4, "2 2", "2 1", false},
+		{6, "2 2", "2 2", false},
+		{8, "2 2", "1 1", false},
+		{10, "2 2", "1 1", true},
+		{12, "2 2", "1 1", false},
+		{40, "2 2", "1 1", true},
+		{42, "1 1", "", false},
+		{44, "1 1", "", false},
+	} {
+		if w.fires(step.shown, step.found, time.Unix(step.second, 0)) != step.fires {
+			t.Errorf("wrong at %+v", step)
 		}
 	}
 }

@@ -2,12 +2,7 @@ package notify
 
 import (
 	"context"
-	"fmt"
 	"time"
-
-	"pod-agent/internal/config"
-	"pod-agent/internal/failover/topology"
-	"pod-agent/internal/redis/node"
 )
 
 // Juju runs the hook of a notice before all pending actions and relation hooks, so notices that follow each other would starve
@@ -19,6 +14,13 @@ const maxHooksAhead = 5
 // Limits of scheduler.hookGap.
 const minHookGap, maxHookGap = 200 * time.Millisecond, time.Minute
 
+const (
+	// After this many requests in a row, the charm waits for something that will not change soon.
+	manyRequests = 15
+	// While Redis is getting its data, a hook runs only this often.
+	syncingPause = 2 * time.Minute
+)
+
 // scheduler decides when the charm gets a notice.
 type scheduler struct {
 	due         time.Time // time of the next notice; zero if none is requested
@@ -27,6 +29,10 @@ type scheduler struct {
 	requests    int       // number of notices that hooks have requested; reset after a minute without any
 	units       int       // number of units that the health check expects; 0 disables the check
 	baseline    string    // state of the pod when polling began
+	isFallback  bool      // only the health check has requested the next notice
+
+	ignoresPeers bool // as the last hook has said
+	hasIgnored   bool // an IfWatched request has been dropped since the last hook began
 
 	running    int           // number of connected hooks
 	hookGap    time.Duration // the time within which a pending hook would connect
@@ -38,10 +44,19 @@ type scheduler struct {
 func (w *scheduler) handle(ctx context.Context, m message, now time.Time) {
 	switch m.verb {
 	case string(Now):
-		w.due, w.neededAt = now, laterOf(w.neededAt, now)
+		w.due, w.neededAt, w.isFallback = now, laterOf(w.neededAt, now), false
 	case string(Soon):
-		if w.neededAt = now.Add(time.Second); w.due.IsZero() {
+		if w.neededAt, w.isFallback = now.Add(time.Second), false; w.due.IsZero() {
 			w.due = w.neededAt
+		}
+	case string(IfWatched):
+		if w.hasIgnored = w.ignoresPeers; !w.ignoresPeers {
+			w.handle(ctx, message{verb: string(Soon)}, now)
+		}
+	case verbPeers:
+		// The hook may have looked before the dropped request.
+		if w.ignoresPeers = m.number == 0; w.hasIgnored {
+			w.handle(ctx, message{verb: string(IfWatched)}, now)
 		}
 	case verbLater, verbOnceHealthy:
 		w.scheduleForHook(ctx, m, now)
@@ -49,7 +64,7 @@ func (w *scheduler) handle(ctx context.Context, m message, now time.Time) {
 		// The next hook needs as long to start as this one, and Juju has to commit this one first.
 		startup := time.Duration(m.number) * time.Millisecond
 		w.hookGap = min(startup*3/2+minHookGap, maxHookGap)
-		w.running++
+		w.running, w.hasIgnored = w.running+1, false
 	case verbReconciled:
 		w.hooksAhead = 0
 		// A time in the future shows that the clock has been set back.
@@ -70,19 +85,19 @@ func (w *scheduler) scheduleForHook(ctx context.Context, m message, now time.Tim
 		w.requests = 0
 	}
 	pause := 2 * time.Second
-	w.units = 0
+	w.units, w.isFallback = 0, m.verb == verbOnceHealthy && (w.isFallback || w.due.IsZero())
 	if m.verb == verbOnceHealthy {
 		// Start polling this pod's health, so that checkPod can notify the charm of a change. Polling can miss a change that
 		// has already happened, so also schedule a fallback notice.
 		w.units = int(m.number)
-		w.baseline, _ = observePod(ctx, w.units)
+		w.baseline = observePod(ctx, w.units).summary
 		pause = time.Duration(8*(w.requests+1)) * time.Second
 		if w.requests >= 3 {
 			pause = 30 * time.Second
 		}
 	}
-	if w.requests >= 15 {
-		pause, w.units = 30*time.Second, 0
+	if w.requests >= manyRequests {
+		pause = 30 * time.Second
 	}
 	w.requests++
 	w.lastRequest, w.neededAt = now, laterOf(w.neededAt, now)
@@ -117,37 +132,24 @@ func laterOf(a, b time.Time) time.Time {
 	return b
 }
 
-// checkPod polls the local Redis and Sentinel while a verbOnceHealthy request is pending. It schedules an immediate Pebble notice if
-// both are healthy. It also does so if their state has changed and the request is at least 4 s old.
+// checkPod polls the local Redis and Sentinel while a verbOnceHealthy request is pending.
 func (w *scheduler) checkPod(ctx context.Context) {
-	if w.units == 0 {
-		return
-	}
-	state, isHealthy := observePod(ctx, w.units)
-	hasChanged, waited := state != w.baseline, time.Since(w.lastRequest)
-	// If the pod is healthy, notify after 2 s even without a change, because it may have become healthy just before polling
-	// began.
-	if isHealthy && (hasChanged || waited >= 2*time.Second) || hasChanged && waited >= 4*time.Second {
-		w.due, w.units = time.Now(), 0
+	if w.units > 0 {
+		w.notePod(observePod(ctx, w.units), time.Now())
 	}
 }
 
-// observePod checks the local Redis and Sentinel. It returns a summary of their state, for detecting changes, and whether both
-// are healthy. A healthy Sentinel must know units-1 replicas and units-1 other Sentinels.
-func observePod(ctx context.Context, units int) (state string, isHealthy bool) {
-	cluster, err := config.Load()
-	if err != nil {
-		return "", false
+// notePod schedules an immediate notice if the pod has become healthy, or if its state has changed and the request is at least
+// 4 s old. It postpones the fallback notice while Redis is getting its data, because the end of that changes the state.
+func (w *scheduler) notePod(pod podState, now time.Time) {
+	hasChanged, waited := pod.summary != w.baseline, now.Sub(w.lastRequest)
+	// If the pod is healthy, notify after 2 s even without a change, because it may have become healthy just before polling
+	// began.
+	isWorthAHook := pod.isHealthy && waited >= 2*time.Second || hasChanged && waited >= 4*time.Second
+	switch {
+	case pod.isHealthy && hasChanged, isWorthAHook && w.requests <= manyRequests:
+		w.due, w.units = now, 0
+	case pod.isGettingData && w.isFallback && waited < syncingPause:
+		w.due = laterOf(w.due, now.Add(2*time.Second))
 	}
-	// An unreachable server yields a zero value, which counts as unhealthy.
-	redis, _ := node.LocalRedis(cluster).Info(ctx, node.DefaultSections)
-	sentinel, _ := node.LocalSentinel(cluster).State(ctx)
-	hasQuorum := node.LocalSentinel(cluster).HasQuorum(ctx)
-	state = fmt.Sprintln(
-		redis.Role, redis.PrimaryHost, redis.Link, len(redis.Replicas),
-		redis.GoodReplicas, redis.Loading, redis.AOFEnabled, redis.LastAOFWrite,
-		sentinel.Flags, sentinel.Recorded, sentinel.Quorum, sentinel.NumReplicas, sentinel.NumOtherSentinels, hasQuorum,
-	)
-	serves := redis.IsPrimary() || redis.Link == topology.LinkUp
-	return state, serves && hasQuorum && sentinel.NumReplicas == units-1 && sentinel.NumOtherSentinels == units-1
 }

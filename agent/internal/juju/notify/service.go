@@ -17,28 +17,31 @@ import (
 	"pod-agent/internal/util/files"
 )
 
-// Verbs of the messages that the charm sends on the socket, besides Now. Each line has a verb and an optional number.
+// Verbs of the messages that the charm sends on the socket, besides Now. Each line has a verb and optional numbers.
 const (
 	verbHook        = "hook"       // the connection lasts until this hook ends; it took this many milliseconds to start
 	verbReconciled  = "reconciled" // the hook has done the work of a notice, beginning at this Unix time in milliseconds
 	verbLater       = "later"      // requests a notice after a delay
 	verbOnceHealthy = "here"       // requests a notice once this pod is healthy and its Sentinel counts this many units
+	verbCopies      = "copies"     // the application's status counts these replicas; without numbers, this unit shows none
+	verbPeers       = "peers"      // 1 if this unit watches the other pods, 0 if IfWatched needs no notice
 	verbHookEnded   = "hook ended" // internal: the connection of a hook has closed
 )
 
 type message struct {
 	verb   string
 	number int64
+	text   string // everything after the verb
 }
 
 func parseMessage(line string) message {
 	verb, text, _ := strings.Cut(line, " ")
 	number, _ := strconv.ParseInt(text, 10, 64) // A missing number counts as 0.
-	return message{verb, number}
+	return message{verb, number, text}
 }
 
 // Serve sends Pebble notices on request. The charm uses the socket of this name, and the agent's commands use the pipe. Serve
-// returns only on error.
+// returns when ctx is done, or on error.
 //
 // While the service named by sender runs, if any, it sends the notices instead. Two senders could take turns, and starve Juju.
 func Serve(ctx context.Context, name, sender string) error {
@@ -46,14 +49,20 @@ func Serve(ctx context.Context, name, sender string) error {
 	if err != nil {
 		return err
 	}
+	defer files.CloseQuietly(listener)
 	pipe, err := openPipe()
 	if err != nil {
 		return err
 	}
-	incoming, failed := make(chan message), make(chan error)
+	defer files.CloseQuietly(pipe)
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	incoming, failed := make(chan message), make(chan error, 2)
 	go func() { failed <- readPipe(pipe, incoming) }()
 	go func() { failed <- accept(listener, incoming) }()
-	go runAlarms(incoming)
+	go runAlarms(ctx, incoming)
+	var copies copyWatch
+	go copies.run(ctx, incoming)
 	var w scheduler
 	for {
 		var timer <-chan time.Time
@@ -65,9 +74,14 @@ func Serve(ctx context.Context, name, sender string) error {
 			timer = time.After(wait)
 		}
 		select {
+		case <-ctx.Done():
+			return nil
 		case err := <-failed:
 			return err
 		case m := <-incoming:
+			if m.verb == verbCopies {
+				copies.shown.Store(&m.text)
+			}
 			w.handle(ctx, m, time.Now())
 		case <-timer:
 			w.checkPod(ctx)
@@ -118,7 +132,7 @@ func readPipe(pipe io.Reader, incoming chan<- message) error {
 		if err != nil {
 			return fmt.Errorf("read %s: %w", config.RequestPipe, err)
 		}
-		if when := When(line); when == Now || when == Soon {
+		if when := When(line); when == Now || when == Soon || when == IfWatched {
 			incoming <- message{verb: string(when)}
 		}
 	}
@@ -138,9 +152,6 @@ func accept(listener *net.UnixListener, incoming chan<- message) error {
 	}
 }
 
-// charmUID is the user that Juju gives a charm with "charm-user: non-root".
-const charmUID = 170
-
 // isTrusted reports whether the peer runs as the charm's user or as that of this service. It returns false if that is unknown.
 func isTrusted(connection *net.UnixConn) (isAllowed bool) {
 	raw, err := connection.SyscallConn()
@@ -149,7 +160,7 @@ func isTrusted(connection *net.UnixConn) (isAllowed bool) {
 	}
 	err = raw.Control(func(fd uintptr) {
 		peer, err := syscall.GetsockoptUcred(int(fd), syscall.SOL_SOCKET, syscall.SO_PEERCRED)
-		isAllowed = err == nil && (peer.Uid == charmUID || int(peer.Uid) == os.Getuid())
+		isAllowed = err == nil && (peer.Uid == config.CharmUID || int(peer.Uid) == os.Getuid())
 	})
 	return err == nil && isAllowed
 }

@@ -1,6 +1,7 @@
 package kube
 
 import (
+	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -26,6 +27,12 @@ func (r *APIError) Error() string {
 		return fmt.Sprintf("%v: %s", ErrForbidden, r.text)
 	}
 	return "Kubernetes refuses " + r.text
+}
+
+// Cause returns the message without the name of the object, or the HTTP status if there is no message.
+func (r *APIError) Cause() string {
+	_, cause, _ := strings.Cut(r.Message, " is forbidden: ")
+	return cmp.Or(cause, r.Message, r.text)
 }
 
 // Is makes errors.Is(err, ErrForbidden) true for HTTP status 401 and 403.

@@ -25,6 +25,10 @@ const (
 	serviceAccountDir = "/var/run/secrets/kubernetes.io/serviceaccount/"
 	// NameLabel is the label that carries the application name.
 	NameLabel = "app.kubernetes.io/name"
+	// RevisionLabel is the label that carries the StatefulSet revision of a pod.
+	RevisionLabel = "controller-revision-hash"
+	// PodNameLabel is the label in which a StatefulSet repeats the name of each pod.
+	PodNameLabel = "statefulset.kubernetes.io/pod-name"
 
 	// Kept short, to reconnect quickly after an API outage.
 	connectTimeout = 2 * time.Second
@@ -41,19 +45,6 @@ var ErrForbidden = errors.New("no access to Kubernetes")
 type Client struct {
 	app, url, token string
 	client          http.Client
-}
-
-// Object is a pod or a Service.
-type Object struct {
-	Metadata struct {
-		Name            string
-		Labels          map[string]string
-		OwnerReferences []any
-	}
-	Spec struct {
-		Selector                 map[string]string
-		PublishNotReadyAddresses bool
-	}
 }
 
 // Fields is a JSON object in a request.
@@ -75,19 +66,11 @@ func Open(app string) (*Client, error) {
 		TLSHandshakeTimeout: connectTimeout,
 		TLSClientConfig:     &tls.Config{RootCAs: roots},
 	}}
-	return &Client{app, fmt.Sprintf("https://%s/api/v1/namespaces/%s/", address, namespace), token, client}, nil
+	return New(app, fmt.Sprintf("https://%s/api/v1/namespaces/%s/", address, namespace), token, client), nil
 }
 
-// List returns the application's objects of a kind such as "pods", keyed by name.
-func (k *Client) List(ctx context.Context, kind string) (map[string]Object, error) {
-	var found struct{ Items []Object }
-	err := k.do(ctx, "GET", kind+"?labelSelector="+url.QueryEscape(NameLabel+"="+k.app), nil, &found)
-	objects := map[string]Object{}
-	for _, each := range found.Items {
-		objects[each.Metadata.Name] = each
-	}
-	return objects, err
-}
+// New returns a client for the namespace at a URL.
+func New(app, url, token string, client http.Client) *Client { return &Client{app, url, token, client} }
 
 // Patch applies a JSON merge patch to the object at a path such as "pods/NAME".
 func (k *Client) Patch(ctx context.Context, path string, change Fields) error {
@@ -102,7 +85,7 @@ func (k *Client) Create(ctx context.Context, kind string, object Fields) error {
 // CloseIdleConnections closes idle connections. The client remains usable.
 func (k *Client) CloseIdleConnections() { k.client.CloseIdleConnections() }
 
-func (k *Client) do(ctx context.Context, method, path string, body Fields, reply any) error {
+func (k *Client) do(ctx context.Context, method, path string, body, reply any) error {
 	var text bytes.Buffer
 	if body != nil {
 		if err := json.NewEncoder(&text).Encode(body); err != nil {
@@ -124,7 +107,9 @@ func (k *Client) do(ctx context.Context, method, path string, body Fields, reply
 	}
 	request.Header.Set("Authorization", "Bearer "+k.token)
 	request.Header.Set("Content-Type", "application/json")
-	if method == "PATCH" {
+	if _, isStrategic := body.(strategicPatch); isStrategic {
+		request.Header.Set("Content-Type", "application/strategic-merge-patch+json")
+	} else if method == "PATCH" {
 		request.Header.Set("Content-Type", "application/merge-patch+json")
 	}
 	response, err := k.client.Do(request)

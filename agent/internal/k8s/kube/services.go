@@ -1,11 +1,8 @@
 package kube
 
-import (
-	"context"
-	"net/url"
-)
+import "context"
 
-// Service holds the Service fields needed to find its external addresses.
+// Service is a subset of the Kubernetes Service object.
 type Service struct {
 	Metadata Metadata
 	Spec     struct {
@@ -21,36 +18,27 @@ type Service struct {
 	}
 }
 
+func (s Service) name() string { return s.Metadata.Name }
+
 // ServicePort is one port of a Service.
 type ServicePort struct {
 	Port, NodePort int
 	TargetPort     any // a number, or the name of a port
 }
 
-// ScheduledPod holds the node and owners of a pod.
-type ScheduledPod struct {
-	Metadata struct{ OwnerReferences []any }
-	Spec     struct{ NodeName string }
-	Status   struct{ HostIP string }
-}
-
 // AllServices returns all Services in the namespace, sorted by name.
 func (k *Client) AllServices(ctx context.Context) ([]Service, error) {
-	var found struct{ Items []Service }
-	err := k.do(ctx, "GET", "services", nil, &found)
-	return found.Items, err
+	return items[Service](ctx, k, "services")
+}
+
+// ServicesByName returns the Services of the application.
+func (k *Client) ServicesByName(ctx context.Context) (map[string]Service, error) {
+	return byName(items[Service](ctx, k, k.ofApp("services")))
 }
 
 // DeleteService deletes a Service. It requires "juju trust".
 func (k *Client) DeleteService(ctx context.Context, name string) error {
 	return k.do(ctx, "DELETE", "services/"+name, nil, nil)
-}
-
-// ScheduledPods returns the pods of the application.
-func (k *Client) ScheduledPods(ctx context.Context) ([]ScheduledPod, error) {
-	var found struct{ Items []ScheduledPod }
-	err := k.do(ctx, "GET", "pods?labelSelector="+url.QueryEscape(NameLabel+"="+k.app), nil, &found)
-	return found.Items, err
 }
 
 // ExternalIP returns a node's external IP, or "" if it has none. It requires "juju trust".

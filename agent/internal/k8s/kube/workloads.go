@@ -12,6 +12,7 @@ import (
 type Metadata struct {
 	Name, UID         string
 	ResourceVersion   string
+	Generation        int
 	Labels            map[string]string
 	Annotations       map[string]string
 	OwnerReferences   []any
@@ -22,10 +23,12 @@ type Metadata struct {
 // PodSpec is the spec of a pod or pod template.
 type PodSpec struct {
 	NodeName       string // empty until the pod is scheduled
-	Containers     []struct{ Name, Image string }
+	Containers     []Container
 	InitContainers []struct{ Args []string }
+	Volumes        []struct{ PersistentVolumeClaim struct{ ClaimName string } }
 
 	ActiveDeadlineSeconds int
+	PriorityClassName     string
 }
 
 // CharmVersion returns the spec's --charm-modified-version, which Juju increments on each refresh, or "" if it is missing.
@@ -44,6 +47,8 @@ type Pod struct {
 	Spec     PodSpec
 	Status   struct {
 		Phase             string
+		Conditions        Conditions
+		HostIP            string
 		PodIPs            []struct{ IP string }
 		ContainerStatuses []struct {
 			Name  string
@@ -54,13 +59,18 @@ type Pod struct {
 	}
 }
 
+func (p Pod) name() string { return p.Metadata.Name }
+
 // IsTerminating reports whether the pod is being deleted.
 func (p Pod) IsTerminating() bool { return p.Metadata.DeletionTimestamp != "" }
+
+// HasEnded reports whether all containers of the pod have stopped for good.
+func (p Pod) HasEnded() bool { return p.Status.Phase == "Failed" || p.Status.Phase == "Succeeded" }
 
 // Addresses returns the pod's IP addresses, one for each family. A terminating pod still has them. A pod that has ended has none,
 // although its status still shows them.
 func (p Pod) Addresses() (addresses []string) {
-	if p.Status.Phase == "Failed" || p.Status.Phase == "Succeeded" {
+	if p.HasEnded() {
 		return nil
 	}
 	for _, each := range p.Status.PodIPs {
@@ -93,7 +103,7 @@ func (p Pod) IsRunningSince(container string, at time.Time) bool {
 }
 
 // Revision returns the StatefulSet revision that the pod was created from.
-func (p Pod) Revision() string { return p.Metadata.Labels["controller-revision-hash"] }
+func (p Pod) Revision() string { return p.Metadata.Labels[RevisionLabel] }
 
 // Image returns the image of a container, or "" if the pod has no such container.
 func (p Pod) Image(container string) string {
@@ -109,9 +119,12 @@ func (p Pod) Image(container string) string {
 type StatefulSet struct {
 	Metadata Metadata
 	Spec     struct {
-		Replicas       int
-		Ordinals       struct{ Start int }
-		Template       struct{ Spec PodSpec }
+		Replicas int
+		Ordinals struct{ Start int }
+		Template struct {
+			Metadata Metadata
+			Spec     PodSpec
+		}
 		UpdateStrategy struct {
 			Type          string
 			RollingUpdate struct{ Partition int }
@@ -120,6 +133,7 @@ type StatefulSet struct {
 	Status struct {
 		Replicas, UpdatedReplicas       int
 		CurrentRevision, UpdateRevision string
+		ObservedGeneration              int
 	}
 }
 
@@ -130,6 +144,11 @@ const onDelete = "OnDelete"
 
 // IsOnDelete reports whether the update strategy is OnDelete, which updates a pod only when it is deleted.
 func (s StatefulSet) IsOnDelete() bool { return s.Spec.UpdateStrategy.Type == onDelete }
+
+// IsUpdating reports whether a rollout is in progress.
+func (s StatefulSet) IsUpdating() bool {
+	return s.Status.CurrentRevision != s.Status.UpdateRevision || s.Status.UpdatedReplicas < s.Status.Replicas || s.IsOnDelete()
+}
 
 // Budget is a PodDisruptionBudget.
 type Budget struct {
@@ -142,11 +161,15 @@ type Budget struct {
 
 // Selector selects objects by their labels.
 type Selector struct {
-	MatchLabels      map[string]string
-	MatchExpressions []struct {
-		Key, Operator string
-		Values        []string
-	}
+	MatchLabels      map[string]string `json:"matchLabels"`
+	MatchExpressions []Requirement     `json:"matchExpressions"`
+}
+
+// Requirement is a condition on one label.
+type Requirement struct {
+	Key      string   `json:"key"`
+	Operator string   `json:"operator"`
+	Values   []string `json:"values,omitempty"`
 }
 
 // Matches reports whether the selector matches these labels. A nil selector matches nothing; an empty selector matches
@@ -173,18 +196,16 @@ func (s *Selector) Matches(labels map[string]string) bool {
 
 // Pods returns the pods of the application.
 func (k *Client) Pods(ctx context.Context) ([]Pod, error) {
-	return items[Pod](ctx, k, "pods?labelSelector="+url.QueryEscape(NameLabel+"="+k.app))
+	return items[Pod](ctx, k, k.ofApp("pods"))
 }
+
+// PodsByName is like Pods, but returns a map.
+func (k *Client) PodsByName(ctx context.Context) (map[string]Pod, error) { return byName(k.Pods(ctx)) }
 
 // PodsNamed returns those of the named pods that exist, by name.
 func (k *Client) PodsNamed(ctx context.Context, names []string) (map[string]Pod, error) {
-	selector := "statefulset.kubernetes.io/pod-name in (" + strings.Join(names, ",") + ")"
-	found, err := items[Pod](ctx, k, "pods?labelSelector="+url.QueryEscape(selector))
-	pods := map[string]Pod{}
-	for _, each := range found {
-		pods[each.Metadata.Name] = each
-	}
-	return pods, err
+	selector := PodNameLabel + " in (" + strings.Join(names, ",") + ")"
+	return byName(items[Pod](ctx, k, "pods?labelSelector="+url.QueryEscape(selector)))
 }
 
 // PodsOfModel returns the pods of all applications in the namespace.
@@ -223,7 +244,11 @@ func (k *Client) RevisionTime(ctx context.Context, name string) (time.Time, erro
 // SetPartition sets the RollingUpdate strategy with the given partition. It fails if the StatefulSet has changed since it was
 // read.
 func (k *Client) SetPartition(ctx context.Context, set StatefulSet, partition int) error {
-	return k.setStrategy(ctx, set, Fields{"type": "RollingUpdate", "rollingUpdate": Fields{"partition": partition}})
+	return k.setStrategy(ctx, set, rollingUpdate(partition))
+}
+
+func rollingUpdate(partition int) Fields {
+	return Fields{"type": "RollingUpdate", "rollingUpdate": Fields{"partition": partition}}
 }
 
 // SetOnDelete sets the OnDelete strategy. It fails if the StatefulSet has changed since it was read.
@@ -263,9 +288,10 @@ func (k *Client) CreateBudget(ctx context.Context, metadata, spec Fields) error 
 	return k.inGroup("policy").Create(ctx, budgets, budget)
 }
 
-// PatchBudget patches the spec of a PodDisruptionBudget.
-func (k *Client) PatchBudget(ctx context.Context, name string, spec Fields) error {
-	return k.inGroup("policy").Patch(ctx, budgets+"/"+name, Fields{"spec": spec})
+// PatchBudget patches the spec of a PodDisruptionBudget. It fails if the budget has changed since it was read.
+func (k *Client) PatchBudget(ctx context.Context, budget Metadata, spec Fields) error {
+	change := Fields{"metadata": Fields{"resourceVersion": budget.ResourceVersion}, "spec": spec}
+	return k.inGroup("policy").Patch(ctx, budgets+"/"+budget.Name, change)
 }
 
 // DeleteBudget deletes a PodDisruptionBudget.
@@ -303,4 +329,17 @@ func items[T any](ctx context.Context, k *Client, path string) ([]T, error) {
 	var found struct{ Items []T }
 	err := k.do(ctx, "GET", path, nil, &found)
 	return found.Items, err
+}
+
+// ofApp returns the path that lists the application's objects of a kind such as "pods".
+func (k *Client) ofApp(kind string) string {
+	return kind + "?labelSelector=" + url.QueryEscape(NameLabel+"="+k.app)
+}
+
+func byName[T interface{ name() string }](list []T, err error) (map[string]T, error) {
+	found := map[string]T{}
+	for _, each := range list {
+		found[each.name()] = each
+	}
+	return found, err
 }

@@ -3,10 +3,12 @@ package maintenance
 import (
 	"context"
 	"log/slog"
+	"reflect"
 	"slices"
 
 	"pod-agent/internal/config"
 	"pod-agent/internal/k8s/kube"
+	"pod-agent/internal/k8s/service"
 )
 
 // maxUnavailable returns how many units can be evicted at once while a majority of Sentinels stays up. The result is at least 1.
@@ -14,13 +16,29 @@ func maxUnavailable(units int) int { return max(1, (units-1)/2) }
 
 func budgetName(c *config.Cluster) string { return c.App + "-majority" }
 
+// budgetChanges returns the fields that this unit must change in the spec of the application's budget.
+//
+// The budget selects only the pods that have joined. Kubernetes takes the expected number of pods from the StatefulSet, so it
+// counts every other pod as unavailable, ready or not, and lets that pod be evicted.
+func budgetChanges(c *config.Cluster, budget kube.Budget, isRefreshing bool) kube.Fields {
+	changes := kube.Fields{}
+	// Any unit sets the selector, which is constant. In a refresh from an older revision, the lowest-numbered unit comes last.
+	wanted := service.JoinedPods(c.App)
+	if found := budget.Spec.Selector; found == nil || !reflect.DeepEqual(found.MatchExpressions, wanted.MatchExpressions) {
+		changes["selector"] = wanted
+	}
+	// Agents up to charm version 6 set 0 while one of their pods starts during a refresh, and undo that themselves.
+	isHeld := isRefreshing && budget.Spec.MaxUnavailable == float64(0)
+	// Only one unit sets the limit, because the units learn of a new scale at different times.
+	if limit := maxUnavailable(len(c.Peers)); isLowestUnit(c) && !isHeld && budget.Spec.MaxUnavailable != float64(limit) {
+		changes["maxUnavailable"] = limit
+	}
+	return changes
+}
+
 // reconcileBudget creates or updates the application's PodDisruptionBudget. If a user's own budget selects the same pods, the
 // charm's budget is deleted instead, because Kubernetes never evicts a pod that two budgets select.
-func reconcileBudget(ctx context.Context, api *kube.Client, c *config.Cluster, limit int) error {
-	pods, err := api.Pods(ctx)
-	if err != nil {
-		return err
-	}
+func reconcileBudget(ctx context.Context, api *kube.Client, c *config.Cluster, pods []kube.Pod, isRefreshing bool) error {
 	pod, exists := find(pods, config.PodOf(c.Host))
 	if !exists {
 		return nil
@@ -42,17 +60,17 @@ func reconcileBudget(ctx context.Context, api *kube.Client, c *config.Cluster, l
 	case hasOther:
 		return nil
 	case own < 0:
-		labels := kube.Fields{kube.NameLabel: c.App}
 		// Copy the pod's owner reference (the StatefulSet), so that the budget is deleted with the application.
-		metadata := kube.Fields{"name": name, "labels": labels, "ownerReferences": pod.Metadata.OwnerReferences}
+		metadata := kube.Fields{"name": name, "labels": kube.Fields{kube.NameLabel: c.App}, "ownerReferences": pod.Metadata.OwnerReferences}
 		return api.CreateBudget(ctx, metadata, kube.Fields{
-			"selector":       kube.Fields{"matchLabels": labels},
-			"maxUnavailable": limit,
+			"selector":       service.JoinedPods(c.App),
+			"maxUnavailable": maxUnavailable(len(c.Peers)),
 			// Allow unready pods to be evicted, so that a broken unit cannot block the drain of its node.
 			"unhealthyPodEvictionPolicy": "AlwaysAllow",
 		})
-	case budgets[own].Spec.MaxUnavailable != float64(limit):
-		return api.PatchBudget(ctx, name, kube.Fields{"maxUnavailable": limit})
+	}
+	if changes := budgetChanges(c, budgets[own], isRefreshing); len(changes) > 0 {
+		return api.PatchBudget(ctx, budgets[own].Metadata, changes)
 	}
 	return nil
 }

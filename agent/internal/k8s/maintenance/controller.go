@@ -1,6 +1,6 @@
-// Package maintenance limits how many pods a node drain or a refresh takes down at once.
+// Package maintenance limits how many pods a node drain or a refresh takes down at once, and sizes pods and volumes.
 //
-// Every agent reports pod placement and refresh progress. See controller.syncBudget and rollout.mayChange for which agents
+// Every agent reports pod placement and refresh progress. See budgetChanges and rollout.mayChange for which agents
 // update the PodDisruptionBudget and the StatefulSet partition.
 package maintenance
 
@@ -14,7 +14,6 @@ import (
 	"pod-agent/internal/juju/notify"
 	"pod-agent/internal/k8s/kube"
 	"pod-agent/internal/util/errlog"
-	"pod-agent/internal/util/files"
 	"pod-agent/internal/util/poll"
 )
 
@@ -33,6 +32,9 @@ type Report struct {
 	Forbidden  bool        `json:"forbidden"`  // Kubernetes denies access to the StatefulSet
 	Refresh    *Refresh    `json:"refresh"`    // progress of a refresh that the StatefulSet partition controls, or nil
 	SharedNode *SharedNode `json:"sharedNode"` // the Kubernetes node that runs a majority of the units, or nil
+
+	Memory *Resize `json:"memory,omitempty"` // why the memory option is not in effect, or nil
+	Volume *Resize `json:"volume,omitempty"` // the same for volume-size
 }
 
 // controller holds the state of the maintenance loop.
@@ -41,15 +43,18 @@ type controller struct {
 	api                                *kube.Client
 	statefulSet, budget, nodes, owners denialBackoff
 	published                          Report
-	blocksEvictions, hasBlocked        bool // whether pod evictions should be blocked, and whether this agent has blocked them
+	write                              func(Report)
+	isRefreshing                       bool
+	isBudgetOutdated                   bool // the last change of the budget met a conflict
+	size                               sizeState
 	failures                           errlog.Log
 }
 
 // Run runs the maintenance loop until ctx is done.
-func Run(ctx context.Context, cluster *config.Cluster) {
-	k := controller{cluster: cluster}
+func Run(ctx context.Context, cluster *config.Cluster, write func(Report)) {
+	k := controller{cluster: cluster, write: write}
 	// Overwrite any report from a previous process.
-	files.WriteReport(config.MaintenanceReport, k.published)
+	k.write(k.published)
 	var nodesSeenAt time.Time
 	for ctx.Err() == nil {
 		k.cluster = k.cluster.Reload()
@@ -61,11 +66,7 @@ func Run(ctx context.Context, cluster *config.Cluster) {
 		}
 		if k.api != nil {
 			k.syncRefresh(ctx, &report)
-			isDue := areNodesDue || report.Forbidden != k.published.Forbidden
-			if !report.Forbidden {
-				k.syncBudget(ctx, isDue)
-			}
-			if isDue {
+			if areNodesDue || report.Forbidden != k.published.Forbidden || k.isBudgetOutdated && !report.Forbidden {
 				k.syncPods(ctx, &report)
 				k.syncOwners(ctx, report)
 			}
@@ -95,36 +96,27 @@ func (k *controller) syncRefresh(ctx context.Context, report *Report) {
 	err := k.statefulSet.try(func() error {
 		seen, err := reconcilePartition(ctx, k.api, k.cluster)
 		if err == nil {
-			report.Forbidden, report.Refresh, k.blocksEvictions = false, seen.refresh(), seen.blocksEvictions()
+			report.Forbidden, report.Refresh, k.isRefreshing = false, seen.refresh(), seen.listed != nil
 			if own, exists := find(seen.listed, config.PodOf(k.cluster.Host)); exists && seen.predatesRefresh(own) {
 				k.failures.Record(labelStoppedHooks(ctx, k.api, own), "refresh: cannot tell whether hooks run")
 			}
+			k.syncSize(ctx, seen.set, report)
 		}
 		return err
 	})
 	if errors.Is(err, kube.ErrForbidden) {
 		// Without "juju trust" the StatefulSet partition cannot be managed. That is a supported setup, not an error.
-		report.Forbidden, report.Refresh = true, nil
+		report.Forbidden, report.Refresh, report.Memory, report.Volume = true, nil, nil, nil
 		return
 	}
 	k.failures.Record(err, "refresh: the StatefulSet partition cannot be reconciled; trying again")
 }
 
-// syncBudget reconciles the PodDisruptionBudget. Normally only the lowest-numbered unit does this. During a refresh, any unit may
-// block or unblock evictions, because the lowest-numbered pod may be the one being replaced.
-func (k *controller) syncBudget(ctx context.Context, isDue bool) {
-	// While evictions are blocked, reconcile on every pass, because an agent of an older charm revision may reset the budget.
-	if !k.blocksEvictions && !k.hasBlocked && (!isDue || !isLowestUnit(k.cluster)) {
-		return
-	}
-	limit := maxUnavailable(len(k.cluster.Peers))
-	if k.blocksEvictions {
-		limit = 0
-	}
-	err := k.budget.try(func() error { return reconcileBudget(ctx, k.api, k.cluster, limit) })
-	k.failures.Record(err, "nodes: the disruption budget cannot be reconciled")
-	if err == nil {
-		k.hasBlocked = k.blocksEvictions
+func (k *controller) syncBudget(ctx context.Context, pods []kube.Pod) {
+	err := k.budget.try(func() error { return reconcileBudget(ctx, k.api, k.cluster, pods, k.isRefreshing) })
+	// After a conflict, another agent or the disruption controller has written first. The next pass reads the new state.
+	if k.isBudgetOutdated = kube.IsOutdated(err); !k.isBudgetOutdated {
+		k.failures.Record(err, "nodes: the disruption budget cannot be reconciled")
 	}
 }
 
@@ -133,6 +125,9 @@ func (k *controller) syncPods(ctx context.Context, report *Report) {
 	k.failures.Record(err, "nodes: the pods cannot be listed; trying again")
 	if err != nil {
 		return
+	}
+	if !report.Forbidden {
+		k.syncBudget(ctx, pods)
 	}
 	if report.Refresh == nil {
 		err := handleStranded(ctx, k.api, k.cluster, pods, !report.Forbidden)
@@ -188,15 +183,15 @@ func (k *controller) publish(report Report) {
 		return
 	}
 	k.published = report
-	files.WriteReport(config.MaintenanceReport, report)
-	if pause := k.cluster.PauseAfter; !reflect.DeepEqual(report.statusFields(pause), before.statusFields(pause)) {
+	k.write(report)
+	if !reflect.DeepEqual(report.statusFields(k.cluster), before.statusFields(k.cluster)) {
 		notify.Charm(notify.Now)
 	}
 }
 
 // statusFields returns the report with only the values that affect a Juju status.
-func (r Report) statusFields(pause config.PauseAfter) Report {
-	r.Forbidden = r.Forbidden && pause.Pauses()
+func (r Report) statusFields(c *config.Cluster) Report {
+	r.Forbidden = r.Forbidden && (c.PauseAfter.Pauses() || c.HasSize())
 	if r.SharedNode != nil && r.SharedNode.IsOnlyNode {
 		r.SharedNode = nil
 	}

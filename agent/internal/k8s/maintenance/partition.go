@@ -12,19 +12,21 @@ type Phase string
 const (
 	Replacing Phase = "replacing" // Kubernetes may replace the pod
 	Starting  Phase = "starting"  // the pod's Redis or Sentinel is unreachable
-	Syncing   Phase = "copying"   // the refreshed pod is not in sync yet
+	Syncing   Phase = "copying"   // the refreshed pod cannot take over yet
 	Paused    Phase = "paused"    // waiting for the operator to resume the refresh
 )
 
 // rollout is the state from which the StatefulSet partition is computed. Pods are indexed from 0, like the partition.
 type rollout struct {
-	partition  int  // the StatefulSet's partition; set to the number of pods when the update strategy is OnDelete
-	isOnDelete bool // the update strategy is OnDelete, which agents use to replace pods that cannot start Redis
-	isFinished bool // the rollout is complete: the StatefulSet's currentRevision equals its updateRevision
-	pods       []podState
-	staying    int // number of units that are not being removed
-	pause      config.PauseAfter
-	isResumed  bool // the operator has resumed the current refresh after a pause
+	partition    int  // the StatefulSet's partition; set to the number of pods when the update strategy is OnDelete
+	isOnDelete   bool // the update strategy is OnDelete, which agents use to replace pods that cannot start Redis
+	isFinished   bool // the rollout is complete: the StatefulSet's currentRevision equals its updateRevision
+	pods         []podState
+	staying      int // number of units that are not being removed
+	pause        config.PauseAfter
+	isResumed    bool // the operator has resumed the current refresh after a pause
+	holdsHighest bool // the highest-numbered pod waits for pods that were replaced out of turn
+	awaitsCheck  bool // no pod may be released; see needsRecheck
 }
 
 type podState struct {
@@ -38,7 +40,7 @@ type podState struct {
 	// has the old revision. Hooks therefore stop if such a pod is recreated, or if its unit agent reconnects to the controller.
 	lacksHooks bool
 	// Whether Redis is down and will stay down until the pod is replaced. This happens if Juju no longer runs hooks in the pod,
-	// or if the pod has a revision that was rolled back.
+	// if the pod has a revision that was rolled back, or if it lacks the memory or disk space that its replacement gets.
 	isStranded bool
 	skipsGrace bool // the pod is stranded, and has nothing to shut down
 }
@@ -68,8 +70,8 @@ func (r rollout) next() int {
 
 // decide returns the desired update strategy of the StatefulSet.
 //
-// The highest-numbered pod may always be replaced, so that a rollback starts immediately. Each further pod waits until all pods
-// respond and the refreshed pods are in sync. If the next pod is itself down, the new revision may fix it, so only the refreshed
+// The highest-numbered pod may be replaced at once, so that a rollback starts immediately. Each further pod waits until all pods
+// respond and the refreshed pods have joined. If the next pod is itself down, the new revision may fix it, so only the refreshed
 // pods are checked.
 func (r rollout) decide() strategy {
 	for _, pod := range r.pods {
@@ -87,7 +89,18 @@ func (r rollout) decide() strategy {
 	if next < 0 {
 		return strategy{partition: min(r.idlePartition(), highest)}
 	}
+	if r.awaitsCheck {
+		return strategy{partition: len(r.pods)}
+	}
 	released := strategy{next, Replacing, r.pods[next].name}
+	if r.holdsHighest && next == highest && r.partition > highest && r.pods[next].waitPhase == "" {
+		// A corrected size has replaced a pod that found no node. That pod joins before a working one stops.
+		for _, pod := range r.pods {
+			if pod.isRefreshed && pod.waitPhase != "" {
+				return strategy{next + 1, pod.waitPhase, pod.name}
+			}
+		}
+	}
 	// Skip the health checks if the next pod is the highest-numbered pod or is already being replaced. A failed check would raise
 	// the partition, and Kubernetes would then recreate a terminating pod with the old revision.
 	if next == highest || next == r.partition || next > r.partition && r.pods[next].isTerminating {

@@ -66,6 +66,8 @@ func TestDecideChoosesPartitionForEachRefreshState(t *testing.T) {
 		{"stranded pod is deleted", "mon", rollout{partition: 3, isOnDelete: true}, strategy{onDelete, Replacing, "0"}},
 		{"replacement pod starts", "son", rollout{partition: 3, isOnDelete: true}, strategy{2, Starting, "0"}},
 		{"pause continues after replacement", "non", rollout{partition: 2, pause: first}, strategy{2, Paused, "1"}},
+		{"a new size begins", "ooo", rollout{partition: 3, holdsHighest: true}, strategy{2, Replacing, "2"}},
+		{"a corrected size has replaced a pod", "oso", rollout{partition: 3, holdsHighest: true}, strategy{3, Starting, "1"}},
 		{"no old pod is left", "snn", rollout{partition: 3, isOnDelete: true, pause: all}, strategy{}},
 	} {
 		each.given.pods = podsOf(each.pods)

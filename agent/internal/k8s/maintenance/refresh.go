@@ -34,13 +34,12 @@ type Refresh struct {
 	KeepsCharm bool `json:"keepsCharm,omitempty"`
 }
 
-// observation is the state of a refresh, together with the Kubernetes objects and health probes that the state was derived from.
+// observation is the state of a refresh, together with the Kubernetes objects that the state was derived from.
 type observation struct {
 	rollout
 	set      kube.StatefulSet
 	oldImage string
 	listed   []kube.Pod // the application's pods; nil outside a refresh
-	probes   []probe    // health of each pod; nil outside a refresh
 }
 
 // reconcilePartition updates the StatefulSet's update strategy and returns the observed state.
@@ -55,17 +54,10 @@ func reconcilePartition(ctx context.Context, api *kube.Client, c *config.Cluster
 	return seen, err
 }
 
-// blocksEvictions reports whether all pod evictions must be blocked. During a refresh, evictions are blocked unless every pod is
-// ready to become primary.
-//
-// The usual PodDisruptionBudget is not enough. Kubernetes counts a new pod as ready for 30 s even if Redis is not running, and
-// could evict a second pod during that time.
-func (o observation) blocksEvictions() bool {
-	return slices.ContainsFunc(o.probes, func(p probe) bool { return !p.canTakeOver() })
-}
-
 func (o *observation) apply(ctx context.Context, api *kube.Client) error {
 	switch wanted := o.decide(); {
+	case wasResized(o.set) && o.set.Status.ObservedGeneration < o.set.Metadata.Generation:
+		// The status may predate a new size. The rollout would then seem finished, and all pods would be released.
 	case wanted.partition == onDelete && o.isOnDelete:
 		// Delete the pods that cannot start Redis. An earlier call set the OnDelete strategy, so the StatefulSet controller has
 		// had time to see that change.
@@ -157,7 +149,7 @@ func observe(ctx context.Context, api *kube.Client, c *config.Cluster) (observat
 	if err != nil {
 		return observation{}, err
 	}
-	if s := set.Status; s.CurrentRevision == s.UpdateRevision && s.UpdatedReplicas >= s.Replicas && !set.IsOnDelete() {
+	if !set.IsUpdating() {
 		return newObservation(c, set, nil, time.Time{}, nil), nil
 	}
 	pods, err := api.Pods(ctx)
@@ -183,7 +175,7 @@ func podNames(c *config.Cluster, set kube.StatefulSet) (names []string) {
 // refresh started. If no refresh is in progress, the last three arguments are zero values.
 func newObservation(c *config.Cluster, set kube.StatefulSet, pods []kube.Pod, began time.Time, probes []probe) observation {
 	revision := set.Status.UpdateRevision
-	seen := observation{set: set, listed: pods, probes: probes}
+	seen := observation{set: set, listed: pods}
 	seen.rollout = rollout{
 		partition:  set.Partition(),
 		isOnDelete: set.IsOnDelete(),
@@ -221,6 +213,9 @@ func newObservation(c *config.Cluster, set kube.StatefulSet, pods []kube.Pod, be
 		}
 		seen.pods = append(seen.pods, state)
 	}
+	seen.strandStarvedPods(probes)
+	seen.holdsHighest = seen.mayHoldHighest()
+	seen.awaitsCheck = needsRecheck(set, podNames(c, set), pods)
 	// Omit the old Redis image if the refresh does not change the image. Until the first pod is refreshed, newImage is empty, so
 	// the image is assumed to change.
 	if seen.oldImage == newImage {
@@ -230,10 +225,11 @@ func newObservation(c *config.Cluster, set kube.StatefulSet, pods []kube.Pod, be
 }
 
 // refresh returns the progress of the refresh, or nil if all pods are refreshed. It also returns nil if no agent is controlling
-// the rollout through the StatefulSet partition, for example because the old charm revision never sets a partition.
+// the rollout through the StatefulSet partition, for example because the old charm revision never sets a partition. A size
+// that awaits its check has its own report.
 func (o observation) refresh() *Refresh {
 	wanted := o.decide()
-	if o.next() < 0 || o.partition < o.next() {
+	if o.next() < 0 || o.partition < o.next() || o.awaitsCheck {
 		return nil
 	}
 	refresh := &Refresh{Phase: wanted.phase, Pod: wanted.pod, Refreshed: []string{}, Pods: len(o.pods), OldImage: o.oldImage}

@@ -40,7 +40,7 @@ type externalController struct {
 }
 
 func (k *externalController) run(ctx context.Context, c *config.Cluster) {
-	for ; ; time.Sleep(poll.Aligned(checkInterval)) {
+	for ; ctx.Err() == nil; time.Sleep(poll.Aligned(checkInterval)) {
 		c = c.Reload()
 		if c.External.ID != k.id {
 			k.id, k.dueAt, k.failingSince = c.External.ID, time.Time{}, time.Time{}

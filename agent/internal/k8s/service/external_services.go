@@ -30,7 +30,7 @@ type externalPass struct {
 	cluster  *config.Cluster
 	api      *kube.Client
 	services []kube.Service
-	pods     []kube.ScheduledPod
+	pods     []kube.Pod
 }
 
 // reconcileExternal brings the external Services to the desired state. It fills in report as far as possible, even on error.
@@ -52,7 +52,7 @@ func reconcileExternal(ctx context.Context, c *config.Cluster, report *ExternalR
 	if c.External.Type == "" {
 		return e.unexpose(ctx, report)
 	}
-	if e.pods, err = api.ScheduledPods(ctx); err != nil {
+	if e.pods, err = api.Pods(ctx); err != nil {
 		return err
 	}
 	return e.expose(ctx, report)
@@ -252,7 +252,7 @@ func (e *externalPass) addresses(ctx context.Context, service *kube.Service) ([]
 
 // nodeAddress returns the external IP of the pod's node. It falls back to the node's internal IP, which can be read without "juju
 // trust". It returns "" if the pod is not scheduled yet.
-func (e *externalPass) nodeAddress(ctx context.Context, pod kube.ScheduledPod) (string, error) {
+func (e *externalPass) nodeAddress(ctx context.Context, pod kube.Pod) (string, error) {
 	if pod.Spec.NodeName == "" {
 		return "", nil
 	}

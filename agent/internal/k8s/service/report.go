@@ -4,28 +4,29 @@ import (
 	"reflect"
 	"sync"
 
-	"pod-agent/internal/config"
 	"pod-agent/internal/juju/notify"
-	"pod-agent/internal/util/files"
 )
 
-// reportFile is the file that tells the charm the state of the Services. The loops for internal and external Services both write
-// it.
+// Status is the state of the Services, for the charm.
+type Status struct {
+	Report
+	External *ExternalReport `json:"external,omitempty"`
+	// HasExternal is true if a charm-created external Service exists, although the charm has not asked this agent for one.
+	HasExternal bool `json:"hasExternal,omitempty"`
+}
+
+// reportFile joins the reports of the loops for internal and external Services.
 type reportFile struct {
 	lock    sync.Mutex
-	content struct {
-		Report
-		External *ExternalReport `json:"external,omitempty"`
-		// HasExternal is true if a charm-created external Service exists, although the charm has not asked this agent for one.
-		HasExternal bool `json:"hasExternal,omitempty"`
-	}
+	content Status
+	write   func(Status)
 }
 
 func (f *reportFile) setPrimary(report Report) {
 	f.lock.Lock()
 	defer f.lock.Unlock()
 	f.content.Report = report
-	files.WriteReport(config.ServiceReport, f.content)
+	f.write(f.content)
 }
 
 // setExternal updates the external part of the report and notifies the charm of a change. nil removes that part.
@@ -36,7 +37,7 @@ func (f *reportFile) setExternal(report *ExternalReport) {
 		return
 	}
 	f.content.External = report
-	files.WriteReport(config.ServiceReport, f.content)
+	f.write(f.content)
 	if report != nil {
 		notify.Charm(notify.Now)
 	}
@@ -50,7 +51,7 @@ func (f *reportFile) setHasExternal(hasExternal bool) {
 		return
 	}
 	f.content.HasExternal = hasExternal
-	files.WriteReport(config.ServiceReport, f.content)
+	f.write(f.content)
 	if hasExternal {
 		notify.Charm(notify.Now)
 	}

@@ -1,17 +1,14 @@
-// Package service manages the pods' role labels and the internal and external Services.
+// Package service manages the pods' role and stage labels, and the internal and external Services.
 //
 // The primary Service selects the pod labelled role=primary. Every pod agent asks the Sentinels which pod is the primary, and
 // updates the labels and Services to match the majority. Routing therefore works as long as one pod can reach the Kubernetes API.
 package service
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"log/slog"
-	"maps"
-	"slices"
 	"time"
 
 	"pod-agent/internal/config"
@@ -23,13 +20,7 @@ import (
 )
 
 const (
-	roleLabel                = "role"
-	primaryRole, replicaRole = "primary", "replica"
-	// This label exempts a pod from Juju's admission webhook. While Juju's model operator is down, the webhook delays every pod
-	// update by up to 10 s. The update that adds this label can be delayed too, so agents add it at startup, before any failover.
-	noWebhookLabel = "model.juju.is/disable-webhook"
-
-	// Interval for polling the local Sentinel and retrying failed API requests.
+	// Interval for polling the local Sentinel and Redis, and for retrying failed API requests.
 	checkInterval = time.Second
 	// Interval between periodic reconciles, which undo changes that others have made to the labels and Services.
 	resyncInterval = 10 * time.Second
@@ -53,18 +44,26 @@ type controller struct {
 	cluster      *config.Cluster
 	report       Report
 	file         *reportFile
+	stage        Stage     // of the local Redis; empty until it is known
+	labelled     Stage     // the stage at the last successful reconcile
 	reconciledAt time.Time // time of the last successful reconcile
 	createdAt    time.Time // time of the last attempt to create Services
 	failingSince time.Time // when reconciling started to fail; zero after a success
 	failures     errlog.Log
+
+	downPrimary string          // the last primary that the local Sentinel reported as down, until it is a healthy primary again
+	restores    chan<- struct{} // wakes keepRestored
 }
 
 // Run reconciles labels and Services until ctx is done and the local Redis has exited.
-func Run(ctx context.Context, cluster *config.Cluster) error {
+func Run(ctx context.Context, cluster *config.Cluster, write func(Status)) error {
 	stopped := ctx.Done()
-	ctx = context.WithoutCancel(ctx)
-	file := &reportFile{}
-	go (&controller{cluster: cluster, file: file}).run(ctx)
+	ctx, cancel := context.WithCancel(context.WithoutCancel(ctx))
+	defer cancel()
+	file := &reportFile{write: write}
+	restores := make(chan struct{}, 1)
+	go keepRestored(ctx, cluster, restores)
+	go (&controller{cluster: cluster, file: file, restores: restores}).run(ctx)
 	go (&externalController{file: file}).run(ctx, cluster)
 	<-stopped
 	for node.LocalRedis(cluster.Reload()).DelaysExit(ctx) {
@@ -75,13 +74,16 @@ func Run(ctx context.Context, cluster *config.Cluster) error {
 
 func (k *controller) run(ctx context.Context) {
 	// Wake up as soon as the primary changes. The Sentinel that leads a failover announces the change with
-	// +failover-state-reconf-slaves, and the other Sentinels with +switch-master.
+	// +failover-state-reconf-slaves, and the other Sentinels with +switch-master. +sdown keeps downPrimary current.
 	sentinel := node.Connect(node.LocalSentinel(k.cluster).Server, k.cluster.Limits.ReplyTimeout, "")
-	switches := sentinel.Subscribe(ctx, "+failover-state-reconf-slaves", "+switch-master").Channel()
-	for {
+	switches := sentinel.Subscribe(ctx, "+failover-state-reconf-slaves", "+switch-master", "+sdown").Channel()
+	stageChanges := make(chan Stage)
+	go watchStage(ctx, k.cluster, stageChanges)
+	for ctx.Err() == nil {
 		k.cluster = k.cluster.Reload()
 		select {
 		case <-switches:
+		case k.stage = <-stageChanges:
 		case <-time.After(k.step(ctx)):
 		}
 	}
@@ -91,9 +93,15 @@ func (k *controller) run(ctx context.Context) {
 func (k *controller) step(ctx context.Context) time.Duration {
 	c := k.cluster
 	isCurrent := func(primary string) bool {
-		return primary == k.report.RoutesTo && k.failingSince.IsZero() && time.Since(k.reconciledAt) < resyncInterval
+		isUnchanged := primary == k.report.RoutesTo && k.stage == k.labelled
+		return isUnchanged && k.failingSince.IsZero() && time.Since(k.reconciledAt) < resyncInterval
 	}
 	own, _ := node.LocalSentinel(c).State(ctx) // On error, fall through to querying all Sentinels.
+	if own.ReportsDown() {
+		k.downPrimary = own.Recorded
+	} else if own.Recorded == k.downPrimary {
+		k.downPrimary = ""
+	}
 	if isCurrent(own.Advertised) {
 		return poll.Aligned(checkInterval)
 	}
@@ -122,7 +130,7 @@ func (k *controller) recordSuccess(ctx context.Context, primary string) {
 	if before == c.Host && primary != c.Host {
 		go closeClientsAfterSwitch(ctx, c)
 	}
-	k.reconciledAt, k.failingSince = time.Now(), time.Time{}
+	k.labelled, k.reconciledAt, k.failingSince = k.stage, time.Now(), time.Time{}
 	k.publish(Report{RoutesTo: primary})
 }
 
@@ -165,11 +173,12 @@ func (k *controller) reconcile(ctx context.Context, primary string) error {
 		return err
 	}
 	defer api.CloseIdleConnections()
-	pods, err := api.List(ctx, "pods")
+	pods, err := api.PodsByName(ctx)
 	if err != nil {
 		return err
 	}
-	if err := label(ctx, api, newRoles(pods, config.PodOf(primary), config.PodOf(c.Host))); err != nil {
+	k.narrowInHandover(ctx, api, pods, primary)
+	if err := relabel(ctx, api, pods, newLabels(pods, config.PodOf(primary), config.PodOf(c.Host), k.stage)); err != nil {
 		return err
 	}
 	pod, exists := pods[config.PodOf(primary)]
@@ -177,13 +186,15 @@ func (k *controller) reconcile(ctx context.Context, primary string) error {
 		// Stop here, because selecting a pod that does not exist would leave the Service without endpoints.
 		return fmt.Errorf("the pod %s does not exist", config.PodOf(primary))
 	}
-	services, err := api.List(ctx, "services")
+	services, err := api.ServicesByName(ctx)
 	if err != nil {
 		return err
 	}
 	for _, name := range []string{c.App, c.App + "-primary"} {
-		if found, exists := services[name]; (exists || name == c.App) && !selectsPrimary(found) {
-			if err := api.Patch(ctx, "services/"+name, kube.Fields{"spec": serviceSpec(c, primaryRole)}); err != nil {
+		if found, exists := services[name]; name == c.App && found.Spec.Selector[kube.PodNameLabel] == pod.Metadata.Name {
+			k.requestRestore()
+		} else if (exists || name == c.App) && !selectsByRole(found) {
+			if err := selectByRole(ctx, api, c, name); err != nil {
 				return err
 			}
 		}
@@ -193,13 +204,15 @@ func (k *controller) reconcile(ctx context.Context, primary string) error {
 		// Create missing Services in the background, because Juju's admission webhook may be slow.
 		go k.createServices(ctx, c, api, services, pod)
 	}
+	// The routing is right even if this fails, and every agent tries again with its next reconcile.
+	k.failures.Record(announceUnjoined(ctx, api, c.App, pods), "nodes: the disruption budget may still count a pod without data")
 	return nil
 }
 
 // createServices creates APP-primary and APP-replicas, unless they exist. They get the pod's owner reference, so that they are
 // deleted with the application.
 func (k *controller) createServices(
-	ctx context.Context, c *config.Cluster, api *kube.Client, existing map[string]kube.Object, pod kube.Object,
+	ctx context.Context, c *config.Cluster, api *kube.Client, existing map[string]kube.Service, pod kube.Pod,
 ) {
 	defer api.CloseIdleConnections()
 	for name, role := range internalRoles(c) {
@@ -242,36 +255,4 @@ func IsOwn(c *config.Cluster, service kube.Metadata) bool {
 func serviceSpec(c *config.Cluster, role string) kube.Fields {
 	selector := kube.Fields{kube.NameLabel: c.App, roleLabel: role}
 	return kube.Fields{"selector": selector, "publishNotReadyAddresses": role == primaryRole}
-}
-
-func selectsPrimary(service kube.Object) bool {
-	return service.Spec.Selector[roleLabel] == primaryRole && service.Spec.PublishNotReadyAddresses
-}
-
-// label sets the role label of each pod. It labels the new primary before relabelling the old one, because the two changes may
-// take effect a second apart, and a Service without an endpoint refuses connections.
-func label(ctx context.Context, api *kube.Client, roles map[string]string) (err error) {
-	for _, role := range []string{primaryRole, replicaRole} {
-		patch := kube.Fields{"metadata": kube.Fields{"labels": kube.Fields{roleLabel: role, noWebhookLabel: "true"}}}
-		pods := slices.DeleteFunc(slices.Collect(maps.Keys(roles)), func(name string) bool { return roles[name] != role })
-		err = cmp.Or(err, cmp.Or(poll.All(pods, func(name string) error { return api.Patch(ctx, "pods/"+name, patch) })...))
-	}
-	return err
-}
-
-// newRoles returns the desired role of each pod that needs relabelling. It covers only the primary, former primaries and this
-// pod; the other replicas are labelled by their own agents.
-func newRoles(pods map[string]kube.Object, primary, own string) map[string]string {
-	roles := map[string]string{}
-	for name, pod := range pods {
-		labels, wanted := pod.Metadata.Labels, replicaRole
-		if name == primary {
-			wanted = primaryRole
-		}
-		isRight := labels[roleLabel] == wanted && labels[noWebhookLabel] == "true"
-		if !isRight && (name == primary || name == own || labels[roleLabel] == primaryRole) {
-			roles[name] = wanted
-		}
-	}
-	return roles
 }

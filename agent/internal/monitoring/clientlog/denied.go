@@ -11,8 +11,8 @@ import (
 
 	"pod-agent/internal/config"
 	"pod-agent/internal/failover/topology"
+	"pod-agent/internal/pod/status"
 	"pod-agent/internal/redis/node"
-	"pod-agent/internal/util/files"
 )
 
 const deniedTopic = "access denied"
@@ -59,7 +59,7 @@ func (d *ACLLogReader) read(ctx context.Context, server node.Server, now time.Ti
 		users := at[[]any](replies, 1)
 		if each.isFencedReplica(users) {
 			d.fencedLogins += each.count
-			files.WriteReport(config.FencedLogins, d.fencedLogins)
+			status.OfRedis.Update(func(s *status.Redis) { s.FencedLogins = d.fencedLogins })
 			continue
 		}
 		// Do not log a user name that Redis does not know, because it may be a password typed in the wrong field.

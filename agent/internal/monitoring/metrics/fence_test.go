@@ -14,13 +14,14 @@ import (
 
 	"pod-agent/internal/config"
 	"pod-agent/internal/failover/control"
+	"pod-agent/internal/pod/status"
 	"pod-agent/internal/util/files"
 )
 
 func TestFencePublishesCurrentReasons(t *testing.T) {
 	const none = `{"reasons":[]}`
 	const volume = `{"reasons":[{"name":"volume","text":"the volume is full, or Redis cannot write to it"}]}`
-	all, report := len(control.AllReasons.List()), control.VolumeFails.List()
+	all, report := len(control.AllReasons.List()), status.Redis{Fence: uint(control.VolumeFails)}
 	for name, want := range map[string]struct {
 		report  any
 		pingErr error
@@ -34,9 +35,10 @@ func TestFencePublishesCurrentReasons(t *testing.T) {
 		"Redis is gone":  {report, syscall.ECONNREFUSED, all, nil, none},
 		"invalid report": {1, nil, 0, nil, "the report cannot be read"},
 	} {
-		f := &fence{report: filepath.Join(t.TempDir(), "fence.json"), ping: func(context.Context) error { return want.pingErr }}
+		path := filepath.Join(t.TempDir(), "status.json")
+		f := &fence{report: status.File[status.Redis](path), ping: func(context.Context) error { return want.pingErr }}
 		if want.report != nil {
-			files.WriteReport(f.report, want.report)
+			files.WriteReport(path, want.report)
 		}
 		if series, raised := gather(t, f); series != want.series || !slices.Equal(raised, want.raised) {
 			t.Errorf("%s: %v of %d series are 1, want %v of %d", name, raised, series, want.raised, want.series)
@@ -52,7 +54,7 @@ func TestFencePublishesCurrentReasons(t *testing.T) {
 func gather(t *testing.T, f *fence) (series int, raised []string) {
 	t.Helper()
 	registry := prometheus.NewRegistry()
-	registry.MustRegister(f)
+	registry.MustRegister(collector(f.collect))
 	families, err := registry.Gather()
 	if err != nil {
 		t.Fatal(err)

@@ -15,6 +15,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"pod-agent/internal/config"
+	"pod-agent/internal/pod/status"
 	"pod-agent/internal/redis/node"
 )
 
@@ -26,15 +27,22 @@ func Serve(cluster *config.Cluster) error {
 	}
 	go func() {
 		for reflect.DeepEqual(cluster.Reload().Metrics, m) {
-			time.Sleep(500 * time.Millisecond)
+			time.Sleep(time.Second)
 		}
 		slog.Info("metrics: the settings have changed; restarting")
 		os.Exit(0)
 	}()
 	registry := prometheus.NewRegistry()
-	registry.MustRegister(&sourceCollector{cluster: cluster}, continuousBackup{}, failoverQuorum{}, &slowlog{cluster: cluster})
-	reasons := &fence{report: config.FenceReport, ping: func(ctx context.Context) error { return node.LocalRedis(cluster.Reload()).Ping(ctx) }}
-	registry.MustRegister(reasons, &volumeSpace{cluster: cluster})
+	reasons := &fence{report: status.OfRedis, ping: func(ctx context.Context) error { return node.LocalRedis(cluster.Reload()).Ping(ctx) }}
+	registry.MustRegister(collector(reasons.collect), collector(func(to scrape) {
+		c := cluster.Reload()
+		collectContinuousBackup(to)
+		collectMemory(to)
+		collectQuorum(to)
+		collectSlowlog(to, c)
+		collectSource(to, c)
+		collectVolume(to, c)
+	}))
 	handler, err := exporter.NewRedisExporter(m.Address, exporter.Options{
 		Registry:    registry,
 		User:        m.User,

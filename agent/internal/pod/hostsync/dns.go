@@ -3,19 +3,30 @@ package hostsync
 import (
 	"fmt"
 	"net"
+	"sync"
 	"time"
 
 	"github.com/miekg/dns"
 
 	"pod-agent/internal/util/errlog"
+	"pod-agent/internal/util/poll"
 )
 
-// lookUp queries DNS, bypassing /etc/hosts. On error it returns noAnswer.
-func lookUp(host string) (answer, error) {
+// lookUpAll queries DNS, bypassing /etc/hosts. A failed query is logged, and gives noAnswer.
+func lookUpAll(hosts []string) []answer {
+	readConf := sync.OnceValues(func() (*dns.ClientConfig, error) { return dns.ClientConfigFromFile("/etc/resolv.conf") })
+	return poll.All(hosts, func(host string) answer {
+		found, err := lookUp(host, readConf)
+		failures.Record(err, "names: the DNS does not answer; the last known address stays", "host", host)
+		return found
+	})
+}
+
+func lookUp(host string, readConf func() (*dns.ClientConfig, error)) (answer, error) {
 	if net.ParseIP(host) != nil {
 		return answer(host), nil
 	}
-	conf, err := dns.ClientConfigFromFile("/etc/resolv.conf")
+	conf, err := readConf()
 	if err != nil {
 		return noAnswer, err
 	}

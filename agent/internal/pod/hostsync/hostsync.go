@@ -68,7 +68,7 @@ func Run(ctx context.Context, c *config.Cluster) error {
 		case <-stopped:
 			// Set the closed channel to nil, so that later iterations wait for the timer instead of spinning.
 			isStopped, stopped = true, nil
-		case <-time.After(time.Second):
+		case <-time.After(poll.Aligned(time.Second)):
 		}
 	}
 	return nil
@@ -93,13 +93,8 @@ func observe(ctx context.Context, c *config.Cluster, pods *podLister, before map
 		}
 	}
 	all := append([]string{c.Host}, peers...)
-	resolve := func(host string) answer {
-		found, err := lookUp(host)
-		failures.Record(err, "names: the DNS does not answer; the last known address stays", "host", host)
-		return found
-	}
 	seen := observation{at: time.Now(), ownHost: c.Host, ownAddresses: ownAddresses, peers: peers, dns: map[string]answer{}}
-	for i, found := range poll.All(all, resolve) {
+	for i, found := range lookUpAll(all) {
 		seen.dns[all[i]] = found
 	}
 	if len(peers) > 0 {

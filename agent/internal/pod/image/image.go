@@ -1,13 +1,10 @@
-// Package image detects the container's server executable, user, modules and memory limit, and limits privileges.
+// Package image detects the container's server executable, user, modules and memory, and limits privileges.
 package image
 
 import (
-	"os"
 	"os/exec"
 	"os/user"
 	"path/filepath"
-	"strconv"
-	"strings"
 )
 
 // Image describes a container image to the charm.
@@ -52,19 +49,4 @@ func Modules() (paths []string) {
 		paths = append(paths, found...)
 	}
 	return paths
-}
-
-// MemoryLimit returns the container's cgroup v2 or v1 memory limit in bytes, or 0 if unlimited.
-func MemoryLimit() int64 {
-	for _, name := range []string{"memory.max", "memory/memory.limit_in_bytes"} {
-		text, err := os.ReadFile("/sys/fs/cgroup/" + name)
-		if err != nil {
-			continue // Try the other cgroup version.
-		}
-		limit, err := strconv.ParseInt(strings.TrimSpace(string(text)), 10, 64)
-		if err == nil && limit < 1<<60 {
-			return limit
-		}
-	}
-	return 0
 }

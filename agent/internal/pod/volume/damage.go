@@ -18,6 +18,7 @@ import (
 
 	"pod-agent/internal/config"
 	"pod-agent/internal/failover/topology"
+	"pod-agent/internal/pod/status"
 	"pod-agent/internal/redis/rdb"
 	"pod-agent/internal/util/errlog"
 	"pod-agent/internal/util/files"
@@ -28,14 +29,6 @@ type damage struct {
 	bytes, total int64 // sizes of the unreadable tail and of all the data; they are equal if nothing can be salvaged
 	reason       string
 	modules      string // loadmodule lines at the time of the failure
-}
-
-// DamageReport reports a corrupt data file to the charm.
-type DamageReport struct {
-	Bytes  int64  `json:"bytes"`
-	Total  int64  `json:"total"`
-	File   string `json:"file"`
-	Reason string `json:"reason"`
 }
 
 var (
@@ -70,7 +63,9 @@ func (v *Volume) RecordDamage(lines []string) (isDamaged bool) {
 	modules, err := config.RedisModules()
 	errlog.Warn(err, "guarded start: the modules are not known")
 	v.damage = &damage{bytes, total, reason, modules}
-	files.WriteReport(config.DamageReport, DamageReport{bytes, total, file, reason})
+	status.OfRedis.Update(func(s *status.Redis) {
+		s.Damage = status.Damage{Bytes: bytes, Total: total, File: file, Reason: reason}
+	})
 	slog.Error("guarded start: a file is damaged", "file", file, "bytes", bytes, "total", total, "reason", reason)
 	return true
 }
@@ -139,7 +134,7 @@ func bytesFromCommand(name, path string) (int64, error) {
 // ClearDamage lets Redis try to load the data again.
 func (v *Volume) ClearDamage() {
 	v.damage = nil
-	files.Discard(config.DamageReport)
+	status.OfRedis.Update(func(s *status.Redis) { s.Damage = status.Damage{} })
 }
 
 // ModulesChanged reports whether the configured modules have changed since Redis failed to load the data. Another attempt may then

@@ -8,6 +8,7 @@ import (
 	"syscall"
 	"time"
 
+	"pod-agent/internal/config"
 	"pod-agent/internal/redis/rdb"
 	"pod-agent/internal/util/files"
 )
@@ -32,4 +33,25 @@ func ShutdownPosition(path string, lastWrite time.Time) (rdb.Position, error) {
 	}
 	head, err := io.ReadAll(io.LimitReader(file, rdb.PositionBytes))
 	return rdb.ParsePosition(head), err
+}
+
+// SupersededSnapshotTime returns when dump.rdb was written, or zero unless it is older than the base file of the AOF. Redis lists
+// that file in the manifest only once it is complete.
+func SupersededSnapshotTime() time.Time {
+	snapshot, err := os.Lstat(config.Snapshot)
+	if err != nil || !snapshot.Mode().IsRegular() {
+		return time.Time{}
+	}
+	if base, err := os.Stat(aofPart(basePart)); err != nil || snapshot.ModTime().After(base.ModTime()) {
+		return time.Time{}
+	}
+	return snapshot.ModTime()
+}
+
+// RemoveSupersededSnapshot deletes dump.rdb, unless it is no longer superseded.
+func RemoveSupersededSnapshot() error {
+	if SupersededSnapshotTime().IsZero() {
+		return errors.New("it has just been replaced")
+	}
+	return os.Remove(config.Snapshot)
 }

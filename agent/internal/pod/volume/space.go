@@ -66,6 +66,9 @@ func isAllocated(info os.FileInfo) bool {
 // writeErrors are the log messages of Redis and Valkey for a failed write of the AOF, or of the file of a full sync.
 var writeErrors = []string{
 	"Can't open the append-only file",
+	"Can't open or create append-only dir",
+	"Opening the temp file for AOF rewrite",
+	"Write error writing append only file on disk",
 	"Can't recover from AOF write error",
 	"Can't persist AOF for fsync error",
 	"Replica was unable to write command to disk",

@@ -61,12 +61,16 @@ func (r Redis) DelaysExit(ctx context.Context) (isStopping bool) {
 // Subscribe subscribes to a channel under the given client name until release is called. An error means that Redis has not
 // confirmed the subscription yet. Call release even after an error, because the client keeps retrying in the background.
 func (r Redis) Subscribe(ctx context.Context, channel, name string) (release func(), err error) {
-	client := Connect(r.Server, r.cluster.Limits.ReplyTimeout, name)
+	return Network.Subscribe(ctx, r.Server, channel, name)
+}
+
+func (tcp) Subscribe(ctx context.Context, s Server, channel, name string) (release func(), err error) {
+	client := Connect(s, s.ReplyTimeout(), name)
 	subscription := client.Subscribe(ctx, channel)
-	ctx, cancel := context.WithTimeout(ctx, r.cluster.Limits.ReplyTimeout)
+	ctx, cancel := context.WithTimeout(ctx, s.ReplyTimeout())
 	defer cancel()
 	if _, err = subscription.Receive(ctx); err != nil {
-		err = r.wrapError(Command{"SUBSCRIBE", channel}, err)
+		err = s.wrapError(Command{"SUBSCRIBE", channel}, err)
 	}
 	// While the channel is being read, go-redis resubscribes after every disconnect.
 	go func() {
@@ -135,7 +139,7 @@ func (r Redis) LockHandover(ctx context.Context, except string) (release func(),
 }
 
 // staleHolders returns the lock holders that have stopped sending PINGs: a lost pod's connection stays open for minutes. It skips
-// unnamed holders, because older agents set no client name and send no PINGs.
+// unnamed holders, because agents up to charm version 5 set no client name and send no PINGs.
 func (r Redis) staleHolders(clients []topology.Client) (stale []topology.Client) {
 	for _, each := range clients {
 		isAgent := each.Name == config.HandoverChannel || each.Name == config.WithdrawalName

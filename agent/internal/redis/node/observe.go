@@ -4,12 +4,12 @@ import (
 	"context"
 	"slices"
 	"strconv"
-	"sync"
 	"time"
 
 	"pod-agent/internal/config"
 	"pod-agent/internal/failover/topology"
 	"pod-agent/internal/util/errlog"
+	"pod-agent/internal/util/poll"
 )
 
 var redisQueries = []Command{
@@ -17,6 +17,7 @@ var redisQueries = []Command{
 	{
 		"CONFIG", "GET", config.GuardSetting, config.MaxLagSetting, config.PrioritySetting, config.PingSetting,
 		config.StandbyEpochSetting, config.StaleDataSetting, config.CompressionSetting, "loglevel", "save", "stop-writes-on-bgsave-error",
+		config.SocketLoadSetting, config.WrittenAtSetting, config.LacksVolumeSetting,
 	},
 	{"PUBSUB", "NUMSUB", config.StoppingChannel, config.HandoverChannel, config.FenceChannel},
 	{"CLIENT", "LIST", "TYPE", string(Subscribers)},
@@ -52,10 +53,15 @@ func (r Redis) Observe(ctx context.Context) (topology.Redis, error) {
 		StandbyEpoch:    config.StandbyEpoch(number(config.StandbyEpochSetting)),
 		ServesStaleData: settings[config.StaleDataSetting] == "yes",
 		Compresses:      settings[config.CompressionSetting] == "yes",
+		LoadsFromSocket: settings[config.SocketLoadSetting] == "on-empty-db",
 		LogsNotices:     settings["loglevel"] != "warning" && settings["loglevel"] != "nothing",
 		IsStopping:      hasSubscriber(replies[2], config.StoppingChannel),
 	}
 	found.Priority = number(config.PrioritySetting) // INFO omits it on a master.
+	found.LacksVolume = settings[config.LacksVolumeSetting] == "yes"
+	if ms, _ := strconv.ParseInt(settings[config.WrittenAtSetting], 10, 64); ms > config.NotWritten {
+		found.WrittenAt = time.UnixMilli(ms)
+	}
 	needsSave := settings["save"] != "" && settings["stop-writes-on-bgsave-error"] == "yes"
 	found.HasDiskError = found.AOFEnabled && found.LastAOFWrite == topology.WriteFailed || needsSave && found.LastSaveStatus == topology.WriteFailed
 	if err != nil {
@@ -101,12 +107,12 @@ func replyOf(err error) topology.Reply {
 //
 // After a timeout, it asks the servers that did reply once more. So their replies are recent although a peer is down.
 func Survey(ctx context.Context, c *config.Cluster, redisHosts, sentinelHosts []string, failures *errlog.Log) *topology.Survey {
-	found := &topology.Survey{Began: time.Now(), Redis: make([]topology.Redis, len(redisHosts))}
+	found := &topology.Survey{Began: poll.Now(), Redis: make([]topology.Redis, len(redisHosts))}
 	sentinels := make([]topology.Sentinel, len(sentinelHosts))
 	errs := make([]error, len(redisHosts)+len(sentinelHosts))
 	redisErrs, sentinelErrs := errs[:len(redisHosts)], errs[len(redisHosts):]
 	for range 2 {
-		var group sync.WaitGroup
+		var group poll.Group
 		for i, host := range redisHosts {
 			if !IsTimeout(redisErrs[i]) {
 				group.Go(func() { found.Redis[i], redisErrs[i] = RedisAt(c, host).Observe(ctx) })
@@ -131,6 +137,6 @@ func Survey(ctx context.Context, c *config.Cluster, redisHosts, sentinelHosts []
 			found.Sentinels = append(found.Sentinels, sentinels[i])
 		}
 	}
-	found.Ended = time.Now()
+	found.Ended = poll.Now()
 	return found
 }

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"pod-agent/internal/config"
+	"pod-agent/internal/failover/topology"
 )
 
 // handoverPause is the CLIENT PAUSE timeout during a switchover. It is effectively infinite, because only the pause stops writes
@@ -25,11 +26,27 @@ func Unpause() Command { return Command{"CLIENT", "UNPAUSE"} }
 // Redis enforces min-replicas-to-write even during a pause, so clients would get NOREPLICAS errors. To prevent that, Suspend sets
 // min-replicas-max-lag to 0. This turns the check off until Resume, even if another agent changes min-replicas-to-write.
 func (r Redis) Suspend(ctx context.Context) error {
-	return r.Do(ctx,
+	_, err := r.SuspendOverFence(ctx)
+	return err
+}
+
+// SuspendOverFence is Suspend, and returns the fence that it has replaced: 0 if there was none, or only that of an earlier Suspend.
+func (r Redis) SuspendOverFence(ctx context.Context) (fence int, err error) {
+	get := Command{"CONFIG", "GET", config.GuardSetting, config.MaxLagSetting}
+	replies, err := r.Query(ctx,
+		get,
 		ConfigSet(config.MaxLagSetting, 0),
 		Command{"CLIENT", "PAUSE", handoverPause.Milliseconds(), "WRITE"},
 		ConfigSet(config.GuardSetting, config.StartGuard),
 	)
+	if err != nil {
+		return 0, err
+	}
+	guard, err := r.parseSetting(get, replies[0], config.GuardSetting)
+	if guard < config.StartGuard || guard == config.StartGuard && topology.ParsePairs(replies[0])[config.MaxLagSetting] == "0" {
+		return 0, err
+	}
+	return guard, err
 }
 
 // Resume ends CLIENT PAUSE and restores min-replicas-max-lag, so that Redis enforces min-replicas-to-write again.

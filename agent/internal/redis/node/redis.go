@@ -203,8 +203,14 @@ func (r Redis) IsUnfenced(ctx context.Context) bool {
 //
 // The connections are closed because Pub/Sub clients get no error from a replica and would never move to the new primary. CLIENT
 // KILL and REPLICAOF run in one transaction, so that no client gets an UNBLOCKED or READONLY error.
+//
+// Sentinel, its script and the control loop may demote at the same time, and each closes the connections of the others.
 func (r Redis) Demote(ctx context.Context, primary string) error {
-	info, err := r.Info(ctx, Replication)
+	var info topology.Info
+	err := repeatIfClosed(func() (err error) {
+		info, err = r.Info(ctx, Replication)
+		return err
+	})
 	if err != nil {
 		return err
 	}
@@ -213,7 +219,9 @@ func (r Redis) Demote(ctx context.Context, primary string) error {
 		// Send CLIENT PAUSE first. Without the pause, Redis rejects the transaction if memory use exceeds maxmemory.
 		commands := []Command{Pause(r.cluster), {"MULTI"}, kill(NormalClients), kill(Subscribers), follow, {"EXEC"}}
 		replies, err := r.Query(ctx, commands...)
-		if err != nil {
+		if isConnClosed(err) && r.follows(ctx, primary) {
+			return r.Resume(ctx)
+		} else if err != nil {
 			return err
 		}
 		results, _ := replies[len(replies)-1].([]any)
@@ -223,7 +231,20 @@ func (r Redis) Demote(ctx context.Context, primary string) error {
 			}
 		}
 	}
-	return r.Resume(ctx)
+	return repeatIfClosed(func() error { return r.Resume(ctx) })
+}
+
+func (r Redis) follows(ctx context.Context, primary string) bool {
+	info, err := r.Info(ctx, Replication)
+	return err == nil && info.IsReplica() && info.PrimaryHost == primary
+}
+
+// repeatIfClosed sends a request once more if a concurrent demotion has closed its connection.
+func repeatIfClosed(request func() error) error {
+	if err := request(); !isConnClosed(err) {
+		return err
+	}
+	return request()
 }
 
 // StepDown demotes an old primary after a failover. It also sets replica-priority to 0, so that Sentinel cannot promote this
@@ -231,7 +252,7 @@ func (r Redis) Demote(ctx context.Context, primary string) error {
 // offset, and Sentinel prefers the highest offset.
 func (r Redis) StepDown(ctx context.Context, primary string) error {
 	demoteErr := r.Demote(ctx, primary)
-	return errlog.Join(demoteErr, r.SetPriority(ctx, config.NotEligible))
+	return errlog.Join(demoteErr, repeatIfClosed(func() error { return r.SetPriority(ctx, config.NotEligible) }))
 }
 
 // TakeMasterRole runs REPLICAOF NO ONE on the primary unit. That unit's Redis runs as a replica while it replicates from an

@@ -84,6 +84,11 @@ func (s Sentinel) ReplicasAndSentinels(ctx context.Context) ([]topology.KnownNod
 	return s.list(ctx, s.command("REPLICAS"), s.command("SENTINELS"))
 }
 
+// KnownNodes returns the primary, the replicas and the other Sentinels, in one round trip.
+func (s Sentinel) KnownNodes(ctx context.Context) ([]topology.KnownNode, error) {
+	return s.list(ctx, Command{"SENTINEL", "MASTERS"}, s.command("REPLICAS"), s.command("SENTINELS"))
+}
+
 func (s Sentinel) list(ctx context.Context, commands ...Command) (nodes []topology.KnownNode, err error) {
 	replies, err := s.Query(ctx, commands...)
 	for _, reply := range replies {

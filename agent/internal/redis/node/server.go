@@ -7,6 +7,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"os"
 	"slices"
 	"strings"
@@ -83,12 +84,20 @@ func IsStalled(err error) bool { return IsTimeout(err) || HasErrorCode(err, "BUS
 // IsConnRefused reports whether err is ECONNREFUSED.
 func IsConnRefused(err error) bool { return errors.Is(err, syscall.ECONNREFUSED) }
 
+func isConnClosed(err error) bool {
+	return errors.Is(err, io.EOF) || errors.Is(err, syscall.ECONNRESET) || errors.Is(err, syscall.EPIPE)
+}
+
 // Query pipelines commands over one connection and returns their replies, or the first error.
 //
 // A read-only request reuses an open connection, and is repeated on a new one if the server has closed it, as Redis does in every
 // failover. Any other request gets a new connection, and is sent at most once.
 func (s Server) Query(ctx context.Context, commands ...Command) ([]any, error) {
-	timeout := s.cluster.Limits.ReplyTimeout
+	return Network.Query(ctx, s, commands)
+}
+
+func (tcp) Query(ctx context.Context, s Server, commands []Command) ([]any, error) {
+	timeout := s.ReplyTimeout()
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 	key, isPoolable := s.poolKey(timeout)

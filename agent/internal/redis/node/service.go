@@ -50,7 +50,7 @@ func (p *ServiceProbe) reachesSuccessor(ctx context.Context, connections int) bo
 		return false
 	}
 	if p.since.IsZero() {
-		p.since = time.Now()
+		p.since = poll.Now()
 	}
 	return true
 }
@@ -64,12 +64,12 @@ func (p *ServiceProbe) RoutesOnlyToSuccessor(ctx context.Context) bool {
 			return false
 		}
 	}
-	time.Sleep(nodeSkew - time.Since(p.since))
+	poll.Sleep(nodeSkew - poll.Since(p.since))
 	return true
 }
 
 // HasSettled reports whether the Service has routed to the new primary for at least serviceSettleTime. By then, kube-proxy should
 // have applied the change on every Kubernetes node. Each call opens one test connection.
 func (p *ServiceProbe) HasSettled(ctx context.Context) bool {
-	return p.reachesSuccessor(ctx, 1) && time.Since(p.since) >= serviceSettleTime
+	return p.reachesSuccessor(ctx, 1) && poll.Since(p.since) >= serviceSettleTime
 }

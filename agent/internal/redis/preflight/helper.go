@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"time"
 
 	"pod-agent/internal/pod/image"
@@ -15,6 +16,10 @@ import (
 )
 
 const helperTimeout = 10 * time.Second
+
+// charmDefaults are the lines of the charm's redis.conf that redis-conf may override. A setting that is removed from redis-conf
+// gets the value that the helper has.
+var charmDefaults = []string{"replica-lazy-flush yes", "loading-process-events-interval-bytes 65536"}
 
 // startupError is the message with which a temporary Redis exited during startup.
 type startupError string
@@ -26,7 +31,7 @@ func (r startupError) Error() string { return string(r) }
 func startHelper(ctx context.Context, dir string, modules, lines []string) (*tempredis.Server, error) {
 	helper, err := tempredis.Start(tempredis.Options{
 		Program: image.Inspect().Server, Socket: filepath.Join(dir, "socket"), Dir: dir,
-		Modules: modules, Settings: lines, Timeout: helperTimeout,
+		Modules: modules, Settings: slices.Concat(charmDefaults, lines), Timeout: helperTimeout,
 	})
 	if err != nil {
 		return nil, err

@@ -32,28 +32,12 @@ type Source struct {
 // Serve sends the RDB file to the first replica that authenticates. It calls beforeLastBlock just before the end of the file, and
 // aborts the transfer if that call fails.
 func (s *Source) Serve(beforeLastBlock func() error) error {
-	if err := s.Port.SetDeadline(time.Now().Add(config.TransferTimeout)); err != nil {
+	connection, err := awaitReplica(s.Port, s.TLSConfig, s.Password, config.TransferTimeout)
+	if err != nil {
 		return err
 	}
-	for {
-		connection, err := s.Port.Accept()
-		if err != nil {
-			return err
-		}
-		if s.TLSConfig != nil {
-			connection = tls.Server(connection, s.TLSConfig)
-		}
-		// An unrelated client may connect to this port. If the handshake fails, wait for the next connection.
-		if _, err := AcceptReplica(connection, s.Password); err == nil {
-			defer files.CloseQuietly(connection)
-			return s.send(connection, beforeLastBlock)
-		}
-		files.CloseQuietly(connection)
-	}
-}
-
-func (s *Source) send(connection net.Conn, beforeLastBlock func() error) error {
-	err := s.sendFile(connection, beforeLastBlock)
+	defer files.CloseQuietly(connection)
+	err = s.sendFile(connection, beforeLastBlock)
 	files.CloseQuietly(s.File)
 	if err != nil {
 		return err
@@ -84,4 +68,40 @@ func (s *Source) sendFile(connection net.Conn, beforeLastBlock func() error) err
 		}
 	}
 	return nil
+}
+
+// Resume acts as a primary and grants a partial resync to the first authenticated replica. The caller writes the replication
+// stream to the returned connection.
+func Resume(port *net.TCPListener, password string, limit time.Duration) (net.Conn, error) {
+	connection, err := awaitReplica(port, nil, password, limit)
+	if err != nil {
+		return nil, err
+	}
+	if _, err := io.WriteString(connection, "+CONTINUE\r\n"); err != nil {
+		files.CloseQuietly(connection)
+		return nil, err
+	}
+	// Discard the replica's ACKs. The next write detects a closed connection.
+	go func() { _, _ = io.Copy(io.Discard, connection) }()
+	return connection, nil
+}
+
+// awaitReplica returns the first connection that completes the handshake. An unrelated client may connect to the port too.
+func awaitReplica(port *net.TCPListener, tlsConfig *tls.Config, password string, limit time.Duration) (net.Conn, error) {
+	if err := port.SetDeadline(time.Now().Add(limit)); err != nil {
+		return nil, err
+	}
+	for {
+		connection, err := port.Accept()
+		if err != nil {
+			return nil, err
+		}
+		if tlsConfig != nil {
+			connection = tls.Server(connection, tlsConfig)
+		}
+		if _, err := AcceptReplica(connection, password); err == nil {
+			return connection, nil
+		}
+		files.CloseQuietly(connection)
+	}
 }

@@ -89,28 +89,10 @@ func (u *Upstream) Sample(check FullSyncCheck) error {
 	return err
 }
 
-// nextLine returns the next non-empty line. Empty lines are keepalives, and are forwarded to the replica.
-func (u *Upstream) nextLine(replica io.Writer) (string, error) {
-	for {
-		line, err := u.link.replies.ReadString('\n')
-		if err != nil {
-			return "", err
-		}
-		if text := strings.TrimSpace(line); strings.HasPrefix(text, "-") {
-			return "", errorReply(text[1:])
-		} else if text != "" {
-			return text, nil
-		}
-		if _, err := io.WriteString(replica, "\n"); err != nil {
-			return "", err
-		}
-	}
-}
-
 // beginFullSync reads the size line of a full sync and validates the RDB header.
 func (u *Upstream) beginFullSync(replica io.Writer, check FullSyncCheck) (size string, err error) {
 	var head []byte
-	if size, err = u.nextLine(replica); err == nil {
+	if size, err = u.link.nextLine(replica); err == nil {
 		head, err = u.link.replies.Peek(rdb.SyncHeadBytes)
 	}
 	return size, check(head, err)
@@ -177,7 +159,7 @@ func (r *Relay) Run() error {
 		return err
 	}
 	go r.forwardAcks()
-	reply, err := r.From.nextLine(replica)
+	reply, err := r.From.link.nextLine(replica)
 	if err != nil {
 		return fmt.Errorf("PSYNC: %w", err)
 	}

@@ -21,26 +21,20 @@ import (
 // Fetch requests a full sync and writes the RDB file. valkeyVersion is the Valkey version that will load the file, or "" for
 // Redis.
 func Fetch(ctx context.Context, c *config.Cluster, from node.Redis, to io.Writer, valkeyVersion string) error {
-	ctx, cancel := context.WithTimeout(ctx, c.Limits.SlowReplyTimeout)
-	defer cancel()
-	connection, err := from.Dial(ctx)
-	if err != nil {
-		return err
-	}
-	defer files.CloseQuietly(connection)
-	primary := newPrimaryLink(connection, c.Limits.SlowReplyTimeout)
-	if err := primary.handshake(handshakeOptions{
+	// With rdb-only, Redis buffers no later writes for this connection.
+	s, err := open(ctx, from, c.Limits.SlowReplyTimeout, handshakeOptions{
 		user: c.User, password: c.Password, port: config.DumpPort, valkeyVersion: valkeyVersion,
-		// With rdb-only, Redis buffers no later writes for this connection.
 		options: []string{"capa", "eof", "rdb-only", "1"},
-	}); err != nil {
-		return err
-	}
-	size, err := primary.query("SYNC")
+	})
 	if err != nil {
 		return err
 	}
-	return primary.copyFile(to, size)
+	defer files.CloseQuietly(s)
+	size, err := s.link.query("SYNC")
+	if err != nil {
+		return err
+	}
+	return s.link.copyFile(to, size)
 }
 
 // primaryLink is the replica's end of a replication connection.
@@ -111,17 +105,27 @@ func (l primaryLink) query(words ...string) (string, error) {
 	if _, err := io.WriteString(l.commands, resp.Encode(words...)); err != nil {
 		return "", fmt.Errorf("%s: %w", words[0], err)
 	}
-	// Redis sends empty lines until the transfer begins.
+	line, err := l.nextLine(io.Discard)
+	if err != nil {
+		return "", fmt.Errorf("%s: %w", words[0], err)
+	}
+	return line, nil
+}
+
+// nextLine returns the next non-empty line. Empty lines are keepalives, and are forwarded to the replica.
+func (l primaryLink) nextLine(replica io.Writer) (string, error) {
 	for {
 		line, err := l.replies.ReadString('\n')
-		line = strings.TrimSpace(line)
-		if rejection, isRefusal := strings.CutPrefix(line, "-"); isRefusal {
-			err = errorReply(rejection)
-		}
 		if err != nil {
-			return "", fmt.Errorf("%s: %w", words[0], err)
-		} else if line != "" {
-			return line, nil
+			return "", err
+		}
+		if text := strings.TrimSpace(line); strings.HasPrefix(text, "-") {
+			return "", errorReply(text[1:])
+		} else if text != "" {
+			return text, nil
+		}
+		if _, err := io.WriteString(replica, "\n"); err != nil {
+			return "", err
 		}
 	}
 }

@@ -58,7 +58,11 @@ func StartBacklog(ctx context.Context, c *config.Cluster, from node.Redis) error
 }
 
 func openStream(ctx context.Context, c *config.Cluster, from node.Redis, options ...string) (*Stream, error) {
-	s := &Stream{limit: 3 * c.Limits.ReplyTimeout}
+	return open(ctx, from, 3*c.Limits.ReplyTimeout, handshakeOptions{user: c.User, password: c.Password, port: config.ArchiverPort, options: options})
+}
+
+func open(ctx context.Context, from node.Redis, limit time.Duration, options handshakeOptions) (*Stream, error) {
+	s := &Stream{limit: limit}
 	ctx, cancel := context.WithTimeout(ctx, s.limit)
 	defer cancel()
 	var err error
@@ -66,7 +70,7 @@ func openStream(ctx context.Context, c *config.Cluster, from node.Redis, options
 		return nil, err
 	}
 	s.link = newPrimaryLink(s.connection, s.limit)
-	if err := s.link.handshake(handshakeOptions{user: c.User, password: c.Password, port: config.ArchiverPort, options: options}); err != nil {
+	if err := s.link.handshake(options); err != nil {
 		files.CloseQuietly(s)
 		return nil, err
 	}

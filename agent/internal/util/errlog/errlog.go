@@ -26,9 +26,12 @@ func (l *Log) Record(err error, message string, fields ...any) {
 	if l == nil {
 		return
 	}
-	step := fmt.Sprint(message, fields)
 	l.lock.Lock()
 	defer l.lock.Unlock()
+	if err == nil && len(l.causes) == 0 {
+		return
+	}
+	step := fmt.Sprint(message, fields)
 	if err == nil {
 		delete(l.causes, step)
 		return

@@ -6,22 +6,29 @@ import (
 	"os"
 )
 
-// resourceExitCode (EX_TEMPFAIL) tells the charm that memory or disk space ran out. See src/workload/agent_commands.py.
-const resourceExitCode = 75
+// Exit codes that the charm tells apart. See src/workload/agent_commands.py.
+const resourceExitCode, abortedExitCode = 75, 76
 
-type resourceError struct{ error }
+type exitError struct {
+	error
+	code int
+}
 
 // ResourceError returns an out-of-memory or out-of-space error. Exit uses a separate exit code for such errors, so that the charm
 // does not mistake them for a corrupt backup.
 func ResourceError(format string, values ...any) error {
-	return resourceError{fmt.Errorf(format, values...)}
+	return exitError{fmt.Errorf(format, values...), resourceExitCode}
+}
+
+// AbortedError returns the error for a snapshot that Redis did not finish, which the charm tries again.
+func AbortedError(format string, values ...any) error {
+	return exitError{fmt.Errorf(format, values...), abortedExitCode}
 }
 
 // Exit prints err and exits with the matching exit code.
 func Exit(err error) {
 	fmt.Fprintln(os.Stderr, err)
-	if errors.As(err, new(resourceError)) {
-		os.Exit(resourceExitCode)
-	}
-	os.Exit(1)
+	found := exitError{code: 1}
+	errors.As(err, &found)
+	os.Exit(found.code)
 }

@@ -70,6 +70,18 @@ func ReadIfExists(path string) (string, error) {
 	return string(text), err
 }
 
+// ReadJSON returns the value in a file. That is the zero value if the file is missing or empty, and after an error.
+func ReadJSON[T any](path string) (found T, err error) {
+	text, err := ReadIfExists(path)
+	if err != nil || text == "" {
+		return found, err
+	}
+	if err := json.Unmarshal([]byte(text), &found); err != nil {
+		return *new(T), fmt.Errorf("read %s: %w", path, err)
+	}
+	return found, nil
+}
+
 // Discard removes files and directories, if they exist. A failure is only logged.
 func Discard(paths ...string) {
 	for _, path := range paths {

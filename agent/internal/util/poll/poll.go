@@ -1,10 +1,7 @@
 // Package poll provides helpers for polling, retrying, and querying hosts concurrently.
 package poll
 
-import (
-	"sync"
-	"time"
-)
+import "time"
 
 // Polling intervals.
 const (
@@ -24,12 +21,12 @@ func Aligned(interval time.Duration) time.Duration {
 
 // Until repeats check until it returns true, and returns false if timeout expires first.
 func Until(timeout, interval time.Duration, check func() bool) bool {
-	deadline := time.Now().Add(timeout)
+	deadline := Now().Add(timeout)
 	for !check() {
-		if time.Now().After(deadline) {
+		if Now().After(deadline) {
 			return false
 		}
-		time.Sleep(interval)
+		Sleep(interval)
 	}
 	return true
 }
@@ -46,7 +43,7 @@ func Retry(timeout, interval time.Duration, attempt func() error) (err error) {
 // All calls a function for all hosts concurrently and returns the results in host order.
 func All[T any](hosts []string, query func(host string) T) []T {
 	results := make([]T, len(hosts))
-	var group sync.WaitGroup
+	var group Group
 	for i, host := range hosts {
 		group.Go(func() { results[i] = query(host) })
 	}
@@ -56,7 +53,7 @@ func All[T any](hosts []string, query func(host string) T) []T {
 
 // Each calls do for all hosts concurrently and waits for them.
 func Each(hosts []string, do func(host string)) {
-	var group sync.WaitGroup
+	var group Group
 	for _, host := range hosts {
 		group.Go(func() { do(host) })
 	}

@@ -8,6 +8,7 @@ It imports the same modules, observes the same events, and calls the same hook t
 
 # Unused, but imported to reproduce the import time of the real libraries.
 import base64  # noqa: F401
+import gzip  # noqa: F401
 import hashlib  # noqa: F401
 import io  # noqa: F401
 import ipaddress  # noqa: F401
@@ -23,9 +24,9 @@ import tempfile  # noqa: F401
 import urllib.parse  # noqa: F401
 import urllib.request  # noqa: F401
 import uuid  # noqa: F401
-import zipfile  # noqa: F401
 from pathlib import Path
 
+import cosl  # noqa: F401
 import yaml  # noqa: F401
 from ops.charm import CharmBase
 from ops.framework import EventBase, Object, StoredState

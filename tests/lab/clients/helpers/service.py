@@ -55,14 +55,17 @@ class ServiceWriter:
 
 
 def routing_problems(cluster: Cluster) -> list[str]:
-    """Return a problem unless the pods' role labels and the Service selector are correct."""
+    """Return a problem unless the pods' labels and the Service selector are correct."""
     primary = cluster.primary()
     pods = cluster.model.objects("pods")
     found = {unit: pods[unit.replace("/", "-")] for unit in cluster.units()}
     roles = {unit: pod["metadata"]["labels"].get("role") for unit, pod in found.items()}
     wanted = {unit: "primary" if unit == primary else "replica" for unit in roles}
     selector = cluster.model.objects("services")[APP]["spec"]["selector"]
-    return [] if (roles, selector.get("role")) == (wanted, "primary") else [f"{roles} {selector}"]
+    stages = {pod["metadata"]["labels"].get("redis-k8s/stage") for pod in found.values()}
+    at_rest = {"app.kubernetes.io/name": APP, "role": "primary"}
+    is_right = (roles, stages, selector) == (wanted, {"joined"}, at_rest)
+    return [] if is_right else [f"{roles} {stages} {selector}"]
 
 
 def assert_service_follows(

@@ -33,6 +33,8 @@ KEYS = 6000
 FULL_SYNCS = 8
 HEADROOM_BYTES = 4 << 20
 """Headroom below ``maxmemory``. The fault writes twice as much to force evictions."""
+LIMIT_MB = 512
+BALLAST = "/tmp/ballast"
 VALUE_BYTES = 50_000
 CONNECTIONS = 60
 _CONNECT = """
@@ -75,13 +77,20 @@ def _info(cluster: Cluster, unit: str, name: str) -> str:
 
 def _keep_down(cluster: Cluster, unit: str, container: str = "redis") -> None:
     """Kill Redis or Sentinel, and keep it down by making the pod agent non-executable."""
-    _shell(cluster, unit, f"chmod -x {AGENT}", container=container)
+    # Replace the link, because the other container runs the file behind it too.
+    script = f"install -m 644 {AGENT} {AGENT}.own && mv {AGENT}.own {AGENT}"
+    _shell(cluster, unit, script, container=container)
     # The server exits together with its parent, the pod agent.
     cluster.model.kill_process(unit, container, f"{AGENT} run-{container}")
 
 
 def _stop_replica(cluster: Cluster) -> None:
     _keep_down(cluster, cluster.replicas()[0])
+
+
+def _stop_replicas(cluster: Cluster) -> None:
+    for unit in cluster.replicas():
+        _keep_down(cluster, unit)
 
 
 def _stop_sentinel(cluster: Cluster) -> None:
@@ -186,7 +195,7 @@ def _load_slowly(cluster: Cluster) -> None:
 
 def _load_fast(cluster: Cluster) -> None:
     for unit in cluster.units():
-        _shell(cluster, unit, f"sed -i '/^key-load-delay /d;/^loading-process-/d' {CONF}")
+        _shell(cluster, unit, f"sed -i '/^key-load-delay /d;/^loading-.* 1024$/d' {CONF}")
         cluster.ask(unit, "redis", "CONFIG SET key-load-delay 0")
 
 
@@ -220,6 +229,22 @@ def _reach_maxmemory(cluster: Cluster) -> None:
 
 def _reset_maxmemory(cluster: Cluster) -> None:
     cluster.model.config(APP, {"maxmemory": None, "maxmemory-policy": None})
+
+
+def _fill_container(cluster: Cluster) -> None:
+    """Fill 90% of a replica's memory limit, with a file in memory."""
+    replica = cluster.replicas()[0]
+    script = "cd /sys/fs/cgroup; cat memory.stat || cat memory/memory.stat"
+    counters = dict(line.split() for line in _shell(cluster, replica, script).splitlines())
+    used = sum(int(counters.get(name, 0)) for name in ("anon", "rss", "shmem"))
+    # The lab's exec runs outside the container's cgroup, but Pebble's children run inside.
+    fill = f"head -c {LIMIT_MB * 9 // 10 - (used >> 20)}M /dev/zero >{BALLAST}"
+    _shell(cluster, replica, f"/charm/bin/pebble exec -- sh -c '{fill}'")
+
+
+def _empty_containers(cluster: Cluster) -> None:
+    for unit in cluster.alive():
+        _shell(cluster, unit, f"rm -f {BALLAST}")
 
 
 def _exceed_maxclients(cluster: Cluster) -> None:
@@ -414,6 +439,7 @@ FAULTS = (
         _allow_restart,
         is_short=True,
     ),
+    Fault("both replicas are down", ("RedisOnlyOneCopy",), _stop_replicas, _allow_restart),
     Fault("switchover", ("RedisPrimaryMoved",), _switch),
     Fault("a replica freezes", ("RedisReplicaLag",), _freeze_replica, _thaw),
     Fault("both replicas freeze under writes", ("RedisRefusesWrites",), _freeze_replicas, _thaw),
@@ -443,6 +469,12 @@ FAULTS = (
         ("RedisMemoryNearlyFull", "RedisEvictsKeys"),
         _reach_maxmemory,
         _reset_maxmemory,
+    ),
+    Fault(
+        "a container is nearly out of memory",
+        ("RedisContainerMemoryHigh",),
+        _fill_container,
+        _empty_containers,
     ),
     Fault(
         "a replica reaches maxclients",

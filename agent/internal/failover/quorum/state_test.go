@@ -1,0 +1,41 @@
+package quorum
+
+import (
+	"testing"
+
+	"pod-agent/internal/failover/topology"
+)
+
+func TestOffsetFollowsTheStreamUntilTheUnitHasLeftItsGeneration(t *testing.T) {
+	for name, later := range map[string]topology.Stream{
+		"the stream grows": {ReplID: "x", Offset: 20, HasBacklog: true},
+		"it is promoted":   {ReplID: "y", Offset: 30, HasBacklog: true, FormerReplID: "x", FormerUntil: 20},
+	} {
+		for hasLeft, want := range map[bool]int64{false: 20, true: 9} {
+			p := Progress{ReplID: "x", Offset: 9, HasLeft: hasLeft}
+			if p.Observe(topology.Info{Role: topology.RolePrimary, Stream: later}); p.Offset != want {
+				t.Errorf("%s, has left %t: offset %d", name, hasLeft, p.Offset)
+			}
+		}
+	}
+}
+
+func TestOneRecordRulesOutAFirstGeneration(t *testing.T) {
+	for number, want := range []bool{true, false} {
+		votes := Votes{{Host: "a"}, {Host: "b", Record: Record{Joined: Generation{Number: number}}}}
+		if votes.AllowFirstGeneration([]string{"a", "b"}) != want {
+			t.Errorf("with generation %d: %t", number, !want)
+		}
+	}
+}
+
+func TestBlankUnitIsNotAdmittedAfterALaterPromise(t *testing.T) {
+	g := Generation{1, "a", []string{"a", "b", "c"}}
+	votes := Votes{{Host: "a", Record: Record{Joined: g}}, {Host: "b", Record: Record{Joined: g}}, {Host: "c"}}
+	if !votes.AdmitBlank(g, g.Members) {
+		t.Error("it is refused before the promise")
+	}
+	if votes[1].Record.Promised = []Generation{{2, "b", g.Members}}; votes.AdmitBlank(g, g.Members) {
+		t.Error("it is admitted after the promise")
+	}
+}

@@ -1,0 +1,67 @@
+package simulation
+
+import (
+	"context"
+	"testing"
+
+	"pod-agent/internal/config"
+	"pod-agent/internal/failover/handover"
+)
+
+// changeInHold changes the promoted target while the handover waits for a replica. The handover must leave its fence alone.
+func changeInHold(change func(a, b *unit)) func(w *world, a, b, c *unit) {
+	return func(w *world, a, b, c *unit) {
+		a.handOver(a, b.host)
+		w.untilEvent(handoverPromotes)
+		c.redis.stalledUntil = w.lasting(10 * second)
+		w.until(func() bool { return w.agreedPrimary() == b }) // A Sentinel fences only a primary that it has named.
+		w.require(b.redis.isPaused(), "the target is held")
+		b.agent.isSuspended = true
+		change(a, b)
+		w.runFor(3 * second)
+		w.require(b.redis.guard >= config.StartGuard && w.hasLogged("it has restarted, or is being replaced"), "the target stays fenced")
+	}
+}
+
+func TestScriptsOfRacesWithAHandover(t *testing.T) {
+	runScripts(t, []script{
+		{"a Sentinel fences the held target", three, changeInHold(func(_, b *unit) { b.redis.guard = config.FailoverGuard })},
+		{"the held target is demoted", three, changeInHold(func(a, b *unit) { b.redis.replicaOf(a) })},
+		{"the held target restarts between two requests", three, changeInHold(func(_, b *unit) { b.redis.runID = "another" })},
+		{"the primary is demoted after the choice of targets", three, func(w *world, a, b, c *unit) {
+			a.do(func(ctx context.Context) {
+				h, err := handover.Prepare(ctx, a.cluster, a.host)
+				a.redis.replicaOf(c)
+				w.require(err == nil && h.Run(ctx) != nil && !w.hasSeen(handoverStarts), "no attempt starts")
+			})
+		}},
+		{"the role is not handed back while a Sentinel still ends the last failover", two, func(w *world, a, b, c *unit) {
+			a.handOver(a, b.host)
+			w.untilStage(reconfiguring).sentinel.tiltUntil = w.lasting(15 * second)
+			w.runFor(10 * second)
+			b.handOver(b, a.host)
+			w.settle(30*second, 0)
+			w.require(w.hasLogged("has not ended its failover"), "the second handover is refused")
+		}},
+		{"a failed handover keeps a fence that was raised before its pause", three, func(w *world, a, b, c *unit) {
+			a.agent.isSuspended = true
+			changeAtPause(func(a, b, c *unit) {
+				a.redis.guard = config.StartGuard
+				b.unlink(10 * second)
+			})(w, a, b, c)
+			w.require(a.redis.guard == config.StartGuard && !a.redis.isPaused(), "it refuses writes")
+		}},
+		{"a long pause leaves a fence although a Sentinel is silent", three, func(w *world, a, b, c *unit) {
+			changeAtPause(func(a, b, c *unit) { b.frozenUntil = w.lasting(10 * second) })(w, a, b, c)
+			w.require(a.setAt(config.GuardSetting, 1) < 0, "the guard is not restored")
+		}},
+		{"a replica that loses its link stays ineligible after a failed handover", three, func(w *world, a, b, c *unit) {
+			changeAtPause(func(a, b, c *unit) {
+				b.unlink(10 * second)
+				c.unlink(10 * second)
+				c.redis.stream = a.redis.stream // Its offset alone would suffice.
+			})(w, a, b, c)
+			w.require(c.setAt(config.PrioritySetting, config.Eligible) < 0, "it has priority 0")
+		}},
+	})
+}

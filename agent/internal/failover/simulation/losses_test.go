@@ -1,0 +1,183 @@
+package simulation
+
+import (
+	"slices"
+	"time"
+)
+
+// A rule names a case of docs/contribute/design/losses.md in which an acknowledged write may be lost. A lost write without a
+// rule is a violation, whatever the faults were.
+type rule string
+
+// These depend on the state of the primary when it acknowledges the write.
+const (
+	noReplicaYet rule = "a new primary is lost before its only replica, the old one, has attached"
+	isolated     rule = "a partition isolates the primary"
+	notYetFenced rule = "Sentinel replaces the primary before its write guard is raised"
+	queued       rule = "a frozen primary continues"
+	hidden       rule = "the Sentinel of a failover has not told the others"
+	unguarded    rule = "a partitioned primary is made the only unit, or lacks its Sentinel while a third unit joins or leaves"
+)
+
+// These depend on the unit that becomes the primary without the write.
+const (
+	unreplicated rule = "the primary fails before it has sent its last write"
+	staleReplica rule = "an eligible replica has missed writes"
+	restarted    rule = "a replica restarts just before its promotion"
+	rival        rule = "two Sentinels fail over at the same time"
+	noneEligible rule = "no replica is eligible, and the primary stays away"
+	noCopy       rule = "all units have stopped, without persistence"
+)
+
+const (
+	untilFenced   = 1600 * ms  // from the start of a partition, if the primary's Sentinel sees it
+	untilGuarded  = 4 * second // otherwise
+	untilScripted = 1500 * ms  // from the election of a Sentinel, until its script has fenced the primary
+	untilDrained  = 500 * ms   // from the end of a freeze
+)
+
+// write is an acknowledged write. With its predecessors, it is also the dataset that resulted from it; nil is no data.
+type write struct {
+	previous *write
+	number   int // of writes in the dataset
+	at       instant
+	by       *redis
+	atRisk   rule
+}
+
+func (data *write) includes(other *write) bool {
+	for data != nil && data.number > other.number {
+		data = data.previous
+	}
+	return data == other
+}
+
+// missingFrom returns the writes since the application last settled that a dataset lacks.
+func (w *world) missingFrom(data *write) (missing []*write) {
+	for _, each := range slices.Backward(w.writes) {
+		if each == data {
+			data = data.previous
+		} else {
+			missing = append(missing, each)
+		}
+	}
+	slices.Reverse(missing)
+	return missing
+}
+
+// riskOfWrite returns the rule by which a write that this primary acknowledges now may be lost, if any.
+func (r *redis) riskOfWrite() rule {
+	cutOffFor, limit := r.since(r.replicatedAt), untilGuarded
+	isReached := func(other *unit) bool { return other != r.unit && (r.sendsTo(other) || other.sendsTo(r.unit)) }
+	if !slices.ContainsFunc(r.units, isReached) && r.sentinel.isRunning() && r.sentinel.upSince < r.replicatedAt && r.flakyUntil < r.replicatedAt {
+		limit = untilFenced
+	}
+	switch {
+	case r.isCutOff() && r.hasThirdUnit() && (len(r.cluster.Peers) == 1 || !r.sentinel.isRunning() || r.since(r.sentinel.upSince) <= untilFenced):
+		return unguarded
+	case r.hiddenPrimary() != nil && !(r.wasHeld && r.hiddenPrimary() == r.unit), !r.wasHeld && slices.ContainsFunc(r.units, (*unit).hidesPromotion):
+		return hidden
+	case r.isTarget && r.guard == 0 && r.since(r.promotedAt) <= 5*second:
+		return noReplicaYet
+	case r.since(r.resumedAt) <= untilDrained,
+		r.since(r.resumedAt) <= untilGuarded && r.cluster.MinReplicas == 0 && r.flakyUntil > r.resumedAt:
+		return queued
+	case r.since(r.deposedAt) <= untilScripted:
+		return notYetFenced
+	case r.isCutOff() && (r.cluster.MinReplicas > 0 || r.hasThirdUnit()) && cutOffFor <= limit:
+		return isolated
+	}
+	return ""
+}
+
+// hidesPromotion reports whether the Sentinel of an unplanned failover has stalled between its promotion and the next INFO.
+func (u *unit) hidesPromotion() bool {
+	s := u.sentinel
+	return s != nil && s.stage == awaitingPromotion && !s.isForced && s.chosen.redis.isPrimary() && (!s.isRunning() || s.isInTilt())
+}
+
+// isCutOff reports whether a partition has kept this primary from enough replicas since its last fully replicated write.
+func (r *redis) isCutOff() bool {
+	return r.replicatedAt < r.now && slices.ContainsFunc(r.units, func(other *unit) bool {
+		return max(r.cutUntil[r.id][other.id], r.cutUntil[other.id][r.id]) > r.replicatedAt
+	})
+}
+
+// hasThirdUnit reports whether the application has gone from two units to three, or back, since it last settled.
+func (w *world) hasThirdUnit() bool { return w.fewestUnits <= 2 && w.mostUnits >= 3 }
+
+// becomePrimary notes the rules for the writes that this Redis lacks.
+func (r *redis) becomePrimary(by *sentinel) {
+	isDown := !by.isForced || by.seesPrimaryDown() || !by.primary.redis.isRunning()
+	for _, each := range r.missingFrom(r.data) {
+		source := each.by
+		hasFailed := isDown || source.unit.redis != source || source.isFull()
+		switch {
+		case each.atRisk != "":
+		case r != by.chosenBy:
+			each.atRisk = restarted
+		case r.isAppointed:
+			each.atRisk = noneEligible
+		case source.promotedAt > 0 && !source.wasHeld && source.unit != by.primary && source.predecessor == by.primary:
+			each.atRisk = rival
+		case !hasFailed:
+		case each == source.lastWrite:
+			each.atRisk = unreplicated
+		case r.wasEligibleAt(each.at), r.wasCutOffAsPrimary(each, by):
+			each.atRisk = staleReplica
+		}
+	}
+}
+
+// wasEligibleAt reports whether this replica was eligible before a write, and Sentinel cannot know better yet [stale-info].
+func (r *redis) wasEligibleAt(then instant) bool {
+	return r.eligibleSince <= then+untilApplied && r.since(r.eligibleAt) <= 3*infoPeriod+failoverTimeout
+}
+
+// wasCutOffAsPrimary reports whether this is a former primary that was partitioned or frozen at a write, and an elected
+// Sentinel still takes it for an eligible replica [stale-info].
+func (r *redis) wasCutOffAsPrimary(missed *write, by *sentinel) bool {
+	healedAt := max(r.cutUntil[r.id][missed.by.id], r.cutUntil[missed.by.id][r.id], r.frozenUntil, r.stalledUntil)
+	return !by.isForced && by.servers[r.id].isPrimary && healedAt > missed.at
+}
+
+// startEmpty lets a primary begin without data, if no unit has any. A single unit stays one until its own hook has run.
+func (r *redis) startEmpty() {
+	if r.isVolatile && len(r.cluster.PeersAndLeaving()) == 1 && len(r.planned) > 1 || !slices.ContainsFunc(r.units, (*unit).hasCopy) {
+		for _, each := range r.writes {
+			each.atRisk = noCopy
+		}
+		r.data = &write{}
+		r.confirmed = r.data
+	}
+}
+
+func (u *unit) hasCopy() bool { return u.volume.aof != nil || u.redis != nil && u.redis.data != nil }
+
+// checkLosses requires a rule for each lost write, and limits their number. A client writes once in each step.
+func (w *world) checkLosses(data *write, limit time.Duration) {
+	lost := w.missingFrom(data)
+	for i, each := range lost {
+		if each.atRisk == "" {
+			w.fail("acknowledged writes are lost, and no rule allows it: %d in all, the first without a rule from %s on %s", len(lost), each.at-origin, each.by.unit)
+		} else if i == 0 || lost[i-1].atRisk != each.atRisk {
+			each.by.note("LOSS: " + string(each.atRisk))
+		}
+	}
+	isCounted := func(each *write) bool {
+		return each.atRisk != noCopy && (each.atRisk != noReplicaYet || len(w.planned) > 2)
+	}
+	if counted := time.Duration(count(lost, isCounted)) * step; counted > limit {
+		w.fail("too many acknowledged writes are lost: %s of them, and %s are allowed", counted, limit)
+	}
+	w.writes, w.fewestUnits, w.mostUnits = nil, len(w.planned), len(w.planned)
+}
+
+func count[T any](all []T, matches func(T) bool) (n int) {
+	for _, each := range all {
+		if matches(each) {
+			n++
+		}
+	}
+	return n
+}

@@ -1,0 +1,166 @@
+package simulation
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"pod-agent/internal/failover/control"
+	"pod-agent/internal/redis/node"
+)
+
+// A script is one history, told by the moments at which things happen. All checks of the random histories apply to it.
+type script struct {
+	name  string
+	setup setup
+	run   func(w *world, a, b, c *unit) // a is the primary
+}
+
+var (
+	two, three = setup{size: 2}, setup{size: 3}
+	slowThree  = setup{size: 3, copyTime: 3 * second}
+	withQuorum = setup{size: 3, hasQuorum: true}
+)
+
+func runScripts(t *testing.T, scripts []script) {
+	for _, each := range scripts {
+		t.Run(each.name, func(t *testing.T) {
+			w := newWorld(*firstSeed)
+			w.isCalm = true
+			w.play(each.setup, func(*world) { each.run(w, w.units[0], w.units[1], w.units[2]) })
+			if w.violation != "" {
+				t.Error(w.report())
+			}
+		})
+	}
+}
+
+func (w *world) hasSeen(what string) bool {
+	return slices.ContainsFunc(w.events, func(e event) bool { return e.what == what })
+}
+
+func (w *world) hasLogged(text string) bool {
+	return slices.ContainsFunc(w.events, func(e event) bool { return strings.Contains(fmt.Sprint(e.details...), text) })
+}
+
+// setAt returns the position of the first event in which a setting of this unit got a value, or -1.
+func (u *unit) setAt(name string, value int) int {
+	return slices.IndexFunc(u.events, func(e event) bool { return e.unit == u && e.what == name && e.details[0] == value })
+}
+
+func (w *world) require(holds bool, claim string) {
+	if !holds {
+		w.fail("not true: %s", claim)
+	}
+}
+
+// before calls change just before each request that has a word, in the task that sends it.
+func (w *world) before(word string, change func()) {
+	w.trap = func(commands []node.Command) {
+		if slices.ContainsFunc(commands, func(c node.Command) bool { return slices.Contains(c, any(word)) }) {
+			change()
+		}
+	}
+}
+
+// do runs code of the agent in this pod, to its end.
+func (u *unit) do(code func(context.Context)) {
+	t := u.spawn(func(*task) { code(context.Background()) })
+	t.run()
+	u.until(func() bool { return t.isDone })
+}
+
+// unlink ends the replication link of this unit for a while.
+func (u *unit) unlink(d time.Duration) { u.redis.upstream, u.redis.retryAt = nil, u.lasting(d) }
+
+// until runs to a moment that the script needs.
+func (w *world) until(holds func() bool) {
+	if !w.runUntil(90*second, holds) {
+		w.fail("the next moment of the script does not come")
+	}
+}
+
+func (w *world) untilEvent(what string) { w.until(func() bool { return w.hasSeen(what) }) }
+
+// untilStage runs until the Sentinel of a failover has reached a stage, and returns its unit.
+func (w *world) untilStage(at stage) *unit {
+	w.until(func() bool { return w.failoverLeader() != nil && w.failoverLeader().sentinel.stage == at })
+	return cmp.Or(w.failoverLeader(), w.units[0])
+}
+
+func (w *world) settleWithLoss(by rule) {
+	if w.settle(reviveAfter+30*second, anyLoss); !w.hasSeen("LOSS: " + string(by)) {
+		w.fail("no write is lost by the rule: %s", by)
+	}
+}
+
+func TestScriptsOfRareRules(t *testing.T) {
+	runScripts(t, []script{
+		{"a Sentinel drops a promotion that no other knows", three, func(w *world, a, b, c *unit) {
+			c.sentinel.tiltUntil = w.now + second // So the target's Sentinel runs the failover.
+			b.handOver(a, b.host)
+			w.untilStage(reconfiguring).replacePod(15 * second)
+			w.untilEvent("Sentinel drops its promotion")
+			w.settle(30*second, step)
+		}},
+		{"the isolated target of a handover stops accepting writes", three, func(w *world, a, b, c *unit) {
+			a.handOver(a, b.host)
+			w.until(func() bool { return w.lastWriter == b })
+			b.isolate(20 * second)
+			w.runFor(3 * second)
+			w.require(!b.redis.acceptsWrites(), "it refuses writes")
+			w.settle(reviveAfter+30*second, untilFenced)
+		}},
+		{"the old primary takes its role back from a successor without data", three, func(w *world, a, b, c *unit) {
+			c.stallSentinel(15 * second) // So no other failover begins.
+			a.handOver(a, b.host)
+			w.untilStage(reconfiguring).replacePod(12 * second)
+			b.volume = volume{}
+			w.untilEvent(string(control.Promote))
+			w.settle(30*second, anyLoss)
+		}},
+		{"a primary closes a generation that another unit has superseded", withQuorum, func(w *world, a, b, c *unit) {
+			a.isolate(8 * second)
+			leader := w.untilStage(awaitingPromotion)
+			leader.stallSentinel(20 * second)
+			w.untilEvent("quorum: another unit has won a later election")
+			w.settle(60*second, anyLoss)
+		}},
+	})
+}
+
+// Each script shows a loss that a rule allows.
+func TestScriptsOfLosses(t *testing.T) {
+	runScripts(t, []script{
+		{"the target of a handover loses its volume", two, func(w *world, a, b, c *unit) {
+			a.handOver(a, b.host)
+			w.until(func() bool { return w.lastWriter == b })
+			w.runFor(500 * ms)
+			b.replacePod(0)
+			b.volume = volume{}
+			w.settleWithLoss(noReplicaYet)
+		}},
+		{"a partitioned former primary is promoted", three, func(w *world, a, b, c *unit) {
+			a.isolate(30 * second)
+			w.until(func() bool { return w.lastWriter != a })
+			w.runFor(second)
+			successor, replica := w.lastWriter, w.units[b.id+c.id-w.lastWriter.id]
+			successor.redis.stalledUntil = w.lasting(20 * second)
+			replica.killRedis()
+			w.until(func() bool { return w.failoverLeader() != nil })
+			a.isolate(0)
+			w.settleWithLoss(staleReplica)
+		}},
+		{"a partitioned replica is promoted", three, func(w *world, a, b, c *unit) {
+			c.isolate(10 * second)
+			w.runFor(10 * second)
+			a.replacePod(20 * second)
+			b.killRedis()
+			w.settleWithLoss(staleReplica)
+		}},
+	})
+}

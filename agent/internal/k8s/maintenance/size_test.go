@@ -1,0 +1,304 @@
+package maintenance
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"reflect"
+	"strconv"
+	"testing"
+	"time"
+
+	"pod-agent/internal/config"
+	"pod-agent/internal/failover/topology"
+	"pod-agent/internal/k8s/kube"
+)
+
+const mib, gib = 1 << 20, 1 << 30
+
+func specWith(t *testing.T, redis, sentinel kube.Memory) kube.PodSpec {
+	text, err := json.Marshal([]kube.Fields{{"name": "redis", "resources": redis}, {"name": "sentinel", "resources": sentinel}})
+	if err != nil {
+		t.Fatal(err)
+	}
+	return parse[kube.PodSpec](t, fmt.Sprintf(`{"nodeName": "node", "containers": %s}`, text))
+}
+
+func setWith(t *testing.T, size int) (set kube.StatefulSet) {
+	redis, sentinel := memoryFor(size)
+	set.Spec.Template.Spec = specWith(t, redis, sentinel)
+	if size != 0 {
+		set.Metadata.Annotations = map[string]string{memoryAnnotation: string(kube.QuantityOf(size))}
+	}
+	return set
+}
+
+// membersOf builds members from one letter each: j (joined, with 700 MiB), l (loading), d (Redis is down), s (silent) or p (Pending).
+func membersOf(t *testing.T, letters string, limit int) (members []member) {
+	for index, letter := range letters {
+		pod := parse[kube.Pod](t, `{"status": {"containerStatuses": [
+			{"name": "redis", "state": {"running": {"startedAt": "2026-01-01T10:00:00Z"}}}]}}`)
+		pod.Metadata.Name, pod.Spec = "db-"+strconv.Itoa(index), setWith(t, limit).Spec.Template.Spec
+		info := topology.Info{RunID: "id", Role: topology.RolePrimary, HasKeys: true, AOFEnabled: true, UsedMemory: 700 * mib}
+		found := probe{waitPhase: Starting}
+		switch letter {
+		case 'j':
+			found = probe{sentinelAnswers: true, info: info}
+		case 'l':
+			info.Loading = true
+			found = probe{waitPhase: Syncing, sentinelAnswers: true, info: info}
+		case 'd':
+			found.sentinelAnswers, found.redisRefuses = true, true
+		case 'p':
+			pod.Spec.NodeName, pod.Status.ContainerStatuses = "", nil
+		}
+		members = append(members, member{pod.Metadata.Name, pod, found})
+	}
+	return members
+}
+
+func expectResize(t *testing.T, name string, found, want *Resize) {
+	t.Helper()
+	if !reflect.DeepEqual(found, want) {
+		t.Errorf("%s: %+v, want %+v", name, found, want)
+	}
+}
+
+func TestQuantities(t *testing.T) {
+	for text, want := range map[kube.Quantity]int{
+		"": 0, "8Gi": 8 * gib, "1.5Gi": 1536 * mib, "8G": 8e9, "129e6": 129e6, "4096": 4096, "2000m": 2, "8Ei": 1 << 60,
+	} {
+		if found := text.Bytes(); found != want {
+			t.Errorf("%q: %d", text, found)
+		}
+	}
+}
+
+// The controller has no API client, so a request would panic.
+func TestEmptyOptionsLeaveManualLimitsAloneWithoutRequest(t *testing.T) {
+	set, k, report := setWith(t, gib), controller{cluster: &config.Cluster{}}, Report{}
+	set.Metadata.Annotations = nil
+	if k.syncSize(context.Background(), set, &report); report != (Report{}) {
+		t.Errorf("%+v", report)
+	}
+}
+
+func TestAgentDoesNotUndoValueThatItHasNotLearnedYet(t *testing.T) {
+	changedByHand := setWith(t, 2*gib)
+	changedByHand.Spec = setWith(t, gib).Spec
+	var turn memoryTurn
+	for _, step := range []struct {
+		name    string
+		request memoryRequest
+		set     kube.StatefulSet
+		want    bool
+	}{
+		{"empty", memoryRequest{0, "a"}, setWith(t, 0), false},
+		{"another unit learns first", memoryRequest{0, "a"}, setWith(t, gib), false},
+		{"this unit learns first", memoryRequest{2 * gib, "a"}, setWith(t, gib), true},
+		{"not applied yet", memoryRequest{2 * gib, "a"}, setWith(t, gib), true},
+		{"applied", memoryRequest{2 * gib, "a"}, setWith(t, 2*gib), false},
+		{"changed by hand", memoryRequest{2 * gib, "a"}, changedByHand, true},
+		{"another unit resets it", memoryRequest{2 * gib, "a"}, setWith(t, 0), false},
+		{"recreated", memoryRequest{2 * gib, "b"}, setWith(t, 0), true},
+		{"this unit resets it", memoryRequest{0, "b"}, setWith(t, 2*gib), true},
+	} {
+		if turn.isDue(step.request, step.set) != step.want {
+			t.Errorf("%s: want %v", step.name, step.want)
+		}
+	}
+}
+
+func TestMemoryIsRefusedBesideConstraint(t *testing.T) {
+	r, both := resizer{cluster: &config.Cluster{MemoryBytes: gib}}, kube.Memory{Request: gib, Limit: gib}
+	r.set.Spec.Template.Spec = specWith(t, both, both)
+	found, err := r.syncMemory(context.Background(), true)
+	expectResize(t, fmt.Sprint("error ", err), found, &Resize{Cause: Constraint, Bytes: gib})
+	for _, size := range []int{0, 129 * mib, 256 * mib, 8 * gib} {
+		if spec := setWith(t, size).Spec.Template.Spec; constraintOf(spec) != 0 || !hasMemory(spec, size) {
+			t.Errorf("the option's own %d bytes are not recognised", size)
+		}
+	}
+}
+
+func TestMemoryMustHoldDataAndMaxMemory(t *testing.T) {
+	percent := config.MaxMemory{Percent: 60}
+	for _, each := range []struct {
+		name, pods  string
+		limit, size int
+		maxMemory   config.MaxMemory
+		want        *Resize
+	}{
+		{"first limit", "jj", 0, gib, percent, &Resize{Cause: BelowData, Pod: "db-0", Bytes: 1344 * mib}},
+		{"the reported size", "jj", 0, 1344 * mib, percent, nil},
+		{"lowered", "dj", 2 * gib, gib, percent, &Resize{Cause: BelowData, Pod: "db-1", Bytes: 1344 * mib}},
+		{"without maxmemory", "jj", 2 * gib, gib, config.MaxMemory{}, nil},
+		{"raised a little", "jj", 900 * mib, gib, percent, nil},
+		{"raised without a Redis", "dd", 900 * mib, gib, percent, nil},
+		{"lowered without a Redis", "dd", 2 * gib, gib, percent, &Resize{Cause: Waiting, Pod: "db-0"}},
+		{"absolute", "jj", 0, gib, config.MaxMemory{Bytes: gib}, &Resize{Cause: BelowMaxMemory, Bytes: 1152 * mib}},
+	} {
+		c := &config.Cluster{MemoryBytes: each.size, MaxMemory: each.maxMemory}
+		expectResize(t, each.name, whyTooSmall(c, membersOf(t, each.pods, each.limit), 0), each.want)
+	}
+}
+
+func TestMemoryMustFitQuotaAndLimitRange(t *testing.T) {
+	quotas := parse[[]kube.Quota](t, `[
+		{"spec": {"scopes": ["Terminating"]}, "status": {"hard": {"memory": "0"}}},
+		{"metadata": {"name": "team"}, "status": {
+			"hard": {"requests.memory": "9Gi", "limits.memory": "15Gi"}, "used": {"requests.memory": "4Gi", "limits.memory": "9Gi"}}}]`)
+	members := membersOf(t, "jjj", gib)
+	expectResize(t, "fits", exceededQuota(quotas, members, 2*gib), nil)
+	expectResize(t, "quota", exceededQuota(quotas, members, 3*gib), &Resize{Cause: NoRoom, Bytes: 6 * gib, Detail: "the quota team"})
+	ranges := parse[[]kube.LimitRange](t, `[{"metadata": {"name": "team"}, "spec": {"limits": [
+		{"type": "Pod"}, {"type": "Container", "max": {"memory": "2Gi"}}]}}]`)
+	expectResize(t, "in range", exceededRange(ranges, members, 2*gib), nil)
+	expectResize(t, "range", exceededRange(ranges, members, 3*gib), &Resize{Cause: NoRoom, Bytes: gib, Detail: "the LimitRange team"})
+}
+
+func TestRolloutBeginsOnlyIfFirstPodCanBeSpared(t *testing.T) {
+	const none = config.NoPersistence
+	for _, each := range []struct {
+		pods        string
+		persistence config.Persistence
+		isUpdating  bool
+		want        *Resize
+	}{
+		{"jjj", none, false, nil},
+		{"j", "fast", false, nil},
+		{"j", none, false, &Resize{Cause: OnlyCopy, Pod: "db-0"}},
+		{"ddj", none, false, &Resize{Cause: OnlyCopy, Pod: "db-2"}},
+		{"s", none, false, &Resize{Cause: Waiting, Pod: "db-0"}},
+		{"jlj", "fast", true, &Resize{Cause: Waiting, Pod: "db-1"}},
+		{"sjj", "fast", false, &Resize{Cause: Waiting, Pod: "db-0"}},
+		{"dld", "fast", false, nil},
+		{"sjp", "fast", true, nil},
+		{"jpj", "fast", true, nil},
+	} {
+		c := &config.Cluster{Persistence: each.persistence}
+		expectResize(t, each.pods, whyNotRoll(c, membersOf(t, each.pods, gib), each.isUpdating), each.want)
+	}
+}
+
+func TestPodsWithoutRedisGetMoreMemoryOutOfTurn(t *testing.T) {
+	for _, each := range []struct {
+		pods string
+		size int
+		want string
+	}{
+		{"ddd", 2 * gib, "01"}, {"djl", 2 * gib, "0"}, {"sld", 2 * gib, ""}, {"ddp", 2 * gib, ""}, {"ddd", gib, ""}, {"ddd", 0, ""},
+	} {
+		set := setWith(t, each.size)
+		set.Spec.Replicas, set.Status.UpdateRevision = 3, "new"
+		var pods []kube.Pod
+		var probes []probe
+		for _, m := range membersOf(t, each.pods, gib) {
+			pods, probes = append(pods, m.pod), append(probes, m.probe)
+		}
+		pods[2].Metadata.Labels = map[string]string{kube.RevisionLabel: "new"}
+		found := ""
+		for index, pod := range newObservation(&config.Cluster{App: "db"}, set, pods, time.Time{}, probes).pods {
+			if pod.isStranded {
+				found += strconv.Itoa(index)
+			}
+		}
+		if found != each.want {
+			t.Errorf("%+v: %q", each, found)
+		}
+	}
+}
+
+func TestClaimStateFollowsConditions(t *testing.T) {
+	since := time.Date(2026, 1, 1, 10, 0, 0, 0, time.UTC)
+	for _, each := range []struct {
+		condition    string
+		created, now time.Duration
+		want         Resize
+	}{
+		{"Resizing", -time.Hour, time.Hour, Resize{Cause: Growing}},
+		{"FileSystemResizePending", -time.Hour, time.Minute, Resize{Cause: Growing}},
+		{"FileSystemResizePending", -time.Hour, time.Hour, Resize{Cause: AwaitsRestart}},
+		{"FileSystemResizePending", time.Minute, time.Hour, Resize{Cause: Growing}},
+		{"ControllerResizeError", -time.Hour, 0, Resize{Cause: Refused, Detail: "why"}},
+		{"NodeResizeError", -time.Hour, 0, Resize{Cause: Refused, Detail: "why"}},
+	} {
+		var claim kube.Claim
+		claim.Status.Conditions = kube.Conditions{{Type: each.condition, Status: "True", Message: "why", LastTransitionTime: since}}
+		pod := kube.Pod{Metadata: kube.Metadata{CreationTimestamp: since.Add(each.created)}}
+		expectResize(t, fmt.Sprint(each), claimState(claim, pod, since.Add(each.now)), &each.want)
+	}
+}
+
+// Redis schedules the first rewrite while another child runs, and again after each failure, as on a full volume.
+func TestOnlyCopyWaitsForItsFirstAppendOnlyFile(t *testing.T) {
+	members := membersOf(t, "j", gib)
+	members[0].info.AOFRewriteDue = true
+	expectResize(t, "scheduled", whyNotRoll(&config.Cluster{Persistence: "fast"}, members, false), &Resize{Cause: Waiting, Pod: "db-0"})
+}
+
+func TestRedisThatAnswersIsUpAlthoughPodStatusLags(t *testing.T) {
+	members, c := membersOf(t, "ddj", gib), &config.Cluster{Persistence: config.NoPersistence}
+	members[2].pod.Status.ContainerStatuses = nil
+	expectResize(t, "only copy", whyNotRoll(c, members, true), &Resize{Cause: OnlyCopy, Pod: "db-2"})
+}
+
+func TestMemoryMustMeetEveryBoundOfLimitRange(t *testing.T) {
+	members := membersOf(t, "j", gib)
+	charm := parse[kube.Container](t, `{"name": "charm", "resources": {"requests": {"memory": "64Mi"}, "limits": {"memory": "1Gi"}}}`)
+	members[0].pod.Spec.Containers = append(members[0].pod.Spec.Containers, charm)
+	for _, each := range []struct {
+		kind, bound, value string
+		want               *Resize
+	}{
+		{"Pod", "max", "17Gi", nil},
+		{"Pod", "max", "16Gi", &Resize{Cause: NoRoom, Bytes: gib, Detail: "the LimitRange a"}},
+		{"Container", "min", "256Mi", nil},
+		{"Container", "min", "1Gi", &Resize{Cause: Refused, Detail: "the LimitRange a needs a request of 1Gi, not 256Mi"}},
+		{"Container", "maxLimitRequestRatio", "32", nil},
+		{"Container", "maxLimitRequestRatio", "31500m",
+			&Resize{Cause: Refused, Detail: "the LimitRange a allows 31.5 times the request of 256Mi"}},
+	} {
+		const form = `[{"metadata": {"name": "a"}, "spec": {"limits": [{"type": %q, %q: {"memory": %q}}]}}]`
+		text := fmt.Sprintf(form, each.kind, each.bound, each.value)
+		expectResize(t, text, exceededRange(parse[[]kube.LimitRange](t, text), members, 8*gib), each.want)
+	}
+}
+
+func TestQuotaCountsIfItsScopesCoverThePods(t *testing.T) {
+	const class = `{"scopeSelector": {"matchExpressions": [{"scopeName": "PriorityClass", "operator": %q, "values": ["high"]}]}}`
+	for spec, want := range map[string]bool{
+		`{"scopes": ["NotTerminating", "NotBestEffort"]}`: true,
+		`{"scopes": ["Terminating", "NotBestEffort"]}`:    false,
+		fmt.Sprintf(class, "In"):                          false,
+		fmt.Sprintf(class, "NotIn"):                       true,
+	} {
+		quotas := parse[[]kube.Quota](t, `[{"spec": `+spec+`, "status": {"hard": {"memory": "2Gi"}}}]`)
+		if found := exceededQuota(quotas, membersOf(t, "j", gib), 8*gib); (found != nil) != want {
+			t.Errorf("%s: %+v", spec, found)
+		}
+	}
+}
+
+// The size fitted db-2 but not db-1, which the correction has just replaced.
+func TestCorrectionStopsNoSecondPodBeforeTheFirstHasJoined(t *testing.T) {
+	juju := parse[kube.PodSpec](t, `{"initContainers": [{"args": ["--charm-modified-version", "1"]}]}`).InitContainers
+	for _, size := range []int{gib, 0} {
+		for letters, want := range map[string]int{"jlj": 3, "jjj": 2, "jlp": 2} {
+			set := setWith(t, size)
+			set.Spec.Template.Spec.InitContainers, set.Spec.UpdateStrategy.Type = juju, "OnDelete"
+			set.Spec.Replicas, set.Status.CurrentRevision, set.Status.UpdateRevision = 3, "first", "first"
+			var pods []kube.Pod
+			var probes []probe
+			for index, m := range membersOf(t, letters, 8*gib) {
+				if m.pod.Spec.InitContainers = juju; index < 2 {
+					m.pod.Spec, m.pod.Metadata.Labels = set.Spec.Template.Spec, map[string]string{kube.RevisionLabel: "first"}
+				}
+				pods, probes = append(pods, m.pod), append(probes, m.probe)
+			}
+			if found := newObservation(&config.Cluster{App: "db"}, set, pods, time.Time{}, probes).decide(); found.partition != want {
+				t.Errorf("%d bytes, %s: %+v, want partition %d", size, letters, found, want)
+			}
+		}
+	}
+}

@@ -1,0 +1,125 @@
+package service
+
+import (
+	"cmp"
+	"context"
+	"maps"
+	"slices"
+	"strings"
+
+	"pod-agent/internal/k8s/kube"
+	"pod-agent/internal/util/poll"
+)
+
+const (
+	roleLabel                = "role"
+	primaryRole, replicaRole = "primary", "replica"
+	stageLabel               = "redis-k8s/stage"
+	// This label exempts a pod from Juju's admission webhook. While Juju's model operator is down, the webhook delays every pod
+	// update by up to 10 s. The update that adds this label can be delayed too, so agents add it at startup, before any failover.
+	noWebhookLabel = "model.juju.is/disable-webhook"
+	// This annotation lists the pods that JoinedPods does not select; see announceUnjoined.
+	unjoinedAnnotation = "redis-k8s/unjoined"
+)
+
+// labels are the labels of a pod. In a change, an empty value removes the label.
+type labels = map[string]string
+
+// StageOf returns the stage in a pod's labels. It is empty before the pod's agent has run, and up to charm version 6.
+func StageOf(pod labels) Stage { return Stage(pod[stageLabel]) }
+
+// JoinedPods selects the application's pods that have joined. A new pod has no role, so it is left out from its creation on,
+// without any agent having to react. Pods up to charm version 6 have no stage, and are selected once they have a role.
+func JoinedPods(app string) *kube.Selector {
+	return &kube.Selector{
+		MatchLabels: labels{kube.NameLabel: app},
+		MatchExpressions: []kube.Requirement{
+			{Key: roleLabel, Operator: "Exists"},
+			{Key: stageLabel, Operator: "NotIn", Values: []string{string(noData), string(synced)}}, // codespell:ignore
+		},
+	}
+}
+
+// newLabels returns the labels of each pod that needs relabelling. It covers only the primary, former primaries and this pod; the
+// other replicas are labelled by their own agents. A replica without data has no role, so no Service routes to it.
+func newLabels(pods map[string]kube.Pod, primary, own string, observed Stage) map[string]labels {
+	changes := map[string]labels{}
+	for name, pod := range pods {
+		has := pod.Metadata.Labels
+		if name != primary && name != own && has[roleLabel] != primaryRole {
+			continue
+		}
+		wanted, stage := labels{roleLabel: replicaRole, noWebhookLabel: "true"}, StageOf(has)
+		if name == own {
+			// Start from the label, because a restarted agent has not seen the pod join.
+			stage = stage.advance(observed).orNoData()
+			wanted[stageLabel] = string(stage)
+		} else if has[kube.RevisionLabel] == pods[own].Metadata.Labels[kube.RevisionLabel] {
+			// The pod has the same agent as this one, so without a stage that agent has not run yet.
+			stage = stage.orNoData()
+		}
+		if name == primary {
+			wanted[roleLabel] = primaryRole
+		} else if stage == noData {
+			wanted[roleLabel] = ""
+		}
+		for key, value := range wanted {
+			if has[key] != value {
+				changes[name] = wanted
+			}
+		}
+	}
+	return changes
+}
+
+// relabel applies the changes to the pods in Kubernetes, and to their copies in pods. It labels the new primary before the old
+// one, because the two changes may take effect a second apart, and a Service without an endpoint refuses connections.
+func relabel(ctx context.Context, api *kube.Client, pods map[string]kube.Pod, changes map[string]labels) (err error) {
+	patch := func(name string) error {
+		fields := kube.Fields{}
+		for key, value := range changes[name] {
+			if value == "" {
+				fields[key] = nil
+				delete(pods[name].Metadata.Labels, key)
+			} else {
+				fields[key], pods[name].Metadata.Labels[key] = value, value
+			}
+		}
+		return api.Patch(ctx, "pods/"+name, kube.Fields{"metadata": kube.Fields{"labels": fields}})
+	}
+	for _, isPrimary := range []bool{true, false} {
+		names := slices.DeleteFunc(slices.Collect(maps.Keys(changes)), func(name string) bool {
+			return (changes[name][roleLabel] == primaryRole) != isPrimary
+		})
+		err = cmp.Or(err, cmp.Or(poll.All(names, patch)...))
+	}
+	return err
+}
+
+// announceUnjoined writes the names of the pods that have not joined into an annotation of those that have. Kubernetes recounts a
+// disruption budget only after a change of a pod that the budget selects, so it would not notice a pod that drops out.
+func announceUnjoined(ctx context.Context, api *kube.Client, app string, pods map[string]kube.Pod) error {
+	text, outdated := newAnnouncement(app, pods)
+	change := kube.Fields{"metadata": kube.Fields{"annotations": kube.Fields{unjoinedAnnotation: text}}}
+	return cmp.Or(poll.All(outdated, func(name string) error {
+		if err := api.Patch(ctx, "pods/"+name, change); !kube.IsOutdated(err) {
+			return err
+		}
+		return nil // The deletion of that pod has caused a recount too.
+	})...)
+}
+
+// newAnnouncement returns the value of unjoinedAnnotation, and the joined pods that lack it. All are kept current: an old value
+// could equal a later one, and a user's own budget may select only some of them, by their role.
+func newAnnouncement(app string, pods map[string]kube.Pod) (text string, outdated []string) {
+	var joined, unjoined []string
+	for _, name := range slices.Sorted(maps.Keys(pods)) {
+		if JoinedPods(app).Matches(pods[name].Metadata.Labels) {
+			joined = append(joined, name)
+		} else {
+			unjoined = append(unjoined, name)
+		}
+	}
+	text = strings.Join(unjoined, ",")
+	return text, slices.DeleteFunc(joined, func(name string) bool { return pods[name].Metadata.Annotations[unjoinedAnnotation] == text })
+}

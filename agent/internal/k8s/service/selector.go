@@ -1,0 +1,189 @@
+package service
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"slices"
+	"time"
+
+	"pod-agent/internal/config"
+	"pod-agent/internal/k8s/kube"
+	"pod-agent/internal/redis/node"
+	"pod-agent/internal/util/errlog"
+	"pod-agent/internal/util/poll"
+)
+
+// Moving the role label takes two changes, and kube-proxy applies the second a second late. So in a handover the agents first
+// narrow the primary Service to the name of the new primary's pod, then move the label, and then restore the selector. Only the
+// first step changes the endpoints. See docs/contribute/design/primary-service.md.
+
+// narrowedFor is the time for the EndpointSlice controller to see that the labels have moved. It watches pods and Services
+// separately, so it could otherwise match the restored selector against the old labels.
+const narrowedFor = time.Second
+
+// labelWait limits the wait for the labels, because a narrowed selector must not outlast these agents in a rollback.
+const labelWait = 15 * time.Second
+
+// narrowInHandover routes the primary Service to a new primary in one change, if this is a handover and that is safe. Whatever
+// the outcome, the caller moves the labels next.
+func (k *controller) narrowInHandover(ctx context.Context, api *kube.Client, pods map[string]kube.Pod, primary string) {
+	c, former, pod := k.cluster, k.report.RoutesTo, config.PodOf(primary)
+	// A failover must not wait for a reply from the old primary.
+	if former == "" || former == primary || former == k.downPrimary || pods[pod].Metadata.Labels[roleLabel] != replicaRole {
+		return
+	}
+	// Unlike the pods, the Service is subject to Juju's admission webhook, which may take 10 s.
+	ctx, cancel := context.WithTimeout(ctx, c.Limits.ReplyTimeout/3)
+	defer cancel()
+	if err := narrow(ctx, api, c, pods, former, pod); err != nil {
+		slog.Info("primary Service: moving it by the labels alone", "reason", err)
+	}
+	k.requestRestore() // A request that has timed out may still have been applied.
+}
+
+func narrow(ctx context.Context, api *kube.Client, c *config.Cluster, pods map[string]kube.Pod, former, pod string) error {
+	if err := checkNoRollout(c, pods, former); err != nil {
+		return err
+	}
+	if holders, err := node.RedisAt(c, former).LockHolders(ctx, config.WithdrawalName); err != nil {
+		return err
+	} else if holders == 0 {
+		return errors.New("no handover is in progress")
+	}
+	services, err := api.AllServices(ctx)
+	if err != nil {
+		return err
+	}
+	service, err := onlyPrimaryService(c.App, services, pods[config.PodOf(former)].Metadata.Labels)
+	if err != nil || service.Spec.Selector[kube.PodNameLabel] == pod {
+		return err
+	}
+	err = api.Patch(ctx, "services/"+c.App, kube.Fields{
+		// The version keeps a delayed request from narrowing the Service after another agent has restored it.
+		"metadata": kube.Fields{"resourceVersion": service.Metadata.ResourceVersion},
+		"spec":     kube.Fields{"selector": kube.Fields{roleLabel: nil, kube.PodNameLabel: pod}},
+	})
+	if kube.IsOutdated(err) {
+		return nil // Every agent tries, and another was first.
+	} else if err == nil {
+		slog.Info("primary Service: it selects the new primary by name", "pod", pod)
+	}
+	return err
+}
+
+// checkNoRollout returns an error unless every pod runs this agent and stays, apart from that of the former primary. Agents of
+// charm versions up to 6 never remove a key from the selector, so a narrowed Service would lose its endpoint in a failover.
+//
+// Without trust the StatefulSet cannot be read. But a rollout begins with the highest pod, which is then terminating, missing or
+// of another revision.
+func checkNoRollout(c *config.Cluster, pods map[string]kube.Pod, former string) error {
+	for _, host := range c.PeersAndLeaving() {
+		if _, exists := pods[config.PodOf(host)]; !exists {
+			return fmt.Errorf("the pod %s does not exist", config.PodOf(host))
+		}
+	}
+	position := slices.Index(c.Peers, former)
+	isBelowHighest := position >= 0 && position < len(c.Peers)-1
+	revision := pods[config.PodOf(c.Host)].Metadata.Labels[kube.RevisionLabel]
+	for name, pod := range pods {
+		switch has := pod.Metadata.Labels; {
+		case has[kube.RevisionLabel] != revision || StageOf(has) == "":
+			return fmt.Errorf("the pod %s may have another revision of the agent", name)
+		case has[kube.PodNameLabel] != name:
+			return fmt.Errorf("the pod %s has no label with its name", name)
+		case pod.IsTerminating() && (name != config.PodOf(former) || !isBelowHighest):
+			return fmt.Errorf("the pod %s is terminating, possibly in a rollback", name)
+		}
+	}
+	return nil
+}
+
+// onlyPrimaryService returns the application's Service, or an error if clients can reach the primary through anything that would
+// follow later. kube-proxy applies the change of a second Service a second late too. The handover disconnects all clients once
+// the first has moved, so the others would spend their retry on the old primary.
+func onlyPrimaryService(app string, services []kube.Service, primary labels) (own kube.Service, err error) {
+	for _, each := range services {
+		selector := kube.Selector{MatchLabels: each.Spec.Selector}
+		if each.Metadata.Name == app {
+			own = each
+		} else if each.Spec.Selector[roleLabel] == primaryRole && selector.Matches(primary) {
+			return own, fmt.Errorf("the Service %s selects the primary too", each.Metadata.Name)
+		}
+	}
+	if own.Spec.Type != clusterIP {
+		return own, fmt.Errorf("there is no Service %s of the type %s", app, clusterIP)
+	}
+	return own, nil
+}
+
+func (k *controller) requestRestore() {
+	select {
+	case k.restores <- struct{}{}:
+	default:
+	}
+}
+
+// keepRestored restores a narrowed selector, whichever agent has narrowed it. It has its own loop, so that it needs neither a known
+// primary nor the labels, and so that the admission webhook does not delay those.
+func keepRestored(ctx context.Context, c *config.Cluster, requests <-chan struct{}) {
+	var failures errlog.Log
+	for ctx.Err() == nil {
+		failures.Record(restoreIfNarrowed(ctx, c), "primary Service: its selector cannot be checked or restored; trying again")
+		select {
+		case <-requests:
+		case <-time.After(poll.Aligned(resyncInterval)):
+		}
+	}
+}
+
+func restoreIfNarrowed(ctx context.Context, c *config.Cluster) error {
+	api, err := kube.Open(c.App)
+	if err != nil {
+		return err
+	}
+	defer api.CloseIdleConnections()
+	services, err := api.ServicesByName(ctx)
+	if err != nil || services[c.App].Spec.Selector[kube.PodNameLabel] == "" {
+		return err
+	}
+	errlog.Warn(poll.Retry(labelWait, poll.Long, func() error {
+		services, err := api.ServicesByName(ctx) // A later handover or failover may have changed the selector.
+		if err != nil {
+			return err
+		}
+		pods, err := api.PodsByName(ctx)
+		if err != nil {
+			return err
+		}
+		return checkLabelsMoved(pods, services[c.App].Spec.Selector[kube.PodNameLabel])
+	}), "primary Service: its selector is restored although the labels may not have moved")
+	time.Sleep(narrowedFor)
+	return selectByRole(ctx, api, c, c.App)
+}
+
+// checkLabelsMoved returns an error if the selected pod exists, and is not the only one that is labelled as the primary.
+func checkLabelsMoved(pods map[string]kube.Pod, selected string) error {
+	if _, exists := pods[selected]; !exists {
+		return nil
+	}
+	for name, pod := range pods {
+		if role := pod.Metadata.Labels[roleLabel]; (role == primaryRole) != (name == selected) {
+			return fmt.Errorf("the pod %s has the role %q", name, role)
+		}
+	}
+	return nil
+}
+
+// selectByRole gives a Service of the primary the selector that it has at rest.
+func selectByRole(ctx context.Context, api *kube.Client, c *config.Cluster, name string) error {
+	spec := serviceSpec(c, primaryRole)
+	spec["selector"].(kube.Fields)[kube.PodNameLabel] = nil
+	return api.Patch(ctx, "services/"+name, kube.Fields{"spec": spec})
+}
+
+func selectsByRole(service kube.Service) bool {
+	spec := service.Spec
+	return spec.Selector[roleLabel] == primaryRole && spec.Selector[kube.PodNameLabel] == "" && spec.PublishNotReadyAddresses
+}

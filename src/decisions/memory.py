@@ -1,0 +1,40 @@
+# Copyright 2026 The redis-k8s Authors
+# See LICENSE file for licensing details.
+
+"""Statuses for what the pod agent does to keep Redis within its container's memory limit."""
+
+import messages
+from core.state import ClusterState
+from core.values.pod import SyncDelay
+from decisions.health import is_serving
+
+_SYNC_DELAYS = {
+    SyncDelay.FORK.value: messages.SYNC_LACKS_MEMORY,
+    SyncDelay.BUFFER.value: messages.SYNC_OVERFLOWS,
+}
+
+
+def sync_status(state: ClusterState) -> str | None:
+    """Return why the full sync of the local replica starts over."""
+    return _sync_delay(state, state.host)
+
+
+def sync_note(state: ClusterState) -> str | None:
+    """Return why the full sync of any replica starts over."""
+    return next(filter(None, (_sync_delay(state, host) for host in state.planned)), None)
+
+
+def _sync_delay(state: ClusterState, host: str) -> str | None:
+    redis = state.redis.get(host)
+    # A replica that loads from the socket spends nearly all of each try loading.
+    primary = redis.primary_host if redis else state.recorded_primary
+    is_waiting = not is_serving(redis) if redis else state.is_loading(host) and host != primary
+    text = _SYNC_DELAYS.get(state.shortages.get(primary or "", "")) if is_waiting else None
+    return text.format(unit=state.unit(primary)) if text else None
+
+
+def unit_note(state: ClusterState) -> str | None:
+    report = state.pod.memory
+    if report.delay is SyncDelay.FORK:
+        return messages.FORK_ENDED
+    return messages.MAXMEMORY_LOWERED if report.is_lowered else None

@@ -1,0 +1,80 @@
+# Copyright 2026 The redis-k8s Authors
+# See LICENSE file for licensing details.
+
+"""Statuses for the options ``memory`` and ``volume-size``, which the pod agent applies."""
+
+from collections.abc import Mapping
+
+import messages
+from core.state import ClusterState
+
+_POD_DOWN = {"unschedulable": messages.MEMORY_UNSCHEDULABLE, "rejected": messages.MEMORY_REJECTED}
+_BLOCKED = {
+    **_POD_DOWN,
+    "only-copy": messages.RESTART_ALONE,
+    "refused": messages.SIZE_REFUSED,
+    "constraint": messages.MEMORY_HAS_CONSTRAINT,
+    "below-maxmemory": messages.MEMORY_BELOW_MAXMEMORY,
+    "below-data": messages.MEMORY_BELOW_DATA,
+    "no-room": messages.MEMORY_LACKS_ROOM,
+    "not-expandable": messages.VOLUME_NOT_EXPANDABLE,
+}
+_IN_PROGRESS = {
+    "waiting": messages.SIZE_WAITS,
+    "growing": messages.VOLUME_GROWS,
+    "awaits-restart": messages.VOLUME_AWAITS_RESTART,
+}
+USABLE_SHARE = 0.85
+"""The least share of a volume that its file system reports. The rest holds its own structures."""
+
+
+def size_text(size_bytes: int) -> str:
+    """Return a size as the options take it, rounded up to MiB."""
+    mib = -(-size_bytes // 2**20)
+    return f"{mib}M" if mib % 1024 else f"{mib // 1024}G"
+
+
+def blocked_status(state: ClusterState) -> str | None:
+    config = state.config
+    if state.maintenance.is_forbidden and (config.memory_bytes or config.volume_bytes):
+        option = "memory" if config.memory_bytes else "volume-size"
+        return messages.SIZE_NEEDS_TRUST.format(option=option, app=state.app)
+    return _status(state, _BLOCKED)
+
+
+def pod_down_status(state: ClusterState) -> str | None:
+    """Return an obstacle that keeps a pod down, and so explains other faults."""
+    return _status(state, _POD_DOWN)
+
+
+def progress_status(state: ClusterState) -> str | None:
+    return _status(state, _IN_PROGRESS)
+
+
+def volume_progress(state: ClusterState) -> str | None:
+    """Return the progress of ``volume-size``, which replaces the advice to raise it."""
+    return _status(state, _IN_PROGRESS) if state.maintenance.volume else None
+
+
+def _status(state: ClusterState, texts: Mapping[str, str]) -> str | None:
+    for option, wanted, report in (
+        ("volume-size", state.config.volume_bytes, state.maintenance.volume),
+        ("memory", state.config.memory_bytes, state.maintenance.memory),
+    ):
+        # Just after a change of the option, the report is still about its previous value.
+        if report and report.wanted_bytes == wanted and report.cause in texts:
+            return texts[report.cause].format(
+                options=f"{option}={size_text(wanted)}" if wanted else option,
+                unit=state.unit(report.pod) if report.pod else "",
+                size=size_text(report.size_bytes),
+                reason=report.detail,
+            )
+    return None
+
+
+def unit_note(state: ClusterState) -> str | None:
+    """Report a file system that is smaller than ``volume-size``, whatever its claim says."""
+    size, wanted = state.volume.size_bytes, state.config.volume_bytes
+    if size is None or size >= wanted * USABLE_SHARE:
+        return None
+    return messages.VOLUME_BELOW_OPTION.format(size=size_text(size), needed=size_text(wanted))

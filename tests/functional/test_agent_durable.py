@@ -1,0 +1,36 @@
+# Copyright 2026 The redis-k8s Authors
+# See LICENSE file for licensing details.
+
+"""A crashed primary with ``persistence=durable`` and a large append-only file."""
+
+import os
+import signal
+
+import pytest
+
+from tests.functional.helpers.pod_agent import ClusterFactory, set_persistence, wait_for_log
+from tests.functional.helpers.real_cluster import wait_until
+
+
+@pytest.mark.parametrize("lags", [True, pytest.param(False, marks=pytest.mark.extended)])
+def test_primary_yields_only_if_replicas_kept_up(make_cluster: ClusterFactory, lags: bool):
+    cluster = make_cluster(2)
+    set_persistence(cluster, "durable")
+    cluster.form()
+    old, (replica,) = cluster.primary_node, cluster.replica_nodes
+    old.apply(largeBytes=1)
+    # After its full sync, a replica gets no writes for up to a second.
+    cluster.write(old.host, "first")
+    wait_until(lambda: "first" in cluster.keys(replica.host), "the replica gets the stream")
+    if lags:
+        # The replica keeps its link and its priority, and applies nothing.
+        replica.freeze("redis")
+        old.client().set("more than the socket buffers hold", bytes(24 << 20))
+    old.client().set("last", 1)
+    old.wait_for_check()
+    os.kill(old.pid("redis"), signal.SIGKILL)
+    replica.thaw()
+    wait_for_log(old, "writes that its replicas may lack" if lags else "was asked to fail over")
+    expected = old if lags else replica
+    wait_until(lambda: cluster.named == {expected.host}, "the Sentinels agree")
+    wait_until(lambda: all("last" in cluster.keys(h) for h in cluster.hosts), "no write is lost")

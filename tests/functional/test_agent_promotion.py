@@ -1,0 +1,85 @@
+# Copyright 2026 The redis-k8s Authors
+# See LICENSE file for licensing details.
+
+"""The pod agent's choice of a successor for a lost primary."""
+
+import pytest
+
+import constants as c
+from tests.functional.helpers.pod_agent import (
+    ClusterFactory,
+    is_reachable,
+    promotion_request,
+    wait_for_aof,
+)
+from tests.functional.helpers.real_cluster import Node, wait_until
+from workload import agent_reports
+
+
+def has_data_time(node: Node) -> bool:
+    name = "cluster-node-timeout"
+    return is_reachable(node) and node.redis.view([name]).settings[name] != "15000"
+
+
+@pytest.mark.parametrize("restarts", [False, pytest.param(True, marks=pytest.mark.extended)])
+def test_current_replica_wins_over_stale_one_that_started_later(
+    make_cluster: ClusterFactory, restarts: bool
+):
+    cluster = make_cluster(3).form()
+    old, (stale, current) = cluster.primary_node, cluster.replica_nodes
+    for node in cluster.replica_nodes:
+        wait_for_aof(node)
+    cluster.replicate("early")
+    stale.kill("redis")
+    current.wait_for_check()
+    cluster.write(old.host, "late")
+    wait_until(lambda: "late" in cluster.keys(current.host), "the write is replicated")
+    assert not has_data_time(current)
+    old.kill()
+    if restarts:
+        current.restart_redis()
+    else:
+        current.redis.set({"replica-priority": str(c.NOT_ELIGIBLE)})
+    stale.start_redis()
+    wait_until(lambda: has_data_time(stale) and has_data_time(current), "the times are published")
+
+    request = promotion_request(cluster, old, stale, current)
+    assert stale.run(c.AGENT, "prepare-failover", request) == 1
+    assert stale.run(c.AGENT, "allow-promotion", request) == 0
+    assert "its data is older" in stale.log("run")
+    assert stale.redis.view().priority == c.NOT_ELIGIBLE
+    wait_until(lambda: stale.run(c.AGENT, "prepare-failover", request) == 0, "a Sentinel is ready")
+    cluster.sentinel(agent_reports.ready_sentinel(stale.log("run"))).force_failover()
+    wait_until(lambda: "late" in cluster.keys(stale.host), "the stale replica has synced")
+    wait_until(lambda: not any(map(has_data_time, (stale, current))), "the times are withdrawn")
+
+
+@pytest.mark.extended
+def test_best_replica_is_promoted_although_its_link_broke_long_ago(make_cluster: ClusterFactory):
+    cluster = make_cluster(3).form()
+    old, (stale, best) = cluster.primary_node, cluster.replica_nodes
+    for node in cluster.replica_nodes:
+        wait_for_aof(node)
+    cluster.replicate("early")
+    stale.kill("redis")
+    best.wait_for_check()
+    cluster.write(old.host, "late")
+    wait_until(lambda: "late" in cluster.keys(best.host), "the write is replicated")
+    best.client().config_set("masterauth", "wrong")
+    best.client().client_kill_filter(_type="master")
+    wait_until(
+        lambda: best.client().info().get("master_link_down_since_seconds", 0) > 15,
+        "the link has been down for well over ten times down-after",
+        timeout_s=120,
+    )
+    old.kill()
+    stale.start_redis()
+    wait_until(lambda: has_data_time(stale) and has_data_time(best), "the times are published")
+    for node in (stale, best):
+        node.sentinel.set_option("down-after-milliseconds", "1000")
+
+    request = promotion_request(cluster, old, stale, best)
+    wait_until(lambda: stale.run(c.AGENT, "allow-promotion", request) == 0, "one is allowed")
+    assert "the age of a broken link is reset" in stale.log("run")
+    wait_until(lambda: best.redis.view().is_primary, "Sentinel promotes it", timeout_s=120)
+    wait_until(lambda: "late" in cluster.keys(stale.host), "the stale replica has synced")

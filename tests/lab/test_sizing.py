@@ -1,0 +1,183 @@
+# Copyright 2026 The redis-k8s Authors
+# See LICENSE file for licensing details.
+
+"""The options ``memory`` and ``volume-size``, under writes."""
+
+from __future__ import annotations
+
+from pathlib import Path
+
+import pytest
+
+from tests.lab.helpers.lab_cluster import APP, LIGHT_PERIOD_S, RELAXED, ROLL_LIMIT_S, Cluster
+
+pytestmark = pytest.mark.long
+
+
+def sized(name: str, folder: Path, config: dict[str, str], **settings: int | str) -> Cluster:
+    cluster = Cluster(name, folder, RELAXED | config, period_s=LIGHT_PERIOD_S)
+    cluster.settings = {**cluster.settings, "lease_s": 10, **settings}
+    return cluster
+
+
+def form_with_trust(cluster: Cluster, units: int) -> None:
+    cluster.deploy(units, cluster.config, {})
+    cluster.model.trust(APP)
+    if size := cluster.config.get("memory"):
+        wait_for_limits(cluster, [f"{size}i"] * units)
+    cluster.until_formed(units)
+
+
+def wait_for_limits(cluster: Cluster, wanted: list[str | None]) -> None:
+    def problems() -> list[str]:
+        found = [
+            each["resources"].get("limits", {}).get("memory")
+            for _, pod in sorted(cluster.model.objects("pods").items())
+            for each in pod["spec"]["containers"]
+            if each["name"] == "redis"
+        ]
+        return cluster.rolling() if found == wanted else [f"the limits are {found}"]
+
+    cluster.until(problems, ROLL_LIMIT_S)
+
+
+def wait_for_volumes(cluster: Cluster, size_mb: int) -> None:
+    def problems() -> list[str]:
+        claims = cluster.model.objects("persistentvolumeclaims").values()
+        found = [each["status"]["capacity"]["storage"] for each in claims]
+        return [] if found == [f"{size_mb}Mi"] * len(cluster.units()) else [str(found)]
+
+    cluster.until(problems, ROLL_LIMIT_S)
+    cluster.settle()
+    for unit in cluster.units():
+        df = cluster.model.exec(unit, "redis", ["df", "-m", "--output=size", "/var/lib/redis"])
+        assert df.stdout.split()[-1] == str(size_mb)
+
+
+def add_data(cluster: Cluster, size_mb: int) -> None:
+    """Add keys that take memory but hardly any disk. A script may write beyond maxmemory."""
+    script = f"for n = 1, {size_mb} do redis.call('SETRANGE', 'ballast:' .. n, 1000000, 'x') end"
+    cluster.ask(cluster.primary(), "redis", f'EVAL "{script}" 0')
+
+
+def fill_volumes(cluster: Cluster) -> None:
+    for unit in cluster.units():
+        cluster.model.fill_disk(unit, "database")
+    cluster.wait_for_status(APP, "blocked", "raise volume-size")
+    cluster.until(lambda: [] if cluster.not_served() else ["writes are accepted"])
+
+
+def test_one_option_heals_full_memory_and_another_full_volumes(tmp_path: Path):
+    config = {"memory": "384M", "maxmemory": "10%"}
+    with sized("size", tmp_path, config, storage_mb=64) as cluster:
+        model = cluster.model
+        form_with_trust(cluster, 3)
+        add_data(cluster, 40)
+        cluster.wait_for_status(APP, "blocked", "the data has reached 38 MiB")
+        model.config(APP, {"memory": "1G"})
+        wait_for_limits(cluster, ["1024Mi"] * 3)
+        cluster.settle()
+        assert f"juju config {APP} volume-size=1G" in cluster.run("status")["advice"]
+
+        pods = cluster.pod_ids(0, 1, 2)
+        fill_volumes(cluster)
+        model.config(APP, {"volume-size": "1G"})
+        wait_for_volumes(cluster, 1024)
+        assert cluster.pod_ids(0, 1, 2) == pods
+        assert "volume-size" not in cluster.run("status")["advice"]
+
+        model.add_unit(APP)
+        wait_for_limits(cluster, ["1024Mi"] * 4)
+        wait_for_volumes(cluster, 1024)
+
+        model.recreate_statefulset(APP)
+        wait_for_limits(cluster, ["1024Mi"] * 4)
+        cluster.settle()
+        assert cluster.pod_ids(0, 1, 2) == pods
+
+
+def test_memory_that_the_nodes_cannot_hold_is_corrected_with_the_option(tmp_path: Path):
+    with sized("size-nodes", tmp_path, {}, node_memory_mb=4096) as cluster:
+        form_with_trust(cluster, 3)
+        pods = cluster.pod_ids(0, 1)
+        cluster.model.config(APP, {"memory": "8G"})
+        cluster.wait_for_status(APP, "blocked", f"No node has memory=8G for {APP}/2", ROLL_LIMIT_S)
+        cluster.model.config(APP, {"memory": ""})
+        wait_for_limits(cluster, [None] * 3)
+        cluster.settle()
+        assert cluster.pod_ids(0, 1) == pods
+
+        # The node holds one such pod, but not two.
+        cluster.model.config(APP, {"memory": "2G"})
+        cluster.wait_for_status(APP, "blocked", f"No node has memory=2G for {APP}/1", ROLL_LIMIT_S)
+        cluster.model.config(APP, {"memory": "1G"})
+        wait_for_limits(cluster, ["1024Mi"] * 3)
+        cluster.settle()
+
+
+def test_more_memory_heals_units_whose_data_exceeds_the_limit(tmp_path: Path):
+    with sized("size-oom", tmp_path, {"memory": "256M", "maxmemory": "0"}) as cluster:
+        form_with_trust(cluster, 3)
+        # Every unit gets more data in its files than it can load.
+        commands = "".join(
+            f"*4\r\n$8\r\nSETRANGE\r\n$3\r\n{n}\r\n$7\r\n1000000\r\n$1\r\nx\r\n"
+            for n in range(100, 400)
+        )
+        append = (
+            'cd /var/lib/redis/appendonlydir; f=appendonly.aof.99.incr.aof; printf %s "$1" >$f; '
+            "chown --reference=. $f; echo file $f seq 99 type i >>appendonly.aof.manifest"
+        )
+        for unit in cluster.units():
+            done = cluster.model.exec(unit, "redis", ["sh", "-c", append, "sh", commands])
+            assert not done.stderr
+        primary = cluster.primary()
+        for unit in sorted(cluster.units(), key=lambda unit: unit != primary):
+            cluster.model.oom(unit, "redis")
+        cluster.wait_for_status(APP, "blocked", "out of memory", ROLL_LIMIT_S)
+
+        cluster.model.config(APP, {"memory": "1G"})
+        wait_for_limits(cluster, ["1024Mi"] * 3)
+        cluster.settle()
+        assert cluster.ask(cluster.primary(), "redis", "EXISTS 100 399") == ["2"]
+
+
+def test_full_volumes_that_grow_only_at_a_restart(tmp_path: Path):
+    with sized("size-restart", tmp_path, {}, storage_mb=64, expansion="restart") as cluster:
+        form_with_trust(cluster, 3)
+        fill_volumes(cluster)
+        cluster.model.config(APP, {"volume-size": "256M"})
+        cluster.wait_for_status(APP, "blocked", "Growing the volume of")
+        cluster.until(lambda: [] if cluster.rolling() else ["no pod restarts"], 600)
+        wait_for_volumes(cluster, 256)
+
+
+def test_refused_sizes_leave_a_single_unit_alone(tmp_path: Path):
+    config = {"persistence": "none", "maxmemory": "10%"}
+    with sized("size-alone", tmp_path, config, storage_mb=64, node_memory_mb=4096) as cluster:
+        model = cluster.model
+
+        def refused(values: dict[str, str], text: str) -> None:
+            model.config(APP, values)
+            cluster.wait_for_status(APP, "blocked", text)
+
+        cluster.form(1)
+        add_data(cluster, 30)
+        pods = cluster.pod_ids(0)
+        refused({"memory": "256M"}, f"memory needs trust: run juju trust {APP}")
+        model.trust(APP)
+        cluster.wait_for_status(APP, "blocked", f"the data of {APP}/0 needs")
+        refused({"memory": "1G", "maxmemory": "1G"}, "maxmemory needs 1152M")
+        refused({"memory": "4G"}, "256M too much for the emptiest node")
+        refused({"memory": "2G"}, "would lose the only copy")
+
+        model.settings({"expansion": "forbidden"})
+        refused({"volume-size": "3G"}, "the storage class does not allow expansion")
+        model.settings({"expansion": "failing", "storage_quota_mb": 1024})
+        refused({"volume-size": "2G"}, "volume-size=2G: exceeded quota")
+        refused({"volume-size": "1G"}, "the pool has no space left")
+        assert cluster.pod_ids(0) == pods
+
+        model.settings({"expansion": "online"})
+        model.config(APP, {"volume-size": "512M", "persistence": "fast"})
+        wait_for_limits(cluster, ["2048Mi"])
+        wait_for_volumes(cluster, 512)

@@ -1,0 +1,63 @@
+# Copyright 2026 The redis-k8s Authors
+# See LICENSE file for licensing details.
+
+"""The statuses for what the pod agent does near the memory limit."""
+
+from dataclasses import replace
+
+import ops
+import pytest
+
+import constants as c
+import messages
+from core.values.pod import MemoryReport, SyncDelay
+from decisions import health, plan, redis_config
+from errors import ErrorKind
+from loop import status
+from tests.unit.support.plans import written
+from tests.unit.support.states import H0, H1, at_rest, with_redis
+
+PRIMARY = at_rest(host=H0, is_leader=False)
+LEADER = at_rest(host=H1)
+
+
+@pytest.mark.parametrize(
+    ("delay", "text"),
+    [(SyncDelay.FORK, messages.SYNC_LACKS_MEMORY), (SyncDelay.BUFFER, messages.SYNC_OVERFLOWS)],
+)
+def test_status_says_why_a_full_sync_starts_over(delay: SyncDelay, text: str):
+    steps = plan.next_steps(PRIMARY.with_pod(memory=MemoryReport(delay=delay)))
+    (published,) = written(steps, c.SHORTAGE_KEY)
+    synced = replace(LEADER, shortages={H0: published})
+    assert health.failing_primary(synced) is None
+    assert [*status.app_statuses(synced), *status.unit_statuses(synced)] == [
+        ops.ActiveStatus()
+    ] * 2
+
+    waiting = with_redis(synced, h1=replace(synced.redis[H1], link_up=False))
+    loading = replace(with_redis(synced, h1=None), redis_refusals={H1: ErrorKind.LOADING})
+    text = text.format(unit="redis-k8s/0")
+    for state in (waiting, loading):
+        assert next(status.unit_statuses(state)) == ops.WaitingStatus(text)
+        assert text in next(status.app_statuses(state)).message
+
+
+def test_lowered_maxmemory_is_noted_and_not_set_back():
+    lowered = replace(PRIMARY.redis[H0], settings={**PRIMARY.redis[H0].settings, "maxmemory": "9"})
+    state = with_redis(PRIMARY, h0=lowered).with_pod(memory=MemoryReport(is_lowered=True))
+    config = replace(state.config, settings=(*state.config.settings, ("maxmemory", "1000")))
+    state = replace(state, config=config)
+    assert redis_config.due(state) == {}
+    assert [*status.unit_statuses(state)] == [ops.ActiveStatus(messages.MAXMEMORY_LOWERED)]
+
+    manual = state.with_pod(memory=MemoryReport(is_manual=True))
+    text = messages.BY_HAND.format(settings="maxmemory 9")
+    assert [*status.unit_statuses(manual)] == [ops.ActiveStatus(text)]
+
+
+def test_writes_refused_at_a_lowered_maxmemory_name_the_container():
+    full = replace(PRIMARY.redis[H0], is_full=True)
+    state = with_redis(PRIMARY, h0=full).with_pod(memory=MemoryReport(is_lowered=True))
+    (published,) = written(plan.next_steps(state), c.SHORTAGE_KEY)
+    leader = with_redis(replace(LEADER, shortages={H0: published}), h0=full)
+    assert next(status.app_statuses(leader)) == ops.BlockedStatus(messages.CONTAINER_FULL)

@@ -1,0 +1,175 @@
+# Copyright 2026 The redis-k8s Authors
+# See LICENSE file for licensing details.
+
+"""The application status when units are unreachable or lack the data."""
+
+from dataclasses import replace
+
+import ops
+import pytest
+
+import messages
+from actions import overview
+from core.state import ClusterState
+from core.steps import Requeue
+from core.values.nodes import Progress
+from core.values.pod import PodView
+from decisions import plan, redundancy
+from errors import ErrorKind
+from loop import status
+from tests.unit.support.states import (
+    APP,
+    H0,
+    H1,
+    H2,
+    H4,
+    all_sentinels,
+    at_rest,
+    replica,
+    with_redis,
+    with_sentinels,
+)
+
+
+def lose(size: int, *numbers: int, is_noticed: bool = True) -> ClusterState:
+    state = at_rest(size)
+    lost = {state.planned[number] for number in numbers}
+    known = state.own_sentinel.replicas
+    replicas = tuple(replace(each, down=is_noticed and each.host in lost) for each in known)
+    silent = {f"h{number}": None for number in numbers}
+    return all_sentinels(with_sentinels(with_redis(state, **silent), **silent), replicas=replicas)
+
+
+@pytest.mark.parametrize(
+    ("size", "numbers", "text"),
+    [
+        (3, [2], messages.NO_REDUNDANCY),
+        (4, [1], messages.NO_REDUNDANCY),
+        (5, [2], messages.DEGRADED),
+        (5, [2, 4], messages.NO_REDUNDANCY),
+    ],
+)
+def test_status_names_missing_units_and_remaining_redundancy(
+    size: int, numbers: list[int], text: str
+):
+    units = ", ".join(f"{APP}/{number}" for number in numbers)
+    shown = list(status.app_statuses(lose(size, *numbers)))
+    assert shown == [ops.ActiveStatus(f"{text}: no answer from {units}")]
+
+
+def test_unit_is_not_missing_until_sentinel_reports_it():
+    assert redundancy.note(lose(3, 2, is_noticed=False)) is None
+
+
+def test_reachable_unit_is_not_missing():
+    assert redundancy.note(replace(lose(3, 2), redis=at_rest().redis)) is None
+    loading = replace(lose(3, 2), redis_refusals={H2: ErrorKind.LOADING})
+    assert redundancy.note(loading) == f"Degraded: waiting for {APP}/2 to sync"
+
+
+SYNCING = replica(H0, link_up=False, priority=0)
+WRITING_AOF = replica(H0, priority=0, is_rewriting_aof=True)
+RECONNECTING = replica(H0, link_up=False)
+ALONE = f"Degraded, only {APP}/0 has the data"
+
+
+@pytest.mark.parametrize(
+    ("state", "text", "is_syncing"),
+    [
+        (at_rest(1), "", False),
+        (with_redis(at_rest(), h1=RECONNECTING, h2=RECONNECTING), "", False),
+        (with_redis(at_rest(), h2=SYNCING), f"Degraded: waiting for {APP}/2 to sync", True),
+        (with_redis(at_rest(), h2=WRITING_AOF), f"Degraded: {APP}/2 cannot take over yet", True),
+        (
+            with_redis(at_rest(), h2=replica(H0, priority=0)),
+            f"Degraded: {APP}/2 cannot take over yet",
+            False,
+        ),
+        (
+            with_redis(at_rest(), h1=SYNCING, h2=SYNCING),
+            f"{ALONE}: waiting for {APP}/1, {APP}/2 to sync",
+            True,
+        ),
+        (
+            with_redis(lose(3, 1), h2=SYNCING),
+            f"{ALONE}: no answer from {APP}/1; waiting for {APP}/2 to sync",
+            True,
+        ),
+        (with_redis(at_rest(2), h1=SYNCING), f"{ALONE}: waiting for {APP}/1 to sync", True),
+    ],
+)
+def test_status_names_units_that_lack_the_data(state: ClusterState, text: str, is_syncing: bool):
+    assert list(status.app_statuses(state)) == [ops.ActiveStatus(text)]
+    assert len(text) <= 120
+    assert redundancy.is_syncing(state) == is_syncing
+
+
+def test_other_status_also_says_that_only_one_unit_has_the_data():
+    state = with_redis(at_rest(), h1=SYNCING, h2=SYNCING)
+    state = replace(state, config=replace(state.config, problem="Invalid option"))
+    expected = ops.BlockedStatus(f"Invalid option; only {APP}/0 has the data")
+    assert list(status.app_statuses(state)) == [expected]
+
+    state = replace(state, config=replace(state.config, problem="x" * 100))
+    assert next(status.app_statuses(state)).message.startswith(f"only {APP}/0 has the data; x")
+
+
+def test_no_unit_is_called_the_only_copy_without_a_primary():
+    assert redundancy.only_copy_warning(with_redis(at_rest(), h0=None, h1=SYNCING)) is None
+
+
+@pytest.mark.parametrize(
+    ("view", "loading", "text"),
+    [
+        (SYNCING, None, f"waiting for {APP}/0 to send the data"),
+        (
+            replace(SYNCING, progress=Progress(received_bytes=5 * 2**20)),
+            None,
+            "receiving the data, 5 MiB so far",
+        ),
+        (None, Progress(keys=1200), "loading the data, 1,200 of 5,000 keys"),
+        (None, Progress(keys=1200, loaded_percent=24), "loading the data, 24%"),
+        (
+            replace(WRITING_AOF, progress=Progress(fork_percent=40)),
+            None,
+            "in sync, writing its append-only file, 40%",
+        ),
+    ],
+)
+def test_status_action_shows_progress_of_a_sync(view, loading, text):
+    assert overview.sync_results(at_rest()) == {}
+    state = with_redis(at_rest(), h0=replace(at_rest().redis[H0], key_count=5000), h2=view)
+    state = replace(state, loading={H2: loading} if loading else {})
+    assert overview.sync_results(state) == {"sync": f"{APP}/2: {text}"}
+
+
+def test_unit_that_never_started_is_being_added():
+    known = tuple(each for each in at_rest().own_sentinel.replicas if each.host == H1)
+    state = all_sentinels(with_redis(at_rest(), h2=None), replicas=known)
+    adding = f"Adding units: waiting for {APP}/2 to start"
+    assert redundancy.note(state) == adding
+    assert Requeue(messages.WHY_NOT_COMPLETE) in plan.next_steps(state)
+    assert redundancy.note(replace(state, not_joined=frozenset({H2}))) == adding
+
+
+def test_lost_unit_is_reported_during_scale_up():
+    # Sentinels may still list unit 4 from before a scale-down.
+    state = replace(lose(5, 2, 4), not_joined=frozenset({H4}))
+    assert redundancy.note(state) == (
+        f"Degraded, cannot survive another failure: no answer from {APP}/2; "
+        f"Adding units: waiting for {APP}/4 to start"
+    )
+
+
+def test_unit_that_only_other_sentinels_know_is_lost():
+    state = lose(3, 2)
+    new = replace(state.own_sentinel, replicas=state.own_sentinel.replicas[:1])
+    assert redundancy.note(with_sentinels(state, h0=new)).startswith("Degraded")
+
+
+def test_leader_in_new_pod_reports_that_it_waits_for_its_redis():
+    new_pod = replace(lose(3), pod=PodView(), queried_all=False, redis={}, sentinels={})
+    assert redundancy.note(new_pod) == "Degraded: waiting for Redis to start on redis-k8s/0"
+    state = lose(3, 1)
+    started = replace(with_sentinels(state, h1=state.own_sentinel), host=H1)
+    assert redundancy.note(started) == "Degraded: waiting for Redis to start on redis-k8s/1"

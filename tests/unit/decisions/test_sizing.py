@@ -1,0 +1,97 @@
+# Copyright 2026 The redis-k8s Authors
+# See LICENSE file for licensing details.
+
+"""The options ``memory`` and ``volume-size``, their statuses, and the advice of ``status``."""
+
+import json
+import re
+from dataclasses import replace
+from pathlib import Path
+
+import pytest
+
+from core.parsers.options import OPTIONS, Config
+from core.state import ClusterState
+from core.values.maintenance import MaintenanceView, SharedNode
+from decisions import advice, client_access, sizing
+from tests.unit.support.states import H0, at_rest, with_redis
+from workload import agent_reports
+
+GIB = 1 << 30
+AGENT = Path(__file__).parents[3] / "agent/internal/k8s/maintenance/size.go"
+
+
+def reported(**report: object) -> ClusterState:
+    view = agent_reports.maintenance(json.dumps({"forbidden": False, **report}))
+    return replace(at_rest(), config=Config(memory_bytes=GIB, volume_bytes=GIB), maintenance=view)
+
+
+@pytest.mark.parametrize("name", ["memory", "volume-size"])
+def test_sizes_are_read_as_people_type_them(name: str):
+    read = OPTIONS[name].read
+    typed = ("8G", "8Gi", "8GiB", "8192M", " 8 gb ", 8 * GIB)
+    assert set(map(read, typed)) == {str(8 * GIB)}
+    assert (read(""), read("1.1G")) == ("", str(1127 << 20))
+    assert set(map(read, ("8", "0", "127M", "60%", "-1G", "1,500M", "9999T", "big"))) == {None}
+
+
+def test_every_cause_of_the_agent_has_one_status():
+    causes = re.findall(r'Cause = "(.+?)"', AGENT.read_text())
+    assert causes
+    for cause in causes:
+        state = reported(memory={"wanted": GIB, "cause": cause})
+        assert bool(sizing.blocked_status(state)) != bool(sizing.progress_status(state)), cause
+
+
+def test_refusal_has_the_figures_until_the_option_changes():
+    report = {"wanted": GIB, "cause": "below-data", "pod": "redis-k8s-1", "bytes": 1344 << 20}
+    state = reported(memory=report)
+    text = "memory=1G is not applied: the data of redis-k8s/1 needs 1344M"
+    assert sizing.blocked_status(state) == text
+    assert sizing.blocked_status(replace(state, config=Config(memory_bytes=2 * GIB))) is None
+
+
+def test_rejected_pod_explains_other_faults():
+    report = {"wanted": GIB, "cause": "rejected", "pod": "redis-k8s-2", "detail": "why"}
+    text = "Kubernetes rejects the pod of redis-k8s/2 with memory=1G: why"
+    assert sizing.pod_down_status(reported(memory=report)) == text
+
+
+def test_trust_is_needed_only_with_an_option():
+    state = reported(forbidden=True)
+    assert "juju trust redis-k8s --scope=cluster" in str(sizing.blocked_status(state))
+    assert sizing.blocked_status(replace(state, config=Config())) is None
+
+
+def test_unit_goes_by_the_file_system_when_its_claim_has_grown():
+    note = sizing.unit_note(reported().with_volume(size_bytes=GIB // 2))
+    assert note == "The file system has 512M, less than volume-size=1G"
+    assert sizing.unit_note(reported().with_volume(size_bytes=974 << 20)) is None
+
+
+def test_application_that_meets_the_checklist_gets_no_advice():
+    schedules = dict.fromkeys(("backup-schedule", "backup-verify-schedule"), "0 0 * * *")
+    state = replace(at_rest(), config=Config(accepted=schedules))
+    state = state.with_pod(redis=replace(state.pod.redis, memory_bytes=GIB))
+    assert advice.action_results(state, has_store=True) == {}
+
+
+def test_each_unmet_item_has_its_command(monkeypatch: pytest.MonkeyPatch):
+    monkeypatch.setattr(client_access, "anonymous_apps", lambda _: ("shop",))
+    state = at_rest().with_volume(size_bytes=GIB)
+    state = with_redis(state, h0=replace(state.redis[H0], settings={"maxmemory": str(3 * GIB)}))
+    node = SharedNode("node-0", ("redis-k8s-0", "redis-k8s-1"), is_only_node=False)
+    view = MaintenanceView(is_forbidden=True, shared_node=node)
+    state = replace(state, planned=state.planned[:2], maintenance=view)
+    lines = advice.action_results(state, has_store=False)["advice"].splitlines()
+    assert [line.partition(": juju ")[2].partition(" $")[0] for line in lines] == [
+        "scale-application redis-k8s 3",
+        "set-constraints redis-k8s",
+        "trust redis-k8s --scope=cluster",
+        "config redis-k8s memory=8G",
+        "config redis-k8s volume-size=15G",
+        "integrate redis-k8s s3-integrator",
+        "config redis-k8s backup-schedule=daily",
+        "config redis-k8s backup-verify-schedule=daily",
+        "config redis-k8s applications-without-password=none",
+    ]
