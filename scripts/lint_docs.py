@@ -103,15 +103,14 @@ def _check_sources(root: Path) -> Iterator[str]:
 
 
 def _check_interface(root: Path) -> Iterator[str]:
-    """Check that the manual lists every action, option default and base of the charm."""
+    """Check that the manual lists every action, option and base of the charm."""
     manual = "\n".join(page.read_text() for page in manual_pages(root))
     rows = [f"| `{name}`" for name in yaml.safe_load((root / "actions.yaml").read_text())]
-    for name, option in yaml.safe_load((root / "config.yaml").read_text())["options"].items():
-        default = str(option.get("default", "–"))
-        rows.append(
-            f"| `{name}` | {default.lower() if option['type'] == 'boolean' else default} |"
-        )
     yield from (f"docs: missing table row {row}" for row in rows if row not in manual)
+    section = manual.partition("\n## Options\n")[2].partition("\n#")[0]
+    for name in yaml.safe_load((root / "config.yaml").read_text())["options"]:
+        if f"`{name}`" not in section:
+            yield f"docs: the section Options lacks `{name}`"
     platforms = yaml.safe_load((root / "charmcraft.yaml").read_text())["platforms"]
     bases = {name.partition(":")[0] for name in platforms}
     for base in sorted(bases ^ set(re.findall(r"`(ubuntu@[0-9.]+)`", manual))):

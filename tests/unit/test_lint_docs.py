@@ -9,7 +9,7 @@ from scripts import lint_docs
 
 PROJECT = {
     "README.md": "[Terms](docs/terms.md#glossary), `make bench-all`, `ubuntu@24.04`, `master`\n"
-    "| `save` |\n| `tls` | false |\n",
+    "| `save` |\n## Options\n`tls`\n",
     "docs/terms.md": "# Glossary\n| term | meaning |\n| fence | x |\n",
     "src/alerts.rules": "runbook: docs/terms.md#glossary\n",
     "Makefile": "bench bench-all: setup\n",
@@ -33,7 +33,7 @@ PROJECT = {
         ("docs/orphan.md", "# Orphan", "not reachable"),
         ("src/alerts.rules", "docs/terms.md#gone", "src/alerts.rules: broken link"),
         ("actions.yaml", "restore: {}", "| `restore`"),
-        ("config.yaml", "  hz: {type: int, default: 10}", "| `hz` | 10 |"),
+        ("config.yaml", "  hz: {type: int, default: 10}", "Options lacks `hz`"),
     ],
 )
 def test_each_mistake_is_reported_once(tmp_path: Path, file: str, addition: str, problem: str):
