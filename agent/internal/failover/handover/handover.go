@@ -260,7 +260,7 @@ func (h *Handover) finish(ctx context.Context, primary string, held *hold) {
 		if !isDemoted.Swap(true) {
 			errlog.Warn(h.redis.Demote(ctx, primary), "handover: the old primary cannot be demoted")
 			if h.redis.IsReplica(ctx) {
-				h.resumeWrites(ctx)
+				h.resumeWrites(ctx, h.redis.SetGuard)
 			}
 		}
 	}
@@ -380,7 +380,7 @@ func (h *Handover) abort(ctx context.Context, cause error) error {
 	if !h.pausedAt.IsZero() && poll.Since(h.pausedAt) > h.cluster.Pause() && h.mayBeReplaced(ctx) {
 		h.savedGuard = config.StartGuard
 	}
-	h.resumeWrites(ctx)
+	h.resumeWrites(ctx, h.redis.RestoreGuard)
 	return cause
 }
 
@@ -397,7 +397,7 @@ func (h *Handover) mayBeReplaced(ctx context.Context) bool {
 	return len(sentinels) == len(c.Peers) || slices.ContainsFunc(sentinels, hasBegun)
 }
 
-// pauseWrites suspends the old primary. A fence that was raised since this attempt began is kept for resumeWrites.
+// pauseWrites suspends the old primary. A fence that this replaces is kept for resumeWrites.
 func (h *Handover) pauseWrites(ctx context.Context) error {
 	fence, err := h.redis.SuspendOverFence(ctx)
 	if node.IsTimeout(err) && h.mayBeReplaced(ctx) {
@@ -409,9 +409,9 @@ func (h *Handover) pauseWrites(ctx context.Context) error {
 
 // resumeWrites unpauses the old primary and restores the settings that the handover changed. If a request fails, the agent in
 // the old primary's pod cleans up later.
-func (h *Handover) resumeWrites(ctx context.Context) {
+func (h *Handover) resumeWrites(ctx context.Context, setGuard func(context.Context, int) error) {
 	if !h.pausedAt.IsZero() {
-		errlog.Warn(h.redis.SetGuard(ctx, h.savedGuard), "handover: the write guard cannot be restored")
+		errlog.Warn(setGuard(ctx, h.savedGuard), "handover: the write guard cannot be restored")
 		errlog.Warn(h.redis.Resume(ctx), "handover: writes cannot be unpaused")
 	}
 	errlog.Warn(h.redis.Set(ctx, config.PingSetting, config.PingSeconds), "handover: the PINGs to the replicas cannot be resumed")

@@ -51,6 +51,13 @@ func TestScriptsOfRacesWithAHandover(t *testing.T) {
 			})(w, a, b, c)
 			w.require(a.redis.guard == config.StartGuard && !a.redis.isPaused(), "it refuses writes")
 		}},
+		{"a failed handover keeps a fence that a Sentinel raised during its pause", three, func(w *world, a, b, c *unit) {
+			a.agent.isSuspended = true
+			w.before("FAILOVER", func() { a.redis.guard, c.sentinel.servers[b.id].priority = config.FailoverGuard, 0 })
+			a.handOver(a, b.host)
+			w.untilEvent("the handover has failed")
+			w.require(a.redis.guard == config.FailoverGuard && !a.redis.isPaused(), "it refuses writes")
+		}},
 		{"a long pause leaves a fence although a Sentinel is silent", three, func(w *world, a, b, c *unit) {
 			changeAtPause(func(a, b, c *unit) { b.frozenUntil = w.lasting(10 * second) })(w, a, b, c)
 			w.require(a.setAt(config.GuardSetting, 1) < 0, "the guard is not restored")

@@ -49,6 +49,18 @@ func (r Redis) SuspendOverFence(ctx context.Context) (fence int, err error) {
 	return guard, err
 }
 
+// RestoreGuard undoes the fence of Suspend. It keeps one that a Sentinel or a read-only application has raised since.
+func (r Redis) RestoreGuard(ctx context.Context, guard int) error {
+	if guard >= config.StartGuard {
+		return r.SetGuard(ctx, guard)
+	}
+	epoch, err := r.StandbyEpoch(ctx)
+	if err != nil || epoch.IsReadOnly() {
+		return err
+	}
+	return r.ChangeGuard(ctx, &topology.Redis{Guard: config.StartGuard, StandbyEpoch: epoch}, guard)
+}
+
 // Resume ends CLIENT PAUSE and restores min-replicas-max-lag, so that Redis enforces min-replicas-to-write again.
 func (r Redis) Resume(ctx context.Context) error {
 	return r.Do(ctx, ConfigSet(config.MaxLagSetting, r.cluster.MaxLag), Unpause())
