@@ -205,7 +205,7 @@ func TestLastUnitWithoutPersistenceWaitsAMinuteForSilentDepartingUnits(t *testin
 	u.Process, u.Redis, u.Volume.Data = Process{}, topology.Redis{}, topology.NoData
 	u.others = topology.Survey{Sentinels: []topology.Sentinel{reports(a, a)}}
 	u.expect()
-	u.now = u.now.Add(departingCopyWait)
+	u.now = u.now.Add(copyWait)
 	u.expect(StartPrimary)
 }
 

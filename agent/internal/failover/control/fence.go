@@ -113,7 +113,7 @@ func (t *tick) checkPartition() bool {
 	if isPartitioned(c, own, 1) || hasLostReplicas(c, own, 1) && !hasLost {
 		t.again(soon)
 	}
-	return isPartitioned(c, own, own.DownAfterMS/2)
+	return isPartitioned(c, own, own.DownAfterMS/2) || t.hasLostThirdUnit(own)
 }
 
 // checkStalledFailover reports whether a Sentinel that was silent when the fence was lowered is back, and still fails over. It goes

@@ -12,8 +12,8 @@ import (
 // sentinelRetry is how long Sentinel waits before it repeats an aborted failover: twice its failover-timeout.
 const sentinelRetry = 8 * time.Second
 
-// departingCopyWait is how long the last unit without persistence waits for silent departing units, which may have the data.
-const departingCopyWait = time.Minute
+// copyWait is how long a single unit without persistence waits for joining or silent departing units, which may have the data.
+const copyWait = time.Minute
 
 // start chooses the role of a Redis that is not running. Normally it becomes the primary only if it has its data and a majority
 // of the Sentinels names it. The Sentinels of departing units do not count towards the majority.
@@ -133,10 +133,13 @@ func (t *tick) startWithoutData(data topology.Data, sentinels []topology.Sentine
 	c := t.Cluster
 	isAlone := c.IsSingleUnit() && len(sentinels) == 1
 	aloneFor := t.Memory.alone.measure(isAlone, t.now)
+	// Sentinel finds a new unit before the hook that lists it has run.
+	isJoining := func(r topology.KnownNode) bool { return r.IsUp() && c.IsUnit(r.Host) }
+	mayHaveCopy := len(c.Leaving) > 0 || isAlone && slices.ContainsFunc(sentinels[0].Replicas, isJoining)
 	switch executors := executorsToYield(c, sentinels); {
 	case data == topology.NoData && t.Volume.MayStartEmpty:
 		t.startAsPrimary(StartPrimary, "the first in this application")
-	case data == topology.NoData && !c.Persists() && isAlone && (len(c.Leaving) == 0 || aloneFor >= departingCopyWait):
+	case data == topology.NoData && !c.Persists() && isAlone && (!mayHaveCopy || aloneFor >= copyWait):
 		t.startAsPrimary(StartPrimary, "alone, and without persistence")
 	case len(executors) > 0 && !isDown && t.since(t.Memory.requestedAt) >= FailoverRetry:
 		t.requestFailover(executors, fmt.Sprintf("guarded start: the Sentinels name this node, which has no data that it can load (%s)", data))

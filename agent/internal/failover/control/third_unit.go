@@ -32,6 +32,27 @@ func hasThirdVoter(c *config.Cluster, own topology.Sentinel) bool {
 	return knowsThirdUnit(own)
 }
 
+// hasLostThirdUnit finds a partition by the replication links, where isPartitioned cannot: the local Sentinel is down, or the
+// third unit was cut off long after the replica. A unit that has left has closed its link; that of a partitioned one stalls.
+func (t *tick) hasLostThirdUnit(own topology.Sentinel) (hasLost bool) {
+	c, isDown := t.Cluster, own.Host == ""
+	answers := func(other topology.KnownNode) bool { return other.SilentMS < own.DownAfterMS/2 }
+	isCandidate := func(r topology.KnownNode) bool { return r.IsEligible() && slices.Contains(c.Peers, r.Host) }
+	if len(c.Peers) != 2 || slices.ContainsFunc(own.Others, answers) || !isDown && !slices.ContainsFunc(own.Replicas, isCandidate) {
+		return false
+	}
+	for _, link := range t.Redis.Replicas {
+		switch {
+		case !link.Online || !link.HasValidPort() || !c.IsUnit(link.Host):
+		case link.LagSeconds < c.MaxLag:
+			return false
+		default:
+			hasLost = hasLost || !slices.Contains(c.Peers, link.Host) || isDown && len(c.Leaving) > 0
+		}
+	}
+	return hasLost
+}
+
 // withLinkedEligible corrects the local Sentinel's view for a primary without a guard, which has nothing else to stop it. A replica
 // that fell silent with its link open may have become eligible since Sentinel's last INFO.
 func (t *tick) withLinkedEligible(replicas []topology.KnownNode) []topology.KnownNode {

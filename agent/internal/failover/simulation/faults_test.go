@@ -17,14 +17,14 @@ type fault struct {
 
 var (
 	crashRedis    = fault{"Redis crashes", step, func(u *unit, _ time.Duration) { u.killRedis() }}
+	crashSentinel = fault{"Sentinel crashes", 0, func(u *unit, _ time.Duration) { u.startSentinel() }}
 	stallSentinel = fault{"Sentinel stalls", 0, (*unit).stallSentinel}
 	losePod       = fault{"pod is lost", step, (*unit).replacePod}
 	isolatePod    = fault{"pod is isolated", untilFenced, (*unit).isolate}
 	flakiness     = fault{"replies are late or lost", 0, func(u *unit, d time.Duration) { u.flakyUntil = u.lasting(d) }}
 
 	faults = []fault{
-		crashRedis, stallSentinel, losePod, isolatePod, flakiness,
-		{"Sentinel crashes", 0, func(u *unit, _ time.Duration) { u.startSentinel() }},
+		crashRedis, stallSentinel, losePod, isolatePod, flakiness, crashSentinel,
 		{"agent crashes", step, func(u *unit, _ time.Duration) {
 			u.killRedis()
 			u.startAgent()

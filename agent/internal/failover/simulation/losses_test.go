@@ -16,7 +16,7 @@ const (
 	notYetFenced rule = "Sentinel replaces the primary before its write guard is raised"
 	queued       rule = "a frozen primary continues"
 	hidden       rule = "the Sentinel of a failover has not told the others"
-	unguarded    rule = "a partitioned primary is made the only unit, or lacks its Sentinel while a third unit joins or leaves"
+	unguarded    rule = "a partitioned primary is made the only unit"
 )
 
 // These depend on the unit that becomes the primary without the write.
@@ -73,7 +73,7 @@ func (r *redis) riskOfWrite() rule {
 		limit = untilFenced
 	}
 	switch {
-	case r.isCutOff() && r.hasThirdUnit() && (len(r.cluster.Peers) == 1 || !r.sentinel.isRunning() || r.since(r.sentinel.upSince) <= untilFenced):
+	case r.isCutOff() && r.hasThirdUnit() && r.cluster.IsSingleUnit():
 		return unguarded
 	case r.hiddenPrimary() != nil && !(r.wasHeld && r.hiddenPrimary() == r.unit), !r.wasHeld && slices.ContainsFunc(r.units, (*unit).hidesPromotion):
 		return hidden
@@ -141,9 +141,11 @@ func (r *redis) wasCutOffAsPrimary(missed *write, by *sentinel) bool {
 	return !by.isForced && by.servers[r.id].isPrimary && healedAt > missed.at
 }
 
-// startEmpty lets a primary begin without data, if no unit has any. A single unit stays one until its own hook has run.
+// startEmpty lets a primary begin without data, if no unit has any. A unit is single until its hook or its Sentinel knows another.
 func (r *redis) startEmpty() {
-	if r.isVolatile && len(r.cluster.PeersAndLeaving()) == 1 && len(r.planned) > 1 || !slices.ContainsFunc(r.units, (*unit).hasCopy) {
+	isKnown := func(u *unit) bool { return u != r.unit && u.hasCopy() && r.volume.sentinel.knowsRedis[u.id] }
+	isSingle := len(r.cluster.PeersAndLeaving()) == 1 && len(r.planned) > 1 && !slices.ContainsFunc(r.units, isKnown)
+	if r.isVolatile && isSingle || !slices.ContainsFunc(r.units, (*unit).hasCopy) {
 		for _, each := range r.writes {
 			each.atRisk = noCopy
 		}

@@ -107,6 +107,15 @@ func TestScriptsOfRareRules(t *testing.T) {
 			w.untilEvent("Sentinel drops its promotion")
 			w.settle(30*second, step)
 		}},
+		{"a single unit without persistence restarts before its hook knows a second", setup{size: 1, isVolatile: true}, func(w *world, a, b, c *unit) {
+			w.planned = hosts[:2]
+			b.startPod()
+			w.until(func() bool { return b.redis.isEligible() && a.sentinel.knowsRedis[b.id] })
+			a.killRedis()
+			a.after(5*second, a.configure)
+			w.settle(30*second, step)
+			w.require(w.lastWriter == b, "the second takes over")
+		}},
 		{"the isolated target of a handover stops accepting writes", three, func(w *world, a, b, c *unit) {
 			a.handOver(a, b.host)
 			w.until(func() bool { return w.lastWriter == b })

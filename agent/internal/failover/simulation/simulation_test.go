@@ -20,9 +20,10 @@ import (
 const fullRun = 2000
 
 var (
-	histories  = flag.Int("histories", fullRun, "number of histories; a 70th with -short")
-	firstSeed  = flag.Int("seed", 0, "seed of the first history")
-	traceLines = flag.Int("lines", 50, "length of the trace of a failure")
+	histories   = flag.Int("histories", fullRun, "number of histories; a 70th with -short")
+	firstSeed   = flag.Int("seed", 0, "seed of the first history")
+	onlyProfile = flag.String("profile", "", "skip the seeds of all other profiles")
+	traceLines  = flag.Int("lines", 50, "length of the trace of a failure")
 )
 
 // expected are events that the histories must contain. Without them, the checks would pass trivially.
@@ -76,6 +77,9 @@ func TestHistoriesKeepGuarantees(t *testing.T) {
 	}
 	seen, failed := map[string]int{}, map[string][]int{}
 	for seed := *firstSeed; seed < *firstSeed+total; seed++ {
+		if *onlyProfile != "" && profiles[seed%len(profiles)].name != *onlyProfile {
+			continue
+		}
 		w := simulate(seed)
 		for _, e := range w.events {
 			seen[e.what]++
@@ -94,8 +98,11 @@ func TestHistoriesKeepGuarantees(t *testing.T) {
 			t.Logf("%6d %s", seen[what], what)
 		}
 	}
+	if len(seen) == 0 {
+		t.Error("no history has run")
+	}
 	for _, what := range expected {
-		if total >= fullRun && seen[what] == 0 {
+		if total >= fullRun && *onlyProfile == "" && seen[what] == 0 {
 			t.Errorf("no history contains %q", what)
 		}
 	}
@@ -107,7 +114,7 @@ func runInProcesses(t *testing.T, total, parts int) {
 	var children []*exec.Cmd
 	for i := range parts {
 		from, to := total*i/parts, total*(i+1)/parts
-		child := exec.CommandContext(t.Context(), os.Args[0], "-test.run", t.Name(),
+		child := exec.CommandContext(t.Context(), os.Args[0], "-test.run", t.Name(), "-profile", *onlyProfile,
 			"-seed", strconv.Itoa(*firstSeed+from), "-histories", strconv.Itoa(to-from), "-lines", strconv.Itoa(*traceLines))
 		child.Env, child.Stdout, child.Stderr = append(os.Environ(), "GOMAXPROCS=1"), &outputs[i], &outputs[i]
 		if err := child.Start(); err != nil {

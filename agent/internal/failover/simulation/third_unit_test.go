@@ -2,7 +2,7 @@ package simulation
 
 import "testing"
 
-// thirdUnit isolates the primary while the application goes from two units to three, or back.
+// thirdUnit isolates the primary while the application goes from two units to three, or back. Its Sentinel may fail too.
 func thirdUnit(w *world) {
 	size := len(w.planned)
 	if size != 2 && size != 3 || w.hasQuorum {
@@ -11,6 +11,10 @@ func thirdUnit(w *world) {
 	}
 	w.scale(5 - size)
 	w.runFor(w.upTo(6 * second))
+	if w.chance(50) {
+		w.lastWriter.suffer(oneOf(w, stallSentinel, crashSentinel))
+		w.runFor(w.upTo(second))
+	}
 	w.lastWriter.suffer(isolatePod)
 	w.settle(30*second, untilGuarded)
 }
@@ -66,11 +70,31 @@ func TestScriptsOfAThirdUnit(t *testing.T) {
 			a.isolate(15 * second)
 			w.settle(30*second, untilFenced)
 		}},
+		{"the primary is isolated without its Sentinel while it leaves", three, func(w *world, a, b, c *unit) {
+			a.stallSentinel(30 * second)
+			w.scale(2)
+			w.until(func() bool { return a.redis.guard == 0 })
+			a.isolate(25 * second)
+			w.settle(30*second, untilGuarded)
+		}},
+		{"it leaves, and changes sides to a replica that was isolated", three, func(w *world, a, b, c *unit) {
+			w.lasting(10 * second)
+			w.scale(2)
+			w.runFor(3 * second)
+			b.isolate(40 * second)
+			w.runFor(15 * second)
+			b.isolate(0)
+			a.isolate(25 * second)
+			w.runFor(untilGuarded)
+			w.require(!a.redis.acceptsWrites(), "the primary refuses writes")
+		}},
 		{"it leaves while the replica is down", three, func(w *world, a, b, c *unit) {
 			b.replacePod(60 * second)
 			w.runFor(10 * second)
 			w.scale(2)
 			w.runFor(5 * second)
+			c.killRedis() // Its last hook stops Redis, which closes the link.
+			w.runFor(2 * step)
 			c.killPod()
 			refuses := func() bool { return !a.redis.acceptsWrites() }
 			w.require(!w.runUntil(10*second, refuses), "the primary accepts writes before its last hook")
