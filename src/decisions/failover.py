@@ -247,6 +247,8 @@ def revive_steps(state: ClusterState, primary: str) -> Iterator[s.Step]:
         yield s.Requeue(messages.WHY_DEPARTING_COPY.format(unit=state.units(departing)))
     elif is_suspended and eligible:
         yield s.ForceFailover(eligible)
+    elif _may_lack_guard(state, primary):
+        yield s.Requeue(messages.WHY_UNGUARDED.format(unit=state.unit(primary)))
     elif waited_ms < REVIVE_AFTER_MS:
         if not eligible:
             yield s.Requeue(messages.WHY_NO_OTHER)
@@ -254,6 +256,17 @@ def revive_steps(state: ClusterState, primary: str) -> Iterator[s.Step]:
         yield from _promote_newest_data(state, state.leaving)
     else:
         yield s.ForceFailover(eligible)
+
+
+def _may_lack_guard(state: ClusterState, primary: str) -> bool:
+    """Whether the primary's pod has been silent since the application had two units or fewer.
+
+    It then has no write guard, and may still accept writes across a network partition.
+    """
+    pair, added = state.planned[:2], state.planned[2:]
+    if not (state.initialised and added and primary in pair) or primary in state.sentinels:
+        return False
+    return not any(primary in state.sentinels[h].others for h in added if h in state.sentinels)
 
 
 def departing_copy_steps(state: ClusterState) -> Iterator[s.Step]:

@@ -53,7 +53,7 @@ def fingerprint(state: ClusterState) -> str:
         parts = (*parts, state.setup.recorded, state.setup.guarantees)
     if state.standby.term or state.standby.source:
         parts = (*parts, state.standby.term, standby.agent_source(state))
-    if state.failover_quorum.activation:
+    if state.failover_quorum.activation or state.leaving:
         parts = (*parts, _quorum_activation(state), sorted(state.leaving))
     passwords = [
         (entry.name, entry.digests, entry.rights)

@@ -65,6 +65,17 @@ def test_units_with_data_are_permitted_after_timeout():
     }
 
 
+def test_primary_of_two_is_not_replaced_by_adding_a_unit_until_its_pod_answers():
+    state = after_outage(REVIVE_AFTER_MS)
+    state = with_sentinels(state, h2=replace(state.sentinels[H2], others=frozenset({H1})))
+    assert acting_steps(state) == ()
+    assert "waiting for the pod of redis-k8s/0, since it may still accept writes" in reasons(state)
+    pod_is_back = with_sentinels(
+        state, h0=replace(state.sentinels[H1], others=frozenset({H1, H2}))
+    )
+    assert acting_steps(pod_is_back) == (AllowPromotion((H1, H2)),)
+
+
 def test_volumes_are_ignored_without_persistence():
     state = replace(after_outage(REVIVE_AFTER_MS), config=Config(persistence="none"))
     assert promotion_request(state, (H1, H2))["dataTimes"] == {}

@@ -184,6 +184,11 @@ def test_fingerprint_changes_with_file_inputs(changes):
     assert pod_files.fingerprint(replace(STATE, **changes)) != pod_files.fingerprint(STATE)
 
 
+def test_fingerprint_changes_once_a_departing_unit_is_gone():
+    before = replace(STATE, leaving=frozenset({"redis-k8s-3"}))
+    assert pod_files.fingerprint(before) != pod_files.fingerprint(STATE)
+
+
 @pytest.mark.parametrize(
     "changes",
     [

@@ -134,7 +134,7 @@ func (t *tick) startWithoutData(data topology.Data, sentinels []topology.Sentine
 	isAlone := c.IsSingleUnit() && len(sentinels) == 1
 	aloneFor := t.Memory.alone.measure(isAlone, t.now)
 	// Sentinel finds a new unit before the hook that lists it has run.
-	isJoining := func(r topology.KnownNode) bool { return r.IsUp() && c.IsUnit(r.Host) }
+	isJoining := func(r topology.KnownNode) bool { return r.Host != c.Host && c.IsUnit(r.Host) }
 	mayHaveCopy := len(c.Leaving) > 0 || isAlone && slices.ContainsFunc(sentinels[0].Replicas, isJoining)
 	switch executors := executorsToYield(c, sentinels); {
 	case data == topology.NoData && t.Volume.MayStartEmpty:

@@ -38,7 +38,9 @@ func (t *tick) hasLostThirdUnit(own topology.Sentinel) (hasLost bool) {
 	c, isDown := t.Cluster, own.Host == ""
 	answers := func(other topology.KnownNode) bool { return other.SilentMS < own.DownAfterMS/2 }
 	isCandidate := func(r topology.KnownNode) bool { return r.IsEligible() && slices.Contains(c.Peers, r.Host) }
-	if len(c.Peers) != 2 || slices.ContainsFunc(own.Others, answers) || !isDown && !slices.ContainsFunc(own.Replicas, isCandidate) {
+	isGrowing := isDown && len(c.Peers) > 2 && t.Redis.Guard == 0
+	mayBeReplaced := isDown || !slices.ContainsFunc(own.Others, answers) && slices.ContainsFunc(own.Replicas, isCandidate)
+	if !mayBeReplaced || len(c.Peers) != 2 && !isGrowing {
 		return false
 	}
 	for _, link := range t.Redis.Replicas {
@@ -47,7 +49,7 @@ func (t *tick) hasLostThirdUnit(own topology.Sentinel) (hasLost bool) {
 		case link.LagSeconds < c.MaxLag:
 			return false
 		default:
-			hasLost = hasLost || !slices.Contains(c.Peers, link.Host) || isDown && len(c.Leaving) > 0
+			hasLost = hasLost || !slices.Contains(c.Peers, link.Host) || isDown && len(c.Leaving) > 0 || isGrowing
 		}
 	}
 	return hasLost

@@ -111,8 +111,9 @@ func TestScriptsOfRareRules(t *testing.T) {
 			w.planned = hosts[:2]
 			b.startPod()
 			w.until(func() bool { return b.redis.isEligible() && a.sentinel.knowsRedis[b.id] })
+			b.isolate(4 * second)
 			a.killRedis()
-			a.after(5*second, a.configure)
+			a.after(8*second, a.configure)
 			w.settle(30*second, step)
 			w.require(w.lastWriter == b, "the second takes over")
 		}},

@@ -77,6 +77,25 @@ func TestScriptsOfAThirdUnit(t *testing.T) {
 			a.isolate(25 * second)
 			w.settle(30*second, untilGuarded)
 		}},
+		{"the primary is isolated without its Sentinel while it leaves without a link", three, func(w *world, a, b, c *unit) {
+			a.stallSentinel(30 * second)
+			w.scale(2)
+			w.until(func() bool { return a.redis.guard == 0 })
+			c.killRedis()
+			w.runFor(step)
+			a.isolate(25 * second)
+			w.settle(30*second, untilGuarded)
+		}},
+		{"the primary is isolated without its Sentinel just before its hook", two, func(w *world, a, b, c *unit) {
+			a.stallSentinel(30 * second)
+			w.addThirdUnit(a)
+			w.runFor(6 * second)
+			a.isolate(20 * second)
+			a.after(second, a.configure)
+			w.runFor(untilGuarded)
+			w.require(!a.redis.acceptsWrites(), "it refuses writes")
+			w.settle(30*second, untilGuarded)
+		}},
 		{"it leaves, and changes sides to a replica that was isolated", three, func(w *world, a, b, c *unit) {
 			w.lasting(10 * second)
 			w.scale(2)
