@@ -9,14 +9,14 @@ status:
     Show all units of the application, as a table and as JSON: role, replication link, lag, memory,
     version, and the state of each Sentinel. If the primary refuses writes, show why. Also show the
     progress of each full sync, the statuses in full, the unmet items of the production checklist, this
-    unit's charm version, and during a refresh the rollback command. Runs on any unit and changes
+    unit's charm version, and with trust how to roll back a refresh. Runs on any unit and changes
     nothing.
   additionalProperties: false
 
 get-initial-admin-password:
   description: |
-    Return the username and password of the Redis administrator. The user is "default", or "admin"
-    while the applications-without-password option opens Redis to clients without a password.
+    Return the username and password of the Redis administrator. The user is "default", or "admin" if
+    Redis has ever admitted clients without a password.
   additionalProperties: false
 
 get-sentinel-password:
@@ -197,8 +197,8 @@ choose-data:
 
 create-backup:
   description: |
-    Back up all data to the related object store. Runs on any unit, and takes the snapshot from a
-    replica. The action returns after ten seconds, or up to 30 if a base backup is running. The backup
+    Back up all data to the related object store. Runs on any unit, and prefers a replica as the
+    source. The action returns after ten seconds, or up to 30 if a base backup is running. The backup
     continues, and the unit status shows its progress.
   additionalProperties: false
 

@@ -18,9 +18,9 @@ options:
     default: ""
     description: |
       The memory that Kubernetes reserves for each unit's Redis, and its limit, such as 8G. A change
-      replaces the pods one at a time, and maxmemory follows. A size that the data does not fit is
-      refused. Needs juju trust, and cannot be combined with the mem constraint. If empty, the charm
-      sets no limit.
+      replaces the pods one at a time. A maxmemory in percent follows the limit. A size that the data
+      does not fit is refused. Needs juju trust, and cannot be combined with the mem constraint. If
+      empty, the charm sets no limit.
   volume-size:
     type: string
     default: ""
@@ -150,9 +150,9 @@ options:
     type: boolean
     default: false
     description: |
-      For a cache: start with an empty database when every unit has lost its volume. Otherwise the
-      application is blocked until you run the start-empty action. The charm never does this while a
-      unit has data or is unreachable.
+      Start empty when every unit has lost its volume, as persistence=none always does. Otherwise the
+      application waits for the start-empty action. It never starts empty while a unit has data or is
+      unreachable.
   pause-after-unit-refresh:
     type: string
     default: none
