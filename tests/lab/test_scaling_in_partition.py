@@ -1,0 +1,80 @@
+# Copyright 2026 The redis-k8s Authors
+# See LICENSE file for licensing details.
+
+"""The primary is partitioned while a third unit joins or leaves, and has no write guard."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+
+import pytest
+
+import constants as c
+from decisions.failover import REVIVE_AFTER_MS
+from lab.waiting import wait_until
+from tests.lab.helpers.lab_cluster import APP, Cluster
+from trials.clients import wire
+from trials.cluster import FORMING_LIMIT_S
+
+pytestmark = pytest.mark.long
+
+FIRST, SECOND, THIRD = (f"{APP}/{number}" for number in range(3))
+
+
+def wait_for_guard(cluster: Cluster, guard: int) -> None:
+    def has_guard() -> bool:
+        return cluster.ask(FIRST, "redis", "CONFIG GET min-replicas-to-write")[1] == str(guard)
+
+    wait_until(has_guard, f"the write guard is {guard}", interval_s=0.5)
+
+
+def test_partitioned_primary_of_two_is_not_replaced_after_scale_up(
+    make_cluster: Callable[..., Cluster],
+):
+    cluster = make_cluster(2)
+    assert cluster.primary() == FIRST
+    cluster.model.elect(SECOND)
+    cluster.model.cut(FIRST)
+    cluster.model.add_unit(APP)
+
+    def has_joined() -> bool:
+        ran = [hook.name for hook in cluster.model.hooks() if hook.unit == THIRD]
+        return ran.count("redis-peers-relation-joined") == 2
+
+    # A Sentinel that is first configured after those hooks finds the replica without the primary.
+    wait_until(has_joined, "the new unit has seen both others", FORMING_LIMIT_S, interval_s=1)
+    cluster.model.kill_pod(THIRD, hold_s=600)
+    cluster.model.empty_disk(THIRD, "database")
+    cluster.model.return_pod(THIRD)
+
+    def is_overdue() -> bool:
+        words = cluster.ask(THIRD, "sentinel", f"SENTINEL MASTER {APP}")
+        return int(words[words.index("s-down-time") + 1]) > REVIVE_AFTER_MS
+
+    def waits() -> int:
+        return str(cluster.model.log()).count("since it may still accept writes")
+
+    wait_until(waits, "the leader waits for the primary's pod", FORMING_LIMIT_S, interval_s=1)
+    wait_until(is_overdue, "any other primary would be replaced", FORMING_LIMIT_S, interval_s=2)
+    before = waits()
+    cluster.model.update_status(SECOND)
+    wait_until(lambda: waits() > before, "the leader still waits", interval_s=1)
+    assert cluster.ask(FIRST, "redis", "SET late 1") == ["OK"]
+    cluster.model.heal(FIRST)
+    cluster.settle(3)
+    assert cluster.ask(THIRD, "redis", "GET late") == ["1"]
+
+
+def test_partitioned_primary_without_sentinel_is_fenced_while_third_unit_leaves(
+    make_cluster: Callable[..., Cluster],
+):
+    cluster = make_cluster(3)
+    assert cluster.primary() == FIRST
+    cluster.model.freeze(THIRD, "charm")  # Without its hooks, its Sentinel keeps voting.
+    cluster.model.remove_unit(APP)
+    cluster.model.update_status(FIRST)
+    wait_for_guard(cluster, 0)
+    cluster.model.freeze(FIRST, "sentinel", wire.SERVER)
+    cluster.model.cut(FIRST)
+    wait_for_guard(cluster, c.START_GUARD)
+    assert "NOREPLICAS" in cluster.ask(FIRST, "redis", "SET late 1")[0]
