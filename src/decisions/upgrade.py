@@ -13,6 +13,7 @@ import constants as c
 import messages
 from core.state import ClusterState, RolloutView
 from core.steps import SetAppData, SetUnitData, Step
+from core.values.maintenance import Phase
 from decisions import candidates, password_rotation, pending_restart, tls_rollout
 from decisions.health import is_primary, sentinel_matches_topology
 from decisions.versions import server
@@ -20,6 +21,9 @@ from decisions.versions import server
 
 def why_not_now(state: ClusterState) -> str | None:
     """Return why ``pre-refresh-check`` fails."""
+    rollout = state.maintenance.refresh
+    if rollout and rollout.keeps_charm and rollout.phase is Phase.PAUSED:
+        return messages.WHY_PAUSED
     restarts = pending_restart.reason(state) if pending_restart.hosts(state) else None
     return upgrade_blocker(state) or restarts
 

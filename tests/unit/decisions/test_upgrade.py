@@ -12,6 +12,7 @@ import pytest
 import messages
 from core.state import ClusterState
 from core.values.access import TlsView
+from core.values.maintenance import MaintenanceView, Phase, Refresh
 from core.values.pod import UnsupportedData
 from decisions import upgrade, versions
 from tests.unit.support.states import H0, H1, H2, at_rest, primary, replica, sentinel
@@ -151,3 +152,9 @@ def test_single_unit_cannot_roll_back_after_refresh():
     known = versions.refresh_check_results(at_rest(1), 10)
     assert known["rollback-possible-until"].startswith("the refresh itself, ")
     assert known["no-way-back-after"] == known["rollback-possible-until"]
+
+
+def test_refresh_check_fails_while_change_of_memory_is_paused():
+    rollout = Refresh(Phase.PAUSED, "redis-k8s-1", ("redis-k8s-2",), 3, keeps_charm=True)
+    state = replace(REST, maintenance=MaintenanceView(refresh=rollout))
+    assert upgrade.why_not_now(state) == messages.WHY_PAUSED
