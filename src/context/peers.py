@@ -79,9 +79,12 @@ def planned_units() -> UnitPlan:
     try:
         found = hookcmds.goal_state()
     except hookcmds.Error:
-        # goal-state can fail briefly while a unit is removed. More retries would not help with a
-        # broken cross-model relation, which makes it fail permanently.
-        found = hookcmds.goal_state()
+        import tenacity
+
+        # goal-state can fail briefly while a unit is removed. Waiting would not help with a broken
+        # cross-model relation, which makes it fail permanently.
+        retry = tenacity.Retrying(stop=tenacity.stop_after_attempt(2), reraise=True)
+        found = retry(hookcmds.goal_state)
     names = sorted(found.units, key=ordinal)
     leaving = [name for name in names if found.units[name].status == "dying"]
     staying = [name for name in names if name not in leaving]
