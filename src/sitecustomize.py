@@ -1,18 +1,31 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""Makes garbage collection less frequent in hooks.
+"""Tunes Python for hooks, which spend most of their CPU time on imports.
 
-Python imports this module at startup, because ``dispatch`` puts its directory on the path. Most
-objects in a hook are created by imports and are never freed. With the default settings, garbage
-collection would take a quarter of the hook's CPU time.
+Python imports this module at startup, because ``dispatch`` puts its directory on the path.
 """
 
 import atexit
 import gc
 import os
+import sys
+import zipimport
+
+
+class BytecodeImporter(zipimport.zipimporter):
+    """Imports from the charm's zip archives, which have bytecode for every module."""
+
+    def get_filename(self, fullname: str) -> str:
+        # The base class loads the module to find its file, so that each import loads it twice.
+        path = os.path.join(self.archive, self.prefix, fullname.rpartition(".")[2])
+        return f"{path}/__init__.pyc" if self.is_package(fullname) else f"{path}.pyc"
+
 
 # Backup processes import this module too. They may run for hours, so they keep the defaults.
 if "JUJU_DISPATCH_PATH" in os.environ:
+    # Imported objects are never freed. By default, scanning them takes a quarter of a hook's time.
     gc.set_threshold(200_000)
     atexit.register(gc.freeze)
+    sys.path_hooks.insert(0, BytecodeImporter)
+    sys.path_importer_cache.clear()
