@@ -7,30 +7,29 @@ from dataclasses import dataclass
 
 
 @dataclass(frozen=True)
-class Routine:
+class Trigger:
+    """The base of all triggers. Only a subclass that adds fields has to be a dataclass itself."""
+
+
+class Routine(Trigger):
     """An event that needs no special handling."""
 
 
 @dataclass(frozen=True)
-class Departure:
+class Departure(Trigger):
     host: str | None
     """The departing host, possibly this unit's; None if Juju does not name the unit."""
 
 
-@dataclass(frozen=True)
-class Stop:
+class Stop(Trigger):
     """The stop hook of a terminating pod, or the last hook of a removed unit."""
 
 
 @dataclass(frozen=True)
-class Switchover:
+class Switchover(Trigger):
     target: str | None
     """The new primary; None for any eligible replica."""
 
 
-@dataclass(frozen=True)
-class Overview:
+class Overview(Trigger):
     """An action that needs the state of all units."""
-
-
-Trigger = Routine | Departure | Stop | Switchover | Overview

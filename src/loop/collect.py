@@ -76,7 +76,7 @@ def with_current_nodes(hook: Hook, state: ClusterState) -> ClusterState:
     """Query the servers again if their replies are old. On a busy node, a hook takes a minute."""
     if hook.queried_s is None or time.monotonic() - hook.queried_s < c.STATUS_MAX_AGE_S:
         return state
-    state = replace(state, failover_quorum=replace(state.failover_quorum, report=None))
+    state = replace(state, failover_quorum=state.failover_quorum._replace(report=None))
     return _with_quorum_report(hook, _with_nodes(state, state.queried_all))
 
 
@@ -398,7 +398,7 @@ def _with_quorum_report(hook: Hook, state: ClusterState) -> ClusterState:
         # A failure of Pebble or of the local agent says nothing about the primary.
         has_asked = isinstance(e, CommandError) and not e.has_crashed
         report = QuorumReport(primary, silent=(primary,)) if has_asked else None
-    return replace(state, failover_quorum=replace(view, report=report))
+    return replace(state, failover_quorum=view._replace(report=report))
 
 
 def _read(ask: Callable[[], T], default: T) -> T:

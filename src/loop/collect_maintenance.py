@@ -4,7 +4,6 @@
 """Collects pod placement and refresh progress."""
 
 import re
-from dataclasses import replace
 
 from context.hook import Hook
 from core.values.maintenance import MaintenanceView
@@ -12,7 +11,7 @@ from core.values.maintenance import MaintenanceView
 
 def with_revision(hook: Hook, view: MaintenanceView) -> MaintenanceView:
     """During a refresh, add the revision of this unit's charm."""
-    return replace(view, charmhub_revision=_charmhub_revision(hook)) if view.refresh else view
+    return view._replace(charmhub_revision=_charmhub_revision(hook)) if view.refresh else view
 
 
 def _charmhub_revision(hook: Hook) -> int | None:

@@ -137,7 +137,7 @@ def _with_tls_view(hook: Hook, state: ClusterState, view: TlsView) -> ClusterSta
 
         assert state.credentials
         internal = internal_certificate(state.credentials.seal)
-        view = replace(view, clients=replace(view.clients, internal=internal))
+        view = replace(view, clients=view.clients._replace(internal=internal))
         state = replace(state, tls=view)
     if tls_rollout.needs_certificate(state):
         found = hook.certificate.find(view.records.get(state.host, TlsRecord()))

@@ -9,6 +9,7 @@ import re
 import unicodedata
 from collections.abc import Callable, Mapping
 from dataclasses import dataclass, field
+from typing import NamedTuple
 
 import constants as c
 import messages
@@ -180,8 +181,7 @@ def _primary_name(text: str) -> str | None:
     return text if not text or _PRIMARY_NAME.fullmatch(text) else None
 
 
-@dataclass(frozen=True)
-class Option:
+class Option(NamedTuple):
     check: Callable[[str], str | None] | None = None
     """A validator that returns the normalised value, or None for an invalid value. Options without
     a validator are checked by Juju, or where the charm uses them."""

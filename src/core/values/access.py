@@ -192,8 +192,7 @@ class ClientPolicy:
         return cls(True, json.loads(text)["authorities"]) if text else cls()
 
 
-@dataclass(frozen=True)
-class MutualTlsView:
+class MutualTlsView(NamedTuple):
     recorded: ClientPolicy = ClientPolicy()
     chosen: ClientPolicy = ClientPolicy()
     """The mutual TLS policy that the charm options request. On non-leader units, this is a copy of

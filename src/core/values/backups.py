@@ -210,8 +210,7 @@ class ArchiverReport(Record):
         return self.store_problem or self.redis_problem
 
 
-@dataclass(frozen=True)
-class ArchiverView:
+class ArchiverView(NamedTuple):
     runs: bool = False
     is_current: bool = False
     """The continuous backup process is running with the current credentials and keys."""

@@ -62,8 +62,7 @@ class ForcedFailover(NamedTuple):
     candidates: tuple[Candidate, ...] = ()
 
 
-@dataclass(frozen=True)
-class QuorumView:
+class QuorumView(NamedTuple):
     is_wanted: bool = False
     """The ``failover-quorum`` option is enabled."""
     recorded: Activation = Activation()

@@ -4,7 +4,6 @@
 """The pod agent's report on pod placement, refresh progress and sizes."""
 
 import enum
-from dataclasses import dataclass
 from typing import NamedTuple
 
 NO_PAUSE = "none"
@@ -25,8 +24,7 @@ class Phase(enum.Enum):
     """The refresh waits for the operator to resume it."""
 
 
-@dataclass(frozen=True)
-class Refresh:
+class Refresh(NamedTuple):
     """A refresh controlled through the StatefulSet's partition."""
 
     phase: Phase
@@ -46,8 +44,7 @@ class Refresh:
     """The pods are replaced without ``juju refresh``, as after a change of their resources."""
 
 
-@dataclass(frozen=True)
-class SharedNode:
+class SharedNode(NamedTuple):
     """A Kubernetes node that runs a majority of the units."""
 
     name: str
@@ -67,8 +64,7 @@ class Resize(NamedTuple):
     detail: str = ""
 
 
-@dataclass(frozen=True)
-class MaintenanceView:
+class MaintenanceView(NamedTuple):
     is_forbidden: bool = False
     """Kubernetes denies access to the StatefulSet."""
     refresh: Refresh | None = None

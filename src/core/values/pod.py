@@ -76,8 +76,7 @@ class SyncDelay(enum.Enum):
     """The writes that a replica had yet to receive did not fit in its output buffer."""
 
 
-@dataclass(frozen=True)
-class MemoryReport:
+class MemoryReport(NamedTuple):
     """The pod agent's measures to keep Redis within the memory limit."""
 
     is_lowered: bool = False

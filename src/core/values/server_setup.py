@@ -106,8 +106,7 @@ class CheckResult(NamedTuple):
     problem: str | None = None
 
 
-@dataclass(frozen=True)
-class SetupView:
+class SetupView(NamedTuple):
     request: SetupRequest | None = SetupRequest()
     """The parsed ``modules`` and ``redis-conf`` options; None if either cannot be parsed."""
     recorded: Setup | None = None
