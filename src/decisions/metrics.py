@@ -24,16 +24,7 @@ from core.steps import (
     publish_unit_data,
 )
 from core.values.access import PLAIN, Mode, ServedCertificate
-from core.values.observability import (
-    AlertGroup,
-    AlertRule,
-    BackupRecord,
-    RecordingGroup,
-    Relabeling,
-    ScrapeJob,
-    ScrapeTargets,
-    ScrapeTrust,
-)
+from core.values.observability import AlertGroup, AlertRule, BackupRecord, ScrapeJob, ScrapeTrust
 from decisions import restore_tests, tls_rollout
 
 MANY_CLIENTS = "> 9000"
@@ -101,7 +92,7 @@ def application_data(state: ClusterState, collector: RelationView) -> dict[str, 
     }
 
 
-def recorded_facts(state: ClusterState) -> RecordingGroup:
+def recorded_facts(state: ClusterState) -> dict[str, object]:
     """Return Prometheus recording rules that turn values known only to the charm into metrics."""
     found: list[tuple[str, str | None, float]] = [
         ("redis_planned_units", None, len(state.planned))
@@ -162,13 +153,13 @@ def jobs(state: ClusterState, collector: RelationView) -> list[ScrapeJob]:
     # A certificate from a file resource may not cover the units' hostnames.
     is_named = redis_has_tls and material is not None and material.covers_hostnames
     if sentinel_has_tls and is_named:
-        to_own_name = Relabeling(
-            source_labels=["__address__"],
-            regex=f"(.+):{c.EXPORTER_PORT}",
+        to_own_name = {
+            "source_labels": ["__address__"],
+            "regex": f"(.+):{c.EXPORTER_PORT}",
             # The OpenTelemetry Collector would read ${1} as an environment variable.
-            replacement=f"rediss://$1:{c.SENTINEL_PORT}",
-            target_label="__param_target",
-        )
+            "replacement": f"rediss://$1:{c.SENTINEL_PORT}",
+            "target_label": "__param_target",
+        }
         sentinel["relabel_configs"] = [to_own_name]
     else:
         protocol = "rediss" if sentinel_has_tls else "redis"
@@ -210,7 +201,7 @@ def _takes_ca_key(state: ClusterState, collector: RelationView) -> bool:
 
 
 def _job(kind: str, path: str) -> ScrapeJob:
-    all_units = ScrapeTargets(targets=[f"*:{c.EXPORTER_PORT}"], labels={KIND_LABEL: kind})
+    all_units = {"targets": [f"*:{c.EXPORTER_PORT}"], "labels": {KIND_LABEL: kind}}
     return ScrapeJob(job_name=kind, metrics_path=path, static_configs=[all_units])
 
 

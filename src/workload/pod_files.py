@@ -6,8 +6,10 @@
 import functools
 import hashlib
 import hmac
+import json
 import pathlib
-from dataclasses import replace
+from collections.abc import Mapping
+from dataclasses import asdict, replace
 from typing import TYPE_CHECKING
 
 from ops.pebble import CheckDict, LayerDict, LogTargetDict, ServiceDict
@@ -18,12 +20,13 @@ from core.acl_policy.acl import Credentials
 from core.acl_policy.commands import Server
 from core.state import ClusterState
 from core.values.access import PLAIN, ClientAuth, Mode, ServedCertificate, digest, tls_settings
+from core.values.exposure import ExternalServices
 from core.values.guarantees import UNKNOWN_VERSION
 from core.values.pod import Image
+from core.values.standby import AgentSource
 from decisions import external_access, mutual_tls, redis_config, server_setup, standby, tls_rollout
 from decisions.logs_and_dashboards import SendLogs
 from decisions.redis_config import max_lag_s, min_replicas, pause_ms, start_down_after_ms
-from workload.cluster_json import ClusterJson, ExporterSettings, MaxMemory, TlsFiles
 from workload.container import File
 
 if TYPE_CHECKING:
@@ -220,60 +223,72 @@ def _service(summary: str, command: str, user: str = "root", group: str = "root"
 
 
 def _cluster_json(state: ClusterState, image: Image) -> str:
+    """Return the pod agent's configuration. The Go type ``config.Cluster`` describes the keys."""
     bundle = tls_rollout.bundle(state)
     authorities = f"{c.TLS_DIR}/ca-{digest(bundle)}.pem" if bundle else ""
     address = _exporter_address(state)
-    exporter = ExporterSettings(
-        listen=f":{c.EXPORTER_PORT}",
-        address=address,
-        user=c.EXPORTER_USER,
-        password=_credentials(state)[c.EXPORTER_USER],
-        sentinels=_sentinel_addresses(state),
-        serves=replace(_files_of(_served(state)), authorities=authorities),
+    exporter = {
+        "listen": f":{c.EXPORTER_PORT}",
+        "address": address,
+        "user": c.EXPORTER_USER,
+        "password": _credentials(state)[c.EXPORTER_USER],
+        "sentinels": _sentinel_addresses(state),
+        "serves": _files_of(_served(state)) | {"authorities": authorities},
         # Skip hostname verification on loopback, where traffic never leaves the pod. A certificate
         # supplied by the operator may not include this host's name.
-        skip_names=address.startswith("rediss://127"),
-    )
-    cluster = ClusterJson(
-        app=state.app,
-        server=image.server,
-        host=state.host,
-        peers=state.planned,
-        leaving=tuple(sorted(state.leaving)),
-        master_name=state.master_name,
-        local="127.0.0.1",
-        redis_port=c.REDIS_PORT,
-        sentinel_port=c.SENTINEL_PORT,
-        user=c.OPERATOR_USER,
-        password=_credentials(state)[c.OPERATOR_USER],
-        sentinel_user=c.SENTINEL_USER,
-        peers_user=c.PEERS_USER,
-        own_users=c.OWN_USERS,
-        clients_room=c.CLIENTS_ROOM,
-        tls=tls_rollout.transport_mode(state).value if state.tls.active else "never",
-        authorities=authorities,
-        persistence=state.config.persistence,
-        continuous_backup=state.config.continuous_backup or None,
-        min_replicas=min_replicas(state),
-        max_lag=max_lag_s(state),
-        pause_ms=pause_ms(state),
-        pause_after=state.config.pause_after,
-        repl_timeout=c.REPL_TIMEOUT_S,
-        sentinel=_files_of(tls_rollout.sentinel_tls(state) or PLAIN),
-        external=external_access.services(state),
-        metrics=exporter,
-        max_memory=MaxMemory(
-            int(dict(state.config.settings).get("maxmemory", 0)), state.config.memory_percent or 0
-        ),
-        term=state.standby.term or None,
-        source=standby.agent_source(state),
-        failover_quorum=_quorum_activation(state),
-        client_cert=c.CLIENT_CERT if _client_certificate(state) else None,
-        client_memory_overrides=redis_config.client_memory_overrides(state) or None,
-        memory_bytes=state.config.memory_bytes or None,
-        volume_bytes=state.config.volume_bytes or None,
-    )
-    return cluster.encode()
+        "skipNames": address.startswith("rediss://127"),
+    }
+    cluster = {
+        "app": state.app,
+        "server": image.server,
+        "host": state.host,
+        "peers": state.planned,
+        "leaving": tuple(sorted(state.leaving)),
+        "masterName": state.master_name,
+        "local": "127.0.0.1",
+        "redisPort": c.REDIS_PORT,
+        "sentinelPort": c.SENTINEL_PORT,
+        "user": c.OPERATOR_USER,
+        "password": _credentials(state)[c.OPERATOR_USER],
+        "sentinelUser": c.SENTINEL_USER,
+        "peersUser": c.PEERS_USER,
+        "ownUsers": c.OWN_USERS,
+        "clientsRoom": c.CLIENTS_ROOM,
+        "tls": tls_rollout.transport_mode(state).value if state.tls.active else "never",
+        "authorities": authorities,
+        "persistence": state.config.persistence,
+        "continuousBackup": state.config.continuous_backup or None,
+        "minReplicas": min_replicas(state),
+        "maxLag": max_lag_s(state),
+        "pauseMS": pause_ms(state),
+        "pauseAfter": state.config.pause_after,
+        "replTimeout": c.REPL_TIMEOUT_S,
+        "sentinel": _files_of(tls_rollout.sentinel_tls(state) or PLAIN),
+        "external": _in_camel_case(external_access.services(state)),
+        "metrics": exporter,
+        "maxMemory": {
+            "bytes": int(dict(state.config.settings).get("maxmemory", 0)),
+            "percent": state.config.memory_percent or 0,
+        },
+        "term": state.standby.term or None,
+        "source": _in_camel_case(standby.agent_source(state)),
+        "failoverQuorum": _quorum_activation(state),
+        "clientCert": c.CLIENT_CERT if _client_certificate(state) else None,
+        "clientMemoryOverrides": redis_config.client_memory_overrides(state) or None,
+        "memoryBytes": state.config.memory_bytes or None,
+        "volumeBytes": state.config.volume_bytes or None,
+    }
+    return json.dumps(_without_none(cluster), indent=2)
+
+
+def _without_none(fields: Mapping[str, object]) -> dict[str, object]:
+    return {key: value for key, value in fields.items() if value is not None}
+
+
+def _in_camel_case(value: ExternalServices | AgentSource | None) -> dict[str, object] | None:
+    if value is None:
+        return None
+    return {name[0] + name.title().replace("_", "")[1:]: v for name, v in asdict(value).items()}
 
 
 def _quorum_activation(state: ClusterState) -> str | None:
@@ -285,17 +300,18 @@ def _quorum_activation(state: ClusterState) -> str | None:
     return _seal(state, f"failover-quorum {number}")[:8] if number else None
 
 
-def _files_of(served: ServedCertificate) -> TlsFiles:
+def _files_of(served: ServedCertificate) -> dict[str, object]:
     if served.mode is Mode.PLAIN:
-        return TlsFiles(str(served))
-    return TlsFiles(
-        text=str(served),
-        cert=f"{served.cert_dir}/cert.pem",
-        key=f"{served.cert_dir}/key.pem",
-        authorities=f"{c.TLS_DIR}/ca-{served.authorities}.pem",
-        client_cert=None if served.client_auth is ClientAuth.OFF else c.CLIENT_CERT,
-        requires_client_cert=served.requires_client_cert or None,
-    )
+        return {"text": str(served)}
+    files = {
+        "text": str(served),
+        "cert": f"{served.cert_dir}/cert.pem",
+        "key": f"{served.cert_dir}/key.pem",
+        "authorities": f"{c.TLS_DIR}/ca-{served.authorities}.pem",
+        "clientCert": None if served.client_auth is ClientAuth.OFF else c.CLIENT_CERT,
+        "requiresClientCert": served.requires_client_cert or None,
+    }
+    return _without_none(files)
 
 
 def _served(state: ClusterState) -> ServedCertificate:

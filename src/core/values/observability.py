@@ -25,29 +25,6 @@ class AlertGroup(TypedDict):
     rules: list[AlertRule]
 
 
-class RecordingRule(TypedDict):
-    record: str
-    expr: str
-    labels: dict[str, str]
-
-
-class RecordingGroup(TypedDict):
-    name: str
-    rules: list[RecordingRule]
-
-
-class ScrapeTargets(TypedDict):
-    targets: list[str]
-    labels: dict[str, str]
-
-
-class Relabeling(TypedDict):
-    source_labels: list[str]
-    regex: str
-    replacement: str
-    target_label: str
-
-
 class ScrapeTrust(TypedDict, total=False):
     ca: str
     ca_file: str
@@ -61,8 +38,8 @@ class ScrapeJob(TypedDict, total=False):
 
     job_name: str
     metrics_path: str
-    static_configs: list[ScrapeTargets]
-    relabel_configs: list[Relabeling]
+    static_configs: list[Mapping[str, object]]
+    relabel_configs: list[Mapping[str, object]]
     params: dict[str, list[str]]
     scheme: str
     tls_config: ScrapeTrust
