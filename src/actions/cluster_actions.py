@@ -43,7 +43,7 @@ from decisions import (
     versions,
 )
 from decisions.recovery import START_EMPTY, has_lost_all, why_no_repair, why_not_all_lost
-from errors import ActionError, CredentialsRefusedError, RefusedError, SecretRefusedError
+from errors import ActionError, CredentialsRefusedError, RefusedError
 from loop.collect import collect
 from loop.reconciler import execute, reconcile, schedule_hook
 from workload.redis_node import fence_reasons, formats, query_all
@@ -148,10 +148,7 @@ class Actions(ops.Object):
             on = state.units(password_rotation.hosts_behind(state)) or ", ".join(apps) or state.app
             raise ActionError(messages.STILL_ROTATING.format(units=on))
         names = [user] if user else [name for name in acl.NAMES if name not in chosen]
-        try:
-            execute(self._hook, password_rotation.RenewPasswords(tuple(names)), state)
-        except SecretRefusedError as e:
-            raise ActionError(messages.REFUSED_SECRET.format(reason=e)) from e
+        execute(self._hook, password_rotation.RenewPasswords(tuple(names)), state)
         schedule_hook(self._hook, (messages.WHY_ROTATING,), state)
         return {"users": ", ".join(names)}
 

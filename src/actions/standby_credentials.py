@@ -13,7 +13,7 @@ from core.acl_policy import passwords
 from core.parsers.source import MAX_ADDRESSES
 from core.state import ClusterState
 from decisions import password_rotation, primary_service, tls_rollout
-from errors import ActionError, SecretRefusedError
+from errors import ActionError
 from loop.collect import collect
 from loop.reconciler import execute, schedule_hook
 
@@ -76,8 +76,5 @@ class StandbyCredentialsActions(ops.Object):
     def _set_password(self, state: ClusterState, password: str) -> None:
         assert state.credentials
         step = password_rotation.set_standby_password(state.credentials, password)
-        try:
-            execute(self._hook, step, state)
-        except SecretRefusedError as e:
-            raise ActionError(messages.REFUSED_SECRET.format(reason=e)) from e
+        execute(self._hook, step, state)
         schedule_hook(self._hook, (messages.WHY_ROTATING,), state)

@@ -4,6 +4,7 @@
 """The context of one hook: the Juju model, both containers and intermediate results."""
 
 import logging
+import re
 from collections.abc import Mapping, Sequence
 from functools import cached_property
 from pathlib import Path
@@ -98,6 +99,13 @@ class Hook:
         """The charm's version number and source digest, as ``N+DIGEST``; empty if not packed."""
         file = self.charm.charm_dir / "version"
         return file.read_text().strip() if file.exists() else ""
+
+    @property
+    def charmhub_revision(self) -> int | None:
+        # No hook tool names the revision. Juju writes the charm's URL into this file.
+        file = self.charm.charm_dir / ".juju-charm"
+        found = re.fullmatch(r"ch:.*-(\d+)", file.read_text().strip()) if file.exists() else None
+        return int(found[1]) if found else None
 
     @cached_property
     def volume(self) -> Path | None:

@@ -100,7 +100,8 @@ def translate_secret_errors() -> Iterator[None]:
         raise
     except (ops.ModelError, hookcmds.Error) as e:
         reason = e.stderr if isinstance(e, hookcmds.Error) else str(e)
-        raise SecretRefusedError(reason.strip().removeprefix("ERROR ")) from e
+        text = messages.REFUSED_SECRET.format(reason=reason.strip().removeprefix("ERROR "))
+        raise SecretRefusedError(text) from e
 
 
 class Revision(enum.Enum):

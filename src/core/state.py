@@ -221,6 +221,11 @@ class ClusterState:
         return self.host in self.leaving
 
     @property
+    def is_active_leader(self) -> bool:
+        """Whether this unit is the leader, and neither departing nor stopping."""
+        return self.is_leader and not (self.is_leaving or self.stopping)
+
+    @property
     def topology(self) -> dict[str, str]:
         return {"model": self.model, "model_uuid": self.model_uuid, "application": self.app}
 

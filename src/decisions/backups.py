@@ -165,13 +165,10 @@ def _end_restore(view: BackupsView) -> Iterator[Step]:
 # Automatic backups
 
 
-def _is_active_leader(state: ClusterState) -> bool:
-    return state.is_leader and not state.is_leaving
-
-
 def _schedule(state: ClusterState) -> str:
     """Return ``backup-schedule`` if this unit is the leader and not departing; else empty."""
-    return state.config.accepted.get("backup-schedule", "") if _is_active_leader(state) else ""
+    is_in_charge = state.is_leader and not state.is_leaving
+    return state.config.accepted.get("backup-schedule", "") if is_in_charge else ""
 
 
 def _next_start_s(state: ClusterState) -> float:

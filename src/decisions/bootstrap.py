@@ -204,7 +204,7 @@ def write_failure_steps(state: ClusterState) -> Iterator[s.Step]:
 
     No event tells the leader that writes have resumed.
     """
-    if not state.is_leader or state.stopping or state.is_leaving:
+    if not state.is_active_leader:
         return
     # A primary on this unit is covered by ``requeue_steps``.
     if failing_primary(state) not in (None, state.host):

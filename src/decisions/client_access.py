@@ -108,7 +108,7 @@ def _may_connect(state: ClusterState, client: Client) -> bool:
 
 
 def leader_steps(state: ClusterState) -> Iterator[Step]:
-    if not state.is_leader or state.is_leaving or state.stopping:
+    if not state.is_active_leader:
         return
     if state.credentials is None or not state.passwords.are_committed:
         return

@@ -79,7 +79,7 @@ def unit_steps(state: ClusterState) -> Iterator[Step]:
 
 
 def leader_steps(state: ClusterState) -> Iterator[Step]:
-    if not state.is_leader or state.is_leaving or state.stopping:
+    if not state.is_active_leader:
         return
     if state.exposure.record.annotations is None:
         return

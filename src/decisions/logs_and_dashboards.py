@@ -44,7 +44,7 @@ def unit_steps(state: ClusterState) -> Iterator[Step]:
 
 
 def leader_steps(state: ClusterState) -> Iterator[Step]:
-    if not state.is_leader or state.is_leaving or state.stopping:
+    if not state.is_active_leader:
         return
     metadata = json.dumps({**state.topology, "charm_name": c.CHARM})
     wanted = {"metadata": metadata, "alert_rules": "{}"}

@@ -71,7 +71,7 @@ def unit_steps(state: ClusterState) -> Iterator[Step]:
 
 def leader_steps(state: ClusterState) -> Iterator[Step]:
     view = state.metrics
-    if not state.is_leader or state.is_leaving or state.stopping or not view.collectors:
+    if not state.is_active_leader or not view.collectors:
         return
     # Entries start with a ten-digit Unix time, so they sort chronologically.
     latest = max(view.failovers, default="")

@@ -42,19 +42,15 @@ def schedule_of(state: ClusterState) -> str:
     return state.config.accepted.get("backup-verify-schedule", "")
 
 
-def _is_active_leader(state: ClusterState) -> bool:
-    return state.is_leader and not (state.is_leaving or state.stopping)
-
-
 def record_steps(state: ClusterState) -> Iterator[Step]:
     """Store and log the result of a finished restore test.
 
     If ``backup-verify-schedule`` is unset, stop any running test and clear the stored result.
     """
     view, is_on = state.restore_tests, bool(schedule_of(state))
-    if view.runs and not (is_on and _is_active_leader(state)):
+    if view.runs and not (is_on and state.is_active_leader):
         yield StopRestoreTest()
-    if _is_active_leader(state):
+    if state.is_active_leader:
         if is_on != bool(view.enabled_s):
             since = str(int(state.backups.now_s)) if is_on else ""
             yield SetAppData(c.RESTORE_TESTS_SINCE_KEY, since)
@@ -76,7 +72,7 @@ def next_start_s(state: ClusterState) -> float:
     """Return the Unix time of this unit's next restore test, or infinity if none is scheduled."""
     view, latest = state.backups, state.restore_tests.latest
     if (
-        not (_is_active_leader(state) and schedule_of(state))
+        not (state.is_active_leader and schedule_of(state))
         or view.problem
         or view.is_store_awaited
     ):

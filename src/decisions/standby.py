@@ -12,13 +12,12 @@ A standby is a read-only application that replicates from another Redis, called 
    and the pod agents start replicating.
 """
 
-import hashlib
-import hmac
 from collections.abc import Iterator
 from dataclasses import asdict, astuple, replace
 
 import constants as c
 import messages
+from core.acl_policy.acl import keyed_digest
 from core.state import ClusterState
 from core.steps import Requeue, SetAppData, Step
 from core.values.backups import JobState, Report, Work
@@ -75,8 +74,8 @@ def agent_source(state: ClusterState) -> AgentSource | None:
     if view.source is None or state.credentials is None:
         return None
     # An HMAC, so that the ID cannot reveal the password.
-    text, key = repr(astuple(view.source)).encode(), state.credentials.seal.encode()
-    source = AgentSource(**asdict(view.source), id=hmac.new(key, text, hashlib.sha256).hexdigest())
+    source_id = keyed_digest(state.credentials.seal, repr(astuple(view.source)))
+    source = AgentSource(**asdict(view.source), id=source_id)
     is_ordered = order is not None and (order.term, order.secret) == (view.term, view.secret)
     if order and is_ordered and order.is_ready:
         return replace(source, term=order.term, confirmed=order.confirmed)

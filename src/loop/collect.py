@@ -32,7 +32,6 @@ from decisions.health import is_stalled, may_be_empty, needs_all_hosts, primary_
 from errors import ErrorKind, RedisClientError, RefusedError, WorkloadError
 from loop import collect_backups, collect_relations, collect_setup, collect_users
 from loop.collect_foreign_data import add_mark, foreign_data_view
-from loop.collect_maintenance import with_revision
 from loop.collect_standby import standby_view
 from relations import object_stores, observability
 from workload import pod_files, redis_node
@@ -369,7 +368,9 @@ def _with_reports(hook: Hook, state: ClusterState) -> ClusterState:
     """Add the pod agent's reports."""
     if c.HELPERS_SERVICE in state.pod.sentinel.running:
         service, maintenance = _read(hook.sentinel_agent.helpers_status, HelpersStatus())
-        state = replace(state, service=service, maintenance=with_revision(hook, maintenance))
+        if maintenance.refresh:
+            maintenance = maintenance._replace(charmhub_revision=hook.charmhub_revision)
+        state = replace(state, service=service, maintenance=maintenance)
     if redis := state.own_redis:
         found = _read(hook.redis_agent.redis_status, RedisStatus())
         state, undone = state.with_pod(memory=found.memory), found.undone_replicaof

@@ -233,7 +233,7 @@ class HookDriver:
                 if error.refusal is ErrorKind.OTHER:
                     self._hook.refused = messages.REFUSED_SETTING.format(reason=error)
             if isinstance(error, SecretRefusedError):
-                self._hook.refused = messages.REFUSED_SECRET.format(reason=error)
+                self._hook.refused = str(error)
 
         if steps:
             # Log one line, since each costs a juju-log call. Truncate long certificates.

@@ -57,6 +57,8 @@ from decisions.recovery import all_lost, damaged
 from decisions.start_failure import MAX_OUTPUT_LENGTH
 from decisions.versions import rollback_note, unsupported_data
 
+Text = Callable[[ClusterState], str | None]
+"""Returns a status message, or None if it does not apply."""
 LEAVING = ops.MaintenanceStatus(messages.LEAVING)
 
 
@@ -64,8 +66,7 @@ class Rule(NamedTuple):
     """A status type and the function that produces its message."""
 
     severity: type[ops.StatusBase]
-    text: Callable[[ClusterState], str | None]
-    """Returns the message, or None if the rule does not apply."""
+    text: Text
 
 
 class Rules(NamedTuple):
@@ -78,9 +79,9 @@ class Rules(NamedTuple):
     """Faults, with causes listed before their effects."""
     otherwise: tuple[Rule, ...] = ()
     """Progress and lesser problems, shown only if no rule in ``problems`` applies."""
-    notes: tuple[Callable[[ClusterState], str | None], ...] = ()
+    notes: tuple[Text, ...] = ()
     """Messages that are joined into the active status. ``juju status`` may show only the first."""
-    warning: Callable[[ClusterState], str | None] = lambda _: None
+    warning: Text = lambda _: None
     """A message that is added to any status other than active."""
 
     def statuses(self, state: ClusterState) -> Iterator[ops.StatusBase]:
@@ -327,9 +328,7 @@ def _own_primary_not_started(state: ClusterState) -> str | None:
     return _no_redis(state) if is_own else None
 
 
-def _of_failing_primary(
-    text: Callable[[ClusterState], str | None],
-) -> Callable[[ClusterState], str | None]:
+def _of_failing_primary(text: Text) -> Text:
     """Apply a rule about the local Redis to the primary, if its writes fail."""
 
     def applied(state: ClusterState) -> str | None:
@@ -339,9 +338,7 @@ def _of_failing_primary(
     return applied
 
 
-def _with_refused_size(
-    text: Callable[[ClusterState], str | None],
-) -> Callable[[ClusterState], str | None]:
+def _with_refused_size(text: Text) -> Text:
     """Append to a fault's status why ``memory`` or ``volume-size`` is not applied."""
 
     def applied(state: ClusterState) -> str | None:
@@ -372,9 +369,7 @@ def _is_switching_tls(state: ClusterState) -> bool:
     return tls_rollout.is_switching(state) and _primary_answers(state) and not are_down
 
 
-def _unless(
-    text: Callable[[ClusterState], str | None], *causes: Callable[[ClusterState], bool]
-) -> Callable[[ClusterState], str | None]:
+def _unless(text: Text, *causes: Callable[[ClusterState], bool]) -> Text:
     """Wrap a message function so that it is suppressed while any of ``causes`` applies."""
     return lambda state: None if any(cause(state) for cause in causes) else text(state)
 
@@ -391,7 +386,7 @@ def _sentinel_awaits_tls(state: ClusterState) -> str | None:
 def _leaving_waits(state: ClusterState) -> str | None:
     """Report why a departing unit may not leave yet."""
     reasons = plan.handover_obstacles(state) if is_needed(state) else ()
-    return messages.LEAVING_WAITS.format(reason=reasons[0]) if reasons else None
+    return waiting_to_leave(reasons).message if reasons else None
 
 
 def waiting_to_leave(reasons: Sequence[str]) -> ops.StatusBase:

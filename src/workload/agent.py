@@ -30,7 +30,7 @@ from core.values.server_setup import Setting
 from core.values.standby import Promotion, SourceReport
 from errors import RefusedError, WorkloadError
 from workload import agent_reports, preflight
-from workload.agent_commands import LIMIT_S, AgentCommands, CommandError, WakeService, log_output
+from workload.agent_commands import AgentCommands, CommandError, WakeService, log_output
 from workload.container import File, Workload, pebble_errors
 
 logger = logging.getLogger(__name__)
@@ -218,15 +218,11 @@ class PodAgent:
         Raises:
             RefusedError: none would now.
         """
-        output = io.StringIO()
         try:
-            words = ("prepare-failover", json.dumps(request))
-            self._commands.run(words, output, None, None, LIMIT_S)
+            output = self._commands.order("prepare-failover", json.dumps(request))
         except CommandError as e:
             raise RefusedError(e.cause) from e
-        finally:
-            log_output("prepare-failover", output.getvalue())
-        return agent_reports.ready_sentinel(output.getvalue())
+        return agent_reports.ready_sentinel(output)
 
     def hand_over(self, source: str, *targets: str) -> None:
         """Make the best of the replicas ``targets`` the primary.

@@ -74,13 +74,14 @@ class AgentCommands:
         run_as: User | None = None,
         stdin: str | None = None,
         limit_s: float = LIMIT_S,
-    ) -> None:
-        """Run a command that has no result, and log its output even if it fails."""
+    ) -> str:
+        """Run a command and return its output, which is logged even if the command fails."""
         output = io.StringIO()
         try:
             self.run(words, output, run_as, stdin, limit_s)
         finally:
             log_output(words[0], output.getvalue())
+        return output.getvalue()
 
     def run(
         self,

@@ -77,15 +77,15 @@ class _Report:
             raise WorkloadError(f"A report of the pod agent has no valid {name}")
         return texts
 
-    def part(self, name: str) -> "_Report | None":
-        """Return a nested object, or None if it is absent."""
+    def part(self, name: str, parse: "Callable[[_Report], T]") -> T | None:
+        """Parse a nested object; return None if it is absent."""
         fields = self._fields.get(name)
-        return None if fields is None else _Report(json.dumps(fields))
+        return None if fields is None else parse(_Report(json.dumps(fields)))
 
     def section(self, name: str, parse: "Callable[[_Report], T]") -> T | None:
         """Parse a part of a status, if present. An invalid one is logged, and hides no other."""
         try:
-            return parse(part) if (part := self.part(name)) else None
+            return self.part(name, parse)
         except WorkloadError as e:
             logger.warning("%s", e)
             return None
@@ -193,12 +193,11 @@ def _memory(report: _Report) -> MemoryReport:
 
 
 def _service(report: _Report) -> ServiceView:
-    external = report.part("external")
     return ServiceView(
         leads_to=report.value("leadsTo", str),
         error=report.value("error", str),
         forbidden=report.value("forbidden", bool),
-        external=_external(external) if external else None,
+        external=report.part("external", _external),
         has_external=report.optional("hasExternal", False),
     )
 
@@ -223,19 +222,16 @@ def maintenance(text: str) -> MaintenanceView:
 
 
 def _maintenance(report: _Report) -> MaintenanceView:
-    refresh, node = report.part("refresh"), report.part("sharedNode")
     return MaintenanceView(
         is_forbidden=report.value("forbidden", bool),
-        refresh=_refresh(refresh) if refresh else None,
-        shared_node=_shared_node(node) if node else None,
-        memory=_resize(report.part("memory")),
-        volume=_resize(report.part("volume")),
+        refresh=report.part("refresh", _refresh),
+        shared_node=report.part("sharedNode", _shared_node),
+        memory=report.part("memory", _resize),
+        volume=report.part("volume", _resize),
     )
 
 
-def _resize(report: _Report | None) -> Resize | None:
-    if report is None:
-        return None
+def _resize(report: _Report) -> Resize:
     return Resize(
         wanted_bytes=report.value("wanted", int),
         cause=report.text("cause", _NAME),

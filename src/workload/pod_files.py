@@ -4,8 +4,6 @@
 """Renders the configuration files and Pebble layers of both containers from a state."""
 
 import functools
-import hashlib
-import hmac
 import json
 import pathlib
 from collections.abc import Mapping
@@ -16,7 +14,7 @@ from ops.pebble import CheckDict, LayerDict, LogTargetDict, ServiceDict
 
 import constants as c
 from core.acl_policy import module_rules
-from core.acl_policy.acl import Credentials
+from core.acl_policy.acl import Credentials, keyed_digest
 from core.acl_policy.commands import Server
 from core.state import ClusterState
 from core.values.access import PLAIN, ClientAuth, Mode, ServedCertificate, digest, tls_settings
@@ -83,8 +81,7 @@ def owner_mark(state: ClusterState) -> str:
 
 
 def _seal(state: ClusterState, text: str) -> str:
-    key = _credentials(state).seal.encode()
-    return hmac.new(key, text.encode(), hashlib.sha256).hexdigest()[:32]
+    return keyed_digest(_credentials(state).seal, text)[:32]
 
 
 def redis_files(

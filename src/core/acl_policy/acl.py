@@ -8,6 +8,7 @@ password rotation and actions are derived from both. See docs/reference/relation
 """
 
 import hashlib
+import hmac
 import re
 from collections.abc import Callable, Collection, Iterable, Iterator, Mapping
 from dataclasses import dataclass, field, replace
@@ -191,6 +192,11 @@ def logins(kind: str) -> dict[str, str]:
 
 def digest(password: str) -> str:
     return hashlib.sha256(password.encode()).hexdigest()
+
+
+def keyed_digest(seal: str, text: str) -> str:
+    """Return the HMAC of ``text``, with ``seal`` as the key."""
+    return hmac.new(seal.encode(), text.encode(), hashlib.sha256).hexdigest()
 
 
 def passwords_in(rules: Iterable[str]) -> frozenset[str]:

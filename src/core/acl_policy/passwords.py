@@ -4,8 +4,6 @@
 """Encodes the credentials secret, and validates operator-supplied passwords."""
 
 import dataclasses
-import hashlib
-import hmac
 import json
 import secrets
 from collections.abc import Mapping
@@ -87,7 +85,7 @@ def parse(content: Mapping[str, str]) -> Credentials:
 
     return Credentials(
         passwords={
-            user.name: content.get(user.key) or _derive_password(seal, user.key) for user in users
+            user.name: content.get(user.key) or acl.keyed_digest(seal, user.key) for user in users
         },
         seal=seal,
         serial=int(content.get("serial", "1")),
@@ -143,11 +141,6 @@ def content(credentials: Credentials) -> dict[str, str]:
     return found
 
 
-def _derive_password(seal: str, text: str) -> str:
-    """Derive a password as the HMAC of ``text``, with ``seal`` as the key."""
-    return hmac.new(seal.encode(), text.encode(), hashlib.sha256).hexdigest()
-
-
 # Passwords from the ``system-users`` option
 
 
@@ -178,7 +171,7 @@ def sealed(chosen: Mapping[str, str], seal: str) -> dict[str, str]:
     mistake. The HMAC makes that login fail even if both applications configure the same passwords.
     """
     return {
-        user: _derive_password(seal, f"{user} {password}")
+        user: acl.keyed_digest(seal, f"{user} {password}")
         if user in acl.INTER_UNIT_USERS
         else password
         for user, password in chosen.items()

@@ -6,7 +6,7 @@
 import json
 import re
 from collections.abc import Mapping
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from typing import NamedTuple
 
 from constants import QUOTES
@@ -132,16 +132,8 @@ class ExposureRecord(Record):
     def decode(cls, text: str) -> "ExposureRecord":
         found = json.loads(text or "{}")
         absent = None if found.get("type") == "LoadBalancer" else {}
-        return cls(
-            type=found.get("type", ""),
-            is_closing=found.get("is_closing", False),
-            primary=tuple(found.get("primary", ())),
-            replicas=tuple(found.get("replicas", ())),
-            names=tuple(found.get("names", ())),
-            annotations=found.get("annotations", absent),
-            is_primary_only=found.get("is_primary_only", False),
-            needs_tls=found.get("needs_tls", False),
-        )
+        lists = {key: tuple(found.get(key, ())) for key in ("primary", "replicas", "names")}
+        return replace(super().decode(text), **lists, annotations=found.get("annotations", absent))
 
 
 @dataclass(frozen=True)
