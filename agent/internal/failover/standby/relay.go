@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"log/slog"
 	"net"
+	"runtime"
 	"strconv"
 	"time"
 
@@ -119,6 +120,8 @@ func (f *Controller) serve(ctx context.Context, c *config.Cluster, connection ne
 	defer end()
 	relay, err := f.open(ctx, c.Reload(), end)
 	if err == nil {
+		// While the link lasts, a second CPU keeps the relay from delaying the control loop.
+		defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(2))
 		relay.To = downstream
 		err = relay.Run()
 	}

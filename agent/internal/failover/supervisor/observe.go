@@ -2,7 +2,6 @@ package supervisor
 
 import (
 	"context"
-	"runtime"
 	"time"
 
 	"pod-agent/internal/backups/backup"
@@ -131,7 +130,6 @@ func (l *loop) observeSource(ctx context.Context, c *config.Cluster) control.Sta
 	if c.Source == nil {
 		return control.Standby{}
 	}
-	runtime.GOMAXPROCS(2) // The second CPU keeps the replication relay from delaying the control loop.
 	return control.Standby{IsAdmitted: l.standby.Admits(c.Source), HasDiverged: l.standby.HasDiverged(c.Source)}
 }
 

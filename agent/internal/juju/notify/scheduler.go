@@ -31,7 +31,7 @@ type scheduler struct {
 	baseline    string    // state of the pod when polling began
 	isFallback  bool      // only the health check has requested the next notice
 
-	ignoresPeers bool // as the last hook has said
+	ignoresPeers bool // the last hook's subscription. It depends on leadership and statuses, which only a hook can ask Juju for.
 	hasIgnored   bool // an IfWatched request has been dropped since the last hook began
 
 	running    int           // number of connected hooks
