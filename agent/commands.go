@@ -112,6 +112,21 @@ func printJSON(result any, err error) error {
 	return json.NewEncoder(os.Stdout).Encode(result)
 }
 
+func printLine(result string, err error) error {
+	if err == nil {
+		_, err = fmt.Println(result)
+	}
+	return err
+}
+
+func withJSON[Request any](from io.Reader, run func(Request) error) error {
+	var request Request
+	if err := json.NewDecoder(from).Decode(&request); err != nil {
+		return fmt.Errorf("read the request: %w", err)
+	}
+	return run(request)
+}
+
 func runRedis(ctx context.Context, _ []string) error { return supervisor.RunRedis(ctx) }
 
 func linger(ctx context.Context, _ []string) error { return notify.Linger(ctx) }
@@ -121,20 +136,14 @@ func handOver(ctx context.Context, c *config.Cluster, arguments []string) error 
 }
 
 func allowPromotion(ctx context.Context, c *config.Cluster, arguments []string) error {
-	var request promotion.Request
-	if err := json.Unmarshal([]byte(arguments[0]), &request); err != nil {
-		return fmt.Errorf("read the request: %w", err)
-	}
-	return promotion.Allow(ctx, c, request)
+	return withJSON(strings.NewReader(arguments[0]), func(request promotion.Request) error { return promotion.Allow(ctx, c, request) })
 }
 
 func prepareFailover(ctx context.Context, c *config.Cluster, arguments []string) error {
-	var request promotion.Request
-	if err := json.Unmarshal([]byte(arguments[0]), &request); err != nil {
-		return fmt.Errorf("read the request: %w", err)
-	}
-	sentinel, err := promotion.Prepare(ctx, c, request)
-	return printJSON(map[string]string{"sentinel": sentinel}, err)
+	return withJSON(strings.NewReader(arguments[0]), func(request promotion.Request) error {
+		sentinel, err := promotion.Prepare(ctx, c, request)
+		return printJSON(map[string]string{"sentinel": sentinel}, err)
+	})
 }
 
 func showQuorum(ctx context.Context, c *config.Cluster, arguments []string) error {
@@ -166,11 +175,7 @@ func showRefresh(ctx context.Context, c *config.Cluster, _ []string) error {
 }
 
 func releasePod(ctx context.Context, c *config.Cluster, arguments []string) error {
-	pod, err := maintenance.Release(ctx, c, slices.Contains(arguments, "resume"))
-	if err == nil {
-		fmt.Println(pod)
-	}
-	return err
+	return printLine(maintenance.Release(ctx, c, slices.Contains(arguments, "resume")))
 }
 
 func serveMetrics(_ context.Context, c *config.Cluster, _ []string) error { return metrics.Serve(c) }
@@ -188,32 +193,31 @@ func restrict(context.Context, []string) error {
 }
 
 func checkSettings(ctx context.Context, _ []string) error {
-	var request preflight.SettingsRequest
-	if err := json.NewDecoder(os.Stdin).Decode(&request); err != nil {
-		return fmt.Errorf("read the request: %w", err)
-	}
-	return printJSON(preflight.CheckSettings(ctx, request))
+	return runPreflight(func(dir string, q preflight.SettingsRequest) error {
+		return printJSON(preflight.CheckSettings(ctx, dir, q))
+	})
 }
 
 func listCommands(ctx context.Context, _ []string) error {
-	var request preflight.CommandsRequest
-	if err := json.NewDecoder(os.Stdin).Decode(&request); err != nil {
-		return fmt.Errorf("read the request: %w", err)
-	}
-	return printJSON(preflight.ListCommands(ctx, request))
+	return runPreflight(func(dir string, q preflight.CommandsRequest) error {
+		return printJSON(preflight.ListCommands(ctx, dir, q))
+	})
 }
 
 func checkModulesOff(ctx context.Context, c *config.Cluster, _ []string) error {
-	var request preflight.ModulesRequest
-	if err := json.NewDecoder(os.Stdin).Decode(&request); err != nil {
-		return fmt.Errorf("read the request: %w", err)
-	}
-	reason, err := preflight.CheckModulesOff(ctx, c, request)
+	return runPreflight(func(dir string, q preflight.ModulesRequest) error {
+		return printLine(preflight.CheckModulesOff(ctx, c, dir, q))
+	})
+}
+
+// runPreflight gives a check the request on stdin, and a temporary directory for its helper Redis.
+func runPreflight[Request any](check func(dir string, request Request) error) error {
+	dir, err := os.MkdirTemp("", "preflight")
 	if err != nil {
-		return err
+		return fmt.Errorf("make a directory for a helper Redis: %w", err)
 	}
-	_, err = fmt.Println(reason)
-	return err
+	defer files.Discard(dir)
+	return withJSON(os.Stdin, func(request Request) error { return check(dir, request) })
 }
 
 func checkVolume(context.Context, []string) error {

@@ -5,7 +5,6 @@ import (
 	"io"
 	"net"
 	"os"
-	"regexp"
 	"time"
 
 	"pod-agent/internal/config"
@@ -27,11 +26,6 @@ const (
 	spareNodeMemoryPercent = 10
 	// The dry run aborts above this share of the container's memory limit, because an OOM kill would also kill Sentinel.
 	maxContainerMemoryPercent = 90
-)
-
-var (
-	totalMemory     = regexp.MustCompile(`MemTotal: +(\d+) kB`)
-	availableMemory = regexp.MustCompile(`MemAvailable: +(\d+) kB`)
 )
 
 // watchDryRun aborts the dry run if memory or disk space runs low, or if the charm disconnects. It aborts by exiting this process,
@@ -82,11 +76,7 @@ func checkHeadroom(request RestoreRequest, memoryBytes, diskBytes int64) error {
 	if needed := diskBytes + request.ReservedBytes + spareBytes; free < needed {
 		return errlog.ResourceError("the volume has %d MiB free, %d are needed to leave room for Redis", free>>20, needed>>20)
 	}
-	info, err := os.ReadFile("/proc/meminfo")
-	if err != nil {
-		return err
-	}
-	total, available := int64(maxMatch(totalMemory, info))<<10, int64(maxMatch(availableMemory, info))<<10
+	total, available := int64(image.NodeTotalMemory()), int64(image.NodeAvailableMemory())
 	if needed := memoryBytes + total*spareNodeMemoryPercent/100; available < needed {
 		return errlog.ResourceError("the node has %d MiB of memory available, %d are needed to leave room for Redis", available>>20, needed>>20)
 	}

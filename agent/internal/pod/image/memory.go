@@ -48,6 +48,8 @@ func readMemory(dir string) Memory {
 // NodeAvailableMemory returns how many bytes the Kubernetes node can still provide, or 0 if that is unknown.
 func NodeAvailableMemory() int { return sumCounters("/proc/meminfo", "MemAvailable:") << 10 }
 
+func NodeTotalMemory() int { return sumCounters("/proc/meminfo", "MemTotal:") << 10 }
+
 // sumCounters adds up the named numbers in a file of the kernel that has a name and a number on each line.
 func sumCounters(path string, names ...string) (sum int) {
 	text, _ := os.ReadFile(path) // A sandboxed runtime may lack the file. Callers then go by what Redis reports.

@@ -5,7 +5,6 @@ import (
 	"fmt"
 
 	"pod-agent/internal/redis/tempredis"
-	"pod-agent/internal/util/files"
 )
 
 // CommandsRequest is the input of ListCommands.
@@ -30,12 +29,7 @@ type Module struct {
 
 // ListCommands returns the commands and categories available to ACL rules. It uses a temporary Redis, because the charm writes
 // the ACL file before the unit's Redis starts.
-func ListCommands(ctx context.Context, q CommandsRequest) (Commands, error) {
-	dir, err := newDir()
-	if err != nil {
-		return Commands{}, err
-	}
-	defer files.Discard(dir)
+func ListCommands(ctx context.Context, dir string, q CommandsRequest) (Commands, error) {
 	h, err := startHelper(ctx, dir, q.Modules, q.Lines)
 	if err != nil {
 		return Commands{}, err

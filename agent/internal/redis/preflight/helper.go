@@ -6,7 +6,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"os"
 	"path/filepath"
 	"slices"
 	"time"
@@ -44,13 +43,4 @@ func startHelper(ctx context.Context, dir string, modules, lines []string) (*tem
 		return nil, startupError(cmp.Or(cause, err.Error()))
 	}
 	return nil, fmt.Errorf("a helper Redis does not respond: %w", err)
-}
-
-// newDir creates a temporary directory. The caller must remove it.
-func newDir() (string, error) {
-	dir, err := os.MkdirTemp("", "preflight")
-	if err != nil {
-		return "", fmt.Errorf("make a directory for a helper Redis: %w", err)
-	}
-	return dir, nil
 }

@@ -29,12 +29,7 @@ type ModulesRequest struct {
 //
 // Redis does not report which module owns a data type. The check therefore starts a temporary Redis server with those modules,
 // and tries to restore one value of each module-defined type.
-func CheckModulesOff(ctx context.Context, c *config.Cluster, q ModulesRequest) (reason string, err error) {
-	dir, err := newDir()
-	if err != nil {
-		return "", err
-	}
-	defer files.Discard(dir)
+func CheckModulesOff(ctx context.Context, c *config.Cluster, dir string, q ModulesRequest) (reason string, err error) {
 	if err := saveEmpty(ctx, dir, q.Before); err != nil {
 		return "", err
 	}

@@ -9,7 +9,6 @@ import (
 
 	"pod-agent/internal/redis/node"
 	"pod-agent/internal/redis/tempredis"
-	"pod-agent/internal/util/files"
 )
 
 // SettingsRequest is the input of CheckSettings.
@@ -47,12 +46,7 @@ var (
 // CheckSettings validates Redis settings in two steps. First it tries each setting with CONFIG SET on a temporary Redis, which
 // finds every invalid setting rather than only the first. Then it starts another temporary Redis with all the settings in its
 // configuration, as a unit would.
-func CheckSettings(ctx context.Context, q SettingsRequest) (SettingsResult, error) {
-	dir, err := newDir()
-	if err != nil {
-		return SettingsResult{}, err
-	}
-	defer files.Discard(dir)
+func CheckSettings(ctx context.Context, dir string, q SettingsRequest) (SettingsResult, error) {
 	result, err := tryEach(ctx, dir, q)
 	if errors.As(err, new(startupError)) {
 		return SettingsResult{ModuleFault: err.Error()}, nil
