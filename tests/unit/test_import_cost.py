@@ -6,6 +6,7 @@
 import json
 import subprocess
 import sys
+import zipfile
 from pathlib import Path
 
 import pytest
@@ -13,8 +14,8 @@ import pytest
 pytestmark = pytest.mark.hooks
 
 SRC = Path(__file__).parents[2] / "src"
-MAX_MODULES = 122
-MAX_GENERATED_METHODS = 800
+MAX_MODULES = 118
+MAX_GENERATED_METHODS = 720
 """Bytecode does not cache a dataclass's methods, so each hook compiles them again."""
 LAZY = {"actions", "core.backup_format", "core.parsers.source", "workload.backup_agent"}
 _PROBE = """
@@ -44,3 +45,20 @@ def test_charm_imports_little_besides_ops_and_redis():
     assert own.isdisjoint(LAZY)
     assert len(own) <= MAX_MODULES
     assert sum(methods.values()) <= MAX_GENERATED_METHODS
+
+
+def test_hook_loads_zipped_modules_once(tmp_path: Path):
+    (tmp_path / "package").mkdir()
+    for name in ("__init__", "module"):
+        (tmp_path / f"package/{name}.py").write_text("print(__file__)")
+    path = tmp_path / "src.zip"
+    with zipfile.PyZipFile(path, "w") as archive:
+        archive.writepy(str(tmp_path / "package"))
+    code = """
+import sys
+sys.addaudithook(lambda event, _: event == "marshal.loads" and print("load"))
+import package.module
+"""
+    env = {"PYTHONPATH": f"{SRC}:{path}", "JUJU_DISPATCH_PATH": "hooks/update-status"}
+    lines = subprocess.check_output([sys.executable, "-c", code], env=env, text=True).splitlines()
+    assert lines == ["load", f"{path}/package/__init__.pyc", "load", f"{path}/package/module.pyc"]

@@ -7,7 +7,9 @@ from __future__ import annotations
 
 import hashlib
 import json
+import re
 from dataclasses import replace
+from pathlib import Path
 from typing import Any
 
 import pytest
@@ -17,7 +19,9 @@ import constants as c
 from core.acl_policy import acl
 from core.acl_policy.acl import Credentials
 from core.parsers.options import Config
-from core.values.access import TlsView
+from core.values.access import ServedCertificate, TlsView
+from core.values.exposure import ExposureRecord, ExposureView
+from core.values.standby import Source, StandbyView
 from tests.unit.support.states import CREDENTIALS, H0, H1, H2, IMAGE, at_rest
 from workload import pod_files
 from workload.container import File
@@ -43,6 +47,25 @@ def lines(file: File) -> list[str]:
 
 def digest(password: str) -> str:
     return hashlib.sha256(password.encode()).hexdigest()
+
+
+def test_every_key_of_cluster_json_is_field_in_agent(monkeypatch: pytest.MonkeyPatch):
+    package = Path(__file__).parents[3] / "agent/internal/config"
+    source = re.sub("//.*", "", "".join(path.read_text() for path in package.glob("*.go")))
+    structs = " ".join(re.findall(r"struct ?\{(.*?)\}", source, re.DOTALL))
+    monkeypatch.setattr(pod_files, "_without_none", dict)
+    monkeypatch.setattr(pod_files, "_served", lambda _: ServedCertificate("cert", "ca"))
+    state = replace(
+        STATE,
+        is_leader=True,
+        exposure=ExposureView(ExposureRecord("NodePort")),
+        standby=StandbyView(secret="secret", source=Source("source:6379")),
+    )
+    text = by_path(pod_files.sentinel_files(state, IMAGE))[c.CLUSTER_JSON].text
+    # Go ignores the case of a key, and silently drops an unknown one.
+    keys = set(re.findall(r'"(\w+)":', text.lower()))
+    assert {"isprimaryonly", "isformer", "requiresclientcert", "volumebytes"} <= keys
+    assert keys <= set(re.findall(r"\w+", structs.lower()))
 
 
 # redis.conf
