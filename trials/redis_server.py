@@ -167,10 +167,19 @@ class RedisServer:
         self.client = self.connect()
 
     def replicate(self, primary: RedisServer) -> None:
-        """Replicate from ``primary``, and wait until the link is up."""
+        """Replicate from ``primary``, and wait until that counts and streams to this replica."""
         self.client.config_set("replica-announce-ip", self.host)
         self.client.execute_command("REPLICAOF", primary.host, primary.port)
         wait_until(lambda: self.info("master_link_status") == "up", "the replica is in sync")
+        # The primary notices the end of a full sync later, and then waits for an acknowledgement.
+        # PUBLISH extends the stream without changing data, even while writes are refused.
+        primary.client.publish("replicate", "")
+        self.catch_up(primary)
+
+    def catch_up(self, primary: RedisServer) -> None:
+        """Wait until this replica has applied all that ``primary`` has in its stream now."""
+        offset = primary.info("master_repl_offset")
+        wait_until(lambda: self.info("master_repl_offset") >= offset, "the replica has caught up")
 
 
 def _command_of(image: str) -> list[str]:

@@ -96,7 +96,7 @@ def wait_for_sentinel_pings(cluster: RealCluster, hosts: Iterable[str]) -> None:
 
 
 def wait_for_link(node: Node) -> None:
-    wait_until(lambda: node.redis.view().link_up, f"{node.host} is a replica in sync")
+    wait_until(node.has_stream, f"{node.host} is a replica in sync")
 
 
 def wait_for_eligibility(node: Node) -> None:
@@ -104,7 +104,7 @@ def wait_for_eligibility(node: Node) -> None:
 
 
 def wait_for_aof(node: Node) -> None:
-    """Wait for the rewrite that follows a full sync, which ``settle`` does not."""
+    """Wait for the rewrite that follows a full sync."""
     wait_until(lambda: node.redis.view().is_aof_complete, f"the AOF of {node.host} is complete")
 
 

@@ -230,6 +230,12 @@ class Node:
         self.apply()
         self.apply()
 
+    def has_stream(self) -> bool:
+        """Return whether this replica gets writes, which begins up to 1 s after a full sync."""
+        with self.client() as client:
+            info = client.info("replication")
+        return info.get("master_link_status") == "up" and info["repl_backlog_histlen"] > 0
+
     def write_sentinel_conf(self, primary: str, **changes: object) -> None:
         cluster_state = replace(self.state, **changes)  # type: ignore[arg-type]
         conf = pod_files.sentinel_conf(cluster_state, primary)
@@ -418,6 +424,8 @@ def _is_settled(views: Mapping[str, tuple[RedisView, SentinelView]]) -> bool:
     return all(
         node.settings["replica-priority"] == str(ELIGIBLE)
         and (node.is_primary if host == primary else node.link_up and node.primary_host == primary)
+        and (host != primary or node.connected_replicas >= len(views) - 1)
+        and not node.is_rewriting_aof
         and sentinel.has_majority
         and not sentinel.failing_over
         and not sentinel.primary_down_ms
@@ -635,7 +643,8 @@ class RealCluster:
                     return False  # The pod agent still fences this node.
                 self._repair_redis(host, node)
                 self._repair_sentinel(host, sentinel)
-            return _is_settled(views)
+            replicas = (self.nodes[h] for h, (node, _) in views.items() if not node.is_primary)
+            return _is_settled(views) and all(node.has_stream() for node in replicas)
 
         # Each poll opens six connections, so faster polling would take CPU from the servers.
         wait_until(repair, "the cluster is settled", interval_s=0.2)

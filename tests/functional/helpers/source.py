@@ -102,11 +102,19 @@ def read_report(node: Node) -> SourceReport:
 
 
 def wait_for_report(node: Node, predicate: Callable[[SourceReport], object]) -> SourceReport:
+    """Return the first report that satisfies ``predicate``; the next one may not."""
+    found = read_report(node)
+
+    def is_expected() -> object:
+        nonlocal found
+        found = read_report(node)
+        return predicate(found)
+
     try:
-        wait_until(lambda: bool(predicate(read_report(node))), "the report is as expected")
+        wait_until(is_expected, "the report is as expected")
     except AssertionError as e:
-        raise AssertionError(read_report(node)) from e
-    return read_report(node)
+        raise AssertionError(found) from e
+    return found
 
 
 def promote(node: Node, *force: str, quiet_s: float = 1) -> Promotion | str:
