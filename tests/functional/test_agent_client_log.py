@@ -80,7 +80,7 @@ def test_denials_are_logged_without_passwords_and_keys(node: Node):
     assert SECRET not in node.log("redis")
     # The logins of fenced replicas are counted, and not logged.
     assert node.log("redis").count("user=(unknown)") == 1
-    assert json.loads(node.status_text())["fencedLogins"] == 2
+    wait_until(lambda: json.loads(node.status_text()).get("fencedLogins") == 2, "both are counted")
     assert len([each for each in admin.acl_log(128) if each["username"] == "shop"]) == 3
 
 

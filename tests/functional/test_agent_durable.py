@@ -19,14 +19,14 @@ def test_primary_yields_only_if_replicas_kept_up(make_cluster: ClusterFactory, l
     cluster.form()
     old, (replica,) = cluster.primary_node, cluster.replica_nodes
     old.apply(largeBytes=1)
-    # After its full sync, a replica gets no writes for up to a second.
-    cluster.write(old.host, "first")
-    wait_until(lambda: "first" in cluster.keys(replica.host), "the replica gets the stream")
+    cluster.replicate("first")
     if lags:
         # The replica keeps its link and its priority, and applies nothing.
         replica.freeze("redis")
         old.client().set("more than the socket buffers hold", bytes(24 << 20))
-    old.client().set("last", 1)
+        cluster.write(old.host, "last")
+    else:
+        cluster.replicate("last")
     old.wait_for_check()
     os.kill(old.pid("redis"), signal.SIGKILL)
     replica.thaw()

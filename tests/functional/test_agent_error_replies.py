@@ -14,8 +14,19 @@ import redis
 import constants as c
 from decisions.redis_config import max_lag_s
 from tests.functional.helpers.pod_agent import hand_over, stop_redis, write_guard
-from tests.functional.helpers.real_cluster import CREDENTIALS, RealCluster, wait_until
+from tests.functional.helpers.real_cluster import (
+    CREDENTIALS,
+    REPLY_TIMEOUT_S,
+    RealCluster,
+    wait_until,
+)
 from trials.clients import replies, wire
+
+
+@pytest.fixture(autouse=True)
+def _relaxed_client_timeout(monkeypatch: pytest.MonkeyPatch) -> None:
+    """Sentinel waits for a dead replica until failover-timeout, as down-after is relaxed too."""
+    monkeypatch.setattr(replies, "TIMEOUT_S", REPLY_TIMEOUT_S)
 
 
 @contextlib.contextmanager

@@ -41,7 +41,7 @@ def test_target_holds_writes_until_a_replica_can_replace_it(real_cluster: RealCl
         assert (replica.primary_host, replica.link_up) == (target.host, True)
         assert replica.priority == c.ELIGIBLE
         assert process.wait(TIMEOUT_S) == 0, node.log("hand-over")
-    assert "held" in real_cluster.keys(other.host)
+    wait_until(lambda: "held" in real_cluster.keys(other.host), "the write is replicated")
 
 
 @pytest.mark.extended

@@ -20,7 +20,7 @@ from core.values.standby import Link, Promotion, SourceFence
 from lab.client import cache
 from lab.images import image
 from tests.functional.helpers.addresses import EXTERNAL_HOST
-from tests.functional.helpers.pod_agent import ClusterFactory, wait_for_log
+from tests.functional.helpers.pod_agent import ClusterFactory, wait_for_aof, wait_for_log
 from tests.functional.helpers.real_cluster import ROOT, Node, wait_until
 from tests.functional.helpers.source import (
     REPLICATION_RULES,
@@ -44,6 +44,7 @@ def start_standby(node: Node, source: RedisServer, secret=SOURCE) -> None:
     set_term(node.cluster, 1, secret)
     assert_replicates(node.cluster, source, "first")
     wait_for_report(node, lambda found: found.in_sync_s)
+    wait_for_aof(node)
 
 
 def assert_source_refused(node: Node) -> None:
@@ -139,6 +140,7 @@ def test_sentinel_failover_of_source_needs_no_confirmation(node: Node, make_sour
     secret = replace(SOURCE, address="", sentinels=sentinels, primary_name="old")
     with source_sentinel(old) as sentinel:
         start_standby(node, old, secret)
+        new.catch_up(old)
         wait_until(
             lambda: sentinel.execute_command("SENTINEL", "FAILOVER", "old"), "the failover starts"
         )
@@ -167,6 +169,7 @@ def test_source_failover_needs_no_confirmation_after_long_link_outage(
         each.client.config_set("min-replicas-to-write", 1)
     with contextlib.closing(Balancer(old)) as address:
         start_standby(node, old, secret)
+        new.catch_up(old)
         node.set(linkDown=1)
         old.kill()
         new.client.replicaof("NO", "ONE")
@@ -175,7 +178,6 @@ def test_source_failover_needs_no_confirmation_after_long_link_outage(
             lambda: node.log("redis").count("there is no link") >= 2, "the link times out twice"
         )
         third.replicate(new)
-        wait_until(lambda: accepts_writes(new.client), "the source accepts writes")
         assert_replicates(node.cluster, new, "second")
 
 

@@ -276,7 +276,10 @@ def test_only_primary_is_fenced_behind_load_balancer(node: Node, make_source: So
             wait_for_report(node, lambda found, term=term: found.term == term and found.in_sync_s)
             assert promote(node) == replace(promoted(SourceFence.GUARDED), term=term + 1)
             assert [write_guard(each) for each in servers] == [FENCED, "0", "0"]
-            assert int(node.client().get("count")) == last[0]
+            # The writer may not have read its last reply yet.
+            count = int(node.client().get("count"))
+            wait_until(lambda count=count: last[0] >= count, "the writer has all replies")
+            assert last[0] == count
 
 
 @pytest.mark.extended

@@ -267,6 +267,10 @@ def test_replica_that_cannot_store_a_full_sync_waits_before_the_next(
     primary, replica = cluster.nodes.values()
     replica.kill("redis")
     wait_until(lambda: primary.client().set("large", os.urandom(3 * FULL_BELOW)), "it is written")
+    # Otherwise Redis retries within milliseconds, and the count measures the machine's load.
+    primary.client().config_set(
+        "repl-diskless-sync-delay", 2, "repl-diskless-sync-max-replicas", 0
+    )
     syncs = primary.client().info("stats")["sync_full"]
     remount = ["mount", "--bind", volume(replica), volume(replica), "-o"]
     if fault == "full":
@@ -276,6 +280,7 @@ def test_replica_that_cannot_store_a_full_sync_waits_before_the_next(
     replica.start_redis()
     wait_for_log(replica, "waiting: a full sync would fail")
     assert primary.client().info("stats")["sync_full"] <= syncs + 2
+    primary.client().config_set("repl-diskless-sync-delay", 0)
 
     if fault == "full":
         free(replica)

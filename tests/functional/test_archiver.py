@@ -112,12 +112,7 @@ def trio(make_cluster: ClusterFactory) -> RealCluster:
     cluster = make_cluster(3)
     for node in cluster.nodes.values():
         node.config = replace(node.config, continuous_backup=True)
-    cluster.form()
-    # A replica reports its link as up before it has received any of the stream. Cut off then, it
-    # may need a full sync. So wait until both replicas have acknowledged a write.
-    with cluster.primary_node.client() as client:
-        wait_until(lambda: client.set("first", 1), "the primary accepts writes")
-        wait_until(lambda: client.wait(2, 100) == 2, "both replicas have the stream")
+    cluster.form().replicate("first")
     return cluster
 
 
@@ -130,7 +125,7 @@ def test_failover_with_stale_replica_leaves_no_gap(trio: RealCluster, server: Fa
     trio.hand_over(old.host, new.host)
     old.kill()
     stale.client().config_set("masterauth", CREDENTIALS["replication"])
-    wait_until(lambda: stale.redis.view().link_up, "the stale replica is in sync")
+    wait_until(stale.has_stream, "the stale replica is in sync")
     wait_until(
         lambda: write_guard(new) == 1 and is_writable_primary(new), "the write guard is satisfied"
     )

@@ -29,7 +29,7 @@ from lab.timeouts import scaled
 from tests.functional.helpers.data_types import write_each_type
 from tests.functional.helpers.fake_store import FakeStore
 from tests.functional.helpers.pod_agent import ClusterFactory, start_single
-from tests.functional.helpers.real_cluster import CREDENTIALS, Node, wait_until
+from tests.functional.helpers.real_cluster import CREDENTIALS, Node, has_exited, wait_until
 from tests.functional.helpers.recording import Recording
 from tests.functional.helpers.restore import restore_header, start_on_image
 from trials.clients import digest
@@ -304,10 +304,10 @@ def test_killed_replay_leaves_old_data_and_no_helper_process(
         helper = redis.Redis(unix_socket_path=socket.name, retry=None)
         wait_until(lambda: helper.info()["master_link_status"] == "up", "the helper is in sync")
         assert helper.info()["tcp_port"] == 0
-        status = Path(f"/proc/{helper.info()['process_id']}/cmdline")
+        pid = helper.info()["process_id"]
         process.send_signal(signal.SIGKILL)
         process.wait()
-    wait_until(lambda: not (status.exists() and status.read_bytes()), "the helper exits")
+    wait_until(lambda: has_exited(pid), "the helper exits")
     wait_until(lambda: leftovers(node) == [], "the temporary files are removed")
     assert node.client().keys() == ["present"]
 

@@ -45,6 +45,7 @@ class Server(RedisServer):
         wait_until(lambda: self.info(field) == value, f"{field} is {value}")
 
     def follow(self, primary: "Server") -> None:
+        """Unlike ``replicate``, wait only for the link, and add nothing to the stream."""
         self.do(f"REPLICAOF {HOST} {primary.port}")
         self.wait_for("master_link_status", "up")
 
@@ -71,9 +72,10 @@ def start_replicated(start: Start, size: int) -> list[Server]:
     servers = [start() for _ in range(size)]
     for replica in servers[1:]:
         replica.do("CONFIG SET replica-priority 1")
-        replica.follow(servers[0])
+        replica.replicate(servers[0])
     servers[0].do("SET key 1")
-    assert servers[0].do(f"WAIT {size - 1} 5000") == size - 1
+    for replica in servers[1:]:
+        replica.catch_up(servers[0])
     return servers
 
 
@@ -108,6 +110,7 @@ def test_only_diverged_server_needs_full_sync(start: Start):
     other.do(f"REPLICAOF {HOST} 0")
     with pytest.raises(redis.ResponseError, match="NOMASTERLINK"):
         other.do("PSYNC ? -1")
+    new.catch_up(other)
     new.do("REPLICAOF NO ONE")
     assert new.info("master_replid2") == old.info("master_replid") != new.info("master_replid")
     other.follow(new)
@@ -146,7 +149,7 @@ def test_restart_during_rewrite_loads_old_data_without_offset(start: Start):
     primary, replica = start(), start()
     primary.do("SET key new")
     replica.do("SET key old")
-    replica.do("CONFIG SET rdb-key-save-delay 3000000")
+    replica.do("CONFIG SET rdb-key-save-delay 600000000")
     replica.follow(primary)
     replica.wait_for("aof_rewrite_in_progress", 1)
     replica.kill()

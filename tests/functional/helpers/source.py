@@ -155,6 +155,7 @@ def counter_writer(client: redis.Redis) -> Iterator[list[int]]:
     thread = threading.Thread(target=count)
     thread.start()
     try:
+        wait_until(lambda: last[0], "the first write is acknowledged")
         yield last
     finally:
         ended.set()
