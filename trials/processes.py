@@ -17,7 +17,10 @@ import os
 import signal
 import subprocess
 from collections.abc import Sequence
+from pathlib import Path
 from typing import Any
+
+from lab.waiting import wait_until_clear
 
 _READER, _WRITER = os.pipe()
 
@@ -36,9 +39,34 @@ def start(argv: Sequence[str | os.PathLike[str]], **options: Any) -> subprocess.
     return process
 
 
+def has_exited(pid: int) -> bool:
+    """Return whether a process is a zombie or gone."""
+    process = Path(f"/proc/{pid}")
+    with contextlib.suppress(OSError):
+        # The main thread is a zombie first, while the others still keep the sockets open.
+        return ") Z " in (process / "stat").read_text() and len(os.listdir(process / "task")) == 1
+    return True
+
+
 def kill(process: subprocess.Popen[Any]) -> None:
-    """Kill the process group of a program from ``start``, unless the program has exited."""
-    if process.poll() is None:
-        with contextlib.suppress(ProcessLookupError):
-            os.killpg(process.pid, signal.SIGKILL)
-        process.wait()
+    """Kill a program from ``start``, unless it has exited, and wait for its whole session.
+
+    A new fork of Redis still has the listening socket, which would fail the next server's start.
+    """
+    if process.poll() is not None:
+        return
+
+    def kill_survivors() -> list[str]:
+        found = []
+        for pid in map(int, filter(str.isdigit, os.listdir("/proc"))):
+            with contextlib.suppress(ProcessLookupError):
+                if os.getsid(pid) == process.pid and not has_exited(pid):
+                    os.kill(pid, signal.SIGKILL)
+                    found.append(f"process {pid} is running")
+        return found
+
+    # The program goes first, so that it cannot react to the death of its children.
+    with contextlib.suppress(ProcessLookupError):
+        os.killpg(process.pid, signal.SIGKILL)
+    wait_until_clear(kill_survivors, interval_s=0.01)
+    process.wait()

@@ -65,7 +65,7 @@ def test_new_primary_does_not_refuse_writes_while_old_one_is_its_only_replica(
 ):
     old, (target, gone) = real_cluster.primary_node, real_cluster.replicas
     real_cluster.shorten_failover_timeout()
-    real_cluster.kill(gone, "redis")
+    real_cluster.lose_replica(gone)
     with no_error_replies(real_cluster):
         assert hand_over(old, target) == 0
     assert old.redis.view([c.MAX_LAG_SETTING]).settings == {

@@ -240,7 +240,6 @@ def test_sync_that_breaks_off_leaves_the_old_data(make_cluster: ClusterFactory, 
     wait_until(lambda: "db0" in client.info(), "a part of the data is loaded")
     info = client.info()
     assert (info["loading"], info["aof_enabled"], info["slave_priority"]) == (1, 0, 0)
-    os.killpg(primary.pid("redis"), signal.SIGKILL)  # Redis 8 sends the data from its child.
     primary.kill("redis")
     wait_for_log(node, "finds no primary to sync from")
     wait_until(lambda: node.cluster.keys(node.host) == {"precious"}, "the old data is loaded")
@@ -255,7 +254,6 @@ def test_replica_that_dies_in_its_first_rewrite_has_the_old_data(make_cluster: C
     wait_until(lambda: node.client().info()["aof_rewrite_in_progress"], "the rewrite runs")
     node.wait_for_check()
     assert node.redis.view().priority == c.NOT_ELIGIBLE
-    os.killpg(node.pid("redis"), signal.SIGKILL)
     for each in (node, primary):
         each.kill("redis")
     node.start_redis()

@@ -473,7 +473,7 @@ def test_expired_handover_lock_is_ignored(real_cluster: RealCluster):
 @pytest.mark.extended
 def test_clients_are_not_paused_for_replica_that_is_gone(real_cluster: RealCluster):
     node, (target, gone) = real_cluster.primary_node, real_cluster.replicas
-    real_cluster.kill(gone, "redis")
+    real_cluster.lose_replica(gone)
     real_cluster.pause_agent_checks()
     with proxy_for(node, real_cluster.hosts) as proxy, real_cluster.writer() as writer:
         assert hand_over(node, target) == 0

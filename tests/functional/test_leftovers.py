@@ -11,8 +11,9 @@ from pathlib import Path
 
 import constants as c
 from tests.functional.helpers import addresses, agent_binary
-from tests.functional.helpers.real_cluster import has_exited, wait_until
+from tests.functional.helpers.real_cluster import Node, wait_until
 from trials import processes
+from trials.processes import has_exited
 
 RUN = """
 import sys
@@ -49,3 +50,13 @@ def test_block_of_addresses_with_leftover_server_is_not_reserved():
         holder, other = addresses.reserve_block()
         holder.close()
     assert other != block
+
+
+def test_fork_of_redis_has_exited_when_its_node_is_killed(node: Node):
+    client, server = node.client(), node.pid("redis")
+    client.set("key", 1)
+    client.config_set("rdb-key-save-delay", 60_000_000)
+    client.bgsave(schedule=False)
+    fork = int(Path(f"/proc/{server}/task/{server}/children").read_text())
+    node.kill("redis")
+    assert has_exited(fork)

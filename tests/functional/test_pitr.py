@@ -29,13 +29,14 @@ from lab.timeouts import scaled
 from tests.functional.helpers.data_types import write_each_type
 from tests.functional.helpers.fake_store import FakeStore
 from tests.functional.helpers.pod_agent import ClusterFactory, start_single
-from tests.functional.helpers.real_cluster import CREDENTIALS, Node, has_exited, wait_until
+from tests.functional.helpers.real_cluster import CREDENTIALS, Node, wait_until
 from tests.functional.helpers.recording import Recording
 from tests.functional.helpers.restore import restore_header, start_on_image
 from trials.clients import digest
 from trials.clients.operations import SHORT_TTL_MS
 from trials.clients.raw import Server
 from trials.clients.workload import Workload
+from trials.processes import has_exited
 from workload import backup_process
 from workload.backup_agent import Replay
 

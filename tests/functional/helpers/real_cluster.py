@@ -113,15 +113,6 @@ def wait_for_port(address: str, port: int) -> None:
     wait_until(listens, f"{address}:{port} accepts connections", interval_s=0.01)
 
 
-def has_exited(pid: int) -> bool:
-    """Return whether a process is a zombie or gone."""
-    process = Path(f"/proc/{pid}")
-    with contextlib.suppress(OSError):
-        # The main thread is a zombie first, while the others still keep the sockets open.
-        return ") Z " in (process / "stat").read_text() and len(os.listdir(process / "task")) == 1
-    return True
-
-
 def login(
     host: str,
     user: str | None = None,
@@ -352,14 +343,8 @@ class Node:
     def kill(self, *names: str) -> None:
         """Kill the named services, or all, and wait until they have exited."""
         for name in names or tuple(self._processes):
-            if name not in self._processes:
-                continue
-            with contextlib.suppress(OSError):
-                server = self.pid(name)
-                # Kill the whole group, which includes Sentinel's scripts.
-                os.killpg(self._processes[name].pid, signal.SIGKILL)
-                wait_until(lambda pid=server: has_exited(pid), "the server exits", interval_s=0.01)
-            self._processes.pop(name).wait()
+            if name in self._processes:
+                processes.kill(self._processes.pop(name))
 
     def close(self) -> None:
         """Kill the services, and all commands from ``spawn`` that still run."""
@@ -538,6 +523,16 @@ class RealCluster:
             return {r.host for r in replicas if r.priority == c.NOT_ELIGIBLE} >= set(hosts)
 
         wait_until(lambda: all(map(is_known, self.hosts)), "the Sentinels see the priorities")
+
+    def lose_replica(self, host: str) -> None:
+        """Kill a replica's Redis, after ruling it out for the Sentinels as ``s_down`` would.
+
+        Otherwise each attempt to reconnect makes it look promotable, which aborts a handover.
+        """
+        self.make_ineligible(host)
+        self.kill(host, "redis")
+        for node in self.nodes.values():
+            node.write_files()
 
     def shorten_failover_timeout(self) -> None:
         """Make the Sentinels abort a stuck failover after 2 s, until ``settle``."""
