@@ -16,7 +16,13 @@ import pytest
 
 import constants as c
 from errors import DumpAbortedError
-from tests.functional.helpers.pod_agent import KEYS, ClusterFactory, fill, wait_for_no_replicas
+from tests.functional.helpers.pod_agent import (
+    KEYS,
+    ClusterFactory,
+    fill,
+    wait_for_log,
+    wait_for_no_replicas,
+)
 from tests.functional.helpers.real_cluster import TIMEOUT_S, Node, RealCluster, wait_until
 from tests.functional.helpers.restore import fill_cluster
 from workload.agent_commands import exchange_error
@@ -133,7 +139,13 @@ def test_stalled_store_is_reported_in_error(node: Node):
     for number in range(20):
         node.client().set(f"large:{number}", os.urandom(PART_BYTES // 2))
     node.client().config_set("repl-timeout", 2)
-    node.run("sh", "-c", f"{c.AGENT} dump | (head -c 1000; sleep 7; cat) >/dev/null")
+    go = f"{c.CONFIG_DIR}/go"
+    os.mkfifo(node.host_path(go))
+    store = f"head -c 1000; read go <{go}; sleep 5; cat"  # The agent reports a stall from 5 s.
+    process = node.spawn("sh", "-c", f"{c.AGENT} dump | ({store}) >/dev/null", log="run")
+    wait_for_log(node, "Disconnecting timedout replica")
+    node.host_path(go).write_text("\n")
+    process.wait(timeout=TIMEOUT_S)
     assert node.log("run").startswith("the store is too slow: it accepted nothing for ")
 
 

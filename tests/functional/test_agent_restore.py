@@ -365,7 +365,7 @@ def test_encrypted_backup_is_restored_only_with_its_key(single: Node):
 @pytest.mark.extended
 def test_restored_cache_evicts_nothing_for_its_old_data(node: Node):
     client, each = (
-        node.client(),
+        node.client(timeout_s=TIMEOUT_S),
         "for n = 1, ARGV[1] do redis.call('SET', ARGV[2] .. n, ARGV[3]) end",
     )
     client.eval(each, 0, 8000, "large:", "x" * 10_000)

@@ -251,7 +251,10 @@ def test_sentinel_promotes_replica_that_restarted_since_last_info(start: Start):
         replica.start()
         sentinel.wait_for_view(replica, "flags", "slave")
         sentinel.do("SENTINEL FAILOVER m")
-        time.sleep(1)
+        wait_until(
+            lambda: "failover_in_progress" not in sentinel.client.sentinel_master("m")["flags"],
+            "the failover has ended or was aborted",
+        )
         return replica.info("role") == "master"
 
     replica.command += ["--replicaof", HOST, "0", "--replica-priority", "0"]

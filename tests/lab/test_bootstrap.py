@@ -66,7 +66,7 @@ def command_lines() -> Iterator[CommandLineRecorder]:
 
 
 def test_three_units_form_cluster(command_lines: CommandLineRecorder, trio: Cluster):
-    views = trio.views()
+    views = trio.complete_views()
     primary = trio.primary()
     host = trio.host(primary)
     assert trio.recorded_primary() == primary == trio.leader()

@@ -50,7 +50,7 @@ def single(shared: SharedCluster, request: pytest.FixtureRequest) -> Iterator[Cl
 
 def test_scaling_up_and_down_survives_removal_of_primary_and_leader(single: Cluster):
     single.assert_no_loss_or_error()
-    (view,) = single.views().values()
+    (view,) = single.complete_views().values()
     assert view.redis and view.redis.role == "primary"
     assert view.sentinel and (view.sentinel.quorum, view.sentinel.others) == (1, 0)
 
@@ -68,7 +68,7 @@ def test_check_service_reports_state_and_changes_nothing(pair: Cluster):
 
     def state() -> tuple[object, ...]:
         statuses = {unit: reported["workload"] for unit, reported in pair.units().items()}
-        return statuses, model.databags(APP), pair.views()
+        return statuses, model.databags(APP), pair.complete_views()
 
     before = state()
     for unit in pair.units():

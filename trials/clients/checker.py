@@ -11,7 +11,7 @@ import json
 import subprocess
 import sys
 from collections.abc import Callable, Iterable, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from pathlib import Path
 from typing import Any, Generic, TypeVar
 
@@ -198,6 +198,7 @@ def stored_numbers(
 
 def read_numbers(access: wire.Access, keys: Iterable[str]) -> dict[str, list[int]]:
     """Read the writers' lists from the primary, in a process that can reach it."""
+    access = replace(access, timeout_s=wire.CHECK_TIMEOUT_S)
     host = wire.Sentinels(access).primary_host()
     found: dict[str, list[int]] = {}
     with wire.connect(host, wire.REDIS_PORT, access.redis_password, access) as client:

@@ -12,7 +12,7 @@ import json
 import sys
 import threading
 import time
-from dataclasses import asdict, dataclass
+from dataclasses import asdict, dataclass, replace
 from pathlib import Path
 from typing import Any
 
@@ -45,6 +45,7 @@ class LoginLog(RecordLog[Login]):
 
 
 def log_in(access: wire.Access, host: str, port: int) -> Login:
+    access = replace(access, timeout_s=wire.CHECK_TIMEOUT_S)
     password = access.redis_password if port == wire.REDIS_PORT else access.sentinel_password
     error = None
     try:

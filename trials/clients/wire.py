@@ -22,6 +22,8 @@ from redis.retry import Retry
 REDIS_PORT = 6379
 SENTINEL_PORT = 26379
 SOCKET_TIMEOUT_S = 0.5
+CHECK_TIMEOUT_S = 10.0
+"""The reply timeout of clients that check a result, and measure no outage."""
 SERVER = "-server "
 """Matches the command line of any Redis, Valkey or Sentinel process."""
 CLI = "$(command -v redis-cli || command -v valkey-cli)"
@@ -46,6 +48,7 @@ class Access:
         ca: trusted CA certificates in PEM format; empty disables TLS.
         certificate: path of a file with the client certificate and key, if any.
         either: detect TLS or plain text per node, for use while TLS is being switched.
+        timeout_s: how long to wait for a reply.
     """
 
     name: str
@@ -57,6 +60,7 @@ class Access:
     either: bool = False
     redis_user: str = "default"
     sentinel_user: str = "default"
+    timeout_s: float = SOCKET_TIMEOUT_S
 
     def to_json(self, **more: Any) -> str:
         """Serialise the settings, plus ``more``, as the line that a client reads from stdin."""
@@ -75,6 +79,7 @@ class Access:
             either=settings.get("either", False),
             redis_user=settings.get("redis_user", "default"),
             sentinel_user=settings.get("sentinel_user", "default"),
+            timeout_s=settings.get("timeout_s", SOCKET_TIMEOUT_S),
         )
 
 
@@ -127,6 +132,8 @@ def connect(
         redis.RedisError: the connection or the authentication failed.
     """
     options: dict[str, Any] = {"host": host, "port": port, **_options(password)}
+    if access:
+        options["socket_timeout"] = access.timeout_s
     if access and password is not None:
         options["username"] = access.redis_user if port == REDIS_PORT else access.sentinel_user
     if access and access.ca and not (access.either and not speaks_tls(host, port)):

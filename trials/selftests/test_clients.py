@@ -83,7 +83,7 @@ class Cluster:
             replica.catch_up(primary)
 
     def client(self, host: str) -> redis.Redis:
-        return wire.connect(host, wire.REDIS_PORT, PASSWORD)
+        return self.servers["redis", host].connect()
 
     # The topology.Lab protocol
     def status(self) -> dict[str, Any]:
@@ -122,7 +122,7 @@ def settled_cluster(cluster: Cluster) -> Iterator[Cluster]:
 
 @pytest.fixture
 def access(cluster: Cluster) -> wire.Access:
-    return topology.fetch_access(cluster, APP)
+    return replace(topology.fetch_access(cluster, APP), timeout_s=wire.CHECK_TIMEOUT_S)
 
 
 @pytest.mark.extended
@@ -137,7 +137,7 @@ def test_writer_follows_failover_without_loss(
         wait_until(lambda: len(checker.acknowledged(log.read())) > 50, "writes", LIMIT_S)
         killed_s = time.monotonic()
         # Replication is asynchronous, so a kill under writes could lose the last ones.
-        cluster.servers["redis", "127.0.73.1"].client.client_pause(600_000, all=False)
+        cluster.client("127.0.73.1").client_pause(600_000, all=False)
         cluster.catch_up()
         cluster.kill("redis", "127.0.73.1")
         wait_until(
@@ -180,7 +180,11 @@ def test_only_sticky_writer_stays_on_writable_old_primary(
     writer = WriterProcess(cluster.spawn, access, key="w", log=tmp_path / "writes", mode=mode)
     try:
         wait_until(lambda: len(checker.acknowledged(log.read())) > 20, "writes", LIMIT_S)
-        sentinel = wire.connect("127.0.73.2", wire.SENTINEL_PORT, SENTINEL_PASSWORD)
+        # The Sentinels would demote the old primary after four hello periods.
+        cluster.client("127.0.73.1").execute_command("ACL SETUSER", "default", "-slaveof")
+        sentinel = cluster.servers["sentinel", "127.0.73.2"].client
+        # Sentinel promotes no replica whose INFO is older than three periods.
+        sentinel.execute_command("SENTINEL", "DEBUG", "INFO-PERIOD", 10_000)
         sentinel.execute_command("SENTINEL", "FAILOVER", APP)
         others = [wire.Sentinels(replace(access, hosts=(h,))) for h in cluster.hosts.values()]
         wait_until(

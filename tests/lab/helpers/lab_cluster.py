@@ -138,6 +138,15 @@ class Cluster(cluster.Cluster):
         """Wait until exactly one unit is the primary, and return it."""
         return str(wait_until(super().primary, "exactly one primary", LIMIT_S, interval_s=0.2))
 
+    def complete_views(self) -> dict[str, topology.NodeView]:
+        """Return views without a missing reply; the probe waits only briefly for each."""
+
+        def query() -> dict[str, topology.NodeView]:
+            views = self.views()
+            return views if all(each.redis and each.sentinel for each in views.values()) else {}
+
+        return wait_until(query, "all servers reply", LIMIT_S, interval_s=0.2)
+
     def pod_ids(self, *numbers: int) -> list[str | None]:
         pods = self.model.objects("pods")
         return [pods.get(f"{APP}-{n}", {}).get("metadata", {}).get("uid") for n in numbers]
