@@ -378,7 +378,10 @@ def test_forbidden_request_is_logged_once_and_retried(server: Server):
     assert found["forbidden"] and "403" in found["error"] and found["leadsTo"] == HOSTS[0]
     before = len(server.api.requests)
     wait_until(lambda: len(server.api.requests) > before + 1, "the request is retried")
-    assert server.node.log("service").count("cannot be routed") == 1
+    # A reconciliation that was under way may have failed at a later request, with its own line.
+    logged = [line for line in server.node.log("service").splitlines() if "be routed" in line]
+    assert sum("GET pods" in line for line in logged) == 1
+    assert len(logged) == len(set(logged))
     server.trusted = False
     server.wait_for_route(1)
     wait_until(lambda: server.node.notices == [NOTICE, NOTICE], "the charm is notified twice")
