@@ -161,8 +161,15 @@ def test_invalid_redis_setting_is_refused(cluster: AnyCluster, name, value):
         cluster.redis(cluster.primary).set({name: value})
 
 
-def test_each_option_is_accepted_and_read_back_unchanged(cluster: AnyCluster):
+def test_each_option_is_accepted_and_read_back_unchanged(
+    cluster: AnyCluster, request: pytest.FixtureRequest
+):
     host = cluster.primary
+    if isinstance(cluster, RealCluster):
+        # An fsync request of the pod agent could overwrite appendfsync.
+        agent_pid = cluster.nodes[host].agent_pid
+        os.kill(agent_pid, signal.SIGSTOP)
+        request.addfinalizer(lambda: os.kill(agent_pid, signal.SIGCONT))
     others = {
         "maxmemory": "64M",
         "maxmemory-policy": "allkeys-lfu",

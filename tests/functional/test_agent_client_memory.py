@@ -105,7 +105,8 @@ def test_agent_is_exempt_from_eviction(node: Node):
     def lasting() -> list[dict[str, str]]:
         with node.client() as client:
             own = (each for each in client.client_list() if each["user"] == c.OPERATOR_USER)
-            return [each for each in own if int(each["age"]) > 0]
+            # A new connection has age 1 as soon as the clock's second changes.
+            return [each for each in own if int(each["age"]) > 1]
 
     wait_until(lasting, "the agent has lasting connections")
     assert all("e" in each["flags"] for each in lasting())
