@@ -222,7 +222,8 @@ def test_missing_damaged_or_foreign_segment_is_reported(recording: Recording):
     store.write(recording.timeline.path, b"{")
     assert "continuous/one.json is corrupt" in restore_error(recording)
     store.write(recording.timeline.path, recording.timeline.encode().encode())
-    store.write(recording.base.name, store.read(recording.base.name)[:-1])
+    # Cut the whole checksum: its last byte alone may equal the byte that the agent gets next.
+    store.write(recording.base.name, store.read(recording.base.name)[:-8])
     assert restore_error(recording, format_ms(first.until_ms)).startswith("its base backup: ")
 
 

@@ -199,7 +199,9 @@ def test_dry_run_stops_when_node_runs_short_of_memory(app: Application):
     with app.agent.restore("", app.slow_dry_run()) as exchange:
         exchange.send([app.store.read(app.base)])
         app.await_helper()
-        app.node.host_path(meminfo).write_text(text.format(51200))
+        # Overwrite in place. If the file were truncated, the agent could read 0 as available.
+        with app.node.host_path(meminfo).open("r+") as file:
+            file.write(text.format(" 51200"))
         with pytest.raises(NoRoomError, match="the node has 50 MiB of memory available"):
             exchange.result()
     assert restore_leftovers(app.node) == set()
