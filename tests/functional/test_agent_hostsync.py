@@ -48,7 +48,8 @@ class HostSync:
         self.names: dict[str, list[str] | str] = {OWN: ["10.1.0.10"]}
         node.host, node.planned = OWN, (OWN, ONE, TWO)
         node.write_files()
-        node.set(local=nameserver.ADDRESS)
+        # The stub Redis serves one connection at a time, so an idle one would block the next.
+        node.set(local=nameserver.ADDRESS, connectionTTL=0)
         self._pid = 0
 
     def start(self, before: str = KUBELET_ENTRIES, prepare: str = "") -> None:

@@ -44,8 +44,8 @@ def test_primary_that_comes_back_empty_does_not_wipe_its_replicas(make_cluster: 
     wait_for_log(old, "guarded start: replica")
     wait_for_link(old)
     assert old.host != cluster.primary
-    for host in cluster.nodes:
-        assert "kept" in cluster.keys(host)
+    # Sentinel may still be repointing the other replica, which closes its connections.
+    wait_until(lambda: all("kept" in cluster.keys(h) for h in cluster.hosts), "all have the data")
 
 
 @pytest.mark.extended

@@ -226,7 +226,10 @@ def test_module_data_is_restored_and_loads_only_with_module(start: Start):
     conf.write_text(with_modules.replace(f"loadmodule {SEARCH}\n", ""))
     node.start_redis()
     wait_until(lambda: node.redis_status.damage is not None, "the damage is reported")
-    conf.write_text(with_modules)
+    # The agent polls this file, and must not start Redis with an empty one.
+    fresh = conf.with_suffix(".new")
+    fresh.write_text(with_modules)
+    fresh.replace(conf)
     wait_until(lambda: words() == 1, "the data is loaded")
 
 

@@ -143,10 +143,10 @@ def test_stopping_primary_hands_over_to_replica_that_it_waited_for(
     for host in real_cluster.replicas:
         real_cluster.start(host)
     assert process.wait(timeout=TIMEOUT_S) == 0
-    assert any(
-        real_cluster.redis(host).view().is_primary
-        for host in real_cluster.hosts
-        if host != node.host
+    # The other replica may still be repointed, or load a full sync. With relaxed timeouts, only
+    # the handover can have caused a promotion.
+    wait_until(
+        lambda: any(each.redis.view().is_primary for each in (first, last)), "one is promoted"
     )
 
 
