@@ -67,10 +67,10 @@ def test_source_restarted_from_old_dump_needs_confirmation(node: Node, source_se
 
     # Neither new writes on the source nor a restart of the standby ends the refusal.
     source_server.client.mset({f"new-{number}": "x" * 1000 for number in range(100)})
-    node.restart_redis()
-    wait_until(
-        lambda: node.log("redis").count("source: cannot replicate") >= 2, "the source is rechecked"
-    )
+    node.kill("redis")
+    node.clear_logs()
+    node.start_redis()
+    wait_for_log(node, "source: cannot replicate")
     assert_source_refused(node)
     assert node.client().get("first") == "newer"
     assert source_server.info("sync_full") == 0
@@ -235,10 +235,11 @@ def test_write_to_database_missing_on_standby_changes_no_other_database(
     start_standby(node, source_server)
     with redis.Redis(EXTERNAL_HOST, db=20) as high, high.pipeline(in_transaction) as batch:
         batch.set("first", "of another tenant").set("second", 1).execute()
+    # The agent may see the count of failures before it reads the cause from the log of Redis.
+    failure = "select: DB index is out of range"
     found = wait_for_report(
-        node, lambda found: found.failure and "databases to 21" in found.problem
+        node, lambda found: found.failure == failure and "databases to 21" in found.problem
     )
-    assert found.failure == "select: DB index is out of range"
     assert (node.cluster.keys(node.host), node.client().get("first")) == ({"first"}, "1")
     assert "a replicated command has failed" in promote(node)
     assert write_guard(source_server) == "0"

@@ -176,6 +176,7 @@ def test_restarted_primary_with_data_keeps_its_role(real_cluster: RealCluster):
     node.start_redis()
     wait_until(lambda: node.redis.view().is_primary, "the node is primary again")
     assert not any(file.exists() for file in temp_files)
+    wait_for_log(node, "guarded start: primary")
     assert "named by a majority, with its data" in last_start_message(node)
     assert "kept" in real_cluster.keys(node.host)
     assert real_cluster.primary == node.host
@@ -411,6 +412,7 @@ def test_primary_reported_down_returns_immediately_if_no_replica_can_replace_it(
     node.set(noticed=10**6)
     node.start_redis()
     wait_until(lambda: node.redis.view().is_primary, "the node is primary again")
+    wait_for_log(node, "guarded start: primary")
     assert "named by a majority, with its data" in last_start_message(node)
 
 
@@ -428,6 +430,7 @@ def test_start_waits_for_running_failover_to_end(real_cluster: RealCluster):
     assert not is_reachable(node)
     real_cluster.nodes[target].thaw()
     wait_until(lambda: not node.redis.view().is_primary, "the old primary is a replica")
+    wait_for_log(node, "guarded start: replica")
     assert last_start_message(node) == f"replica primary={target}"
 
 

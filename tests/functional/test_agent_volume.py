@@ -6,6 +6,7 @@
 from __future__ import annotations
 
 import contextlib
+import errno
 import os
 import shutil
 import subprocess
@@ -41,9 +42,19 @@ def volume(node: Node) -> Path:
 
 def fill(node: Node, leaving: int = 0) -> None:
     """Occupy the volume but for ``leaving`` bytes."""
-    space = os.statvfs(volume(node))
-    with (volume(node) / "filler").open("wb") as file:
-        os.posix_fallocate(file.fileno(), 0, space.f_bavail * space.f_bsize - leaving)
+
+    def allocate() -> bool:
+        with (volume(node) / "filler").open("wb") as file:
+            space = os.statvfs(volume(node))
+            try:
+                os.posix_fallocate(file.fileno(), 0, space.f_bavail * space.f_bsize - leaving)
+            except OSError as e:
+                if e.errno != errno.ENOSPC:
+                    raise
+                return False  # The AOF has grown since the measurement.
+        return True
+
+    wait_until(allocate, "the volume is filled")
 
 
 def free(node: Node) -> None:

@@ -118,7 +118,7 @@ def test_replica_replaces_slowly_loading_primary(real_cluster: RealCluster):
         lambda: real_cluster.primaries_seen_by_others(old.host).isdisjoint({old.host}),
         "a new primary is reported",
     )
-    assert "it takes long to load" in old.log("redis")
+    wait_for_log(old, "it takes long to load")
     # The old primary stops loading, because a full sync will replace its data anyway.
     wait_for_log(old, "another node is primary")
     assert "DB loaded from" not in old.log("redis")

@@ -320,7 +320,8 @@ def test_damaged_segment_leads_to_new_base_backup_and_reported_gap(
     wait_until(lambda: report().lacks_base_s, "another base backup is requested")
     base = Recording(running.node, store).base
     wait_until(lambda: report().gap_ms == base.time_ms, "the gap is reported")
-    assert (running.agent.progress.gaps, report().lacks_base_s) == (1, None)
+    wait_until(lambda: report().lacks_base_s is None, "the new base backup is found")
+    assert running.agent.progress.gaps == 1
     running.catch_up()
     assert len(archive.periods(store, archive.own_backups(store, ORIGIN))) == 2
     assert recording.restore("latest", is_dry_run=True).keys == 1
