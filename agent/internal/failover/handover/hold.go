@@ -152,7 +152,9 @@ func (o *hold) release(ctx context.Context, replicas []string) (isSafe bool) {
 	brief, cancel := context.WithDeadline(ctx, poll.Now().Add(o.cluster.Pause()/4))
 	defer cancel()
 	poll.Each(replicas, func(host string) {
-		if slices.Contains(online, host) && o.checkPromotable(brief, host, o.target.Host, seen.Offset) == nil {
+		// The primary lists a replica as online just before that has applied the backlog.
+		isPromotable := func() bool { return o.checkPromotable(brief, host, o.target.Host, seen.Offset) == nil }
+		if slices.Contains(online, host) && poll.Until(o.cluster.Pause()/8, poll.Fast, isPromotable) {
 			o.failures.Record(node.RedisAt(o.cluster, host).SetPriority(brief, config.Eligible), notEligibleYet, "replica", host)
 		}
 	})
