@@ -14,27 +14,33 @@ func (t *tick) requestFailover(hosts []string, reason string) {
 	if t.Process.IsFailoverRefused {
 		interval = time.Second // Sentinel has refreshed its view of the replicas by then.
 	}
-	if len(hosts) == 0 || t.since(t.Memory.requestedAt) < interval || t.withdrawRivals() {
+	ranking := t.rankEligible()
+	if len(hosts) == 0 || t.since(t.Memory.requestedAt) < interval || t.withdrawRivals(ranking) {
 		return
 	}
-	if hosts = slices.DeleteFunc(slices.Clone(hosts), t.Peers.MissesWithdrawal); len(hosts) > 0 {
+	isOutdated := func(host string) bool { return t.Peers.MissesWithdrawal(host) || t.Peers.MissesLead(host, ranking) }
+	if hosts = slices.DeleteFunc(slices.Clone(hosts), isOutdated); len(hosts) > 0 {
 		t.Memory.requestedAt = t.now
 		t.do(Action{Kind: RequestFailover, Hosts: hosts}.info(reason))
 	}
 }
 
-// withdrawRivals withdraws the other replicas that Sentinel would prefer to a better one, and reports whether there are any.
-func (t *tick) withdrawRivals() bool {
+func (t *tick) rankEligible() []topology.Ranked {
 	var candidates []topology.Candidate
 	for i := range t.Peers.Redis {
 		if r := &t.Peers.Redis[i]; r.IsReplica() && r.IsEligible() {
 			candidates = append(candidates, topology.CandidateOf(r, t.now, time.Time{}))
 		}
 	}
-	if len(candidates) < 2 {
+	return topology.Rank(candidates)
+}
+
+// withdrawRivals withdraws the other replicas that Sentinel would prefer to a better one, and reports whether there are any.
+func (t *tick) withdrawRivals(ranking []topology.Ranked) bool {
+	if len(ranking) < 2 {
 		return false
 	}
-	rivals := t.Peers.Rivals(topology.Rank(candidates))
+	rivals := t.Peers.Rivals(ranking)
 	for _, each := range rivals {
 		t.do(Action{Kind: WithdrawReplica, Host: each.Host}.
 			info("promotion: a replica is no longer eligible, since Sentinel would prefer its older data", "replica", each.Host))

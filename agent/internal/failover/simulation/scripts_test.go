@@ -117,6 +117,18 @@ func TestScriptsOfRareRules(t *testing.T) {
 			w.settle(30*second, step)
 			w.require(w.lastWriter == b, "the second takes over")
 		}},
+		{"a restarting primary yields to the replica that has its last writes", slowThree, func(w *world, a, b, c *unit) {
+			b.lag(second)
+			w.runFor(3 * step)
+			a.killRedis()
+			for _, u := range w.plannedUnits() {
+				seen := &u.sentinel.servers
+				seen[b.id].offset, seen[c.id].offset = b.redis.stream.Offset, b.redis.stream.Offset-1
+				seen[b.id].infoAt, seen[c.id].infoAt = w.now-3*step, w.now-4*step
+			}
+			w.settle(30*second, step)
+			w.require(w.lastWriter == c, "it is promoted")
+		}},
 		{"the isolated target of a handover stops accepting writes", three, func(w *world, a, b, c *unit) {
 			a.handOver(a, b.host)
 			w.until(func() bool { return w.lastWriter == b })

@@ -225,7 +225,7 @@ func (s *sentinel) state() topology.Sentinel {
 	for id, u := range s.units {
 		if v := &s.servers[id]; s.knowsRedis[id] && u != s.primary {
 			node := s.describe(u, &v.health)
-			if node.Priority, node.InfoAgeMS = v.priority, s.ageMS(v.infoAt); u == s.chosen {
+			if node.Priority, node.Offset, node.InfoAgeMS = v.priority, int(v.offset), s.ageMS(v.infoAt); u == s.chosen {
 				node.Flags = append(node.Flags, "promoted")
 			}
 			if v.isBlocked {

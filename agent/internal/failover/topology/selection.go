@@ -36,3 +36,17 @@ func (s *Survey) MissesWithdrawal(host string) bool {
 		return seen.MayBePromoted() && redis.IsReplica() && !redis.IsEligible()
 	})
 }
+
+// MissesLead reports whether the Sentinel on host has yet to learn that the best candidate got more from the lost primary than
+// another. A requested failover chooses by INFO replies that are up to a second old.
+func (s *Survey) MissesLead(host string, ranking []Ranked) bool {
+	if len(ranking) < 2 {
+		return false
+	}
+	best := s.RedisAt(ranking[0].Host)
+	seen, _ := s.SentinelAt(host).Replica(best.Host)
+	return best.Link != LinkUp && seen.MayBePromoted() && slices.ContainsFunc(ranking[1:], func(each Ranked) bool {
+		other := s.RedisAt(each.Host)
+		return other.IsEligible() && seen.Offset <= other.ReplicaOffset && other.ReplicaOffset < best.ReplicaOffset
+	})
+}

@@ -46,6 +46,7 @@ type KnownNode struct {
 	Priority   int
 	Flags      []Flag
 	HasLink    bool // it is a replica in sync with its primary
+	Offset     int  // its replication offset at the last INFO
 	InfoAgeMS  int
 	ReplyAgeMS int // time since the last PING reply, valid or not
 	SilentMS   int // how long the Sentinel has been waiting for a reply
@@ -98,6 +99,7 @@ func ParseKnownNodes(reply any) (nodes []KnownNode) {
 			Priority:   f.number("slave-priority"),
 			Flags:      parseFlags(f["flags"]),
 			HasLink:    f["master-link-status"] == "ok",
+			Offset:     f.number("slave-repl-offset"),
 			InfoAgeMS:  f.number("info-refresh"),
 			ReplyAgeMS: f.number("last-ping-reply"),
 			SilentMS:   f.number("last-ping-sent"),
