@@ -149,7 +149,7 @@ class FakeStore(ThreadingHTTPServer):
     def _level(self, query: dict[str, str]) -> list[tuple[str, bool]]:
         """Return (name, is_folder) for each entry directly below the prefix."""
         prefix, found = query.get("prefix", ""), set()
-        for key in self.objects:
+        for key in list(self.objects):
             if key.startswith(prefix):
                 name, slash, _ = key.removeprefix(prefix).partition(query.get("delimiter", "\0"))
                 found.add((prefix + name + slash, bool(slash)))
