@@ -42,6 +42,7 @@ parts:
       - cryptography
       - jinja2
       - markupsafe
+      - msgspec
       - object-storage-charmlib
       - obstore
       - opentelemetry-api
@@ -80,7 +81,7 @@ parts:
       rm -rf ops/lib ops/testing.py ops/_private/harness.py cryptography/fernet.py cryptography/hazmat/primitives/twofactor
       # These packages go into a zip archive below, but their extension modules must load from a folder.
       sed -i '$a __path__.append(__path__[0].replace("packages.zip/", ""))' cryptography/hazmat/bindings/__init__.py
-      sed -i '1i __path__.append(__path__[0].replace("packages.zip/", ""))' yaml/__init__.py
+      sed -i '1i __path__.append(__path__[0].replace("packages.zip/", ""))' msgspec/__init__.py yaml/__init__.py
       cd ..
       # The charm's packages go into src.zip, with their source for tracebacks. Dependencies keep only bytecode.
       python3 -m compileall -q --invalidation-mode unchecked-hash -b venv
@@ -96,10 +97,11 @@ parts:
       mkdir -p packages tracing/opentelemetry
       mv ops_tracing* opentelemetry_sdk-* opentelemetry_semantic_conventions-* tracing
       mv opentelemetry/_logs opentelemetry/metrics opentelemetry/sdk opentelemetry/semconv tracing/opentelemetry
-      mv ./*.dist-info annotated_types charmlibs cronsim cryptography jinja2 object_storage opentelemetry ops pydantic \
-        redis tenacity typing_extensions.pyc typing_inspection websocket yaml packages
-      mkdir -p cryptography/hazmat/bindings ops yaml
+      mv ./*.dist-info annotated_types charmlibs cronsim cryptography jinja2 msgspec object_storage opentelemetry ops \
+        pydantic redis tenacity typing_extensions.pyc typing_inspection websocket yaml packages
+      mkdir -p cryptography/hazmat/bindings msgspec ops yaml
       echo "charmcraft detects the framework by this folder. The package is in packages.zip." >ops/README
+      mv packages/msgspec/*.so msgspec
       mv packages/yaml/*.so yaml
       mv packages/cryptography/hazmat/bindings/*.so cryptography/hazmat/bindings
       python3 - <<'END'

@@ -7,9 +7,9 @@ import json
 import logging
 import signal
 from collections.abc import Callable, Hashable, Mapping, Sequence
-from dataclasses import replace
 
 import ops
+from msgspec.structs import replace
 
 import constants as c
 import messages

@@ -3,9 +3,8 @@
 
 """Actions that resume a paused refresh. They run on any unit, since the leader may be broken."""
 
-from dataclasses import replace
-
 import ops
+from msgspec.structs import replace
 
 import messages
 from actions.handling import action

@@ -5,9 +5,9 @@
 
 import logging
 import time
-from dataclasses import replace
 
 import ops
+from msgspec.structs import replace
 
 import constants as c
 import messages

@@ -11,8 +11,9 @@ import logging
 import zlib
 from collections.abc import Iterable, Sequence
 from concurrent import futures
-from dataclasses import replace
 from typing import NamedTuple
+
+from msgspec.structs import replace
 
 import messages
 from backups.store import MissingError, Store, StoreError

@@ -6,7 +6,8 @@
 import logging
 from collections.abc import Iterable
 from concurrent import futures
-from dataclasses import replace
+
+from msgspec.structs import replace
 
 import messages
 from backups import archive

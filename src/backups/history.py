@@ -5,15 +5,13 @@
 
 import json
 from collections.abc import Sequence
-from dataclasses import dataclass
 
 from core.backup_format import timelines
 from core.backup_format.timelines import RecoveryWindow
-from core.values.record import Record
+from core.values.base import Record, Value
 
 
-@dataclass(frozen=True)
-class Span:
+class Span(Value):
     """A time range that is either a recovery window or a gap between two recovery windows."""
 
     from_ms: int
@@ -24,8 +22,7 @@ class Span:
     model: str
 
 
-@dataclass(frozen=True)
-class FlushEntry:
+class FlushEntry(Value):
     """A ``FLUSHALL`` or ``FLUSHDB`` command that continuous backup has recorded.
 
     Restoring to ``time_ms`` recovers the data as it was just before the command.
@@ -39,7 +36,6 @@ class FlushEntry:
     model: str
 
 
-@dataclass(frozen=True)
 class History(Record):
     """The recovery windows and flushes of all applications in a store, newest first."""
 

@@ -5,30 +5,27 @@
 
 import hashlib
 import json
-from dataclasses import dataclass, field
 
 from core.parsers.schedule import Retention
 from core.values.backups import Origin, Report, Work, name_at
-from core.values.record import Record
+from core.values.base import Hidden, Record, Value
 
 
-@dataclass(frozen=True)
-class StoreSettings:
+class StoreSettings(Value):
     """The arguments of ``backups.store.Store``."""
 
     kind: str
-    info: dict[str, str] = field(repr=False)
-    proxies: dict[str, str] = field(repr=False)
+    info: Hidden[dict[str, str]]
+    proxies: Hidden[dict[str, str]]
 
 
-@dataclass(frozen=True)
 class JobRequest(Record):
     """The parameters of a job or of the archiver."""
 
     work: Work
     store: StoreSettings
     origin: Origin
-    keys: str = field(default="", repr=False)
+    keys: Hidden[str] = ""
     """The private keys (``age`` format) that decrypt backups, one per line.
 
     New backups are encrypted with the first key.

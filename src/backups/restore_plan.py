@@ -4,7 +4,6 @@
 """Finds the backup and the segments that a restore needs."""
 
 from collections.abc import Sequence
-from dataclasses import dataclass
 
 import messages
 from backups import archive
@@ -16,11 +15,11 @@ from core.backup_format.manifests import MANIFEST, Manifest
 from core.backup_format.recovery_target import NoPointError, Point, Target
 from core.backup_format.timelines import MissingSegments, RecoveryWindow, Segment
 from core.parsers import timestamps
+from core.values.base import Value
 from errors import JobError
 
 
-@dataclass(frozen=True)
-class RestorePlan:
+class RestorePlan(Value):
     backup: str
     manifest: Manifest
     """The backup's metadata. For a manually uploaded file, only the size is known."""

@@ -14,7 +14,8 @@ marker is left alone, because an operator may have uploaded it.
 import json
 import logging
 from collections.abc import Sequence
-from dataclasses import asdict, replace
+
+from msgspec.structs import asdict, replace
 
 import messages
 from backups import archive

@@ -11,7 +11,8 @@ import hashlib
 import logging
 import os
 import time
-from dataclasses import replace
+
+from msgspec.structs import replace
 
 import messages
 from backups import archive, process, restore, restore_plan

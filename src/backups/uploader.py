@@ -5,7 +5,8 @@
 
 import time
 from collections.abc import Iterable
-from dataclasses import replace
+
+from msgspec.structs import replace
 
 from backups import archive
 from backups.store import Store

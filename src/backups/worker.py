@@ -9,7 +9,8 @@ import os
 import signal
 import time
 from collections.abc import Sequence
-from dataclasses import asdict
+
+from msgspec.structs import asdict
 
 import messages
 from backups import archive, process, restore, snapshot

@@ -6,7 +6,6 @@
 import ipaddress
 import textwrap
 from collections.abc import Callable, Iterable
-from dataclasses import dataclass, field
 from datetime import datetime, timezone
 
 import ops
@@ -19,6 +18,7 @@ from charmlibs.interfaces.tls_certificates import (
 
 import messages
 from constants import CERTIFICATES_RELATION
+from core.values.base import Hidden, Value
 
 _LONGEST_COMMON_NAME = 64
 _LONGEST_REASON = 300
@@ -26,13 +26,12 @@ _RENEWAL_FRACTION = 0.8
 _SERVICE_SUFFIXES = ("", "-endpoints", "-primary", "-replicas")
 
 
-@dataclass(frozen=True)
-class Answer:
+class Answer(Value):
     """The certificate that the provider has issued to this unit, with its key and CAs, as PEM."""
 
     cert: str = ""
     """The unit's certificate; empty if the provider has not issued one."""
-    key: str = field(default="", repr=False)
+    key: Hidden[str] = ""
     ca: str = ""
     lacks_extra_name: bool = False
     """Whether an extra SAN or external address is requested but missing from the certificate."""

@@ -4,9 +4,9 @@
 """Loads and validates this unit's certificate, from the relation or the file resources."""
 
 import logging
-from dataclasses import dataclass, replace
 
 import ops
+from msgspec.structs import replace
 
 import messages
 from constants import CERTIFICATES_RELATION, PEER_RELATION
@@ -15,6 +15,7 @@ from context.certificate_request import Answer, CertificateRequest
 from context.peers import translate_secret_errors
 from core.parsers import pem
 from core.values.access import Material, TlsRecord
+from core.values.base import Value
 from errors import SecretError
 
 logger = logging.getLogger(__name__)
@@ -30,8 +31,7 @@ _NAMES_HOSTS = "names-hosts"
 hostnames."""
 
 
-@dataclass(frozen=True)
-class CertificateLookup:
+class CertificateLookup(Value):
     material: Material | None
     problem: str = ""
     """The reason why no new certificate is available. Even if this is set, ``material`` may

@@ -8,7 +8,7 @@ import re
 from collections.abc import Mapping, Sequence
 from functools import cached_property
 from pathlib import Path
-from typing import NamedTuple, Protocol
+from typing import Protocol
 
 import ops
 from ops import hookcmds
@@ -19,6 +19,7 @@ from core.acl_policy.acl import Credentials
 from core.parsers.options import Options
 from core.state import ClusterState
 from core.steps import RelationView, Step
+from core.values.base import Value
 from core.values.pod import Image
 from core.values.server_setup import CheckResult
 from workload.agent import PodAgent
@@ -47,7 +48,7 @@ class StoreLibrary(Protocol):
     def fetch_relation_data(self) -> Mapping[int, Mapping[str, str]]: ...
 
 
-class FailedHandover(NamedTuple):
+class FailedHandover(Value):
     primary: str | None
     """The host that was the primary when the handover was attempted."""
     cause: str

@@ -11,7 +11,6 @@ import logging
 import pathlib
 import re
 from collections.abc import Iterator, Sequence
-from typing import NamedTuple
 
 import ops
 from ops import hookcmds
@@ -19,6 +18,7 @@ from ops import hookcmds
 import constants as c
 import messages
 from core.values.access import TlsRecord
+from core.values.base import Value
 from core.values.exposure import ExposureRecord, ExposureView
 from core.values.failover_quorum import Activation
 from core.values.pod import LegacyData
@@ -63,7 +63,7 @@ def ordinal(unit: str) -> int:
     return int(unit.rsplit("/", 1)[1])
 
 
-class UnitPlan(NamedTuple):
+class UnitPlan(Value):
     """The names of the staying and the departing units, each sorted by unit number."""
 
     staying: Sequence[str]

@@ -8,8 +8,9 @@ Nodes are identified by host, the unit's DNS name, because IP addresses change.
 
 import re
 from collections.abc import Iterable, Mapping
-from dataclasses import dataclass, field, replace
 from typing import Any
+
+from msgspec.structs import replace
 
 import constants as c
 from core.acl_policy.acl import Credentials, CustomUser
@@ -17,6 +18,7 @@ from core.parsers.options import Config
 from core.triggers import Routine, Stop, Switchover, Trigger
 from core.values.access import Access, TlsView, Transport
 from core.values.backups import BackupsView
+from core.values.base import Hidden, Value
 from core.values.exposure import ExposureView
 from core.values.failover_quorum import QuorumView
 from core.values.foreign_data import ForeignDataView
@@ -32,21 +34,20 @@ from core.values.valkey_interface import ValkeyClient
 from errors import ErrorKind
 
 
-@dataclass(frozen=True)
-class PasswordsView:
+class PasswordsView(Value):
     """The state of the credentials secret, and of its rollout to the nodes."""
 
     are_refused: bool = False
     """Juju did not return the secret to this unit."""
     are_committed: bool = True
     """The secret existed when this hook began."""
-    written: Credentials | None = field(default=None, repr=False)
+    written: Hidden[Credentials | None] = None
     """The credentials that this hook has written to the secret."""
-    serials: Mapping[str, int] = field(default_factory=dict)
+    serials: Mapping[str, int] = {}
     """The version of the credentials secret that each host has applied; 1 if not listed."""
     are_in_databag: bool = False
     """The peer databag still has plain-text passwords from the legacy charm (revision <= 41)."""
-    wanted: Mapping[str, str] = field(default_factory=dict, repr=False)
+    wanted: Hidden[Mapping[str, str]] = {}
     """The passwords from the ``system-users`` option, by user. Leader only."""
     problem: str | None = None
     """The validation error for the ``system-users`` option, if any."""
@@ -59,8 +60,7 @@ class PasswordsView:
     sentinel_logins: Logins | None = None
 
 
-@dataclass(frozen=True)
-class ClientsView:
+class ClientsView(Value):
     related: tuple[Client, ...] = ()
     valkey: tuple[ValkeyClient, ...] = ()
     """The clients on the ``valkey-client`` endpoint. Collected only on the leader."""
@@ -79,8 +79,7 @@ class ClientsView:
     on the leader."""
 
 
-@dataclass(frozen=True)
-class RolloutView:
+class RolloutView(Value):
     """The charm version that each unit runs, identified by a digest of the charm's files."""
 
     own: str = ""
@@ -88,15 +87,14 @@ class RolloutView:
     recorded: str = ""
     """The digest of the charm's files, as stored in the peer application databag, or empty. A unit
     that has not published a digest is assumed to run this version."""
-    published: Mapping[str, str] = field(default_factory=dict)
+    published: Mapping[str, str] = {}
     """The charm digest that each unit has published in its peer databag, by host."""
 
     def of(self, host: str) -> str:
         return self.published.get(host, self.recorded)
 
 
-@dataclass(frozen=True)
-class ClusterState:
+class ClusterState(Value):
     """A snapshot of the application, as seen from this unit.
 
     ``own_*`` refers to this unit. A host missing from a mapping was unreachable or not queried.
@@ -141,35 +139,35 @@ class ClusterState:
     # This unit
     pod: PodView = PodView()
     volume: VolumeView = VolumeView()
-    applied_settings: Mapping[str, str] = field(default_factory=dict)
+    applied_settings: Mapping[str, str] = {}
     """The settings that the charm has applied to the local Redis. A live value that differs from
     these was changed manually."""
     refused: str | None = None
     """The error message if Redis rejected a setting, or Juju rejected a secret, in this hook."""
 
     # Published by the units about their data
-    data_times: Mapping[str, float] = field(default_factory=dict)
+    data_times: Mapping[str, float] = {}
     """The Unix time of the last write to each host's data files, read before its Redis started."""
-    legacy_data: Mapping[str, LegacyData] = field(default_factory=dict)
+    legacy_data: Mapping[str, LegacyData] = {}
     empty: frozenset[str] = frozenset()
     foreign_data: ForeignDataView = ForeignDataView()
-    start_failures: Mapping[str, str] = field(default_factory=dict)
+    start_failures: Mapping[str, str] = {}
     """Why Redis or Sentinel cannot start, by host."""
-    shortages: Mapping[str, str] = field(default_factory=dict)
+    shortages: Mapping[str, str] = {}
     """The resource whose lack makes a primary refuse writes, by host."""
 
     # Nodes
-    redis: Mapping[str, RedisView] = field(default_factory=dict)
-    sentinels: Mapping[str, SentinelView] = field(default_factory=dict)
+    redis: Mapping[str, RedisView] = {}
+    sentinels: Mapping[str, SentinelView] = {}
     queried_all: bool = False
     """Whether every unit was queried. If so, a host without a reply is known to be unreachable."""
-    formats: Mapping[str, int] = field(default_factory=dict)
+    formats: Mapping[str, int] = {}
     """The RDB version of each host. Collected only if server versions differ."""
-    redis_refusals: Mapping[str, ErrorKind] = field(default_factory=dict)
-    sentinel_refusals: Mapping[str, ErrorKind] = field(default_factory=dict)
-    loading: Mapping[str, Progress] = field(default_factory=dict)
+    redis_refusals: Mapping[str, ErrorKind] = {}
+    sentinel_refusals: Mapping[str, ErrorKind] = {}
+    loading: Mapping[str, Progress] = {}
     """The progress of each Redis that is loading its data, if it has reported any."""
-    replies: Mapping[tuple[str, str], str] = field(default_factory=dict)
+    replies: Mapping[tuple[str, str], str] = {}
     """Error replies, by node kind and host."""
     transport: Transport = Transport()
     stalled_departure_s: float = 0.0

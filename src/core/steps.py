@@ -1,18 +1,15 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""The steps of a plan. Steps are logged, so secret fields must have ``repr=False``."""
+"""The steps of a plan. Steps are logged, so secret fields must be ``Hidden``."""
 
 from collections.abc import Iterator, Mapping
-from dataclasses import dataclass, field
 
 import messages
+from core.values.base import Value
 
 
-@dataclass(frozen=True)
-class Step:
-    """The base of all steps. Only a subclass that adds fields has to be a dataclass itself."""
-
+class Step(Value):
     leader_only = False
     aborts_plan = False
     """Whether to skip the remaining steps if this step fails."""
@@ -24,7 +21,6 @@ class Step:
     Set if the start of Redis waits for the step, or if its result is kept only in memory."""
 
 
-@dataclass(frozen=True)
 class Requeue(Step):
     """Reconcile again shortly, in this hook or in one triggered by a Pebble notice."""
 
@@ -38,7 +34,6 @@ LOCAL_REASONS = frozenset(
 and triggers a hook early if they recover."""
 
 
-@dataclass(frozen=True)
 class SetAppData(Step):
     """Set a key in the peer application databag; an empty value removes it."""
 
@@ -47,13 +42,11 @@ class SetAppData(Step):
     text: str
 
 
-@dataclass(frozen=True)
 class SetUnitData(Step):
     key: str
     text: str
 
 
-@dataclass(frozen=True)
 class InstallAgent(Step):
     """Copy the pod agent into a container. The charm needs the agent to inspect the image."""
 
@@ -61,26 +54,22 @@ class InstallAgent(Step):
     container: str
 
 
-@dataclass(frozen=True)
 class WriteFiles(Step):
     container: str
 
 
-@dataclass(frozen=True)
 class WriteSentinelConf(Step):
     """Write this unit's initial ``sentinel.conf``, replacing any left by another application."""
 
     primary: str
 
 
-@dataclass(frozen=True)
 class RenewSentinel(Step):
     """Restart Sentinel with a new ``sentinel.conf`` that monitors another primary."""
 
     primary: str
 
 
-@dataclass(frozen=True)
 class ClaimVolume(Step):
     """After an adoption, give the volume this unit's mark and a new ``sentinel.conf``."""
 
@@ -94,20 +83,17 @@ class AllowEmptyPrimary(Step):
     """Allow the pod agent to start a primary without data, to bootstrap the application."""
 
 
-@dataclass(frozen=True)
 class PermitRepair(Step):
     """Allow the pod agent to truncate the corrupt tail of the AOF."""
 
     bytes: int
 
 
-@dataclass(frozen=True)
 class StartService(Step):
     container: str
     service: str
 
 
-@dataclass(frozen=True)
 class StopService(Step):
     container: str
     service: str
@@ -123,34 +109,29 @@ class RestartRedis(Step):
     """Restart the Redis of this unit, after a handover if it is primary."""
 
 
-@dataclass(frozen=True)
 class ShutDown(Step):
     keeps_state: bool = False
     """Keep Sentinel's state on the volume, for a later scale-up from zero."""
 
 
-@dataclass(frozen=True)
 class SetRedis(Step):
     host: str
     name: str
     value: str
 
 
-@dataclass(frozen=True)
 class SetSentinel(Step):
     host: str
     name: str
     value: str
 
 
-@dataclass(frozen=True)
 class SetQuorum(Step):
     leader_only = True
     host: str
     quorum: int
 
 
-@dataclass(frozen=True)
 class ResetSentinel(Step):
     """Run SENTINEL RESET to forget removed nodes, then wait until live nodes are rediscovered."""
 
@@ -160,7 +141,6 @@ class ResetSentinel(Step):
     others: int
 
 
-@dataclass(frozen=True)
 class Handover(Step):
     """Move the primary role to the best of ``targets`` without losing a write."""
 
@@ -168,7 +148,6 @@ class Handover(Step):
     targets: tuple[str, ...]
 
 
-@dataclass(frozen=True)
 class AllowPromotion(Step):
     """As a last resort, let Sentinel promote the best of ``hosts``, though it has not synced."""
 
@@ -176,21 +155,18 @@ class AllowPromotion(Step):
     hosts: tuple[str, ...]
 
 
-@dataclass(frozen=True)
 class AllowDepartingPromotion(Step):
     """Like ``AllowPromotion``, but for departing replicas, and not limited to the leader."""
 
     hosts: tuple[str, ...]
 
 
-@dataclass(frozen=True)
 class ForceFailover(Step):
     """Make a Sentinel promote the best of ``hosts`` without a vote, if that one is eligible."""
 
     hosts: tuple[str, ...]
 
 
-@dataclass(frozen=True)
 class PublishUnitData(Step):
     """Update this unit's databag in a relation; an empty value removes its key."""
 
@@ -211,14 +187,16 @@ class PublishAppData(PublishUnitData):
     leader_only = True
 
 
-@dataclass(frozen=True)
-class RelationView:
+class _Databags(Value, kw_only=True):
+    unit_data: Mapping[str, str] = {}
+    app_data: Mapping[str, str] = {}
+    """This application's databag. Collected only on the leader."""
+
+
+class RelationView(_Databags):
     """A relation with another application, and this charm's databags in it."""
 
     id: int
-    unit_data: Mapping[str, str] = field(default_factory=dict, kw_only=True)
-    app_data: Mapping[str, str] = field(default_factory=dict, kw_only=True)
-    """This application's databag. Collected only on the leader."""
 
 
 def publish_unit_data(

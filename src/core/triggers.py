@@ -3,11 +3,10 @@
 
 """Details of the current event that decisions need but cannot read from Juju or Redis."""
 
-from dataclasses import dataclass
+from core.values.base import Value
 
 
-@dataclass(frozen=True)
-class Trigger:
+class Trigger(Value):
     """The base of all triggers. Only a subclass that adds fields has to be a dataclass itself."""
 
 
@@ -15,7 +14,6 @@ class Routine(Trigger):
     """An event that needs no special handling."""
 
 
-@dataclass(frozen=True)
 class Departure(Trigger):
     host: str | None
     """The departing host, possibly this unit's; None if Juju does not name the unit."""
@@ -25,7 +23,6 @@ class Stop(Trigger):
     """The stop hook of a terminating pod, or the last hook of a removed unit."""
 
 
-@dataclass(frozen=True)
 class Switchover(Trigger):
     target: str | None
     """The new primary; None for any eligible replica."""

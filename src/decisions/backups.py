@@ -9,7 +9,8 @@ the agent triggers a hook at that time.
 
 import math
 from collections.abc import Iterator
-from dataclasses import dataclass, field, replace
+
+from msgspec.structs import replace
 
 import constants as c
 import messages
@@ -17,6 +18,7 @@ from core.parsers import schedule
 from core.state import ClusterState
 from core.steps import Step, WriteFiles
 from core.values.backups import BackupsView, JobState, Report, RestorePhase, Work, name_at, time_of
+from core.values.base import Hidden
 from decisions import backup_progress, bootstrap, restore_tests
 
 BASE_RETRY_S = 60.0
@@ -29,7 +31,6 @@ _SOURCE_PAUSE_S = 30
 """Retry interval while no Redis is available to back up."""
 
 
-@dataclass(frozen=True)
 class StartBackup(Step):
     leader_only = True
     work: Work = Work.BACKUP
@@ -38,24 +39,21 @@ class StartBackup(Step):
     has a backup made since that time."""
 
 
-@dataclass(frozen=True)
 class EndJob(Step):
     """Log a job's result and output, and save its final report."""
 
-    report: Report = field(repr=False)
+    report: Hidden[Report]
 
 
-@dataclass(frozen=True)
 class AwaitRestore(Step):
     """Mark a restore as still loading after the charm's restore process has died.
 
     The pod agent finishes the restore without that process.
     """
 
-    report: Report = field(repr=False)
+    report: Hidden[Report]
 
 
-@dataclass(frozen=True)
 class RemoveFile(Step):
     """Remove a file from the ``redis`` container."""
 
@@ -86,7 +84,6 @@ class StartLagMetric(Step):
     leader_only = True
 
 
-@dataclass(frozen=True)
 class SetAlarm(Step):
     time_s: int | None
     """The Unix time at which the pod agent should trigger a hook. None cancels the timer."""

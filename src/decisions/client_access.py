@@ -13,7 +13,8 @@ another password.
 """
 
 from collections.abc import Iterator
-from dataclasses import dataclass, replace
+
+from msgspec.structs import replace
 
 import constants as c
 import messages
@@ -36,7 +37,6 @@ from decisions.health import primary_of
 from decisions.password_rotation import ChangeRelationUsers, RenewPasswords
 
 
-@dataclass(frozen=True)
 class ShareCredentials(Step):
     leader_only = True
 
@@ -45,14 +45,12 @@ class ShareCredentials(Step):
     version: int
 
 
-@dataclass(frozen=True)
 class RevokeSecret(Step):
     leader_only = True
 
     label: str
 
 
-@dataclass(frozen=True)
 class Reply(Step):
     """Replace the published responses of a ``valkey-client`` relation."""
 

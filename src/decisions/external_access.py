@@ -13,7 +13,8 @@ wait for that.
 """
 
 from collections.abc import Iterator
-from dataclasses import replace
+
+from msgspec.structs import replace
 
 import constants as c
 import messages

@@ -8,7 +8,8 @@ their volumes; only then does the leader decide. See docs/contribute/design/fore
 """
 
 from collections.abc import Iterator
-from dataclasses import replace
+
+from msgspec.structs import replace
 
 import constants as c
 import messages

@@ -10,7 +10,8 @@ leader has chosen the unit with the newest data as the primary.
 
 import json
 from collections.abc import Iterator, Mapping, Sequence
-from dataclasses import asdict
+
+from msgspec.structs import asdict
 
 import constants as c
 import messages

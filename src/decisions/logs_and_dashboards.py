@@ -10,7 +10,6 @@ https://charmhub.io/grafana-k8s/libraries/grafana_dashboard, and Pebble's log fo
 import hashlib
 import json
 from collections.abc import Iterator
-from dataclasses import dataclass
 
 import constants as c
 from core.state import ClusterState
@@ -19,7 +18,6 @@ from core.steps import Step, publish_app_data
 DASHBOARDS = "dashboards"
 
 
-@dataclass(frozen=True)
 class SendLogs(Step):
     """Replace the Pebble log targets of a container."""
 

@@ -20,7 +20,8 @@ until the client has acknowledged the new one.
 """
 
 from collections.abc import Collection, Iterator, Mapping
-from dataclasses import dataclass, field, replace
+
+from msgspec.structs import replace
 
 import constants as c
 import messages
@@ -28,6 +29,7 @@ from core.acl_policy import acl, module_rules
 from core.acl_policy.acl import NO_PASSWORD, AnonymousAccess, Credentials, User, digest
 from core.state import ClusterState
 from core.steps import Requeue, SetAppData, SetUnitData, Step
+from core.values.base import Hidden
 from core.values.nodes import Logins
 from errors import ErrorKind
 
@@ -36,14 +38,12 @@ class CreateCredentials(Step):
     leader_only = True
 
 
-@dataclass(frozen=True)
 class ChangeSecret(Step):
     leader_only = True
 
-    credentials: Credentials = field(repr=False)
+    credentials: Hidden[Credentials]
 
 
-@dataclass(frozen=True)
 class RenewPasswords(Step):
     """Start a password rotation for these users. No other rotation may be in progress."""
 
@@ -52,7 +52,6 @@ class RenewPasswords(Step):
     users: tuple[str, ...]
 
 
-@dataclass(frozen=True)
 class ChangeRelationUsers(Step):
     leader_only = True
 
@@ -62,7 +61,6 @@ class ChangeRelationUsers(Step):
     """The new setting for anonymous access, or None to keep the current setting."""
 
 
-@dataclass(frozen=True)
 class CreateUsersOnPeers(Step):
     """Create users on other units' nodes without waiting for those units' hooks."""
 
@@ -75,7 +73,6 @@ class CreateUsersOnPeers(Step):
     sentinels: tuple[str, ...]
 
 
-@dataclass(frozen=True)
 class SetUser(Step):
     """Apply a user from the credentials secret to the local Redis or Sentinel."""
 
@@ -86,13 +83,11 @@ class SetUser(Step):
     """Whether to close the user's connections first, since they may be anonymous."""
 
 
-@dataclass(frozen=True)
 class RemoveUser(Step):
     kind: str
     user: str
 
 
-@dataclass(frozen=True)
 class UsePassword(Step):
     """Set the current password for outgoing connections on the local Redis or Sentinel."""
 
@@ -100,7 +95,6 @@ class UsePassword(Step):
     setting: str
 
 
-@dataclass(frozen=True)
 class RestoreUsers(Step):
     """Log in to the local Redis or Sentinel as administrator to restore the charm's ACL user."""
 

@@ -6,15 +6,14 @@
 Their own statuses are not enough: Juju shows a unit as active for minutes after its node dies.
 """
 
-from typing import NamedTuple
-
 import constants as c
 import messages
 from core.state import ClusterState
+from core.values.base import Value
 from decisions.health import is_persisted, primary_of
 
 
-class Copies(NamedTuple):
+class Copies(Value):
     """The planned replicas of a running primary. The pod agent derives the same from Sentinel."""
 
     primary: str

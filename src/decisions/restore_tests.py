@@ -8,7 +8,6 @@
 
 import math
 from collections.abc import Iterator
-from dataclasses import dataclass, field
 
 import constants as c
 import messages
@@ -16,11 +15,11 @@ from core.parsers import schedule
 from core.state import ClusterState
 from core.steps import SetAppData, Step
 from core.values.backups import RETRY_S
+from core.values.base import Hidden
 from core.values.restore_tests import RestoreTest
 from decisions import disk_space, upgrade
 
 
-@dataclass(frozen=True)
 class StartRestoreTest(Step):
     leader_only = True
     reserved_bytes: int
@@ -31,11 +30,10 @@ class StopRestoreTest(Step):
     """Kill the running restore test without recording a result."""
 
 
-@dataclass(frozen=True)
 class LogRestoreTest(Step):
     """Log a test's result and output, then delete both from the pod."""
 
-    result: RestoreTest = field(repr=False)
+    result: Hidden[RestoreTest]
 
 
 def schedule_of(state: ClusterState) -> str:

@@ -8,25 +8,26 @@ changes by restarting Redis.
 """
 
 from collections.abc import Iterator
-from dataclasses import dataclass, field, replace
+
+from msgspec.structs import replace
 
 import constants as c
 import messages
 from core.state import ClusterState
 from core.steps import Requeue, SetAppData, Step
+from core.values.base import Hidden
 from core.values.server_setup import ALL, NEW, NONE, Setup, SetupRequest, module_files, module_name
 from decisions import pending_restart, redis_config, upgrade, versions
 from decisions.health import is_primary, primary_of
 from decisions.pending_restart import exits_on_errors
 
 
-@dataclass(frozen=True)
 class CheckSetup(Step):
     """Validate ``modules`` and ``redis-conf`` by starting a temporary Redis."""
 
     leader_only = True
     needs_next_pass = True
-    inputs: tuple[object, ...] = field(repr=False)
+    inputs: Hidden[tuple[object, ...]]
     """The state values that the validation depends on. If any changes, validation runs again."""
 
 

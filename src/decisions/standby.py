@@ -13,7 +13,8 @@ A standby is a read-only application that replicates from another Redis, called 
 """
 
 from collections.abc import Iterator
-from dataclasses import asdict, astuple, replace
+
+from msgspec.structs import asdict, astuple, replace
 
 import constants as c
 import messages

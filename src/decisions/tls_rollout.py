@@ -9,7 +9,6 @@ certificate needs no phases: a node serves it as soon as every unit trusts its C
 
 import enum
 from collections.abc import Iterator
-from dataclasses import dataclass
 
 import constants as c
 import messages
@@ -45,7 +44,6 @@ class Phase(enum.IntEnum):
     The application stays in this phase once the rollout is complete."""
 
 
-@dataclass(frozen=True)
 class KeepMaterial(Step):
     """Save this unit's certificate in a secret, as a fallback for a replacement pod."""
 
@@ -56,12 +54,10 @@ class ForgetMaterial(Step):
     """Remove the secret with this unit's saved certificate and key."""
 
 
-@dataclass(frozen=True)
 class SwitchRedis(Step):
     serve: ServedCertificate
 
 
-@dataclass(frozen=True)
 class RestartSentinel(Step):
     serve: ServedCertificate
 

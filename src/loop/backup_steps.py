@@ -6,8 +6,9 @@
 import logging
 import signal
 from collections.abc import Callable
-from dataclasses import replace
 from typing import Any
+
+from msgspec.structs import replace
 
 import messages
 from backups.request import JobRequest

@@ -11,8 +11,9 @@ import logging
 import shutil
 import time
 from collections.abc import Callable
-from dataclasses import replace
 from typing import TypeVar
+
+from msgspec.structs import replace
 
 import constants as c
 import messages
@@ -75,7 +76,7 @@ def with_current_nodes(hook: Hook, state: ClusterState) -> ClusterState:
     """Query the servers again if their replies are old. On a busy node, a hook takes a minute."""
     if hook.queried_s is None or time.monotonic() - hook.queried_s < c.STATUS_MAX_AGE_S:
         return state
-    state = replace(state, failover_quorum=state.failover_quorum._replace(report=None))
+    state = replace(state, failover_quorum=replace(state.failover_quorum, report=None))
     return _with_quorum_report(hook, _with_nodes(state, state.queried_all))
 
 
@@ -367,10 +368,11 @@ def _with_diagnostics(hook: Hook, state: ClusterState) -> ClusterState:
 def _with_reports(hook: Hook, state: ClusterState) -> ClusterState:
     """Add the pod agent's reports."""
     if c.HELPERS_SERVICE in state.pod.sentinel.running:
-        service, maintenance = _read(hook.sentinel_agent.helpers_status, HelpersStatus())
+        helpers = _read(hook.sentinel_agent.helpers_status, HelpersStatus())
+        maintenance = helpers.maintenance
         if maintenance.refresh:
-            maintenance = maintenance._replace(charmhub_revision=hook.charmhub_revision)
-        state = replace(state, service=service, maintenance=maintenance)
+            maintenance = replace(maintenance, charmhub_revision=hook.charmhub_revision)
+        state = replace(state, service=helpers.service, maintenance=maintenance)
     if redis := state.own_redis:
         found = _read(hook.redis_agent.redis_status, RedisStatus())
         state, undone = state.with_pod(memory=found.memory), found.undone_replicaof
@@ -399,7 +401,7 @@ def _with_quorum_report(hook: Hook, state: ClusterState) -> ClusterState:
         # A failure of Pebble or of the local agent says nothing about the primary.
         has_asked = isinstance(e, CommandError) and not e.has_crashed
         report = QuorumReport(primary, silent=(primary,)) if has_asked else None
-    return replace(state, failover_quorum=view._replace(report=report))
+    return replace(state, failover_quorum=replace(view, report=report))
 
 
 def _read(ask: Callable[[], T], default: T) -> T:

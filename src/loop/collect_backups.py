@@ -5,7 +5,8 @@
 
 import logging
 import time
-from dataclasses import replace
+
+from msgspec.structs import replace
 
 import constants as c
 from context.hook import Hook
@@ -68,7 +69,7 @@ def backups_view(hook: Hook, state: ClusterState) -> BackupsView:
     if ARCHIVER.runs():
         is_current = digest == backup_process.archiver_digest()
         report = backup_process.archiver_report()
-        archiver = archiver._replace(runs=True, is_current=is_current, report=report)
+        archiver = replace(archiver, runs=True, is_current=is_current, report=report)
     return replace(view, archiver=archiver)
 
 

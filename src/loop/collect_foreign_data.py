@@ -3,7 +3,7 @@
 
 """Collects whose data is on this unit's volume, and what the other units report of theirs."""
 
-from dataclasses import replace
+from msgspec.structs import replace
 
 import constants as c
 from context.hook import Hook

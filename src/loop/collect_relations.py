@@ -4,7 +4,8 @@
 """Collects credentials, client relations and certificates."""
 
 import logging
-from dataclasses import replace
+
+from msgspec.structs import replace
 
 import constants as c
 import messages
@@ -137,7 +138,7 @@ def _with_tls_view(hook: Hook, state: ClusterState, view: TlsView) -> ClusterSta
 
         assert state.credentials
         internal = internal_certificate(state.credentials.seal)
-        view = replace(view, clients=view.clients._replace(internal=internal))
+        view = replace(view, clients=replace(view.clients, internal=internal))
         state = replace(state, tls=view)
     if tls_rollout.needs_certificate(state):
         found = hook.certificate.find(view.records.get(state.host, TlsRecord()))

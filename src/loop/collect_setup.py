@@ -4,7 +4,8 @@
 """Collects the ``modules`` and ``redis-conf`` options."""
 
 import logging
-from dataclasses import replace
+
+from msgspec.structs import replace
 
 import constants as c
 from context.hook import Hook
@@ -30,11 +31,11 @@ def setup_view(hook: Hook, persistence: str) -> SetupView:
 
     guarantees = Guarantees(persistence, hook.options.is_on("failover-quorum"))
     recorded = recorded and redis_conf.without_reserved_settings(recorded)
-    view = view._replace(recorded=recorded, guarantees=guarantees)
+    view = replace(view, recorded=recorded, guarantees=guarantees)
     try:
-        return view._replace(request=redis_conf.request(modules, conf, guarantees))
+        return replace(view, request=redis_conf.request(modules, conf, guarantees))
     except redis_conf.OptionError as e:
-        return view._replace(request=None, problem=str(e))
+        return replace(view, request=None, problem=str(e))
 
 
 def with_missing_modules(state: ClusterState, image: Image) -> Image:
@@ -53,15 +54,15 @@ def missing_modules(modules: tuple[str, ...], image: Image) -> list[str]:
 def add_check(hook: Hook, state: ClusterState) -> ClusterState:
     """Add the result of this hook's ``CheckSetup`` step, or mark that step as due."""
     if problem := server_setup.running_server_refusal(state):
-        return replace(state, setup=state.setup._replace(request=None, problem=problem))
+        return replace(state, setup=replace(state.setup, request=None, problem=problem))
     if not (state.pod.redis.ready and server_setup.needs_check(state)):
         return state
     if result := hook.setup_checks.get(server_setup.check_step(state)):
-        view = state.setup._replace(checked=result.accepted, problem=result.problem)
+        view = replace(state.setup, checked=result.accepted, problem=result.problem)
         return replace(state, setup=view)
     try:
         can_check = c.REDIS in hook.images or hook.redis_agent.is_installed()
     except WorkloadError as e:
         logger.warning("The options modules and redis-conf cannot be checked: %s", e)
         return state
-    return replace(state, setup=state.setup._replace(is_check_due=can_check))
+    return replace(state, setup=replace(state.setup, is_check_due=can_check))

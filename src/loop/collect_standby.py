@@ -4,7 +4,8 @@
 """Collects the standby state from the peer databag and the ``replicate-from`` secret."""
 
 import contextlib
-from dataclasses import replace
+
+from msgspec.structs import replace
 
 import constants as c
 from context.hook import Hook

@@ -4,7 +4,8 @@
 """Collects users with custom ACL rules, and validates them against Redis. Leader only."""
 
 import logging
-from dataclasses import replace
+
+from msgspec.structs import replace
 
 import messages
 from context.hook import Hook

@@ -5,8 +5,9 @@
 
 import logging
 from collections.abc import Callable
-from dataclasses import replace
 from typing import Any
+
+from msgspec.structs import replace
 
 import constants as c
 from context import app_secrets

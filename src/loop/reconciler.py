@@ -11,10 +11,10 @@ import enum
 import logging
 import time
 from collections.abc import Callable, Iterable
-from dataclasses import dataclass, replace
-from typing import NamedTuple, Protocol
+from typing import Protocol
 
 import ops
+from msgspec.structs import replace
 from opentelemetry import trace
 from ops import hookcmds
 
@@ -25,6 +25,7 @@ from context.peers import planned_units
 from core.state import ClusterState
 from core.steps import LOCAL_REASONS, ForceFailover, Handover, Requeue, SetRedis, Step
 from core.triggers import Routine, Switchover, Trigger
+from core.values.base import Value
 from decisions import plan, redis_config, redundancy
 from decisions.failover import is_needed, may_yet_hand_over
 from decisions.health import needs_all_hosts, primary_of
@@ -37,8 +38,7 @@ logger = logging.getLogger(__name__)
 tracer = trace.get_tracer(c.CHARM)
 
 
-@dataclass(frozen=True)
-class LoopState:
+class LoopState(Value):
     """State carried from one pass of the loop to the next."""
 
     deadline_s: float
@@ -62,7 +62,7 @@ class Outcome(enum.Enum):
     OVERRUN = "go on past the deadline, since this unit must not leave yet"
 
 
-class Decision(NamedTuple):
+class Decision(Value):
     """The result of one planning pass."""
 
     outcome: Outcome

@@ -4,7 +4,8 @@
 """Executes ``CheckSetup``: validates modules and settings against the image and the data."""
 
 import logging
-from dataclasses import replace
+
+from msgspec.structs import replace
 
 import constants as c
 import messages

@@ -13,15 +13,15 @@ A departing unit's long-running hook sets its status directly (``waiting_to_leav
 import re
 import time
 from collections.abc import Callable, Iterator, Sequence
-from dataclasses import replace
-from typing import NamedTuple
 
 import ops
+from msgspec.structs import replace
 
 import constants as c
 import messages
 from core.state import ClusterState
 from core.triggers import Departure
+from core.values.base import Value
 from decisions import (
     backup_progress,
     client_access,
@@ -62,14 +62,14 @@ Text = Callable[[ClusterState], str | None]
 LEAVING = ops.MaintenanceStatus(messages.LEAVING)
 
 
-class Rule(NamedTuple):
+class Rule(Value):
     """A status type and the function that produces its message."""
 
     severity: type[ops.StatusBase]
     text: Text
 
 
-class Rules(NamedTuple):
+class Rules(Value):
     """The status rules of a unit or application.
 
     If several rules apply, ops shows the most severe status. Among equals, the first rule wins.

@@ -11,10 +11,11 @@ import logging
 import re
 from collections.abc import Callable
 from datetime import datetime, timezone
-from typing import NamedTuple, TypeVar
+from typing import TypeVar
 
 from core.values import access
 from core.values.backups import RestorePhase, RestoreStatus
+from core.values.base import Value
 from core.values.exposure import ExternalReport
 from core.values.failover_quorum import Candidate, ForcedFailover, QuorumReport
 from core.values.maintenance import MaintenanceView, Phase, Refresh, Resize, SharedNode
@@ -91,7 +92,7 @@ class _Report:
             return None
 
 
-class RedisStatus(NamedTuple):
+class RedisStatus(Value):
     """The charm's part of the Go type ``status.Redis``."""
 
     ended: str | None = None
@@ -102,7 +103,7 @@ class RedisStatus(NamedTuple):
     is_at_maxmemory: bool = False
 
 
-class SentinelStatus(NamedTuple):
+class SentinelStatus(Value):
     """The charm's part of the Go type ``status.Sentinel``."""
 
     ended: str | None = None
@@ -110,7 +111,7 @@ class SentinelStatus(NamedTuple):
     led_failover: str = ""
 
 
-class HelpersStatus(NamedTuple):
+class HelpersStatus(Value):
     service: ServiceView = ServiceView()
     maintenance: MaintenanceView = MaintenanceView()
 

@@ -12,13 +12,14 @@ import contextlib
 import json
 import re
 from collections.abc import Iterable, Iterator, Sequence
-from dataclasses import asdict, dataclass, field
 from typing import IO
 
+from msgspec import to_builtins
 from ops import pebble
 
 import constants as c
 from core.backup_format.timelines import Flush, Segment
+from core.values.base import Hidden, Value
 from errors import WorkloadError
 from workload.agent_commands import AgentCommands, Exchange, WakeService
 from workload.container import translate_pebble_errors
@@ -36,27 +37,24 @@ _DAMAGE = re.compile(
 """The errors of ``restore`` that the content of one segment causes, whatever the keys."""
 
 
-@dataclass(frozen=True)
-class Measurement:
+class Measurement(Value):
     bytes: int
     """The size of the Redis dataset in memory."""
     percent: int
     """The progress of the running dump."""
 
 
-@dataclass(frozen=True)
-class Replay:
+class Replay(Value, rename="kebab"):
     """Parameters for replaying segments on a base backup, up to a point in time."""
 
     timeline: str
     time_ms: int
-    settings: str = field(repr=False)
+    settings: Hidden[str]
     """The ``redis.conf`` of this unit."""
     allows_failures: bool = False
 
 
-@dataclass(frozen=True)
-class RestoreOrder:
+class RestoreOrder(Value, rename="kebab"):
     name: str
     began_s: int
     bytes: int
@@ -68,8 +66,7 @@ class RestoreOrder:
     """The disk space that a dry run must leave free for Redis."""
 
 
-@dataclass(frozen=True)
-class RestoreResult:
+class RestoreResult(Value):
     keys: int
     bytes: int
     """The size of the RDB file."""
@@ -82,8 +79,7 @@ class RestoreResult:
         return cls(found["keys"], found["bytes"], found["failed-commands"], found["first-failure"])
 
 
-@dataclass(frozen=True)
-class CutSegment:
+class CutSegment(Value):
     """A completed segment and its content, ready for upload."""
 
     segment: Segment
@@ -91,16 +87,14 @@ class CutSegment:
     content: bytes | Spool
 
 
-@dataclass(frozen=True)
-class StreamStatus:
+class StreamStatus(Value):
     waits: str
     """Why the pod agent cannot read the replication stream."""
     note: str
     """A message to log."""
 
 
-@dataclass(frozen=True)
-class ArchiveProgress:
+class ArchiveProgress(Value, rename="kebab"):
     """The data behind the continuous backup metrics."""
 
     until_ms: int
@@ -111,9 +105,7 @@ class ArchiveProgress:
 
 def encode(value: RestoreOrder | ArchiveProgress) -> str:
     """Encode a value as JSON for the pod agent."""
-    return json.dumps(
-        asdict(value, dict_factory=lambda pairs: {k.replace("_", "-"): v for k, v in pairs})
-    )
+    return json.dumps(to_builtins(value))
 
 
 def framed(segment: Segment, size: int, content: Iterable[bytes]) -> Iterator[bytes]:

@@ -9,25 +9,24 @@ import logging
 import os
 import time
 from collections.abc import Iterable, Iterator
-from dataclasses import dataclass, field
 from http import HTTPStatus
 
 import ops
 from ops import pebble
 
 import constants as c
+from core.values.base import Hidden, Value
 from core.values.pod import ContainerView
 from errors import WorkloadError
 
 logger = logging.getLogger(__name__)
 
 
-@dataclass(frozen=True)
-class File:
+class File(Value):
     """A file that is owned by root and readable by the Redis user."""
 
     path: str
-    text: str = field(repr=False)
+    text: Hidden[str]
     mode: int = 0o640
 
 

@@ -7,9 +7,9 @@ import functools
 import json
 import pathlib
 from collections.abc import Mapping
-from dataclasses import asdict, replace
 from typing import TYPE_CHECKING
 
+from msgspec.structs import asdict, replace
 from ops.pebble import CheckDict, LayerDict, LogTargetDict, ServiceDict
 
 import constants as c

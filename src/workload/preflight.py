@@ -5,18 +5,19 @@
 
 import json
 from collections.abc import Sequence
-from dataclasses import dataclass, replace
+
+from msgspec.structs import replace
 
 import constants as c
 from core.acl_policy.commands import Module, Server
+from core.values.base import Value
 from core.values.guarantees import UNKNOWN_VERSION
 from core.values.server_setup import Setting
 from errors import WorkloadError
 from workload.redis_node import value_of_class, version_in
 
 
-@dataclass(frozen=True)
-class Verdict:
+class Verdict(Value):
     """The result of starting a temporary Redis server to validate modules and settings."""
 
     settings: tuple[Setting, ...] = ()

@@ -12,10 +12,10 @@ from __future__ import annotations
 import shutil
 from collections.abc import Callable, Iterator, Mapping
 from contextlib import AbstractContextManager, contextmanager
-from dataclasses import replace
 
 import pytest
 import redis
+from msgspec.structs import replace
 
 import constants as c
 from core.acl_policy import acl, acl_rules, module_rules, passwords

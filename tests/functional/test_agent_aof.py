@@ -12,11 +12,11 @@ import time
 from collections.abc import Iterator
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import AbstractContextManager
-from dataclasses import astuple
 from pathlib import Path
 
 import pytest
 import redis
+from msgspec.structs import astuple
 
 import constants as c
 from lab.client import cache

@@ -9,10 +9,10 @@ import asyncio
 import contextlib
 import threading
 from collections.abc import Iterator
-from dataclasses import replace
 
 import pytest
 import redis
+from msgspec.structs import replace
 
 import constants as c
 from tests.functional.helpers.real_cluster import CREDENTIALS, Node, RealCluster, wait_until

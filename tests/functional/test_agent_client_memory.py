@@ -7,10 +7,10 @@ from __future__ import annotations
 
 import contextlib
 import socket
-from dataclasses import replace
 
 import pytest
 import redis
+from msgspec.structs import replace
 
 import constants as c
 from core.values.server_setup import Setting, Setup, SetupView

@@ -13,10 +13,10 @@ import subprocess
 import threading
 import time
 from collections.abc import Iterator
-from dataclasses import replace
 
 import pytest
 import redis
+from msgspec.structs import replace
 
 import constants as c
 from constants import SENTINEL_PERIODS_MS

@@ -6,10 +6,10 @@
 from __future__ import annotations
 
 from collections.abc import Callable
-from dataclasses import replace
 
 import pytest
 import redis
+from msgspec.structs import replace
 
 import constants as c
 from core.acl_policy import acl

@@ -10,11 +10,11 @@ import subprocess
 import threading
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager
-from dataclasses import replace
 from pathlib import Path
 from typing import Any
 
 import pytest
+from msgspec.structs import replace
 
 import constants as c
 from core.values.exposure import ExposureRecord, ExposureView, ExternalReport

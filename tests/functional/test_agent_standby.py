@@ -5,11 +5,12 @@
 
 from __future__ import annotations
 
-from dataclasses import replace
 from pathlib import Path
+from unittest.mock import ANY
 
 import pytest
 import redis
+from msgspec.structs import replace
 
 import constants as c
 from core.values.standby import Link, Promotion, Source, SourceFence, SourceReport
@@ -98,7 +99,9 @@ def test_three_unit_standby_survives_handover_and_is_promoted_without_loss(
     with counter_writer(source_server.client) as last:
         assert "still receives writes" in promote(third, quiet_s=TIMEOUT_S)
         allow(source_server, *REPLICATION_RULES, "+config")
-        assert promote(third) == Promotion(2, SourceFence.GUARDED, skipped="", serves=True)
+        assert promote(third) == Promotion(
+            2, SourceFence.GUARDED, skipped="", serves=True, checked_s=ANY
+        )
     assert int(second.client().get("count")) == last[0] > 0
     assert not accepts_writes(source_server.client)
     assert accepts_writes(second.client())

@@ -9,10 +9,11 @@ import contextlib
 import json
 import shutil
 import time
-from dataclasses import replace
+from unittest.mock import ANY
 
 import pytest
 import redis
+from msgspec.structs import replace
 
 import constants as c
 from core.acl_policy import acl
@@ -150,7 +151,9 @@ def test_sentinel_failover_of_source_needs_no_confirmation(node: Node, make_sour
         wait_until(
             lambda: sentinel.sentinel_master("old")["flags"] == "master", "the failover ends"
         )
-        assert promote(node) == Promotion(2, SourceFence.GUARDED, skipped="", serves=True)
+        assert promote(node) == Promotion(
+            2, SourceFence.GUARDED, skipped="", serves=True, checked_s=ANY
+        )
         assert (write_guard(old), write_guard(new)) == ("0", str(c.START_GUARD))
 
 
@@ -252,7 +255,9 @@ def test_write_to_database_missing_on_standby_changes_no_other_database(
     set_term(node.cluster, 3, confirmed=found.run_id)
     assert_replicates(node.cluster, source_server, "third")
     wait_for_report(node, lambda found: found.term == 3 and found.in_sync_s and not found.failure)
-    assert promote(node) == Promotion(4, SourceFence.GUARDED, skipped="", serves=True)
+    assert promote(node) == Promotion(
+        4, SourceFence.GUARDED, skipped="", serves=True, checked_s=ANY
+    )
 
 
 @pytest.mark.extended

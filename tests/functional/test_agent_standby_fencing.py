@@ -9,11 +9,12 @@ import contextlib
 import re
 import threading
 from collections.abc import Callable, Iterator
-from dataclasses import replace
 from pathlib import Path
+from unittest.mock import ANY
 
 import pytest
 import redis
+from msgspec.structs import replace
 
 import constants as c
 from core.acl_policy import acl
@@ -55,7 +56,7 @@ def follow(node: Node, source: RedisServer, *rights: str, secret: Source = SOURC
 
 
 def promoted(hold: SourceFence) -> Promotion:
-    return Promotion(2, hold, skipped="", serves=True)
+    return Promotion(2, hold, skipped="", serves=True, checked_s=ANY)
 
 
 def is_old_source_writable(node: Node, secret: Source = SOURCE) -> bool:

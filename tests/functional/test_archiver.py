@@ -13,10 +13,10 @@ import random
 import threading
 import time
 from collections.abc import Iterator
-from dataclasses import replace
 from pathlib import Path
 
 import pytest
+from msgspec.structs import replace
 
 from backups import archive, archiver, process, uploader
 from backups.request import JobRequest, StoreSettings

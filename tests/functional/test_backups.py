@@ -20,7 +20,6 @@ import threading
 import time
 from collections.abc import Iterable, Iterator
 from concurrent.futures import ThreadPoolExecutor
-from dataclasses import asdict, replace
 from datetime import datetime, timezone
 from http.client import HTTPConnection
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
@@ -30,6 +29,7 @@ from typing import Any
 from urllib.request import ProxyHandler, build_opener
 
 import pytest
+from msgspec.structs import asdict, replace
 
 from backups import archive, snapshot, worker
 from backups.job import CancelledError, Job, Reporter

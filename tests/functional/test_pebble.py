@@ -5,13 +5,13 @@
 
 from __future__ import annotations
 
-import dataclasses
 import os
 import re
 from collections.abc import Iterator
 
 import ops
 import pytest
+from msgspec.structs import replace
 
 import constants as c
 from core.values.access import PLAIN, Material, ServedCertificate, TlsView, digest
@@ -33,9 +33,7 @@ from workload.container import Workload
 
 SECRET = "root-only secret"
 MATERIAL = Material("cert", "key", "ca", name="c0ffee", expires=0.0, covers_hostnames=False)
-STATE = dataclasses.replace(
-    at_rest(), tls=TlsView(wanted=True, active=True, material=MATERIAL, redis=PLAIN)
-)
+STATE = replace(at_rest(), tls=TlsView(wanted=True, active=True, material=MATERIAL, redis=PLAIN))
 
 
 # Images
@@ -327,7 +325,7 @@ def test_exporter_serves_metrics_without_acl_denials():
     with container((*DEBIAN, "bash")) as pod:
         workload, agent = Workload(pod.ops), install_agent(pod.ops)
         detected = agent.image()
-        state = dataclasses.replace(at_rest(1), host="localhost")
+        state = replace(at_rest(1), host="localhost")
         agent.chown_storage(detected.user, detected.group)
         workload.write(pod_files.redis_files(state, detected), detected.user, detected.group)
         workload.add_layer(pod_files.redis_layer(state, detected))
@@ -370,9 +368,7 @@ def test_exporter_serves_metrics_without_acl_denials():
 
         # The exporter picks up a new password from its file.
         passwords = {**CREDENTIALS.passwords, c.EXPORTER_USER: "another-password"}
-        state = dataclasses.replace(
-            state, credentials=dataclasses.replace(CREDENTIALS, passwords=passwords)
-        )
+        state = replace(state, credentials=replace(CREDENTIALS, passwords=passwords))
         pod.path("/ask").write_text(
             f"AUTH {CREDENTIALS['default']}\nACL SETUSER exporter resetpass >another-password\n"
         )

@@ -6,11 +6,12 @@
 The workload containers have no CA bundle of their own.
 """
 
+import dataclasses
 import sys
-from dataclasses import replace
 from pathlib import Path
 
 import pytest
+from msgspec.structs import replace
 
 import constants as c
 from decisions.logs_and_dashboards import SendLogs
@@ -41,7 +42,7 @@ OTHER_HOST = INTERMEDIATE.issue("other.test")
 
 
 def with_chain(issued: IssuedCertificate) -> IssuedCertificate:
-    return replace(issued, cert=issued.cert + issued.ca)
+    return dataclasses.replace(issued, cert=issued.cert + issued.ca)
 
 
 def serve(source_server: RedisServer, issued: IssuedCertificate, folder: Path) -> None:

@@ -4,10 +4,10 @@
 """Prometheus scrapes a pod over TLS with the jobs that the charm publishes."""
 
 from collections.abc import Iterator
-from dataclasses import replace
 from pathlib import Path
 
 import pytest
+from msgspec.structs import replace
 
 import constants as c
 from context import certificate_checks

@@ -3,7 +3,6 @@
 
 """Bounds on what every hook imports, which takes most of its CPU time."""
 
-import json
 import subprocess
 import sys
 import zipfile
@@ -15,36 +14,22 @@ pytestmark = pytest.mark.hooks
 
 SRC = Path(__file__).parents[2] / "src"
 MAX_MODULES = 118
-MAX_GENERATED_METHODS = 720
-"""Bytecode does not cache a dataclass's methods, so each hook compiles them again."""
 LAZY = {"actions", "core.backup_format", "core.parsers.source", "workload.backup_agent"}
 _PROBE = """
-import json, sys
-from dataclasses import is_dataclass
-import ops, redis
+import sys
+import msgspec, ops, redis
 before = set(sys.modules)
 import charm
-print(json.dumps({
-    name: sum(
-        method in vars(each)
-        for each in vars(sys.modules[name]).values()
-        if isinstance(each, type) and each.__module__ == name and is_dataclass(each)
-        for method in ("__init__", "__repr__", "__eq__", "__hash__", "__setattr__", "__delattr__")
-    )
-    for name in sys.modules.keys() - before
-    if name.partition(".")[0] not in sys.stdlib_module_names
-}))
+print(*sys.modules.keys() - before)
 """
 
 
-def test_charm_imports_little_besides_ops_and_redis():
-    methods = json.loads(subprocess.check_output([sys.executable, "-c", _PROBE], cwd=SRC))
-    packages = {path.stem for path in SRC.iterdir()}
-    own = {name for name in methods if name.partition(".")[0] in packages}
-    assert methods.keys() == own
-    assert own.isdisjoint(LAZY)
-    assert len(own) <= MAX_MODULES
-    assert sum(methods.values()) <= MAX_GENERATED_METHODS
+def test_charm_imports_little_besides_its_three_libraries():
+    names = subprocess.check_output([sys.executable, "-c", _PROBE], cwd=SRC, text=True).split()
+    added = {name for name in names if name.partition(".")[0] not in sys.stdlib_module_names}
+    assert {name.partition(".")[0] for name in added} <= {path.stem for path in SRC.iterdir()}
+    assert added.isdisjoint(LAZY)
+    assert len(added) <= MAX_MODULES
 
 
 def test_hook_loads_zipped_modules_once(tmp_path: Path):

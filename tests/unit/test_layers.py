@@ -32,9 +32,9 @@ LAYERS = (
 
 PURE = sorted(name for name in MODULES if name.partition(".")[0] in ("core", "decisions"))
 PURE_IMPORTS = {
-    *("collections", "dataclasses", "enum", "functools", "itertools", "typing"),
+    *("collections", "enum", "functools", "itertools", "typing"),
     *("cronsim", "datetime", "hashlib", "hmac", "ipaddress", "json", "re", "unicodedata"),
-    *("base64", "math", "urllib.parse"),
+    *("base64", "math", "msgspec", "typing_extensions", "urllib.parse"),
 }
 """The only external imports allowed in pure modules; none does I/O."""
 IMPURE_CALLS = {"open", "now", "utcnow", "today"}
@@ -47,6 +47,7 @@ OWNERS = {
     "yaml": {"relations.observability"},
     "obstore": {"backups.store.azure_gcs"},
     "object_storage": {"relations.object_stores"},
+    "dataclasses": set(),  # Too slow to define in every hook; see core.values.base.
 }
 """The modules allowed to import each third-party package."""
 

@@ -7,11 +7,11 @@ import html
 import logging
 import re
 from collections.abc import Callable, Iterable
-from dataclasses import dataclass
 from typing import TypeVar
 
 import tenacity
 
+from core.values.base import Value
 from errors import AdapterError
 
 logger = logging.getLogger(__name__)
@@ -55,8 +55,7 @@ class TransientError(StoreError):
     """The same request may succeed later."""
 
 
-@dataclass(frozen=True)
-class Refusal:
+class Refusal(Value):
     """An error response. S3, Azure and GCS use the same XML format."""
 
     status: int

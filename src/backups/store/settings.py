@@ -14,11 +14,11 @@ import re
 import ssl
 import string
 from collections.abc import Mapping
-from dataclasses import dataclass, field
 from urllib.parse import quote, unquote, urlsplit
 
 from backups.store.failures import StoreError
 from core.parsers import pem
+from core.values.base import Hidden, Value
 
 DEFAULT_REGION = "us-east-1"
 _BLANKS = f"{string.whitespace}\u00a0\u200b\ufeff"
@@ -31,8 +31,7 @@ _AWS_REGION = r"[a-z]{2}(?:-[a-z]+)+-\d+"
 Info = Mapping[str, object]
 
 
-@dataclass(frozen=True)
-class Url:
+class Url(Value):
     scheme: str
     host: str
     port: int
@@ -55,15 +54,13 @@ class Url:
 _AWS = Url("https", "s3.amazonaws.com", 443)
 
 
-@dataclass(frozen=True)
-class Proxy:
+class Proxy(Value):
     url: Url
-    login: str = field(repr=False)
+    login: Hidden[str]
     """``USER:PASSWORD`` as in a URL; empty without authentication."""
 
 
-@dataclass(frozen=True)
-class Route:
+class Route(Value):
     """The URL, CAs and proxy for reaching a store."""
 
     url: Url
@@ -83,32 +80,29 @@ class Route:
         return address
 
 
-@dataclass(frozen=True)
-class S3Settings:
+class S3Settings(Value):
     route: Route
     """The bucket's URL, with the CAs and proxy needed to reach it."""
     path: str
     region: str
     """The S3 region; empty if not configured."""
-    access_key: str = field(repr=False)
-    secret_key: str = field(repr=False)
+    access_key: Hidden[str]
+    secret_key: Hidden[str]
 
 
-@dataclass(frozen=True)
-class AzureSettings:
+class AzureSettings(Value):
     route: Route
     path: str
     container: str
     account: str
-    secret_key: str = field(repr=False)
+    secret_key: Hidden[str]
 
 
-@dataclass(frozen=True)
-class GcsSettings:
+class GcsSettings(Value):
     route: Route
     path: str
     bucket: str
-    secret_key: str = field(repr=False)
+    secret_key: Hidden[str]
     """The key file of a service account."""
 
 

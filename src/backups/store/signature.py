@@ -6,22 +6,22 @@
 import hashlib
 import hmac
 from collections.abc import Mapping
-from dataclasses import dataclass, field
 from datetime import datetime
 from urllib.parse import quote, urlencode
+
+from core.values.base import Hidden, Value
 
 _ALGORITHM = "AWS4-HMAC-SHA256"
 
 
-@dataclass(frozen=True)
-class HttpRequest:
+class HttpRequest(Value):
     method: str
     path: str
     """The URL-encoded path."""
     query: Mapping[str, str]
     headers: Mapping[str, str]
     """Must include ``host``, and use lowercase names."""
-    body: bytes = field(default=b"", repr=False)
+    body: Hidden[bytes] = b""
 
     @property
     def query_string(self) -> str:

@@ -9,21 +9,20 @@ import io
 import socket
 import ssl
 from collections.abc import Mapping
-from dataclasses import dataclass
 from email.message import Message
 from http.client import HTTPConnection, HTTPException, HTTPSConnection, IncompleteRead
 from urllib.parse import unquote_to_bytes
 
 from backups.store.failures import StoreError, TransientError
 from backups.store.settings import Route
+from core.values.base import Value
 
 SILENCE_S = 20.0
 """The inactivity timeout of a request."""
 _BLOCK_BYTES = 1 << 16
 
 
-@dataclass(frozen=True)
-class Response:
+class Response(Value):
     status: int
     headers: Message
     body: bytes

@@ -11,10 +11,12 @@ import hashlib
 import hmac
 import re
 from collections.abc import Callable, Collection, Iterable, Iterator, Mapping
-from dataclasses import dataclass, field, replace
+
+from msgspec.structs import replace
 
 import constants as c
 from core.acl_policy import commands
+from core.values.base import Hidden, Value
 
 _ALL = "~* &* +@all"
 RELATION_USER_PREFIX = "relation-"
@@ -33,19 +35,17 @@ FITTED = "0" * 63 + "1"
 """A dummy password hash that marks a user's rules as adapted to the loaded modules."""
 
 
-@dataclass(frozen=True)
-class CustomRules:
+class CustomRules(Value):
     """Custom ACL rules that a client requested through ``entity-permissions``."""
 
     resource: str
     rules: str
 
 
-@dataclass(frozen=True)
-class User:
+class User(Value):
     name: str
     by: str
-    rights: Mapping[str, str] = field(hash=False)
+    rights: Mapping[str, str]
     """ACL rules without passwords, by node kind (Redis or Sentinel)."""
     acl_name: str = ""
     """The user's name in the ACL, if it differs from ``name``. For example, the administrator's
@@ -88,15 +88,14 @@ class User:
         return self.state_key or self.name
 
 
-@dataclass(frozen=True)
-class CustomUser:
+class CustomUser(Value):
     """A user defined in the ``users`` option."""
 
     name: str
-    digests: tuple[str, ...] = field(repr=False)
+    digests: Hidden[tuple[str, ...]]
     rules: str
     """The rules as configured, before the charm adds its restrictions."""
-    rights: Mapping[str, str] = field(hash=False)
+    rights: Mapping[str, str]
     has_short_password: bool = False
     """A password is shorter than ``MIN_LENGTH``. One that was given as a hash does not count."""
 
@@ -204,10 +203,9 @@ def passwords_in(rules: Iterable[str]) -> frozenset[str]:
     return frozenset(r[1:] if r[0] == "#" else r for r in rules if r[0] == "#" or r == NO_PASSWORD)
 
 
-@dataclass(frozen=True)
-class AclRule:
+class AclRule(Value):
     name: str
-    digests: tuple[str, ...] = field(repr=False)
+    digests: Hidden[tuple[str, ...]]
     """Hashes of the valid passwords, the current one first."""
     rights: str
     is_from_operator: bool = False
@@ -263,8 +261,7 @@ def _portable(rule: AclRule) -> AclRule:
     return _marked(replace(rule, digests=rule.digests[:-1], rights=rights))
 
 
-@dataclass(frozen=True)
-class AnonymousAccess:
+class AnonymousAccess(Value):
     """Passwordless access to Redis through the ``default`` user."""
 
     rights: str
@@ -273,24 +270,23 @@ class AnonymousAccess:
     """The version of the credentials secret that last enabled or disabled anonymous access."""
 
 
-@dataclass(frozen=True)
-class Credentials:
+class Credentials(Value):
     """One revision of the credentials secret. Password maps are keyed by user name."""
 
-    passwords: Mapping[str, str] = field(repr=False, hash=False)
-    seal: str = field(default="", repr=False)
+    passwords: Hidden[Mapping[str, str]]
+    seal: Hidden[str] = ""
     """A random HMAC key that is unique to the application. It is never rotated, so the values
     derived from it stay the same when passwords change."""
     serial: int = 1
-    next: Mapping[str, str] = field(default_factory=dict, repr=False, hash=False)
+    next: Hidden[Mapping[str, str]] = {}
     """New passwords, which become current once all nodes accept them."""
-    previous: Mapping[str, str] = field(default_factory=dict, repr=False, hash=False)
+    previous: Hidden[Mapping[str, str]] = {}
     """Old passwords that some node or client still uses."""
     relation_users: tuple[User, ...] = ()
     operator_users: tuple[CustomUser, ...] = ()
     anonymous: AnonymousAccess | None = None
     """The state of passwordless access; None if it has never been enabled."""
-    standby_password: str = field(default="", repr=False)
+    standby_password: Hidden[str] = ""
     """The password that standby applications log in with; empty if no standby user exists."""
 
     def __getitem__(self, name: str) -> str:

@@ -4,7 +4,8 @@
 """The command and category names that ACL rules can use."""
 
 from collections.abc import Iterable
-from typing import NamedTuple
+
+from core.values.base import Value
 
 _CATEGORIES = """
     @admin @all @bitmap @blocking @connection @dangerous @fast @geo @hash @hyperloglog @keyspace
@@ -68,7 +69,7 @@ BUILT_IN = ("vectorset", "lua")
 """Built-in features that appear in ``MODULE LIST``. Their commands respect ACL key patterns."""
 
 
-class Module(NamedTuple):
+class Module(Value):
     name: str
     version: int
     """The module's version number, as reported by ``MODULE LIST``."""
@@ -79,7 +80,7 @@ class Module(NamedTuple):
         return Module(name, version, frozenset(each.lower() for each in commands))
 
 
-class Server(NamedTuple):
+class Server(Value):
     """The commands, ACL categories and modules of one Redis server.
 
     The defaults describe the features that every supported server has.

@@ -11,7 +11,8 @@ The rules are adapted separately for each server, because Redis rejects rules fo
 """
 
 from collections.abc import Collection, Iterator, Sequence
-from dataclasses import replace
+
+from msgspec.structs import replace
 
 import constants as c
 import messages

@@ -3,10 +3,11 @@
 
 """Encodes the credentials secret, and validates operator-supplied passwords."""
 
-import dataclasses
 import json
 import secrets
 from collections.abc import Mapping
+
+from msgspec.structs import asdict, replace
 
 import messages
 from constants import OPERATOR_SECRET_KEY, REDIS
@@ -67,7 +68,7 @@ def parse(content: Mapping[str, str]) -> Credentials:
     ]
     for row in json.loads(content.get(_CHOSEN, "[]")):
         user = acl_rules.request_user(row["name"], row["resource"], row["rules"], row["version"])
-        relation_users.append(dataclasses.replace(user, since=row["since"]))
+        relation_users.append(replace(user, since=row["since"]))
     operator_users = [
         acl_rules.custom_user(row["name"], row["digests"], row["rules"], row.get("short", False))
         for row in json.loads(content.get(_CUSTOM_USERS, "[]"))
@@ -121,7 +122,7 @@ def content(credentials: Credentials) -> dict[str, str]:
         found["users"] = json.dumps(rows, sort_keys=True)
     if chosen:
         rows = [
-            {"name": u.name, "since": u.since, "version": u.version} | dataclasses.asdict(u.chosen)
+            {"name": u.name, "since": u.since, "version": u.version} | asdict(u.chosen)
             for u in credentials.relation_users
             if u.chosen
         ]
@@ -135,7 +136,7 @@ def content(credentials: Credentials) -> dict[str, str]:
         ]
         found[_CUSTOM_USERS] = json.dumps(rows, sort_keys=True)
     if credentials.anonymous:
-        found["entrance"] = json.dumps(dataclasses.asdict(credentials.anonymous))
+        found["entrance"] = json.dumps(asdict(credentials.anonymous))
     if credentials.standby_password:
         found[_STANDBY_PASSWORD] = credentials.standby_password
     return found

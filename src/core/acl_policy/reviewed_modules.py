@@ -9,9 +9,9 @@ docs/contribute/extend.md.
 """
 
 from collections.abc import Mapping
-from dataclasses import dataclass, field
 
 from core.acl_policy.commands import Module
+from core.values.base import Value
 
 _ANY = range(2**31)
 _REDIS_8 = range(80000, 2**31)
@@ -21,15 +21,14 @@ _VALKEY_SEARCH_1_1 = range(0x010100, 0x011000)
 """Since 1.1, valkey-search encodes each version component in one byte."""
 
 
-@dataclass(frozen=True)
-class Review:
+class Review(Value):
     names: tuple[str, ...]
     versions: tuple[range, ...] = (_ANY,)
     own_keys: str = ""
     """Commands that are safe for any user."""
     reads_others: str = ""
     """Commands that may read any key, but write only the keys that they declare to Redis."""
-    beyond_limits: Mapping[str, str] = field(default_factory=dict[str, str], hash=False)
+    beyond_limits: Mapping[str, str] = {}
     """Commands in ``@admin`` or ``@dangerous`` that only affect data, so clients may use them.
     Maps each command to its ACL categories."""
 

@@ -9,11 +9,11 @@ the restore found it, so a repair needs no further step.
 
 import re
 from collections.abc import Iterable
-from dataclasses import dataclass
 
 import messages
 from core.backup_format import timelines
 from core.backup_format.timelines import RecoveryWindow, Segment, Timeline
+from core.values.base import Value
 
 _MISSING = "missing"
 _MARK = re.compile(
@@ -21,8 +21,7 @@ _MARK = re.compile(
 )
 
 
-@dataclass(frozen=True)
-class Mark:
+class Mark(Value):
     """An empty object whose name says that the stream between two offsets cannot be replayed.
 
     Older charm revisions ignore it.
@@ -56,8 +55,7 @@ class Mark:
         return cls(found[1], int(found[2]), int(found[3]), int(found[4]), checksum)
 
 
-@dataclass(frozen=True)
-class Damage:
+class Damage(Value):
     """A mark that still applies."""
 
     timeline: Timeline

@@ -4,8 +4,9 @@
 """The manifest that is stored next to each backup."""
 
 import json
-from dataclasses import asdict, dataclass, fields
 from typing import Any
+
+from msgspec.structs import asdict, fields
 
 from core.backup_format.timelines import Base
 from core.values.backups import Origin
@@ -14,7 +15,6 @@ MANIFEST = ".json"
 """The suffix of a manifest's object name."""
 
 
-@dataclass(frozen=True)
 class Manifest(Origin):
     """A backup's metadata. The JSON keys use ``-`` instead of ``_``."""
 

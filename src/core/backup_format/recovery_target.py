@@ -5,13 +5,13 @@
 
 import math
 from collections.abc import Sequence
-from dataclasses import dataclass
 
 import messages
 from core.backup_format import timelines
 from core.backup_format.damage import Damage
 from core.backup_format.timelines import Base, RecoveryWindow, Timeline
 from core.parsers.timestamps import format_ms
+from core.values.base import Value
 from errors import AdapterError
 
 AFTER_LOSS_MS = 24 * timelines.HOUR_MS
@@ -23,8 +23,7 @@ class NoPointError(AdapterError):
     """The requested time cannot be restored."""
 
 
-@dataclass(frozen=True)
-class Target:
+class Target(Value):
     """The requested time and application of a point-in-time restore."""
 
     time_ms: int | None
@@ -38,8 +37,7 @@ class Target:
     """The time of the ``start-empty`` action, if it ran less than ``AFTER_LOSS_MS`` ago."""
 
 
-@dataclass(frozen=True)
-class Point:
+class Point(Value):
     period: RecoveryWindow
     base: Base
     time_ms: int

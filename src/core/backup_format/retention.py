@@ -9,7 +9,6 @@ Times are Unix times in milliseconds.
 """
 
 from collections.abc import Sequence
-from dataclasses import dataclass
 
 from core.backup_format import timelines
 from core.backup_format.damage import Mark
@@ -17,12 +16,12 @@ from core.backup_format.manifests import Manifest
 from core.backup_format.timelines import Base, Segment, Timeline
 from core.parsers.schedule import Retention
 from core.values.backups import Work, name_at, time_of
+from core.values.base import Value
 
 DAY_MS = 24 * timelines.HOUR_MS
 
 
-@dataclass(frozen=True)
-class Cleanup:
+class Cleanup(Value):
     """The segments, timelines and backups to delete."""
 
     trimmed: tuple[tuple[Timeline, Base], ...]

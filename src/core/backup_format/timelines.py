@@ -11,11 +11,14 @@ import functools
 import json
 import re
 from collections.abc import Callable, Hashable, Iterable, Sequence
-from dataclasses import asdict, dataclass, replace
 from datetime import datetime, timezone
 from typing import TypeVar
 
+from msgspec import to_builtins
+from msgspec.structs import replace
+
 from core.values.backups import time_of
+from core.values.base import Value
 
 FOLDER = "continuous"
 DESCRIPTION = ".json"
@@ -24,7 +27,6 @@ HOUR_MS = 3_600_000
 MAX_FLUSHES = 1000
 """The maximum number of FLUSHALL and FLUSHDB commands listed in a timeline's metadata."""
 _FORMAT = 1
-_OPTIONAL_WITH_DEFAULTS = (("database", None), ("gaps", 0))
 _SEGMENT = re.compile(r"(\d{1,19})-(\d{1,19})-(\d{1,14})-([0-9a-f]{40})", re.ASCII)
 
 T = TypeVar("T")
@@ -47,8 +49,7 @@ def segment_pattern(timeline: str, first: int, last: int | None) -> str:
     return f"{FOLDER}/{timeline}/*/{first:016d}-{end}-*"
 
 
-@dataclass(frozen=True, slots=True)
-class Segment:
+class Segment(Value):
     """A stored part of the replication stream, from offset ``first`` to ``last``."""
 
     timeline: str
@@ -78,8 +79,7 @@ def _intern(history: str) -> str:
     return history
 
 
-@dataclass(frozen=True)
-class Flush:
+class Flush(Value, omit_defaults=True):
     """A FLUSHALL or FLUSHDB. Restoring to ``time_ms`` recovers the data just before it."""
 
     command: str
@@ -104,16 +104,14 @@ def thin_flushes(flushes: Sequence[T], most: int, kind_of: Callable[[T], Hashabl
     return [flushes[at] for at in sorted(-negated for _, negated in sorted(ranks)[:most])]
 
 
-@dataclass(frozen=True)
-class History:
+class History(Value):
     """A replication ID and the offset at which it starts. Each failover adds one."""
 
     id: str
     first: int
 
 
-@dataclass(frozen=True)
-class Base:
+class Base(Value):
     """A base backup and its position in the replication stream."""
 
     name: str
@@ -124,8 +122,7 @@ class Base:
     deployment: str
 
 
-@dataclass(frozen=True)
-class Timeline:
+class Timeline(Value):
     """The metadata of a timeline, which is a gapless archive of the replication stream."""
 
     name: str
@@ -184,7 +181,9 @@ class Timeline:
         )
 
     def encode(self) -> str:
-        fields = asdict(self, dict_factory=_without_defaults)
+        fields = to_builtins(self)
+        if not self.gaps:
+            del fields["gaps"]
         return json.dumps({"format": _FORMAT, **fields})
 
     @classmethod
@@ -218,12 +217,7 @@ class Timeline:
             return None
 
 
-def _without_defaults(fields: list[tuple[str, object]]) -> dict[str, object]:
-    return {name: value for name, value in fields if (name, value) not in _OPTIONAL_WITH_DEFAULTS}
-
-
-@dataclass(frozen=True)
-class RecoveryWindow:
+class RecoveryWindow(Value):
     """A restorable time range of a timeline, including both ends."""
 
     timeline: Timeline
@@ -270,8 +264,7 @@ def recovery_window(
     return RecoveryWindow(timeline, tuple(bases), end) if bases else None
 
 
-@dataclass(frozen=True)
-class WindowGap:
+class WindowGap(Value):
     """The unrestorable time between two recovery windows of one application."""
 
     before: RecoveryWindow
@@ -299,8 +292,7 @@ def holes(periods: Iterable[RecoveryWindow]) -> list[WindowGap]:
     return found
 
 
-@dataclass(frozen=True)
-class MissingSegments:
+class MissingSegments(Value):
     """A range of offsets for which the store has no segment."""
 
     first: int

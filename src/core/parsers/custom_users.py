@@ -6,7 +6,8 @@
 import re
 import unicodedata
 from collections.abc import Mapping, Sequence
-from dataclasses import dataclass, field
+
+from msgspec import Struct
 
 import messages
 from constants import FOLLOWER_USER
@@ -72,20 +73,19 @@ def _name(words: Sequence[str]) -> str:
     return name
 
 
-@dataclass
-class _Line:
+class _Line(Struct):
     """Parser state for one ACL line, which is read from left to right as in Redis."""
 
-    switches: list[str] = field(default_factory=list[str])
+    switches: list[str] = []
     """The ``on`` and ``off`` tokens, in order."""
     is_reset: bool = False
-    passwords: dict[str, bool] = field(default_factory=dict[str, bool])
+    passwords: dict[str, bool] = {}
     """Maps each password hash to whether the password meets the charm's policy."""
-    short: set[str] = field(default_factory=set[str])
+    short: set[str] = set()
     """The hashes of the passwords that are known to be shorter than recommended."""
     has_lost_passwords: bool = False
     needs_no_password: bool = False
-    rules: list[str] = field(default_factory=list[str])
+    rules: list[str] = []
 
     def read(self, word: str) -> None:
         keyword = plain(word).lower()

@@ -8,18 +8,16 @@ import json
 import re
 import unicodedata
 from collections.abc import Callable, Mapping
-from dataclasses import dataclass, field
-from typing import NamedTuple
 
 import constants as c
 import messages
 from core.parsers import schedule
 from core.values import exposure
+from core.values.base import Hidden, Value
 from core.values.maintenance import NO_PAUSE, PAUSES
 
 
-@dataclass(frozen=True)
-class Config:
+class Config(Value):
     down_after_ms: int = 2000
     tls: bool = False
     """Whether to use TLS: ``enable-tls`` is set, or the external Services still need TLS."""
@@ -50,11 +48,11 @@ class Config:
     continuous_backup: bool = False
     pause_after: str = NO_PAUSE
     """The option ``pause-after-unit-refresh``."""
-    accepted: Mapping[str, str] = field(default_factory=dict, repr=False)
+    accepted: Hidden[Mapping[str, str]] = {}
     """The effective value of each option. For an invalid option, this is its last valid value."""
-    recorded: Mapping[str, str] = field(default_factory=dict)
+    recorded: Mapping[str, str] = {}
     """The effective option values that the leader last stored in the peer databag."""
-    record_changes: Mapping[str, str] = field(default_factory=dict, repr=False)
+    record_changes: Hidden[Mapping[str, str]] = {}
     """The peer databag updates needed to record the accepted options."""
     problem: str | None = None
     """The status message for an invalid option, whose last valid value stays in use."""
@@ -181,7 +179,7 @@ def _primary_name(text: str) -> str | None:
     return text if not text or _PRIMARY_NAME.fullmatch(text) else None
 
 
-class Option(NamedTuple):
+class Option(Value):
     check: Callable[[str], str | None] | None = None
     """A validator that returns the normalised value, or None for an invalid value. Options without
     a validator are checked by Juju, or where the charm uses them."""

@@ -6,7 +6,8 @@
 import re
 import unicodedata
 from collections.abc import Iterable, Mapping
-from dataclasses import replace
+
+from msgspec.structs import replace
 
 import messages
 from core.parsers.options import option_for, plain

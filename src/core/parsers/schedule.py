@@ -4,8 +4,9 @@
 """Parses backup schedules and retention limits. Times are Unix times."""
 
 import re
-from dataclasses import dataclass
 from datetime import datetime, timezone
+
+from core.values.base import Value
 
 _NICKNAMES = {
     "hourly": "0 * * * *",
@@ -54,8 +55,7 @@ def _search(schedule: str, from_s: float, backwards: bool) -> int:
         raise ValueError(f"{schedule} is not a valid schedule") from e
 
 
-@dataclass(frozen=True)
-class Retention:
+class Retention(Value):
     """How many backups to keep, and for how long. None means unlimited."""
 
     number: int | None = None

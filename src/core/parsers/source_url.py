@@ -11,11 +11,11 @@ Likewise, a query string that mentions TLS must clearly turn TLS on or off.
 
 import enum
 import re
-from dataclasses import dataclass, field
 from urllib.parse import unquote
 
 import messages
 from core.parsers.options import plain
+from core.values.base import Hidden, Value
 from errors import SecretError
 
 WHITESPACE = " \t\r\n\u00a0\u200b\ufeff"
@@ -91,14 +91,13 @@ class Tls(enum.Enum):
     ASKED = enum.auto()
 
 
-@dataclass(frozen=True)
-class Url:
+class Url(Value):
     """The parts of a URL. User and password are percent-decoded, and empty if absent."""
 
-    address: str = field(repr=False)
+    address: Hidden[str]
     """The host and optional port, not validated yet."""
     user: str
-    password: str = field(repr=False)
+    password: Hidden[str]
     tls: Tls
 
 

@@ -8,11 +8,12 @@ import hashlib
 import json
 import re
 from collections.abc import Mapping
-from dataclasses import asdict, dataclass, field
-from typing import NamedTuple
+
+from msgspec.structs import asdict
 
 import constants as c
 from core.parsers import pem
+from core.values.base import Hidden, Value
 
 
 class Mode(enum.Enum):
@@ -32,19 +33,18 @@ class ClientAuth(enum.Enum):
     """The node presents a certificate and requires one from its clients."""
 
 
-@dataclass(frozen=True)
-class InternalCertificate:
+class InternalCertificate(Value):
     """The client certificate and key that units present to each other, in PEM format."""
 
-    cert: str = field(repr=False)
-    key: str = field(repr=False)
+    cert: Hidden[str]
+    key: Hidden[str]
 
     @property
     def pem(self) -> str:
         return self.cert + self.key
 
 
-class Transport(NamedTuple):
+class Transport(Value):
     mode: Mode = Mode.PLAIN
     authorities: str = ""
     covers_hostnames: bool = False
@@ -59,17 +59,15 @@ class Transport(NamedTuple):
     """Whether to accept either mode from the local Redis, whatever ``mode`` says."""
 
 
-@dataclass(frozen=True)
-class Access:
+class Access(Value):
     master_name: str
     """The primary's name in Sentinel."""
-    password: str = field(repr=False)
+    password: Hidden[str]
     user: str = c.OPERATOR_USER
     transport: Transport = Transport()
 
 
-@dataclass(frozen=True)
-class ServedCertificate:
+class ServedCertificate(Value):
     """A node's TLS configuration, or plain text."""
 
     cert: str = ""
@@ -108,12 +106,11 @@ def parse(text: str) -> ServedCertificate | None:
     return ServedCertificate(cert, authorities, ClientAuth(client_auth))
 
 
-@dataclass(frozen=True)
-class Material:
-    cert: str = field(repr=False)
+class Material(Value):
+    cert: Hidden[str]
     """The certificate and its intermediates, in PEM format."""
-    key: str = field(repr=False)
-    ca: str = field(repr=False)
+    key: Hidden[str]
+    ca: Hidden[str]
     """The CA chain, up to a self-signed root."""
     name: str
     """A digest of the certificate and the key."""
@@ -125,13 +122,12 @@ class Material:
     """A hostname or address for which the certificate is valid, if it has one."""
 
 
-@dataclass(frozen=True)
-class TlsRecord:
+class TlsRecord(Value):
     wants: Mode | None = None
     """The mode that ``enable-tls`` requests on this unit; None if unknown."""
-    authorities: tuple[str, ...] = field(default=(), repr=False)
+    authorities: Hidden[tuple[str, ...]] = ()
     """The CAs of the unit's current and next certificate, in PEM format."""
-    trusts: tuple[str, ...] = field(default=(), repr=False)
+    trusts: Hidden[tuple[str, ...]] = ()
     """Digests of the units' CAs and client certificate, if both Redis and Sentinel trust them."""
     redis: ServedCertificate | None = None
     """The TLS configuration of the unit's Redis server; None if Redis has never run."""
@@ -171,12 +167,11 @@ class TlsRecord:
         return self.expires if self.redis and self.redis.cert else 0.0
 
 
-@dataclass(frozen=True)
-class ClientPolicy:
+class ClientPolicy(Value):
     """The accepted values of ``tls-auth-clients`` and ``tls-client-ca``."""
 
     is_on: bool = False
-    authorities: str = field(default="", repr=False)
+    authorities: Hidden[str] = ""
     """The clients' CAs, in PEM format."""
 
     def admits_more_than(self, other: "ClientPolicy") -> bool:
@@ -192,7 +187,7 @@ class ClientPolicy:
         return cls(True, json.loads(text)["authorities"]) if text else cls()
 
 
-class MutualTlsView(NamedTuple):
+class MutualTlsView(Value):
     recorded: ClientPolicy = ClientPolicy()
     chosen: ClientPolicy = ClientPolicy()
     """The mutual TLS policy that the charm options request. On non-leader units, this is a copy of
@@ -212,8 +207,7 @@ class MutualTlsView(NamedTuple):
         return self.recorded if self.recorded.is_on else self.chosen
 
 
-@dataclass(frozen=True)
-class TlsView:
+class TlsView(Value):
     wanted: bool = False
     active: bool = False
     """TLS is enabled, or some unit has published a ``TlsRecord``."""
@@ -226,7 +220,7 @@ class TlsView:
     """The CA has not issued the requested certificate yet."""
     is_unreadable: bool = False
     """Juju did not return the certificate files, so ``material`` may be outdated or missing."""
-    records: Mapping[str, TlsRecord] = field(default_factory=dict)
+    records: Mapping[str, TlsRecord] = {}
     sentinel_lock: str | None = None
     """The host whose turn it is to restart Sentinel. While the next restart is postponed, the
     value is ``delayed-until:UNIX_TIME``."""

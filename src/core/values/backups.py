@@ -5,13 +5,13 @@
 
 import enum
 import json
-from dataclasses import dataclass, replace
 from datetime import datetime, timezone
-from typing import NamedTuple
+
+from msgspec.structs import replace
 
 import messages
 from core.parsers import timestamps
-from core.values.record import Record
+from core.values.base import Record, Value
 
 RETRY_S = 3600.0
 """The delay before a failed scheduled backup is retried. There is no retry if the next scheduled
@@ -69,8 +69,7 @@ class JobState(str, enum.Enum):
     CANCELLED = "cancelled"
 
 
-@dataclass(frozen=True)
-class Origin:
+class Origin(Value):
     """The application and unit that created a backup."""
 
     application: str = ""
@@ -81,7 +80,6 @@ class Origin:
     """An ID of the deployment. It changes if the application is redeployed under the same name."""
 
 
-@dataclass(frozen=True)
 class Report(Record):
     """The progress or result of a backup or restore. Times are Unix times."""
 
@@ -159,7 +157,7 @@ class RestorePhase(str, enum.Enum):
     FAILED = "failed"
 
 
-class RestoreStatus(NamedTuple):
+class RestoreStatus(Value):
     """The pod agent's report on the latest restore."""
 
     name: str
@@ -168,7 +166,7 @@ class RestoreStatus(NamedTuple):
     cause: str = ""
 
 
-class VolumeJobState(NamedTuple):
+class VolumeJobState(Value):
     """Job state stored on the volume, which survives a pod restart."""
 
     backup: str = ""
@@ -178,7 +176,7 @@ class VolumeJobState(NamedTuple):
     """The file ``RESTORE_INCOMING`` exists. It may still be empty or incomplete."""
 
 
-class BackupFiles(NamedTuple):
+class BackupFiles(Value):
     """The backup control files that the charm has written for the pod agent."""
 
     alarm_s: int | None = None
@@ -186,7 +184,6 @@ class BackupFiles(NamedTuple):
     """Whether the file with the continuous backup metrics (``ARCHIVE_PROGRESS``) exists."""
 
 
-@dataclass(frozen=True)
 class ArchiverReport(Record):
     """The health of continuous backup."""
 
@@ -210,7 +207,7 @@ class ArchiverReport(Record):
         return self.store_problem or self.redis_problem
 
 
-class ArchiverView(NamedTuple):
+class ArchiverView(Value):
     runs: bool = False
     is_current: bool = False
     """The continuous backup process is running with the current credentials and keys."""
@@ -218,8 +215,7 @@ class ArchiverView(NamedTuple):
     report: ArchiverReport = ArchiverReport()
 
 
-@dataclass(frozen=True)
-class BackupsView:
+class BackupsView(Value):
     is_wanted: bool = False
     """Backups are in use: an object store is related, or ``backup-schedule``,
     ``backup-verify-schedule`` or ``continuous-backup`` is set."""

@@ -6,11 +6,11 @@
 import json
 import re
 from collections.abc import Mapping
-from dataclasses import dataclass, field, replace
-from typing import NamedTuple
+
+from msgspec.structs import replace
 
 from constants import QUOTES
-from core.values.record import Record
+from core.values.base import Record, Value
 
 _TYPES = {"false": "", "nodeport": "NodePort", "loadbalancer": "LoadBalancer"}
 """The Service type for each value of ``expose-external``."""
@@ -100,7 +100,6 @@ def configured_annotations(accepted: Mapping[str, str]) -> Annotations:
     return {name: annotations for name, annotations in found.items() if annotations}
 
 
-@dataclass(frozen=True)
 class ExposureRecord(Record):
     """The external access settings that the leader stores in the peer databag.
 
@@ -116,7 +115,7 @@ class ExposureRecord(Record):
     replicas: tuple[str, ...] = ()
     names: tuple[str, ...] = ()
     """The current and recent external hostnames, for certificate SANs."""
-    annotations: Annotations | None = field(default_factory=dict)
+    annotations: Annotations | None = {}
     """The load balancer annotations of each Service. None if charm version 4, which did
     not store annotations, wrote this record."""
     is_primary_only: bool = False
@@ -136,8 +135,7 @@ class ExposureRecord(Record):
         return replace(super().decode(text), **lists, annotations=found.get("annotations", absent))
 
 
-@dataclass(frozen=True)
-class ExternalServices:
+class ExternalServices(Value):
     """The external Services that the leader's pod agent maintains; part of ``cluster.json``."""
 
     id: str
@@ -150,7 +148,7 @@ class ExternalServices:
     is_primary_only: bool
 
 
-class ExternalReport(NamedTuple):
+class ExternalReport(Value):
     """The pod agent's report on the external Services."""
 
     id: str
@@ -169,8 +167,7 @@ class ExternalReport(NamedTuple):
     """Kubernetes rejected the request, so the error is not transient."""
 
 
-@dataclass(frozen=True)
-class ExposureView:
+class ExposureView(Value):
     record: ExposureRecord = ExposureRecord()
     keepers: frozenset[str] = frozenset()
     """The hosts whose pod agents may create Services: the leader and, briefly, former leaders."""

@@ -3,13 +3,9 @@
 
 """State of ``failover-quorum``, from the peer databag and from the pod agent's report."""
 
-from dataclasses import dataclass
-from typing import NamedTuple
-
-from core.values.record import Record
+from core.values.base import Record, Value
 
 
-@dataclass(frozen=True)
 class Activation(Record):
     """Whether ``failover-quorum`` is in effect, as stored by the leader in the peer databag."""
 
@@ -19,8 +15,7 @@ class Activation(Record):
     is_on: bool = False
 
 
-@dataclass(frozen=True)
-class QuorumReport:
+class QuorumReport(Value):
     primary: str
     has_record: bool = True
     """Whether the primary has saved quorum state on its volume. False if the volume is new, or if
@@ -39,7 +34,7 @@ class QuorumReport:
     the unreachable hosts (listed in ``silent``) respond."""
 
 
-class Candidate(NamedTuple):
+class Candidate(Value):
     """A unit that ``force-failover`` could promote, with the writes that its vote shows."""
 
     host: str
@@ -53,7 +48,7 @@ class Candidate(NamedTuple):
     """The hosts that may have confirmed writes which this unit lacks."""
 
 
-class ForcedFailover(NamedTuple):
+class ForcedFailover(Value):
     at_risk: tuple[str, ...]
     """The hosts that may be ahead of the unit being promoted. Their extra writes could be lost,
     even if those writes were acknowledged."""
@@ -62,7 +57,7 @@ class ForcedFailover(NamedTuple):
     candidates: tuple[Candidate, ...] = ()
 
 
-class QuorumView(NamedTuple):
+class QuorumView(Value):
     is_wanted: bool = False
     """The ``failover-quorum`` option is enabled."""
     recorded: Activation = Activation()

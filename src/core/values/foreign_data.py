@@ -4,12 +4,10 @@
 """The peer databag records about data that another deployment has left on a volume."""
 
 from collections.abc import Mapping
-from dataclasses import dataclass, field
 
-from core.values.record import Record
+from core.values.base import Record, Value
 
 
-@dataclass(frozen=True)
 class VolumeReport(Record):
     """Published by a unit while it has foreign data, or takes part in an adoption."""
 
@@ -26,7 +24,6 @@ class VolumeReport(Record):
         return "" if self == VolumeReport() else super().encode()
 
 
-@dataclass(frozen=True)
 class Adoption(Record):
     """The leader's latest attempt to make foreign data the application's."""
 
@@ -39,11 +36,10 @@ class Adoption(Record):
     """The origin of the adopted data. Other copies from there are not foreign any more."""
 
 
-@dataclass(frozen=True)
-class ForeignDataView:
+class ForeignDataView(Value):
     first_units: tuple[str, ...] = ()
     """The hosts on which data without a mark is foreign."""
-    reports: Mapping[str, VolumeReport] = field(default_factory=dict)
+    reports: Mapping[str, VolumeReport] = {}
     adoption: Adoption = Adoption()
     is_committed: bool = True
     """``adoption`` was not changed by this hook."""

@@ -4,10 +4,11 @@
 """The Redis settings that can break docs/explanation/guarantees.md, and when they do."""
 
 import re
-from typing import NamedTuple
+
+from core.values.base import Value
 
 
-class Guarded(NamedTuple):
+class Guarded(Value):
     """A Redis setting that can cause data loss unless it keeps its default value."""
 
     default: str
@@ -62,7 +63,7 @@ def canonical_name(name: str) -> str:
     return name.replace("slave", "replica").replace("primary", "master")
 
 
-class Guarantees(NamedTuple):
+class Guarantees(Value):
     """The options that determine the durability of writes."""
 
     persistence: str = "fast"

@@ -4,7 +4,8 @@
 """The pod agent's report on pod placement, refresh progress and sizes."""
 
 import enum
-from typing import NamedTuple
+
+from core.values.base import Value
 
 NO_PAUSE = "none"
 PAUSES = (NO_PAUSE, "first", "all")
@@ -24,7 +25,7 @@ class Phase(enum.Enum):
     """The refresh waits for the operator to resume it."""
 
 
-class Refresh(NamedTuple):
+class Refresh(Value):
     """A refresh controlled through the StatefulSet's partition."""
 
     phase: Phase
@@ -44,7 +45,7 @@ class Refresh(NamedTuple):
     """The pods are replaced without ``juju refresh``, as after a change of their resources."""
 
 
-class SharedNode(NamedTuple):
+class SharedNode(Value):
     """A Kubernetes node that runs a majority of the units."""
 
     name: str
@@ -53,7 +54,7 @@ class SharedNode(NamedTuple):
     """This is the only Kubernetes node that the charm can see."""
 
 
-class Resize(NamedTuple):
+class Resize(Value):
     """Why the option ``memory`` or ``volume-size`` is not in effect."""
 
     wanted_bytes: int
@@ -64,7 +65,7 @@ class Resize(NamedTuple):
     detail: str = ""
 
 
-class MaintenanceView(NamedTuple):
+class MaintenanceView(Value):
     is_forbidden: bool = False
     """Kubernetes denies access to the StatefulSet."""
     refresh: Refresh | None = None

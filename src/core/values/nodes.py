@@ -4,26 +4,24 @@
 """The observed state of Redis servers and Sentinels."""
 
 from collections.abc import Mapping
-from dataclasses import dataclass, field
-from typing import NamedTuple
 
 import constants as c
+from core.values.base import Hidden, Value
 from core.values.standby import is_read_only_term
 
 
-@dataclass(frozen=True)
-class Logins:
+class Logins(Value):
     """The password hashes of one Redis server or Sentinel."""
 
-    accepted: Mapping[str, frozenset[str]] = field(repr=False)
+    accepted: Hidden[Mapping[str, frozenset[str]]]
     """The accepted passwords, by ACL user."""
-    used: Mapping[str, str] = field(repr=False)
+    used: Hidden[Mapping[str, str]]
     """Maps each setting for outgoing logins, such as ``masterauth``, to its password hash."""
     fitted: frozenset[str] = frozenset()
     """The users whose ACL rules have been adapted to the loaded modules."""
 
 
-class Progress(NamedTuple):
+class Progress(Value):
     """How far a Redis has come with getting or writing its data."""
 
     keys: int = 0
@@ -36,8 +34,7 @@ class Progress(NamedTuple):
     """The share of the keys that the running fork has written."""
 
 
-@dataclass(frozen=True)
-class RedisView:
+class RedisView(Value):
     role: str
     """``primary`` or ``replica``, within this application. In a standby application, the node that
     replicates from the external Redis counts as ``primary``."""
@@ -85,7 +82,7 @@ class RedisView:
     version: str = ""
     """The server version, such as ``7.0.15`` or ``valkey 9.1.2``."""
     uptime_s: int = 0
-    settings: Mapping[str, str] = field(default_factory=dict)
+    settings: Mapping[str, str] = {}
     """The values of the settings that the charm queried."""
     modules: frozenset[str] = frozenset()
     """The modules loaded from files; empty unless the charm queried them."""
@@ -129,8 +126,7 @@ class RedisView:
         return self.should_accept_writes and is_unable
 
 
-@dataclass(frozen=True)
-class KnownReplica:
+class KnownReplica(Value):
     """A replica as reported by ``SENTINEL REPLICAS``."""
 
     host: str
@@ -139,8 +135,7 @@ class KnownReplica:
     down: bool
 
 
-@dataclass(frozen=True)
-class SentinelView:
+class SentinelView(Value):
     primary_host: str | None
     """The host that this Sentinel reports as primary; None if it does not monitor this master."""
     config_epoch: int = 0
@@ -161,5 +156,5 @@ class SentinelView:
     in_tilt: bool = False
     replicas: tuple[KnownReplica, ...] = ()
     others: frozenset[str] = frozenset()
-    options: Mapping[str, str] = field(default_factory=dict)
+    options: Mapping[str, str] = {}
     """The Sentinel settings that the charm manages, such as ``down-after-milliseconds``."""

@@ -4,12 +4,13 @@
 """State and data formats of the metrics, logging and dashboard relations."""
 
 from collections.abc import Iterable, Mapping
-from dataclasses import dataclass, field, replace
 from typing import TypedDict
+
+from msgspec.structs import replace
 
 from core.steps import RelationView
 from core.values.backups import JobState, Report, Work, time_of
-from core.values.record import Record
+from core.values.base import Record, Value
 
 
 class AlertRule(TypedDict):
@@ -45,7 +46,6 @@ class ScrapeJob(TypedDict, total=False):
     tls_config: ScrapeTrust
 
 
-@dataclass(frozen=True)
 class BackupRecord(Record):
     """Unix start times of the last successful and the last failed backup; 0 if there was none."""
 
@@ -66,8 +66,7 @@ class BackupRecord(Record):
         return replace(good, failed_s=max(each.failed_s for each in found))
 
 
-@dataclass(frozen=True)
-class MetricsView:
+class MetricsView(Value):
     collectors: tuple[RelationView, ...] = ()
     alert_groups: tuple[AlertGroup, ...] = ()
     """The unmodified alert rules from the charm's files. Leader only."""
@@ -86,15 +85,13 @@ class MetricsView:
     """IDs of the relations whose collector has reported invalid scrape jobs. Leader only."""
 
 
-@dataclass(frozen=True)
-class LogsView:
+class LogsView(Value):
     related: tuple[RelationView, ...] = ()
-    urls: Mapping[str, str] = field(default_factory=dict)
+    urls: Mapping[str, str] = {}
     """The push URL of each Loki unit."""
 
 
-@dataclass(frozen=True)
-class DashboardsView:
+class DashboardsView(Value):
     related: tuple[RelationView, ...] = ()
-    packed: Mapping[str, str] = field(default_factory=dict)
+    packed: Mapping[str, str] = {}
     """The charm's dashboards by name, compressed and encoded. Leader only."""

@@ -5,15 +5,13 @@
 
 import enum
 from collections.abc import Mapping
-from dataclasses import dataclass, field
 from datetime import datetime
-from typing import NamedTuple
 
+from core.values.base import Value
 from core.values.exposure import ExternalReport
 
 
-@dataclass(frozen=True)
-class AofDamage:
+class AofDamage(Value):
     """The pod agent's report of a corrupt data file."""
 
     bytes: int
@@ -28,7 +26,7 @@ class AofDamage:
         return self.bytes >= self.total
 
 
-class UnsupportedData(NamedTuple):
+class UnsupportedData(Value):
     """Describes data in a format that this unit's Redis version cannot read."""
 
     primary: str | None
@@ -38,8 +36,7 @@ class UnsupportedData(NamedTuple):
     own: str
 
 
-@dataclass(frozen=True)
-class ServiceView:
+class ServiceView(Value):
     """The primary Service, as the pod agent of this unit reports it."""
 
     leads_to: str = ""
@@ -57,7 +54,7 @@ class ServiceView:
     while this pod agent does not manage the external Services."""
 
 
-class UndoneReplicaOf(NamedTuple):
+class UndoneReplicaOf(Value):
     """An operator's ``REPLICAOF`` on the primary, which the pod agent has undone."""
 
     time: datetime
@@ -76,7 +73,7 @@ class SyncDelay(enum.Enum):
     """The writes that a replica had yet to receive did not fit in its output buffer."""
 
 
-class MemoryReport(NamedTuple):
+class MemoryReport(Value):
     """The pod agent's measures to keep Redis within the memory limit."""
 
     is_lowered: bool = False
@@ -86,8 +83,7 @@ class MemoryReport(NamedTuple):
     delay: SyncDelay | None = None
 
 
-@dataclass(frozen=True)
-class Image:
+class Image(Value):
     """The result of inspecting a container's image. A name is empty if the item is missing."""
 
     server: str = ""
@@ -100,8 +96,7 @@ class Image:
     """The paths of the modules in the image."""
 
 
-@dataclass(frozen=True)
-class ContainerView:
+class ContainerView(Value):
     ready: bool = False
     """Pebble is reachable."""
     current: bool = False
@@ -122,12 +117,11 @@ class ContainerView:
     """The last output of Redis or Sentinel if the process is in a crash loop; otherwise None."""
     memory_bytes: int | None = None
     """The container's memory limit, or None if unlimited."""
-    log_targets: Mapping[str, str] = field(default_factory=dict)
+    log_targets: Mapping[str, str] = {}
     """The URLs to which Pebble sends logs, by the name of the target."""
 
 
-@dataclass(frozen=True)
-class LegacyData:
+class LegacyData(Value):
     """Describes the Redis data that the legacy charm (revision 41 or older) left on a volume."""
 
     time_s: float | None = None
@@ -140,8 +134,7 @@ class LegacyData:
     """The last known primary before the upgrade from the legacy charm; empty if unknown."""
 
 
-@dataclass(frozen=True)
-class PodView:
+class PodView(Value):
     """The containers of this unit."""
 
     redis: ContainerView = ContainerView()
@@ -161,8 +154,7 @@ class Mark(enum.Enum):
     NONE = "the volume has no mark"
 
 
-@dataclass(frozen=True)
-class VolumeView:
+class VolumeView(Value):
     """This unit's volume. Most fields are collected only while Redis is not serving."""
 
     size_bytes: int | None = None

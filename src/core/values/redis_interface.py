@@ -7,7 +7,6 @@ See docs/contribute/design/security.md, and the client library in lib/charms/red
 """
 
 from collections.abc import Mapping
-from dataclasses import dataclass, field
 
 from core.acl_policy.acl import RELATION_USER_PREFIX
 from core.steps import RelationView
@@ -35,12 +34,11 @@ SENTINELS = "sentinels"
 SENTINEL_NAME = "sentinel-name"
 
 
-@dataclass(frozen=True)
 class Client(RelationView):
     app: str
-    supports_secrets: Mapping[str, bool] = field(default_factory=dict)
+    supports_secrets: Mapping[str, bool] = {}
     """Whether each client unit supports credentials in secrets. Empty until a unit joins."""
-    taken: Mapping[str, str] = field(default_factory=dict)
+    taken: Mapping[str, str] = {}
     """The credentials version that each client unit has acknowledged."""
     unwanted: frozenset[str] = frozenset()
     """The credentials versions that some client unit wants rotated."""

@@ -5,11 +5,12 @@
 
 import enum
 import json
-from dataclasses import asdict, dataclass
-from typing import NamedTuple
+
+from msgspec.structs import asdict
 
 import messages
 from core.values.backups import name_at, size_text, target_text
+from core.values.base import Value
 
 
 class Outcome(str, enum.Enum):
@@ -20,8 +21,7 @@ class Outcome(str, enum.Enum):
     SKIPPED = "skipped"
 
 
-@dataclass(frozen=True)
-class RestoreTest:
+class RestoreTest(Value):
     """The result of one test, as saved in the object store and the peer relation."""
 
     application: str
@@ -76,7 +76,7 @@ class RestoreTest:
             return None
 
 
-class RestoreTestsView(NamedTuple):
+class RestoreTestsView(Value):
     enabled_s: int = 0
     """When the leader first saw ``backup-verify-schedule`` set, or 0 if it has not yet."""
     latest: RestoreTest | None = None

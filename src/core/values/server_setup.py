@@ -10,12 +10,12 @@ databag as a ``Setup``. Units apply that ``Setup``, never the options directly.
 import json
 import re
 from collections.abc import Iterable
-from dataclasses import dataclass, replace
-from typing import NamedTuple
 
+from msgspec.structs import replace
+
+from core.values.base import Record, Value
 from core.values.guarantees import Guarantees
 from core.values.nodes import RedisView
-from core.values.record import Record
 
 ALL, NONE = "all", "none"
 """Values of the option ``modules``."""
@@ -36,8 +36,7 @@ def module_files(names: Iterable[str], files: Iterable[str]) -> tuple[str, ...]:
     return tuple(file for file in files if module_name(file) in wanted)
 
 
-@dataclass(frozen=True)
-class SetupRequest:
+class SetupRequest(Value):
     """The parsed ``modules`` and ``redis-conf`` options."""
 
     modules: str = ""
@@ -51,8 +50,7 @@ class SetupRequest:
         return "\n".join(f"{name} {json.dumps(value)}" for name, value in self.lines)
 
 
-@dataclass(frozen=True)
-class Setting:
+class Setting(Value):
     name: str
     """The setting's name, with the client class if any: ``client-output-buffer-limit normal``."""
     value: str
@@ -79,7 +77,6 @@ class Setting:
         return redis.settings.get(self.name, self.value) != self.value
 
 
-@dataclass(frozen=True)
 class Setup(Record):
     """The modules and settings that every Redis server should have."""
 
@@ -99,14 +96,14 @@ class Setup(Record):
         )
 
 
-class CheckResult(NamedTuple):
+class CheckResult(Value):
     """The result of validating ``modules`` and ``redis-conf``; all None if inconclusive."""
 
     accepted: Setup | None = None
     problem: str | None = None
 
 
-class SetupView(NamedTuple):
+class SetupView(Value):
     request: SetupRequest | None = SetupRequest()
     """The parsed ``modules`` and ``redis-conf`` options; None if either cannot be parsed."""
     recorded: Setup | None = None

@@ -4,10 +4,8 @@
 """State of a standby and its source; see docs/contribute/design/standby-protocol.md."""
 
 import enum
-from dataclasses import dataclass, field
-from typing import NamedTuple
 
-from core.values.record import Record
+from core.values.base import Hidden, Record, Value
 
 
 def is_read_only_term(term: int) -> bool:
@@ -18,7 +16,6 @@ def is_read_only_term(term: int) -> bool:
     return term % 2 == 1
 
 
-@dataclass(frozen=True)
 class Order(Record):
     """The leader's request that this application replicate from an external Redis.
 
@@ -43,8 +40,7 @@ class Order(Record):
     """The pod agent may start replicating."""
 
 
-@dataclass(frozen=True)
-class Source:
+class Source(Value):
     """The external Redis server that a standby application replicates from.
 
     Addresses have the form ``host:port``, or ``[address]:port`` for IPv6.
@@ -58,14 +54,14 @@ class Source:
     """The addresses of the source's replicas, if the source runs this charm."""
     user: str = ""
     """The ACL user to log in as; empty for the ``default`` user."""
-    password: str = field(default="", repr=False)
+    password: Hidden[str] = ""
     sentinel_user: str = ""
-    sentinel_password: str = field(default="", repr=False)
+    sentinel_password: Hidden[str] = ""
     tls: bool = False
-    authorities: str = field(default="", repr=False)
+    authorities: Hidden[str] = ""
     """The CAs to trust, in PEM format. If empty, the public CAs and the image's CAs are used."""
-    cert: str = field(default="", repr=False)
-    key: str = field(default="", repr=False)
+    cert: Hidden[str] = ""
+    key: Hidden[str] = ""
 
     @property
     def name(self) -> str:
@@ -73,7 +69,6 @@ class Source:
         return self.address or f"{self.primary_name} at {self.sentinels[0]}"
 
 
-@dataclass(frozen=True)
 class AgentSource(Source):
     """The external Redis to replicate from, as passed to the pod agent in ``cluster.json``."""
 
@@ -96,7 +91,7 @@ class Link(str, enum.Enum):
     UP = "up"
 
 
-class SourceReport(NamedTuple):
+class SourceReport(Value):
     """The pod agent's latest report on replication from an external Redis (the source)."""
 
     id: str
@@ -136,21 +131,19 @@ class SourceFence(str, enum.Enum):
         return self in (SourceFence.YIELDED, SourceFence.GUARDED, SourceFence.PAUSED)
 
 
-@dataclass(frozen=True)
-class Promotion:
+class Promotion(Value):
     term: int
     hold: SourceFence
     skipped: str
     """Why a forced promotion may have lost writes; empty if the standby had caught up."""
     serves: bool
     """The primary accepts writes."""
-    checked_s: int = field(default=0, compare=False)
+    checked_s: int = 0
     """The Unix time at which the pod agent confirmed that the source had no new writes. The value
     is 0 if a forced promotion skipped the check."""
 
 
-@dataclass(frozen=True)
-class StandbyView:
+class StandbyView(Value):
     term: int = 0
     """Counts the application's switches between writable and read-only. Odd means read-only."""
     order: Order | None = None

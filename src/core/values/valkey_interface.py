@@ -7,10 +7,10 @@ docs/reference/relations.md describes it.
 """
 
 from collections.abc import Mapping
-from dataclasses import dataclass, field
 
 import constants as c
 from core.acl_policy.acl import RELATION_USER_PREFIX
+from core.values.base import Value
 
 VERSION = "version"
 """In a request, the interface version (``v0`` or ``v1``); in a response, the server version."""
@@ -42,8 +42,7 @@ SECRETS = {USER: "user", TLS: "tls"}
 """Maps each databag key that holds a secret ID to the word used in that secret's label."""
 
 
-@dataclass(frozen=True)
-class ClientRequest:
+class ClientRequest(Value):
     id: str
     """The request ID; empty in interface v0, which has a single request."""
     resource: str
@@ -57,30 +56,28 @@ class ClientRequest:
     """The client is outside the Kubernetes cluster."""
 
 
-@dataclass(frozen=True)
-class Answer:
+class Answer(Value):
     """The response to a request, without its secret IDs."""
 
     id: str
     """The request ID."""
-    values: Mapping[str, str] = field(hash=False)
+    values: Mapping[str, str]
     version: int
     """The version of the password in the user secret."""
     authorities: str = ""
     """A digest of the CAs in the TLS secret; empty without TLS."""
 
 
-@dataclass(frozen=True)
-class ValkeyClient:
+class ValkeyClient(Value):
     id: int
     """The relation ID."""
     app: str
     requests: tuple[ClientRequest, ...] = ()
     problem: str = ""
     """The error if the client's requests are malformed, too many, or lack valid IDs."""
-    answers: Mapping[str, Answer] = field(default_factory=dict)
+    answers: Mapping[str, Answer] = {}
     """The published responses, by request ID."""
-    confirmed: Mapping[str, int] = field(default_factory=dict)
+    confirmed: Mapping[str, int] = {}
     """The password version that all client units use, by request ID."""
 
     @property

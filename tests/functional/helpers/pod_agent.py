@@ -12,12 +12,12 @@ import secrets
 import subprocess
 import time
 from collections.abc import Callable, Iterable, Iterator
-from dataclasses import replace
 from itertools import chain
 from pathlib import Path
 from typing import Any
 
 import redis
+from msgspec.structs import replace
 
 import constants as c
 from core.values.promotion import PromotionRequest

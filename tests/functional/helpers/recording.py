@@ -15,7 +15,8 @@ import subprocess
 import threading
 import time
 from collections.abc import Iterator, Mapping
-from dataclasses import replace
+
+from msgspec.structs import replace
 
 import constants as c
 from backups import archive, restore, snapshot

@@ -11,9 +11,9 @@ import select
 import socket
 import threading
 from collections.abc import Callable, Iterator
-from dataclasses import replace
 
 import redis
+from msgspec.structs import replace
 
 import constants as c
 from core.values.standby import Order, Promotion, Source, SourceReport, StandbyView

@@ -4,9 +4,9 @@
 """Archiver uploads; tests/functional/test_archiver.py runs the archiver against Redis."""
 
 import threading
-from dataclasses import replace
 
 import pytest
+from msgspec.structs import replace
 
 from backups import archive
 from backups.archiver import Buffer, Pending

@@ -6,9 +6,9 @@
 from __future__ import annotations
 
 import zlib
-from dataclasses import replace
 
 import pytest
+from msgspec.structs import replace
 
 from backups import archive, cleanup, restore_plan, worker
 from backups.request import JobRequest, StoreSettings

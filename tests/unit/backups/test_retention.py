@@ -7,9 +7,9 @@ from __future__ import annotations
 
 import itertools
 import tracemalloc
-from dataclasses import replace
 
 import pytest
+from msgspec.structs import replace
 
 from backups import archive, cleanup
 from backups.request import JobRequest, StoreSettings

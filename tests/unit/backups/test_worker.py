@@ -9,10 +9,10 @@ import itertools
 import json
 import signal
 import threading
-from dataclasses import replace
 from types import SimpleNamespace
 
 import pytest
+from msgspec.structs import replace
 
 import messages
 from backups import archive, job, process, snapshot, worker

@@ -6,9 +6,9 @@
 from __future__ import annotations
 
 import json
-from dataclasses import replace
 
 import pytest
+from msgspec.structs import replace
 from ops import testing
 
 import constants as c

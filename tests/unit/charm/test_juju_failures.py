@@ -5,12 +5,12 @@
 
 from __future__ import annotations
 
-from dataclasses import replace
 from typing import Any
 from unittest.mock import Mock
 
 import ops
 import pytest
+from msgspec.structs import replace
 from ops import hookcmds, testing
 
 import constants as c

@@ -5,11 +5,11 @@
 
 from __future__ import annotations
 
-from dataclasses import replace
 from typing import Any
 
 import ops
 import pytest
+from msgspec.structs import replace
 from ops import pebble, testing
 
 import constants as c

@@ -3,9 +3,8 @@
 
 """Choice of the timeline and base backup for a point-in-time restore."""
 
-from dataclasses import replace
-
 import pytest
+from msgspec.structs import replace
 
 import messages
 from core.backup_format.recovery_target import NoPointError, Target, choose

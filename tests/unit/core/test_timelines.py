@@ -3,9 +3,8 @@
 
 """The storage format of continuous backup, and the recovery windows derived from it."""
 
-from dataclasses import replace
-
 import pytest
+from msgspec.structs import replace
 
 from core.backup_format import timelines
 from core.backup_format.timelines import Base, Flush, History, MissingSegments, Segment, Timeline

@@ -3,9 +3,8 @@
 
 """When a due backup starts although no replica is in sync."""
 
-from dataclasses import replace
-
 import pytest
+from msgspec.structs import replace
 
 from decisions import backups
 from tests.unit.support.states import H0, H1, at_rest, primary, replica, with_redis

@@ -3,9 +3,8 @@
 
 """Rollout of changes to tls-auth-clients and tls-client-ca."""
 
-from dataclasses import replace
-
 import pytest
+from msgspec.structs import replace
 
 from core.state import ClusterState
 from core.values.access import (

@@ -8,11 +8,11 @@ from __future__ import annotations
 import hashlib
 import json
 from collections.abc import Iterator
-from dataclasses import replace
 from typing import Any
 
 import pytest
 from cosl import LZMABase64
+from msgspec.structs import replace
 from ops import testing
 
 import constants as c

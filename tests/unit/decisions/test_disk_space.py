@@ -3,9 +3,8 @@
 
 """Warnings about a volume that is too small."""
 
-from dataclasses import replace
-
 import pytest
+from msgspec.structs import replace
 
 from core.parsers.options import Config
 from core.state import ClusterState

@@ -5,11 +5,11 @@
 
 from __future__ import annotations
 
-from dataclasses import replace
 from datetime import datetime
 
 import ops
 import pytest
+from msgspec.structs import replace
 
 import constants as c
 from core.state import ClusterState

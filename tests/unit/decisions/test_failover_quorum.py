@@ -3,9 +3,8 @@
 
 """Activation and statuses of the ``failover-quorum`` option."""
 
-from dataclasses import replace
-
 import pytest
+from msgspec.structs import replace
 
 import constants as c
 from core.parsers.options import Config

@@ -3,10 +3,9 @@
 
 """The statuses for what the pod agent does near the memory limit."""
 
-from dataclasses import replace
-
 import ops
 import pytest
+from msgspec.structs import replace
 
 import constants as c
 import messages

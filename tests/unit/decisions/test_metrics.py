@@ -5,9 +5,9 @@
 
 from __future__ import annotations
 
+import dataclasses
 import json
 import re
-from dataclasses import replace
 from pathlib import Path
 from types import SimpleNamespace
 from typing import Any
@@ -17,6 +17,7 @@ import pytest
 import yaml
 from cosl import JujuTopology
 from cosl.rules import AlertRules, generic_alert_groups
+from msgspec.structs import replace
 from ops import testing
 
 import constants as c
@@ -356,6 +357,6 @@ def test_databags_follow_prometheus_scrape_interface(collected: Juju):
 )
 def test_leader_detects_rejected_jobs(collected: Juju, event: str, is_rejected: bool):
     with mock.patch.object(metrics, "jobs", wraps=metrics.jobs) as jobs:
-        hook(collected, 0, replace(RELATION, remote_app_data={"event": event}))
+        hook(collected, 0, dataclasses.replace(RELATION, remote_app_data={"event": event}))
     state, _ = jobs.call_args.args
     assert (COLLECTOR in state.metrics.rejected_by) is is_rejected

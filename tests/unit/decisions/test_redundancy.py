@@ -3,10 +3,9 @@
 
 """The application status when units are unreachable or lack the data."""
 
-from dataclasses import replace
-
 import ops
 import pytest
+from msgspec.structs import replace
 
 import messages
 from actions import overview

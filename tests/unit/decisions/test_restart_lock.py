@@ -7,9 +7,8 @@ The leader waits for a healthy cluster before it grants the lock, but an overdue
 renewal gets it regardless.
 """
 
-from dataclasses import replace
-
 import pytest
+from msgspec.structs import replace
 
 import constants as c
 from core.state import ClusterState, RolloutView

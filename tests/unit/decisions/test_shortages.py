@@ -3,10 +3,9 @@
 
 """A primary tells the leader that its memory or its volume is full."""
 
-from dataclasses import replace
-
 import ops
 import pytest
+from msgspec.structs import replace
 
 import constants as c
 from core.state import ClusterState

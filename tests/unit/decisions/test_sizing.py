@@ -5,10 +5,10 @@
 
 import json
 import re
-from dataclasses import replace
 from pathlib import Path
 
 import pytest
+from msgspec.structs import replace
 
 from core.parsers.options import OPTIONS, Config
 from core.state import ClusterState

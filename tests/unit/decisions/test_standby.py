@@ -5,10 +5,9 @@
 
 from __future__ import annotations
 
-from dataclasses import replace
-
 import ops
 import pytest
+from msgspec.structs import replace
 
 import constants as c
 import messages

@@ -3,9 +3,8 @@
 
 """The slowest unit determines the phase of a TLS rollout, and so the next step of all units."""
 
-from dataclasses import replace
-
 import pytest
+from msgspec.structs import replace
 
 from core.steps import SetUnitData
 from core.values.access import PLAIN, Material, ServedCertificate, TlsRecord, TlsView, digest

@@ -5,10 +5,10 @@
 
 from __future__ import annotations
 
-import dataclasses
 import random
 
 import pytest
+from msgspec.structs import replace
 
 import constants as c
 import messages
@@ -201,7 +201,7 @@ def test_attached_certificate_is_saved_first():
         tls=TlsView(wanted=True, active=True, material=material(HOSTS[0]), kept=False),
     )
     assert next(tls_rollout.unit_steps(state)) == tls_rollout.KeepMaterial(material(HOSTS[0]))
-    kept = dataclasses.replace(state, tls=dataclasses.replace(state.tls, kept=True))
+    kept = replace(state, tls=replace(state.tls, kept=True))
     assert list(tls_rollout.unit_steps(kept)) == []
 
 
@@ -241,15 +241,15 @@ def test_replica_disconnects_sentinels_that_cannot_reach_live_primary():
 
 def test_hook_requeues_if_served_certificate_is_unknown():
     """The node is otherwise healthy, so nothing else would request a follow-up hook."""
-    state = dataclasses.replace(at_rest(), tls=TlsView(wanted=True, active=True))
+    state = replace(at_rest(), tls=TlsView(wanted=True, active=True))
     assert Requeue(messages.WHY_NO_ANSWER) in tls_rollout.unit_steps(state)
-    served = dataclasses.replace(state.tls, redis=PLAIN, sentinel=PLAIN)
-    known = dataclasses.replace(state, tls=served)
+    served = replace(state.tls, redis=PLAIN, sentinel=PLAIN)
+    known = replace(state, tls=served)
     assert Requeue(messages.WHY_NO_ANSWER) not in tls_rollout.unit_steps(known)
 
 
 def with_tls_view(state: ClusterState, **changes: object) -> ClusterState:
-    return dataclasses.replace(state, tls=dataclasses.replace(state.tls, **changes))
+    return replace(state, tls=replace(state.tls, **changes))
 
 
 def test_silent_redis_restarts_in_plain_text_when_tls_is_first_enabled():
@@ -272,7 +272,7 @@ def published(state: ClusterState) -> TlsRecord:
 def test_silent_primary_restarts_like_its_replicas_when_tls_is_first_enabled():
     records = dict.fromkeys(HOSTS[1:], TlsRecord(Mode.TLS, redis=PLAIN, sentinel=PLAIN))
     state = with_tls_view(after_a_failover(hears=True), records=records, redis=None, sentinel=None)
-    state = dataclasses.replace(state, recorded_primary=state.host)
+    state = replace(state, recorded_primary=state.host)
     assert tls_rollout.redis_tls(state) == tls_rollout.sentinel_tls(state) == PLAIN
 
 
@@ -296,7 +296,7 @@ def test_private_key_is_saved_only_while_tls_is_wanted_or_served():
 def test_local_redis_without_tls_is_published_only_if_it_cannot_be_switched_back():
     state = after_a_failover(hears=True)
     records = {
-        host: dataclasses.replace(record, sentinel=record.redis, connections=Mode.TLS)
+        host: replace(record, sentinel=record.redis, connections=Mode.TLS)
         for host, record in state.tls.records.items()
     }
     served = records[state.host].redis

@@ -6,7 +6,8 @@
 from __future__ import annotations
 
 import random
-from dataclasses import replace
+
+from msgspec.structs import replace
 
 import constants as c
 from core.acl_policy import acl

@@ -7,10 +7,10 @@ from __future__ import annotations
 
 import time
 from collections.abc import Callable
-from dataclasses import replace
 
 import ops
 import pytest
+from msgspec.structs import replace
 
 import constants as c
 import messages

@@ -6,7 +6,8 @@
 from __future__ import annotations
 
 import collections
-from dataclasses import asdict
+
+from msgspec.structs import asdict
 
 from backups import archive
 from backups.store import MissingError, ProtectedError, StoreError

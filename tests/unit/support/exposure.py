@@ -5,8 +5,9 @@
 
 from __future__ import annotations
 
-from dataclasses import replace
 from typing import Any
+
+from msgspec.structs import replace
 
 from core.state import ClusterState
 from core.values.exposure import ExposureRecord, ExposureView, ExternalReport

@@ -10,19 +10,21 @@ Sentinel come from the fake cluster.
 from __future__ import annotations
 
 import copy
+import dataclasses
 import datetime
 import json
 import shutil
 import threading
 import time
 from collections.abc import Callable
-from dataclasses import dataclass, field, replace
+from dataclasses import dataclass, field
 from pathlib import Path
 from types import SimpleNamespace
 from typing import Any
 
 import pytest
 import yaml
+from msgspec.structs import replace
 from ops import hookcmds, testing
 
 import charm
@@ -166,7 +168,7 @@ class Juju:
         self.service = ServiceView(error="no service account", forbidden=True)
         """The pod agent's report on the primary Service."""
         monkeypatch.setattr(
-            PodAgent, "helpers_status", lambda a: _HELPERS_STATUS(a)._replace(service=self.service)
+            PodAgent, "helpers_status", lambda a: replace(_HELPERS_STATUS(a), service=self.service)
         )
         monkeypatch.setattr(redis_node, "threading", SimpleNamespace(Thread=_InlineThread))
         monkeypatch.setattr(reconciler, "time", self.cluster)
@@ -195,7 +197,9 @@ class Juju:
         monkeypatch.setattr(Workload, "restart", self._on_restart)
 
     def set_container(self, number: int, name: str, **changes: Any) -> None:
-        self.containers[number, name] = replace(self.container(number, name), **changes)
+        self.containers[number, name] = dataclasses.replace(
+            self.container(number, name), **changes
+        )
 
     def form(self) -> Juju:
         """Put the application in a stable state without running its bootstrap."""
@@ -219,7 +223,9 @@ class Juju:
         self.app_data, self.unit_data, self.secret = state
         vars(self.cluster).update(vars(copy.deepcopy(other.cluster)))
         for key, container in other.containers.items():
-            self.containers[key] = replace(container, mounts=self.container(*key).mounts)
+            self.containers[key] = dataclasses.replace(
+                container, mounts=self.container(*key).mounts
+            )
         return self
 
     # Events
@@ -261,7 +267,7 @@ class Juju:
         Juju ends the peer relation before ``stop`` if the unit agent has restarted.
         """
         (relation,) = self.state(number).get_relations(c.PEER_RELATION)
-        alone = replace(relation, peers_data={})  # type: ignore[type-var]
+        alone = dataclasses.replace(relation, peers_data={})  # type: ignore[type-var]
         self.departed(number, number, relations={alone, *self._clients(number)})
         return self.run(number, lambda on, _: on.stop(), relations=self._clients(number))
 

@@ -6,8 +6,9 @@
 from __future__ import annotations
 
 from collections.abc import Iterable
-from dataclasses import replace
 from typing import Any
+
+from msgspec.structs import replace
 
 from core.state import ClusterState
 from core.steps import Requeue, SetAppData, SetUnitData, Step

@@ -12,9 +12,11 @@ import copy
 import enum
 import functools
 from collections.abc import Callable, Iterable, Iterator
-from dataclasses import dataclass, field, replace
+from dataclasses import dataclass, field
 from types import SimpleNamespace
 from typing import Any, cast
+
+from msgspec.structs import replace
 
 import constants as c
 from context.certificates import CertificateLookup

@@ -1,0 +1,47 @@
+# Copyright 2026 The redis-k8s Authors
+# See LICENSE file for licensing details.
+
+"""The base classes of all values.
+
+They are msgspec's structs, because every hook would compile the methods of dataclasses again.
+"""
+
+import json
+from collections.abc import Hashable
+from typing import Annotated, TypeVar, get_origin
+
+from msgspec import Struct, to_builtins
+from msgspec.structs import astuple, fields
+from typing_extensions import Self, dataclass_transform
+
+T = TypeVar("T")
+Hidden = Annotated[T, "hidden"]
+"""The type of a field that is secret or long, and is left out of ``repr`` and so of the logs."""
+
+
+@dataclass_transform(frozen_default=True)
+class Value(Struct, frozen=True):
+    """Immutable, and compared by its class and fields. A default of ``{}`` is not shared."""
+
+    def __repr__(self) -> str:
+        # Stored digests are computed from this text, so its form must not change.
+        names = (each.name for each in fields(self) if get_origin(each.type) is not Annotated)
+        shown = ", ".join(f"{name}={getattr(self, name)!r}" for name in names)
+        return f"{type(self).__name__}({shown})"
+
+    def __hash__(self) -> int:
+        return hash(tuple(each for each in astuple(self) if isinstance(each, Hashable)))
+
+
+class Record(Value):
+    """A value that is stored as JSON, in a databag or a file."""
+
+    def encode(self) -> str:
+        # Sorted, so that equal values have equal texts and digests.
+        return json.dumps(to_builtins(self), sort_keys=True)
+
+    @classmethod
+    def decode(cls, text: str) -> Self:
+        """Ignore the fields of later charm revisions. An empty text has only defaults."""
+        found = json.loads(text or "{}")
+        return cls(**{name: found[name] for name in cls.__struct_fields__ if name in found})
