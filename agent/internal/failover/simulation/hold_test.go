@@ -25,6 +25,21 @@ func TestScriptsOfTheHold(t *testing.T) {
 			b.volume = volume{}
 			w.keepsWrites()
 		}},
+		{"the target waits for its replica to apply the backlog", three, func(w *world, a, b, c *unit) {
+			a.handOver(a, b.host)
+			w.until(func() bool { return c.redis.primary == b })
+			c.unlink(500 * ms)
+			w.before("INFO", func() {
+				if c.redis.follows(b) {
+					b.redis.stream.Offset++ // A hello of Sentinel.
+					c.lag(2 * step)
+					w.trap = nil
+				}
+			})
+			b.untilWriting()
+			w.require(w.trap == nil && c.redis.isEligible(), "the late replica can replace it")
+			w.settle(30*second, 0)
+		}},
 		{"the target is lost together with the handover, and its replica restarts", three, func(w *world, a, b, c *unit) {
 			b.handOver(a, b.host)
 			b.untilWriting()
