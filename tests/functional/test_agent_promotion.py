@@ -48,6 +48,9 @@ def test_current_replica_wins_over_stale_one_that_started_later(
     assert stale.run(c.AGENT, "allow-promotion", request) == 0
     assert "its data is older" in stale.log("run")
     assert stale.redis.view().priority == c.NOT_ELIGIBLE
+    if not restarts:
+        # With two eligible replicas, the agent must find the lead in the offsets of a Sentinel.
+        stale.redis.set({"replica-priority": str(current.redis.view().priority)})
     wait_until(lambda: stale.run(c.AGENT, "prepare-failover", request) == 0, "a Sentinel is ready")
     cluster.sentinel(agent_reports.ready_sentinel(stale.log("run"))).force_failover()
     wait_until(lambda: "late" in cluster.keys(stale.host), "the stale replica has synced")

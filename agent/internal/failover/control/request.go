@@ -1,7 +1,6 @@
 package control
 
 import (
-	"slices"
 	"time"
 
 	"pod-agent/internal/failover/topology"
@@ -18,8 +17,7 @@ func (t *tick) requestFailover(hosts []string, reason string) {
 	if len(hosts) == 0 || t.since(t.Memory.requestedAt) < interval || t.withdrawRivals(ranking) {
 		return
 	}
-	isOutdated := func(host string) bool { return t.Peers.MissesWithdrawal(host) || t.Peers.MissesLead(host, ranking) }
-	if hosts = slices.DeleteFunc(slices.Clone(hosts), isOutdated); len(hosts) > 0 {
+	if hosts = t.Peers.ReadySentinels(hosts, ranking); len(hosts) > 0 {
 		t.Memory.requestedAt = t.now
 		t.do(Action{Kind: RequestFailover, Hosts: hosts}.info(reason))
 	}

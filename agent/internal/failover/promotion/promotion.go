@@ -115,7 +115,7 @@ func (c choice) acceptsOnlyOlderData() bool {
 	return c.peers.MayRefuse(c.ranking[0].Host) && slices.ContainsFunc(c.ranking[1:], isAccepted)
 }
 
-// readySentinel returns the first executor that may promote the best candidate, and no replica that has become ineligible.
+// readySentinel returns the first executor that is ready, and may promote the best candidate.
 func (c choice) readySentinel(primary string) (string, error) {
 	// The primary may have returned since the charm looked.
 	hasHeard := func(s topology.Sentinel) bool { return s.IsSteady(primary) && s.PongAgeMS < recentPongMS }
@@ -123,9 +123,8 @@ func (c choice) readySentinel(primary string) (string, error) {
 		return "", fmt.Errorf("%s answers a Sentinel", config.ShortName(primary))
 	}
 	best := c.ranking[0].Host
-	for _, host := range c.executors {
-		sentinel := c.peers.SentinelAt(host)
-		if seen, _ := sentinel.Replica(best); seen.MayBePromoted() && !c.peers.MissesWithdrawal(host) {
+	for _, host := range c.peers.ReadySentinels(c.executors, c.ranking) {
+		if seen, _ := c.peers.SentinelAt(host).Replica(best); seen.MayBePromoted() {
 			return host, nil
 		}
 	}

@@ -19,7 +19,7 @@ func lostPrimary() (Request, *topology.Survey) {
 			Role: topology.RoleReplica, HasKeys: true, Priority: config.Eligible, SilentSeconds: 60,
 			Stream: topology.Stream{ReplID: "x", Offset: 9}, ReplicaOffset: 9,
 		}})
-		known := []topology.KnownNode{{Host: "b", Priority: config.Eligible}, {Host: "c", Priority: config.Eligible}}
+		known := []topology.KnownNode{{Host: "b", Priority: config.Eligible, Offset: 9}, {Host: "c", Priority: config.Eligible, Offset: 9}}
 		peers.Sentinels = append(peers.Sentinels, topology.Sentinel{
 			Host: host, Advertised: "a", Epoch: 1, Replicas: known, DownAfterMS: 10_000,
 		})
@@ -47,6 +47,12 @@ func outcome(r Request, peers *topology.Survey) string {
 
 func TestChoiceOfUnitAndSentinel(t *testing.T) {
 	type survey = *topology.Survey
+	lead := func(p survey, seenBy ...int) {
+		p.Redis[0].Stream.Offset, p.Redis[0].ReplicaOffset = 10, 10
+		for _, i := range seenBy {
+			p.Sentinels[i].Replicas[0].Offset = 10
+		}
+	}
 	for name, test := range map[string]struct {
 		change func(p survey)
 		want   string
@@ -61,6 +67,11 @@ func TestChoiceOfUnitAndSentinel(t *testing.T) {
 		"old epoch":                    {func(p survey) { p.Sentinels[0].Epoch = 0 }, "b by c"},
 		"permission not seen":          {func(p survey) { p.Sentinels[0].Replicas[0].Priority = 0 }, "b by c"},
 		"withdrawal not seen":          {func(p survey) { p.Redis[1].Priority = 0 }, "no Sentinel is ready"},
+		"lead not seen":                {func(p survey) { lead(p) }, "no Sentinel is ready"},
+		"lead seen by one":             {func(p survey) { lead(p, 1) }, "b by c"},
+		"lead seen only in TILT":       {func(p survey) { lead(p, 1); p.Sentinels[1].IsInTilt = true }, "no Sentinel is ready"},
+		"lead seen, all in TILT":       {func(p survey) { lead(p, 1); p.Sentinels[0].IsInTilt, p.Sentinels[1].IsInTilt = true, true }, "b by c"},
+		"lead with a link":             {func(p survey) { lead(p); p.Redis[0].Link = topology.LinkUp }, "b by b"},
 		"later failover":               {func(p survey) { p.Sentinels[1].Epoch, p.Sentinels[1].Advertised = 2, "c" }, "latest config epoch"},
 		"failing over":                 {func(p survey) { p.Sentinels[1].Flags = []topology.Flag{"failover_in_progress"} }, "under way"},
 		"primary answers":              {func(p survey) { p.Sentinels[1].Recorded, p.Sentinels[1].Flags = "a", []topology.Flag{"master"} }, "a answers"},

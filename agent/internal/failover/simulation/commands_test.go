@@ -290,7 +290,7 @@ func nodesReply(nodes []topology.KnownNode) []any {
 		reply[i] = []any{
 			"ip", each.Host, "flags", flagsText(each.Flags), "slave-priority", strconv.Itoa(each.Priority),
 			"info-refresh", strconv.Itoa(each.InfoAgeMS), silence, strconv.Itoa(each.SilentMS),
-			"link-pending-commands", strconv.Itoa(each.PendingCommands),
+			"link-pending-commands", strconv.Itoa(each.PendingCommands), "slave-repl-offset", strconv.Itoa(each.Offset),
 		}
 	}
 	return reply

@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"pod-agent/internal/config"
 	"pod-agent/internal/failover/control"
 	"pod-agent/internal/redis/node"
 )
@@ -92,6 +93,18 @@ func (w *world) untilStage(at stage) *unit {
 	return cmp.Or(w.failoverLeader(), w.units[0])
 }
 
+// crashWithUnseenLead kills this primary when one replica is ahead of another, and the Sentinels last saw the opposite.
+func (u *unit) crashWithUnseenLead(ahead, behind *unit) {
+	behind.lag(second)
+	u.runFor(3 * step)
+	u.killRedis()
+	for _, each := range u.plannedUnits() {
+		seen := &each.sentinel.servers
+		seen[behind.id].offset, seen[ahead.id].offset = behind.redis.stream.Offset, behind.redis.stream.Offset-1
+		seen[behind.id].infoAt, seen[ahead.id].infoAt = u.now-3*step, u.now-4*step
+	}
+}
+
 func (w *world) settleWithLoss(by rule) {
 	if w.settle(reviveAfter+30*second, anyLoss); !w.hasSeen("LOSS: " + string(by)) {
 		w.fail("no write is lost by the rule: %s", by)
@@ -118,16 +131,21 @@ func TestScriptsOfRareRules(t *testing.T) {
 			w.require(w.lastWriter == b, "the second takes over")
 		}},
 		{"a restarting primary yields to the replica that has its last writes", slowThree, func(w *world, a, b, c *unit) {
-			b.lag(second)
-			w.runFor(3 * step)
-			a.killRedis()
-			for _, u := range w.plannedUnits() {
-				seen := &u.sentinel.servers
-				seen[b.id].offset, seen[c.id].offset = b.redis.stream.Offset, b.redis.stream.Offset-1
-				seen[b.id].infoAt, seen[c.id].infoAt = w.now-3*step, w.now-4*step
-			}
+			a.crashWithUnseenLead(c, b)
 			w.settle(30*second, step)
 			w.require(w.lastWriter == c, "it is promoted")
+		}},
+		{"a restarting primary does not ask a Sentinel that would skip the best replica", slowThree, func(w *world, a, b, c *unit) {
+			a.crashWithUnseenLead(b, c)
+			c.sentinel.servers[b.id].priority = config.NotEligible // As just after a handover.
+			w.settle(30*second, step)
+			w.require(w.lastWriter == b, "it is promoted")
+		}},
+		{"a restarting primary does not ask a Sentinel in TILT mode that sees the lead first", slowThree, func(w *world, a, b, c *unit) {
+			a.crashWithUnseenLead(b, c)
+			c.sentinel.tiltUntil, c.sentinel.servers[b.id].offset = w.lasting(tiltPeriod), b.redis.stream.Offset
+			w.require(w.runUntil(downAfter, b.redis.isPrimary), "the failover is not delayed")
+			w.settle(30*second, step)
 		}},
 		{"the isolated target of a handover stops accepting writes", three, func(w *world, a, b, c *unit) {
 			a.handOver(a, b.host)

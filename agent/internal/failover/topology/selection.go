@@ -29,24 +29,43 @@ func (s *Survey) Rivals(ranking []Ranked) (found []*Redis) {
 	return found
 }
 
-// MissesWithdrawal reports whether the Sentinel on host may still promote a replica that has become ineligible.
-func (s *Survey) MissesWithdrawal(host string) bool {
+// missesWithdrawal reports whether the Sentinel on host may still promote a replica that has become ineligible.
+func (s *Survey) missesWithdrawal(host string) bool {
 	return slices.ContainsFunc(s.SentinelAt(host).Replicas, func(seen KnownNode) bool {
 		redis := s.RedisAt(seen.Host)
 		return seen.MayBePromoted() && redis.IsReplica() && !redis.IsEligible()
 	})
 }
 
-// MissesLead reports whether the Sentinel on host has yet to learn that the best candidate got more from the lost primary than
-// another. A requested failover chooses by INFO replies that are up to a second old.
-func (s *Survey) MissesLead(host string, ranking []Ranked) bool {
-	if len(ranking) < 2 {
-		return false
+// runnerUpOffset returns the highest offset of the eligible candidates that got less from the lost primary than the best one. While
+// that has a link, the offsets may still grow, and Sentinel might never see a lead.
+func (s *Survey) runnerUpOffset(ranking []Ranked) (offset int, hasLead bool) {
+	for _, each := range ranking {
+		best, other := s.RedisAt(ranking[0].Host), s.RedisAt(each.Host)
+		if best.Link != LinkUp && other.IsEligible() && other.ReplicaOffset < best.ReplicaOffset {
+			offset, hasLead = max(offset, other.ReplicaOffset), true
+		}
 	}
-	best := s.RedisAt(ranking[0].Host)
-	seen, _ := s.SentinelAt(host).Replica(best.Host)
-	return best.Link != LinkUp && seen.MayBePromoted() && slices.ContainsFunc(ranking[1:], func(each Ranked) bool {
-		other := s.RedisAt(each.Host)
-		return other.IsEligible() && seen.Offset <= other.ReplicaOffset && other.ReplicaOffset < best.ReplicaOffset
+	return offset, hasLead
+}
+
+// ReadySentinels returns those of hosts whose Sentinels may be asked to fail over now. A Sentinel chooses by its last INFO replies,
+// so it must have seen each withdrawal, and any lead of the best candidate.
+func (s *Survey) ReadySentinels(hosts []string, ranking []Ranked) []string {
+	ready := slices.DeleteFunc(slices.Clone(hosts), s.missesWithdrawal)
+	runnerUp, hasLead := s.runnerUpOffset(ranking)
+	if !hasLead {
+		return ready
+	}
+	bestSeenBy := func(host string) KnownNode {
+		seen, _ := s.SentinelAt(host).Replica(ranking[0].Host)
+		return seen
+	}
+	// The next INFO of a fit Sentinel is worth the wait: any other would promote a worse replica, or act seconds later.
+	isFit := func(host string) bool { return bestSeenBy(host).MayBePromoted() && !s.SentinelAt(host).IsInTilt }
+	hasFit := slices.ContainsFunc(hosts, isFit)
+	return slices.DeleteFunc(ready, func(host string) bool {
+		seen := bestSeenBy(host)
+		return hasFit && !isFit(host) || seen.MayBePromoted() && seen.Offset <= runnerUp
 	})
 }
