@@ -49,10 +49,10 @@ func (t *tick) hasLostThirdUnit(own topology.Sentinel) (hasLost bool) {
 		case link.LagSeconds < c.MaxLag:
 			return false
 		default:
-			hasLost = hasLost || !slices.Contains(c.Peers, link.Host) || isDown && len(c.Leaving) > 0 || isGrowing
+			hasLost = hasLost || !slices.Contains(c.Peers, link.Host) || isGrowing
 		}
 	}
-	return hasLost
+	return hasLost || isDown && len(c.Leaving) > 0 // The links may have timed out in a freeze.
 }
 
 // withLinkedEligible corrects the local Sentinel's view for a primary without a guard, which has nothing else to stop it. A replica

@@ -86,6 +86,15 @@ func TestScriptsOfAThirdUnit(t *testing.T) {
 			a.isolate(25 * second)
 			w.settle(30*second, untilGuarded)
 		}},
+		{"the primary is isolated without its Sentinel while it leaves, and its links time out", three, func(w *world, a, b, c *unit) {
+			a.stallSentinel(100 * second)
+			w.scale(2)
+			w.until(func() bool { return a.redis.guard == 0 })
+			a.isolate(90 * second)
+			a.frozenUntil = w.lasting(2 * replTimeout)
+			w.runFor(2*replTimeout + untilGuarded)
+			w.require(!a.redis.acceptsWrites(), "it refuses writes")
+		}},
 		{"the primary is isolated without its Sentinel just before its hook", two, func(w *world, a, b, c *unit) {
 			a.stallSentinel(30 * second)
 			w.addThirdUnit(a)
