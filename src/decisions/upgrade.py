@@ -14,7 +14,7 @@ import messages
 from core.state import ClusterState, RolloutView
 from core.steps import SetAppData, SetUnitData, Step
 from core.values.maintenance import Phase
-from decisions import candidates, password_rotation, pending_restart, tls_rollout
+from decisions import backup_progress, candidates, password_rotation, pending_restart, tls_rollout
 from decisions.health import is_primary, sentinel_matches_topology
 from decisions.versions import server
 
@@ -24,6 +24,9 @@ def why_not_now(state: ClusterState) -> str | None:
     rollout = state.maintenance.refresh
     if rollout and rollout.keeps_charm and rollout.phase is Phase.PAUSED:
         return messages.WHY_PAUSED
+    restore = state.backups.latest_restore
+    if backup_progress.loading(state) or restore and not (restore.has_ended or restore.is_dry_run):
+        return messages.WHY_RESTORING
     restarts = pending_restart.reason(state) if pending_restart.hosts(state) else None
     return upgrade_blocker(state) or restarts
 

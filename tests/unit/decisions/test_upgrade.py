@@ -11,6 +11,7 @@ from msgspec.structs import replace
 import messages
 from core.state import ClusterState
 from core.values.access import TlsView
+from core.values.backups import BackupsView, JobState, Report, Work
 from core.values.maintenance import MaintenanceView, Phase, Refresh
 from core.values.pod import UnsupportedData
 from decisions import upgrade, versions
@@ -157,3 +158,22 @@ def test_refresh_check_fails_while_change_of_memory_is_paused():
     rollout = Refresh(Phase.PAUSED, "redis-k8s-1", ("redis-k8s-2",), 3, keeps_charm=True)
     state = replace(REST, maintenance=MaintenanceView(refresh=rollout))
     assert upgrade.why_not_now(state) == messages.WHY_PAUSED
+
+
+RESTORE = Report(Work.RESTORE, "2026-07-20T12:30:00Z", began_s=1.0)
+
+
+@pytest.mark.parametrize(
+    ("backups", "fails"),
+    [
+        (BackupsView(reports=(RESTORE,)), True),
+        (BackupsView(reports=(replace(RESTORE, state=JobState.LOADS),)), True),
+        (BackupsView(restoring=frozenset({H1})), True),
+        (BackupsView(reports=(replace(RESTORE, state=JobState.DONE),)), False),
+        (BackupsView(reports=(replace(RESTORE, is_dry_run=True),)), False),
+        (BackupsView(reports=(replace(RESTORE, work=Work.SCHEDULE),)), False),
+    ],
+)
+def test_refresh_check_fails_during_restore(backups: BackupsView, fails: bool):
+    reason = upgrade.why_not_now(replace(REST, backups=backups))
+    assert reason == ("a restore is in progress" if fails else None)
