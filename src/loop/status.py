@@ -86,7 +86,7 @@ class Rules(Value):
 
     def statuses(self, state: ClusterState) -> Iterator[ops.StatusBase]:
         """Yield the statuses that apply, or active if none does."""
-        notes = "; ".join(text for note in self.notes if (text := note(state)))
+        notes = "; ".join(dict.fromkeys(text for note in self.notes if (text := note(state))))
         found = list(_matching(self.problems, state)) or list(_matching(self.otherwise, state))
         if warning := self.warning(state):
             found = [type(each)(_with_warning(each.message, warning)) for each in found]
@@ -199,6 +199,13 @@ def _refresh_lacks_majority(state: ClusterState) -> str | None:
     This happens, for example, when a refresh breaks one of two units.
     """
     return refresh_hold.unit_note(state) if _no_majority(state) else None
+
+
+def _refresh_with_spare_copy(state: ClusterState) -> str | None:
+    """Keep a refresh's rollback hint in sight, unless it would hide more than one unit's state."""
+    copies = redundancy.copies(state)
+    is_safe = copies and len(copies.eligible) >= max(1, len(state.planned) - 2)
+    return refresh_hold.status(state) if is_safe else None
 
 
 def _few_sentinels(state: ClusterState, hosts: set[str], needed: int) -> str:
@@ -566,6 +573,7 @@ APP_RULES = Rules(
         Rule(ops.MaintenanceStatus, sizing.progress_status),
     ),
     notes=(
+        _refresh_with_spare_copy,
         redundancy.note,
         memory.sync_note,
         backup_progress.archiver_stalled,

@@ -9,8 +9,10 @@ from msgspec.structs import replace
 
 import messages
 from actions import overview
+from constants import STATUS_WIDTH
 from core.state import ClusterState
 from core.steps import Requeue
+from core.values.maintenance import MaintenanceView, Phase, Refresh
 from core.values.nodes import Progress
 from core.values.pod import PodView
 from decisions import plan, redundancy
@@ -111,6 +113,39 @@ def test_other_status_also_says_that_only_one_unit_has_the_data():
 
     state = replace(state, config=replace(state.config, problem="x" * 100))
     assert next(status.app_statuses(state)).message.startswith(f"only {APP}/0 has the data; x")
+
+
+def refreshing(state: ClusterState, phase: Phase, keeps_charm: bool = False) -> ClusterState:
+    last, pods = state.planned[-1], len(state.planned)
+    refresh = Refresh(phase, last, (last,), pods, keeps_charm=keeps_charm)
+    return replace(state, maintenance=MaintenanceView(refresh=refresh))
+
+
+@pytest.mark.parametrize("keeps_charm", [False, True])
+@pytest.mark.parametrize(
+    ("state", "phase"),
+    [
+        (lose(3, 2), Phase.STARTING),
+        (lose(5, 4), Phase.REPLACING),
+        (with_redis(at_rest(), h2=SYNCING), Phase.COPYING),
+    ],
+)
+def test_rollback_hint_of_stuck_refresh_is_in_sight(
+    state: ClusterState, phase: Phase, keeps_charm: bool
+):
+    hint = messages.TO_UNDO if keeps_charm else f"Rollback: see juju run {APP}/0 status"
+    (shown,) = status.app_statuses(refreshing(state, phase, keeps_charm))
+    assert hint in shown.message[:STATUS_WIDTH]
+    assert shown.message.count(hint) == shown.message.count("Degraded") == 1
+
+
+@pytest.mark.parametrize("state", [lose(5, 2, 4), with_redis(at_rest(2), h1=SYNCING)])
+def test_refresh_hides_neither_second_missing_unit_nor_only_copy(state: ClusterState):
+    state = refreshing(state, Phase.STARTING)
+    (shown,) = status.app_statuses(state)
+    assert shown.message.startswith("Degraded, ")
+    (own,) = status.unit_statuses(state)
+    assert f"Rollback: see juju run {APP}/0 status" in own.message[:STATUS_WIDTH]
 
 
 def test_no_unit_is_called_the_only_copy_without_a_primary():
