@@ -357,6 +357,27 @@ def test_each_fault_fires_only_its_alert(tmp_path: Path):
     assert_firing(tmp_path, cases)
 
 
+def test_replica_is_missing_if_its_pod_is_dead_but_not_in_scaling_or_refresh(tmp_path: Path):
+    planned, linked = series("redis_planned_units", ""), series("redis_connected_slaves", "0")
+    gone = {name: "_" for name in normal() if "redis-k8s/2" in name}
+    gone |= {series(name, "2"): ended() for name in ("up", "redis_up")}
+    gone[linked] = after("2", "1")
+    dead = normal() | gone | {series("up", "2"): after("1", "0")}
+    # Each pod is down for two scrapes, and the next one follows at once.
+    rolling = normal([str(number) for number in range(9)]) | {linked: "8x29 7x15 8x40"}
+    for number in range(1, 9):
+        for name, down in (("up", "0 0"), ("redis_up", "stale _")):
+            rolling[series(name, str(number))] = f"1x{27 + 2 * number} {down} 1x40"
+    cases: dict[str, Case] = {
+        "dead pod": (dead, {28: [], 37: ["HostDown", "RedisReplicasMissing"]}),
+        "new pods are pending": (normal() | {planned: after("3", "5")}, {60: []}),
+        "scale-down": (normal() | gone | {planned: after("3", "2")}, {37: [], 60: []}),
+        "removed unit is still scraped": (dead | {planned: after("3", "2")}, {60: ["HostDown"]}),
+        "refresh": (rolling, {minute: [] for minute in range(35, 47)}),
+    }
+    assert_firing(tmp_path, cases)
+
+
 @pytest.mark.parametrize("alert", RULES)
 def test_alert_has_severity_annotations_and_valid_runbook_link(alert: str):
     rule = RULES[alert]
