@@ -243,6 +243,9 @@ def test_archiver_sustains_20_mb_per_second_with_high_latency_store(running: Run
     running.catch_up()
 
     print(f"{800 / took_s:.1f} MB/s, and then {lag_s:.1f} s behind")
+    assert 800 / took_s > 19.5
+    # Buffers hide a slow archiver. At 18 MB/s it would be 4 s behind, plus the last segment.
+    assert lag_s < 4
     assert len(running.segments()) > 40
 
 
