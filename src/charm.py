@@ -88,6 +88,7 @@ class RedisK8sCharm(ops.CharmBase):
         framework.observe(on.install, self._open_ports)
         framework.observe(on.upgrade_charm, self._open_ports)
         framework.observe(on.config_changed, self._signal_trust)
+        framework.observe(on.update_status, self._repeat_status)
         framework.observe(on.secret_remove, self._on_secret_remove)
         framework.observe(on.stop, self._on_stop)
         framework.observe(on.collect_unit_status, self._on_collect_unit_status)
@@ -171,6 +172,15 @@ class RedisK8sCharm(ops.CharmBase):
                 self._hook.sentinel_agent.signal_trust()
             except WorkloadError as e:
                 logger.warning("Cannot notify the pod agent that trust may have changed: %s", e)
+
+    def _repeat_status(self, _: ops.UpdateStatusEvent) -> None:
+        """Make Juju accept the next status.
+
+        Juju 3.6 ignores a status that equals the last entry of the unit's history. A change of the
+        pod, such as a new label, can append an outdated entry, and the status then sticks.
+        """
+        if (shown := self.unit.status).message and not isinstance(shown, ops.ErrorStatus):
+            self.unit.status = shown
 
     def _on_secret_remove(self, event: ops.SecretRemoveEvent) -> None:
         # No unit tracks this revision any more, so delete its passwords and keys from Juju.

@@ -369,6 +369,12 @@ def _is_restoring(state: ClusterState) -> bool:
     return backup_progress.loading(state) is not None and _primary_answers(state)
 
 
+def _has_handed_over(state: ClusterState) -> bool:
+    """Whether this unit is replaced, and stays fenced only until its clients have moved."""
+    own = state.own_sentinel
+    return state.handing_over and own is not None and own.primary_host != state.host
+
+
 def _is_switching_tls(state: ClusterState) -> bool:
     """Whether Sentinel faults are expected right now because TLS is being turned on or off."""
     answers = len(state.sentinels.keys() & set(state.planned))
@@ -480,7 +486,7 @@ UNIT_RULES = Rules(
         Rule(ops.WaitingStatus, memory.sync_status),
         Rule(ops.WaitingStatus, _unless(_no_link, _is_restoring)),
         Rule(ops.WaitingStatus, recovery.aof_rewrite_status),
-        Rule(ops.WaitingStatus, _unless(_refuses_writes, _is_restoring)),
+        Rule(ops.WaitingStatus, _unless(_refuses_writes, _is_restoring, _has_handed_over)),
         Rule(ops.WaitingStatus, _unless(_sentinel_mismatch, _is_switching_tls)),
         Rule(ops.WaitingStatus, tls_rollout.no_certificate),
     ),

@@ -48,7 +48,7 @@ def test_update_status_calls_few_hook_tools(tmp_path: Path):
     tools = {app: median(sum(r.tools.values()) for r in each) for app, each in records.items()}
     for app, each in records.items():
         print(f"{app}: {median(r.cpu_s for r in each):.2f} s, {tools[app]} hook tools")
-    assert tools["plain"] <= 16 and tools["full"] <= 31
+    assert tools["plain"] <= 17 and tools["full"] <= 32
     assert {each.tools["secret-get"] for each in records["plain"]} == {1}
     # The charm reads each of its three secrets once. The TLS and S3 libraries read theirs twice.
     assert median(each.tools["secret-get"] for each in records["full"]) <= 7

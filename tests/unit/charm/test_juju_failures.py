@@ -126,3 +126,11 @@ def test_storage_without_a_mount_point_does_not_fail_the_hook(juju: Juju, monkey
 
     monkeypatch.setattr(ops.Storage, "location", property(location))
     assert juju.update_status(0).unit_status.name == "active"
+
+
+def test_update_status_repeats_a_status_that_may_be_stuck_before_it_sets_the_next(juju: Juju):
+    stuck, context = testing.WaitingStatus("long over"), juju.context(0)
+    context.unit_status_history.clear()
+    assert juju.update_status(0, unit_status=stuck).unit_status == testing.ActiveStatus()
+    # The history has the status that each status-set replaced.
+    assert context.unit_status_history == [stuck, stuck]

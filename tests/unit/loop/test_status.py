@@ -1129,3 +1129,12 @@ def test_refused_size_hides_no_fault():
         assert refused(state) == app_status(state)
     full = replace(fenced, shortages={H1: "volume"})
     assert refused(full).message == f"{refused(at_rest()).message}; {app_status(full).message}"
+
+
+def test_former_primary_is_active_while_its_clients_move():
+    def fenced(locks: int, named: str) -> ops.StatusBase:
+        own = primary(settings=FENCE, handover_locks=locks)
+        return unit_status(with_redis(at_rest(of=named), h0=own))
+
+    assert fenced(1, H1) == ops.ActiveStatus()
+    assert fenced(0, H1) == fenced(1, H0) == ops.WaitingStatus(messages.PRIMARY_FENCED)
