@@ -8,6 +8,7 @@ from __future__ import annotations
 import json
 import subprocess
 import threading
+import time
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 from pathlib import Path
@@ -296,6 +297,17 @@ def test_selector_that_names_another_pod_is_restored_before_route_is_reported(se
     server.objects.of_kind("services")[APP]["spec"] |= spec
     server.start_and_route()
     assert server.selector() == AT_REST
+
+
+@pytest.mark.extended
+def test_label_changes_leave_time_for_the_endpoint_slice_controller(server: Server):
+    times_s = []
+    with server.handing_over(is_locked=False):
+        server.api.changed = lambda: times_s.append(time.monotonic())
+        server.set_primary(1)
+        server.wait_for_route(1)
+    new_s, old_s = times_s
+    assert old_s - new_s >= 0.25
 
 
 @pytest.mark.extended

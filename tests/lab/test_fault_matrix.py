@@ -128,8 +128,8 @@ def test_fault_loses_no_write_and_cluster_recovers(
 
 @pytest.mark.long
 def test_one_retry_is_enough_while_service_routes_to_old_and_new_primary(tmp_path: Path):
-    """The Service sees the first pod's new role label at once, and the second's 1.2 s later."""
-    cluster = Cluster("test-labels", settings={"service_delay_s": 0, "service_pause_s": 1.2})
+    """The Service sees the first pod's new role label at once, and the second's 2.2 s later."""
+    cluster = Cluster("test-labels", settings={"service_delay_s": 0, "service_pause_s": 2.2})
     try:
         cluster.form(3)
         # With a second Service of the primary, the agents move only the labels.
@@ -140,7 +140,7 @@ def test_one_retry_is_enough_while_service_routes_to_old_and_new_primary(tmp_pat
     finally:
         cluster.destroy()
     assert result.wrong == [], f"{result.line()}; its logs: {result.kept}"
-    assert result.retry_s > 1.2
+    assert result.retry_s > 2.2
 
 
 @pytest.mark.long

@@ -36,8 +36,9 @@ func (h *Handover) redirectClients(ctx context.Context, primary string, responsi
 	r := redirect{h, node.RedisAt(h.cluster, primary), service, poll.Now().Add(redirectLimit)}
 
 	// Disconnect the clients anyway if the wait takes too long. For example, a Kubernetes API outage keeps the Service from
-	// moving, and that must not block clients that use Sentinel.
-	stopOverdue := poll.AfterFunc(2*h.cluster.Limits.ReplyTimeout, func() {
+	// moving, and that must not block clients that use Sentinel. A healthy cluster needs 1.6 s for the labels, and over a second
+	// more if the Sentinels learn of the promotion late.
+	stopOverdue := poll.AfterFunc(3*h.cluster.Limits.ReplyTimeout, func() {
 		slog.Warn("handover: a Sentinel or the primary Service is late; clients may have to reconnect more than once")
 		h.disconnectClients(ctx)
 	})

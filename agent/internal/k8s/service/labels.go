@@ -6,6 +6,7 @@ import (
 	"maps"
 	"slices"
 	"strings"
+	"time"
 
 	"pod-agent/internal/k8s/kube"
 	"pod-agent/internal/util/poll"
@@ -21,6 +22,10 @@ const (
 	// This annotation lists the pods that JoinedPods does not select; see announceUnjoined.
 	unjoinedAnnotation = "redis-k8s/unjoined"
 )
+
+// labelSpacing lets the EndpointSlice controller see its own write for the new primary before the old one changes. Otherwise it
+// fails on its stale cache, and retries a second later. kube-proxy would not apply the second change sooner anyway.
+const labelSpacing = 250 * time.Millisecond
 
 // labels are the labels of a pod. In a change, an empty value removes the label.
 type labels = map[string]string
@@ -73,9 +78,13 @@ func newLabels(pods map[string]kube.Pod, primary, own string, observed Stage) ma
 }
 
 // relabel applies the changes to the pods in Kubernetes, and to their copies in pods. It labels the new primary before the old
-// one, because the two changes may take effect a second apart, and a Service without an endpoint refuses connections.
-func relabel(ctx context.Context, api *kube.Client, pods map[string]kube.Pod, changes map[string]labels) (err error) {
+// one, because the two changes may take effect a second apart, and a Service without an endpoint refuses connections. A pod
+// that is down loses the role without labelSpacing.
+func relabel(ctx context.Context, api *kube.Client, pods map[string]kube.Pod, changes map[string]labels, down string) (err error) {
 	patch := func(name string) error {
+		if pods[name].Metadata.Labels[roleLabel] == primaryRole && changes[name][roleLabel] != primaryRole && name != down {
+			time.Sleep(labelSpacing)
+		}
 		fields := kube.Fields{}
 		for key, value := range changes[name] {
 			if value == "" {

@@ -178,7 +178,8 @@ func (k *controller) reconcile(ctx context.Context, primary string) error {
 		return err
 	}
 	k.narrowInHandover(ctx, api, pods, primary)
-	if err := relabel(ctx, api, pods, newLabels(pods, config.PodOf(primary), config.PodOf(c.Host), k.stage)); err != nil {
+	changes := newLabels(pods, config.PodOf(primary), config.PodOf(c.Host), k.stage)
+	if err := relabel(ctx, api, pods, changes, config.PodOf(k.downPrimary)); err != nil {
 		return err
 	}
 	pod, exists := pods[config.PodOf(primary)]
