@@ -7,7 +7,7 @@ from core.values.base import Value
 
 
 class Trigger(Value):
-    """The base of all triggers. Only a subclass that adds fields has to be a dataclass itself."""
+    """The base of all triggers."""
 
 
 class Routine(Trigger):
