@@ -88,7 +88,6 @@ class RedisK8sCharm(ops.CharmBase):
         framework.observe(on.install, self._open_ports)
         framework.observe(on.upgrade_charm, self._open_ports)
         framework.observe(on.config_changed, self._signal_trust)
-        framework.observe(on.update_status, self._repeat_status)
         framework.observe(on.secret_remove, self._on_secret_remove)
         framework.observe(on.stop, self._on_stop)
         framework.observe(on.collect_unit_status, self._on_collect_unit_status)
@@ -173,13 +172,14 @@ class RedisK8sCharm(ops.CharmBase):
             except WorkloadError as e:
                 logger.warning("Cannot notify the pod agent that trust may have changed: %s", e)
 
-    def _repeat_status(self, _: ops.UpdateStatusEvent) -> None:
+    def _repeat_status(self, upcoming: list[ops.StatusBase]) -> None:
         """Make Juju accept the next status.
 
         Juju 3.6 ignores a status that equals the last entry of the unit's history. A change of the
         pod, such as a new label, can append an outdated entry, and the status then sticks.
         """
-        if (shown := self.unit.status).message and not isinstance(shown, ops.ErrorStatus):
+        shown = self.unit.status
+        if upcoming != [shown] and not isinstance(shown, ops.ErrorStatus | ops.UnknownStatus):
             self.unit.status = shown
 
     def _on_secret_remove(self, event: ops.SecretRemoveEvent) -> None:
@@ -225,7 +225,10 @@ class RedisK8sCharm(ops.CharmBase):
         if self._hook.state and self._has_left_peers():
             event.add_status(status.LEAVING)
         elif self._hook.state:
-            for each in reconciler.current_statuses(self._hook, status.unit_statuses):
+            statuses = reconciler.current_statuses(self._hook, status.unit_statuses)
+            if self._hook.context.dispatch_path == "hooks/update-status":
+                self._repeat_status(statuses)
+            for each in statuses:
                 event.add_status(each)
 
     def _on_collect_app_status(self, event: ops.CollectStatusEvent) -> None:

@@ -134,3 +134,21 @@ def test_update_status_repeats_a_status_that_may_be_stuck_before_it_sets_the_nex
     assert juju.update_status(0, unit_status=stuck).unit_status == testing.ActiveStatus()
     # The history has the status that each status-set replaced.
     assert context.unit_status_history == [stuck, stuck]
+
+
+def test_update_status_repeats_an_active_status_that_may_hide_a_problem(juju: Juju, monkeypatch):
+    monkeypatch.setattr(ops.Model, "get_secret", fails("secret-get"))
+    stuck, context = testing.ActiveStatus(), juju.context(0)
+    context.unit_status_history.clear()
+    assert juju.update_status(0, unit_status=stuck).unit_status.name == "waiting"
+    assert context.unit_status_history == [stuck, stuck]
+
+
+@pytest.mark.parametrize(
+    "shown", [testing.ActiveStatus(), testing.UnknownStatus(), testing.ErrorStatus("hook failed")]
+)
+def test_update_status_does_not_repeat_a_current_or_read_only_status(juju: Juju, shown):
+    context = juju.context(0)
+    context.unit_status_history.clear()
+    assert juju.update_status(0, unit_status=shown).unit_status == testing.ActiveStatus()
+    assert context.unit_status_history == [shown]
