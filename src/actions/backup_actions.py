@@ -9,7 +9,6 @@ import signal
 from collections.abc import Callable, Hashable, Mapping, Sequence
 
 import ops
-from msgspec.structs import replace
 
 import constants as c
 import messages
@@ -22,6 +21,7 @@ from core.backup_format.manifests import Manifest
 from core.parsers import timestamps
 from core.parsers.options import plain
 from core.values.backups import JobState, Report, Work, name_at, size_text
+from core.values.base import replace
 from core.values.restore_tests import RestoreTest
 from decisions import backup_progress, standby, upgrade
 from errors import ActionError, AdapterError, JobError

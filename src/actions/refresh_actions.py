@@ -4,13 +4,13 @@
 """Actions that resume a paused refresh. They run on any unit, since the leader may be broken."""
 
 import ops
-from msgspec.structs import replace
 
 import messages
 from actions.handling import action
 from context.hook import Hook
 from core.state import ClusterState
 from core.triggers import Overview
+from core.values.base import replace
 from decisions import refresh_hold
 from errors import ActionError
 from loop.collect import collect

@@ -7,7 +7,6 @@ import logging
 import time
 
 import ops
-from msgspec.structs import replace
 
 import constants as c
 import messages
@@ -17,6 +16,7 @@ from core.state import ClusterState
 from core.steps import SetAppData
 from core.triggers import Routine
 from core.values.backups import Work
+from core.values.base import replace
 from core.values.standby import Promotion, SourceFence, SourceReport
 from decisions import standby
 from errors import ActionError, RefusedError

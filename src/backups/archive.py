@@ -13,8 +13,6 @@ from collections.abc import Iterable, Sequence
 from concurrent import futures
 from typing import NamedTuple
 
-from msgspec.structs import replace
-
 import messages
 from backups.store import MissingError, Store, StoreError
 from core.backup_format import damage, timelines
@@ -22,6 +20,7 @@ from core.backup_format.damage import Damage, Mark
 from core.backup_format.manifests import MANIFEST, Manifest
 from core.backup_format.timelines import Base, MissingSegments, RecoveryWindow, Segment, Timeline
 from core.values.backups import Origin, name_at, time_of
+from core.values.base import replace
 from core.values.restore_tests import RestoreTest
 
 logger = logging.getLogger(__name__)

@@ -16,8 +16,6 @@ import time
 from collections.abc import Callable
 from typing import Any, NamedTuple
 
-from msgspec.structs import replace
-
 from backups import archive, process
 from backups.request import JobRequest
 from backups.store import ProtectedError, Store
@@ -25,6 +23,7 @@ from backups.uploader import CHECK_PERIOD_S, Uploader, after_damage, find_base, 
 from core.backup_format.damage import Mark
 from core.backup_format.timelines import Segment, Timeline
 from core.values.backups import ArchiverReport
+from core.values.base import replace
 from errors import AdapterError
 from workload import backup_process
 from workload.backup_agent import ArchiveProgress, BackupAgent, CutSegment

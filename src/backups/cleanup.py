@@ -7,8 +7,6 @@ import logging
 from collections.abc import Iterable
 from concurrent import futures
 
-from msgspec.structs import replace
-
 import messages
 from backups import archive
 from backups.request import JobRequest
@@ -18,6 +16,7 @@ from core.backup_format.damage import Mark
 from core.backup_format.manifests import MANIFEST
 from core.backup_format.timelines import Base, Segment, Timeline
 from core.parsers.schedule import Retention
+from core.values.base import replace
 
 logger = logging.getLogger(__name__)
 

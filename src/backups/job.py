@@ -8,10 +8,9 @@ import time
 from collections.abc import Callable, Iterable, Iterator
 from typing import Any, NamedTuple
 
-from msgspec.structs import replace
-
 from backups.request import JobRequest
 from backups.store import Store
+from core.values.base import replace
 from workload import backup_process
 from workload.backup_agent import BackupAgent
 

@@ -15,7 +15,7 @@ import json
 import logging
 from collections.abc import Sequence
 
-from msgspec.structs import asdict, replace
+from msgspec.structs import asdict
 
 import messages
 from backups import archive
@@ -23,6 +23,7 @@ from backups.job import CancelledError, Job, Transfer
 from backups.store import Store, StoreError
 from core.backup_format.manifests import MANIFEST, Manifest
 from core.values.backups import Origin, name_at
+from core.values.base import replace
 from errors import AdapterError, DumpAbortedError, JobError, WorkloadError
 
 logger = logging.getLogger(__name__)

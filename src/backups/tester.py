@@ -12,8 +12,6 @@ import logging
 import os
 import time
 
-from msgspec.structs import replace
-
 import messages
 from backups import archive, process, restore, restore_plan
 from backups.job import Job, Reporter
@@ -22,6 +20,7 @@ from backups.restore_plan import RestorePlan
 from backups.store import Store, StoreError
 from core.backup_format.manifests import MANIFEST
 from core.values.backups import time_of
+from core.values.base import replace
 from core.values.restore_tests import Outcome, RestoreTest
 from errors import AdapterError, JobError, NoRoomError
 from workload import backup_process

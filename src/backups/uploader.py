@@ -6,14 +6,13 @@
 import time
 from collections.abc import Iterable
 
-from msgspec.structs import replace
-
 from backups import archive
 from backups.store import Store
 from core.backup_format.damage import Mark
 from core.backup_format.manifests import Manifest
 from core.backup_format.timelines import Segment, Timeline
 from core.values.backups import Origin
+from core.values.base import replace
 from workload.backup_agent import CutSegment
 
 CHECK_PERIOD_S = 60.0

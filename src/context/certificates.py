@@ -6,7 +6,6 @@
 import logging
 
 import ops
-from msgspec.structs import replace
 
 import messages
 from constants import CERTIFICATES_RELATION, PEER_RELATION
@@ -15,7 +14,7 @@ from context.certificate_request import Answer, CertificateRequest
 from context.peers import translate_secret_errors
 from core.parsers import pem
 from core.values.access import Material, TlsRecord
-from core.values.base import Value
+from core.values.base import Value, replace
 from errors import SecretError
 
 logger = logging.getLogger(__name__)

@@ -10,15 +10,13 @@ import re
 from collections.abc import Iterable, Mapping
 from typing import Any
 
-from msgspec.structs import replace
-
 import constants as c
 from core.acl_policy.acl import Credentials, CustomUser
 from core.parsers.options import Config
 from core.triggers import Routine, Stop, Switchover, Trigger
 from core.values.access import Access, TlsView, Transport
 from core.values.backups import BackupsView
-from core.values.base import Hidden, Value
+from core.values.base import Hidden, Value, replace
 from core.values.exposure import ExposureView
 from core.values.failover_quorum import QuorumView
 from core.values.foreign_data import ForeignDataView

@@ -10,15 +10,13 @@ the agent triggers a hook at that time.
 import math
 from collections.abc import Iterator
 
-from msgspec.structs import replace
-
 import constants as c
 import messages
 from core.parsers import schedule
 from core.state import ClusterState
 from core.steps import Step, WriteFiles
 from core.values.backups import BackupsView, JobState, Report, RestorePhase, Work, name_at, time_of
-from core.values.base import Hidden
+from core.values.base import Hidden, replace
 from decisions import backup_progress, bootstrap, restore_tests
 
 BASE_RETRY_S = 60.0

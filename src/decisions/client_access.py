@@ -14,8 +14,6 @@ another password.
 
 from collections.abc import Iterator
 
-from msgspec.structs import replace
-
 import constants as c
 import messages
 from core.acl_policy import acl, acl_rules
@@ -30,6 +28,7 @@ from core.acl_policy.acl import (
 from core.state import ClusterState
 from core.steps import SetAppData, Step, publish_app_data, publish_unit_data
 from core.values import redis_interface, valkey_interface
+from core.values.base import replace
 from core.values.redis_interface import Client
 from core.values.valkey_interface import Answer, ClientRequest, ValkeyClient
 from decisions import exposure_gate, password_rotation, primary_service, tls_rollout

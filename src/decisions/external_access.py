@@ -14,14 +14,13 @@ wait for that.
 
 from collections.abc import Iterator
 
-from msgspec.structs import replace
-
 import constants as c
 import messages
 from core.acl_policy.acl import digest
 from core.state import ClusterState
 from core.steps import Requeue, SetAppData, SetUnitData, Step
 from core.values import exposure
+from core.values.base import replace
 from core.values.exposure import ExposureRecord, ExternalReport, ExternalServices
 from decisions import client_access, exposure_gate, tls_rollout
 

@@ -9,12 +9,11 @@ their volumes; only then does the leader decide. See docs/contribute/design/fore
 
 from collections.abc import Iterator
 
-from msgspec.structs import replace
-
 import constants as c
 import messages
 from core import steps as s
 from core.state import ClusterState
+from core.values.base import replace
 from core.values.foreign_data import Adoption, VolumeReport
 from core.values.pod import Mark
 from decisions import tls_rollout, upgrade

@@ -21,15 +21,13 @@ until the client has acknowledged the new one.
 
 from collections.abc import Collection, Iterator, Mapping
 
-from msgspec.structs import replace
-
 import constants as c
 import messages
 from core.acl_policy import acl, module_rules
 from core.acl_policy.acl import NO_PASSWORD, AnonymousAccess, Credentials, User, digest
 from core.state import ClusterState
 from core.steps import Requeue, SetAppData, SetUnitData, Step
-from core.values.base import Hidden
+from core.values.base import Hidden, replace
 from core.values.nodes import Logins
 from errors import ErrorKind
 

@@ -9,13 +9,11 @@ changes by restarting Redis.
 
 from collections.abc import Iterator
 
-from msgspec.structs import replace
-
 import constants as c
 import messages
 from core.state import ClusterState
 from core.steps import Requeue, SetAppData, Step
-from core.values.base import Hidden
+from core.values.base import Hidden, replace
 from core.values.server_setup import ALL, NEW, NONE, Setup, SetupRequest, module_files, module_name
 from decisions import pending_restart, redis_config, upgrade, versions
 from decisions.health import is_primary, primary_of

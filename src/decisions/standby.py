@@ -14,7 +14,7 @@ A standby is a read-only application that replicates from another Redis, called 
 
 from collections.abc import Iterator
 
-from msgspec.structs import asdict, astuple, replace
+from msgspec.structs import asdict, astuple
 
 import constants as c
 import messages
@@ -22,6 +22,7 @@ from core.acl_policy.acl import keyed_digest
 from core.state import ClusterState
 from core.steps import Requeue, SetAppData, Step
 from core.values.backups import JobState, Report, Work
+from core.values.base import replace
 from core.values.nodes import RedisView
 from core.values.standby import AgentSource, Link, Order, SourceReport, is_read_only_term
 from decisions import backup_progress, backups, upgrade

@@ -8,8 +8,6 @@ import signal
 from collections.abc import Callable
 from typing import Any
 
-from msgspec.structs import replace
-
 import messages
 from backups.request import JobRequest
 from context.hook import Hook
@@ -17,6 +15,7 @@ from core.parsers import schedule, timestamps
 from core.state import ClusterState
 from core.steps import Step
 from core.values.backups import ArchiverReport, JobState, Report, Work, target_text
+from core.values.base import replace
 from core.values.restore_tests import Outcome, RestoreTest
 from decisions import backups, restore_tests
 from errors import JobError, WorkloadError

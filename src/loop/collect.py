@@ -13,8 +13,6 @@ import time
 from collections.abc import Callable
 from typing import TypeVar
 
-from msgspec.structs import replace
-
 import constants as c
 import messages
 import sentinel
@@ -25,6 +23,7 @@ from core.parsers.options import Config
 from core.state import ClusterState
 from core.triggers import Routine, Stop, Trigger
 from core.values.access import Access, Mode, TlsRecord, Transport
+from core.values.base import replace
 from core.values.failover_quorum import Activation, QuorumReport, QuorumView
 from core.values.nodes import RedisView, SentinelView
 from core.values.pod import ContainerView, LegacyData, PodView

@@ -6,12 +6,11 @@
 import logging
 import time
 
-from msgspec.structs import replace
-
 import constants as c
 from context.hook import Hook
 from core.state import ClusterState
 from core.values.backups import ArchiverView, BackupFiles, BackupsView, VolumeJobState, Work
+from core.values.base import replace
 from core.values.restore_tests import RestoreTest, RestoreTestsView
 from decisions import restore_tests
 from errors import AdapterError, WorkloadError

@@ -3,11 +3,10 @@
 
 """Collects whose data is on this unit's volume, and what the other units report of theirs."""
 
-from msgspec.structs import replace
-
 import constants as c
 from context.hook import Hook
 from core.state import ClusterState
+from core.values.base import replace
 from core.values.foreign_data import Adoption, ForeignDataView, VolumeReport
 from core.values.pod import Mark
 from workload.pod_files import owner_mark

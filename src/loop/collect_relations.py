@@ -5,14 +5,13 @@
 
 import logging
 
-from msgspec.structs import replace
-
 import constants as c
 import messages
 from context.hook import Hook
 from core.acl_policy import passwords
 from core.state import ClientsView, ClusterState, RolloutView
 from core.values.access import ClientPolicy, Mode, MutualTlsView, TlsRecord, TlsView
+from core.values.base import replace
 from core.values.nodes import Logins
 from core.values.valkey_interface import ValkeyClient
 from decisions import password_rotation, tls_rollout

@@ -5,11 +5,10 @@
 
 import logging
 
-from msgspec.structs import replace
-
 import constants as c
 from context.hook import Hook
 from core.state import ClusterState
+from core.values.base import replace
 from core.values.guarantees import Guarantees
 from core.values.pod import Image
 from core.values.server_setup import NEW, Setup, SetupView, module_name

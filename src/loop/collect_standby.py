@@ -5,11 +5,10 @@
 
 import contextlib
 
-from msgspec.structs import replace
-
 import constants as c
 from context.hook import Hook
 from context.peers import Revision
+from core.values.base import replace
 from core.values.standby import Order, Source, StandbyView
 from errors import SecretError
 

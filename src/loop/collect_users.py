@@ -5,14 +5,13 @@
 
 import logging
 
-from msgspec.structs import replace
-
 import messages
 from context.hook import Hook
 from core.acl_policy import acl_rules, module_rules
 from core.acl_policy.commands import Server
 from core.parsers import custom_users
 from core.state import ClusterState
+from core.values.base import replace
 from core.values.valkey_interface import ClientRequest
 from errors import RedisClientError, SecretError
 from workload import node_users

@@ -7,8 +7,6 @@ import logging
 from collections.abc import Callable
 from typing import Any
 
-from msgspec.structs import replace
-
 import constants as c
 from context import app_secrets
 from context.hook import Hook
@@ -21,6 +19,7 @@ from core.state import ClusterState
 from core.steps import Step
 from core.values import redis_interface, valkey_interface
 from core.values.access import Access, Mode
+from core.values.base import replace
 from core.values.pod import Image
 from decisions import password_rotation as rotation
 from decisions import server_setup, tls_rollout

@@ -14,7 +14,6 @@ from collections.abc import Callable, Iterable
 from typing import Protocol
 
 import ops
-from msgspec.structs import replace
 from opentelemetry import trace
 from ops import hookcmds
 
@@ -25,7 +24,7 @@ from context.peers import planned_units
 from core.state import ClusterState
 from core.steps import LOCAL_REASONS, ForceFailover, Handover, Requeue, SetRedis, Step
 from core.triggers import Routine, Switchover, Trigger
-from core.values.base import Value
+from core.values.base import Value, replace
 from decisions import plan, redis_config, redundancy
 from decisions.failover import is_needed, may_yet_hand_over
 from decisions.health import needs_all_hosts, primary_of

@@ -5,12 +5,11 @@
 
 import logging
 
-from msgspec.structs import replace
-
 import constants as c
 import messages
 from context.hook import Hook
 from core.state import ClusterState
+from core.values.base import replace
 from core.values.guarantees import UNKNOWN_VERSION
 from core.values.pod import Image
 from core.values.server_setup import (

@@ -15,13 +15,12 @@ import time
 from collections.abc import Callable, Iterator, Sequence
 
 import ops
-from msgspec.structs import replace
 
 import constants as c
 import messages
 from core.state import ClusterState
 from core.triggers import Departure
-from core.values.base import Value
+from core.values.base import Value, replace
 from decisions import (
     backup_progress,
     client_access,

@@ -9,7 +9,7 @@ import pathlib
 from collections.abc import Mapping
 from typing import TYPE_CHECKING
 
-from msgspec.structs import asdict, replace
+from msgspec.structs import asdict
 from ops.pebble import CheckDict, LayerDict, LogTargetDict, ServiceDict
 
 import constants as c
@@ -18,6 +18,7 @@ from core.acl_policy.acl import Credentials, keyed_digest
 from core.acl_policy.commands import Server
 from core.state import ClusterState
 from core.values.access import PLAIN, ClientAuth, Mode, ServedCertificate, digest, tls_settings
+from core.values.base import replace
 from core.values.exposure import ExternalServices
 from core.values.guarantees import UNKNOWN_VERSION
 from core.values.pod import Image

@@ -6,11 +6,9 @@
 import json
 from collections.abc import Sequence
 
-from msgspec.structs import replace
-
 import constants as c
 from core.acl_policy.commands import Module, Server
-from core.values.base import Value
+from core.values.base import Value, replace
 from core.values.guarantees import UNKNOWN_VERSION
 from core.values.server_setup import Setting
 from errors import WorkloadError

@@ -32,7 +32,7 @@ LAYERS = (
 
 PURE = sorted(name for name in MODULES if name.partition(".")[0] in ("core", "decisions"))
 PURE_IMPORTS = {
-    *("collections", "enum", "functools", "itertools", "typing"),
+    *("collections", "dataclasses", "enum", "functools", "itertools", "typing"),
     *("cronsim", "datetime", "hashlib", "hmac", "ipaddress", "json", "re", "unicodedata"),
     *("base64", "math", "msgspec", "typing_extensions", "urllib.parse"),
 }
@@ -47,7 +47,7 @@ OWNERS = {
     "yaml": {"relations.observability"},
     "obstore": {"backups.store.azure_gcs"},
     "object_storage": {"relations.object_stores"},
-    "dataclasses": set(),  # Too slow to define in every hook; see core.values.base.
+    "dataclasses": {"core.values.base"},  # Only for the type checker; too slow for hooks.
 }
 """The modules allowed to import each third-party package."""
 

@@ -12,11 +12,9 @@ import hmac
 import re
 from collections.abc import Callable, Collection, Iterable, Iterator, Mapping
 
-from msgspec.structs import replace
-
 import constants as c
 from core.acl_policy import commands
-from core.values.base import Hidden, Value
+from core.values.base import Hidden, Value, replace
 
 _ALL = "~* &* +@all"
 RELATION_USER_PREFIX = "relation-"

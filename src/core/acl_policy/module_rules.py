@@ -12,14 +12,13 @@ The rules are adapted separately for each server, because Redis rejects rules fo
 
 from collections.abc import Collection, Iterator, Sequence
 
-from msgspec.structs import replace
-
 import constants as c
 import messages
 from core.acl_policy import acl, acl_rules
 from core.acl_policy.acl import AclRule, Credentials
 from core.acl_policy.commands import BUILT_IN, Module, Server
 from core.acl_policy.reviewed_modules import reviews_of
+from core.values.base import replace
 
 _FIRST_LIMIT = acl.LIMITS[0]
 

@@ -7,7 +7,7 @@ import json
 import secrets
 from collections.abc import Mapping
 
-from msgspec.structs import asdict, replace
+from msgspec.structs import asdict
 
 import messages
 from constants import OPERATOR_SECRET_KEY, REDIS
@@ -22,6 +22,7 @@ from core.acl_policy.acl import (
     Credentials,
     User,
 )
+from core.values.base import replace
 
 # The credentials secret
 #

@@ -15,10 +15,9 @@ from datetime import datetime, timezone
 from typing import TypeVar
 
 from msgspec import to_builtins
-from msgspec.structs import replace
 
 from core.values.backups import time_of
-from core.values.base import Value
+from core.values.base import Value, replace
 
 FOLDER = "continuous"
 DESCRIPTION = ".json"

@@ -7,10 +7,9 @@ import re
 import unicodedata
 from collections.abc import Iterable, Mapping
 
-from msgspec.structs import replace
-
 import messages
 from core.parsers.options import option_for, plain
+from core.values.base import replace
 from core.values.guarantees import Guarantees, canonical_name
 from core.values.server_setup import ALL, NONE, Setup, SetupRequest, module_name
 

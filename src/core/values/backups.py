@@ -7,11 +7,9 @@ import enum
 import json
 from datetime import datetime, timezone
 
-from msgspec.structs import replace
-
 import messages
 from core.parsers import timestamps
-from core.values.base import Record, Value
+from core.values.base import Record, Value, replace
 
 RETRY_S = 3600.0
 """The delay before a failed scheduled backup is retried. There is no retry if the next scheduled

@@ -8,11 +8,16 @@ They are msgspec's structs, because every hook would compile the methods of data
 
 import json
 from collections.abc import Hashable
-from typing import Annotated, TypeVar, get_origin
+from typing import TYPE_CHECKING, Annotated, TypeVar, get_origin
 
 from msgspec import Struct, to_builtins
 from msgspec.structs import astuple, fields
 from typing_extensions import Self, dataclass_transform
+
+if TYPE_CHECKING:
+    from dataclasses import replace as replace  # Only of this one are the keywords checked.
+else:
+    from msgspec.structs import replace as replace
 
 T = TypeVar("T")
 Hidden = Annotated[T, "hidden"]

@@ -7,10 +7,8 @@ import json
 import re
 from collections.abc import Mapping
 
-from msgspec.structs import replace
-
 from constants import QUOTES
-from core.values.base import Record, Value
+from core.values.base import Record, Value, replace
 
 _TYPES = {"false": "", "nodeport": "NodePort", "loadbalancer": "LoadBalancer"}
 """The Service type for each value of ``expose-external``."""

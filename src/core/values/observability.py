@@ -6,11 +6,9 @@
 from collections.abc import Iterable, Mapping
 from typing import TypedDict
 
-from msgspec.structs import replace
-
 from core.steps import RelationView
 from core.values.backups import JobState, Report, Work, time_of
-from core.values.base import Record, Value
+from core.values.base import Record, Value, replace
 
 
 class AlertRule(TypedDict):

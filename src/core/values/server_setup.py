@@ -11,9 +11,7 @@ import json
 import re
 from collections.abc import Iterable
 
-from msgspec.structs import replace
-
-from core.values.base import Record, Value
+from core.values.base import Record, Value, replace
 from core.values.guarantees import Guarantees
 from core.values.nodes import RedisView
 
