@@ -188,6 +188,8 @@ class PublishAppData(PublishUnitData):
 
 
 class _Databags(Value, kw_only=True):
+    """The keyword-only fields of ``RelationView``; msgspec sets that for a whole class."""
+
     unit_data: Mapping[str, str] = {}
     app_data: Mapping[str, str] = {}
     """This application's databag. Collected only on the leader."""

@@ -201,7 +201,10 @@ def _refresh_lacks_majority(state: ClusterState) -> str | None:
 
 
 def _refresh_with_spare_copy(state: ClusterState) -> str | None:
-    """Keep a refresh's rollback hint in sight, unless it would hide more than one unit's state."""
+    """Return the refresh note early, so that ``juju status`` does not cut off its rollback hint.
+
+    If two replicas are out or none is eligible, the note on redundancy matters more and leads.
+    """
     copies = redundancy.copies(state)
     is_safe = copies and len(copies.eligible) >= max(1, len(state.planned) - 2)
     return refresh_hold.status(state) if is_safe else None

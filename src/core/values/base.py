@@ -15,7 +15,8 @@ from msgspec.structs import astuple, fields
 from typing_extensions import Self, dataclass_transform
 
 if TYPE_CHECKING:
-    from dataclasses import replace as replace  # Only of this one are the keywords checked.
+    # The type checker verifies the keywords of this function, but not those of msgspec's.
+    from dataclasses import replace as replace
 else:
     from msgspec.structs import replace as replace
 
@@ -35,6 +36,7 @@ class Value(Struct, frozen=True):
         return f"{type(self).__name__}({shown})"
 
     def __hash__(self) -> int:
+        # Leave out mappings, so that a step which contains one can still be a dictionary key.
         return hash(tuple(each for each in astuple(self) if isinstance(each, Hashable)))
 
 
