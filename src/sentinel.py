@@ -94,13 +94,17 @@ class Sentinel:
         with self._connect() as client:
             ask(client, "SENTINEL", "FAILOVER", self._name)
 
+    def forget_nodes(self) -> None:
+        with self._connect() as client:
+            ask(client, "SENTINEL", "RESET", self._name)
+
     def reset(self, replicas: int, others: int, budget_s: float) -> None:
         """Reset, then wait until the given numbers of replicas and Sentinels are rediscovered."""
         # Imported lazily: few hooks reset a Sentinel.
         import tenacity
 
+        self.forget_nodes()
         with self._connect() as client:
-            ask(client, "SENTINEL", "RESET", self._name)
 
             def has_rediscovered() -> bool:
                 state = flat(ask(client, "SENTINEL", "MASTER", self._name))

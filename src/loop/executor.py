@@ -27,7 +27,7 @@ from decisions.client_access import Reply, RevokeSecret, ShareCredentials
 from decisions.failover import promotion_request
 from decisions.logs_and_dashboards import SendLogs
 from decisions.standby import TrackSourceSecret
-from errors import WorkloadError
+from errors import RedisClientError, WorkloadError
 from loop import backup_steps, setup_check
 from loop.collect_standby import parse_source
 from relations import valkey_client
@@ -105,6 +105,11 @@ def _shut_down(step: s.ShutDown, hook: Hook, state: ClusterState) -> None:
         # Stop Sentinel first, to end its hello messages. SENTINEL REMOVE would do that too, but
         # clients would get error replies until Redis has stopped.
         hook.sentinel.stop(c.SENTINEL)
+    if step.resets:
+        try:
+            Sentinel(step.resets, state.access).forget_nodes()
+        except RedisClientError as e:
+            logger.warning("The primary may refuse writes until its replica returns: %s", e)
     hook.redis.stop(c.REDIS)
     hook.sentinel.stop(c.SENTINEL)
     if not step.keeps_state:

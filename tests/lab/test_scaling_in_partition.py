@@ -28,6 +28,19 @@ def wait_for_guard(cluster: Cluster, guard: int) -> None:
     wait_until(has_guard, f"the write guard is {guard}", interval_s=0.5)
 
 
+def isolate_replica(cluster: Cluster) -> None:
+    """Cut the second unit off for so long that the third cannot have been cut off with it."""
+    assert cluster.primary() == FIRST
+    cluster.model.elect(FIRST)
+    cluster.model.cut(SECOND)
+
+    def is_long_down() -> bool:
+        words = cluster.ask(FIRST, "sentinel", f"SENTINEL SENTINELS {APP}")
+        return "s-down-time" in words and int(words[words.index("s-down-time") + 1]) > 10_000
+
+    wait_until(is_long_down, "the replica has been down for 10 s", interval_s=1)
+
+
 def test_partitioned_primary_of_two_is_not_replaced_after_scale_up(
     make_cluster: Callable[..., Cluster],
 ):
@@ -78,3 +91,35 @@ def test_partitioned_primary_without_sentinel_is_fenced_while_third_unit_leaves(
     cluster.model.cut(FIRST)
     wait_for_guard(cluster, c.START_GUARD)
     assert "NOREPLICAS" in cluster.ask(FIRST, "redis", "SET late 1")[0]
+
+
+def test_primary_is_fenced_if_departing_unit_falls_silent_after_crash(
+    make_cluster: Callable[..., Cluster],
+):
+    cluster = make_cluster(3)
+    isolate_replica(cluster)
+    cluster.model.freeze(THIRD, "charm")
+    cluster.model.remove_unit(APP)
+    cluster.model.update_status(FIRST)
+    wait_for_guard(cluster, 0)
+    cluster.model.freeze(THIRD, "redis")  # So the agent does not restart Redis.
+    assert cluster.model.kill_process(THIRD, "redis", wire.SERVER)
+    cluster.model.cut(FIRST)
+    cluster.model.heal(SECOND)
+    wait_for_guard(cluster, c.START_GUARD)
+
+
+def test_primary_keeps_accepting_writes_in_scale_down_without_its_replica(
+    make_cluster: Callable[..., Cluster],
+):
+    cluster = make_cluster(3)
+    isolate_replica(cluster)
+    cluster.model.remove_unit(APP)
+    wait_until(lambda: THIRD not in cluster.units(), "the unit has left", FORMING_LIMIT_S)
+    assert not any(cluster.ask(FIRST, "sentinel", f"SENTINEL SENTINELS {APP}"))
+    assert cluster.ask(FIRST, "redis", "SET late 1") == ["OK"]
+    cluster.model.heal(SECOND)
+    cluster.settle(2)
+    assert cluster.ask(SECOND, "redis", "GET late") == ["1"]
+    writes = [each for written in cluster.writers.written().values() for each in written]
+    assert [each for each in writes if "NOREPLICAS" in str(each.error)] == []

@@ -434,8 +434,10 @@ class ClusterSimulation(Application):
                 cluster.sentinel(cluster.best(hosts)).force_failover()
             case ResetSentinel(target, replicas, others):
                 cluster.sentinel(target).reset(replicas, others, c.RESET_BUDGET_S)
-            case ShutDown(keeps_state):
+            case ShutDown(keeps_state, resets):
                 cluster.kill(host)
+                if resets:
+                    cluster.sentinel(resets).forget_nodes()
                 if not keeps_state:
                     unit.sentinel_conf = None
                     cluster.sentinels[host].primary = None

@@ -17,7 +17,7 @@ func knowsThirdUnit(s topology.Sentinel) bool {
 }
 
 // hasThirdVoter is knowsThirdUnit for the primary, without the unplanned units that still answered long after the replica's pod
-// fell silent. Those were not cut off with it, and the charm cannot make Sentinel forget them until the replica returns.
+// fell silent. Those were not cut off with it.
 func hasThirdVoter(c *config.Cluster, own topology.Sentinel) bool {
 	const marginMS = 10_000 // A replica that reaches such a unit has withdrawn by then; see isLeftBehind.
 	var silences []int
@@ -33,7 +33,8 @@ func hasThirdVoter(c *config.Cluster, own topology.Sentinel) bool {
 }
 
 // hasLostThirdUnit finds a partition by the replication links, where isPartitioned cannot: the local Sentinel is down, or the
-// third unit was cut off long after the replica. A unit that has left has closed its link; that of a partitioned one stalls.
+// third unit was cut off long after the replica. The link of a partitioned unit stalls. A closed link may be from a crash, so the
+// third of three units counts until its last hook has made the local Sentinel forget it.
 func (t *tick) hasLostThirdUnit(own topology.Sentinel) (hasLost bool) {
 	c, isDown := t.Cluster, own.Host == ""
 	answers := func(other topology.KnownNode) bool { return other.SilentMS < own.DownAfterMS/2 }
@@ -52,7 +53,8 @@ func (t *tick) hasLostThirdUnit(own topology.Sentinel) (hasLost bool) {
 			hasLost = hasLost || !slices.Contains(c.Peers, link.Host) || isGrowing
 		}
 	}
-	return hasLost || isDown && len(c.Leaving) > 0 // The links may have timed out in a freeze.
+	isOneOfThree := len(own.Others) == 2 && knowsThirdUnit(own)
+	return hasLost || isOneOfThree || isDown && len(c.Leaving) > 0 // The links may have timed out in a freeze.
 }
 
 // withLinkedEligible corrects the local Sentinel's view for a primary without a guard, which has nothing else to stop it. A replica

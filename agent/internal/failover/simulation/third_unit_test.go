@@ -32,6 +32,16 @@ func (w *world) addThirdUnit(late ...*unit) {
 	w.units[2].startPod()
 }
 
+// shutDown is the last hook of the third unit while the replica is down.
+func (u *unit) shutDown(primary *unit) {
+	u.stallSentinel(10 * second)
+	u.runFor(3 * second)
+	clear(primary.sentinel.knowsRedis[:])
+	clear(primary.sentinel.knowsSentinel[:])
+	primary.sentinel.knowsRedis[primary.id] = true
+	u.killRedis()
+}
+
 func TestScriptsOfAThirdUnit(t *testing.T) {
 	runScripts(t, []script{
 		{"the primary is isolated before its hook", two, func(w *world, a, b, c *unit) {
@@ -116,12 +126,26 @@ func TestScriptsOfAThirdUnit(t *testing.T) {
 			w.runFor(untilGuarded)
 			w.require(!a.redis.acceptsWrites(), "the primary refuses writes")
 		}},
+		{"it leaves, and changes sides without its Redis", three, func(w *world, a, b, c *unit) {
+			w.lasting(10 * second)
+			w.scale(2)
+			w.runFor(3 * second)
+			b.isolate(40 * second)
+			w.runFor(15 * second)
+			c.killRedis()
+			w.runFor(step)
+			b.isolate(0)
+			a.isolate(25 * second)
+			w.runFor(untilGuarded)
+			w.require(!a.redis.acceptsWrites(), "the primary refuses writes")
+			w.require(!w.runUntil(15*second, a.redis.acceptsWrites), "for as long as it is isolated")
+		}},
 		{"it leaves while the replica is down", three, func(w *world, a, b, c *unit) {
 			b.replacePod(60 * second)
 			w.runFor(10 * second)
 			w.scale(2)
 			w.runFor(5 * second)
-			c.killRedis() // Its last hook stops Redis, which closes the link.
+			c.shutDown(a)
 			w.runFor(2 * step)
 			c.killPod()
 			refuses := func() bool { return !a.redis.acceptsWrites() }
