@@ -395,8 +395,8 @@ def _primary_left_alone(state: ClusterState) -> str | None:
     if len(state.planned) != 2 or len(primaries) != 1 or state.failing_over:
         return None
     (primary,), (replica,) = primaries, set(state.planned) - set(primaries)
-    view = state.sentinels.get(primary)
-    if view is None or view.others != {replica, state.host}:
+    view = state.sentinels.get(primary) or state.own_sentinel
+    if view is None or view.others - {*state.planned, state.host}:
         return None
     is_down = any(each.host == replica and each.down for each in view.replicas)
     is_undisputed = all(each.primary_host == primary for each in state.sentinels.values())

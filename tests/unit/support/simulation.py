@@ -437,7 +437,7 @@ class ClusterSimulation(Application):
             case ShutDown(keeps_state, resets):
                 cluster.kill(host)
                 if resets:
-                    cluster.sentinel(resets).forget_nodes()
+                    cluster.sentinel(resets).forget_nodes(budget_s=0)
                 if not keeps_state:
                     unit.sentinel_conf = None
                     cluster.sentinels[host].primary = None

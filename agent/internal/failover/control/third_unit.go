@@ -34,7 +34,7 @@ func hasThirdVoter(c *config.Cluster, own topology.Sentinel) bool {
 
 // hasLostThirdUnit finds a partition by the replication links, where isPartitioned cannot: the local Sentinel is down, or the
 // third unit was cut off long after the replica. The link of a partitioned unit stalls. A closed link may be from a crash, so the
-// third of three units counts until its last hook has made the local Sentinel forget it.
+// third of three units counts until the charm has reset the local Sentinel.
 func (t *tick) hasLostThirdUnit(own topology.Sentinel) (hasLost bool) {
 	c, isDown := t.Cluster, own.Host == ""
 	answers := func(other topology.KnownNode) bool { return other.SilentMS < own.DownAfterMS/2 }
