@@ -20,7 +20,7 @@ from context.hook import Hook, Memory
 from core.state import ClusterState
 from core.triggers import Departure, Routine, Stop, Trigger
 from errors import WorkloadError
-from loop import backup_steps, reconciler, status
+from loop import backup_steps, collect, reconciler, status
 from relations import object_stores, valkey_client
 
 logger = logging.getLogger(__name__)
@@ -117,8 +117,11 @@ class RedisK8sCharm(ops.CharmBase):
         """
         unit = event.departing_unit
         host = self._hook.hosts.of(unit.name) if unit else None
-        self._hook.is_removed = unit == self.unit
-        if self._hook.is_removed and not event.relation.units:
+        is_removed = self._hook.is_removed = unit == self.unit
+        if is_removed and not self.unit.is_leader() and collect.has_shut_down(self._hook):
+            # Juju runs this hook once for each peer, and removes the pod only afterwards.
+            return
+        if is_removed and not event.relation.units:
             # This unit is being removed and has no peers left. Treat this hook like `stop`, which
             # hands over the primary role. The real `stop` hook may come too late: after a restart
             # of Juju's unit agent, `stop` runs when the peer relation is already gone.

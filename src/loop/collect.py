@@ -27,7 +27,7 @@ from core.values.base import replace
 from core.values.failover_quorum import Activation, QuorumReport, QuorumView
 from core.values.nodes import RedisView, SentinelView
 from core.values.pod import ContainerView, LegacyData, PodView
-from decisions import foreign_data, pending_restart, redis_config, server_setup
+from decisions import failover, foreign_data, pending_restart, redis_config, server_setup
 from decisions.health import is_stalled, may_be_empty, needs_all_hosts, primary_of, roles_disagree
 from errors import ErrorKind, RedisClientError, RefusedError, WorkloadError
 from loop import collect_backups, collect_relations, collect_setup, collect_users
@@ -69,6 +69,16 @@ def collect(hook: Hook, trigger: Trigger = Routine()) -> ClusterState:  # noqa: 
     state = collect_setup.add_check(hook, state)
     state = collect_backups.add_files(hook, state)
     return _with_reports(hook, state)
+
+
+def has_shut_down(hook: Hook) -> bool:
+    """Whether this departing unit has stopped its servers. Reads no secret and asks no peer."""
+    state = _with_containers(hook, _juju_state(hook, Routine()))
+    try:
+        has_conf = hook.sentinel.exists(c.SENTINEL_CONF)
+    except WorkloadError:
+        return False  # ``collect`` logs the cause.
+    return failover.has_shut_down(state.with_volume(has_sentinel_conf=has_conf))
 
 
 def with_current_nodes(hook: Hook, state: ClusterState) -> ClusterState:

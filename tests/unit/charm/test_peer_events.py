@@ -16,7 +16,7 @@ import constants as c
 import messages
 from decisions.failover import DEPARTURE_TIMEOUT_S
 from errors import RefusedError
-from loop import status
+from loop import reconciler, status
 from tests.unit.support.hook_tools import fails
 from tests.unit.support.juju import DOWN_AFTER_MS, Juju, host
 from tests.unit.support.sweeps import sampled
@@ -254,6 +254,18 @@ def test_departing_primary_tolerates_goal_state_failure(deploy: Deploy, monkeypa
     call_later(juju, 30, lambda: juju.dying.add(1))
     juju.stop(0)
     assert not juju.cluster.redises[host(0)].running
+
+
+def test_unit_that_has_shut_down_reconciles_only_as_leader(juju: Juju, monkeypatch):
+    juju.dying = {2}
+    juju.stop(2)
+    reconciled = []
+    monkeypatch.setattr(reconciler, "reconcile", lambda _, trigger: reconciled.append(trigger))
+    juju.departed(2, 2)
+    assert reconciled == []
+    juju.leader = 2
+    juju.departed(2, 2)
+    assert len(reconciled) == 1
 
 
 def test_last_unit_keeps_sentinel_state(deploy: Deploy):
