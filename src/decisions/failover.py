@@ -386,7 +386,7 @@ def leaving_steps(state: ClusterState) -> Iterator[s.Step]:
 
 
 def _primary_left_alone(state: ClusterState) -> str | None:
-    """Return the primary, if this is the third of three units and the other replica is down.
+    """Return the primary, if this is the third of three units and the other replica may be down.
 
     Once both are silent, the primary assumes that they replace it, and refuses writes. Only this
     unit can tell it that the third Sentinel has stopped for good.
@@ -400,7 +400,8 @@ def _primary_left_alone(state: ClusterState) -> str | None:
         return None
     is_down = any(each.host == replica and each.down for each in view.replicas)
     is_undisputed = all(each.primary_host == primary for each in state.sentinels.values())
-    return primary if is_undisputed and (is_down or replica not in state.sentinels) else None
+    all_answer = all(host in state.sentinels for host in state.planned)
+    return primary if is_undisputed and (is_down or not all_answer) else None
 
 
 def _is_spare(state: ClusterState) -> bool:

@@ -105,12 +105,13 @@ def _shut_down(step: s.ShutDown, hook: Hook, state: ClusterState) -> None:
         # Stop Sentinel first, to end its hello messages. SENTINEL REMOVE would do that too, but
         # clients would get error replies until Redis has stopped.
         hook.sentinel.stop(c.SENTINEL)
-        hook.sentinel.drop_sentinel_state()  # So a new pod does not start it again.
-    if step.resets:
         try:
-            Sentinel(step.resets, state.access).forget_nodes(c.RESET_BUDGET_S)
-        except RedisClientError as e:
-            logger.warning("The primary may refuse writes until its replica returns: %s", e)
+            # A new pod must not start a Sentinel that the primary has forgotten.
+            hook.sentinel.drop_sentinel_state()
+            if step.resets:
+                Sentinel(step.resets, state.access).forget_nodes(c.RESET_BUDGET_S)
+        except (RedisClientError, WorkloadError) as e:
+            logger.warning("This unit's Sentinel has stopped, but is not fully removed: %s", e)
     hook.redis.stop(c.REDIS)
     hook.sentinel.stop(c.SENTINEL)
     hook.has_shut_down = True

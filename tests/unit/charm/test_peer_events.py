@@ -9,19 +9,21 @@ import logging
 from collections.abc import Callable
 
 import pytest
+import redis
 from ops import hookcmds, testing
 from ops.pebble import ServiceStatus
 
 import constants as c
 import messages
 from decisions.failover import DEPARTURE_TIMEOUT_S
-from errors import RefusedError
+from errors import RefusedError, WorkloadError
 from loop import reconciler, status
 from tests.unit.support.hook_tools import fails
 from tests.unit.support.juju import DOWN_AFTER_MS, Juju, host
 from tests.unit.support.sweeps import sampled
 from tests.unit.support.whole_charm import ACTIVE, Deploy, all_active, refuse, settle
 from workload.agent import PodAgent
+from workload.container import Workload
 
 # redis-peers-relation-changed
 
@@ -266,6 +268,31 @@ def test_unit_that_has_shut_down_reconciles_only_as_leader(juju: Juju, monkeypat
     juju.leader = 2
     juju.departed(2, 2)
     assert len(reconciled) == 1
+
+
+@pytest.mark.parametrize("is_read_only, attempts", [(False, 2), (True, 0)])
+def test_third_unit_retries_reset_unless_its_sentinel_can_return(
+    juju: Juju, monkeypatch: pytest.MonkeyPatch, is_read_only: bool, attempts: int
+):
+    resets = []
+
+    def miss_first_reset(target: str, words: tuple[object, ...]) -> None:
+        if words[:2] == ("SENTINEL", "RESET"):
+            resets.append(target)
+            if len(resets) == 1:
+                raise redis.TimeoutError
+
+    def fail(_: Workload) -> None:
+        raise WorkloadError("read-only file system")
+
+    if is_read_only:
+        monkeypatch.setattr(Workload, "drop_sentinel_state", fail)
+    juju.cluster.kill(host(1))
+    juju.cluster.before_command = miss_first_reset
+    juju.dying = {2}
+    juju.stop(2)
+    assert resets == [host(0)] * attempts
+    assert not juju.cluster.redises[host(2)].running
 
 
 def test_last_unit_keeps_sentinel_state(deploy: Deploy):
