@@ -26,7 +26,7 @@ def pytest_runtest_setup(item: pytest.Item) -> None:
     ]
     Cluster.default_config = {} if any(map(has_production_timeouts, sharing)) else RELAXED
     marks = {mark.name for each in sharing for mark in each.iter_markers()}
-    os.environ["LAB_FORK_HOOKS"] = "" if marks & {"long", "real_processes"} else "1"
+    os.environ["LAB_FORK_HOOKS"] = "" if "real_processes" in marks else "1"
 
 
 def pytest_runtest_teardown() -> None:

@@ -36,6 +36,7 @@ def form_on_old_base(cluster: Cluster, units: int) -> None:
 
 
 @pytest.mark.long
+@pytest.mark.real_processes
 def test_charm_packed_for_another_python_does_not_take_down_all_units(tmp_path: Path):
     """Kubernetes considers the first broken pod ready, so the rollout continues past it."""
     wrong = tmp_path / "wrong"
@@ -63,6 +64,7 @@ def test_charm_packed_for_another_python_does_not_take_down_all_units(tmp_path: 
 
 
 @pytest.mark.long
+@pytest.mark.real_processes
 def test_refresh_can_change_base(tmp_path: Path):
     with Cluster("new-base", tmp_path) as cluster:
         form_on_old_base(cluster, 1)

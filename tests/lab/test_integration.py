@@ -39,6 +39,7 @@ def partners_base() -> str:
 
 
 @pytest.mark.long
+@pytest.mark.real_processes
 @pytest.mark.very_long
 @pytest.mark.timeout(LIMIT_S + 60)
 def test_integration_tests_pass_with_jubilant_on_lab(tmp_path: Path):

@@ -29,7 +29,12 @@ from trials.ca import CertificateAuthority
 from trials.clients import checker, wire
 from trials.preload import VALUE_BYTES, fill_mb
 
-pytestmark = [pytest.mark.long, pytest.mark.very_long, pytest.mark.timeout(1800)]
+pytestmark = [
+    pytest.mark.long,
+    pytest.mark.very_long,
+    pytest.mark.real_processes,
+    pytest.mark.timeout(1800),
+]
 
 SIZE_MB = int(os.environ.get("BACKUP_MB", "1000"))
 UNITS = int(os.environ.get("BACKUP_UNITS", "3"))

@@ -40,6 +40,7 @@ def test_password_rotation_completes_despite_full_volume(mixed: Mixed):
 
 
 @pytest.mark.long
+@pytest.mark.real_processes
 def test_round_detects_lost_write_and_unapplied_option(mixed: Mixed):
     deployment = mixed.deployment
     (unit,) = deployment.alive()

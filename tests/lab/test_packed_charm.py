@@ -18,7 +18,7 @@ from lab import bases
 from scripts.pack import DEFAULT_BASE
 from tests.lab.helpers.lab_cluster import ROOT, Cluster
 
-pytestmark = pytest.mark.long
+pytestmark = [pytest.mark.long, pytest.mark.real_processes]
 
 
 @pytest.fixture(autouse=True)

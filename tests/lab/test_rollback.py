@@ -19,7 +19,7 @@ from tests.lab.security.helpers.checks import SWITCH_LIMIT_S
 from trials.ca import CertificateAuthority
 from trials.cluster import FORMING_LIMIT_S, ROLL_LIMIT_S
 
-pytestmark = pytest.mark.long
+pytestmark = [pytest.mark.long, pytest.mark.real_processes]
 
 JUJU_4: dict[str, Any] = {"juju_version": "4.0.15"}
 OLD = "210abee"

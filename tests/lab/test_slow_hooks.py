@@ -21,7 +21,10 @@ NOTICE = "pebble-custom-notice"
 
 @pytest.mark.parametrize(
     "settings",
-    [{"tool_cost_ms": 40}, pytest.param({"profile": "busy"}, marks=pytest.mark.long)],
+    [
+        {"tool_cost_ms": 40},
+        pytest.param({"profile": "busy"}, marks=[pytest.mark.long, pytest.mark.real_processes]),
+    ],
     ids=["slow", "busy"],
 )
 def test_pending_hook_waits_for_at_most_two_notices(make_cluster, settings):

@@ -33,7 +33,12 @@ from tests.lab.clients.helpers.tenants import FORMS, Tenant
 from tests.lab.helpers.lab_cluster import APP, Cluster
 from trials.clients import checker
 
-pytestmark = [pytest.mark.long, pytest.mark.very_long, pytest.mark.timeout(600 + 300 * ROUNDS)]
+pytestmark = [
+    pytest.mark.long,
+    pytest.mark.very_long,
+    pytest.mark.real_processes,
+    pytest.mark.timeout(600 + 300 * ROUNDS),
+]
 
 OUTAGE_S = 6.0
 """How long a killed pod stays down."""

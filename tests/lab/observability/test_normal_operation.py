@@ -103,6 +103,7 @@ def scrape_gaps(prom: Prometheus, since_s: float) -> dict[str, int]:
 
 
 @pytest.mark.long
+@pytest.mark.real_processes
 @pytest.mark.very_long
 @pytest.mark.timeout(MINUTES * 60 + len(EVENTS) * LIMIT_S + 600)
 def test_normal_operation_raises_no_alert_and_is_scraped_throughout(
