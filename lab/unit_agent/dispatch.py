@@ -93,8 +93,8 @@ class Dispatch:
             return 127, None
         with model.lock:
             self._process = process
-            if self._state.end is not None and hook.kind != "stop":
-                self.send_signal(signal.SIGTERM)
+            if (end := self._state.end) is not None and hook.kind != "stop":
+                self.send_signal(signal.SIGTERM if end.graceful else signal.SIGKILL)
         self._supervise(process, context, out, err)
         _, status, usage = os.wait4(process.pid, 0)
         wall = time.monotonic() - begun
