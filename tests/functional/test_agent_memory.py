@@ -14,6 +14,7 @@ import socket
 import threading
 import time
 from collections.abc import Callable, Iterator
+from pathlib import Path
 
 import pytest
 import redis
@@ -185,6 +186,26 @@ def test_fragmented_redis_evicts_more_or_refuses_writes(
 
     client.flushall()
     wait_until(lambda: maxmemory(node) == LIMIT_MB * MIB * 60 // 100, "maxmemory is restored")
+
+
+@pytest.mark.extended
+def test_new_data_reuses_the_pages_of_deleted_data(make_cluster: ClusterFactory, limit: Limiter):
+    """A full sync deletes the old data like this. ``FLUSHALL`` would also purge the pages."""
+    node, _ = start(make_cluster, limit)
+    client, keys = node.client(), 14_000
+    statm = Path(f"/proc/{node.pid('redis')}/statm")
+
+    def resident_mib() -> float:
+        return int(statm.read_text().split()[1]) * resource.getpagesize() / MIB
+
+    fill(client, "old:", keys, 10_000)
+    full_mib = resident_mib()
+    client.eval(EACH.format("'DEL', 'old:' .. n * 7919 % ARGV[2]"), 0, 0, keys)
+    wait_until(lambda: resident_mib() < full_mib * 0.85, "jemalloc begins to return the pages")
+
+    fill(client, "new:", keys, 10_000)
+
+    assert resident_mib() < full_mib * 1.05
 
 
 @pytest.mark.extended
