@@ -27,17 +27,6 @@ type process struct {
 	last    lastLines
 }
 
-// environment returns the server's environment. If a variable is repeated, its last value counts.
-func environment() []string {
-	// By default, jemalloc takes new pages rather than split a large free range. A full sync would then need memory for much of the
-	// old data as well as the new. The jemalloc that is bundled with Redis reads the variable with the prefix.
-	const reusePages = "MALLOC_CONF=lg_extent_max_active_fit:32"
-	// DNS lookups block Redis and Sentinel. In case a name is briefly missing from /etc/hosts, make the resolver skip the search
-	// domains and time out quickly.
-	resolver := []string{"LOCALDOMAIN=.", "RES_OPTIONS=ndots:1 timeout:1 attempts:1"}
-	return slices.Concat([]string{reusePages, "JE_" + reusePages}, os.Environ(), resolver)
-}
-
 // launch starts the server in its own process group, so that Pebble's stop signal reaches only the agent. The server's output
 // goes to stdout and to the optional readLog callback.
 func launch(cluster *config.Cluster, readLog func(output string), conf string, options ...string) (*process, error) {
@@ -47,7 +36,9 @@ func launch(cluster *config.Cluster, readLog func(output string), conf string, o
 	child.command.Stdout = &child.last
 	child.command.Stderr = &child.last
 	child.command.WaitDelay = 50 * time.Millisecond
-	child.command.Env = environment()
+	// DNS lookups block Redis and Sentinel. In case a name is briefly missing from /etc/hosts, make the resolver skip the search
+	// domains and time out quickly.
+	child.command.Env = append(image.ServerEnvironment(), "LOCALDOMAIN=.", "RES_OPTIONS=ndots:1 timeout:1 attempts:1")
 	child.command.SysProcAttr = &syscall.SysProcAttr{Setpgid: true, Pdeathsig: syscall.SIGKILL}
 	started := make(chan error)
 	go func() {

@@ -61,3 +61,11 @@ func sumCounters(path string, names ...string) (sum int) {
 	}
 	return sum
 }
+
+// ServerEnvironment returns the environment for a Redis process. The container's own variables come last, and so take precedence.
+func ServerEnvironment() []string {
+	// By default, jemalloc takes new pages rather than split a large free range. New data would then need memory beside the data
+	// that it has just replaced. The jemalloc that is bundled with Redis reads the variable with the prefix.
+	const reusePages = "MALLOC_CONF=lg_extent_max_active_fit:32"
+	return append([]string{reusePages, "JE_" + reusePages}, os.Environ()...)
+}

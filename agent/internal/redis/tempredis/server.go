@@ -17,6 +17,7 @@ import (
 
 	"github.com/redis/go-redis/v9"
 
+	"pod-agent/internal/pod/image"
 	"pod-agent/internal/util/files"
 	"pod-agent/internal/util/poll"
 )
@@ -57,6 +58,7 @@ save ""
 // Start starts the server without waiting for it; see AwaitReady.
 func Start(o Options) (*Server, error) {
 	command := exec.Command(o.Program, "-")
+	command.Env = image.ServerEnvironment()
 	var lines []string
 	for _, path := range o.Modules {
 		lines = append(lines, "loadmodule "+path)
