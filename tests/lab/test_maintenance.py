@@ -10,6 +10,7 @@ import re
 import subprocess
 from collections.abc import Callable, Iterator
 from concurrent.futures import ThreadPoolExecutor, wait
+from datetime import datetime
 from pathlib import Path
 
 import pytest
@@ -275,6 +276,13 @@ def test_pod_deleted_during_paused_refresh_returns_on_new_revision(cluster: Clus
     resume(cluster)
 
 
+def first_eligible_s(cluster: Cluster, unit: str) -> float:
+    """Return the Unix time from which the Redis of a unit's present pod could take over."""
+    log = cluster.model.exec(unit, "redis", ["/charm/bin/pebble", "logs", "-n", "all"]).stdout
+    first, *_ = re.findall(r"(?m)^(\S+)Z .*in sync, and eligible", log)
+    return datetime.fromisoformat(f"{first}+00:00").timestamp()
+
+
 @pytest.mark.long
 def test_drains_during_pause_keep_majority(tmp_path: Path):
     """A recreated pod of the old revision can pass its readiness probe while Redis is down."""
@@ -290,7 +298,8 @@ def test_drains_during_pause_keep_majority(tmp_path: Path):
 
         assert fewest_sentinels(cluster, drain_in_turn) == 2
         wait_for_end_of_refresh(cluster)
-        assert cluster.primary() == UNITS[0]
+        stop = next(h for h in cluster.model.hooks() if (h.unit, h.name) == (UNITS[1], "stop"))
+        assert first_eligible_s(cluster, UNITS[0]) < stop.started
         cluster.until(lambda: differs(budgets(cluster), {BUDGET: 1}))
 
 
