@@ -3,7 +3,9 @@ package quorum
 import (
 	"context"
 	"errors"
+	"io/fs"
 	"strings"
+	"sync/atomic"
 	"testing"
 
 	"pod-agent/internal/config"
@@ -11,12 +13,24 @@ import (
 	"pod-agent/internal/util/files"
 )
 
+// clusterFile stands in for cluster.json. It is atomic, because go-redis repeats a failed dial in the background, after its test.
+var clusterFile atomic.Pointer[config.Cluster]
+
+func TestMain(m *testing.M) {
+	config.Load = func() (*config.Cluster, error) {
+		if c := clusterFile.Load(); c != nil {
+			return c, nil
+		}
+		return nil, fs.ErrNotExist
+	}
+	m.Run()
+}
+
 func TestPortServesAgentsUntilItIsClosed(t *testing.T) {
 	const host = "127.63.82.1" // The port is fixed, so the test has an address of its own.
 	c := &config.Cluster{Host: host, User: "operator", Password: "secret", TLS: config.TLSNever, FailoverQuorum: "on", Limits: config.DefaultLimits}
-	load := config.Load
-	config.Load = func() (*config.Cluster, error) { return c, nil }
-	defer func() { config.Load = load }()
+	clusterFile.Store(c)
+	defer clusterFile.Store(nil)
 
 	port, err := Local.Listen(t.Context(), c, func(ctx context.Context, c *config.Cluster, action, payload string) ([]byte, error) {
 		if verb(action) != verbVote {
