@@ -200,6 +200,7 @@ def test_new_data_reuses_the_pages_of_deleted_data(make_cluster: ClusterFactory,
 
     fill(client, "old:", keys, 10_000)
     full_mib = resident_mib()
+    # The prime factor scatters the order, as a hash table does.
     client.eval(EACH.format("'DEL', 'old:' .. n * 7919 % ARGV[2]"), 0, 0, keys)
     wait_until(lambda: resident_mib() < full_mib * 0.85, "jemalloc begins to return the pages")
 

@@ -84,13 +84,23 @@ UNREACHED = tuple(replace(each, down=each.host == H1) for each in THIRD.sentinel
     [
         (ALONE, H0),
         (with_sentinels(THIRD, h0=replace(THIRD.sentinels[H0], replicas=UNREACHED)), H0),
+        (with_sentinels(ALONE, h0=None), H0),
         (with_sentinels(THIRD, h0=None), H0),
         (THIRD, None),
         (with_sentinels(ALONE, h2=replace(ALONE.sentinels[H2], primary_host=H1)), None),
         (with_sentinels(ALONE, h0=replace(ALONE.sentinels[H0], failing_over=True)), None),
         (all_sentinels(ALONE, others=frozenset({H1, H2, H3})), None),
     ],
-    ids=["lost", "cut off", "missed reply", "healthy", "promoted", "failover", "fourth Sentinel"],
+    ids=[
+        "lost",
+        "cut off",
+        "both silent",
+        "missed reply",
+        "healthy",
+        "promoted",
+        "failover",
+        "fourth Sentinel",
+    ],
 )
 def test_third_unit_resets_sentinel_of_primary_without_replica(
     state: ClusterState, resets: str | None
