@@ -11,10 +11,14 @@ resource "juju_application" "redis" {
 
   config             = var.config
   constraints        = var.constraints
-  resources          = var.resources
   storage_directives = var.storage_directives
   trust              = var.trust
   units              = var.units
+
+  # The provider crashes on an image name without a slash. library/redis is the same image as redis.
+  resources = var.resources == null ? null : {
+    for name, value in var.resources : name => replace(value, "/^[a-z][^/]*$/", "library/$0")
+  }
 
   lifecycle {
     # The provider would destroy the application and its volumes, also after a `juju set-constraints`.

@@ -4,7 +4,11 @@
 """The Terraform module and example, checked against the CC008 standard and charm metadata."""
 
 import functools
+import json
+import os
 import re
+import shutil
+import subprocess
 from pathlib import Path
 from typing import Any
 
@@ -96,6 +100,26 @@ def test_destructive_change_is_ignored_with_warning(name: str):
     (warning,) = named(MODULE, "check")[name]["assert"]
     assert f"juju_application.redis.{name}" in warning["condition"]
     assert f"var.{name}" in warning["condition"]
+
+
+@pytest.mark.skipif(not shutil.which("terraform"), reason="needs terraform")
+@pytest.mark.hooks
+def test_only_short_image_names_get_the_slash_that_the_provider_needs(tmp_path: Path):
+    short = ["redis", "redis:7.2.16", "redis@sha256:0a"]
+    others = ["12", "-1", "valkey/valkey:9", "localhost:32000/redis"]
+    (application,) = resources(MODULE, "juju_application")
+    expression = application["resources"].removeprefix("${").removesuffix("}")
+    given = [None, {each: each for each in short + others}]
+    calls = ", ".join(expression.replace("var.resources", json.dumps(each)) for each in given)
+    printed = subprocess.check_output(
+        ["terraform", "console"],
+        input=f"jsonencode([{calls}])",
+        cwd=tmp_path,
+        env=os.environ | {"CHECKPOINT_DISABLE": "1"},
+        text=True,
+    )
+    wanted = {each: f"library/{each}" for each in short} | {each: each for each in others}
+    assert json.loads(json.loads(printed)) == [None, wanted]
 
 
 @pytest.mark.parametrize("role", ["provides", "requires"])
