@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"path/filepath"
 	"slices"
 	"strconv"
 	"strings"
@@ -101,7 +102,7 @@ at the Unix time TIME in milliseconds.`, showSnapshot},
 	{"own-volume", "USER", `Makes USER the owner of the Redis and Sentinel files on the volume.`, ownVolume},
 	{"read", "FILE", `Prints FILE. The charm runs "read" and "write" as the Redis user, because following that
 user's symlinks as root is unsafe.`, readFile},
-	{"write", "FILE", `Replaces FILE atomically with stdin.`, writeFile},
+	{"write", "FILE", `Replaces FILE atomically with stdin, and syncs it to disk.`, writeFile},
 }
 
 // printJSON prints the result of a command, unless it has failed.
@@ -251,7 +252,10 @@ func writeFile(_ context.Context, arguments []string) error {
 	if err != nil {
 		return err
 	}
-	return files.WriteAtomic(arguments[0], string(text))
+	if err := files.MakeDirDurably(filepath.Dir(arguments[0])); err != nil {
+		return err
+	}
+	return files.WriteDurably(arguments[0], string(text))
 }
 
 // onEvent is Sentinel's notification-script. Its arguments are the event type and description.

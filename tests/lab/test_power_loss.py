@@ -12,6 +12,7 @@ from pathlib import Path
 
 import pytest
 
+from constants import AGENT
 from tests.lab.helpers import quorum
 from tests.lab.helpers.lab_cluster import APP, Cluster
 from trials.clients import checker
@@ -77,6 +78,19 @@ def test_write_confirmed_by_waitaof_survives_power_loss_of_all_units(tmp_path: P
         assert [cluster.ask(u, "redis", exists) for u in cluster.alive()] == [
             [str(len(writes))]
         ] * 3
+
+
+@pytest.mark.long
+def test_mark_of_new_volume_survives_power_loss(tmp_path: Path):
+    """Without its mark, a unit would take its own data for that of another deployment."""
+    with Cluster("new-volume", tmp_path, period_s=None, disks=True) as cluster:
+        unit, path = f"{APP}/0", "/var/lib/redis/new/owner"
+        cluster.form(1)
+        # The kernel may have flushed the real mark by now, so write another in the same way.
+        cluster.model.exec(unit, "redis", [AGENT, "write", path], "mark").check_returncode()
+        with cluster.restarting("redis", unit):
+            cluster.model.cut_power([unit])
+        assert cluster.model.exec(unit, "redis", ["cat", path]).stdout == "mark"
 
 
 def cut_power(cluster: Cluster, already_lost: set[int]) -> tuple[set[int], float]:

@@ -197,7 +197,8 @@ func enableAOF(ctx context.Context, own node.Redis) error {
 	case !info.AOFEnabled:
 		return own.Set(ctx, "appendonly", "yes")
 	case info.HasCompleteAOF() && info.LastAOFRewrite == topology.WriteOK:
-		files.Discard(config.OutdatedMarker)
+		// If a power failure brought the marker back, the next start would delete the AOF.
+		return files.RemoveDurably(config.OutdatedMarker)
 	}
 	return nil
 }

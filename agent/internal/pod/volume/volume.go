@@ -11,6 +11,7 @@ import (
 	"pod-agent/internal/config"
 	"pod-agent/internal/failover/topology"
 	"pod-agent/internal/redis/rdb"
+	"pod-agent/internal/util/errlog"
 	"pod-agent/internal/util/files"
 )
 
@@ -161,7 +162,7 @@ func RemoveOutdatedFiles() { files.Discard(aofDir, legacyAOF, config.Snapshot) }
 func RemoveStaleFiles() {
 	if files.Exists(config.OutdatedMarker) {
 		RemoveOutdatedFiles()
-		files.Discard(config.OutdatedMarker)
+		errlog.Warn(files.RemoveDurably(config.OutdatedMarker), "volume: the marker of outdated files cannot be removed")
 	}
 	files.Discard(globAOFDir("temp-*")...)
 	left, _ := filepath.Glob(config.DataDir + "temp-*") // Only a malformed pattern is an error.

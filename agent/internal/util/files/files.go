@@ -42,6 +42,16 @@ func WriteDurably(path, text string) error {
 	return Sync(filepath.Dir(path))
 }
 
+// MakeDirDurably creates a directory, if it is missing, and fsyncs its parent.
+func MakeDirDurably(path string) error {
+	if err := os.Mkdir(path, 0o700); errors.Is(err, fs.ErrExist) {
+		return nil
+	} else if err != nil {
+		return err
+	}
+	return Sync(filepath.Dir(path))
+}
+
 // RemoveDurably removes a file, if it exists, and fsyncs its directory.
 func RemoveDurably(path string) error {
 	if err := os.Remove(path); errors.Is(err, fs.ErrNotExist) {
