@@ -146,7 +146,7 @@ LONG_core := $(wildcard tests/lab/test_*.py)
 LONG_features := $(LAB) $(addprefix --ignore=,$(LONG_core))
 LONG_components := $(FUNCTIONAL) $(UNIT)
 long: $(setup_done) ## The tests marked long; all take hours (GROUP: see tests/README.md; PART)
-	LAB_COMPILED=1 $(PYTEST) -m long -n 2 $(BY_FILE) $(if $(GROUP),--group=$(GROUP)) \
+	LAB_COMPILED=1 $(PYTEST) -m long -n 2 $(BY_FILE) $(addprefix --group=,$(GROUP)) \
 		$(or $(LONG_$(PART)),$(error PART is core, features or components)) $(ARGS)
 
 long-slice: $(setup_done) ## About ten minutes of the long tests, the next ones with each commit (SLICE)
@@ -269,6 +269,9 @@ bench-archiver: $(setup_done) ## The cost of continuous backup, and the loss wit
 
 pack: $(tools_done) ## Build the charm (BASE=ubuntu@22.04, OUTPUT=folder, TLS_FILES=no)
 	@$(PYTHON_M) scripts.pack $(if $(BASE),--base $(BASE)) $(if $(OUTPUT),--output "$(OUTPUT)") $(TLS_FILES_FLAG)
+
+release-check: $(setup_done) ## The race detector, and the long tests that protect data; about two hours
+	@$(MAKE) --no-print-directory --jobs 1 BIN=$(BIN) race long GROUP="failover backups upgrades"
 
 release: $(tools_done) ## Upload the packed charms to Charmhub (CHANNEL, CHARMCRAFT_AUTH)
 	$(PYTHON_M) scripts.release --channel $(or $(CHANNEL),latest/edge) $(wildcard redis-k8s_*.charm)

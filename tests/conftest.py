@@ -40,7 +40,7 @@ WORKERS = ((0.2, 5), (0.4, 3))
 
 def pytest_addoption(parser: pytest.Parser) -> None:
     parser.addoption("--slice", type=int, help="run only this slice of the selected tests")
-    parser.addoption("--group", choices=GROUPS, help="run only the files of this group")
+    parser.addoption("--group", choices=GROUPS, action="append", help="run only these groups")
     parser.addoption("--record", action="store_true", help="update tests/durations.json")
 
 
@@ -75,9 +75,9 @@ def pytest_configure(config: pytest.Config) -> None:
 
 
 def pytest_ignore_collect(collection_path: Path, config: pytest.Config) -> bool | None:
-    group = config.getoption("group")
-    if group and collection_path.match("test_*.py"):
-        return group_of(str(collection_path.relative_to(config.rootpath))) != group or None
+    groups = config.getoption("group")
+    if groups and collection_path.match("test_*.py"):
+        return group_of(str(collection_path.relative_to(config.rootpath))) not in groups or None
     return None
 
 

@@ -14,6 +14,25 @@ jobs:
   test:
     uses: ./.github/workflows/test.yaml
 
+  check:
+    name: Release check
+    needs: test
+    runs-on: ubuntu-24.04
+    timeout-minutes: 300
+    env:
+      # The lab builds its images from Debian's packages; see lab/README.md.
+      LAB_DEBIAN_MIRROR: ${{ vars.LAB_DEBIAN_MIRROR }}
+    steps:
+      - uses: actions/checkout@v6
+        with:
+          persist-credentials: false
+      # Some of the images come from conda-forge.
+      - uses: mamba-org/setup-micromamba@v2
+        with:
+          micromamba-binary-path: /usr/local/bin/micromamba
+      # Run as root, because Ubuntu restricts unprivileged user namespaces.
+      - run: sudo --preserve-env=LAB_DEBIAN_MIRROR make release-check
+
   pack:
     needs: test
     strategy:
@@ -44,7 +63,7 @@ jobs:
           if-no-files-found: error
 
   release:
-    needs: pack
+    needs: [check, pack]
     # charmcraft copies the image with skopeo 1.6 or newer.
     runs-on: ubuntu-24.04
     timeout-minutes: 30

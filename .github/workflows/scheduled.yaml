@@ -36,6 +36,10 @@ jobs:
       - uses: actions/checkout@v6
         with:
           persist-credentials: false
+      # Some of the images come from conda-forge.
+      - uses: mamba-org/setup-micromamba@v2
+        with:
+          micromamba-binary-path: /usr/local/bin/micromamba
       - run: sudo --preserve-env=LAB_DEBIAN_MIRROR make long PART=${{ matrix.part }}
 
   faults:

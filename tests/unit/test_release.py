@@ -54,9 +54,14 @@ def test_library_is_published_after_charm(calls: Path):
 
 
 def test_workflow_releases_once_on_runner_with_recent_skopeo():
-    (job,) = [each for each in JOBS.values() if "make release" in str(each)]
+    (job,) = [each for each in JOBS.values() if "make release " in str(each)]
     assert job["runs-on"] == "ubuntu-24.04"
     assert "strategy" not in job
+
+
+def test_workflow_releases_only_after_the_release_check():
+    commands = [JOBS[name]["steps"][-1].get("run", "") for name in JOBS["release"]["needs"]]
+    assert any(each.endswith(" make release-check") for each in commands)
 
 
 def test_workflow_packs_every_platform_with_its_python_on_its_architecture():
