@@ -24,6 +24,8 @@ logger = logging.getLogger(__name__)
 
 LIMIT_S = 5.0
 """The default command timeout."""
+_SYNC_LIMIT_S = 30.0
+"""The timeout of a command that waits for the disk."""
 _CONNECT_LIMIT_S = 30.0
 _BLOCK_BYTES = 1 << 20
 NO_ROOM_EXIT_CODE = 75
@@ -60,7 +62,7 @@ class AgentCommands:
         return server.user, server.group
 
     def write_as_user(self, path: str, text: str) -> None:
-        self.order("write", path, run_as=self.server_user(), stdin=text)
+        self.order("write", path, run_as=self.server_user(), stdin=text, limit_s=_SYNC_LIMIT_S)
 
     def ask(self, *words: str, run_as: User | None = None, limit_s: float = LIMIT_S) -> str:
         """Run a command and return its output. The output is not logged: it may hold passwords."""

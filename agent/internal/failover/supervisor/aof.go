@@ -172,7 +172,7 @@ func disableAOF(ctx context.Context, c *config.Cluster, own node.Redis) error {
 	}
 	if err := own.Set(ctx, "appendonly", "no"); err != nil {
 		if !wasMarked {
-			files.Discard(config.OutdatedMarker)
+			err = errlog.Join(err, files.RemoveDurably(config.OutdatedMarker))
 		}
 		return err
 	}

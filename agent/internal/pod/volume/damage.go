@@ -191,6 +191,9 @@ func (v *Volume) Repair() error {
 	if err := copyFrom(last, before-bytes, kept); err != nil {
 		return err
 	}
+	if err := errlog.Join(files.Sync(kept), files.Sync(folder), files.Sync(config.DataDir)); err != nil {
+		return err
+	}
 	if err := os.Truncate(last, before-bytes); err != nil {
 		return err
 	}

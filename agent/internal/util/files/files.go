@@ -44,9 +44,7 @@ func WriteDurably(path, text string) error {
 
 // MakeDirDurably creates a directory, if it is missing, and fsyncs its parent.
 func MakeDirDurably(path string) error {
-	if err := os.Mkdir(path, 0o700); errors.Is(err, fs.ErrExist) {
-		return nil
-	} else if err != nil {
+	if err := os.Mkdir(path, 0o700); err != nil && !errors.Is(err, fs.ErrExist) {
 		return err
 	}
 	return Sync(filepath.Dir(path))
