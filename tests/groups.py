@@ -13,7 +13,8 @@ _PATHS = {
     "standby": r"standby|migration",
     "backups": r"backup|pitr|restore|archiver",
     "upgrades": r"refresh|rollback|versions|image|charmhub|maintenance|drains|stranded|test_base",
-    "failover": r"failover|test_failures|quorum|fault|mixed|agent|volume|aof|power|scal|copy|dns",
+    "failover": r"failover|test_failures|quorum|fault|mixed|agent|scal|dns"
+    r"|volume|aof|power|copy|copies|foreign",
     "operations": r"",
 }
 """A file belongs to the first group whose pattern is found in its path."""
