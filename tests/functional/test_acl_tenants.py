@@ -112,8 +112,8 @@ def test_no_prefix_grants_internal_channel(node: Node, user: str):
     prefix = OVERLAPPING[user].removesuffix("*")
     assert dry_run(admin, f"GET {prefix}key", user) == "OK"
     # A prefix inside an internal namespace grants no channels at all.
-    is_allowed = dry_run(admin, f"SUBSCRIBE {prefix}news", user) == "OK"
-    assert is_allowed is (user != "relation-3-own")
+    for command in (f"SUBSCRIBE {prefix}news", f"PSUBSCRIBE {prefix}*"):
+        assert (dry_run(admin, command, user) == "OK") is (user != "relation-3-own"), command
 
 
 def test_tenant_may_ask_sentinel_for_topology(node: Node):

@@ -354,8 +354,8 @@ class Credentials(Value):
 # cached scripts are shared by all clients, so no client may run FUNCTION or SCRIPT FLUSH.
 #
 # Redis ACLs cannot deny individual channels. So clients get patterns that match every channel
-# except the internal channels of Sentinel and the charm. PSUBSCRIBE needs access to all channels,
-# so users without a key prefix get that access for PSUBSCRIBE only. This is safe, because the
+# except the internal channels of Sentinel and the charm. PSUBSCRIBE needs its exact pattern in
+# the ACL, so a selector allows the original pattern for PSUBSCRIBE only. This is safe, because the
 # internal channels carry no secrets.
 
 CLUSTER_CHANNELS = ("__s", c.HANDOVER_CHANNEL.partition(":")[0] + ":")
@@ -385,6 +385,11 @@ def channels(prefix: str) -> tuple[str, ...]:
     return tuple(_patterns_excluding(own, prefix)) if own else (f"{prefix}*",)
 
 
+def is_narrowed(asked: str, granted: Collection[str]) -> bool:
+    """Whether a channel pattern was rewritten, so that PSUBSCRIBE needs a selector for it."""
+    return bool(granted) and asked not in granted
+
+
 _SHARED = ("-function", "-script|flush", "-script|kill", "-script|debug")
 LIMITS = ("-@admin", "-@dangerous", *_SHARED)
 """Restrictions appended to all custom rules."""
@@ -407,9 +412,11 @@ def prefix(resource: str) -> str:
 
 def rules(resource: str) -> dict[str, str]:
     start = prefix(resource)
-    allowed = " ".join(f"&{pattern}" for pattern in channels(start))
-    more = "-randomkey" if start else f"{_WITH_ALL_KEYS} (&* +psubscribe)"
-    words = ("resetchannels", f"~{start}*", allowed, _COMMANDS, more)
+    patterns = channels(start)
+    allowed = " ".join(f"&{pattern}" for pattern in patterns)
+    more = "-randomkey" if start else _WITH_ALL_KEYS
+    selector = f"(&{start}* +psubscribe)" if is_narrowed(f"{start}*", patterns) else ""
+    words = ("resetchannels", f"~{start}*", allowed, _COMMANDS, more, selector)
     return {c.REDIS: " ".join(word for word in words if word), c.SENTINEL: SENTINEL_CLIENT_RULES}
 
 

@@ -202,8 +202,7 @@ def _narrowed_subscriptions(words: Sequence[str]) -> list[str]:
     """
     if not allows(words, _PSUBSCRIBE):
         return []
-    given = {word: [*_channels([word])] for word in words}
-    return [word for word, patterns in given.items() if patterns and word not in patterns]
+    return [word for word in words if acl.is_narrowed(word, [*_channels([word])])]
 
 
 def _limited(words: Sequence[str], always: Sequence[str]) -> list[str]:
