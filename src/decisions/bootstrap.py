@@ -10,7 +10,7 @@ import messages
 from core import steps as s
 from core.state import ClusterState
 from core.values.nodes import SentinelView
-from core.values.pod import ContainerView, Mark
+from core.values.pod import ContainerView
 from decisions import (
     disk_space,
     failover,
@@ -88,9 +88,8 @@ def workload_steps(state: ClusterState) -> Iterator[s.Step]:
         return
     if foreign_data.holds_servers(state):
         return
-    # No server may run under another deployment's mark. Writing sentinel.conf replaces that mark,
-    # but can fail, so the servers start in the next pass.
-    may_start = state.volume.mark is not Mark.OTHER
+    # The mark is written with sentinel.conf. That can fail, so the servers start in the next pass.
+    may_start = not foreign_data.needs_mark(state)
     if _can_run(state, c.SENTINEL):
         if not state.pod.sentinel.current:
             yield s.WriteFiles(c.SENTINEL)

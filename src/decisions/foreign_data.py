@@ -19,11 +19,15 @@ from core.values.pod import Mark
 from decisions import tls_rollout, upgrade
 
 
+def needs_mark(state: ClusterState) -> bool:
+    """Whether data on this unit's volume counts as foreign until the unit has written its mark."""
+    mark, is_first = state.volume.mark, state.host in state.foreign_data.first_units
+    return mark is Mark.OTHER or (mark is Mark.NONE and is_first)
+
+
 def is_foreign(state: ClusterState) -> bool:
     """Whether this unit's volume has data that this deployment did not write."""
-    volume, is_first = state.volume, state.host in state.foreign_data.first_units
-    is_unknown = volume.mark is Mark.OTHER or (volume.mark is Mark.NONE and is_first)
-    return is_unknown and bool(volume.data_time)
+    return needs_mark(state) and bool(state.volume.data_time)
 
 
 def holds_servers(state: ClusterState) -> bool:

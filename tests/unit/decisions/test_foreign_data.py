@@ -78,6 +78,12 @@ def test_redis_does_not_start_before_sentinel_has_replaced_another_mark():
     assert not starts(state.with_volume(mark=Mark.OTHER))
 
 
+def test_redis_of_first_unit_does_not_start_before_the_volume_has_a_mark():
+    state = bootstrapping(pod=PodView(redis=READY), foreign_data=ForeignDataView((H0,)))
+    assert starts(state.with_volume(mark=Mark.OWN))
+    assert not starts(state.with_volume(mark=Mark.NONE))
+
+
 @pytest.mark.parametrize(
     ("state", "left"),
     [
