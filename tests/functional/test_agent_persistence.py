@@ -91,6 +91,19 @@ def test_stale_files_are_not_loaded_after_running_without_persistence(
 
 
 @pytest.mark.extended
+def test_redis_does_not_start_while_marker_of_outdated_files_cannot_be_removed(node: Node):
+    """The next start would delete whatever Redis had written."""
+    node.kill("redis")
+    obstacle = node.host_path(c.OUTDATED) / "obstacle"
+    obstacle.mkdir(parents=True)
+    node.clear_logs()
+    node.start_redis()
+    wait_for_log(node, "the marker of outdated files cannot be removed")
+    obstacle.rmdir()
+    wait_until(lambda: not obstacle.parent.exists(), "the agent tries again")
+
+
+@pytest.mark.extended
 def test_existing_aof_is_loaded_before_persistence_is_disabled(node: Node):
     """The persistence option changes while Redis is down."""
     node.cluster.write(node.host, "before")

@@ -27,7 +27,9 @@ import (
 // examineVolume checks whether this server can load the data on the volume. crashed is the previous Redis process, if it exited
 // before it had loaded that data.
 func (l *loop) examineVolume(crashed *process) (err error) {
-	volume.RemoveStaleFiles()
+	if err := volume.RemoveStaleFiles(); err != nil {
+		return err
+	}
 	if err := volume.ExposeLostManifest(); err != nil {
 		return fmt.Errorf("the append-only file has no manifest: %w", err)
 	}

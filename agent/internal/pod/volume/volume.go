@@ -2,6 +2,7 @@
 package volume
 
 import (
+	"fmt"
 	"log/slog"
 	"os"
 	"path/filepath"
@@ -11,7 +12,6 @@ import (
 	"pod-agent/internal/config"
 	"pod-agent/internal/failover/topology"
 	"pod-agent/internal/redis/rdb"
-	"pod-agent/internal/util/errlog"
 	"pod-agent/internal/util/files"
 )
 
@@ -73,7 +73,7 @@ func FlushAOF() error {
 }
 
 // MarkOutdated records that the AOF and RDB files are stale. RemoveStaleFiles later deletes them, so that Redis does not load them.
-func MarkOutdated() error { return os.WriteFile(config.OutdatedMarker, nil, 0o600) }
+func MarkOutdated() error { return files.WriteDurably(config.OutdatedMarker, "") }
 
 func globAOFDir(pattern string) []string {
 	found, _ := filepath.Glob(aofDir + "/" + pattern) // Only a malformed pattern is an error.
@@ -159,14 +159,18 @@ func RemoveOutdatedFiles() { files.Discard(aofDir, legacyAOF, config.Snapshot) }
 
 // RemoveStaleFiles removes the AOF and RDB files if MarkOutdated was called, so that Redis does not load old data. It also removes
 // the temp-* files left by a killed Redis, each of which can be as large as the dataset.
-func RemoveStaleFiles() {
+func RemoveStaleFiles() error {
 	if files.Exists(config.OutdatedMarker) {
 		RemoveOutdatedFiles()
-		errlog.Warn(files.RemoveDurably(config.OutdatedMarker), "volume: the marker of outdated files cannot be removed")
+		// If the marker stayed, the next start would delete what Redis is about to write.
+		if err := files.RemoveDurably(config.OutdatedMarker); err != nil {
+			return fmt.Errorf("the marker of outdated files cannot be removed: %w", err)
+		}
 	}
 	files.Discard(globAOFDir("temp-*")...)
 	left, _ := filepath.Glob(config.DataDir + "temp-*") // Only a malformed pattern is an error.
 	files.Discard(left...)
+	return nil
 }
 
 // ExposeLostManifest writes an empty AOF manifest if the manifest is missing but the AOF files contain data. Redis then refuses to
