@@ -69,10 +69,7 @@ func markOldData(ctx context.Context, c *config.Cluster, primary node.Redis) (st
 
 // recordMark saves the marker's name in markFile. The marker is an empty Redis function that identifies the pre-restore data.
 // recordMark runs just before the last block of the backup is sent. So if markFile is empty, Redis never got the whole backup.
-func recordMark(name string) error {
-	return errlog.Join(
-		files.WriteAtomic(markFile, name), files.Sync(markFile), files.Sync(config.RestoreState), files.Sync(config.DataDir))
-}
+func recordMark(name string) error { return files.WriteDurably(markFile, name) }
 
 // readMark returns the name of the restore marker function, or "" if there is none.
 func readMark(ctx context.Context, c *config.Cluster, server node.Redis) (string, error) {

@@ -6,6 +6,7 @@ import (
 	"log/slog"
 	"net"
 	"os"
+	"path/filepath"
 	"regexp"
 	"strconv"
 	"strings"
@@ -29,13 +30,21 @@ func writeSentinelConf(ctx context.Context, c *config.Cluster) (path string, err
 	// Valkey 9 quotes some values. None of those that are kept needs quotes.
 	before = strings.ReplaceAll(before, `"`, "")
 	text := mergeSentinelConf(c, string(base), dropAbandonedPromotion(ctx, c, before))
-	if err = files.WriteAtomic(config.SentinelConf, text); err == nil {
+	if err = saveSentinelConf(text); err == nil {
 		files.Discard(config.SentinelFallback)
 		return config.SentinelConf, nil
 	}
 	// The volume may be full.
 	errlog.Warn(err, "sentinel: its state cannot be saved on the volume; using a file outside it")
 	return config.SentinelFallback, files.WriteAtomic(config.SentinelFallback, text)
+}
+
+// saveSentinelConf syncs the file, as Sentinel does. After a power failure it must still have Sentinel's ID and epoch.
+func saveSentinelConf(text string) error {
+	if err := files.MakeDirDurably(filepath.Dir(config.SentinelConf)); err != nil {
+		return err
+	}
+	return files.WriteDurably(config.SentinelConf, text)
 }
 
 var savedEpoch = regexp.MustCompile(`(?m)^sentinel config-epoch \S+ ([1-9]\d{0,17})\n`)
@@ -79,7 +88,7 @@ func dropRefusedLine(output []string) error {
 		}
 		// Do not log the line, which may contain a password.
 		slog.Warn("sentinel: the line that it refuses is removed from its saved state")
-		return files.WriteAtomic(config.SentinelConf, strings.Replace(text, strings.TrimSuffix(quoted, "'")+"\n", "", 1))
+		return saveSentinelConf(strings.Replace(text, strings.TrimSuffix(quoted, "'")+"\n", "", 1))
 	}
 	return nil
 }

@@ -60,11 +60,11 @@ func RemoveDurably(path string) error {
 	return Sync(filepath.Dir(path))
 }
 
-// WriteReport atomically writes a JSON report for the charm. Reports are best effort, so errors are only logged.
+// WriteReport durably writes a JSON report for the charm, which the agent also reads after a restart. Errors are only logged.
 func WriteReport(path string, report any) {
 	text, err := json.Marshal(report)
 	if err == nil {
-		err = WriteAtomic(path, string(text))
+		err = WriteDurably(path, string(text))
 	}
 	failures.Record(err, "files: a report cannot be written for the charm", "path", path)
 }
