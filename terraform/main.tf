@@ -17,7 +17,7 @@ resource "juju_application" "redis" {
 
   # The provider crashes on an image name without a slash. library/redis is the same image as redis.
   resources = var.resources == null ? null : {
-    for name, value in var.resources : name => replace(value, "/^[a-z][^/]*$/", "library/$0")
+    for name, value in var.resources : name => value == null ? null : replace(value, "/^[a-z][^/]*$/", "library/$0")
   }
 
   lifecycle {

@@ -109,7 +109,7 @@ def test_only_short_image_names_get_the_slash_that_the_provider_needs(tmp_path: 
     others = ["12", "-1", "valkey/valkey:9", "localhost:32000/redis"]
     (application,) = resources(MODULE, "juju_application")
     expression = application["resources"].removeprefix("${").removesuffix("}")
-    given = [None, {each: each for each in short + others}]
+    given = [None, {"unset": None}, {each: each for each in short + others}]
     calls = ", ".join(expression.replace("var.resources", json.dumps(each)) for each in given)
     printed = subprocess.check_output(
         ["terraform", "console"],
@@ -119,7 +119,7 @@ def test_only_short_image_names_get_the_slash_that_the_provider_needs(tmp_path: 
         text=True,
     )
     wanted = {each: f"library/{each}" for each in short} | {each: each for each in others}
-    assert json.loads(json.loads(printed)) == [None, wanted]
+    assert json.loads(json.loads(printed)) == [None, {"unset": None}, wanted]
 
 
 @pytest.mark.parametrize("role", ["provides", "requires"])
