@@ -17,7 +17,11 @@ jobs:
       - uses: actions/checkout@v6
         with:
           persist-credentials: false
+      - uses: hashicorp/setup-terraform@v3
+        with:
+          terraform_wrapper: false
       - run: make check
+      - run: make unit ARGS=tests/unit/test_terraform.py
 
   lab:
     name: Functional and lab tests
@@ -32,11 +36,6 @@ jobs:
           persist-credentials: false
           # The number of commits chooses the slice.
           fetch-depth: 0
-      - uses: hashicorp/setup-terraform@v3
-        with:
-          terraform_wrapper: false
-      # sudo resets PATH.
-      - run: sudo ln -sf "$(command -v terraform)" /usr/local/bin/terraform
       # Run as root, because Ubuntu restricts unprivileged user namespaces.
       - run: sudo --preserve-env=LAB_DEBIAN_MIRROR make test extended long-slice
 
