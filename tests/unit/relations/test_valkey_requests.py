@@ -141,7 +141,9 @@ def test_acl_limits_keys_and_channels_to_prefix(resource: str, keys_and_channels
     rules = acl.rules(resource)["redis"]
     words = [word for word in rules.split() if word[0] in "~&"]
     assert words == keys_and_channels.split()
-    assert "psubscribe" not in rules and "-randomkey" in rules.split()
+    root, _, selector = rules.partition(" (")
+    assert "psubscribe" not in root and "-randomkey" in root.split()
+    assert selector == (f"&{resource}* +psubscribe)" if "[^" in keys_and_channels else "")
     user = acl.User("relation-1-a", "an application", acl.rules(resource))
     assert user.serves(resource) and not user.serves("another")
 
