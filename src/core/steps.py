@@ -61,6 +61,7 @@ class WriteFiles(Step):
 class WriteSentinelConf(Step):
     """Write this unit's initial ``sentinel.conf``, replacing any left by another application."""
 
+    needs_next_pass = True
     primary: str
 
 

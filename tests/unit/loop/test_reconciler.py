@@ -24,7 +24,7 @@ from core.steps import (
 from core.triggers import Departure, Routine, Stop, Switchover, Trigger
 from core.values import redis_interface
 from core.values.failover_quorum import Activation, QuorumView
-from core.values.pod import ContainerView
+from core.values.pod import ContainerView, Mark
 from core.values.redis_interface import Client
 from errors import WorkloadError
 from loop import reconciler
@@ -229,6 +229,15 @@ def test_hook_that_installs_agent_starts_redis_even_if_time_budget_is_spent(stat
     assert StartService(c.REDIS, c.REDIS) in next_decision(first.loop, installed, LATE_S).act
     # An installation that keeps failing does not hold the hook.
     assert next_decision(first.loop, new, LATE_S).outcome is Outcome.END
+
+
+def test_hook_that_marks_volume_starts_redis_even_if_time_budget_is_spent():
+    stopped = ContainerView(ready=True)
+    marked = with_redis(at_rest(), h0=None).with_pod(redis=stopped, sentinel=stopped)
+    unmarked = marked.with_volume(mark=Mark.OTHER, has_sentinel_conf=False)
+    first = next_decision(INITIAL, unmarked, LATE_S)
+    assert StartService(c.REDIS, c.REDIS) not in first.act
+    assert StartService(c.REDIS, c.REDIS) in next_decision(first.loop, marked, LATE_S).act
 
 
 @pytest.mark.parametrize("trigger", [Stop(), Routine()])
