@@ -29,7 +29,7 @@ type Status struct {
 }
 
 // save writes the status. Errors are only logged, so that they do not fail the restore.
-func (s Status) save() { files.WriteReport(config.RestoreState, s) }
+func (s Status) save() { files.WriteReportDurably(config.RestoreState, s) }
 
 // advanceStatus changes the restore's phase from `from` to `to`. It does nothing if the restore is in any other phase.
 func advanceStatus(from, to Phase, cause string) {

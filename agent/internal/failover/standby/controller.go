@@ -132,7 +132,7 @@ func (f *Controller) invalidateReport() {
 	if report := f.lastReport(); report.ID != "" {
 		report.ID = ""
 		f.setReport(report)
-		files.WriteReport(config.SourceReport, report)
+		files.WriteReportDurably(config.SourceReport, report)
 	}
 }
 
@@ -143,7 +143,12 @@ func (f *Controller) publish(report Report) {
 	if report == before {
 		return
 	}
-	files.WriteReport(config.SourceReport, report)
+	// The report changes with every poll, and a slow volume would delay the next one. So sync only what cannot be observed again.
+	if report.Failure != "" || report.StandbyEpoch != before.StandbyEpoch || report.Known.ReplID != before.Known.ReplID {
+		files.WriteReportDurably(config.SourceReport, report)
+	} else {
+		files.WriteReport(config.SourceReport, report)
+	}
 	if report.Link != before.Link && report.StandbyEpoch != 0 {
 		slog.Info("source: the link is "+string(report.Link), "term", report.StandbyEpoch)
 	}

@@ -12,6 +12,7 @@ import (
 	"pod-agent/internal/config"
 	"pod-agent/internal/failover/topology"
 	"pod-agent/internal/redis/rdb"
+	"pod-agent/internal/util/errlog"
 	"pod-agent/internal/util/files"
 )
 
@@ -73,7 +74,14 @@ func FlushAOF() error {
 }
 
 // MarkOutdated records that the AOF and RDB files are stale. RemoveStaleFiles later deletes them, so that Redis does not load them.
-func MarkOutdated() error { return files.WriteDurably(config.OutdatedMarker, "") }
+func MarkOutdated() error {
+	if err := os.WriteFile(config.OutdatedMarker, nil, 0o600); err != nil {
+		return err
+	}
+	// Redis without persistence must run even on a volume whose fsync fails.
+	errlog.Warn(files.Sync(config.DataDir), "volume: the marker of outdated files cannot be synced")
+	return nil
+}
 
 func globAOFDir(pattern string) []string {
 	found, _ := filepath.Glob(aofDir + "/" + pattern) // Only a malformed pattern is an error.

@@ -60,11 +60,16 @@ func RemoveDurably(path string) error {
 	return Sync(filepath.Dir(path))
 }
 
-// WriteReport durably writes a JSON report for the charm, which the agent also reads after a restart. Errors are only logged.
-func WriteReport(path string, report any) {
+// WriteReport atomically writes a JSON report for the charm. Reports are best effort, so errors are only logged.
+func WriteReport(path string, report any) { writeReport(WriteAtomic, path, report) }
+
+// WriteReportDurably is like WriteReport, for a report that must survive a power failure.
+func WriteReportDurably(path string, report any) { writeReport(WriteDurably, path, report) }
+
+func writeReport(write func(path, text string) error, path string, report any) {
 	text, err := json.Marshal(report)
 	if err == nil {
-		err = WriteDurably(path, string(text))
+		err = write(path, string(text))
 	}
 	failures.Record(err, "files: a report cannot be written for the charm", "path", path)
 }
