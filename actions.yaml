@@ -8,7 +8,7 @@ status:
   description: |
     Show all units of the application, as a table and as JSON: role, replication link, lag, memory,
     version, and the state of each Sentinel. If the primary refuses writes, show why. Also show the
-    progress of each full sync, the statuses in full, the unmet items of the production checklist, this
+    progress of each full sync, the statuses in full, advice from the production checklist, this
     unit's charm version, and with trust how to roll back a refresh. Runs on any unit and changes
     nothing.
   additionalProperties: false
