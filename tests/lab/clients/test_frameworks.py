@@ -131,7 +131,10 @@ def test_default_clients_survive_switchovers(cluster: Cluster, tmp_path: Path):
             with keeping_busy(cluster, clients):
                 switch_over(cluster)
             wait_until_served(cluster, clients, f"switchover {number}")
-        assert {c.name for c in clients if c.errors()} <= {"rq"}
+        errors = {c.name: c.errors() for c in clients if c.errors()}
+        # Its default timeout of 1 s can be shorter than the pause of a switchover.
+        assert all("Waited 1.0 seconds" in each for each in errors.pop("action-cable", []))
+        assert errors.keys() <= {"rq"}
 
 
 def test_idle_default_workers_survive_refresh_and_forced_deletion(
@@ -151,8 +154,10 @@ def test_idle_default_workers_survive_refresh_and_forced_deletion(
 
 def test_clients_with_documented_settings_survive_dead_node(cluster: Cluster, tmp_path: Path):
     with running(cluster, tmp_path, FRAMEWORKS, DEAD_NODE_SETTINGS="1") as clients:
-        switch_over(cluster)
+        with keeping_busy(cluster, clients):
+            switch_over(cluster)
         wait_until_served(cluster, clients, "a switchover")
+        assert {c.name for c in clients if c.errors()} <= {"rq"}
         # The node's network fails first, so clients get no TCP reset.
         with keeping_busy(cluster, clients):
             delete_primary(cluster, graceful=False, hold_s=AWAY_S)
