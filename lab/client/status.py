@@ -102,6 +102,10 @@ class StatusQueries(Connection):
         """Return the lines of the debug log after the first ``since``."""
         return self._request("log", since=since, timeout_s=0.0)["lines"]
 
+    def logged_errors(self, since: int = 0) -> list[str]:
+        """Like ``log``, but only the lines of level ERROR. A warning may quote that word."""
+        return [line for line in self.log(since) if line.split()[2:3] == ["ERROR"]]
+
     def follow_log(self, since: int, timeout_s: float) -> tuple[list[str], int]:
         """Wait for log lines after offset ``since``; return them and the next offset."""
         answer = self._request("log", since=since, timeout_s=timeout_s)

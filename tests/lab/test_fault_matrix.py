@@ -122,8 +122,7 @@ def test_fault_loses_no_write_and_cluster_recovers(
     wait_until_clear(lambda: recorded_primary_mismatch(cluster), RECORD_LIMIT_S)
     if name in (*RESTARTED, *FAILOVERS):
         assert sum(map(bool, logs.starts().values())) >= RESTARTED.get(name, 0)
-        log = cluster.model.log(logs.lines)
-        assert [line for line in log if line.split()[2:3] == ["ERROR"]] == []
+        assert cluster.model.logged_errors(logs.lines) == []
 
 
 @pytest.mark.long

@@ -69,8 +69,7 @@ def test_integration_tests_pass_with_jubilant_on_lab(tmp_path: Path):
         output, _ = process.communicate(timeout=LIMIT_S)
         assert process.returncode == 0, output[-20000:]
         assert " passed" in output and "skipped" not in output, output
-        log = [line for line in model.log() if " ERROR " in line]
-        assert log == []
+        assert model.logged_errors() == []
     finally:
         model.destroy()
     assert sandbox.leftovers(model.dir) == []

@@ -273,15 +273,10 @@ class Cluster(cluster.Cluster):
 
     def errors(self) -> list[str]:
         """Return the logged errors that fail a test."""
-        lines = self.logged_errors()
+        lines = self.model.logged_errors()
         return [
             each for each in lines if not self._hook_errors_only or "juju.worker.uniter" in each
         ]
-
-    def logged_errors(self) -> list[str]:
-        """Return the ERROR lines of the Juju log."""
-        # Match the level column, because a warning may quote an "ERROR" from Juju.
-        return [line for line in self.model.log() if line.split()[2:3] == ["ERROR"]]
 
     def switch_to(self, unit: str) -> None:
         """Make a unit the primary."""

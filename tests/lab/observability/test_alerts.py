@@ -62,7 +62,7 @@ def wait_until_no_alerts(cluster: Cluster, found: Prometheus) -> None:
     # A fault may have replaced all units.
     cluster.until(lambda: cluster.health_problems(3), FORMING_LIMIT_S, STABLE_S, tick=True)
     cluster.until(lambda: sorted(found.alerts()))
-    assert cluster.logged_errors() == []
+    assert cluster.model.logged_errors() == []
 
 
 def test_healthy_cluster_is_scraped_without_alerts(cluster: Cluster, prom: Prometheus):
