@@ -47,6 +47,16 @@ def run(cluster: Cluster, name: str, units: int, folder: Path) -> Trial:
     return trial.Measured(cluster).run(FAULTS[name].round(units, 1), folder / f"{name}-{units}")
 
 
+def primary_changes(logs: LogMarks) -> str:
+    """Return what the containers have logged about handovers and failovers."""
+    return "\n".join(
+        f"{path.parent.name}: {line}"
+        for path, text in logs.printed()
+        for line in text.decode(errors="replace").splitlines()
+        if any(word in line for word in ("handover:", "eligible", "sdown", "tilt", "+switch"))
+    )
+
+
 def recorded_primary_mismatch(cluster: Cluster) -> list[str]:
     """Return a problem unless the peer databag names the primary."""
     bags = cluster.model.databags(APP)
@@ -117,7 +127,8 @@ def test_fault_loses_no_write_and_cluster_recovers(
     assert result.settled_s is not None
     assert result.gap_s < MAX_GAP_S
     assert result.reads > 0
-    assert (name in FAILOVERS) <= result.moves <= MAX_PRIMARY_CHANGES.get(name, result.moves)
+    most = MAX_PRIMARY_CHANGES.get(name, result.moves)
+    assert (name in FAILOVERS) <= result.moves <= most, primary_changes(logs)
     assert not list(tmp_path.iterdir())
     wait_until_clear(lambda: recorded_primary_mismatch(cluster), RECORD_LIMIT_S)
     if name in (*RESTARTED, *FAILOVERS):
