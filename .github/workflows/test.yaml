@@ -21,7 +21,7 @@ jobs:
         with:
           terraform_wrapper: false
       - run: make check
-      - run: make unit ARGS=tests/unit/test_terraform.py
+      - run: make unit UNIT=tests/unit/test_terraform.py
 
   lab:
     name: Functional and lab tests
