@@ -143,7 +143,7 @@ func (f *Controller) publish(report Report) {
 	if report == before {
 		return
 	}
-	// The report changes with every poll, and a slow volume would delay the next one. So sync only what cannot be observed again.
+	// The report changes with every poll, and a slow volume would delay the next one. So times and offsets alone are not synced.
 	if report.Failure != "" || report.StandbyEpoch != before.StandbyEpoch || report.Known.ReplID != before.Known.ReplID {
 		files.WriteReportDurably(config.SourceReport, report)
 	} else {
