@@ -18,8 +18,9 @@ from trials.logs import LogMarks
 pytestmark = pytest.mark.real_timing
 
 SIZE_MB = 5
-MAX_PRIMARY_CHANGES = {"refresh": 2, "slow-refresh": 4}
-"""Maximum primary changes per fault: a refresh can replace the new primary's pod too."""
+MAX_PRIMARY_CHANGES = {"refresh": 2, "slow-refresh": 2 + 3}
+"""Maximum primary changes per fault: a refresh can replace the new primary's pod too. The second
+refresh of slow-refresh begins before unit 0 is eligible again, so unit 2 hands over to unit 1."""
 MAX_GAP_S = 60.0
 """A loose bound, because timings on a busy machine are unreliable."""
 RECORD_LIMIT_S = 60.0
