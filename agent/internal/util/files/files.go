@@ -2,6 +2,7 @@
 package files
 
 import (
+	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -61,17 +62,23 @@ func RemoveDurably(path string) error {
 }
 
 // WriteReport atomically writes a JSON report for the charm. Reports are best effort, so errors are only logged.
-func WriteReport(path string, report any) { writeReport(WriteAtomic, path, report) }
-
-// WriteReportDurably is like WriteReport, for a report that must survive a power failure.
-func WriteReportDurably(path string, report any) { writeReport(WriteDurably, path, report) }
-
-func writeReport(write func(path, text string) error, path string, report any) {
+func WriteReport(path string, report any) {
 	text, err := json.Marshal(report)
 	if err == nil {
-		err = write(path, string(text))
+		err = WriteAtomic(path, string(text))
 	}
 	failures.Record(err, "files: a report cannot be written for the charm", "path", path)
+}
+
+// WriteReportDurably is like WriteReport, for a report that must survive a power failure. If fsync fails, the charm still gets it.
+func WriteReportDurably(path string, report any) {
+	text, err := json.Marshal(report)
+	if err == nil {
+		if err = WriteDurably(path, string(text)); err != nil {
+			err = cmp.Or(WriteAtomic(path, string(text)), err)
+		}
+	}
+	failures.Record(err, "files: a report cannot be saved to disk", "path", path)
 }
 
 // ReadIfExists returns the content of a file, or "" if it does not exist.

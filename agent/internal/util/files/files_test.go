@@ -2,6 +2,8 @@ package files
 
 import (
 	"math"
+	"os"
+	"path/filepath"
 	"testing"
 )
 
@@ -21,5 +23,17 @@ func TestSpaceOfAnElasticVolumeLeavesRoomForSums(t *testing.T) {
 		if got := blockBytes(each.blocks, each.blockSize); got != each.want {
 			t.Errorf("%s: %d bytes, want %d", each.name, got, each.want)
 		}
+	}
+}
+
+func TestReportIsPublishedEvenIfFsyncFails(t *testing.T) {
+	path := filepath.Join(t.TempDir(), "report")
+	// The null device accepts writes, and refuses fdatasync.
+	if err := os.Symlink(os.DevNull, path+".new"); err != nil {
+		t.Fatal(err)
+	}
+	WriteReportDurably(path, "failed")
+	if !Exists(path) {
+		t.Error("the report was not renamed into place")
 	}
 }
