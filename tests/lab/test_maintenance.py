@@ -351,7 +351,9 @@ def test_rollback_is_offered_only_while_primary_has_old_rdb_format(tmp_path: Pat
         assert cluster.primary() == units[2]
         cluster.wait_for_status(units[2], "active", ROLLBACK_HINT)
 
-        # Only refreshed units are left to take over.
+        # Only refreshed units are left to take over. A restart alone can be too quick for that.
+        cluster.model.freeze(units[2], "redis")
+        assert cluster.primary() != units[2]
         cluster.model.oom(units[2], "redis")
         cluster.wait_for_status(units[2], "blocked", "cannot read the data of the")
         cluster.wait_for_status(APP, "blocked", "paused, 3 of 4 pods")
