@@ -132,7 +132,7 @@ def test_default_clients_survive_switchovers(cluster: Cluster, tmp_path: Path):
                 switch_over(cluster)
             wait_until_served(cluster, clients, f"switchover {number}")
         errors = {c.name: c.errors() for c in clients if c.errors()}
-        # Its default timeout of 1 s can be shorter than the pause of a switchover.
+        # Action Cable's default timeout of 1 s can be shorter than the pause of a switchover.
         assert all("Waited 1.0 seconds" in each for each in errors.pop("action-cable", []))
         assert errors.keys() <= {"rq"}
 
