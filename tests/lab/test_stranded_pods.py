@@ -63,6 +63,37 @@ def test_refresh_completes_although_most_old_pods_run_no_server(
     cluster.settle()
 
 
+@pytest.mark.parametrize("is_trusted", [False, True])
+def test_last_old_pod_is_replaced_while_the_new_pods_wait_for_its_data(
+    make_cluster: Callable[..., Cluster], is_trusted: bool
+):
+    cluster = make_cluster(3, config={"failover-quorum": True})
+    model = cluster.model
+    quorum.wait_until_in_effect(cluster)
+    assert cluster.primary() == f"{APP}/0"
+    # The agents must not act until only the primary's pod is left.
+    model.settings({"kube_api": "off"})
+    for unit in cluster.alive():
+        model.kill_pod(unit, hold_s=3600)
+    set_partition(cluster, 1)
+    model.refresh(APP, cluster.charm)
+    model.return_pod(f"{APP}/0")
+    wait_for_stopped_uniters(cluster, 1)
+    # The old pod starts before the new ones, also by Kubernetes' times in whole seconds.
+    time.sleep(1)
+    for number in (1, 2):
+        model.return_pod(f"{APP}/{number}")
+    for number in (1, 2):
+        cluster.wait_for_status(f"{APP}/{number}", "waiting", "is down")
+    stranded = cluster.pod_ids(0)
+
+    set_partition(cluster, 0)
+    model.trust(APP, trusted=is_trusted)
+    model.settings({"kube_api": "ok"})
+    wait_until(lambda: cluster.pod_ids(0) != stranded, "the pod is replaced", LIMIT_S)
+    cluster.settle()
+
+
 def test_old_pod_without_hooks_is_replaced_only_once_its_redis_is_gone(
     make_cluster: Callable[..., Cluster],
 ):

@@ -40,6 +40,20 @@ func hasLostPlan(pod kube.Pod, began time.Time) bool {
 	return !pod.IsRunningSince(redisContainer, began)
 }
 
+// startWindow is how long before the first new pod an old pod may have started, and still have run no hook. The new pod is
+// created only when its predecessor has stopped, and a uniter takes time to start.
+const startWindow = 5 * time.Minute
+
+// mayBeStranded reports whether an old pod has no Redis, and probably no uniter. A pod that has run no hook has no agent to set
+// noHooksLabel, so a recent pod without any server counts too. Pods that have run longer do not: a firewall can refuse connections.
+func mayBeStranded(pod kube.Pod, began time.Time, query func() probe) bool {
+	if !hasUniterStopped(pod, began.Add(-startWindow)) {
+		return false
+	}
+	found := query()
+	return hasNoRedis(pod, found, began) && (hasUniterStopped(pod, began) || found.redisRefuses && found.sentinelRefuses)
+}
+
 // labelStoppedHooks sets noHooksLabel on this agent's own pod, which predates the refresh, if its uniter has stopped. Agents in
 // other pods rely on the label, because they cannot check this pod's uniter.
 func labelStoppedHooks(ctx context.Context, api *kube.Client, pod kube.Pod) error {
@@ -60,7 +74,7 @@ func labelStoppedHooks(ctx context.Context, api *kube.Client, pod kube.Pod) erro
 	return nil
 }
 
-// handleStranded replaces the stranded pods in a rolling update that no agent controls. It needs no trust. The agent in an old
+// handleStranded replaces the stranded pods in a rolling update that no agent holds back. It needs no trust. The agent in an old
 // pod only reports its own uniter; the agents in new pods do the replacing.
 //
 // Kubernetes would replace them only once the new pods are ready, and those may be waiting for their Sentinels or their data.
@@ -71,11 +85,11 @@ func handleStranded(ctx context.Context, api *kube.Client, c *config.Cluster, po
 	}
 	for _, pod := range old {
 		name := pod.Metadata.Name
-		if pod.IsExpired() || !hasUniterStopped(pod, began) || !hasNoRedis(pod, probePod(ctx, c, pods, name), began) {
+		if pod.IsExpired() || !mayBeStranded(pod, began, func() probe { return probePod(ctx, c, pods, name) }) {
 			continue
 		}
 		var err error
-		if isTrusted && hasLostPlan(pod, began) {
+		if isTrusted && hasUniterStopped(pod, began) && hasLostPlan(pod, began) {
 			err = api.DeletePod(ctx, pod, true)
 		} else {
 			err = api.ExpirePod(ctx, pod)

@@ -76,3 +76,27 @@ func TestRedisCountsAsGoneOnlyIfNothingWillStartIt(t *testing.T) {
 		}
 	}
 }
+
+func TestPodThatStartedJustBeforeTheRefreshIsStrandedOnlyWithoutAnyServer(t *testing.T) {
+	const justBefore = `{"running": {"startedAt": "2026-01-01T11:59:20Z"}}`
+	const text = `{"status": {"containerStatuses": [{"name": "charm", "state": %[1]s}, {"name": "redis", "state": %[1]s}]}}`
+	noServer := probe{redisRefuses: true, sentinelRefuses: true}
+	for name, each := range map[string]struct {
+		state string
+		found probe
+		want  bool
+	}{
+		"ran no hook":             {justBefore, noServer, true},
+		"healthy":                 {justBefore, probe{}, false},
+		"stalled":                 {justBefore, probe{waitPhase: Starting}, false},
+		"only Redis is down":      {justBefore, probe{redisRefuses: true}, false},
+		"only Sentinel is down":   {justBefore, probe{sentinelRefuses: true}, false},
+		"behind a firewall":       {sinceBefore, noServer, false},
+		"restarted, has no Redis": {restarted, probe{redisRefuses: true}, true},
+	} {
+		pod := parse[kube.Pod](t, fmt.Sprintf(text, each.state))
+		if got := mayBeStranded(pod, noon, func() probe { return each.found }); got != each.want {
+			t.Errorf("%s: %v", name, got)
+		}
+	}
+}
