@@ -197,10 +197,13 @@ class Faults(Requests):
         """Simulate a power failure: discard unflushed writes and kill the units' pods."""
         with self.model.lock:
             storages = [s for s in self.model.storages.values() if s.unit in units]
-        disks = [self.controller.volume(storage) for storage in storages]
+        disks = [disk for disk in map(self.controller.volume, storages) if isinstance(disk, Disk)]
+        if len(disks) < len(storages):
+            raise ModelError("cut-power needs the setting disks, before the unit is added")
+        # An fsync that races with the shutdown can succeed without its data. No reply may follow.
+        for pod in [self._pod(unit) for unit in units]:
+            pod.cut()
         for disk in disks:
-            if not isinstance(disk, Disk):
-                raise ModelError("cut-power needs the setting disks, before the unit is added")
             disk.lose_power()
         for unit in units:
             self.controller.agent(unit).delete_pod(False, hold_s)
