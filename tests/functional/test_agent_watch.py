@@ -316,7 +316,8 @@ def test_primary_that_is_replaced_during_script_is_killed(real_cluster: RealClus
 def test_script_that_ends_just_before_kill_is_logged(real_cluster: RealCluster):
     """The agent is frozen while it awaits a reply, and resumes after the script has ended."""
     old = real_cluster.primary_node
-    script = "local t = redis.call('time')[1] repeat until redis.call('time')[1] - t > 7"
+    # Long enough for a second election, in case the Sentinels split their votes.
+    script = "local t = redis.call('time')[1] repeat until redis.call('time')[1] - t > 15"
     agent = old.agent_pid
     with old.client(timeout_s=TIMEOUT_S) as client, ThreadPoolExecutor(1) as pool:
         client.config_set("busy-reply-threshold", 60_000)

@@ -25,7 +25,7 @@ def test_primary_service_follows_failover(
     cluster = make_cluster(3, ip_families=families, reuse_addresses=True)
     writer = named(cluster.model, cluster.access, tmp_path, client="keep")
     try:
-        cluster.model.kill_pod(cluster.primary(), hold_s=4)
+        cluster.fail_over()
         cluster.settle()
         log = WriteLog(writer.log)
         before = len(checker.acknowledged(log.read()))

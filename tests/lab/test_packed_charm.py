@@ -39,7 +39,7 @@ def fail_over(charm: Path, folder: Path) -> None:
     with Cluster("packed", folder, charm=charm) as cluster:
         cluster.form(3)
         former = cluster.primary()
-        cluster.model.kill_pod(former, hold_s=12)
+        cluster.fail_over()
         cluster.until(lambda: ["no failover"] if cluster.recorded_primary() == former else [])
         cluster.settle()
         assert cluster.primary() != former

@@ -99,7 +99,7 @@ def test_client_keeps_writing_after_primary_is_killed(
     for each in clients:
         cluster.until(lambda each=each: each.not_served(0.0))
     since_s = time.time()
-    cluster.model.kill_pod(cluster.primary())
+    cluster.fail_over()
     cluster.settle()
     for each in clients:
         now_s = time.time()

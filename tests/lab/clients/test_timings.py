@@ -41,7 +41,7 @@ pytestmark = [
 ]
 
 OUTAGE_S = 6.0
-"""How long a killed pod stays down."""
+"""How long a killed pod stays down, unless the failover takes longer."""
 NOTIFIED, NOTIFIED_LATE = "notified", "notified after the leader returns"
 
 
@@ -105,7 +105,7 @@ def change_primary(cluster: Cluster, number: int) -> tuple[float, str]:
     else:
         primary = cluster.primary()
         notification = NOTIFIED_LATE if primary == cluster.leader() else NOTIFIED
-        cluster.model.kill_pod(primary, hold_s=OUTAGE_S)
+        cluster.fail_over(OUTAGE_S)
     cluster.settle()
     return since_s, notification
 

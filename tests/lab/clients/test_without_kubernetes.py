@@ -67,7 +67,7 @@ def test_client_is_notified_of_new_primary(trio: Cluster, shop: Shop, fault: str
     if fault == "switchover":
         trio.switch_to(trio.replicas()[0])
     else:
-        trio.model.kill_pod(trio.primary(), hold_s=6)
+        trio.fail_over(outage_s=6)
     trio.settle()
     trio.until(lambda: url_mismatch(shop, trio.primary()))
     trio.until(lambda: shop.not_served(time.monotonic() - 1))

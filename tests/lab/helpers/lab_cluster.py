@@ -314,6 +314,14 @@ class Cluster(cluster.Cluster):
         with self.restarting(kind, unit):
             assert self.model.kill_process(unit, kind, wire.SERVER)
 
+    def fail_over(self, outage_s: float = 0.0) -> None:
+        """Kill the primary's pod, and keep it down until it is replaced, at least ``outage_s``."""
+        former = self.primary()
+        self.model.kill_pod(former, hold_s=3600)
+        time.sleep(outage_s)
+        self.until(lambda: ["no failover"] if self.primary() == former else [])
+        self.model.return_pod(former)
+
     def tick(self, unit: str) -> None:
         """Run update-status on a unit, and wait for the hook to finish."""
         since = len(self.model.hooks())

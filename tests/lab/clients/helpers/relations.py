@@ -121,7 +121,7 @@ def switch_over(cluster: Cluster) -> None:
 
 
 def kill_primary_pod(cluster: Cluster) -> None:
-    cluster.model.kill_pod(cluster.primary(), hold_s=6)
+    cluster.fail_over(outage_s=6)
 
 
 def refresh(cluster: Cluster) -> None:
