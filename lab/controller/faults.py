@@ -200,7 +200,7 @@ class Faults(Requests):
         disks = [disk for disk in map(self.controller.volume, storages) if isinstance(disk, Disk)]
         if len(disks) < len(storages):
             raise ModelError("cut-power needs the setting disks, before the unit is added")
-        # An fsync that races with the shutdown can succeed without its data. No reply may follow.
+        # Stop replies first: an fsync that races with the shutdown can succeed without its data.
         for pod in [self._pod(unit) for unit in units]:
             pod.cut()
         for disk in disks:

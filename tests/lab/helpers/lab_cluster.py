@@ -315,7 +315,7 @@ class Cluster(cluster.Cluster):
             assert self.model.kill_process(unit, kind, wire.SERVER)
 
     def fail_over(self, outage_s: float = 0.0) -> None:
-        """Kill the primary's pod, and keep it down until it is replaced, at least ``outage_s``."""
+        """Kill the primary's pod, for at least ``outage_s`` and until another unit takes over."""
         former = self.primary()
         self.model.kill_pod(former, hold_s=3600)
         time.sleep(outage_s)

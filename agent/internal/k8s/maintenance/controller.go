@@ -45,7 +45,6 @@ type controller struct {
 	published                          Report
 	write                              func(Report)
 	isRefreshing                       bool
-	holdsPods                          bool // the partition is above 0, or the strategy is OnDelete
 	isBudgetOutdated                   bool // the last change of the budget met a conflict
 	size                               sizeState
 	failures                           errlog.Log
@@ -98,7 +97,6 @@ func (k *controller) syncRefresh(ctx context.Context, report *Report) {
 		seen, err := reconcilePartition(ctx, k.api, k.cluster)
 		if err == nil {
 			report.Forbidden, report.Refresh, k.isRefreshing = false, seen.refresh(), seen.listed != nil
-			k.holdsPods = seen.partition > 0
 			if own, exists := find(seen.listed, config.PodOf(k.cluster.Host)); exists && seen.predatesRefresh(own) {
 				k.failures.Record(labelStoppedHooks(ctx, k.api, own), "refresh: cannot tell whether hooks run")
 			}
@@ -131,8 +129,7 @@ func (k *controller) syncPods(ctx context.Context, report *Report) {
 	if !report.Forbidden {
 		k.syncBudget(ctx, pods)
 	}
-	// At partition 0 only the last old pod's agent may change the strategy, and that pod may be the stranded one.
-	if report.Refresh == nil || !k.holdsPods {
+	if report.Refresh == nil {
 		err := handleStranded(ctx, k.api, k.cluster, pods, !report.Forbidden)
 		k.failures.Record(err, "refresh: old pods cannot be checked or replaced; trying again")
 	}

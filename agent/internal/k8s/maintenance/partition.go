@@ -128,7 +128,8 @@ func (r rollout) isPausedAfterFirst() bool { return r.pause == config.PauseFirst
 // has lowered the partition to the next pod, no agent raises it again for that pod.
 //
 // An agent in a refreshed pod may be incompatible with the old charm revision. So it waits until another agent has raised the
-// partition above 0 or set OnDelete. The lowest-numbered unit does not wait for this.
+// partition above 0 or set OnDelete. The lowest-numbered unit does not wait for this, and no agent does once the only old pod is
+// pod 0, and stranded.
 func (r rollout) mayChange(pod string, isLowest bool) bool {
 	at := slices.IndexFunc(r.pods, func(p podState) bool { return p.name == pod })
 	if at >= 0 && r.pods[at].isStranded {
@@ -137,7 +138,7 @@ func (r rollout) mayChange(pod string, isLowest bool) bool {
 		return false
 	}
 	isOld := at >= 0 && !r.pods[at].isRefreshed
-	return isLowest || isOld || r.isOnDelete || !r.isFinished && r.partition > 0
+	return isLowest || isOld || r.isOnDelete || !r.isFinished && r.partition > 0 || r.next() == 0 && r.pods[0].isStranded
 }
 
 // isAhead reports whether a pod got the new revision out of turn: before a higher-numbered pod, or while the refresh is paused.

@@ -87,6 +87,8 @@ func TestMayChangePartition(t *testing.T) {
 		{"partition not set yet", "oon", rollout{}, "01"},
 		{"partition set", "oon", rollout{partition: 2}, "012"},
 		{"a pod is stranded", "xon", rollout{partition: 2}, "12"},
+		{"the last pod is down", "dss", rollout{}, "0"},
+		{"the last pod is stranded", "xss", rollout{}, "12"},
 		{"after the last pod was recreated", "nnn", rollout{isFinished: true, isOnDelete: true, partition: 3}, "012"},
 	} {
 		each.given.pods = podsOf(each.pods)
@@ -134,6 +136,7 @@ func TestRefreshIsDerivedFromStatefulSetAndPods(t *testing.T) {
 
 func TestPodIsReplacedEarlyOnlyIfJujuCannotStartIt(t *testing.T) {
 	const before, after = `{"running": {"startedAt": "2026-01-01T10:00:00Z"}}`, `{"running": {"startedAt": "2026-01-01T12:00:00Z"}}`
+	const justBefore = `{"running": {"startedAt": "2026-01-01T10:59:55Z"}}`
 	const waiting = `{"waiting": {}}`
 	const labelled = before + " " // The trailing space marks the test cases in which the pod has noHooksLabel.
 	began := time.Date(2026, 1, 1, 11, 0, 0, 0, time.UTC)
@@ -155,6 +158,7 @@ func TestPodIsReplacedEarlyOnlyIfJujuCannotStartIt(t *testing.T) {
 		{"pending", "old", "1", waiting, waiting, silent, true, true},
 		{"recreated", "old", "1", after, after, nothing, true, true},
 		{"recreated just before the refresh", "old", "1", after, before, nothing, true, true},
+		{"missed its first hook", "old", "1", justBefore, justBefore, nothing, false, true},
 		{"recreated while only the constraints change", "old", "2", after, after, nothing, false, false},
 		{"the charm's container has restarted", "old", "1", after, before, probe{}, true, false},
 		{"the controller has restarted", "old", "1", labelled, before, probe{}, true, false},
@@ -174,7 +178,7 @@ func TestPodIsReplacedEarlyOnlyIfJujuCannotStartIt(t *testing.T) {
 		if each.charm == labelled {
 			pod.Metadata.Labels[noHooksLabel] = "true"
 		}
-		found := newObservation(&config.Cluster{App: "db"}, set, []kube.Pod{pod}, began, []probe{each.found, {}}).pods[0]
+		found := newObservation(&config.Cluster{App: "db", Host: "db-0.db-endpoints"}, set, []kube.Pod{pod}, began, []probe{each.found, {}}).pods[0]
 		if found.lacksHooks != each.lacksHooks || found.isStranded != each.isStranded || found.skipsGrace != skipsGrace[each.name] {
 			t.Errorf("%s: %+v", each.name, found)
 		}

@@ -188,6 +188,7 @@ func newObservation(c *config.Cluster, set kube.StatefulSet, pods []kube.Pod, be
 		seen.partition = set.Spec.Replicas
 	}
 	var newImage string
+	own, _ := find(pods, config.PodOf(c.Host))
 	for index, name := range podNames(c, set) {
 		pod, exists := find(pods, name)
 		state := podState{name: name, isMissing: !exists, isTerminating: pod.IsTerminating(), isRefreshed: pod.Revision() == revision}
@@ -206,9 +207,10 @@ func newObservation(c *config.Cluster, set kube.StatefulSet, pods []kube.Pod, be
 				state.waitPhase = probes[index].waitPhase
 			}
 			isSuperseded := exists && !state.isRefreshed && pod.Revision() != set.Status.CurrentRevision
+			ranNoHook := seen.predatesRefresh(pod) && missedFirstHook(pod, own, probes[index], began)
 			isDown := hasNoRedis(pod, probes[index], began) || state.isTerminating && seen.isOnDelete
 			// Exclude the highest-numbered pod. The partition always lets Kubernetes replace that pod, so it cannot get stuck.
-			state.isStranded = (state.lacksHooks || isSuperseded) && isDown && index < set.Spec.Replicas-1
+			state.isStranded = (state.lacksHooks || ranNoHook || isSuperseded) && isDown && index < set.Spec.Replicas-1
 			state.skipsGrace = state.isStranded && state.lacksHooks && hasLostPlan(pod, began)
 		}
 		seen.pods = append(seen.pods, state)

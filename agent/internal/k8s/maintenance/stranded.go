@@ -13,6 +13,7 @@ import (
 	"pod-agent/internal/config"
 	"pod-agent/internal/juju/unitagent"
 	"pod-agent/internal/k8s/kube"
+	"pod-agent/internal/k8s/service"
 )
 
 // noHooksLabel is set by an agent on its own pod when Juju's uniter has stopped permanently.
@@ -40,18 +41,20 @@ func hasLostPlan(pod kube.Pod, began time.Time) bool {
 	return !pod.IsRunningSince(redisContainer, began)
 }
 
-// startWindow is how long before the first new pod an old pod may have started, and still have run no hook. The new pod is
-// created only when its predecessor has stopped, and a uniter takes time to start.
-const startWindow = 5 * time.Minute
+const (
+	// startWindow is how long before a refresh a pod may have started, and still have missed its first hook.
+	startWindow = 5 * time.Minute
+	// startTime is how long a new pod may need to start its servers, and for network policies to admit it.
+	startTime = 30 * time.Second
+)
 
-// mayBeStranded reports whether an old pod has no Redis, and probably no uniter. A pod that has run no hook has no agent to set
-// noHooksLabel, so a recent pod without any server counts too. Pods that have run longer do not: a firewall can refuse connections.
-func mayBeStranded(pod kube.Pod, began time.Time, query func() probe) bool {
-	if !hasUniterStopped(pod, began.Add(-startWindow)) {
-		return false
-	}
-	found := query()
-	return hasNoRedis(pod, found, began) && (hasUniterStopped(pod, began) || found.redisRefuses && found.sentinelRefuses)
+// missedFirstHook reports whether an old pod started shortly before the refresh, and has never had a server. Such a pod has no
+// agent to set noHooksLabel. A firewall can refuse connections too, so the probe alone is not enough. own is this agent's pod.
+func missedFirstHook(pod, own kube.Pod, found probe, began time.Time) bool {
+	settled := time.Now().Add(-startTime)
+	return found.redisRefuses && found.sentinelRefuses && service.StageOf(pod.Metadata.Labels) == "" &&
+		!pod.IsRunningSince(charmContainer, began.Add(-startWindow)) &&
+		pod.IsRunningSince(charmContainer, settled) && own.IsRunningSince(redisContainer, settled)
 }
 
 // labelStoppedHooks sets noHooksLabel on this agent's own pod, which predates the refresh, if its uniter has stopped. Agents in
@@ -74,7 +77,7 @@ func labelStoppedHooks(ctx context.Context, api *kube.Client, pod kube.Pod) erro
 	return nil
 }
 
-// handleStranded replaces the stranded pods in a rolling update that no agent holds back. It needs no trust. The agent in an old
+// handleStranded replaces the stranded pods in a rolling update that no agent controls. It needs no trust. The agent in an old
 // pod only reports its own uniter; the agents in new pods do the replacing.
 //
 // Kubernetes would replace them only once the new pods are ready, and those may be waiting for their Sentinels or their data.
@@ -83,13 +86,18 @@ func handleStranded(ctx context.Context, api *kube.Client, c *config.Cluster, po
 	if own, isOld := find(old, config.PodOf(c.Host)); isOld {
 		return labelStoppedHooks(ctx, api, own)
 	}
+	own, _ := find(pods, config.PodOf(c.Host))
 	for _, pod := range old {
 		name := pod.Metadata.Name
-		if pod.IsExpired() || !mayBeStranded(pod, began, func() probe { return probePod(ctx, c, pods, name) }) {
+		if pod.IsExpired() || !hasUniterStopped(pod, began.Add(-startWindow)) {
+			continue
+		}
+		found, lacksHooks := probePod(ctx, c, pods, name), hasUniterStopped(pod, began)
+		if !hasNoRedis(pod, found, began) || !lacksHooks && !missedFirstHook(pod, own, found, began) {
 			continue
 		}
 		var err error
-		if isTrusted && hasUniterStopped(pod, began) && hasLostPlan(pod, began) {
+		if isTrusted && lacksHooks && hasLostPlan(pod, began) {
 			err = api.DeletePod(ctx, pod, true)
 		} else {
 			err = api.ExpirePod(ctx, pod)

@@ -77,25 +77,27 @@ func TestRedisCountsAsGoneOnlyIfNothingWillStartIt(t *testing.T) {
 	}
 }
 
-func TestPodThatStartedJustBeforeTheRefreshIsStrandedOnlyWithoutAnyServer(t *testing.T) {
+func TestRefusedConnectionsAloneDoNotShowAMissedFirstHook(t *testing.T) {
 	const justBefore = `{"running": {"startedAt": "2026-01-01T11:59:20Z"}}`
-	const text = `{"status": {"containerStatuses": [{"name": "charm", "state": %[1]s}, {"name": "redis", "state": %[1]s}]}}`
+	justNow := fmt.Sprintf(`{"running": {"startedAt": %q}}`, time.Now().Format(time.RFC3339))
+	const joined = `"labels": {"redis-k8s/stage": "joined"}`
 	noServer := probe{redisRefuses: true, sentinelRefuses: true}
 	for name, each := range map[string]struct {
-		state string
-		found probe
-		want  bool
+		metadata, state, ownState string
+		found                     probe
+		want                      bool
 	}{
-		"ran no hook":             {justBefore, noServer, true},
-		"healthy":                 {justBefore, probe{}, false},
-		"stalled":                 {justBefore, probe{waitPhase: Starting}, false},
-		"only Redis is down":      {justBefore, probe{redisRefuses: true}, false},
-		"only Sentinel is down":   {justBefore, probe{sentinelRefuses: true}, false},
-		"behind a firewall":       {sinceBefore, noServer, false},
-		"restarted, has no Redis": {restarted, probe{redisRefuses: true}, true},
+		"ran no hook":            {"", justBefore, restarted, noServer, true},
+		"stalled":                {"", justBefore, restarted, probe{waitPhase: Starting}, false},
+		"only Redis is down":     {"", justBefore, restarted, probe{redisRefuses: true}, false},
+		"only Sentinel is down":  {"", justBefore, restarted, probe{sentinelRefuses: true}, false},
+		"started long before":    {"", sinceBefore, restarted, noServer, false},
+		"has had an agent":       {joined, justBefore, restarted, noServer, false},
+		"still starting":         {"", justNow, restarted, noServer, false},
+		"the probing pod is new": {"", justBefore, justNow, noServer, false},
 	} {
-		pod := parse[kube.Pod](t, fmt.Sprintf(text, each.state))
-		if got := mayBeStranded(pod, noon, func() probe { return each.found }); got != each.want {
+		pod, own := podWithContainer(t, each.metadata, charmContainer, each.state), podWithContainer(t, "", redisContainer, each.ownState)
+		if got := missedFirstHook(pod, own, each.found, noon); got != each.want {
 			t.Errorf("%s: %v", name, got)
 		}
 	}
