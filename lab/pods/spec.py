@@ -190,6 +190,11 @@ class Disk(Volume):
             return
         if self.path.is_mount():
             self._run("umount", str(self.path))
+            # While another mount namespace holds the file system that was shut down, mounting the
+            # same image would return that one.
+            copy = f"{self._image}.new"
+            self._run("cp", "--sparse=always", str(self._image), copy)
+            Path(copy).replace(self._image)
         self._run("mount", "-o", "loop", str(self._image), str(self.path))
         self._has_power = True
 
