@@ -367,7 +367,7 @@ class Cluster:
     def _update_pod_statuses(self, ready: Set[str]) -> dict[str, str]:
         """Update the status of all Pod objects; return their addresses by name."""
         addresses = {unit.pod: unit.address for unit in self._model.units()}
-        started = {agent.unit.pod: agent.started for agent in self._agents.values()}
+        containers = {each.unit.pod: each.container_statuses() for each in self._agents.values()}
         for name, pod in self.objects.of_kind("pods").items():
             address = addresses.get(name, "")
             is_ready = "True" if address and name in ready else "False"
@@ -381,10 +381,7 @@ class Cluster:
                 why = {"reason": "Unschedulable", "message": self.nodes.why_unschedulable()}
                 status["conditions"].append({"type": "PodScheduled", "status": "False", **why})
             if address:
-                status["containerStatuses"] = [
-                    {"name": container, "state": {"running": {"startedAt": at}}}
-                    for container, at in started.get(name, {}).items()
-                ]
+                status["containerStatuses"] = containers.get(name, [])
                 status["podIP"] = address
                 status["podIPs"] = [{"ip": each} for each in self._network.addresses_of(address)]
             self.objects.set_part("pods", name, "status", status)

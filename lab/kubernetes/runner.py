@@ -2,9 +2,9 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping
 from typing import Protocol
 
+from lab.kubernetes.objects import Object
 from lab.model import Unit
 
 
@@ -23,9 +23,8 @@ class Runner(Protocol):
         """Whether the pod exists and is not terminating."""
         ...
 
-    @property
-    def started(self) -> Mapping[str, str]:
-        """Last start time of each container, as a Kubernetes timestamp."""
+    def container_statuses(self) -> list[Object]:
+        """Return the ``containerStatuses`` of the current pod."""
         ...
 
     def is_pod_ready(self) -> bool:

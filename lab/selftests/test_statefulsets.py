@@ -127,6 +127,12 @@ def test_restarted_uniter_on_old_revision_runs_no_hooks(model: Model, cause: str
     model.wait(lambda _: "not communicating" in unit()["agent"]["message"], IDLE_S)
     assert pod_revisions(model) == [old, new] and unit()["leader"]
 
+    def is_charm_ready() -> bool:
+        containers = model.objects("pods")["probe-0"]["status"]["containerStatuses"]
+        return next(each["ready"] for each in containers if each["name"] == "charm")
+
+    wait_until(lambda: is_charm_ready() == (cause == "reconnected"), "the probe settles", IDLE_S)
+
     on_delete = {"spec": {"updateStrategy": {"type": "OnDelete", "rollingUpdate": None}}}
     assert api(model, "PATCH", path_of(model), on_delete, unit="probe/1")[0] == 200
     assert set_partition(model, 0) == 422

@@ -5,12 +5,11 @@ from __future__ import annotations
 import signal
 import threading
 import time
-from collections.abc import Mapping
 from dataclasses import replace
 from pathlib import Path
 
 from lab import forking, resolver
-from lab.kubernetes.objects import is_expired
+from lab.kubernetes.objects import Object, is_expired
 from lab.model import Hook, ModelError, Status, Unit
 from lab.pebble_watcher import Watcher
 from lab.pods import Pod
@@ -53,10 +52,9 @@ class Agent:
         """Whether the ``start`` hook has succeeded in the current pod."""
         return self._state.ready
 
-    @property
-    def started(self) -> Mapping[str, str]:
-        """Last start time of each container, as a Kubernetes timestamp."""
-        return self._kubelet.started
+    def container_statuses(self) -> list[Object]:
+        """Return the ``containerStatuses`` of the current pod."""
+        return self._kubelet.container_statuses()
 
     def is_pod_ready(self) -> bool:
         """Return whether every container of the pod passes its readiness probe."""

@@ -6,13 +6,19 @@ import os
 import signal
 import time
 
+from lab.kubernetes.objects import POD_GRACE_S, Object
 from lab.kubernetes.objects import now as api_time
 from lab.unit_agent.state import Host, State
 
 RESTART_BACKOFF_S = (0.0, 10.0, 20.0, 40.0, 80.0, 160.0, 300.0)
 BACKOFF_RESET_S = 600.0
-LIVENESS_FAILURE_S = 45.0
-"""Time until a dead agent is detected: 3 Pebble checks at 10 s, then 3 liveness probes at 5 s."""
+CHECK_FAILURE_S = 30.0
+"""Time for which a failing Pebble check of the charm container still counts as up: 3 at 10 s."""
+LIVENESS_FAILURE_S = CHECK_FAILURE_S + 15.0 + POD_GRACE_S
+"""Time until a charm container without a uniter is killed.
+
+Three liveness probes at 5 s follow the checks. Juju's agent then ignores SIGTERM.
+"""
 
 
 class Kubelet:
@@ -25,13 +31,25 @@ class Kubelet:
         self._deaths: dict[str, tuple[int, float]] = {}
         self._up_at = 0.0
         self._probed = (0, False)
-        self.started: dict[str, str] = {}
+        self._checked_at = 0.0
+        self._started: dict[str, str] = {}
 
     def begin(self) -> None:
         """Reset the restart and probe state for a new pod."""
         self._deaths.clear()
-        self.started = dict.fromkeys(("charm", *self._state.up().workloads), api_time())
+        self._started = dict.fromkeys(("charm", *self._state.up().workloads), api_time())
         self._up_at, self._probed = self._model.clock(), (0, False)
+        self._checked_at = time.monotonic() + CHECK_FAILURE_S
+        self._host.call_later(CHECK_FAILURE_S, self._host.cluster.schedule_routing)
+
+    def container_statuses(self) -> list[Object]:
+        """Return the pod's ``containerStatuses``; only the charm container's has ``ready``."""
+        is_ready = self._state.ready or time.monotonic() < self._checked_at
+        return [
+            {"name": name, "state": {"running": {"startedAt": at}}}
+            | ({"ready": is_ready} if name == "charm" else {})
+            for name, at in self._started.items()
+        ]
 
     def is_pod_ready(self) -> bool:
         """Return whether every container of the pod passes its readiness probe.
@@ -73,7 +91,7 @@ class Kubelet:
         def restart() -> None:
             if self._state.pod is pod and self._state.end is None:
                 pod.restart_container(name)
-                self.started[name] = api_time()
+                self._started[name] = api_time()
                 self._host.cluster.schedule_routing()
                 if name == "charm":
                     with self._model.lock:

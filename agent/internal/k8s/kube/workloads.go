@@ -52,6 +52,7 @@ type Pod struct {
 		PodIPs            []struct{ IP string }
 		ContainerStatuses []struct {
 			Name  string
+			Ready bool
 			State struct {
 				Running *struct{ StartedAt time.Time }
 			}
@@ -100,6 +101,16 @@ func (p Pod) IsRunning(container string) bool { return !p.startOf(container).IsZ
 // IsRunningSince reports whether a container has been running since before the given time.
 func (p Pod) IsRunningSince(container string, at time.Time) bool {
 	return p.IsRunning(container) && p.startOf(container).Before(at)
+}
+
+// IsReady reports whether a container passes its readiness probe.
+func (p Pod) IsReady(container string) bool {
+	for _, each := range p.Status.ContainerStatuses {
+		if each.Name == container {
+			return each.Ready
+		}
+	}
+	return false
 }
 
 // Revision returns the StatefulSet revision that the pod was created from.

@@ -125,7 +125,7 @@ func (r rollout) isPausedAfterFirst() bool { return r.pause == config.PauseFirst
 // writers would undo each other's updates.
 //
 // During a refresh, any pod may be down, so the other agents may change the strategy too. They do not conflict: once one agent
-// has lowered the partition to the next pod, no agent raises it again for that pod.
+// has lowered the partition to the next pod, no agent raises it again for that pod, unless OnDelete is set in between.
 //
 // An agent in a refreshed pod may be incompatible with the old charm revision. So it waits until another agent has raised the
 // partition above 0 or set OnDelete. The lowest-numbered unit does not wait for this, and no agent does once the only old pod is

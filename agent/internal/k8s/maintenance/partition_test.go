@@ -137,6 +137,7 @@ func TestRefreshIsDerivedFromStatefulSetAndPods(t *testing.T) {
 func TestPodIsReplacedEarlyOnlyIfJujuCannotStartIt(t *testing.T) {
 	const before, after = `{"running": {"startedAt": "2026-01-01T10:00:00Z"}}`, `{"running": {"startedAt": "2026-01-01T12:00:00Z"}}`
 	const justBefore = `{"running": {"startedAt": "2026-01-01T10:59:55Z"}}`
+	const unready = justBefore + `, "ready": false` // overrides the default below
 	const waiting = `{"waiting": {}}`
 	const labelled = before + " " // The trailing space marks the test cases in which the pod has noHooksLabel.
 	began := time.Date(2026, 1, 1, 11, 0, 0, 0, time.UTC)
@@ -158,7 +159,11 @@ func TestPodIsReplacedEarlyOnlyIfJujuCannotStartIt(t *testing.T) {
 		{"pending", "old", "1", waiting, waiting, silent, true, true},
 		{"recreated", "old", "1", after, after, nothing, true, true},
 		{"recreated just before the refresh", "old", "1", after, before, nothing, true, true},
-		{"missed its first hook", "old", "1", justBefore, justBefore, nothing, false, true},
+		{"missed its first hook", "old", "1", unready, justBefore, nothing, false, true},
+		{"in its first hooks while only the constraints change", "old", "2", unready, justBefore, nothing, false, false},
+		{"missed one readiness probe", "old", "1", unready, justBefore, probe{}, false, false},
+		{"not ready, and its requests time out", "old", "1", unready, justBefore, silent, false, false},
+		{"healthy behind a firewall that rejects", "old", "1", justBefore, justBefore, nothing, false, false},
 		{"recreated while only the constraints change", "old", "2", after, after, nothing, false, false},
 		{"the charm's container has restarted", "old", "1", after, before, probe{}, true, false},
 		{"the controller has restarted", "old", "1", labelled, before, probe{}, true, false},
@@ -173,12 +178,12 @@ func TestPodIsReplacedEarlyOnlyIfJujuCannotStartIt(t *testing.T) {
 		pod := parse[kube.Pod](t, fmt.Sprintf(`{
 			"metadata": {"name": "db-0", "labels": {"controller-revision-hash": %q}},
 			"spec": {"initContainers": [{"args": ["init", "--charm-modified-version", %q]}]},
-			"status": {"containerStatuses": [{"name": "charm", "state": %s}, {"name": "redis", "state": %s}]}}`,
+			"status": {"containerStatuses": [{"name": "charm", "ready": true, "state": %s}, {"name": "redis", "state": %s}]}}`,
 			each.revision, each.version, each.charm, each.redis))
 		if each.charm == labelled {
 			pod.Metadata.Labels[noHooksLabel] = "true"
 		}
-		found := newObservation(&config.Cluster{App: "db", Host: "db-0.db-endpoints"}, set, []kube.Pod{pod}, began, []probe{each.found, {}}).pods[0]
+		found := newObservation(&config.Cluster{App: "db"}, set, []kube.Pod{pod}, began, []probe{each.found, {}}).pods[0]
 		if found.lacksHooks != each.lacksHooks || found.isStranded != each.isStranded || found.skipsGrace != skipsGrace[each.name] {
 			t.Errorf("%s: %+v", each.name, found)
 		}

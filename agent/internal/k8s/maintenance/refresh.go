@@ -188,7 +188,6 @@ func newObservation(c *config.Cluster, set kube.StatefulSet, pods []kube.Pod, be
 		seen.partition = set.Spec.Replicas
 	}
 	var newImage string
-	own, _ := find(pods, config.PodOf(c.Host))
 	for index, name := range podNames(c, set) {
 		pod, exists := find(pods, name)
 		state := podState{name: name, isMissing: !exists, isTerminating: pod.IsTerminating(), isRefreshed: pod.Revision() == revision}
@@ -206,11 +205,12 @@ func newObservation(c *config.Cluster, set kube.StatefulSet, pods []kube.Pod, be
 			if state.isRefreshed || probes[index].waitPhase == Starting {
 				state.waitPhase = probes[index].waitPhase
 			}
-			isSuperseded := exists && !state.isRefreshed && pod.Revision() != set.Status.CurrentRevision
-			ranNoHook := seen.predatesRefresh(pod) && missedFirstHook(pod, own, probes[index], began)
+			isOld := exists && !state.isRefreshed
+			isSuperseded := isOld && pod.Revision() != set.Status.CurrentRevision
+			isAbandoned := isOld && seen.predatesRefresh(pod) && expectsNoHook(pod, began)
 			isDown := hasNoRedis(pod, probes[index], began) || state.isTerminating && seen.isOnDelete
 			// Exclude the highest-numbered pod. The partition always lets Kubernetes replace that pod, so it cannot get stuck.
-			state.isStranded = (state.lacksHooks || ranNoHook || isSuperseded) && isDown && index < set.Spec.Replicas-1
+			state.isStranded = (isAbandoned || isSuperseded) && isDown && index < set.Spec.Replicas-1
 			state.skipsGrace = state.isStranded && state.lacksHooks && hasLostPlan(pod, began)
 		}
 		seen.pods = append(seen.pods, state)
@@ -227,7 +227,7 @@ func newObservation(c *config.Cluster, set kube.StatefulSet, pods []kube.Pod, be
 }
 
 // refresh returns the progress of the refresh, or nil if all pods are refreshed. It also returns nil if no agent is controlling
-// the rollout through the StatefulSet partition, for example because the old charm revision never sets a partition. A size
+// the rollout through the StatefulSet partition, as in a refresh from charm version 3 or older, which sets none. A size
 // that awaits its check has its own report.
 func (o observation) refresh() *Refresh {
 	wanted := o.decide()

@@ -13,7 +13,6 @@ import (
 	"pod-agent/internal/config"
 	"pod-agent/internal/juju/unitagent"
 	"pod-agent/internal/k8s/kube"
-	"pod-agent/internal/k8s/service"
 )
 
 // noHooksLabel is set by an agent on its own pod when Juju's uniter has stopped permanently.
@@ -22,6 +21,12 @@ const noHooksLabel = "redis-k8s/hooks-stopped"
 // hasUniterStopped reports whether a pod that predates a refresh has lost its uniter since that refresh began.
 func hasUniterStopped(pod kube.Pod, began time.Time) bool {
 	return pod.Metadata.Labels[noHooksLabel] != "" || !pod.IsRunningSince(charmContainer, began)
+}
+
+// expectsNoHook reports whether a pod that predates a refresh may get no further hook. A pod that started just before the refresh
+// can miss its first hook, and then has no agent to set noHooksLabel. But Juju's readiness probe fails until "start" has run.
+func expectsNoHook(pod kube.Pod, began time.Time) bool {
+	return hasUniterStopped(pod, began) || !pod.IsReady(charmContainer)
 }
 
 // hasNoRedis reports whether the pod's Redis is down and will not be restarted by the pod agent. A true result can cause the pod
@@ -39,22 +44,6 @@ func hasNoRedis(pod kube.Pod, found probe, began time.Time) bool {
 // was down is killed as it starts. The pod would use the whole period, because Juju's agent ignores SIGTERM without a uniter.
 func hasLostPlan(pod kube.Pod, began time.Time) bool {
 	return !pod.IsRunningSince(redisContainer, began)
-}
-
-const (
-	// startWindow is how long before a refresh a pod may have started, and still have missed its first hook.
-	startWindow = 5 * time.Minute
-	// startTime is how long a new pod may need to start its servers, and for network policies to admit it.
-	startTime = 30 * time.Second
-)
-
-// missedFirstHook reports whether an old pod started shortly before the refresh, and has never had a server. Such a pod has no
-// agent to set noHooksLabel. A firewall can refuse connections too, so the probe alone is not enough. own is this agent's pod.
-func missedFirstHook(pod, own kube.Pod, found probe, began time.Time) bool {
-	settled := time.Now().Add(-startTime)
-	return found.redisRefuses && found.sentinelRefuses && service.StageOf(pod.Metadata.Labels) == "" &&
-		!pod.IsRunningSince(charmContainer, began.Add(-startWindow)) &&
-		pod.IsRunningSince(charmContainer, settled) && own.IsRunningSince(redisContainer, settled)
 }
 
 // labelStoppedHooks sets noHooksLabel on this agent's own pod, which predates the refresh, if its uniter has stopped. Agents in
@@ -86,18 +75,13 @@ func handleStranded(ctx context.Context, api *kube.Client, c *config.Cluster, po
 	if own, isOld := find(old, config.PodOf(c.Host)); isOld {
 		return labelStoppedHooks(ctx, api, own)
 	}
-	own, _ := find(pods, config.PodOf(c.Host))
 	for _, pod := range old {
 		name := pod.Metadata.Name
-		if pod.IsExpired() || !hasUniterStopped(pod, began.Add(-startWindow)) {
-			continue
-		}
-		found, lacksHooks := probePod(ctx, c, pods, name), hasUniterStopped(pod, began)
-		if !hasNoRedis(pod, found, began) || !lacksHooks && !missedFirstHook(pod, own, found, began) {
+		if pod.IsExpired() || !expectsNoHook(pod, began) || !hasNoRedis(pod, probePod(ctx, c, pods, name), began) {
 			continue
 		}
 		var err error
-		if isTrusted && lacksHooks && hasLostPlan(pod, began) {
+		if isTrusted && hasUniterStopped(pod, began) && hasLostPlan(pod, began) {
 			err = api.DeletePod(ctx, pod, true)
 		} else {
 			err = api.ExpirePod(ctx, pod)

@@ -76,29 +76,3 @@ func TestRedisCountsAsGoneOnlyIfNothingWillStartIt(t *testing.T) {
 		}
 	}
 }
-
-func TestRefusedConnectionsAloneDoNotShowAMissedFirstHook(t *testing.T) {
-	const justBefore = `{"running": {"startedAt": "2026-01-01T11:59:20Z"}}`
-	justNow := fmt.Sprintf(`{"running": {"startedAt": %q}}`, time.Now().Format(time.RFC3339))
-	const joined = `"labels": {"redis-k8s/stage": "joined"}`
-	noServer := probe{redisRefuses: true, sentinelRefuses: true}
-	for name, each := range map[string]struct {
-		metadata, state, ownState string
-		found                     probe
-		want                      bool
-	}{
-		"ran no hook":            {"", justBefore, restarted, noServer, true},
-		"stalled":                {"", justBefore, restarted, probe{waitPhase: Starting}, false},
-		"only Redis is down":     {"", justBefore, restarted, probe{redisRefuses: true}, false},
-		"only Sentinel is down":  {"", justBefore, restarted, probe{sentinelRefuses: true}, false},
-		"started long before":    {"", sinceBefore, restarted, noServer, false},
-		"has had an agent":       {joined, justBefore, restarted, noServer, false},
-		"still starting":         {"", justNow, restarted, noServer, false},
-		"the probing pod is new": {"", justBefore, justNow, noServer, false},
-	} {
-		pod, own := podWithContainer(t, each.metadata, charmContainer, each.state), podWithContainer(t, "", redisContainer, each.ownState)
-		if got := missedFirstHook(pod, own, each.found, noon); got != each.want {
-			t.Errorf("%s: %v", name, got)
-		}
-	}
-}
