@@ -170,9 +170,11 @@ def test_new_leader_records_failover_when_leader_and_primary_die(trio: Cluster):
     trio.model.elect(old)
     trio.until(lambda: [] if trio.leader() == old else ["not the leader yet"])
     trio.model.kill_pod(old, hold_s=3600)
-    until_failover_is_recorded(trio, old)
-    assert trio.leader() != old
-    trio.model.return_pod(old)
+    try:
+        until_failover_is_recorded(trio, old)
+        assert trio.leader() != old
+    finally:
+        trio.model.return_pod(old)
 
 
 def pick_unit(trio: Cluster, kind: str) -> str:
