@@ -15,8 +15,8 @@ DATABASES_KEY = "databases"
 SETUP_KEY = "setup"
 """The modules and extra settings of each Redis server (``Setup``)."""
 ALL_OPTIONS_KEY = "all-options"
-"""A copy of the option values in OPTIONS_KEY. After a rollback, the older charm revision deletes
-unknown options from OPTIONS_KEY, but it leaves this copy intact."""
+"""A copy of the option values in OPTIONS_KEY. After a rollback, charm versions up to 5 delete
+unknown options from OPTIONS_KEY, but they leave this copy intact."""
 OPTIONS_KEY = "options"
 """The last accepted value of each option, as JSON."""
 UNITS_KEY = "units"

@@ -28,7 +28,7 @@ from core.values.base import replace
 #
 # Users with custom ACL rules are not stored under the secret's ``users`` key. Charm versions
 # up to 3 would ignore their rules there, and give each user full access to its key prefix. They
-# are stored under the following keys, which older revisions do not read.
+# are stored under the following keys, which those versions do not read.
 
 _CHOSEN, _CHOSEN_PREVIOUS, _CUSTOM_USERS = "chosen-users", "chosen-previous", "operator-users"
 _STANDBY_PASSWORD = "follower-password"
@@ -52,7 +52,7 @@ def generate(kept: Mapping[str, str]) -> Credentials:
 def parse(content: Mapping[str, str]) -> Credentials:
     """Parse the content of the credentials secret.
 
-    A secret written by an older charm revision may lack some passwords. Each missing password is
+    A secret that predates charm version 1 may lack some passwords. Each missing password is
     derived from the HMAC key in ``seal``, so that all units compute the same value. If ``seal`` is
     missing too, the password of the ``operator`` user serves as the HMAC key.
     """

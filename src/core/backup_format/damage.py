@@ -24,7 +24,7 @@ _MARK = re.compile(
 class Mark(Value):
     """An empty object whose name says that the stream between two offsets cannot be replayed.
 
-    Older charm revisions ignore it.
+    Charm versions up to 6 ignore it.
     """
 
     timeline: str

@@ -65,7 +65,7 @@ def request(modules: str, conf: str, guarantees: Guarantees = _DEFAULT_GUARANTEE
 
 
 def without_reserved_settings(setup: Setup) -> Setup:
-    """Return the setup without reserved settings, which an earlier revision may have accepted."""
+    """Return the setup without reserved settings, some of which charm version 6 accepted."""
     kept = (each for each in setup.settings if not _reserved_setting_errors([each.name]))
     return replace(setup, settings=tuple(kept))
 

@@ -41,7 +41,8 @@ func advanceStatus(from, to Phase, cause string) {
 	}
 }
 
-// migrateStatus converts a restore status file written by an older agent. Such a file remains if `juju refresh` interrupted a restore.
+// migrateStatus converts a restore status file written by charm version 4 or older. Such a file remains if `juju refresh`
+// interrupted a restore.
 func migrateStatus() {
 	text, _ := files.ReadIfExists(config.RestoreState) // Read errors are logged later, by advanceStatus.
 	if status, isOld := parseOldStatus(text); isOld {

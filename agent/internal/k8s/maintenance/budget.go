@@ -22,7 +22,7 @@ func budgetName(c *config.Cluster) string { return c.App + "-majority" }
 // counts every other pod as unavailable, ready or not, and lets that pod be evicted.
 func budgetChanges(c *config.Cluster, budget kube.Budget, isRefreshing bool) kube.Fields {
 	changes := kube.Fields{}
-	// Any unit sets the selector, which is constant. In a refresh from an older revision, the lowest-numbered unit comes last.
+	// Any unit sets the selector, which is constant. In a refresh from charm version 6 or older, the lowest-numbered unit comes last.
 	wanted := service.JoinedPods(c.App)
 	if found := budget.Spec.Selector; found == nil || !reflect.DeepEqual(found.MatchExpressions, wanted.MatchExpressions) {
 		changes["selector"] = wanted
