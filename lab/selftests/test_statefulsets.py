@@ -131,7 +131,8 @@ def test_restarted_uniter_on_old_revision_runs_no_hooks(model: Model, cause: str
         containers = model.objects("pods")["probe-0"]["status"]["containerStatuses"]
         return next(each["ready"] for each in containers if each["name"] == "charm")
 
-    wait_until(lambda: is_charm_ready() == (cause == "reconnected"), "the probe settles", IDLE_S)
+    if cause == "recreated":
+        wait_until(lambda: not is_charm_ready(), "the charm container is not ready", IDLE_S)
 
     on_delete = {"spec": {"updateStrategy": {"type": "OnDelete", "rollingUpdate": None}}}
     assert api(model, "PATCH", path_of(model), on_delete, unit="probe/1")[0] == 200

@@ -23,10 +23,20 @@ func hasUniterStopped(pod kube.Pod, began time.Time) bool {
 	return pod.Metadata.Labels[noHooksLabel] != "" || !pod.IsRunningSince(charmContainer, began)
 }
 
+const (
+	// startWindow is how long before a refresh a pod may have started, and still have missed its first hook.
+	startWindow = 5 * time.Minute
+	// readinessDelay is the age from which the charm container is ready only if the "start" hook has run.
+	readinessDelay = 30 * time.Second
+)
+
 // expectsNoHook reports whether a pod that predates a refresh may get no further hook. A pod that started just before the refresh
-// can miss its first hook, and then has no agent to set noHooksLabel. But Juju's readiness probe fails until "start" has run.
+// can miss its first hook, and then has no agent to set noHooksLabel. Its readiness shows that. An older pod that is not ready has
+// more likely missed one probe.
 func expectsNoHook(pod kube.Pod, began time.Time) bool {
-	return hasUniterStopped(pod, began) || !pod.IsReady(charmContainer)
+	isRecent := !pod.IsRunningSince(charmContainer, began.Add(-startWindow))
+	missedStart := pod.IsRunningSince(charmContainer, time.Now().Add(-readinessDelay)) && !pod.IsReady(charmContainer)
+	return hasUniterStopped(pod, began) || isRecent && missedStart
 }
 
 // hasNoRedis reports whether the pod's Redis is down and will not be restarted by the pod agent. A true result can cause the pod

@@ -56,6 +56,24 @@ func TestUniterHasStoppedIfReportedOrRestarted(t *testing.T) {
 	}
 }
 
+func TestReadinessShowsAMissedFirstHookOnlyInARecentPod(t *testing.T) {
+	began := time.Now()
+	for name, each := range map[string]struct {
+		age           time.Duration
+		isReady, want bool
+	}{
+		"ran no hook":       {time.Minute, false, true},
+		"ran its hooks":     {time.Minute, true, false},
+		"not probed yet":    {5 * time.Second, false, false},
+		"missed some probe": {time.Hour, false, false},
+	} {
+		state := fmt.Sprintf(`{"running": {"startedAt": %q}}, "ready": %v`, began.Add(-each.age).Format(time.RFC3339), each.isReady)
+		if got := expectsNoHook(podWithContainer(t, "", charmContainer, state), began); got != each.want {
+			t.Errorf("%s: %v", name, got)
+		}
+	}
+}
+
 func TestRedisCountsAsGoneOnlyIfNothingWillStartIt(t *testing.T) {
 	for name, each := range map[string]struct {
 		metadata, state string
