@@ -58,6 +58,10 @@ class WriteFiles(Step):
     container: str
 
 
+class ChownVolume(Step):
+    """Give the Redis user the files that it cannot access, such as those copied in by root."""
+
+
 class WriteSentinelConf(Step):
     """Write this unit's initial ``sentinel.conf``, replacing any left by another application."""
 

@@ -109,6 +109,8 @@ def workload_steps(state: ClusterState) -> Iterator[s.Step]:
             yield s.SetUnitData(c.DATA_TIME_KEY, data_time)
         if not state.pod.redis.current:
             yield s.WriteFiles(c.REDIS)
+        elif state.volume.unusable_path:
+            yield s.ChownVolume()
         if starts:
             if state.recorded_primary == state.host and not state.initialised:
                 yield s.AllowEmptyPrimary()

@@ -252,6 +252,7 @@ EXECUTORS: dict[type[Step], Callable[[Any, Hook, ClusterState], object]] = {
     s.SetUnitData: lambda step, hook, _: hook.peers.set_unit_data(step.key, step.text),
     s.InstallAgent: lambda step, hook, _: hook.agent(step.container).install(),
     s.WriteFiles: _write_files,
+    s.ChownVolume: lambda _, hook, __: hook.redis_agent.chown_to_server(),
     s.WriteSentinelConf: _write_sentinel_conf,
     s.RenewSentinel: _renew_sentinel,
     s.ClaimVolume: _claim_volume,

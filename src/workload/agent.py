@@ -160,6 +160,10 @@ class PodAgent:
         if self._commands.ask("check-volume", run_as=(user, group)):
             self._commands.order("own-volume", user)
 
+    def chown_to_server(self) -> None:
+        """Give the volume's files to the user that Pebble runs Redis as."""
+        self.chown_storage(*self._commands.server_user())
+
     def unusable(self) -> str | None:
         """Return the first path on the volume that the Redis user cannot read and write."""
         user = self._commands.server_user()

@@ -22,8 +22,10 @@ primary."""
 NO_DATA = "No unit has any data"
 EXPORT_AOF = "cd /var/lib/redis && tar c appendonlydir | base64"
 IMPORT_AOF = (
-    "cd /var/lib/redis && mkdir back && base64 -d | tar x -C back && mv back/appendonlydir ."
+    "cd /var/lib/redis && mkdir back && base64 -d | tar x --no-same-owner -C back"
+    " && mv back/appendonlydir ."
 )
+"""Leaves the files to root, as ``kubectl cp`` does."""
 
 
 @pytest.fixture

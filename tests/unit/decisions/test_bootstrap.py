@@ -13,6 +13,7 @@ from core.parsers.options import Config
 from core.state import ClusterState, PasswordsView
 from core.steps import (
     AllowEmptyPrimary,
+    ChownVolume,
     SetAppData,
     SetUnitData,
     StartService,
@@ -204,3 +205,8 @@ def test_data_timestamp_is_cleared_for_empty_volume():
 
 def test_data_timestamp_stays_while_redis_runs():
     assert acting_steps(replace(at_rest(), data_times={H0: 6.0})) == ()
+
+
+def test_inaccessible_files_are_chowned_in_a_running_pod():
+    state = at_rest().with_volume(unusable_path="/var/lib/redis/appendonlydir")
+    assert acting_steps(state) == (ChownVolume(),)

@@ -38,6 +38,7 @@ CALLS: dict[str, Callable[[PodAgent], Any]] = {
     "shutdown_position": lambda agent: agent.shutdown_position(1.0),
     "owner_mark": lambda agent: agent.owner_mark(),
     "volume_origin": lambda agent: agent.volume_origin(),
+    "chown_to_server": lambda agent: agent.chown_to_server(),
     "unusable": lambda agent: agent.unusable(),
     "permit_repair": lambda agent: agent.permit_repair(512),
     "permit_empty_primary": lambda agent: agent.permit_empty_primary(),
