@@ -115,6 +115,18 @@ def test_memory_that_the_nodes_cannot_hold_is_corrected_with_the_option(tmp_path
         cluster.settle()
 
 
+def test_less_memory_heals_a_pending_pod_that_is_not_the_highest(tmp_path: Path):
+    with sized("size-pending", tmp_path, {"memory": "1024M"}, node_memory_mb=4096) as cluster:
+        form_with_trust(cluster, 3)
+        # The node now holds two such pods, and then a smaller one.
+        cluster.model.settings({"node_memory_mb": 3000})
+        cluster.model.kill_pod(f"{APP}/0", graceful=True)
+        cluster.wait_for_status(APP, "blocked", f"No node has memory=1G for {APP}/0", ROLL_LIMIT_S)
+        cluster.model.config(APP, {"memory": "512M"})
+        wait_for_limits(cluster, ["512Mi"] * 3)
+        cluster.settle()
+
+
 def test_more_memory_heals_units_whose_data_exceeds_the_limit(tmp_path: Path):
     with sized("size-oom", tmp_path, {"memory": "256M", "maxmemory": "0"}) as cluster:
         form_with_trust(cluster, 3)

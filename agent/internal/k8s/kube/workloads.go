@@ -113,6 +113,9 @@ func (p Pod) IsReady(container string) bool {
 	return false
 }
 
+// WhyUnschedulable returns the scheduler's verdict if it has found no node for the pod, or nil.
+func (p Pod) WhyUnschedulable() *Condition { return p.Status.Conditions.Find("PodScheduled", "False") }
+
 // Revision returns the StatefulSet revision that the pod was created from.
 func (p Pod) Revision() string { return p.Metadata.Labels[RevisionLabel] }
 

@@ -196,8 +196,9 @@ func gainsRoom(set kube.StatefulSet, pod kube.Pod) bool {
 	return limit < appliedMemory(set) || awaitsRestart(set, pod)
 }
 
-// strandStarvedPods has pods without a Redis replaced out of turn if that gives them more room. The new pods may be waiting for
-// their data. The highest-numbered pod must run with the new size first, or a size that no node holds would take every pod down.
+// strandStarvedPods has pods without a Redis replaced out of turn if that gives them more room, or if no node takes them as they
+// are. The rollout waits for them, and the new pods may be waiting for their data. The highest-numbered pod must run with the new
+// size first, or a size that no node holds would take every pod down.
 func (o *observation) strandStarvedPods(probes []probe) {
 	highest := len(probes) - 1
 	if highest < 0 || !o.pods[highest].isRefreshed || !probes[highest].sentinelAnswers {
@@ -209,7 +210,7 @@ func (o *observation) strandStarvedPods(probes []probe) {
 		if state.isTerminating {
 			isDown = o.isOnDelete // The strategy must stay until the pod is recreated.
 		}
-		if exists && !state.isRefreshed && isDown && gainsRoom(o.set, pod) {
+		if exists && !state.isRefreshed && isDown && (gainsRoom(o.set, pod) || pod.WhyUnschedulable() != nil) {
 			o.pods[index].isStranded = true
 		}
 	}
