@@ -79,6 +79,7 @@ USERS_TOO_LARGE = "users: the secret is larger than {most} KiB"
 USERS_TOO_MANY = "users: the secret has more than {most} users"
 SOURCE_REFUSED = "Cannot replicate from {source}: {reason}"
 SOURCE_LOST = "Read-only: replication from {source} is down: {reason}"
+SOURCE_AT_RISK = "Read-only: replication from {source} is at risk: {reason}"
 SOURCE_DIVERGED = (
     "Read-only, the source may lack writes: run promote-to-primary force=true to keep them, or "
     "follow replace-data=true"

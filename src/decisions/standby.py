@@ -226,7 +226,9 @@ def _source_name(state: ClusterState) -> str:
 def _problem(state: ClusterState, report: SourceReport) -> str:
     if report.has_diverged:
         return messages.SOURCE_DIVERGED
-    form = messages.SOURCE_LOST if report.term else messages.SOURCE_REFUSED
+    # An open link outlives a change of the source's password.
+    as_standby = messages.SOURCE_AT_RISK if report.link is Link.UP else messages.SOURCE_LOST
+    form = as_standby if report.term else messages.SOURCE_REFUSED
     return form.format(source=_source_name(state), reason=report.problem)
 
 

@@ -209,9 +209,14 @@ def test_unknown_fields_in_standby_record_are_ignored():
         (backed_up(JobState.RUNS), "maintenance", "Read-only: preparing"),
         (backed_up(JobState.FAILED), "blocked", "Read-only: the data was not backed up"),
         (
-            following(problem="it refuses"),
+            following(problem="it refuses", link=Link.DOWN),
             "blocked",
             "Read-only: replication from old:6379 is down",
+        ),
+        (
+            following(problem="it refuses"),
+            "blocked",
+            "Read-only: replication from old:6379 is at risk",
         ),
         (following(problem="few", has_diverged=True), "blocked", "Read-only, the source may"),
         (following(failure="select", link=Link.DOWN), "blocked", "Read-only, a replicated"),
