@@ -168,6 +168,7 @@ MANY_CLIENTS = (
     "timeout for idle ones"
 )
 REFUSED_SETTING = "Redis rejected an option: {reason}"
+MODULE_STAYS = "Cannot disable a module, so add it to modules again: {reason}"
 REFUSED_SECRET = "Juju rejected a secret: {reason}"
 NO_FILES = "Not enough certificates found: attach {files} or relate certificates"
 """Do not change the start of this message: users' scripts match on it."""

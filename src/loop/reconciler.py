@@ -22,7 +22,7 @@ import messages
 from context.hook import FailedHandover, Hook
 from context.peers import planned_units
 from core.state import ClusterState
-from core.steps import LOCAL_REASONS, ForceFailover, Handover, Requeue, SetRedis, Step
+from core.steps import LOCAL_REASONS, ForceFailover, Handover, Requeue, RewriteAof, SetRedis, Step
 from core.triggers import Routine, Switchover, Trigger
 from core.values.base import Value, replace
 from decisions import plan, redis_config, redundancy
@@ -231,6 +231,8 @@ class HookDriver:
             if isinstance(error, RefusedError) and isinstance(step, SetRedis):
                 if error.refusal is ErrorKind.OTHER:
                     self._hook.refused = messages.REFUSED_SETTING.format(reason=error)
+            if isinstance(error, RefusedError) and isinstance(step, RewriteAof):
+                self._hook.refused = messages.MODULE_STAYS.format(reason=error)
             if isinstance(error, SecretRefusedError):
                 self._hook.refused = str(error)
 

@@ -9,6 +9,7 @@ import json
 import re
 from pathlib import Path
 from typing import Any
+from unittest.mock import Mock
 
 import ops
 import pytest
@@ -19,7 +20,10 @@ import messages
 from actions.cluster_actions import _why_not_switched
 from core.parsers.options import Config
 from core.state import ClusterState
+from core.steps import RewriteAof
+from decisions import plan
 from decisions.redis_config import sentinel_options
+from errors import RefusedError
 from tests.unit.support.juju import Juju, host, image_of
 from tests.unit.support.states import H1, at_rest, with_redis
 from tests.unit.support.whole_charm import (
@@ -31,6 +35,7 @@ from tests.unit.support.whole_charm import (
     refuse,
     settle,
 )
+from workload.redis_node import RedisNode
 
 # Configuration
 
@@ -164,6 +169,14 @@ def test_option_rejected_by_redis_blocks_unit(juju: Juju):
     assert isinstance(shown, testing.BlockedStatus)
     assert shown.message.startswith("Redis rejected an option: ")
     assert "not so many clients" in shown.message
+
+
+def test_failed_rewrite_for_a_disabled_module_blocks_unit(juju: Juju, monkeypatch):
+    monkeypatch.setattr(plan, "next_steps", lambda _: (RewriteAof(),))
+    monkeypatch.setattr(RedisNode, "rewrite_aof", Mock(side_effect=RefusedError("no fork")))
+    shown = juju.update_status(1).unit_status
+    assert isinstance(shown, testing.BlockedStatus)
+    assert shown.message.startswith("Cannot disable a module") and "no fork" in shown.message
 
 
 def test_more_databases_cause_rolling_restart_with_primary_last(juju: Juju):
