@@ -112,8 +112,9 @@ pre-refresh-check:
   description: |
     Prepare a refresh. Fails unless all units are in sync and no other change is in progress. Switches
     the primary to the unit that is refreshed last, so that the refresh needs only one switchover, and
-    returns which images can read the data and until when a rollback is possible. Without trust, it
-    also warns that the refresh does not wait for syncs. Run it on the leader.
+    returns which images can read the data and until when a rollback is possible. It also warns if
+    the refresh does not wait for syncs (without trust), or erases the data (one unit without
+    persistence). Run it on the leader.
   additionalProperties: false
 
 resume-refresh:

@@ -448,6 +448,10 @@ PROMOTION_UNKNOWN = "The promotion may have happened: run status. The pod agent 
 NOT_WHILE_HELD = "the application is read-only: run promote-to-primary first"
 NOT_NOW = "Do not refresh now: {reason}"
 NOTHING_HELD = "No refresh is paused"
+REFRESH_LOSES_DATA = (
+    "A refresh erases the data of a single unit with persistence=none. To keep it, first add a "
+    "unit or change persistence"
+)
 REFRESH_WITHOUT_TRUST = (
     "Without trust, Kubernetes may replace the next pod while the last one still syncs. One unit "
     "may then have the only copy of the data, and if its pod stops too, clients wait until it "

@@ -129,7 +129,9 @@ def action_results(state: ClusterState) -> dict[str, str]:
 
 
 def check_results(state: ClusterState) -> dict[str, str]:
-    """Return the ``warning`` of ``pre-refresh-check`` if the pod agent cannot hold a refresh."""
+    """Return the ``warning`` of ``pre-refresh-check`` if a refresh puts the data at risk."""
+    if len(state.planned) == 1 and not state.config.persists:
+        return {"warning": messages.REFRESH_LOSES_DATA}
     is_at_risk = state.maintenance.is_forbidden and len(state.planned) > 1
     return {"warning": messages.REFRESH_WITHOUT_TRUST.format(app=state.app)} if is_at_risk else {}
 

@@ -254,3 +254,11 @@ def test_pre_refresh_check_warns_only_without_trust(juju: Juju):
     report(juju, forbidden=True)
     warning = juju.action(0, "pre-refresh-check")["warning"]
     assert "the only copy" in warning and warning.endswith(f"juju trust {APP} --scope=cluster")
+
+
+def test_pre_refresh_check_warns_a_single_unit_without_persistence(deploy):
+    juju = deploy(1).form()
+    assert "warning" not in juju.action(0, "pre-refresh-check")
+    juju.config = {"persistence": "none"}
+    juju.config_changed(0)
+    assert "erases the data" in juju.action(0, "pre-refresh-check")["warning"]
