@@ -45,6 +45,10 @@ class JobError(AdapterError):
     """A backup or restore failed, or another one is already running."""
 
 
+class NameTakenError(JobError):
+    """Another backup in the same store has started in the same second."""
+
+
 class NoRoomError(JobError):
     """The pod has too little memory or disk space for a restore; the backup may be intact."""
 

@@ -24,7 +24,7 @@ from backups.store import Store, StoreError
 from core.backup_format.manifests import MANIFEST, Manifest
 from core.values.backups import Origin, name_at
 from core.values.base import replace
-from errors import AdapterError, DumpAbortedError, JobError, WorkloadError
+from errors import AdapterError, DumpAbortedError, JobError, NameTakenError, WorkloadError
 
 logger = logging.getLogger(__name__)
 
@@ -51,7 +51,7 @@ def create(job: Job) -> None:
     store.write(mark, json.dumps(asdict(origin)).encode())
     if any(each.startswith(name) and each != mark for each in store.names()):
         store.delete(mark)
-        raise JobError(messages.BACKUP_EXISTS)
+        raise NameTakenError(messages.BACKUP_EXISTS)
     try:
         summary, transfer = _upload(job, name, expected_bytes)
     except (JobError, WorkloadError, CancelledError):

@@ -6,6 +6,7 @@
 import json
 import logging
 import os
+import random
 import signal
 import time
 from collections.abc import Sequence
@@ -23,7 +24,7 @@ from backups.store import Store, StoreError
 from core.backup_format.manifests import Manifest
 from core.values.backups import Work
 from core.values.restore_tests import RestoreTest
-from errors import AdapterError
+from errors import AdapterError, NameTakenError
 from workload.backup_agent import BackupAgent
 
 logger = logging.getLogger(__name__)
@@ -35,6 +36,11 @@ The time is short, so that the action reports the store's error instead of timin
 """
 _LIST_LIMIT_S = 40.0
 """How long ``list-backups`` may read manifests. It lists the remaining backups by ID only."""
+_NAME_RETRY_S = (5.0, 60.0)
+"""The range of the random delay after which a scheduled backup whose name was taken is repeated.
+
+Applications that share a store and a schedule start in the same second, again and again.
+"""
 
 
 def run(request: JobRequest, agent: BackupAgent) -> None:
@@ -50,6 +56,8 @@ def run(request: JobRequest, agent: BackupAgent) -> None:
         end = reporter.report.done(time.time())
     except CancelledError:
         end = reporter.report.cancelled(time.time())
+    except NameTakenError as e:
+        end = reporter.report.failed(e, time.time(), random.uniform(*_NAME_RETRY_S))
     except AdapterError as e:
         end = reporter.report.failed(e, time.time())
     except BaseException as e:  # A Rust extension's panic is not an Exception.

@@ -39,7 +39,7 @@ from backups.store import PART_BYTES, Store, StoreError, signature
 from core.backup_format.manifests import MANIFEST, Manifest
 from core.parsers.schedule import Retention
 from core.values.backups import Origin, Report, Work, name_at, time_of
-from errors import DumpAbortedError, JobError
+from errors import DumpAbortedError, JobError, NameTakenError
 from tests.functional.helpers.addresses import BLOCK
 from trials import object_store, processes
 from trials.ca import CertificateAuthority
@@ -221,14 +221,14 @@ def test_next_backup_aborts_only_upload_of_killed_backup(info):
 
 def test_backup_never_replaces_another(store):
     create(store, FakeAgent([b"first"]), NAME, ORIGIN)
-    with pytest.raises(JobError, match="in the same second"):
+    with pytest.raises(NameTakenError, match="in the same second"):
         create(store, FakeAgent([b"second"]), NAME, ORIGIN)
     assert store.read(NAME) == b"first"
 
 
 def test_concurrent_backup_in_same_second_fails_without_harming_first(store):
     def blocks() -> Iterator[bytes]:
-        with pytest.raises(JobError, match="in the same second"):
+        with pytest.raises(NameTakenError, match="in the same second"):
             pool.submit(create, store, FakeAgent([b"second"]), NAME, OTHER_UNIT).result()
         yield b"first"
 

@@ -20,7 +20,7 @@ from backups.request import JobRequest, StoreSettings
 from backups.store import StoreError
 from core.backup_format.manifests import Manifest
 from core.values.backups import JobState, Origin, Work, time_of
-from errors import JobError
+from errors import JobError, NameTakenError
 from tests.unit.support import archives
 from workload import backup_process
 from workload.backup_agent import Measurement
@@ -96,6 +96,21 @@ def test_scheduled_job_announces_backup_only_if_store_lacks_it(monkeypatch, is_s
     worker.back_up(job.Job(request, store, agent, reporter))
 
     assert shown == ([] if is_stored else [messages.BACKUP_BEGINS, "created"])
+
+
+def test_backups_that_took_the_same_name_are_repeated_soon_and_apart(monkeypatch):
+    def collide(_):
+        raise NameTakenError(messages.BACKUP_EXISTS)
+
+    monkeypatch.setattr(worker, "back_up", collide)
+    monkeypatch.setattr(process, "open_store", lambda _: None)
+    monkeypatch.setattr(signal, "signal", lambda *_: None)
+    delays_s = []
+    for _ in range(10):
+        worker.run(REQUEST, SimpleNamespace(notify=lambda: None))
+        report = backup_process.latest_report(Work.BACKUP)
+        delays_s.append(report.retry_s - report.ended_s)
+    assert min(delays_s) + 1 < max(delays_s) <= 60
 
 
 def test_crash_is_reported_with_traceback_and_without_keys(monkeypatch, caplog):
