@@ -113,8 +113,13 @@ func (p Pod) IsReady(container string) bool {
 	return false
 }
 
-// WhyUnschedulable returns the scheduler's verdict if it has found no node for the pod, or nil.
-func (p Pod) WhyUnschedulable() *Condition { return p.Status.Conditions.Find("PodScheduled", "False") }
+// WhyUnschedulable returns the scheduler's message if it has found no node for the pod, or "".
+func (p Pod) WhyUnschedulable() string {
+	if found := p.Status.Conditions.Find("PodScheduled", "False"); found != nil {
+		return found.Message
+	}
+	return ""
+}
 
 // Revision returns the StatefulSet revision that the pod was created from.
 func (p Pod) Revision() string { return p.Metadata.Labels[RevisionLabel] }

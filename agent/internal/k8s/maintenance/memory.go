@@ -225,9 +225,9 @@ func (r resizer) whyPodIsDown(ctx context.Context) (*Resize, error) {
 // findUnschedulable returns a pod with the option's memory that no node has room for, or nil.
 func findUnschedulable(pods []kube.Pod, size int) *Resize {
 	for _, pod := range pods {
-		found := pod.WhyUnschedulable()
-		if size != 0 && hasMemory(pod.Spec, size) && found != nil && strings.Contains(found.Message, "Insufficient memory") {
-			return &Resize{Cause: Unschedulable, Pod: pod.Metadata.Name, Detail: found.Message}
+		why := pod.WhyUnschedulable()
+		if size != 0 && hasMemory(pod.Spec, size) && strings.Contains(why, "Insufficient memory") {
+			return &Resize{Cause: Unschedulable, Pod: pod.Metadata.Name, Detail: why}
 		}
 	}
 	return nil

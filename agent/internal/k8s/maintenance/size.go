@@ -7,6 +7,7 @@ import (
 	"context"
 	"errors"
 	"net/http"
+	"strings"
 	"time"
 
 	"pod-agent/internal/config"
@@ -196,9 +197,12 @@ func gainsRoom(set kube.StatefulSet, pod kube.Pod) bool {
 	return limit < appliedMemory(set) || awaitsRestart(set, pod)
 }
 
-// strandStarvedPods has pods without a Redis replaced out of turn if that gives them more room, or if no node takes them as they
-// are. The rollout waits for them, and the new pods may be waiting for their data. The highest-numbered pod must run with the new
-// size first, or a size that no node holds would take every pod down.
+// isTooLarge reports whether a pod finds no node with enough of some resource.
+func isTooLarge(pod kube.Pod) bool { return strings.Contains(pod.WhyUnschedulable(), "Insufficient") }
+
+// strandStarvedPods has pods without a Redis replaced out of turn if that gives them more room, or if they are too large for the
+// nodes. The rollout waits for them, and the new pods may be waiting for their data. The highest-numbered pod must run with the
+// new size first, or a size that no node holds would take every pod down.
 func (o *observation) strandStarvedPods(probes []probe) {
 	highest := len(probes) - 1
 	if highest < 0 || !o.pods[highest].isRefreshed || !probes[highest].sentinelAnswers {
@@ -210,7 +214,7 @@ func (o *observation) strandStarvedPods(probes []probe) {
 		if state.isTerminating {
 			isDown = o.isOnDelete // The strategy must stay until the pod is recreated.
 		}
-		if exists && !state.isRefreshed && isDown && (gainsRoom(o.set, pod) || pod.WhyUnschedulable() != nil) {
+		if exists && !state.isRefreshed && isDown && (gainsRoom(o.set, pod) || isTooLarge(pod)) {
 			o.pods[index].isStranded = true
 		}
 	}

@@ -33,8 +33,8 @@ func setWith(t *testing.T, size int) (set kube.StatefulSet) {
 	return set
 }
 
-// membersOf builds members from one letter each: j (joined, with 700 MiB), l (loading), d (Redis is down), s (silent), p (Pending)
-// or u (Pending, and unschedulable).
+// membersOf builds members from one letter each: j (joined, with 700 MiB), l (loading), d (Redis is down), s (silent), p (Pending),
+// u (Pending for lack of memory) or c (Pending, since its node is cordoned).
 func membersOf(t *testing.T, letters string, limit int) (members []member) {
 	for index, letter := range letters {
 		pod := parse[kube.Pod](t, `{"status": {"containerStatuses": [
@@ -50,8 +50,9 @@ func membersOf(t *testing.T, letters string, limit int) (members []member) {
 			found = probe{waitPhase: Syncing, sentinelAnswers: true, info: info}
 		case 'd':
 			found.sentinelAnswers, found.redisRefuses = true, true
-		case 'u':
-			pod.Status.Conditions = kube.Conditions{{Type: "PodScheduled", Status: "False"}}
+		case 'u', 'c':
+			why := map[rune]string{'u': "1 Insufficient memory", 'c': "1 node(s) were unschedulable"}[letter]
+			pod.Status.Conditions = kube.Conditions{{Type: "PodScheduled", Status: "False", Message: why}}
 			fallthrough
 		case 'p':
 			pod.Spec.NodeName, pod.Status.ContainerStatuses = "", nil
@@ -192,7 +193,7 @@ func TestPodsWithoutRedisGetAHelpfulSizeOutOfTurn(t *testing.T) {
 		want string
 	}{
 		{"ddd", 2 * gib, "01"}, {"djl", 2 * gib, "0"}, {"sld", 2 * gib, ""}, {"ddp", 2 * gib, ""}, {"ddd", gib, ""}, {"ddd", 0, ""},
-		{"ujj", gib / 2, "0"}, {"ujj", 0, "0"}, {"pjj", gib / 2, ""}, {"uju", gib / 2, ""},
+		{"ujj", gib / 2, "0"}, {"ujj", 0, "0"}, {"pjj", gib / 2, ""}, {"uju", gib / 2, ""}, {"cjj", gib / 2, ""},
 	} {
 		set := setWith(t, each.size)
 		set.Spec.Replicas, set.Status.UpdateRevision = 3, "new"
