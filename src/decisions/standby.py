@@ -227,7 +227,7 @@ def _problem(state: ClusterState, report: SourceReport) -> str:
     if report.has_diverged:
         return messages.SOURCE_DIVERGED
     # An open link outlives a change of the source's password.
-    as_standby = messages.SOURCE_AT_RISK if report.link is Link.UP else messages.SOURCE_LOST
+    as_standby = messages.SOURCE_LOST if report.link is Link.DOWN else messages.SOURCE_AT_RISK
     form = as_standby if report.term else messages.SOURCE_REFUSED
     return form.format(source=_source_name(state), reason=report.problem)
 
