@@ -41,6 +41,10 @@ class RefusedError(RedisClientError):
         self.reply = reply
 
 
+class RewriteError(RedisClientError):
+    """A rewrite of the AOF failed, or took too long."""
+
+
 class JobError(AdapterError):
     """A backup or restore failed, or another one is already running."""
 

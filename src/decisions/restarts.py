@@ -37,12 +37,16 @@ def unit_steps(state: ClusterState) -> Iterator[Step]:
         if not _may_restart(state, redis):
             yield Requeue(pending_restart.reason(state))
             return
-        if redis.aof_enabled and server_setup.drops_modules(state, state.host):
+        if _needs_rewrite(state, redis):
             yield RewriteAof()
         if state.setup.depends_on_version:
             # The files may be from a time when the version was unknown.
             yield WriteFiles(c.REDIS)
         yield RestartRedis()
+
+
+def _needs_rewrite(state: ClusterState, redis: RedisView) -> bool:
+    return redis.aof_enabled and server_setup.drops_modules(state, state.host)
 
 
 def _may_restart(state: ClusterState, redis: RedisView) -> bool:
@@ -52,7 +56,8 @@ def _may_restart(state: ClusterState, redis: RedisView) -> bool:
     if state.failing_over or state.handing_over:
         return False
     if len(state.planned) == 1:
-        return state.config.persists and redis.is_aof_complete
+        # ``RewriteAof`` itself waits for a complete AOF, and reports if that takes too long.
+        return state.config.persists and (redis.is_aof_complete or _needs_rewrite(state, redis))
     return _are_others_in_sync(state, redis)
 
 

@@ -22,13 +22,20 @@ import messages
 from context.hook import FailedHandover, Hook
 from context.peers import planned_units
 from core.state import ClusterState
-from core.steps import LOCAL_REASONS, ForceFailover, Handover, Requeue, RewriteAof, SetRedis, Step
+from core.steps import LOCAL_REASONS, ForceFailover, Handover, Requeue, SetRedis, Step
 from core.triggers import Routine, Switchover, Trigger
 from core.values.base import Value, replace
 from decisions import plan, redis_config, redundancy
 from decisions.failover import is_needed, may_yet_hand_over
 from decisions.health import needs_all_hosts, primary_of
-from errors import AdapterError, ErrorKind, RefusedError, SecretRefusedError, WorkloadError
+from errors import (
+    AdapterError,
+    ErrorKind,
+    RefusedError,
+    RewriteError,
+    SecretRefusedError,
+    WorkloadError,
+)
 from loop import status
 from loop.collect import collect, with_current_nodes, with_new_relations
 from loop.executor import EXECUTORS
@@ -231,7 +238,7 @@ class HookDriver:
             if isinstance(error, RefusedError) and isinstance(step, SetRedis):
                 if error.refusal is ErrorKind.OTHER:
                     self._hook.refused = messages.REFUSED_SETTING.format(reason=error)
-            if isinstance(error, RefusedError) and isinstance(step, RewriteAof):
+            if isinstance(error, RewriteError):
                 self._hook.refused = messages.MODULE_STAYS.format(reason=error)
             if isinstance(error, SecretRefusedError):
                 self._hook.refused = str(error)

@@ -31,7 +31,14 @@ from core.state import ClusterState
 from core.values.access import Access, Mode, ServedCertificate, Transport, served_by, tls_settings
 from core.values.nodes import Progress, RedisView
 from core.values.server_setup import module_name
-from errors import ErrorKind, RedisClientError, RefusedError, UnreachableError, WorkloadError
+from errors import (
+    ErrorKind,
+    RedisClientError,
+    RefusedError,
+    RewriteError,
+    UnreachableError,
+    WorkloadError,
+)
 from workload import agent_reports
 
 logger = logging.getLogger(__name__)
@@ -434,25 +441,26 @@ class RedisNode:
             return int.from_bytes(client.function_dump()[-10:-8], "little")  # type: ignore
 
     def rewrite_aof(self, base_files: Callable[[], frozenset[str]]) -> None:
-        """Rewrite the AOF and wait for completion.
+        """Rewrite the AOF and wait for completion. A rewrite that is under way does not count.
 
         Redis reports no error for a rewrite that the pod agent has ended to save memory. So the
         rewrite is repeated until ``base_files`` returns a new name.
         """
         deadline_s = time.monotonic() + c.MODULE_OFF_LIMIT_S
-        old_files = base_files()
+        old_files: frozenset[str] | None = None
         with self._connect() as client:
-            ask(client, "BGREWRITEAOF")
             while time.monotonic() < deadline_s:
                 info = ask(client, "INFO", "persistence")
                 if not (info["aof_rewrite_in_progress"] or info["aof_rewrite_scheduled"]):
-                    if info["aof_last_bgrewrite_status"] != "ok":
-                        raise RefusedError("the append-only file could not be rewritten")
-                    if base_files() - old_files:
+                    if old_files is None:
+                        old_files = base_files()
+                    elif info["aof_last_bgrewrite_status"] != "ok":
+                        raise RewriteError("the append-only file could not be rewritten")
+                    elif base_files() - old_files:
                         return
                     ask(client, "BGREWRITEAOF")
                 time.sleep(c.PASS_PAUSE_S)
-        raise RefusedError(
+        raise RewriteError(
             f"the append-only file was not rewritten within {c.MODULE_OFF_LIMIT_S:g} s"
         )
 

@@ -291,6 +291,18 @@ def test_charm_repeats_a_rewrite_that_was_ended(node: Node):
     assert base_files(node) - before
 
 
+@pytest.mark.extended
+def test_charm_rewrites_again_after_a_rewrite_that_is_under_way(node: Node):
+    slow_down_rewrites(node)
+    client = node.client()
+    # The delay applies to each key.
+    client.config_set("rdb-key-save-delay", 1_000_000 // client.dbsize())
+    before = client.info("persistence")["aof_rewrites"]
+    client.bgrewriteaof()
+    node.redis.rewrite_aof(lambda: base_files(node))
+    assert client.info("persistence")["aof_rewrites"] == before + 2
+
+
 def test_primary_stays_fenced_after_full_volume_until_sentinels_see_it_up(
     real_cluster: RealCluster,
 ):

@@ -23,7 +23,7 @@ from core.state import ClusterState
 from core.steps import RewriteAof
 from decisions import plan
 from decisions.redis_config import sentinel_options
-from errors import RefusedError
+from errors import RewriteError
 from tests.unit.support.juju import Juju, host, image_of
 from tests.unit.support.states import H1, at_rest, with_redis
 from tests.unit.support.whole_charm import (
@@ -173,7 +173,7 @@ def test_option_rejected_by_redis_blocks_unit(juju: Juju):
 
 def test_failed_rewrite_for_a_disabled_module_blocks_unit(juju: Juju, monkeypatch):
     monkeypatch.setattr(plan, "next_steps", lambda _: (RewriteAof(),))
-    monkeypatch.setattr(RedisNode, "rewrite_aof", Mock(side_effect=RefusedError("no fork")))
+    monkeypatch.setattr(RedisNode, "rewrite_aof", Mock(side_effect=RewriteError("no fork")))
     shown = juju.update_status(1).unit_status
     assert isinstance(shown, testing.BlockedStatus)
     assert shown.message.startswith("Cannot disable a module") and "no fork" in shown.message

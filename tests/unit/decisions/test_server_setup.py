@@ -166,6 +166,12 @@ def test_aof_is_rewritten_before_unloading_module():
     assert [*restarts.unit_steps(own)] == [RewriteAof(), RestartRedis()]
 
 
+def test_single_unit_awaits_a_running_rewrite_in_the_step_that_reports_its_timeout():
+    own = replace(state(OFF, has=("json",)), restarting=H0, planned=(H0,))
+    own = replace(own, redis={H0: replace(own.redis[H0], is_rewriting_aof=True)})
+    assert [*restarts.unit_steps(own)] == [RewriteAof(), RestartRedis()]
+
+
 def test_one_restart_applies_all_pending_options():
     both = Setup(JSON.request, JSON.modules, (Setting("io-threads", "4", is_live=False),))
     behind = state(both, settings={"io-threads": "1", "databases": "8"})
