@@ -338,7 +338,7 @@ def action_results(state: ClusterState, now_s: float) -> dict[str, str]:
         link = report.link if report else Link.DOWN
         results |= {"source": _source_name(state), "source-link": link.value}
     if follows(state) and report:
-        if report.link is Link.UP:
+        if report.link is Link.UP and not (report.problem or report.failure):
             results["source-lag-bytes"] = str(report.lag_bytes)
         if report.in_sync_s:
             results["source-lag-seconds"] = str(max(0, int(now_s) - report.in_sync_s))

@@ -231,6 +231,11 @@ def test_app_status_reflects_standby_state(state: ClusterState, severity: str, b
     assert (shown.name, shown.message[: len(begins)]) == (severity, begins)
 
 
+@pytest.mark.parametrize("trouble", ["problem", "failure"])
+def test_status_action_omits_lag_that_was_not_measured(trouble: str):
+    assert "source-lag-bytes" not in action_results(following(**{trouble: "refused"}), 0)
+
+
 def test_status_action_reports_source_link_and_lag():
     assert action_results(at_rest(), 0) == {}
     assert action_results(held(), 0) == {"writes": "held"}

@@ -30,7 +30,8 @@ func collectSource(to scrape, c *config.Cluster) {
 	to.gauge("redis_source_diverged", "1 if a replicated command has failed, or the source may lack writes.",
 		oneIf(report.IsDiverged || report.Failure != ""))
 	to.gauge("redis_source_link_up", "1 if the primary is in sync with the source.", oneIf(report.Link == standby.LinkUp))
-	if report.Link == standby.LinkUp {
+	// The lag is not measured while the source does not answer, or after a failed command.
+	if report.Link == standby.LinkUp && report.Problem == "" && report.Failure == "" {
 		to.gauge("redis_source_lag_bytes", "Bytes that the source has sent and the primary lacks.", float64(report.LagBytes))
 	}
 	if report.InSync > 0 {
