@@ -30,6 +30,14 @@ class RedisClientError(AdapterError):
 class UnreachableError(RedisClientError):
     """No reply: DNS failure, no route, connection refused, timeout or protocol error."""
 
+    @property
+    def is_timeout(self) -> bool:
+        """Whether a socket timed out. redis-py raises its own error while it handles that."""
+        cause = self.__cause__
+        return isinstance(cause, TimeoutError) or (
+            cause is not None and isinstance(cause.__context__, TimeoutError)
+        )
+
 
 class RefusedError(RedisClientError):
     """The node replied with an error, such as WRONGPASS, NOPERM or LOADING."""

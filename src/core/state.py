@@ -163,6 +163,8 @@ class ClusterState(Value):
     """The RDB version of each host. Collected only if server versions differ."""
     redis_refusals: Mapping[str, ErrorKind] = {}
     sentinel_refusals: Mapping[str, ErrorKind] = {}
+    redis_timeouts: frozenset[str] = frozenset()
+    """The hosts whose Redis timed out, as opposed to refusing the connection."""
     loading: Mapping[str, Progress] = {}
     """The progress of each Redis that is loading its data, if it has reported any."""
     replies: Mapping[tuple[str, str], str] = {}
