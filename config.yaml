@@ -105,9 +105,18 @@ options:
       Additional settings in redis.conf format, such as "slowlog-max-len 1000"; at most 256 KiB and 300
       settings. The server validates them first. They apply at runtime where Redis allows it, and
       otherwise with a rolling restart. Removing a line restores the default. Settings that have their
-      own option, that the charm manages, or that would lose acknowledged writes are rejected.
+      own option, that the charm manages, or that would lose acknowledged writes are rejected,
+      unless the line repeats the value in use.
       From version 8 of Redis and Valkey on, io-threads can let a crash lose the last acknowledged
       writes. It is rejected where that would defeat persistence=durable or failover-quorum.
+  metrics-keys:
+    type: string
+    default: ""
+    description: |
+      Keys whose sizes the exporter reports as redis_key_size, such as job queues: up to 100 exact
+      names, separated by commas or spaces. Put dbN= before a key that is not in database 0, as in
+      "celery, db1=queue:default". Patterns are rejected, and no value is exported. Write a space,
+      a control character or one of ,;*?[]% in a name as in a URL, such as %20.
   backup-key:
     type: secret
     description: |

@@ -11,7 +11,8 @@ from collections.abc import Callable, Mapping
 
 import constants as c
 import messages
-from core.parsers import schedule
+from core.parsers import metrics_keys, schedule
+from core.parsers.metrics_keys import Key
 from core.values import exposure
 from core.values.base import Hidden, Value
 from core.values.maintenance import NO_PAUSE, PAUSES
@@ -46,6 +47,8 @@ class Config(Value):
     start_empty: bool = False
     """True if ``start-empty`` is set or persistence is off."""
     continuous_backup: bool = False
+    metrics_keys: tuple[Key, ...] = ()
+    """The keys of the option ``metrics-keys`` whose databases exist."""
     pause_after: str = NO_PAUSE
     """The option ``pause-after-unit-refresh``."""
     accepted: Hidden[Mapping[str, str]] = {}
@@ -276,6 +279,7 @@ OPTIONS: Mapping[str, Option] = {
         "names of applications, separated by commas, or none",
     ),
     "pause-after-unit-refresh": Option(_one_of(*PAUSES), f"one of {', '.join(PAUSES)}"),
+    "metrics-keys": Option(metrics_keys.normalise, metrics_keys.VALID_VALUES),
     "backup-key": Option(),
     "backup-retention": Option(
         lambda text: None if schedule.parse_retention(text) is None else text,
@@ -394,6 +398,11 @@ def config(accepted: Mapping[str, str], databases: int | None) -> Config:
     if chosen < present:
         valid_values = f"{present} or more, since there may be data in all of them"
         problem = _invalid_message("databases", chosen, valid_values)
+    keys = metrics_keys.parse(accepted["metrics-keys"]) or ()
+    count = max(chosen, present)
+    if beyond := next((key for key in keys if key.database >= count), None):
+        entry, valid_values = f"db{beyond.database}={beyond.name}", f"keys in db0 to db{count - 1}"
+        problem = problem or _invalid_message("metrics-keys", entry, valid_values)
     return Config(
         down_after_ms=int(accepted["down-after"]),
         settings=tuple(settings.items()),
@@ -404,6 +413,7 @@ def config(accepted: Mapping[str, str], databases: int | None) -> Config:
         databases=present,
         more_databases=chosen if chosen > present else 0,
         pause_after=accepted["pause-after-unit-refresh"],
+        metrics_keys=tuple(key for key in keys if key.database < present),
         accepted=accepted,
         problem=problem,
     )

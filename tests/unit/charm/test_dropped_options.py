@@ -46,6 +46,7 @@ NON_DEFAULTS = {
     "client-output-buffer-limit-pubsub": "0",
     "modules": "none",
     "redis-conf": 'hz "20"',
+    "metrics-keys": "celery",
     "backup-retention": "7",
     "pause-after-unit-refresh": "all",
     "primary-name": APP,
