@@ -33,6 +33,7 @@ SENTINEL_EXITS = 'Sentinel cannot start, see its log or roll back: "{words}"'
 REFRESH_FAILED = "{change} failed, {unit} cannot start. {remarks}"
 TO_ROLL_BACK = "To roll back: {command}"
 TO_UNDO = "To roll back, undo the change to the pods"
+TO_UNDO_OPTION = "To roll back, set {option} to its former value"
 CANNOT_START = "{unit} cannot start; if a refresh caused it, roll back: {reason}"
 ALL_LOST = (
     "No unit has any data: attach the old volumes, copy saved files to {primary}, or run "
@@ -381,6 +382,7 @@ ROLLBACK_UNSAFE = (
 REFRESHING = "Charm refresh in progress: waiting for {units}"
 REFRESH = "Refresh"
 POD_UPDATE = "Pod update"
+OPTION_CHANGE = "Change of {option}"
 REFRESH_WAITS = "{change}, {done} of {all} pods: {reason}. {remarks}"
 REFRESH_PAUSED = "{change} paused, {done} of {all} pods: juju run {unit} resume-refresh. {remarks}"
 REFRESHED_AHEAD = "Refreshed out of order: {units}"
@@ -670,6 +672,10 @@ VOLUME_BELOW_MAXMEMORY = (
 )
 ADVISE_UNITS = "Fewer than three units cannot fail over: juju scale-application {app} 3"
 ADVISE_TRUST = "Drains and refreshes do not wait for a sync: juju trust {app} --scope=cluster"
+ADVISE_BUDGET = (
+    "Drains may not wait for a sync, because the PodDisruptionBudget {name} replaces the charm's: "
+    "delete it, or exclude these pods from its selector"
+)
 ADVISE_MEMORY = "Redis has no memory limit: juju config {app} memory={size}"
 ADVISE_VOLUME = "The volume is too small for maxmemory: juju config {app} volume-size={size}"
 ADVISE_STORE = "Backups have no object store: juju integrate {app} s3-integrator"

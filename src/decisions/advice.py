@@ -29,6 +29,8 @@ def _availability(state: ClusterState) -> Iterator[str]:
         yield note
     if state.maintenance.is_forbidden:
         yield messages.ADVISE_TRUST.format(app=state.app)
+    elif name := state.maintenance.other_budget:
+        yield messages.ADVISE_BUDGET.format(name=name)
 
 
 def _sizes(state: ClusterState) -> Iterator[str]:

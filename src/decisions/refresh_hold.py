@@ -71,6 +71,8 @@ def status(state: ClusterState) -> str | None:
 
 
 def title(refresh: Refresh) -> str:
+    if refresh.option:
+        return messages.OPTION_CHANGE.format(option=refresh.option)
     return messages.POD_UPDATE if refresh.keeps_charm else messages.REFRESH
 
 
@@ -96,6 +98,8 @@ def _wait_reason(state: ClusterState, refresh: Refresh) -> str:
 def _rollback_hint(state: ClusterState, refresh: Refresh) -> str:
     if versions.hosts_behind_primary(state):
         return messages.NO_ROLLBACK
+    if refresh.option:
+        return messages.TO_UNDO_OPTION.format(option=refresh.option)
     if refresh.keeps_charm:
         return messages.TO_UNDO
     if state.host in _old_hosts(state, refresh):

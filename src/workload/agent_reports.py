@@ -227,6 +227,7 @@ def _maintenance(report: _Report) -> MaintenanceView:
         is_forbidden=report.value("forbidden", bool),
         refresh=report.part("refresh", _refresh),
         shared_node=report.part("sharedNode", _shared_node),
+        other_budget=report.optional("otherBudget", ""),
         memory=report.part("memory", _resize),
         volume=report.part("volume", _resize),
     )
@@ -252,6 +253,7 @@ def _refresh(report: _Report) -> Refresh:
         ahead=report.optional_texts("ahead"),
         without_hooks=report.optional_texts("withoutHooks"),
         keeps_charm=report.optional("keepsCharm", False),
+        option=report.optional("option", ""),
     )
 
 

@@ -43,6 +43,8 @@ class Refresh(Value):
     unit agent only when the pod is refreshed."""
     keeps_charm: bool = False
     """The pods are replaced without ``juju refresh``, as after a change of their resources."""
+    option: str = ""
+    """The option for which they are then replaced, if any."""
 
 
 class SharedNode(Value):
@@ -70,6 +72,8 @@ class MaintenanceView(Value):
     """Kubernetes denies access to the StatefulSet."""
     refresh: Refresh | None = None
     shared_node: SharedNode | None = None
+    other_budget: str = ""
+    """A user's PodDisruptionBudget that replaces the charm's."""
     charmhub_revision: int | None = None
     """This unit's charm revision during a refresh; None for a local charm."""
     memory: Resize | None = None

@@ -95,3 +95,9 @@ def test_each_unmet_item_has_its_command(monkeypatch: pytest.MonkeyPatch):
         "config redis-k8s backup-verify-schedule=daily",
         "config redis-k8s applications-without-password=none",
     ]
+
+
+def test_advice_names_a_budget_that_replaces_the_charms():
+    state = replace(at_rest(), maintenance=MaintenanceView(other_budget="team"))
+    first = advice.action_results(state, has_store=True)["advice"].splitlines()[0]
+    assert "PodDisruptionBudget team" in first and "delete it" in first

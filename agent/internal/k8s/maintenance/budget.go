@@ -36,23 +36,29 @@ func budgetChanges(c *config.Cluster, budget kube.Budget, isRefreshing bool) kub
 	return changes
 }
 
+// otherBudget returns the name of a user's own budget that selects one of the pods, or "".
+func otherBudget(c *config.Cluster, budgets []kube.Budget, pods []kube.Pod) string {
+	for _, budget := range budgets {
+		selects := func(pod kube.Pod) bool { return budget.Spec.Selector.Matches(pod.Metadata.Labels) }
+		if budget.Metadata.Name != budgetName(c) && slices.ContainsFunc(pods, selects) {
+			return budget.Metadata.Name
+		}
+	}
+	return ""
+}
+
 // reconcileBudget creates or updates the application's PodDisruptionBudget. If a user's own budget selects the same pods, the
 // charm's budget is deleted instead, because Kubernetes never evicts a pod that two budgets select.
-func reconcileBudget(ctx context.Context, api *kube.Client, c *config.Cluster, pods []kube.Pod, isRefreshing bool) error {
+func reconcileBudget(
+	ctx context.Context, api *kube.Client, c *config.Cluster, budgets []kube.Budget, pods []kube.Pod, isRefreshing bool,
+) error {
 	pod, exists := find(pods, config.PodOf(c.Host))
 	if !exists {
 		return nil
 	}
-	budgets, err := api.Budgets(ctx)
-	if err != nil {
-		return err
-	}
 	name := budgetName(c)
 	own := slices.IndexFunc(budgets, func(budget kube.Budget) bool { return budget.Metadata.Name == name })
-	hasOther := slices.ContainsFunc(budgets, func(budget kube.Budget) bool {
-		selects := func(pod kube.Pod) bool { return budget.Spec.Selector.Matches(pod.Metadata.Labels) }
-		return budget.Metadata.Name != name && slices.ContainsFunc(pods, selects)
-	})
+	hasOther := otherBudget(c, budgets, pods) != ""
 	switch {
 	case hasOther && own >= 0:
 		slog.Info("nodes: deleting the disruption budget, since another selects the pods", "name", name)

@@ -61,3 +61,17 @@ func TestRefreshWaitsUntilPodHasJoined(t *testing.T) {
 		}
 	}
 }
+
+func TestOtherBudgetIsFoundByItsSelector(t *testing.T) {
+	pods := []kube.Pod{parse[kube.Pod](t, `{"metadata": {"labels": {"app": "db"}}}`)}
+	budget := func(name, app string) kube.Budget {
+		return parse[kube.Budget](t, fmt.Sprintf(`{"metadata": {"name": %q}, "spec": {"selector": {"matchLabels": {"app": %q}}}}`, name, app))
+	}
+	c, budgets := &config.Cluster{App: "db"}, []kube.Budget{budget("db-majority", "db"), budget("web", "web")}
+	if found := otherBudget(c, budgets, pods); found != "" {
+		t.Errorf("found %q", found)
+	}
+	if found := otherBudget(c, append(budgets, budget("team", "db")), pods); found != "team" {
+		t.Errorf("found %q", found)
+	}
+}

@@ -33,6 +33,8 @@ type Report struct {
 	Refresh    *Refresh    `json:"refresh"`    // progress of a refresh that the StatefulSet partition controls, or nil
 	SharedNode *SharedNode `json:"sharedNode"` // the Kubernetes node that runs a majority of the units, or nil
 
+	OtherBudget string `json:"otherBudget,omitempty"` // a user's PodDisruptionBudget that replaces the charm's
+
 	Memory *Resize `json:"memory,omitempty"` // why the memory option is not in effect, or nil
 	Volume *Resize `json:"volume,omitempty"` // the same for volume-size
 }
@@ -112,8 +114,15 @@ func (k *controller) syncRefresh(ctx context.Context, report *Report) {
 	k.failures.Record(err, "refresh: the StatefulSet partition cannot be reconciled; trying again")
 }
 
-func (k *controller) syncBudget(ctx context.Context, pods []kube.Pod) {
-	err := k.budget.try(func() error { return reconcileBudget(ctx, k.api, k.cluster, pods, k.isRefreshing) })
+func (k *controller) syncBudget(ctx context.Context, pods []kube.Pod, report *Report) {
+	err := k.budget.try(func() error {
+		budgets, err := k.api.Budgets(ctx)
+		if err != nil {
+			return err
+		}
+		report.OtherBudget = otherBudget(k.cluster, budgets, pods)
+		return reconcileBudget(ctx, k.api, k.cluster, budgets, pods, k.isRefreshing)
+	})
 	// After a conflict, another agent or the disruption controller has written first. The next pass reads the new state.
 	if k.isBudgetOutdated = kube.IsOutdated(err); !k.isBudgetOutdated {
 		k.failures.Record(err, "nodes: the disruption budget cannot be reconciled")
@@ -127,7 +136,7 @@ func (k *controller) syncPods(ctx context.Context, report *Report) {
 		return
 	}
 	if !report.Forbidden {
-		k.syncBudget(ctx, pods)
+		k.syncBudget(ctx, pods, report)
 	}
 	if report.Refresh == nil {
 		err := handleStranded(ctx, k.api, k.cluster, pods, !report.Forbidden)
@@ -192,6 +201,7 @@ func (k *controller) publish(report Report) {
 // statusFields returns the report with only the values that affect a Juju status.
 func (r Report) statusFields(c *config.Cluster) Report {
 	r.Forbidden = r.Forbidden && (c.PauseAfter.Pauses() || c.HasSize())
+	r.OtherBudget = ""
 	if r.SharedNode != nil && r.SharedNode.IsOnlyNode {
 		r.SharedNode = nil
 	}

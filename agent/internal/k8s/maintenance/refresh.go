@@ -32,6 +32,8 @@ type Refresh struct {
 	OldImage     string   `json:"oldImage"` // Redis image before the refresh; empty if it is unchanged
 	// KeepsCharm means that the pods are replaced without "juju refresh", for example after a change of their resources.
 	KeepsCharm bool `json:"keepsCharm,omitempty"`
+	// Option is the charm's option for which they are then replaced, if any.
+	Option string `json:"option,omitempty"`
 }
 
 // observation is the state of a refresh, together with the Kubernetes objects that the state was derived from.
@@ -98,6 +100,19 @@ func (o observation) predatesRefresh(pod kube.Pod) bool {
 func (o observation) keepsCharm() bool {
 	old := slices.DeleteFunc(slices.Clone(o.listed), func(pod kube.Pod) bool { return pod.Revision() == o.set.Status.UpdateRevision })
 	return len(old) > 0 && o.set.Spec.Template.Spec.CharmVersion() != "" && !slices.ContainsFunc(old, o.predatesRefresh)
+}
+
+// awaitedOption returns the option that some pod does not have yet, or "".
+func (o observation) awaitedOption() string {
+	switch {
+	case !wasResized(o.set):
+		return ""
+	case slices.ContainsFunc(o.listed, func(pod kube.Pod) bool { return awaitsMemory(o.set, pod) }):
+		return "memory"
+	case slices.ContainsFunc(o.listed, func(pod kube.Pod) bool { return awaitsRestart(o.set, pod) }):
+		return "volume-size"
+	}
+	return ""
 }
 
 // Show returns the current refresh state.
@@ -235,7 +250,9 @@ func (o observation) refresh() *Refresh {
 		return nil
 	}
 	refresh := &Refresh{Phase: wanted.phase, Pod: wanted.pod, Refreshed: []string{}, Pods: len(o.pods), OldImage: o.oldImage}
-	refresh.KeepsCharm = o.keepsCharm()
+	if refresh.KeepsCharm = o.keepsCharm(); refresh.KeepsCharm {
+		refresh.Option = o.awaitedOption()
+	}
 	for index, pod := range o.pods {
 		if pod.isRefreshed {
 			refresh.Refreshed = append(refresh.Refreshed, pod.name)
