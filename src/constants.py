@@ -207,6 +207,8 @@ RESTORE_STATE = f"{STORAGE_DIR}/restore-state"
 """The ``RestoreStatus`` written by the pod agent. A hook logs the result and removes the file."""
 RESTORE_INCOMING = f"{STORAGE_DIR}/restore-incoming"
 """Exists while the pod agent works on a restore."""
+RESTORE_OFFSET_LEAD = 1 << 30
+"""How far a restore advances the replication offset, under a new replication ID."""
 PUBLIC_CAS = "/etc/ssl/certs/redis-k8s-public-cas.pem"
 """The bundle of public CAs. Pebble and the pod agent trust these CAs, because Go programs load
 every file in /etc/ssl/certs."""

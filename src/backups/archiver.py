@@ -176,7 +176,7 @@ class Archiver:
     def _publish(self, uploader: Uploader, last: Segment) -> None:
         timeline = uploader.timeline
         assert timeline, "it has a segment"
-        gap_ms = max(timeline.started_ms if timeline.gaps else 0, self._damage_gap_ms)
+        gap_ms = max(timeline.started_ms if uploader.follows_gap else 0, self._damage_gap_ms)
         self._update(
             store_problem="", is_store_protected=False, gap_ms=gap_ms, oldest_ms=uploader.oldest_ms
         )

@@ -6,6 +6,7 @@
 import time
 from collections.abc import Iterable
 
+import constants as c
 from backups import archive
 from backups.store import Store
 from core.backup_format.damage import Mark
@@ -18,6 +19,8 @@ from workload.backup_agent import CutSegment
 CHECK_PERIOD_S = 60.0
 """How often to check whether the timeline's metadata or base backup was deleted, or a segment
 was found damaged."""
+_AROUND_RESTORE_BYTES = 16 << 20
+"""How much clients may write around a restore for it to be recognised by its offset."""
 
 
 class Uploader:
@@ -34,6 +37,8 @@ class Uploader:
         """The approximate end time of the oldest stored segment; 0 if no segment is stored."""
         self.found: list[Segment] = archive.latest_segments(store, own[-1]) if own else []
         """The latest segments that the store had at startup, oldest first."""
+        self._last = self.last_found
+        self._earlier_gaps = own[-2].gaps if len(own) > 1 else 0
         self._own_names = {each.name for each in own}
         self.marks = self._own_marks()
         """The marks of damaged segments in the application's timelines."""
@@ -49,12 +54,19 @@ class Uploader:
     def last_found(self) -> Segment | None:
         return self.found[-1] if self.found else None
 
+    @property
+    def follows_gap(self) -> bool:
+        """Whether writes before the current timeline may be missing from the archive."""
+        return self.timeline is not None and self.timeline.gaps > self._earlier_gaps
+
     def upload(self, cut: CutSegment) -> Timeline:
         """Update the timeline's metadata, upload the segment, and return the metadata."""
         segment, origin, known = cut.segment, self._origin, self.timeline
         if known is None or known.name != segment.timeline:
             names = (segment.timeline, origin.application, origin.model, origin.deployment)
-            gaps = known.gaps + 1 if known else 0
+            self._earlier_gaps = known.gaps if known else 0
+            has_gap = known is not None and not _follows_restore(self._last, segment)
+            gaps = self._earlier_gaps + has_gap
             known = Timeline(*names, segment.first, segment.until_ms, last_hour_ms=0, gaps=gaps)
         wanted = known.with_segment(segment, cut.flushes)
         self._own_names.add(wanted.name)
@@ -66,6 +78,7 @@ class Uploader:
         if wanted.name != self._overwritten:
             self._test_overwrite(wanted)
         self.store.write(segment.path, cut.content)
+        self._last = segment
         self.oldest_ms = self.oldest_ms or segment.until_ms
         return wanted
 
@@ -91,6 +104,13 @@ class Uploader:
             self.store.write(wanted.path, wanted.encode().encode())
         self.timeline = wanted
         return wanted
+
+
+def _follows_restore(last: Segment | None, first: Segment) -> bool:
+    """Whether only a restore lies between two segments: nothing else jumps that far ahead."""
+    if last is None or last.history == first.history:
+        return False
+    return abs(first.first - last.last - c.RESTORE_OFFSET_LEAD) <= _AROUND_RESTORE_BYTES
 
 
 def after_damage(store: Store, timeline: Timeline, marks: Iterable[Mark]) -> Timeline:

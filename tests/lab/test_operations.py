@@ -271,6 +271,8 @@ def test_point_in_time_dry_run_keeps_data_and_restore_replaces_it(cluster: Clust
     run_action(cluster, leader, "restore", **params)
     cluster.until(lambda: pitr.not_restored(cluster, leader, params["restore-to-time"]))
     cluster.until(lambda: [u for u in cluster.units() if order_keys(cluster, u) != {"order:past"}])
-    cluster.wait_for_status(APP, "active", "Continuous backup has a gap")
+    wait_for_restore_point(cluster)
+    cluster.tick(leader)
+    assert "gap" not in cluster.run("status")["app-status"]
     cluster.model.config(APP, {"continuous-backup": False})
     cluster.model.wait_idle(LIMIT_S, hold_s=1.0)

@@ -194,3 +194,7 @@ const Agent, SharedAgent = "/opt/redis-k8s/pod-agent", "/charm/container/pod-age
 
 // CharmUID is the user that Juju gives a charm with "charm-user: non-root".
 const CharmUID = 170
+
+// RestoreOffsetLead is how far a restore advances the primary's replication offset. The jump ensures that servers with the restored
+// data have higher offsets than servers with the old data, and so count as more up to date.
+const RestoreOffsetLead = 1 << 30

@@ -65,6 +65,7 @@ func TestConstantsMatchCharm(t *testing.T) {
 		"QUORUM_PORT":          QuorumPort,
 		"REPLICATION_USER":     ReplicationUser,
 		"BACKUP_PORT":          BackupPort,
+		"RESTORE_OFFSET_LEAD":  RestoreOffsetLead,
 		"RESTORE_STATE":        RestoreState,
 		"RESTORE_INCOMING":     RestoreIncoming,
 	}

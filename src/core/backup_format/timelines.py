@@ -137,7 +137,8 @@ class Timeline(Value):
     histories: tuple[History, ...] = ()
     flushes: tuple[Flush, ...] = ()
     gaps: int = 0
-    """The number of gaps in the application's continuous backup before this timeline began."""
+    """The number of gaps in the application's continuous backup before this timeline began,
+    without those that restores have left."""
 
     @property
     def path(self) -> str:

@@ -8,6 +8,7 @@ import threading
 import pytest
 from msgspec.structs import replace
 
+import constants as c
 from backups import archive
 from backups.archiver import Buffer, Pending
 from backups.store import ProtectedError, StoreError
@@ -138,3 +139,29 @@ def test_listing_long_timeline_takes_two_requests():
 
     assert len(archive.periods(store, manifests)) == 1
     assert store.listings == 2
+
+
+@pytest.mark.parametrize(
+    ("history", "jump", "is_gap"),
+    [
+        (B, c.RESTORE_OFFSET_LEAD + 5000, False),
+        (B, c.RESTORE_OFFSET_LEAD - 5000, False),
+        (A, c.RESTORE_OFFSET_LEAD, True),
+        (B, 5000, True),
+        (B, c.RESTORE_OFFSET_LEAD + 100 * 2**20, True),
+    ],
+    ids=["restore", "writes during it", "overflow", "restart", "outage before a restore"],
+)
+@pytest.mark.parametrize("restarts", [False, True])
+def test_restore_is_not_counted_as_a_gap(history: str, jump: int, is_gap: bool, restarts: bool):
+    store = Store()
+    record(store, range(1), "0" * 40)
+    uploader, last, cut = Uploader(store, ORIGIN), hour_segment(2), hour_segment(3, B)
+    uploader.upload(last)
+    assert uploader.follows_gap
+    first = last.segment.last + jump
+    segment = replace(cut.segment, first=first, last=first + 100, history=history)
+    uploader = Uploader(store, ORIGIN) if restarts else uploader
+
+    assert uploader.upload(replace(cut, segment=segment)).gaps == 1 + is_gap
+    assert uploader.follows_gap == Uploader(store, ORIGIN).follows_gap == is_gap

@@ -29,10 +29,6 @@ import (
 //
 // Step 3 happens even if this process dies. Redis then has either the backup or the old data.
 
-// offsetLead is how far a restore advances the primary's replication offset. The jump ensures that servers with the restored data
-// have higher offsets than servers with the old data, and so count as more up to date.
-const offsetLead = 1 << 30
-
 // RestoreRequest describes a restore. The charm sends it before the backup data.
 type RestoreRequest struct {
 	Name     string `json:"name"`    // display name of the backup
@@ -209,7 +205,7 @@ func newSource(ctx context.Context, c *config.Cluster, primary node.Redis, port 
 	source := &replication.Source{
 		Port:      port,
 		Size:      files.Size(config.RestoreIncoming),
-		Offset:    int64(info.Offset) + offsetLead,
+		Offset:    int64(info.Offset) + config.RestoreOffsetLead,
 		Password:  password,
 		TLSConfig: tlsConfig,
 		Timeout:   c.Limits.SlowReplyTimeout,

@@ -144,7 +144,7 @@ func outcome(ctx context.Context, c *config.Cluster, cause error) (isCertain boo
 		return false, nil
 	case mark == name:
 		return true, cause
-	case !c.Persists() && info.Offset < offsetLead:
+	case !c.Persists() && info.Offset < config.RestoreOffsetLead:
 		return true, errors.New("Redis was restarted, and has no persistence")
 	}
 	// With several units, report success only once a replica has the restored data. Until then, losing the primary's volume
