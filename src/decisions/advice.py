@@ -8,7 +8,7 @@ from collections.abc import Iterator
 
 import messages
 from core.state import ClusterState
-from decisions import client_access, disk_space, placement, sizing
+from decisions import buffer_limits, client_access, disk_space, placement, sizing
 
 _MIN_UNITS = 3
 _GIB = 2**30
@@ -18,7 +18,8 @@ _MEMORY_PER_DATA = 2.5
 
 def action_results(state: ClusterState, has_store: bool) -> dict[str, str]:
     """Return the ``advice`` of the ``status`` action: one item on each line, with its command."""
-    lines = [*_availability(state), *_sizes(state), *_backups(state, has_store), *_access(state)]
+    lines = [*_availability(state), *_sizes(state), *buffer_limits.advice(state)]
+    lines += [*_backups(state, has_store), *_access(state)]
     return {"advice": "\n".join(lines)} if lines else {}
 
 

@@ -29,7 +29,7 @@ from core.values.nodes import RedisView, SentinelView
 from core.values.pod import ContainerView, LegacyData, PodView
 from decisions import failover, foreign_data, pending_restart, redis_config, server_setup
 from decisions.health import is_stalled, may_be_empty, needs_all_hosts, primary_of, roles_disagree
-from errors import ErrorKind, RedisClientError, RefusedError, WorkloadError
+from errors import ErrorKind, RedisClientError, RefusedError, UnreachableError, WorkloadError
 from loop import collect_backups, collect_relations, collect_setup, collect_users
 from loop.collect_foreign_data import add_mark, foreign_data_view
 from loop.collect_standby import standby_view
@@ -278,6 +278,11 @@ def _with_nodes(state: ClusterState, query_all: bool) -> ClusterState:
         sentinels={h: a for (_, h), a in answers.items() if isinstance(a, SentinelView)},
         redis_refusals={h: e.refusal for (kind, h), e in refused.items() if kind == c.REDIS},
         sentinel_refusals={h: e.refusal for (kind, h), e in refused.items() if kind == c.SENTINEL},
+        redis_timeouts=frozenset(
+            h
+            for (kind, h), a in answers.items()
+            if kind == c.REDIS and isinstance(a, UnreachableError) and a.is_timeout
+        ),
         loading={h: e.progress for (_, h), e in refused.items() if isinstance(e, LoadingError)},
         replies={n: e.reply for n, e in refused.items() if e.refusal is not ErrorKind.LOADING},
         queried_all=query_all,

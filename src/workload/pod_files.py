@@ -235,6 +235,7 @@ def _cluster_json(state: ClusterState, image: Image) -> str:
         # Skip hostname verification on loopback, where traffic never leaves the pod. A certificate
         # supplied by the operator may not include this host's name.
         "skipNames": address.startswith("rediss://127"),
+        "keys": [asdict(each) for each in state.config.metrics_keys] or None,
     }
     cluster = {
         "app": state.app,
@@ -263,7 +264,7 @@ def _cluster_json(state: ClusterState, image: Image) -> str:
         "replTimeout": c.REPL_TIMEOUT_S,
         "sentinel": _files_of(tls_rollout.sentinel_tls(state) or PLAIN),
         "external": _in_camel_case(external_access.services(state)),
-        "metrics": exporter,
+        "metrics": _without_none(exporter),
         "maxMemory": {
             "bytes": int(dict(state.config.settings).get("maxmemory", 0)),
             "percent": state.config.memory_percent or 0,

@@ -110,6 +110,13 @@ type Metrics struct {
 	Password    string
 	Certificate ServerCertificate `json:"serves"`    // the TLS files that Redis uses
 	SkipVerify  bool              `json:"skipNames"` // skip verification: a user's certificate may lack this host name
+	Keys        []Key             // the option metrics-keys
+}
+
+// Key is a key of Redis.
+type Key struct {
+	Database int
+	Name     string
 }
 
 // Limits holds timeouts and related values. Only tests change them.
@@ -212,7 +219,7 @@ func (c *Cluster) clone() *Cluster {
 	d := *c
 	d.Peers, d.Leaving, d.SystemUsers = slices.Clone(c.Peers), slices.Clone(c.Leaving), slices.Clone(c.SystemUsers)
 	d.ClientMemoryOverrides = slices.Clone(c.ClientMemoryOverrides)
-	d.Metrics.Sentinels = slices.Clone(c.Metrics.Sentinels)
+	d.Metrics.Sentinels, d.Metrics.Keys = slices.Clone(c.Metrics.Sentinels), slices.Clone(c.Metrics.Keys)
 	d.External.PrimaryAnnotations = maps.Clone(c.External.PrimaryAnnotations)
 	d.External.ReplicasAnnotations = maps.Clone(c.External.ReplicasAnnotations)
 	if c.Source != nil {
