@@ -509,7 +509,9 @@ UNIT_RULES = Rules(
         backup_progress.archiver_stalled,
         backup_progress.ended,
         sizing.unit_note,
-        disk_space.too_small_for_data,
+        lambda state: (
+            disk_space.too_small_for_data(state) or disk_space.too_small_for_maxmemory(state)
+        ),
         memory.unit_note,
         redis_config.client_limit_note,
         recovery.slow,
@@ -600,6 +602,7 @@ APP_RULES = Rules(
         restore_tests.note,
         backup_progress.recent_gap,
         backup_progress.unlimited_stream,
+        disk_space.too_small_for_maxmemory,
         external_replicas.replicas_note,
         redis_config.memory_limit_note,
     ),
