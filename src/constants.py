@@ -166,6 +166,8 @@ in case the old primary was only stalled and resumes."""
 TERM_SETTING = "cluster-link-sendbuf-limit"
 """The Redis setting in which the charm stores how often the application has switched between
 writable and read-only (see TERM_KEY). Redis itself ignores this setting outside cluster mode."""
+LACKS_VOLUME_SETTING = "cluster-replica-no-failover"
+"""The Redis setting that the pod agent keeps at ``yes`` while the volume is full or failing."""
 HELD_QUORUM = 1000
 """Added to Sentinel's quorum while the application is read-only. The quorum then cannot be
 reached, which disables automatic failover."""

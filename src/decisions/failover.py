@@ -31,6 +31,7 @@ REVIVE_AFTER_MS = 60_000
 """How long to wait for a lost primary's pod to return."""
 DEPARTURE_TIMEOUT_S = 600
 """How long a departing unit waits while no handover seems possible."""
+WHY_NO_ROOM = "waiting for the primary to come back, since no other unit has room on its volume"
 
 
 def leader_steps(state: ClusterState) -> Iterator[s.Step]:
@@ -211,6 +212,8 @@ def replace_steps(state: ClusterState, primary: str) -> Iterator[s.Step]:
     elif not eligible and primary in state.leaving and down_ms(state) < REVIVE_AFTER_MS:
         # The primary's unit still exists, so Kubernetes may bring its pod back. Wait for the pod.
         yield s.Requeue(messages.WHY_NO_OTHER)
+    elif not eligible and health.lacks_room_to_replace(state, primary):
+        yield s.Requeue(WHY_NO_ROOM)
     elif not eligible and all(host in state.redis for host in state.planned):
         yield from _promote_newest_data(state, state.leaving)
     elif not eligible:
@@ -252,6 +255,8 @@ def revive_steps(state: ClusterState, primary: str) -> Iterator[s.Step]:
     elif waited_ms < REVIVE_AFTER_MS:
         if not eligible:
             yield s.Requeue(messages.WHY_NO_OTHER)
+    elif health.lacks_room_to_replace(state, primary):
+        yield s.Requeue(WHY_NO_ROOM)
     elif not eligible:
         yield from _promote_newest_data(state, state.leaving)
     else:
@@ -324,13 +329,21 @@ def _promote_newest_data(state: ClusterState, departing: Collection[str]) -> Ite
     # A unit without a data time began with an empty volume.
     needs_data = state.initialised and state.config.persists
     suitable = {*with_keys, *state.data_times} if needs_data else {*state.planned}
-    staying = [h for h in state.planned if h in state.redis and h in suitable]
-    hosts = (*staying, *sorted(with_keys.intersection(departing)))
-    if not hosts:
+    answering = [h for h in (*state.planned, *sorted(departing)) if h in state.redis]
+    with_data = {h for h in answering if h in (suitable if h in state.planned else with_keys)}
+    if not with_data:
         yield s.Requeue(messages.WHY_NO_OTHER)
-    elif with_keys and with_keys.isdisjoint(hosts):
+    elif with_keys and with_keys.isdisjoint(with_data):
         yield s.Requeue(messages.WHY_DATA_EXISTS.format(units=state.units(with_keys)))
     else:
+        if state.is_unit(state.agreed_primary or ""):
+            # A replica whose keys the clients have deleted may be newer than all of these. It is
+            # no reason by itself to give up on the primary.
+            with_data |= {h for h in answering if state.redis[h].has_synced}
+        else:
+            # A sync with an empty external primary looks the same.
+            with_data = with_data & with_keys or with_data
+        hosts = tuple(h for h in answering if h in with_data)
         yield s.AllowPromotion(hosts)
         if down_ms(state):
             yield from _force_once_eligible(state, hosts)

@@ -13,6 +13,11 @@ from core.values.nodes import KnownReplica, RedisView, SentinelView
 from core.values.pod import SyncDelay
 from errors import ErrorKind
 
+PRIMARY_DOWN_NO_ROOM = (
+    "Primary {unit} is down, replica volumes are full: bring it back, or make room and lose its "
+    "last writes"
+)
+
 
 def is_primary(state: ClusterState, host: str | None) -> bool:
     view = state.redis.get(host) if host else None
@@ -35,6 +40,18 @@ def failing_primary(state: ClusterState) -> str | None:
         return None
     is_short = state.shortages.get(str(host)) not in (None, *(each.value for each in SyncDelay))
     return host if redis.fails_writes or is_short else None
+
+
+def lacks_room_to_replace(state: ClusterState, primary: str) -> bool:
+    """Whether replacing a lost primary could erase its last writes, and not restore writing.
+
+    One remaining unit with room is enough: a full unit that is promoted hands over to it.
+    """
+    has_returned_empty = primary in state.empty and primary in state.sentinels
+    if not state.config.persists or primary in state.redis or has_returned_empty:
+        return False
+    views = [state.redis[host] for host in state.planned if host in state.redis]
+    return bool(views) and all(view.lacks_volume for view in views)
 
 
 def too_few_joined(state: ClusterState) -> bool:
@@ -207,4 +224,6 @@ def why_primary_is_down(
     fit = any(each.priority and not each.down for each in replicas)
     if not fit and primary in state.redis and not state.redis[primary].persists:
         return messages.PRIMARY_CANNOT_PERSIST.format(unit=unit)
+    if not fit and state.queried_all and lacks_room_to_replace(state, primary):
+        return PRIMARY_DOWN_NO_ROOM.format(unit=unit)
     return (messages.PRIMARY_DOWN if fit else messages.PRIMARY_ALONE).format(unit=unit)

@@ -249,7 +249,7 @@ def _with_nodes(state: ClusterState, query_all: bool) -> ClusterState:
     hosts = {*state.planned, *state.leaving} if query_all else nearest
     guards = (c.MAX_LAG_SETTING, "min-replicas-to-write", "replica-priority", c.TERM_SETTING)
     settings = {*guards, "maxmemory", *redis_config.wanted(state), *pending_restart.SETTINGS_READ}
-    settings |= {each.name for each in state.setup.in_use.settings}
+    settings |= {c.LACKS_VOLUME_SETTING, *(each.name for each in state.setup.in_use.settings)}
     asks_modules = state.setup.recorded is not None or server_setup.is_new(state)
     is_running = state.pod.redis.running or state.pod.sentinel.running
     if not (is_running or state.is_leaving or foreign_data.is_foreign(state)):

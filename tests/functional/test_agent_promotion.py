@@ -3,6 +3,8 @@
 
 """The pod agent's choice of a successor for a lost primary."""
 
+import shutil
+
 import pytest
 
 import constants as c
@@ -55,6 +57,40 @@ def test_current_replica_wins_over_stale_one_that_started_later(
     cluster.sentinel(agent_reports.ready_sentinel(stale.log("run"))).force_failover()
     wait_until(lambda: "late" in cluster.keys(stale.host), "the stale replica has synced")
     wait_until(lambda: not any(map(has_data_time, (stale, current))), "the times are withdrawn")
+
+
+@pytest.mark.extended
+@pytest.mark.parametrize("fate", ["runs on", "restarts", "loses its volume"])
+def test_replica_without_keys_ranks_last_only_if_it_has_lost_its_data(
+    make_cluster: ClusterFactory, fate: str
+):
+    cluster = make_cluster(3).form()
+    old, (stale, drained) = cluster.primary_node, cluster.replica_nodes
+    for node in cluster.replica_nodes:
+        wait_for_aof(node)
+    cluster.replicate("job")
+    stale.kill("redis")
+    drained.wait_for_check()
+    old.client().flushall()
+    wait_until(lambda: not cluster.keys(drained.host), "the queue has drained")
+    old.kill()
+    drained.redis.set({"replica-priority": str(c.NOT_ELIGIBLE)})
+    if fate == "loses its volume":
+        drained.kill("redis")
+        shutil.rmtree(drained.host_path(c.STORAGE_DIR) / "appendonlydir")
+        drained.start_redis()
+        wait_until(lambda: is_reachable(drained), "Redis has created a file, which is the newest")
+    if fate != "runs on":
+        drained.restart_redis()
+    stale.start_redis()
+    wait_until(lambda: has_data_time(stale) and has_data_time(drained), "the times are published")
+    assert drained.redis.view().has_synced == (fate == "runs on")
+
+    assert (
+        stale.run(c.AGENT, "allow-promotion", promotion_request(cluster, old, stale, drained)) == 0
+    )
+    eligible = [node for node in (stale, drained) if node.redis.view().priority != c.NOT_ELIGIBLE]
+    assert eligible == [stale if fate == "loses its volume" else drained]
 
 
 @pytest.mark.extended

@@ -51,6 +51,7 @@ func TestConstantsMatchCharm(t *testing.T) {
 		"STAY_CHANNEL":         StoppingChannel,
 		"CLAIM_LIMIT_S":        DefaultLimits.LockTTL.Seconds(),
 		"TERM_SETTING":         StandbyEpochSetting,
+		"LACKS_VOLUME_SETTING": LacksVolumeSetting,
 		"HELD_QUORUM":          ReadOnlyQuorum,
 		"RELAY_PORT":           RelayPort,
 		"TERM_FILE":            StandbyEpochFile,

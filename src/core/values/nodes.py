@@ -97,6 +97,19 @@ class RedisView(Value):
         return self.aof_enabled and not self.is_rewriting_aof
 
     @property
+    def lacks_volume(self) -> bool:
+        """Whether its volume is full or failing, so that it could accept no write."""
+        return not self.persists or self.settings.get(c.LACKS_VOLUME_SETTING) == "yes"
+
+    @property
+    def has_synced(self) -> bool:
+        """Whether a replica has the data of a primary, be it without keys.
+
+        Its offset is 1 until its first sync, and again once a full sync has dropped its data.
+        """
+        return self.offset_bytes > 1
+
+    @property
     def write_guard(self) -> int:
         """``min-replicas-to-write``, or 0 if it was not queried."""
         return int(self.settings.get("min-replicas-to-write", "0"))

@@ -87,6 +87,7 @@ def test_empty_last_primary_does_not_replace_external_primary():
     assert acting_steps(replace(state, data_times={H0: 1.0, H2: 2.0})) == (
         AllowPromotion((H0, H2)),
     )
+    assert acting_steps(replace(state, data_times={H1: 3.0})) == (AllowPromotion((H0, H2)),)
 
 
 @pytest.mark.parametrize(("copied", "words"), [(True, "replaced all data"), (False, "no data")])

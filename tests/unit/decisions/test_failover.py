@@ -8,14 +8,16 @@ from __future__ import annotations
 import pytest
 from msgspec.structs import replace
 
+import constants as c
 import messages
 from core.parsers.options import Config
 from core.state import ClusterState
 from core.steps import AllowPromotion, ForceFailover, Handover, SetQuorum
 from core.triggers import Departure, Switchover
 from core.values.nodes import RedisView
-from decisions.failover import REVIVE_AFTER_MS, promotion_request
+from decisions.failover import REVIVE_AFTER_MS, WHY_NO_ROOM, promotion_request
 from errors import ErrorKind
+from loop.status import app_statuses
 from tests.unit.support.plans import acting_steps, leaving, of_kind, reasons, with_priority
 from tests.unit.support.states import (
     H0,
@@ -36,7 +38,8 @@ from tests.unit.support.states import (
 
 def unsynced(**changes: object) -> RedisView:
     """Return the view of a replica that has not synced, and so may not be promoted."""
-    return replica(H0, link_up=False, priority=0, settings=with_priority(0), **changes)
+    view = replica(H0, link_up=False, priority=0, offset_bytes=1, settings=with_priority(0))
+    return replace(view, **changes)
 
 
 def after_outage(down_ms: int) -> ClusterState:
@@ -113,8 +116,56 @@ def with_offsets(
 
 def test_unit_that_began_empty_is_permitted_once_it_has_keys():
     state = replace(after_outage(REVIVE_AFTER_MS), data_times={H2: 20.0})
+    state = with_offsets(state, h1=("a", 1), has_keys=False)
     assert acting_steps(state) == (AllowPromotion((H2,)),)
-    assert acting_steps(with_offsets(state, h1=("a", 101))) == (AllowPromotion((H1, H2)),)
+    assert acting_steps(with_offsets(state, h1=("a", 1))) == (AllowPromotion((H1, H2)),)
+
+
+def test_replica_whose_queue_has_drained_is_permitted_beside_a_stale_one():
+    state = with_offsets(replace(after_outage(REVIVE_AFTER_MS), data_times={}), h2=("b", 1))
+    state = with_offsets(state, h1=("a", 900), has_keys=False)
+    assert acting_steps(state) == (AllowPromotion((H1, H2)),)
+
+
+def with_full_volumes(state: ClusterState, *hosts: str) -> ClusterState:
+    full = {c.LACKS_VOLUME_SETTING: "yes"}
+    views = {
+        h: replace(state.redis[h], settings={**state.redis[h].settings, **full}) for h in hosts
+    }
+    return replace(state, redis={**state.redis, **views})
+
+
+def test_replicas_with_full_volumes_wait_for_the_primary():
+    state = with_full_volumes(after_outage(10 * REVIVE_AFTER_MS), H1, H2)
+    known = tuple(replace(each, priority=0) for each in state.sentinels[H1].replicas)
+    state = all_sentinels(state, replicas=known)
+    assert acting_steps(state) == ()
+    assert WHY_NO_ROOM in reasons(state)
+    assert next(app_statuses(state)).message.startswith(
+        "Primary redis-k8s/0 is down, replica volumes are full: bring it back, or make room"
+    )
+    assert acting_steps(with_redis(state, h2=unsynced(persists=False))) == ()
+    assert acting_steps(with_redis(state, h2=None)) == ()
+    eligible = with_redis(state, h2=replica(H0, link_up=False))
+    assert acting_steps(with_full_volumes(eligible, H2)) == ()
+
+
+def test_full_replicas_do_not_replace_a_primary_that_is_being_removed():
+    state = with_full_volumes(leaving(after_outage(REVIVE_AFTER_MS), H0), H1, H2)
+    assert not of_kind(acting_steps(state), AllowPromotion)
+    assert WHY_NO_ROOM in reasons(state)
+
+
+def test_full_replica_is_permitted_if_writing_can_then_resume():
+    allowed = (AllowPromotion((H1, H2)),)
+    state = with_full_volumes(after_outage(REVIVE_AFTER_MS), H1)
+    assert acting_steps(state) == allowed
+    state = with_full_volumes(state, H2)
+    assert acting_steps(replace(state, config=Config(persistence="none"))) == allowed
+    # The report of an empty volume may be old, unless the pod is back.
+    state = replace(state, empty=frozenset({H0}))
+    assert acting_steps(state) == ()
+    assert acting_steps(with_sentinels(state, h0=state.sentinels[H1])) == allowed
 
 
 def test_failover_is_forced_once_replica_is_eligible():

@@ -89,6 +89,16 @@ def promotion_is_the_last_resort(state: ClusterState, steps: tuple[Step, ...]) -
         yield f"promotion could create a second primary: {allowed}"
 
 
+def promotion_restores_writing(state: ClusterState, steps: tuple[Step, ...]) -> Iterator[str]:
+    """A promotion erases what only the silent primary has, so some unit must then have room."""
+    primary = state.agreed_primary or ""
+    may_have_more = state.is_unit(primary) and primary not in {*state.redis, *state.empty}
+    has_room = any(not view.lacks_volume for view in state.redis.values())
+    is_allowed = any(isinstance(step, AllowPromotion) for step in steps)
+    if is_allowed and may_have_more and state.config.persists and not has_room:
+        yield "promotion that may lose writes, although every volume is full"
+
+
 def empty_primary_only_at_bootstrap(state: ClusterState, steps: tuple[Step, ...]) -> Iterator[str]:
     """No empty unit becomes primary of an application that had data."""
     if any(isinstance(step, AllowEmptyPrimary) for step in steps) and (
@@ -134,6 +144,7 @@ RULES: tuple[Rule, ...] = (
     one_sentinel_reset_at_a_time,
     handover_is_possible,
     promotion_is_the_last_resort,
+    promotion_restores_writing,
     empty_primary_only_at_bootstrap,
     no_start_on_uncommitted_state,
     shutdown_only_on_removal,

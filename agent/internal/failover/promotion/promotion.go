@@ -111,7 +111,7 @@ func choose(r Request, peers *topology.Survey, now time.Time) (choice, error) {
 // acceptsOnlyOlderData reports whether Sentinel may refuse the best candidate, but not a worse one with data. It accepts any
 // replica that has restarted, because that reports no age for its link.
 func (c choice) acceptsOnlyOlderData() bool {
-	isAccepted := func(each topology.Ranked) bool { return !each.IsEmpty && !c.peers.MayRefuse(each.Host) }
+	isAccepted := func(each topology.Ranked) bool { return !each.HasLostData && !c.peers.MayRefuse(each.Host) }
 	return c.peers.MayRefuse(c.ranking[0].Host) && slices.ContainsFunc(c.ranking[1:], isAccepted)
 }
 

@@ -31,6 +31,12 @@ func restart(r *topology.Redis) {
 	r.Stream, r.ReplicaOffset, r.LinkNeverUp, r.SilentSeconds = topology.Stream{ReplID: r.Host}, 1, true, 0
 }
 
+// restartEmpty gives a replica no keys, and an AOF that was just written.
+func restartEmpty(r *topology.Redis, commandBytes int) {
+	restart(r)
+	r.HasKeys, r.WrittenAt, r.AOFEnabled, r.AOFBaseBytes, r.AOFBytes = false, now, true, 89, 89+commandBytes
+}
+
 func outcome(r Request, peers *topology.Survey) string {
 	found, err := choose(r, peers, now)
 	if err != nil {
@@ -63,6 +69,10 @@ func TestChoiceOfUnitAndSentinel(t *testing.T) {
 		"older agent, stale new pod":   {func(p survey) { restart(&p.Redis[1]) }, "b by b"},
 		"older agents, both restarted": {func(p survey) { restart(&p.Redis[0]); restart(&p.Redis[1]) }, "withdraw b"},
 		"restarted with newer data":    {func(p survey) { restart(&p.Redis[1]); p.Redis[1].WrittenAt = now }, "withdraw b"},
+		"drained queue":                {func(p survey) { restart(&p.Redis[0]); p.Redis[1].HasKeys = false }, "c by c"},
+		"dropped for a full sync":      {func(p survey) { p.Redis[0].HasKeys, p.Redis[0].ReplicaOffset = false, 1 }, "c by c"},
+		"drained, then restarted":      {func(p survey) { restartEmpty(&p.Redis[1], 500) }, "withdraw b"},
+		"restarted on a new volume":    {func(p survey) { restartEmpty(&p.Redis[1], 0) }, "b by b"},
 		"TILT":                         {func(p survey) { p.Sentinels[0].IsInTilt = true }, "b by c"},
 		"old epoch":                    {func(p survey) { p.Sentinels[0].Epoch = 0 }, "b by c"},
 		"permission not seen":          {func(p survey) { p.Sentinels[0].Replicas[0].Priority = 0 }, "b by c"},

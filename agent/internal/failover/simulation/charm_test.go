@@ -88,15 +88,16 @@ func (w *world) agreedPrimary() *unit {
 	return nil
 }
 
-// runCharm models decisions/failover.py. It acts only between faults, when the charm sees every unit.
+// runCharm models decisions/failover.py. It acts only between faults, when the charm sees every unit but one on a lost node.
 func (w *world) runCharm() {
-	isBusy := func(u *unit) bool { return u.sentinel == nil || u.sentinel.stage != idle }
+	isBusy := func(u *unit) bool { return w.now >= u.lostUntil && (u.sentinel == nil || u.sentinel.stage != idle) }
 	switch primary := w.agreedPrimary(); {
 	case w.now <= w.faultsUntil || slices.ContainsFunc(w.plannedUnits(), isBusy):
+	case primary != nil && primary.redis == nil:
+		w.revive(primary)
+	case slices.ContainsFunc(w.plannedUnits(), func(u *unit) bool { return u.sentinel == nil }):
 	case primary == nil:
 		w.breakTie()
-	case primary.redis == nil:
-		w.revive(primary)
 	case !primary.redis.isPrimary():
 		// _finish_missed_handover: two units replicate from each other.
 		if target := primary.redis.primary.redis; target != nil && target.primary == primary && target.data != nil {
@@ -141,12 +142,19 @@ func (w *world) revive(primary *unit) {
 			candidates = append(candidates, topology.Candidate{Host: u.host, Stream: r.stream, CurrentAt: time.Unix(0, int64(r.data.at))})
 		}
 	}
-	if len(candidates) == 0 {
+	if len(candidates) == 0 || w.lacksRoomToReplace(primary) {
 		return
 	}
 	if newest := w.at(topology.Rank(candidates)[0].Host).redis; w.since(newest.sentinel.servers[primary.id].pongAt) > reviveAfter {
 		newest.appoint()
 	}
+}
+
+// lacksRoomToReplace models lacks_room_to_replace. It goes by what the agents publish.
+func (w *world) lacksRoomToReplace(primary *unit) bool {
+	hasReturnedEmpty := primary.sentinel != nil && primary.volume.aof == nil
+	hasRoom := func(u *unit) bool { return u.redis != nil && !u.agent.memory.LacksVolume() && !u.isFull() }
+	return !w.isVolatile && !hasReturnedEmpty && !slices.ContainsFunc(w.plannedUnits(), hasRoom)
 }
 
 func (r *redis) appoint() {

@@ -189,6 +189,10 @@ func (r *redis) checkPromotion(by *sentinel) {
 	if r == by.chosenBy && !r.isPrimary() && !r.isAppointed && !r.hasSynced {
 		r.fail("Sentinel promotes a unit before its full sync: %s", r.unit)
 	}
+	hasRoom := func(u *unit) bool { return u.isUp && !u.isLow() && !u.isFull() }
+	if r.isAppointed && by.primary.redis == nil && len(r.missingFrom(r.data)) > 0 && !slices.ContainsFunc(r.plannedUnits(), hasRoom) {
+		r.fail("the charm promotes a unit that lacks writes, and no unit has room: %s", r.unit)
+	}
 	r.becomePrimary(by)
 	r.wasHeld = by.isForced && r.isLocked()
 	r.promotedAt, r.replicatedAt, r.predecessor, r.isTarget = r.now, r.now, by.primary, r.wasHeld

@@ -72,6 +72,7 @@ type unit struct {
 	isUp        bool
 	pod         int // counts the pods of this unit
 	frozenUntil instant
+	lostUntil   instant // until then, its node is down for longer than the charm waits
 	redis       *redis
 	sentinel    *sentinel
 	agent       *agent

@@ -10,17 +10,25 @@ import (
 	"pod-agent/internal/failover/topology"
 	"pod-agent/internal/pod/volume"
 	"pod-agent/internal/redis/node"
+	"pod-agent/internal/util/files"
 )
 
 // Other pods need two facts about this volume for topology.Rank. The agent keeps them in settings of the local Redis.
 
 // candidacySettings returns the lines for redis.conf. Once Redis runs, the time of the files may no longer be that of the data:
 // it truncates an incomplete last command, and writes a snapshot out as an AOF.
-func candidacySettings(c *config.Cluster, a control.Action) []string {
-	if at := volume.LastWrite(); a.Host != "" && c.Persists() && !at.IsZero() {
-		return []string{fmt.Sprint(config.WrittenAtSetting, " ", at.UnixMilli())}
+func candidacySettings(c *config.Cluster, a control.Action) (lines []string) {
+	if a.Host == "" || !c.Persists() {
+		return nil
 	}
-	return nil
+	if at := volume.LastWrite(); !at.IsZero() {
+		lines = append(lines, fmt.Sprint(config.WrittenAtSetting, " ", at.UnixMilli()))
+	}
+	// The charm may decide on a promotion as soon as Redis has loaded, before the next tick.
+	if size, free, err := files.Space(config.DataDir); err == nil && free < config.FullBelow(size) {
+		lines = append(lines, config.LacksVolumeSetting+" yes")
+	}
+	return lines
 }
 
 // candidacy keeps these settings current.
@@ -56,7 +64,7 @@ func (l *loop) publishCandidacy(ctx context.Context, s *control.Snapshot) {
 		set(config.WrittenAtSetting, func() any { return config.NotWritten })
 	case lacks != r.LacksVolume:
 		set(config.LacksVolumeSetting, func() any { return map[bool]string{true: "yes", false: "no"}[lacks] })
-	case isDetached && r.WrittenAt.IsZero() && r.HasKeys && r.AOFEnabled:
+	case isDetached && r.WrittenAt.IsZero() && !r.HasLostData() && r.AOFEnabled:
 		sync := k.sync
 		set(config.WrittenAtSetting, func() any { return max(sync.Limit(volume.LastWrite()).UnixMilli(), config.NotWritten) })
 	}

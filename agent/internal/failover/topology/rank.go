@@ -9,7 +9,7 @@ import (
 // Candidate is what is known about a unit that could become the primary. A field that is zero for all candidates has no effect.
 type Candidate struct {
 	Host         string
-	IsEmpty      bool
+	HasLostData  bool
 	Stream       Stream
 	CurrentAt    time.Time // when its data was last current; zero if unknown
 	LacksVolume  bool
@@ -20,7 +20,7 @@ type Candidate struct {
 // That is the last resort, because it dates from the start of the Pebble service.
 func CandidateOf(r *Redis, now, reportedAt time.Time) Candidate {
 	found := Candidate{
-		Host: r.Host, IsEmpty: !r.HasKeys && r.Libraries == 0, Stream: r.Stream, CurrentAt: reportedAt,
+		Host: r.Host, HasLostData: r.HasLostData(), Stream: r.Stream, CurrentAt: reportedAt,
 		LacksVolume: r.LacksVolume || r.HasDiskError,
 	}
 	if !r.WrittenAt.IsZero() {
@@ -29,6 +29,15 @@ func CandidateOf(r *Redis, now, reportedAt time.Time) Candidate {
 		found.CurrentAt = now.Add(-time.Duration(r.SilentSeconds) * time.Second)
 	}
 	return found
+}
+
+// HasLostData reports whether a replica is empty for another reason than the writes of its clients, which may drain a queue.
+//
+// A replica reports the offset 1 until its first sync, and again once a full sync has dropped its data. The AOF that Redis
+// creates on an empty volume has no commands after its base.
+func (i Info) HasLostData() bool {
+	hasHistory := i.ReplicaOffset > 1 || i.AOFEnabled && i.AOFBytes > i.AOFBaseBytes
+	return !i.HasKeys && i.Libraries == 0 && (!hasHistory || i.Loading)
 }
 
 // Ranked is a candidate, and why it comes after the one before it. The first has no reason.
@@ -44,7 +53,7 @@ var criteria = []struct {
 	reason  string
 	compare func(a, b Ranked) int
 }{
-	{"it is empty", func(a, b Ranked) int { return falseFirst(a.IsEmpty, b.IsEmpty) }},
+	{"it has lost its data", func(a, b Ranked) int { return falseFirst(a.HasLostData, b.HasLostData) }},
 	{"its data is older", func(a, b Ranked) int { return b.CurrentAt.Compare(a.CurrentAt) }},
 	{"its replication offset is lower", func(a, b Ranked) int { return cmp.Compare(a.ahead, b.ahead) }},
 	{"its volume is full or failing", func(a, b Ranked) int { return falseFirst(a.LacksVolume, b.LacksVolume) }},

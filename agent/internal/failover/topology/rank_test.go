@@ -16,7 +16,7 @@ func copyAt(replID string, offset, seconds int64) Candidate {
 func TestRankDoesNotDependOnInputOrder(t *testing.T) {
 	failedOver := Candidate{Stream: Stream{ReplID: "b", Offset: 20, FormerReplID: "a", FormerUntil: 10}, CurrentAt: second(5)}
 	full, empty := copyAt("a", 9, 9), copyAt("a", 9, 9)
-	full.LacksVolume, empty.IsEmpty = true, true
+	full.LacksVolume, empty.HasLostData = true, true
 	for name, test := range map[string]struct {
 		bestFirst []Candidate
 		reason    string // of the second
@@ -26,7 +26,7 @@ func TestRankDoesNotDependOnInputOrder(t *testing.T) {
 		"diverged in a failover":       {[]Candidate{failedOver, copyAt("a", 99, 4)}, "older"},
 		"unrelated histories":          {[]Candidate{copyAt("a", 0, 2), copyAt("b", 99, 1)}, "older"},
 		"clocks and offsets in a ring": {[]Candidate{copyAt("a", 2, 1), copyAt("a", 1, 9), copyAt("b", 0, 5)}, "offset"},
-		"empty comes last":             {[]Candidate{copyAt("a", 1, 1), empty}, "empty"},
+		"lost data comes last":         {[]Candidate{copyAt("a", 1, 1), empty}, "lost"},
 		"room decides for equal data":  {[]Candidate{copyAt("a", 9, 1), full}, "volume"},
 		"data comes before room":       {[]Candidate{full, copyAt("a", 8, 9)}, "offset"},
 		"same version":                 {[]Candidate{{}, {OtherVersion: true}}, "version"},
