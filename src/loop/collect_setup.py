@@ -32,7 +32,8 @@ def setup_view(hook: Hook, persistence: str) -> SetupView:
     recorded = recorded and redis_conf.without_reserved_settings(recorded)
     view = replace(view, recorded=recorded, guarantees=guarantees)
     try:
-        return replace(view, request=redis_conf.request(modules, conf, guarantees))
+        request = redis_conf.request(modules, conf, guarantees, hook.options.accepted)
+        return replace(view, request=request)
     except redis_conf.OptionError as e:
         return replace(view, request=None, problem=str(e))
 

@@ -7,8 +7,9 @@ import re
 import unicodedata
 from collections.abc import Iterable, Mapping
 
+import constants as c
 import messages
-from core.parsers.options import option_for, plain
+from core.parsers.options import OPTIONS, PERSISTENCE, option_for, plain
 from core.values.base import replace
 from core.values.guarantees import Guarantees, canonical_name
 from core.values.server_setup import ALL, NONE, Setup, SetupRequest, module_name
@@ -40,6 +41,36 @@ _OWNED = (
 )
 """Regexes of reserved Redis settings. The charm or the pod agent either sets them or relies on
 their default values."""
+OWN_VALUES = {
+    "bind": "* -::*",
+    "port": str(c.REDIS_PORT),
+    "protected-mode": "no",
+    "cluster-enabled": "no",
+    "daemonize": "no",
+    "supervised": "no",
+    "logfile": "",
+    "acl-pubsub-default": "resetchannels",
+    **dict.fromkeys(("enable-debug-command", "enable-module-command"), "no"),
+    "enable-protected-configs": "no",
+    "dir": c.STORAGE_DIR,
+    "dbfilename": "dump.rdb",
+    "appendfilename": "appendonly.aof",
+    "appenddirname": "appendonlydir",
+    **dict.fromkeys(("aof-use-rdb-preamble", "aof-load-truncated", "rdbchecksum"), "yes"),
+    "save": "",
+    **dict.fromkeys(("replica-serve-stale-data", "replica-read-only"), "yes"),
+    "repl-diskless-sync": "yes",
+    "repl-diskless-sync-delay": "0",
+    c.PING_SETTING: c.PING_S,
+    "repl-timeout": str(c.REPL_TIMEOUT_S),
+    **{
+        f"lazyfree-lazy-{name}": "yes"
+        for name in ("eviction", "expire", "server-del", "user-del", "user-flush")
+    },
+    "latency-monitor-threshold": "500",
+}
+"""The values of the reserved settings that are the same in every deployment. With TLS, the port is
+the ``tls-port``."""
 _SECRET = re.compile("passw|secret")
 _DEFAULT_GUARANTEES = Guarantees()
 
@@ -59,9 +90,18 @@ class OptionError(ValueError):
         super().__init__(messages.NOT_APPLIED.format(option=option, reasons="; ".join(reasons)))
 
 
-def request(modules: str, conf: str, guarantees: Guarantees = _DEFAULT_GUARANTEES) -> SetupRequest:
-    """Parse both options. Raises OptionError, but not for what is unsafe on some servers only."""
-    return SetupRequest(_modules(modules), _lines(conf, guarantees))
+def request(
+    modules: str,
+    conf: str,
+    guarantees: Guarantees = _DEFAULT_GUARANTEES,
+    accepted: Mapping[str, str] | None = None,
+) -> SetupRequest:
+    """Parse both options. Raises OptionError, but not for what is unsafe on some servers only.
+
+    ``accepted`` has the values of all options. A line that repeats what they or the charm set is
+    left out of the result, so that each setting keeps one owner.
+    """
+    return SetupRequest(_modules(modules), _lines(conf, guarantees, accepted or {}))
 
 
 def without_reserved_settings(setup: Setup) -> Setup:
@@ -80,7 +120,9 @@ def _modules(text: str) -> str:
     return ",".join(sorted({module_name(word) for word in words}))
 
 
-def _lines(text: str, guarantees: Guarantees) -> tuple[tuple[str, str], ...]:
+def _lines(
+    text: str, guarantees: Guarantees, accepted: Mapping[str, str]
+) -> tuple[tuple[str, str], ...]:
     if len(text.encode(errors="replace")) > MAX_BYTES:
         raise OptionError("redis-conf", f"it has more than {MAX_BYTES // 1024} KiB")
     if "\0" in text:
@@ -98,6 +140,7 @@ def _lines(text: str, guarantees: Guarantees) -> tuple[tuple[str, str], ...]:
             faults.append(f"line {number} {e}")
     if len(settings) > MAX_SETTINGS:
         raise OptionError("redis-conf", f"it has more than {MAX_SETTINGS} settings")
+    settings = {n: v for n, v in settings.items() if not _repeats_own_value(n, v, accepted)}
     if reasons := [
         *faults[:_MAX_FAULTS],
         *_reserved_setting_errors(settings),
@@ -145,6 +188,21 @@ def _words(line: str) -> list[str]:
         words.append(bare or re.sub(r"\\(.)", r"\1", quoted))
         at = found.end()
     return words
+
+
+def _repeats_own_value(name: str, value: str, accepted: Mapping[str, str]) -> bool:
+    name = canonical_name(name)
+    option = option_for(name)
+    if option in accepted and name in (OPTIONS[option].setting, "databases"):
+        try:
+            return OPTIONS[option].read(value) == accepted[option]
+        except ValueError:  # Juju checks that an option is a number, but this is a line.
+            return False
+    own = dict(OWN_VALUES)
+    if mode := accepted.get("persistence"):
+        own |= {"appendonly": "no" if mode == "none" else "yes", "appendfsync": PERSISTENCE[mode]}
+    # Redis ignores the case of a keyword, but not of a file name.
+    return own.get(name) == (value.lower() if own.get(name) in ("yes", "no", "always") else value)
 
 
 def _reserved_setting_errors(names: Iterable[str]) -> list[str]:

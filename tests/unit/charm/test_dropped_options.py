@@ -216,3 +216,11 @@ def test_refresh_ignores_stale_failover_quorum_state_left_by_rollback(juju: Juju
     assert not is_enforced()
     juju.config = {"failover-quorum": True}
     assert is_enforced()
+
+
+def test_lines_that_repeat_own_values_leave_nothing_for_an_older_revision(juju: Juju):
+    juju.config = {"timeout": 60, "redis-conf": "lazyfree-lazy-eviction yes\ntimeout 60"}
+    assert juju.update_status(0).app_status.name == "active"
+    assert "lazyfree" not in repr(juju.app_data)
+    juju.config |= {"timeout": 0}
+    assert "for timeout use the option timeout" in juju.update_status(0).app_status.message

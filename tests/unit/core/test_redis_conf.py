@@ -9,11 +9,12 @@ import pytest
 from msgspec.structs import replace
 
 import constants as c
-from core.parsers import redis_conf
+from core.parsers import options, redis_conf
 from core.values.access import ServedCertificate, tls_settings
 from core.values.guarantees import Guarantees
 from core.values.server_setup import Setting, Setup, SetupRequest, SetupView, module_name
 from decisions import redis_config
+from tests.unit.support.juju import DECLARED
 from tests.unit.support.states import IMAGE, at_rest
 from workload import pod_files
 
@@ -129,6 +130,46 @@ def test_error_hides_values():
     assert "requirepass" in text and "ldap.bind_passwd" in text and "hunter2" not in text
 
 
+def accepted(**chosen: str) -> dict[str, str]:
+    declared = DECLARED["config"]["options"]
+    return options.accept(chosen, {name: each.get("default") for name, each in declared.items()})[
+        0
+    ]
+
+
+@pytest.mark.parametrize(
+    ("line", "other"),
+    [
+        ("lazyfree-lazy-eviction yes", "no"),
+        ("slave-read-only YES", "no"),
+        ('logfile ""', "redis.log"),
+        ("dbfilename dump.rdb", "Dump.rdb"),
+        ('save ""', "60 1"),
+        ("appendonly yes", "no"),
+        ("appendfsync always", "everysec"),
+        ("databases 16", "32"),
+        ("timeout 0", "never"),
+        ("maxmemory 1gb", "2gb"),
+        ("maxclients 10000", "11000"),
+        ("client-output-buffer-limit pubsub 32mb 8mb 60", "pubsub 0 0 0"),
+    ],
+)
+def test_line_that_repeats_own_value_is_accepted_and_not_recorded(line: str, other: str):
+    values = accepted(maxmemory="1G", persistence="durable")
+    assert redis_conf.request("", f"{line}\n{CLEAN}", accepted=values).lines == LINES
+    name = line.split()[0]
+    with pytest.raises(redis_conf.OptionError, match=name):
+        redis_conf.request("", f"{line}\n{name} {other}", accepted=values)
+
+
+def test_own_values_agree_with_the_template():
+    files = {file.path: file.text for file in pod_files.redis_files(at_rest(), IMAGE)}
+    lines = [line.partition(" ") for line in files[c.REDIS_CONF].splitlines()]
+    written = {name: value.strip('"') for name, _, value in lines if name in redis_conf.OWN_VALUES}
+    assert len(written) > 15
+    assert written.items() <= redis_conf.OWN_VALUES.items()
+
+
 def test_charm_managed_settings_are_rejected():
     state = replace(at_rest(), config=replace(at_rest().config, memory_percent=60))
     files = {file.path: file.text for file in pod_files.redis_files(state, IMAGE)}
@@ -141,7 +182,7 @@ def test_charm_managed_settings_are_rejected():
         written.remove(name)
         assert redis_conf.request("", f"{name} 1")
     for name in (*written, *redis_config.wanted(state), *tls, *others.split()):
-        assert name in refusal(f"{name} 1")
+        assert name in refusal(f"{name} 7")
 
 
 @pytest.mark.parametrize(
