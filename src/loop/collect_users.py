@@ -5,7 +5,6 @@
 
 import logging
 
-import messages
 from context.hook import Hook
 from core.acl_policy import acl_rules, module_rules
 from core.acl_policy.commands import Server
@@ -33,13 +32,11 @@ def add_custom_users(hook: Hook, state: ClusterState) -> ClusterState:
     state = replace(state, clients=replace(state.clients, valkey=clients))
     try:
         content = hook.peers.option_secret("users", secret_id) if secret_id else {}
-        users = custom_users.parse(content)
+        users = custom_users.parse(
+            content, lambda rules: module_rules.refusal(rules, known, is_from_operator=True)
+        )
     except (SecretError, acl_rules.RulesError) as e:
         return state.with_passwords(users_problem=str(e))
-    for user in users:
-        if why := module_rules.refusal(user.rules, known, is_from_operator=True):
-            problem = messages.USERS_BAD_USER.format(user=user.name, why=why)
-            return state.with_passwords(users_problem=problem)
     return state.with_passwords(operator_users=users)
 
 

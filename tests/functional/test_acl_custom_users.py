@@ -76,6 +76,15 @@ def test_custom_rules_never_grant_reserved_commands(server: redis.Redis, rules: 
         ("&* +publish (&a* +psubscribe)", "PSUBSCRIBE a*", "PSUBSCRIBE *"),
         ("&redis* +@pubsub", "PSUBSCRIBE redis*, PUBLISH redis1 y", "PSUBSCRIBE *"),
         ("&__key*__:* +@pubsub", "PSUBSCRIBE __key*__:*", "PSUBSCRIBE *, SUBSCRIBE a"),
+        (
+            "%R~* +slowlog +latency +cluster",
+            "SLOWLOG GET, SLOWLOG LEN, LATENCY LATEST, LATENCY HISTORY a, LATENCY HISTOGRAM, "
+            "LATENCY GRAPH a, LATENCY DOCTOR, CLUSTER INFO, CLUSTER SLOTS, CLUSTER NODES",
+            "SLOWLOG RESET, LATENCY RESET, CLUSTER RESET, CLUSTER FAILOVER, CONFIG GET *",
+        ),
+        ("~a:* +latency|latest", "LATENCY LATEST", "LATENCY DOCTOR, SLOWLOG LEN"),
+        ("~* +@all +slowlog -slowlog|get", "SLOWLOG LEN", "SLOWLOG GET, LATENCY LATEST"),
+        ("~* +slowlog|get -@dangerous +latency", "LATENCY LATEST", "SLOWLOG GET"),
         ("~* -@all", "PING", "GET a, CLIENT LIST"),
         ("~* +get +json.get (~a +set -@json)", "GET a", "SET b c"),
     ],
@@ -88,6 +97,28 @@ def test_custom_rules_allow_and_deny_expected_commands(
     assert [command for command in denied.split(", ") if is_allowed(command)] == []
     with connect(HOST, c.REDIS_PORT, Access("redis-k8s", PASSWORD, USER)) as client:
         assert client.ping()
+
+
+def test_monitoring_commands_show_no_password_of_the_charm(server: redis.Redis):
+    create_user(server, "%R~* +slowlog +latency +cluster")
+    secrets = [*CREDENTIALS.passwords.values(), PASSWORD]
+    rules = [rule for rule in CREDENTIALS.acl(c.REDIS) if rule.name == c.REPLICATION_USER]
+    password = CREDENTIALS[c.REPLICATION_USER]
+    ask(server, "CONFIG SET", "slowlog-log-slower-than", 0, "slowlog-max-len", 1000)
+    # Every way in which the charm, its agent and the servers send a password or its hash.
+    node_users.set_users(HOST, c.REDIS, rules, ACCESS)
+    node_users.use(HOST, c.REDIS, "masterauth", password, ACCESS)
+    node_users.read(HOST, c.REDIS, ACCESS)
+    with connect(HOST, c.REDIS_PORT, Access("redis-k8s", password, c.REPLICATION_USER)) as client:
+        ask(client, "HELLO", 2, "AUTH", c.REPLICATION_USER, password)
+    with connect(HOST, c.REDIS_PORT, Access("redis-k8s", PASSWORD, USER)) as client:
+        queries = ("SLOWLOG GET -1", "LATENCY LATEST", "LATENCY HISTOGRAM", "LATENCY DOCTOR")
+        shown = str([ask(client, *query.split()) for query in queries])
+        with pytest.raises(redis.ResponseError, match="cluster support disabled"):
+            ask(client, "CLUSTER", "NODES")
+    ask(server, "CONFIG SET", "slowlog-log-slower-than", 10_000)
+    assert all(word in shown for word in ("SETUSER", "masterauth", "HELLO", "(redacted)"))
+    assert [each for each in secrets if each in shown or acl.digest(each) in shown] == []
 
 
 def test_user_with_all_channels_gets_keyspace_notifications_by_pattern(server: redis.Redis):

@@ -175,5 +175,8 @@ def test_random_acl_line_matches_server_or_is_refused_with_valid_reason(server: 
             compare(server, words)
             compared += 1
         except acl_rules.RulesError as e:
-            assert is_refusal_justified(server, str(e.__cause__), words), (words, str(e))
+            assert is_refusal_justified(server, str(e).partition(" of acl: ")[2], words), (
+                words,
+                e,
+            )
     assert compared > 120

@@ -24,6 +24,14 @@ class RulesError(ValueError):
     """Custom rules or users are invalid. The message never quotes a possible password."""
 
 
+class ReservedCommandError(RulesError):
+    """A rule grants a command or category that only the administrator has."""
+
+    def __init__(self, rule: str):
+        super().__init__(messages.WHY_RESERVED.format(rule=rule))
+        self.rule = rule
+
+
 _SYNONYMS = {
     "allkeys": "~*",
     "allchannels": "&*",
@@ -58,6 +66,13 @@ _READ_ANY_KEY = {
 }
 """Commands that ignore ACL key patterns. A user needs read access to all keys to get them."""
 _WRITE_ANY_KEY = {"flushdb": "@all @keyspace @write @slow @dangerous"}
+_LATENCY_QUERIES = tuple(
+    f"latency|{name}" for name in ("doctor", "graph", "histogram", "history", "latest")
+)
+_SLOWLOG_QUERIES = ("slowlog|get", "slowlog|len")
+"""These show the commands of other clients, so a user needs read access to all keys. Redis leaves
+passwords out of them."""
+_QUERY_CATEGORIES = ("@all", "@admin", "@slow", "@dangerous")
 _PSUBSCRIBE = ("psubscribe", "@all", "@pubsub", "@slow")
 
 
@@ -122,6 +137,8 @@ def _parse_group(typed: Sequence[str], prefix: str | None) -> list[str]:
     if prefix is not None and not any(word.startswith("&") for word in words):
         words.append(f"&{prefix}*")
     need_all_keys = {*_READ_ANY_KEY, *_WRITE_ANY_KEY} - _exceptions(words).keys()
+    if not reads_all_keys(words):
+        need_all_keys |= {"slowlog", *_SLOWLOG_QUERIES}
     for word in words:
         if word.startswith("+") and word[1:] in need_all_keys:
             raise RulesError(messages.WHY_NEEDS_ALL_KEYS.format(rule=word))
@@ -132,7 +149,7 @@ def _parse_word(word: str, prefix: str) -> str:
     if _COMMAND.fullmatch(word):
         word = word.lower()
         if word.startswith("+") and word[1:] in (*commands.RESERVED, "@admin", "@dangerous"):
-            raise RulesError(messages.WHY_RESERVED.format(rule=word))
+            raise ReservedCommandError(word)
         return word
     if keys := _KEYS.fullmatch(word):
         access = (keys[1] or "").upper()
@@ -221,7 +238,17 @@ def _limited(words: Sequence[str], always: Sequence[str]) -> list[str]:
     kept = [f"+{name}" for name, by in exceptions if allows(asked, {name, *by.split()})]
     patterns = dict.fromkeys([*keys, *_channels(words)])
     limits = (*acl.LIMITS, "-randomkey")
+    kept += _queries(words)
     return ["resetchannels", *patterns, NOTHING, *always, *chosen, *limits, *kept]
+
+
+def _queries(words: Sequence[str]) -> Iterator[str]:
+    """Yield the rules for the monitoring commands that a user names. No category grants them."""
+    for name in (*_LATENCY_QUERIES, *(_SLOWLOG_QUERIES if reads_all_keys(words) else ())):
+        names = (name, name.partition("|")[0])
+        is_named = any(f"+{each}" in words for each in names)
+        if is_named and allows(words, (*names, *_QUERY_CATEGORIES)):
+            yield f"+{name}"
 
 
 def _channels(words: Sequence[str]) -> Iterator[str]:

@@ -5,7 +5,7 @@
 
 import re
 import unicodedata
-from collections.abc import Mapping, Sequence
+from collections.abc import Callable, Mapping, Sequence
 
 from msgspec import Struct
 
@@ -23,16 +23,30 @@ _DIGEST = re.compile(r"[#!][0-9a-f]{64}")
 _IGNORED_FLAGS = ("sanitize-payload", "skip-sanitize-payload")
 """Ignored flags: they only affect ``RESTORE``, which no custom user may run."""
 
+USERS_FAULTS = "users: {faults}"
+BAD_LINES = "{lines} of {key}: {why}"
+BAD_USER = "user {user}: {why}"
+WHY_DEFAULT = "remove it, the charm manages default"
+WHY_DEFAULT_PASSWORD = "remove it, and set the password of default with system-users"
+WHY_ADMIN = "rename {name}, or remove it and use default"
+WHY_CHARMS_NAME = "rename {name}, since the charm uses that name"
+WHY_ADMIN_COMMAND = "remove {rule}, which only the administrator default may have"
 
-def parse(content: Mapping[str, str]) -> tuple[CustomUser, ...]:
+
+def parse(
+    content: Mapping[str, str], refusal: Callable[[str], str] = lambda _: ""
+) -> tuple[CustomUser, ...]:
     """Return the users defined in all values of a secret, sorted by name.
 
+    ``refusal`` returns why the running Redis cannot enforce a user's rules, or an empty string.
+
     Raises:
-        RulesError: with the status to show.
+        RulesError: with the status to show, which names all faulty lines.
     """
     if sum(len(text.encode(errors="replace")) for text in content.values()) > MAX_KIB * 1024:
         raise RulesError(messages.USERS_TOO_LARGE.format(most=MAX_KIB))
     users: dict[str, CustomUser | None] = {}
+    faulty: dict[tuple[str, str], list[int]] = {}
     for key, text in sorted(content.items()):
         if not text.strip():
             raise RulesError(messages.USERS_EMPTY.format(key=key))
@@ -45,14 +59,39 @@ def parse(content: Mapping[str, str]) -> tuple[CustomUser, ...]:
                 name = _name(words)
                 if name in users:
                     raise RulesError(messages.WHY_USER_TWICE.format(user=name))
+                users[name] = None  # A second line for this name is a fault, even if this one is.
                 users[name] = _user(name, words[2:])
             except RulesError as e:
-                raise RulesError(
-                    messages.USERS_BAD_LINE.format(line=number, key=key, why=e)
-                ) from e
+                faulty.setdefault((key, _reason(e)), []).append(number)
     if len(users) > MAX_USERS:
         raise RulesError(messages.USERS_TOO_MANY.format(most=MAX_USERS))
-    return tuple(user for name in sorted(users) if (user := users[name]))
+    found = tuple(user for name in sorted(users) if (user := users[name]))
+    faults = [
+        *(BAD_LINES.format(lines=_lines(n), key=key, why=why) for (key, why), n in faulty.items()),
+        *(BAD_USER.format(user=u.name, why=why) for u in found if (why := refusal(u.rules))),
+    ]
+    if faults:
+        raise RulesError(USERS_FAULTS.format(faults="; ".join(faults)))
+    return found
+
+
+def _reason(error: RulesError) -> str:
+    if isinstance(error, acl_rules.ReservedCommandError):
+        return WHY_ADMIN_COMMAND.format(rule=error.rule)
+    return str(error)
+
+
+def _lines(numbers: Sequence[int]) -> str:
+    """Return a text such as ``lines 1-3, 7``, which stays short for a file of the wrong kind."""
+    runs: list[list[int]] = []
+    for number in numbers:
+        if runs and runs[-1][-1] == number - 1:
+            runs[-1][1:] = [number]
+        else:
+            runs.append([number])
+    shown = ["-".join(map(str, run)) for run in runs[:MAX_USERS]]
+    more = " and more" if runs[MAX_USERS:] else ""
+    return f"{'lines' if numbers[1:] else 'line'} {', '.join(shown)}{more}"
 
 
 def _words(line: str) -> list[str]:
@@ -67,9 +106,13 @@ def _name(words: Sequence[str]) -> str:
     name = plain(words[1]) if words[1:] else ""
     if plain(words[0]).lower() != "user" or not _NAME.fullmatch(name) or name.lower() == "on":
         raise RulesError(messages.WHY_NO_USER_LINE)
-    reserved = (*acl.NAMES, acl.ADMIN_ALIAS, FOLLOWER_USER)
-    if name.lower() in reserved or acl.is_relation_user(name.lower()):
-        raise RulesError(messages.WHY_RESERVED.format(rule=name))
+    if name.lower() == acl.ADMIN:
+        has_password = any(word.startswith((">", "#")) for word in words[2:])
+        raise RulesError(WHY_DEFAULT_PASSWORD if has_password else WHY_DEFAULT)
+    if name.lower() == acl.ADMIN_ALIAS:
+        raise RulesError(WHY_ADMIN.format(name=name))
+    if name.lower() in (*acl.NAMES, FOLLOWER_USER) or acl.is_relation_user(name.lower()):
+        raise RulesError(WHY_CHARMS_NAME.format(name=name))
     return name
 
 

@@ -6,6 +6,7 @@
 import pytest
 
 import messages
+from constants import STATUS_WIDTH
 from core.acl_policy import acl
 from core.acl_policy.acl_rules import RulesError
 from core.parsers import custom_users
@@ -56,14 +57,22 @@ def test_equivalent_spellings_give_same_users(clean: str, typed: str):
     ("rules", "why"),
     [
         *(
-            (rule, messages.WHY_RESERVED.format(rule=rule))
+            (rule, custom_users.WHY_ADMIN_COMMAND.format(rule=rule))
             for rule in (
                 *("+acl", "+acl|setuser", "+config|get", "+replicaof", "+psync", "+module"),
                 *("+function|load", "+@admin", "+@dangerous"),
-                *("&__sentinel__:hello", "&redis-k8s:*"),
+                *("+slowlog|reset", "+latency|reset", "+cluster|reset"),
             )
         ),
-        ("(+CONFIG ~*)", messages.WHY_RESERVED.format(rule="+config")),
+        *(
+            (rule, messages.WHY_RESERVED.format(rule=rule))
+            for rule in ("&__sentinel__:hello", "&redis-k8s:*")
+        ),
+        *(
+            (f"~a:* {rule}", messages.WHY_NEEDS_ALL_KEYS.format(rule=rule))
+            for rule in ("+slowlog", "+slowlog|get", "+slowlog|len")
+        ),
+        ("(+CONFIG ~*)", custom_users.WHY_ADMIN_COMMAND.format(rule="+config")),
         ("%R~* +flushdb", messages.WHY_NEEDS_ALL_KEYS.format(rule="+flushdb")),
         ("~a:* +keys", messages.WHY_NEEDS_ALL_KEYS.format(rule="+keys")),
         ("+get &*:hello", messages.WHY_BAD_CHANNELS),
@@ -108,11 +117,40 @@ def test_short_password_is_accepted_and_noted(passwords: str, is_short: bool):
     assert user.has_short_password == is_short
 
 
-@pytest.mark.parametrize("name", [*acl.NAMES, "Operator", "admin", "relation-7"])
+@pytest.mark.parametrize("name", sorted({*acl.NAMES, "Operator", "relation-7"} - {acl.ADMIN}))
 def test_reserved_names_are_rejected(name: str):
     assert refusal(f"user {name} >{PASSWORD} +get").endswith(
-        messages.WHY_RESERVED.format(rule=name)
+        custom_users.WHY_CHARMS_NAME.format(name=name)
     )
+
+
+def test_usual_first_lines_each_get_a_remedy_in_sight():
+    text = refusal(f"user default off\r\nuser admin on >{PASSWORD} ~* &* +@all\r\n{CLEAN}")
+    assert text == (
+        "users: line 1 of acl: remove it, the charm manages default; "
+        "line 2 of acl: rename admin, or remove it and use default"
+    )
+    assert len(text) <= STATUS_WIDTH
+    assert refusal(f"user default on >{PASSWORD} ~* +@all").endswith("with system-users")
+
+
+def test_all_faulty_lines_are_named_at_once():
+    lines = [f"user {name} on nopass +get" for name in "abc"]
+    lines += ["# a comment", "user d on nopass +get", f"user a on >{PASSWORD} +get"]
+    content = {"acl": "\n".join(lines), "more": f"{CLEAN}{PASSWORD}"}
+    with pytest.raises(RulesError) as raised:
+        custom_users.parse(content, lambda rules: "unknown" if "-del" in rules else "")
+    assert str(raised.value).split("; ") == [
+        f"users: lines 1-3, 5 of acl: {messages.WHY_NO_PASSWORD}",
+        "line 6 of acl: there is another line for a",
+        f"line 3 of more: {messages.WHY_NO_USER_LINE}",
+        "user shop: unknown",
+    ]
+
+
+def test_file_of_another_kind_gives_a_bounded_status():
+    assert refusal("hz 10\n" * 5000).startswith("users: lines 1-5000 of acl: it does not start")
+    assert len(refusal("hz 10\n\n" * 5000)) < 1000
 
 
 @pytest.mark.parametrize(
@@ -131,7 +169,7 @@ def test_line_without_on_is_rejected():
 def test_malformed_file_is_rejected_with_reason():
     assert refusal(f"user on >{PASSWORD} +get").endswith(messages.WHY_NO_USER_LINE)
     assert refusal("user open on nopass +get").endswith(messages.WHY_NO_PASSWORD)
-    assert refusal(CLEAN * 2).endswith("another line for reports")
+    assert "line 3 of acl: there is another line for reports" in refusal(CLEAN * 2)
     assert "acl is empty" in refusal("\n")
     assert "UTF-8" in refusal(CLEAN.encode("utf-16").decode(errors="replace"))
     assert refusal("#" * (2**16 + 1)) == "users: the secret is larger than 64 KiB"
