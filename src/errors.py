@@ -32,11 +32,11 @@ class UnreachableError(RedisClientError):
 
     @property
     def is_timeout(self) -> bool:
-        """Whether a socket timed out. redis-py raises its own error while it handles that."""
+        """Whether a socket timed out. redis-py raises its own errors while it handles that."""
         cause = self.__cause__
-        return isinstance(cause, TimeoutError) or (
-            cause is not None and isinstance(cause.__context__, TimeoutError)
-        )
+        while cause is not None and not isinstance(cause, TimeoutError):
+            cause = cause.__context__
+        return cause is not None
 
 
 class RefusedError(RedisClientError):

@@ -410,7 +410,7 @@ def test_cluster_recovers_when_primary_runs_out_of_memory(trio: Cluster):
 @pytest.mark.long
 @pytest.mark.parametrize(
     ("kind", "text"),
-    [("redis", "Waiting for Redis..."), ("sentinel", "Waiting for Sentinel to answer")],
+    [("redis", "Waiting for Redis... It hangs"), ("sentinel", "Waiting for Sentinel to answer")],
 )
 def test_frozen_server_sets_waiting_status(trio: Cluster, kind: str, text: str):
     unit = trio.replicas()[0]
