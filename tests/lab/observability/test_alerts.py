@@ -28,6 +28,7 @@ def cluster(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Cluster]:
     with Cluster(
         "alerts",
         tmp_path_factory.mktemp("alerts"),
+        {"metrics-keys": "celery"},
         period_s=LIGHT_PERIOD_S,
         storage_mb=64,
         memory_mb=LIMIT_MB,

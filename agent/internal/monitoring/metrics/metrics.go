@@ -13,6 +13,7 @@ import (
 
 	"github.com/oliver006/redis_exporter/exporter"
 	"github.com/prometheus/client_golang/prometheus"
+	"github.com/prometheus/client_golang/prometheus/promhttp"
 
 	"pod-agent/internal/config"
 	"pod-agent/internal/pod/status"
@@ -32,19 +33,23 @@ func Serve(cluster *config.Cluster) error {
 		slog.Info("metrics: the settings have changed; restarting")
 		os.Exit(0)
 	}()
-	registry := prometheus.NewRegistry()
 	reasons := &fence{report: status.OfRedis, ping: func(ctx context.Context) error { return node.LocalRedis(cluster.Reload()).Ping(ctx) }}
-	registry.MustRegister(collector(reasons.collect), collector(func(to scrape) {
+	ofAgent := gatherer(func(to scrape) {
 		c := cluster.Reload()
+		reasons.collect(to)
 		collectContinuousBackup(to)
 		collectMemory(to)
 		collectQuorum(to)
-		collectSlowlog(to, c)
 		collectSource(to, c)
 		collectVolume(to, c)
-	}))
+	})
+	ofRedis := gatherer(func(to scrape) {
+		c := cluster.Reload()
+		collectKeys(to, c)
+		collectSlowlog(to, c)
+	})
 	handler, err := exporter.NewRedisExporter(m.Address, exporter.Options{
-		Registry:    registry,
+		Registry:    ofRedis,
 		User:        m.User,
 		PasswordMap: passwords,
 		Namespace:   "redis",
@@ -54,7 +59,7 @@ func Serve(cluster *config.Cluster) error {
 		ClientCertFile:               m.Certificate.ClientCert,
 		ClientKeyFile:                m.Certificate.ClientCert,
 		SkipTLSVerification:          m.SkipVerify,
-		ConnectionTimeouts:           15 * time.Second,
+		ConnectionTimeouts:           answerTimeout,
 		MetricsPath:                  "/metrics",
 		SetClientName:                true,
 		ExcludeSlowlogMetrics:        true,
@@ -64,7 +69,20 @@ func Serve(cluster *config.Cluster) error {
 	if err != nil {
 		return fmt.Errorf("set up the exporter: %w", err)
 	}
-	mux := restrict(handler, ownTargets(cluster))
+	mux := restrict(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		target := r.URL.Query().Get("target")
+		err := hangs(r, cluster.Reload(), target == "" || target == m.Address)
+		switch {
+		case target == "" && err == nil:
+			respond(w, r, withZeroErrors(ofRedis), ofAgent)
+		case target == "":
+			respond(w, r, down(err), ofAgent)
+		case err == nil:
+			handler.ServeHTTP(w, r)
+		default:
+			respond(w, r, down(err))
+		}
+	}), ownTargets(cluster))
 	mux.Handle("GET "+config.FencePath, reasons)
 	server := http.Server{Addr: m.Listen, Handler: mux, ReadHeaderTimeout: 10 * time.Second}
 	if m.Certificate.Cert == "" {
@@ -75,4 +93,8 @@ func Serve(cluster *config.Cluster) error {
 		return fmt.Errorf("load the certificate: %w", err)
 	}
 	return server.ListenAndServeTLS("", "")
+}
+
+func respond(w http.ResponseWriter, r *http.Request, from ...prometheus.Gatherer) {
+	promhttp.HandlerFor(prometheus.Gatherers(from), promhttp.HandlerOpts{ErrorHandling: promhttp.ContinueOnError}).ServeHTTP(w, r)
 }

@@ -16,6 +16,13 @@ func (collector) Describe(chan<- *prometheus.Desc) {}
 
 func (c collector) Collect(to chan<- prometheus.Metric) { c(to) }
 
+// gatherer returns a registry with only this collector.
+func gatherer(collect collector) *prometheus.Registry {
+	registry := prometheus.NewRegistry()
+	registry.MustRegister(collect)
+	return registry
+}
+
 // scrape receives the samples for one request.
 type scrape chan<- prometheus.Metric
 
