@@ -15,6 +15,7 @@ import pytest
 
 from relations.observability import DASHBOARDS_FOLDER
 from tests import prometheus
+from tests.functional.helpers import rollouts
 
 MINUTES = 90
 """The length of each series, at one sample per minute."""
@@ -26,7 +27,7 @@ PAGE = Path(__file__).parents[2] / "docs/how-to/diagnose.md"
 
 def series(name: str, unit: str, **labels: str) -> str:
     """Return a series name with the labels that a scrape of the unit adds."""
-    kind = "sentinel" if "sentinel" in name else labels.pop("kind", "redis")
+    kind = labels.pop("kind", "sentinel" if "sentinel" in name else "redis")
     topology = {
         "juju_model": "demo",
         "juju_model_uuid": "00000000-0000-4000-8000-000000000000",
@@ -93,6 +94,7 @@ def normal(units: Sequence[str] = UNITS) -> dict[str, str]:
             series("redis_replica_resyncs_full", unit): steady(2 if is_primary else 0),
             series("redis_latest_fork_seconds", unit): steady(0.01),
             series("redis_uptime_in_seconds", unit): f"5+60x{MINUTES}",
+            series("redis_uptime_in_seconds", unit, kind="sentinel"): f"9+60x{MINUTES}",
             # The exporter derives the start time from the uptime, so it jitters by a second.
             series("redis_start_time_seconds", unit): " ".join(["1000 1001"] * (MINUTES // 2)),
             series("redis_sentinel_tilt", unit): steady(),
@@ -125,6 +127,7 @@ def on_all(name: str, samples: str) -> dict[str, str]:
     return {series(name, unit): samples for unit in UNITS}
 
 
+TO_SOURCE = series("redis_master_link_up", "0", master_port="6381")
 WRITES_HELD = {
     **on_all("redis_writes_held", after("0", "1")),
     **on_all("redis_sentinel_master_ckquorum_status", after("1", "0")),
@@ -136,7 +139,7 @@ STANDBY = {
     **on_all("redis_source_lag_seconds", after("_", "1")),
     role("0", "master"): ended(),
     role("0", "slave"): after("_", "1"),
-    series("redis_master_link_up", "0"): after("_", "1"),
+    TO_SOURCE: after("_", "1"),
 }
 RISING = after("0", "0+1")
 FENCED = {
@@ -207,7 +210,7 @@ FAULTS: dict[str, Mapping[str, str]] = {
         **STANDBY,
         **on_all("redis_source_link_up", after("_", "0")),
         **on_all("redis_source_lag_seconds", after("_", "0+60")),
-        series("redis_master_link_up", "0"): after("_", "0"),
+        TO_SOURCE: after("_", "0"),
     },
     "RedisSourceLag": {**STANDBY, **on_all("redis_source_lag_seconds", after("_", "20"))},
     "RedisWritesHeld": WRITES_HELD,
@@ -242,6 +245,46 @@ OTHER_FAULTS: dict[str, tuple[str, Mapping[str, str]]] = {
             **FAULTS["RedisSourceLinkDown"],
             series("redis_planned_units", ""): steady(2),
             series("redis_master_link_up", "2"): ended(),
+        },
+    ),
+    "a standby that has given up the link to its source": (
+        "RedisSourceLinkDown",
+        {**WRITES_HELD, **on_all("redis_source_link_up", after("_", "0"))},
+    ),
+    "a replica of a standby is down": (
+        "RedisDown",
+        {**STANDBY, **FAULTS["RedisDown"], series("redis_source_link_up", "1"): after("_", "0")},
+    ),
+    "a standby without a primary": (
+        "RedisNoPrimary",
+        {**STANDBY, **on_all("redis_source_link_up", after("_", "0")), TO_SOURCE: "_"},
+    ),
+    "a full sync that does not end": (
+        "RedisReplicaLinkDown",
+        {
+            **FAULTS["RedisReplicaLinkDown"],
+            series("redis_master_sync_in_progress", "1"): after("0", "1"),
+        },
+    ),
+    "only a backup and an outside replica have the data": (
+        "RedisOnlyOneCopy",
+        {
+            **FAULTS["RedisOnlyOneCopy"],
+            **{
+                series("redis_connected_slave_offset_bytes", "0", slave_ip=ip, slave_port=port): n
+                for ip, port, n in (
+                    ("a-0.a-endpoints.demo", "65537", steady(9)),
+                    ("a-1.a-endpoints.demo", "6379", steady(0)),
+                    ("10.0.0.1", "6379", steady(9)),
+                )
+            },
+        },
+    ),
+    "crashes after a refresh": (
+        "RedisRestarts",
+        {
+            **FAULTS["RedisRestarts"],
+            series("redis_uptime_in_seconds", "1", kind="sentinel"): after("9+60", "9+60", 40),
         },
     ),
     "an overdue restore test": (
@@ -305,10 +348,11 @@ def assert_queries(
     samples: Mapping[str, str],
     checks: list[dict[str, Any]],
     rules: Sequence[Path] = (),
+    interval: str = "1m",
 ) -> None:
     """Assert that promtool's expression tests pass on the samples."""
     test = {
-        "interval": "1m",
+        "interval": interval,
         "input_series": [{"series": name, "values": v} for name, v in samples.items()],
         "promql_expr_test": checks,
     }
@@ -335,12 +379,22 @@ def test_no_alert_fires_in_normal_operation(tmp_path: Path):
     fresh = {name: f"_x9 {values}" for name, values in normal().items()}
     nine = normal([str(number) for number in range(9)])
     nine[series("redis_replica_resyncs_full", "0")] = f"2x29 3+1x7 10x{MINUTES - 39}"
+    # Each replica's pod is drained four times, and the primary stays.
+    drains = normal() | {series("redis_replica_resyncs_full", "0"): "2x29 3+1x7 10x50"}
+    for unit in ("1", "2"):
+        uptime = series("redis_uptime_in_seconds", unit, kind="sentinel")
+        drains[uptime] = "9+60x29 10 70 10 70 10 70 10+60x50"
     cases = {
+        "drains": (drains, {60: []}),
         "healthy": (normal(), {minute: [] for minute in (1, 6, 30, 60, MINUTES - 1)}),
         "healthy standby": (normal() | STANDBY, {32: [], 60: []}),
         "one unit": (normal(["0"]), {60: []}),
         "first start": (fresh, {16: [], 30: []}),
         "refresh of nine units": (nine, {60: []}),
+        "from one unit to three": (
+            normal(["0"]) | {series("redis_planned_units", ""): after("1", "3")},
+            {33: [], 37: ["RedisOnlyOneCopy"]},
+        ),
     }
     assert_firing(tmp_path, cases)
 
@@ -376,6 +430,35 @@ def test_replica_is_missing_if_its_pod_is_dead_but_not_in_scaling_or_refresh(tmp
         "refresh": (rolling, {minute: [] for minute in range(35, 47)}),
     }
     assert_firing(tmp_path, cases)
+
+
+@pytest.mark.parametrize(
+    ("units", "back_s", "seeds"),
+    [
+        (3, 100, 2),
+        # With one of these offsets, two replicas seem to be out in two evaluations in a row.
+        pytest.param(3, 80, 5, marks=pytest.mark.extended),
+        pytest.param(3, 240, 2, marks=pytest.mark.extended),
+        pytest.param(5, 50, 8, marks=pytest.mark.extended),
+    ],
+)
+def test_no_warning_fires_while_pods_are_replaced(
+    units: int, back_s: int, seeds: int, tmp_path: Path
+):
+    samples = {}
+    end_s = rollouts.Rollout(units, back_s, 0).end_s
+    for seed in range(seeds):
+        model = {"juju_model": f"seed {seed}"}
+        samples[series("redis_planned_units", "", **model)] = f"{units}x{end_s // rollouts.STEP_S}"
+        for name, unit, labels, values in rollouts.Rollout(units, back_s, seed).series():
+            samples[series(name, str(unit), **labels, **model)] = values
+    fired = f'max_over_time(ALERTS{{alertstate="firing"}}[{end_s}s])'
+    check = {
+        "expr": f"group by (alertname) ({fired})",
+        "eval_time": f"{end_s}s",
+        "exp_samples": [{"labels": '{alertname="RedisPrimaryMoved"}', "value": 1}],
+    }
+    assert_queries(tmp_path, samples, [check], prometheus.files(), f"{rollouts.STEP_S}s")
 
 
 @pytest.mark.parametrize("alert", RULES)

@@ -1,7 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""Routine operations with TLS cause no alerts or scrape gaps, under the unmodified rules.
+"""Routine operations cause no alerts or scrape gaps, under the unmodified rules.
 
 For ``make soak-operations``, ``MINUTES`` sets the duration and ``PICTURE=FILE`` plots the
 dashboard.
@@ -17,6 +17,7 @@ from pathlib import Path
 import pytest
 
 from tests.lab.helpers.lab_cluster import APP, ROLL_LIMIT_S, ROOT, Cluster
+from tests.lab.helpers.releases import wait_for_end_of_refresh
 from tests.lab.observability.helpers import collector
 from tests.lab.security.helpers.certificates import (
     certificate_ids,
@@ -138,3 +139,60 @@ def test_normal_operation_raises_no_alert_and_is_scraped_throughout(
         print(f"{(ended_s - started_s) / 60:.0f} minutes: {sorted(raised) or 'no alert'}")
         # RedisPrimaryMoved is only informational.
         assert raised <= {"RedisPrimaryMoved"}
+
+
+def replace_pods(cluster: Cluster, change: Callable[[], object]) -> None:
+    """Make a change, and wait until it has replaced every pod."""
+    before = cluster.pod_ids(*range(UNITS))
+    change()
+    cluster.until(lambda: sorted(map(str, {*before} & {*cluster.pod_ids(*range(UNITS))})), LIMIT_S)
+    wait_for_end_of_refresh(cluster)
+
+
+def drain_each_node(cluster: Cluster) -> None:
+    for number in range(UNITS):
+        node = cluster.model.objects("pods")[f"{APP}-{number}"]["spec"]["nodeName"]
+        cluster.model.drain(node)
+        cluster.settle(UNITS)
+        cluster.model.uncordon(node)
+
+
+def alerts_since(prom: Prometheus, since_s: float, state: str) -> dict[str, int]:
+    """Return for how many seconds each alert above ``info`` had the state, on its worst unit."""
+    selector = f'ALERTS{{alertstate="{state}", severity!="info"}}[{time.time() - since_s:.0f}s]'
+    found = prom.query(f"max by (alertname) (count_over_time({selector}))")
+    return {each["metric"]["alertname"]: int(each["value"][1]) * INTERVAL_S for each in found}
+
+
+@pytest.mark.long
+@pytest.mark.very_long
+@pytest.mark.timeout(8 * LIMIT_S)
+def test_deployment_scaling_drains_resize_and_refresh_fire_no_warning(tmp_path: Path):
+    folder = tmp_path / "prometheus"
+    folder.mkdir()
+    with Cluster("planned", tmp_path, period_s=0.2, nodes=UNITS + 2) as cluster:
+        model, started_s = cluster.model, time.time()
+        cluster.deploy(UNITS, cluster.config, {})
+        model.trust(APP)
+        collector.relate(cluster)
+        operations: dict[str, Callable[[], object]] = {
+            "deployment": lambda: cluster.until_formed(UNITS),
+            "scale-up": lambda: scale_up(cluster),
+            "scale-down": lambda: scale_down(cluster),
+            "drains": lambda: replace_pods(cluster, lambda: drain_each_node(cluster)),
+            "resize": lambda: replace_pods(cluster, lambda: model.config(APP, {"memory": "512M"})),
+            "refresh": lambda: replace_pods(cluster, lambda: model.refresh(APP, ROOT)),
+        }
+        with collector.scraping(cluster, folder, INTERVAL_S, short=False) as prom:
+            for name, operation in operations.items():
+                since_s = time.time()
+                operation()
+                cluster.settle(limit_s=LIMIT_S)
+                cluster.until(lambda: collector.not_up(prom, len(cluster.units())))
+                pending, firing = (alerts_since(prom, since_s, s) for s in ("pending", "firing"))
+                print(f"{name}: {time.time() - since_s:.0f} s, pending {pending}, firing {firing}")
+            # An alert that is still pending could fire later.
+            cluster.until(lambda: sorted(prom.alerts().keys() - {"RedisPrimaryMoved"}), LIMIT_S)
+            restarts = prom.query('resets(redis_uptime_in_seconds{kind="redis"}[1h]) > 2')
+            assert restarts, "Prometheus has seen the pods being replaced"
+            assert alerts_since(prom, started_s, "firing") == {}
