@@ -280,6 +280,20 @@ def exposed(it: Scenario) -> None:
     it.rest()
 
 
+def sized(it: Scenario) -> None:
+    it.deploy()
+    it.model.trust(APP)
+    before = it.model.objects("pods")[f"{APP}-0"]["metadata"]["uid"]
+    it.model.config(APP, {"memory": "1G"})
+
+    def not_replaced() -> list[str]:
+        pod = it.model.objects("pods").get(f"{APP}-0")
+        return [] if pod and pod["metadata"]["uid"] != before else ["not replaced"]
+
+    sides.until(not_replaced)
+    it.rest()
+
+
 SCENARIOS = {
     each.__name__.replace("_", "-"): each
     for each in (
@@ -301,6 +315,7 @@ SCENARIOS = {
         failover_quorum,
         client_certificates,
         exposed,
+        sized,
     )
 }
 

@@ -12,7 +12,7 @@ from tests.lab.helpers.lab_cluster import APP, ROLL_LIMIT_S, ROOT, Cluster
 from trials.clients import topology
 
 CHARMS = {path.parent.name: path for path in sorted(ROOT.glob("tests/golden/*/charm.tar.xz"))}
-RECENT = ("b74b3d3", "edbb934")
+RECENT = ("edbb934", "a0010b2")
 """The latest releases, oldest first. They support ``failover-quorum`` and a paused refresh."""
 PREVIOUS = RECENT[-1]
 """The latest release. ``make test`` refreshes from it, and long tests from the older ones."""

@@ -23,7 +23,7 @@ from trials.clients import checker
 from trials.clients.writer import Write
 from trials.cluster import APP, ROOT
 
-RELEASES = ("b74b3d3", "edbb934")
+RELEASES = ("edbb934", "a0010b2")
 """The releases in ``tests/golden`` that have every option of a configuration."""
 RESTART_SETTING = "tcp-backlog 600"
 """A line of redis.conf that needs a rolling restart."""
