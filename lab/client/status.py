@@ -88,7 +88,7 @@ class StatusQueries(Connection):
         return f"{what}: not within {timeout_s:g} s\n{status}\n{tail}"
 
     def status_log(self, unit: str) -> list[dict[str, str]]:
-        """Return a unit's workload status history, oldest first, even after its removal.
+        """Return the status history of a unit or application, oldest first, even after removal.
 
         Each entry has the keys ``current`` and ``message``.
         """

@@ -28,7 +28,7 @@ class StatusQueries(Requests):
             return {"lines": lines, "end": end}
 
     def op_status_log(self, unit: str) -> list[dict[str, str]]:
-        """Return a unit's workload status history."""
+        """Return the status history of a unit or application."""
         return self.model.statuses.history(unit)
 
     def op_hooks(self, since: int) -> list[dict[str, Any]]:

@@ -10,13 +10,13 @@ if TYPE_CHECKING:
     from lab.model.model import Model
 
 HISTORY_LENGTH = 1000
-"""Maximum length of a unit's status history."""
+"""Maximum length of a status history."""
 SEVERITY = ("error", "blocked", "maintenance", "waiting", "active", "unknown")
 """Statuses, most severe first."""
 
 
 class Statuses:
-    """Current statuses and per-unit status history."""
+    """Current statuses and their history."""
 
     def __init__(self, model: Model) -> None:
         self._model = model
@@ -26,20 +26,27 @@ class Statuses:
         """Set a unit's workload status and add it to the history if it changed."""
         with self._model.lock:
             unit.workload = status
-            history = self._history.setdefault(unit.name, [])
-            if not history or (history[-1].current, history[-1].message) != (
-                status.current,
-                status.message,
-            ):
-                history.append(status)
-                del history[:-HISTORY_LENGTH]
+            self._record(unit.name, status)
 
-    def history(self, unit_name: str) -> list[dict[str, str]]:
-        """Return a unit's workload status history, even after its removal."""
+    def set_application(self, app: Application, status: Status) -> None:
+        """Set an application's status and add it to the history if it changed."""
+        with self._model.lock:
+            app.status = status
+            self._record(app.name, status)
+
+    def _record(self, name: str, status: Status) -> None:
+        history = self._history.setdefault(name, [])
+        last = (history[-1].current, history[-1].message) if history else None
+        if last != (status.current, status.message):
+            history.append(status)
+            del history[:-HISTORY_LENGTH]
+
+    def history(self, name: str) -> list[dict[str, str]]:
+        """Return the status history of a unit or application, even after its removal."""
         with self._model.lock:
             return [
                 {"current": each.current, "message": each.message}
-                for each in self._history.get(unit_name, ())
+                for each in self._history.get(name, ())
             ]
 
     def of_unit(self, unit: Unit) -> dict[str, Any]:

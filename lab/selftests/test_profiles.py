@@ -188,6 +188,8 @@ def test_status_history_survives_unit_removal(model: Model):
     model.deploy(PROBE)
     model.wait_idle(IDLE_S)
     sh(model, "probe/0", "status-set waiting 'for a moment'; status-set active")
+    sh(model, "probe/0", "status-set --application blocked all")
+    assert model.status_log("probe")[-1] == {"current": "blocked", "message": "all"}
     model.remove_unit("probe")
     model.wait(lambda s: not s["applications"]["probe"]["units"], IDLE_S, "the unit to leave")
     assert {"current": "waiting", "message": "for a moment"} in model.status_log("probe/0")

@@ -57,7 +57,7 @@ class UnitTools(ToolGroup):
         status = Status(current, flags.arg(1))
         if flags.on("application"):
             self.scope.require_leader()
-            self.app.status = status
+            self.model.statuses.set_application(self.app, status)
         else:
             self.model.statuses.set_workload(self.unit, status)
         self.model.notify_watchers()
