@@ -256,6 +256,7 @@ NO_LEGACY_REPORT = "Waiting for {units} to report the data of the previous charm
 NO_CERTIFICATE = "Waiting for the certificate of {unit} from the certificates relation"
 NO_CERTIFICATE_FILES = "Waiting for Juju to return the certificate files"
 CLIENT_AWAITED = "Waiting for all units of {apps} to announce their support for passwords"
+SERVICE_AWAITED = "No address for {apps} until Kubernetes updates the Service: {reason}"
 STORE_AWAITED = "Waiting for the backup storage integrator to publish its settings and keys"
 EXPOSE_PENDING = "Waiting for Kubernetes to assign an external address to the Service {service}"
 EXPOSE_FAILED = "Waiting for Kubernetes to update the expose-external Services: {reason}"
@@ -366,6 +367,9 @@ OPEN_STILL = (
 EXPOSED_PLAIN = "Redis is exposed outside the cluster without TLS: set enable-tls"
 EXPIRES_SOON = "The certificate of {unit} expires on {date}"
 SERVICE_STALE = "The Service {app} may route to a replica, since its update failed: {reason}"
+POD_HOST = (
+    "Clients have a pod's address, which a failover changes; the Service cannot be used: {reason}"
+)
 OUTSIDE_REPLICA = (
     "{hosts} replicates from the primary and is not a unit: stop it, or keep its "
     "replica-priority at 0"

@@ -67,9 +67,9 @@ class Reply(Step):
         return [user(self.relation, i) for i, key in self.secrets if key == valkey_interface.USER]
 
 
-def _primary_data(state: ClusterState) -> dict[str, str] | None:
-    """Return the databag fields with the primary's endpoint, or None if the primary is unknown."""
-    host = state.clients.name or primary_of(state)
+def _primary_data(state: ClusterState, client: Client) -> dict[str, str] | None:
+    """Return the databag fields with the primary's endpoint, or None if the client has to wait."""
+    host = primary_service.client_host(state, client.is_served)
     if host is None:
         return None
     views = state.sentinels.values()
@@ -82,11 +82,10 @@ def _primary_data(state: ClusterState) -> dict[str, str] | None:
 
 
 def unit_steps(state: ClusterState) -> Iterator[Step]:
-    found = _primary_data(state)
-    if found is None or state.is_leaving or state.stopping:
+    if state.is_leaving or state.stopping:
         return
     for client in state.clients.related:
-        if _may_connect(state, client):
+        if (found := _primary_data(state, client)) and _may_connect(state, client):
             wanted = {**found, redis_interface.SUPPORTS_SECRETS: redis_interface.PROTOCOL_VERSION}
             yield from publish_unit_data(c.CLIENT_RELATION, client, wanted)
 
@@ -217,6 +216,9 @@ def _with_custom_rules(state: ClusterState, credentials: Credentials) -> Credent
 def _client_steps(state: ClusterState, client: Client) -> Iterator[Step]:
     credentials = password_rotation.for_clients(state)
     assert credentials is not None
+    endpoint = _primary_data(state, client)
+    if endpoint is None:
+        return
     user = credentials.relation_user(client.user)
     has_secret = redis_interface.USER in client.app_data
     if (
@@ -226,7 +228,7 @@ def _client_steps(state: ClusterState, client: Client) -> Iterator[Step]:
     ):
         yield ShareCredentials(client.id, user.name, user.version)
     if _may_connect(state, client):
-        wanted = _application_data(state, client)
+        wanted = _application_data(state, client, endpoint)
         yield from publish_app_data(c.CLIENT_RELATION, client, wanted)
 
 
@@ -258,7 +260,9 @@ def _create_on_peers(state: ClusterState, steps: list[Step]) -> Iterator[Step]:
     yield from password_rotation.create_user_steps(state, since)
 
 
-def _application_data(state: ClusterState, client: Client) -> dict[str, str]:
+def _application_data(
+    state: ClusterState, client: Client, endpoint: dict[str, str]
+) -> dict[str, str]:
     # The previous charm may have set up this relation without ``SUPPORTS_SECRETS``. In that
     # case, add the field only after the client's credentials have been shared.
     published = client.app_data
@@ -268,7 +272,7 @@ def _application_data(state: ClusterState, client: Client) -> dict[str, str]:
     )
     offers_credentials = not is_served or redis_interface.USER in published
     authorities = tls_rollout.ca_bundle_of(state, primary_of(state))
-    data = _primary_data(state) or {}
+    data = dict(endpoint)
     return {
         redis_interface.LEADER_HOST: data.pop(redis_interface.HOST),
         **data,
@@ -431,6 +435,9 @@ def _replies(state: ClusterState) -> Iterator[Reply]:
     credentials = password_rotation.for_clients(state)
     assert credentials
     for client in state.clients.valkey:
+        host = primary_service.client_host(state, client.is_served)
+        if host is None:
+            continue
         requests = {request.id: request for request in _served_requests(client)}
         if client.problem:
             # Some requests are unreadable. Keep all existing responses, since any of them may
@@ -441,7 +448,7 @@ def _replies(state: ClusterState) -> Iterator[Reply]:
                 continue
         users = {i: credentials.relation_user(client.user(i)) for i in requests}
         answers = tuple(
-            _answer(state, request, _version(state, user, client.answers.get(i)))
+            _answer(state, request, host, _version(state, user, client.answers.get(i)))
             for i, request in requests.items()
             if (user := users[i]) and user.serves(request.resource)
         )
@@ -457,7 +464,7 @@ def _version(state: ClusterState, user: User, published: Answer | None) -> int:
     return user.version
 
 
-def _answer(state: ClusterState, request: ClientRequest, version: int) -> Answer:
+def _answer(state: ClusterState, request: ClientRequest, host: str, version: int) -> Answer:
     primary = primary_of(state)
     assert primary
     authorities = tls_rollout.ca_bundle_of(state, primary)
@@ -466,7 +473,7 @@ def _answer(state: ClusterState, request: ClientRequest, version: int) -> Answer
         valkey_interface.RESOURCE: request.resource,
         request.alias: request.resource,
         valkey_interface.SALT: request.salt,
-        valkey_interface.ENDPOINTS: f"{state.clients.name or primary}:{c.REDIS_PORT}",
+        valkey_interface.ENDPOINTS: f"{host}:{c.REDIS_PORT}",
         valkey_interface.READ_ONLY: ",".join(f"{host}:{c.REDIS_PORT}" for host in replicas),
         valkey_interface.SENTINELS: ",".join(
             f"{host}:{c.SENTINEL_PORT}" for host in state.planned
@@ -497,7 +504,14 @@ def _outdated_secrets(client: ValkeyClient, answer: Answer) -> tuple[str, ...]:
     if published is None or published.version != answer.version:
         # Write both secrets, since they are always revoked together.
         return valkey_interface.USER, valkey_interface.TLS
-    return (valkey_interface.TLS,) if published.authorities != answer.authorities else ()
+    # The 12-factor charms read a new address only when a secret changes. That must not be the user
+    # secret, whose revisions show whether the client has read its new password.
+    key = valkey_interface.ENDPOINTS
+    is_same = (published.authorities, published.values[key]) == (
+        answer.authorities,
+        answer.values[key],
+    )
+    return () if is_same else (valkey_interface.TLS,)
 
 
 def refused_request(state: ClusterState) -> str | None:

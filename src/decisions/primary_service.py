@@ -1,7 +1,11 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""Decides whether clients get the primary Service's name. The pod agent manages the Service."""
+"""Decides which address clients get. The pod agent manages the primary Service.
+
+Many clients read their address only once. So they get none until the Service routes to the
+primary, or Kubernetes has refused it. A slow or silent API changes nothing.
+"""
 
 from collections.abc import Iterator
 
@@ -16,23 +20,52 @@ def service_host(state: ClusterState) -> str:
     return f"{state.app}.{state.host.split('.', 2)[2]}" if state.host.count(".") > 1 else state.app
 
 
+def client_host(state: ClusterState, is_served: bool) -> str | None:
+    """Return the host for a client, or None if it has to wait.
+
+    A client that ``is_served`` without the Service has a pod's host, which follows the primary.
+    """
+    uses_pod = is_served or state.service.forbidden
+    return state.clients.name or (primary_of(state) if uses_pod else None)
+
+
 def leader_steps(state: ClusterState) -> Iterator[Step]:
-    """Store the Service's hostname in the peer databag while the Service routes to the primary."""
+    """Record the Service's hostname once it routes to the primary, until Kubernetes refuses."""
     report, primary = state.service, primary_of(state)
     if primary is None:
         return
     if report.leads_to == primary:
         if state.clients.name != service_host(state):
             yield SetAppData(c.SERVICE_HOST_KEY, service_host(state))
-    elif report.error:
-        # The pod agent could not update the Service, so stop giving its hostname to clients. The
-        # exception is a new pod that has not reached the Kubernetes API yet. In that case the
-        # Service may still route to the primary.
-        if state.clients.name and (report.leads_to or report.forbidden):
+    elif state.clients.name:
+        if report.forbidden:
             yield SetAppData(c.SERVICE_HOST_KEY, "")
-    elif not state.clients.name and c.HELPERS_SERVICE in state.pod.sentinel.running:
+    elif not report.error and c.HELPERS_SERVICE in state.pod.sentinel.running:
         # Poll: the pod agent triggers a hook only when an error appears or clears.
         yield Requeue(messages.WHY_NO_KUBERNETES)
+
+
+def _clients(state: ClusterState, are_served: bool) -> str:
+    """Return the related applications that have an address, or those that lack one."""
+    view = state.clients
+    apps = {each.app for each in view.related if each.is_served == are_served}
+    apps |= {each.app for each in view.valkey if each.requests and each.is_served == are_served}
+    return ", ".join(sorted(apps))
+
+
+def waiting_status(state: ClusterState) -> str | None:
+    """Return a status if clients get no address because the Kubernetes API fails."""
+    report, apps = state.service, _clients(state, are_served=False)
+    if state.clients.name or report.forbidden or not (report.error and apps):
+        return None
+    return messages.SERVICE_AWAITED.format(apps=apps, reason=report.error)
+
+
+def pod_host_note(state: ClusterState) -> str | None:
+    """Return a warning if clients have the host of the primary's pod."""
+    if state.clients.name or not (state.service.error and _clients(state, are_served=True)):
+        return None
+    return messages.POD_HOST.format(reason=state.service.error)
 
 
 def stale_note(state: ClusterState) -> str | None:

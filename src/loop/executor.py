@@ -218,17 +218,19 @@ def _reply(step: Reply, hook: Hook, state: ClusterState) -> None:
     credentials = rotation.for_clients(state)
     relation = hook.model.get_relation(c.VALKEY_RELATION, step.relation)
     assert credentials and relation
-    has_tls = {answer.id: bool(answer.authorities) for answer in step.answers}
+    answers = {answer.id: answer for answer in step.answers}
     labels = {each: valkey_interface.label(step.relation, *each) for each in step.secrets}
     contents = {}
     for (request_id, key), label in labels.items():
         if key == valkey_interface.USER:
             user = valkey_interface.user_of(step.relation, request_id)
             contents[label] = {"username": user, "password": credentials[user]}
-        elif has_tls[request_id]:
-            contents[label] = {"tls": "true", "tls-ca": tls_rollout.bundle(state)}
         else:
-            contents[label] = {"tls": "false"}
+            answer = answers[request_id]
+            address = answer.values[valkey_interface.ENDPOINTS]
+            contents[label] = {"tls": "false", valkey_interface.ADDRESS: address}
+            if answer.authorities:
+                contents[label] |= {"tls": "true", "tls-ca": tls_rollout.bundle(state)}
     granted = app_secrets.grant(hook, relation, contents)
     ids = {each: granted[label] for each, label in labels.items()}
     valkey_client.reply(relation, hook.model.app, step.answers, ids)

@@ -45,7 +45,7 @@ class ServiceView(Value):
     error: str = ""
     """The error that keeps the Service from routing to the current primary, if any."""
     forbidden: bool = False
-    """Kubernetes denies access."""
+    """Kubernetes refuses the changes, so the Service is impossible."""
     external: ExternalReport | None = None
     """The pod agent's report on the external Services. None if this agent does not manage external
     Services, or has not checked them yet."""

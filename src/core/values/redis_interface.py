@@ -48,6 +48,11 @@ class Client(RelationView):
         return f"{RELATION_USER_PREFIX}{self.id}"
 
     @property
+    def is_served(self) -> bool:
+        """Whether this application or this unit has published an address."""
+        return LEADER_HOST in self.app_data or HOST in self.unit_data
+
+    @property
     def published_version(self) -> int:
         """The last published credentials version, or 0 if there is none."""
         return int(self.app_data.get(USER_VERSION, 0))

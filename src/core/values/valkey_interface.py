@@ -40,6 +40,8 @@ USER = "secret-user"
 TLS = "secret-tls"
 SECRETS = {USER: "user", TLS: "tls"}
 """Maps each databag key that holds a secret ID to the word used in that secret's label."""
+ADDRESS = "address"
+"""A copy of ENDPOINTS in the TLS secret. Juju makes a new revision only for new content."""
 
 
 class ClientRequest(Value):
@@ -79,6 +81,10 @@ class ValkeyClient(Value):
     """The published responses, by request ID."""
     confirmed: Mapping[str, int] = {}
     """The password version that all client units use, by request ID."""
+
+    @property
+    def is_served(self) -> bool:
+        return bool(self.answers)
 
     @property
     def user_prefix(self) -> str:

@@ -16,7 +16,7 @@ import messages
 from core.acl_policy import acl, acl_rules, commands, passwords
 from decisions import password_rotation
 from relations import valkey_client
-from tests.unit.support.juju import Juju, Related, host
+from tests.unit.support.juju import WITHOUT_SERVICE, Juju, Related, host
 from tests.unit.support.node_users import ALL_NODES, FakeUsers, content, settle
 from tests.unit.support.sweeps import sampled
 from workload import node_users
@@ -111,7 +111,7 @@ def test_module_permissions_are_restored_after_restart(juju: Juju, nodes: FakeUs
 
 
 def test_changed_request_updates_acl_and_keeps_password(juju: Juju, nodes: FakeUsers):
-    assert send_request(juju).app_status == testing.ActiveStatus()
+    assert send_request(juju).app_status == testing.ActiveStatus(WITHOUT_SERVICE)
     assert redis_rules(nodes, USER) == {acl.rules("shop:*")[c.REDIS]}
     given = {each.label: content(each) for each in juju.client_secrets}
     read_only = {acl_rules.effective_rules("+@read ~shop:* &shop:*")[c.REDIS]}

@@ -160,7 +160,7 @@ def test_departing_unit_publishes_nothing():
     [
         (ServiceView(H0), "", (SetAppData(c.SERVICE_HOST_KEY, NAME),)),
         (ServiceView(H0), NAME, ()),
-        (ServiceView(H1, "timeout"), NAME, (SetAppData(c.SERVICE_HOST_KEY, ""),)),
+        (ServiceView(H1, "timeout"), NAME, ()),
         (ServiceView("", "403", forbidden=True), NAME, (SetAppData(c.SERVICE_HOST_KEY, ""),)),
         (ServiceView(H1, "timeout"), "", ()),
         # If the pod agent's report on the Service is inconclusive, clients keep the Service name.

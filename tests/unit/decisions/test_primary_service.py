@@ -72,13 +72,13 @@ def test_units_are_active_without_kubernetes_access(juju: Juju):
     assert not juju.requeued and c.SERVICE_HOST_KEY not in juju.app_data
 
 
-def test_stale_service_is_reported_and_not_published(juju: Juju):
+def test_stale_service_is_reported_and_stays_published(juju: Juju):
     juju.app_data[c.SERVICE_HOST_KEY] = NAME
     juju.service = ServiceView(leads_to=host(1), error="connection refused")
     stale = messages.SERVICE_STALE.format(app=APP, reason="connection refused")
     for _ in range(2):
         assert juju.update_status(0).unit_status == testing.ActiveStatus(stale)
-        assert c.SERVICE_HOST_KEY not in juju.app_data
+        assert juju.app_data[c.SERVICE_HOST_KEY] == NAME
     juju.service = ServiceView(leads_to=host(0))
     assert juju.update_status(0).unit_status == testing.ActiveStatus()
     assert juju.app_data[c.SERVICE_HOST_KEY] == NAME

@@ -129,7 +129,7 @@ def test_external_addresses_are_given_only_on_request():
         valkey_interface.MODE: "standalone",
     }
     del values[valkey_interface.SENTINELS]
-    assert reply == Reply(1, (replace(ANSWER, values=values),), ())
+    assert reply == Reply(1, (replace(ANSWER, values=values),), ((ID, valkey_interface.TLS),))
     # A request that becomes invalid keeps its external addresses.
     broken = replace(SERVED, requests=(), problem="bad", answers={ID: reply.answers[0]})
     assert plan.next_steps(exposure.exposed(base=related_to(broken))) == ()

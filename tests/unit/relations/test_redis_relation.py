@@ -23,7 +23,7 @@ from core.values import redis_interface
 from tests.unit.support.client_charm import CLIENT_UNIT_DATA, META, SHOP, relate
 from tests.unit.support.client_charm import Client as Shop
 from tests.unit.support.hook_tools import fails, record_secret_reads
-from tests.unit.support.juju import APP, Juju, Related, host
+from tests.unit.support.juju import APP, WITHOUT_SERVICE, Juju, Related, host
 from tests.unit.support.node_users import ALL_NODES, FakeUsers, content, juju_password, settle
 from tests.unit.support.whole_charm import lose_primary
 
@@ -232,7 +232,7 @@ def test_old_library_blocks_app_until_upgraded(juju: Juju, nodes: FakeUsers):
     juju.related[SHOP].units[0] |= CLIENT_UNIT_DATA
     juju.client_event(0, "changed", SHOP, remote_unit=0)
     after = settle(juju)
-    assert after.app_status == testing.ActiveStatus()
+    assert after.app_status == testing.ActiveStatus(WITHOUT_SERVICE)
     assert nodes.with_user("relation-11") == ALL_NODES
 
 
@@ -241,7 +241,9 @@ def test_allow_list_admits_old_library_and_renames_admin(juju: Juju, nodes: Fake
     relate(juju, app="forum", unit_data={})
     assert "hostname" not in juju.related[SHOP].local_unit_data[1]
     after = settle(juju)
-    assert after.app_status == testing.ActiveStatus(messages.OPEN.format(apps="forum"))
+    assert after.app_status == testing.ActiveStatus(
+        messages.OPEN.format(apps="forum") + " (+1 more)"
+    )
     passwordless = {p for p, known in nodes.users.items() if NO_PASSWORD in known["default"]}
     assert passwordless == {(host(n), c.REDIS) for n in range(3)}
     assert "user default on nopass resetchannels ~*" in juju.file(1, c.REDIS, c.USERS_ACL)
@@ -261,7 +263,9 @@ def test_legacy_passwordless_access_stays_until_option_is_set(juju: Juju, nodes:
     juju.app_data["enable-password"] = "false"
     relate(juju, app="forum", unit_data={})
     after = settle(juju)
-    assert after.app_status == testing.ActiveStatus(messages.OPEN_STILL.format(apps="forum"))
+    assert after.app_status == testing.ActiveStatus(
+        messages.OPEN_STILL.format(apps="forum") + " (+1 more)"
+    )
     assert "enable-password" not in juju.app_data
     assert juju.app_data["open-relations"] == str(SHOP)
     assert "user default on nopass resetchannels ~*" in juju.file(1, c.REDIS, c.USERS_ACL)
@@ -292,7 +296,7 @@ def test_action_rotates_relation_password(juju: Juju, served: FakeUsers):
     juju.client_event(0, "changed", SHOP, remote_unit=0)
     after = settle(juju)
     assert all(served.users[place]["relation-11"] == {acl.digest(password)} for place in ALL_NODES)
-    assert after.app_status == testing.ActiveStatus()
+    assert after.app_status == testing.ActiveStatus(WITHOUT_SERVICE)
 
 
 def test_new_password_is_shared_after_all_nodes_accept_it(juju: Juju, served: FakeUsers):
@@ -308,7 +312,7 @@ def test_new_password_is_shared_after_all_nodes_accept_it(juju: Juju, served: Fa
     assert all(acl.digest(given["password"]) in served.users[p]["relation-11"] for p in ALL_NODES)
     juju.related[SHOP].units[0]["user-version"] = "2"
     juju.client_event(0, "changed", SHOP, remote_unit=0)
-    assert settle(juju).app_status == testing.ActiveStatus()
+    assert settle(juju).app_status == testing.ActiveStatus(WITHOUT_SERVICE)
     assert int(juju_password(juju, "serial")) == serial + 2
 
 

@@ -19,7 +19,7 @@ import messages
 from core.acl_policy import acl
 from relations import valkey_client
 from tests.unit.support.hook_tools import record_secret_reads
-from tests.unit.support.juju import APP, Juju, Related, host
+from tests.unit.support.juju import APP, WITHOUT_SERVICE, Juju, Related, host
 from tests.unit.support.node_users import ALL_NODES, FakeUsers, content, juju_password, settle
 from tests.unit.support.sweeps import sampled
 from tests.unit.support.whole_charm import lose_primary
@@ -90,12 +90,12 @@ def test_each_request_gets_user_on_every_node(juju: Juju, nodes: FakeUsers):
     password = juju_password(juju, f"{USER}-password")
     assert secrets(juju) == {
         label("user"): {"username": USER, "password": password},
-        label("tls"): {"tls": "false"},
+        label("tls"): {"tls": "false", "address": PRIMARY},
         label("user", OTHER): {
             "username": other,
             "password": juju_password(juju, f"{other}-password"),
         },
-        label("tls", OTHER): {"tls": "false"},
+        label("tls", OTHER): {"tls": "false", "address": PRIMARY},
     }
     assert all(s.remote_grants == {SHOP: {"shop"}} for s in juju.client_secrets)
     for unit in range(3):
@@ -344,7 +344,7 @@ def test_old_password_works_until_revision_is_obsolete(juju: Juju, served: FakeU
     release(juju, 1)
     after = settle(juju)
     assert all(served.users[p][USER] == {acl.digest(password)} for p in ALL_NODES)
-    assert after.app_status == testing.ActiveStatus()
+    assert after.app_status == testing.ActiveStatus(WITHOUT_SERVICE)
 
 
 def test_new_password_is_shared_after_all_nodes_accept_it(juju: Juju, served: FakeUsers):

@@ -29,6 +29,7 @@ from ops import hookcmds, testing
 
 import charm
 import constants as c
+import messages
 from context import app_secrets, peers
 from core.parsers.options import Config
 from core.values.pod import ServiceView
@@ -55,6 +56,8 @@ PASSWORDS = {
     "exporter-password": "exporter-pw",
 }
 MEMORY_BYTES = 2**30
+WITHOUT_SERVICE = messages.POD_HOST.format(reason="no service account")
+"""The application's status with a client, since these tests have no Kubernetes API by default."""
 CHARM = "0123456789ab"
 """The charm version that units run by default."""
 

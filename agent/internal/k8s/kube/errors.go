@@ -46,6 +46,11 @@ func HasCode(err error, code int) bool {
 	return errors.As(err, &apiErr) && apiErr.Code == code
 }
 
+// IsRefused reports whether permissions, validation or an admission policy reject the request, so that a retry cannot help.
+func IsRefused(err error) bool {
+	return errors.Is(err, ErrForbidden) || HasCode(err, http.StatusBadRequest) || HasCode(err, http.StatusUnprocessableEntity)
+}
+
 // IsOutdated reports whether a request failed because the object was modified or deleted after it was read.
 func IsOutdated(err error) bool {
 	return HasCode(err, http.StatusConflict) || HasCode(err, http.StatusNotFound)

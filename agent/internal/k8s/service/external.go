@@ -87,8 +87,7 @@ func (k *externalController) step(ctx context.Context, c *config.Cluster) time.D
 		k.failingSince = time.Now()
 	}
 	report.Error = stableError(err).Error()
-	report.IsRefused = errors.Is(err, kube.ErrForbidden) || kube.HasCode(err, http.StatusUnprocessableEntity) ||
-		kube.HasCode(err, http.StatusBadRequest) || kube.HasCode(err, http.StatusConflict)
+	report.IsRefused = kube.IsRefused(err) || kube.HasCode(err, http.StatusConflict)
 	if report.IsRefused || time.Since(k.failingSince) >= reportDelay {
 		k.file.setExternal(&report)
 	}

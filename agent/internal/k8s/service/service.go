@@ -27,8 +27,7 @@ const (
 	// Interval between attempts to create the APP-primary and APP-replicas Services. It is long because without "juju trust"
 	// every attempt is denied and adds an entry to the Kubernetes audit log.
 	createInterval = time.Minute
-	// How long Service updates must keep failing before the charm is told. Brief failures are not reported, because the charm
-	// reacts by giving clients a different address.
+	// How long Service updates must keep failing before the charm is told. A refusal is reported at once.
 	reportDelay = 5 * time.Second
 )
 
@@ -36,7 +35,7 @@ const (
 type Report struct {
 	RoutesTo  string `json:"leadsTo"`   // host that the Service was last seen routing to, if any
 	Error     string `json:"error"`     // why the Service cannot be routed to the current primary; empty on success
-	Forbidden bool   `json:"forbidden"` // Kubernetes denies access
+	Forbidden bool   `json:"forbidden"` // Kubernetes refuses the changes, so the Service is impossible
 }
 
 // controller holds the state of the primary Service loop.
@@ -138,7 +137,7 @@ func (k *controller) recordFailure(primary string, err error) {
 	if k.failingSince.IsZero() {
 		k.failingSince = time.Now()
 	}
-	isForbidden := errors.Is(err, kube.ErrForbidden)
+	isForbidden := kube.IsRefused(err)
 	if !isForbidden {
 		// Keep only the root cause, so that details such as port numbers do not change the report on every attempt.
 		err = errlog.RootCause(err)
@@ -152,14 +151,14 @@ func (k *controller) recordFailure(primary string, err error) {
 	}
 }
 
-// publish writes the report if it has changed, and notifies the charm when an error appears or clears.
+// publish writes the report if it has changed, and notifies the charm when an error appears, clears or becomes a refusal.
 func (k *controller) publish(report Report) {
 	before := k.report
 	if k.report = report; report == before {
 		return
 	}
 	k.file.setPrimary(report)
-	if (report.Error == "") != (before.Error == "") {
+	if (report.Error == "") != (before.Error == "") || report.Forbidden != before.Forbidden {
 		notify.Charm(notify.Now)
 	}
 }

@@ -57,12 +57,14 @@ class Shop:
 
     provider_endpoint, requirer_endpoint = "redis", "redis"
 
-    def __init__(self, cluster: Cluster, name: str, charm_dir: Path, units: int = 1):
+    def __init__(
+        self, cluster: Cluster, name: str, charm_dir: Path, units: int = 1, **config: str
+    ):
         self.cluster, self.name = cluster, name
         self._model = cluster.model
         self._records: list[Write] = []
         self._offset = 0
-        self._model.deploy(charm_dir, app=name, units=units)
+        self._model.deploy(charm_dir, app=name, units=units, config=config)
         cluster.until(self._not_up)
 
     @property

@@ -32,8 +32,16 @@ class Tenant(Shop):
 
     provider_endpoint, requirer_endpoint = "valkey-client", "valkey"
 
-    def __init__(self, cluster: Cluster, name: str, folder: Path, version: str, units: int = 1):
-        super().__init__(cluster, name, charm(folder, version), units)
+    def __init__(
+        self,
+        cluster: Cluster,
+        name: str,
+        folder: Path,
+        version: str,
+        units: int = 1,
+        reads: str = "always",
+    ):
+        super().__init__(cluster, name, charm(folder, version), units, **{"reads-address": reads})
 
     def response(self) -> dict[str, Any]:
         """Return the provider's response: ``url``, ``readers`` and ``sentinels``."""

@@ -31,7 +31,12 @@ class Tenant(ops.CharmBase):
         self._app = self.unit.get_container("app")
         # The workload uses the unit name as its key.
         self._requirer = Requirer(self, f"{self.app.name}/*")
-        for event in (*self._requirer.events, self.on["app"].pebble_ready):
+        events = {
+            "always": self._requirer.events,
+            "with-secret": (self._requirer.events[0], self.on.secret_changed),
+            "once": self._requirer.events[:1],
+        }[str(self.config["reads-address"])]
+        for event in (*events, self.on["app"].pebble_ready):
             framework.observe(event, self._on_event)
         framework.observe(self.on.replace_password_action, self._on_replace_password)
 
