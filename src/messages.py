@@ -6,9 +6,13 @@
 Callers fill in the placeholders. docs/reference/statuses.md has further explanations. Messages
 that users' scripts match on are marked as stable.
 
-``juju status`` shows only 120 characters. So a status begins with the cause and the next step, and
-text of unknown length comes last. ``tests/unit/test_status_lengths.py`` checks that.
+``juju status`` shows only 120 characters. So a status gives the risk, the cause and the remedy in
+that order, and text of unknown length comes last. ``core.status_text`` joins several messages, and
+``tests/unit/test_status_lengths.py`` checks that they fit.
 """
+
+MORE = " (+{count} more)"
+"""Ends a status without room for all its messages. The ``status`` action has them."""
 
 # Blocked statuses: the operator must act.
 
@@ -30,8 +34,9 @@ UNUSABLE = "Redis cannot access {path} and chown failed: change its owner on the
 CANNOT_PERSIST = "Redis cannot write to its volume: see kubectl logs {pod} -c redis"
 REDIS_EXITS = 'Redis cannot start, see its log or roll back: "{words}"'
 SENTINEL_EXITS = 'Sentinel cannot start, see its log or roll back: "{words}"'
-REFRESH_FAILED = "{change} failed, {unit} cannot start. {remarks}"
+REFRESH_FAILED = "{change} failed, {unit} cannot start"
 TO_ROLL_BACK = "To roll back: {command}"
+NOT_REFRESHED = "Not refreshed yet. To roll back: {command}"
 TO_UNDO = "To roll back, undo the change to the pods"
 TO_UNDO_OPTION = "To roll back, set {option} to its former value"
 CANNOT_START = "{unit} cannot start; if a refresh caused it, roll back: {reason}"
@@ -151,7 +156,7 @@ MEMORY_BELOW_DATA = "{options} is not applied: the data of {unit} needs {size}"
 MEMORY_LACKS_ROOM = "{options} is not applied: {size} too much for {reason}"
 MEMORY_UNSCHEDULABLE = "No node has {options} for {unit}, lower it or add a node: {reason}"
 MEMORY_REJECTED = "Kubernetes rejects the pod of {unit} with {options}: {reason}"
-VOLUME_NOT_EXPANDABLE = "{options} is not applied: the storage class does not allow expansion"
+VOLUME_NOT_EXPANDABLE = "{options} is not applied: the storage class cannot expand"
 VOLUME_GROWS = "Growing the volume of {unit} to {options}"
 FULL_VOLUME_GROWS = "Primary rejects writes, its volume is full. {reason}"
 VOLUME_AWAITS_RESTART = "Restarting the pods one at a time, which {options} needs"
@@ -194,16 +199,16 @@ CLIENT_CA_TOO_LARGE = "tls-client-ca: tls-ca is larger than {most} KiB: keep onl
 HAS_EXPIRED = "{name} expired on {date}: {subject}"
 NOT_VALID_YET = "{name} is not valid before {date}: {subject}"
 OLD_LIBRARY = (
-    "{apps} uses an old redis library without passwords: refresh its charm, or add it to "
+    "{apps} uses an old redis library: refresh its charm, or add it to "
     "applications-without-password"
 )
 OLD_LIBRARY_TLS = "{apps} uses an old redis library without TLS support: refresh its charm"
 OLD_LIBRARY_EXPOSED = (
-    "{apps} uses an old redis library without password support: refresh its charm, or set "
+    "{apps} uses an old redis library without passwords: refresh its charm, or set "
     "expose-external to false"
 )
 EXPOSE_WHILE_OPEN = (
-    "Cannot apply expose-external while Redis is open: set it to false, or "
+    "expose-external needs passwords: set it to false, or "
     "applications-without-password to none ({apps})"
 )
 EXPOSE_NEEDS_TRUST = (
@@ -248,6 +253,9 @@ NO_UNITS = (
 NO_PEERS = "Waiting for Juju to set up the peer relation"
 NO_PEBBLE = "Waiting for Kubernetes to start {containers}"
 NO_PASSWORDS = "Waiting for Juju to return the secret with the passwords"
+STARTING, ADDING_UNITS = "Starting", "Adding units"
+UNITS_READY = "{change}: {done} of {all} units are ready"
+UNITS_AWAITED = "{change}: waiting for all units to be ready"
 FIRST_START = "Waiting for the first primary to start"
 NO_PRIMARY = "Waiting for the leader to choose a primary"
 ADOPTING = "Adopting the data of another deployment"
@@ -278,8 +286,8 @@ FEW_REACHABLE = (
 NO_AGREEMENT = "Waiting for majority: the Sentinels disagree on the primary: {units}"
 FAILING_OVER = "Failover in progress: another unit is taking over from {unit}"
 NOT_REWRITTEN = (
-    "Cannot take over as primary: Redis failed to rewrite its append-only file; see kubectl "
-    "logs {pod} -c redis"
+    "Cannot take over: Redis failed to rewrite its append-only file; see kubectl logs {pod} "
+    "-c redis"
 )
 PRIMARY_DOWN = "The primary {unit} is down: waiting for the failover"
 PRIMARY_UNREACHED = "The primary {unit} answers the Sentinels, but not the charm on {own}"
@@ -346,6 +354,8 @@ QUORUM_LACKS_VOTES = "failover-quorum lacks votes: {reason}"
 DEGRADED = "Degraded"
 NO_REDUNDANCY = "Degraded, cannot survive another failure"
 ONLY_COPY = "only {unit} has the data"
+ONE_COPY = "One copy left"
+"""Replaces ONLY_COPY before a message that needs the room."""
 NO_ANSWER_FROM = "no answer from {units}"
 REDIS_TO_START = "waiting for Redis to start on {units}"
 UNITS_TO_SYNC = "waiting for {units} to sync"
@@ -362,7 +372,7 @@ SOURCE_UNWATCHED = "cannot check the former source for writes: {reason}"
 OPEN = "Redis is open without a password for {apps}"
 OPEN_STILL = (
     "Redis is still open without a password for {apps}: set applications-without-password to "
-    "these names, or to none"
+    "them, or to none"
 )
 EXPOSED_PLAIN = "Redis is exposed outside the cluster without TLS: set enable-tls"
 EXPIRES_SOON = "The certificate of {unit} expires on {date}"
@@ -387,10 +397,10 @@ REFRESHING = "Charm refresh in progress: waiting for {units}"
 REFRESH = "Refresh"
 POD_UPDATE = "Pod update"
 OPTION_CHANGE = "Change of {option}"
-REFRESH_WAITS = "{change}, {done} of {all} pods: {reason}. {remarks}"
-REFRESH_PAUSED = "{change} paused, {done} of {all} pods: juju run {unit} resume-refresh. {remarks}"
+REFRESH_WAITS = "{change}, {done} of {all} pods: {reason}"
+REFRESH_PAUSED = "{change} paused, {done} of {all} pods: juju run {unit} resume-refresh"
 REFRESHED_AHEAD = "Refreshed out of order: {units}"
-HELD_WITHOUT_HOOKS = "Juju runs no hooks or actions on {units} until the refresh reaches them"
+HELD_WITHOUT_HOOKS = "Juju runs no hooks or actions on {units}"
 ROLLBACK_IN_ACTION = "Rollback: see juju run {unit} status"
 ROLLBACK_IN_YAML = "Rollback: see juju status --format=yaml"
 NO_ROLLBACK = "A rollback is no longer possible"

@@ -44,6 +44,7 @@ from decisions import (
 )
 from decisions.recovery import START_EMPTY, has_lost_all, why_no_repair, why_not_all_lost
 from errors import ActionError, CredentialsRefusedError, RefusedError
+from loop import status
 from loop.collect import collect
 from loop.reconciler import execute, reconcile, schedule_hook
 from workload.redis_node import fence_reasons, formats, query_all
@@ -91,15 +92,15 @@ class Actions(ops.Object):
         results |= standby.action_results(state, time.time())
         results |= refresh_hold.action_results(state)
         results |= advice.action_results(state, has_store=bool(self._hook.stores))
-        return results | external_access.action_results(state) | self._full_statuses()
+        return results | external_access.action_results(state) | self._full_statuses(state)
 
-    def _full_statuses(self) -> dict[str, str]:
-        """Return the statuses that ``juju status`` cuts. Only the leader may read both."""
+    def _full_statuses(self, state: ClusterState) -> dict[str, str]:
+        """Return the statuses with all their messages. Only the leader may read both."""
         model = self._hook.model
-        statuses = {"unit-status": model.unit.status}
+        results = {"unit-status": status.unit_rules(state).in_full(model.unit.status, state)}
         if model.unit.is_leader():
-            statuses["app-status"] = model.app.status
-        return {key: ": ".join(filter(None, (s.name, s.message))) for key, s in statuses.items()}
+            results["app-status"] = status.app_rules(state).in_full(model.app.status, state)
+        return results
 
     # Passwords
 

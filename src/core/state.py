@@ -21,6 +21,7 @@ from core.values.exposure import ExposureView
 from core.values.failover_quorum import QuorumView
 from core.values.foreign_data import ForeignDataView
 from core.values.maintenance import MaintenanceView
+from core.values.new_units import NewUnits
 from core.values.nodes import Logins, Progress, RedisView, SentinelView
 from core.values.observability import DashboardsView, LogsView, MetricsView
 from core.values.pod import ContainerView, LegacyData, PodView, ServiceView, VolumeView
@@ -63,7 +64,7 @@ class ClientsView(Value):
     valkey: tuple[ValkeyClient, ...] = ()
     """The clients on the ``valkey-client`` endpoint. Collected only on the leader."""
     name: str = ""
-    """The hostname of the primary Service; empty if the Service is unusable."""
+    """The hostname of the primary Service; empty until it routes, or if it is impossible."""
     open_to: frozenset[str] = frozenset()
     """The applications listed in the ``applications-without-password`` option."""
     was_open: bool = False
@@ -104,6 +105,8 @@ class ClusterState(Value):
     model_uuid: str = ""
     trigger: Trigger = Routine()
     is_leader: bool = False
+    now_s: float = 0.0
+    """The Unix time at which the state was collected."""
 
     # Units
     planned: tuple[str, ...] = ()
@@ -121,6 +124,7 @@ class ClusterState(Value):
     has_peer_relation: bool = True
     recorded_primary: str | None = None
     recorded_units: tuple[str, ...] = ()
+    new_units: NewUnits = NewUnits()
     record_committed: bool = True
     restarting: str = ""
     """The host whose Redis may restart now."""

@@ -24,6 +24,7 @@ from decisions import (
     foreign_data,
     logs_and_dashboards,
     metrics,
+    new_units,
     password_rotation,
     restarts,
     server_setup,
@@ -37,6 +38,7 @@ from decisions import (
 DECISIONS = (
     # The leader records credentials, options, units and the first primary.
     external_access.record_steps,
+    new_units.record_steps,
     bootstrap.record_steps,
     server_setup.leader_steps,
     standby.leader_steps,

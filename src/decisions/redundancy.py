@@ -10,6 +10,7 @@ import constants as c
 import messages
 from core.state import ClusterState
 from core.values.base import Value
+from core.values.maintenance import Phase
 from decisions.health import is_persisted, primary_of
 
 
@@ -54,12 +55,15 @@ def only_copy_warning(state: ClusterState) -> str | None:
     return messages.ONLY_COPY.format(unit=state.unit(found.primary))
 
 
-def note(state: ClusterState) -> str | None:
-    """Return the text for the application's status."""
+def note(state: ClusterState) -> tuple[str, ...]:
+    """Return the parts of the application's status.
+
+    The status of a refresh follows, and says why the unit that it replaces is missing.
+    """
     if not (state.queried_all or state.pod.redis.running or state.pod.sentinel.running):
         # The leader's pod is new and has not queried any host yet.
         own = messages.REDIS_TO_START.format(units=state.unit(state.host))
-        return f"{messages.DEGRADED}: {own}"
+        return (f"{messages.DEGRADED}: {own}",)
     missing, lost, found = _missing_hosts(state), _lost_hosts(state), copies(state)
     parts = (
         (messages.NO_ANSWER_FROM, lost - {state.host}),
@@ -67,11 +71,16 @@ def note(state: ClusterState) -> str | None:
         (messages.UNITS_TO_SYNC, found and found.lacking),
         (messages.UNITS_INELIGIBLE, found and found.current - found.eligible),
     )
-    problems = "; ".join(text.format(units=state.units(h)) for text, h in parts if h)
-    notes = [f"{_headline(state, missing, lost)}: {problems}"] if problems else []
+    notes = [text.format(units=state.units(hosts)) for text, hosts in parts if hosts]
+    affected = {state.unit(host) for _, hosts in parts for host in hosts or ()}
+    refresh = state.maintenance.refresh
+    if refresh and refresh.phase is not Phase.PAUSED and affected == {state.unit(refresh.pod)}:
+        notes = [_headline(state, missing, lost)]
+    elif notes:
+        notes[0] = f"{_headline(state, missing, lost)}: {notes[0]}"
     if starting := missing - lost:
         notes.append(messages.UNITS_STARTING.format(units=state.units(starting)))
-    return "; ".join(notes) or None
+    return tuple(notes)
 
 
 def _headline(state: ClusterState, missing: set[str], lost: set[str]) -> str:

@@ -29,36 +29,55 @@ def needs_trust(state: ClusterState) -> str | None:
     return messages.PAUSE_NEEDS_TRUST.format(app=state.app)
 
 
-def paused(state: ClusterState) -> str | None:
+def paused(state: ClusterState) -> tuple[str, ...]:
     refresh = state.maintenance.refresh
-    return status(state) if refresh and refresh.phase is Phase.PAUSED else None
+    return status(state) if refresh and refresh.phase is Phase.PAUSED else ()
 
 
-def unit_note(state: ClusterState) -> str | None:
+def unit_note(state: ClusterState) -> tuple[str, ...]:
     """Return the refresh status if this unit should show it.
 
-    The lowest-numbered unit on the old charm revision shows it, because only old units know the
-    rollback command.
+    The lowest-numbered unit on the old charm revision shows it, beginning with the rollback
+    command. Only old units know that, and they may stop running hooks and actions.
 
-    If old units have stopped running hooks, the highest-numbered unit (already refreshed) shows it
-    too. The leader may be among the stopped units, so the application status may be outdated.
+    If they have, the highest-numbered unit (already refreshed) shows it too. The leader may be
+    among the stopped units, so the application status may be outdated.
     """
     refresh = state.maintenance.refresh
     if refresh is None:
-        return None
+        return ()
     showing = _old_hosts(state, refresh)[:1]
     if refresh.without_hooks:
         showing += state.planned[-1:]
-    return status(state) if state.host in showing else None
+    if state.host not in showing:
+        return ()
+    if command := _rollback_command(state, refresh):
+        return messages.NOT_REFRESHED.format(command=command), *_progress(state, refresh)
+    return status(state)
 
 
-def status(state: ClusterState) -> str | None:
+def status(state: ClusterState) -> tuple[str, ...]:
+    """Return the parts of a refresh's status, the most important first."""
     refresh = state.maintenance.refresh
     if refresh is None:
-        return None
-    text = messages.REFRESH_PAUSED if refresh.phase is Phase.PAUSED else messages.REFRESH_WAITS
-    return text.format(
-        change=title(refresh),
+        return ()
+    return *_progress(state, refresh), *_rollback(state, refresh)
+
+
+def failure(state: ClusterState, refresh: Refresh, unit: str, cause: str) -> tuple[str, ...]:
+    """Return the parts of the status for a refreshed unit that cannot start.
+
+    The cause may be too long to be shown, but that unit's own status has it.
+    """
+    failed = messages.REFRESH_FAILED.format(change=_title(refresh), unit=unit)
+    hint, *command = _rollback(state, refresh)
+    return failed, hint, cause, *_irregularities(state, refresh), *command
+
+
+def _progress(state: ClusterState, refresh: Refresh) -> tuple[str, ...]:
+    template = messages.REFRESH_PAUSED if refresh.phase is Phase.PAUSED else messages.REFRESH_WAITS
+    text = template.format(
+        change=_title(refresh),
         done=len(refresh.refreshed),
         all=refresh.pods,
         # The message tells the operator where to run resume-refresh. Name the highest-numbered
@@ -66,28 +85,28 @@ def status(state: ClusterState) -> str | None:
         # and could then neither run the action nor update this message.
         unit=state.units(state.planned[-1:]),
         reason=_wait_reason(state, refresh),
-        remarks=remarks(state, refresh),
     )
+    return text, *_irregularities(state, refresh)
 
 
-def title(refresh: Refresh) -> str:
+def _title(refresh: Refresh) -> str:
     if refresh.option:
         return messages.OPTION_CHANGE.format(option=refresh.option)
     return messages.POD_UPDATE if refresh.keeps_charm else messages.REFRESH
 
 
-def remarks(state: ClusterState, refresh: Refresh, cause: str = "") -> str:
-    """Return the end of a refresh's status. The rollback command is too long to be shown first."""
-    ahead, hookless = state.units(refresh.ahead), state.units(refresh.without_hooks)
-    command = _rollback_command(state, refresh)
-    parts = (
-        _rollback_hint(state, refresh),
-        cause,
-        ahead and messages.REFRESHED_AHEAD.format(units=ahead),
-        hookless and messages.HELD_WITHOUT_HOOKS.format(units=hookless),
-        command and messages.TO_ROLL_BACK.format(command=command),
+def _irregularities(state: ClusterState, refresh: Refresh) -> list[str]:
+    found = (
+        (messages.REFRESHED_AHEAD, refresh.ahead),
+        (messages.HELD_WITHOUT_HOOKS, refresh.without_hooks),
     )
-    return ". ".join(filter(None, parts))
+    return [text.format(units=state.units(pods)) for text, pods in found if pods]
+
+
+def _rollback(state: ClusterState, refresh: Refresh) -> tuple[str, ...]:
+    """Return a short hint, followed by the command if this unit knows it."""
+    hint, command = _rollback_hint(state, refresh), _rollback_command(state, refresh)
+    return (hint, messages.TO_ROLL_BACK.format(command=command)) if command else (hint,)
 
 
 def _wait_reason(state: ClusterState, refresh: Refresh) -> str:

@@ -40,17 +40,16 @@ def _cause(state: ClusterState) -> str:
     return ""
 
 
-def app_status(state: ClusterState) -> str | None:
+def app_status(state: ClusterState) -> tuple[str, ...]:
     # Ignore hosts whose servers respond. After a rollback, charm versions up to 4 do not
     # clear the failure from the unit's databag.
     failed = state.start_failures.keys() - (state.redis.keys() & state.sentinels.keys())
     host = next((each for each in reversed(state.planned) if each in failed), None)
     if host is None:
-        return None
+        return ()
     unit, cause = state.unit(host), state.start_failures[host]
     refresh = state.maintenance.refresh
     if refresh and unit in map(state.unit, refresh.refreshed):
-        change, remarks = refresh_hold.title(refresh), refresh_hold.remarks(state, refresh, cause)
-        return messages.REFRESH_FAILED.format(change=change, unit=unit, remarks=remarks)
+        return refresh_hold.failure(state, refresh, unit, cause)
     text = messages.CANNOT_START.format(unit=unit, reason=cause)
-    return "; ".join(filter(None, (text, upgrade.status(state))))
+    return tuple(filter(None, (text, upgrade.status(state))))

@@ -25,6 +25,7 @@ from core.triggers import Routine, Stop, Trigger
 from core.values.access import Access, Mode, TlsRecord, Transport
 from core.values.base import replace
 from core.values.failover_quorum import Activation, QuorumReport, QuorumView
+from core.values.new_units import NewUnits
 from core.values.nodes import RedisView, SentinelView
 from core.values.pod import ContainerView, LegacyData, PodView
 from decisions import failover, foreign_data, pending_restart, redis_config, server_setup
@@ -163,6 +164,7 @@ def _juju_state(hook: Hook, trigger: Trigger) -> ClusterState:
         model=hook.model.name,
         model_uuid=hook.model.uuid,
         is_leader=hook.model.unit.is_leader(),
+        now_s=time.time(),
         planned=planned,
         not_joined=frozenset(planned) - peers.joined,
         units_known=units.known,
@@ -170,6 +172,7 @@ def _juju_state(hook: Hook, trigger: Trigger) -> ClusterState:
         trigger=trigger,
         recorded_primary=peers.primary,
         recorded_units=peers.units,
+        new_units=NewUnits.decode(peers.app_data(c.NEW_UNITS_KEY)),
         restarting=peers.app_data(c.REDIS_RESTART_KEY),
         initialised=peers.app_data(c.INITIALISED_KEY) == "true",
         data_times={h: float(text) for h, text in peers.unit_data(c.DATA_TIME_KEY).items()},

@@ -20,7 +20,7 @@ import constants as c
 import messages
 from core.state import ClusterState
 from core.triggers import Departure
-from core.values.base import Value, replace
+from core.values.base import replace
 from decisions import (
     backup_progress,
     client_access,
@@ -33,6 +33,7 @@ from decisions import (
     hung_redis,
     legacy_upgrade,
     memory,
+    new_units,
     password_rotation,
     placement,
     plan,
@@ -56,54 +57,9 @@ from decisions.health import is_primary, is_serving
 from decisions.recovery import all_lost, damaged
 from decisions.start_failure import MAX_OUTPUT_LENGTH
 from decisions.versions import rollback_note, unsupported_data
+from loop.status_rules import Rule, Rules, Text, parts_of
 
-Text = Callable[[ClusterState], str | None]
-"""Returns a status message, or None if it does not apply."""
 LEAVING = ops.MaintenanceStatus(messages.LEAVING)
-
-
-class Rule(Value):
-    """A status type and the function that produces its message."""
-
-    severity: type[ops.StatusBase]
-    text: Text
-
-
-class Rules(Value):
-    """The status rules of a unit or application.
-
-    If several rules apply, ops shows the most severe status. Among equals, the first rule wins.
-    """
-
-    problems: tuple[Rule, ...]
-    """Faults, with causes listed before their effects."""
-    otherwise: tuple[Rule, ...] = ()
-    """Progress and lesser problems, shown only if no rule in ``problems`` applies."""
-    notes: tuple[Text, ...] = ()
-    """Messages that are joined into the active status. ``juju status`` may show only the first."""
-    warning: Text = lambda _: None
-    """A message that is added to any status other than active."""
-
-    def statuses(self, state: ClusterState) -> Iterator[ops.StatusBase]:
-        """Yield the statuses that apply, or active if none does."""
-        notes = "; ".join(dict.fromkeys(text for note in self.notes if (text := note(state))))
-        found = list(_matching(self.problems, state)) or list(_matching(self.otherwise, state))
-        if warning := self.warning(state):
-            found = [type(each)(_with_warning(each.message, warning)) for each in found]
-        yield from found or [ops.ActiveStatus(notes)]
-
-
-def _with_warning(message: str, warning: str) -> str:
-    """Append a warning, or put it first if ``juju status`` would cut it off."""
-    text = f"{message}; {warning}"
-    return text if len(text) <= c.STATUS_WIDTH else f"{warning}; {message}"
-
-
-def _matching(rules: Sequence[Rule], state: ClusterState) -> Iterator[ops.StatusBase]:
-    for rule in rules:
-        text = rule.text(state)
-        if text is not None:
-            yield rule.severity(text)
 
 
 # Blocked
@@ -193,22 +149,12 @@ def _no_majority(state: ClusterState) -> str | None:
     return messages.FEW_REACHABLE.format(unit=unit, all=len(counted), needed=needed)
 
 
-def _refresh_lacks_majority(state: ClusterState) -> str | None:
+def _refresh_lacks_majority(state: ClusterState) -> tuple[str, ...]:
     """Show the refresh status, with its rollback command, when Sentinel has no majority.
 
     This happens, for example, when a refresh breaks one of two units.
     """
-    return refresh_hold.unit_note(state) if _no_majority(state) else None
-
-
-def _refresh_with_spare_copy(state: ClusterState) -> str | None:
-    """Return the refresh note early, so that ``juju status`` does not cut off its rollback hint.
-
-    If two replicas are out or none is eligible, the note on redundancy matters more and leads.
-    """
-    copies = redundancy.copies(state)
-    is_safe = copies and len(copies.eligible) >= max(1, len(state.planned) - 2)
-    return refresh_hold.status(state) if is_safe else None
+    return refresh_hold.unit_note(state) if _no_majority(state) else ()
 
 
 def _few_sentinels(state: ClusterState, hosts: set[str], needed: int) -> str:
@@ -341,24 +287,26 @@ def _own_primary_not_started(state: ClusterState) -> str | None:
 def _of_failing_primary(text: Text) -> Text:
     """Apply a rule about the local Redis to the primary, if its writes fail."""
 
-    def applied(state: ClusterState) -> str | None:
+    def applied(state: ClusterState) -> tuple[str, ...]:
         primary = health.failing_primary(state)
-        return text(replace(state, host=primary)) if primary else None
+        return parts_of(text, replace(state, host=primary)) if primary else ()
 
     return applied
 
 
 def _with_refused_size(text: Text) -> Text:
-    """Append to a fault's status why ``memory`` or ``volume-size`` is not applied."""
+    """Replace a fault's remedy with why ``memory`` or ``volume-size`` is not applied."""
 
-    def applied(state: ClusterState) -> str | None:
-        fault, refusal = text(state), sizing.blocked_status(state)
-        return _with_warning(fault, refusal) if fault and refusal else fault
+    def applied(state: ClusterState) -> tuple[str, ...]:
+        parts, refusal = parts_of(text, state), sizing.blocked_status(state)
+        if not (parts and refusal):
+            return parts
+        return f"{parts[0].partition(': ')[0]}; {refusal}", *parts[1:]
 
     return applied
 
 
-# Helpers that hide expected faults during a restore or a TLS rollout
+# Helpers that hide expected faults during a restore, a TLS rollout or the start of new units
 
 
 def _primary_answers(state: ClusterState) -> bool:
@@ -394,6 +342,31 @@ def _sentinel_awaits_tls(state: ClusterState) -> str | None:
     effects = (_no_sentinel, _no_majority, _primary_down, _sentinel_mismatch)
     is_affected = _is_switching_tls(state) and any(effect(state) for effect in effects)
     return tls_rollout.changes(state) if is_affected else None
+
+
+def _or_progress(text: Text, progress: Text) -> Text:
+    """Show progress instead of a diagnosis while new units are starting."""
+
+    def applied(state: ClusterState) -> tuple[str, ...]:
+        parts = parts_of(text, state)
+        return parts_of(progress, state) if parts and new_units.are_starting(state) else parts
+
+    return applied
+
+
+def _unit_fault(text: Text) -> Rule:
+    """Return the rule for a fault of this unit that new units also cause."""
+    return Rule(ops.WaitingStatus, _or_progress(text, new_units.unit_progress))
+
+
+def _app_fault(text: Text) -> Rule:
+    """Return the rule for a fault of the application that new units also cause."""
+    return Rule(ops.WaitingStatus, _or_progress(text, new_units.app_progress))
+
+
+def _only_copy(state: ClusterState) -> tuple[str, ...]:
+    warning = None if new_units.are_starting(state) else redundancy.only_copy_warning(state)
+    return (warning.capitalize(), messages.ONE_COPY) if warning else ()
 
 
 # Departing units
@@ -476,9 +449,9 @@ UNIT_RULES = Rules(
         Rule(ops.WaitingStatus, password_rotation.secret_unavailable_status),
         Rule(ops.WaitingStatus, _no_primary),
         Rule(ops.WaitingStatus, tls_rollout.cannot_start),
-        Rule(ops.WaitingStatus, _unless(_no_sentinel, _is_switching_tls)),
+        _unit_fault(_unless(_no_sentinel, _is_switching_tls)),
         Rule(ops.WaitingStatus, _refresh_lacks_majority),
-        Rule(ops.WaitingStatus, _unless(_no_majority, _is_switching_tls)),
+        _unit_fault(_unless(_no_majority, _is_switching_tls)),
         Rule(ops.WaitingStatus, hung_redis.unit_status),
         Rule(ops.WaitingStatus, _no_redis),
         Rule(ops.WaitingStatus, external_replicas.promoted_status),
@@ -486,12 +459,12 @@ UNIT_RULES = Rules(
         Rule(ops.WaitingStatus, failover_quorum.unit_status),
         Rule(ops.WaitingStatus, _failing_over),
         Rule(ops.WaitingStatus, _handover_failed),
-        Rule(ops.WaitingStatus, _unless(_primary_down, _is_restoring, _is_switching_tls)),
+        _unit_fault(_unless(_primary_down, _is_restoring, _is_switching_tls)),
         Rule(ops.WaitingStatus, memory.sync_status),
         Rule(ops.WaitingStatus, _unless(_no_link, _is_restoring)),
         Rule(ops.WaitingStatus, recovery.aof_rewrite_status),
-        Rule(ops.WaitingStatus, _unless(_refuses_writes, _is_restoring, _has_handed_over)),
-        Rule(ops.WaitingStatus, _unless(_sentinel_mismatch, _is_switching_tls)),
+        _unit_fault(_unless(_refuses_writes, _is_restoring, _has_handed_over)),
+        _unit_fault(_unless(_sentinel_mismatch, _is_switching_tls)),
         Rule(ops.WaitingStatus, tls_rollout.no_certificate),
     ),
     otherwise=(
@@ -552,13 +525,13 @@ APP_RULES = Rules(
         Rule(ops.WaitingStatus, _no_primary),
         Rule(ops.WaitingStatus, _first_start),
         Rule(ops.WaitingStatus, password_rotation.login_rejected_status),
-        Rule(ops.WaitingStatus, _no_agreement),
+        _app_fault(_no_agreement),
         Rule(ops.WaitingStatus, _any_fails_over),
         Rule(ops.WaitingStatus, _handover_failed),
         Rule(ops.WaitingStatus, external_replicas.promoted_status),
-        Rule(ops.WaitingStatus, _unless(_agreed_primary_down, _is_restoring)),
-        Rule(ops.WaitingStatus, _own_primary_not_started),
-        Rule(ops.WaitingStatus, _unless(_of_failing_primary(_refuses_writes), _is_restoring)),
+        _app_fault(_unless(_agreed_primary_down, _is_restoring)),
+        _app_fault(_own_primary_not_started),
+        _app_fault(_unless(_of_failing_primary(_refuses_writes), _is_restoring)),
     ),
     otherwise=(
         Rule(ops.BlockedStatus, standby.blocked_status),
@@ -586,15 +559,15 @@ APP_RULES = Rules(
         Rule(ops.MaintenanceStatus, sizing.progress_status),
     ),
     notes=(
-        _refresh_with_spare_copy,
-        redundancy.note,
+        _or_progress(redundancy.note, new_units.app_progress),
+        refresh_hold.status,
         memory.sync_note,
         backup_progress.archiver_stalled,
         standby.note,
         standby.warning_note,
         failover_quorum.note,
         rollback_note,
-        lambda state: refresh_hold.status(state) or upgrade.status(state),
+        lambda state: None if state.maintenance.refresh else upgrade.status(state),
         placement.warning,
         _expires_soon,
         client_access.is_open,
@@ -608,19 +581,27 @@ APP_RULES = Rules(
         external_replicas.replicas_note,
         redis_config.memory_limit_note,
     ),
-    warning=redundancy.only_copy_warning,
+    risk=_only_copy,
 )
 """Status rules of the application, evaluated on the leader."""
 
 
+def unit_rules(state: ClusterState) -> Rules:
+    if state.is_leaving:
+        return LEAVING_UNIT_RULES
+    return STOPPING_UNIT_RULES if state.stopping else UNIT_RULES
+
+
+def app_rules(state: ClusterState) -> Rules:
+    all_leave = bool(state.leaving) and not state.planned
+    return NO_UNITS_RULES if all_leave else APP_RULES
+
+
 def unit_statuses(state: ClusterState) -> Iterator[ops.StatusBase]:
     """Yield the unit statuses that apply, or active if none does."""
-    if state.is_leaving:
-        return LEAVING_UNIT_RULES.statuses(state)
-    return (STOPPING_UNIT_RULES if state.stopping else UNIT_RULES).statuses(state)
+    return unit_rules(state).statuses(state)
 
 
 def app_statuses(state: ClusterState) -> Iterator[ops.StatusBase]:
     """Yield the application statuses that apply, or active if none does."""
-    all_leave = bool(state.leaving) and not state.planned
-    return (NO_UNITS_RULES if all_leave else APP_RULES).statuses(state)
+    return app_rules(state).statuses(state)

@@ -118,19 +118,17 @@ def test_broken_revision_stops_after_one_pod_and_can_be_rolled_back(cluster: Clu
     with rollouts.broken(ROOT) as broken:
         cluster.model.refresh(APP, broken)
     cluster.wait_for_status(UNITS[2], "blocked", "Redis cannot start, see its log")
-    stalled = (
-        f"Refresh, 1 of 3 pods: Redis or Sentinel has not started on {UNITS[2]}. "
-        f"Rollback: see juju run {UNITS[0]} status. {ROLLBACK_HINT}"
-    )
     cluster.until(
         lambda: (
-            cluster.status_mismatch(UNITS[0], "active", stalled)
+            cluster.status_mismatch(UNITS[0], "active", ROLLBACK_HINT)
             + cluster.status_mismatch(UNITS[1], "active", "")
             + cluster.not_served()
         ),
         hold_s=PAUSED_S,
     )
     assert cluster.pod_ids(0, 1) == kept
+    stalled = f"Refresh, 1 of 3 pods: Redis or Sentinel has not started on {UNITS[2]}"
+    assert stalled in cluster.model.run(UNITS[0], "status").results["unit-status"]
     refused = cluster.model.run(UNITS[1], "resume-refresh")
     assert refused.status == "failed"
     assert "The refresh stays paused" in refused.message
@@ -318,7 +316,7 @@ def test_refresh_stays_paused_across_controller_restart(cluster: Cluster):
     held = cluster.pod_ids(0, 1)
 
     cluster.model.restart_controller()
-    without_hooks = f"no hooks or actions on {UNITS[0]}, {UNITS[1]}"
+    without_hooks = "no hooks or actions on units 0, 1"
     cluster.until(
         lambda: cluster.status_mismatch(UNITS[2], "active", without_hooks) + cluster.not_served()
     )

@@ -183,7 +183,7 @@ def test_refused_sizes_leave_a_single_unit_alone(tmp_path: Path):
         refused({"memory": "2G"}, "would lose the only copy")
 
         model.settings({"expansion": "forbidden"})
-        refused({"volume-size": "3G"}, "the storage class does not allow expansion")
+        refused({"volume-size": "3G"}, "the storage class cannot expand")
         model.settings({"expansion": "failing", "storage_quota_mb": 1024})
         refused({"volume-size": "2G"}, "volume-size=2G: exceeded quota")
         refused({"volume-size": "1G"}, "the pool has no space left")

@@ -1,8 +1,9 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""The cause and the next step of every status fit into what ``juju status`` shows."""
+"""Every status fits into what ``juju status`` shows, alone and together with others."""
 
+import random
 import re
 from pathlib import Path
 from string import Formatter
@@ -12,22 +13,25 @@ import pytest
 import messages
 from constants import STATUS_WIDTH
 from core.parsers import options
+from core.status_text import compose, in_full
 
 MIN_DETAIL = 35
 """How much of a text of unknown length has to remain visible."""
-UNIT = "redis-k8s/1"
+APP = "a-name-of-20-letters"
+UNIT = f"{APP}/1"
 TYPICAL = {
     **dict.fromkeys(("unit", "own", "primary", "other", "named", "recorded", "new"), UNIT),
-    **dict.fromkeys(("units", "others", "hosts"), "redis-k8s/1, redis-k8s/2"),
+    **dict.fromkeys(("units", "others", "hosts"), f"{APP}/1, {APP}/2"),
     **dict.fromkeys(("source", "address", "host", "service"), "db.example.com:6379"),
     **dict.fromkeys(("all", "answer", "done", "met", "quorum", "synced", "number"), "3"),
     **dict.fromkeys(("name", "time", "target"), "2026-07-20T12:30:00Z"),
     **dict.fromkeys(("option", "options"), "backup-verify-schedule"),
     "total": "1234567890",
     "needed": "12345",
-    "app": "redis-k8s",
-    "pod": "redis-k8s-1",
-    "change": "Pod update",
+    "app": APP,
+    "apps": "a-client-of-20-chars",
+    "pod": f"{APP}-1",
+    "change": "Change of volume-size",
     "theirs": "valkey 9.1",
     "files": "cert-file, key-file, ca-cert-file",
     "file": "appendonly.aof.2.incr.aof",
@@ -39,8 +43,15 @@ UNBOUNDED = {
     *("names", "settings", "subject", "missing", "first", "progress", "command"),
     *("remarks", "valid_values"),
 }
-_STATUS_PART = Path(messages.__file__).read_text().partition("# Action failures.")[0]
-STATUSES = re.findall(r"^([A-Z_]+) = ", _STATUS_PART, re.MULTILINE)
+
+
+def defined_between(first: str, last: str) -> list[str]:
+    section = Path(messages.__file__).read_text().partition(first)[2].partition(last)[0]
+    return re.findall(r"^([A-Z_]+) = ", section, re.MULTILINE)
+
+
+STATUSES = defined_between("# Blocked statuses", "# Action failures.")
+NOT_ACTIVE = defined_between("# Blocked statuses", "# Other notes")
 
 
 def filled(template: str) -> str:
@@ -55,10 +66,54 @@ def filled(template: str) -> str:
     return text
 
 
-def test_every_status_fits():
-    texts = {name: filled(getattr(messages, name)) for name in STATUSES}
-    assert len(texts) > 100
-    assert {name: text for name, text in texts.items() if len(text) > STATUS_WIDTH} == {}
+TEXTS = {name: filled(getattr(messages, name)) for name in STATUSES}
+RISKS = (f"Only {UNIT} has the data", messages.ONE_COPY)
+
+
+def short(text: str) -> str:
+    """Remove unit names, in either spelling."""
+    return re.sub(rf"({APP}/\d|units? \d)(, ({APP}/)?\d)*", "", text)
+
+
+def test_every_status_fits_whole():
+    assert len(TEXTS) > 100
+    shown = {name: compose([text], APP) for name, text in TEXTS.items()}
+    assert {name: text for name, text in shown.items() if len(text) > STATUS_WIDTH} == {}
+    assert all(short(shown[name]) == short(text) for name, text in TEXTS.items())
+
+
+def test_risk_precedes_every_status_and_leaves_room_for_its_cause():
+    shown = {name: compose([TEXTS[name]], APP, RISKS) for name in NOT_ACTIVE}
+    assert {name: text for name, text in shown.items() if len(text) > STATUS_WIDTH} == {}
+    for name, text in shown.items():
+        risk, _, rest = text.partition("; ")
+        assert short(risk) in map(short, RISKS)
+        assert short(rest)[:20] == short(TEXTS[name])[:20]
+
+
+@pytest.mark.parametrize("count", [2, 3, 6])
+def test_combined_statuses_are_whole_and_the_action_has_the_rest(count: int):
+    draw = random.Random(count)
+    for _ in range(300):
+        parts = draw.sample(sorted(TEXTS.values()), count)
+        shown = compose(parts, APP)
+        assert len(shown) <= STATUS_WIDTH
+        text, _, more = shown.partition(" (+")
+        kept = count - int(more.split()[0]) if more else count
+        assert short(text) in (short("; ".join(parts[:kept])), short(parts[0]))
+        assert all(short(part) in short(in_full(shown, parts, APP)) for part in parts)
+
+
+def test_unit_names_are_shortened_only_for_room_and_never_in_a_command():
+    command = f"juju run {UNIT} resume-refresh"
+    assert compose([f"no answer from {UNIT}"], APP) == f"no answer from {UNIT}"
+    parts = [f"no answer from {APP}/0, {APP}/12", f"{UNIT} is down", command]
+    assert compose(parts, APP) == f"no answer from units 0, 12; unit 1 is down; {command}"
+
+
+def test_long_error_is_kept_for_the_yaml_format():
+    parts = ["Backup failed: " + "x" * 200, "The volume is slow"]
+    assert compose(parts, APP) == "; ".join(parts)
 
 
 @pytest.mark.parametrize("name", [n for n, each in options.OPTIONS.items() if each.valid_values])

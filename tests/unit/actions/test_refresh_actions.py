@@ -24,6 +24,7 @@ CONSTRAINT = (
 )
 NO_WORKLOAD, NO_DATA = {"check-workload-container": False}, {"check-compatibility": False}
 IN_YAML = "Rollback: see juju status --format=yaml"
+NOT_REFRESHED = f"Not refreshed yet. To roll back: juju refresh {APP} --path OLD_FILE (+1 more)"
 NO_OTHERS = {"run-pre-refresh-checks": False}
 
 
@@ -64,14 +65,17 @@ def test_paused_refresh_shows_resume_and_rollback_commands(juju: Juju):
     report(juju, refresh=refresh("paused", image="redis:7.2.16"))
     Path(juju.context(0).charm_root, ".juju-charm").write_text("ch:amd64/redis-k8s-57\n")
     command = f"juju refresh {APP} --revision 57 --resource redis-image=redis:7.2.16"
-    text = (
-        f"Refresh paused, 1 of 3 pods: juju run {APP}/2 resume-refresh. "
-        f"Rollback: see juju run {APP}/0 status. To roll back: {command}"
-    )
-    assert text.index("To roll back") < 120
+    paused = f"Refresh paused, 1 of 3 pods: juju run {APP}/2 resume-refresh"
+    text = f"{paused}; Rollback: see juju run {APP}/0 status"
+    own = f"Not refreshed yet. To roll back: {command}"
     after = juju.update_status(0)
-    assert after.app_status == testing.BlockedStatus(text)
-    assert after.unit_status == testing.ActiveStatus(text)
+    assert after.app_status == testing.BlockedStatus(f"{text} (+1 more)")
+    assert after.unit_status == testing.ActiveStatus(f"{own} (+1 more)")
+    shown = {"app_status": after.app_status, "unit_status": after.unit_status}
+    juju.run(0, lambda on, _: on.action("status"), **shown)
+    results = juju.context(0).action_results
+    assert results["app-status"] == f"blocked: {text}; To roll back: {command}"
+    assert results["unit-status"] == f"active: {own}; {paused}"
     assert juju.update_status(1).unit_status == testing.ActiveStatus()
     assert juju.action(0, "status")["rollback"] == command
     assert juju.action(2, "status")["rollback"] == IN_YAML
@@ -80,8 +84,16 @@ def test_paused_refresh_shows_resume_and_rollback_commands(juju: Juju):
 def test_change_of_pod_resources_is_not_called_refresh(juju: Juju):
     report(juju, refresh=refresh("copying", image="redis:7.2.16") | {"keepsCharm": True})
     assert juju.update_status(0).app_status == testing.ActiveStatus(
-        f"Pod update, 1 of 3 pods: {APP}/2 cannot take over yet. "
+        f"Pod update, 1 of 3 pods: {APP}/2 cannot take over yet; "
         "To roll back, undo the change to the pods"
+    )
+
+
+def test_rollout_for_an_option_names_it(juju: Juju):
+    report(juju, refresh=refresh("copying") | {"keepsCharm": True, "option": "memory"})
+    assert juju.update_status(0).app_status == testing.ActiveStatus(
+        f"Change of memory, 1 of 3 pods: {APP}/2 cannot take over yet; "
+        "To roll back, set memory to its former value"
     )
 
 
@@ -90,27 +102,22 @@ def test_refreshed_leader_refers_to_unit_statuses_for_rollback_command(juju: Juj
     report(juju, refresh=refresh("copying"))
     juju.leader = 2
     progress = f"Refresh, 1 of 3 pods: {APP}/2 cannot take over yet"
-    assert juju.update_status(2).app_status.message == f"{progress}. {IN_YAML}"
+    assert juju.update_status(2).app_status.message == f"{progress}; {IN_YAML}"
     shown = juju.update_status(0).unit_status.message
-    assert shown == (
-        f"{progress}. Rollback: see juju run {APP}/0 status. "
-        f"To roll back: juju refresh {APP} --path OLD_FILE"
-    )
+    assert shown == NOT_REFRESHED
 
 
 def test_second_unit_shows_rollback_command_if_first_was_refreshed_out_of_order(juju: Juju):
     early = {"pod": f"{APP}-1", "ahead": [f"{APP}-0"]}
     report(juju, refresh=refresh("paused", (0, 2)) | early)
     progress = (
-        f"Refresh paused, 2 of 3 pods: juju run {APP}/2 resume-refresh. "
-        f"{{}}. Refreshed out of order: {APP}/0"
+        f"Refresh paused, 2 of 3 pods: juju run {APP}/2 resume-refresh; "
+        f"Refreshed out of order: {APP}/0 (+1 more)"
     )
     after = juju.update_status(0)
-    assert after.app_status == testing.BlockedStatus(progress.format(IN_YAML))
+    assert after.app_status == testing.BlockedStatus(progress)
     assert after.unit_status == testing.ActiveStatus()
-    shown = juju.update_status(1).unit_status.message
-    own = progress.format(f"Rollback: see juju run {APP}/1 status")
-    assert shown == f"{own}. To roll back: juju refresh {APP} --path OLD_FILE"
+    assert juju.update_status(1).unit_status.message == NOT_REFRESHED.replace("+1", "+2")
 
 
 def test_highest_unit_lists_units_on_which_juju_runs_no_hooks(juju: Juju):
@@ -118,8 +125,7 @@ def test_highest_unit_lists_units_on_which_juju_runs_no_hooks(juju: Juju):
     assert juju.update_status(2).unit_status == testing.ActiveStatus()
     report(juju, refresh=refresh("paused") | {"withoutHooks": [f"{APP}-0", f"{APP}-1"]})
     shown = juju.update_status(2).unit_status.message
-    assert f"Juju runs no hooks or actions on {APP}/0, {APP}/1 until" in shown
-    assert IN_YAML in shown[:120]
+    assert shown.endswith("resume-refresh; Juju runs no hooks or actions on units 0, 1 (+1 more)")
 
 
 def test_broken_image_blocks_app_until_unit_starts(juju: Juju):
@@ -128,11 +134,10 @@ def test_broken_image_blocks_app_until_unit_starts(juju: Juju):
     ended.parent.mkdir(exist_ok=True)
     ended.write_text(json.dumps({"ended": "exit status 127: no libssl"}))
     juju.cluster.freeze(host(2))
-    assert juju.update_status(2).unit_status.name == "blocked"
+    own = juju.update_status(2).unit_status
+    assert own.name == "blocked" and "exit status 127: no libssl" in own.message
     assert juju.peers_changed(0, by=2).app_status == testing.BlockedStatus(
-        f"Refresh failed, {APP}/2 cannot start. Rollback: see juju run {APP}/0 status. "
-        'Sentinel fails with "exit status 127: no libssl". '
-        f"To roll back: juju refresh {APP} --path OLD_FILE --resource redis-image=redis:7.2.16"
+        f"Refresh failed, {APP}/2 cannot start; Rollback: see juju run {APP}/0 status (+2 more)"
     )
     ended.unlink()
     juju.update_status(2)

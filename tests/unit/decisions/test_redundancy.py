@@ -32,6 +32,10 @@ from tests.unit.support.states import (
 )
 
 
+def note(state: ClusterState) -> str | None:
+    return "; ".join(redundancy.note(state)) or None
+
+
 def lose(size: int, *numbers: int, is_noticed: bool = True) -> ClusterState:
     state = at_rest(size)
     lost = {state.planned[number] for number in numbers}
@@ -59,18 +63,19 @@ def test_status_names_missing_units_and_remaining_redundancy(
 
 
 def test_unit_is_not_missing_until_sentinel_reports_it():
-    assert redundancy.note(lose(3, 2, is_noticed=False)) is None
+    assert note(lose(3, 2, is_noticed=False)) is None
 
 
 def test_reachable_unit_is_not_missing():
-    assert redundancy.note(replace(lose(3, 2), redis=at_rest().redis)) is None
+    assert note(replace(lose(3, 2), redis=at_rest().redis)) is None
     loading = replace(lose(3, 2), redis_refusals={H2: ErrorKind.LOADING})
-    assert redundancy.note(loading) == f"Degraded: waiting for {APP}/2 to sync"
+    assert note(loading) == f"Degraded: waiting for {APP}/2 to sync"
 
 
 SYNCING = replica(H0, link_up=False, priority=0)
 WRITING_AOF = replica(H0, priority=0, is_rewriting_aof=True)
 RECONNECTING = replica(H0, link_up=False)
+ROLLBACK = f"To roll back: juju refresh {APP} --path OLD_FILE"
 ALONE = f"Degraded, only {APP}/0 has the data"
 
 
@@ -108,11 +113,11 @@ def test_status_names_units_that_lack_the_data(state: ClusterState, text: str, i
 def test_other_status_also_says_that_only_one_unit_has_the_data():
     state = with_redis(at_rest(), h1=SYNCING, h2=SYNCING)
     state = replace(state, config=replace(state.config, problem="Invalid option"))
-    expected = ops.BlockedStatus(f"Invalid option; only {APP}/0 has the data")
+    expected = ops.BlockedStatus(f"Only {APP}/0 has the data; Invalid option")
     assert list(status.app_statuses(state)) == [expected]
 
     state = replace(state, config=replace(state.config, problem="x" * 100))
-    assert next(status.app_statuses(state)).message.startswith(f"only {APP}/0 has the data; x")
+    assert next(status.app_statuses(state)).message.startswith("One copy left; x")
 
 
 def refreshing(state: ClusterState, phase: Phase, keeps_charm: bool = False) -> ClusterState:
@@ -130,13 +135,16 @@ def refreshing(state: ClusterState, phase: Phase, keeps_charm: bool = False) -> 
         (with_redis(at_rest(), h2=SYNCING), Phase.COPYING),
     ],
 )
-def test_rollback_hint_of_stuck_refresh_is_in_sight(
+def test_refresh_shows_risk_then_cause_and_an_old_unit_shows_the_rollback(
     state: ClusterState, phase: Phase, keeps_charm: bool
 ):
-    hint = messages.TO_UNDO if keeps_charm else f"Rollback: see juju run {APP}/0 status"
-    (shown,) = status.app_statuses(refreshing(state, phase, keeps_charm))
-    assert hint in shown.message[:STATUS_WIDTH]
-    assert shown.message.count(hint) == shown.message.count("Degraded") == 1
+    state = refreshing(state, phase, keeps_charm)
+    (shown,), (own,) = status.app_statuses(state), status.unit_statuses(state)
+    risk, cause, *_ = shown.message.split("; ")
+    assert risk == note(state) and risk in (messages.DEGRADED, messages.NO_REDUNDANCY)
+    assert cause.startswith("Pod update, 1 of" if keeps_charm else "Refresh, 1 of")
+    assert (messages.TO_UNDO if keeps_charm else ROLLBACK) in own.message
+    assert max(len(shown.message), len(own.message)) <= STATUS_WIDTH
 
 
 @pytest.mark.parametrize("state", [lose(5, 2, 4), with_redis(at_rest(2), h1=SYNCING)])
@@ -145,7 +153,7 @@ def test_refresh_hides_neither_second_missing_unit_nor_only_copy(state: ClusterS
     (shown,) = status.app_statuses(state)
     assert shown.message.startswith("Degraded, ")
     (own,) = status.unit_statuses(state)
-    assert f"Rollback: see juju run {APP}/0 status" in own.message[:STATUS_WIDTH]
+    assert ROLLBACK in own.message[:STATUS_WIDTH]
 
 
 def test_no_unit_is_called_the_only_copy_without_a_primary():
@@ -181,15 +189,15 @@ def test_unit_that_never_started_is_being_added():
     known = tuple(each for each in at_rest().own_sentinel.replicas if each.host == H1)
     state = all_sentinels(with_redis(at_rest(), h2=None), replicas=known)
     adding = f"Adding units: waiting for {APP}/2 to start"
-    assert redundancy.note(state) == adding
+    assert note(state) == adding
     assert Requeue(messages.WHY_NOT_COMPLETE) in plan.next_steps(state)
-    assert redundancy.note(replace(state, not_joined=frozenset({H2}))) == adding
+    assert note(replace(state, not_joined=frozenset({H2}))) == adding
 
 
 def test_lost_unit_is_reported_during_scale_up():
     # Sentinels may still list unit 4 from before a scale-down.
     state = replace(lose(5, 2, 4), not_joined=frozenset({H4}))
-    assert redundancy.note(state) == (
+    assert note(state) == (
         f"Degraded, cannot survive another failure: no answer from {APP}/2; "
         f"Adding units: waiting for {APP}/4 to start"
     )
@@ -198,12 +206,12 @@ def test_lost_unit_is_reported_during_scale_up():
 def test_unit_that_only_other_sentinels_know_is_lost():
     state = lose(3, 2)
     new = replace(state.own_sentinel, replicas=state.own_sentinel.replicas[:1])
-    assert redundancy.note(with_sentinels(state, h0=new)).startswith("Degraded")
+    assert note(with_sentinels(state, h0=new)).startswith("Degraded")
 
 
 def test_leader_in_new_pod_reports_that_it_waits_for_its_redis():
     new_pod = replace(lose(3), pod=PodView(), queried_all=False, redis={}, sentinels={})
-    assert redundancy.note(new_pod) == "Degraded: waiting for Redis to start on redis-k8s/0"
+    assert note(new_pod) == "Degraded: waiting for Redis to start on redis-k8s/0"
     state = lose(3, 1)
     started = replace(with_sentinels(state, h1=state.own_sentinel), host=H1)
-    assert redundancy.note(started) == "Degraded: waiting for Redis to start on redis-k8s/1"
+    assert note(started) == "Degraded: waiting for Redis to start on redis-k8s/1"

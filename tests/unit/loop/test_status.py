@@ -18,6 +18,7 @@ from core.acl_policy import acl
 from core.acl_policy.acl import User, digest
 from core.parsers.options import Config
 from core.state import ClientsView, ClusterState, RolloutView
+from core.status_text import compose
 from core.steps import Requeue
 from core.triggers import Departure, Stop, Switchover
 from core.values.access import PLAIN, Mode, MutualTlsView, ServedCertificate, TlsRecord, TlsView
@@ -26,7 +27,7 @@ from core.values.failover_quorum import Activation, QuorumReport, QuorumView
 from core.values.foreign_data import Adoption, ForeignDataView, VolumeReport
 from core.values.maintenance import MaintenanceView, Phase, Refresh, Resize
 from core.values.nodes import KnownReplica, Logins
-from core.values.pod import AofDamage, ContainerView, Image, Mark, UnsupportedData
+from core.values.pod import AofDamage, ContainerView, Image, Mark, ServiceView, UnsupportedData
 from core.values.redis_interface import Client
 from core.values.server_setup import Setup, SetupRequest, SetupView
 from core.values.standby import Link
@@ -34,6 +35,7 @@ from core.values.valkey_interface import ValkeyClient
 from decisions import password_rotation, plan
 from errors import ErrorKind
 from loop import status
+from loop.status_rules import parts_of
 from tests.unit.support import standby_states
 from tests.unit.support.exposure import ASKED, exposed, reported
 from tests.unit.support.juju import Juju
@@ -369,8 +371,15 @@ UNIT["blocked"] = [
 ]
 UNIT["waiting"] = [
     (
-        f"Refresh, 1 of 2 pods: Redis or Sentinel has not started on {APP}/1. "
-        f"Rollback: see juju run {APP}/0 status. To roll back: juju refresh {APP} --path OLD_FILE",
+        "Waiting for Redis... It hangs: unless a long command is running, delete the pod "
+        "redis-k8s-0",
+        replace(
+            with_redis(all_sentinels(at_rest(), primary_down_ms=1), h0=None),
+            redis_timeouts=frozenset({H0}),
+        ),
+    ),
+    (
+        f"Not refreshed yet. To roll back: juju refresh {APP} --path OLD_FILE (+1 more)",
         refreshing(
             all_sentinels(at_rest(2), has_majority=False), Refresh(Phase.STARTING, H1, (H1,), 2)
         ),
@@ -422,7 +431,7 @@ UNIT["waiting"] = [
     ),
     (
         "Waiting for majority: 3 of 7 Sentinels answer, 4 are needed; "
-        "no answer from redis-k8s/3, redis-k8s/4, redis-k8s/9, redis-k8s/10",
+        "no answer from units 3, 4, 9, 10",
         own_sentinel(
             has_majority=False, others=frozenset({H0, H2, H3, H4, f"{APP}-9", f"{APP}-10"})
         ),
@@ -470,7 +479,7 @@ UNIT["waiting"] = [
         with_redis(REPLICA, h1=replica(H0, link_up=False)),
     ),
     (
-        "Cannot take over as primary: Redis failed to rewrite its append-only file; "
+        "Cannot take over: Redis failed to rewrite its append-only file; "
         "see kubectl logs redis-k8s-1 -c redis",
         with_redis(
             REPLICA, h1=replica(H0, priority=0, is_rewriting_aof=True, rewrite_failed=True)
@@ -622,8 +631,8 @@ APPLICATION["blocked"] = [
     (messages.NO_EVIDENCE.format(leader=f"{APP}/leader"), waits_for_evidence()),
     (messages.CANNOT_START.format(unit=f"{APP}/2", reason="why", app=APP), BROKEN),
     (
-        f"Refresh failed, {APP}/2 cannot start. Rollback: see juju run {APP}/0 status. why. "
-        f"To roll back: juju refresh {APP} --path OLD_FILE --resource redis-image=redis:7",
+        f"Refresh failed, {APP}/2 cannot start; Rollback: see juju run {APP}/0 status; why "
+        "(+1 more)",
         refreshing(BROKEN, Refresh(Phase.STARTING, H2, (H2,), 3, "redis:7")),
     ),
     (messages.HOLDS_WRITES.format(leader=f"{APP}/leader"), standby_states.held()),
@@ -658,27 +667,19 @@ APPLICATION["blocked"] = [
         ),
     ),
     (
-        messages.REFRESH_PAUSED.format(
-            change="Refresh",
-            done=1,
-            all=3,
-            unit=f"{APP}/2",
-            remarks=f"Rollback: see juju run {APP}/0 status. "
-            f"To roll back: juju refresh {APP} --path OLD_FILE",
-        ),
+        f"Refresh paused, 1 of 3 pods: juju run {APP}/2 resume-refresh; "
+        f"Rollback: see juju run {APP}/0 status (+1 more)",
         refreshing(at_rest(), Refresh(Phase.PAUSED, H1, (H2,), 3)),
     ),
     (
-        messages.REFRESH_PAUSED.format(
-            change="Refresh", done=2, all=3, unit=f"{APP}/2", remarks=messages.NO_ROLLBACK
-        ),
+        f"Refresh paused, 2 of 3 pods: juju run {APP}/2 resume-refresh; {messages.NO_ROLLBACK}",
         refreshing(
             replace(at_rest(), formats={H0: 12, H1: 11, H2: 12}),
             Refresh(Phase.PAUSED, H1, (H0, H2), 3),
         ),
     ),
     (
-        "forum uses an old redis library without passwords: refresh its charm, or add it to "
+        "forum uses an old redis library: refresh its charm, or add it to "
         "applications-without-password",
         OLD_CLIENT,
     ),
@@ -704,6 +705,14 @@ APPLICATION["blocked"] = [
     ),
 ]
 APPLICATION["waiting"] = [
+    (
+        "No address for shop until Kubernetes updates the Service: i/o timeout",
+        replace(
+            at_rest(),
+            service=ServiceView(error="i/o timeout"),
+            clients=ClientsView(related=(Client(id=1, app="shop"),)),
+        ),
+    ),
     (messages.NO_REDIS, NEW_POD),
     (
         messages.YIELDING.format(unit=f"{APP}/2", primary=f"{APP}/0"),
@@ -785,7 +794,7 @@ APPLICATION["waiting"] = [
     ),
     (
         "Waiting for majority: 1 of 3 Sentinels answer, 2 are needed; "
-        "no answer from redis-k8s/1 (max number of clients reached), redis-k8s/2",
+        "no answer from unit 1 (max number of clients reached), unit 2",
         replace(
             with_sentinels(at_rest(), h1=None, h2=None),
             replies={("sentinel", H1): FULL},
@@ -931,7 +940,8 @@ def test_every_status_rule_is_displayed_in_some_test_case(
         if rule in of_all and rules is not status.UNIT_RULES:
             continue
         assert any(
-            rule.text(state) and shown(list(rules.statuses(state))).message == rule.text(state)
+            (parts := parts_of(rule.text, state))
+            and shown(list(rules.statuses(state))).message == compose(parts, APP)
             for state in cases
         ), rule
 
@@ -1128,7 +1138,9 @@ def test_refused_size_hides_no_fault():
     for state in (waits_for_evidence(), fenced):
         assert refused(state) == app_status(state)
     full = replace(fenced, shortages={H1: "volume"})
-    assert refused(full).message == f"{refused(at_rest()).message}; {app_status(full).message}"
+    assert refused(full).message == (
+        f"Primary rejects writes, the volume of unit 1 is full; {refused(at_rest()).message}"
+    )
 
 
 def test_former_primary_is_active_while_its_clients_move():

@@ -40,6 +40,7 @@ from core.steps import (
     WriteSentinelConf,
 )
 from core.triggers import Departure, Routine, Stop, Trigger
+from core.values.new_units import NewUnits
 from core.values.nodes import RedisView, SentinelView
 from core.values.pod import ContainerView, VolumeView
 from core.values.server_setup import NEW, SetupView
@@ -285,6 +286,7 @@ class ClusterSimulation(Application):
             recorded_primary=juju.app_data.get(c.PRIMARY_KEY),
             record_committed=c.PRIMARY_KEY in committed.app_data,
             recorded_units=tuple(juju.app_data.get(c.UNITS_KEY, "").split()),
+            new_units=NewUnits.decode(juju.app_data.get(c.NEW_UNITS_KEY, "")),
             initialised=juju.app_data.get(c.INITIALISED_KEY) == "true",
             setup=SetupView(is_marked_new=juju.app_data.get(c.SETUP_KEY) == NEW),
             # The charm reads the secret only once per hook.
