@@ -88,7 +88,8 @@ def test_risk_precedes_every_status_and_leaves_room_for_its_cause():
     for name, text in shown.items():
         risk, _, rest = text.partition("; ")
         assert short(risk) in map(short, RISKS)
-        assert short(rest)[:20] == short(TEXTS[name])[:20]
+        cause = short(TEXTS[name]).partition(": ")[0]
+        assert short(rest).startswith(cause), text
 
 
 @pytest.mark.parametrize("count", [2, 3, 6])
