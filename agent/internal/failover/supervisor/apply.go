@@ -130,7 +130,7 @@ func send(ctx context.Context, c *config.Cluster, to node.Redis, seen *topology.
 	case control.RewriteAOF:
 		return to.Do(ctx, node.Command{"BGREWRITEAOF"})
 	case control.DisableSocketLoad:
-		return to.Set(ctx, config.SocketLoadSetting, "disabled")
+		return disableSocketLoad(ctx, to)
 	case control.EnableCompression:
 		return to.Set(ctx, config.CompressionSetting, "yes")
 	case control.DisableCompression:
