@@ -31,7 +31,7 @@ logger = logging.getLogger(__name__)
 UNFINISHED = ".unfinished"
 """The suffix of the in-progress marker."""
 DUMP_TRIES = 3
-"""The pod agent ends two forks that run out of memory, and slows writes for the third."""
+"""Redis aborts a dump if its fork runs out of memory, or if it changes its role."""
 
 
 def create(job: Job) -> None:
@@ -75,7 +75,7 @@ def _upload(
     job: Job, name: str, expected_bytes: int, tries: int = DUMP_TRIES
 ) -> tuple[Manifest, Transfer]:
     try:
-        with job.agent.dump(job.request.keys) as dump:
+        with job.agent.dump(job.request.keys, is_retry=tries < DUMP_TRIES) as dump:
             transfer = Transfer(dump.receive(), lambda _, rate: show_progress(job, rate))
             # The upload completes only after the pod agent has verified the whole file.
             job.store.write(name, transfer, expected_bytes)

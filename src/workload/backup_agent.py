@@ -130,9 +130,13 @@ class BackupAgent:
 
     # Streaming commands. ``keys`` contains the encryption keys from the ``backup-key`` secret.
 
-    def dump(self, keys: str) -> contextlib.AbstractContextManager[Exchange]:
-        """Start ``pod-agent dump``, which streams a snapshot and then returns its metadata."""
-        return self._exchange("dump", keys)
+    def dump(self, keys: str, is_retry: bool) -> contextlib.AbstractContextManager[Exchange]:
+        """Start ``pod-agent dump``, which streams a snapshot and then returns its metadata.
+
+        A retry goes through a file on the volume, so that the fork does not wait for the store.
+        """
+        environment = {"BACKUP_KEYS": keys, "BACKUP_RETRY": "yes" if is_retry else ""}
+        return self._commands.exchange("dump", environment)
 
     def check_restorable(self, keys: str, order: RestoreOrder, start: bytes) -> None:
         """Check a backup's first bytes (``start``). Raise JobError if it cannot be restored."""

@@ -131,7 +131,7 @@ def test_error_of_dump_aborted_by_redis_does_not_blame_object_store(node: Node):
     (child,) = Path(f"/proc/{server}/task/{server}/children").read_text().split()
     os.kill(int(child), signal.SIGKILL)
     assert isinstance(exchange_error(process.wait(timeout=TIMEOUT_S), ""), DumpAbortedError)
-    assert "did not send a complete RDB file; see its log" in node.log("dump")
+    assert "was ended, as when memory runs out" in node.log("dump")
 
 
 def test_stalled_store_is_reported_in_error(node: Node):
@@ -147,6 +147,24 @@ def test_stalled_store_is_reported_in_error(node: Node):
     node.host_path(go).write_text("\n")
     process.wait(timeout=TIMEOUT_S)
     assert node.log("run").startswith("the store is too slow: it accepted nothing for ")
+
+
+def test_retry_ends_its_fork_while_the_store_accepts_nothing(node: Node):
+    client, go = node.client(), f"{c.CONFIG_DIR}/resume"
+    for number in range(20):
+        client.set(f"large:{number}", os.urandom(PART_BYTES // 2))
+    os.mkfifo(node.host_path(go))
+    store = f"head -c {PART_BYTES}; echo taken >&2; read go <{go}; cat"
+    script = f"BACKUP_RETRY=yes {c.AGENT} dump | ({store}) >{c.STORAGE_DIR}/{DUMP_FILE}"
+    process = node.spawn("sh", "-c", script, log="retry")
+    wait_until(lambda: "taken" in node.log("retry"), "the upload has begun")
+    wait_until(lambda: not client.info()["rdb_bgsave_in_progress"], "the fork has ended")
+    assert measure(node)["percent"] == pytest.approx(10, abs=5)
+    node.host_path(go).write_text("\n")
+    assert process.wait(timeout=TIMEOUT_S) == 0, node.log("retry")
+    folder = node.host_path(c.STORAGE_DIR)
+    assert f"{client.dbsize()} keys read" in check_rdb(folder / DUMP_FILE)
+    assert not [*folder.glob("temp-backup-*")]
 
 
 def test_concurrent_dump_is_refused(real_cluster: RealCluster):

@@ -85,7 +85,8 @@ class FakeAgent:
     def __init__(self, blocks: Iterable[bytes], reason: str = "", keys: int = 5):
         self._blocks, self._reason, self._keys = blocks, reason, keys
 
-    def dump(self, _: str):
+    def dump(self, _: str, is_retry: bool):
+        self.was_retry = is_retry
         return contextlib.nullcontext(self)
 
     def receive(self) -> Iterator[bytes]:
@@ -154,7 +155,7 @@ def test_backup_that_redis_aborts_is_tried_three_times(store: Store):
     agent = AbortingAgent(DATA[:2])
     with pytest.raises(JobError, match="^aborted$"):
         create(store, agent, NAME, ORIGIN)
-    assert (agent.aborts, store.names()) == (2, [])
+    assert (agent.aborts, agent.was_retry, store.names()) == (2, True, [])
     create(store, agent, NAME, ORIGIN)
     (manifest,) = archive.read_manifests(store, [NAME])
     assert b"".join(store.stream(NAME)) == b"".join(DATA[:2])

@@ -64,19 +64,33 @@ func Dump(ctx context.Context, c *config.Cluster, to io.WriteCloser) (Summary, e
 	}
 	var begin head
 	store := &storeWriter{to: stored}
-	progress := startProgress(ctx, source)
+	before, _ := source.Info(ctx, node.DefaultSections) // The fetch reports an unreachable Redis.
+	progress := startProgress(before.DatasetMemory)
 	defer progress.end()
-	err = replication.Fetch(ctx, c, source, io.MultiWriter(&begin, store, checkerInput, progress), server.ValkeyVersion())
+	fetch := func(to io.Writer) error { return replication.Fetch(ctx, c, source, to, server.ValkeyVersion()) }
+	all, hint := io.MultiWriter(&begin, store, checkerInput, progress), ""
+	if os.Getenv("BACKUP_RETRY") == "" {
+		err = fetch(all)
+	} else if room := newDumpRoom(c, before); room.check(room.fileBytes) == nil {
+		err = throughFile(ctx, room, fetch, all, progress.startUpload)
+	} else {
+		err, hint = fetch(all), "; the volume has no room to hold the backup for a slow store"
+	}
 	files.CloseQuietly(checkerInput)
 	checkErr := checker.Wait()
 	switch {
 	case store.err != nil:
 		return Summary{}, fmt.Errorf("the upload of the backup stopped early: %w", store.err)
+	case errors.Is(err, errNoFile):
+		return Summary{}, err
 	case checkErr != nil && (err == nil || errors.Is(err, syscall.EPIPE)):
 		return Summary{}, fmt.Errorf("the RDB file is corrupt: %s", rdb.CheckerCause(output.String(), checkErr))
 	case err != nil && store.longestWait >= storeStall:
 		return Summary{}, fmt.Errorf("the store is too slow: it accepted nothing for %.0f s, and the sync from %s was aborted: %w",
 			store.longestWait.Seconds(), config.PodOf(source.Host), err)
+	case err != nil && hasLostOnlyFork(ctx, source, before, err):
+		return Summary{}, errlog.AbortedError("the fork of Redis on %s was ended, as when memory runs out: raise memory, or write less%s",
+			config.PodOf(source.Host), hint)
 	case err != nil:
 		return Summary{}, errlog.AbortedError("Redis on %s did not send a complete RDB file; see its log: %w", config.PodOf(source.Host), err)
 	}
@@ -88,6 +102,13 @@ func Dump(ctx context.Context, c *config.Cluster, to io.WriteCloser) (Summary, e
 	found.Format, found.Server = origin.Format, origin.Server
 	found.Position = rdb.ParsePosition(begin)
 	return found, nil
+}
+
+// hasLostOnlyFork reports whether a Redis has broken off a dump, although it goes on as before.
+func hasLostOnlyFork(ctx context.Context, source node.Redis, before topology.Info, cause error) bool {
+	now, err := source.Info(ctx, node.DefaultSections)
+	return errors.Is(cause, io.ErrUnexpectedEOF) && err == nil &&
+		now.RunID == before.RunID && now.PrimaryHost == before.PrimaryHost && now.SyncState() == topology.HasData
 }
 
 // An upload that blocks for this long counts as stalled. If Redis then aborts the dump, the error message names the object store

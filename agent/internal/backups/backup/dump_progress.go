@@ -18,6 +18,9 @@ import (
 // progressFile holds the estimated progress of this pod's running dump, in percent: bytes received over dataset size in memory.
 const progressFile = config.LiveDir + "dump-progress"
 
+// uploadFile holds the exact progress instead, while a complete file is uploaded from the volume.
+const uploadFile = config.LiveDir + "upload-progress"
+
 // Measurement is the result of Measure.
 type Measurement struct {
 	Bytes   int `json:"bytes"`
@@ -30,7 +33,10 @@ func Measure(ctx context.Context, c *config.Cluster) Measurement {
 	// Default to 100%. If no server is still dumping, the whole RDB file has been sent, although the upload may still be running.
 	found := Measurement{Percent: 100}
 	// Read the progress file before querying Redis, because a dump that finishes during the query removes the file.
-	byBytes := percentByBytes()
+	byBytes := readPercent(progressFile)
+	if files.Exists(uploadFile) {
+		found.Percent = readPercent(uploadFile)
+	}
 	for _, info := range queryInfos(ctx, c, c.Peers, node.DefaultSections) {
 		found.Bytes = max(found.Bytes, info.UsedMemory)
 		if info.IsBeingDumped() {
@@ -49,9 +55,9 @@ func percentByKeys(info topology.Info) int {
 	return info.ForkPercent
 }
 
-// percentByBytes returns the progress in progressFile, or 0 if the dump runs in another pod.
-func percentByBytes() int {
-	text, err := os.ReadFile(progressFile)
+// readPercent returns the progress in a file, or 0 if the dump runs in another pod.
+func readPercent(path string) int {
+	text, err := os.ReadFile(path)
 	if err != nil {
 		return 0
 	}
@@ -59,14 +65,22 @@ func percentByBytes() int {
 	return percent
 }
 
-// progress counts the bytes of a dump, and keeps progressFile up to date.
-type progress struct{ bytes, expectedBytes, percent int }
+// progress counts the bytes of a dump, and keeps a file of its progress up to date.
+type progress struct {
+	path                          string
+	bytes, expectedBytes, percent int
+}
 
-func startProgress(ctx context.Context, source node.Redis) *progress {
-	memory, _ := source.Info(ctx, node.Memory) // Progress is best effort.
-	p := &progress{expectedBytes: memory.DatasetMemory}
+func startProgress(expectedBytes int) *progress {
+	p := &progress{path: progressFile, expectedBytes: expectedBytes}
+	p.end()
 	p.record(0)
 	return p
+}
+
+func (p *progress) startUpload(fileBytes int) {
+	*p = progress{path: uploadFile, expectedBytes: fileBytes}
+	p.record(0)
 }
 
 func (p *progress) Write(block []byte) (int, error) {
@@ -82,10 +96,10 @@ func (p *progress) Write(block []byte) (int, error) {
 func (p *progress) record(percent int) {
 	p.percent = percent
 	// Progress is best effort.
-	_ = files.WriteAtomic(progressFile, strconv.Itoa(percent))
+	_ = files.WriteAtomic(p.path, strconv.Itoa(percent))
 }
 
 func (p *progress) end() {
-	// Ignore errors, because the next dump overwrites a leftover file.
-	_ = os.Remove(progressFile)
+	// Ignore errors, because a file may not exist, and the next dump tries again.
+	_, _ = os.Remove(progressFile), os.Remove(uploadFile)
 }

@@ -104,7 +104,7 @@ func save(content io.Reader, path string) (int64, error) {
 		return 0, fmt.Errorf("it cannot be written to the volume: %w", err)
 	}
 	defer files.CloseQuietly(file)
-	written, err := io.Copy(file, content)
+	written, err := io.Copy(&files.SyncingWriter{File: file}, content)
 	if err == nil {
 		err = file.Sync()
 	}

@@ -140,6 +140,23 @@ func Sync(path string) error {
 	return nil
 }
 
+// SyncingWriter syncs a file every few megabytes. Dirty pages count against a container's memory limit, and the kernel may kill the
+// container before it has written them back.
+type SyncingWriter struct {
+	File  *os.File
+	dirty int
+}
+
+const maxDirtyBytes = 4 << 20
+
+func (w *SyncingWriter) Write(block []byte) (int, error) {
+	written, err := w.File.Write(block)
+	if w.dirty += written; err == nil && w.dirty >= maxDirtyBytes {
+		w.dirty, err = 0, w.File.Sync()
+	}
+	return written, err
+}
+
 // CloseQuietly closes a file or connection and ignores the error. There must be no pending writes.
 func CloseQuietly(closer io.Closer) {
 	_ = closer.Close() // With no pending writes, the error cannot affect the result.

@@ -62,6 +62,9 @@ func (b *Buffer) spill() (err error) {
 	if _, err := b.file.WriteAt(b.memory, b.end); err != nil {
 		return err
 	}
+	if err := b.file.Sync(); err != nil { // Dirty pages count against the memory limit.
+		return err
+	}
 	b.end, b.memory = b.end+int64(len(b.memory)), b.memory[:0]
 	return nil
 }
