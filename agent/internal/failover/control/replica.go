@@ -13,6 +13,8 @@ const (
 	reconnectGrace = 2 * time.Second
 	// A healthy replica queries its primary once in this many check intervals.
 	primaryCheckIntervals = 5
+	// A replica that lacks more of the stream is not eligible. Redis would drop it by default, but the agent allows a larger buffer.
+	maxLagBytes = 256 << 20
 )
 
 type replicaMemory struct {
@@ -76,7 +78,7 @@ func (t *tick) reasonToStayIneligible() string {
 	case primary.Guard < min(len(online), t.Cluster.MinReplicas):
 		// It could be promoted across a partition while the old primary still accepts writes.
 		return "the write guard of the primary does not count it yet"
-	case !t.hasCaughtUp(primary.Stream):
+	case !t.hasCaughtUp(primary.Stream) || t.isFarBehind():
 		return "it is still catching up with the primary"
 	}
 	return ""
@@ -90,6 +92,15 @@ func (t *tick) hasCaughtUp(primary topology.Stream) bool {
 		*end = topology.Position{ReplID: primary.ReplID, Offset: primary.Offset}
 	}
 	return HasCaughtUp(&t.Redis.Info, end.Offset, t.Memory.StandbyEpoch)
+}
+
+// isFarBehind goes by a reply of the primary that another rule has asked for; resumePrimary does so regularly.
+func (t *tick) isFarBehind() bool {
+	if !t.isCurrent(t.Primary) {
+		return false
+	}
+	own, primary := t.Redis.Stream, t.Primary.RedisAt(t.Redis.PrimaryHost).Stream
+	return own.ReplID == primary.ReplID && primary.Offset-own.Offset > maxLagBytes
 }
 
 // HasCaughtUp reports whether a replica in sync gets the stream of its primary, and has reached an offset in it.
@@ -125,6 +136,8 @@ func (t *tick) reasonToWithdraw() string {
 	case t.missesPings() && t.isLeftBehind():
 		// Sentinel would promote it with stale data if the primary and the other replica failed.
 		return "it gets no data, and another replica does"
+	case r.Link == topology.LinkUp && t.isFarBehind():
+		return "it is far behind the primary"
 	case r.Link == topology.LinkUp:
 		return ""
 	}
