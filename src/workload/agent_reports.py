@@ -188,6 +188,7 @@ def _memory(report: _Report) -> MemoryReport:
     delay = report.text("delay", "|".join(("", *(each.value for each in SyncDelay))))
     return MemoryReport(
         is_lowered=report.value("isLowered", bool),
+        is_fragmented=report.optional("isFragmented", False),
         is_manual=report.value("isManual", bool),
         delay=SyncDelay(delay) if delay else None,
     )

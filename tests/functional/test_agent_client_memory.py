@@ -76,6 +76,24 @@ def test_slow_clients_are_evicted_and_writes_continue(node: Node, request_text: 
         assert sentinel_connections(client) == before
 
 
+@pytest.mark.extended
+def test_idle_connections_give_a_stalled_reader_no_room(node: Node):
+    login = f"AUTH {CREDENTIALS['default']}\r\n".encode()
+    with node.client() as client, contextlib.ExitStack() as stack:
+        client.set("value", "x" * (MIB - 100))
+        for _ in range(900):
+            link = stack.enter_context(socket.create_connection((node.host, c.REDIS_PORT)))
+            link.sendall(login)
+            assert link.recv(100) == b"+OK\r\n"
+        wait_until(lambda: client.info()["mem_clients_normal"] < 4 * MIB, "the buffers shrink")
+        link.sendall(b"GET value\r\n" * (MAXMEMORY // MIB))
+        wait_until(
+            lambda: "Evicting client" in (log := node.log("redis")) or "buffer limits" in log,
+            "Redis logs a closed client",
+        )
+        assert client.set("key", 1)
+
+
 def test_transaction_with_huge_reply_is_ended(node: Node):
     with node.client() as client:
         client.set("value", "x" * MIB)

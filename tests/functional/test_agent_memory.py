@@ -23,6 +23,8 @@ from msgspec.structs import replace
 import constants as c
 from core.values.pod import MemoryReport, SyncDelay
 from core.values.server_setup import Setting, Setup, SetupView
+from lab.client import cache
+from lab.images import image
 from lab.memory import MemoryLimit, remove_cgroups
 from tests.functional.helpers import chroot
 from tests.functional.helpers.pod_agent import ClusterFactory, start_single, wait_for_log
@@ -119,6 +121,37 @@ def fill(client: redis.Redis, prefix: str, keys: int, value_bytes: int) -> None:
         client.eval(script, 0, first, min(first + step, keys), "x" * value_bytes)
 
 
+def fragment(client: redis.Redis) -> int:
+    """Write small keys, and delete three of four; return how many were written."""
+    keys = 130_000
+    fill(client, "small:", keys, 1000)
+    # The keys that remain keep every page in use. A slab of this size class is one page.
+    client.eval(EACH.format("n % 4 == 0 and 'EXISTS' or 'DEL', 'small:' .. n"), 0, 0, keys)
+    return keys
+
+
+@contextlib.contextmanager
+def updating_without_waiting(node: Node) -> Iterator[None]:
+    """Send 10,000 updates a second in a thread, whether Redis replies or not."""
+    stopped = threading.Event()
+
+    def run(link: socket.socket) -> None:
+        first = 0
+        while not stopped.wait(0.01):
+            link.sendall(f'EVAL "{UPDATE}" 0 {first} {first + 100}\r\n'.encode())
+            first = (first + 100) % RECORDS
+
+    with socket.create_connection((node.host, c.REDIS_PORT)) as link:
+        link.sendall(f"AUTH {CREDENTIALS['default']}\r\nCLIENT REPLY OFF\r\n".encode())
+        thread = threading.Thread(target=run, args=(link,))
+        thread.start()
+        try:
+            yield
+        finally:
+            stopped.set()
+            thread.join()
+
+
 @contextlib.contextmanager
 def updating_all_records(node: Node) -> Iterator[None]:
     """Update the records over and over in a thread, and fail if any write does."""
@@ -167,10 +200,8 @@ def test_fragmented_redis_evicts_more_or_refuses_writes(
     make_cluster: ClusterFactory, limit: Limiter, policy: str
 ):
     node, _ = start(make_cluster, limit, policy)
-    client, keys, pid = node.client(), 130_000, node.pid("redis")
-    fill(client, "small:", keys, 1000)
-    # The keys that remain keep every page in use. A slab of this size class is one page.
-    client.eval(EACH.format("n % 4 == 0 and 'EXISTS' or 'DEL', 'small:' .. n"), 0, 0, keys)
+    client, pid = node.client(), node.pid("redis")
+    keys = fragment(client)
     refused = 0
     for number in range(1500):
         try:
@@ -180,12 +211,39 @@ def test_fragmented_redis_evicts_more_or_refuses_writes(
         time.sleep(0.004)  # 25 MB a second.
     assert node.pid("redis") == pid
     assert report(node).is_lowered and "maxmemory is lowered" in node.log("redis")
+    assert report(node).is_fragmented
+    assert node.log("redis").count("Active defragmentation cannot be enabled") == 1
     assert client.exists(*(f"small:{n}" for n in range(0, keys, 4))) == keys // 4
     evicted = client.info("stats")["evicted_keys"]
     assert (refused > 0, evicted > 0) == (policy == "noeviction", policy != "noeviction")
 
     client.flushall()
     wait_until(lambda: maxmemory(node) == LIMIT_MB * MIB * 60 // 100, "maxmemory is restored")
+
+
+@pytest.mark.long
+def test_build_that_can_defragment_accepts_writes_again(
+    make_cluster: ClusterFactory, limit: Limiter
+):
+    cluster = make_cluster(1)
+    (node,) = cluster.nodes.values()
+    node.config = replace(node.config, persistence="none")
+    cgroup = limit(node)
+    enforce(start_single(cluster, str(image("redis-7.2", cache()).root)), cgroup)
+    client, pid = node.client(), node.pid("redis")
+    fragment(client)
+
+    def is_written(number: int) -> bool:
+        with contextlib.suppress(redis.OutOfMemoryError):
+            return bool(client.set(f"large:{number}", "x" * 100_000))
+        return False
+
+    for number in range(950):
+        wait_until(lambda number=number: is_written(number), "the write is accepted", 60)
+        time.sleep(0.004)
+    wait_until(lambda: client.info("stats")["active_defrag_hits"], "Redis defragments")
+    wait_until(lambda: client.config_get("activedefrag") == {"activedefrag": "no"}, "it ends", 60)
+    assert (node.pid("redis"), report(node)) == (pid, MemoryReport())
 
 
 @pytest.mark.extended
@@ -268,6 +326,55 @@ def test_full_sync_finishes_while_every_record_is_updated(
     log = primary.log("redis")
     assert log.count("the fork is ended") >= 2 and "writes are slowed" in log
     wait_until(lambda: report(primary) == MemoryReport(), "the report is withdrawn")
+
+
+@pytest.mark.long
+def test_pausing_stops_for_a_client_that_does_not_wait(
+    make_cluster: ClusterFactory, limit: Limiter
+):
+    primary, replica = start_pair(make_cluster, limit)
+    client, pid, delay = primary.client(), primary.pid("redis"), "repl-diskless-sync-delay"
+    fill(client, "record:", RECORDS, 2000)
+    client.config_set("rdb-key-save-delay", 500)
+    with updating_without_waiting(primary):
+        replica.start_redis()
+        wait_until(lambda: client.config_get(delay) == {delay: "30"}, "the syncs back off", 120)
+        log = primary.log("redis")
+    assert (log.count("the fork is ended"), log.count("writes are slowed")) == (5, 2)
+    # The status advises to pause the writers.
+    assert report(primary).delay is SyncDelay.FORK
+    client.config_set("rdb-key-save-delay", 0)
+    wait_until(lambda: replica.redis.view().link_up, "the replica is in sync", 120)
+    wait_until(lambda: client.config_get(delay) == {delay: "0"}, "the delay ends")
+    assert primary.pid("redis") == pid
+
+
+@pytest.mark.extended
+def test_backup_that_runs_out_of_memory_slows_no_writes(
+    make_cluster: ClusterFactory, limit: Limiter
+):
+    node, _ = start(make_cluster, limit)
+    client = node.client()
+    fill(client, "record:", RECORDS, 2000)
+    client.config_set("rdb-key-save-delay", 1000)
+    with updating_all_records(node):
+        for _ in range(3):
+            assert node.run("sh", "-c", f"{c.AGENT} dump >/dev/null")
+    assert node.log("run").count("was ended, as when memory runs out") == 3
+    assert "writes are slowed" not in node.log("redis")
+
+
+@pytest.mark.long
+def test_replica_far_behind_is_not_eligible(make_cluster: ClusterFactory):
+    cluster = make_cluster(2).form()
+    primary, replica = (each.client() for each in cluster.nodes.values())
+    primary.config_set("auto-aof-rewrite-percentage", 0, "min-replicas-max-lag", 3600)
+    replica.client_pause(600_000, all=False)
+    for _ in range(280):
+        primary.set("page", "x" * MIB)
+    wait_until(lambda: replica.info()["slave_priority"] == c.NOT_ELIGIBLE, "it withdraws", 60)
+    wait_for_log(cluster.replica_nodes[0], "it is far behind the primary")
+    assert replica.info()["master_link_status"] == "up"
 
 
 @pytest.mark.long

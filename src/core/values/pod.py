@@ -78,6 +78,8 @@ class MemoryReport(Value):
 
     is_lowered: bool = False
     """``maxmemory`` is below the option's value, because the container is nearly full."""
+    is_fragmented: bool = False
+    """Fragmentation is a cause of that."""
     is_manual: bool = False
     """An operator has changed ``maxmemory`` with ``CONFIG SET``."""
     delay: SyncDelay | None = None

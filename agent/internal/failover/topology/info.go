@@ -58,6 +58,7 @@ type Info struct {
 	ReplicationMemory                                    int  // the backlog and the buffer that all replicas share
 	UncountedMemory                                      int  // buffers of replicas and of the AOF that do not count against maxmemory
 	ReusableMemory                                       int  // resident pages that the allocator holds no data in
+	FragmentedMemory                                     int  // gaps in the pages that hold data
 	MayEvict                                             bool // maxmemory-policy is not noeviction
 	IsFreeing                                            bool // deleted or flushed data is being freed in the background
 	Libraries                                            int  // number of function libraries
@@ -188,6 +189,13 @@ func (i Info) WouldEvictForOldData() bool {
 
 // HasFork reports whether Redis has a child process.
 func (i Info) HasFork() bool { return i.Saving || i.AOFRewriting || i.HasModuleFork }
+
+// ForksForUnit reports whether the child process keeps or regains a unit's copy of the data, unlike that of a backup or a standby.
+func (i Info) ForksForUnit(c *config.Cluster) bool {
+	return i.AOFRewriting || i.Saving && slices.ContainsFunc(i.Replicas, func(r Replica) bool {
+		return !r.Online && r.HasValidPort() && c.IsUnit(r.Host)
+	})
+}
 
 // HasCompleteAOF reports whether the AOF is enabled and no rewrite is running or scheduled.
 func (i Info) HasCompleteAOF() bool { return i.AOFEnabled && !i.AOFRewriting && !i.AOFRewriteDue }

@@ -74,6 +74,7 @@ var infoFields = map[string]func(i *Info, v string){
 	"mem_total_replication_buffers": func(i *Info, v string) { i.ReplicationMemory = number(v) },
 	"mem_not_counted_for_evict":     func(i *Info, v string) { i.UncountedMemory = number(v) },
 	"allocator_rss_bytes":           func(i *Info, v string) { i.ReusableMemory = number(v) },
+	"allocator_frag_bytes":          func(i *Info, v string) { i.FragmentedMemory = number(v) },
 	"maxmemory_policy":              func(i *Info, v string) { i.MayEvict = v != "noeviction" },
 	"lazyfree_pending_objects":      func(i *Info, v string) { i.IsFreeing = number(v) > 0 },
 

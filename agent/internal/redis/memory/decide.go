@@ -14,13 +14,13 @@ import (
 const (
 	mib = 1 << 20
 
-	// After this many forks in a row have run out of memory, writes are slowed during the next.
-	triesBeforeSlowing = 2
+	// After so many failed forks for a unit, writes are slowed. If that does not help, it stops, and full syncs back off instead.
+	triesBeforeSlowing, triesBeforeBackoff = 2, 4
 	// lookahead is how long it may take to notice growth, and to end the fork or the load that causes it.
 	lookahead = 100 * time.Millisecond
 	// longestStep is by how much maxmemory falls at most at a time, because clients wait for the eviction.
 	longestStep = 16 * mib
-	// delayShown is how long the cause of a failed fork or sync is reported. It spans the next try.
+	// delayShown is how long the cause of a failed fork or sync is reported, and counts. It spans the next try.
 	delayShown = 5 * time.Minute
 )
 
@@ -30,12 +30,12 @@ type Observation struct {
 	NodeAvailable int // free memory of the Kubernetes node; only measured if the container has no limit
 	FileBytes     int // size of the data files when Redis started
 
-	Option    config.MaxMemory
-	IsManual  bool           // an operator has changed maxmemory with CONFIG SET
-	IsStandby bool           // the writes come from another application, and cannot be slowed
-	Redis     *topology.Info // nil while Redis does not reply
+	Option   config.MaxMemory
+	IsManual bool           // an operator has changed maxmemory with CONFIG SET
+	Redis    *topology.Info // nil while Redis does not reply
 
 	Fork               int  // process ID of the child of Redis; 0 if there is none
+	IsForUnit          bool // that child rewrites the AOF or syncs a unit, and the writes come from this application's clients
 	HasReplicaOverflow bool // since the last decision, Redis has disconnected a replica at its output buffer limit
 }
 
@@ -62,23 +62,22 @@ type State struct {
 	Delay      Delay
 	HasHadData bool // Redis has been a primary with its data loaded, or a replica in sync
 
-	checkedAt, delayedAt time.Time
-	used                 int  // at the last decision
-	isLoaded             bool // Redis was not loading at its last reply
-	loadFits             bool // at that reply, the progress of the load showed that the rest will fit
-	overhead             int  // memory in use beyond used_memory, last measured without a fork
-	loweredAtUse         int  // memory use when maxmemory was last lowered
-	clients, replicas    bound
-	fork                 fork
-	failedForks          int // in a row
+	checkedAt, delayedAt     time.Time
+	used                     int  // at the last decision
+	isLoaded                 bool // Redis was not loading at its last reply
+	loadFits                 bool // at that reply, the progress of the load showed that the rest will fit
+	overhead                 int  // memory in use beyond used_memory and sockets, last measured without a fork
+	loweredAtUse             int  // memory use when maxmemory was last lowered
+	clients, reply, replicas bound
+	fork                     fork
+	failedForks              int // in a row, and for a unit
 }
 
 type fork struct {
-	pid       int
-	baseUse   int // memory use before it started
-	hasFailed bool
-	isEnded   bool
-	isSlowed  bool
+	pid                          int
+	baseUse                      int // memory use before it started
+	isForUnit                    bool
+	hasFailed, isEnded, isSlowed bool
 }
 
 // Decision is what the Watcher has to do.
@@ -98,7 +97,9 @@ func Decide(o *Observation, s State, now time.Time) Decision {
 	d := Decision{State: s}
 	if r := o.Redis; r != nil {
 		d.isLoaded, d.HasHadData = !r.Loading, d.HasHadData || r.SyncState() == topology.HasData
-		d.loadFits = o.Used*100 < o.Limit*r.LoadedPercent
+		// The percentage of a load from the socket ends far below 100. A full sync needs no more memory than its source uses.
+		rest := r.LoadingMemory - r.UsedMemory
+		d.loadFits = o.Used*100 < o.Limit*r.LoadedPercent || r.Syncing && rest > 0 && o.Used+rest < o.Limit
 	}
 	// A fork that replaces a failed one has copied nothing yet. Redis may leave no other moment without a fork.
 	isUnshared := o.Fork == 0 || d.fork.hasFailed && o.Fork != d.fork.pid
@@ -109,7 +110,7 @@ func Decide(o *Observation, s State, now time.Time) Decision {
 	}
 	if o.Redis != nil {
 		if isUnshared {
-			d.overhead = max(0, o.Used-o.Redis.UsedMemory-o.Redis.ReusableMemory)
+			d.overhead = max(0, o.Used-o.Sockets-o.Redis.UsedMemory-o.Redis.ReusableMemory)
 		}
 		d.limitData(o, isUnshared)
 		d.Settings = d.settings(o, now)
@@ -138,17 +139,18 @@ func (d *Decision) followFork(o *Observation, now time.Time) {
 		}
 		d.fork = fork{pid: o.Fork, baseUse: baseUse}
 	}
+	d.fork.isForUnit = o.Fork != 0 && (d.fork.isForUnit || o.IsForUnit) // A replica that is dropped is no longer listed.
 	if o.Fork == 0 && now.Sub(d.delayedAt) > delayShown {
-		d.Delay = ""
+		d.Delay, d.failedForks = "", 0
 	}
 }
 
 // fail records that a replica or the current fork has to start over.
 func (d *Decision) fail(cause Delay, intervention Intervention, now time.Time) {
-	if d.fork.pid != 0 && !d.fork.hasFailed {
-		d.fork.hasFailed = true
+	if d.fork.isForUnit && !d.fork.hasFailed {
 		d.failedForks++
 	}
+	d.fork.hasFailed = d.fork.pid != 0
 	d.Delay, d.delayedAt = cause, now
 	d.Interventions = append(d.Interventions, intervention)
 }
@@ -168,30 +170,33 @@ func (d *Decision) limitLoad(o *Observation, now time.Time) {
 	}
 }
 
-// limitFork ends a fork whose copy-on-write is about to reach the limit, and slows writes if that keeps happening.
+// limitFork ends a fork whose copy-on-write is about to reach the limit, and slows writes if a unit needs that fork.
 func (d *Decision) limitFork(o *Observation, now time.Time) {
 	if o.Fork == 0 {
 		return
 	}
 	copied := o.Used - d.fork.baseUse
 	// A fork that copies next to nothing is harmless, however full the container is.
-	if d.EndsFork = d.forecast(o, now) >= o.critical() && copied > o.margin()/4; d.EndsFork {
+	if d.EndsFork = d.forecast(o, now)+o.Uncertain >= o.critical() && copied > o.margin()/4; d.EndsFork {
 		if !d.fork.isEnded {
 			d.fork.isEnded = true
 			d.fail(ForkDelay, ForkEnded, now)
 		}
 		return
 	}
-	if d.failedForks < triesBeforeSlowing || d.fork.hasFailed || o.Redis == nil || o.IsStandby {
+	if !d.maySlow() || d.fork.hasFailed || o.Redis == nil {
 		return
 	}
 	// Writes run freely while the fork is ahead of them. Slowed writes still copy pages, and get the last 40% of the room.
-	allowed := (o.critical() - d.fork.baseUse) * (10 + o.Redis.ForkPercent/2) / 100
+	allowed := (o.critical() - o.Uncertain - d.fork.baseUse) * (10 + o.Redis.ForkPercent/2) / 100
 	if d.PausesWrites = copied > allowed; d.PausesWrites && !d.fork.isSlowed {
 		d.fork.isSlowed = true
-		d.Delay, d.delayedAt = cmp.Or(d.Delay, ForkDelay), now
 		d.Interventions = append(d.Interventions, WritesSlowed)
 	}
+}
+
+func (s *State) maySlow() bool {
+	return s.fork.isForUnit && triesBeforeSlowing <= s.failedForks && s.failedForks < triesBeforeBackoff
 }
 
 // limitData lowers the maxmemory of a primary whose container is nearly full, and raises it again as room returns.
@@ -241,12 +246,12 @@ func (d *Decision) limitData(o *Observation, isUnshared bool) {
 func (d *Decision) pause(o *Observation) time.Duration {
 	const shortest, near, usual, longest = 10 * time.Millisecond, 50 * time.Millisecond, 250 * time.Millisecond, time.Second
 	toFill := func(mibPerSecond int) time.Duration {
-		return time.Duration((o.critical()-o.Used)/mibPerSecond) * time.Second / mib
+		return time.Duration((o.critical()-o.Uncertain-o.Used)/mibPerSecond) * time.Second / mib
 	}
 	switch {
 	case o.Limit == 0:
 		return longest
-	case o.Fork != 0 && d.failedForks >= triesBeforeSlowing:
+	case o.Fork != 0 && d.maySlow():
 		return shortest
 	case o.Fork != 0 || !d.isLoaded || o.Redis != nil && o.Redis.Syncing:
 		return min(max(toFill(2048), shortest), usual)

@@ -126,20 +126,25 @@ func TestPercentageFollowsTheLimit(t *testing.T) {
 	u.expect("backlog", u.Settings.Backlog, 10*mib)
 }
 
+// failFork runs a fork that copies pages until it is ended.
+func (u *unit) failFork(halfway ...Intervention) {
+	u.t.Helper()
+	u.Fork = 0
+	u.use(420)
+	u.Fork = int(u.now.Unix())
+	u.use(420)
+	u.use(590, halfway...)
+	u.expect("pause", u.PausesWrites, len(halfway) > 0)
+	u.use(620, ForkEnded)
+	u.use(621) // It takes a moment to exit.
+	u.use(500)
+}
+
 func TestForkIsEndedTwiceAndThenWritesAreSlowed(t *testing.T) {
 	u := newUnit(t, 384, 420)
-	for pid := 1; pid <= 2; pid++ {
-		u.Fork = pid
-		u.use(420)
-		u.use(590)
-		u.expect("pause", u.PausesWrites, false)
-		u.use(620, ForkEnded)
-		u.use(621) // It takes a moment to exit.
-		u.use(500)
-	}
-	u.Fork, u.now = 0, u.now.Add(delayShown)
-	u.use(420)
-	u.expect("delay", u.Delay, Delay(""))
+	u.IsForUnit = true
+	u.failFork()
+	u.failFork()
 	u.Fork = 3
 	u.use(420)
 	u.use(450, WritesSlowed)
@@ -153,9 +158,91 @@ func TestForkIsEndedTwiceAndThenWritesAreSlowed(t *testing.T) {
 	u.Fork = 0
 	u.use(420)
 	u.expect("delay", u.Delay, Delay(""))
-	u.Fork = 4
+	u.failFork()
+}
+
+func TestSlowingStopsIfItDoesNotHelpAndSyncsBackOff(t *testing.T) {
+	u := newUnit(t, 384, 420)
+	u.IsForUnit = true
+	u.failFork()
+	u.failFork()
+	u.failFork(WritesSlowed)
+	u.expect("sync delay", u.Settings.SyncDelay, 0)
+	u.failFork(WritesSlowed)
+	for _, seconds := range []int{15, 30, 60, 60} {
+		u.expect("sync delay", u.Settings.SyncDelay, seconds)
+		u.failFork()
+	}
+	u.Fork = 1
+	u.use(420)
+	u.Fork = 0
+	u.use(420)
+	u.expect("sync delay", u.Settings.SyncDelay, 0)
+}
+
+func TestFailedForksExpire(t *testing.T) {
+	u := newUnit(t, 384, 420)
+	u.IsForUnit = true
+	u.failFork()
+	u.failFork()
+	u.Fork, u.now = 0, u.now.Add(delayShown)
+	u.use(420)
+	u.expect("delay", u.Delay, Delay(""))
+	u.failFork()
+}
+
+func TestOptionalForkNeitherSlowsWritesNorCounts(t *testing.T) {
+	u := newUnit(t, 384, 420)
+	for _, u.IsForUnit = range []bool{false, false, false, true, true, false} {
+		u.failFork()
+	}
+}
+
+func TestForkIsEndedSoonerByWhatTheKernelMayHide(t *testing.T) {
+	u := newUnit(t, 384, 420)
+	u.Fork = 1
 	u.use(590)
-	u.expect("pause", u.PausesWrites, false)
+	u.use(590)
+	u.Uncertain = 30 * mib
+	u.use(590, ForkEnded)
+}
+
+func TestUncertainMemoryEvictsNothing(t *testing.T) {
+	u := newUnit(t, 384, 590)
+	u.Uncertain = 40 * mib
+	u.use(595)
+	u.use(599)
+	u.expectMaxMemory(384)
+}
+
+func TestSocketsLowerTheBoundsOfClientsBeforeMaxMemory(t *testing.T) {
+	u := newUnit(t, 384, 424)
+	u.Sockets = 100 * mib
+	u.use(524)
+	u.expect("bound", u.Settings.Clients/mib, 60)
+	u.Sockets = 150 * mib
+	u.use(574)
+	u.expect("bounds", [2]int{u.Settings.Reply / mib, u.Settings.Clients / mib}, [2]int{20, 20})
+	u.expectMaxMemory(384)
+}
+
+func TestRedisDefragmentsOnlyNearTheLimit(t *testing.T) {
+	u := newUnit(t, 200, 550)
+	u.expect("activedefrag", u.Settings.values()[defragSetting], "no")
+	u.Redis.Role = topology.RoleReplica
+	u.use(570)
+	u.expect("activedefrag", u.Settings.values()[defragSetting], "yes")
+	u.expect("threshold", u.Settings.Defrag, 20*mib)
+}
+
+func TestLoadFromTheSocketGoesByTheMemoryOfItsSource(t *testing.T) {
+	for sourceMiB, want := range map[int][]Intervention{605: nil, 630: {LoadEnded}, 0: {LoadEnded}} {
+		u := newUnit(t, 600, 620)
+		u.Redis.Role, u.Redis.Syncing, u.Redis.Loading = topology.RoleReplica, true, true
+		u.Redis.LoadedPercent, u.Redis.LoadingMemory = 40, sourceMiB*mib
+		u.now = u.now.Add(10*time.Millisecond - time.Second)
+		u.use(625, want...)
+	}
 }
 
 func TestFastCopyOnWriteIsForeseenWithoutAReply(t *testing.T) {
@@ -213,17 +300,19 @@ func TestLoadThatOnlyJustFitsGoesOn(t *testing.T) {
 
 func TestForkIsReportedAsEndedAfterAReplicaWasDropped(t *testing.T) {
 	u := newUnit(t, 384, 420)
-	u.Fork, u.HasReplicaOverflow = 1, true
+	u.Fork, u.IsForUnit, u.HasReplicaOverflow = 1, true, true
 	u.use(500, ReplicaDropped)
 	u.use(620, ForkEnded)
 	u.expect("failed forks", u.failedForks, 1)
 }
 
-func TestStandbyDoesNotClaimToSlowWrites(t *testing.T) {
-	u := newUnit(t, 384, 420)
-	u.Fork, u.failedForks, u.IsStandby = 1, triesBeforeSlowing, true
-	u.use(500)
-	u.expect("pause", u.PausesWrites, false)
+func TestIdleConnectionsGiveAStalledReaderNoRoom(t *testing.T) {
+	for connections, wantAll := range map[int]int{1: 250, 3000: 250, 10000: 460} {
+		u := newUnit(t, 100, 100)
+		u.Redis.Clients = connections
+		u.use(100)
+		u.expect("bounds", [2]int{u.Settings.Reply / mib, u.Settings.Clients / mib}, [2]int{250, wantAll})
+	}
 }
 
 func TestSyncingReplicaKeepsRoomForTheData(t *testing.T) {
@@ -247,7 +336,7 @@ func TestBoundsComeFromTheHeadroom(t *testing.T) {
 		{"buffers of clients do not lower their bound", 384, 300, 200, 0, 300, 250, 300},
 		{"a full Redis still serves large values", 384, 384, 0, 0, 424, 160, 170},
 		{"fragmentation lowers both", 384, 384, 0, 0, 560, 60, 40},
-		{"healthy connections fit in a full cache", 480, 480, 150, 5000, 520, 250, 80},
+		{"healthy connections fit in a full cache", 480, 480, 150, 5000, 520, 230, 80},
 		{"connections get no more than there is", 480, 480, 0, 9000, 520, 100, 80},
 		{"without maxmemory, free memory decides", 0, 340, 0, 0, 340, 220, 260},
 		{"above the limit, maxmemory does not count", 2000, 340, 0, 0, 340, 220, 260},

@@ -1,6 +1,7 @@
 package memory
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -10,6 +11,7 @@ import (
 )
 
 const maxMemorySetting, backlogSetting, bufferSetting = "maxmemory", "repl-backlog-size", "client-output-buffer-limit"
+const syncDelaySetting, defragSetting, defragFromSetting = "repl-diskless-sync-delay", "activedefrag", "active-defrag-ignore-bytes"
 
 // values returns the settings by their names in Redis, which include the client class if there is one.
 func (s Settings) values() map[string]string {
@@ -18,11 +20,14 @@ func (s Settings) values() map[string]string {
 		config.TenacitySetting:     fmt.Sprint(s.Tenacity),
 		backlogSetting:             fmt.Sprint(s.Backlog),
 		config.ReplicaLimitSetting: fmt.Sprint(s.Replicas, " 0 0"),
+		syncDelaySetting:           fmt.Sprint(s.SyncDelay),
+		defragSetting:              map[bool]string{true: "yes", false: "no"}[s.Defrag > 0],
+		defragFromSetting:          fmt.Sprint(cmp.Or(s.Defrag, 100*mib)), // Redis's default
 	}
 	if s.Clients > 0 {
 		values[config.ClientBoundSetting] = fmt.Sprint(s.Clients)
 		// Redis checks maxmemory-clients only between commands. This limit also ends a single reply, such as that of EXEC.
-		values[config.ReplyLimitSetting] = fmt.Sprint(s.Clients, " 0 0")
+		values[config.ReplyLimitSetting] = fmt.Sprint(s.Reply, " 0 0")
 	}
 	return values
 }

@@ -23,7 +23,7 @@ const (
 var Interventions = map[Intervention]string{
 	MaxMemoryLowered: "memory: the container is nearly full; maxmemory is lowered",
 	ForkEnded:        "memory: copy-on-write is about to fill the container; the fork is ended",
-	WritesSlowed:     "memory: forks keep running out of memory; writes are slowed until this one finishes",
+	WritesSlowed:     "memory: forks keep running out of memory; writes are slowed during this one",
 	ReplicaDropped:   "memory: a replica has exceeded its output buffer, and is disconnected",
 	LoadEnded:        "memory: the data does not fit in the container; Redis is stopped",
 }

@@ -9,8 +9,8 @@ import (
 )
 
 const (
-	// connectionBytes is what the buffers of a healthy, active connection take.
-	connectionBytes = 32 << 10
+	// connectionBytes is the most that the buffers of a healthy, active connection take.
+	connectionBytes = 48 << 10
 	// A bound falls only after this time. After a large write, Redis takes a moment to free the writer's query buffer, and an
 	// immediate cut would evict that client.
 	boundHold = time.Second
@@ -31,6 +31,9 @@ type Settings struct {
 	Backlog   int
 	Replicas  int // how far a replica may lag before it is disconnected; replicas share one buffer
 	Clients   int // the buffers of all clients together; 0 if the container has no limit
+	Reply     int // the replies of one client; likewise
+	Defrag    int // the fragmentation from which Redis defragments; 0 if it does not
+	SyncDelay int // seconds before a full sync
 }
 
 // bound is a size that rises at once, and falls after boundHold.
@@ -61,6 +64,9 @@ func (d *Decision) settings(o *Observation, now time.Time) Settings {
 	if d.Lowered > 0 {
 		s.Tenacity = highTenacity
 	}
+	if tries := d.failedForks - triesBeforeBackoff; tries >= 0 {
+		s.SyncDelay = 15 << min(tries, 2)
+	}
 	// During a full sync, a Redis 8 replica buffers the primary's writes up to its own bound for replicas. The memory that is free
 	// then is needed for the data.
 	most := math.MaxInt
@@ -75,13 +81,17 @@ func (d *Decision) settings(o *Observation, now time.Time) Settings {
 	}
 	step := max(1, o.Limit/boundSteps)
 	rounded := func(bytes int) int { return max(bytes/step, 2) * step } // 0 would turn a bound off.
-	s.Replicas = d.replicas.follow(min(rounded(o.high()-d.overhead-r.UsedMemory+r.ReplicationMemory), most), now)
-	s.Clients = d.clients.follow(rounded(d.clientRoom(o, s.MaxMemory)), now)
+	s.Replicas = d.replicas.follow(min(rounded(o.high()-d.overhead-o.Sockets-r.UsedMemory+r.ReplicationMemory), most), now)
+	one, all := d.clientRoom(o, s.MaxMemory)
+	s.Reply, s.Clients = d.reply.follow(rounded(one), now), d.clients.follow(rounded(all), now)
+	if d.Lowered > 0 || r.UsedMemory+d.overhead > o.high()-2*o.margin() {
+		s.Defrag = o.margin()
+	}
 	return s
 }
 
-// clientRoom returns how many bytes the buffers of all clients may take.
-func (d *Decision) clientRoom(o *Observation, maxMemory int) int {
+// clientRoom returns how many bytes the buffers of one client may take, and those of all clients.
+func (d *Decision) clientRoom(o *Observation, maxMemory int) (one, all int) {
 	r, usable := o.Redis, o.Limit-d.overhead
 	data := max(0, r.UsedMemory-r.ClientMemory)
 	// The last quarter is for replicas, forks and the reply that exceeds the bound.
@@ -91,7 +101,9 @@ func (d *Decision) clientRoom(o *Observation, maxMemory int) int {
 		// them. But a full Redis must still serve large values.
 		room = min(room, max((maxMemory-data)*9/10, (usable-maxMemory)*3/4))
 	}
-	return min(room+r.Clients*connectionBytes, usable-data-o.margin())
+	// A stalled reader fills its socket first. Idle connections may all become active, but no single client gets their share.
+	most := usable - data - o.margin()
+	return min(room, most) - o.Sockets, min(max(room-o.Sockets, r.Clients*connectionBytes), most-o.Sockets)
 }
 
 // backlog returns repl-backlog-size: a sixteenth of the memory limit or, without a limit, of the data files. The backlog counts

@@ -33,17 +33,18 @@ var replicaOverflow = regexp.MustCompile(` flags=\w*S.* for overcoming of output
 
 // Watcher applies the decisions to one Redis process. Nothing that it changes outlasts that process.
 type Watcher struct {
-	cluster   *config.Cluster
-	fileBytes int
-	pid       int
-	state     State
-	pause     time.Duration
-	purges    bool
-	own       map[string]*ownership // by the name of the setting
-	option    config.MaxMemory      // as of the last check
-	isManual  bool
-	published status.Memory
-	failures  errlog.Log
+	cluster     *config.Cluster
+	fileBytes   int
+	pid         int
+	state       State
+	pause       time.Duration
+	purges      bool
+	own         map[string]*ownership // by the name of the setting
+	option      config.MaxMemory      // as of the last check
+	isManual    bool
+	lacksDefrag bool // the server is built without active defragmentation
+	published   status.Memory
+	failures    errlog.Log
 
 	forked      chan struct{}
 	hasOverflow atomic.Bool
@@ -135,7 +136,8 @@ func (w *Watcher) check(ctx context.Context, client *redis.Client) error {
 		batch.Do(ctx, "MEMORY", "PURGE")
 	}
 	text := batch.Info(ctx, "clients", string(node.Memory), string(node.Persistence), string(node.Replication))
-	pairs := batch.Do(ctx, "CONFIG", "GET", maxMemorySetting, backlogSetting, bufferSetting, config.ClientBoundSetting, config.TenacitySetting)
+	pairs := batch.Do(ctx, "CONFIG", "GET", maxMemorySetting, backlogSetting, bufferSetting, config.ClientBoundSetting, config.TenacitySetting,
+		syncDelaySetting, defragSetting, defragFromSetting)
 	var err error
 	w.await(ctx, func() { _, err = batch.Exec(ctx) })
 	if text.Val() == "" || pairs.Val() == nil { // A refused purge, as during a load, is no reason to stop.
@@ -149,13 +151,15 @@ func (w *Watcher) check(ctx context.Context, client *redis.Client) error {
 		defer notify.Charm(notify.Soon) // The hook that changed the option has seen the old value.
 	}
 	w.isManual = !w.own[maxMemorySetting].owns(found[maxMemorySetting], time.Now())
-	d := w.act(ctx, new(topology.ParseInfo(text.Val())))
+	info := new(topology.ParseInfo(text.Val()))
+	d := w.act(ctx, info)
 	for name, value := range d.Settings.values() {
 		if err := w.update(ctx, client, name, found[name], value); err != nil {
 			return err
 		}
 	}
-	w.publish(status.Memory{IsLowered: w.state.Lowered > 0, IsManual: w.isManual, Delay: string(w.state.Delay)})
+	isFragmented := d.Lowered > 0 && info.FragmentedMemory > d.Lowered/4
+	w.publish(status.Memory{IsLowered: d.Lowered > 0, IsFragmented: isFragmented, IsManual: w.isManual, Delay: string(w.state.Delay)})
 	return nil
 }
 
@@ -194,7 +198,7 @@ func (w *Watcher) act(ctx context.Context, info *topology.Info) Decision {
 	if c := w.cluster; d.PausesWrites && !w.isPausing.Swap(true) {
 		go func() {
 			defer w.isPausing.Store(false)
-			w.failures.Record(pauseWrites(ctx, c, info), "memory: writes cannot be slowed")
+			w.failures.Record(node.SlowWrites(ctx, c, info), "memory: writes cannot be slowed")
 		}()
 	}
 	for _, each := range d.Interventions {
@@ -210,7 +214,7 @@ func (w *Watcher) act(ctx context.Context, info *topology.Info) Decision {
 
 func (w *Watcher) observe(info *topology.Info) *Observation {
 	o := &Observation{Memory: image.ReadMemory(), FileBytes: w.fileBytes, Option: w.option, IsManual: w.isManual, Redis: info}
-	o.IsStandby = w.cluster.StandbyEpoch.IsReadOnly()
+	o.IsForUnit = info != nil && info.ForksForUnit(w.cluster) && !w.cluster.StandbyEpoch.IsReadOnly()
 	if o.Limit == 0 {
 		o.NodeAvailable = image.NodeAvailableMemory()
 	} else if known := w.state.fork.pid; known != 0 || info != nil && info.HasFork() || info == nil && o.Used > o.Limit/2 {
@@ -224,7 +228,7 @@ func (w *Watcher) observe(info *topology.Info) *Observation {
 
 // update changes a setting, unless redis-conf or an operator's CONFIG SET has set it.
 func (w *Watcher) update(ctx context.Context, client *redis.Client, name, current, value string) (err error) {
-	if slices.Contains(w.cluster.ClientMemoryOverrides, name) {
+	if slices.Contains(w.cluster.ClientMemoryOverrides, name) || name == defragSetting && w.lacksDefrag {
 		delete(w.own, name)
 		return nil
 	}
@@ -236,6 +240,7 @@ func (w *Watcher) update(ctx context.Context, client *redis.Client, name, curren
 	setting, class, _ := strings.Cut(name, " ")
 	w.await(ctx, func() { err = client.ConfigSet(ctx, setting, strings.TrimSpace(class+" "+value)).Err() })
 	if own.isConfirmed = err == nil; err != nil {
+		w.lacksDefrag = w.lacksDefrag || name == defragSetting && node.IsErrorReply(err) && !node.HasErrorCode(err, "BUSY")
 		return fmt.Errorf("CONFIG SET %s: %w", name, err)
 	}
 	return nil

@@ -2,6 +2,7 @@ package node
 
 import (
 	"context"
+	"fmt"
 	"time"
 
 	"pod-agent/internal/config"
@@ -64,4 +65,24 @@ func (r Redis) RestoreGuard(ctx context.Context, guard int) error {
 // Resume ends CLIENT PAUSE and restores min-replicas-max-lag, so that Redis enforces min-replicas-to-write again.
 func (r Redis) Resume(ctx context.Context) error {
 	return r.Do(ctx, ConfigSet(config.MaxLagSetting, r.cluster.MaxLag), Unpause())
+}
+
+// SlowWrites pauses the primary's writes for a moment, and returns shortly before that pause ends. Repeated calls give each
+// writer one turn for each pause.
+//
+// PFCOUNT counts as a write but changes nothing. It waits behind the clients that the previous pause has blocked, so a pause is
+// never extended, and the PING of a Sentinel is answered in time. Redis keeps the later end of two pauses, and nothing here
+// unpauses, so a handover's pause is safe.
+func SlowWrites(ctx context.Context, c *config.Cluster, local *topology.Info) error {
+	primary := LocalRedis(c)
+	if !local.IsMaster() {
+		if !c.IsUnit(local.PrimaryHost) {
+			return fmt.Errorf("they come from %s, which is not a unit", local.PrimaryHost)
+		}
+		primary = RedisAt(c, local.PrimaryHost)
+	}
+	length := min(c.Pause()/4, 250*time.Millisecond)
+	err := primary.Do(ctx, Command{"PFCOUNT", config.ProbeKey}, Command{"CLIENT", "PAUSE", length.Milliseconds(), "WRITE"})
+	time.Sleep(length * 3 / 4)
+	return err
 }
