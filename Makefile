@@ -262,6 +262,9 @@ bench-large-backup: $(setup_done) ## Backup and restore of 1 GB under writes
 bench-large-data: $(setup_done) ## Routine operations with 1.5 and 15 million keys under writes (IMAGE, ARGS)
 	@$(PYTHON_M) trials.bench.large_data $(IMAGE_FLAG) $(ARGS)
 
+bench-workloads: $(setup_done) ## Ordinary workloads through routine operations, beside a bare Redis (BESIDE, ARGS)
+	@$(PYTHON_M) trials.bench.workloads $(ARGS) $(if $(BESIDE),--charm . $(BESIDE))
+
 bench-archiver: $(setup_done) ## The cost of continuous backup, and the loss with all pods and volumes (ARGS)
 	@$(PYTHON_M) trials.bench.archiver $(ARGS)
 
@@ -270,8 +273,8 @@ bench-archiver: $(setup_done) ## The cost of continuous backup, and the loss wit
 pack: $(tools_done) ## Build the charm (BASE=ubuntu@22.04, OUTPUT=folder, TLS_FILES=no)
 	@$(PYTHON_M) scripts.pack $(if $(BASE),--base $(BASE)) $(if $(OUTPUT),--output "$(OUTPUT)") $(TLS_FILES_FLAG)
 
-release-check: $(setup_done) ## The race detector, and the long tests that protect data; about two hours
-	@$(MAKE) --no-print-directory --jobs 1 BIN=$(BIN) race long GROUP="failover backups upgrades"
+release-check: $(setup_done) ## The race detector, the workload trial, and the long tests that protect data; over two hours
+	@$(MAKE) --no-print-directory --jobs 1 BIN=$(BIN) race bench-workloads long GROUP="failover backups upgrades"
 
 release: $(tools_done) ## Upload the packed charms to Charmhub (CHANNEL, CHARMCRAFT_AUTH)
 	$(PYTHON_M) scripts.release --channel $(or $(CHANNEL),latest/edge) $(wildcard redis-k8s_*.charm)

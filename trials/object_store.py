@@ -10,6 +10,7 @@ import socket
 import sys
 from collections.abc import Iterator
 from contextlib import ExitStack, contextmanager
+from functools import partial
 from pathlib import Path
 from subprocess import DEVNULL
 from typing import Any
@@ -27,6 +28,8 @@ BUCKET = "backups"
 KEYS = {"access-key": "the-charm", "secret-key": "of-the-charm-alone"}
 READ_KEYS = {"access-key": "a-reader", "secret-key": "may-only-read"}
 TLS_PORT = 21834
+_SLOW_PORT = 21835
+_THROTTLE = Path(__file__).with_name("throttle.py")
 _PID_FILE = "store.pid"
 _PORTS = [
     f"{part}.{port}"
@@ -143,14 +146,26 @@ def _reserve_port(stack: ExitStack) -> int:
 
 @contextmanager
 def related(
-    model: Model, app: str, folder: Path, authority: CertificateAuthority | None = None
+    model: Model,
+    app: str,
+    folder: Path,
+    authority: CertificateAuthority | None = None,
+    rate: int = 0,
 ) -> Iterator[None]:
     """Run an S3 server on a model's network and relate ``app`` to it, without waiting for hooks.
 
     Args:
         authority: if set, publish an HTTPS endpoint and this CA.
+        rate: if set, the plain endpoint accepts only this many bytes a second.
     """
-    with running(folder, model.spawn, CLIENTS, authority) as info:
+    with running(folder, model.spawn, CLIENTS, authority) as info, ExitStack() as stack:
+        if rate:
+            ports = str(_SLOW_PORT), info["endpoint"].rpartition(":")[2]
+            command = [sys.executable, str(_THROTTLE), CLIENTS, *ports, str(rate)]
+            info["endpoint"] = f"http://{CLIENTS}:{_SLOW_PORT}"
+            check_ready = partial(servers.ask, model.spawn, f"{info['endpoint']}/status")
+            log = folder / "throttle.log"
+            stack.enter_context(servers.running(model.spawn, command, log, check_ready))
         if authority:
             info["endpoint"] = f"https://{CLIENTS}:{TLS_PORT}"
             info["tls-ca-chain"] = [authority.pem]
