@@ -104,14 +104,11 @@ class StopService(Step):
     service: str
 
 
-class RewriteAof(Step):
-    """Rewrite the local AOF, so that it contains no commands for deleted keys."""
-
-    aborts_plan = True
-
-
 class RestartRedis(Step):
     """Restart the Redis of this unit, after a handover if it is primary."""
+
+    rewrites_aof: bool = False
+    """Restart only after a rewrite, so that the AOF contains no commands for deleted keys."""
 
 
 class ShutDown(Step):

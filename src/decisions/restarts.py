@@ -15,7 +15,7 @@ from collections.abc import Iterator
 import constants as c
 import messages
 from core.state import ClusterState
-from core.steps import Requeue, RestartRedis, RewriteAof, SetAppData, SetRedis, Step, WriteFiles
+from core.steps import Requeue, RestartRedis, SetAppData, SetRedis, Step, WriteFiles
 from core.values.nodes import RedisView
 from decisions import pending_restart, redundancy, server_setup, tls_rollout, upgrade
 from decisions.pending_restart import EXIT, ON_ERROR, exits_on_errors
@@ -37,12 +37,10 @@ def unit_steps(state: ClusterState) -> Iterator[Step]:
         if not _may_restart(state, redis):
             yield Requeue(pending_restart.reason(state))
             return
-        if _needs_rewrite(state, redis):
-            yield RewriteAof()
         if state.setup.depends_on_version:
             # The files may be from a time when the version was unknown.
             yield WriteFiles(c.REDIS)
-        yield RestartRedis()
+        yield RestartRedis(rewrites_aof=_needs_rewrite(state, redis))
 
 
 def _needs_rewrite(state: ClusterState, redis: RedisView) -> bool:
@@ -56,7 +54,7 @@ def _may_restart(state: ClusterState, redis: RedisView) -> bool:
     if state.failing_over or state.handing_over:
         return False
     if len(state.planned) == 1:
-        # ``RewriteAof`` itself waits for a complete AOF, and reports if that takes too long.
+        # The rewrite itself waits for a complete AOF, and reports if that takes too long.
         return state.config.persists and (redis.is_aof_complete or _needs_rewrite(state, redis))
     return _are_others_in_sync(state, redis)
 

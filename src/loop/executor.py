@@ -95,6 +95,12 @@ def _claim_volume(step: s.ClaimVolume, hook: Hook, state: ClusterState) -> None:
     _write_sentinel_conf(step, hook, state)
 
 
+def _restart_redis(step: s.RestartRedis, hook: Hook, state: ClusterState) -> None:
+    if step.rewrites_aof:
+        RedisNode(state.host, state.access).rewrite_aof(hook.redis.aof_base_files)
+    hook.redis.restart(c.REDIS, wait_s=c.RESTART_LIMIT_S)
+
+
 def _hand_over(step: s.Handover, hook: Hook, state: ClusterState) -> None:
     """Have the pod agent pause writes, let the target catch up, and send SENTINEL FAILOVER."""
     hook.any_agent(state).hand_over(step.source, *step.targets)
@@ -262,10 +268,7 @@ EXECUTORS: dict[type[Step], Callable[[Any, Hook, ClusterState], object]] = {
     s.PermitRepair: lambda step, hook, _: hook.redis_agent.permit_repair(step.bytes),
     s.StartService: lambda step, hook, _: hook.container(step.container).start(step.service),
     s.StopService: lambda step, hook, _: hook.container(step.container).stop(step.service),
-    s.RewriteAof: lambda _, hook, state: RedisNode(state.host, state.access).rewrite_aof(
-        hook.redis.aof_base_files
-    ),
-    s.RestartRedis: lambda _, hook, __: hook.redis.restart(c.REDIS, wait_s=c.RESTART_LIMIT_S),
+    s.RestartRedis: _restart_redis,
     s.ShutDown: _shut_down,
     s.SetRedis: lambda step, _, state: RedisNode(step.host, state.access).set(
         {step.name: step.value}

@@ -444,7 +444,8 @@ class RedisNode:
         """Rewrite the AOF and wait for completion. A rewrite that is under way does not count.
 
         Redis reports no error for a rewrite that the pod agent has ended to save memory. So the
-        rewrite is repeated until ``base_files`` returns a new name.
+        rewrite is repeated until ``base_files`` returns a new name. The wait for an earlier
+        rewrite has a time limit of its own.
         """
         deadline_s = time.monotonic() + c.MODULE_OFF_LIMIT_S
         old_files: frozenset[str] | None = None
@@ -454,6 +455,7 @@ class RedisNode:
                 if not (info["aof_rewrite_in_progress"] or info["aof_rewrite_scheduled"]):
                     if old_files is None:
                         old_files = base_files()
+                        deadline_s = time.monotonic() + c.MODULE_OFF_LIMIT_S
                     elif info["aof_last_bgrewrite_status"] != "ok":
                         raise RewriteError("the append-only file could not be rewritten")
                     elif base_files() - old_files:

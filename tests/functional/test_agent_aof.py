@@ -13,6 +13,7 @@ from collections.abc import Iterator
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import AbstractContextManager
 from pathlib import Path
+from types import SimpleNamespace
 
 import pytest
 import redis
@@ -37,6 +38,7 @@ from tests.functional.helpers.real_cluster import (
 )
 from tests.functional.helpers.restore import start_on_image
 from trials import processes
+from workload import redis_node
 
 FSYNC_FAILED = "cannot be fsynced"
 
@@ -301,6 +303,29 @@ def test_charm_rewrites_again_after_a_rewrite_that_is_under_way(node: Node):
     client.bgrewriteaof()
     node.redis.rewrite_aof(lambda: base_files(node))
     assert client.info("persistence")["aof_rewrites"] == before + 2
+
+
+@pytest.mark.extended
+def test_wait_for_an_earlier_rewrite_leaves_the_charm_its_whole_time_limit(
+    node: Node, monkeypatch: pytest.MonkeyPatch
+):
+    slow_down_rewrites(node)
+    client, clock_s = node.client(), [0.0]
+    client.bgrewriteaof()
+    client.config_set("rdb-key-save-delay", 0)
+
+    def pause(_: float) -> None:
+        """Let each of the two rewrites take two thirds of the limit."""
+        if not clock_s[0]:
+            end_next_rewrite(node)
+        clock_s[0] += c.MODULE_OFF_LIMIT_S * 2 / 3
+        wait_until(lambda: node.redis.view().is_aof_complete, "the rewrite has ended")
+
+    clock = SimpleNamespace(monotonic=lambda: clock_s[0], sleep=pause)
+    monkeypatch.setattr(redis_node, "time", clock)
+    before = base_files(node)
+    node.redis.rewrite_aof(lambda: base_files(node))
+    assert base_files(node) - before
 
 
 def test_primary_stays_fenced_after_full_volume_until_sentinels_see_it_up(

@@ -20,10 +20,11 @@ import messages
 from actions.cluster_actions import _why_not_switched
 from core.parsers.options import Config
 from core.state import ClusterState
-from core.steps import RewriteAof
+from core.steps import RestartRedis, SetUnitData
 from decisions import plan
 from decisions.redis_config import sentinel_options
 from errors import RewriteError
+from loop.executor import EXECUTORS
 from tests.unit.support.juju import Juju, host, image_of
 from tests.unit.support.states import H1, at_rest, with_redis
 from tests.unit.support.whole_charm import (
@@ -35,6 +36,7 @@ from tests.unit.support.whole_charm import (
     refuse,
     settle,
 )
+from workload.container import Workload
 from workload.redis_node import RedisNode
 
 # Configuration
@@ -171,12 +173,17 @@ def test_option_rejected_by_redis_blocks_unit(juju: Juju):
     assert "not so many clients" in shown.message
 
 
-def test_failed_rewrite_for_a_disabled_module_blocks_unit(juju: Juju, monkeypatch):
-    monkeypatch.setattr(plan, "next_steps", lambda _: (RewriteAof(),))
+def test_failed_rewrite_for_a_disabled_module_holds_only_the_restart(juju: Juju, monkeypatch):
+    steps = (RestartRedis(rewrites_aof=True), SetUnitData("a", "b"))
+    restart, later = Mock(), Mock()
+    monkeypatch.setattr(plan, "next_steps", lambda _: steps)
+    monkeypatch.setattr(Workload, "restart", restart)
+    monkeypatch.setitem(EXECUTORS, SetUnitData, later)
     monkeypatch.setattr(RedisNode, "rewrite_aof", Mock(side_effect=RewriteError("no fork")))
     shown = juju.update_status(1).unit_status
     assert isinstance(shown, testing.BlockedStatus)
     assert shown.message.startswith("Cannot disable a module") and "no fork" in shown.message
+    assert later.called and not restart.called
 
 
 def test_more_databases_cause_rolling_restart_with_primary_last(juju: Juju):

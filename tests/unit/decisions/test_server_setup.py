@@ -14,7 +14,7 @@ from msgspec.structs import replace
 import constants as c
 import messages
 from core.state import ClusterState
-from core.steps import Requeue, RestartRedis, RewriteAof, SetAppData, SetRedis
+from core.steps import Requeue, RestartRedis, SetAppData, SetRedis
 from core.values.server_setup import Setting, Setup, SetupRequest, SetupView
 from decisions import pending_restart, redis_config, restarts, server_setup
 from decisions.pending_restart import EXIT, ON_ERROR
@@ -163,13 +163,13 @@ def test_data_is_checked_before_each_restart_that_unloads_module():
 
 def test_aof_is_rewritten_before_unloading_module():
     own = replace(state(OFF, has=("json",), host=H1), restarting=H1)
-    assert [*restarts.unit_steps(own)] == [RewriteAof(), RestartRedis()]
+    assert [*restarts.unit_steps(own)] == [RestartRedis(rewrites_aof=True)]
 
 
 def test_single_unit_awaits_a_running_rewrite_in_the_step_that_reports_its_timeout():
     own = replace(state(OFF, has=("json",)), restarting=H0, planned=(H0,))
     own = replace(own, redis={H0: replace(own.redis[H0], is_rewriting_aof=True)})
-    assert [*restarts.unit_steps(own)] == [RewriteAof(), RestartRedis()]
+    assert [*restarts.unit_steps(own)] == [RestartRedis(rewrites_aof=True)]
 
 
 def test_one_restart_applies_all_pending_options():
