@@ -18,6 +18,8 @@ from core.values.foreign_data import Adoption, VolumeReport
 from core.values.pod import Mark
 from decisions import tls_rollout, upgrade
 
+NOT_LOADABLE = "Nothing is changed, because the data on this volume does not load: {reason}"
+
 
 def needs_mark(state: ClusterState) -> bool:
     """Whether data on this unit's volume counts as foreign until the unit has written its mark."""
@@ -27,13 +29,18 @@ def needs_mark(state: ClusterState) -> bool:
 
 def is_foreign(state: ClusterState) -> bool:
     """Whether this unit's volume has data that this deployment did not write."""
+    # A departing unit deletes its own mark.
+    return _has_unmarked_data(state) and not state.is_leaving
+
+
+def _has_unmarked_data(state: ClusterState) -> bool:
     return needs_mark(state) and bool(state.volume.data_time)
 
 
 def holds_servers(state: ClusterState) -> bool:
     """Whether Redis and Sentinel must not start on this unit."""
     is_adopting = state.foreign_data.adoption.is_stopping or _published(state).stopped_for
-    return bool(is_adopting) or is_foreign(state)
+    return bool(is_adopting) or _has_unmarked_data(state)
 
 
 def _published(state: ClusterState) -> VolumeReport:
@@ -127,7 +134,7 @@ def leader_steps(state: ClusterState) -> Iterator[s.Step]:
     known = {host for each in state.sentinels.values() for host in each.others}
     members = known & _foreign(state).keys()
     first = tuple(h for h in view.first_units if h in state.planned and h not in members)
-    if first != view.first_units and not state.is_leaving:
+    if first != view.first_units:
         yield s.SetAppData(c.FIRST_UNITS_KEY, " ".join(first))
     elif view.adoption.is_stopping:
         yield from _conclude_steps(state)
@@ -248,4 +255,5 @@ def _choice(state: ClusterState, hosts: list[str]) -> str | None:
 def waiting_status(state: ClusterState) -> str | None:
     if state.foreign_data.adoption.is_stopping and (hosts := _not_stopped(state)):
         return messages.ADOPTION_WAITS.format(units=state.units(hosts))
-    return messages.ADOPTING if holds_servers(state) else None
+    is_adopting = _published(state).stopped_for or _is_adopting(state)
+    return messages.ADOPTING if holds_servers(state) and is_adopting else None

@@ -99,6 +99,33 @@ def test_unit_is_a_first_unit_until_removed_or_found_to_have_run(state: ClusterS
     assert written(acting_steps(replace(state, foreign_data=view)), c.FIRST_UNITS_KEY) == left
 
 
+def has_left(**changes: object) -> ClusterState:
+    """Return the state of a leader that has shut down, and so has deleted its own mark."""
+    volume = VolumeView(mark=Mark.NONE, data_time=100.0)
+    view = ForeignDataView((H0, H1, H2))
+    return leaving(bootstrapping(host=H2, volume=volume, foreign_data=view, **changes), H1, H2)
+
+
+def test_departing_unit_does_not_take_its_own_data_for_foreign():
+    state = has_left()
+    assert foreign_data.waiting_status(state) is None
+    assert written(acting_steps(state), c.VOLUME_KEY) == []
+    assert foreign_data.why_no_choice(state, False, is_confirmed=True) == messages.NOT_FOREIGN
+    assert not starts(state)
+
+
+def test_departing_leader_drops_the_first_units_that_leave():
+    """Otherwise their own data would be foreign if they were added again at once."""
+    assert written(acting_steps(has_left()), c.FIRST_UNITS_KEY) == [H0]
+
+
+def test_adoption_is_shown_only_while_there_is_one():
+    found = replace(IN_USE, host=H2, volume=FOREIGN)
+    assert foreign_data.waiting_status(told(found, h2=FOUND)) is None
+    chosen = told(found, h2=replace(FOUND, requested=1))
+    assert foreign_data.waiting_status(chosen) == messages.ADOPTING
+
+
 BEGINNINGS = {
     "nothing is foreign": (told(UNUSED), None),
     "no write yet": (told(UNUSED, h2=FOUND), STOPPING),
