@@ -167,7 +167,7 @@ repair-data:
   description: |
     Truncate this unit's append-only file where it is corrupt. Run it on the unit whose status asks
     for it. All writes from that point on are lost; the removed bytes are kept in the damaged-log
-    directory on the volume.
+    directory on the volume. If nothing is readable, all files move there, and the unit is empty.
   params:
     bytes:
       type: integer
@@ -186,7 +186,8 @@ choose-data:
       type: string
       enum: [volume, application]
       description: |
-        "volume" restarts all units with this volume's data, and deletes the application's.
+        "volume" checks that this volume's data loads, restarts all units with it, and deletes the
+        application's.
         "application" deletes this volume's data, and the unit syncs from the primary.
     confirm:
       type: boolean

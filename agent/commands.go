@@ -96,6 +96,8 @@ as JSON what it accepts and what it rejects.`, checkSettings},
 ACL categories of a helper Redis with them.`, listCommands},
 	{"check-modules-off", "", `Reads as JSON from stdin which module files are to be unloaded, and prints why the data of the
 primary needs them, if it does.`, withCluster(checkModulesOff)},
+	{"check-data", "", `Reads module files and settings as JSON from stdin, and prints why a helper Redis with them cannot
+load the data on the volume, if it cannot. The Redis of this pod must not be running.`, checkData},
 	{"check-volume", "", `Prints the first Redis or Sentinel file on the volume that this user cannot read and write.`, checkVolume},
 	{"show-snapshot", "TIME", `Prints as JSON the replication position of dump.rdb, unless the file is older than the last write,
 at the Unix time TIME in milliseconds.`, showSnapshot},
@@ -209,6 +211,10 @@ func checkModulesOff(ctx context.Context, c *config.Cluster, _ []string) error {
 	return runPreflight(func(dir string, q preflight.ModulesRequest) error {
 		return printLine(preflight.CheckModulesOff(ctx, c, dir, q))
 	})
+}
+
+func checkData(ctx context.Context, _ []string) error {
+	return runPreflight(func(dir string, q preflight.DataRequest) error { return printLine(preflight.CheckData(ctx, dir, q)) })
 }
 
 // runPreflight gives a check the request on stdin, and a temporary directory for its helper Redis.

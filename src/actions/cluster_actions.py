@@ -24,7 +24,7 @@ from context.hook import Hook
 from core.acl_policy import acl, passwords
 from core.parsers.options import plain
 from core.state import ClusterState
-from core.steps import PermitRepair, SetAppData
+from core.steps import PermitRepair, SetAppData, SetUnitData
 from core.triggers import Overview, Routine, Switchover
 from core.values.failover_quorum import ForcedFailover
 from decisions import (
@@ -38,6 +38,7 @@ from decisions import (
     plan,
     refresh_hold,
     restore_tests,
+    server_setup,
     standby,
     upgrade,
     versions,
@@ -251,6 +252,9 @@ class Actions(ops.Object):
         assert state.volume.damage
         total = state.volume.damage.total
         execute(self._hook, PermitRepair(confirmed), state)
+        if state.volume.damage.is_whole:
+            # From now on the files show whether this unit is empty.
+            execute(self._hook, SetUnitData(c.DATA_TIME_KEY, ""), state)
         return {"before": str(total), "after": str(total - confirmed)}
 
     @action
@@ -260,11 +264,22 @@ class Actions(ops.Object):
         if reason := foreign_data.why_no_choice(state, keeps_volume, is_confirmed):
             raise ActionError(reason)
         if keeps_volume:
+            self._require_loadable_volume(state)
             execute(self._hook, foreign_data.request_step(state), state)
         else:
             self._hook.redis.drop_data()
         reconcile(self._hook, Routine())
         return {"kept": kept}
+
+    def _require_loadable_volume(self, state: ClusterState) -> None:
+        """Load this volume's data in a temporary Redis, since an adoption deletes all other."""
+        agent = self._hook.redis_agent
+        image = agent.image()
+        agent.chown_storage(image.user, image.group)
+        modules = server_setup.files_to_load(state, image.modules)
+        settings = state.setup.in_use.settings
+        if reason := agent.check_data(image, modules, settings, state.config.databases):
+            raise ActionError(foreign_data.NOT_LOADABLE.format(reason=reason))
 
 
 def _why_not_switched(state: ClusterState) -> str:

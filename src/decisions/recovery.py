@@ -9,7 +9,6 @@ import constants as c
 import messages
 from core.state import ClusterState
 from core.steps import AllowEmptyPrimary, SetAppData, SetUnitData, Step
-from core.values.pod import AofDamage
 from decisions.health import is_persisted, may_have_data
 
 START_EMPTY = SetAppData(c.INITIALISED_KEY, "")
@@ -83,22 +82,18 @@ def departing_copies(state: ClusterState) -> tuple[str, ...]:
 
 
 def why_no_repair(state: ClusterState, confirmed: int) -> str | None:
-    """Return why the corrupt AOF must not be truncated, or None if truncation is allowed.
+    """Return why the corrupt data must not be removed, or None if that is allowed.
 
     ``confirmed`` is the number of bytes that the operator has agreed to lose.
     """
     found = state.volume.damage
     if found is None:
         return messages.NOT_DAMAGED
-    if found.is_whole:
-        return _unreadable(found)
+    if "databases" in found.why:
+        return damaged(state)
     if confirmed != found.bytes:
         return messages.NOT_CONFIRMED_BYTES.format(bytes=found.bytes, total=found.total)
     return None
-
-
-def _unreadable(found: AofDamage) -> str:
-    return messages.UNREADABLE.format(file=found.file, why=found.why)
 
 
 # Status messages
@@ -110,10 +105,10 @@ def damaged(state: ClusterState) -> str | None:
         return None
     if "databases" in found.why:
         return messages.TOO_FEW_DATABASES.format(file=found.file, databases=state.config.databases)
-    if found.is_whole:
-        return _unreadable(found)
-    return messages.DAMAGED.format(
-        bytes=found.bytes, total=found.total, file=found.file, unit=state.unit(state.host)
+    text = messages.UNREADABLE if found.is_whole else messages.DAMAGED
+    unit = state.unit(state.host)
+    return text.format(
+        bytes=found.bytes, total=found.total, file=found.file, why=found.why, unit=unit
     )
 
 

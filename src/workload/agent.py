@@ -45,6 +45,8 @@ The bundle is copied to the workload containers, because the official Redis imag
 """
 _HELPER_LIMIT_S = 30.0
 """Timeout for a check that starts a temporary Redis server."""
+_LOAD_LIMIT_S = 3600.0
+"""Timeout for a check that loads all data."""
 _PROMOTION_LIMIT_S = 120.0
 """Timeout for a promotion. It exceeds the sum of the pod agent's own timeouts."""
 _KUBERNETES_LIMIT_S = 60.0
@@ -137,6 +139,13 @@ class PodAgent:
         question = preflight.modules_request(primary, before, after)
         limit_s = c.MODULE_OFF_LIMIT_S + _HELPER_LIMIT_S
         return self._check("check-modules-off", question, image, limit_s).strip()
+
+    def check_data(
+        self, image: Image, modules: Sequence[str], settings: Sequence[Setting], databases: int
+    ) -> str:
+        """Return why a temporary Redis cannot load the data on the volume; empty if it can."""
+        question = preflight.data_request(modules, settings, databases)
+        return self._check("check-data", question, image, _LOAD_LIMIT_S).strip()
 
     def list_commands(
         self, image: Image, modules: Sequence[str], settings: Sequence[Setting]

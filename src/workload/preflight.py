@@ -51,6 +51,11 @@ def commands_request(modules: Sequence[str], settings: Sequence[Setting]) -> str
     return json.dumps({"modules": modules, "lines": lines})
 
 
+def data_request(modules: Sequence[str], settings: Sequence[Setting], databases: int) -> str:
+    lines = [each.line for each in settings if not each.is_removed]
+    return json.dumps({"modules": modules, "lines": [*lines, f"databases {databases}"]})
+
+
 def server(text: str) -> Server:
     try:
         answer = json.loads(text)

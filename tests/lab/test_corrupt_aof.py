@@ -127,3 +127,29 @@ def test_repair_data_truncates_corrupt_aof_and_keeps_tail_for_replay(cluster: Cl
         f"cd /var/lib/redis/damaged-log; {EXTRACT_COMMANDS}; {login} redis-cli --pipe <whole",
     )
     assert cluster.ask(unit, "redis", "DBSIZE", "EXISTS key-100") == ["199", "0"]
+
+
+@pytest.mark.extended
+def test_statuses_lead_from_an_unreadable_file_to_an_empty_primary(cluster: Cluster):
+    cluster.form(1)
+    (unit,) = cluster.alive()
+
+    def wait_for(text: str) -> None:
+        def others() -> list[str]:
+            message = cluster.units()[unit]["workload"]["message"]
+            return [] if text in message else [message]
+
+        cluster.until(others)
+
+    assert cluster.ask(unit, "redis", f"SET key {'value' * 50}") == ["OK"]
+    damage(cluster, unit, TRUNCATE_BASE)
+    wait_for("Redis cannot load")
+    refused = cluster.model.run(unit, "repair-data", {"bytes": 1})
+    size = int(refused.message.rpartition("bytes=")[2])
+    assert cluster.model.run(unit, "repair-data", {"bytes": size}).results["after"] == "0"
+    wait_for("start-empty")
+    assert "value" in sh(cluster, unit, "cat /var/lib/redis/damaged-log/appendonlydir/*.aof")
+    started = cluster.model.run(unit, "start-empty", {"application": unit.partition("/")[0]})
+    assert started.status == "completed", started.message
+    cluster.until_healthy()
+    assert cluster.ask(unit, "redis", "DBSIZE") == ["0"]

@@ -149,7 +149,15 @@ def test_operator_chooses_either_side_after_the_first_write(cluster: Cluster):
     model.add_unit(APP)
     start(cluster, 3, is_restored=True)
     wait_until_blocked(cluster, UNITS[3])
-    done = model.run(UNITS[3], "choose-data", {"keep": "volume", "confirm": True})
+    choice = {"keep": "volume", "confirm": True}
+    set_format = "printf REDIS0099 | dd conv=notrunc of=$(ls /var/lib/redis/appendonlydir/*.rdb)"
+    model.exec(UNITS[3], "redis", ["sh", "-c", set_format])
+    refused = model.run(UNITS[3], "choose-data", choice)
+    assert refused.status == "failed" and "version 99" in refused.message
+    assert [query(cluster, unit, "GET", "colour") for unit in UNITS[:3]] == ["red"] * 3
+    base = f"{RUN}/volumes/database-4/appendonlydir"
+    copy(cluster, cluster.folder / SNAPSHOT / "appendonlydir", Path(base))
+    done = model.run(UNITS[3], "choose-data", choice)
     assert done.status == "completed", done.message
     wait_for_colour(cluster, "blue", 4)
     write_colour(cluster, "green")

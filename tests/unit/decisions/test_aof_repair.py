@@ -25,11 +25,12 @@ def test_intact_aof_has_no_status():
         (None, 512, "Nothing to repair"),
         (END, 511, "confirm with bytes=512"),
         (END, 4096, "confirm with bytes=512"),
-        (WHOLE, 4096, "restore a backup"),
+        (WHOLE, 512, "confirm with bytes=4096"),
+        (AofDamage(4096, 4096, "dump.rdb", "more than 16 databases"), 4096, "databases"),
     ],
-    ids=["sound", "another number", "all", "nothing to save"],
+    ids=["sound", "another number", "all", "nothing to save", "intact"],
 )
-def test_repair_needs_exact_byte_count_and_salvageable_data(
+def test_repair_needs_exact_byte_count_and_corrupt_data(
     found: AofDamage | None, confirmed: int, reason: str
 ):
     assert reason in str(why_no_repair(at_rest().with_volume(damage=found), confirmed))
@@ -37,3 +38,4 @@ def test_repair_needs_exact_byte_count_and_salvageable_data(
 
 def test_confirmed_repair_is_allowed():
     assert why_no_repair(at_rest().with_volume(damage=END), 512) is None
+    assert why_no_repair(at_rest().with_volume(damage=WHOLE), 4096) is None

@@ -2,6 +2,7 @@ package backup
 
 import (
 	"bufio"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -82,10 +83,13 @@ func Restore(ctx context.Context, c *config.Cluster, request RestoreRequest, fro
 		return result, err
 	}
 	advanceStatus(Fetching, Loading, "")
+	var load loadWatcher
+	watching, stopWatching := context.WithCancel(ctx)
+	defer stopWatching()
 	if result.Keys, err = verify(ctx, c, request); err == nil {
-		err = replaceData(ctx, c.Reload(), port)
+		err = replaceData(ctx, c.Reload(), port, func(primary node.Redis) { go load.run(watching, primary) })
 	}
-	return result, finalize(ctx, c, err)
+	return result, finalize(ctx, c, func() error { return cmp.Or(load.shortage(), err) })
 }
 
 // openBackupPort listens on config.BackupPort. The port also acts as a lock that allows one restore per pod.
@@ -102,8 +106,8 @@ func openBackupPort(c *config.Cluster) (*net.TCPListener, error) {
 }
 
 // replaceData makes the primary load the backup through a full sync from this process. A nil error does not prove that the backup
-// was loaded; finalize checks that afterwards.
-func replaceData(ctx context.Context, c *config.Cluster, port *net.TCPListener) error {
+// was loaded; finalize checks that afterwards. onTransfer is called once the primary is about to sync.
+func replaceData(ctx context.Context, c *config.Cluster, port *net.TCPListener, onTransfer func(primary node.Redis)) error {
 	primary, err := findServingPrimary(ctx, c)
 	if err != nil {
 		return fmt.Errorf("no primary accepts writes now: %w", err)
@@ -139,6 +143,7 @@ func replaceData(ctx context.Context, c *config.Cluster, port *net.TCPListener) 
 	); err != nil {
 		return err
 	}
+	onTransfer(primary)
 	if err := source.Serve(func() error { return recordMark(mark) }); err != nil {
 		return fmt.Errorf("the primary did not sync it from port %d: %w", config.BackupPort, err)
 	}

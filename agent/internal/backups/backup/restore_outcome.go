@@ -91,12 +91,12 @@ func HasOldData(ctx context.Context, c *config.Cluster) (bool, error) {
 }
 
 // finalize waits until the outcome of a restore is known, and writes it to the status file. If the restore failed, finalize
-// returns cause, or a generic error if cause is nil.
-func finalize(ctx context.Context, c *config.Cluster, cause error) error {
-	isCertain, result := outcome(ctx, c, cause)
+// returns the result of cause, or a generic error if that is nil.
+func finalize(ctx context.Context, c *config.Cluster, cause func() error) error {
+	isCertain, result := outcome(ctx, c, cause())
 	for !isCertain {
 		time.Sleep(poll.Long)
-		isCertain, result = outcome(ctx, c.Reload(), cause)
+		isCertain, result = outcome(ctx, c.Reload(), cause())
 	}
 	if result == nil {
 		advanceStatus(Loading, Restored, "")
@@ -168,7 +168,7 @@ func FinalizeKilledRestores(ctx context.Context, c *config.Cluster) {
 		}
 		files.Discard(replayDir, config.RestoreIncoming)
 		if files.Exists(markFile) {
-			if err := finalize(ctx, c.Reload(), nil); err != nil {
+			if err := finalize(ctx, c.Reload(), func() error { return nil }); err != nil {
 				slog.Warn("restore: its command was killed, and it has failed", "error", err)
 			} else {
 				slog.Info("restore: its command was killed, but the backup was restored")

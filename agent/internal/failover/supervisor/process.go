@@ -1,6 +1,7 @@
 package supervisor
 
 import (
+	"bytes"
 	"fmt"
 	"io"
 	"log/slog"
@@ -25,6 +26,8 @@ type process struct {
 	exited  chan struct{} // closed when the process exits
 	exit    error         // result of Wait; valid once exited is closed
 	last    lastLines
+
+	skipsVolume bool // Redis was started without the data on the volume
 }
 
 // launch starts the server in its own process group, so that Pebble's stop signal reaches only the agent. The server's output
@@ -108,6 +111,14 @@ func (p *process) lines() []string {
 	return strings.Split(string(p.last.text), "\n")
 }
 
+// wasReadingVolume reports whether Redis may have exited while it loaded the data on the volume. A full sync that breaks off logs
+// the same errors as a damaged file.
+func (p *process) wasReadingVolume() bool {
+	p.last.lock.Lock()
+	defer p.last.lock.Unlock()
+	return !p.skipsVolume && !p.last.hasStarted
+}
+
 // lastLogLine returns the server's last line of output, without the PID and timestamp.
 func (p *process) lastLogLine() string {
 	lines := slices.DeleteFunc(p.lines(), func(line string) bool { return strings.TrimSpace(line) == "" })
@@ -123,6 +134,8 @@ type lastLines struct {
 	text []byte
 	read func(output string) // optional callback for each chunk of output
 	sink io.Writer           // if set, output goes only to this writer
+
+	hasStarted bool // the server has logged the end of its startup
 }
 
 func (l *lastLines) divert(sink io.Writer) {
@@ -140,6 +153,7 @@ func (l *lastLines) Write(text []byte) (int, error) {
 		return l.sink.Write(text)
 	}
 	l.text = append(l.text, text...)
+	l.hasStarted = l.hasStarted || bytes.Contains(l.text, []byte("Ready to accept connections"))
 	if len(l.text) > 2*keptBytes {
 		l.text = append([]byte{}, l.text[len(l.text)-keptBytes:]...)
 	}

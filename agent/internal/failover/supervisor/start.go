@@ -37,17 +37,18 @@ func (l *loop) examineVolume(crashed *process) (err error) {
 	errlog.Warn(err, "term: it cannot be read from the volume")
 	l.volume = volume.Volume{Server: rdb.Server(l.cluster.Server)}
 	l.volume.DetectIncompatible()
-	if crashed != nil && !l.volume.IsIncompatible() && l.volume.RecordDamage(crashed.lines()) {
+	if crashed != nil && crashed.wasReadingVolume() && !l.volume.IsIncompatible() && l.volume.RecordDamage(crashed.lines()) {
 		notify.Charm(notify.Now)
 	}
 	return nil
 }
 
-// repairVolume truncates a damaged AOF if the operator has permitted that, and forgets damage that a new setting may resolve.
+// repairVolume removes damaged data if the operator has permitted that, and forgets damage that a new setting may resolve.
 func (l *loop) repairVolume() {
 	l.volume.Server = rdb.Server(l.cluster.Server)
 	var err error
-	if l.volume.Data() == topology.Damaged && files.Exists(config.RepairPermit) {
+	isPermitted := l.volume.Data() == topology.Damaged && files.Exists(config.RepairPermit)
+	if isPermitted {
 		// The election state of failover-quorum tells other units which writes this unit has. The truncation may drop some.
 		err = l.voter.Forget()
 	}
@@ -55,6 +56,10 @@ func (l *loop) repairVolume() {
 		err = l.volume.Repair()
 	}
 	l.failures.Record(err, "guarded start: the append-only file cannot be repaired")
+	if isPermitted && l.volume.Data() == topology.NoData {
+		reportEnded("")
+		notify.Charm(notify.Now)
+	}
 	if l.volume.DatabasesChanged() || l.volume.ModulesChanged() {
 		l.volume.ClearDamage()
 	}
@@ -89,6 +94,7 @@ func (l *loop) startRedis(ctx context.Context, a control.Action) error {
 	if err != nil {
 		return err
 	}
+	redis.skipsVolume = a.Kind == control.StartEmptyReplica
 	l.reportStartFailure("")
 	if a.Host == "" {
 		files.Discard(config.EmptyPrimaryPermit)

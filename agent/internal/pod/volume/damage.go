@@ -161,7 +161,7 @@ func (v *Volume) DatabasesChanged() bool {
 }
 
 // Repair truncates the unreadable end of the AOF, once the operator has confirmed how many bytes will be lost. It saves a copy of
-// the removed bytes.
+// the removed bytes. If nothing is readable, it sets all files aside, and the volume is empty.
 func (v *Volume) Repair() error {
 	confirmed, err := os.ReadFile(config.RepairPermit)
 	if errors.Is(err, fs.ErrNotExist) {
@@ -179,7 +179,7 @@ func (v *Volume) Repair() error {
 	case bytes != v.damage.bytes:
 		return fmt.Errorf("the permit is for %d bytes, and %d are damaged", bytes, v.damage.bytes)
 	case bytes == v.damage.total:
-		return errors.New("nothing would be left of it")
+		return v.setAside("guarded start: all data is damaged, and is set aside")
 	}
 	folder, err := newQuarantineDir(topology.Damaged)
 	if err != nil {

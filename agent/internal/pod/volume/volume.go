@@ -203,6 +203,10 @@ func newQuarantineDir(kind topology.Data) (string, error) {
 
 // Quarantine moves data that Redis cannot load to a directory that Redis does not read.
 func (v *Volume) Quarantine(primary string) error {
+	return v.setAside("guarded start: what Redis cannot load is set aside; a full sync replaces it", "primary", primary)
+}
+
+func (v *Volume) setAside(message string, fields ...any) error {
 	folder, err := newQuarantineDir(v.Data())
 	if err != nil {
 		return err
@@ -214,7 +218,7 @@ func (v *Volume) Quarantine(primary string) error {
 			}
 		}
 	}
-	slog.Warn("guarded start: what Redis cannot load is set aside; a full sync replaces it", "folder", folder, "primary", primary)
+	slog.Warn(message, append([]any{"folder", folder}, fields...)...)
 	v.ClearDamage()
 	v.Incompatible = rdb.Origin{}
 	return nil
