@@ -63,7 +63,8 @@ may be the same.`, withCluster(forceFailover)},
 write, verifies the fence, and starts a new term. With "force" it continues past any failure before the new term. Logs each
 stage, and prints the result as JSON in the last line.`, withCluster(promote)},
 	{"dump", "[PORT]", `Sends all data as an RDB file, and checks the file. The source is a replica if there is one. The
-first key in BACKUP_KEYS, if any, encrypts the file. ` + exchangeHelp, withCluster(dump)},
+first key in BACKUP_KEYS, if any, encrypts the file. With BACKUP_RETRY set, the file waits on the volume if there is
+room. ` + exchangeHelp, withCluster(dump)},
 	{"record", "[PORT]", `Reads a request with the position of continuous backup, and sends the segments of the
 replication stream from there on. The first key in BACKUP_KEYS, if any, encrypts them. ` + exchangeHelp, withCluster(record)},
 	{"measure", "", `Prints as JSON the memory that the data uses, in bytes, and the progress of a "dump", in

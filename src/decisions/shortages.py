@@ -17,11 +17,13 @@ import messages
 from core.state import ClusterState
 from core.steps import SetUnitData, Step
 from core.values.nodes import RedisView
-from decisions import disk_space, sizing
+from decisions import disk_space, memory, sizing
 
 MEMORY, VOLUME = "memory", "volume"
 CONTAINER = "container"
 """Like MEMORY, at a ``maxmemory`` that the pod agent has lowered."""
+FRAGMENTATION = "fragmentation"
+"""Like CONTAINER, with fragmentation as a cause."""
 _NEAR_LIMIT = 0.8
 """A share of ``maxmemory`` below the one at which the pod agent withdraws its report."""
 
@@ -40,6 +42,8 @@ def _own_shortage(state: ClusterState) -> str:
         return VOLUME
     report = state.pod.memory
     if redis.is_full or state.pod.has_reached_maxmemory:
+        if report.is_fragmented:
+            return FRAGMENTATION
         return CONTAINER if report.is_lowered else MEMORY
     return report.delay.value if report.delay else ""
 
@@ -49,8 +53,12 @@ def memory_status(state: ClusterState) -> str | None:
     if redis is None or not redis.is_primary:
         return None
     cause = state.shortages.get(state.host)
-    if not (redis.is_full or (cause in (MEMORY, CONTAINER) and _may_be_full(redis))):
+    if not (
+        redis.is_full or (cause in (MEMORY, CONTAINER, FRAGMENTATION) and _may_be_full(redis))
+    ):
         return None
+    if cause == FRAGMENTATION:
+        return memory.FRAGMENTED_FULL.format(unit=state.unit(state.host))
     if cause == CONTAINER:
         return messages.CONTAINER_FULL
     return messages.MEMORY_FULL.format(size=int(redis.settings.get("maxmemory", 0)) // 2**20)

@@ -57,9 +57,14 @@ def test_lowered_maxmemory_is_noted_and_not_set_back():
     assert [*status.unit_statuses(manual)] == [ops.ActiveStatus(text)]
 
 
-def test_writes_refused_at_a_lowered_maxmemory_name_the_container():
+@pytest.mark.parametrize(
+    ("is_fragmented", "text"),
+    [(False, messages.CONTAINER_FULL), (True, memory.FRAGMENTED_FULL.format(unit="redis-k8s/0"))],
+)
+def test_writes_refused_at_a_lowered_maxmemory_name_the_cause(is_fragmented: bool, text: str):
+    report = MemoryReport(is_lowered=True, is_fragmented=is_fragmented)
     full = replace(PRIMARY.redis[H0], is_full=True)
-    state = with_redis(PRIMARY, h0=full).with_pod(memory=MemoryReport(is_lowered=True))
+    state = with_redis(PRIMARY, h0=full).with_pod(memory=report)
     (published,) = written(plan.next_steps(state), c.SHORTAGE_KEY)
     leader = with_redis(replace(LEADER, shortages={H0: published}), h0=full)
-    assert next(status.app_statuses(leader)) == ops.BlockedStatus(messages.CONTAINER_FULL)
+    assert next(status.app_statuses(leader)) == ops.BlockedStatus(text)

@@ -470,8 +470,8 @@ UNIT["waiting"] = [
         ),
     ),
     (
-        "Full sync starts over, redis-k8s/0 lacks memory for copy-on-write: raise its limit, or "
-        "write less",
+        "Full sync starts over, redis-k8s/0 lacks memory: pause writers until it ends, then "
+        "raise memory",
         replace(with_redis(REPLICA, h1=replica(H0, link_up=False)), shortages={H0: "fork"}),
     ),
     (

@@ -172,7 +172,7 @@ func roleSettings(c *config.Cluster, a control.Action) []string {
 	case control.StartFencedPrimary:
 		return append(primary, fmt.Sprint(config.GuardSetting, " ", config.StartGuard))
 	case control.StartEmptyReplica:
-		return append(replica, "appendonly no", config.StaleDataSetting+" no", config.SocketLoadSetting+" on-empty-db")
+		return slices.Concat(replica, []string{"appendonly no", config.StaleDataSetting + " no"}, socketLoadSettings())
 	}
 	return replica
 }
