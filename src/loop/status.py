@@ -398,6 +398,12 @@ def _rotating(state: ClusterState) -> str | None:
 # Notes
 
 
+def _repeated_sync(state: ClusterState) -> tuple[str, ...]:
+    """Report why a sync starts over, after a wording of the risk that leaves room for it."""
+    risk = messages.ONE_COPY if _only_copy(state) else messages.DEGRADED
+    return (risk, cause) if (cause := memory.sync_note(state)) else ()
+
+
 def _expires_soon(state: ClusterState) -> str | None:
     """Report the expiry date of this unit's certificate if it is near."""
     expiry_s = tls_rollout.expiry(state)
@@ -559,9 +565,9 @@ APP_RULES = Rules(
         Rule(ops.MaintenanceStatus, sizing.progress_status),
     ),
     notes=(
+        _repeated_sync,
         _or_progress(redundancy.note, new_units.app_progress),
         refresh_hold.status,
-        memory.sync_note,
         backup_progress.archiver_stalled,
         standby.note,
         standby.warning_note,
