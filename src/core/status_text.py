@@ -30,9 +30,9 @@ def _wordings(parts: Sequence[str], risks: Sequence[str]) -> Iterator[str]:
     """Yield the possible messages, the most complete first."""
     leads = [(risk,) for risk in risks] or [()]
     for count in range(len(parts), 0, -1):
-        for lead in leads:
-            yield SEPARATOR.join((*lead, *parts[:count])) + _more(len(parts) - count)
-    yield SEPARATOR.join((*leads[-1], parts[0]))
+        # A message is worth more than the count of the others.
+        for more in (_more(len(parts) - count), ""):
+            yield from (SEPARATOR.join((*lead, *parts[:count])) + more for lead in leads)
     # The risk leaves room for the cause, but not for the remedy.
     cause = parts[0].rsplit(": ", 1)[0]
     yield SEPARATOR.join((*leads[-1], cause)) + _more(len(parts))

@@ -41,6 +41,9 @@ SCALE_DOWN = (
     r"Removing unit(: .*)?",
     r"Sentinel of .* still lists removed units: .*",
     r"Sentinel of .* has quorum 3, expected 2",
+    # Each Sentinel is then reset, and knows no other unit for a moment.
+    r"Sentinel of .* has not discovered .*",
+    r"Waiting for majority: Sentinel of .* has discovered 1 of 3, 2 are needed",
 )
 
 
@@ -50,7 +53,10 @@ def rollout(change: str) -> tuple[str, ...]:
         *POD_STARTS,
         r"The pod is stopping",
         rf"{change}, \d of 3 pods: .*",
+        rf"Failover in progress: another unit is taking over from {UNIT}",
         r"Degraded(, cannot survive another failure)?",
+        rf"Degraded: ({UNIT} cannot take over yet|waiting for {UNIT} to sync)",
+        rf"Degraded: waiting for Redis to start on {UNIT}",
         r"Not refreshed yet\. To roll back: juju refresh .*|To roll back.*|Rollback: see .*",
     )
 
@@ -104,6 +110,6 @@ def test_routine_operations_show_only_true_and_whole_statuses(tmp_path: Path):
         history.check("deployment", deploy, DEPLOYMENT)
         history.check("scale-up", lambda: model.add_unit(NAME, 2), SCALE_UP)
         history.check("scale-down", lambda: model.remove_unit(NAME, 2), SCALE_DOWN)
-        history.check("resize", resize, rollout("Change of memory"))
+        history.check("resize", resize, rollout("Applying memory"))
         history.check("refresh", refresh, rollout("Refresh"))
         assert history.unexpected == []

@@ -31,7 +31,7 @@ TYPICAL = {
     "app": APP,
     "apps": "a-client-of-20-chars",
     "pod": f"{APP}-1",
-    "change": "Change of volume-size",
+    "change": "Applying volume-size",
     "theirs": "valkey 9.1",
     "files": "cert-file, key-file, ca-cert-file",
     "file": "appendonly.aof.2.incr.aof",
@@ -100,8 +100,8 @@ def test_combined_statuses_are_whole_and_the_action_has_the_rest(count: int):
         shown = compose(parts, APP)
         assert len(shown) <= STATUS_WIDTH
         text, _, more = shown.partition(" (+")
-        kept = count - int(more.split()[0]) if more else count
-        assert short(text) in (short("; ".join(parts[:kept])), short(parts[0]))
+        counts = [count - int(more.split()[0])] if more else range(1, count + 1)
+        assert short(text) in [short("; ".join(parts[:kept])) for kept in counts]
         assert all(short(part) in short(in_full(shown, parts, APP)) for part in parts)
 
 

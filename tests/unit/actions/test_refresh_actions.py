@@ -92,7 +92,7 @@ def test_change_of_pod_resources_is_not_called_refresh(juju: Juju):
 def test_rollout_for_an_option_names_it(juju: Juju):
     report(juju, refresh=refresh("copying") | {"keepsCharm": True, "option": "memory"})
     assert juju.update_status(0).app_status == testing.ActiveStatus(
-        f"Change of memory, 1 of 3 pods: {APP}/2 cannot take over yet; "
+        f"Applying memory, 1 of 3 pods: {APP}/2 cannot take over yet; "
         "To roll back, set memory to its former value"
     )
 

@@ -215,3 +215,16 @@ def test_leader_in_new_pod_reports_that_it_waits_for_its_redis():
     state = lose(3, 1)
     started = replace(with_sentinels(state, h1=state.own_sentinel), host=H1)
     assert note(started) == "Degraded: waiting for Redis to start on redis-k8s/1"
+
+
+@pytest.mark.parametrize("option", ["", "memory", "volume-size"])
+@pytest.mark.parametrize("phase", [Phase.REPLACING, Phase.STARTING, Phase.COPYING])
+def test_rollout_keeps_risk_and_cause_in_sight_with_a_long_name(option, phase, monkeypatch):
+    name = "a-name-of-20-letters"
+    monkeypatch.setattr(ClusterState, "unit", lambda _, host: f"{name}/{host[-1]}")
+    refresh = Refresh(phase, H2, (H2,), 3, keeps_charm=bool(option), option=option)
+    state = replace(lose(3, 2), app=name, maintenance=MaintenanceView(refresh=refresh))
+    (shown,) = status.app_statuses(state)
+    assert shown.message.startswith(f"{messages.NO_REDUNDANCY}; ")
+    assert "1 of 3 pods: " in shown.message and option in shown.message
+    assert len(shown.message) <= STATUS_WIDTH
