@@ -48,10 +48,8 @@ FOREIGN_DATA = (
     "{unit} has data of another deployment: run choose-data there with keep=volume or "
     "keep=application"
 )
-DAMAGED = (
-    "{bytes} of {total} bytes are corrupt: run repair-data on {unit} or restore a backup ({file})"
-)
-UNREADABLE = 'Redis cannot load {file}: restore a backup. It reports "{why}"'
+DAMAGED = "{bytes} of {total} bytes are corrupt: run repair-data on {unit} ({file})"
+UNREADABLE = 'Redis cannot load {file}: run repair-data bytes={bytes} on {unit} ("{why}")'
 OTHER_VERSION = (
     "{own} cannot read this volume, written by {theirs}: attach an image with that version or "
     "newer"

@@ -265,12 +265,11 @@ UNIT["blocked"] = [
         lost_all(REPLICA),
     ),
     (
-        "512 of 4096 bytes are corrupt: run repair-data on redis-k8s/0 or restore a backup "
-        "(a.incr.aof)",
+        "512 of 4096 bytes are corrupt: run repair-data on redis-k8s/0 (a.incr.aof)",
         at_rest().with_volume(damage=AofDamage(512, 4096, "a.incr.aof", "Bad file format")),
     ),
     (
-        'Redis cannot load dump.rdb: restore a backup. It reports "Wrong signature"',
+        'Redis cannot load dump.rdb: run repair-data bytes=4096 on redis-k8s/0 ("Wrong signature")',
         at_rest().with_volume(damage=AofDamage(4096, 4096, "dump.rdb", "Wrong signature")),
     ),
     (
