@@ -33,8 +33,8 @@ from trials.logs import LogMarks
 from trials.redis_server import RedisServer
 from trials.writers import service_host
 
-LEAST_S = 15.0
-"""The shortest measurement. It goes on for ``impact.WINDOW_S`` after the operation."""
+LEAST_S, AFTER_S = 15.0, 7.0
+"""The shortest measurement, and how long it goes on after the operation."""
 STORE_RATE = 4_000_000
 MAXMEMORY_PERCENT = 60
 """The charm's default."""
@@ -179,7 +179,7 @@ def observe(load: LoadProcess, operate: Callable[[], object]) -> Impact:
     began_s = time.monotonic()
     time.sleep(POLL_S)
     operate()
-    time.sleep(max(impact.WINDOW_S, began_s + LEAST_S - time.monotonic()))
+    time.sleep(max(AFTER_S, began_s + LEAST_S - time.monotonic()))
     return impact.measure(load.samples(began_s))
 
 
@@ -242,11 +242,11 @@ def run_operation(
 
 def run_workload(
     app: Deployment, name: str, operations: Sequence[str], folder: Path
-) -> Iterator[tuple[tuple[str, ...], bool]]:
-    """Yield the row of the reference and of each operation, and whether it has failed."""
+) -> Iterator[tuple[tuple[str, ...], list[str]]]:
+    """Yield the row of the reference and of each operation, with its failures."""
     workload, restarts = app.workload, "restart" in operations
     reference = measure_bare(name, restarts, folder / "bare")
-    yield row(name, "bare Redis" + ", restart" * restarts, reference, "reference"), False
+    yield row(name, "bare Redis" + ", restart" * restarts, reference, "reference"), []
     with ExitStack() as stack:
         app.form(workload.units)
         if "backup" in operations:
@@ -258,8 +258,7 @@ def run_workload(
         for each in operations:
             found, failures, is_slowed = run_operation(app, load, OPERATIONS[each], reference)
             passed = "passed, writes slowed for a copy" if is_slowed else "passed"
-            result = f"FAILED: {'; '.join(failures)}" if failures else passed
-            yield row(name, each, found, result), bool(failures)
+            yield row(name, each, found, "FAILED" if failures else passed), failures
 
 
 def chosen_pairs(patterns: Sequence[str]) -> dict[str, list[str]]:
@@ -284,10 +283,10 @@ def run_charm(charm: Path, options: Namespace, folder: Path) -> Reports:
         with runner.destroying(app):
             has_failed = False
             try:
-                for cells, is_failure in run_workload(app, name, operations, files):
+                for cells, failures in run_workload(app, name, operations, files):
                     rows.append(cells)
-                    has_failed |= is_failure
-                    yield Report(" | ".join(cells), is_failure)
+                    has_failed |= bool(failures)
+                    yield Report("\n  ".join([" | ".join(cells), *failures]), bool(failures))
             except (*TRIAL_ERRORS, servers.NoAnswerError) as e:
                 has_failed = True
                 rows.append((name, "the rest", *"----", "FAILED: not run"))

@@ -173,17 +173,21 @@ class _Link:
             return
         data, start = self._received + data, 0
         while end := _end_of_reply(data, start):
-            self.last_reply, start = data[start:end], end
+            self.last_reply, count = data[start:end], 1
             if self.waiting:  # Otherwise it is a message for a subscriber.
-                self._count_reply()
+                # Take equal replies at once, or a client that retries would be slower than Redis.
+                left = self.waiting[0].size - self.waiting[0].answered
+                count = left if data.startswith(self.last_reply * left, start) else 1
+                self._count_replies(count)
+            start += count * len(self.last_reply)
         self._received = data[start:]
 
-    def _count_reply(self) -> None:
+    def _count_replies(self, count: int) -> None:
         batch, load = self.waiting[0], self._load
-        batch.answered += 1
+        batch.answered += count
         if self.last_reply.startswith(b"-"):
-            batch.failed += 1
-            load.errors[self.last_reply[1:].split(maxsplit=1)[0].decode()] += 1
+            batch.failed += count
+            load.errors[self.last_reply[1:].split(maxsplit=1)[0].decode()] += count
         if batch.answered < batch.size:
             return
         self.waiting.popleft()
