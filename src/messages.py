@@ -49,7 +49,7 @@ FOREIGN_DATA = (
     "keep=application"
 )
 DAMAGED = "{bytes} of {total} bytes are corrupt: run repair-data on {unit} ({file})"
-UNREADABLE = 'Redis cannot load {file}: run repair-data bytes={bytes} on {unit} ("{why}")'
+UNREADABLE = 'Redis cannot load {file}: run repair-data on {unit} ("{why}")'
 OTHER_VERSION = (
     "{own} cannot read this volume, written by {theirs}: attach an image with that version or "
     "newer"

@@ -269,7 +269,7 @@ UNIT["blocked"] = [
         at_rest().with_volume(damage=AofDamage(512, 4096, "a.incr.aof", "Bad file format")),
     ),
     (
-        'Redis cannot load dump.rdb: run repair-data bytes=4096 on redis-k8s/0 ("Wrong signature")',
+        'Redis cannot load dump.rdb: run repair-data on redis-k8s/0 ("Wrong signature")',
         at_rest().with_volume(damage=AofDamage(4096, 4096, "dump.rdb", "Wrong signature")),
     ),
     (
