@@ -3,6 +3,7 @@ package supervisor
 import (
 	"cmp"
 	"context"
+	"strings"
 
 	"pod-agent/internal/config"
 	"pod-agent/internal/redis/node"
@@ -27,5 +28,5 @@ func disableSocketLoad(ctx context.Context, own node.Redis) error {
 // loadInterval prefers the value of the option redis-conf.
 func loadInterval(fallback string) string {
 	chosen, _ := config.RedisSetting(loadIntervalSetting) // The control loop logs an unreadable file.
-	return cmp.Or(chosen, fallback)
+	return cmp.Or(strings.Trim(chosen, `"`), fallback)
 }
