@@ -60,7 +60,8 @@ def unexplained_denials(cluster: Cluster, unit: str) -> list[str]:
     samples = dict(line.rsplit(" ", 1) for line in metrics(cluster, unit) if " " in line)
     denied = samples.get('redis_errors_total{err="WRONGPASS"}')
     fenced = samples["redis_fenced_replica_logins_total"]
-    return [] if denied == fenced else [f"{denied} logins denied, {fenced} of fenced replicas"]
+    is_explained = denied == fenced != "0"
+    return [] if is_explained else [f"{denied} logins denied, {fenced} of fenced replicas"]
 
 
 def write_errors(cluster: Cluster, since_s: float) -> list[str]:
