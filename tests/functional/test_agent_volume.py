@@ -10,6 +10,7 @@ import errno
 import os
 import shutil
 import subprocess
+import time
 from collections.abc import Callable, Iterator
 from pathlib import Path
 
@@ -22,6 +23,7 @@ from core.parsers.options import PERSISTENCE
 from tests.functional.helpers.pod_agent import (
     ClusterFactory,
     no_writes_lost,
+    wait_for_aof,
     wait_for_eligibility,
     wait_for_log,
     write_guard,
@@ -268,13 +270,9 @@ def test_primary_that_cannot_save_a_snapshot_is_seen_to_refuse_writes(form):
 
 
 @pytest.mark.extended
-@pytest.mark.parametrize(
-    ("fault", "persistence"), [("full", "fast"), ("full", "none"), ("read-only", "fast")]
-)
-def test_replica_that_cannot_store_a_full_sync_waits_before_the_next(
-    form, fault: str, persistence: str
-):
-    cluster = form(2, persistence)
+@pytest.mark.parametrize("fault", ["full", "read-only"])
+def test_replica_that_cannot_store_a_full_sync_waits_before_the_next(form, fault: str):
+    cluster = form(2)
     primary, replica = cluster.nodes.values()
     replica.kill("redis")
     wait_until(lambda: primary.client().set("large", os.urandom(3 * FULL_BELOW)), "it is written")
@@ -359,3 +357,171 @@ def test_replica_that_cannot_persist_a_sync_from_the_socket_waits_before_the_nex
     assert "to parser" in replica.log("redis")
     free(replica)
     wait_for_eligibility(replica)
+
+
+@pytest.mark.extended
+def test_cache_that_exceeds_its_volume_gets_in_sync(form):
+    cluster = form(2, "none")
+    primary, replica = cluster.nodes.values()
+    client = primary.client()
+    fill(replica, leaving=FULL_BELOW)
+    client.set("large", os.urandom(3 * FULL_BELOW))
+    wait_until(lambda: "large" in cluster.keys(replica.host), "the replica has the key")
+    client.config_set("repl-diskless-sync-delay", 1, "repl-diskless-sync-max-replicas", 0)
+    syncs = client.info("stats")["sync_full"]
+    with replica.client().pipeline() as batch:
+        batch.replicaof("NO", "ONE").replicaof(primary.host, c.REDIS_PORT).execute()
+    wait_until(lambda: client.set("later", 1), "the primary accepts writes")
+    wait_until(lambda: "later" in cluster.keys(replica.host), "the replica has synced")
+    assert client.info("stats")["sync_full"] <= syncs + 4
+
+    replica.kill("redis")
+    replica.clear_logs()
+    replica.start_redis()
+    wait_for_eligibility(replica)
+    assert "No space left" not in replica.log("redis")
+
+
+RECORDS, RECORD_BYTES = 75, MIB // 4
+"""About 19 MiB, less than a third of the volume."""
+
+
+def write_records(client: redis.Redis, numbers: range, records: dict[str, str]) -> None:
+    """Overwrite records in turn, and note in ``records`` what Redis has acknowledged."""
+    for number in numbers:
+        key, value = f"record:{number % RECORDS}", os.urandom(RECORD_BYTES // 2 - 64).hex()
+        client.set(key, value)
+        records[key] = value
+
+
+def has_aof(node: Node) -> bool:
+    return (volume(node) / "appendonlydir/appendonly.aof.manifest").exists()
+
+
+@pytest.mark.extended
+def test_rewrites_leave_room_for_the_writes_that_arrive_meanwhile(form):
+    """Each rewrite lasts until an eighth of the volume has been written."""
+    cluster = form(1)
+    client, records = cluster.primary_node.client(), {}
+    node, number = cluster.primary_node, 0
+    wait_until(lambda: write_guard(node) == 0, "the primary needs no replica")
+    write_records(client, range(RECORDS), records)
+    client.config_set("rdb-key-save-delay", 10_000)
+    for _ in range(3):
+        while not client.info("persistence")["aof_rewrite_in_progress"]:
+            write_records(client, range(number, number := number + 4), records)
+            node.wait_for_check()
+        write_records(client, range(number, number := number + 32), records)
+        wait_until(lambda: node.redis.view().is_aof_complete, "the rewrite has ended")
+    assert "volume: it is full" not in node.log("redis")
+
+
+def fill_with_history(cluster: RealCluster, nodes: list[Node]) -> dict[str, str]:
+    """Overwrite the records until the volumes of ``nodes`` are full, as if each rewrite failed."""
+    primary, records, number = cluster.primary_node, {}, 0
+    client = primary.client()
+    for node in nodes:
+        node.apply(tend=0)
+    while shutil.disk_usage(volume(nodes[0])).free >= FULL_BELOW - MIB:
+        write_records(client, range(number, number := number + 1), records)
+        assert client.wait(len(cluster.hosts) - 1, 10_000) == len(cluster.hosts) - 1
+        if primary not in nodes and number % 16 == 0:
+            primary.wait_for_check()
+            wait_for_aof(primary)
+    return records
+
+
+def wait_for_recovery(cluster: RealCluster, records: dict[str, str]) -> None:
+    nodes = list(cluster.nodes.values())
+
+    def has_recovered() -> bool:
+        # A file may appear and another vanish between two of these reads.
+        assert max(sum(map(has_aof, nodes)) for _ in range(2)) >= 2
+        has_room = all(shutil.disk_usage(volume(node)).free > 4 * FULL_BELOW for node in nodes)
+        return has_room and all(map(has_aof, nodes)) and cluster.is_settled()
+
+    wait_until(has_recovered, "all volumes have room", interval_s=0.01)
+    wait_until(lambda: accepts_writes(cluster.primary_node), "writes are accepted")
+    for node in nodes:
+        node.kill("redis")
+    cluster.settle()
+    assert cluster.primary_node.client().mget(list(records)) == list(records.values())
+
+
+@pytest.mark.extended
+def test_volumes_that_are_full_of_history_recover_one_at_a_time(form):
+    cluster = form()
+    nodes = list(cluster.nodes.values())
+    records = fill_with_history(cluster, nodes)
+    for node in nodes:
+        node.client().config_set("rdb-key-save-delay", 10_000)
+        node.set(tend=0.2)
+    wait_for_recovery(cluster, records)
+    assert not [node for node in nodes if EXITED in node.log("redis")]
+
+
+@pytest.mark.extended
+def test_stopped_replicas_recover_from_volumes_that_are_full_of_history(form):
+    cluster = form()
+    replicas = cluster.replica_nodes
+    records = fill_with_history(cluster, replicas)
+    for node in replicas:
+        node.kill("redis")
+        node.set(tend=0.2)
+    for node in replicas:
+        node.start_redis()
+    wait_for_recovery(cluster, records)
+
+
+@pytest.mark.extended
+@pytest.mark.parametrize("size", [2, 3])
+def test_history_stays_while_a_majority_would_lack_the_data(form, size: int):
+    cluster = form(size)
+    primary, replica, *others = nodes = list(cluster.nodes.values())
+    fill_with_history(cluster, nodes)
+    for node in others:
+        node.kill("redis")
+    for node in (primary, replica):
+        node.set(tend=0.2)
+    wait_for_log(replica, "not eligible: its volume is full")
+    for _ in range(5):
+        replica.wait_for_check()
+    assert has_aof(primary) and has_aof(replica) and "written anew" not in replica.log("redis")
+
+
+@pytest.mark.extended
+@pytest.mark.parametrize("room", [FULL_BELOW * 7 // 2, VOLUME_BYTES], ids=["little", "plenty"])
+def test_reads_go_on_while_many_keys_expire_on_full_volumes(form, room: int):
+    cluster = form()
+    primary, nodes = cluster.primary_node, list(cluster.nodes.values())
+    client, keys, value = primary.client(), 8000, os.urandom(2 * FULL_BELOW).hex()
+    client.set("kept", value)
+    # The deletions take twice the room that the volumes have left.
+    start_s = time.time() + 15
+    with client.pipeline(transaction=False) as batch:
+        for number in range(keys):
+            batch.set(f"{number:01000}", 1, pxat=int(start_s * 1000) + number)
+        batch.execute()
+    client.wait(2, 10_000)
+    for node in nodes:
+        fill(node, leaving=FULL_BELOW - MIB)
+
+    def have_expired() -> bool:
+        try:
+            return all(node.client().ping() and node.client().dbsize() == 1 for node in nodes)
+        except redis.RedisError as e:
+            raise AssertionError(f"a read has failed: {e}") from e
+
+    wait_until(have_expired, "the keys have expired")
+    assert not [node for node in nodes if EXITED in node.log("redis")]
+
+    filler = volume(primary) / "filler"
+    os.truncate(filler, max(0, filler.stat().st_size - room))
+    if room < VOLUME_BYTES:
+        wait_for_log(primary, "only to continue the append-only file")
+        wait_for_log(primary, "DB loaded from append only file")
+    for node in nodes[1:]:
+        free(node)
+    wait_until(lambda: accepts_writes(cluster.primary_node), "writes are accepted again")
+    assert cluster.primary_node.client().get("kept") == value
+    assert cluster.primary_node.redis.view().aof_enabled

@@ -52,6 +52,8 @@ const (
 	ServeStaleData     Kind = "turn on replica-serve-stale-data"
 	EnableAOF          Kind = "turn on the append-only file"
 	RewriteAOF         Kind = "rewrite the append-only file"
+	SuspendAOF         Kind = "suspend the append-only file" // turns it off, and keeps the files
+	ReplaceAOF         Kind = "replace the append-only file" // turns it off, and deletes the files, if it is this unit's turn
 	DisableSocketLoad  Kind = "turn off repl-diskless-load"
 	EnableCompression  Kind = "turn on rdbcompression"
 	DisableCompression Kind = "turn off rdbcompression"

@@ -9,6 +9,7 @@
 //	request.go   how a failover is requested
 //	sync.go      how a full sync is made faster
 //	volume.go    what a full or failing volume changes in these
+//	history.go   how a volume that its AOF has filled recovers
 //
 // election.go, standby.go, restore.go, external.go, durable.go, third_unit.go and maxmemory.go add the rules of one feature each.
 //
@@ -138,7 +139,7 @@ func (t *tick) reportReady() {
 }
 
 func (t *tick) ensureAOF() {
-	if t.Cluster.Persists() && !t.Redis.AOFEnabled {
+	if t.Cluster.Persists() && !t.Redis.AOFEnabled && !t.holdsAOF() {
 		t.do(Action{Kind: EnableAOF})
 	}
 }

@@ -53,6 +53,7 @@ type Space struct {
 	SizeBytes, FreeBytes int64
 	HasReserve           bool // config.ReserveFile occupies its space
 	HasAOF               bool
+	FileBytes            int64     // the size of the AOF, also while it is turned off
 	SupersededSnapshotAt time.Time // when dump.rdb was written, if that was before the last rewrite of the AOF
 }
 
@@ -111,6 +112,7 @@ type Memory struct {
 	standby        standbyMemory
 	restore        restoreMemory
 	volume         volumeMemory
+	history        historyMemory
 	oom            oomMemory
 	durable        durableMemory
 }

@@ -161,6 +161,7 @@ func (t *tick) startAsReplica(host string, peers *topology.Survey) {
 	// Redis cannot skip a snapshot unless that is deleted, and it would be the only copy on this volume.
 	isLarge := t.Volume.IsLarge || t.hasLargeDataset(primary) && data != topology.Snapshot
 	syncFreesSpace := canSync && t.rewriteFreesSpace(t.Volume.AOFBytes, primary.DatasetMemory)
+	needsSocket := canSync && (t.needsReplacement(primary.DatasetMemory) || t.cacheLacksFile(primary))
 	switch {
 	case data == topology.Incompatible && (upstream.IsUnreadable || !upstream.AcceptsReplicas):
 		t.emit(Action{Kind: ReportUnreadable})
@@ -171,9 +172,9 @@ func (t *tick) startAsReplica(host string, peers *topology.Survey) {
 		t.waitToStart("Redis cannot load the data of this node, and the primary does not answer as a primary")
 	case isUnloadable:
 		t.do(Action{Kind: Quarantine, Host: host})
-	case upstream.AcceptsReplicas && (t.isVolumeExhausted() && !syncFreesSpace || t.awaitsVolumeRetry()):
+	case upstream.AcceptsReplicas && (t.isVolumeExhausted() && !syncFreesSpace && !needsSocket || t.awaitsVolumeRetry()):
 		t.waitToStart("a full sync would fail, because the volume is full or failing")
-	case canSync && (isLarge || t.Memory.isSlow || t.Process.HasCrashed):
+	case needsSocket || canSync && (isLarge || t.Memory.isSlow || t.Process.HasCrashed):
 		// An AOF stores no replication offset, so a full sync is needed anyway. The AOF stays until the new data is persisted.
 		t.launch(Action{Kind: StartEmptyReplica, Host: host}.
 			info("guarded start: replica, by full sync without loading local data", "primary", host))

@@ -12,7 +12,7 @@ import (
 // and hands over. As a replica it is not eligible. With persistence off, only a full sync needs the volume.
 //
 //	free space is below                     and then
-//	a new AOF and twice config.FullBelow    the AOF is rewritten, if that frees space
+//	two new AOFs, twice config.FullBelow    the AOF is rewritten, if that frees space
 //	config.FullBelow                        the unit lacks its volume
 //	an eighth of that                       the reserve file is deleted; without one, a replica stops before a write fails
 //
@@ -58,6 +58,7 @@ func (t *tick) watchVolume() {
 	}
 	m.lacking.measure(t.lacksVolume(), t.now)
 	t.reclaimSpace()
+	t.watchHistory()
 
 	room := v.FreeBytes - t.fullBelow()
 	switch {
@@ -88,7 +89,14 @@ func (t *tick) reclaimSpace() {
 	if !r.HasCompleteAOF() {
 		m.rewritingAt = t.now
 	}
-	isShort := v.FreeBytes < int64(min(r.AOFBytes, r.DatasetMemory))+2*t.fullBelow()
+	newBytes := int64(min(r.AOFBytes, r.DatasetMemory))
+	isShort := v.FreeBytes < newBytes+2*t.fullBelow()
+	// Writes go on during a rewrite, and the first may be ended for lack of memory.
+	isTight := v.FreeBytes < 2*newBytes+2*t.fullBelow()
+	// If the last rewrite has not failed, and the file has grown since, the next need not wait.
+	if r.LastAOFRewrite != topology.WriteFailed && int64(r.AOFBytes-r.AOFBaseBytes) >= t.fullBelow() {
+		m.rewritePause = min(m.rewritePause, rewriteGrace)
+	}
 	hasData := r.SyncState() == topology.HasData && r.AOFEnabled
 	// The temporary file of a fork makes space short only for a moment.
 	isIdle := hasData && !r.Saving && t.since(m.rewritingAt) >= rewriteGrace
@@ -101,7 +109,7 @@ func (t *tick) reclaimSpace() {
 	}
 	switch {
 	case !r.HasCompleteAOF():
-	case !isShort || !t.rewriteFreesSpace(int64(r.AOFBytes), r.DatasetMemory):
+	case !isTight || !t.rewriteFreesSpace(int64(r.AOFBytes), r.DatasetMemory):
 		m.rewritePause = 0
 	case !hasData || r.Saving || r.IsLocked:
 	case r.HasDiskError:
@@ -159,10 +167,16 @@ func (t *tick) awaitsVolumeRetry() bool {
 	return t.mayBackOff() && t.since(m.failedAt) < m.pause && t.Volume.FreeBytes < m.freeAtFailure+config.FullBelow(t.Volume.SizeBytes)
 }
 
-// mayBackOff reports whether a replica pauses after a failed write. Once persistence is off, it must first run to delete its AOF,
-// and it keeps running if it has keys, which may become the last copy.
+// mayBackOff reports whether a replica stops after a failed write. Once persistence is off, it must first run to delete its AOF.
 func (t *tick) mayBackOff() bool {
-	return t.Volume.SizeBytes > 0 && (t.Cluster.Persists() || !t.Volume.HasAOF && !t.Redis.HasKeys)
+	return t.Volume.SizeBytes > 0 && (t.Cluster.Persists() || !t.Volume.HasAOF)
+}
+
+// cacheLacksFile reports whether a replica without persistence may be unable to store a full sync in a file.
+func (t *tick) cacheLacksFile(primary *topology.Redis) bool {
+	v := t.Volume
+	isTooSmall := v.SizeBytes > 0 && v.FreeBytes < int64(primary.DatasetMemory)
+	return !t.Cluster.Persists() && v.Data == topology.NoData && (isTooSmall || t.since(v.ErrorAt) < 2*maxVolumeRetry)
 }
 
 // handOverIfVolumeLacks moves the primary role to an eligible replica.
@@ -192,7 +206,8 @@ func (t *tick) stopIfVolumeFails() (isStopping bool) {
 		isStopping = primary != nil && primary.IsPrimary() && primary.SyncState() == topology.HasData
 	}
 	if isStopping {
-		t.Memory.volume.hasJustFailed = true
+		// Without persistence, the next start needs no volume, unless a module has made this one sync through a file.
+		t.Memory.volume.hasJustFailed = t.Cluster.Persists() || t.Memory.IsEmpty
 		t.restart("this replica cannot write to its volume")
 	}
 	return isStopping

@@ -98,20 +98,27 @@ func TestFailedFullSyncIsRepeatedLaterEachTimeOrOnceThereIsRoom(t *testing.T) {
 	u.expect(NotifyCharm, StartReplica)
 }
 
-func TestFailedFullSyncWithoutPersistenceBacksOffOnlyWithoutAOFAndKeys(t *testing.T) {
+func TestFailedFullSyncWithoutPersistenceIsRepeatedFromTheSocket(t *testing.T) {
 	u := withFree(t, b, 100*mib)
 	u.Cluster.Persistence, u.Volume.HasReserve, u.Volume.HasAOF = config.NoPersistence, false, true
 	u.Redis.Link, u.Redis.Priority, u.Volume.ErrorAt = topology.LinkDown, config.NotEligible, u.now
 	u.Redis.HasKeys = false
 	u.expect()
 	u.Volume.HasAOF, u.Redis.HasKeys = false, true
-	u.expect()
-	u.Redis.HasKeys = false
 	u.expect(Stop)
 	u.exit(false)
+	u.Volume.Data = topology.NoData
+	u.expect(StartEmptyReplica)
+
+	// A module makes Redis use a file all the same.
+	u.Process.Started, u.Redis, u.Volume.ErrorAt = u.now.Add(-time.Millisecond), healthyRedis(a, b), u.now
+	u.Redis.Link, u.Redis.Priority, u.Redis.HasKeys = topology.LinkDown, config.NotEligible, false
+	u.expect(Stop)
+	u.exit(false)
+	u.Volume.Data = topology.NoData
 	u.expect()
 	u.now = u.now.Add(minVolumeRetry)
-	u.expect(StartReplica)
+	u.expect(StartEmptyReplica)
 }
 
 func TestReplicaWithWriteErrorKeepsRunningWithoutAPrimary(t *testing.T) {
@@ -210,7 +217,7 @@ func TestAOFIsRewrittenBeforeTheVolumeIsFullIfThatHelps(t *testing.T) {
 		want   []Kind
 	}{
 		"it helps":            {func(*unit) {}, []Kind{RewriteAOF}},
-		"there is room":       {func(u *unit) { u.Volume.FreeBytes = 164 * mib }, nil},
+		"there is room":       {func(u *unit) { u.Volume.FreeBytes = 264 * mib }, nil},
 		"it would not fit":    {func(u *unit) { u.Volume.FreeBytes = 100 * mib }, nil},
 		"it would fill it up": {func(u *unit) { u.Volume.FreeBytes = 131 * mib }, nil},
 		"it is full anyway": {
@@ -222,7 +229,7 @@ func TestAOFIsRewrittenBeforeTheVolumeIsFullIfThatHelps(t *testing.T) {
 		"a write has failed":   {func(u *unit) { u.Redis.HasDiskError = true }, []Kind{SetGuard}},
 	} {
 		t.Run(name, func(t *testing.T) {
-			u := withFree(t, a, 163*mib)
+			u := withFree(t, a, 263*mib)
 			u.Redis.DatasetMemory, u.Redis.AOFBytes = 100*mib, 800*mib
 			each.change(u)
 			u.expect(each.want...)
@@ -232,12 +239,21 @@ func TestAOFIsRewrittenBeforeTheVolumeIsFullIfThatHelps(t *testing.T) {
 
 func TestRewriteThatFreesNothingIsRepeatedLaterEachTime(t *testing.T) {
 	u := withFree(t, a, 60*mib)
-	u.Redis.AOFBytes = 800 * mib
+	u.Redis.AOFBytes, u.Redis.AOFBaseBytes = 800*mib, 800*mib
 	for _, pause := range []time.Duration{5, 10, 20} {
 		u.expect(RewriteAOF)
 		u.now = u.now.Add(pause*time.Second - 100*time.Millisecond)
 		u.expect()
 		u.now = u.now.Add(100 * time.Millisecond)
+	}
+}
+
+func TestRewriteThatWasEndedIsRepeatedSoon(t *testing.T) {
+	u := withFree(t, a, 250*mib)
+	u.Redis.DatasetMemory, u.Redis.AOFBaseBytes, u.Redis.AOFBytes = 100*mib, 100*mib, 200*mib
+	for range 3 {
+		u.expect(RewriteAOF)
+		u.now = u.now.Add(rewriteGrace)
 	}
 }
 

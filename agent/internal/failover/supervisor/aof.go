@@ -16,7 +16,7 @@ import (
 	"pod-agent/internal/util/poll"
 )
 
-// maintainAOF fsyncs the AOF once a second. It also turns appendonly off or on when the persistence option changes.
+// maintainAOF fsyncs the AOF once a second. It also turns appendonly off when the persistence option asks for that.
 //
 // The pod agent runs the fsyncs because "appendfsync everysec" is unsafe on a busy disk. Redis then acknowledges writes that are
 // only in its memory, and a crash loses them. With "appendfsync no", each write reaches the kernel's page cache before it is
@@ -40,7 +40,7 @@ func maintainAOF(ctx context.Context, server *process, voter *quorum.Unit) {
 			failures.Record(disableAOF(ctx, cluster, own), "sync: the append-only file cannot be turned off")
 			continue
 		}
-		failures.Record(enableAOF(ctx, own), "sync: the append-only file cannot be turned on")
+		failures.Record(unmarkAOF(ctx, own), "sync: the append-only file stays marked as outdated")
 		if !hasFailed && cluster.Persistence != config.Durable { // With "durable", Redis fsyncs every write itself.
 			err := volume.FlushAOF()
 			if err == nil {
@@ -185,8 +185,8 @@ func isServingPrimary(ctx context.Context, c *config.Cluster, host string) bool 
 	return err == nil && seen.IsPrimary() && !seen.IsFenced() && seen.SyncState() == topology.HasData
 }
 
-// enableAOF turns appendonly back on. Once the AOF is complete, it deletes the file that marks the volume's data as outdated.
-func enableAOF(ctx context.Context, own node.Redis) error {
+// unmarkAOF deletes the file that marks the volume's data as outdated, once the AOF is on again and complete.
+func unmarkAOF(ctx context.Context, own node.Redis) error {
 	if !files.Exists(config.OutdatedMarker) {
 		return nil
 	}
@@ -194,8 +194,6 @@ func enableAOF(ctx context.Context, own node.Redis) error {
 	switch {
 	case err != nil:
 		return err
-	case !info.AOFEnabled:
-		return own.Set(ctx, "appendonly", "yes")
 	case info.HasCompleteAOF() && info.LastAOFRewrite == topology.WriteOK:
 		// If a power failure brought the marker back, the next start would delete the AOF.
 		return files.RemoveDurably(config.OutdatedMarker)

@@ -39,6 +39,7 @@ type loop struct {
 
 	volume         volume.Volume
 	reserve        volume.Reserve // used only within the query of the space
+	endReplacement func()         // set while this unit replaces its AOF
 	candidacy      candidacy
 	storedEpoch    config.StandbyEpoch
 	writeErrorAt   atomic.Pointer[time.Time] // when Redis last logged a failed write
@@ -73,7 +74,7 @@ func (l *loop) tick(ctx context.Context) time.Duration {
 
 	snapshot := l.observe(ctx)
 	decision := control.Decide(snapshot, l.memory, time.Now())
-	l.applyAll(ctx, snapshot, decision.Actions)
+	l.applyAll(ctx, snapshot, l.applyToAOF(ctx, snapshot, decision.Actions))
 
 	l.remember(decision.Memory, snapshot.Redis.IsMaster())
 	l.publishCandidacy(ctx, snapshot)

@@ -98,6 +98,7 @@ func (l *loop) measureSpace() control.Space {
 		SizeBytes:            size,
 		FreeBytes:            free,
 		HasReserve:           l.reserve.Exists(),
+		FileBytes:            volume.AOFSize(),
 		HasAOF:               volume.HasAOF(),
 		SupersededSnapshotAt: volume.SupersededSnapshotTime(),
 	}

@@ -23,6 +23,8 @@ const (
 	// assumed to be gone.
 	pingInterval = 500 * time.Millisecond
 	silenceLimit = 3 * time.Second
+
+	replacementChannel = "redis-k8s:replace-aof"
 )
 
 // subscribers returns the number of subscribers of a channel.
@@ -44,6 +46,18 @@ func (r Redis) subscribers(ctx context.Context, channel string) (int, error) {
 func (r Redis) IsStopping(ctx context.Context) bool {
 	subscribed, err := r.subscribers(ctx, config.StoppingChannel)
 	return err == nil && subscribed > 0
+}
+
+// AnnounceReplacement shows the other units that this Redis is replacing its AOF, until end is called. Call end even after an error.
+func (r Redis) AnnounceReplacement(ctx context.Context) (end func(), err error) {
+	// No agent counts a client of this name as a holder of the handover lock.
+	return r.Subscribe(ctx, replacementChannel, config.StoppingChannel)
+}
+
+// IsReplacingAOF reports whether this Redis has announced that. It returns true if a running Redis does not answer.
+func (r Redis) IsReplacingAOF(ctx context.Context) bool {
+	subscribed, err := r.subscribers(ctx, replacementChannel)
+	return subscribed > 0 || err != nil && !IsConnRefused(err)
 }
 
 // DelaysExit reports whether the pod agent is delaying Redis's shutdown in a terminating pod. Other Pebble services call
