@@ -1,7 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""Reports a primary that refuses writes because its memory or its volume is full.
+"""Reports a primary that refuses writes because its memory or a volume is full.
 
 It also publishes why the full syncs from that primary start over; ``memory`` has the statuses.
 
@@ -24,6 +24,11 @@ CONTAINER = "container"
 """Like MEMORY, at a ``maxmemory`` that the pod agent has lowered."""
 FRAGMENTATION = "fragmentation"
 """Like CONTAINER, with fragmentation as a cause."""
+WRITES_LACK_REPLICAS = (
+    "Primary rejects writes, the volume of replica {unit} is full: free up space, or raise "
+    "volume-size"
+)
+REPLICA_VOLUME_FULL = "The volume of {unit} is full: free up space, or raise volume-size"
 _NEAR_LIMIT = 0.8
 """A share of ``maxmemory`` below the one at which the pod agent withdraws its report."""
 
@@ -37,7 +42,7 @@ def unit_steps(state: ClusterState) -> Iterator[Step]:
 def _own_shortage(state: ClusterState) -> str:
     redis = state.own_redis
     if redis is None or not redis.is_primary:
-        return ""
+        return VOLUME if state.config.persists and disk_space.full(state) else ""
     if redis.fails_writes and state.config.persists and disk_space.full(state):
         return VOLUME
     report = state.pod.memory
@@ -73,7 +78,21 @@ def volume_status(state: ClusterState) -> str | None:
     redis = state.own_redis
     is_full = redis and redis.fails_writes and state.shortages.get(state.host) == VOLUME
     if not is_full:
-        return None
+        is_waiting = redis and redis.refuses_writes and not redis.is_guarded
+        return _full_replica(state, WRITES_LACK_REPLICAS) if is_waiting else None
     if progress := sizing.volume_progress(state):
         return messages.FULL_VOLUME_GROWS.format(reason=progress)
     return messages.PRIMARY_VOLUME_FULL.format(unit=state.unit(state.host))
+
+
+def replica_volume_note(state: ClusterState) -> str | None:
+    return _full_replica(state, REPLICA_VOLUME_FULL) if state.queried_all else None
+
+
+def _full_replica(state: ClusterState, text: str) -> str | None:
+    for host in state.planned:
+        redis = state.redis.get(host)
+        is_usable = redis and (redis.is_primary or redis.priority != c.NOT_ELIGIBLE)
+        if state.shortages.get(host) == VOLUME and not is_usable:
+            return text.format(unit=state.unit(host))
+    return None

@@ -1,7 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""A primary tells the leader that its memory or its volume is full."""
+"""A unit tells the leader that its memory or its volume is full."""
 
 import ops
 import pytest
@@ -9,7 +9,7 @@ from msgspec.structs import replace
 
 import constants as c
 from core.state import ClusterState
-from decisions import plan
+from decisions import plan, shortages
 from loop import status
 from tests.unit.support.plans import written
 from tests.unit.support.states import H0, H1, at_rest, with_redis
@@ -33,12 +33,13 @@ def with_primary(state: ClusterState, **changes) -> ClusterState:
         (with_primary(PRIMARY, settings=FENCED).with_volume(free_bytes=0), ["volume"]),
         # A fence alone is usually brief, as after a start, and must cause no hooks.
         (with_primary(PRIMARY, settings=FENCED), []),
-        (LEADER.with_volume(free_bytes=0), []),
+        (LEADER.with_volume(free_bytes=0), ["volume"]),
+        (with_redis(LEADER, h1=None).with_volume(free_bytes=0), ["volume"]),
         (replace(PRIMARY, shortages={H0: "memory"}), [""]),
         (replace(LEADER, shortages={H1: "volume"}), [""]),
     ],
 )
-def test_primary_publishes_its_shortage(state: ClusterState, published: list[str]):
+def test_unit_publishes_its_shortage(state: ClusterState, published: list[str]):
     assert written(plan.next_steps(state), c.SHORTAGE_KEY) == published
 
 
@@ -71,3 +72,13 @@ def test_shortage_that_the_primary_cannot_withdraw_is_ignored(shortage: str, max
 def test_shortage_of_a_former_primary_is_ignored():
     state = replace(LEADER, shortages={H1: "memory"})
     assert [*status.app_statuses(state), *status.unit_statuses(state)] == [ops.ActiveStatus()] * 2
+
+
+def test_full_volume_of_a_replica_is_named_as_the_cause():
+    state = replace(at_rest(), shortages={H1: "volume"})
+    assert shortages.replica_volume_note(state) is None, "the replica is eligible again"
+    state = with_redis(state, h1=None, h2=None)
+    assert "volume of redis-k8s/1 is full" in str(shortages.replica_volume_note(state))
+    shown = next(status.app_statuses(with_primary(state, connected_replicas=0)))
+    assert shown.name == "blocked"
+    assert "Primary rejects writes, the volume of replica redis-k8s/1 is full" in shown.message
