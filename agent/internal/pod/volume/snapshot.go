@@ -19,20 +19,36 @@ const snapshotTolerance = 2 * time.Second
 // ShutdownPosition returns the position of a snapshot that Redis saved after its last write, as in a clean shutdown. Without such
 // a snapshot the position is zero.
 func ShutdownPosition(path string, lastWrite time.Time) (rdb.Position, error) {
+	head, writtenAt, err := readHead(path)
+	if err != nil || lastWrite.Sub(writtenAt) > snapshotTolerance {
+		return rdb.Position{}, err
+	}
+	return rdb.ParsePosition(head), nil
+}
+
+// BaseMemory returns the memory that Redis used when it began the last rewrite of the AOF, and when that rewrite ended. Each is
+// zero if the base file does not tell.
+func BaseMemory() (usedBytes int64, writtenAt time.Time, err error) {
+	head, writtenAt, err := readHead(AOFBase())
+	return rdb.ParseUsedMemory(head), writtenAt, err
+}
+
+// readHead returns the start of an RDB file and the time of its last write; both are zero unless it is a regular file.
+func readHead(path string) (head []byte, writtenAt time.Time, err error) {
 	// This runs as root, and the Redis user may have left a link or a pipe.
 	file, err := os.OpenFile(path, os.O_RDONLY|syscall.O_NOFOLLOW|syscall.O_NONBLOCK, 0)
 	if errors.Is(err, fs.ErrNotExist) || errors.Is(err, syscall.ELOOP) {
-		return rdb.Position{}, nil
+		return nil, time.Time{}, nil
 	} else if err != nil {
-		return rdb.Position{}, err
+		return nil, time.Time{}, err
 	}
 	defer files.CloseQuietly(file)
 	info, err := file.Stat()
-	if err != nil || !info.Mode().IsRegular() || lastWrite.Sub(info.ModTime()) > snapshotTolerance {
-		return rdb.Position{}, err
+	if err != nil || !info.Mode().IsRegular() {
+		return nil, time.Time{}, err
 	}
-	head, err := io.ReadAll(io.LimitReader(file, rdb.PositionBytes))
-	return rdb.ParsePosition(head), err
+	head, err = io.ReadAll(io.LimitReader(file, rdb.PositionBytes))
+	return head, info.ModTime(), err
 }
 
 // SupersededSnapshotTime returns when dump.rdb was written, or zero unless it is older than the base file of the AOF. Redis lists

@@ -1,0 +1,59 @@
+package maintenance
+
+import (
+	"context"
+	"fmt"
+	"strings"
+	"time"
+
+	"pod-agent/internal/config"
+	"pod-agent/internal/failover/topology"
+	"pod-agent/internal/pod/volume"
+	"pod-agent/internal/redis/node"
+)
+
+// A base file of this age counts as the present data. It spans several checks of a size that is Waiting.
+const freshBase = 5 * resizeInterval
+
+// whyAOFMayNotLoad returns why a single unit cannot restart with less memory yet, or nil. Its new pod replays the AOF, and so needs
+// the memory of keys that have long been deleted. A rewrite drops them. A replica can do a full sync instead.
+func whyAOFMayNotLoad(ctx context.Context, c *config.Cluster, members []member) (*Resize, error) {
+	if len(members) != 1 || c.MemoryBytes == 0 {
+		return nil, nil
+	}
+	only, own := members[0], node.LocalRedis(c)
+	if limit := only.pod.Spec.Memory(redisContainer).Limit; !only.info.AOFEnabled || 0 < limit && limit <= c.MemoryBytes {
+		return nil, nil
+	}
+	room := c.MemoryBytes/100*maxDataPercent + only.info.ReplicationMemory + only.info.ClientMemory
+	peak, err := peakMemory(ctx, own)
+	if err != nil || peak <= room {
+		return nil, err
+	}
+	used, writtenAt, err := volume.BaseMemory()
+	if err != nil || int(used) <= room && time.Since(writtenAt) < freshBase {
+		return nil, err
+	}
+	if only.info.HasCompleteAOF() {
+		err = own.Do(ctx, node.Command{"BGREWRITEAOF"})
+	}
+	if only.info.LastAOFRewrite == topology.WriteFailed {
+		return &Resize{Cause: BelowData, Pod: only.name, Bytes: (peak/maxDataPercent*100/neededStep + 1) * neededStep}, err
+	}
+	return &Resize{Cause: Waiting, Pod: only.name}, err
+}
+
+// peakMemory returns the most memory that Redis has used, which includes the load of its AOF.
+func peakMemory(ctx context.Context, redis node.Redis) (int, error) {
+	replies, err := redis.Query(ctx, node.Command{"INFO", "memory"})
+	if err != nil {
+		return 0, err
+	}
+	text, _ := replies[0].(string)
+	_, rest, _ := strings.Cut(text, "\nused_memory_peak:")
+	var peak int
+	if _, err := fmt.Sscan(rest, &peak); err != nil {
+		return 0, fmt.Errorf("INFO has no used_memory_peak: %w", err)
+	}
+	return peak, nil
+}
