@@ -567,6 +567,7 @@ APP_RULES = Rules(
     notes=(
         _repeated_sync,
         _or_progress(redundancy.note, new_units.app_progress),
+        shortages.replica_volume_note,
         refresh_hold.status,
         backup_progress.archiver_stalled,
         standby.note,

@@ -102,7 +102,7 @@ def test_restore_that_runs_out_of_memory_says_so(limited: tuple[Node, MemoryLimi
     for pid in (node.agent_pid, node.pid("redis")):
         (cgroup.mount[0] / "cgroup.procs").write_text(str(pid))
     # At full speed, the agent has only milliseconds to act before the kernel does.
-    client.config_set("key-load-delay", 500)
+    client.config_set("key-load-delay", 500, "loading-process-events-interval-bytes", 1024)
     code, output = run_restore(node)
     assert code and "the primary ran out of memory while loading it" in output
     assert "ran out of memory" in json.loads(node.status_text(c.RESTORE_STATE))["cause"]
