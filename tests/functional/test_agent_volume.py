@@ -9,6 +9,7 @@ import contextlib
 import errno
 import os
 import shutil
+import signal
 import subprocess
 import time
 from collections.abc import Callable, Iterator
@@ -394,13 +395,18 @@ def write_records(client: redis.Redis, numbers: range, records: dict[str, str]) 
         records[key] = value
 
 
+def resume(pidfd: int) -> None:
+    with contextlib.suppress(ProcessLookupError):  # It had already exited when it was stopped.
+        signal.pidfd_send_signal(pidfd, signal.SIGCONT)
+
+
 def has_aof(node: Node) -> bool:
     return (volume(node) / "appendonlydir/appendonly.aof.manifest").exists()
 
 
 @pytest.mark.extended
 def test_rewrites_leave_room_for_the_writes_that_arrive_meanwhile(form):
-    """Each rewrite lasts until an eighth of the volume has been written."""
+    """Each rewrite lasts until half the size of the data has been written."""
     cluster = form(1)
     client, records = cluster.primary_node.client(), {}
     node, number = cluster.primary_node, 0
@@ -411,8 +417,17 @@ def test_rewrites_leave_room_for_the_writes_that_arrive_meanwhile(form):
         while not client.info("persistence")["aof_rewrite_in_progress"]:
             write_records(client, range(number, number := number + 4), records)
             node.wait_for_check()
-        write_records(client, range(number, number := number + 32), records)
+        pid = node.pid("redis")
+        forks = map(int, Path(f"/proc/{pid}/task/{pid}/children").read_text().split())
+        with contextlib.ExitStack() as stack:
+            for fork in forks:
+                with contextlib.suppress(ProcessLookupError):  # It has just finished.
+                    stack.callback(os.close, handle := os.pidfd_open(fork))
+                    signal.pidfd_send_signal(handle, signal.SIGSTOP)
+                    stack.callback(resume, handle)
+            write_records(client, range(number, number := number + 40), records)
         wait_until(lambda: node.redis.view().is_aof_complete, "the rewrite has ended")
+        assert client.info("persistence")["aof_last_bgrewrite_status"] == "ok"
     assert "volume: it is full" not in node.log("redis")
 
 
