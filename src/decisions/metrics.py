@@ -147,6 +147,8 @@ def _group_name(state: ClusterState, name: str) -> str:
 def jobs(state: ClusterState, collector: RelationView) -> list[ScrapeJob]:
     """Return the scrape jobs for Redis and Sentinel."""
     redis, sentinel = _job(c.REDIS, "/metrics"), _job(c.SENTINEL, "/scrape")
+    # At Prometheus' default of a minute, RedisDown could take three minutes.
+    redis["scrape_interval"] = "30s"
     redis_has_tls = _has_tls(tls_rollout.redis_tls(state))
     sentinel_has_tls = _has_tls(tls_rollout.sentinel_tls(state))
     material = state.tls.material

@@ -37,6 +37,7 @@ class ScrapeJob(TypedDict, total=False):
 
     job_name: str
     metrics_path: str
+    scrape_interval: str
     static_configs: list[Mapping[str, object]]
     relabel_configs: list[Mapping[str, object]]
     params: dict[str, list[str]]

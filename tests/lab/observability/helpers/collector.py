@@ -25,6 +25,8 @@ from tests.prometheus import Prometheus, Running
 HERE = Path(__file__).parents[1]
 ENDPOINT = "metrics-endpoint"
 PORT = 9090
+DEFAULT_INTERVAL_S = 60
+"""Prometheus' default. A test that asks for less overrides the charm's own interval."""
 SCRAPE_S = 1
 RELOAD_INTERVAL_S = 0.5
 SHORT_DURATIONS = {
@@ -87,6 +89,8 @@ def config(
                 targets = [each.replace("*", address) for each in group["targets"]]
                 static.append({"targets": targets, "labels": labels})
         each = {**job, "static_configs": static}
+        if interval_s < DEFAULT_INTERVAL_S:
+            each.pop("scrape_interval", None)
         if "ca_file" in job.get("tls_config", {}):
             path = folder / f"{job['job_name']}-ca.pem"
             path.write_text(job["tls_config"]["ca_file"])
@@ -116,7 +120,7 @@ def scraping(
     def wanted(bags: Mapping[str, Mapping[str, str]]) -> tuple[dict[str, Any], list[Any]]:
         groups = json.loads(bags[APP]["alert_rules"])["groups"]
         if short:
-            groups = [{**each, "rules": [shortened(r) for r in each["rules"]]} for each in groups]
+            groups = [{"name": g["name"], "rules": [*map(shortened, g["rules"])]} for g in groups]
         created = config(bags, folder, interval_s)
         # The watcher charm rejects jobs with an inline CA.
         jobs = [job for job in created["scrape_configs"] if "ca" not in job.get("tls_config", {})]
