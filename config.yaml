@@ -265,6 +265,13 @@ options:
       because their charms use an old redis library. While one of them is related, anyone who can
       reach port 6379 can read and write all data. Empty allows only those that were related during
       the refresh from the previous charm; "none" allows none.
+  applications-without-tls:
+    type: string
+    default: ""
+    description: |
+      Comma-separated applications whose charms cannot use TLS. While enable-tls is on and one of them
+      is related, Redis also listens without TLS on port 6384, and they get that port. Every user that
+      can log in can use it. Cannot be combined with tls-auth-clients.
   certificate-extra-sans:
     type: string
     default: ""

@@ -20,7 +20,7 @@ from context.hook import Hook, Memory
 from core.state import ClusterState
 from core.triggers import Departure, Routine, Stop, Trigger
 from errors import WorkloadError
-from loop import backup_steps, collect, reconciler, status
+from loop import backup_steps, collect, collect_relations, reconciler, status
 from relations import object_stores, valkey_client
 
 logger = logging.getLogger(__name__)
@@ -87,6 +87,7 @@ class RedisK8sCharm(ops.CharmBase):
             framework.observe(event, self._on_event)
         framework.observe(on.install, self._open_ports)
         framework.observe(on.upgrade_charm, self._open_ports)
+        framework.observe(on.config_changed, self._open_ports)
         framework.observe(on.config_changed, self._signal_trust)
         framework.observe(on.secret_remove, self._on_secret_remove)
         framework.observe(on.stop, self._on_stop)
@@ -161,7 +162,8 @@ class RedisK8sCharm(ops.CharmBase):
         refuses them, on every retry of the hook.
         """
         if not self._is_being_removed():
-            self.unit.set_ports(c.REDIS_PORT, c.SENTINEL_PORT, c.EXPORTER_PORT)
+            plain = [c.PLAIN_PORT] if collect_relations.apps_without_tls(self._hook) else []
+            self.unit.set_ports(c.REDIS_PORT, c.SENTINEL_PORT, c.EXPORTER_PORT, *plain)
 
     def _signal_trust(self, _: ops.EventBase) -> None:
         """Tell the pod agent to retry the Kubernetes requests that were forbidden.

@@ -64,6 +64,8 @@ PLAIN_PASSWORD_KEYS = ("redis-password", "sentinel-password")
 SERIAL_KEY = "credentials-serial"
 """The version number of the credentials secret. The application databag has the latest version,
 and each unit databag has the version that the unit has applied."""
+PLAIN_PORT_KEY = "plain-port"
+"""``true`` if Redis is to listen on PLAIN_PORT; in a unit databag, if it does."""
 FAILOVER_KEY = "last-failover"
 """The end time and downtime of the latest failover. In a unit databag, only failovers led by that
 unit's Sentinel count."""
@@ -126,6 +128,8 @@ NODE_PORTS = {REDIS: REDIS_PORT, SENTINEL: SENTINEL_PORT}
 QUORUM_PORT = 6382
 """The port on which pod agents exchange votes for ``failover-quorum``."""
 READINESS_PORT = 6383
+PLAIN_PORT = 6384
+"""The port for ``applications-without-tls``, while REDIS_PORT has TLS."""
 EXPORTER_PORT = 9121
 FENCE_PATH = "/fence"
 """The URL path at which the exporter reports why the primary in its pod refuses writes."""

@@ -200,7 +200,12 @@ OLD_LIBRARY = (
     "{apps} uses an old redis library: refresh its charm, or add it to "
     "applications-without-password"
 )
-OLD_LIBRARY_TLS = "{apps} uses an old redis library without TLS support: refresh its charm"
+OLD_LIBRARY_TLS = (
+    "{apps} uses an old redis library without TLS: refresh its charm, or add it to "
+    "applications-without-tls"
+)
+PLAIN_PORT_CONFLICTS = "tls-auth-clients conflicts with applications-without-tls: reset one"
+PLAIN_PORT_EXTERNAL = "applications-without-tls needs the Service {app} to be of type ClusterIP"
 OLD_LIBRARY_EXPOSED = (
     "{apps} uses an old redis library without passwords: refresh its charm, or set "
     "expose-external to false"
@@ -342,6 +347,7 @@ RESTORE_REPLAYS = "Restoring a point in time: {percent}% of later writes replaye
 DRY_RUN_RUNS = "Dry run, no data changes. {progress}"
 RESTORE_LOADS = "Restoring data: Redis is verifying and loading it"
 CLIENT_AUTH_CHANGES = "Applying tls-auth-clients and the trusted CAs: waiting for {units}"
+PLAIN_PORT_OPENS = "Opening port {port} without TLS: waiting for {units}"
 TLS_CHANGES = "Turning TLS {on_or_off}: waiting for {units}"
 
 # Other notes shown in an active status.
@@ -372,6 +378,7 @@ OPEN_STILL = (
     "Redis is still open without a password for {apps}: set applications-without-password to "
     "them, or to none"
 )
+PLAIN_PORT_OPEN = "Port {port} is open without TLS for {apps}"
 EXPOSED_PLAIN = "Redis is exposed outside the cluster without TLS: set enable-tls"
 EXPIRES_SOON = "The certificate of {unit} expires on {date}"
 SERVICE_STALE = "The Service {app} may route to a replica, since its update failed: {reason}"
@@ -693,6 +700,11 @@ ADVISE_VOLUME = "The volume is too small for maxmemory: juju config {app} volume
 ADVISE_STORE = "Backups have no object store: juju integrate {app} s3-integrator"
 ADVISE_BACKUPS = "No backups are scheduled: juju config {app} backup-schedule=daily"
 ADVISE_RESTORE_TESTS = "Restores are not tested: juju config {app} backup-verify-schedule=daily"
+ADVISE_PLAIN_PORT = (
+    "Port {port} is open without TLS for {apps}, and every user can log in there. Once they can "
+    "use TLS: juju config {app} applications-without-tls=none"
+)
+PLAIN_PORT_UNRELATED = "applications-without-tls has no effect for {apps}: not related"
 ADVISE_PASSWORD = (
     "Redis is open without a password for {apps}. Once they can log in: juju config {app} "
     "applications-without-password=none"

@@ -20,6 +20,11 @@ spec:
     - ports: # clients and standbys
         - port: 6379
         - port: 26379
+    - from: # only with applications-without-tls: list its applications
+        - podSelector:
+            matchExpressions: [{key: app.kubernetes.io/name, operator: In, values: [flask, superset]}]
+      ports:
+        - port: 6384
     - ports: # Prometheus
         - port: 9121
   egress:

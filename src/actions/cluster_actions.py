@@ -35,6 +35,7 @@ from decisions import (
     foreign_data,
     password_rotation,
     placement,
+    plain_port,
     plan,
     refresh_hold,
     restore_tests,
@@ -92,6 +93,9 @@ class Actions(ops.Object):
         results |= failover_quorum.action_results(state)
         results |= standby.action_results(state, time.time())
         results |= refresh_hold.action_results(state)
+        endpoints = (c.CLIENT_RELATION, c.VALKEY_RELATION)
+        related = {r.app.name for name in endpoints for r in self._hook.relations(name) if r.app}
+        results |= plain_port.action_results(state, related)
         results |= advice.action_results(state, has_store=bool(self._hook.stores))
         return results | external_access.action_results(state) | self._full_statuses(state)
 

@@ -67,6 +67,12 @@ class ClientsView(Value):
     """The hostname of the primary Service; empty until it routes, or if it is impossible."""
     open_to: frozenset[str] = frozenset()
     """The applications listed in the ``applications-without-password`` option."""
+    without_tls: frozenset[str] = frozenset()
+    """The applications listed in the ``applications-without-tls`` option."""
+    has_plain_port: bool = False
+    """The leader has decided that Redis listens on the plain port while it has TLS."""
+    plain_listeners: frozenset[str] = frozenset()
+    """The hosts that have published that it does."""
     was_open: bool = False
     """Whether the legacy charm (revision 41) allowed access without a password. The leader clears
     this flag after it has saved the IDs of the affected relations in ``kept_open``."""
@@ -268,6 +274,11 @@ class ClusterState(Value):
         start a failover even though the primary is healthy.
         """
         return is_read_only_term(self.standby.term)
+
+    @property
+    def plain_port(self) -> int:
+        """The port on which a Redis with TLS also listens without it, or 0."""
+        return c.PLAIN_PORT if self.clients.has_plain_port else 0
 
     @property
     def quorum_setting(self) -> int:

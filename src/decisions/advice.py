@@ -8,7 +8,7 @@ from collections.abc import Iterator
 
 import messages
 from core.state import ClusterState
-from decisions import buffer_limits, client_access, disk_space, placement, sizing
+from decisions import buffer_limits, client_access, disk_space, placement, plain_port, sizing
 
 _MIN_UNITS = 3
 _GIB = 2**30
@@ -62,5 +62,6 @@ def _backups(state: ClusterState, has_store: bool) -> Iterator[str]:
 
 
 def _access(state: ClusterState) -> Iterator[str]:
+    yield from plain_port.advice(state)
     if apps := client_access.anonymous_apps(state):
         yield messages.ADVISE_PASSWORD.format(app=state.app, apps=", ".join(apps))

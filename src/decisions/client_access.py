@@ -28,10 +28,10 @@ from core.acl_policy.acl import (
 from core.state import ClusterState
 from core.steps import SetAppData, Step, publish_app_data, publish_unit_data
 from core.values import redis_interface, valkey_interface
-from core.values.base import replace
+from core.values.base import Value, replace
 from core.values.redis_interface import Client
 from core.values.valkey_interface import Answer, ClientRequest, ValkeyClient
-from decisions import exposure_gate, password_rotation, primary_service, tls_rollout
+from decisions import exposure_gate, password_rotation, plain_port, primary_service, tls_rollout
 from decisions.health import primary_of
 from decisions.password_rotation import ChangeRelationUsers, RenewPasswords
 
@@ -67,16 +67,29 @@ class Reply(Step):
         return [user(self.relation, i) for i, key in self.secrets if key == valkey_interface.USER]
 
 
+class _Address(Value):
+    host: str
+    port: int
+    is_plain: bool
+    """The client gets no TLS although others do."""
+
+
+def _port(state: ClusterState, app: str) -> int | None:
+    """Return an application's port, or None if it has to wait."""
+    return plain_port.client_port(state) if plain_port.serves(state, app) else c.REDIS_PORT
+
+
 def _primary_data(state: ClusterState, client: Client) -> dict[str, str] | None:
     """Return the databag fields with the primary's endpoint, or None if the client has to wait."""
     host = primary_service.client_host(state, client.is_served)
-    if host is None:
+    port = _port(state, client.app)
+    if host is None or port is None:
         return None
     views = state.sentinels.values()
     epoch = max((each.config_epoch for each in views if each.primary_host == host), default=0)
     return {
         redis_interface.HOST: host,
-        redis_interface.PORT: str(c.REDIS_PORT),
+        redis_interface.PORT: str(port),
         redis_interface.EPOCH: "" if state.clients.name else str(epoch),
     }
 
@@ -271,8 +284,11 @@ def _application_data(
         and redis_interface.SUPPORTS_SECRETS not in published
     )
     offers_credentials = not is_served or redis_interface.USER in published
-    authorities = tls_rollout.ca_bundle_of(state, primary_of(state))
+    is_plain = plain_port.serves(state, client.app)
+    authorities = "" if is_plain else tls_rollout.ca_bundle_of(state, primary_of(state))
     data = dict(endpoint)
+    # Sentinel gives every client the same port.
+    has_sentinels = data[redis_interface.PORT] == str(c.REDIS_PORT)
     return {
         redis_interface.LEADER_HOST: data.pop(redis_interface.HOST),
         **data,
@@ -281,18 +297,26 @@ def _application_data(
         else "",
         redis_interface.TLS: "true" if authorities else "false",
         redis_interface.CA: authorities,
-        redis_interface.SENTINELS: ",".join(f"{host}:{c.SENTINEL_PORT}" for host in state.planned),
-        redis_interface.SENTINEL_NAME: state.master_name,
+        redis_interface.SENTINELS: _sentinels(state) if has_sentinels else "",
+        redis_interface.SENTINEL_NAME: state.master_name if has_sentinels else "",
     }
+
+
+def _sentinels(state: ClusterState) -> str:
+    return ",".join(f"{host}:{c.SENTINEL_PORT}" for host in state.planned)
 
 
 def _is_admissible(state: ClusterState, client: Client) -> bool:
     """Whether a client that cannot authenticate may connect without a password.
 
-    This is never allowed while TLS or external access is enabled.
+    This is never allowed with external access, and with TLS only on the plain port.
     """
-    is_possible = not (state.config.tls or state.exposure.record.may_be_open)
+    is_possible = not (_needs_tls(state, client.app) or state.exposure.record.may_be_open)
     return client.has_legacy_units and may_be_open(state, client) and is_possible
+
+
+def _needs_tls(state: ClusterState, app: str) -> bool:
+    return state.config.tls and not plain_port.serves(state, app)
 
 
 def _has_anonymous_access(state: ClusterState, client: Client) -> bool:
@@ -337,11 +361,10 @@ def refused_clients(state: ClusterState) -> str | None:
         # Report nothing while the external Services are being deleted. Clients without a password
         # may be allowed to connect afterwards.
         return None
-    apps = ", ".join(refused(state))
-    text = messages.OLD_LIBRARY_TLS if state.config.tls else messages.OLD_LIBRARY
-    if state.exposure.record.type and not state.config.tls:
-        text = messages.OLD_LIBRARY_EXPOSED
-    return text.format(apps=apps) if apps else None
+    if apps := [app for app in refused(state) if _needs_tls(state, app)]:
+        return messages.OLD_LIBRARY_TLS.format(apps=", ".join(apps))
+    text = messages.OLD_LIBRARY_EXPOSED if state.exposure.record.type else messages.OLD_LIBRARY
+    return text.format(apps=", ".join(refused(state))) if refused(state) else None
 
 
 def rotating(state: ClusterState) -> str | None:
@@ -415,7 +438,8 @@ def _as_answered(answer: Answer) -> ClientRequest:
         (key for key in valkey_interface.ALIASES if key in values), valkey_interface.RESOURCE
     )
     salt = values.get(valkey_interface.SALT, "")
-    is_external = valkey_interface.SENTINELS not in values
+    is_plain = values[valkey_interface.ENDPOINTS].endswith(f":{c.PLAIN_PORT}")
+    is_external = valkey_interface.SENTINELS not in values and not is_plain
     resource = values[valkey_interface.RESOURCE]
     return ClientRequest(answer.id, resource, salt, alias, is_external=is_external)
 
@@ -436,8 +460,10 @@ def _replies(state: ClusterState) -> Iterator[Reply]:
     assert credentials
     for client in state.clients.valkey:
         host = primary_service.client_host(state, client.is_served)
-        if host is None:
+        port = _port(state, client.app)
+        if host is None or port is None:
             continue
+        address = _Address(host, port, plain_port.serves(state, client.app))
         requests = {request.id: request for request in _served_requests(client)}
         if client.problem:
             # Some requests are unreadable. Keep all existing responses, since any of them may
@@ -448,7 +474,7 @@ def _replies(state: ClusterState) -> Iterator[Reply]:
                 continue
         users = {i: credentials.relation_user(client.user(i)) for i in requests}
         answers = tuple(
-            _answer(state, request, host, _version(state, user, client.answers.get(i)))
+            _answer(state, request, address, _version(state, user, client.answers.get(i)))
             for i, request in requests.items()
             if (user := users[i]) and user.serves(request.resource)
         )
@@ -464,7 +490,9 @@ def _version(state: ClusterState, user: User, published: Answer | None) -> int:
     return user.version
 
 
-def _answer(state: ClusterState, request: ClientRequest, host: str, version: int) -> Answer:
+def _answer(
+    state: ClusterState, request: ClientRequest, address: _Address, version: int
+) -> Answer:
     primary = primary_of(state)
     assert primary
     authorities = tls_rollout.ca_bundle_of(state, primary)
@@ -473,17 +501,19 @@ def _answer(state: ClusterState, request: ClientRequest, host: str, version: int
         valkey_interface.RESOURCE: request.resource,
         request.alias: request.resource,
         valkey_interface.SALT: request.salt,
-        valkey_interface.ENDPOINTS: f"{host}:{c.REDIS_PORT}",
-        valkey_interface.READ_ONLY: ",".join(f"{host}:{c.REDIS_PORT}" for host in replicas),
-        valkey_interface.SENTINELS: ",".join(
-            f"{host}:{c.SENTINEL_PORT}" for host in state.planned
-        ),
+        valkey_interface.ENDPOINTS: f"{address.host}:{address.port}",
+        valkey_interface.READ_ONLY: ",".join(f"{host}:{address.port}" for host in replicas),
+        valkey_interface.SENTINELS: _sentinels(state),
         valkey_interface.MODE: "sentinel",
         # Strip the product name from a version such as "valkey 8.1.1".
         valkey_interface.VERSION: state.redis[primary].version.rpartition(" ")[2],
     }
     if request.is_external and state.exposure.record.primary:
         values |= _external_values(state)
+    elif address.is_plain:
+        authorities = ""
+        if address.port == c.PLAIN_PORT:
+            values |= {valkey_interface.SENTINELS: "", valkey_interface.MODE: "standalone"}
     values = {key: text for key, text in values.items() if text}
     return Answer(request.id, values, version, digest(authorities)[:16] if authorities else "")
 

@@ -26,6 +26,7 @@ from decisions import (
     metrics,
     new_units,
     password_rotation,
+    plain_port,
     restarts,
     server_setup,
     shortages,
@@ -51,6 +52,7 @@ DECISIONS = (
     foreign_data.unit_steps,
     password_rotation.login_steps,
     tls_rollout.unit_steps,
+    plain_port.unit_steps,
     # Configure the local Redis and Sentinel, and publish unit data.
     bootstrap.own_redis_steps,
     bootstrap.own_sentinel_steps,
@@ -75,6 +77,7 @@ DECISIONS = (
     password_rotation.waiting_steps,
     client_policy.leader_steps,
     client_access.leader_steps,
+    plain_port.leader_steps,
     external_access.leader_steps,
     metrics.leader_steps,
     logs_and_dashboards.leader_steps,

@@ -251,7 +251,13 @@ def _with_nodes(state: ClusterState, query_all: bool) -> ClusterState:
     nearest = {state.host, state.recorded_primary or state.host}
     hosts = {*state.planned, *state.leaving} if query_all else nearest
     guards = (c.MAX_LAG_SETTING, "min-replicas-to-write", "replica-priority", c.TERM_SETTING)
-    settings = {*guards, "maxmemory", *redis_config.wanted(state), *pending_restart.SETTINGS_READ}
+    settings = {
+        *guards,
+        "maxmemory",
+        "port",
+        *redis_config.wanted(state),
+        *pending_restart.SETTINGS_READ,
+    }
     settings |= {c.LACKS_VOLUME_SETTING, *(each.name for each in state.setup.in_use.settings)}
     asks_modules = state.setup.recorded is not None or server_setup.is_new(state)
     is_running = state.pod.redis.running or state.pod.sentinel.running

@@ -68,6 +68,10 @@ def add_logins(hook: Hook, state: ClusterState) -> ClusterState:
     return state
 
 
+def apps_without_tls(hook: Hook) -> frozenset[str]:
+    return frozenset(hook.options.accepted["applications-without-tls"].split(",")) - {"", "none"}
+
+
 def clients_view(hook: Hook, state: ClusterState) -> ClientsView:
     model = hook.model
     app = model.app if state.is_leader else None
@@ -89,6 +93,9 @@ def clients_view(hook: Hook, state: ClusterState) -> ClientsView:
         valkey=valkey,
         name=hook.peers.app_data(c.SERVICE_HOST_KEY),
         open_to=frozenset(filter(None, open_to)),
+        without_tls=apps_without_tls(hook),
+        has_plain_port=bool(hook.peers.app_data(c.PLAIN_PORT_KEY)),
+        plain_listeners=frozenset(hook.peers.unit_data(c.PLAIN_PORT_KEY)),
         was_open=hook.peers.app_data(c.CLOSED_KEY) == "false",
         kept_open=frozenset(map(int, hook.peers.app_data(c.OPEN_KEY).split())),
         taken=frozenset(taken),
@@ -169,6 +176,9 @@ def _mutual_tls_view(hook: Hook, state: ClusterState) -> MutualTlsView:
         return MutualTlsView(recorded, ClientPolicy())
     if not state.config.tls or state.config.is_tls_kept:
         return MutualTlsView(recorded, recorded, messages.CLIENT_AUTH_NEEDS_TLS)
+    if hook.peers.app_data(c.PLAIN_PORT_KEY) and apps_without_tls(hook):
+        # Of the two options, the one that is in effect stays.
+        return MutualTlsView(recorded, recorded, messages.PLAIN_PORT_CONFLICTS)
     return MutualTlsView(recorded, ClientPolicy(True, authorities))
 
 

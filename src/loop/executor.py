@@ -26,6 +26,7 @@ from decisions import server_setup, tls_rollout
 from decisions.client_access import Reply, RevokeSecret, ShareCredentials
 from decisions.failover import promotion_request
 from decisions.logs_and_dashboards import SendLogs
+from decisions.plain_port import ClosePlainPort
 from decisions.standby import TrackSourceSecret
 from errors import RedisClientError, WorkloadError
 from loop import backup_steps, setup_check
@@ -303,8 +304,9 @@ EXECUTORS: dict[type[Step], Callable[[Any, Hook, ClusterState], object]] = {
     tls_rollout.KeepMaterial: lambda step, hook, _: hook.certificate.keep(step.material),
     tls_rollout.ForgetMaterial: lambda _, hook, __: hook.certificate.forget(),
     tls_rollout.SwitchRedis: lambda step, _, state: redis_node.serve_certificate(
-        state.host, step.serve, state.access
+        state.host, step.serve, state.access, state.plain_port
     ),
+    ClosePlainPort: lambda _, __, state: redis_node.close_plain_port(state.host, state.access),
     tls_rollout.RestartSentinel: lambda _, hook, __: hook.sentinel.restart(c.SENTINEL),
     tls_rollout.KillClients: lambda _, __, state: redis_node.close_connections(
         state.host, state.access

@@ -36,6 +36,7 @@ from decisions import (
     new_units,
     password_rotation,
     placement,
+    plain_port,
     plan,
     primary_service,
     recovery,
@@ -541,6 +542,7 @@ APP_RULES = Rules(
     ),
     otherwise=(
         Rule(ops.BlockedStatus, standby.blocked_status),
+        Rule(ops.BlockedStatus, plain_port.blocked_status),
         Rule(ops.BlockedStatus, client_access.refused_clients),
         Rule(ops.BlockedStatus, external_access.blocked_status),
         Rule(ops.BlockedStatus, lambda state: state.passwords.users_problem),
@@ -558,6 +560,9 @@ APP_RULES = Rules(
         Rule(ops.MaintenanceStatus, standby.progress_status),
         Rule(ops.MaintenanceStatus, _rotating),
         Rule(ops.MaintenanceStatus, tls_rollout.changes),
+        Rule(
+            ops.MaintenanceStatus, _or_progress(plain_port.progress_status, new_units.app_progress)
+        ),
         Rule(ops.MaintenanceStatus, external_access.progress_status),
         Rule(ops.BlockedStatus, restarts.only_copy_status),
         Rule(ops.MaintenanceStatus, restarts.status),
@@ -578,6 +583,7 @@ APP_RULES = Rules(
         placement.warning,
         _expires_soon,
         client_access.is_open,
+        plain_port.note,
         external_access.plain_text_note,
         client_access.refused_request,
         primary_service.pod_host_note,

@@ -201,6 +201,7 @@ def _service(report: _Report) -> ServiceView:
         forbidden=report.value("forbidden", bool),
         external=report.part("external", _external),
         has_external=report.optional("hasExternal", False),
+        is_public=report.optional("isPublic", False),
     )
 
 

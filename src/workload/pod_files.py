@@ -90,7 +90,8 @@ def redis_files(
 ) -> tuple[File, ...]:
     """Return the ``redis`` container's files for a Redis with these commands and this version."""
     served = _served(state)
-    serves = {"port": c.REDIS_PORT} if served.mode is Mode.PLAIN else tls_settings(served)
+    has_tls = served.mode is Mode.TLS
+    serves = tls_settings(served, state.plain_port) if has_tls else {"port": c.REDIS_PORT}
     modules = server_setup.files_to_load(state, image.modules)
     users = module_rules.acl_file(_credentials(state), bool(modules), server)
     settings = state.setup.settings_for(version)
@@ -247,6 +248,7 @@ def _cluster_json(state: ClusterState, image: Image) -> str:
         "local": "127.0.0.1",
         "redisPort": c.REDIS_PORT,
         "sentinelPort": c.SENTINEL_PORT,
+        "plainPort": state.plain_port or None,
         "user": c.OPERATOR_USER,
         "password": _credentials(state)[c.OPERATOR_USER],
         "sentinelUser": c.SENTINEL_USER,

@@ -489,11 +489,22 @@ def served_certificate(host: str, access: Access) -> ServedCertificate:
     return served_by(now)
 
 
-def serve_certificate(host: str, serves: ServedCertificate, access: Access) -> None:
+def serve_certificate(
+    host: str, serves: ServedCertificate, access: Access, plain_port: int = 0
+) -> None:
     """Apply a TLS configuration at run time. Existing connections stay open."""
-    pairs = [text for pair in tls_settings(serves).items() for text in pair]
+    pairs = [text for pair in tls_settings(serves, plain_port).items() for text in pair]
     with connect(host, c.REDIS_PORT, access) as client:
         ask(client, "CONFIG SET", *pairs)
+
+
+def close_plain_port(host: str, access: Access) -> None:
+    """Stop listening on the plain port of a Redis with TLS, and close that port's connections."""
+    with connect(host, c.REDIS_PORT, access) as client:
+        ask(client, "CONFIG SET", "port", "0")
+        for address in sorted({each["laddr"] for each in client.client_list()}):
+            if address.endswith(f":{c.PLAIN_PORT}"):
+                ask(client, "CLIENT KILL", "LADDR", address)
 
 
 def close_connections(host: str, access: Access) -> None:

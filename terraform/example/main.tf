@@ -12,6 +12,8 @@ module "redis" {
   storage_directives = { database = "16G" }
 
   config = {
+    applications-without-tls = join(",", var.applications_without_tls)
+
     backup-retention = "7, 30d"
     backup-schedule  = "0 2 * * *"
     enable-tls       = "true"

@@ -18,3 +18,9 @@ variable "s3_keys" {
   type        = object({ access_key = string, secret_key = string })
   sensitive   = true
 }
+
+variable "applications_without_tls" {
+  description = "Client applications whose charms cannot use TLS, such as the 12-factor charms."
+  type        = list(string)
+  default     = []
+}

@@ -26,7 +26,8 @@ def test_units_reach_all_non_loopback_ports():
     of_agent = {each for each in numbers if each < 1 << 16}
     on_loopback = {c.RELAY_PORT, c.READINESS_PORT}
     needed = (of_agent | {*c.NODE_PORTS.values(), c.EXPORTER_PORT}) - on_loopback
-    assert ports([rule for rule in POLICY["ingress"] if "from" in rule]) == needed
+    units, named = (rule for rule in POLICY["ingress"] if "from" in rule)
+    assert (ports([units]), ports([named])) == (needed, {c.PLAIN_PORT})
     assert ports([rule for rule in POLICY["egress"] if "to" in rule]) == needed
 
 

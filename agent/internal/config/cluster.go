@@ -30,6 +30,7 @@ type Cluster struct {
 	TLS             TLSMode
 	CAFile          string `json:"authorities"` // path of the CA bundle
 	ClientCert      string // path of the client certificate and its key; empty if none is presented
+	PlainPort       int    // the port without TLS beside a TLS port, or 0
 	ReplTimeout     int    // in seconds
 	SentinelUser    string // user that Sentinel authenticates as on Redis
 	PeersUser       string // user that Sentinel authenticates as on other Sentinels

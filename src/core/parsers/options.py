@@ -203,6 +203,10 @@ class Option(Value):
 
 
 _MIN_MS, _MAX_MS = c.DOWN_AFTER_LIMITS_MS
+_APPLICATIONS = Option(
+    _list_of(lambda text: text.lower() if _APPLICATION.fullmatch(text.lower()) else None),
+    "names of applications, separated by commas, or none",
+)
 _ANNOTATIONS = Option(
     exposure.parse_annotations,
     f"nothing, or up to {exposure.MAX_ANNOTATION_LENGTH} characters of Kubernetes "
@@ -274,10 +278,8 @@ OPTIONS: Mapping[str, Option] = {
     "loadbalancer-replicas-annotations": _ANNOTATIONS,
     "system-users": Option(controls="requirepass|masterauth"),
     "users": Option(),
-    "applications-without-password": Option(
-        _list_of(lambda text: text.lower() if _APPLICATION.fullmatch(text.lower()) else None),
-        "names of applications, separated by commas, or none",
-    ),
+    "applications-without-password": _APPLICATIONS,
+    "applications-without-tls": _APPLICATIONS,
     "pause-after-unit-refresh": Option(_one_of(*PAUSES), f"one of {', '.join(PAUSES)}"),
     "metrics-keys": Option(metrics_keys.normalise, metrics_keys.VALID_VALUES),
     "backup-key": Option(),

@@ -240,7 +240,7 @@ def digest(*texts: str) -> str:
     return hashlib.sha256("\0".join(texts).encode()).hexdigest()[:16]
 
 
-def tls_settings(serves: ServedCertificate) -> dict[str, str]:
+def tls_settings(serves: ServedCertificate, plain_port: int = 0) -> dict[str, str]:
     """Return the Redis settings for a TLS configuration, in the order to apply them."""
     if serves.mode is Mode.PLAIN:
         return {"tls-replication": "no", "tls-port": "0", "port": str(c.REDIS_PORT)}
@@ -255,7 +255,7 @@ def tls_settings(serves: ServedCertificate) -> dict[str, str]:
         "tls-client-key-file": client_cert,
         "tls-auth-clients": "yes" if serves.requires_client_cert else "no",
         "tls-replication": "yes",
-        "port": "0",
+        "port": str(plain_port),
         "tls-port": str(c.REDIS_PORT),
     }
 

@@ -52,6 +52,8 @@ class ServiceView(Value):
     has_external: bool = False
     """Whether the pod agent found an external Service that this charm created. Reported only
     while this pod agent does not manage the external Services."""
+    is_public: bool = False
+    """A user has made the primary Service itself reachable from outside the cluster."""
 
 
 class UndoneReplicaOf(Value):

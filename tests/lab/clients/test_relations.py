@@ -202,7 +202,7 @@ def test_allowed_old_library_connects_promptly_and_survives_refresh(trio: Cluste
     trio.wait_for_status(APP, "active", "")
 
 
-NO_TLS = "forum uses an old redis library without TLS support"
+NO_TLS = "forum uses an old redis library without TLS"
 
 
 @pytest.mark.long

@@ -39,6 +39,7 @@ from loop.status_rules import parts_of
 from tests.unit.support import standby_states
 from tests.unit.support.exposure import ASKED, exposed, reported
 from tests.unit.support.juju import Juju
+from tests.unit.support.plain_port import LISTENING, with_clients
 from tests.unit.support.states import (
     APP,
     CREDENTIALS,
@@ -623,6 +624,10 @@ APPLICATION: Table = {}
 """Other statuses of the application."""
 APPLICATION["blocked"] = [
     (
+        "applications-without-tls needs the Service redis-k8s to be of type ClusterIP",
+        replace(LISTENING, service=ServiceView(H0, is_public=True)),
+    ),
+    (
         "Primary rejects writes, the volume of redis-k8s/1 is full: free up space, or raise "
         "volume-size",
         replace(with_remote_primary(settings=FENCE), shortages={H1: "volume"}),
@@ -683,7 +688,7 @@ APPLICATION["blocked"] = [
         OLD_CLIENT,
     ),
     (
-        "forum uses an old redis library without TLS support: refresh its charm",
+        messages.OLD_LIBRARY_TLS.format(apps="forum"),
         replace(OLD_CLIENT, config=Config(tls=True)),
     ),
     (
@@ -808,6 +813,10 @@ APPLICATION["waiting"] = [
     ),
 ]
 APPLICATION["maintenance"] = [
+    (
+        "Opening port 6384 without TLS: waiting for redis-k8s/2",
+        with_clients(LISTENING, plain_listeners=frozenset({H0, H1})),
+    ),
     (messages.SOURCE_CHECKED.format(source="old:6379"), standby_states.requested()),
     (
         messages.SOURCE_COPIED.format(source="old:6379"),
@@ -862,6 +871,7 @@ APPLICATION["maintenance"] = [
     ),
 ]
 APPLICATION["active"] = [
+    ("Port 6384 is open without TLS for flask", LISTENING),
     # A lost majority is not reported unless all units were queried.
     ("", with_sentinels(replace(at_rest(), queried_all=False), h1=None, h2=None)),
     (

@@ -9,6 +9,7 @@ from signal import SIGKILL, SIGTERM
 
 from lab.waiting import WaitTimeout, wait_until_clear
 from trials import pitr
+from trials.chaos.mixed.configurations import PLAIN_CLIENT
 from trials.chaos.mixed.deployment import Deployment
 from trials.cluster import APP, PORTS, Cluster
 from trials.logs import LogMarks
@@ -27,6 +28,7 @@ NO_WRITES = re.compile(
 """Matches the application statuses that say that writes fail."""
 LASTING_NOTES = re.compile(
     r"Continuous backup has a gap|see list-backups|failover-quorum is not in effect: it need"
+    r"|Port 6384 is open without TLS"
 )
 """Matches the notes that are true of a healthy application."""
 PERSISTENCE = {"fast": ("yes", "no"), "durable": ("yes", "always"), "none": ("no", "")}
@@ -87,7 +89,8 @@ def unapplied_options(deployment: Deployment) -> list[str]:
         "appendonly": appendonly,
         "appendfsync": appendfsync,
         "tls-port": "0" if wanted.tls == "off" else str(PORTS["redis"]),
-        "tls-auth-clients": {"off": "", "on": "no", "mutual": "yes"}[wanted.tls],
+        "tls-auth-clients": {"off": "", "on": "no", "mutual": "yes", "partial": "no"}[wanted.tls],
+        "port": {"off": "6379", "partial": "6384"}.get(wanted.tls, "0"),
         "tcp-backlog": "511",
     }
     found = []
@@ -99,6 +102,9 @@ def unapplied_options(deployment: Deployment) -> list[str]:
             for name, value in settings.items()
             if value and actual[name] != value
         ]
+    if wanted.tls == "partial":
+        count = deployment.model.run(f"{PLAIN_CLIENT}/0", "count")
+        found += [f"{PLAIN_CLIENT} is not served: {count.message}"] * (count.status != "completed")
     result = deployment.model.run(deployment.leader(), "status").results
     quorum = result.get("failover-quorum", "off")
     is_whole = quorum.startswith("in effect") and quorum.endswith(f"{wanted.units} units")

@@ -24,7 +24,7 @@ from trials.clients.writer import Write
 from trials.cluster import APP, ROOT
 
 RELEASES = ("edbb934", "a0010b2")
-"""The releases in ``tests/golden`` that have every option of a configuration."""
+"""The releases in ``tests/golden`` to which a round may roll back."""
 RESTART_SETTING = "tcp-backlog 600"
 """A line of redis.conf that needs a rolling restart."""
 LIMIT_S = 300.0
@@ -115,7 +115,8 @@ def run(
             # The plan follows from the trial's seed, so a repeated round has the same release.
             _roll_back(deployment, injector, random.Random(plan.at_s).choice(RELEASES))
         injector.log("refresh to this revision")
-        model.refresh(APP, deployment.charm)
+        # Juju has forgotten the options that a release lacks.
+        model.refresh(APP, deployment.charm, config=plan.before.options)
 
 
 def _apply(deployment: Deployment, configuration: Configuration) -> None:

@@ -13,7 +13,7 @@ VALUES: Mapping[str, tuple[Any, ...]] = {
     "image": ("redis-7.0", "redis-7.2", "redis-8.8", "valkey-8.1", "valkey-9", "charmed-redis"),
     "units": (1, 2, 3, 5),
     "persistence": ("fast", "durable", "none"),
-    "tls": ("off", "on", "mutual"),
+    "tls": ("off", "on", "mutual", "partial"),
     "quorum": (False, True),
     "continuous_backup": (False, True),
     "trust": (False, True),
@@ -26,13 +26,17 @@ JUJU_SETTINGS: Mapping[str, Mapping[str, Any]] = {
 }
 """The lab settings that emulate each version of Juju."""
 QUORUM_UNITS = 3
+PLAIN_CLIENT = "counter"
 
 Pair = tuple[tuple[str, Any], tuple[str, Any]]
 
 
 @dataclass(frozen=True)
 class Configuration:
-    """How an application is deployed. ``tls`` is ``mutual`` if clients need a certificate."""
+    """How an application is deployed.
+
+    ``tls`` is ``mutual`` if clients need a certificate, and ``partial`` if PLAIN_CLIENT gets none.
+    """
 
     image: str
     units: int
@@ -53,6 +57,7 @@ class Configuration:
             "persistence": self.persistence,
             "enable-tls": self.tls != "off",
             "tls-auth-clients": self.tls == "mutual",
+            "applications-without-tls": PLAIN_CLIENT if self.tls == "partial" else "",
             "failover-quorum": self.quorum,
             "continuous-backup": self.continuous_backup,
         }

@@ -14,9 +14,9 @@ from typing import Any
 from trials import object_store
 from trials.ca import CertificateAuthority
 from trials.chaos.guarantees import without_wait
-from trials.chaos.mixed.configurations import JUJU_SETTINGS, Configuration
+from trials.chaos.mixed.configurations import JUJU_SETTINGS, PLAIN_CLIENT, Configuration
 from trials.clients.checker import acknowledged
-from trials.cluster import APP, Cluster
+from trials.cluster import APP, ROOT, Cluster
 from trials.writers import Writers
 
 DOWN_AFTER_MS = 4000
@@ -78,6 +78,9 @@ class Deployment(Cluster):
         super().deploy(units, config, resources, base)
         self.model.trust(APP, self.configuration.trust)
         self._stack.enter_context(object_store.related(self.model, APP, self.folder))
+        if self.configuration.tls == "partial":
+            self.model.deploy(ROOT / "trials/counter-charm", PLAIN_CLIENT)
+            self.model.integrate(f"{APP}:redis", PLAIN_CLIENT)
 
     def tls_settings(self) -> dict[str, Any]:
         return {"ca": self._ca.pem, "certificate": str(self.folder / "client.pem"), "either": True}

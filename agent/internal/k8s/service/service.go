@@ -33,9 +33,10 @@ const (
 
 // Report is the routing state of the primary Service, for the charm.
 type Report struct {
-	RoutesTo  string `json:"leadsTo"`   // host that the Service was last seen routing to, if any
-	Error     string `json:"error"`     // why the Service cannot be routed to the current primary; empty on success
-	Forbidden bool   `json:"forbidden"` // Kubernetes refuses the changes, so the Service is impossible
+	RoutesTo  string `json:"leadsTo"`            // host that the Service was last seen routing to, if any
+	Error     string `json:"error"`              // why the Service cannot be routed to the current primary; empty on success
+	Forbidden bool   `json:"forbidden"`          // Kubernetes refuses the changes, so the Service is impossible
+	IsPublic  bool   `json:"isPublic,omitempty"` // a user has made the Service reachable from outside the cluster
 }
 
 // controller holds the state of the primary Service loop.
@@ -50,6 +51,7 @@ type controller struct {
 	failingSince time.Time // when reconciling started to fail; zero after a success
 	failures     errlog.Log
 
+	isPublic    bool            // at the last reconcile that read the Service
 	downPrimary string          // the last primary that the local Sentinel reported as down, until it is a healthy primary again
 	restores    chan<- struct{} // wakes keepRestored
 }
@@ -151,14 +153,15 @@ func (k *controller) recordFailure(primary string, err error) {
 	}
 }
 
-// publish writes the report if it has changed, and notifies the charm when an error appears, clears or becomes a refusal.
+// publish writes the report if it has changed, and notifies the charm of every change except that of the primary or of an error's text.
 func (k *controller) publish(report Report) {
 	before := k.report
+	report.IsPublic = k.isPublic
 	if k.report = report; report == before {
 		return
 	}
 	k.file.setPrimary(report)
-	if (report.Error == "") != (before.Error == "") || report.Forbidden != before.Forbidden {
+	if (report.Error == "") != (before.Error == "") || report.Forbidden != before.Forbidden || report.IsPublic != before.IsPublic {
 		notify.Charm(notify.Now)
 	}
 }
@@ -189,6 +192,9 @@ func (k *controller) reconcile(ctx context.Context, primary string) error {
 	services, err := api.ServicesByName(ctx)
 	if err != nil {
 		return err
+	}
+	if own, exists := services[c.App]; exists {
+		k.isPublic = own.Spec.Type != clusterIP
 	}
 	for _, name := range []string{c.App, c.App + "-primary"} {
 		if found, exists := services[name]; name == c.App && found.Spec.Selector[kube.PodNameLabel] == pod.Metadata.Name {

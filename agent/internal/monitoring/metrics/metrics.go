@@ -46,6 +46,7 @@ func Serve(cluster *config.Cluster) error {
 	ofRedis := gatherer(func(to scrape) {
 		c := cluster.Reload()
 		collectKeys(to, c)
+		collectPlainPort(to, c)
 		collectSlowlog(to, c)
 	})
 	handler, err := exporter.NewRedisExporter(m.Address, exporter.Options{
