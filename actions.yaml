@@ -286,4 +286,11 @@ rotate-passwords:
         default, all of them except those that the system-users option sets. Or the user of a related
         application, such as relation-3 or, for valkey-client, relation-3-REQUEST: its old password
         stays valid until all units of that application use the new one.
+    client-certificate:
+      type: boolean
+      default: false
+      description: |
+        Replace the certificate that the units present to each other with tls-auth-clients, instead
+        of passwords. Each Sentinel restarts three times, one at a time. The old certificate is then
+        refused for new connections.
   additionalProperties: false

@@ -133,6 +133,8 @@ class Actions(ops.Object):
         require_leader(self._hook)
         state, user = collect(self._hook), plain(event.params.get("user", ""))
         credentials, chosen = state.credentials, state.passwords.wanted
+        if event.params.get("client-certificate"):
+            return self._replace_client_certificate(state, user)
         if acl.is_relation_user(user):
             users = sorted(each.name for each in credentials.relation_users) if credentials else []
             if user not in users:
@@ -157,6 +159,19 @@ class Actions(ops.Object):
         execute(self._hook, password_rotation.RenewPasswords(tuple(names)), state)
         schedule_hook(self._hook, (messages.WHY_ROTATING,), state)
         return {"users": ", ".join(names)}
+
+    def _replace_client_certificate(self, state: ClusterState, user: str) -> dict[str, str]:
+        if user:
+            raise ActionError(messages.CERTIFICATE_OR_USER)
+        # An older revision would neither accept the new certificate nor keep its seed.
+        if old := [host for host in state.planned if state.rollout.of(host) != state.rollout.own]:
+            raise ActionError(messages.CERTIFICATE_IN_REFRESH.format(units=state.units(old)))
+        if not password_rotation.is_settled(state):
+            on = state.units(password_rotation.hosts_behind(state)) or state.app
+            raise ActionError(messages.STILL_ROTATING.format(units=on))
+        execute(self._hook, password_rotation.RenewCertificate(), state)
+        schedule_hook(self._hook, (messages.WHY_ROTATING,), state)
+        return {"client-certificate": messages.CERTIFICATE_REPLACED}
 
     # The primary and its data
 

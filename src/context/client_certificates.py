@@ -16,12 +16,21 @@ from cryptography.x509.oid import ExtendedKeyUsageOID
 
 import messages
 from context.certificate_checks import MAX_CA_KIB, MaterialError, check_cas, is_bundle
+from core.acl_policy.acl import Credentials
 from core.parsers import pem
 from core.values.access import InternalCertificate
+from core.values.base import replace
 from errors import SecretError
 
 OPTION = "tls-client-ca"
 KEY = "tls-ca"
+
+
+def of_units(credentials: Credentials) -> InternalCertificate:
+    """Return the units' current client certificate, and the other one during a replacement."""
+    seeds = credentials.certificate
+    current = internal_certificate(seeds.current or credentials.seal)
+    return replace(current, other=internal_certificate(seeds.other).cert if seeds.other else "")
 
 
 @functools.cache
@@ -31,8 +40,8 @@ def internal_certificate(seal: str) -> InternalCertificate:
     The certificate is self-signed and never expires, so neither an expiry nor a CA change can lock
     the charm out of Redis.
 
-    The certificate is derived from ``seal``, the application's permanent random key. The servers
-    trust only this exact certificate, so every charm revision must derive identical bytes. That is
+    The certificate is derived from ``seal``, a random key of the application. The servers trust
+    only this exact certificate, so every charm revision must derive identical bytes. That is
     possible because Ed25519 signatures are deterministic.
     """
     seed = hmac.digest(seal.encode(), b"internal client certificate", "sha256")

@@ -47,7 +47,7 @@ def authorities(state: ClusterState) -> str:
     view = state.tls.clients
     if not view.wanted.is_on or view.internal is None:
         return ""
-    return view.internal.cert + view.wanted.authorities
+    return view.internal.accepted + view.wanted.authorities
 
 
 def trusted_digests(state: ClusterState) -> tuple[str, ...]:

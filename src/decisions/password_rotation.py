@@ -17,6 +17,9 @@ accept it, and is dropped only after all nodes have stopped using it.
 Nodes never authenticate as a relation user, so its rotation starts in the second state. The client
 gets the new password once all units have reached that state, and the previous password stays valid
 until the client has acknowledged the new one.
+
+The units' client certificate is replaced in the same three states, each of which ends when every
+Redis and Sentinel has loaded it.
 """
 
 from collections.abc import Collection, Iterator, Mapping
@@ -24,11 +27,19 @@ from collections.abc import Collection, Iterator, Mapping
 import constants as c
 import messages
 from core.acl_policy import acl, module_rules
-from core.acl_policy.acl import NO_PASSWORD, AnonymousAccess, Credentials, User, digest
+from core.acl_policy.acl import (
+    NO_PASSWORD,
+    AnonymousAccess,
+    CertificateSeeds,
+    Credentials,
+    User,
+    digest,
+)
 from core.state import ClusterState
 from core.steps import Requeue, SetAppData, SetUnitData, Step
 from core.values.base import Hidden, replace
 from core.values.nodes import Logins
+from decisions import tls_rollout
 from errors import ErrorKind
 
 
@@ -48,6 +59,12 @@ class RenewPasswords(Step):
     leader_only = True
 
     users: tuple[str, ...]
+
+
+class RenewCertificate(Step):
+    """Start replacing the units' client certificate. No rotation may be in progress."""
+
+    leader_only = True
 
 
 class ChangeRelationUsers(Step):
@@ -120,7 +137,9 @@ def is_behind(state: ClusterState) -> bool:
 
 def is_rotating(state: ClusterState) -> bool:
     credentials = state.credentials
-    return credentials is not None and bool(credentials.next or credentials.previous)
+    return credentials is not None and (
+        changes_system_users(credentials) or bool(credentials.previous)
+    )
 
 
 def hosts_behind(state: ClusterState) -> tuple[str, ...]:
@@ -145,8 +164,9 @@ def _is_unused(state: ClusterState, name: str) -> bool:
 
 
 def changes_system_users(credentials: Credentials) -> bool:
-    """Whether a system user's password is being rotated."""
-    return bool(credentials.next) or not all(map(acl.is_relation_user, credentials.previous))
+    """Whether a system user's password or the units' client certificate is being replaced."""
+    is_begun = bool(credentials.next or credentials.certificate.other)
+    return is_begun or not all(map(acl.is_relation_user, credentials.previous))
 
 
 def is_settled(state: ClusterState) -> bool:
@@ -289,11 +309,23 @@ def leader_steps(state: ClusterState) -> Iterator[Step]:
     elif any(_is_unused(state, name) for name in credentials.previous):
         kept = {n: text for n, text in credentials.previous.items() if not _is_unused(state, n)}
         yield ChangeSecret(replace(credentials, serial=serial, previous=kept))
+    elif credentials.certificate.other:
+        if not (tls_rollout.is_changing(state) or tls_rollout.changing_client_auth(state)):
+            yield ChangeSecret(
+                replace(credentials, serial=serial, certificate=_advanced(credentials))
+            )
     else:
         wanted = state.passwords.wanted.items()
         new = {user: password for user, password in wanted if password != credentials[user]}
         if new:
             yield begin(credentials, new)
+
+
+def _advanced(credentials: Credentials) -> CertificateSeeds:
+    seeds = credentials.certificate
+    if seeds.next:
+        return CertificateSeeds(seeds.next, previous=seeds.current or credentials.seal)
+    return CertificateSeeds(seeds.current)
 
 
 def begin(credentials: Credentials, new: Mapping[str, str]) -> ChangeSecret:

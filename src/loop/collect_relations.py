@@ -140,10 +140,10 @@ def _with_tls_view(hook: Hook, state: ClusterState, view: TlsView) -> ClusterSta
     state = replace(state, tls=view)
     if tls_rollout.transport_mode(state) is not Mode.PLAIN or view.has_unrecorded_switch:
         # Imported lazily: only applications with TLS need cryptography.
-        from context.client_certificates import internal_certificate
+        from context.client_certificates import of_units
 
         assert state.credentials
-        internal = internal_certificate(state.credentials.seal)
+        internal = of_units(state.credentials)
         view = replace(view, clients=replace(view.clients, internal=internal))
         state = replace(state, tls=view)
     if tls_rollout.needs_certificate(state):

@@ -156,6 +156,12 @@ def _renew_passwords(step: rotation.RenewPasswords, hook: Hook, state: ClusterSt
     _write_credentials(hook, rotation.begin(state.credentials, new).credentials)
 
 
+def _renew_certificate(_: rotation.RenewCertificate, hook: Hook, state: ClusterState) -> None:
+    assert state.credentials
+    seeds = replace(state.credentials.certificate, next=passwords.new_password())
+    _write_credentials(hook, replace(state.credentials, certificate=seeds))
+
+
 def _write_credentials(hook: Hook, credentials: Credentials) -> None:
     # Never reuse a serial (the secret's version number). A unit that has already read that version
     # would not fetch the new content.
@@ -289,6 +295,7 @@ EXECUTORS: dict[type[Step], Callable[[Any, Hook, ClusterState], object]] = {
     rotation.ChangeSecret: lambda step, hook, _: _write_credentials(hook, step.credentials),
     rotation.ChangeRelationUsers: _change_users,
     rotation.RenewPasswords: _renew_passwords,
+    rotation.RenewCertificate: _renew_certificate,
     rotation.CreateUsersOnPeers: _create_users,
     rotation.RestoreUsers: _restore_users,
     rotation.SetUser: lambda step, _, state: _set_user(step, state, state.access),

@@ -391,6 +391,8 @@ def waiting_to_leave(reasons: Sequence[str]) -> ops.StatusBase:
 def _rotating(state: ClusterState) -> str | None:
     if not password_rotation.is_rotating(state):
         return None
+    if state.credentials and state.credentials.certificate.other:
+        return messages.REPLACING_CERTIFICATE
     units = state.units(password_rotation.hosts_behind(state))
     text = messages.ROTATING_WAITS.format(units=units) if units else messages.ROTATING
     return client_access.rotating(state) or text

@@ -71,7 +71,9 @@ def fingerprint(state: ClusterState) -> str:
         state.tls.material and state.tls.material.name,
     )
     if _client_certificate(state):
-        transport = (*transport, tls_rollout.node_bundle(state))
+        transport = (*transport, tls_rollout.node_bundle(state), _client_certificate(state))
+    if state.plain_port:
+        transport = (*transport, state.plain_port)
     external = external_access.services(state)
     return _seal(state, repr((parts, passwords, transport, external)))
 
@@ -342,9 +344,13 @@ def _sentinel_addresses(state: ClusterState) -> tuple[str, ...]:
 
 
 def _client_certificate(state: ClusterState) -> str:
-    """Return this pod's client certificate and key; empty without mutual TLS."""
+    """Return this pod's client certificate and key; empty without mutual TLS.
+
+    The pod agent presents the first certificate in the file, and accepts each of them.
+    """
     internal = state.tls.clients.internal
-    return internal.pem if internal and mutual_tls.stage(state) is not ClientAuth.OFF else ""
+    is_on = internal and mutual_tls.stage(state) is not ClientAuth.OFF
+    return internal.accepted + internal.key if internal and is_on else ""
 
 
 def _tls_files(state: ClusterState) -> tuple[File, ...]:

@@ -268,6 +268,22 @@ class AnonymousAccess(Value):
     """The version of the credentials secret that last enabled or disabled anonymous access."""
 
 
+class CertificateSeeds(Value):
+    """The random values from which the units derive their client certificate."""
+
+    current: Hidden[str] = ""
+    """Empty until the first replacement; ``Credentials.seal`` is the seed until then."""
+    next: Hidden[str] = ""
+    """A seed that becomes current once all nodes accept its certificate."""
+    previous: Hidden[str] = ""
+    """A seed whose certificate some node may still present."""
+
+    @property
+    def other(self) -> str:
+        """The seed of the second certificate that nodes accept during a replacement."""
+        return self.next or self.previous
+
+
 class Credentials(Value):
     """One revision of the credentials secret. Password maps are keyed by user name."""
 
@@ -286,6 +302,7 @@ class Credentials(Value):
     """The state of passwordless access; None if it has never been enabled."""
     standby_password: Hidden[str] = ""
     """The password that standby applications log in with; empty if no standby user exists."""
+    certificate: CertificateSeeds = CertificateSeeds()
 
     def __getitem__(self, name: str) -> str:
         return self.passwords[name]

@@ -19,6 +19,7 @@ from core.acl_policy.acl import (
     PASSWORD_FORM,
     TABLE,
     AnonymousAccess,
+    CertificateSeeds,
     Credentials,
     User,
 )
@@ -32,6 +33,7 @@ from core.values.base import replace
 
 _CHOSEN, _CHOSEN_PREVIOUS, _CUSTOM_USERS = "chosen-users", "chosen-previous", "operator-users"
 _STANDBY_PASSWORD = "follower-password"
+_CERTIFICATE = "client-certificate"
 
 
 def new_password() -> str:
@@ -97,6 +99,7 @@ def parse(content: Mapping[str, str]) -> Credentials:
         operator_users=tuple(operator_users),
         anonymous=anonymous,
         standby_password=content.get(_STANDBY_PASSWORD, ""),
+        certificate=CertificateSeeds(**json.loads(content.get(_CERTIFICATE, "{}"))),
     )
 
 
@@ -140,6 +143,8 @@ def content(credentials: Credentials) -> dict[str, str]:
         found["entrance"] = json.dumps(asdict(credentials.anonymous))
     if credentials.standby_password:
         found[_STANDBY_PASSWORD] = credentials.standby_password
+    if credentials.certificate != CertificateSeeds():
+        found[_CERTIFICATE] = json.dumps(asdict(credentials.certificate))
     return found
 
 

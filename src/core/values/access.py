@@ -38,6 +38,13 @@ class InternalCertificate(Value):
 
     cert: Hidden[str]
     key: Hidden[str]
+    other: Hidden[str] = ""
+    """A second certificate that nodes accept while this one replaces it, or is replaced."""
+
+    @property
+    def accepted(self) -> str:
+        """Both certificates. Their order changes with their roles, which makes nodes reload."""
+        return self.cert + self.other
 
     @property
     def pem(self) -> str:

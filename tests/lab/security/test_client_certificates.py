@@ -11,6 +11,7 @@ from pathlib import Path
 
 import pytest
 
+from constants import CLIENT_CERT
 from tests.lab.helpers import quorum
 from tests.lab.helpers.backups import create_backup, run_action
 from tests.lab.helpers.lab_cluster import APP, Cluster
@@ -129,3 +130,33 @@ def test_mutual_tls_supports_failover_scaling_backups_and_standby(
         run_action(cluster, leader, "restore", **{"backup-id": backup})
         cluster.wait_for_status(leader, "active", f"{backup} was restored")
         assert cluster.ask(cluster.primary(), "redis", "GET order") == ["paid"]
+
+
+@pytest.mark.long
+def test_units_client_certificate_is_replaced_without_an_error(cluster: Cluster, tmp_path: Path):
+    def of_units(name: str) -> str:
+        text = cluster.model.exec(cluster.leader(), "redis", ["cat", CLIENT_CERT]).stdout
+        (tmp_path / name).write_text(text)
+        return str(tmp_path / name)
+
+    cluster.config |= {"enable-tls": True, "tls-auth-clients": True, "failover-quorum": True}
+    cluster.deploy(3, cluster.config, UNITS_CA.issue("any").write(tmp_path))
+    own = write_pem(UNITS_CA.issue(), tmp_path / "client.pem")
+    cluster.until_formed(3, lambda: {"ca": UNITS_CA.pem, "certificate": own})
+    set_mutual_tls(cluster, True)
+    quorum.wait_until_in_effect(cluster)
+    leaked, primary, since_s = of_units("leaked.pem"), cluster.primary(), time.monotonic()
+    ports = (*SERVER_PORTS, AGENT_PORT)
+    assert "closed" not in replies(cluster, leaked, ports=ports)
+
+    cluster.run("rotate-passwords", {"client-certificate": True})
+    cluster.wait_for_status(APP, "maintenance", "Replacing the units' client certificate")
+    cluster.wait_for_status(APP, "active", "", 3 * SWITCH_LIMIT_S)
+    cluster.settle()
+
+    assert replies(cluster, leaked, ports=ports) == {"closed"}
+    assert "closed" not in replies(cluster, of_units("new.pem"), ports=ports)
+    assert cluster.primary() == primary
+    assert [w for w in cluster.logs["hold"].read() if w.error and w.start_s > since_s] == []
+    cluster.switch_to(cluster.replicas()[0])
+    cluster.settle()

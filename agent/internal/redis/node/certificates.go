@@ -21,7 +21,7 @@ func clientCertificates(c *config.Cluster) ([]tls.Certificate, error) {
 }
 
 // ServerTLS returns the TLS configuration for a port that the agent listens on. With mutual TLS, only the units' own client
-// certificate is accepted, because no other client needs to connect to the agent.
+// certificate is accepted, because no other client needs to connect to the agent. While it is replaced, its file has two.
 func ServerTLS(c *config.Cluster, certFile, keyFile string) (*tls.Config, error) {
 	certificate, err := tls.LoadX509KeyPair(certFile, keyFile)
 	if err != nil {
@@ -34,7 +34,13 @@ func ServerTLS(c *config.Cluster, certFile, keyFile string) (*tls.Config, error)
 	accepted, err := clientCertificates(c)
 	settings.ClientAuth, settings.ClientCAs = tls.RequireAndVerifyClientCert, x509.NewCertPool()
 	for _, each := range accepted {
-		settings.ClientCAs.AddCert(each.Leaf)
+		for _, encoded := range each.Certificate {
+			parsed, err := x509.ParseCertificate(encoded)
+			if err != nil {
+				return nil, fmt.Errorf("load the client certificate: %w", err)
+			}
+			settings.ClientCAs.AddCert(parsed)
+		}
 	}
 	return settings, err
 }
