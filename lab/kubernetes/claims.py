@@ -21,6 +21,7 @@ _DEFAULT_MB = 1024
 _STEP_S = 2.0
 """The time that the driver takes for the device, and the kubelet for the file system."""
 _RESIZING, _PENDING, _FAILED = "Resizing", "FileSystemResizePending", "ControllerResizeError"
+_NODE_FAILED = "NodeResizeError"
 
 
 def name_of(storage: Storage) -> str:
@@ -52,7 +53,7 @@ class Claims:
                 size = {"storage": f"{self._model.settings.storage_mb or _DEFAULT_MB}Mi"}
                 spec = {"accessModes": ["ReadWriteOnce"], "resources": {"requests": size}}
                 status = {"phase": "Bound", "capacity": size}
-                labels = {NAME_LABEL: unit.app}
+                labels = {} if self._model.settings.imported_volumes else {NAME_LABEL: unit.app}
                 self._objects.make(KIND, namespace, name, labels, spec=spec, status=status)
             self._storages[name] = storage
             self._grow_file_system(name)
@@ -84,7 +85,7 @@ class Claims:
             figures = {"requested": more, "used": used, "limited": settings.storage_quota_mb}
             text = ", ".join(f"{key}: requests.storage={mb}Mi" for key, mb in figures.items())
             raise _forbidden(name, f"exceeded quota: storage, {text}")
-        if more:
+        if more and settings.expansion != "ignored":
             self._later(0, self._begin, name)
 
     def _begin(self, name: str) -> None:
@@ -98,21 +99,24 @@ class Claims:
             return
         # The claim asks for a restart even if the kubelet needs none.
         self._set_conditions(name, {_PENDING: "Waiting for user to (re-)start a pod"})
-        if expansion == "online":
+        if expansion in ("online", "node-failing"):
             self._later(_STEP_S, self._grow_file_system, name)
 
     def _grow_file_system(self, name: str) -> None:
         claim = self._objects.of_kind(KIND)[name]
-        if any(each["type"] == _PENDING for each in claim["status"].get("conditions", [])):
+        conditions = {each["type"]: each for each in claim["status"].get("conditions", [])}
+        if _PENDING in conditions and self._model.settings.expansion == "node-failing":
+            # The kubelet keeps the claim's other conditions.
+            error = _condition(_NODE_FAILED, "rpc error: code = Internal desc = resize2fs failed")
+            status = {**claim["status"], "conditions": [conditions[_PENDING], error]}
+            self._objects.set_part(KIND, name, "status", status)
+        elif _PENDING in conditions:
             self._grow(self._storages[name], _requested(claim["spec"]))
             status = {"phase": "Bound", "capacity": claim["spec"]["resources"]["requests"]}
             self._objects.set_part(KIND, name, "status", status)
 
     def _set_conditions(self, name: str, messages: dict[str, str]) -> None:
-        conditions = [
-            {"type": kind, "status": "True", "lastTransitionTime": now(), "message": message}
-            for kind, message in messages.items()
-        ]
+        conditions = [_condition(kind, message) for kind, message in messages.items()]
         status = {**self._objects.of_kind(KIND)[name]["status"], "conditions": conditions}
         self._objects.set_part(KIND, name, "status", status)
 
@@ -125,6 +129,10 @@ class Claims:
         timer = threading.Timer(delay_s, run)
         timer.daemon = True
         timer.start()
+
+
+def _condition(kind: str, message: str) -> Object:
+    return {"type": kind, "status": "True", "lastTransitionTime": now(), "message": message}
 
 
 def _requested(spec: Object) -> int:

@@ -54,7 +54,10 @@ class Settings:
     reuse_addresses: bool = False
     storage_mb: int = 0
     storage_quota_mb: int = 0
-    expansion: Literal["online", "restart", "failing", "forbidden"] = "online"
+    expansion: Literal["online", "restart", "failing", "node-failing", "ignored", "forbidden"] = (
+        "online"
+    )
+    imported_volumes: bool = False
     new_volumes: bool = False
     disks: bool = False
     tool_cost_ms: float = 0.0
@@ -99,7 +102,7 @@ class Settings:
             "dns_mode": ("ok", "silent"),
             "upstream": ("nxdomain", "silent", "wildcard"),
             "ip_families": tuple(CHOICES),
-            "expansion": ("online", "restart", "failing", "forbidden"),
+            "expansion": ("online", "restart", "failing", "node-failing", "ignored", "forbidden"),
             "notices": ("root", "all"),
             "kube_api": ("ok", "off", "silent", "forbidden", "absent"),
             "model_operator": ("ok", "slow", "gone"),

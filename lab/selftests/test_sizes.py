@@ -12,6 +12,7 @@ from lab.waiting import wait_until
 
 def test_claim_grows_at_a_restart_and_never_shrinks(model: Model):
     settings = {"storage_mb": 4, "expansion": "forbidden", "storage_quota_mb": 16}
+    settings["imported_volumes"] = True
     model.deploy(PROBE, units=1, resources=RESOURCES, settings=settings)
     model.wait_idle(IDLE_S)
     name = next(iter(model.objects(KIND)))
@@ -35,6 +36,12 @@ def test_claim_grows_at_a_restart_and_never_shrinks(model: Model):
     grown = {"phase": "Bound", "capacity": {"storage": "8Mi"}}
     wait_until(lambda: status() == grown, "a grown file system", IDLE_S)
     assert model.fill_disk("probe/0", name.removesuffix("-probe-0")) > 7 << 20
+    assert not model.objects(KIND)[name]["metadata"].get("labels")
+
+    model.settings({"expansion": "node-failing"})
+    request("12Mi")
+    wait_until(lambda: "NodeResizeError" in str(status()), "a failure on the node", IDLE_S)
+    assert "FileSystemResizePending" in str(status())
 
 
 def test_request_survives_refresh_but_not_a_new_statefulset(model: Model):

@@ -8,6 +8,9 @@ from collections.abc import Mapping
 import messages
 from core.state import ClusterState
 
+MEMORY_EVICTS = "Evicting keys before the pods restart for {options}"
+VOLUME_IGNORED = "{options} is not applied: no storage driver resizes the volume of {unit}"
+
 _POD_DOWN = {"unschedulable": messages.MEMORY_UNSCHEDULABLE, "rejected": messages.MEMORY_REJECTED}
 _BLOCKED = {
     **_POD_DOWN,
@@ -17,13 +20,16 @@ _BLOCKED = {
     "below-maxmemory": messages.MEMORY_BELOW_MAXMEMORY,
     "below-data": messages.MEMORY_BELOW_DATA,
     "no-room": messages.MEMORY_LACKS_ROOM,
+    "ignored": VOLUME_IGNORED,
     "not-expandable": messages.VOLUME_NOT_EXPANDABLE,
 }
 _IN_PROGRESS = {
     "waiting": messages.SIZE_WAITS,
+    "evicting": MEMORY_EVICTS,
     "growing": messages.VOLUME_GROWS,
     "awaits-restart": messages.VOLUME_AWAITS_RESTART,
 }
+_SHRINKING = ("evicting", "accepted")
 USABLE_SHARE = 0.85
 """The least share of a volume that its file system reports. The rest holds its own structures."""
 
@@ -70,6 +76,20 @@ def _status(state: ClusterState, texts: Mapping[str, str]) -> str | None:
                 reason=report.detail,
             )
     return None
+
+
+def maxmemory_bytes(state: ClusterState) -> int:
+    """Return ``maxmemory`` as a size, or 0 to leave it a percentage of the container's limit.
+
+    A cache takes the percentage of a lower ``memory`` early, so that its data fits the new pods.
+    """
+    config, report, settings = state.config, state.maintenance.memory, dict(state.config.settings)
+    is_cache = settings.get("maxmemory-policy", "noeviction") != "noeviction"
+    is_due = report and report.wanted_bytes == config.memory_bytes and report.cause in _SHRINKING
+    if config.memory_percent and is_cache and is_due:
+        limit = min(config.memory_bytes, state.pod.redis.memory_bytes or config.memory_bytes)
+        return limit * config.memory_percent // 100
+    return int(settings.get("maxmemory", 0))
 
 
 def unit_note(state: ClusterState) -> str | None:

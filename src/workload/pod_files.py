@@ -23,7 +23,15 @@ from core.values.exposure import ExternalServices
 from core.values.guarantees import UNKNOWN_VERSION
 from core.values.pod import Image
 from core.values.standby import AgentSource
-from decisions import external_access, mutual_tls, redis_config, server_setup, standby, tls_rollout
+from decisions import (
+    external_access,
+    mutual_tls,
+    redis_config,
+    server_setup,
+    sizing,
+    standby,
+    tls_rollout,
+)
 from decisions.logs_and_dashboards import SendLogs
 from decisions.redis_config import max_lag_s, min_replicas, pause_ms, start_down_after_ms
 from workload.container import File
@@ -270,7 +278,7 @@ def _cluster_json(state: ClusterState, image: Image) -> str:
         "external": _in_camel_case(external_access.services(state)),
         "metrics": _without_none(exporter),
         "maxMemory": {
-            "bytes": int(dict(state.config.settings).get("maxmemory", 0)),
+            "bytes": sizing.maxmemory_bytes(state),
             "percent": state.config.memory_percent or 0,
         },
         "term": state.standby.term or None,

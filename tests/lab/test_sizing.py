@@ -96,23 +96,54 @@ def test_one_option_heals_full_memory_and_another_full_volumes(tmp_path: Path):
         assert cluster.pod_ids(0, 1, 2) == pods
 
 
-def test_memory_that_the_nodes_cannot_hold_is_corrected_with_the_option(tmp_path: Path):
+def test_memory_that_the_nodes_cannot_hold_stops_no_pod(tmp_path: Path):
     with sized("size-nodes", tmp_path, {}, node_memory_mb=4096) as cluster:
         form_with_trust(cluster, 3)
-        pods = cluster.pod_ids(0, 1)
-        cluster.model.config(APP, {"memory": "8G"})
-        cluster.wait_for_status(APP, "blocked", f"No node has memory=8G for {APP}/2", ROLL_LIMIT_S)
-        cluster.model.config(APP, {"memory": ""})
-        wait_for_limits(cluster, [None] * 3)
-        cluster.settle()
-        assert cluster.pod_ids(0, 1) == pods
-
-        # The node holds one such pod, but not two.
-        cluster.model.config(APP, {"memory": "2G"})
-        cluster.wait_for_status(APP, "blocked", f"No node has memory=2G for {APP}/1", ROLL_LIMIT_S)
+        pods = cluster.pod_ids(0, 1, 2)
+        # The node holds one pod with 2G, but not two.
+        for size, lacking in (("8G", "4352M"), ("2G", "512M")):
+            cluster.model.config(APP, {"memory": size})
+            cluster.wait_for_status(APP, "blocked", f"{lacking} too much for the emptiest node")
+        assert cluster.pod_ids(0, 1, 2) == pods
         cluster.model.config(APP, {"memory": "1G"})
         wait_for_limits(cluster, ["1024Mi"] * 3)
         cluster.settle()
+
+
+@pytest.mark.parametrize("units", [3, 1])
+def test_full_cache_takes_less_memory_in_one_command(tmp_path: Path, units: int):
+    config = {"memory": "512M", "maxmemory-policy": "volatile-ttl"}
+    with sized("size-cache", tmp_path, config) as cluster:
+        form_with_trust(cluster, units)
+        script = (
+            "for n = 1, 280 do redis.call('SETRANGE', 'cached:' .. n, 1000000, 'x') "
+            "redis.call('EXPIRE', 'cached:' .. n, 9000) end"
+        )
+        cluster.ask(cluster.primary(), "redis", f'EVAL "{script}" 0')
+        cluster.model.config(APP, {"memory": "192M"})
+        # The writers' keys do not expire.
+        cluster.wait_for_status(APP, "blocked", "is not applied: the data of")
+        assert cluster.ask(cluster.primary(), "redis", "EXISTS cached:1 cached:280") == ["2"]
+        cluster.model.config(APP, {"maxmemory-policy": "allkeys-lru"})
+        wait_for_limits(cluster, ["192Mi"] * units)
+        cluster.settle()
+        assert 60 < int(cluster.ask(cluster.primary(), "redis", "DBSIZE")[0]) < 130
+
+
+def test_imported_volume_grows_unless_its_resize_fails_or_is_ignored(tmp_path: Path):
+    settings = {"storage_mb": 64, "imported_volumes": True, "expansion": "ignored"}
+    with sized("size-imported", tmp_path, {}, **settings) as cluster:
+        form_with_trust(cluster, 1)
+        pods = cluster.pod_ids(0)
+        cluster.model.config(APP, {"volume-size": "128M"})
+        cluster.wait_for_status(APP, "blocked", "no storage driver resizes", ROLL_LIMIT_S)
+        cluster.model.settings({"expansion": "node-failing"})
+        cluster.model.config(APP, {"volume-size": "192M"})
+        cluster.wait_for_status(APP, "blocked", "resize2fs failed")
+        cluster.model.settings({"expansion": "online"})
+        cluster.model.config(APP, {"volume-size": "256M"})
+        wait_for_volumes(cluster, 256)
+        assert cluster.pod_ids(0) == pods
 
 
 def test_less_memory_heals_a_pending_pod_that_is_not_the_highest(tmp_path: Path):

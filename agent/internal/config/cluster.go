@@ -60,7 +60,8 @@ type Cluster struct {
 // HasSize reports whether the option memory or volume-size is set.
 func (c *Cluster) HasSize() bool { return c.MemoryBytes != 0 || c.VolumeBytes != 0 }
 
-// MaxMemory is the value of the maxmemory option: a size, or a percentage of the container's memory limit.
+// MaxMemory is the value of the maxmemory option: a size, or a percentage of the container's memory limit. With both, the
+// size is that percentage of a lower limit which the pod is about to get.
 type MaxMemory struct{ Bytes, Percent int }
 
 // For returns maxmemory for a container with the given limit. For both, 0 means unlimited.

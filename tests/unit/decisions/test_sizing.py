@@ -37,10 +37,28 @@ def test_sizes_are_read_as_people_type_them(name: str):
 
 def test_every_cause_of_the_agent_has_one_status():
     causes = re.findall(r'Cause = "(.+?)"', AGENT.read_text())
+    causes.remove("accepted")  # The rollout has its own status.
     assert causes
     for cause in causes:
         state = reported(memory={"wanted": GIB, "cause": cause})
         assert bool(sizing.blocked_status(state)) != bool(sizing.progress_status(state)), cause
+
+
+@pytest.mark.parametrize(
+    ("policy", "wanted", "cause", "is_lowered"),
+    [
+        ("allkeys-lru", GIB, "evicting", True),
+        ("volatile-lru", GIB, "accepted", True),
+        ("noeviction", GIB, "accepted", False),
+        ("volatile-lru", GIB, "below-data", False),
+        ("allkeys-lru", GIB, "only-copy", False),
+        ("allkeys-lru", 2 * GIB, "evicting", False),
+    ],
+)
+def test_cache_evicts_only_for_memory_that_will_be_applied(policy, wanted, cause, is_lowered):
+    state = reported(memory={"wanted": wanted, "cause": cause})
+    config = replace(state.config, memory_percent=50, settings=(("maxmemory-policy", policy),))
+    assert sizing.maxmemory_bytes(replace(state, config=config)) == GIB // 2 * is_lowered
 
 
 def test_refusal_has_the_figures_until_the_option_changes():

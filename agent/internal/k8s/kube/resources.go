@@ -161,9 +161,9 @@ type Node struct {
 
 // The methods below require "juju trust".
 
-// Claims returns the claims of the application, including those of removed units.
+// Claims returns the claims of the namespace. Those of imported volumes lack the application's label.
 func (k *Client) Claims(ctx context.Context) ([]Claim, error) {
-	return items[Claim](ctx, k, k.ofApp("persistentvolumeclaims"))
+	return items[Claim](ctx, k, "persistentvolumeclaims")
 }
 
 // ResizeClaim sets the requested size. It fails if the claim has changed since it was read.

@@ -157,15 +157,30 @@ func (r resizer) checkMemory(ctx context.Context) (*Resize, error) {
 	}) {
 		return nil, nil // This takes back a size that no pod has.
 	}
+	var excess *Resize
 	if r.cluster.MemoryBytes != 0 {
-		if obstacle := whyTooSmall(r.cluster, members, r.waited); obstacle != nil {
-			return obstacle, nil
+		if excess = whyTooSmall(r.cluster, members, r.waited); excess != nil && excess.Cause != Evicting {
+			return excess, nil
 		}
 	}
 	if obstacle, err := r.whyTooLarge(ctx, members); obstacle != nil || err != nil {
 		return obstacle, err
 	}
-	return whyNotRoll(r.cluster, members, r.set.IsUpdating()), nil
+	// No key is evicted for a size that is then refused.
+	obstacle := whyNotRoll(r.cluster, members, r.set.IsUpdating())
+	if obstacle.isInProgress() {
+		return cmp.Or(excess, obstacle), nil
+	}
+	return cmp.Or(obstacle, excess), nil
+}
+
+// acceptance returns Accepted if this pod has more memory than an option that meets no obstacle, and otherwise nil.
+func (r resizer) acceptance() *Resize {
+	own, exists := find(r.pods, config.PodOf(r.cluster.Host))
+	if size, limit := r.cluster.MemoryBytes, own.Spec.Memory(redisContainer).Limit; exists && size != 0 && (limit == 0 || limit > size) {
+		return &Resize{Cause: Accepted}
+	}
+	return nil
 }
 
 func (r resizer) setMemory(ctx context.Context, template kube.Fields) (*Resize, error) {
@@ -184,26 +199,31 @@ func (r resizer) setMemory(ctx context.Context, template kube.Fields) (*Resize, 
 func whyTooSmall(c *config.Cluster, members []member, waited time.Duration) *Resize {
 	size := c.MemoryBytes
 	roundUp := func(bytes int) int { return (bytes + neededStep - 1) / neededStep * neededStep }
-	if needed := c.MaxMemory.Bytes / maxDataPercent * 100; needed > size {
+	if needed := c.MaxMemory.Bytes / maxDataPercent * 100; c.MaxMemory.Percent == 0 && needed > size {
 		return &Resize{Cause: BelowMaxMemory, Bytes: roundUp(needed)}
 	}
 	// Without a limit, Redis may be down because its node has no memory to spare, which only a request cures.
 	isKnown, isStarved := false, waited >= dataTimeout
+	var evicting *Resize
 	for _, each := range members {
 		limit := each.pod.Spec.Memory(redisContainer).Limit
 		isRaised := 0 < limit && limit <= size
 		isKnown = isKnown || isRaised || each.hasData()
 		isStarved = isStarved && limit == 0 && each.isRedisDown()
+		data, maxMemory := each.info.UsedMemory-each.info.ReplicationMemory-each.info.ClientMemory, c.MaxMemory.For(size)
 		// The replication backlog takes up to an eighth of maxmemory.
-		data := (each.info.UsedMemory - each.info.ReplicationMemory - each.info.ClientMemory) * 8 / 7
-		if needed := data * 100 / cmp.Or(c.MaxMemory.Percent, maxDataPercent); !isRaised && needed > size {
+		switch needed := data * 8 / 7 * 100 / cmp.Or(c.MaxMemory.Percent, maxDataPercent); {
+		case isRaised || needed <= size:
+		case !each.evictsAnyKey || maxMemory == 0:
 			return &Resize{Cause: BelowData, Pod: each.name, Bytes: roundUp(needed)}
+		case data > maxMemory+maxMemory/32: // A full cache hovers around maxmemory, and evicts for its backlog.
+			evicting = cmp.Or(evicting, &Resize{Cause: Evicting, Pod: each.name})
 		}
 	}
 	if !isKnown && !isStarved && len(members) > 0 {
 		return &Resize{Cause: Waiting, Pod: members[0].name}
 	}
-	return nil
+	return evicting
 }
 
 // whyPodIsDown returns why Kubernetes does not create or schedule a pod with the option's memory, or nil.

@@ -9,6 +9,7 @@ import (
 	"net/http/httptest"
 	"path"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -28,7 +29,8 @@ func newSizing(t *testing.T, letters string, limit int) *sizing {
 	s := &sizing{t: t, lists: map[string]string{}}
 	s.api = kube.New("db", "http://127.0.0.1/api/v1/namespaces/m/", "", http.Client{Transport: s})
 	s.cluster, s.set = &config.Cluster{App: "db", Persistence: "fast"}, setWith(t, limit)
-	s.set.Spec.Replicas = len(letters)
+	s.set.Spec.Replicas, s.ignored = len(letters), ignoredClaims{}
+	s.setNode("64Gi")
 	for _, each := range membersOf(t, letters, limit) {
 		s.pods, s.probes = append(s.pods, each.pod), append(s.probes, each.probe)
 	}
@@ -40,7 +42,9 @@ func newSizing(t *testing.T, letters string, limit int) *sizing {
 
 func (s *sizing) RoundTrip(request *http.Request) (*http.Response, error) {
 	reply := httptest.NewRecorder()
-	if request.Method == "PATCH" {
+	if strings.Contains(request.URL.RawQuery, "labelSelector") {
+		s.t.Errorf("%s misses the claims of imported volumes", request.URL)
+	} else if request.Method == "PATCH" {
 		s.set.Status.UpdateRevision = "new"
 		return reply.Result(), json.NewDecoder(request.Body).Decode(&s.set)
 	}
@@ -67,14 +71,14 @@ func (s *sizing) expectPartition(want int) {
 }
 
 func (s *sizing) setNode(memory string) {
-	s.lists["nodes"] = fmt.Sprintf(`[{"status": {"allocatable": {"memory": %q}}}]`, memory)
+	s.lists["nodes"] = fmt.Sprintf(`[{"metadata": {"name": "node"}, "status": {"allocatable": {"memory": %q}}}]`, memory)
 }
 
 // scaledDown returns an application that has lost the one pod that was released for 8 GiB.
 func scaledDown(t *testing.T, letters string, limit, left int) *sizing {
 	s := newSizing(t, letters, limit)
+	s.expect("the node has room", 8*gib, nil)
 	s.setNode("4Gi")
-	s.expect("the first pod tries the nodes", 8*gib, nil)
 	s.expectPartition(len(letters) - 1)
 	s.set.Spec.Replicas, s.pods, s.probes = left, s.pods[:left], s.probes[:left]
 	s.expectPartition(left)
@@ -84,7 +88,7 @@ func scaledDown(t *testing.T, letters string, limit, left int) *sizing {
 func TestScalingDownPassesSizeOnOnlyIfNodeHasRoom(t *testing.T) {
 	for _, left := range []int{1, 2} {
 		s := scaledDown(t, "jjj", gib, left)
-		s.expect("small node", 8*gib, &Resize{Cause: NoRoom, Bytes: 4*gib + 256*mib, Detail: "the emptiest node"})
+		s.expect("small node", 8*gib, &Resize{Cause: NoRoom, Bytes: 3*gib + left*(gib+256*mib), Detail: "the emptiest node"})
 		s.expectPartition(left)
 		s.setNode("32Gi")
 		s.expect("large node", 8*gib, nil)
@@ -182,4 +186,76 @@ func TestFirstLimitIsAppliedIfEveryRedisStaysDown(t *testing.T) {
 	// The new pod may be waiting for the data of the others.
 	s.pods[2].Metadata.Labels = map[string]string{kube.RevisionLabel: "new"}
 	s.expectPartition(onDelete)
+}
+
+func TestMemoryThatTheNodesCannotHoldStopsNoPod(t *testing.T) {
+	const node = `{"metadata": {"name": %q}, "spec": {"unschedulable": %v}, "status": {"allocatable": {"memory": "8Gi"}}}`
+	lacks := func(bytes int) *Resize { return &Resize{Cause: NoRoom, Bytes: bytes, Detail: "the emptiest node"} }
+	for _, each := range []struct {
+		name, placement string // one node for each pod; x is cordoned
+		neighbour, size int    // each node has a neighbour
+		want            *Resize
+	}{
+		{"one unit", "a", 0, 500 * gib, lacks(492*gib + 256*mib)},
+		{"three units", "abc", 0, 500 * gib, lacks(492*gib + 256*mib)},
+		{"each in its own place", "abc", 0, 7 * gib, nil},
+		{"neighbours", "abc", 2 * gib, 7 * gib, lacks(gib + 256*mib)},
+		{"the third pod does not fit", "aaa", 0, 3 * gib, lacks(gib + 768*mib)},
+		{"a pod moves", "aab", 0, 3*gib + 512*mib, nil},
+		{"a cordoned node", "abx", 0, 7 * gib, lacks(512 * mib)},
+		{"less always fits", "abx", 7 * gib, 900 * mib, nil},
+	} {
+		s := newSizing(t, "jjj"[:len(each.placement)], gib)
+		var nodes []string
+		for i, name := range strings.Split(each.placement, "") {
+			s.pods[i].Spec.NodeName, nodes = name, append(nodes, fmt.Sprintf(node, name, name == "x"))
+		}
+		s.lists["nodes"] = "[" + strings.Join(slices.Compact(nodes), ",") + "]"
+		s.lists["pods"] = fmt.Sprintf(`[{"metadata": {"uid": "other"},
+			"spec": {"containers": [{"resources": {"requests": {"memory": "%d"}}}]}}]`, each.neighbour)
+		if s.expect(each.name, each.size, each.want); each.want != nil && appliedMemory(s.set) != gib {
+			t.Errorf("%s: the StatefulSet is changed", each.name)
+		}
+	}
+}
+
+func TestFullCacheEvictsBeforeItTakesLessMemory(t *testing.T) {
+	const size, maxMemory = 512 * mib, 512 * mib * 60 / 100
+	cache := func(letters string) *sizing {
+		s := newSizing(t, letters, 2*gib)
+		s.cluster.Host, s.cluster.MaxMemory = "db-0.db-endpoints", config.MaxMemory{Percent: 60}
+		for i := range s.probes {
+			s.probes[i].evictsAnyKey = true
+		}
+		return s
+	}
+	s := cache("jjj")
+	s.expect("full", size, &Resize{Cause: Evicting, Pod: "db-0"})
+	s.cluster.MaxMemory.Bytes, s.probes[0].info.UsedMemory = maxMemory, maxMemory+mib
+	s.expect("the replicas follow", size, &Resize{Cause: Evicting, Pod: "db-1"})
+	s.probes[1].info.UsedMemory, s.probes[2].info.UsedMemory = maxMemory, maxMemory
+	s.expect("evicted", size, nil)
+	expectResize(t, "until the pod is replaced", s.acceptance(), &Resize{Cause: Accepted})
+	s.pods[0].Spec = s.set.Spec.Template.Spec
+	expectResize(t, "replaced", s.acceptance(), nil)
+
+	s = cache("j")
+	s.cluster.Persistence = config.NoPersistence
+	s.expect("nothing is evicted for a refused size", size, &Resize{Cause: OnlyCopy, Pod: "db-0"})
+	s = cache("jj")
+	s.cluster.MaxMemory = config.MaxMemory{}
+	s.expect("without maxmemory nothing is evicted", size, &Resize{Cause: BelowData, Pod: "db-0", Bytes: 896 * mib})
+}
+
+func TestVolatilePolicyEvictsAnyKeyOnlyIfAllExpire(t *testing.T) {
+	for info, want := range map[string]bool{
+		"maxmemory_policy:allkeys-lfu\r\ndb0:keys=5,expires=0,avg_ttl=0\r\n":                                 true,
+		"maxmemory_policy:noeviction\r\ndb0:keys=5,expires=5,avg_ttl=9\r\n":                                  false,
+		"maxmemory_policy:volatile-lru\r\ndb0:keys=5,expires=5,avg_ttl=9\r\n":                                true,
+		"maxmemory_policy:volatile-lru\r\ndb0:keys=5,expires=5,avg_ttl=9\r\ndb1:keys=55,expires=5,avg_ttl=9": false,
+	} {
+		if evictsAnyKey(info) != want {
+			t.Errorf("%q: want %v", info, want)
+		}
+	}
 }

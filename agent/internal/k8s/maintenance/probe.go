@@ -2,6 +2,8 @@ package maintenance
 
 import (
 	"context"
+	"regexp"
+	"slices"
 	"strings"
 
 	"pod-agent/internal/config"
@@ -16,6 +18,7 @@ type probe struct {
 	waitPhase                     Phase
 	redisRefuses, sentinelRefuses bool // the connection was refused
 	sentinelAnswers               bool
+	evictsAnyKey                  bool
 	info                          topology.Info // zero if Redis does not answer
 }
 
@@ -33,6 +36,14 @@ func hasJoined(info topology.Info, stage service.Stage) bool {
 	return stage == service.Joined
 }
 
+var keyCounts = regexp.MustCompile(`(?m)^db\d+:keys=(\d+),expires=(\d+)`)
+
+// evictsAnyKey reports whether the maxmemory-policy in an INFO reply may evict every key that Redis has.
+func evictsAnyKey(info string) bool {
+	hasLastingKey := slices.ContainsFunc(keyCounts.FindAllStringSubmatch(info, -1), func(db []string) bool { return db[1] != db[2] })
+	return strings.Contains(info, "maxmemory_policy:allkeys-") || strings.Contains(info, "maxmemory_policy:volatile-") && !hasLastingKey
+}
+
 // probePod queries Redis and Sentinel directly, because Kubernetes marks a new pod ready before Redis has started.
 func probePod(ctx context.Context, c *config.Cluster, pods []kube.Pod, name string) probe {
 	pod, exists := find(pods, name)
@@ -41,12 +52,19 @@ func probePod(ctx context.Context, c *config.Cluster, pods []kube.Pod, name stri
 	}
 	host := name + strings.TrimPrefix(c.Host, config.PodOf(c.Host))
 	// If either request fails, treat the pod as still starting.
-	info, redisErr := node.RedisAt(c, host).Info(ctx, node.DefaultSections)
+	text := ""
+	replies, redisErr := node.RedisAt(c, host).Query(ctx, node.Command{"INFO", string(node.DefaultSections)})
+	if redisErr == nil {
+		text, _ = replies[0].(string)
+	}
 	_, sentinelErr := node.SentinelAt(c, host).State(ctx)
-	found := probe{info: info, sentinelAnswers: sentinelErr == nil}
+	found := probe{sentinelAnswers: sentinelErr == nil}
+	if redisErr == nil {
+		found.info, found.evictsAnyKey = topology.ParseInfo(text), evictsAnyKey(text)
+	}
 	if redisErr != nil || sentinelErr != nil {
 		found.waitPhase, found.redisRefuses, found.sentinelRefuses = Starting, node.IsConnRefused(redisErr), node.IsConnRefused(sentinelErr)
-	} else if !hasJoined(info, service.StageOf(pod.Metadata.Labels)) {
+	} else if !hasJoined(found.info, service.StageOf(pod.Metadata.Labels)) {
 		found.waitPhase = Syncing
 	}
 	return found

@@ -24,13 +24,10 @@ func (r resizer) whyTooLarge(ctx context.Context, members []member) (*Resize, er
 		given := defaultMemory(ranges)
 		return exceededQuotaWith(quotas, members, given, given), nil
 	}
-	// With several units the first pod tries the nodes out, which also lets an autoscaler add one. A single unit that finds no node
-	// leaves no agent to apply a correction. No second pod tries them after the first was scaled away.
-	obstacle := cmp.Or(exceededQuota(quotas, members, size), exceededRange(ranges, members, size))
-	if obstacle != nil || len(members) != 1 && !r.isRecheck() {
+	if obstacle := cmp.Or(exceededQuota(quotas, members, size), exceededRange(ranges, members, size)); obstacle != nil {
 		return obstacle, nil
 	}
-	return r.whyNoNode(ctx, members[len(members)-1].pod)
+	return r.whyNoNode(ctx, members)
 }
 
 // defaultMemory returns the memory that the LimitRanges give a container without any.
@@ -116,33 +113,77 @@ func exceededRange(ranges []kube.LimitRange, members []member, size int) *Resize
 	return nil
 }
 
-// whyNoNode reports if no node has enough unrequested memory for a pod's replacement. It ignores taints and affinities.
-func (r resizer) whyNoNode(ctx context.Context, pod kube.Pod) (*Resize, error) {
+// whyNoNode replaces the pods in thought, in the order of the rollout, and reports if one finds no node with enough unrequested
+// memory. It ignores taints and affinities.
+func (r resizer) whyNoNode(ctx context.Context, members []member) (*Resize, error) {
 	nodes, err := r.api.Nodes(ctx)
 	if kube.IsRBACDenied(err) {
 		return nil, nil // The trust ends at the namespace.
 	} else if err != nil {
 		return nil, err
 	}
+	nodes = slices.DeleteFunc(nodes, func(node kube.Node) bool { return node.Spec.Unschedulable })
+	room := nodeRoom{api: r.api, members: members, used: map[string]int{}, others: map[string]int{}}
+	for _, each := range members {
+		room.used[each.pod.Spec.NodeName] += each.pod.Spec.TotalMemory().Request
+	}
 	redis, sentinel := memoryFor(r.cluster.MemoryBytes)
-	needed, most := pod.Spec.TotalMemory().Request+growth(pod.Spec, redis, sentinel).Request, 0
-	for _, node := range nodes {
-		free := node.Status.Allocatable.Memory.Bytes()
-		if node.Spec.Unschedulable || free <= most {
-			continue
-		}
-		others, err := r.api.PodsOn(ctx, node.Metadata.Name)
-		if err != nil {
+	for _, each := range slices.Backward(members) {
+		spec := each.pod.Spec
+		request, more := spec.TotalMemory().Request, growth(spec, redis, sentinel).Request
+		if room.used[spec.NodeName] -= request; more <= 0 && spec.NodeName != "" {
+			room.used[spec.NodeName] += request + more // It fits where it is.
+		} else if lacking, err := room.place(ctx, nodes, spec.NodeName, request+more); err != nil {
 			return nil, err
-		}
-		for _, other := range others {
-			if other.Metadata.UID != pod.Metadata.UID && !other.HasEnded() {
-				free -= other.Spec.TotalMemory().Request
-			}
-		}
-		if most = max(most, free); most >= needed {
-			return nil, nil
+		} else if lacking > 0 {
+			return &Resize{Cause: NoRoom, Bytes: lacking, Detail: "the emptiest node"}, nil
 		}
 	}
-	return &Resize{Cause: NoRoom, Bytes: needed - most, Detail: "the emptiest node"}, nil
+	return nil, nil
+}
+
+// nodeRoom has the memory requests on each node, by its name.
+type nodeRoom struct {
+	api     *kube.Client
+	members []member
+	used    map[string]int // by the members
+	others  map[string]int // by all other pods, once they are listed
+}
+
+// place puts a request on a node, if possible on the preferred one. Otherwise it returns what the emptiest node lacks.
+func (n nodeRoom) place(ctx context.Context, nodes []kube.Node, preferred string, request int) (lacking int, err error) {
+	if at := slices.IndexFunc(nodes, func(node kube.Node) bool { return node.Metadata.Name == preferred }); at > 0 {
+		nodes = slices.Concat(nodes[at:], nodes[:at])
+	}
+	most := 0
+	for _, node := range nodes {
+		name := node.Metadata.Name
+		free := node.Status.Allocatable.Memory.Bytes() - n.used[name]
+		if free <= most {
+			continue
+		}
+		others, err := n.othersOn(ctx, name)
+		if err != nil {
+			return 0, err
+		} else if most = max(most, free-others); most >= request {
+			n.used[name] += request
+			return 0, nil
+		}
+	}
+	return request - most, nil
+}
+
+func (n nodeRoom) othersOn(ctx context.Context, node string) (sum int, err error) {
+	if sum, isKnown := n.others[node]; isKnown {
+		return sum, nil
+	}
+	pods, err := n.api.PodsOn(ctx, node)
+	for _, other := range pods {
+		isMember := slices.ContainsFunc(n.members, func(m member) bool { return m.pod.Metadata.UID == other.Metadata.UID })
+		if !isMember && !other.HasEnded() {
+			sum += other.Spec.TotalMemory().Request
+		}
+	}
+	n.others[node] = sum
+	return sum, err
 }

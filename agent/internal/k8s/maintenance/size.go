@@ -4,6 +4,7 @@ package maintenance
 // starting. Pods are replaced by a change of the pod template, so the rollout of partition.go guards them.
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"net/http"
@@ -30,12 +31,15 @@ const (
 	Constraint     Cause = "constraint"      // Juju's mem constraint sets the limit to Bytes
 	BelowMaxMemory Cause = "below-maxmemory" // the maxmemory option needs a limit of Bytes
 	BelowData      Cause = "below-data"      // the data of Pod needs a limit of Bytes
+	Evicting       Cause = "evicting"        // the data of Pod fits once the charm has lowered maxmemory to that of the new limit
+	Accepted       Cause = "accepted"        // this pod is about to get a lower limit, so maxmemory stays lowered
 	NoRoom         Cause = "no-room"         // Detail, such as a quota, lacks Bytes
 	Unschedulable  Cause = "unschedulable"   // no node takes Pod; Detail has the scheduler's words
 	Rejected       Cause = "rejected"        // Kubernetes does not create Pod; Detail has its words
 
 	Growing       Cause = "growing"
 	NotExpandable Cause = "not-expandable" // the storage class does not allow expansion
+	Ignored       Cause = "ignored"        // no resizer has taken up the claim of Pod
 	AwaitsRestart Cause = "awaits-restart" // the device has grown, but the file system does not while Pod runs
 )
 
@@ -49,7 +53,7 @@ type Resize struct {
 }
 
 func (r *Resize) isInProgress() bool {
-	return r != nil && (r.Cause == Waiting || r.Cause == Growing || r.Cause == AwaitsRestart)
+	return r != nil && (r.Cause == Waiting || r.Cause == Evicting || r.Cause == Growing || r.Cause == AwaitsRestart)
 }
 
 func (r *Resize) about(wanted int) *Resize {
@@ -72,6 +76,7 @@ type sizeState struct {
 	checkedAt  time.Time
 	memory     memoryTurn
 	waitsSince time.Time
+	ignored    ignoredClaims
 }
 
 // resizer is one check of the sizes.
@@ -82,6 +87,7 @@ type resizer struct {
 	pods    []kube.Pod
 	probe   func(context.Context, *config.Cluster, []kube.Pod, string) probe
 	waited  time.Duration // for how long the memory option has been Waiting
+	ignored ignoredClaims
 }
 
 func (k *controller) syncSize(ctx context.Context, set kube.StatefulSet, report *Report) {
@@ -115,12 +121,15 @@ func (k *controller) syncSize(ctx context.Context, set kube.StatefulSet, report 
 	if report.Memory == nil || report.Memory.Cause != Waiting {
 		state.waitsSince = time.Now()
 	}
-	r := resizer{k.api, c, set, pods, probePod, time.Since(state.waitsSince)}
+	if state.ignored == nil {
+		state.ignored = ignoredClaims{}
+	}
+	r := resizer{k.api, c, set, pods, probePod, time.Since(state.waitsSince), state.ignored}
 	if found, err := r.syncVolumes(ctx); succeeded(err, "volume-size") {
 		report.Volume = found.about(c.VolumeBytes)
 	}
 	if found, err := r.syncMemory(ctx, isMemoryDue); succeeded(err, "memory") {
-		report.Memory = found.about(c.MemoryBytes)
+		report.Memory = cmp.Or(found, r.acceptance()).about(c.MemoryBytes)
 	}
 }
 

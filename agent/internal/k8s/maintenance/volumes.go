@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"log/slog"
+	"maps"
 	"slices"
 	"strconv"
 	"strings"
@@ -18,10 +19,37 @@ const (
 	// A claim asks for a restart even if its file system can grow while mounted. The kubelet does that at its next sync of the pod,
 	// within 90 s.
 	onlineResizeWait = 2 * time.Minute
+	// A resizer sets a condition on a claim within seconds.
+	resizerWait = time.Minute
 )
 
 // volumeCauses is in ascending order of urgency.
-var volumeCauses = []Cause{Growing, AwaitsRestart, Refused, NotExpandable}
+var volumeCauses = []Cause{Growing, AwaitsRestart, Ignored, Refused, NotExpandable}
+
+// ignoredClaims has the time since which each version of a claim has asked for more space without any condition. The claim does
+// not record when it was changed.
+type ignoredClaims map[claimVersion]time.Time
+
+type claimVersion struct{ name, version string }
+
+// update records the claims that have no condition now, and forgets all others.
+func (since ignoredClaims) update(claims []kube.Claim, now time.Time) {
+	before := maps.Clone(since)
+	clear(since)
+	for _, claim := range claims {
+		if key := versionOf(claim); len(claim.Status.Conditions) == 0 && isBelowRequest(claim) {
+			since[key] = cmp.Or(before[key], now)
+		}
+	}
+}
+
+func versionOf(claim kube.Claim) claimVersion {
+	return claimVersion{claim.Metadata.Name, claim.Metadata.ResourceVersion}
+}
+
+func isBelowRequest(claim kube.Claim) bool {
+	return claim.Status.Capacity.Storage.Bytes() < claim.Spec.Resources.Requests.Storage.Bytes()
+}
 
 // syncVolumes grows the claims of all pods, and returns the most urgent state among them. It writes nothing to a volume.
 func (r resizer) syncVolumes(ctx context.Context) (worst *Resize, err error) {
@@ -32,9 +60,11 @@ func (r resizer) syncVolumes(ctx context.Context) (worst *Resize, err error) {
 	if err != nil {
 		return nil, err
 	}
-	needsRestart := false
+	r.ignored.update(claims, time.Now())
+	needsRestart, mayNotMount := false, false
 	for _, claim := range claims {
 		at := slices.IndexFunc(r.pods, func(pod kube.Pod) bool { return pod.Mounts(claim) })
+		mayNotMount = mayNotMount || at >= 0 && nodeResizeError(claim) != nil
 		if at < 0 || claim.Status.Phase != "Bound" || claim.Status.Capacity.Storage.Bytes() >= r.cluster.VolumeBytes {
 			continue
 		}
@@ -47,7 +77,9 @@ func (r resizer) syncVolumes(ctx context.Context) (worst *Resize, err error) {
 			worst = found
 		}
 	}
-	if needsRestart && r.isRecheck() {
+	if mayNotMount {
+		return worst, nil // A restart replaces every pod.
+	} else if needsRestart && r.isRecheck() {
 		return cmp.Or(whyNotRoll(r.cluster, r.members(ctx), true), worst), nil
 	} else if !needsRestart || r.set.IsUpdating() {
 		return worst, nil
@@ -58,6 +90,9 @@ func (r resizer) syncVolumes(ctx context.Context) (worst *Resize, err error) {
 
 func (r resizer) growClaim(ctx context.Context, claim kube.Claim, pod kube.Pod) (*Resize, error) {
 	size, requested, state := r.cluster.VolumeBytes, claim.Spec.Resources.Requests.Storage.Bytes(), claimState(claim, pod, time.Now())
+	if since, isIgnored := r.ignored[versionOf(claim)]; isIgnored && time.Since(since) >= resizerWait {
+		state = &Resize{Cause: Ignored}
+	}
 	// A request that the driver cannot meet may be corrected downwards, as long as it stays above the capacity.
 	if requested == size || requested > size && state.Cause != Refused {
 		return state, nil
@@ -76,16 +111,28 @@ func (r resizer) growClaim(ctx context.Context, claim kube.Claim, pod kube.Pod) 
 // claimState returns the state of a claim whose capacity is below its request.
 func claimState(claim kube.Claim, pod kube.Pod, now time.Time) *Resize {
 	conditions := claim.Status.Conditions
-	// A pod that was created later has had its restart.
-	if found := conditions.Find("FileSystemResizePending", "True"); found != nil {
-		if since := found.LastTransitionTime; !pod.Metadata.CreationTimestamp.After(since) && now.Sub(since) >= onlineResizeWait {
-			return &Resize{Cause: AwaitsRestart}
-		}
+	// Kubernetes keeps FileSystemResizePending beside an error.
+	if found := cmp.Or(conditions.Find("ControllerResizeError", "True"), nodeResizeError(claim)); found != nil {
+		return &Resize{Cause: Refused, Detail: found.Message}
 	}
-	if found := cmp.Or(conditions.Find("ControllerResizeError", "True"), conditions.Find("NodeResizeError", "True")); found != nil {
+	pending := conditions.Find("FileSystemResizePending", "True")
+	hasRestarted := pending == nil || pod.Metadata.CreationTimestamp.After(pending.LastTransitionTime)
+	if !hasRestarted && now.Sub(pending.LastTransitionTime) >= onlineResizeWait {
+		return &Resize{Cause: AwaitsRestart}
+	}
+	if found := conditions.Find("NodeResizeError", "True"); found != nil && hasRestarted {
 		return &Resize{Cause: Refused, Detail: found.Message}
 	}
 	return &Resize{Cause: Growing}
+}
+
+// nodeResizeError returns the kubelet's failure to grow a file system, or nil. It repeats the attempt for a new pod, and does not
+// mount the volume if that fails. FailedPrecondition is no such failure: with it, a driver says that the volume is in use.
+func nodeResizeError(claim kube.Claim) *kube.Condition {
+	if found := claim.Status.Conditions.Find("NodeResizeError", "True"); found != nil && !strings.Contains(found.Message, "FailedPrecondition") {
+		return found
+	}
+	return nil
 }
 
 func (r resizer) restartPods(ctx context.Context) (*Resize, error) {
