@@ -12,7 +12,7 @@ from trials.chaos import guarantees
 from trials.chaos.mixed import plans
 from trials.chaos.mixed.commands import Backup
 from trials.chaos.mixed.configurations import ALL_PAIRS, Configuration, configurations
-from trials.chaos.mixed.plans import NEARLY_FULL, SLOW_SYNC
+from trials.chaos.mixed.plans import NEARLY_FULL, SLOW_SYNC, STALE_REPLICAS
 from trials.chaos.rounds import Event
 from trials.clients import checker
 from trials.clients.writer import Write
@@ -37,6 +37,9 @@ def test_seed_determines_rounds_that_use_every_command_and_shortage():
     assert {each.command for each in rounds} == set(plans.COMMANDS)
     assert {fault.verb for each in rounds for fault in each.faults} >= set(plans.SHORTAGES)
     assert {name for each in rounds for name in each.conditions} == {SLOW_SYNC, NEARLY_FULL}
+    stale = [each for each in rounds if each.has(STALE_REPLICAS)]
+    assert {len(each.faults) for each in stale} == {1}
+    assert {"persistence", "units", "rollback"}.isdisjoint(each.command for each in stale)
 
 
 WRITES = [Write(number, number / 20, number / 20, "host") for number in range(400)]
@@ -60,6 +63,7 @@ def passes(plan: plans.Operation, missing, writes=WRITES, isolates_primary=False
     [
         (round_of(DEFAULT, ["full-volumes", "delete-pod"]), False, []),
         (round_of(DEFAULT, ["kill-all"]), False, []),
+        (round_of(DEFAULT, [STALE_REPLICAS]), False, []),
         (round_of(DEFAULT, ["cut"]), False, []),
         (round_of(DEFAULT, ["cut"]), True, [NEW]),
         (round_of(DEFAULT, ["cut", "kill-pod"]), False, [NEW]),

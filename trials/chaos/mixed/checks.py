@@ -23,14 +23,16 @@ ARCHIVE_LIMIT_S = 120.0
 STABLE_S = 5.0
 MAX_STARTS = 10
 NO_WRITES = re.compile(
-    r"rejects writes|Writes are (refused|held)|Too few replicas|The primary .* (is down|cannot)"
+    r"rejects writes|Writes are (refused|held)|Too few replicas|"
+    r"(The p|P)rimary .* (is down|cannot)"
 )
 """Matches the application statuses that say that writes fail."""
 LASTING_NOTES = re.compile(
     r"Continuous backup has a gap|see list-backups|failover-quorum is not in effect: it need"
     r"|Port 6384 is open without TLS"
+    r"|The volume has \d+ MiB, and data up to maxmemory"
 )
-"""Matches the notes that are true of a healthy application."""
+"""Matches the notes that are true of a healthy application, whose volumes are small on purpose."""
 PERSISTENCE = {"fast": ("yes", "no"), "durable": ("yes", "always"), "none": ("no", "")}
 """``appendonly`` and ``appendfsync`` by value of the option; the agent fsyncs with ``fast``."""
 _DIGEST = "return redis.sha1hex(table.concat(redis.call('LRANGE', KEYS[1], 0, ARGV[1]), ','))"

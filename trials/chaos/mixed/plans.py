@@ -17,6 +17,10 @@ CHANGES = ("persistence", "tls", "quorum", "continuous_backup", "units")
 """Commands that change a field of the configuration, and then take the change back."""
 COMMANDS = (*CHANGES, "redis-conf", "rotate", "switchover", "refresh", "rollback", "restore")
 SHORTAGES = ("full-volume", "full-volumes", "full-memory", "slow-readers")
+STALE_REPLICAS = "stale-replicas"
+"""The volumes of all replicas fill up, the primary writes on, and then its node is lost for longer
+than the charm waits. It is the only fault of its round, which may lose nothing."""
+STALE_REPLICAS_CHANCE = 0.35
 SLOW_SYNC, NEARLY_FULL = "slow-sync", "nearly-full"
 CONDITION_CHANCE = 0.3
 ISOLATIONS = ("cut", "freeze")
@@ -102,6 +106,13 @@ class Operation:
         return self.fewest_units >= QUORUM_UNITS
 
     @property
+    def may_have_stale_replicas(self) -> bool:
+        """Whether the replicas could fail over, and the command gives none of them room."""
+        keeps_volumes = self.command not in ("persistence", "units", "rollback")
+        is_on_disk = self.before.persistence != "none"
+        return keeps_volumes and is_on_disk and self.before.units >= QUORUM_UNITS
+
+    @property
     def possible_conditions(self) -> tuple[str, ...]:
         """The conditions that affect this round, and under which its guarantees hold."""
         # The previous releases handle neither.
@@ -143,4 +154,6 @@ def draw(seed: int, deployment: int, number: int, configuration: Configuration) 
     at_s = rng.uniform(0.0, MAX_DELAY_S / 2)
     plan = Operation(configuration, during, command, at_s, undo_s, tuple(faults))
     drawn = [each for each in plan.possible_conditions if rng.random() < CONDITION_CHANCE]
+    if plan.may_have_stale_replicas and rng.random() < STALE_REPLICAS_CHANCE:
+        return replace(plan, faults=(Event(faults[0].at_s, STALE_REPLICAS),))
     return replace(plan, conditions=tuple(drawn))

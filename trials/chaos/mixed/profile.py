@@ -52,7 +52,7 @@ class Mixed(Profile):
         return self.play(replace(operation, faults=(), conditions=()), f"{name}-again")
 
     def inject(self, event: Event, injector: Injector) -> None:
-        if event.verb in plans.SHORTAGES:
+        if event.verb in (*plans.SHORTAGES, plans.STALE_REPLICAS):
             shortages.inject(self.deployment, injector, self._operation, event)
             return
         unit = events.target_unit(injector, event)
