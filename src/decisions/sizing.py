@@ -78,18 +78,23 @@ def _status(state: ClusterState, texts: Mapping[str, str]) -> str | None:
     return None
 
 
-def maxmemory_bytes(state: ClusterState) -> int:
-    """Return ``maxmemory`` as a size, or 0 to leave it a percentage of the container's limit.
+def is_cache_shrinking(state: ClusterState) -> bool:
+    """Whether a cache takes the percentage of a lower ``memory`` early, to fit the new pods."""
+    config, report = state.config, state.maintenance.memory
+    if not report or report.wanted_bytes != config.memory_bytes:
+        return False
+    is_due = report.cause in _SHRINKING or (report.cause == "waiting" and report.size_bytes > 0)
+    policy = dict(config.settings).get("maxmemory-policy", "noeviction")
+    return is_due and bool(config.memory_percent) and policy != "noeviction"
 
-    A cache takes the percentage of a lower ``memory`` early, so that its data fits the new pods.
-    """
-    config, report, settings = state.config, state.maintenance.memory, dict(state.config.settings)
-    is_cache = settings.get("maxmemory-policy", "noeviction") != "noeviction"
-    is_due = report and report.wanted_bytes == config.memory_bytes and report.cause in _SHRINKING
-    if config.memory_percent and is_cache and is_due:
-        limit = min(config.memory_bytes, state.pod.redis.memory_bytes or config.memory_bytes)
-        return limit * config.memory_percent // 100
-    return int(settings.get("maxmemory", 0))
+
+def maxmemory_bytes(state: ClusterState, limit_bytes: int | None) -> int:
+    """Return ``maxmemory`` as a size, or 0 to leave it a percentage of the container's limit."""
+    config = state.config
+    if config.memory_percent and is_cache_shrinking(state):
+        lower = min(config.memory_bytes, limit_bytes or config.memory_bytes)
+        return lower * config.memory_percent // 100
+    return int(dict(config.settings).get("maxmemory", 0))
 
 
 def unit_note(state: ClusterState) -> str | None:

@@ -28,7 +28,7 @@ from core.values.failover_quorum import Activation, QuorumReport, QuorumView
 from core.values.new_units import NewUnits
 from core.values.nodes import RedisView, SentinelView
 from core.values.pod import ContainerView, LegacyData, PodView
-from decisions import failover, foreign_data, pending_restart, redis_config, server_setup
+from decisions import failover, foreign_data, pending_restart, redis_config, server_setup, sizing
 from decisions.health import is_stalled, may_be_empty, needs_all_hosts, primary_of, roles_disagree
 from errors import ErrorKind, RedisClientError, RefusedError, UnreachableError, WorkloadError
 from loop import collect_backups, collect_relations, collect_setup, collect_users
@@ -55,6 +55,7 @@ def collect(hook: Hook, trigger: Trigger = Routine()) -> ClusterState:  # noqa: 
         state = _with_last_primary(hook, _with_legacy_data(hook, state))
     if state.credentials is None:
         return state
+    state = _with_helpers_report(hook, state)
     if state.passwords.are_committed:
         state = _with_images(hook, state)
     try:
@@ -388,14 +389,20 @@ def _with_diagnostics(hook: Hook, state: ClusterState) -> ClusterState:
     return state
 
 
+def _with_helpers_report(hook: Hook, state: ClusterState) -> ClusterState:
+    """Add the report on Services, refreshes and sizes. The config files depend on it."""
+    if c.HELPERS_SERVICE not in state.pod.sentinel.running:
+        return state
+    helpers = _read(hook.sentinel_agent.helpers_status, HelpersStatus())
+    maintenance = helpers.maintenance
+    if maintenance.refresh:
+        maintenance = replace(maintenance, charmhub_revision=hook.charmhub_revision)
+    state = replace(state, service=helpers.service, maintenance=maintenance)
+    return _with_containers(hook, state) if sizing.is_cache_shrinking(state) else state
+
+
 def _with_reports(hook: Hook, state: ClusterState) -> ClusterState:
-    """Add the pod agent's reports."""
-    if c.HELPERS_SERVICE in state.pod.sentinel.running:
-        helpers = _read(hook.sentinel_agent.helpers_status, HelpersStatus())
-        maintenance = helpers.maintenance
-        if maintenance.refresh:
-            maintenance = replace(maintenance, charmhub_revision=hook.charmhub_revision)
-        state = replace(state, service=helpers.service, maintenance=maintenance)
+    """Add the pod agent's other reports."""
     if redis := state.own_redis:
         found = _read(hook.redis_agent.redis_status, RedisStatus())
         state, undone = state.with_pod(memory=found.memory), found.undone_replicaof

@@ -65,6 +65,8 @@ def fingerprint(state: ClusterState) -> str:
         parts = (*parts, state.standby.term, standby.agent_source(state))
     if state.failover_quorum.activation or state.leaving:
         parts = (*parts, _quorum_activation(state), sorted(state.leaving))
+    if sizing.is_cache_shrinking(state):
+        parts = (*parts, "shrinking")
     passwords = [
         (entry.name, entry.digests, entry.rights)
         for kind in (c.REDIS, c.SENTINEL)
@@ -278,7 +280,7 @@ def _cluster_json(state: ClusterState, image: Image) -> str:
         "external": _in_camel_case(external_access.services(state)),
         "metrics": _without_none(exporter),
         "maxMemory": {
-            "bytes": sizing.maxmemory_bytes(state),
+            "bytes": sizing.maxmemory_bytes(state, image.memory_bytes),
             "percent": state.config.memory_percent or 0,
         },
         "term": state.standby.term or None,

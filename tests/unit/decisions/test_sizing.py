@@ -15,7 +15,7 @@ from core.state import ClusterState
 from core.values.maintenance import MaintenanceView, SharedNode
 from decisions import advice, client_access, sizing
 from tests.unit.support.states import H0, at_rest, with_redis
-from workload import agent_reports
+from workload import agent_reports, pod_files
 
 GIB = 1 << 30
 AGENT = Path(__file__).parents[3] / "agent/internal/k8s/maintenance/size.go"
@@ -52,13 +52,18 @@ def test_every_cause_of_the_agent_has_one_status():
         ("noeviction", GIB, "accepted", False),
         ("volatile-lru", GIB, "below-data", False),
         ("allkeys-lru", GIB, "only-copy", False),
+        ("allkeys-lru", GIB, "waiting", True),
         ("allkeys-lru", 2 * GIB, "evicting", False),
     ],
 )
 def test_cache_evicts_only_for_memory_that_will_be_applied(policy, wanted, cause, is_lowered):
-    state = reported(memory={"wanted": wanted, "cause": cause})
+    state = reported(memory={"wanted": wanted, "cause": cause, "bytes": wanted})
     config = replace(state.config, memory_percent=50, settings=(("maxmemory-policy", policy),))
-    assert sizing.maxmemory_bytes(replace(state, config=config)) == GIB // 2 * is_lowered
+    state = replace(state, config=config)
+    assert sizing.maxmemory_bytes(state, 4 * GIB) == GIB // 2 * is_lowered
+    assert sizing.maxmemory_bytes(state, GIB // 2) == GIB // 4 * is_lowered
+    unreported = replace(state, maintenance=MaintenanceView())
+    assert (pod_files.fingerprint(state) != pod_files.fingerprint(unreported)) == is_lowered
 
 
 def test_refusal_has_the_figures_until_the_option_changes():

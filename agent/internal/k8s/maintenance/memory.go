@@ -168,10 +168,17 @@ func (r resizer) checkMemory(ctx context.Context) (*Resize, error) {
 	}
 	// No key is evicted for a size that is then refused.
 	obstacle := whyNotRoll(r.cluster, members, r.set.IsUpdating())
-	if obstacle.isInProgress() {
-		return cmp.Or(excess, obstacle), nil
+	if excess != nil && (obstacle == nil || obstacle.isInProgress()) {
+		return excess, nil
 	}
-	return cmp.Or(obstacle, excess), nil
+	var err error
+	if obstacle == nil {
+		obstacle, err = whyAOFMayNotLoad(ctx, r.cluster, members)
+	}
+	if obstacle.isInProgress() && slices.ContainsFunc(members, func(m member) bool { return m.evictsAnyKey }) {
+		obstacle.Bytes = r.cluster.MemoryBytes // Or the cache would fill up again meanwhile.
+	}
+	return obstacle, err
 }
 
 // acceptance returns Accepted if this pod has more memory than an option that meets no obstacle, and otherwise nil.

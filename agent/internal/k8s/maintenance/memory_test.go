@@ -234,6 +234,9 @@ func TestFullCacheEvictsBeforeItTakesLessMemory(t *testing.T) {
 	s.cluster.MaxMemory.Bytes, s.probes[0].info.UsedMemory = maxMemory, maxMemory+mib
 	s.expect("the replicas follow", size, &Resize{Cause: Evicting, Pod: "db-1"})
 	s.probes[1].info.UsedMemory, s.probes[2].info.UsedMemory = maxMemory, maxMemory
+	s.probes[1].info.Loading = true
+	s.expect("a replica syncs", size, &Resize{Cause: Waiting, Pod: "db-1", Bytes: size})
+	s.probes[1].info.Loading = false
 	s.expect("evicted", size, nil)
 	expectResize(t, "until the pod is replaced", s.acceptance(), &Resize{Cause: Accepted})
 	s.pods[0].Spec = s.set.Spec.Template.Spec

@@ -24,7 +24,7 @@ const resizeInterval = 3 * time.Second
 type Cause string
 
 const (
-	Waiting  Cause = "waiting"   // Pod is starting or syncing, so no other pod may stop
+	Waiting  Cause = "waiting"   // Pod is starting or syncing, so no other pod may stop; with Bytes, a cache stays within that limit
 	OnlyCopy Cause = "only-copy" // replacing Pod would discard the only copy of the data
 	Refused  Cause = "refused"   // Kubernetes or the storage driver refuses; Detail has its words
 
