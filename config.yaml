@@ -18,9 +18,10 @@ options:
     default: ""
     description: |
       The memory that Kubernetes reserves for each unit's Redis, and its limit, such as 8G. A change
-      replaces the pods one at a time. A maxmemory in percent follows the limit. A size that the data
-      does not fit is refused. Needs juju trust, and cannot be combined with the mem constraint. If
-      empty, the charm sets no limit.
+      replaces the pods one at a time. A maxmemory in percent follows the limit. A cache first evicts
+      keys to fit a lower size. A size that other data does not fit, or that no node has free, is
+      refused. Needs juju trust, and cannot be combined with the mem constraint. If empty, the charm
+      sets no limit.
   volume-size:
     type: string
     default: ""

@@ -30,6 +30,11 @@ VOLUME_FULL = "The volume is full: free up space, or raise the volume-size optio
 PRIMARY_VOLUME_FULL = (
     "Primary rejects writes, the volume of {unit} is full: free up space, or raise volume-size"
 )
+WRITES_LACK_REPLICAS = (
+    "Primary rejects writes, the volume of replica {unit} is full: free up space, or raise "
+    "volume-size"
+)
+REPLICA_VOLUME_FULL = "The volume of {unit} is full: free up space, or raise volume-size"
 UNUSABLE = "Redis cannot access {path} and chown failed: change its owner on the storage side"
 CANNOT_PERSIST = "Redis cannot write to its volume: see kubectl logs {pod} -c redis"
 REDIS_EXITS = 'Redis cannot start, see its log or roll back: "{words}"'
@@ -75,8 +80,7 @@ CHOSEN_CHARACTERS = (
     "system-users: the password of {user} must be printable ASCII without spaces, quotes or "
     "backslashes"
 )
-USERS_BAD_LINE = "users: line {line} of {key}: {why}"
-USERS_BAD_USER = "users: user {user}: {why}"
+USERS_FAULTS = "users: {faults}"
 USERS_EMPTY = "users: {key} is empty: to remove all users, reset the option"
 USERS_NOT_UTF8 = "users: {key} is not valid UTF-8: save the file in that encoding"
 USERS_TOO_LARGE = "users: the secret is larger than {most} KiB"
@@ -155,17 +159,24 @@ MEMORY_LACKS_ROOM = "{options} is not applied: {size} too much for {reason}"
 MEMORY_UNSCHEDULABLE = "No node has {options} for {unit}, lower it or add a node: {reason}"
 MEMORY_REJECTED = "Kubernetes rejects the pod of {unit} with {options}: {reason}"
 VOLUME_NOT_EXPANDABLE = "{options} is not applied: the storage class cannot expand"
+MEMORY_EVICTS = "Evicting keys before the pods restart for {options}"
+VOLUME_IGNORED = "{options} is not applied: no storage driver resizes the volume of {unit}"
 VOLUME_GROWS = "Growing the volume of {unit} to {options}"
 FULL_VOLUME_GROWS = "Primary rejects writes, its volume is full. {reason}"
 VOLUME_AWAITS_RESTART = "Restarting the pods one at a time, which {options} needs"
 VOLUME_BELOW_OPTION = "The file system has {size}, less than volume-size={needed}"
 MAXMEMORY_LOWERED = "The container is nearly out of memory, so maxmemory is lowered"
-FORK_ENDED = "A snapshot or rewrite ran out of memory, and writes may be slowed: raise the limit"
+FORK_ENDED = "A snapshot or rewrite ran out of memory and was ended: raise memory, or write less"
+# The pods do not restart for more memory while a replica syncs, so the writes have to ease first.
 SYNC_LACKS_MEMORY = (
-    "Full sync starts over, {unit} lacks memory for copy-on-write: raise its limit, or write less"
+    "Full sync starts over, {unit} lacks memory: pause writers until it ends, then raise memory"
 )
 SYNC_OVERFLOWS = (
-    "Full sync starts over, writes overflow the replica buffer of {unit}: add memory or write less"
+    "Full sync starts over, writes overflow the buffer of {unit}: pause writers until it ends"
+)
+FRAGMENTED = "maxmemory is lowered, since memory is fragmented: delete this pod to restart Redis"
+FRAGMENTED_FULL = (
+    "Redis rejects writes, its memory is fragmented: restart it by deleting the pod of {unit}"
 )
 MANY_CLIENTS = (
     "All {most} client connections are in use, and new ones are closed: raise maxclients, or set "
@@ -275,6 +286,10 @@ NO_SENTINEL = "Waiting for Sentinel to answer on port {port}"
 SENTINEL_STOPPED = "Waiting for Sentinel to answer: its service is not running"
 NO_REDIS = "Waiting for Redis..."
 """Do not change this message: users' scripts match on it."""
+REDIS_HANGS = (
+    "Waiting for Redis... It hangs: unless a long command is running, delete the pod {pod}"
+)
+"""Keep the prefix "Waiting for Redis...": users' scripts match on it."""
 FEW_SENTINELS = (
     "Waiting for majority: {answer} of {all} Sentinels answer, {needed} are needed; "
     "no answer from {units}"
@@ -297,6 +312,10 @@ PRIMARY_UNREACHED = "The primary {unit} answers the Sentinels, but not the charm
 SENTINEL_MISSES_PRIMARY = "The primary {unit} accepts writes, but Sentinel of {own} flags it down"
 PRIMARY_ALONE = (
     "The primary {unit} is down, and no replica can take over: waiting for it to come back"
+)
+PRIMARY_DOWN_NO_ROOM = (
+    "Primary {unit} is down, replica volumes are full: bring it back, or make room and lose its "
+    "last writes"
 )
 PRIMARY_CANNOT_PERSIST = (
     "The primary {unit} cannot write to its volume, and no replica can take over: check the free "
@@ -507,6 +526,7 @@ CONFIRM_ADOPTION = (
 CONFIRM_DISCARD = (
     "This permanently deletes the data on {unit}, written by {origin}: add confirm=true"
 )
+NOT_LOADABLE = "Nothing is changed, because the data on this volume does not load: {reason}"
 UNKNOWN_ORIGIN = "an unknown deployment"
 NOT_DAMAGED = "Nothing to repair on this unit"
 NOT_CONFIRMED_BYTES = "This truncates {bytes} of {total} bytes: confirm with bytes={bytes}"
@@ -552,6 +572,7 @@ WHY_OWN_HANDOVER = "{unit} is being removed and runs its own switchover"
 WHY_NOT_HELD = "the primary is not read-only yet, or Sentinel failover is not suspended yet"
 WHY_NOT_NAMED = "the Sentinels do not report the new primary yet"
 WHY_NO_OTHER = "waiting for the primary to come back, since no replica is eligible"
+WHY_NO_ROOM = "waiting for the primary to come back, since no other unit has room on its volume"
 WHY_UNGUARDED = "waiting for the pod of {unit}, since it may still accept writes"
 WHY_DATA_UNKNOWN = "waiting for all units to report their data: no report from {units}"
 WHY_DATA_EXISTS = "data exists, or is about to be synced, on {units}"
@@ -632,6 +653,13 @@ WHY_NOT_REVIEWED = (
     "{rule} of a module may reach keys outside the patterns, so it needs access to all keys"
 )
 WHY_LONG_RULES = "the rules are longer than {most} characters"
+BAD_LINES = "{lines} of {key}: {why}"
+BAD_USER = "user {user}: {why}"
+WHY_DEFAULT = "remove it, the charm manages default"
+WHY_DEFAULT_PASSWORD = "remove it, and set the password of default with system-users"
+WHY_ADMIN = "rename {name}, or remove it and use default"
+WHY_CHARMS_NAME = "rename {name}, since the charm uses that name"
+WHY_ADMIN_COMMAND = "remove {rule}, which only the administrator default may have"
 WHY_NO_USER_LINE = "it does not start with user and a name of up to 64 letters, digits and _.@:-"
 WHY_NOT_ON = "it has neither on nor off, so Redis would disable the user: add one of them"
 WHY_OFF_AND_ON = "it has both off and on: remove one of them"
@@ -701,6 +729,10 @@ ADVISE_BUDGET = (
 )
 ADVISE_MEMORY = "Redis has no memory limit: juju config {app} memory={size}"
 ADVISE_VOLUME = "The volume is too small for maxmemory: juju config {app} volume-size={size}"
+ADVISE_BUFFER_LIMIT = (
+    "redis-conf replaces the bound that fits {whose} buffers to the memory: "
+    "remove client-output-buffer-limit {kind} from it"
+)
 ADVISE_STORE = "Backups have no object store: juju integrate {app} s3-integrator"
 ADVISE_BACKUPS = "No backups are scheduled: juju config {app} backup-schedule=daily"
 ADVISE_RESTORE_TESTS = "Restores are not tested: juju config {app} backup-verify-schedule=daily"

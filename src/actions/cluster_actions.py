@@ -298,7 +298,7 @@ class Actions(ops.Object):
         modules = server_setup.files_to_load(state, image.modules)
         settings = state.setup.in_use.settings
         if reason := agent.check_data(image, modules, settings, state.config.databases):
-            raise ActionError(foreign_data.NOT_LOADABLE.format(reason=reason))
+            raise ActionError(messages.NOT_LOADABLE.format(reason=reason))
 
 
 def _why_not_switched(state: ClusterState) -> str:

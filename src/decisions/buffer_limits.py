@@ -6,13 +6,9 @@
 from collections.abc import Iterator
 
 import constants as c
+import messages
 from core.state import ClusterState
 from decisions import redis_config
-
-ADVISE_BUFFER_LIMIT = (
-    "redis-conf replaces the bound that fits {whose} buffers to the memory: "
-    "remove client-output-buffer-limit {kind} from it"
-)
 
 
 def advice(state: ClusterState) -> Iterator[str]:
@@ -20,6 +16,6 @@ def advice(state: ClusterState) -> Iterator[str]:
     replaced = redis_config.client_memory_overrides(state)
     # Without a memory limit, the agent does not bound the buffers of normal clients.
     if c.REPLY_LIMIT_SETTING in replaced and state.pod.redis.memory_bytes is not None:
-        yield ADVISE_BUFFER_LIMIT.format(whose="clients'", kind="normal")
+        yield messages.ADVISE_BUFFER_LIMIT.format(whose="clients'", kind="normal")
     if c.REPLICA_LIMIT in replaced:
-        yield ADVISE_BUFFER_LIMIT.format(whose="replicas'", kind="replica")
+        yield messages.ADVISE_BUFFER_LIMIT.format(whose="replicas'", kind="replica")

@@ -31,7 +31,6 @@ REVIVE_AFTER_MS = 60_000
 """How long to wait for a lost primary's pod to return."""
 DEPARTURE_TIMEOUT_S = 600
 """How long a departing unit waits while no handover seems possible."""
-WHY_NO_ROOM = "waiting for the primary to come back, since no other unit has room on its volume"
 
 
 def leader_steps(state: ClusterState) -> Iterator[s.Step]:
@@ -213,7 +212,7 @@ def replace_steps(state: ClusterState, primary: str) -> Iterator[s.Step]:
         # The primary's unit still exists, so Kubernetes may bring its pod back. Wait for the pod.
         yield s.Requeue(messages.WHY_NO_OTHER)
     elif not eligible and health.lacks_room_to_replace(state, primary):
-        yield s.Requeue(WHY_NO_ROOM)
+        yield s.Requeue(messages.WHY_NO_ROOM)
     elif not eligible and all(host in state.redis for host in state.planned):
         yield from _promote_newest_data(state, state.leaving)
     elif not eligible:
@@ -256,7 +255,7 @@ def revive_steps(state: ClusterState, primary: str) -> Iterator[s.Step]:
         if not eligible:
             yield s.Requeue(messages.WHY_NO_OTHER)
     elif health.lacks_room_to_replace(state, primary):
-        yield s.Requeue(WHY_NO_ROOM)
+        yield s.Requeue(messages.WHY_NO_ROOM)
     elif not eligible:
         yield from _promote_newest_data(state, state.leaving)
     else:

@@ -18,8 +18,6 @@ from core.values.foreign_data import Adoption, VolumeReport
 from core.values.pod import Mark
 from decisions import tls_rollout, upgrade
 
-NOT_LOADABLE = "Nothing is changed, because the data on this volume does not load: {reason}"
-
 
 def needs_mark(state: ClusterState) -> bool:
     """Whether data on this unit's volume counts as foreign until the unit has written its mark."""

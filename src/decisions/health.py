@@ -13,11 +13,6 @@ from core.values.nodes import KnownReplica, RedisView, SentinelView
 from core.values.pod import SyncDelay
 from errors import ErrorKind
 
-PRIMARY_DOWN_NO_ROOM = (
-    "Primary {unit} is down, replica volumes are full: bring it back, or make room and lose its "
-    "last writes"
-)
-
 
 def is_primary(state: ClusterState, host: str | None) -> bool:
     view = state.redis.get(host) if host else None
@@ -225,5 +220,5 @@ def why_primary_is_down(
     if not fit and primary in state.redis and not state.redis[primary].persists:
         return messages.PRIMARY_CANNOT_PERSIST.format(unit=unit)
     if not fit and state.queried_all and lacks_room_to_replace(state, primary):
-        return PRIMARY_DOWN_NO_ROOM.format(unit=unit)
+        return messages.PRIMARY_DOWN_NO_ROOM.format(unit=unit)
     return (messages.PRIMARY_DOWN if fit else messages.PRIMARY_ALONE).format(unit=unit)

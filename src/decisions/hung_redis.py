@@ -3,12 +3,8 @@
 
 """The status of a unit whose Redis runs, but does not answer."""
 
+import messages
 from core.state import ClusterState
-
-REDIS_HANGS = (
-    "Waiting for Redis... It hangs: unless a long command is running, delete the pod {pod}"
-)
-"""Keep the prefix "Waiting for Redis...": users' scripts match on it."""
 
 
 def unit_status(state: ClusterState) -> str | None:
@@ -23,4 +19,4 @@ def unit_status(state: ClusterState) -> str | None:
         is_down = sentinel.primary_down_ms > 0
     else:
         is_down = any(each.host == state.host and each.down for each in sentinel.replicas)
-    return REDIS_HANGS.format(pod=state.host.partition(".")[0]) if is_down else None
+    return messages.REDIS_HANGS.format(pod=state.host.partition(".")[0]) if is_down else None

@@ -8,22 +8,9 @@ from core.state import ClusterState
 from core.values.pod import SyncDelay
 from decisions.health import is_serving
 
-# The pods do not restart for more memory while a replica syncs, so the writes have to ease first.
-SYNC_LACKS_MEMORY = (
-    "Full sync starts over, {unit} lacks memory: pause writers until it ends, then raise memory"
-)
-SYNC_OVERFLOWS = (
-    "Full sync starts over, writes overflow the buffer of {unit}: pause writers until it ends"
-)
-FORK_ENDED = "A snapshot or rewrite ran out of memory and was ended: raise memory, or write less"
-FRAGMENTED = "maxmemory is lowered, since memory is fragmented: delete this pod to restart Redis"
-FRAGMENTED_FULL = (
-    "Redis rejects writes, its memory is fragmented: restart it by deleting the pod of {unit}"
-)
-
 _SYNC_DELAYS = {
-    SyncDelay.FORK.value: SYNC_LACKS_MEMORY,
-    SyncDelay.BUFFER.value: SYNC_OVERFLOWS,
+    SyncDelay.FORK.value: messages.SYNC_LACKS_MEMORY,
+    SyncDelay.BUFFER.value: messages.SYNC_OVERFLOWS,
 }
 
 
@@ -49,7 +36,7 @@ def _sync_delay(state: ClusterState, host: str) -> str | None:
 def unit_note(state: ClusterState) -> str | None:
     report = state.pod.memory
     if report.delay is SyncDelay.FORK:
-        return FORK_ENDED
+        return messages.FORK_ENDED
     if report.is_fragmented:
-        return FRAGMENTED
+        return messages.FRAGMENTED
     return messages.MAXMEMORY_LOWERED if report.is_lowered else None

@@ -17,18 +17,13 @@ import messages
 from core.state import ClusterState
 from core.steps import SetUnitData, Step
 from core.values.nodes import RedisView
-from decisions import disk_space, memory, sizing
+from decisions import disk_space, sizing
 
 MEMORY, VOLUME = "memory", "volume"
 CONTAINER = "container"
 """Like MEMORY, at a ``maxmemory`` that the pod agent has lowered."""
 FRAGMENTATION = "fragmentation"
 """Like CONTAINER, with fragmentation as a cause."""
-WRITES_LACK_REPLICAS = (
-    "Primary rejects writes, the volume of replica {unit} is full: free up space, or raise "
-    "volume-size"
-)
-REPLICA_VOLUME_FULL = "The volume of {unit} is full: free up space, or raise volume-size"
 _NEAR_LIMIT = 0.8
 """A share of ``maxmemory`` below the one at which the pod agent withdraws its report."""
 
@@ -63,7 +58,7 @@ def memory_status(state: ClusterState) -> str | None:
     ):
         return None
     if cause == FRAGMENTATION:
-        return memory.FRAGMENTED_FULL.format(unit=state.unit(state.host))
+        return messages.FRAGMENTED_FULL.format(unit=state.unit(state.host))
     if cause == CONTAINER:
         return messages.CONTAINER_FULL
     return messages.MEMORY_FULL.format(size=int(redis.settings.get("maxmemory", 0)) // 2**20)
@@ -79,14 +74,14 @@ def volume_status(state: ClusterState) -> str | None:
     is_full = redis and redis.fails_writes and state.shortages.get(state.host) == VOLUME
     if not is_full:
         is_waiting = redis and redis.refuses_writes and not redis.is_guarded
-        return _full_replica(state, WRITES_LACK_REPLICAS) if is_waiting else None
+        return _full_replica(state, messages.WRITES_LACK_REPLICAS) if is_waiting else None
     if progress := sizing.volume_progress(state):
         return messages.FULL_VOLUME_GROWS.format(reason=progress)
     return messages.PRIMARY_VOLUME_FULL.format(unit=state.unit(state.host))
 
 
 def replica_volume_note(state: ClusterState) -> str | None:
-    return _full_replica(state, REPLICA_VOLUME_FULL) if state.queried_all else None
+    return _full_replica(state, messages.REPLICA_VOLUME_FULL) if state.queried_all else None
 
 
 def _full_replica(state: ClusterState, text: str) -> str | None:

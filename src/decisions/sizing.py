@@ -8,9 +8,6 @@ from collections.abc import Mapping
 import messages
 from core.state import ClusterState
 
-MEMORY_EVICTS = "Evicting keys before the pods restart for {options}"
-VOLUME_IGNORED = "{options} is not applied: no storage driver resizes the volume of {unit}"
-
 _POD_DOWN = {"unschedulable": messages.MEMORY_UNSCHEDULABLE, "rejected": messages.MEMORY_REJECTED}
 _BLOCKED = {
     **_POD_DOWN,
@@ -20,12 +17,12 @@ _BLOCKED = {
     "below-maxmemory": messages.MEMORY_BELOW_MAXMEMORY,
     "below-data": messages.MEMORY_BELOW_DATA,
     "no-room": messages.MEMORY_LACKS_ROOM,
-    "ignored": VOLUME_IGNORED,
+    "ignored": messages.VOLUME_IGNORED,
     "not-expandable": messages.VOLUME_NOT_EXPANDABLE,
 }
 _IN_PROGRESS = {
     "waiting": messages.SIZE_WAITS,
-    "evicting": MEMORY_EVICTS,
+    "evicting": messages.MEMORY_EVICTS,
     "growing": messages.VOLUME_GROWS,
     "awaits-restart": messages.VOLUME_AWAITS_RESTART,
 }

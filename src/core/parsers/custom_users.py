@@ -23,15 +23,6 @@ _DIGEST = re.compile(r"[#!][0-9a-f]{64}")
 _IGNORED_FLAGS = ("sanitize-payload", "skip-sanitize-payload")
 """Ignored flags: they only affect ``RESTORE``, which no custom user may run."""
 
-USERS_FAULTS = "users: {faults}"
-BAD_LINES = "{lines} of {key}: {why}"
-BAD_USER = "user {user}: {why}"
-WHY_DEFAULT = "remove it, the charm manages default"
-WHY_DEFAULT_PASSWORD = "remove it, and set the password of default with system-users"
-WHY_ADMIN = "rename {name}, or remove it and use default"
-WHY_CHARMS_NAME = "rename {name}, since the charm uses that name"
-WHY_ADMIN_COMMAND = "remove {rule}, which only the administrator default may have"
-
 
 def parse(
     content: Mapping[str, str], refusal: Callable[[str], str] = lambda _: ""
@@ -67,17 +58,24 @@ def parse(
         raise RulesError(messages.USERS_TOO_MANY.format(most=MAX_USERS))
     found = tuple(user for name in sorted(users) if (user := users[name]))
     faults = [
-        *(BAD_LINES.format(lines=_lines(n), key=key, why=why) for (key, why), n in faulty.items()),
-        *(BAD_USER.format(user=u.name, why=why) for u in found if (why := refusal(u.rules))),
+        *(
+            messages.BAD_LINES.format(lines=_lines(n), key=key, why=why)
+            for (key, why), n in faulty.items()
+        ),
+        *(
+            messages.BAD_USER.format(user=u.name, why=why)
+            for u in found
+            if (why := refusal(u.rules))
+        ),
     ]
     if faults:
-        raise RulesError(USERS_FAULTS.format(faults="; ".join(faults)))
+        raise RulesError(messages.USERS_FAULTS.format(faults="; ".join(faults)))
     return found
 
 
 def _reason(error: RulesError) -> str:
     if isinstance(error, acl_rules.ReservedCommandError):
-        return WHY_ADMIN_COMMAND.format(rule=error.rule)
+        return messages.WHY_ADMIN_COMMAND.format(rule=error.rule)
     return str(error)
 
 
@@ -108,11 +106,11 @@ def _name(words: Sequence[str]) -> str:
         raise RulesError(messages.WHY_NO_USER_LINE)
     if name.lower() == acl.ADMIN:
         has_password = any(word.startswith((">", "#")) for word in words[2:])
-        raise RulesError(WHY_DEFAULT_PASSWORD if has_password else WHY_DEFAULT)
+        raise RulesError(messages.WHY_DEFAULT_PASSWORD if has_password else messages.WHY_DEFAULT)
     if name.lower() == acl.ADMIN_ALIAS:
-        raise RulesError(WHY_ADMIN.format(name=name))
+        raise RulesError(messages.WHY_ADMIN.format(name=name))
     if name.lower() in (*acl.NAMES, FOLLOWER_USER) or acl.is_relation_user(name.lower()):
-        raise RulesError(WHY_CHARMS_NAME.format(name=name))
+        raise RulesError(messages.WHY_CHARMS_NAME.format(name=name))
     return name
 
 

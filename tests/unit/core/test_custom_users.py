@@ -57,7 +57,7 @@ def test_equivalent_spellings_give_same_users(clean: str, typed: str):
     ("rules", "why"),
     [
         *(
-            (rule, custom_users.WHY_ADMIN_COMMAND.format(rule=rule))
+            (rule, messages.WHY_ADMIN_COMMAND.format(rule=rule))
             for rule in (
                 *("+acl", "+acl|setuser", "+config|get", "+replicaof", "+psync", "+module"),
                 *("+function|load", "+@admin", "+@dangerous"),
@@ -72,7 +72,7 @@ def test_equivalent_spellings_give_same_users(clean: str, typed: str):
             (f"~a:* {rule}", messages.WHY_NEEDS_ALL_KEYS.format(rule=rule))
             for rule in ("+slowlog", "+slowlog|get", "+slowlog|len")
         ),
-        ("(+CONFIG ~*)", custom_users.WHY_ADMIN_COMMAND.format(rule="+config")),
+        ("(+CONFIG ~*)", messages.WHY_ADMIN_COMMAND.format(rule="+config")),
         ("%R~* +flushdb", messages.WHY_NEEDS_ALL_KEYS.format(rule="+flushdb")),
         ("~a:* +keys", messages.WHY_NEEDS_ALL_KEYS.format(rule="+keys")),
         ("+get &*:hello", messages.WHY_BAD_CHANNELS),
@@ -120,7 +120,7 @@ def test_short_password_is_accepted_and_noted(passwords: str, is_short: bool):
 @pytest.mark.parametrize("name", sorted({*acl.NAMES, "Operator", "relation-7"} - {acl.ADMIN}))
 def test_reserved_names_are_rejected(name: str):
     assert refusal(f"user {name} >{PASSWORD} +get").endswith(
-        custom_users.WHY_CHARMS_NAME.format(name=name)
+        messages.WHY_CHARMS_NAME.format(name=name)
     )
 
 

@@ -15,7 +15,7 @@ from core.state import ClusterState
 from core.steps import AllowPromotion, ForceFailover, Handover, SetQuorum
 from core.triggers import Departure, Switchover
 from core.values.nodes import RedisView
-from decisions.failover import REVIVE_AFTER_MS, WHY_NO_ROOM, promotion_request
+from decisions.failover import REVIVE_AFTER_MS, promotion_request
 from errors import ErrorKind
 from loop.status import app_statuses
 from tests.unit.support.plans import acting_steps, leaving, of_kind, reasons, with_priority
@@ -140,7 +140,7 @@ def test_replicas_with_full_volumes_wait_for_the_primary():
     known = tuple(replace(each, priority=0) for each in state.sentinels[H1].replicas)
     state = all_sentinels(state, replicas=known)
     assert acting_steps(state) == ()
-    assert WHY_NO_ROOM in reasons(state)
+    assert messages.WHY_NO_ROOM in reasons(state)
     assert next(app_statuses(state)).message.startswith(
         "Primary redis-k8s/0 is down, replica volumes are full: bring it back, or make room"
     )
@@ -153,7 +153,7 @@ def test_replicas_with_full_volumes_wait_for_the_primary():
 def test_full_replicas_do_not_replace_a_primary_that_is_being_removed():
     state = with_full_volumes(leaving(after_outage(REVIVE_AFTER_MS), H0), H1, H2)
     assert not of_kind(acting_steps(state), AllowPromotion)
-    assert WHY_NO_ROOM in reasons(state)
+    assert messages.WHY_NO_ROOM in reasons(state)
 
 
 def test_full_replica_is_permitted_if_writing_can_then_resume():

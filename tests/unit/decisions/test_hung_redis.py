@@ -7,6 +7,7 @@ import pytest
 from msgspec.structs import replace
 
 import constants as c
+import messages
 from core.state import ClusterState
 from decisions import hung_redis
 from tests.unit.support.states import H0, H1, at_rest
@@ -32,4 +33,4 @@ def test_status_gives_the_remedy_only_if_redis_times_out_and_sentinel_agrees(hos
 
 
 def test_status_fits_with_a_long_application_name():
-    assert len(hung_redis.REDIS_HANGS.format(pod="a" * 20 + "-10")) <= c.STATUS_WIDTH
+    assert len(messages.REDIS_HANGS.format(pod="a" * 20 + "-10")) <= c.STATUS_WIDTH

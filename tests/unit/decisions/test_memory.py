@@ -10,7 +10,7 @@ from msgspec.structs import replace
 import constants as c
 import messages
 from core.values.pod import MemoryReport, SyncDelay
-from decisions import health, memory, plan, redis_config
+from decisions import health, plan, redis_config
 from errors import ErrorKind
 from loop import status
 from tests.unit.support.plans import written
@@ -22,7 +22,7 @@ LEADER = at_rest(host=H1)
 
 @pytest.mark.parametrize(
     ("delay", "text"),
-    [(SyncDelay.FORK, memory.SYNC_LACKS_MEMORY), (SyncDelay.BUFFER, memory.SYNC_OVERFLOWS)],
+    [(SyncDelay.FORK, messages.SYNC_LACKS_MEMORY), (SyncDelay.BUFFER, messages.SYNC_OVERFLOWS)],
 )
 def test_status_says_why_a_full_sync_starts_over(delay: SyncDelay, text: str):
     steps = plan.next_steps(PRIMARY.with_pod(memory=MemoryReport(delay=delay)))
@@ -50,7 +50,7 @@ def test_lowered_maxmemory_is_noted_and_not_set_back():
     assert [*status.unit_statuses(state)] == [ops.ActiveStatus(messages.MAXMEMORY_LOWERED)]
 
     fragmented = state.with_pod(memory=MemoryReport(is_lowered=True, is_fragmented=True))
-    assert [*status.unit_statuses(fragmented)] == [ops.ActiveStatus(memory.FRAGMENTED)]
+    assert [*status.unit_statuses(fragmented)] == [ops.ActiveStatus(messages.FRAGMENTED)]
 
     manual = state.with_pod(memory=MemoryReport(is_manual=True))
     text = messages.BY_HAND.format(settings="maxmemory 9")
@@ -59,7 +59,10 @@ def test_lowered_maxmemory_is_noted_and_not_set_back():
 
 @pytest.mark.parametrize(
     ("is_fragmented", "text"),
-    [(False, messages.CONTAINER_FULL), (True, memory.FRAGMENTED_FULL.format(unit="redis-k8s/0"))],
+    [
+        (False, messages.CONTAINER_FULL),
+        (True, messages.FRAGMENTED_FULL.format(unit="redis-k8s/0")),
+    ],
 )
 def test_writes_refused_at_a_lowered_maxmemory_name_the_cause(is_fragmented: bool, text: str):
     report = MemoryReport(is_lowered=True, is_fragmented=is_fragmented)
