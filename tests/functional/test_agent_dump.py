@@ -5,8 +5,10 @@
 
 from __future__ import annotations
 
+import contextlib
 import json
 import os
+import shutil
 import signal
 import subprocess
 from pathlib import Path
@@ -20,6 +22,7 @@ from tests.functional.helpers.pod_agent import (
     KEYS,
     ClusterFactory,
     fill,
+    start_single,
     wait_for_log,
     wait_for_no_replicas,
 )
@@ -165,6 +168,32 @@ def test_retry_ends_its_fork_while_the_store_accepts_nothing(node: Node):
     folder = node.host_path(c.STORAGE_DIR)
     assert f"{client.dbsize()} keys read" in check_rdb(folder / DUMP_FILE)
     assert not [*folder.glob("temp-backup-*")]
+
+
+@pytest.mark.skipif(os.geteuid() != 0, reason="mounting a volume needs root")
+def test_retry_gives_its_space_back_when_redis_needs_it(make_cluster: ClusterFactory):
+    cluster, go = make_cluster(1), f"{c.CONFIG_DIR}/go"
+    (node,) = cluster.nodes.values()
+    folder = node.host_path(c.STORAGE_DIR)
+    with contextlib.ExitStack() as stack:
+        subprocess.run(["mount", "-t", "tmpfs", "-o", "size=64m", "v", folder], check=True)
+        stack.callback(subprocess.run, ["umount", "--lazy", folder], check=True)
+        stack.callback(cluster.close)
+        (folder / "sentinel").mkdir()
+        start_single(cluster).client().set("large", os.urandom(10_000_000))
+        os.mkfifo(node.host_path(go))
+        store = f"head -c 1000 >/dev/null; echo taken; read go <{go}; cat >/dev/null"
+        dump = f"BACKUP_RETRY=yes {c.AGENT} dump"
+        process = node.spawn("sh", "-c", f"{dump} | ({store})", log="retry")
+        wait_until(lambda: "taken" in node.log("retry"), "the upload has begun")
+
+        (folder / "filler").write_bytes(bytes(shutil.disk_usage(folder).free - 10_000_000))
+        wait_until(lambda: shutil.disk_usage(folder).free > 19_000_000, "the file is gone")
+        node.host_path(go).write_text("\n")
+        process.wait(timeout=TIMEOUT_S)
+        assert "the volume cannot hold it for a slow store" in node.log("retry")
+        # Without room from the start, a retry streams like the first try.
+        assert node.run("sh", "-c", f"{dump} >/dev/null") == 0, node.log("run")
 
 
 def test_concurrent_dump_is_refused(real_cluster: RealCluster):

@@ -140,7 +140,7 @@ func Sync(path string) error {
 	return nil
 }
 
-// SyncingWriter syncs a file every few megabytes. Dirty pages count against a container's memory limit, and the kernel may kill the
+// SyncingWriter flushes a file every few megabytes. Dirty pages count against a container's memory limit, and the kernel may kill the
 // container before it has written them back.
 type SyncingWriter struct {
 	File  *os.File
@@ -152,7 +152,14 @@ const maxDirtyBytes = 4 << 20
 func (w *SyncingWriter) Write(block []byte) (int, error) {
 	written, err := w.File.Write(block)
 	if w.dirty += written; err == nil && w.dirty >= maxDirtyBytes {
-		w.dirty, err = 0, w.File.Sync()
+		// Wait only for the previous part, as Redis does, so that the disk and the writer work at the same time.
+		const waitBefore, write = 1, 2
+		w.dirty = 0
+		if err = syscall.SyncFileRange(int(w.File.Fd()), 0, 0, waitBefore|write); err == syscall.ENOSYS {
+			err = w.File.Sync()
+		} else if err != nil {
+			err = &fs.PathError{Op: "sync", Path: w.File.Name(), Err: err}
+		}
 	}
 	return written, err
 }
