@@ -252,6 +252,7 @@ def run_workload(
         if "backup" in operations:
             stack.enter_context(object_store.related(app.model, APP, folder, rate=STORE_RATE))
         preload.fill(app, workload.keys, workload.value_bytes)
+        app.rewrite()  # An automatic rewrite may have taken the place of that in ``fill``.
         app.restore(workload.units)
         access = wire.Access("", (service_host(app.access),), app.access.redis_password)
         load = stack.enter_context(loaded(app.model.spawn, access, name, folder / "charm"))
