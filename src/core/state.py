@@ -21,7 +21,6 @@ from core.values.exposure import ExposureView
 from core.values.failover_quorum import QuorumView
 from core.values.foreign_data import ForeignDataView
 from core.values.maintenance import MaintenanceView
-from core.values.new_units import NewUnits
 from core.values.nodes import Logins, Progress, RedisView, SentinelView
 from core.values.observability import DashboardsView, LogsView, MetricsView
 from core.values.pod import ContainerView, LegacyData, PodView, ServiceView, VolumeView
@@ -97,6 +96,22 @@ class RolloutView(Value):
 
     def of(self, host: str) -> str:
         return self.published.get(host, self.recorded)
+
+
+class NewUnits(Value):
+    """The leader's record of the units that were deployed or added, until all are ready."""
+
+    hosts: tuple[str, ...] = ()
+    since_s: int = 0
+    """The Unix time at which the last of them was added."""
+
+    def encode(self) -> str:
+        return " ".join((str(self.since_s), *self.hosts)) if self.hosts else ""
+
+    @classmethod
+    def decode(cls, text: str) -> "NewUnits":
+        since_s, *hosts = text.split() or ["0"]
+        return cls(tuple(hosts), int(since_s))
 
 
 class ClusterState(Value):

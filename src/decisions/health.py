@@ -190,6 +190,21 @@ def own_refusal(state: ClusterState, kind: str) -> str | None:
     return _TEXTS[refusal].format(node=kind.capitalize(), reply=reply)
 
 
+def hang_status(state: ClusterState) -> str | None:
+    """Return the remedy if both this hook and the local Sentinel got no reply in time.
+
+    One timeout alone is common on a busy node.
+    """
+    sentinel = state.own_sentinel
+    if state.host not in state.redis_timeouts or sentinel is None:
+        return None
+    if sentinel.primary_host == state.host:
+        is_down = sentinel.primary_down_ms > 0
+    else:
+        is_down = any(each.host == state.host and each.down for each in sentinel.replicas)
+    return messages.REDIS_HANGS.format(pod=state.host.partition(".")[0]) if is_down else None
+
+
 def why_unreachable(state: ClusterState) -> str:
     """Return why the local Redis or Sentinel could not be queried."""
     if state.is_loading(state.host):

@@ -10,10 +10,12 @@ from collections.abc import Iterator
 
 import constants as c
 import messages
-from core.state import ClusterState
+from core.state import ClusterState, NewUnits
 from core.steps import Requeue, SetAppData, Step
-from core.values.new_units import START_LIMIT_S, NewUnits
 from decisions.health import is_serving, knows_all_units
+
+START_LIMIT_S = 180
+"""How long new units may take before the statuses give a diagnosis instead of progress."""
 
 
 def _unrecorded(state: ClusterState) -> set[str]:

@@ -39,8 +39,8 @@ from decisions import (
 DECISIONS = (
     # The leader records credentials, options, units and the first primary.
     external_access.record_steps,
-    new_units.record_steps,
     bootstrap.record_steps,
+    new_units.record_steps,
     server_setup.leader_steps,
     standby.leader_steps,
     failover_quorum.leader_steps,

@@ -20,12 +20,11 @@ from context.hook import Hook
 from context.peers import UnitPlan
 from core.parsers import options
 from core.parsers.options import Config
-from core.state import ClusterState
+from core.state import ClusterState, NewUnits
 from core.triggers import Routine, Stop, Trigger
 from core.values.access import Access, Mode, TlsRecord, Transport
 from core.values.base import replace
 from core.values.failover_quorum import Activation, QuorumReport, QuorumView
-from core.values.new_units import NewUnits
 from core.values.nodes import RedisView, SentinelView
 from core.values.pod import ContainerView, LegacyData, PodView
 from decisions import failover, foreign_data, pending_restart, redis_config, server_setup, sizing

@@ -52,6 +52,7 @@ NON_DEFAULTS = {
     "primary-name": APP,
     "expose-external": "loadbalancer",
     "applications-without-password": "none",
+    "applications-without-tls": "none",
     "certificate-extra-sans": "redis.example.com",
 }
 """A non-default value for every option."""

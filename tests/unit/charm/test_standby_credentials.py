@@ -82,5 +82,5 @@ def test_standby_password_survives_rotation_of_other_users():
     ],
 )
 def test_custom_user_cannot_use_reserved_name_or_channel(line: str):
-    with pytest.raises(acl_rules.RulesError, match="is reserved"):
+    with pytest.raises(acl_rules.RulesError, match="is reserved|the charm uses that name"):
         custom_users.parse({"acl": line})

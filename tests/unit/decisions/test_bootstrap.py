@@ -79,11 +79,11 @@ def test_leader_records_passwords_and_primary_before_starting():
     state = ClusterState(app=APP, host=H0, is_leader=True, planned=(H0,), record_committed=False)
     state = state.with_passwords(are_committed=False).with_pod(redis=READY, sentinel=READY)
     assert acting_steps(state) == (
-        SetAppData(c.NEW_UNITS_KEY, f"0 {H0}"),
         CreateCredentials(),
         SetAppData(c.PRIMARY_KEY, H0),
         SetAppData(c.FIRST_UNITS_KEY, H0),
         SetAppData(c.UNITS_KEY, H0),
+        SetAppData(c.NEW_UNITS_KEY, f"0 {H0}"),
         SetAppData(c.SETUP_KEY, "new"),
     )
     assert reasons(state) == ["the leader is recording the first primary"]

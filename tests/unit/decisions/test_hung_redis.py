@@ -9,7 +9,7 @@ from msgspec.structs import replace
 import constants as c
 import messages
 from core.state import ClusterState
-from decisions import hung_redis
+from decisions import health
 from tests.unit.support.states import H0, H1, at_rest
 
 
@@ -25,11 +25,11 @@ def silent(host: str, has_timed_out: bool = True, is_flagged: bool = True) -> Cl
 
 @pytest.mark.parametrize("host", [H0, H1], ids=["primary", "replica"])
 def test_status_gives_the_remedy_only_if_redis_times_out_and_sentinel_agrees(host: str):
-    text = hung_redis.unit_status(silent(host))
+    text = health.hang_status(silent(host))
     assert text and text.startswith("Waiting for Redis...")
     assert text.endswith(f"delete the pod {host.split('.')[0]}")
-    assert hung_redis.unit_status(silent(host, has_timed_out=False)) is None
-    assert hung_redis.unit_status(silent(host, is_flagged=False)) is None
+    assert health.hang_status(silent(host, has_timed_out=False)) is None
+    assert health.hang_status(silent(host, is_flagged=False)) is None
 
 
 def test_status_fits_with_a_long_application_name():

@@ -9,10 +9,10 @@ from msgspec.structs import replace
 
 import constants as c
 import messages
-from core.state import ClusterState
+from core.state import ClusterState, NewUnits
 from core.steps import Requeue, SetAppData
-from core.values.new_units import START_LIMIT_S, NewUnits
 from decisions import new_units
+from decisions.new_units import START_LIMIT_S
 from loop import status
 from tests.unit.support.states import (
     H0,

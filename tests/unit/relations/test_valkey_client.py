@@ -17,6 +17,7 @@ from ops import testing
 import constants as c
 import messages
 from core.acl_policy import acl
+from core.status_text import compose
 from relations import valkey_client
 from tests.unit.support.hook_tools import record_secret_reads
 from tests.unit.support.juju import APP, WITHOUT_SERVICE, Juju, Related, host
@@ -298,7 +299,9 @@ def test_request_that_becomes_invalid_is_reported_and_still_served(
 ):
     before, given = dict(juju.related[SHOP].local_app_data), secrets(juju)
     after = send_request(juju, remote_app_data)
-    noted = testing.ActiveStatus(messages.BAD_REQUEST.format(app="shop", why=why))
+    noted = testing.ActiveStatus(
+        compose([messages.BAD_REQUEST.format(app="shop", why=why), WITHOUT_SERVICE], APP)
+    )
     assert after.app_status == noted and after.unit_status == testing.ActiveStatus()
     assert juju.update_status(0).app_status == noted
     assert (juju.related[SHOP].local_app_data, secrets(juju)) == (before, given)

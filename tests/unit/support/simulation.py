@@ -21,7 +21,7 @@ from msgspec.structs import replace
 import constants as c
 from context.certificates import CertificateLookup
 from core.parsers.options import Config, Options
-from core.state import ClusterState, PasswordsView
+from core.state import ClusterState, NewUnits, PasswordsView
 from core.steps import (
     AllowDepartingPromotion,
     AllowEmptyPrimary,
@@ -40,7 +40,6 @@ from core.steps import (
     WriteSentinelConf,
 )
 from core.triggers import Departure, Routine, Stop, Trigger
-from core.values.new_units import NewUnits
 from core.values.nodes import RedisView, SentinelView
 from core.values.pod import ContainerView, VolumeView
 from core.values.server_setup import NEW, SetupView
