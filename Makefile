@@ -213,7 +213,7 @@ soak-mixed: $(setup_done) ## An hour of operator commands under faults, on rando
 	@LAB_COMPILED=1 $(PYTHON_M) trials.chaos.mixed $(SEED_FLAG) $(ARGS)
 
 soak-simulation: $(setup_done) ## A million simulated histories of faults (HISTORIES, SEED)
-	cd agent && $(GO) test ./internal/failover/simulation -timeout 0 -histories $(or $(HISTORIES),1000000) -seed $(or $(SEED),0)
+	cd agent && $(GO) test ./internal/simulation -timeout 0 -histories $(or $(HISTORIES),1000000) -seed $(or $(SEED),0)
 
 soak-operations: $(setup_done) ## Routine operations, during which no alert may fire (MINUTES, PICTURE)
 	LIFE_MINUTES=$(or $(MINUTES),60) LIFE_PICTURE=$(PICTURE) $(PYTEST) tests/lab/observability/test_normal_operation.py -s

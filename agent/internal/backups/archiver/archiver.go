@@ -17,8 +17,8 @@ import (
 
 	"filippo.io/age"
 
-	"pod-agent/internal/backups/segment"
 	"pod-agent/internal/config"
+	"pod-agent/internal/formats/segment"
 	"pod-agent/internal/redis/node"
 	"pod-agent/internal/redis/replication"
 	"pod-agent/internal/util/files"
@@ -29,10 +29,7 @@ const (
 	// Size at which a segment is closed. Segments are uploaded one at a time, so this size and the latency of the object store
 	// limit the write rate that can be archived.
 	segmentBytes = 16 << 20
-	busyAge      = 2 * time.Second  // a segment that contains writes is closed after this long
-	idleAge      = 10 * time.Second // a segment without writes is closed after this long
-	// UploadLag is how far the object store of a working archiver can be behind the stream: the longest segment and its upload.
-	UploadLag = idleAge + 5*time.Second
+	busyAge      = 2 * time.Second // a segment that contains writes is closed after this long
 	// Number of initial segments that are closed early (after busyAge), even without writes. A point-in-time restore is
 	// impossible until a segment has been uploaded, so the first uploads should follow the base backup quickly.
 	eagerSegments = 10
@@ -271,7 +268,7 @@ func (r *archiver) isStillBest(ctx context.Context, source link) (isBest, isCert
 }
 
 func (r *archiver) cutIfDue() {
-	age := idleAge
+	age := segment.IdleAge
 	if r.segmenter.hasWrites() || len(r.positions) <= eagerSegments {
 		age = busyAge
 	}

@@ -6,7 +6,7 @@ import (
 	"reflect"
 	"testing"
 
-	"pod-agent/internal/backups/segment"
+	"pod-agent/internal/formats/segment"
 )
 
 // The charm's tests read the same segments.json, so both sides are checked against one format.

@@ -8,9 +8,9 @@ import (
 	"strconv"
 	"testing"
 
-	"pod-agent/internal/backups/segment"
 	"pod-agent/internal/config"
-	"pod-agent/internal/failover/topology"
+	"pod-agent/internal/formats/segment"
+	"pod-agent/internal/topology"
 )
 
 // An exhaustive check of source.go in a model of three units. Any replica may lag, lose its link, resync partially or fully, and

@@ -5,8 +5,8 @@ import (
 	"slices"
 	"strconv"
 
-	"pod-agent/internal/backups/segment"
-	"pod-agent/internal/redis/resp"
+	"pod-agent/internal/formats/resp"
+	"pod-agent/internal/formats/segment"
 	"pod-agent/internal/util/spool"
 )
 

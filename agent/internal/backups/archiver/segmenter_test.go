@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"pod-agent/internal/backups/segment"
+	"pod-agent/internal/formats/segment"
 )
 
 func commands(lines ...string) (stream string) {

@@ -5,9 +5,9 @@ import (
 	"fmt"
 	"slices"
 
-	"pod-agent/internal/backups/segment"
 	"pod-agent/internal/config"
-	"pod-agent/internal/failover/topology"
+	"pod-agent/internal/formats/segment"
+	"pod-agent/internal/topology"
 )
 
 // This file chooses the Redis to archive from. It does no I/O, and model_test.go checks it exhaustively.

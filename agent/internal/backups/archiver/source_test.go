@@ -4,9 +4,9 @@ import (
 	"errors"
 	"testing"
 
-	"pod-agent/internal/backups/segment"
 	"pod-agent/internal/config"
-	"pod-agent/internal/failover/topology"
+	"pod-agent/internal/formats/segment"
+	"pod-agent/internal/topology"
 )
 
 // backlog returns a member whose replication ID changed from "old" to "new" at offset 5000.

@@ -6,8 +6,8 @@ import (
 	"io"
 	"slices"
 
-	"pod-agent/internal/backups/segment"
 	"pod-agent/internal/config"
+	"pod-agent/internal/formats/segment"
 	"pod-agent/internal/redis/node"
 	"pod-agent/internal/redis/replication"
 	"pod-agent/internal/util/files"

@@ -18,10 +18,10 @@ import (
 	"filippo.io/age"
 
 	"pod-agent/internal/config"
-	"pod-agent/internal/failover/topology"
+	"pod-agent/internal/formats/rdb"
 	"pod-agent/internal/redis/node"
-	"pod-agent/internal/redis/rdb"
 	"pod-agent/internal/redis/replication"
+	"pod-agent/internal/topology"
 	"pod-agent/internal/util/errlog"
 	"pod-agent/internal/util/files"
 	"pod-agent/internal/util/poll"

@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"pod-agent/internal/config"
-	"pod-agent/internal/failover/topology"
+	"pod-agent/internal/topology"
 	"pod-agent/internal/util/files"
 )
 

@@ -4,7 +4,7 @@ import (
 	"testing"
 
 	"pod-agent/internal/config"
-	"pod-agent/internal/failover/topology"
+	"pod-agent/internal/topology"
 )
 
 func TestBackupAwaitsOnlyAReplicaThatIsCatchingUpOrNeeded(t *testing.T) {

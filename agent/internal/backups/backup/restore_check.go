@@ -15,10 +15,10 @@ import (
 	"syscall"
 
 	"pod-agent/internal/config"
+	"pod-agent/internal/formats/rdb"
+	"pod-agent/internal/memory"
 	"pod-agent/internal/pod/image"
-	"pod-agent/internal/redis/memory"
 	"pod-agent/internal/redis/node"
-	"pod-agent/internal/redis/rdb"
 	"pod-agent/internal/redis/tempredis"
 	"pod-agent/internal/util/errlog"
 	"pod-agent/internal/util/files"

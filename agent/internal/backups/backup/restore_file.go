@@ -16,7 +16,7 @@ import (
 	"filippo.io/age"
 
 	"pod-agent/internal/config"
-	"pod-agent/internal/redis/rdb"
+	"pod-agent/internal/formats/rdb"
 	"pod-agent/internal/util/errlog"
 	"pod-agent/internal/util/files"
 )

@@ -5,9 +5,9 @@ import (
 	"sync/atomic"
 	"time"
 
-	"pod-agent/internal/failover/topology"
 	"pod-agent/internal/pod/image"
 	"pod-agent/internal/redis/node"
+	"pod-agent/internal/topology"
 	"pod-agent/internal/util/errlog"
 	"pod-agent/internal/util/poll"
 )

@@ -13,9 +13,9 @@ import (
 	"github.com/redis/go-redis/v9"
 
 	"pod-agent/internal/config"
-	"pod-agent/internal/failover/topology"
 	"pod-agent/internal/juju/notify"
 	"pod-agent/internal/redis/node"
+	"pod-agent/internal/topology"
 	"pod-agent/internal/util/errlog"
 	"pod-agent/internal/util/files"
 	"pod-agent/internal/util/poll"

@@ -14,10 +14,10 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"pod-agent/internal/backups/replay"
-	"pod-agent/internal/backups/segment"
 	"pod-agent/internal/config"
+	"pod-agent/internal/formats/rdb"
+	"pod-agent/internal/formats/segment"
 	"pod-agent/internal/pod/image"
-	"pod-agent/internal/redis/rdb"
 	"pod-agent/internal/util/errlog"
 	"pod-agent/internal/util/files"
 	"pod-agent/internal/util/spool"

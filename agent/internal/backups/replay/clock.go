@@ -8,7 +8,7 @@ import (
 	"slices"
 	"strings"
 
-	"pod-agent/internal/redis/resp"
+	"pod-agent/internal/formats/resp"
 )
 
 // An expiry time in the year 2500, in milliseconds.

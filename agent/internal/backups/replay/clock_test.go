@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"pod-agent/internal/redis/resp"
+	"pod-agent/internal/formats/resp"
 )
 
 func TestHPExpireAtIsInsertedOnlyBeforeHPersist(t *testing.T) {

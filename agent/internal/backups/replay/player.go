@@ -19,8 +19,8 @@ import (
 	"time"
 
 	"pod-agent/internal/config"
+	"pod-agent/internal/formats/resp"
 	"pod-agent/internal/redis/replication"
-	"pod-agent/internal/redis/resp"
 	"pod-agent/internal/redis/tempredis"
 	"pod-agent/internal/util/files"
 	"pod-agent/internal/util/poll"

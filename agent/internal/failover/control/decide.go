@@ -23,7 +23,7 @@ import (
 	"time"
 
 	"pod-agent/internal/config"
-	"pod-agent/internal/failover/topology"
+	"pod-agent/internal/topology"
 )
 
 // Pauses between ticks, besides Limits.CheckInterval.

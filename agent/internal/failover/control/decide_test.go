@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"pod-agent/internal/config"
-	"pod-agent/internal/failover/topology"
+	"pod-agent/internal/topology"
 )
 
 // unit drives Decide for unit a of three. It applies no action; a test changes the snapshot itself.

@@ -4,7 +4,7 @@ import (
 	"time"
 
 	"pod-agent/internal/config"
-	"pod-agent/internal/failover/topology"
+	"pod-agent/internal/topology"
 )
 
 // With persistence=durable, the AOF of a crashed primary has every acknowledged write. It gives up that file for a faster failover

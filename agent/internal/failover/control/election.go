@@ -3,7 +3,7 @@ package control
 import (
 	"time"
 
-	"pod-agent/internal/failover/topology"
+	"pod-agent/internal/topology"
 )
 
 // admissionInterval is the time between two polls of the other units by a primary that lacks a replica.

@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"pod-agent/internal/config"
-	"pod-agent/internal/failover/topology"
+	"pod-agent/internal/topology"
 )
 
 // An external Redis is one that is not a unit. It may replicate from the primary, and Sentinel then monitors it like any

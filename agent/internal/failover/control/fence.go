@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"pod-agent/internal/config"
-	"pod-agent/internal/failover/topology"
+	"pod-agent/internal/topology"
 )
 
 // A fence is a min-replicas-to-write that cannot be met. Anyone may raise it: these rules, the start of Redis, a handover, a

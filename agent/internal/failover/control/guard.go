@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	"pod-agent/internal/config"
-	"pod-agent/internal/failover/topology"
+	"pod-agent/internal/topology"
 )
 
 // The write guard, min-replicas-to-write, stops an isolated primary before a replica is promoted. A replica that cannot be

@@ -4,7 +4,7 @@ import (
 	"time"
 
 	"pod-agent/internal/config"
-	"pod-agent/internal/failover/topology"
+	"pod-agent/internal/topology"
 )
 
 // These rules apply once no rewrite fits beside the AOF.

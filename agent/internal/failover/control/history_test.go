@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"pod-agent/internal/config"
-	"pod-agent/internal/failover/topology"
+	"pod-agent/internal/topology"
 )
 
 // fullOfHistory returns a unit of an application whose primary is fenced, because 300 MiB of data have filled every volume.

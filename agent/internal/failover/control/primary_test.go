@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"pod-agent/internal/config"
-	"pod-agent/internal/failover/topology"
+	"pod-agent/internal/topology"
 )
 
 // situations maps a name to a change of a unit, and to the actions that must follow.

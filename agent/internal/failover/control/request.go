@@ -3,7 +3,7 @@ package control
 import (
 	"time"
 
-	"pod-agent/internal/failover/topology"
+	"pod-agent/internal/topology"
 )
 
 // requestFailover asks the Sentinels on hosts to fail over, once they would promote the best eligible replica, and unless an

@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"pod-agent/internal/config"
-	"pod-agent/internal/failover/topology"
+	"pod-agent/internal/topology"
 )
 
 // During a restore, the primary acts as a replica to receive the backup. These rules finish the restore even if the process that

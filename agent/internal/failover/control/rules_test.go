@@ -4,7 +4,7 @@ import (
 	"testing"
 
 	"pod-agent/internal/config"
-	"pod-agent/internal/failover/topology"
+	"pod-agent/internal/topology"
 )
 
 var threeUnits = &config.Cluster{Host: a, Peers: []string{a, b, c}}

@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"pod-agent/internal/config"
-	"pod-agent/internal/failover/topology"
+	"pod-agent/internal/topology"
 )
 
 // Rules for a standby or read-only application. See docs/contribute/design/standby-protocol.md.

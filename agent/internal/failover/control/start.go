@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"pod-agent/internal/config"
-	"pod-agent/internal/failover/topology"
+	"pod-agent/internal/topology"
 )
 
 // sentinelRetry is how long Sentinel waits before it repeats an aborted failover: twice its failover-timeout.

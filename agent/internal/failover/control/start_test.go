@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"pod-agent/internal/config"
-	"pod-agent/internal/failover/topology"
+	"pod-agent/internal/topology"
 )
 
 const a, b, c, d = "host-0", "host-1", "host-2", "host-3"

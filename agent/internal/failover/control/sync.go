@@ -1,6 +1,6 @@
 package control
 
-import "pod-agent/internal/failover/topology"
+import "pod-agent/internal/topology"
 
 // endSocketLoad lets only the first sync of an empty replica load from the socket. Redis drops its data when such a sync begins,
 // and even a Redis without keys may have functions. A later full sync, a restore or a standby's sync goes through a file, so that

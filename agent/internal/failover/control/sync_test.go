@@ -4,7 +4,7 @@ import (
 	"testing"
 
 	"pod-agent/internal/config"
-	"pod-agent/internal/failover/topology"
+	"pod-agent/internal/topology"
 )
 
 // loadingReplica returns a replica that has started empty, and is loading a full sync of 100 MiB from the socket.

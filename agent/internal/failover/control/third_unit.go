@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"pod-agent/internal/config"
-	"pod-agent/internal/failover/topology"
+	"pod-agent/internal/topology"
 )
 
 // The primary of two units has no write guard, because the other Sentinel cannot replace it alone. The Sentinel of a third unit

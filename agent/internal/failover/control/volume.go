@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"pod-agent/internal/config"
-	"pod-agent/internal/failover/topology"
+	"pod-agent/internal/topology"
 )
 
 // A unit lacks its volume if that is nearly full, or if Redis has lately failed to write to it. As the primary it refuses writes

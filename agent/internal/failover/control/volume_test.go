@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"pod-agent/internal/config"
-	"pod-agent/internal/failover/topology"
+	"pod-agent/internal/topology"
 )
 
 const mib = 1 << 20

@@ -7,8 +7,8 @@ import (
 	"strings"
 
 	"pod-agent/internal/config"
-	"pod-agent/internal/failover/topology"
 	"pod-agent/internal/redis/node"
+	"pod-agent/internal/topology"
 )
 
 // Redis ACLs enforce the election results, regardless of where Sentinel points a replica. Each elected primary creates an ACL

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"pod-agent/internal/failover/topology"
+	"pod-agent/internal/topology"
 )
 
 // These tests explore every state of a small model of the election protocol, using the real logic of rules.go and state.go. In

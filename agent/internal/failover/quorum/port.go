@@ -12,8 +12,8 @@ import (
 	"time"
 
 	"pod-agent/internal/config"
+	"pod-agent/internal/formats/resp"
 	"pod-agent/internal/redis/node"
-	"pod-agent/internal/redis/resp"
 	"pod-agent/internal/util/errlog"
 	"pod-agent/internal/util/files"
 )

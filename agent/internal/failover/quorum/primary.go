@@ -11,8 +11,8 @@ import (
 
 	"pod-agent/internal/config"
 	"pod-agent/internal/failover/control"
-	"pod-agent/internal/failover/topology"
 	"pod-agent/internal/redis/node"
+	"pod-agent/internal/topology"
 	"pod-agent/internal/util/errlog"
 	"pod-agent/internal/util/poll"
 )

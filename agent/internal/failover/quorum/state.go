@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"slices"
 
-	"pod-agent/internal/failover/topology"
+	"pod-agent/internal/topology"
 )
 
 // Record is the election state that a unit saves on its volume.

@@ -3,7 +3,7 @@ package quorum
 import (
 	"testing"
 
-	"pod-agent/internal/failover/topology"
+	"pod-agent/internal/topology"
 )
 
 func TestOffsetFollowsTheStreamUntilTheUnitHasLeftItsGeneration(t *testing.T) {

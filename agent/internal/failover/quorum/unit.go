@@ -9,8 +9,8 @@ import (
 	"sync/atomic"
 
 	"pod-agent/internal/config"
-	"pod-agent/internal/failover/topology"
 	"pod-agent/internal/redis/node"
+	"pod-agent/internal/topology"
 	"pod-agent/internal/util/errlog"
 	"pod-agent/internal/util/poll"
 )

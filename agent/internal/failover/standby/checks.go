@@ -9,12 +9,12 @@ import (
 	"strings"
 
 	"pod-agent/internal/config"
-	"pod-agent/internal/failover/topology"
+	"pod-agent/internal/formats/rdb"
+	"pod-agent/internal/memory"
 	"pod-agent/internal/pod/volume"
-	"pod-agent/internal/redis/memory"
 	"pod-agent/internal/redis/node"
-	"pod-agent/internal/redis/rdb"
 	"pod-agent/internal/redis/replication"
+	"pod-agent/internal/topology"
 	"pod-agent/internal/util/files"
 	"pod-agent/internal/util/poll"
 )

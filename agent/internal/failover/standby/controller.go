@@ -9,10 +9,10 @@ import (
 	"time"
 
 	"pod-agent/internal/config"
-	"pod-agent/internal/failover/topology"
+	"pod-agent/internal/formats/rdb"
 	"pod-agent/internal/juju/notify"
-	"pod-agent/internal/redis/rdb"
 	"pod-agent/internal/redis/replication"
+	"pod-agent/internal/topology"
 	"pod-agent/internal/util/errlog"
 	"pod-agent/internal/util/files"
 )

@@ -4,7 +4,7 @@ import (
 	"time"
 
 	"pod-agent/internal/config"
-	"pod-agent/internal/failover/topology"
+	"pod-agent/internal/topology"
 	"pod-agent/internal/util/files"
 )
 

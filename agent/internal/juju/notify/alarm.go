@@ -6,8 +6,8 @@ import (
 	"strings"
 	"time"
 
-	"pod-agent/internal/backups/archiver"
 	"pod-agent/internal/config"
+	"pod-agent/internal/formats/segment"
 	"pod-agent/internal/util/files"
 	"pod-agent/internal/util/poll"
 )
@@ -34,7 +34,7 @@ func (a *alarm) fires(setting string, now time.Time) bool {
 
 // archiverDeadline returns the Unix time by which continuous backup must make more progress. It returns "" if progress is nil. A
 // missed deadline triggers a hook, because the archiver process may have died and only a hook can restart it.
-func archiverDeadline(progress *archiver.Progress) string {
+func archiverDeadline(progress *segment.Progress) string {
 	const grace = 15 * time.Second
 	if progress == nil {
 		return ""
@@ -48,7 +48,7 @@ func runAlarms(ctx context.Context, incoming chan<- message) {
 		now := <-time.After(poll.Aligned(time.Second))
 		setting, err := files.ReadIfExists(config.Alarm)
 		failures.Record(err, "wake-charm: the alarm cannot be read")
-		progress, err := archiver.ReadProgress()
+		progress, err := segment.ReadProgress()
 		failures.Record(err, "wake-charm: the progress of continuous backup cannot be read")
 		if scheduled.fires(setting, now) || stalled.fires(archiverDeadline(progress), now) {
 			incoming <- message{verb: string(Now)}

@@ -8,8 +8,8 @@ import (
 	"time"
 
 	"pod-agent/internal/config"
-	"pod-agent/internal/failover/topology"
 	"pod-agent/internal/redis/node"
+	"pod-agent/internal/topology"
 	"pod-agent/internal/util/poll"
 )
 

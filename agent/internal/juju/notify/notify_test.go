@@ -9,8 +9,8 @@ import (
 	"testing"
 	"time"
 
-	"pod-agent/internal/backups/archiver"
-	"pod-agent/internal/failover/topology"
+	"pod-agent/internal/formats/segment"
+	"pod-agent/internal/topology"
 )
 
 func TestSchedulerDelays(t *testing.T) {
@@ -147,9 +147,9 @@ func TestAlarmRepeatsUntilRescheduled(t *testing.T) {
 
 func TestAlarmFiresWhenArchiverStalls(t *testing.T) {
 	var stalled alarm
-	stored := &archiver.Progress{UntilMS: 1_000_000}
+	stored := &segment.Progress{UntilMS: 1_000_000}
 	for _, each := range []struct {
-		progress *archiver.Progress
+		progress *segment.Progress
 		now      int64
 		fires    bool
 	}{{nil, 1000, false}, {stored, 1014, false}, {stored, 1015, true}, {stored, 1016, false}, {stored, 1045, true}} {

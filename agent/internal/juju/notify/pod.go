@@ -5,8 +5,8 @@ import (
 	"fmt"
 
 	"pod-agent/internal/config"
-	"pod-agent/internal/failover/topology"
 	"pod-agent/internal/redis/node"
+	"pod-agent/internal/topology"
 )
 
 // podState is what a hook would find in the local Redis and Sentinel.

@@ -8,9 +8,9 @@ import (
 	"testing"
 
 	"pod-agent/internal/config"
-	"pod-agent/internal/failover/topology"
 	"pod-agent/internal/k8s/kube"
 	"pod-agent/internal/k8s/service"
+	"pod-agent/internal/topology"
 )
 
 func TestAnyUnitSetsSelectorAndLowestSetsLimit(t *testing.T) {

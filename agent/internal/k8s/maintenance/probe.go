@@ -7,10 +7,10 @@ import (
 	"strings"
 
 	"pod-agent/internal/config"
-	"pod-agent/internal/failover/topology"
 	"pod-agent/internal/k8s/kube"
 	"pod-agent/internal/k8s/service"
 	"pod-agent/internal/redis/node"
+	"pod-agent/internal/topology"
 )
 
 // probe is the health of a pod's Redis and Sentinel.

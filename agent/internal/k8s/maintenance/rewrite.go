@@ -7,9 +7,9 @@ import (
 	"time"
 
 	"pod-agent/internal/config"
-	"pod-agent/internal/failover/topology"
 	"pod-agent/internal/pod/volume"
 	"pod-agent/internal/redis/node"
+	"pod-agent/internal/topology"
 )
 
 // A base file of this age counts as the present data. It spans several checks of a size that is Waiting.

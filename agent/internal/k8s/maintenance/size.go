@@ -12,8 +12,8 @@ import (
 	"time"
 
 	"pod-agent/internal/config"
-	"pod-agent/internal/failover/topology"
 	"pod-agent/internal/k8s/kube"
+	"pod-agent/internal/topology"
 	"pod-agent/internal/util/poll"
 )
 

@@ -10,8 +10,8 @@ import (
 	"time"
 
 	"pod-agent/internal/config"
-	"pod-agent/internal/failover/topology"
 	"pod-agent/internal/k8s/kube"
+	"pod-agent/internal/topology"
 )
 
 const mib, gib = 1 << 20, 1 << 30

@@ -6,10 +6,10 @@ import (
 	"slices"
 	"time"
 
-	"pod-agent/internal/backups/archiver"
 	"pod-agent/internal/config"
-	"pod-agent/internal/failover/topology"
+	"pod-agent/internal/formats/segment"
 	"pod-agent/internal/redis/node"
+	"pod-agent/internal/topology"
 	"pod-agent/internal/util/poll"
 )
 
@@ -66,7 +66,7 @@ func (s sample) stage(isArchived bool) Stage {
 		return Joined
 	case !s.info.IsEligible() || s.sentinelPrimary != s.info.PrimaryHost:
 		return synced
-	case isArchived && s.syncedFor < archiver.UploadLag:
+	case isArchived && s.syncedFor < segment.UploadLag:
 		// A full sync empties the backlog. Until it reaches back to the last upload, a new archiver could not continue from here.
 		return synced
 	}

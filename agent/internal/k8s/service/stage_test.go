@@ -3,8 +3,8 @@ package service
 import (
 	"testing"
 
-	"pod-agent/internal/backups/archiver"
-	"pod-agent/internal/failover/topology"
+	"pod-agent/internal/formats/segment"
+	"pod-agent/internal/topology"
 )
 
 func TestStageRisesWithSyncAndFallsOnlyWithoutData(t *testing.T) {
@@ -13,7 +13,7 @@ func TestStageRisesWithSyncAndFallsOnlyWithoutData(t *testing.T) {
 	}
 	eligible, ineligible := replica("master_link_status:up\nslave_priority:1"), replica("master_link_status:up\nslave_priority:0")
 	withoutSentinel, withBacklog := eligible, eligible
-	withoutSentinel.sentinelPrimary, withBacklog.syncedFor = "", archiver.UploadLag
+	withoutSentinel.sentinelPrimary, withBacklog.syncedFor = "", segment.UploadLag
 	for _, each := range []struct {
 		name         string
 		seen         sample

@@ -10,9 +10,9 @@ import (
 	"time"
 
 	"pod-agent/internal/config"
-	"pod-agent/internal/failover/topology"
 	"pod-agent/internal/pod/status"
 	"pod-agent/internal/redis/node"
+	"pod-agent/internal/topology"
 )
 
 const deniedTopic = "access denied"

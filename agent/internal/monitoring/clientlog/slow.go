@@ -8,8 +8,8 @@ import (
 	"strings"
 	"time"
 
-	"pod-agent/internal/failover/topology"
 	"pod-agent/internal/redis/node"
+	"pod-agent/internal/topology"
 )
 
 const (

@@ -3,12 +3,12 @@ package metrics
 import (
 	"time"
 
-	"pod-agent/internal/backups/archiver"
+	"pod-agent/internal/formats/segment"
 )
 
 // collectContinuousBackup adds the continuous backup metrics, only in the pod that runs the archiver.
 func collectContinuousBackup(to scrape) {
-	progress, _ := archiver.ReadProgress() // The wake-charm service reads the same file and logs any error.
+	progress, _ := segment.ReadProgress() // The wake-charm service reads the same file and logs any error.
 	if progress == nil {
 		return
 	}

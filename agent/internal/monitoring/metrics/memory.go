@@ -1,9 +1,9 @@
 package metrics
 
 import (
+	"pod-agent/internal/memory"
 	"pod-agent/internal/pod/image"
 	"pod-agent/internal/pod/status"
-	"pod-agent/internal/redis/memory"
 )
 
 // collectMemory adds the memory use of the redis container, and what the agent has done about it.

@@ -17,9 +17,9 @@ import (
 	"syscall"
 
 	"pod-agent/internal/config"
-	"pod-agent/internal/failover/topology"
+	"pod-agent/internal/formats/rdb"
 	"pod-agent/internal/pod/status"
-	"pod-agent/internal/redis/rdb"
+	"pod-agent/internal/topology"
 	"pod-agent/internal/util/errlog"
 	"pod-agent/internal/util/files"
 )

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"pod-agent/internal/config"
-	"pod-agent/internal/redis/rdb"
+	"pod-agent/internal/formats/rdb"
 	"pod-agent/internal/util/files"
 )
 

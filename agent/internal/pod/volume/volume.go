@@ -10,8 +10,8 @@ import (
 	"time"
 
 	"pod-agent/internal/config"
-	"pod-agent/internal/failover/topology"
-	"pod-agent/internal/redis/rdb"
+	"pod-agent/internal/formats/rdb"
+	"pod-agent/internal/topology"
 	"pod-agent/internal/util/errlog"
 	"pod-agent/internal/util/files"
 )

@@ -9,8 +9,8 @@ import (
 	"net"
 	"strings"
 
-	"pod-agent/internal/failover/topology"
-	"pod-agent/internal/redis/resp"
+	"pod-agent/internal/formats/resp"
+	"pod-agent/internal/topology"
 	"pod-agent/internal/util/files"
 )
 

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"pod-agent/internal/config"
-	"pod-agent/internal/failover/topology"
+	"pod-agent/internal/topology"
 )
 
 // handoverPause is the CLIENT PAUSE timeout during a switchover. It is effectively infinite, because only the pause stops writes

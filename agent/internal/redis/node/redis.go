@@ -8,7 +8,7 @@ import (
 	"strconv"
 
 	"pod-agent/internal/config"
-	"pod-agent/internal/failover/topology"
+	"pod-agent/internal/topology"
 	"pod-agent/internal/util/errlog"
 )
 

@@ -6,7 +6,7 @@ import (
 	"fmt"
 
 	"pod-agent/internal/config"
-	"pod-agent/internal/failover/topology"
+	"pod-agent/internal/topology"
 	"pod-agent/internal/util/errlog"
 	"pod-agent/internal/util/poll"
 )

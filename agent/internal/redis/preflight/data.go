@@ -7,10 +7,10 @@ import (
 	"slices"
 
 	"pod-agent/internal/config"
-	"pod-agent/internal/failover/topology"
 	"pod-agent/internal/pod/image"
 	"pod-agent/internal/pod/volume"
 	"pod-agent/internal/redis/tempredis"
+	"pod-agent/internal/topology"
 )
 
 // DataRequest is the input of CheckData: the module files and the lines of redis.conf that Redis would start with.

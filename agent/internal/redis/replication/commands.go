@@ -8,8 +8,8 @@ import (
 	"sync"
 
 	"pod-agent/internal/config"
-	"pod-agent/internal/failover/topology"
-	"pod-agent/internal/redis/resp"
+	"pod-agent/internal/formats/resp"
+	"pod-agent/internal/topology"
 )
 
 // Sentinels discover each other through helloChannel, and Redis replicates the messages on that channel. When the agent relays

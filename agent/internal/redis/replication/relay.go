@@ -12,9 +12,9 @@ import (
 	"time"
 
 	"pod-agent/internal/config"
-	"pod-agent/internal/failover/topology"
-	"pod-agent/internal/redis/rdb"
-	"pod-agent/internal/redis/resp"
+	"pod-agent/internal/formats/rdb"
+	"pod-agent/internal/formats/resp"
+	"pod-agent/internal/topology"
 	"pod-agent/internal/util/files"
 )
 

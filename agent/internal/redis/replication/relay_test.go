@@ -10,8 +10,8 @@ import (
 	"testing"
 	"testing/iotest"
 
-	"pod-agent/internal/failover/topology"
-	"pod-agent/internal/redis/resp"
+	"pod-agent/internal/formats/resp"
+	"pod-agent/internal/topology"
 )
 
 func TestRelayRenamesOnlyHelloChannel(t *testing.T) {

@@ -13,8 +13,8 @@ import (
 	"time"
 
 	"pod-agent/internal/config"
+	"pod-agent/internal/formats/resp"
 	"pod-agent/internal/redis/node"
-	"pod-agent/internal/redis/resp"
 	"pod-agent/internal/util/files"
 )
 

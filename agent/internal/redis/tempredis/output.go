@@ -7,7 +7,7 @@ import (
 	"regexp"
 	"strings"
 
-	"pod-agent/internal/redis/rdb"
+	"pod-agent/internal/formats/rdb"
 )
 
 var (

@@ -1,0 +1,272 @@
+package simulation
+
+import (
+	"context"
+	"strings"
+
+	"pod-agent/internal/config"
+	"pod-agent/internal/failover/control"
+	"pod-agent/internal/failover/handover"
+	"pod-agent/internal/failover/quorum"
+	"pod-agent/internal/failover/shutdown"
+	"pod-agent/internal/redis/node"
+	"pod-agent/internal/topology"
+	"pod-agent/internal/util/errlog"
+	"pod-agent/internal/util/poll"
+)
+
+// agent is the state of supervisor.loop.
+type agent struct {
+	memory         control.Memory
+	process        control.Process
+	peers, primary *query
+	lastSentinel   topology.Sentinel
+	tickAt         instant
+	snapshot       control.Snapshot
+
+	voter    quorum.Elector
+	election *task          // a slow call of voter.Observe
+	elected  control.Quorum // its result
+	handle   quorum.Handler // nil while the port is closed
+	status   *quorum.Status // as last announced
+
+	isSuspended      bool // a script holds back its ticks
+	hasFailedToWrite bool // Redis has exited for that reason
+}
+
+func (u *unit) startAgent() {
+	a := &agent{}
+	u.agent = a
+	u.spawn(func(t *task) {
+		var tickedAt instant
+		isDue := func() bool { return !a.isSuspended && t.now > tickedAt && (a.hasReply() || t.now >= a.tickAt) }
+		for {
+			t.tick(a)
+			tickedAt = t.now
+			t.suspend(never, isDue)
+		}
+	})
+}
+
+func (a *agent) hasReply() bool {
+	hasPeers, hasPrimary := a.peers.poll(), a.primary.poll()
+	return hasPeers || hasPrimary
+}
+
+func (t *task) tick(a *agent) {
+	if t.redis == nil && !a.process.Started.IsZero() {
+		a.process = control.Process{HasCrashed: !a.memory.HasLoaded, IsStopping: a.process.IsStopping}
+		a.voter.NoteExit()
+		a.memory, a.hasFailedToWrite = a.memory.AfterExit(a.hasFailedToWrite), false
+	}
+	if t.redis == nil && a.process.IsStopping {
+		return
+	}
+	s := t.observe(a)
+	d := control.Decide(s, a.memory, t.clock())
+	t.checkDecision(s, d.Actions)
+	a.tickAt = t.now + d.Pause
+	t.applyAll(&s.Redis, d.Actions)
+	if d.Memory.Reasons != a.memory.Reasons {
+		t.note("reasons to refuse writes:", d.Memory.Reasons)
+	}
+	a.memory = d.Memory
+
+	isDue := func(q *query) bool { return q == nil || q.began.Before(a.memory.ChangedAt) }
+	if d.NeedsPeers && isDue(a.peers) {
+		a.peers = t.queryPeers()
+	}
+	if d.NeedsPrimary && isDue(a.primary) {
+		a.primary = t.startQuery([]string{s.Redis.PrimaryHost}, nil)
+	}
+	a.hasReply()
+}
+
+func (t *task) observe(a *agent) *control.Snapshot {
+	s := &a.snapshot
+	*s = control.Snapshot{Cluster: t.cluster, Process: a.process, Quorum: t.observeQuorum(a)}
+	s.Volume.Space, s.Volume.MayStartEmpty = t.space(), t.mayStartEmpty
+	if a.peers.poll() {
+		s.Peers, a.peers = a.peers.result, nil
+	}
+	if a.primary.poll() {
+		s.Primary, a.primary = a.primary.result, nil
+	}
+	if t.redis == nil {
+		if s.Peers, s.Volume.Data = t.survey(), topology.NoData; t.volume.aof != nil {
+			s.Volume.Data, s.Volume.IsLarge = topology.AOF, t.copyTime > second
+		} else if t.volume.isBlank {
+			s.Volume.Data, s.Volume.HasEmptyAOF = topology.AOF, true
+		}
+		named, _ := topology.MajorityPrimary(t.cluster.Peers, s.Peers.Sentinels)
+		s.Upstream = t.observeUpstream(s.Peers.RedisAt(named))
+		return s
+	}
+	if t.sentinel.isRunning() {
+		a.lastSentinel = t.sentinel.state()
+	} else if t.sentinel == nil || t.since(t.sentinel.ranAt) > replyTimeout {
+		a.lastSentinel = topology.Sentinel{}
+	}
+	t.awaitReply(t.unit, (*unit).redisReply, replyTimeout)
+	s.Sentinel, s.Redis = a.lastSentinel, t.readRedis(t.unit)
+	if s.Redis.Reply == topology.Stalled {
+		s.Peers = t.survey()
+	} else if s.Peers != nil && a.memory.IsEmpty {
+		s.Upstream = t.observeUpstream(s.Peers.RedisAt(s.Redis.PrimaryHost))
+	}
+	return s
+}
+
+func (t *task) observeUpstream(primary *topology.Redis) control.Upstream {
+	if !primary.IsPrimary() {
+		return control.Upstream{}
+	}
+	upstream := t.at(primary.Host).redis
+	return control.Upstream{AcceptsReplicas: !t.hasQuorum || upstream != nil && (upstream.isOpen() || upstream.login == config.ReplicationUser)}
+}
+
+// observeQuorum waits for the election state for at most one step.
+func (t *task) observeQuorum(a *agent) (state control.Quorum) {
+	if !t.hasQuorum {
+		return state
+	}
+	if a.election == nil {
+		a.election = t.fork(func() { a.elected = a.voter.Observe(context.Background()) })
+		a.election.run()
+	}
+	if t.await(step, func() bool { return a.election.isDone }) {
+		state, a.election = a.elected, nil
+	}
+	state.IsClosed, state.IsWaiting = a.voter.IsClosed(), a.voter.IsWaiting()
+	return state
+}
+
+func (t *task) applyAll(seen *topology.Redis, actions []control.Action) {
+	ctx, c, isOutdated := context.Background(), t.cluster, false
+	for _, a := range actions {
+		record := func(err error) { errlog.Warn(err, "cannot "+string(a.Kind)) }
+		switch a.Kind {
+		case control.Log, control.ReportReady, control.NotifyCharm:
+		case control.StartPrimary, control.StartFencedPrimary, control.StartReplica, control.StartEmptyReplica:
+			t.note(string(a.Kind), a.Host)
+			record(t.launch(a))
+		case control.DiscardPermit:
+			t.mayStartEmpty = false
+		case control.Stop, control.Kill, control.KillStalled:
+			t.note(string(a.Kind))
+			t.killRedis()
+			return
+		case control.RequestFailover:
+			poll.Go(func() { t.requestFailover(a.Hosts) })
+		case control.HandOver:
+			t.note(string(a.Kind))
+			poll.Go(func() { record(handover.Execute(ctx, c, c.Host)) })
+		case control.WithdrawReplica, control.ResumePrimary:
+			poll.Go(func() { record(t.send(node.RedisAt(c, a.Host), nil, a)) })
+		case control.Bootstrap, control.Campaign, control.Maintain, control.JoinUnchecked:
+			t.agent.voter.Start(ctx, c, a, record)
+		default:
+			if !isOutdated {
+				t.note(string(a.Kind), a.Host, a.Message)
+				isOutdated = node.IsTimeout(t.send(node.LocalRedis(c), seen, a))
+			}
+		}
+	}
+}
+
+func (t *task) launch(a control.Action) error {
+	settings, err := t.agent.voter.Prepare(t.volume.aof != nil || t.volume.isBlank, a.Kind == control.StartEmptyReplica)
+	if err != nil {
+		return err
+	}
+	login := config.ReplicationUser
+	for _, line := range settings {
+		_, login, _ = strings.Cut(line, " ")
+	}
+	t.startRedis(a, login)
+	t.agent.process = control.Process{Started: t.clock(), IsStopping: t.agent.process.IsStopping}
+	return nil
+}
+
+// send is supervisor.send.
+func (t *task) send(to node.Redis, seen *topology.Redis, a control.Action) error {
+	switch ctx := context.Background(); a.Kind {
+	case control.SetGuard:
+		return to.ChangeGuard(ctx, seen, a.Value)
+	case control.SetPriority:
+		return to.SetPriority(ctx, a.Value)
+	case control.WithdrawReplica:
+		return to.SetPriority(ctx, config.NotEligible)
+	case control.ResumePings:
+		return to.Set(ctx, config.PingSetting, config.PingSeconds)
+	case control.ServeStaleData:
+		return to.Set(ctx, config.StaleDataSetting, "yes")
+	case control.EnableAOF:
+		return to.Set(ctx, "appendonly", "yes")
+	case control.Resume, control.ResumePrimary:
+		return to.Resume(ctx)
+	case control.CloseReplicaLinks:
+		return to.Disconnect(ctx, node.ReplicaLinks)
+	case control.CloseClient:
+		return to.Do(ctx, node.Command{"CLIENT", "KILL", "ID", a.Value})
+	case control.Promote:
+		return to.TakeMasterRole(ctx)
+	case control.Follow:
+		return to.Demote(ctx, a.Host)
+	case control.StepDown:
+		return to.StepDown(ctx, a.Host)
+	}
+	t.fail("the model cannot %s", a.Kind)
+	return nil
+}
+
+func (u *unit) requestFailover(executors []string) {
+	a := u.agent
+	a.process.IsFailoverRefused = false
+	for _, host := range executors {
+		err := node.SentinelAt(u.cluster, host).FailOver(context.Background())
+		if isRefused := node.IsConnRefused(err) || node.HasErrorCode(err, "NOGOODSLAVE"); !isRefused {
+			return
+		}
+	}
+	a.process.IsFailoverRefused = true
+}
+
+// handOver runs the command "pod-agent handover" in this pod.
+func (u *unit) handOver(source *unit, wanted ...string) (kill func()) {
+	owner, isKilled := u.agent, false
+	u.spawnWhile(func() bool { return owner != nil && u.agent == owner && !isKilled }, func(*task) {
+		errlog.Warn(handover.Execute(context.Background(), u.cluster, source.host, wanted...), "the handover has failed")
+	})
+	return func() {
+		u.note("FAULT: the handover is killed")
+		isKilled = true
+	}
+}
+
+// stopPod terminates the pod. Kubernetes then recreates it, unless its unit has been removed.
+func (u *unit) stopPod() {
+	if !u.isUp || u.agent.process.IsStopping {
+		return
+	}
+	u.note("pod stops")
+	u.agent.process.IsStopping = true
+	u.spawn(func(t *task) {
+		stop := func() {
+			poll.Sleep(step + u.upTo(2*step))
+			u.killRedis()
+		}
+		if r := u.redis; r != nil {
+			shutdown.Run(context.Background(), u.cluster, shutdown.Process{IsRunning: func() bool { return u.redis == r }, Stop: stop})
+		}
+		t.sleep(2 * step) // Sentinel stops after Redis.
+		u.killPod()
+		u.after(second+u.upTo(4*second), u.startPod)
+	})
+}
+
+func (u *unit) killRedis() {
+	if u.redis != nil {
+		u.redis, u.agent.tickAt = nil, 0
+	}
+}

@@ -1,0 +1,71 @@
+package supervisor
+
+import (
+	"context"
+	"fmt"
+	"time"
+
+	"pod-agent/internal/config"
+	"pod-agent/internal/failover/control"
+	"pod-agent/internal/pod/volume"
+	"pod-agent/internal/redis/node"
+	"pod-agent/internal/topology"
+	"pod-agent/internal/util/files"
+)
+
+// Other pods need two facts about this volume for topology.Rank. The agent keeps them in settings of the local Redis.
+
+// candidacySettings returns the lines for redis.conf. Once Redis runs, the time of the files may no longer be that of the data:
+// it truncates an incomplete last command, and writes a snapshot out as an AOF.
+func candidacySettings(c *config.Cluster, a control.Action) (lines []string) {
+	if a.Host == "" || !c.Persists() {
+		return nil
+	}
+	if at := volume.LastWrite(); !at.IsZero() {
+		lines = append(lines, fmt.Sprint(config.WrittenAtSetting, " ", at.UnixMilli()))
+	}
+	// The charm may decide on a promotion as soon as Redis has loaded, before the next tick.
+	if size, free, err := files.Space(config.DataDir); err == nil && free < config.FullBelow(size) {
+		lines = append(lines, config.LacksVolumeSetting+" yes")
+	}
+	return lines
+}
+
+// candidacy keeps these settings current.
+type candidacy struct {
+	sync    topology.SyncProgress
+	request query[struct{}]
+	// The process and the history that WrittenAtSetting describes. A link may come and go between two ticks.
+	runID, replID string
+}
+
+// publishCandidacy corrects one of these settings, in the background because the volume may be slow.
+func (l *loop) publishCandidacy(ctx context.Context, s *control.Snapshot) {
+	r, k := &s.Redis, &l.candidacy
+	if r.Reply != topology.Replied {
+		return
+	}
+	k.sync.Observe(&r.Info, time.Now())
+	if k.request.take(); k.request.result != nil || r.Loading {
+		return
+	}
+	isRenamed := r.Stream.FormerReplID == k.replID && r.Stream.FormerUntil == r.Stream.Offset // a new ID, and no new data
+	if r.RunID != k.runID || r.WrittenAt.IsZero() || isRenamed {
+		k.runID, k.replID = r.RunID, r.Stream.ReplID
+	}
+	set := func(name string, value func() any) {
+		k.request.start(nil, func() struct{} {
+			l.failures.Record(node.LocalRedis(s.Cluster).Set(ctx, name, value()), "watch: the state of the volume cannot be published")
+			return struct{}{}
+		})
+	}
+	switch isDetached, lacks := r.IsReplica() && r.Link != topology.LinkUp, l.memory.LacksVolume(); {
+	case !r.WrittenAt.IsZero() && (!isDetached || r.Stream.ReplID != k.replID):
+		set(config.WrittenAtSetting, func() any { return config.NotWritten })
+	case lacks != r.LacksVolume:
+		set(config.LacksVolumeSetting, func() any { return map[bool]string{true: "yes", false: "no"}[lacks] })
+	case isDetached && r.WrittenAt.IsZero() && !r.HasLostData() && r.AOFEnabled:
+		sync := k.sync
+		set(config.WrittenAtSetting, func() any { return max(sync.Limit(volume.LastWrite()).UnixMilli(), config.NotWritten) })
+	}
+}
