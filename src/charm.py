@@ -114,7 +114,7 @@ class RedisK8sCharm(ops.CharmBase):
         """Reconcile to adjust the Sentinel quorum, and to replace the primary if it is leaving.
 
         Once the unit is gone, possibly in a later hook, the leader resets the Sentinels. See
-        ``decisions.failover``.
+        ``decisions.cluster.failover``.
         """
         unit = event.departing_unit
         host = self._hook.hosts.of(unit.name) if unit else None

@@ -23,7 +23,8 @@ from core.parsers.options import plain
 from core.values.backups import JobState, Report, Work, name_at, size_text
 from core.values.base import replace
 from core.values.restore_tests import RestoreTest
-from decisions import backup_progress, standby, upgrade
+from decisions.data import backup_progress, standby
+from decisions.upgrades import upgrade
 from errors import ActionError, AdapterError, JobError
 from loop import backup_steps, collect_backups
 from loop.collect import collect

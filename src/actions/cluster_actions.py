@@ -27,24 +27,15 @@ from core.state import ClusterState
 from core.steps import PermitRepair, SetAppData, SetUnitData
 from core.triggers import Overview, Routine, Switchover
 from core.values.failover_quorum import ForcedFailover
-from decisions import (
-    advice,
-    disk_space,
-    external_access,
-    failover_quorum,
-    foreign_data,
-    password_rotation,
-    placement,
-    plain_port,
-    plan,
-    refresh_hold,
-    restore_tests,
-    server_setup,
-    standby,
-    upgrade,
-    versions,
-)
-from decisions.recovery import START_EMPTY, has_lost_all, why_no_repair, why_not_all_lost
+from decisions import advice, plan
+from decisions.clients import external_access
+from decisions.cluster import failover_quorum, placement
+from decisions.data import foreign_data, restore_tests, standby
+from decisions.data.recovery import START_EMPTY, has_lost_all, why_no_repair, why_not_all_lost
+from decisions.security import password_rotation, plain_port
+from decisions.settings import server_setup
+from decisions.sizes import disk_space
+from decisions.upgrades import refresh_hold, upgrade, versions
 from errors import ActionError, CredentialsRefusedError, RefusedError
 from loop import status
 from loop.collect import collect

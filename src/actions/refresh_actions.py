@@ -11,7 +11,7 @@ from context.hook import Hook
 from core.state import ClusterState
 from core.triggers import Overview
 from core.values.base import replace
-from decisions import refresh_hold
+from decisions.upgrades import refresh_hold
 from errors import ActionError
 from loop.collect import collect
 

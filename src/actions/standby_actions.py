@@ -18,7 +18,7 @@ from core.triggers import Routine
 from core.values.backups import Work
 from core.values.base import replace
 from core.values.standby import Promotion, SourceFence, SourceReport
-from decisions import standby
+from decisions.data import standby
 from errors import ActionError, RefusedError
 from loop.reconciler import execute, reconcile
 from relations import object_stores

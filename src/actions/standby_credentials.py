@@ -12,7 +12,8 @@ from context.hook import Hook
 from core.acl_policy import passwords
 from core.parsers.source import MAX_ADDRESSES
 from core.state import ClusterState
-from decisions import password_rotation, primary_service, tls_rollout
+from decisions.clients import primary_service
+from decisions.security import password_rotation, tls_rollout
 from errors import ActionError
 from loop.collect import collect
 from loop.reconciler import execute, schedule_hook

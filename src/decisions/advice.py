@@ -8,7 +8,10 @@ from collections.abc import Iterator
 
 import messages
 from core.state import ClusterState
-from decisions import buffer_limits, client_access, disk_space, placement, plain_port, sizing
+from decisions.clients import client_access
+from decisions.cluster import placement
+from decisions.security import plain_port
+from decisions.sizes import buffer_limits, disk_space, sizing
 
 _MIN_UNITS = 3
 _GIB = 2**30

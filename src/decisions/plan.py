@@ -12,29 +12,14 @@ from collections.abc import Callable, Iterable
 import messages
 from core.state import ClusterState
 from core.steps import Requeue, Step
-from decisions import (
-    backup_progress,
-    backups,
-    bootstrap,
-    client_access,
-    client_policy,
-    external_access,
-    failover,
-    failover_quorum,
-    foreign_data,
-    logs_and_dashboards,
-    metrics,
-    new_units,
-    password_rotation,
-    plain_port,
-    restarts,
-    server_setup,
-    shortages,
-    standby,
-    start_failure,
-    tls_rollout,
-    upgrade,
-)
+from decisions.clients import client_access, external_access
+from decisions.cluster import bootstrap, failover, failover_quorum, new_units
+from decisions.data import backup_progress, backups, foreign_data, standby
+from decisions.monitoring import logs_and_dashboards, metrics
+from decisions.security import client_policy, password_rotation, plain_port, tls_rollout
+from decisions.settings import restarts, server_setup
+from decisions.sizes import shortages
+from decisions.upgrades import start_failure, upgrade
 
 DECISIONS = (
     # The leader records credentials, options, units and the first primary.

@@ -1,7 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""Executes the steps of ``decisions.backups``, and starts the jobs of backup actions."""
+"""Executes the steps of ``decisions.data.backups``, and starts the jobs of backup actions."""
 
 import logging
 import signal
@@ -17,7 +17,7 @@ from core.steps import Step
 from core.values.backups import ArchiverReport, JobState, Report, Work, target_text
 from core.values.base import replace
 from core.values.restore_tests import Outcome, RestoreTest
-from decisions import backups, restore_tests
+from decisions.data import backups, restore_tests
 from errors import JobError, WorkloadError
 from loop import collect_backups
 from relations import object_stores

@@ -27,8 +27,11 @@ from core.values.base import replace
 from core.values.failover_quorum import Activation, QuorumReport, QuorumView
 from core.values.nodes import RedisView, SentinelView
 from core.values.pod import ContainerView, LegacyData, PodView
-from decisions import failover, foreign_data, pending_restart, redis_config, server_setup, sizing
+from decisions.cluster import failover
+from decisions.data import foreign_data
 from decisions.health import is_stalled, may_be_empty, needs_all_hosts, primary_of, roles_disagree
+from decisions.settings import pending_restart, redis_config, server_setup
+from decisions.sizes import sizing
 from errors import ErrorKind, RedisClientError, RefusedError, UnreachableError, WorkloadError
 from loop import collect_backups, collect_relations, collect_setup, collect_users
 from loop.collect_foreign_data import add_mark, foreign_data_view

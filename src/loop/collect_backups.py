@@ -12,7 +12,7 @@ from core.state import ClusterState
 from core.values.backups import ArchiverView, BackupFiles, BackupsView, VolumeJobState, Work
 from core.values.base import replace
 from core.values.restore_tests import RestoreTest, RestoreTestsView
-from decisions import restore_tests
+from decisions.data import restore_tests
 from errors import AdapterError, WorkloadError
 from relations import object_stores
 from relations.object_stores import StoreAwaitedError

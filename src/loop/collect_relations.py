@@ -14,7 +14,7 @@ from core.values.access import ClientPolicy, Mode, MutualTlsView, TlsRecord, Tls
 from core.values.base import replace
 from core.values.nodes import Logins
 from core.values.valkey_interface import ValkeyClient
-from decisions import password_rotation, tls_rollout
+from decisions.security import password_rotation, tls_rollout
 from errors import AdapterError, CredentialsRefusedError, SecretError
 from relations import redis_relation, valkey_client
 from workload import node_users, redis_node

@@ -12,7 +12,7 @@ from core.values.base import replace
 from core.values.guarantees import Guarantees
 from core.values.pod import Image
 from core.values.server_setup import NEW, Setup, SetupView, module_name
-from decisions import server_setup
+from decisions.settings import server_setup
 from errors import WorkloadError
 
 logger = logging.getLogger(__name__)

@@ -21,13 +21,14 @@ from core.values import redis_interface, valkey_interface
 from core.values.access import Access, Mode
 from core.values.base import replace
 from core.values.pod import Image
-from decisions import password_rotation as rotation
-from decisions import server_setup, tls_rollout
-from decisions.client_access import Reply, RevokeSecret, ShareCredentials
-from decisions.failover import promotion_request
-from decisions.logs_and_dashboards import SendLogs
-from decisions.plain_port import ClosePlainPort
-from decisions.standby import TrackSourceSecret
+from decisions.clients.client_access import Reply, RevokeSecret, ShareCredentials
+from decisions.cluster.failover import promotion_request
+from decisions.data.standby import TrackSourceSecret
+from decisions.monitoring.logs_and_dashboards import SendLogs
+from decisions.security import password_rotation as rotation
+from decisions.security import tls_rollout
+from decisions.security.plain_port import ClosePlainPort
+from decisions.settings import server_setup
 from errors import RedisClientError, WorkloadError
 from loop import backup_steps, setup_check
 from loop.collect_standby import parse_source

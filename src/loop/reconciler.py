@@ -25,9 +25,11 @@ from core.state import ClusterState
 from core.steps import LOCAL_REASONS, ForceFailover, Handover, Requeue, SetRedis, Step
 from core.triggers import Routine, Switchover, Trigger
 from core.values.base import Value, replace
-from decisions import plan, redis_config, redundancy
-from decisions.failover import is_needed, may_yet_hand_over
+from decisions import plan
+from decisions.cluster import redundancy
+from decisions.cluster.failover import is_needed, may_yet_hand_over
 from decisions.health import needs_all_hosts, primary_of
+from decisions.settings import redis_config
 from errors import (
     AdapterError,
     ErrorKind,

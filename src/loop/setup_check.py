@@ -20,8 +20,8 @@ from core.values.server_setup import (
     module_files,
     module_name,
 )
-from decisions import server_setup
 from decisions.health import primary_of
+from decisions.settings import server_setup
 from errors import RefusedError, WorkloadError
 from loop.collect_setup import missing_modules
 

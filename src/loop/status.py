@@ -21,42 +21,19 @@ import messages
 from core.state import ClusterState
 from core.triggers import Departure
 from core.values.base import replace
-from decisions import (
-    backup_progress,
-    client_access,
-    disk_space,
-    external_access,
-    external_replicas,
-    failover_quorum,
-    foreign_data,
-    health,
-    legacy_upgrade,
-    memory,
-    new_units,
-    password_rotation,
-    placement,
-    plain_port,
-    plan,
-    primary_service,
-    recovery,
-    redis_config,
-    redundancy,
-    refresh_hold,
-    restarts,
-    restore_tests,
-    server_setup,
-    shortages,
-    sizing,
-    standby,
-    start_failure,
-    tls_rollout,
-    upgrade,
-)
-from decisions.failover import is_needed
+from decisions import health, plan
+from decisions.clients import client_access, external_access, primary_service
+from decisions.cluster import external_replicas, failover_quorum, new_units, placement, redundancy
+from decisions.cluster.failover import is_needed
+from decisions.data import backup_progress, foreign_data, recovery, restore_tests, standby
+from decisions.data.recovery import all_lost, damaged
 from decisions.health import is_primary, is_serving
-from decisions.recovery import all_lost, damaged
-from decisions.start_failure import MAX_OUTPUT_LENGTH
-from decisions.versions import rollback_note, unsupported_data
+from decisions.security import password_rotation, plain_port, tls_rollout
+from decisions.settings import redis_config, restarts, server_setup
+from decisions.sizes import disk_space, memory, shortages, sizing
+from decisions.upgrades import legacy_upgrade, refresh_hold, start_failure, upgrade
+from decisions.upgrades.start_failure import MAX_OUTPUT_LENGTH
+from decisions.upgrades.versions import rollback_note, unsupported_data
 from loop.status_rules import Rule, Rules, Text, parts_of
 
 LEAVING = ops.MaintenanceStatus(messages.LEAVING)

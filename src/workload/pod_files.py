@@ -23,17 +23,13 @@ from core.values.exposure import ExternalServices
 from core.values.guarantees import UNKNOWN_VERSION
 from core.values.pod import Image
 from core.values.standby import AgentSource
-from decisions import (
-    external_access,
-    mutual_tls,
-    redis_config,
-    server_setup,
-    sizing,
-    standby,
-    tls_rollout,
-)
-from decisions.logs_and_dashboards import SendLogs
-from decisions.redis_config import max_lag_s, min_replicas, pause_ms, start_down_after_ms
+from decisions.clients import external_access
+from decisions.data import standby
+from decisions.monitoring.logs_and_dashboards import SendLogs
+from decisions.security import mutual_tls, tls_rollout
+from decisions.settings import redis_config, server_setup
+from decisions.settings.redis_config import max_lag_s, min_replicas, pause_ms, start_down_after_ms
+from decisions.sizes import sizing
 from workload.container import File
 
 if TYPE_CHECKING:

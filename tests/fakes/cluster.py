@@ -16,7 +16,7 @@ from constants import ELIGIBLE, SENTINEL_PERIODS_MS
 from core.parsers.options import Config
 from core.state import ClusterState
 from core.values.access import Access
-from decisions.redis_config import sentinel_options
+from decisions.settings.redis_config import sentinel_options
 from errors import RefusedError
 from sentinel import Sentinel
 from tests.fakes.clients import FakeWriter

@@ -17,7 +17,7 @@ from redis.exceptions import NoPermissionError
 import constants as c
 from core.acl_policy import acl
 from core.acl_policy.acl import NO_PASSWORD, AnonymousAccess, User
-from decisions import password_rotation
+from decisions.security import password_rotation
 from tests.functional.helpers import client_commands as commands
 from tests.functional.helpers.addresses import UNUSED_HOST
 from tests.functional.helpers.pod_agent import hand_over, handover_lock

@@ -21,7 +21,7 @@ import constants as c
 from core.acl_policy import acl, acl_rules, module_rules, passwords
 from core.acl_policy.commands import BUILT_IN, ONE_DATABASE, Server
 from core.values.access import Access
-from decisions import password_rotation
+from decisions.security import password_rotation
 from lab import images
 from lab.client import cache
 from tests.functional.helpers.images import ACCESS, HOST, IMAGES, running

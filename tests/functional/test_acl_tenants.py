@@ -15,7 +15,7 @@ from redis.exceptions import NoPermissionError
 import constants as c
 from core.acl_policy import acl
 from core.acl_policy.acl import User
-from decisions import password_rotation
+from decisions.security import password_rotation
 from tests.functional.helpers import client_commands as commands
 from tests.functional.helpers.real_cluster import ACCESS, APP, CREDENTIALS, TIMEOUT_S, Node, login
 from workload import node_users

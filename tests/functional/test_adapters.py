@@ -17,7 +17,7 @@ from constants import ELIGIBLE, REDIS_PORT, REPLICATION_USER, SENTINEL_PERIODS_M
 from core.parsers import options
 from core.state import ClusterState
 from core.values.access import Access
-from decisions.redis_config import FAILOVER_TIMEOUT_MS, due, wanted
+from decisions.settings.redis_config import FAILOVER_TIMEOUT_MS, due, wanted
 from errors import ErrorKind, RedisClientError, RefusedError, UnreachableError
 from sentinel import Sentinel
 from tests.fakes import Cluster

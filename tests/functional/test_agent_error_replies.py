@@ -12,7 +12,7 @@ import pytest
 import redis
 
 import constants as c
-from decisions.redis_config import max_lag_s
+from decisions.settings.redis_config import max_lag_s
 from tests.functional.helpers.pod_agent import hand_over, stop_redis, write_guard
 from tests.functional.helpers.real_cluster import (
     CREDENTIALS,

@@ -20,7 +20,7 @@ from msgspec.structs import replace
 
 import constants as c
 from constants import SENTINEL_PERIODS_MS
-from decisions.redis_config import max_lag_s, pause_ms
+from decisions.settings.redis_config import max_lag_s, pause_ms
 from errors import RefusedError
 from tests.functional.helpers.pod_agent import (
     hand_over,

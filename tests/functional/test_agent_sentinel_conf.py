@@ -13,7 +13,7 @@ from msgspec.structs import replace
 
 import constants as c
 from core.acl_policy import acl
-from decisions.password_rotation import logins_in_conf
+from decisions.security.password_rotation import logins_in_conf
 from lab.client import cache
 from lab.images import image
 from tests.functional.helpers.libraries import build_library

@@ -20,7 +20,7 @@ from msgspec.structs import replace
 import constants as c
 from core.values.exposure import ExposureRecord, ExposureView, ExternalReport
 from core.values.pod import ServiceView
-from decisions import external_access
+from decisions.clients import external_access
 from lab.kubernetes.api import Api
 from lab.kubernetes.ca import make_ca, write_account
 from lab.kubernetes.objects import NAME_LABEL, Objects

@@ -15,7 +15,7 @@ import pytest
 import redis
 
 import constants as c
-from decisions.redis_config import pause_ms
+from decisions.settings.redis_config import pause_ms
 from tests.functional.helpers.pod_agent import (
     ClusterFactory,
     hand_over,

@@ -14,7 +14,7 @@ import pytest
 from msgspec.structs import replace
 
 import constants as c
-from decisions.logs_and_dashboards import SendLogs
+from decisions.monitoring.logs_and_dashboards import SendLogs
 from tests.functional.helpers.addresses import EXTERNAL_HOST
 from tests.functional.helpers.container import container
 from tests.functional.helpers.pod_agent import ClusterFactory, start_single

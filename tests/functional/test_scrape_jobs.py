@@ -15,7 +15,8 @@ from core.state import ClusterState
 from core.steps import RelationView
 from core.values.access import ServedCertificate, TlsView, digest
 from core.values.observability import MetricsView
-from decisions import metrics, tls_rollout
+from decisions.monitoring import metrics
+from decisions.security import tls_rollout
 from tests import prometheus
 from tests.functional.helpers.container import Container, container
 from tests.functional.helpers.real_cluster import wait_until

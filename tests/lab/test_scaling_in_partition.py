@@ -10,7 +10,7 @@ from collections.abc import Callable
 import pytest
 
 import constants as c
-from decisions.failover import REVIVE_AFTER_MS
+from decisions.cluster.failover import REVIVE_AFTER_MS
 from lab.waiting import wait_until
 from tests.lab.helpers.lab_cluster import APP, Cluster
 from trials.clients import wire

@@ -11,8 +11,8 @@ import pytest
 import constants as c
 from core.parsers.options import OPTIONS
 from core.values.nodes import RedisView
-from decisions.disk_space import needed_for_maxmemory
-from decisions.sizing import USABLE_SHARE
+from decisions.sizes.disk_space import needed_for_maxmemory
+from decisions.sizes.sizing import USABLE_SHARE
 
 ROOT = Path(__file__).parents[2]
 

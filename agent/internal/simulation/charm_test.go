@@ -88,7 +88,7 @@ func (w *world) agreedPrimary() *unit {
 	return nil
 }
 
-// runCharm models decisions/failover.py. It acts only between faults, when the charm sees every unit but one on a lost node.
+// runCharm models decisions/cluster/failover.py. It acts only between faults, when the charm sees every unit but one on a lost node.
 func (w *world) runCharm() {
 	isBusy := func(u *unit) bool { return w.now >= u.lostUntil && (u.sentinel == nil || u.sentinel.stage != idle) }
 	switch primary := w.agreedPrimary(); {

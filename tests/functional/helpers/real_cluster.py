@@ -38,7 +38,7 @@ from core.state import ClusterState
 from core.values.access import Access
 from core.values.nodes import RedisView, SentinelView
 from core.values.pod import Image
-from decisions.redis_config import FAILOVER_TIMEOUT_MS, pause_ms
+from decisions.settings.redis_config import FAILOVER_TIMEOUT_MS, pause_ms
 from errors import RedisClientError, RefusedError
 from lab.timeouts import scaled
 from lab.waiting import wait_until_clear

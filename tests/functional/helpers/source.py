@@ -17,7 +17,7 @@ from msgspec.structs import replace
 
 import constants as c
 from core.values.standby import Order, Promotion, Source, SourceReport, StandbyView
-from decisions.standby import agent_source
+from decisions.data.standby import agent_source
 from tests.functional.helpers.addresses import EXTERNAL_HOST
 from tests.functional.helpers.real_cluster import TIMEOUT_S, Node, RealCluster, wait_until
 from trials.redis_server import RedisServer

@@ -22,7 +22,7 @@ from core.parsers.options import Config
 from core.state import ClusterState
 from core.steps import RestartRedis, SetUnitData
 from decisions import plan
-from decisions.redis_config import sentinel_options
+from decisions.settings.redis_config import sentinel_options
 from errors import RewriteError
 from loop.executor import EXECUTORS
 from tests.unit.support.juju import Juju, host, image_of

@@ -14,7 +14,7 @@ from ops import testing
 import constants as c
 import messages
 from core.acl_policy import acl, acl_rules, commands, passwords
-from decisions import password_rotation
+from decisions.security import password_rotation
 from relations import valkey_client
 from tests.unit.support.juju import WITHOUT_SERVICE, Juju, Related, host
 from tests.unit.support.node_users import ALL_NODES, FakeUsers, content, settle

@@ -15,7 +15,7 @@ from context import certificates
 from core.acl_policy import commands, passwords
 from core.values.exposure import ExternalReport
 from core.values.pod import ServiceView
-from decisions import tls_rollout
+from decisions.security import tls_rollout
 from loop.collect import collect
 from tests.unit.support import manual
 from tests.unit.support.juju import DECLARED, Juju, Related

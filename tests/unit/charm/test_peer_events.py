@@ -15,7 +15,7 @@ from ops.pebble import ServiceStatus
 
 import constants as c
 import messages
-from decisions.failover import DEPARTURE_TIMEOUT_S
+from decisions.cluster.failover import DEPARTURE_TIMEOUT_S
 from errors import RefusedError, WorkloadError
 from loop import reconciler, status
 from tests.unit.support.hook_tools import fails

@@ -15,7 +15,7 @@ from ops import testing
 import constants as c
 from core.state import ClusterState
 from core.values.access import TlsView
-from decisions import exposure_gate
+from decisions.clients import exposure_gate
 from tests.unit.support.juju import APP, Juju, host
 from trials.ca import CertificateAuthority
 

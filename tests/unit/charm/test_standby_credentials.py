@@ -13,7 +13,7 @@ import messages
 from core.acl_policy import acl, acl_rules, passwords
 from core.parsers import custom_users, source
 from core.values.exposure import ExposureRecord
-from decisions import password_rotation
+from decisions.security import password_rotation
 from tests.unit.support.juju import Juju, host
 from tests.unit.support.node_users import FakeUsers, content, settle
 

@@ -16,8 +16,8 @@ import constants as c
 from core.state import ClusterState
 from core.steps import InstallAgent, StartService, StopService, WriteFiles
 from core.values.pod import ContainerView, Image
-from decisions.password_rotation import RestoreUsers
 from decisions.plan import next_steps
+from decisions.security.password_rotation import RestoreUsers
 from errors import ErrorKind
 from tests.unit.support.juju import Juju, image_of
 from tests.unit.support.plans import of_kind

@@ -12,7 +12,7 @@ import yaml
 
 import constants as c
 from core.acl_policy import acl, passwords
-from decisions import password_rotation
+from decisions.security import password_rotation
 from tests.unit.support import manual
 from tests.unit.support.states import CREDENTIALS
 

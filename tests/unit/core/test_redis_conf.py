@@ -13,7 +13,7 @@ from core.parsers import options, redis_conf
 from core.values.access import ServedCertificate, tls_settings
 from core.values.guarantees import Guarantees
 from core.values.server_setup import Setting, Setup, SetupRequest, SetupView, module_name
-from decisions import redis_config
+from decisions.settings import redis_config
 from tests.unit.support.juju import DECLARED
 from tests.unit.support.states import IMAGE, at_rest
 from workload import pod_files

@@ -8,7 +8,7 @@ from __future__ import annotations
 import pytest
 
 from core.values.pod import AofDamage
-from decisions.recovery import damaged, why_no_repair
+from decisions.data.recovery import damaged, why_no_repair
 from tests.unit.support.states import at_rest
 
 AOF = ("appendonly.aof.1.incr.aof", "Bad file format")

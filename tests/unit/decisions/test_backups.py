@@ -6,7 +6,7 @@
 import pytest
 from msgspec.structs import replace
 
-from decisions import backups
+from decisions.data import backups
 from tests.unit.support.states import H0, H1, at_rest, primary, replica, with_redis
 
 

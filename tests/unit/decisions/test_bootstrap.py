@@ -23,8 +23,8 @@ from core.steps import (
 from core.triggers import Stop, Switchover
 from core.values.pod import ContainerView, PodView
 from decisions.health import needs_all_hosts
-from decisions.password_rotation import CreateCredentials
 from decisions.plan import next_steps
+from decisions.security.password_rotation import CreateCredentials
 from tests.unit.support.plans import (
     READY,
     RUNNING_REDIS,

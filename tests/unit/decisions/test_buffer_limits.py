@@ -7,7 +7,7 @@ from msgspec.structs import replace
 
 from core.parsers import redis_conf
 from core.values.server_setup import Setting, Setup, SetupView
-from decisions import buffer_limits
+from decisions.sizes import buffer_limits
 from tests.unit.support.states import at_rest
 
 STOCK = "client-output-buffer-limit normal 0 0 0\nclient-output-buffer-limit replica 256mb 64mb 60"

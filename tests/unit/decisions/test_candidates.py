@@ -11,8 +11,8 @@ import pytest
 
 from core.state import ClusterState
 from core.values.nodes import RedisView, SentinelView
-from decisions import candidates
-from decisions.candidates import Verdict
+from decisions.cluster import candidates
+from decisions.cluster.candidates import Verdict
 
 TABLE = json.loads((Path(__file__).parents[2] / "contract/take_over.json").read_text())
 SOURCE, HOST = TABLE["source"], TABLE["host"]

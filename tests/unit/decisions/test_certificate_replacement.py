@@ -14,7 +14,7 @@ from core.acl_policy import passwords
 from core.acl_policy.acl import CertificateSeeds, Credentials
 from core.state import ClusterState
 from core.values.access import ClientAuth, ClientPolicy, MutualTlsView, digest
-from decisions import password_rotation, tls_rollout
+from decisions.security import password_rotation, tls_rollout
 from tests.unit.support.juju import Juju
 from tests.unit.support.node_users import content, settle
 from tests.unit.support.plain_port import LISTENING

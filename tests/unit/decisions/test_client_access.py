@@ -28,12 +28,14 @@ from core.values.access import PLAIN, Mode, ServedCertificate, TlsRecord, TlsVie
 from core.values.pod import ServiceView
 from core.values.redis_interface import Client
 from core.values.valkey_interface import ClientRequest, ValkeyClient
-from decisions import client_access, password_rotation, plan, primary_service
-from decisions.client_access import (
+from decisions import plan
+from decisions.clients import client_access, primary_service
+from decisions.clients.client_access import (
     RevokeSecret,
     ShareCredentials,
 )
-from decisions.password_rotation import ChangeRelationUsers, CreateUsersOnPeers
+from decisions.security import password_rotation
+from decisions.security.password_rotation import ChangeRelationUsers, CreateUsersOnPeers
 from loop import status
 from tests.unit.support.application import CLIENT_PLANNERS, HOSTS, Application
 from tests.unit.support.plans import of_kind

@@ -11,8 +11,8 @@ from msgspec.structs import replace
 import constants as c
 from core.acl_policy import acl, acl_rules, passwords
 from core.state import ClusterState
-from decisions import password_rotation
-from decisions.password_rotation import SetUser
+from decisions.security import password_rotation
+from decisions.security.password_rotation import SetUser
 from tests.unit.support.states import CREDENTIALS, H0, at_rest, primary
 
 TENANT = "relation-1-a"

@@ -18,7 +18,8 @@ from core.values.access import (
     TlsView,
     digest,
 )
-from decisions import client_policy, exposure_gate, tls_rollout
+from decisions.clients import exposure_gate
+from decisions.security import client_policy, tls_rollout
 from tests.unit.support.exposure import CLOSING, exposed, reported
 from tests.unit.support.states import H0, H1, H2, at_rest
 from trials.ca import CertificateAuthority

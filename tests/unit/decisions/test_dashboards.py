@@ -19,8 +19,8 @@ import constants as c
 from core.state import ClusterState
 from core.steps import PublishAppData, RelationView
 from core.values.observability import DashboardsView
-from decisions import logs_and_dashboards
-from decisions.logs_and_dashboards import DASHBOARDS
+from decisions.monitoring import logs_and_dashboards
+from decisions.monitoring.logs_and_dashboards import DASHBOARDS
 from relations.observability import DASHBOARDS_FOLDER, read_dashboards
 from tests.unit.support.juju import APP, Juju
 from tests.unit.support.states import H0, at_rest

@@ -12,7 +12,8 @@ import constants as c
 from core.parsers.options import Config
 from core.state import ClusterState
 from core.steps import Requeue, RestartRedis, SetAppData, SetRedis
-from decisions import restarts, server_setup, upgrade
+from decisions.settings import restarts, server_setup
+from decisions.upgrades import upgrade
 from errors import ErrorKind
 from tests.unit.support.states import H0, H1, H2, SETTINGS, at_rest, replica
 

@@ -8,7 +8,9 @@ from msgspec.structs import replace
 
 from core.parsers.options import Config
 from core.state import ClusterState
-from decisions import bootstrap, disk_space, health
+from decisions import health
+from decisions.cluster import bootstrap
+from decisions.sizes import disk_space
 from tests.unit.support.states import H0, at_rest, with_redis
 
 MIB = 1 << 20

@@ -19,7 +19,9 @@ from core.steps import Requeue, SetAppData, SetUnitData
 from core.values.access import PLAIN, Mode, ServedCertificate, TlsRecord, TlsView
 from core.values.exposure import ExposureRecord
 from core.values.redis_interface import Client
-from decisions import client_access, external_access, password_rotation, plan
+from decisions import plan
+from decisions.clients import client_access, external_access
+from decisions.security import password_rotation
 from loop import status
 from tests.unit.support.exposure import ASKED, CLOSING, OPEN, PRIMARY, REPLICAS, exposed, reported
 from tests.unit.support.states import CREDENTIALS, H0, H1, H2, IMAGE, at_rest

@@ -15,7 +15,7 @@ from core.state import ClusterState
 from core.steps import AllowPromotion, ForceFailover, Handover, SetQuorum
 from core.triggers import Departure, Switchover
 from core.values.nodes import RedisView
-from decisions.failover import REVIVE_AFTER_MS, promotion_request
+from decisions.cluster.failover import REVIVE_AFTER_MS, promotion_request
 from errors import ErrorKind
 from loop.status import app_statuses
 from tests.unit.support.plans import acting_steps, leaving, of_kind, reasons, with_priority

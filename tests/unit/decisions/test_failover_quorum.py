@@ -12,7 +12,7 @@ from core.state import ClusterState
 from core.steps import Requeue, SetAppData
 from core.values.failover_quorum import Activation, QuorumReport, QuorumView
 from core.values.standby import StandbyView
-from decisions import failover_quorum
+from decisions.cluster import failover_quorum
 from tests.unit.support.states import H0, H1, H2, at_rest, with_redis
 
 ON = Activation(1, True)

@@ -16,7 +16,7 @@ from core.state import ClusterState
 from core.values.foreign_data import Adoption, ForeignDataView, VolumeReport
 from core.values.pod import Mark, PodView, VolumeView
 from core.values.standby import StandbyView
-from decisions import foreign_data
+from decisions.data import foreign_data
 from tests.unit.support.plans import READY, acting_steps, bootstrapping, leaving, written
 from tests.unit.support.states import H0, H1, H2, at_rest, primary, replica, with_redis
 

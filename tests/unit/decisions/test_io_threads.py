@@ -16,7 +16,7 @@ from core.state import ClusterState
 from core.steps import RestartRedis, WriteFiles
 from core.values.guarantees import UNKNOWN_VERSION, Guarantees
 from core.values.server_setup import Setting, Setup, SetupView
-from decisions import pending_restart, redis_config, restarts, server_setup
+from decisions.settings import pending_restart, redis_config, restarts, server_setup
 from errors import WorkloadError
 from loop import setup_check
 from tests.unit.support.states import H0, H1, H2, IMAGE, at_rest

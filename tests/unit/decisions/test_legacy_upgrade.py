@@ -13,9 +13,9 @@ import messages
 from core.state import ClusterState, PasswordsView
 from core.steps import SetUnitData, StartService
 from core.values.pod import LegacyData
-from decisions import legacy_upgrade
-from decisions.legacy_upgrade import SKEW_S
 from decisions.plan import next_steps
+from decisions.upgrades import legacy_upgrade
+from decisions.upgrades.legacy_upgrade import SKEW_S
 from loop.status import unit_statuses
 from tests.unit.support.plans import bootstrapping, of_kind, written
 from tests.unit.support.states import H0, H1, H2

@@ -13,7 +13,7 @@ import messages
 from core.parsers.options import Config
 from core.steps import RenewSentinel, Requeue, SetRedis, SetSentinel
 from decisions.plan import next_steps
-from decisions.redis_config import max_lag_s, min_replicas, pause_ms
+from decisions.settings.redis_config import max_lag_s, min_replicas, pause_ms
 from tests.unit.support.plans import acting_steps, leaving, of_kind, reasons
 from tests.unit.support.states import (
     H0,

@@ -19,8 +19,8 @@ from core.state import ClusterState
 from core.steps import PublishAppData, RelationView
 from core.values.observability import LogsView
 from core.values.pod import ContainerView, PodView
-from decisions import logs_and_dashboards
-from decisions.logs_and_dashboards import SendLogs
+from decisions.monitoring import logs_and_dashboards
+from decisions.monitoring.logs_and_dashboards import SendLogs
 from relations.observability import LOKI_ENDPOINT
 from tests.unit.support.juju import APP, MODEL, Juju
 from tests.unit.support.states import H0, at_rest

@@ -10,7 +10,8 @@ from msgspec.structs import replace
 import constants as c
 import messages
 from core.values.pod import MemoryReport, SyncDelay
-from decisions import health, plan, redis_config
+from decisions import health, plan
+from decisions.settings import redis_config
 from errors import ErrorKind
 from loop import status
 from tests.unit.support.plans import written

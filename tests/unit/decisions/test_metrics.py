@@ -26,7 +26,8 @@ from core.state import ClusterState
 from core.steps import PublishAppData, PublishUnitData, RelationView, SetAppData, SetUnitData
 from core.values.access import Material, ServedCertificate, TlsRecord
 from core.values.observability import MetricsView
-from decisions import metrics, tls_rollout
+from decisions.monitoring import metrics
+from decisions.security import tls_rollout
 from loop import collect
 from relations import observability
 from tests import prometheus

@@ -11,8 +11,8 @@ import constants as c
 import messages
 from core.state import ClusterState, NewUnits
 from core.steps import Requeue, SetAppData
-from decisions import new_units
-from decisions.new_units import START_LIMIT_S
+from decisions.cluster import new_units
+from decisions.cluster.new_units import START_LIMIT_S
 from loop import status
 from tests.unit.support.states import (
     H0,

@@ -17,7 +17,7 @@ from core.acl_policy.acl import Credentials
 from core.acl_policy.passwords import problem, sealed
 from core.state import PasswordsView
 from core.steps import Requeue
-from decisions import password_rotation
+from decisions.security import password_rotation
 from tests.unit.support.application import HOSTS, PASSWORD_PLANNERS, Application
 from tests.unit.support.plans import bootstrapping, written
 from tests.unit.support.states import at_rest

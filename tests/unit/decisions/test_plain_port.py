@@ -13,9 +13,10 @@ from core.values.access import ClientPolicy, Mode, MutualTlsView
 from core.values.pod import ServiceView
 from core.values.redis_interface import Client
 from core.values.valkey_interface import ClientRequest, ValkeyClient
-from decisions import client_access, plain_port
-from decisions.client_access import Reply
-from decisions.plain_port import ClosePlainPort
+from decisions.clients import client_access
+from decisions.clients.client_access import Reply
+from decisions.security import plain_port
+from decisions.security.plain_port import ClosePlainPort
 from tests.unit.support import exposure
 from tests.unit.support.plain_port import LISTENING, REQUEST, with_clients, with_port
 from tests.unit.support.plans import of_kind

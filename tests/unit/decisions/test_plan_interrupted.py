@@ -13,7 +13,7 @@ import pytest
 from core.acl_policy import acl
 from core.steps import AllowEmptyPrimary, ResetSentinel
 from core.triggers import Departure, Stop, Switchover
-from decisions import password_rotation
+from decisions.security import password_rotation
 from tests.unit.support.interruptions import Sweep, settled, step_types
 from tests.unit.support.plans import of_kind
 from tests.unit.support.simulation import ClusterSimulation

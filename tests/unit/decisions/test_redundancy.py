@@ -15,7 +15,8 @@ from core.steps import Requeue
 from core.values.maintenance import MaintenanceView, Phase, Refresh
 from core.values.nodes import Progress
 from core.values.pod import PodView
-from decisions import plan, redundancy
+from decisions import plan
+from decisions.cluster import redundancy
 from errors import ErrorKind
 from loop import status
 from tests.unit.support.states import (

@@ -14,8 +14,9 @@ import constants as c
 from core.state import ClusterState, RolloutView
 from core.steps import Requeue, SetAppData
 from core.values.access import PLAIN, Material, Mode, ServedCertificate, TlsRecord, TlsView, digest
-from decisions import restarts, tls_rollout
-from decisions.pending_restart import EXIT, ON_ERROR
+from decisions.security import tls_rollout
+from decisions.settings import restarts
+from decisions.settings.pending_restart import EXIT, ON_ERROR
 from tests.unit.support.states import (
     H0,
     H1,

@@ -12,7 +12,7 @@ import constants as c
 import messages
 from core.state import ClusterState, RolloutView
 from core.steps import SetAppData, SetUnitData
-from decisions import upgrade
+from decisions.upgrades import upgrade
 from tests.unit.support.juju import CHARM, Juju
 from tests.unit.support.states import H0, H1, H2, at_rest
 

@@ -15,7 +15,7 @@ from core.triggers import Routine, Stop
 from core.values.failover_quorum import Activation, QuorumView
 from core.values.nodes import RedisView
 from core.values.pod import ContainerView
-from decisions.failover import DEPARTURE_TIMEOUT_S, may_yet_hand_over
+from decisions.cluster.failover import DEPARTURE_TIMEOUT_S, may_yet_hand_over
 from decisions.plan import next_steps
 from errors import ErrorKind
 from tests.unit.support.plans import READY, RUNNING_REDIS, acting_steps, leaving, of_kind, reasons

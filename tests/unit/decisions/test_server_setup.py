@@ -16,8 +16,8 @@ import messages
 from core.state import ClusterState
 from core.steps import Requeue, RestartRedis, SetAppData, SetRedis
 from core.values.server_setup import Setting, Setup, SetupRequest, SetupView
-from decisions import pending_restart, redis_config, restarts, server_setup
-from decisions.pending_restart import EXIT, ON_ERROR
+from decisions.settings import pending_restart, redis_config, restarts, server_setup
+from decisions.settings.pending_restart import EXIT, ON_ERROR
 from loop.collect_setup import with_missing_modules
 from tests.unit.support.states import H0, H1, H2, IMAGE, at_rest, with_redis
 from workload import pod_files

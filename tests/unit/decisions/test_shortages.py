@@ -9,7 +9,8 @@ from msgspec.structs import replace
 
 import constants as c
 from core.state import ClusterState
-from decisions import plan, shortages
+from decisions import plan
+from decisions.sizes import shortages
 from loop import status
 from tests.unit.support.plans import written
 from tests.unit.support.states import H0, H1, at_rest, with_redis

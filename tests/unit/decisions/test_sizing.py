@@ -13,7 +13,9 @@ from msgspec.structs import replace
 from core.parsers.options import OPTIONS, Config
 from core.state import ClusterState
 from core.values.maintenance import MaintenanceView, SharedNode
-from decisions import advice, client_access, sizing
+from decisions import advice
+from decisions.clients import client_access
+from decisions.sizes import sizing
 from tests.unit.support.states import H0, at_rest, with_redis
 from workload import agent_reports, pod_files
 

@@ -16,7 +16,7 @@ from core.steps import ForceFailover, Requeue, SetAppData, SetQuorum
 from core.values.backups import BackupsView, JobState, Report, Work
 from core.values.standby import Link, Order
 from decisions import plan
-from decisions.standby import StartBackup, action_results, agent_source, blocked_status
+from decisions.data.standby import StartBackup, action_results, agent_source, blocked_status
 from loop import status
 from tests.unit.support.plans import of_kind
 from tests.unit.support.standby_states import (

@@ -14,7 +14,7 @@ import pickle
 import pytest
 
 from core.values.access import PLAIN, ClientAuth, Material, ServedCertificate, digest
-from decisions.tls_rollout import KillClients, RestartSentinel
+from decisions.security.tls_rollout import KillClients, RestartSentinel
 from tests.unit.support.interruptions import Sweep, interrupt_each_step, load_snapshot, settled
 from tests.unit.support.simulation import ClusterSimulation
 from tests.unit.support.sweeps import sampled

@@ -8,8 +8,8 @@ from msgspec.structs import replace
 
 from core.steps import SetUnitData
 from core.values.access import PLAIN, Material, ServedCertificate, TlsRecord, TlsView, digest
-from decisions import tls_rollout
-from decisions.tls_rollout import KillClients, Phase, RestartSentinel, SwitchRedis
+from decisions.security import tls_rollout
+from decisions.security.tls_rollout import KillClients, Phase, RestartSentinel, SwitchRedis
 from tests.unit.support.states import H0, H1, H2, at_rest
 
 MATERIAL = Material("cert", "key", "ca", "name", 4e9, True)

@@ -17,8 +17,8 @@ from core.steps import Requeue, SetUnitData
 from core.values.access import PLAIN, Material, Mode, ServedCertificate, TlsRecord, TlsView, digest
 from core.values.nodes import RedisView, SentinelView
 from core.values.pod import ContainerView, PodView
-from decisions import tls_rollout
-from decisions.tls_rollout import (
+from decisions.security import tls_rollout
+from decisions.security.tls_rollout import (
     KillClients,
 )
 from tests.unit.support.application import HOSTS, TLS_PLANNERS, Application

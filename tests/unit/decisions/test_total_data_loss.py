@@ -19,10 +19,10 @@ from core.steps import (
     SetUnitData,
 )
 from core.values.pod import ContainerView
-from decisions.failover import REVIVE_AFTER_MS, departing_copy_steps
+from decisions.cluster.failover import REVIVE_AFTER_MS, departing_copy_steps
+from decisions.data.recovery import START_EMPTY, all_lost, has_lost_all, why_not_all_lost
 from decisions.health import may_be_empty
 from decisions.plan import next_steps
-from decisions.recovery import START_EMPTY, all_lost, has_lost_all, why_not_all_lost
 from errors import ErrorKind
 from tests.unit.support.states import H0, H1, H2, H3, at_rest, lost_all, replica
 

@@ -14,7 +14,7 @@ from core.values.access import TlsView
 from core.values.backups import BackupsView, JobState, Report, Work
 from core.values.maintenance import MaintenanceView, Phase, Refresh
 from core.values.pod import UnsupportedData
-from decisions import upgrade, versions
+from decisions.upgrades import upgrade, versions
 from tests.unit.support.states import H0, H1, H2, at_rest, primary, replica, sentinel
 
 FORMATS = {"7.0.15": 10, "valkey 8.1.1": 11, "8.0.2": 12, "valkey 9.1.2": 80}

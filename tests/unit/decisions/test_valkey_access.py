@@ -19,9 +19,11 @@ from core.values.access import Mode, ServedCertificate, TlsRecord, TlsView
 from core.values.pod import ServiceView
 from core.values.redis_interface import Client
 from core.values.valkey_interface import Answer, ClientRequest, ValkeyClient
-from decisions import client_access, password_rotation, plan
-from decisions.client_access import Reply, RevokeSecret
-from decisions.password_rotation import ChangeRelationUsers, CreateUsersOnPeers
+from decisions import plan
+from decisions.clients import client_access
+from decisions.clients.client_access import Reply, RevokeSecret
+from decisions.security import password_rotation
+from decisions.security.password_rotation import ChangeRelationUsers, CreateUsersOnPeers
 from tests.unit.support import exposure
 from tests.unit.support.application import CLIENT_PLANNERS, HOSTS, Application
 from tests.unit.support.plans import of_kind

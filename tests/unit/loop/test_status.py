@@ -32,7 +32,8 @@ from core.values.redis_interface import Client
 from core.values.server_setup import Setup, SetupRequest, SetupView
 from core.values.standby import Link
 from core.values.valkey_interface import ValkeyClient
-from decisions import password_rotation, plan
+from decisions import plan
+from decisions.security import password_rotation
 from errors import ErrorKind
 from loop import status
 from loop.status_rules import parts_of

@@ -22,7 +22,9 @@ from core.state import ClusterState, PasswordsView
 from core.steps import Requeue, Step
 from core.values.access import PLAIN, Material, Mode, ServedCertificate, TlsView, digest
 from core.values.pod import ContainerView, PodView, ServiceView
-from decisions import client_access, password_rotation, restarts, tls_rollout
+from decisions.clients import client_access
+from decisions.security import password_rotation, tls_rollout
+from decisions.settings import restarts
 from tests.unit.support import logins
 from tests.unit.support.juju_state import JujuState
 from tests.unit.support.states import CREDENTIALS, H0, H1, H2, at_rest

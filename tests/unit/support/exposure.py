@@ -11,7 +11,7 @@ from msgspec.structs import replace
 
 from core.state import ClusterState
 from core.values.exposure import ExposureRecord, ExposureView, ExternalReport
-from decisions import external_access
+from decisions.clients import external_access
 from tests.unit.support.states import H0, at_rest
 
 PRIMARY, REPLICAS = ("203.0.113.1:6379",), ("lb.example.com:6379",)

@@ -22,7 +22,7 @@ from core.values.access import (
     Transport,
     digest,
 )
-from decisions import tls_rollout
+from decisions.security import tls_rollout
 from tests.fakes import Cluster, FakeClient, FakeRedis, FakeSentinel
 
 _GUARD = "min-replicas-to-write"

@@ -23,7 +23,7 @@ from core.steps import (
     StartService,
     Step,
 )
-from decisions.failover import is_needed
+from decisions.cluster.failover import is_needed
 from decisions.health import is_primary, is_serving
 
 Rule = Callable[[ClusterState, tuple[Step, ...]], Iterator[str]]

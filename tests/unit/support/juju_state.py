@@ -22,8 +22,9 @@ from core.values import redis_interface, valkey_interface
 from core.values.access import Material, TlsRecord
 from core.values.redis_interface import Client
 from core.values.valkey_interface import ValkeyClient
-from decisions import client_access, password_rotation, tls_rollout
-from decisions.client_access import Reply
+from decisions.clients import client_access
+from decisions.clients.client_access import Reply
+from decisions.security import password_rotation, tls_rollout
 from relations import valkey_client
 from tests.unit.support.states import APP, CREDENTIALS
 

@@ -13,7 +13,7 @@ from core.acl_policy import acl
 from core.acl_policy.acl import Credentials
 from core.steps import Step
 from core.values.nodes import Logins
-from decisions.password_rotation import RemoveUser, SetUser, UsePassword, expected
+from decisions.security.password_rotation import RemoveUser, SetUser, UsePassword, expected
 from tests.unit.support.juju_state import JujuState
 
 Required = dict[str, list[tuple[str, str]]]

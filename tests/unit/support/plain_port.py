@@ -14,7 +14,7 @@ from core.state import ClientsView, ClusterState
 from core.values.access import Mode, ServedCertificate, TlsRecord, TlsView, digest
 from core.values.pod import ServiceView
 from core.values.valkey_interface import ClientRequest, ValkeyClient
-from decisions import password_rotation
+from decisions.security import password_rotation
 from tests.unit.support.states import APP, CREDENTIALS, H0, at_rest
 
 REQUEST = ClientRequest("a", "*")

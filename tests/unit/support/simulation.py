@@ -43,9 +43,10 @@ from core.triggers import Departure, Routine, Stop, Trigger
 from core.values.nodes import RedisView, SentinelView
 from core.values.pod import ContainerView, VolumeView
 from core.values.server_setup import NEW, SetupView
-from decisions import password_rotation, plan, tls_rollout
-from decisions.failover import DEPARTURE_TIMEOUT_S
+from decisions import plan
+from decisions.cluster.failover import DEPARTURE_TIMEOUT_S
 from decisions.health import needs_all_hosts, roles_disagree, sentinel_matches_topology
+from decisions.security import password_rotation, tls_rollout
 from errors import AdapterError, RedisClientError
 from loop import reconciler
 from loop.collect_relations import add_certificates

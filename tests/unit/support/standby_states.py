@@ -12,7 +12,7 @@ from msgspec.structs import replace
 import constants as c
 from core.state import ClusterState
 from core.values.standby import Link, Order, Source, SourceReport, StandbyView
-from decisions.standby import agent_source
+from decisions.data.standby import agent_source
 from tests.unit.support.states import H0, all_sentinels, at_rest, with_redis
 
 SECRET = "secret:source"

@@ -15,7 +15,7 @@ from core.parsers.options import Config
 from core.state import ClusterState
 from core.values.nodes import KnownReplica, RedisView, SentinelView
 from core.values.pod import ContainerView, Image, PodView, VolumeView
-from decisions.redis_config import max_lag_s, sentinel_options
+from decisions.settings.redis_config import max_lag_s, sentinel_options
 from tests.fakes import write_guard_of
 
 CREDENTIALS = Credentials(

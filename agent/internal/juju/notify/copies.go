@@ -59,7 +59,7 @@ func (w *copyWatch) fires(shown, found string, now time.Time) bool {
 }
 
 // countCopies returns how many of the units are replicas with the data, and how many are eligible, as in the charm's
-// decisions/redundancy.py. It returns "" while the primary is down or changing, which has its own notices.
+// decisions/cluster/redundancy.py. It returns "" while the primary is down or changing, which has its own notices.
 func countCopies(sentinel topology.Sentinel, units []string) string {
 	if !sentinel.IsSteady(sentinel.Advertised) {
 		return ""

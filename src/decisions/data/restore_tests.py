@@ -3,7 +3,7 @@
 
 """When a restore test is due, and how its result is recorded and shown.
 
-``decisions.backups`` starts the tests, and gives backups priority over them.
+``decisions.data.backups`` starts the tests, and gives backups priority over them.
 """
 
 import math
@@ -17,7 +17,8 @@ from core.steps import SetAppData, Step
 from core.values.backups import RETRY_S
 from core.values.base import Hidden
 from core.values.restore_tests import RestoreTest
-from decisions import disk_space, upgrade
+from decisions.sizes import disk_space
+from decisions.upgrades import upgrade
 
 
 class StartRestoreTest(Step):

@@ -23,9 +23,11 @@ from core.state import ClusterState
 from core.triggers import Departure
 from core.values.nodes import SentinelView
 from core.values.promotion import PromotionRequest
-from decisions import candidates, external_replicas, health, recovery
+from decisions import health
+from decisions.cluster import candidates, external_replicas
+from decisions.data import recovery
 from decisions.health import down_ms, is_primary, knows_latest_epoch
-from decisions.redis_config import min_replicas
+from decisions.settings.redis_config import min_replicas
 
 REVIVE_AFTER_MS = 60_000
 """How long to wait for a lost primary's pod to return."""

@@ -39,7 +39,7 @@ from core.state import ClusterState
 from core.steps import Requeue, SetAppData, SetUnitData, Step
 from core.values.base import Hidden, replace
 from core.values.nodes import Logins
-from decisions import tls_rollout
+from decisions.security import tls_rollout
 from errors import ErrorKind
 
 

@@ -25,7 +25,8 @@ from core.steps import (
 )
 from core.values.access import PLAIN, Mode, ServedCertificate
 from core.values.observability import AlertGroup, AlertRule, BackupRecord, ScrapeJob, ScrapeTrust
-from decisions import restore_tests, tls_rollout
+from decisions.data import restore_tests
+from decisions.security import tls_rollout
 
 MANY_CLIENTS = "> 9000"
 """Placeholder in the alert rules. The charm replaces the number with 90% of the client limit,

@@ -17,8 +17,11 @@ import messages
 from core.state import ClusterState
 from core.steps import Requeue, RestartRedis, SetAppData, SetRedis, Step, WriteFiles
 from core.values.nodes import RedisView
-from decisions import pending_restart, redundancy, server_setup, tls_rollout, upgrade
-from decisions.pending_restart import EXIT, ON_ERROR, exits_on_errors
+from decisions.cluster import redundancy
+from decisions.security import tls_rollout
+from decisions.settings import pending_restart, server_setup
+from decisions.settings.pending_restart import EXIT, ON_ERROR, exits_on_errors
+from decisions.upgrades import upgrade
 
 MAX_SENTINEL_DELAY_S = 300
 """How long a Sentinel restart waits for the application to become healthy. Without a limit, a unit

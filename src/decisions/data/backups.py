@@ -17,7 +17,8 @@ from core.state import ClusterState
 from core.steps import Step, WriteFiles
 from core.values.backups import BackupsView, JobState, Report, RestorePhase, Work, name_at, time_of
 from core.values.base import Hidden, replace
-from decisions import backup_progress, bootstrap, restore_tests
+from decisions.cluster import bootstrap
+from decisions.data import backup_progress, restore_tests
 
 BASE_RETRY_S = 60.0
 _STATUS_LIMIT_S = 24 * 3600

@@ -14,8 +14,9 @@ import messages
 from core.state import ClusterState
 from core.steps import SetAppData, SetRedis, SetUnitData, Step
 from core.values.access import Mode
-from decisions import exposure_gate, tls_rollout
+from decisions.clients import exposure_gate
 from decisions.health import primary_of
+from decisions.security import tls_rollout
 
 
 class ClosePlainPort(Step):

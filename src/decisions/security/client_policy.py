@@ -12,7 +12,7 @@ from collections.abc import Iterator
 import constants as c
 from core.state import ClusterState
 from core.steps import SetAppData, Step
-from decisions import exposure_gate, external_access
+from decisions.clients import exposure_gate, external_access
 
 
 def leader_steps(state: ClusterState) -> Iterator[Step]:

@@ -10,7 +10,7 @@ it disable TLS while such Services exist, or enable anonymous access.
 """
 
 from core.state import ClusterState
-from decisions import password_rotation, tls_rollout
+from decisions.security import password_rotation, tls_rollout
 
 
 def has_invalid_option(state: ClusterState) -> bool:

@@ -31,9 +31,10 @@ from core.values import redis_interface, valkey_interface
 from core.values.base import Value, replace
 from core.values.redis_interface import Client
 from core.values.valkey_interface import Answer, ClientRequest, ValkeyClient
-from decisions import exposure_gate, password_rotation, plain_port, primary_service, tls_rollout
+from decisions.clients import exposure_gate, primary_service
 from decisions.health import primary_of
-from decisions.password_rotation import ChangeRelationUsers, RenewPasswords
+from decisions.security import password_rotation, plain_port, tls_rollout
+from decisions.security.password_rotation import ChangeRelationUsers, RenewPasswords
 
 
 class ShareCredentials(Step):

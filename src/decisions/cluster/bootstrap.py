@@ -11,15 +11,8 @@ from core import steps as s
 from core.state import ClusterState
 from core.values.nodes import SentinelView
 from core.values.pod import ContainerView
-from decisions import (
-    disk_space,
-    failover,
-    foreign_data,
-    legacy_upgrade,
-    recovery,
-    server_setup,
-    tls_rollout,
-)
+from decisions.cluster import failover
+from decisions.data import foreign_data, recovery
 from decisions.health import (
     failing_primary,
     is_primary,
@@ -29,13 +22,17 @@ from decisions.health import (
     too_few_joined,
     why_unreachable,
 )
-from decisions.password_rotation import CreateCredentials
-from decisions.redis_config import (
+from decisions.security import tls_rollout
+from decisions.security.password_rotation import CreateCredentials
+from decisions.settings import server_setup
+from decisions.settings.redis_config import (
     due,
     keeps_startup_down_after,
     max_lag_s,
     sentinel_options,
 )
+from decisions.sizes import disk_space
+from decisions.upgrades import legacy_upgrade
 
 
 def record_steps(state: ClusterState) -> Iterator[s.Step]:

@@ -16,7 +16,8 @@ from core.state import ClusterState
 from core.values.base import replace
 from core.values.foreign_data import Adoption, VolumeReport
 from core.values.pod import Mark
-from decisions import tls_rollout, upgrade
+from decisions.security import tls_rollout
+from decisions.upgrades import upgrade
 
 
 def needs_mark(state: ClusterState) -> bool:

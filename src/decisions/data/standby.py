@@ -25,9 +25,10 @@ from core.values.backups import JobState, Report, Work
 from core.values.base import replace
 from core.values.nodes import RedisView
 from core.values.standby import AgentSource, Link, Order, SourceReport, is_read_only_term
-from decisions import backup_progress, backups, upgrade
-from decisions.backups import StartBackup
+from decisions.data import backup_progress, backups
+from decisions.data.backups import StartBackup
 from decisions.health import primary_of
+from decisions.upgrades import upgrade
 
 
 def term(state: ClusterState) -> int:

@@ -17,7 +17,7 @@ import messages
 from core.state import ClusterState
 from core.steps import SetUnitData, Step
 from core.values.nodes import RedisView
-from decisions import disk_space, sizing
+from decisions.sizes import disk_space, sizing
 
 MEMORY, VOLUME = "memory", "volume"
 CONTAINER = "container"

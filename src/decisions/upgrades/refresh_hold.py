@@ -9,7 +9,8 @@ The pod agent does the pausing, through the StatefulSet's partition.
 import messages
 from core.state import ClusterState
 from core.values.maintenance import NO_PAUSE, Phase, Refresh
-from decisions import candidates, versions
+from decisions.cluster import candidates
+from decisions.upgrades import versions
 
 CHECK_WORKLOAD = "check-workload-container"
 CHECK_DATA = "check-compatibility"

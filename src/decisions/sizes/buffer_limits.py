@@ -8,7 +8,7 @@ from collections.abc import Iterator
 import constants as c
 import messages
 from core.state import ClusterState
-from decisions import redis_config
+from decisions.settings import redis_config
 
 
 def advice(state: ClusterState) -> Iterator[str]:

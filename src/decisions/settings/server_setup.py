@@ -15,9 +15,10 @@ from core.state import ClusterState
 from core.steps import Requeue, SetAppData, Step
 from core.values.base import Hidden, replace
 from core.values.server_setup import ALL, NEW, NONE, Setup, SetupRequest, module_files, module_name
-from decisions import pending_restart, redis_config, upgrade, versions
 from decisions.health import is_primary, primary_of
-from decisions.pending_restart import exits_on_errors
+from decisions.settings import pending_restart, redis_config
+from decisions.settings.pending_restart import exits_on_errors
+from decisions.upgrades import upgrade, versions
 
 
 class CheckSetup(Step):

@@ -24,8 +24,8 @@ from core.values.access import (
     Transport,
     digest,
 )
-from decisions import mutual_tls
 from decisions.health import is_primary
+from decisions.security import mutual_tls
 
 WARN_BEFORE_S = 7 * 24 * 3600
 

@@ -14,9 +14,12 @@ import messages
 from core.state import ClusterState, RolloutView
 from core.steps import SetAppData, SetUnitData, Step
 from core.values.maintenance import Phase
-from decisions import backup_progress, candidates, password_rotation, pending_restart, tls_rollout
+from decisions.cluster import candidates
+from decisions.data import backup_progress
 from decisions.health import is_primary, sentinel_matches_topology
-from decisions.versions import server
+from decisions.security import password_rotation, tls_rollout
+from decisions.settings import pending_restart
+from decisions.upgrades.versions import server
 
 
 def why_not_now(state: ClusterState) -> str | None:

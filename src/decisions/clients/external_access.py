@@ -22,7 +22,8 @@ from core.steps import Requeue, SetAppData, SetUnitData, Step
 from core.values import exposure
 from core.values.base import replace
 from core.values.exposure import ExposureRecord, ExternalReport, ExternalServices
-from decisions import client_access, exposure_gate, tls_rollout
+from decisions.clients import client_access, exposure_gate
+from decisions.security import tls_rollout
 
 FORMER_NAMES = 16
 """How many former external addresses stay in the TLS certificates. A pod that returns to one of

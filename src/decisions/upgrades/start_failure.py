@@ -9,7 +9,9 @@ import constants as c
 import messages
 from core.state import ClusterState
 from core.steps import SetUnitData, Step
-from decisions import disk_space, recovery, refresh_hold, upgrade, versions
+from decisions.data import recovery
+from decisions.sizes import disk_space
+from decisions.upgrades import refresh_hold, upgrade, versions
 
 MAX_OUTPUT_LENGTH = 120
 """The maximum length of server output in a status."""
