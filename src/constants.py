@@ -37,7 +37,7 @@ if Kubernetes refuses it."""
 EXPOSURE_KEY = "exposure"
 """In the application databag, the state of external access (``ExposureRecord``). In a unit
 databag, a flag that says that the unit's pod agent may create external Services."""
-TERM_KEY = "term"
+STANDBY_EPOCH_KEY = "term"
 """A counter, called the term, that increases each time the application switches between writable
 and read-only standby. Defaults to 0. See docs/contribute/design/standby-protocol.md."""
 QUORUM_KEY = "failover-quorum"
@@ -169,12 +169,12 @@ FAILOVER_GUARD = "1001"
 """The ``min-replicas-to-write`` value set on the old primary in a failover. It blocks all writes,
 in case the old primary was only stalled and resumes."""
 
-TERM_SETTING = "cluster-link-sendbuf-limit"
+STANDBY_EPOCH_SETTING = "cluster-link-sendbuf-limit"
 """The Redis setting in which the charm stores how often the application has switched between
-writable and read-only (see TERM_KEY). Redis itself ignores this setting outside cluster mode."""
+writable and read-only (see STANDBY_EPOCH_KEY). Redis ignores this setting outside cluster mode."""
 LACKS_VOLUME_SETTING = "cluster-replica-no-failover"
 """The Redis setting that the pod agent keeps at ``yes`` while the volume is full or failing."""
-HELD_QUORUM = 1000
+READ_ONLY_QUORUM = 1000
 """Added to Sentinel's quorum while the application is read-only. The quorum then cannot be
 reached, which disables automatic failover."""
 RELAY_PORT = 6381
@@ -243,8 +243,8 @@ DATABASES = 16
 """Redis's default number of databases."""
 OUTDATED = f"{STORAGE_DIR}/outdated"
 """Marker file: the data files on the volume predate the last full sync."""
-TERM_FILE = f"{STORAGE_DIR}/term"
-"""The pod agent's copy of TERM_KEY."""
+STANDBY_EPOCH_FILE = f"{STORAGE_DIR}/term"
+"""The pod agent's copy of STANDBY_EPOCH_KEY."""
 EMPTY_AOF_BYTES = 96
 """The size up to which an AOF counts as empty. Its base file has 88 to 90 bytes without keys, and
 at least 98 bytes with one key."""
@@ -267,7 +267,7 @@ SENTINEL_USER = "sentinel"
 PEERS_USER = "peers"
 """The user with which Sentinels authenticate to each other."""
 EXPORTER_USER = "exporter"
-FOLLOWER_USER = "charmed-follower"
+STANDBY_USER = "charmed-follower"
 """The Redis user that standby applications log in as to replicate. From this name, a standby can
 also tell that its source runs this charm."""
 
@@ -328,13 +328,13 @@ REACHABLE_MS = 1000
 HANDOVER_CHANNEL = "redis-k8s:handover"
 """A Pub/Sub channel on the primary, used as a lock against concurrent switchovers. A process holds
 the lock for as long as it is subscribed."""
-STAY_CHANNEL = "redis-k8s:stay"
+STOPPING_CHANNEL = "redis-k8s:stay"
 """A Pub/Sub channel that shows that a pod is terminating. The pod agent subscribes while it delays
 the shutdown of Redis. The pod agent also uses the channel's name as its Redis client name."""
 PROBE_KEY = "redis-k8s:probe"
 """A key that never exists. The pod agent sends ``DEL`` for this key to test whether an external
 Redis accepts writes, without changing any data."""
-YIELD_CHANNEL = "redis-k8s:yield"
+FENCE_CHANNEL = "redis-k8s:yield"
 """A Pub/Sub channel used when a standby application is promoted. The standby subscribes to the
 channel on its replication source. The subscription asks the source to stop accepting writes."""
 CLAIM_LIMIT_S = 30

@@ -109,8 +109,8 @@ HOLDS_WRITES = (
     "Writes are held (fenced), as another application may accept them: replicate from it, or "
     "promote-to-primary force=true"
 )
-ALSO_HELD = "Writes are held (fenced). {problem}"
-HELD_WITH_DATA = (
+ALSO_READ_ONLY = "Writes are held (fenced). {problem}"
+READ_ONLY_WITH_DATA = (
     "Writes are held (fenced): run follow replace-data=true on the leader to replace the data, "
     "or reset replicate-from"
 )
@@ -486,7 +486,7 @@ NEEDS_FORCE = (
 )
 NOT_PROMOTED = "Not promoted: {reason}"
 PROMOTION_UNKNOWN = "The promotion may have happened: run status. The pod agent crashed: {cause}"
-NOT_WHILE_HELD = "the application is read-only: run promote-to-primary first"
+NOT_WHILE_READ_ONLY = "the application is read-only: run promote-to-primary first"
 NOT_NOW = "Do not refresh now: {reason}"
 NOTHING_HELD = "No refresh is paused"
 REFRESH_LOSES_DATA = (
@@ -569,7 +569,7 @@ WHY_STILL_FAILS_OVER = "the Sentinel of this unit is still running a failover"
 WHY_NO_MAJORITY = "the Sentinels have no majority"
 WHY_FAILING_OVER = "a failover is in progress"
 WHY_OWN_HANDOVER = "{unit} is being removed and runs its own switchover"
-WHY_NOT_HELD = "the primary is not read-only yet, or Sentinel failover is not suspended yet"
+WHY_NOT_READ_ONLY = "the primary is not read-only yet, or Sentinel failover is not suspended yet"
 WHY_NOT_NAMED = "the Sentinels do not report the new primary yet"
 WHY_NO_OTHER = "waiting for the primary to come back, since no replica is eligible"
 WHY_NO_ROOM = "waiting for the primary to come back, since no other unit has room on its volume"
@@ -689,8 +689,8 @@ NO_RISK = "only confirmed writes that no unit has any more"
 
 # Results of promote-to-primary. Stable: scripts may compare these values.
 
-SOURCE_NOT_HELD = "not held: make sure that no client writes to it"
-SOURCE_YIELDED = "holds its writes until it follows, or is promoted by force"
+SOURCE_NOT_FENCED = "not held: make sure that no client writes to it"
+SOURCE_SELF_FENCED = "holds its writes until it follows, or is promoted by force"
 SOURCE_GUARDED = (
     "refuses writes until it restarts or fails over, or min-replicas-to-write is set back"
 )

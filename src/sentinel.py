@@ -59,7 +59,7 @@ class Sentinel:
         options = {name: state[name] for name in names}
         debug_values = {name.lower(): value for name, value in flat(debug).items()}
         options |= {name: debug_values[name] for name in c.SENTINEL_PERIODS_MS}
-        held, quorum = divmod(int(state["quorum"]), c.HELD_QUORUM)
+        held, quorum = divmod(int(state["quorum"]), c.READ_ONLY_QUORUM)
         down_ms = _down_ms(state, is_failover_suspended=bool(held))
         return SentinelView(
             primary_host=state["ip"],
@@ -89,7 +89,7 @@ class Sentinel:
     def set_quorum(self, quorum: int) -> None:
         self.set_option("quorum", str(quorum))
 
-    def force_failover(self) -> None:
+    def failover(self) -> None:
         """Fail over from a dead primary without a vote. Use ``Handover`` for a live one."""
         with self._connect() as client:
             ask(client, "SENTINEL", "FAILOVER", self._name)

@@ -151,7 +151,7 @@ class BackupActions(ops.Object):
                 # revision.
                 raise JobError(messages.WHY_REFRESHING.format(units=units))
             if standby.is_read_only(state) and not is_dry_run:
-                raise JobError(messages.NOT_WHILE_HELD)
+                raise JobError(messages.NOT_WHILE_READ_ONLY)
             return replace(
                 object_stores.request(self._hook, Work.RESTORE),
                 began_s=now_s,

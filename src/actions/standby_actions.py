@@ -29,8 +29,8 @@ CHECK_LIMIT_S = 30.0
 """How long the ``follow`` action waits for the pod agent to check the replication source."""
 
 _FENCE_MESSAGES = {
-    SourceFence.NONE: messages.SOURCE_NOT_HELD,
-    SourceFence.YIELDED: messages.SOURCE_YIELDED,
+    SourceFence.NONE: messages.SOURCE_NOT_FENCED,
+    SourceFence.SELF_FENCED: messages.SOURCE_SELF_FENCED,
     SourceFence.GUARDED: messages.SOURCE_GUARDED,
     SourceFence.PAUSED: messages.SOURCE_PAUSED,
     SourceFence.PARTLY_GUARDED: messages.SOURCE_PARTLY_GUARDED,
@@ -125,7 +125,7 @@ class StandbyActions(ops.Object):
         # promotion must increase it. The primary may report an outdated term. Use at least the
         # peer databag's term plus one.
         term = max(promotion.term, standby.term(state) + 1)
-        execute(self._hook, SetAppData(c.TERM_KEY, str(term)), state)
+        execute(self._hook, SetAppData(c.STANDBY_EPOCH_KEY, str(term)), state)
         results = _results(state, promotion)
         logger.info("Promoted in term %d: %s", term, results)
         reconcile(self._hook, Routine())

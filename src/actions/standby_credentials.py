@@ -45,7 +45,7 @@ class StandbyCredentialsActions(ops.Object):
         results = {
             "address": f"{primary_service.service_host(state)}:{c.REDIS_PORT}",
             "replicas": ",".join(self._address(number) for number in range(NAMED_UNITS)),
-            "username": c.FOLLOWER_USER,
+            "username": c.STANDBY_USER,
             "password": password,
             "tls-ca": tls_rollout.ca_bundle_of(state, state.host),
             "external.address": external.primary[0] if external.primary else "",
@@ -58,7 +58,7 @@ class StandbyCredentialsActions(ops.Object):
         state, password = self._collect()
         if password:
             self._set_password(state, "")
-        return {"revoked": c.FOLLOWER_USER if password else "none"}
+        return {"revoked": c.STANDBY_USER if password else "none"}
 
     def _address(self, number: int) -> str:
         host = self._hook.hosts.of(f"{self._hook.model.app.name}/{number}")

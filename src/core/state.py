@@ -297,7 +297,7 @@ class ClusterState(Value):
 
     @property
     def quorum_setting(self) -> int:
-        return self.quorum + (c.HELD_QUORUM if self.suspends_failover else 0)
+        return self.quorum + (c.READ_ONLY_QUORUM if self.suspends_failover else 0)
 
     def with_pod(self, **changes: Any) -> "ClusterState":
         return replace(self, pod=replace(self.pod, **changes))

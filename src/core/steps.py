@@ -165,7 +165,7 @@ class AllowDepartingPromotion(Step):
     hosts: tuple[str, ...]
 
 
-class ForceFailover(Step):
+class SentinelFailover(Step):
     """Make a Sentinel promote the best of ``hosts`` without a vote, if that one is eligible."""
 
     hosts: tuple[str, ...]

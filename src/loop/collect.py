@@ -253,7 +253,12 @@ def _with_last_primary(hook: Hook, state: ClusterState) -> ClusterState:
 def _with_nodes(state: ClusterState, query_all: bool) -> ClusterState:
     nearest = {state.host, state.recorded_primary or state.host}
     hosts = {*state.planned, *state.leaving} if query_all else nearest
-    guards = (c.MAX_LAG_SETTING, "min-replicas-to-write", "replica-priority", c.TERM_SETTING)
+    guards = (
+        c.MAX_LAG_SETTING,
+        "min-replicas-to-write",
+        "replica-priority",
+        c.STANDBY_EPOCH_SETTING,
+    )
     settings = {
         *guards,
         "maxmemory",

@@ -131,9 +131,9 @@ def _allow_promotion(
     hook.any_agent(state).allow_promotion(promotion_request(state, step.hosts))
 
 
-def _force_failover(step: s.ForceFailover, hook: Hook, state: ClusterState) -> None:
+def _sentinel_failover(step: s.SentinelFailover, hook: Hook, state: ClusterState) -> None:
     host = hook.any_agent(state).prepare_failover(promotion_request(state, step.hosts))
-    Sentinel(host, state.access).force_failover()
+    Sentinel(host, state.access).failover()
 
 
 def _create_credentials(_: rotation.CreateCredentials, hook: Hook, __: ClusterState) -> None:
@@ -291,7 +291,7 @@ EXECUTORS: dict[type[Step], Callable[[Any, Hook, ClusterState], object]] = {
     s.Handover: _hand_over,
     s.AllowPromotion: _allow_promotion,
     s.AllowDepartingPromotion: _allow_promotion,
-    s.ForceFailover: _force_failover,
+    s.SentinelFailover: _sentinel_failover,
     rotation.CreateCredentials: _create_credentials,
     rotation.ChangeSecret: lambda step, hook, _: _write_credentials(hook, step.credentials),
     rotation.ChangeRelationUsers: _change_users,

@@ -22,7 +22,7 @@ import messages
 from context.hook import FailedHandover, Hook
 from context.peers import planned_units
 from core.state import ClusterState
-from core.steps import LOCAL_REASONS, ForceFailover, Handover, Requeue, SetRedis, Step
+from core.steps import LOCAL_REASONS, Handover, Requeue, SentinelFailover, SetRedis, Step
 from core.triggers import Routine, Switchover, Trigger
 from core.values.base import Value, replace
 from decisions import plan
@@ -235,7 +235,7 @@ class HookDriver:
 
         def failed(step: Step, error: AdapterError) -> None:
             logger.warning("%s failed: %s", type(step).__name__, error)
-            if isinstance(step, Handover | ForceFailover):
+            if isinstance(step, Handover | SentinelFailover):
                 self._hook.failed_handover = FailedHandover(state.agreed_primary, str(error))
             if isinstance(error, RefusedError) and isinstance(step, SetRedis):
                 if error.refusal is ErrorKind.OTHER:

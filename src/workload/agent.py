@@ -207,7 +207,7 @@ class PodAgent:
         """Write ``sentinel.conf``, and mark the volume as this unit's."""
         if self.owner_mark() != owner_mark:
             # The highest term wins, so that of another deployment could make this one read-only.
-            self._files.remove(c.TERM_FILE)
+            self._files.remove(c.STANDBY_EPOCH_FILE)
             self._files.remove(c.SOURCE_REPORT)
         self._commands.write_as_user(conf.path, conf.text)
         self._commands.write_as_user(_OWNER_MARK, owner_mark)

@@ -282,11 +282,11 @@ def _count_handover_locks(client: redis.Redis) -> int:
     Connections older than ``CLAIM_LIMIT_S`` are ignored, because their process is presumed dead.
     """
     # A process holds the lock by subscribing to HANDOVER_CHANNEL as the operator user. The same
-    # user also subscribes to STAY_CHANNEL, so exclude those connections by their client name.
+    # user also subscribes to STOPPING_CHANNEL, so exclude those connections by their client name.
     found = ask(client, "CLIENT LIST", "TYPE", "pubsub")
     return sum(
         each["user"] == c.OPERATOR_USER
-        and each["name"] != c.STAY_CHANNEL
+        and each["name"] != c.STOPPING_CHANNEL
         and int(each["age"]) <= c.CLAIM_LIMIT_S
         for each in found
     )
@@ -374,7 +374,7 @@ class RedisNode:
         commands: list[tuple[Any, ...]] = [
             ("ROLE",),
             ("INFO", "everything"),
-            ("PUBSUB NUMSUB", c.HANDOVER_CHANNEL, c.STAY_CHANNEL),
+            ("PUBSUB NUMSUB", c.HANDOVER_CHANNEL, c.STOPPING_CHANNEL),
             ("LATENCY LATEST",),
         ]
         names = sorted(settings)
@@ -411,7 +411,7 @@ class RedisNode:
             connected_replicas=replicas_in_sync(info),
             replicas=_replica_hosts(info),
             handover_locks=handover_locks,
-            is_stopping=subscribers[c.STAY_CHANNEL] > 0,
+            is_stopping=subscribers[c.STOPPING_CHANNEL] > 0,
             persists=persists,
             aof_enabled=info.get("aof_enabled", 1) == 1,
             is_rewriting_aof=bool(

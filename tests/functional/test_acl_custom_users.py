@@ -26,7 +26,7 @@ RESERVED_COMMANDS = (
     *("ACL SETUSER operator off", "ACL LIST", "CONFIG GET masterauth", "CONFIG SET port 1"),
     *("REPLICAOF NO ONE", "PSYNC ? -1", "MODULE LIST", "FUNCTION FLUSH", "MONITOR"),
     *("PUBLISH __sentinel__:hello x", f"SUBSCRIBE {c.HANDOVER_CHANNEL}"),
-    *(f"SUBSCRIBE {c.YIELD_CHANNEL}", f"PUBLISH {c.YIELD_CHANNEL} x"),
+    *(f"SUBSCRIBE {c.FENCE_CHANNEL}", f"PUBLISH {c.FENCE_CHANNEL} x"),
 )
 
 
@@ -152,12 +152,12 @@ def test_standby_user_may_only_replicate_and_request_fencing(server: redis.Redis
     rule = credentials.acl_file()[-1]
     assert rule == credentials.acl(c.REDIS)[-1]
     node_users.set_users(HOST, c.REDIS, [rule], ACCESS)
-    needed = ["PSYNC ? -1", "REPLCONF ACK 1", "PING", "INFO", f"SUBSCRIBE {c.YIELD_CHANNEL}"]
+    needed = ["PSYNC ? -1", "REPLCONF ACK 1", "PING", "INFO", f"SUBSCRIBE {c.FENCE_CHANNEL}"]
     others = ["GET a", "SET a b", "SUBSCRIBE news", "CLIENT PAUSE 1", *RESERVED_COMMANDS]
     allowed = {
         command
         for command in (*needed, *others)
-        if ask(server, "ACL DRYRUN", c.FOLLOWER_USER, *command.split()) == "OK"
+        if ask(server, "ACL DRYRUN", c.STANDBY_USER, *command.split()) == "OK"
     }
     assert allowed == set(needed)
 

@@ -377,7 +377,7 @@ def test_forced_failover_needs_no_majority(cluster: AnyCluster):
         Sentinel refuses the command while it is attempting a failover of its own, which stale down
         reports from its peers can trigger.
         """
-        sentinel.force_failover()
+        sentinel.failover()
         return True
 
     cluster.eventually(force, "the failover starts")
@@ -390,7 +390,7 @@ def test_forced_failover_needs_no_majority(cluster: AnyCluster):
 def test_failover_without_eligible_replica_is_refused(cluster: AnyCluster):
     make_eligible(cluster, None)
     with pytest.raises(RefusedError, match="NOGOODSLAVE"):
-        cluster.sentinel(cluster.hosts[0]).force_failover()
+        cluster.sentinel(cluster.hosts[0]).failover()
 
 
 @pytest.mark.extended
@@ -487,7 +487,7 @@ def test_handover_during_failover_is_refused_and_does_not_disturb_it(cluster: An
     source, target = cluster.primary, cluster.replicas[0]
     make_eligible(cluster, target)
     with cluster.writer() as writer:
-        cluster.sentinel(target).force_failover()
+        cluster.sentinel(target).failover()
         with pytest.raises(RefusedError):
             cluster.hand_over(source, target)
         cluster.eventually(lambda: cluster.named == {target}, "the failover completes")

@@ -83,7 +83,7 @@ def test_unplanned_demotion_closes_blocked_client_even_above_maxmemory(real_clus
         wait_until(lambda: client.info("clients")["blocked_clients"] == 1, "the client is blocked")
         client.config_set("maxmemory-policy", "noeviction", "maxmemory", 1)
         try:
-            real_cluster.sentinel(target).force_failover()
+            real_cluster.sentinel(target).failover()
             wait_until(
                 lambda: "the primary has changed" in old.log("sentinel"), "the primary is replaced"
             )

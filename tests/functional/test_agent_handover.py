@@ -237,7 +237,7 @@ def test_agent_whose_lock_request_times_out_does_not_use_lock_of_another_handove
 
 @pytest.mark.extended
 def test_handover_skips_sentinel_with_stale_epoch(real_cluster: RealCluster):
-    real_cluster.sentinel(real_cluster.replicas[0]).force_failover()
+    real_cluster.sentinel(real_cluster.replicas[0]).failover()
     real_cluster.settle()
     node = real_cluster.primary_node
     first, last = sorted(real_cluster.replicas)
@@ -366,7 +366,7 @@ def test_planned_failover_closes_client_connections(real_cluster: RealCluster, b
         if by == "agent":
             assert hand_over(node) == 0
         else:
-            real_cluster.sentinel(target).force_failover()
+            real_cluster.sentinel(target).failover()
         wait_until(lambda: not node.redis.view().is_primary, "the node is demoted")
         wait_until(
             lambda: not before & {publisher.client_id(), *pubsub_ids(node)},
@@ -437,7 +437,7 @@ def test_handover_aborts_if_target_pod_starts_stopping(real_cluster: RealCluster
     def stop_chosen_target(command: Command) -> None:
         is_chosen = (command.host, command.words) == (other.host, "CONFIG SET replica-priority 0")
         if is_chosen and not stopping.subscribed:
-            stopping.subscribe(c.STAY_CHANNEL)
+            stopping.subscribe(c.STOPPING_CHANNEL)
             assert stopping.get_message(timeout=TIMEOUT_S)
 
     with stopping, proxy_for(source, real_cluster.hosts, stop_chosen_target):

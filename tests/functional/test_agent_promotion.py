@@ -54,7 +54,7 @@ def test_current_replica_wins_over_stale_one_that_started_later(
         # With two eligible replicas, the agent must find the lead in the offsets of a Sentinel.
         stale.redis.set({"replica-priority": str(current.redis.view().priority)})
     wait_until(lambda: stale.run(c.AGENT, "prepare-failover", request) == 0, "a Sentinel is ready")
-    cluster.sentinel(agent_reports.ready_sentinel(stale.log("run"))).force_failover()
+    cluster.sentinel(agent_reports.ready_sentinel(stale.log("run"))).failover()
     wait_until(lambda: "late" in cluster.keys(stale.host), "the stale replica has synced")
     wait_until(lambda: not any(map(has_data_time, (stale, current))), "the times are withdrawn")
 

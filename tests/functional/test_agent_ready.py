@@ -173,7 +173,7 @@ def test_waiting_pod_does_not_hold_handover_lock(real_cluster: RealCluster):
     restarting.kill("redis")
     process = begin_delayed_stop(stopped)
     held = stopped.client()
-    wait_until(lambda: held.pubsub_numsub(c.STAY_CHANNEL)[0][1] == 1, "the stop is announced")
+    wait_until(lambda: held.pubsub_numsub(c.STOPPING_CHANNEL)[0][1] == 1, "the stop is announced")
     with handover_lock(stopped):
         assert stopped.redis.view().handover_locks == 1
     assert stopped.redis.view().handover_locks == 0

@@ -45,7 +45,7 @@ def test_old_primary_is_demoted_by_local_sentinel_script(real_cluster: RealClust
     old, target = real_cluster.primary_node, real_cluster.replicas[0]
     real_cluster.make_ineligible(real_cluster.replicas[1])
     with proxy_for(old, real_cluster.hosts) as proxy:
-        real_cluster.sentinel(target).force_failover()
+        real_cluster.sentinel(target).failover()
         # The agent must send REPLICAOF; Sentinel would do so only seconds later.
         wait_until(
             lambda: any("REPLICAOF" in each for each in proxy.words(old.host)),
@@ -63,7 +63,7 @@ def test_old_primary_is_ineligible_until_synced_with_new_primary(real_cluster: R
     """The old primary's offset includes writes that no other node received."""
     old, target = real_cluster.primary_node, real_cluster.replicas[0]
     real_cluster.make_ineligible(real_cluster.replicas[1])
-    real_cluster.sentinel(target).force_failover()
+    real_cluster.sentinel(target).failover()
     wait_until(lambda: not old.redis.view().is_primary, "the node is demoted")
     wait_until(lambda: old.redis.view().priority == 0, "the node is ineligible")
 
@@ -98,7 +98,7 @@ def test_failover_unpauses_old_primary(real_cluster: RealCluster):
     old, target = real_cluster.primary_node, real_cluster.replicas[0]
     real_cluster.make_ineligible(real_cluster.replicas[1])
     old.client().execute_command("CLIENT", "PAUSE", 600000, "WRITE")
-    real_cluster.sentinel(target).force_failover()
+    real_cluster.sentinel(target).failover()
     wait_until(lambda: not old.redis.view().is_primary, "the node is demoted")
 
     def is_answered() -> bool:
@@ -348,7 +348,7 @@ def test_replica_with_info_500_ms_late_can_be_promoted(real_cluster: RealCluster
             return False
         wait_until(lambda: info_age_ms() >= 1500, "the INFO is late")
         try:
-            node.sentinel.force_failover()
+            node.sentinel.failover()
         except RefusedError as error:
             assert info_age_ms() >= 1700, error
             return False

@@ -141,14 +141,14 @@ def test_promotion_needs_force_if_source_is_down(node: Node, source_server: Redi
 def test_charm_source_is_fenced_permanently_and_only_by_its_standby(make_cluster: ClusterFactory):
     cluster = make_cluster().form()
     first = cluster.primary_node
-    rules = ("on", ">login", "+subscribe", f"&{c.YIELD_CHANNEL}")
-    first.client().execute_command("ACL", "SETUSER", c.FOLLOWER_USER, *rules)
-    standby = redis.Redis(first.host, username=c.FOLLOWER_USER, password="login", protocol=2)
+    rules = ("on", ">login", "+subscribe", f"&{c.FENCE_CHANNEL}")
+    first.client().execute_command("ACL", "SETUSER", c.STANDBY_USER, *rules)
+    standby = redis.Redis(first.host, username=c.STANDBY_USER, password="login", protocol=2)
     with first.client().pubsub() as other_client, cluster.writer() as writer:
-        other_client.subscribe(c.YIELD_CHANNEL)
+        other_client.subscribe(c.FENCE_CHANNEL)
         writer.wait_for_writes(500)
         with standby.pubsub() as subscription:
-            subscription.subscribe(c.YIELD_CHANNEL)
+            subscription.subscribe(c.FENCE_CHANNEL)
             replies = [subscription.get_message(timeout=TIMEOUT_S)["type"] for _ in range(2)]
             assert replies == ["subscribe", "message"]
         assert not accepts_writes(first.client())

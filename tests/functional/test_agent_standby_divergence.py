@@ -165,10 +165,10 @@ def test_source_failover_needs_no_confirmation_after_long_link_outage(
     new.replicate(old)
     # A standby that logs in as the charm's standby user syncs only from the source's replicas if
     # the source has min-replicas-to-write set.
-    secret = replace(Balancer.SOURCE, user=c.FOLLOWER_USER)
+    secret = replace(Balancer.SOURCE, user=c.STANDBY_USER)
     rules = ("on", f">{SOURCE.password}", *acl.STANDBY_RULES.split())
     for each in servers:
-        each.client.execute_command("ACL", "SETUSER", c.FOLLOWER_USER, *rules)
+        each.client.execute_command("ACL", "SETUSER", c.STANDBY_USER, *rules)
         each.client.config_set("min-replicas-to-write", 1)
     with contextlib.closing(Balancer(old)) as address:
         start_standby(node, old, secret)

@@ -340,7 +340,7 @@ def test_charm_source_is_not_fenced_with_admin_password(node: Node, charm_source
 def test_interrupted_promotion_from_single_unit_source_can_be_retried(
     node: Node, charm_source: Node
 ):
-    secret = Source(SOURCE.address, user=c.FOLLOWER_USER, password="login")
+    secret = Source(SOURCE.address, user=c.STANDBY_USER, password="login")
     rules = ("on", ">login", *acl.STANDBY_RULES.split())
     charm_source.client().execute_command("ACL", "SETUSER", secret.user, *rules)
     set_term(node.cluster, 1, secret)
@@ -348,13 +348,13 @@ def test_interrupted_promotion_from_single_unit_source_can_be_retried(
     charm_source.client().set("last", 1)
     login = redis.Redis(EXTERNAL_HOST, username=secret.user, password="login", protocol=2)
     with login.pubsub() as subscription:
-        subscription.subscribe(c.YIELD_CHANNEL)
+        subscription.subscribe(c.FENCE_CHANNEL)
         wait_until(lambda: not accepts_writes(charm_source.client()), "the source is read-only")
     # Kill the pod that runs the promotion, which also breaks the replication link.
     node.restart_redis()
     wait_until(lambda: node.client().info().get("master_link_status") == "up", "the link is up")
     wait_for_report(node, lambda found: found.link is Link.UP)
-    assert promote(node) == promoted(SourceFence.YIELDED)
+    assert promote(node) == promoted(SourceFence.SELF_FENCED)
     assert "last" in node.cluster.keys(node.host)
     assert not is_old_source_writable(node, secret)
     assert promote(charm_source, "force").serves

@@ -336,7 +336,7 @@ def test_sentinel_without_its_state_is_not_asked_to_fail_over(real_cluster: Real
 
     Its peers have a higher epoch, so they would revert its failover, which would lose writes.
     """
-    real_cluster.sentinel(real_cluster.replicas[0]).force_failover()
+    real_cluster.sentinel(real_cluster.replicas[0]).failover()
     real_cluster.settle()
     node = real_cluster.primary_node
     first, second = sorted(real_cluster.replicas)
@@ -424,7 +424,7 @@ def test_start_waits_for_running_failover_to_end(real_cluster: RealCluster):
     # Keep the failover running: its target is frozen and its timeout is long.
     sentinel.set_option("failover-timeout", str(round(TIMEOUT_S * 1000)))
     real_cluster.nodes[target].freeze("redis")
-    sentinel.force_failover()
+    sentinel.failover()
     node.restart_redis()
     wait_for_log(node, "waiting: ")
     assert not is_reachable(node)

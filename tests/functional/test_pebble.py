@@ -166,11 +166,14 @@ def test_sentinel_file_outside_the_volume_is_read_if_it_exists(configured: Conta
 def test_term_is_removed_only_with_the_mark_of_another_deployment(configured: Container):
     agent, conf = PodAgent(configured.ops), pod_files.sentinel_conf(STATE, H0)
     agent.write_sentinel_conf(conf, "first")
-    configured.as_user(f"echo 1 >{c.TERM_FILE}")
+    configured.as_user(f"echo 1 >{c.STANDBY_EPOCH_FILE}")
     agent.write_sentinel_conf(conf, "first")
-    assert configured.path(c.TERM_FILE).exists()
+    assert configured.path(c.STANDBY_EPOCH_FILE).exists()
     agent.write_sentinel_conf(conf, "second")
-    assert (agent.owner_mark(), configured.path(c.TERM_FILE).exists()) == ("second", False)
+    assert (agent.owner_mark(), configured.path(c.STANDBY_EPOCH_FILE).exists()) == (
+        "second",
+        False,
+    )
 
 
 # Symlinks planted by the Redis user

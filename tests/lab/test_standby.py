@@ -526,8 +526,8 @@ def test_interrupted_promotion_leaves_at_most_one_writable_side(
 
     # The promotion stops after fencing, and the operator makes the source writable again.
     password = main.run("get-follower-credentials")["password"]
-    login = f"AUTH {c.FOLLOWER_USER} {password}"
-    main.service.ask(login, f"SUBSCRIBE {c.YIELD_CHANNEL}", limit_s=5)
+    login = f"AUTH {c.STANDBY_USER} {password}"
+    main.service.ask(login, f"SUBSCRIBE {c.FENCE_CHANNEL}", limit_s=5)
     until(lambda: main.shows("blocked", WRITES_HELD) + standby.shows("active", "follows "))
     assert "NOREPLICAS" in main.service.ask("SET a 1")[0]
     main.run(PROMOTE, FORCE)

@@ -287,7 +287,7 @@ def test_refresh_preserves_standby_state(
 
     refreshed = Refreshed(golden, deploy, monkeypatch, tmp_path)
     juju = refreshed.juju
-    assert juju.app_data[c.TERM_KEY] == stored["term"]
+    assert juju.app_data[c.STANDBY_EPOCH_KEY] == stored["term"]
     # The operator's confirmation to replace the data is cleared after the first sync.
     order = json.loads(stored["follow"]) | {"confirmed": ""}
     assert order.items() <= json.loads(juju.app_data[c.ORDER_KEY]).items()

@@ -247,7 +247,7 @@ func (c *Cluster) Pause() time.Duration { return time.Duration(c.PauseMS) * time
 
 // RedisModules returns the lines of the charm's redis.conf that load modules.
 func RedisModules() (string, error) {
-	text, err := os.ReadFile(RedisBase)
+	text, err := os.ReadFile(RedisConf)
 	if err != nil {
 		return "", err
 	}
@@ -262,7 +262,7 @@ func RedisModules() (string, error) {
 
 // RedisSetting returns a setting from the charm's redis.conf; it is empty if the file has no such line.
 func RedisSetting(name string) (string, error) {
-	text, err := os.ReadFile(RedisBase)
+	text, err := os.ReadFile(RedisConf)
 	if err != nil {
 		return "", err
 	}

@@ -8,7 +8,7 @@ import "time"
 const (
 	Dir             = "/etc/redis-k8s/"
 	ClusterJSON     = Dir + "cluster.json"
-	RedisBase       = Dir + "redis.conf"
+	RedisConf       = Dir + "redis.conf"
 	SentinelBase    = Dir + "sentinel.conf"
 	Alarm           = Dir + "alarm"
 	ArchiveProgress = Dir + "archive-progress.json" // progress of continuous backup
@@ -25,8 +25,8 @@ const PublicCAs = "/etc/ssl/certs/redis-k8s-public-cas.pem"
 // Files that the Redis user can write. Processes that run as root must not trust them.
 const (
 	LiveDir = Dir + "live/"
-	// RedisConf is the file that Redis starts with: RedisBase plus the settings for the primary or replica role.
-	RedisConf = LiveDir + "redis.conf"
+	// LiveRedisConf is the file that Redis starts with: RedisConf plus the settings for the primary or replica role.
+	LiveRedisConf = LiveDir + "redis.conf"
 	// SentinelFallback exists, and replaces SentinelConf, if the volume could not be written when Sentinel last started.
 	SentinelFallback = LiveDir + "sentinel.conf"
 

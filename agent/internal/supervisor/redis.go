@@ -28,7 +28,7 @@ func RunRedis(ctx context.Context) error {
 		*s = status.Redis{ReplicaOf: s.ReplicaOf, Interventions: s.Interventions, FencedLogins: s.FencedLogins}
 	})
 	// Notify the charm only of restarts. The first start in a pod happens during a hook, which checks the result itself.
-	l := &loop{notifiesCharm: files.Exists(config.RedisConf), replied: make(signal, 1), logged: make(signal, 1)}
+	l := &loop{notifiesCharm: files.Exists(config.LiveRedisConf), replied: make(signal, 1), logged: make(signal, 1)}
 	if !l.retry(stopped, func() (err error) { l.cluster, err = config.Load(); return err }) {
 		return nil
 	}

@@ -90,7 +90,7 @@ func (l *loop) startRedis(ctx context.Context, a control.Action) error {
 	if err := l.writeConf(a); err != nil {
 		return err
 	}
-	redis, err := launch(c, l.readLog, config.RedisConf)
+	redis, err := launch(c, l.readLog, config.LiveRedisConf)
 	if err != nil {
 		return err
 	}
@@ -131,7 +131,7 @@ func reportEnded(cause string) { status.OfRedis.Update(func(s *status.Redis) { s
 // has an AOF, Redis loads it even if the persistence option is now off.
 func (l *loop) writeConf(a control.Action) error {
 	c := l.cluster
-	text, err := os.ReadFile(config.RedisBase)
+	text, err := os.ReadFile(config.RedisConf)
 	if err != nil {
 		return err
 	}
@@ -160,7 +160,7 @@ func (l *loop) writeConf(a control.Action) error {
 			lines = append(lines, fmt.Sprintf("%v %v", pair...))
 		}
 	}
-	return files.WriteAtomic(config.RedisConf, strings.Join(lines, "\n")+"\n")
+	return files.WriteAtomic(config.LiveRedisConf, strings.Join(lines, "\n")+"\n")
 }
 
 func roleSettings(c *config.Cluster, a control.Action) []string {

@@ -57,7 +57,7 @@ var infoFields = map[string]func(i *Info, v string){
 	"module":                   (*Info).addModule,
 	"run_id":                   func(i *Info, v string) { i.RunID = v },
 	"uptime_in_seconds":        func(i *Info, v string) { i.Uptime = time.Duration(number(v)) * time.Second },
-	"config_file":              func(i *Info, v string) { i.RunsThisCharm = v == config.RedisConf },
+	"config_file":              func(i *Info, v string) { i.RunsThisCharm = v == config.LiveRedisConf },
 	"cluster_enabled":          func(i *Info, v string) { i.IsCluster = v == "1" },
 	"shutdown_in_milliseconds": func(i *Info, v string) { i.IsShuttingDown = v != "" },
 

@@ -168,7 +168,7 @@ INTER_UNIT_USERS = frozenset({c.OPERATOR_USER} | {user.name for user in TABLE if
 """The users with which one unit authenticates to another."""
 ADMINS = {c.REDIS: ADMIN, c.SENTINEL: SENTINEL_ADMIN}
 STANDBY_RULES = (
-    f"resetchannels ~{c.PROBE_KEY} &{c.YIELD_CHANNEL} -@all +psync +replconf +ping +info "
+    f"resetchannels ~{c.PROBE_KEY} &{c.FENCE_CHANNEL} -@all +psync +replconf +ping +info "
     "+subscribe +del"
 )
 
@@ -345,7 +345,7 @@ class Credentials(Value):
         if kind == c.REDIS and self.standby_password:
             # Mark the user as created by the charm, so that units delete it once it is revoked.
             digests = (digest(self.standby_password),)
-            rules[c.FOLLOWER_USER] = _marked(AclRule(c.FOLLOWER_USER, digests, STANDBY_RULES))
+            rules[c.STANDBY_USER] = _marked(AclRule(c.STANDBY_USER, digests, STANDBY_RULES))
         if kind == c.REDIS and self.anonymous:
             default = rules.pop("default")
             rules[ADMIN_ALIAS] = replace(default, name=ADMIN_ALIAS)

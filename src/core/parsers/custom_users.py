@@ -10,7 +10,7 @@ from collections.abc import Callable, Mapping, Sequence
 from msgspec import Struct
 
 import messages
-from constants import FOLLOWER_USER
+from constants import STANDBY_USER
 from core.acl_policy import acl, acl_rules
 from core.acl_policy.acl import CustomUser
 from core.acl_policy.acl_rules import RulesError
@@ -109,7 +109,7 @@ def _name(words: Sequence[str]) -> str:
         raise RulesError(messages.WHY_DEFAULT_PASSWORD if has_password else messages.WHY_DEFAULT)
     if name.lower() == acl.ADMIN_ALIAS:
         raise RulesError(messages.WHY_ADMIN.format(name=name))
-    if name.lower() in (*acl.NAMES, FOLLOWER_USER) or acl.is_relation_user(name.lower()):
+    if name.lower() in (*acl.NAMES, STANDBY_USER) or acl.is_relation_user(name.lower()):
         raise RulesError(messages.WHY_CHARMS_NAME.format(name=name))
     return name
 

@@ -121,7 +121,7 @@ class RedisView(Value):
 
     @property
     def term(self) -> int:
-        return int(self.settings.get(c.TERM_SETTING, "0"))
+        return int(self.settings.get(c.STANDBY_EPOCH_SETTING, "0"))
 
     @property
     def should_accept_writes(self) -> bool:

@@ -120,7 +120,7 @@ class SourceFence(str, enum.Enum):
     """How writes to the source Redis were stopped before its standby was promoted."""
 
     NONE = "none"
-    YIELDED = "yielded"
+    SELF_FENCED = "yielded"
     GUARDED = "guarded"
     PAUSED = "paused"
     PARTLY_GUARDED = "partly-guarded"
@@ -128,7 +128,7 @@ class SourceFence(str, enum.Enum):
 
     @property
     def stops_all_writes(self) -> bool:
-        return self in (SourceFence.YIELDED, SourceFence.GUARDED, SourceFence.PAUSED)
+        return self in (SourceFence.SELF_FENCED, SourceFence.GUARDED, SourceFence.PAUSED)
 
 
 class Promotion(Value):

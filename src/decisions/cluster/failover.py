@@ -71,7 +71,7 @@ def _quorum_steps(state: ClusterState, sentinels: Mapping[str, SentinelView]) ->
             view.is_failover_suspended and view.sees_replica
         )
         if (view.quorum, view.is_failover_suspended) != (state.quorum, is_suspended):
-            yield s.SetQuorum(host, state.quorum + (c.HELD_QUORUM if is_suspended else 0))
+            yield s.SetQuorum(host, state.quorum + (c.READ_ONLY_QUORUM if is_suspended else 0))
         if is_suspended and not state.suspends_failover:
             yield s.Requeue(messages.WHY_NOT_NAMED)
 
@@ -223,7 +223,7 @@ def replace_steps(state: ClusterState, primary: str) -> Iterator[s.Step]:
     elif all(h in state.sentinels and state.sentinels[h].primary_down_ms for h in state.planned):
         # Removed Sentinels cannot vote, so there may never be a majority again. Forcing is safe
         # because all remaining Sentinels report the primary as down.
-        yield s.ForceFailover(eligible)
+        yield s.SentinelFailover(eligible)
     else:
         down = {h for h, view in state.sentinels.items() if view.primary_down_ms}
         unaware = state.units(set(state.planned) - down)
@@ -250,7 +250,7 @@ def revive_steps(state: ClusterState, primary: str) -> Iterator[s.Step]:
         # Leave it to ``departing_copy_steps``. An empty primary would erase that copy.
         yield s.Requeue(messages.WHY_DEPARTING_COPY.format(unit=state.units(departing)))
     elif is_suspended and eligible:
-        yield s.ForceFailover(eligible)
+        yield s.SentinelFailover(eligible)
     elif _may_lack_guard(state, primary):
         yield s.Requeue(messages.WHY_UNGUARDED.format(unit=state.unit(primary)))
     elif waited_ms < REVIVE_AFTER_MS:
@@ -261,7 +261,7 @@ def revive_steps(state: ClusterState, primary: str) -> Iterator[s.Step]:
     elif not eligible:
         yield from _promote_newest_data(state, state.leaving)
     else:
-        yield s.ForceFailover(eligible)
+        yield s.SentinelFailover(eligible)
 
 
 def _may_lack_guard(state: ClusterState, primary: str) -> bool:
@@ -353,7 +353,7 @@ def _promote_newest_data(state: ClusterState, departing: Collection[str]) -> Ite
 
 def _force_once_eligible(state: ClusterState, hosts: tuple[str, ...]) -> Iterator[s.Step]:
     if _eligible(state, hosts):
-        yield s.ForceFailover(hosts)
+        yield s.SentinelFailover(hosts)
 
 
 def _eligible(state: ClusterState, hosts: Iterable[str]) -> tuple[str, ...]:

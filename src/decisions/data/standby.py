@@ -126,7 +126,7 @@ def leader_steps(state: ClusterState) -> Iterator[Step]:
     if not state.is_leader or state.is_leaving:
         return
     if term(state) > view.term:
-        yield SetAppData(c.TERM_KEY, str(term(state)))
+        yield SetAppData(c.STANDBY_EPOCH_KEY, str(term(state)))
     elif view.order and not view.secret:
         yield SetAppData(c.ORDER_KEY, "")
     elif has_new_source(state):
@@ -156,7 +156,7 @@ def begin_steps(
     """Return the steps that make the application read-only and store a replication ``Order``."""
     new_term = term(state) + (2 if is_read_only(state) else 1)
     order = Order(new_term, state.standby.secret, report.run_id, replaces_data, saves)
-    return SetAppData(c.TERM_KEY, str(new_term)), SetAppData(c.ORDER_KEY, order.encode())
+    return SetAppData(c.STANDBY_EPOCH_KEY, str(new_term)), SetAppData(c.ORDER_KEY, order.encode())
 
 
 def _begin_if_empty(state: ClusterState) -> Iterator[Step]:
@@ -176,7 +176,7 @@ def _prepare_steps(state: ClusterState, order: Order) -> Iterator[Step]:
     sentinels = (view for host, view in state.sentinels.items() if host in state.planned)
     is_guarded = primary and primary.term == order.term and primary.is_guarded
     if not (primary and is_guarded and all(view.is_failover_suspended for view in sentinels)):
-        yield Requeue(messages.WHY_NOT_HELD)
+        yield Requeue(messages.WHY_NOT_READ_ONLY)
     elif has_data(primary) and not order.replaces_data:
         # A client wrote data after the application was found empty, but before writes were
         # blocked. The status now asks the operator to confirm that the data may be replaced.
@@ -273,12 +273,12 @@ def blocked_status(state: ClusterState) -> str | None:
     is_transient = follows(state) and report is not None and report.is_transient
     if refusal := state.standby.problem or (None if is_transient else why_refused(state)):
         is_only_fenced = is_read_only(state) and not follows(state)
-        return messages.ALSO_HELD.format(problem=refusal) if is_only_fenced else refusal
+        return messages.ALSO_READ_ONLY.format(problem=refusal) if is_only_fenced else refusal
     lacks_consent = has_new_source(state) or (
         order and not (order.is_ready or order.replaces_data)
     )
     if lacks_consent and report and has_data(primary):
-        return messages.HELD_WITH_DATA if is_read_only(state) else messages.HAS_DATA
+        return messages.READ_ONLY_WITH_DATA if is_read_only(state) else messages.HAS_DATA
     if order and order.saves and not order.is_ready:
         return _backup_status(state, order)
     if is_read_only(state) and order is None and not has_new_source(state):

@@ -164,7 +164,7 @@ def seen_as_stopping(nodes: Iterable[Node]) -> Iterator[None]:
     with contextlib.ExitStack() as stack:
         for node in nodes:
             listener = stack.enter_context(node.client().pubsub())
-            listener.subscribe(c.STAY_CHANNEL)
+            listener.subscribe(c.STOPPING_CHANNEL)
             assert listener.get_message(timeout=TIMEOUT_S)
         yield
 

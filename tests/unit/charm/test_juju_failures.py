@@ -16,7 +16,7 @@ from ops import hookcmds, testing
 import constants as c
 import messages
 from context import peers
-from core.steps import ForceFailover, Handover, ResetSentinel
+from core.steps import Handover, ResetSentinel, SentinelFailover
 from decisions import plan
 from tests.unit.support.hook_tools import fails, failure
 from tests.unit.support.juju import Juju, host
@@ -117,7 +117,7 @@ def test_no_irreversible_step_while_units_are_unknown():
     steps = plan.next_steps(replace(cluster_state, leaving=frozenset({H2})))
     assert cluster_state.host == H0
     assert not written(steps, c.UNITS_KEY)
-    assert not of_kind(steps, ResetSentinel, Handover, ForceFailover)
+    assert not of_kind(steps, ResetSentinel, Handover, SentinelFailover)
 
 
 def test_storage_without_a_mount_point_does_not_fail_the_hook(juju: Juju, monkeypatch):

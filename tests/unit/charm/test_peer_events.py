@@ -332,7 +332,7 @@ def test_stop_on_pod_restart_keeps_sentinel_state(juju: Juju):
 def test_failover_in_progress_sets_waiting_and_requeues(juju: Juju):
     juju.cluster.redises[host(1)].frozen = True
     sentinel = juju.cluster.sentinels[host(0)]
-    juju.cluster.sentinel(host(0)).force_failover()
+    juju.cluster.sentinel(host(0)).failover()
     assert sentinel.failover
     juju.dying = {2}
     after = juju.departed(0, 2)

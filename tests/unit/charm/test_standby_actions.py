@@ -58,7 +58,7 @@ def agent(juju: Juju, monkeypatch: pytest.MonkeyPatch) -> Agent:
 
 def make_standby(juju: Juju) -> None:
     order = Order(1, SECRET_ID, "run", is_ready=True)
-    juju.app_data |= {c.TERM_KEY: "1", c.ORDER_KEY: order.encode()}
+    juju.app_data |= {c.STANDBY_EPOCH_KEY: "1", c.ORDER_KEY: order.encode()}
 
 
 def test_replacing_data_needs_source_check_and_confirmation(juju: Juju, agent: Agent):
@@ -69,7 +69,7 @@ def test_replacing_data_needs_source_check_and_confirmation(juju: Juju, agent: A
     agent.found = {}
     with pytest.raises(testing.ActionFailed, match=messages.NEEDS_CONSENT):
         juju.action(0, "follow")
-    assert c.TERM_KEY not in juju.app_data
+    assert c.STANDBY_EPOCH_KEY not in juju.app_data
     results = juju.action(0, "follow", **{"replace-data": True})
     assert results == {"source": "old:6379", "saves-first": "no"}
     assert Order.decode(juju.app_data[c.ORDER_KEY]) == Order(1, SECRET_ID, "run", True)
@@ -79,7 +79,7 @@ def test_replacing_data_needs_source_check_and_confirmation(juju: Juju, agent: A
 def test_follow_without_backup_ends_wait_for_removed_store(juju: Juju, agent: Agent):
     juju.cluster.write(host(0), "precious")
     order = Order(1, SECRET_ID, "run", replaces_data=True, saves=True, held_s=1.0)
-    juju.app_data |= {c.TERM_KEY: "1", c.ORDER_KEY: order.encode()}
+    juju.app_data |= {c.STANDBY_EPOCH_KEY: "1", c.ORDER_KEY: order.encode()}
     blocked = testing.BlockedStatus(messages.CANNOT_SAVE.format(reason=messages.NO_STORE))
     assert juju.update_status(0).app_status == blocked
     juju.action(0, "follow", **{"replace-data": True})
@@ -88,7 +88,7 @@ def test_follow_without_backup_ends_wait_for_removed_store(juju: Juju, agent: Ag
 
 def test_rejected_follow_keeps_monitoring_former_source(juju: Juju, agent: Agent):
     make_standby(juju)
-    juju.app_data[c.TERM_KEY] = "2"
+    juju.app_data[c.STANDBY_EPOCH_KEY] = "2"
     juju.cluster.write(host(0), "precious")
     with pytest.raises(testing.ActionFailed, match=messages.NEEDS_CONSENT):
         juju.action(0, "follow")
@@ -107,7 +107,7 @@ def test_rejected_promotion_changes_nothing(juju: Juju, agent: Agent):
     make_standby(juju)
     with pytest.raises(testing.ActionFailed, match="Not promoted: the link to the source is down"):
         juju.action(0, "promote-to-primary")
-    assert (juju.app_data[c.TERM_KEY], agent.source["term"]) == ("1", 1)
+    assert (juju.app_data[c.STANDBY_EPOCH_KEY], agent.source["term"]) == ("1", 1)
 
 
 def test_forced_promotion_reports_age_of_last_write(juju: Juju, agent: Agent):
@@ -116,7 +116,7 @@ def test_forced_promotion_reports_age_of_last_write(juju: Juju, agent: Agent):
     agent.promotion = Promotion(2, SourceFence.NONE, "it does not answer", serves=True)
     results = juju.action(0, "promote-to-primary", force=True)
     assert 3600 <= int(results["last-write-age-seconds"]) < 7200
-    assert (juju.app_data[c.TERM_KEY], agent.source["isFormer"]) == ("2", True)
+    assert (juju.app_data[c.STANDBY_EPOCH_KEY], agent.source["isFormer"]) == ("2", True)
     with pytest.raises(testing.ActionFailed, match=messages.SERVES_ALREADY):
         juju.action(0, "promote-to-primary", force=True)
 
@@ -144,10 +144,10 @@ def test_promotion_is_lossless_only_if_fenced_and_caught_up(
 
 
 def test_fenced_application_needs_force_and_rejects_restore(juju: Juju):
-    juju.app_data[c.TERM_KEY] = "1"
+    juju.app_data[c.STANDBY_EPOCH_KEY] = "1"
     with pytest.raises(testing.ActionFailed, match="add force=true"):
         juju.action(0, "promote-to-primary")
     with pytest.raises(testing.ActionFailed, match=messages.NO_SOURCE):
         juju.action(0, "follow")
-    with pytest.raises(testing.ActionFailed, match=messages.NOT_WHILE_HELD):
+    with pytest.raises(testing.ActionFailed, match=messages.NOT_WHILE_READ_ONLY):
         juju.action(0, "restore", **{"backup-id": "any"})

@@ -21,20 +21,20 @@ GET, REVOKE = "get-follower-credentials", "revoke-follower-credentials"
 
 
 def accepting(nodes: FakeUsers, password: str) -> set[tuple[str, str]]:
-    places = nodes.with_user(c.FOLLOWER_USER)
-    return {each for each in places if acl.digest(password) in nodes.users[each][c.FOLLOWER_USER]}
+    places = nodes.with_user(c.STANDBY_USER)
+    return {each for each in places if acl.digest(password) in nodes.users[each][c.STANDBY_USER]}
 
 
 def test_standby_user_is_created_rotated_and_revoked(juju: Juju, nodes: FakeUsers):
     each_redis = {(host(number), c.REDIS) for number in range(3)}
     assert juju.action(0, REVOKE) == {"revoked": "none"}
     settle(juju)
-    assert not nodes.with_user(c.FOLLOWER_USER)
+    assert not nodes.with_user(c.STANDBY_USER)
 
     first = dict(juju.action(0, GET))
     assert settle(juju).app_status == testing.ActiveStatus()
     assert accepting(nodes, first["password"]) == each_redis
-    assert f"user {c.FOLLOWER_USER} on #" in juju.file(1, c.REDIS, c.USERS_ACL)
+    assert f"user {c.STANDBY_USER} on #" in juju.file(1, c.REDIS, c.USERS_ACL)
     assert juju.action(0, GET) == first
 
     second = dict(juju.action(0, GET, rotate=True))
@@ -42,16 +42,16 @@ def test_standby_user_is_created_rotated_and_revoked(juju: Juju, nodes: FakeUser
     assert accepting(nodes, second["password"]) == each_redis
     assert not accepting(nodes, first["password"])
 
-    assert juju.action(0, REVOKE) == {"revoked": c.FOLLOWER_USER}
+    assert juju.action(0, REVOKE) == {"revoked": c.STANDBY_USER}
     assert settle(juju).app_status == testing.ActiveStatus()
-    assert not nodes.with_user(c.FOLLOWER_USER)
+    assert not nodes.with_user(c.STANDBY_USER)
     assert juju.secret and "follower-password" not in content(juju.secret)
 
 
 def test_results_are_valid_replicate_from_secret(juju: Juju):
     found = source.parse(juju.action(0, GET))
     domain = host(0).split(".", 2)[2]
-    assert (found.address, found.user) == (f"redis-k8s.{domain}:6379", c.FOLLOWER_USER)
+    assert (found.address, found.user) == (f"redis-k8s.{domain}:6379", c.STANDBY_USER)
     assert found.replicas == tuple(f"{host(number)}:6379" for number in range(3))
 
 
@@ -78,7 +78,7 @@ def test_standby_password_survives_rotation_of_other_users():
     "line",
     [
         "user Charmed-Follower on >a-long-password +get",
-        f"user reports on >a-long-password +subscribe &{c.YIELD_CHANNEL}",
+        f"user reports on >a-long-password +subscribe &{c.FENCE_CHANNEL}",
     ],
 )
 def test_custom_user_cannot_use_reserved_name_or_channel(line: str):

@@ -12,7 +12,7 @@ import constants as c
 import messages
 from core.parsers.options import Config
 from core.state import ClusterState
-from core.steps import AllowPromotion, ForceFailover, Handover, SetQuorum
+from core.steps import AllowPromotion, Handover, SentinelFailover, SetQuorum
 from core.triggers import Departure, Switchover
 from core.values.nodes import RedisView
 from decisions.cluster.failover import REVIVE_AFTER_MS, promotion_request
@@ -171,7 +171,7 @@ def test_full_replica_is_permitted_if_writing_can_then_resume():
 def test_failover_is_forced_once_replica_is_eligible():
     state = after_outage(REVIVE_AFTER_MS)
     promotable = replica(H0, link_up=False, priority=100)
-    assert acting_steps(with_redis(state, h2=promotable)) == (ForceFailover((H2,)),)
+    assert acting_steps(with_redis(state, h2=promotable)) == (SentinelFailover((H2,)),)
 
 
 def test_promotion_needs_majority_and_primary_down():
@@ -207,8 +207,8 @@ def without_units(state: ClusterState, *hosts: str) -> ClusterState:
 
 def test_removed_primary_is_replaced_by_eligible_replica():
     state = without_units(at_rest(5, host=H3), H0, H1, H2)
-    assert acting_steps(state)[-1] == ForceFailover((H3, H4))
-    assert acting_steps(with_redis(state, h3=unsynced()))[-1] == ForceFailover((H4,))
+    assert acting_steps(state)[-1] == SentinelFailover((H3, H4))
+    assert acting_steps(with_redis(state, h3=unsynced()))[-1] == SentinelFailover((H4,))
 
 
 def test_departing_replica_with_last_copy_replaces_removed_primary():
@@ -216,8 +216,8 @@ def test_departing_replica_with_last_copy_replaces_removed_primary():
     state = with_redis(state, h1=unsynced(), h2=unsynced(has_keys=True))
     assert acting_steps(state)[-1] == AllowPromotion((H2,))
     allowed = with_redis(state, h2=replica(H0, link_up=False, has_keys=True))
-    assert acting_steps(allowed)[-1] == ForceFailover((H2,))
-    assert not of_kind(acting_steps(all_sentinels(allowed, primary_down_ms=0)), ForceFailover)
+    assert acting_steps(allowed)[-1] == SentinelFailover((H2,))
+    assert not of_kind(acting_steps(all_sentinels(allowed, primary_down_ms=0)), SentinelFailover)
 
 
 @pytest.mark.parametrize(("history", "hosts"), [("a", (H1, H2)), ("b", (H1,))])
@@ -241,7 +241,7 @@ def test_replication_cycle_is_resolved_to_handover_target(leaves: bool):
     )
     assert AllowPromotion((H1,)) in acting_steps(cycle)
     promotable = with_redis(cycle, h1=replica(H0, link_up=False, priority=100, has_keys=True))
-    assert ForceFailover((H1,)) in acting_steps(promotable)
+    assert SentinelFailover((H1,)) in acting_steps(promotable)
     for other in (
         all_sentinels(promotable, failing_over=True),
         # The target restarted without data.
@@ -249,7 +249,7 @@ def test_replication_cycle_is_resolved_to_handover_target(leaves: bool):
         with_redis(promotable, h1=primary()),
         with_redis(promotable, h1=None),
     ):
-        assert ForceFailover((H1,)) not in acting_steps(other)
+        assert SentinelFailover((H1,)) not in acting_steps(other)
 
 
 def test_departing_primary_is_awaited_before_promoting_older_data():
@@ -266,14 +266,14 @@ def test_departing_primary_is_awaited_before_promoting_older_data():
 
 def test_failover_is_forced_if_sentinel_missed_promotion():
     state = with_redis(without_units(at_rest(2, host=H1), H0), h1=primary())
-    assert acting_steps(state)[-1] == ForceFailover((H1,))
+    assert acting_steps(state)[-1] == SentinelFailover((H1,))
     unaware = with_sentinels(state, h1=replace(state.sentinels[H1], primary_down_ms=0))
-    assert not of_kind(acting_steps(unaware), ForceFailover)
+    assert not of_kind(acting_steps(unaware), SentinelFailover)
 
 
 def test_quorum_is_lowered_before_forced_failover():
     steps = acting_steps(without_units(at_rest(5, host=H3), H0, H1, H2))
-    assert steps.index(SetQuorum(H3, 2)) < steps.index(ForceFailover((H3, H4)))
+    assert steps.index(SetQuorum(H3, 2)) < steps.index(SentinelFailover((H3, H4)))
 
 
 def test_forced_failover_waits_for_all_sentinels_to_report_down():
@@ -282,15 +282,15 @@ def test_forced_failover_waits_for_all_sentinels_to_report_down():
     assert (
         "some Sentinels have not noticed yet that the primary is down: redis-k8s/4"
     ) in reasons(unaware)
-    assert not of_kind(acting_steps(unaware), ForceFailover)
-    assert not of_kind(acting_steps(with_sentinels(state, h4=None)), ForceFailover)
+    assert not of_kind(acting_steps(unaware), SentinelFailover)
+    assert not of_kind(acting_steps(with_sentinels(state, h4=None)), SentinelFailover)
 
 
 def test_failover_is_not_forced_while_all_replicas_have_priority_zero():
     state = without_units(at_rest(5, host=H3), H0, H1, H2)
     state = with_redis(state, h3=unsynced(), h4=unsynced())
     state = replace(state, data_times={H3: 5.0, H4: 4.0})
-    assert not of_kind(acting_steps(state), ForceFailover)
+    assert not of_kind(acting_steps(state), SentinelFailover)
     assert AllowPromotion((H3, H4)) in acting_steps(state)
 
 
@@ -305,7 +305,7 @@ def test_promotion_waits_for_data_reports_of_all_units():
 def test_demoted_primary_needs_no_handover():
     state = leaving(at_rest(4, host=H1), H0)
     state = with_redis(state, h0=replica(H1), h1=primary())
-    assert not of_kind(acting_steps(state), ForceFailover, Handover)
+    assert not of_kind(acting_steps(state), SentinelFailover, Handover)
     assert any("do not report the new primary" in reason for reason in reasons(state))
 
 

@@ -95,7 +95,7 @@ def test_departing_primary_hands_over(
 
     app = sweep(prepare, play)
     assert "Handover" in step_types(app)
-    assert "ForceFailover" not in step_types(app)
+    assert "SentinelFailover" not in step_types(app)
 
 
 @pytest.mark.parametrize(
@@ -130,7 +130,7 @@ def test_last_remaining_unit_forces_failover(monkeypatch, sweep: Sweep, size: in
         return app
 
     app = sweep(prepare)
-    assert "ForceFailover" in step_types(app)
+    assert "SentinelFailover" in step_types(app)
 
 
 def test_switchover_survives_interruption(monkeypatch, sweep: Sweep):

@@ -12,7 +12,7 @@ from msgspec.structs import replace
 import constants as c
 import messages
 from core.state import ClusterState, RolloutView
-from core.steps import ForceFailover, Requeue, SetAppData, SetQuorum
+from core.steps import Requeue, SentinelFailover, SetAppData, SetQuorum
 from core.values.backups import BackupsView, JobState, Report, Work
 from core.values.standby import Link, Order
 from decisions import plan
@@ -61,7 +61,10 @@ def backed_up(state: JobState, began_s: float = 101.0, **fields) -> ClusterState
 def test_empty_application_starts_replicating_after_source_check():
     assert plan.next_steps(requested()) == ()
     assert plan.next_steps(reported(requested(), problem="it refuses")) == ()
-    assert plan.next_steps(reported(requested())) == (SetAppData(c.TERM_KEY, "1"), records(ORDER))
+    assert plan.next_steps(reported(requested())) == (
+        SetAppData(c.STANDBY_EPOCH_KEY, "1"),
+        records(ORDER),
+    )
 
 
 def test_application_with_data_needs_confirmation():
@@ -90,11 +93,11 @@ def test_replication_does_not_start_during_refresh():
 
 
 def test_replication_waits_until_writes_and_failovers_are_fenced():
-    ready, waits = held(ORDER, has_keys=False), Requeue(messages.WHY_NOT_HELD)
+    ready, waits = held(ORDER, has_keys=False), Requeue(messages.WHY_NOT_READ_ONLY)
     assert agent_source(ready).term == 0
     assert plan.next_steps(ready) == (records(replace(ORDER, is_ready=True)),)
     assert waits in plan.next_steps(in_term(ready, 0))
-    holds = tuple(SetQuorum(host, c.HELD_QUORUM + 2) for host in (H0, H1, H2))
+    holds = tuple(SetQuorum(host, c.READ_ONLY_QUORUM + 2) for host in (H0, H1, H2))
     assert plan.next_steps(all_sentinels(ready, is_failover_suspended=False)) == (waits, *holds)
     assert (agent_source(following()).term, agent_source(following()).confirmed) == (1, "run")
 
@@ -142,8 +145,8 @@ def test_fenced_units_are_active(state: ClusterState, host: str):
 
 
 def test_leader_records_standby_mode_change_made_by_agent():
-    assert SetAppData(c.TERM_KEY, "1") in plan.next_steps(in_term(at_rest(), 1))
-    assert SetAppData(c.TERM_KEY, "2") in plan.next_steps(in_term(following(), 2))
+    assert SetAppData(c.STANDBY_EPOCH_KEY, "1") in plan.next_steps(in_term(at_rest(), 1))
+    assert SetAppData(c.STANDBY_EPOCH_KEY, "2") in plan.next_steps(in_term(following(), 2))
 
 
 def test_promotion_stops_replication_and_restores_failover():
@@ -178,7 +181,7 @@ def test_writes_stay_fenced_if_option_is_reset_or_changed():
 def test_leader_fails_over_standby_primary():
     state = with_redis(replace(following(), host=H1), h0=None)
     assert any(isinstance(step, Requeue) for step in plan.next_steps(state))
-    assert ForceFailover((H1, H2)) in plan.next_steps(all_sentinels(state, primary_down_ms=1))
+    assert SentinelFailover((H1, H2)) in plan.next_steps(all_sentinels(state, primary_down_ms=1))
 
 
 def test_source_changes_fingerprint_and_repr_hides_password():

@@ -15,7 +15,7 @@ from core.steps import (
     AllowDepartingPromotion,
     AllowEmptyPrimary,
     AllowPromotion,
-    ForceFailover,
+    SentinelFailover,
     SetUnitData,
 )
 from core.values.pod import ContainerView
@@ -140,7 +140,7 @@ SCALING_DOWN = replace(
 def test_departing_replica_is_promoted_if_remaining_units_are_empty():
     assert AllowDepartingPromotion((H1, H2)) in next_steps(SCALING_DOWN)
     allowed = replace(SCALING_DOWN, redis={H2: replace(DEPARTING, priority=1)})
-    assert ForceFailover((H2,)) in next_steps(allowed)
+    assert SentinelFailover((H2,)) in next_steps(allowed)
 
 
 def test_empty_departing_replica_is_promoted_only_without_persistence():

@@ -15,9 +15,9 @@ from core.steps import (
     AllowDepartingPromotion,
     AllowEmptyPrimary,
     AllowPromotion,
-    ForceFailover,
     Handover,
     ResetSentinel,
+    SentinelFailover,
     SetQuorum,
     ShutDown,
     StartService,
@@ -47,7 +47,7 @@ def no_forced_failover_from_live_primary(
 ) -> Iterator[str]:
     """SENTINEL FAILOVER on a live primary loses up to ten seconds of acknowledged writes."""
     for step in steps:
-        if isinstance(step, ForceFailover):
+        if isinstance(step, SentinelFailover):
             primary = state.agreed_primary
             if primary is None or is_primary(state, primary):
                 yield f"forced failover from a live or unknown primary: {step}"

@@ -26,10 +26,10 @@ from core.steps import (
     AllowDepartingPromotion,
     AllowEmptyPrimary,
     AllowPromotion,
-    ForceFailover,
     Handover,
     RenewSentinel,
     ResetSentinel,
+    SentinelFailover,
     SetQuorum,
     SetRedis,
     SetSentinel,
@@ -432,8 +432,8 @@ class ClusterSimulation(Application):
                 cluster.hand_over(source, *targets)
             case AllowPromotion(hosts) | AllowDepartingPromotion(hosts):
                 cluster.redises[cluster.best(hosts)].settings["replica-priority"] = str(c.ELIGIBLE)
-            case ForceFailover(hosts):
-                cluster.sentinel(cluster.best(hosts)).force_failover()
+            case SentinelFailover(hosts):
+                cluster.sentinel(cluster.best(hosts)).failover()
             case ResetSentinel(target, replicas, others):
                 cluster.sentinel(target).reset(replicas, others, c.RESET_BUDGET_S)
             case ShutDown(keeps_state, resets):

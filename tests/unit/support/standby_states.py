@@ -42,7 +42,7 @@ def in_term(state: ClusterState, term: int) -> ClusterState:
 
     An odd ``term`` means that the application is read-only, so writes are blocked too.
     """
-    settings = {c.TERM_SETTING: str(term)}
+    settings = {c.STANDBY_EPOCH_SETTING: str(term)}
     if term % 2:
         settings["min-replicas-to-write"] = c.START_GUARD
     views = {h: replace(v, settings={**v.settings, **settings}) for h, v in state.redis.items()}
