@@ -287,6 +287,13 @@ OTHER_FAULTS: dict[str, tuple[str, Mapping[str, str]]] = {
             series("redis_uptime_in_seconds", "1", kind="sentinel"): after("9+60", "9+60", 40),
         },
     ),
+    "a pod that keeps being replaced": (
+        "RedisRestarts",
+        {
+            series("redis_uptime_in_seconds", "1", kind=kind): after("5+60", "60-1")
+            for kind in ("redis", "sentinel")
+        },
+    ),
     "an overdue restore test": (
         "RedisRestoreTestFailed",
         {series("redis_next_restore_test_timestamp_seconds", ""): steady(-3660)},
