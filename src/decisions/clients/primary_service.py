@@ -48,9 +48,8 @@ def leader_steps(state: ClusterState) -> Iterator[Step]:
 def _clients(state: ClusterState, are_served: bool) -> str:
     """Return the related applications that have an address, or those that lack one."""
     view = state.clients
-    apps = {each.app for each in view.related if each.is_served == are_served}
-    apps |= {each.app for each in view.valkey if each.requests and each.is_served == are_served}
-    return ", ".join(sorted(apps))
+    clients = (*view.related, *(each for each in view.valkey if each.requests or each.is_served))
+    return ", ".join(sorted({each.app for each in clients if each.is_served == are_served}))
 
 
 def waiting_status(state: ClusterState) -> str | None:
