@@ -351,6 +351,7 @@ LEAVING = "Removing unit"
 STOPPING = "The pod is stopping"
 ROTATING = "Rotating passwords"
 REPLACING_CERTIFICATE = "Replacing the units' client certificate"
+REPLACING_CERTIFICATE_WAITS = "Replacing the units' client certificate: waiting for {units}"
 ROTATING_WAITS = "Rotating passwords: waiting for {units}"
 ROTATING_CLIENT = "Rotating passwords: waiting for {apps} to use the new one"
 EXPOSE_OPENING = "Enabling external access"
@@ -526,7 +527,7 @@ CONFIRM_ADOPTION = (
 CONFIRM_DISCARD = (
     "This permanently deletes the data on {unit}, written by {origin}: add confirm=true"
 )
-NOT_LOADABLE = "Nothing is changed, because the data on this volume does not load: {reason}"
+NOT_LOADABLE = "No data is replaced, because the data on this volume does not load: {reason}"
 UNKNOWN_ORIGIN = "an unknown deployment"
 NOT_DAMAGED = "Nothing to repair on this unit"
 NOT_CONFIRMED_BYTES = "This truncates {bytes} of {total} bytes: confirm with bytes={bytes}"

@@ -367,9 +367,12 @@ def waiting_to_leave(reasons: Sequence[str]) -> ops.StatusBase:
 def _rotating(state: ClusterState) -> str | None:
     if not password_rotation.is_rotating(state):
         return None
+    behind = password_rotation.hosts_behind(state)
     if state.credentials and state.credentials.certificate.other:
-        return messages.REPLACING_CERTIFICATE
-    units = state.units(password_rotation.hosts_behind(state))
+        units = state.units({*behind, *tls_rollout.changing_client_auth(state)})
+        text = messages.REPLACING_CERTIFICATE_WAITS.format(units=units)
+        return text if units else messages.REPLACING_CERTIFICATE
+    units = state.units(behind)
     text = messages.ROTATING_WAITS.format(units=units) if units else messages.ROTATING
     return client_access.rotating(state) or text
 

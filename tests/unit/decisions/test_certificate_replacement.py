@@ -15,6 +15,7 @@ from core.acl_policy.acl import CertificateSeeds, Credentials
 from core.state import ClusterState
 from core.values.access import ClientAuth, ClientPolicy, MutualTlsView, digest
 from decisions.security import password_rotation, tls_rollout
+from loop import status
 from tests.unit.support.juju import Juju
 from tests.unit.support.node_users import content, settle
 from tests.unit.support.plain_port import LISTENING
@@ -42,6 +43,8 @@ def test_each_phase_waits_for_every_sentinel_and_accepts_its_neighbours():
         late = state.tls.records | {H2: applied(phases[-2]).tls.records[H2]}
         waits = replace(state, tls=replace(state.tls, records=late))
         assert list(password_rotation.leader_steps(waits)) == []
+        shown = [each.message for each in status.app_statuses(waits)]
+        assert "Replacing the units' client certificate: waiting for redis-k8s/2" in shown
         assert not password_rotation.is_settled(state)
         phases.append(passwords.parse(passwords.content(steps[0].credentials)))
 
