@@ -162,7 +162,7 @@ class RedisK8sCharm(ops.CharmBase):
         refuses them, on every retry of the hook.
         """
         if not self._is_being_removed():
-            plain = [c.PLAIN_PORT] if collect_relations.apps_without_tls(self._hook) else []
+            plain = [c.PLAIN_PORT] if collect_relations.may_open_plain_port(self._hook) else []
             self.unit.set_ports(c.REDIS_PORT, c.SENTINEL_PORT, c.EXPORTER_PORT, *plain)
 
     def _signal_trust(self, _: ops.EventBase) -> None:

@@ -72,6 +72,11 @@ def apps_without_tls(hook: Hook) -> frozenset[str]:
     return frozenset(hook.options.accepted["applications-without-tls"].split(",")) - {"", "none"}
 
 
+def may_open_plain_port(hook: Hook) -> bool:
+    has_tls = hook.options.is_on("enable-tls") or hook.peers.app_data(c.PLAIN_PORT_KEY)
+    return bool(has_tls and apps_without_tls(hook))
+
+
 def clients_view(hook: Hook, state: ClusterState) -> ClientsView:
     model = hook.model
     app = model.app if state.is_leader else None

@@ -52,6 +52,9 @@ class Client(RelationView):
         """Whether this application or this unit has published an address."""
         return LEADER_HOST in self.app_data or HOST in self.unit_data
 
+    def has_port(self, port: int) -> bool:
+        return str(port) in (self.app_data.get(PORT), self.unit_data.get(PORT))
+
     @property
     def published_version(self) -> int:
         """The last published credentials version, or 0 if there is none."""

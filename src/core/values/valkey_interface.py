@@ -86,6 +86,9 @@ class ValkeyClient(Value):
     def is_served(self) -> bool:
         return bool(self.answers)
 
+    def has_port(self, port: int) -> bool:
+        return any(each.values[ENDPOINTS].endswith(f":{port}") for each in self.answers.values())
+
     @property
     def user_prefix(self) -> str:
         return user_of(self.id, "").removesuffix("v0")

@@ -75,15 +75,17 @@ class _Address(Value):
     """The client gets no TLS although others do."""
 
 
-def _port(state: ClusterState, app: str) -> int | None:
-    """Return an application's port, or None if it has to wait."""
-    return plain_port.client_port(state) if plain_port.serves(state, app) else c.REDIS_PORT
+def _port(state: ClusterState, client: Client | ValkeyClient) -> int | None:
+    """Return a client's port, or None if it has to wait."""
+    if not plain_port.serves(state, client.app):
+        return c.REDIS_PORT
+    return plain_port.client_port(state, client.has_port(c.PLAIN_PORT))
 
 
 def _primary_data(state: ClusterState, client: Client) -> dict[str, str] | None:
     """Return the databag fields with the primary's endpoint, or None if the client has to wait."""
     host = primary_service.client_host(state, client.is_served)
-    port = _port(state, client.app)
+    port = _port(state, client)
     if host is None or port is None:
         return None
     views = state.sentinels.values()
@@ -461,7 +463,7 @@ def _replies(state: ClusterState) -> Iterator[Reply]:
     assert credentials
     for client in state.clients.valkey:
         host = primary_service.client_host(state, client.is_served)
-        port = _port(state, client.app)
+        port = _port(state, client)
         if host is None or port is None:
             continue
         address = _Address(host, port, plain_port.serves(state, client.app))

@@ -55,8 +55,18 @@ def leader_steps(state: ClusterState) -> Iterator[Step]:
     is_wanted, is_open = bool(_served(state)), state.clients.has_plain_port
     if is_open and not is_wanted:
         yield SetAppData(c.PLAIN_PORT_KEY, "")
-    elif is_wanted and not is_open and not exposure_gate.has_invalid_option(state):
+    elif is_wanted and not is_open and _may_open(state):
         yield SetAppData(c.PLAIN_PORT_KEY, "true")
+
+
+def _may_open(state: ClusterState) -> bool:
+    """Whether the Service's type is known, and no invalid option can widen access.
+
+    While the primary has no TLS yet, the port only keeps what the named clients already have.
+    """
+    keeps_access = _plain_listener(state, primary_of(state)) == c.REDIS_PORT
+    is_service_known = bool(state.service.leads_to or state.service.forbidden)
+    return is_service_known and (keeps_access or not exposure_gate.has_invalid_option(state))
 
 
 def _plain_listener(state: ClusterState, host: str | None) -> int | None:
@@ -72,12 +82,14 @@ def unit_steps(state: ClusterState) -> Iterator[Step]:
     if served != tls_rollout.redis_tls(state):
         return  # ``SwitchRedis`` sets the port too.
     has_tls, is_published = served.mode is Mode.TLS, state.host in state.clients.plain_listeners
-    if has_tls and state.clients.has_plain_port:
+    if has_tls and state.plain_port:
         if port != c.PLAIN_PORT:
             yield SetRedis(state.host, "port", str(c.PLAIN_PORT))
         elif not is_published:
             yield SetUnitData(c.PLAIN_PORT_KEY, "true")
         return
+    if has_tls and state.clients.has_plain_port and not state.tls.clients.recorded.is_on:
+        return  # The option is empty. The leader moves the clients first.
     # Turning TLS off closes the old connections itself, once the clients have moved.
     if has_tls and (is_published or port == c.PLAIN_PORT):
         yield ClosePlainPort()
@@ -89,13 +101,14 @@ def _not_listening(state: ClusterState) -> set[str]:
     return set(state.planned) - state.clients.plain_listeners
 
 
-def client_port(state: ClusterState) -> int | None:
+def client_port(state: ClusterState, has_port: bool) -> int | None:
     """Return the port for an application without TLS, or None to keep what it has.
 
-    Waiting for all units moves it only once, whichever of them becomes the primary.
+    Waiting for all units moves it only once, whichever of them becomes the primary. A client that
+    already ``has_port`` does not wait, so that a new unit delays no other change of its data.
     """
     port = _plain_listener(state, primary_of(state))
-    is_ready = state.clients.has_plain_port and not _not_listening(state)
+    is_ready = state.clients.has_plain_port and (has_port or not _not_listening(state))
     return port if port == c.REDIS_PORT or (port == c.PLAIN_PORT and is_ready) else None
 
 
@@ -121,7 +134,7 @@ def note(state: ClusterState) -> str | None:
 
 def advice(state: ClusterState) -> Iterator[str]:
     """Return the advice. Other units than the leader know only the option."""
-    if state.clients.has_plain_port:
+    if state.plain_port and state.clients.plain_listeners:
         apps = _served(state) if state.is_leader else ", ".join(sorted(state.clients.without_tls))
         yield messages.ADVISE_PLAIN_PORT.format(port=c.PLAIN_PORT, apps=apps, app=state.app)
 

@@ -39,6 +39,18 @@ def test_install_and_upgrade_open_ports(deploy: Deploy, event):
     assert after.opened_ports == {testing.TCPPort(port) for port in wanted}
 
 
+@pytest.mark.parametrize("has_tls", [False, True])
+def test_plain_port_is_in_the_service_only_with_tls(deploy: Deploy, has_tls: bool, tmp_path):
+    (empty := tmp_path / "empty").touch()
+    names = ("cert-file", "key-file", "ca-cert-file")
+    files = {testing.Resource(name=name, path=empty) for name in names}
+    juju = deploy(1)
+    juju.first_hook(0)
+    options = {"enable-tls": has_tls, "applications-without-tls": "flask"}
+    after = juju.config_changed(0, config=options, resources=files)
+    assert (testing.TCPPort(c.PLAIN_PORT) in after.opened_ports) == has_tls
+
+
 def test_first_leader_hook_creates_passwords_and_records_primary(deploy: Deploy):
     juju = deploy(3)
     juju.first_hook(0)

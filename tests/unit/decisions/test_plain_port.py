@@ -24,6 +24,7 @@ from tests.unit.support.states import H0, H1
 
 CLOSED = with_clients(with_port(LISTENING, 0), has_plain_port=False, plain_listeners=frozenset())
 OPENS, CLOSES = SetAppData(c.PLAIN_PORT_KEY, "true"), SetAppData(c.PLAIN_PORT_KEY, "")
+INVALID = replace(CLOSED, config=replace(CLOSED.config, problem="An option is invalid"))
 MUTUAL = MutualTlsView(ClientPolicy(True), ClientPolicy(True))
 
 
@@ -33,7 +34,11 @@ MUTUAL = MutualTlsView(ClientPolicy(True), ClientPolicy(True))
         (CLOSED, OPENS),
         (LISTENING, None),
         (with_clients(CLOSED, without_tls=frozenset({"flasc"})), None),
-        (replace(CLOSED, config=replace(CLOSED.config, problem="An option is invalid")), None),
+        (INVALID, None),
+        # TLS is being turned on, and would cut off the clients that have no TLS.
+        (with_port(INVALID, c.REDIS_PORT), OPENS),
+        # The Service may be of an external type.
+        (replace(CLOSED, service=ServiceView()), None),
         (replace(CLOSED, tls=replace(CLOSED.tls, clients=MUTUAL)), None),
         (with_clients(LISTENING, valkey=()), CLOSES),
         (with_clients(LISTENING, without_tls=frozenset()), CLOSES),
@@ -62,6 +67,21 @@ def test_unit_publishes_what_its_redis_does():
         ]
 
 
+def test_record_that_has_outlasted_a_rollback_opens_nothing():
+    stale = with_clients(CLOSED, has_plain_port=True)
+    mutual = replace(stale, tls=replace(stale.tls, clients=MUTUAL))
+    for state in (with_clients(stale, without_tls=frozenset()), mutual):
+        assert state.plain_port == 0
+        assert of_kind(tuple(plain_port.unit_steps(state)), SetRedis) == ()
+    # An open port is closed only after the leader has moved its clients.
+    assert list(plain_port.unit_steps(with_clients(LISTENING, without_tls=frozenset()))) == []
+
+
+def test_advice_names_the_port_once_a_unit_listens():
+    assert list(plain_port.advice(with_clients(CLOSED, has_plain_port=True))) == []
+    assert "flask" in next(plain_port.advice(LISTENING))
+
+
 def replies(state: ClusterState) -> list[Reply]:
     return list(of_kind(tuple(client_access.leader_steps(state)), Reply))
 
@@ -86,6 +106,14 @@ def test_named_client_is_told_nothing_until_every_unit_listens():
         assert list(client_access.unit_steps(forum)) == []
     (step,) = client_access.unit_steps(with_clients(LISTENING, related=forum.clients.related))
     assert isinstance(step, PublishUnitData) and ("port", "6384") in step.values
+
+
+def test_client_that_has_the_port_does_not_wait_for_a_new_unit():
+    (reply,) = replies(LISTENING)
+    answer = replace(reply.answers[0], values={**reply.answers[0].values, "version": "older"})
+    served = ValkeyClient(1, "flask", (REQUEST,), answers={REQUEST.id: answer})
+    late = with_clients(LISTENING, valkey=(served,), plain_listeners=frozenset({H0, H1}))
+    assert [each.answers for each in replies(late)] == [reply.answers]
 
 
 def test_named_client_has_the_usual_port_while_the_primary_is_plain():
