@@ -13,23 +13,31 @@ import pytest
 pytestmark = pytest.mark.hooks
 
 SRC = Path(__file__).parents[2] / "src"
-MAX_MODULES = 118
+MODULE_BYTES = 3_000
+"""The amount of source that costs as much to import as an empty module.
+
+By callgrind, a module of ``src.zip`` takes 240,000 instructions, and 80 more for each source byte.
+"""
+MAX_BYTES = 1_300_000
+"""About 100 million instructions. Starting Python with the three libraries takes 1,100 million."""
 LAZY = {"actions", "core.backup_format", "core.parsers.source", "workload.backup_agent"}
 _PROBE = """
 import sys
 import msgspec, ops, redis
 before = set(sys.modules)
 import charm
-print(*sys.modules.keys() - before)
+for name in sys.modules.keys() - before:
+    if name.partition(".")[0] not in sys.stdlib_module_names:
+        print(name, sys.modules[name].__file__)
 """
 
 
 def test_charm_imports_little_besides_its_three_libraries():
-    names = subprocess.check_output([sys.executable, "-c", _PROBE], cwd=SRC, text=True).split()
-    added = {name for name in names if name.partition(".")[0] not in sys.stdlib_module_names}
+    output = subprocess.check_output([sys.executable, "-c", _PROBE], cwd=SRC, text=True)
+    added = dict(line.split(" ", 1) for line in output.splitlines())
     assert {name.partition(".")[0] for name in added} <= {path.stem for path in SRC.iterdir()}
-    assert added.isdisjoint(LAZY)
-    assert len(added) <= MAX_MODULES
+    assert LAZY.isdisjoint(added)
+    assert sum(MODULE_BYTES + Path(file).stat().st_size for file in added.values()) <= MAX_BYTES
 
 
 def test_hook_loads_zipped_modules_once(tmp_path: Path):
