@@ -51,7 +51,10 @@ class Nodes:
                         {"type": "Hostname", "address": name},
                     ],
                     "conditions": [{"type": "Ready", "status": "True"}],
-                    "allocatable": {"memory": f"{self._model.settings.node_memory_mb}Mi"},
+                    "allocatable": {
+                        "cpu": "64",
+                        "memory": f"{self._model.settings.node_memory_mb}Mi",
+                    },
                 }
                 self._objects.set_part("nodes", name, "status", status)
             self._model.touch()
