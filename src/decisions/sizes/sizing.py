@@ -16,6 +16,7 @@ _BLOCKED = {
     "constraint": messages.MEMORY_HAS_CONSTRAINT,
     "below-maxmemory": messages.MEMORY_BELOW_MAXMEMORY,
     "below-data": messages.MEMORY_BELOW_DATA,
+    "no-rewrite": messages.MEMORY_NEEDS_REWRITE,
     "no-room": messages.MEMORY_LACKS_ROOM,
     "ignored": messages.VOLUME_IGNORED,
     "not-expandable": messages.VOLUME_NOT_EXPANDABLE,

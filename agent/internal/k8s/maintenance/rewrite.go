@@ -10,6 +10,7 @@ import (
 	"pod-agent/internal/pod/volume"
 	"pod-agent/internal/redis/node"
 	"pod-agent/internal/topology"
+	"pod-agent/internal/util/files"
 )
 
 // A base file of this age counts as the present data. It spans several checks of a size that is Waiting.
@@ -22,7 +23,7 @@ func whyAOFMayNotLoad(ctx context.Context, c *config.Cluster, members []member) 
 		return nil, nil
 	}
 	only, own := members[0], node.LocalRedis(c)
-	if limit := only.pod.Spec.Memory(redisContainer).Limit; !only.info.AOFEnabled || 0 < limit && limit <= c.MemoryBytes {
+	if limit := only.pod.Spec.Memory(redisContainer).Limit; !c.Persists() || 0 < limit && limit <= c.MemoryBytes {
 		return nil, nil
 	}
 	room := c.MemoryBytes/100*maxDataPercent + only.info.ReplicationMemory + only.info.ClientMemory
@@ -34,13 +35,29 @@ func whyAOFMayNotLoad(ctx context.Context, c *config.Cluster, members []member) 
 	if err != nil || int(used) <= room && time.Since(writtenAt) < freshBase {
 		return nil, err
 	}
-	if only.info.HasCompleteAOF() {
+	size, free, err := files.Space(config.DataDir)
+	if err != nil {
+		return nil, err
+	} else if why := whyNoRewrite(only.info, size, free); why != "" {
+		return &Resize{Cause: NoRewrite, Detail: why}, nil
+	} else if only.info.HasCompleteAOF() {
 		err = own.Do(ctx, node.Command{"BGREWRITEAOF"})
 	}
-	if only.info.LastAOFRewrite == topology.WriteFailed {
-		return &Resize{Cause: BelowData, Pod: only.name, Bytes: (peak/maxDataPercent*100/neededStep + 1) * neededStep}, err
-	}
 	return &Resize{Cause: Waiting, Pod: only.name}, err
+}
+
+// whyNoRewrite returns why a rewrite would fail or do harm, or "". After a failed write, the new AOF would have some writes twice.
+func whyNoRewrite(info topology.Info, sizeBytes, freeBytes int64) string {
+	switch {
+	case info.AOFRewriting:
+	case freeBytes < int64(info.DatasetMemory)+config.FullBelow(sizeBytes):
+		return "the volume lacks room: raise volume-size"
+	case info.LastAOFWrite == topology.WriteFailed:
+		return "Redis cannot write to its volume"
+	case info.LastAOFRewrite == topology.WriteFailed:
+		return "the last one failed: run BGREWRITEAOF"
+	}
+	return ""
 }
 
 // peakMemory returns the most memory that Redis has used, which includes the load of its AOF.

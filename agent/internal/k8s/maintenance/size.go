@@ -31,6 +31,7 @@ const (
 	Constraint     Cause = "constraint"      // Juju's mem constraint sets the limit to Bytes
 	BelowMaxMemory Cause = "below-maxmemory" // the maxmemory option needs a limit of Bytes
 	BelowData      Cause = "below-data"      // the data of Pod needs a limit of Bytes
+	NoRewrite      Cause = "no-rewrite"      // the AOF of a single unit needs more memory than its data; Detail says why it is not rewritten
 	Evicting       Cause = "evicting"        // the data of Pod fits once the charm has lowered maxmemory to that of the new limit
 	Accepted       Cause = "accepted"        // this pod is about to get a lower limit, so maxmemory stays lowered
 	NoRoom         Cause = "no-room"         // Detail, such as a quota, lacks Bytes
@@ -194,7 +195,7 @@ func whyNotRoll(c *config.Cluster, members []member, isUpdating bool) *Resize {
 		return nil
 	case !c.Persists():
 		return &Resize{Cause: OnlyCopy, Pod: first.name}
-	case !first.info.HasCompleteAOF():
+	case !first.info.HasCompleteAOF() && !first.hasSuspendedAOF:
 		return &Resize{Cause: Waiting, Pod: first.name} // Persistence may just have been turned on.
 	}
 	return nil

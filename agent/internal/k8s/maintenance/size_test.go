@@ -243,6 +243,47 @@ func TestOnlyCopyWaitsForItsFirstAppendOnlyFile(t *testing.T) {
 	expectResize(t, "scheduled", whyNotRoll(&config.Cluster{Persistence: "fast"}, members, false), &Resize{Cause: Waiting, Pod: "db-0"})
 }
 
+// The volume is full, and grows only at a restart. AOF off alone proves nothing: a full volume also keeps Redis from turning it on.
+func TestOnlyCopyRestartsFromItsSuspendedAppendOnlyFile(t *testing.T) {
+	for _, each := range []struct {
+		name                  string
+		guard                 int
+		lacksVolume, hasFiles bool
+		want                  *Resize
+	}{
+		{"suspended", config.StartGuard, true, true, nil},
+		{"writes go on", 1, true, true, &Resize{Cause: Waiting, Pod: "db-0"}},
+		{"about to be turned on", config.StartGuard, false, true, &Resize{Cause: Waiting, Pod: "db-0"}},
+		{"persistence was off", config.StartGuard, true, false, &Resize{Cause: Waiting, Pod: "db-0"}},
+	} {
+		members := membersOf(t, "j", gib)
+		members[0].info.AOFEnabled = false
+		own := topology.Redis{Info: members[0].info, Guard: each.guard, LacksVolume: each.lacksVolume}
+		members[0].hasSuspendedAOF = isAOFSuspended(own, each.hasFiles)
+		expectResize(t, each.name, whyNotRoll(&config.Cluster{Persistence: "fast"}, members, false), each.want)
+	}
+}
+
+func TestRewriteThatCannotSucceedIsNotStarted(t *testing.T) {
+	const failed = topology.WriteFailed
+	for _, each := range []struct {
+		info topology.Info
+		free int64
+		want string
+	}{
+		{topology.Info{}, gib, ""},
+		{topology.Info{}, 100 * mib, "the volume lacks room: raise volume-size"},
+		{topology.Info{LastAOFWrite: failed}, gib, "Redis cannot write to its volume"},
+		{topology.Info{LastAOFRewrite: failed, AOFRewriteDue: true}, gib, "the last one failed: run BGREWRITEAOF"},
+		{topology.Info{LastAOFRewrite: failed, AOFRewriting: true}, 0, ""},
+	} {
+		each.info.DatasetMemory = 100 * mib
+		if found := whyNoRewrite(each.info, 2*gib, each.free); found != each.want {
+			t.Errorf("%q, want %q", found, each.want)
+		}
+	}
+}
+
 func TestRedisThatAnswersIsUpAlthoughPodStatusLags(t *testing.T) {
 	members, c := membersOf(t, "ddj", gib), &config.Cluster{Persistence: config.NoPersistence}
 	members[2].pod.Status.ContainerStatuses = nil
