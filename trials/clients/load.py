@@ -8,6 +8,7 @@ All clients connect to one name, reconnect at once, and repeat what was not answ
 
 from __future__ import annotations
 
+import errno
 import itertools
 import json
 import os
@@ -33,6 +34,10 @@ CLOSED = "closed"
 """Counted like an error reply, for a healthy connection that Redis has closed."""
 LARGE_REPLIES = 265
 """How many replies of 1 MB the stalled reader asks for."""
+
+_SOURCE_PORTS = itertools.cycle(range(10_000, 26_000))
+"""Taken in turn. For 10 s after a server has reset a connection, conntrack sends a new one from
+the same port to the same pod, wherever the Service points by then."""
 
 Command = tuple[str | bytes, ...]
 
@@ -107,6 +112,23 @@ class _Batch:
     failed: int = 0
 
 
+def _open(address: tuple[str, int]) -> socket.socket:
+    """Start a connection from the next free port of ``_SOURCE_PORTS``."""
+    while True:
+        link = socket.socket()
+        link.setblocking(False)
+        link.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
+        link.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
+        try:
+            link.bind(("", next(_SOURCE_PORTS)))
+            link.connect(address)
+        except OSError as e:
+            if e.errno in (errno.EADDRINUSE, errno.EADDRNOTAVAIL):
+                link.close()
+                continue
+        return link  # Any other error shows when the connection is used.
+
+
 class _Link:
     """A connection, which is opened when it has something to send."""
 
@@ -141,10 +163,7 @@ class _Link:
             self._load.blocked.discard(self)
 
     def _connect(self) -> socket.socket:
-        link = socket.socket()
-        link.setblocking(False)
-        link.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
-        link.connect_ex(self._load.address)
+        link = _open(self._load.address)
         self._load.selector.register(link, selectors.EVENT_READ, self)
         first = [self._load.login, *self._greeting]
         text = b"".join(map(_encode, first))
