@@ -40,6 +40,7 @@ type loop struct {
 	volume         volume.Volume
 	reserve        volume.Reserve // used only within the query of the space
 	endReplacement func()         // set while this unit replaces its AOF
+	endSuspension  func()         // set while the suspended AOF of this unit is current
 	candidacy      candidacy
 	storedEpoch    config.StandbyEpoch
 	writeErrorAt   atomic.Pointer[time.Time] // when Redis last logged a failed write

@@ -36,6 +36,7 @@ type Redis struct {
 	LacksVolume bool      // config.LacksVolumeSetting
 
 	IsStopping       bool     // the pod is terminating
+	HasSuspendedAOF  bool     // the AOF was turned off behind a fence, so its files lack no acknowledged write
 	IsLocked         bool     // the handover lock is held
 	IsHandingOver    bool     // the lock has a holder other than a stopping replica
 	StaleLockHolders []Client // holders that have stopped sending PINGs

@@ -25,6 +25,7 @@ const (
 	silenceLimit = 3 * time.Second
 
 	replacementChannel = "redis-k8s:replace-aof"
+	suspensionChannel  = "redis-k8s:suspend-aof"
 )
 
 // subscribers returns the number of subscribers of a channel.
@@ -52,6 +53,11 @@ func (r Redis) IsStopping(ctx context.Context) bool {
 func (r Redis) AnnounceReplacement(ctx context.Context) (end func(), err error) {
 	// No agent counts a client of this name as a holder of the handover lock.
 	return r.Subscribe(ctx, replacementChannel, config.StoppingChannel)
+}
+
+// AnnounceSuspension is like AnnounceReplacement, for topology.Redis.HasSuspendedAOF.
+func (r Redis) AnnounceSuspension(ctx context.Context) (end func(), err error) {
+	return r.Subscribe(ctx, suspensionChannel, config.StoppingChannel)
 }
 
 // IsReplacingAOF reports whether this Redis has announced that. It returns true if a running Redis does not answer.

@@ -19,7 +19,7 @@ var redisQueries = []Command{
 		config.StandbyEpochSetting, config.StaleDataSetting, config.CompressionSetting, "loglevel", "save", "stop-writes-on-bgsave-error",
 		config.SocketLoadSetting, config.WrittenAtSetting, config.LacksVolumeSetting,
 	},
-	{"PUBSUB", "NUMSUB", config.StoppingChannel, config.HandoverChannel, config.FenceChannel},
+	{"PUBSUB", "NUMSUB", config.StoppingChannel, config.HandoverChannel, config.FenceChannel, suspensionChannel},
 	{"CLIENT", "LIST", "TYPE", string(Subscribers)},
 }
 
@@ -58,6 +58,7 @@ func (r Redis) Observe(ctx context.Context) (topology.Redis, error) {
 		IsStopping:      hasSubscriber(replies[2], config.StoppingChannel),
 	}
 	found.Priority = number(config.PrioritySetting) // INFO omits it on a master.
+	found.HasSuspendedAOF = !found.AOFEnabled && hasSubscriber(replies[2], suspensionChannel)
 	found.LacksVolume = settings[config.LacksVolumeSetting] == "yes"
 	if ms, _ := strconv.ParseInt(settings[config.WrittenAtSetting], 10, 64); ms > config.NotWritten {
 		found.WrittenAt = time.UnixMilli(ms)
