@@ -8,9 +8,9 @@ They are msgspec's structs, because every hook would compile the methods of data
 
 import json
 from collections.abc import Hashable
-from typing import TYPE_CHECKING, Annotated, TypeVar, get_origin
+from typing import TYPE_CHECKING, Annotated, TypeVar
 
-from msgspec import Struct, to_builtins
+from msgspec import Meta, Struct, field, to_builtins
 from msgspec.structs import astuple, fields
 from typing_extensions import Self, dataclass_transform
 
@@ -23,21 +23,28 @@ else:
 T = TypeVar("T")
 Hidden = Annotated[T, "hidden"]
 """The type of a field that is secret or long, and is left out of ``repr`` and so of the logs."""
+Name = Annotated[str, Meta(pattern=r"(?a)^[\w.-]{1,253}\Z")]
+Address = Annotated[str, Meta(pattern=r"(?a)^[\w.:\[\]-]{1,300}\Z")]
 
 
-@dataclass_transform(frozen_default=True)
+@dataclass_transform(frozen_default=True, field_specifiers=(field,))
 class Value(Struct, frozen=True):
     """Immutable, and compared by its class and fields. A default of ``{}`` is not shared."""
 
     def __repr__(self) -> str:
         # Stored digests are computed from this text, so its form must not change.
-        names = (each.name for each in fields(self) if get_origin(each.type) is not Annotated)
+        marks = {each.name: getattr(each.type, "__metadata__", ()) for each in fields(self)}
+        names = (name for name in marks if "hidden" not in marks[name])
         shown = ", ".join(f"{name}={getattr(self, name)!r}" for name in names)
         return f"{type(self).__name__}({shown})"
 
     def __hash__(self) -> int:
         # Leave out mappings, so that a step which contains one can still be a dictionary key.
         return hash(tuple(each for each in astuple(self) if isinstance(each, Hashable)))
+
+
+class AgentReport(Value, rename="camel"):
+    """JSON from the pod agent. Decoding checks the types and constraints of its fields."""
 
 
 class Record(Value):
