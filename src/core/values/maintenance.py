@@ -5,7 +5,9 @@
 
 import enum
 
-from core.values.base import Value
+from msgspec import field
+
+from core.values.base import AgentReport, Name
 
 NO_PAUSE = "none"
 PAUSES = (NO_PAUSE, "first", "all")
@@ -25,11 +27,11 @@ class Phase(enum.Enum):
     """The refresh waits for the operator to resume it."""
 
 
-class Refresh(Value):
+class Refresh(AgentReport):
     """A refresh controlled through the StatefulSet's partition."""
 
     phase: Phase
-    pod: str
+    pod: Name
     """The name of the pod to which ``phase`` applies."""
     refreshed: tuple[str, ...]
     """The pods that have the new revision, or get it when they start."""
@@ -47,28 +49,28 @@ class Refresh(Value):
     """The option for which they are then replaced, if any."""
 
 
-class SharedNode(Value):
+class SharedNode(AgentReport):
     """A Kubernetes node that runs a majority of the units."""
 
-    name: str
+    name: Name
     pods: tuple[str, ...]
     is_only_node: bool
     """This is the only Kubernetes node that the charm can see."""
 
 
-class Resize(Value):
+class Resize(AgentReport):
     """Why the option ``memory`` or ``volume-size`` is not in effect."""
 
-    wanted_bytes: int
-    cause: str
+    wanted_bytes: int = field(name="wanted")
+    cause: Name
     """A value of the Go type ``maintenance.Cause``, which explains the other fields."""
     pod: str = ""
-    size_bytes: int = 0
+    size_bytes: int = field(name="bytes", default=0)
     detail: str = ""
 
 
-class MaintenanceView(Value):
-    is_forbidden: bool = False
+class MaintenanceView(AgentReport):
+    is_forbidden: bool = field(name="forbidden", default=False)
     """Kubernetes denies access to the StatefulSet."""
     refresh: Refresh | None = None
     shared_node: SharedNode | None = None
