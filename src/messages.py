@@ -421,6 +421,7 @@ ROLLBACK_UNSAFE = (
     "Refresh to {new}: the primary {unit} runs it, so rollback to {old} is no longer possible"
 )
 REFRESHING = "Charm refresh in progress: waiting for {units}"
+OPTIONS_AWAIT_REFRESH = "Waiting for the refresh of {units} to apply {names}"
 REFRESH = "Refresh"
 POD_UPDATE = "Pod update"
 OPTION_CHANGE = "Applying {option}"

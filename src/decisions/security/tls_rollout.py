@@ -180,6 +180,9 @@ def unit_steps(state: ClusterState) -> Iterator[Step]:
     if not state.tls.active or state.stopping or state.credentials is None:
         return
     yield from _material_steps(state)
+    if _awaits_modes(state) and state.host not in state.tls.records:
+        # Any record makes the other units publish theirs.
+        yield SetUnitData(c.TLS_KEY, TlsRecord().encode())
     if not (state.pod.redis.current and state.pod.sentinel.current):
         # Wait until the config files are written. A restart now would load outdated TLS settings.
         return
@@ -282,7 +285,7 @@ def _next_record(state: ClusterState) -> TlsRecord:
     can_serve_tls = material is not None or Mode.TLS in (_mode(redis), _mode(old.redis))
     trusts = (*map(digest, authorities(state)), *mutual_tls.trusted_digests(state))
     return TlsRecord(
-        wants=wanted if can_serve_tls else Mode.PLAIN,
+        wants=wanted if can_serve_tls and not _awaits_plain_port(state) else Mode.PLAIN,
         authorities=_own_cas(state),
         trusts=trusts if has_loaded_cas else old.trusts,
         redis=redis or old.redis,
@@ -291,6 +294,19 @@ def _next_record(state: ClusterState) -> TlsRecord:
         connections=_open_connections(state),
         expires=material.expires if material else old.expires,
     )
+
+
+def _has_other_revision(state: ClusterState) -> bool:
+    joined = set(state.planned) - state.not_joined - {state.host}
+    return any(state.rollout.of(host) not in ("", state.rollout.own) for host in joined)
+
+
+def _awaits_plain_port(state: ClusterState) -> bool:
+    """Whether to keep TLS off during a refresh, since charm version 7 has no plain port."""
+    if not (state.clients.without_tls and _has_other_revision(state)):
+        return False
+    nodes = (state.tls.redis, *(record.redis for record in state.tls.records.values()))
+    return Mode.TLS not in map(_mode, nodes)
 
 
 def _open_connections(state: ClusterState) -> Mode:
@@ -412,22 +428,38 @@ def needs_certificate(state: ClusterState) -> bool:
 
 
 def _mode_at_start(state: ClusterState, node: str) -> Mode:
-    """Return whether a node starts with TLS or in plain text.
+    return _known_mode(state, node) or wants(state)
+
+
+def _awaits_modes(state: ClusterState) -> bool:
+    """Whether to learn before the start if units of another revision use TLS.
+
+    On Juju 3.6 they do not see an ``enable-tls`` that was set with the refresh, or after it. A
+    Redis that started with TLS could not sync, and the refresh would wait for it forever.
+    """
+    is_unknown = _known_mode(state, c.REDIS) is None
+    return state.tls.wanted and is_unknown and _has_other_revision(state)
+
+
+def _known_mode(state: ClusterState, node: str) -> Mode | None:
+    """Return whether a node starts with TLS or in plain text, or None if nothing tells.
 
     A node that has run before keeps its last mode. Before TLS is first enabled, no mode is
     recorded. A node without one uses that of the primary's unit, the other local node or any other
-    unit. If none is known, it follows ``enable-tls``.
+    unit.
     """
     own = state.tls.records.get(state.host)
     primary = state.tls.records.get(state.recorded_primary or "")
     modes = [_mode(getattr(record, node)) for record in (own, primary) if record]
     modes += map(_mode, (state.tls.sentinel, state.tls.redis, own.sentinel if own else None))
     modes += (_mode(getattr(state.tls.records.get(h, TlsRecord()), node)) for h in state.planned)
-    return next((each for each in modes if each), wants(state))
+    return next(filter(None, modes), None)
 
 
 def _at_start(state: ClusterState, node: str) -> ServedCertificate | None:
     """Return a node's TLS configuration at startup, or None if it cannot start yet."""
+    if _awaits_modes(state):
+        return None
     if _mode_at_start(state, node) is Mode.PLAIN:
         return PLAIN
     if state.tls.material is None:
