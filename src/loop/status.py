@@ -31,7 +31,13 @@ from decisions.health import is_primary, is_serving
 from decisions.security import password_rotation, plain_port, tls_rollout
 from decisions.settings import redis_config, restarts, server_setup
 from decisions.sizes import disk_space, memory, shortages, sizing
-from decisions.upgrades import legacy_upgrade, refresh_hold, start_failure, upgrade
+from decisions.upgrades import (
+    awaited_options,
+    legacy_upgrade,
+    refresh_hold,
+    start_failure,
+    upgrade,
+)
 from decisions.upgrades.start_failure import MAX_OUTPUT_LENGTH
 from decisions.upgrades.versions import rollback_note, unsupported_data
 from loop.status_rules import Rule, Rules, Text, parts_of
@@ -465,6 +471,7 @@ UNIT_RULES = Rules(
         Rule(ops.MaintenanceStatus, backup_progress.running),
     ),
     notes=(
+        awaited_options.unit_note,
         refresh_hold.unit_note,
         _expires_soon,
         backup_progress.archiver_stalled,

@@ -10,7 +10,7 @@ import messages
 from core.state import ClusterState
 from core.values.maintenance import NO_PAUSE, Phase, Refresh
 from decisions.cluster import candidates
-from decisions.upgrades import versions
+from decisions.upgrades import upgrade, versions
 
 CHECK_WORKLOAD = "check-workload-container"
 CHECK_DATA = "check-compatibility"
@@ -20,8 +20,14 @@ START_CHECKS = (CHECK_WORKLOAD, CHECK_DATA, CHECK_OTHERS)
 
 
 def _old_hosts(state: ClusterState, refresh: Refresh) -> list[str]:
+    """Return the hosts that still run what the refresh replaces.
+
+    A change of ``memory`` during a refresh makes all pods outdated, also those with the new charm.
+    """
     refreshed = set(map(state.unit, refresh.refreshed))
-    return [host for host in state.planned if state.unit(host) not in refreshed]
+    outdated = [host for host in state.planned if state.unit(host) not in refreshed]
+    with_old_charm = upgrade.hosts_not_refreshed(state)
+    return [host for host in outdated if host in with_old_charm] or outdated
 
 
 def needs_trust(state: ClusterState) -> str | None:

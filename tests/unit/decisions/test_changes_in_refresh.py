@@ -1,0 +1,174 @@
+# Copyright 2026 The redis-k8s Authors
+# See LICENSE file for licensing details.
+
+"""Options that change while only some units have the new charm."""
+
+from __future__ import annotations
+
+import json
+import tarfile
+from pathlib import Path
+from typing import Any
+
+import pytest
+import yaml
+from msgspec.structs import replace
+
+import constants as c
+from core.parsers import options
+from core.state import ClusterState, RolloutView
+from core.steps import SetUnitData
+from core.values.access import PLAIN, Material, Mode, ServedCertificate, TlsRecord, TlsView
+from core.values.maintenance import MaintenanceView, Phase, Refresh, Resize
+from core.values.pod import ContainerView, PodView
+from core.values.server_setup import SetupRequest, SetupView
+from decisions.security import tls_rollout
+from decisions.upgrades import awaited_options, refresh_hold
+from loop import status
+from tests.unit.support.plain_port import with_clients
+from tests.unit.support.states import H0, H1, H2, H3, at_rest
+
+ROOT = Path(__file__).parents[3]
+RELEASES = sorted(ROOT.glob("tests/golden/*/charm.tar.xz"))
+WAITS = "Waiting for the refresh of redis-k8s/0, redis-k8s/1 to apply "
+MATERIAL = Material("cert", "key", "ca", "name", 4e9, True)
+WITHOUT_TLS = TlsRecord(Mode.PLAIN, redis=PLAIN, sentinel=PLAIN)
+OLD_RECORDS = {H0: WITHOUT_TLS, H1: WITHOUT_TLS}
+
+
+def defaults_of(config_yaml: str | bytes) -> dict[str, Any]:
+    declared = yaml.safe_load(config_yaml)["options"]
+    return {name: option.get("default") for name, option in declared.items()}
+
+
+DEFAULTS = defaults_of((ROOT / "config.yaml").read_text())
+
+
+def accepted(changes: dict[str, Any]) -> dict[str, str]:
+    return options.Options(DEFAULTS | changes, {}, DEFAULTS).accepted
+
+
+def paused(changes: dict[str, Any] | None = None, host: str = H2) -> ClusterState:
+    """Return a unit's view with unit 2 refreshed; the leader has not seen ``changes``."""
+    config = replace(options.config(accepted(changes or {}), None), recorded=accepted({}))
+    return replace(
+        at_rest(host=host, is_leader=False),
+        config=config,
+        rollout=RolloutView("8+new" if host == H2 else "7+old", "7+old", {H2: "8+new"}),
+        maintenance=MaintenanceView(refresh=Refresh(Phase.PAUSED, H1, (H2,), 3)),
+    )
+
+
+def asking_for_tls(records: dict[str, TlsRecord]) -> ClusterState:
+    return replace(paused(), tls=TlsView(True, True, records=records, material=MATERIAL))
+
+
+def test_refreshed_unit_names_the_options_that_the_old_leader_does_not_see():
+    state = paused({"timeout": 60, "memory": "1G", "continuous-backup": True})
+    (shown,) = status.unit_statuses(state)
+    assert (shown.name, shown.message) == ("active", WAITS + "continuous-backup, memory, timeout")
+
+
+def test_only_the_highest_unit_names_them_and_only_during_the_refresh():
+    state = paused({"timeout": 60})
+    assert awaited_options.unit_note(replace(state, host=H1)) == ()
+    assert awaited_options.unit_note(replace(state, rollout=RolloutView("8+new", "8+new"))) == ()
+
+
+@pytest.mark.parametrize("charm", RELEASES, ids=lambda path: path.parent.name)
+def test_option_that_a_release_lacks_is_named_only_if_it_is_set(charm: Path):
+    with tarfile.open(charm) as archive:
+        member = next(each for each in archive if each.name.removeprefix("./") == "config.yaml")
+        file = archive.extractfile(member)
+        assert file
+        known = defaults_of(file.read())
+    recorded = {name: value for name, value in accepted({}).items() if name in known}
+
+    def note(changes: dict[str, Any]) -> tuple[str, ...]:
+        state = paused(changes)
+        config = replace(state.config, recorded=recorded)
+        return awaited_options.unit_note(replace(state, config=config))
+
+    assert note({}) == ()
+    assert note({"metrics-keys": "jobs", "applications-without-tls": "shop"}) == (
+        WAITS + "applications-without-tls, metrics-keys",
+    )
+
+
+def test_settings_that_the_leader_has_not_validated_are_named():
+    state = replace(paused(), setup=SetupView(SetupRequest(lines=(("hz", "20"),))))
+    assert awaited_options.unit_note(state) == (WAITS + "redis-conf",)
+
+
+def test_tls_and_the_plain_port_are_named_also_if_the_leader_has_recorded_them():
+    state = asking_for_tls({**OLD_RECORDS, H2: replace(WITHOUT_TLS, wants=Mode.TLS)})
+    assert awaited_options.unit_note(with_clients(state, has_plain_port=True)) == (
+        WAITS + "applications-without-tls, enable-tls",
+    )
+
+
+def test_tls_is_not_named_if_the_old_units_turn_it_on_too():
+    records = dict.fromkeys((H0, H1, H2), replace(WITHOUT_TLS, wants=Mode.TLS))
+    assert awaited_options.unit_note(asking_for_tls(records)) == ()
+
+
+def test_refused_memory_is_shown_during_the_pause():
+    state = paused({"memory": "1G"})
+    refused = replace(state.maintenance, memory=Resize(2**30, "constraint", size_bytes=2**31))
+    first, *_ = awaited_options.unit_note(replace(state, maintenance=refused))
+    assert first.startswith("memory=1G is not applied")
+
+
+def test_unit_with_the_new_charm_offers_no_rollback_to_its_own_revision():
+    """Unit 3 was added in the pause, and only its pod has the memory that was then set."""
+    state = replace(
+        at_rest(4, host=H2),
+        rollout=RolloutView("8+new", "7+old", {H2: "8+new", H3: "8+new"}),
+        maintenance=MaintenanceView(
+            refresh=Refresh(Phase.PAUSED, H2, (H3,), 4), charmhub_revision=80
+        ),
+    )
+    assert "--revision" not in refresh_hold.action_results(state)["rollback"]
+    assert "--revision 80" in refresh_hold.action_results(replace(state, host=H1))["rollback"]
+
+
+def new_pod(records: dict[str, TlsRecord]) -> ClusterState:
+    ready = ContainerView(ready=True)
+    return replace(asking_for_tls(records), pod=PodView(ready, ready), redis={}, sentinels={})
+
+
+def test_pod_that_is_refreshed_with_enable_tls_starts_like_the_old_units():
+    state = new_pod({})
+    assert tls_rollout.lacks_certificate(state)
+    assert SetUnitData(c.TLS_KEY, TlsRecord().encode()) in tls_rollout.unit_steps(state)
+
+    answered = new_pod({**OLD_RECORDS, H2: TlsRecord()})
+    assert tls_rollout.redis_tls(answered) == tls_rollout.sentinel_tls(answered) == PLAIN
+
+
+@pytest.mark.parametrize("recorded", ["8+new", ""], ids=["one revision", "legacy charm"])
+def test_pod_follows_enable_tls_without_another_revision(recorded: str):
+    state = replace(new_pod({}), rollout=RolloutView("8+new", recorded))
+    served = tls_rollout.redis_tls(state)
+    assert served and served.mode is Mode.TLS
+
+
+def published_wish(state: ClusterState) -> str:
+    state = replace(state, tls=replace(state.tls, redis=PLAIN, sentinel=PLAIN))
+    steps = tls_rollout.unit_steps(state)
+    (step,) = [each for each in steps if isinstance(each, SetUnitData)]
+    return json.loads(step.text)["wants"]
+
+
+def test_tls_stays_off_until_all_units_can_open_the_plain_port():
+    """On Juju 4 the old units see ``enable-tls``, and would cut off a client without TLS."""
+    eager = replace(WITHOUT_TLS, wants=Mode.TLS)
+    state = asking_for_tls({H0: eager, H1: eager})
+    assert published_wish(state) == "tls"
+
+    state = with_clients(state, without_tls=frozenset({"shop"}))
+    assert published_wish(state) == "plain"
+    assert published_wish(replace(state, rollout=RolloutView("8+new", "8+new"))) == "tls"
+
+    switched = {H0: replace(eager, redis=ServedCertificate("name", "cas")), H1: eager}
+    assert published_wish(replace(state, tls=replace(state.tls, records=switched))) == "tls"
