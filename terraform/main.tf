@@ -3,7 +3,7 @@ resource "juju_application" "redis" {
   model_uuid = var.model_uuid
 
   charm {
-    name     = "redis-k8s"
+    name     = var.charm_name
     base     = var.base
     channel  = var.channel
     revision = var.revision

@@ -18,6 +18,13 @@ variable "channel" {
   nullable    = false
 }
 
+variable "charm_name" {
+  description = "Name of the charm on Charmhub. A change destroys the application and creates it anew."
+  type        = string
+  default     = "redis-k8s"
+  nullable    = false
+}
+
 variable "config" {
   description = "Options of the charm, by their names in config.yaml."
   type        = map(string)

@@ -122,6 +122,8 @@ class ClusterState(Value):
 
     app: str
     host: str
+    charm: str = c.CHARM
+    """The name under which the charm was packed."""
     model: str = ""
     model_uuid: str = ""
     trigger: Trigger = Routine()

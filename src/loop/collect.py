@@ -164,6 +164,7 @@ def _juju_state(hook: Hook, trigger: Trigger) -> ClusterState:
     return ClusterState(
         app=hook.model.app.name,
         host=hook.host,
+        charm=hook.charm.meta.name,
         model=hook.model.name,
         model_uuid=hook.model.uuid,
         is_leader=hook.model.unit.is_leader(),

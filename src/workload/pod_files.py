@@ -176,10 +176,10 @@ def sentinel_layer(state: ClusterState, image: Image) -> LayerDict:
 
 def log_layer(state: ClusterState, step: SendLogs) -> LayerDict:
     """Return the Pebble layer that sends the logs of a container to Loki."""
-    topology = {**state.topology, "unit": state.unit(state.host), "charm": c.CHARM}
+    topology = {**state.topology, "unit": state.unit(state.host), "charm": state.charm}
     labels = {
         "product": "Juju",
-        "charm": c.CHARM,
+        "charm": state.charm,
         "job": f"juju_{state.instance}",
         **{f"juju_{key}": text for key, text in topology.items()},
     }

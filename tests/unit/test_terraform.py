@@ -88,7 +88,8 @@ def test_provider_for_juju_4_is_allowed(folder: Path):
 
 def test_module_deploys_this_charm():
     (application,) = resources(MODULE, "juju_application")
-    assert application["charm"][0]["name"] == METADATA["name"]
+    assert application["charm"][0]["name"] == "${var.charm_name}"
+    assert named(MODULE, "variable")["charm_name"]["default"] == METADATA["name"]
     assert named(MODULE, "output")["application"]["value"] == "${juju_application.redis}"
 
 

@@ -44,7 +44,7 @@ def unit_steps(state: ClusterState) -> Iterator[Step]:
 def leader_steps(state: ClusterState) -> Iterator[Step]:
     if not state.is_active_leader:
         return
-    metadata = json.dumps({**state.topology, "charm_name": c.CHARM})
+    metadata = json.dumps({**state.topology, "charm_name": state.charm})
     wanted = {"metadata": metadata, "alert_rules": "{}"}
     for each in state.logs.related:
         yield from publish_app_data(c.LOGS_RELATION, each, wanted)
@@ -53,15 +53,19 @@ def leader_steps(state: ClusterState) -> Iterator[Step]:
         yield from publish_app_data(c.DASHBOARDS_RELATION, each, published)
 
 
+def _uid(name: str) -> str:
+    return hashlib.shake_256(name.encode()).hexdigest(8)
+
+
 def dashboards(state: ClusterState) -> str:
     templates = {
         f"file:{stem}": {
-            "charm": c.CHARM,
+            "charm": state.charm,
             "content": content,
             "juju_topology": {**state.topology, "unit": state.unit(state.host)},
             "inject_dropdowns": True,
             # All applications of this charm share one dashboard.
-            "dashboard_alt_uid": hashlib.shake_256(f"{c.CHARM}-file:{stem}".encode()).hexdigest(8),
+            "dashboard_alt_uid": _uid(f"{state.charm}-file:{stem}"),
         }
         for stem, content in state.dashboards.packed.items()
     }

@@ -85,7 +85,7 @@ def leader_steps(state: ClusterState) -> Iterator[Step]:
 
 
 def application_data(state: ClusterState, collector: RelationView) -> dict[str, str]:
-    topology = {**state.topology, "charm_name": c.CHARM, "unit": state.unit(state.host)}
+    topology = {**state.topology, "charm_name": state.charm, "unit": state.unit(state.host)}
     return {
         "scrape_metadata": json.dumps(topology),
         "scrape_jobs": json.dumps(jobs(state, collector)),
@@ -138,7 +138,7 @@ def _backup_facts(state: ClusterState) -> Iterator[tuple[str, int]]:
 
 def _labels(state: ClusterState) -> dict[str, str]:
     labels = {f"juju_{key}": text for key, text in state.topology.items()}
-    return {**labels, "juju_charm": c.CHARM}
+    return {**labels, "juju_charm": state.charm}
 
 
 def _group_name(state: ClusterState, name: str) -> str:
