@@ -22,6 +22,16 @@ options:
       keys to fit a lower size. A size that other data does not fit, or that no node has free, is
       refused. Needs juju trust, and cannot be combined with the mem constraint. If empty, the charm
       sets no limit.
+  cpu:
+    type: string
+    default: ""
+    description: |
+      The CPU that Kubernetes reserves for each unit's Redis, from 10m to 256, such as 1, 0.5 or
+      500m. Without it, a busy neighbour on the node can cause a failover. It is a request, not a
+      limit, so Redis may use more. Sentinel gets up to 100m besides. A change replaces the pods one
+      at a time, together with a change of memory. A request that no node has free is refused. Needs
+      juju trust, and cannot be combined with the cpu-power constraint. If empty, the charm requests
+      no CPU.
   volume-size:
     type: string
     default: ""

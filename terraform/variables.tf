@@ -26,7 +26,7 @@ variable "charm_name" {
 }
 
 variable "config" {
-  description = "Options of the charm, by their names in config.yaml."
+  description = "Options of the charm, by their names in config.yaml, such as memory and cpu."
   type        = map(string)
   default     = {}
 }

@@ -45,6 +45,8 @@ def _sizes(state: ClusterState) -> Iterator[str]:
         data = max(redis.memory_bytes, int(redis.settings.get("maxmemory", 0)))
         size = _whole_gib(data * _MEMORY_PER_DATA)
         yield messages.ADVISE_MEMORY.format(app=state.app, size=size)
+    if state.maintenance.lacks_cpu and not state.config.millicores:
+        yield messages.ADVISE_CPU.format(app=state.app)
     if disk_space.too_small_for_maxmemory(state):
         size = _whole_gib(disk_space.needed_for_maxmemory(redis) / sizing.USABLE_SHARE)
         yield messages.ADVISE_VOLUME.format(app=state.app, size=size)

@@ -230,17 +230,19 @@ def _maintenance(report: _Report) -> MaintenanceView:
         refresh=report.part("refresh", _refresh),
         shared_node=report.part("sharedNode", _shared_node),
         other_budget=report.optional("otherBudget", ""),
+        lacks_cpu=report.optional("lacksCpu", False),
         memory=report.part("memory", _resize),
+        cpu=report.part("cpu", _resize),
         volume=report.part("volume", _resize),
     )
 
 
 def _resize(report: _Report) -> Resize:
     return Resize(
-        wanted_bytes=report.value("wanted", int),
+        wanted=report.value("wanted", int),
         cause=report.text("cause", _NAME),
         pod=report.optional("pod", ""),
-        size_bytes=report.optional("bytes", 0),
+        amount=report.optional("bytes", 0),
         detail=" ".join(report.optional("detail", "").split())[:_PROBLEM_LIMIT],
     )
 

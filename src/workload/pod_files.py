@@ -285,6 +285,7 @@ def _cluster_json(state: ClusterState, image: Image) -> str:
         "clientCert": c.CLIENT_CERT if _client_certificate(state) else None,
         "clientMemoryOverrides": redis_config.client_memory_overrides(state) or None,
         "memoryBytes": state.config.memory_bytes or None,
+        "millicores": state.config.millicores or None,
         "volumeBytes": state.config.volume_bytes or None,
     }
     return json.dumps(_without_none(cluster), indent=2)

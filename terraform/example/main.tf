@@ -16,6 +16,7 @@ module "redis" {
 
     backup-retention = "7, 30d"
     backup-schedule  = "0 2 * * *"
+    cpu              = "1"
     enable-tls       = "true"
     memory           = "4G"
     volume-size      = "16G"

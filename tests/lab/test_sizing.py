@@ -1,7 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""The options ``memory`` and ``volume-size``, under writes."""
+"""The options ``memory``, ``cpu`` and ``volume-size``, under writes."""
 
 from __future__ import annotations
 
@@ -39,6 +39,16 @@ def wait_for_limits(cluster: Cluster, wanted: list[str | None]) -> None:
         return cluster.rolling() if found == wanted else [f"the limits are {found}"]
 
     cluster.until(problems, ROLL_LIMIT_S)
+
+
+def cpu_of(cluster: Cluster) -> set[tuple[str, str, str]]:
+    return {
+        (each["name"], kind, amounts["cpu"])
+        for pod in cluster.model.objects("pods").values()
+        for each in pod["spec"]["containers"]
+        for kind, amounts in each["resources"].items()
+        if "cpu" in amounts
+    }
 
 
 def wait_for_volumes(cluster: Cluster, size_mb: int) -> None:
@@ -97,6 +107,7 @@ def test_one_option_heals_full_memory_and_another_full_volumes(tmp_path: Path):
 
 
 def test_memory_that_the_nodes_cannot_hold_stops_no_pod(tmp_path: Path):
+    """Nor does such a ``cpu``. Once both fit, one rollout applies them."""
     with sized("size-nodes", tmp_path, {}, node_memory_mb=4096) as cluster:
         form_with_trust(cluster, 3)
         pods = cluster.pod_ids(0, 1, 2)
@@ -104,8 +115,21 @@ def test_memory_that_the_nodes_cannot_hold_stops_no_pod(tmp_path: Path):
         for size, lacking in (("8G", "4352M"), ("2G", "512M")):
             cluster.model.config(APP, {"memory": size})
             cluster.wait_for_status(APP, "blocked", f"{lacking} too much for the emptiest node")
+        assert f"juju config {APP} cpu=1" in cluster.run("status")["advice"]
+        cluster.model.config(APP, {"memory": "1G", "cpu": "64"})
+        cluster.wait_for_status(APP, "blocked", "cpu=64 is not applied: 100m too much for")
         assert cluster.pod_ids(0, 1, 2) == pods
-        cluster.model.config(APP, {"memory": "1G"})
+
+        revisions = len(cluster.model.objects("controllerrevisions"))
+        cluster.model.config(APP, {"cpu": "0.5"})
+        wait_for_limits(cluster, ["1024Mi"] * 3)
+        cluster.settle()
+        assert len(cluster.model.objects("controllerrevisions")) == revisions + 1
+        assert cpu_of(cluster) == {("redis", "requests", "500m"), ("sentinel", "requests", "100m")}
+        assert "cpu=" not in cluster.run("status")["advice"]
+
+        cluster.model.config(APP, {"cpu": ""})
+        cluster.until(lambda: [*map(str, cpu_of(cluster)), *cluster.rolling()], ROLL_LIMIT_S)
         wait_for_limits(cluster, ["1024Mi"] * 3)
         cluster.settle()
 

@@ -55,10 +55,13 @@ type Cluster struct {
 	ClientMemoryOverrides []string // those settings of package memory that redis-conf sets
 
 	MemoryBytes, VolumeBytes int // the options memory and volume-size, multiples of a MiB; 0 if empty
+	Millicores               int // the option cpu; 0 if empty
 }
 
-// HasSize reports whether the option memory or volume-size is set.
-func (c *Cluster) HasSize() bool { return c.MemoryBytes != 0 || c.VolumeBytes != 0 }
+// HasSize reports whether the option memory, cpu or volume-size is set.
+func (c *Cluster) HasSize() bool {
+	return c.MemoryBytes != 0 || c.Millicores != 0 || c.VolumeBytes != 0
+}
 
 // MaxMemory is the value of the maxmemory option: a size, or a percentage of the container's memory limit. With both, the
 // size is that percentage of a lower limit which the pod is about to get.

@@ -31,6 +31,8 @@ class Config(Value):
     """``maxmemory`` as a percentage of the memory limit; None if it is an absolute size."""
     memory_bytes: int = 0
     """The option ``memory``; 0 if it is empty."""
+    millicores: int = 0
+    """The option ``cpu``; 0 if it is empty."""
     volume_bytes: int = 0
     """The option ``volume-size``; 0 if it is empty."""
     persistence: str = "fast"
@@ -123,6 +125,19 @@ def _resource_size(text: str) -> str | None:
     size = _bytes(found[1], found[2]) if found else 0
     # Whole MiB, as Kubernetes gets them.
     return str(size + -size % 2**20) if 2**27 <= size <= 2**50 else None
+
+
+def _millicores(text: str) -> str | None:
+    if not text:
+        return ""
+    # ``1,500`` is ambiguous, as in ``_SIZE``.
+    cores = r"(\d{1,3}|\d{0,3}(?:\.\d{1,3}|,\d\d?))(?: ?(?:core|v?cpu)s?)?"
+    found = re.fullmatch(rf"(\d{{1,6}}) ?m(?:illicores?)?|{cores}", text, re.ASCII | re.IGNORECASE)
+    if found is None:
+        return None
+    amount = int(found[1]) if found[1] else round(float(found[2].replace(",", ".")) * 1000)
+    # With its unit, because the recorded value is read again.
+    return f"{amount}m" if 10 <= amount <= 256_000 else None
 
 
 def _one_of(*words: str) -> Callable[[str], str | None]:
@@ -221,6 +236,7 @@ _SCHEDULE = Option(
 _RESOURCE_SIZE = Option(_resource_size, "nothing, or a size of 128M or more, such as 8G")
 OPTIONS: Mapping[str, Option] = {
     "memory": _RESOURCE_SIZE,
+    "cpu": Option(_millicores, "nothing, or cores from 10m to 256, such as 1, 0.5 or 500m"),
     "volume-size": _RESOURCE_SIZE,
     "maxmemory": Option(
         _memory,
@@ -410,6 +426,7 @@ def config(accepted: Mapping[str, str], databases: int | None) -> Config:
         settings=tuple(settings.items()),
         memory_percent=percent,
         memory_bytes=int(accepted["memory"] or 0),
+        millicores=int(accepted["cpu"].removesuffix("m") or 0),
         volume_bytes=int(accepted["volume-size"] or 0),
         persistence=accepted["persistence"],
         databases=present,

@@ -59,13 +59,16 @@ class SharedNode(AgentReport):
 
 
 class Resize(AgentReport):
-    """Why the option ``memory`` or ``volume-size`` is not in effect."""
+    """Why the option ``memory``, ``cpu`` or ``volume-size`` is not in effect.
 
-    wanted_bytes: int = field(name="wanted")
+    Amounts are in millicores for ``cpu``, and otherwise in bytes.
+    """
+
+    wanted: int
     cause: Name
     """A value of the Go type ``maintenance.Cause``, which explains the other fields."""
     pod: str = ""
-    size_bytes: int = field(name="bytes", default=0)
+    amount: int = field(name="bytes", default=0)
     detail: str = ""
 
 
@@ -76,7 +79,10 @@ class MaintenanceView(AgentReport):
     shared_node: SharedNode | None = None
     other_budget: str = ""
     """A user's PodDisruptionBudget that replaces the charm's."""
+    lacks_cpu: bool = False
+    """Nothing requests CPU for this pod's Redis: no option, constraint or LimitRange."""
     charmhub_revision: int | None = None
     """This unit's charm revision during a refresh; None for a local charm."""
     memory: Resize | None = None
+    cpu: Resize | None = None
     volume: Resize | None = None

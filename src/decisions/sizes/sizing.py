@@ -1,23 +1,24 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""Statuses for the options ``memory`` and ``volume-size``, which the pod agent applies."""
+"""Statuses for ``memory``, ``cpu`` and ``volume-size``, which the pod agent applies."""
 
 from collections.abc import Mapping
 
 import messages
 from core.state import ClusterState
+from core.values.maintenance import Resize
 
-_POD_DOWN = {"unschedulable": messages.MEMORY_UNSCHEDULABLE, "rejected": messages.MEMORY_REJECTED}
+_POD_DOWN = {"unschedulable": messages.SIZE_UNSCHEDULABLE, "rejected": messages.SIZE_REJECTED}
 _BLOCKED = {
     **_POD_DOWN,
     "only-copy": messages.RESTART_ALONE,
     "refused": messages.SIZE_REFUSED,
-    "constraint": messages.MEMORY_HAS_CONSTRAINT,
+    "constraint": messages.SIZE_HAS_CONSTRAINT,
     "below-maxmemory": messages.MEMORY_BELOW_MAXMEMORY,
     "below-data": messages.MEMORY_BELOW_DATA,
     "no-rewrite": messages.MEMORY_NEEDS_REWRITE,
-    "no-room": messages.MEMORY_LACKS_ROOM,
+    "no-room": messages.SIZE_LACKS_ROOM,
     "ignored": messages.VOLUME_IGNORED,
     "not-expandable": messages.VOLUME_NOT_EXPANDABLE,
 }
@@ -39,9 +40,8 @@ def size_text(size_bytes: int) -> str:
 
 
 def blocked_status(state: ClusterState) -> str | None:
-    config = state.config
-    if state.maintenance.is_forbidden and (config.memory_bytes or config.volume_bytes):
-        option = "memory" if config.memory_bytes else "volume-size"
+    option = next((name for name, wanted, _ in _options(state) if wanted), None)
+    if state.maintenance.is_forbidden and option:
         return messages.SIZE_NEEDS_TRUST.format(option=option, app=state.app)
     return _status(state, _BLOCKED)
 
@@ -60,17 +60,30 @@ def volume_progress(state: ClusterState) -> str | None:
     return _status(state, _IN_PROGRESS) if state.maintenance.volume else None
 
 
+def _options(state: ClusterState) -> list[tuple[str, int, Resize | None]]:
+    config, view = state.config, state.maintenance
+    return [
+        ("memory", config.memory_bytes, view.memory),
+        ("cpu", config.millicores, view.cpu),
+        ("volume-size", config.volume_bytes, view.volume),
+    ]
+
+
+def _cpu_text(millicores: int) -> str:
+    return f"{millicores}m" if millicores % 1000 else str(millicores // 1000)
+
+
 def _status(state: ClusterState, texts: Mapping[str, str]) -> str | None:
-    for option, wanted, report in (
-        ("volume-size", state.config.volume_bytes, state.maintenance.volume),
-        ("memory", state.config.memory_bytes, state.maintenance.memory),
-    ):
+    for option, wanted, report in reversed(_options(state)):
         # Just after a change of the option, the report is still about its previous value.
-        if report and report.wanted_bytes == wanted and report.cause in texts:
+        if report and report.wanted == wanted and report.cause in texts:
+            text = _cpu_text if option == "cpu" else size_text
+            size = text(report.amount)
             return texts[report.cause].format(
-                options=f"{option}={size_text(wanted)}" if wanted else option,
+                options=f"{option}={text(wanted)}" if wanted else option,
                 unit=state.unit(report.pod) if report.pod else "",
-                size=size_text(report.size_bytes),
+                size=size,
+                constraint=f"cpu-power={report.amount}" if option == "cpu" else f"mem={size}",
                 reason=report.detail,
             )
     return None
@@ -79,9 +92,9 @@ def _status(state: ClusterState, texts: Mapping[str, str]) -> str | None:
 def is_cache_shrinking(state: ClusterState) -> bool:
     """Whether a cache takes the percentage of a lower ``memory`` early, to fit the new pods."""
     config, report = state.config, state.maintenance.memory
-    if not report or report.wanted_bytes != config.memory_bytes:
+    if not report or report.wanted != config.memory_bytes:
         return False
-    is_due = report.cause in _SHRINKING or (report.cause == "waiting" and report.size_bytes > 0)
+    is_due = report.cause in _SHRINKING or (report.cause == "waiting" and report.amount > 0)
     policy = dict(config.settings).get("maxmemory-policy", "noeviction")
     return is_due and bool(config.memory_percent) and policy != "noeviction"
 

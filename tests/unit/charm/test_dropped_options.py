@@ -38,6 +38,7 @@ NON_DEFAULTS = {
     **{name: "a.io/internal=true" for name in OPTIONS if name.endswith("-annotations")},
     **{name: "daily" for name in OPTIONS if name.endswith("-schedule")},
     "memory": "2G",
+    "cpu": "0.5",
     "volume-size": "4G",
     "maxmemory": "1G",
     "maxmemory-policy": "allkeys-lru",

@@ -1,7 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""The options ``memory`` and ``volume-size``, their statuses, and the advice of ``status``."""
+"""The options ``memory``, ``cpu`` and ``volume-size``, their statuses, and the advice."""
 
 import json
 import re
@@ -35,6 +35,43 @@ def test_sizes_are_read_as_people_type_them(name: str):
     assert set(map(read, typed)) == {str(8 * GIB)}
     assert (read(""), read("1.1G")) == ("", str(1127 << 20))
     assert set(map(read, ("8", "0", "127M", "60%", "-1G", "1,500M", "9999T", "big"))) == {None}
+
+
+def test_cpu_is_read_as_people_type_it():
+    read = OPTIONS["cpu"].read
+    for wanted, typed in {
+        "1000m": ("1", 1, "1.0", "1000m", "1 core", "1vCPU"),
+        "500m": ("0.5", ".5", "0,5", "500m", "500M", " 500 millicores ", "0.500"),
+        "1500m": ("1.5", "1,5", "1.5 CPUs"),
+        "1001m": ("1.001",),
+        "": ("",),
+        None: ("0", "9m", "500", "-1", "1,500", "0.5m", "0.0001", "50%", "1G", "1e3", "nan", "."),
+    }.items():
+        assert {read(each) for each in typed} == {wanted}
+        assert wanted is None or read(wanted) == wanted
+
+
+@pytest.mark.parametrize(
+    ("wanted", "cause", "amount", "text"),
+    [
+        (8000, "no-room", 4100, "cpu=8 is not applied: 4100m too much for the emptiest node"),
+        (500, "constraint", 2000, "cpu=500m is not applied: the constraint cpu-power=2000 sets"),
+        (0, "only-copy", 0, "Add a unit to apply cpu: "),
+    ],
+)
+def test_cpu_is_refused_in_its_own_units(wanted: int, cause: str, amount: int, text: str):
+    report = {"wanted": wanted, "cause": cause, "bytes": amount, "detail": "the emptiest node"}
+    state = replace(reported(cpu=report), config=Config(millicores=wanted))
+    assert str(sizing.blocked_status(state)).startswith(text)
+
+
+def test_cpu_is_advised_only_without_any_request():
+    def is_advised(state: ClusterState) -> bool:
+        return "juju config redis-k8s cpu=1" in advice.action_results(state, True)["advice"]
+
+    assert is_advised(reported(lacksCpu=True))
+    assert not is_advised(reported())
+    assert not is_advised(replace(reported(lacksCpu=True), config=Config(millicores=500)))
 
 
 def test_every_cause_of_the_agent_has_one_status():
@@ -86,6 +123,8 @@ def test_trust_is_needed_only_with_an_option():
     state = reported(forbidden=True)
     assert "juju trust redis-k8s --scope=cluster" in str(sizing.blocked_status(state))
     assert sizing.blocked_status(replace(state, config=Config())) is None
+    only_cpu = replace(state, config=Config(millicores=500))
+    assert str(sizing.blocked_status(only_cpu)).startswith("cpu needs trust")
 
 
 def test_unit_goes_by_the_file_system_when_its_claim_has_grown():

@@ -2,7 +2,6 @@ package kube
 
 import (
 	"context"
-	"encoding/json"
 	"fmt"
 	"math"
 	"net/url"
@@ -20,11 +19,31 @@ var suffixes = map[string]float64{
 	"Ki": 1 << 10, "Mi": 1 << 20, "Gi": 1 << 30, "Ti": 1 << 40, "Pi": 1 << 50, "Ei": 1 << 60,
 }
 
-// QuantityOf returns a size in whole MiB.
-func QuantityOf(bytes int) Quantity { return Quantity(fmt.Sprintf("%dMi", bytes>>20)) }
+// Resource is a name in a ResourceList. An amount of CPU is in millicores, any other in bytes.
+type Resource string
 
-// Bytes returns the amount, or 0 if there is none.
-func (q Quantity) Bytes() int { return int(min(math.Round(q.Value()), 1<<60)) }
+const (
+	CPU     Resource = "cpu"
+	Memory  Resource = "memory"
+	Storage Resource = "storage"
+)
+
+// Quantity returns an amount in millicores or whole MiB.
+func (r Resource) Quantity(amount int) Quantity {
+	if r == CPU {
+		return Quantity(fmt.Sprintf("%dm", amount))
+	}
+	return Quantity(fmt.Sprintf("%dMi", amount>>20))
+}
+
+// Amount returns the amount of a quantity, or 0 if it is empty.
+func (r Resource) Amount(q Quantity) int {
+	value := q.Value()
+	if r == CPU {
+		value *= 1000
+	}
+	return int(min(math.Round(value), 1<<60))
+}
 
 // Value returns the amount with its fraction.
 func (q Quantity) Value() float64 {
@@ -33,8 +52,11 @@ func (q Quantity) Value() float64 {
 	return number * suffixes[string(q[len(digits):])]
 }
 
-// Amounts is a subset of a ResourceList.
-type Amounts struct{ Memory, Storage Quantity }
+// Amounts is a ResourceList.
+type Amounts map[Resource]Quantity
+
+// Of returns the amount of a resource, or 0 if there is none.
+func (a Amounts) Of(r Resource) int { return r.Amount(a[r]) }
 
 // Resources is what a container or a claim asks for.
 type Resources struct{ Requests, Limits Amounts }
@@ -45,24 +67,16 @@ type Container struct {
 	Resources   Resources
 }
 
-// Memory is a request and a limit in bytes. 0 means none.
-type Memory struct{ Request, Limit int }
+// Demand is a request and a limit. 0 means none.
+type Demand struct{ Request, Limit int }
 
-// Memory returns the memory of a container.
-func (s PodSpec) Memory(container string) Memory {
+// Demand returns the sums of a resource in the named containers, or without names in all.
+func (s PodSpec) Demand(r Resource, containers ...string) (sum Demand) {
 	for _, each := range s.Containers {
-		if each.Name == container {
-			return Memory{each.Resources.Requests.Memory.Bytes(), each.Resources.Limits.Memory.Bytes()}
+		if len(containers) == 0 || slices.Contains(containers, each.Name) {
+			sum.Request += each.Resources.Requests.Of(r)
+			sum.Limit += each.Resources.Limits.Of(r)
 		}
-	}
-	return Memory{}
-}
-
-// TotalMemory returns the sums of the containers' requests and limits.
-func (s PodSpec) TotalMemory() (sum Memory) {
-	for _, each := range s.Containers {
-		sum.Request += each.Resources.Requests.Memory.Bytes()
-		sum.Limit += each.Resources.Limits.Memory.Bytes()
 	}
 	return sum
 }
@@ -114,7 +128,7 @@ type Quota struct {
 		Scopes        []string
 		ScopeSelector struct{ MatchExpressions []ScopeRule }
 	}
-	Status struct{ Hard, Used map[string]Quantity }
+	Status struct{ Hard, Used Amounts }
 }
 
 // ScopeRule restricts a quota to certain pods.
@@ -123,7 +137,7 @@ type ScopeRule struct {
 	Values              []string
 }
 
-// Covers reports whether the quota counts a pod of a StatefulSet that requests memory.
+// Covers reports whether the quota counts a pod of a StatefulSet that has requests.
 func (q Quota) Covers(spec PodSpec) bool {
 	rules := slices.Clone(q.Spec.ScopeSelector.MatchExpressions)
 	for _, name := range q.Spec.Scopes {
@@ -170,7 +184,7 @@ func (k *Client) Claims(ctx context.Context) ([]Claim, error) {
 func (k *Client) ResizeClaim(ctx context.Context, claim Claim, bytes int) error {
 	return k.Patch(ctx, "persistentvolumeclaims/"+claim.Metadata.Name, Fields{
 		"metadata": Fields{"resourceVersion": claim.Metadata.ResourceVersion},
-		"spec":     Fields{"resources": Fields{"requests": Fields{"storage": QuantityOf(bytes)}}},
+		"spec":     Fields{"resources": Fields{"requests": Fields{"storage": Storage.Quantity(bytes)}}},
 	})
 }
 
@@ -228,15 +242,4 @@ func (k *Client) ChangeTemplate(ctx context.Context, set StatefulSet, annotation
 		change["spec"] = Fields{"template": template, "updateStrategy": rollingUpdate(set.Spec.Replicas)}
 	}
 	return k.inGroup("apps").do(ctx, "PATCH", "statefulsets/"+k.app, change, nil)
-}
-
-// MarshalJSON returns a patch of a container's resources, in which 0 removes a value.
-func (m Memory) MarshalJSON() ([]byte, error) {
-	amounts := func(bytes int) Fields {
-		if bytes == 0 {
-			return Fields{"memory": nil}
-		}
-		return Fields{"memory": QuantityOf(bytes)}
-	}
-	return json.Marshal(Fields{"requests": amounts(m.Request), "limits": amounts(m.Limit)})
 }

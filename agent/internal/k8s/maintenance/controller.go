@@ -34,8 +34,10 @@ type Report struct {
 	SharedNode *SharedNode `json:"sharedNode"` // the Kubernetes node that runs a majority of the units, or nil
 
 	OtherBudget string `json:"otherBudget,omitempty"` // a user's PodDisruptionBudget that replaces the charm's
+	LacksCPU    bool   `json:"lacksCpu,omitempty"`    // nothing requests CPU for this pod's Redis
 
 	Memory *Resize `json:"memory,omitempty"` // why the memory option is not in effect, or nil
+	CPU    *Resize `json:"cpu,omitempty"`    // the same for cpu
 	Volume *Resize `json:"volume,omitempty"` // the same for volume-size
 }
 
@@ -108,7 +110,7 @@ func (k *controller) syncRefresh(ctx context.Context, report *Report) {
 	})
 	if errors.Is(err, kube.ErrForbidden) {
 		// Without "juju trust" the StatefulSet partition cannot be managed. That is a supported setup, not an error.
-		report.Forbidden, report.Refresh, report.Memory, report.Volume = true, nil, nil, nil
+		report.Forbidden, report.Refresh, report.Memory, report.CPU, report.Volume = true, nil, nil, nil, nil
 		return
 	}
 	k.failures.Record(err, "refresh: the StatefulSet partition cannot be reconciled; trying again")
@@ -135,6 +137,8 @@ func (k *controller) syncPods(ctx context.Context, report *Report) {
 	if err != nil {
 		return
 	}
+	own, exists := find(pods, config.PodOf(k.cluster.Host))
+	report.LacksCPU = exists && own.Spec.Demand(kube.CPU, redisContainer).Request == 0
 	if !report.Forbidden {
 		k.syncBudget(ctx, pods, report)
 	}
@@ -201,7 +205,7 @@ func (k *controller) publish(report Report) {
 // statusFields returns the report with only the values that affect a Juju status.
 func (r Report) statusFields(c *config.Cluster) Report {
 	r.Forbidden = r.Forbidden && (c.PauseAfter.Pauses() || c.HasSize())
-	r.OtherBudget = ""
+	r.OtherBudget, r.LacksCPU = "", false
 	if r.SharedNode != nil && r.SharedNode.IsOnlyNode {
 		r.SharedNode = nil
 	}

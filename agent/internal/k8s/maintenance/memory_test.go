@@ -5,6 +5,7 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
+	"io"
 	"net/http"
 	"net/http/httptest"
 	"path"
@@ -20,9 +21,10 @@ import (
 // sizing is a resizer whose API serves fixed lists and applies patches to the StatefulSet.
 type sizing struct {
 	resizer
-	t      *testing.T
-	lists  map[string]string
-	probes []probe
+	t       *testing.T
+	lists   map[string]string
+	probes  []probe
+	patches []string
 }
 
 func newSizing(t *testing.T, letters string, limit int) *sizing {
@@ -46,7 +48,9 @@ func (s *sizing) RoundTrip(request *http.Request) (*http.Response, error) {
 		s.t.Errorf("%s misses the claims of imported volumes", request.URL)
 	} else if request.Method == "PATCH" {
 		s.set.Status.UpdateRevision = "new"
-		return reply.Result(), json.NewDecoder(request.Body).Decode(&s.set)
+		patch, err := io.ReadAll(request.Body)
+		s.patches = append(s.patches, string(patch))
+		return reply.Result(), cmp.Or(err, json.Unmarshal(patch, &s.set))
 	}
 	_, err := fmt.Fprintf(reply, `{"items": %s}`, cmp.Or(s.lists[path.Base(request.URL.Path)], "[]"))
 	return reply.Result(), err
@@ -55,7 +59,8 @@ func (s *sizing) RoundTrip(request *http.Request) (*http.Response, error) {
 func (s *sizing) expect(name string, size int, want *Resize) {
 	s.t.Helper()
 	s.cluster.MemoryBytes = size
-	found, err := s.syncMemory(context.Background(), size != appliedMemory(s.set))
+	due := slices.DeleteFunc(wantedSettings(s.cluster), func(each setting) bool { return each == applied(s.set, each.resource) })
+	found, err := s.syncResources(context.Background(), due)
 	if err != nil {
 		s.t.Fatal(err)
 	}
@@ -71,7 +76,7 @@ func (s *sizing) expectPartition(want int) {
 }
 
 func (s *sizing) setNode(memory string) {
-	s.lists["nodes"] = fmt.Sprintf(`[{"metadata": {"name": "node"}, "status": {"allocatable": {"memory": %q}}}]`, memory)
+	s.lists["nodes"] = fmt.Sprintf(`[{"metadata": {"name": "node"}, "status": {"allocatable": {"cpu": "4", "memory": %q}}}]`, memory)
 }
 
 // scaledDown returns an application that has lost the one pod that was released for 8 GiB.
@@ -88,7 +93,7 @@ func scaledDown(t *testing.T, letters string, limit, left int) *sizing {
 func TestScalingDownPassesSizeOnOnlyIfNodeHasRoom(t *testing.T) {
 	for _, left := range []int{1, 2} {
 		s := scaledDown(t, "jjj", gib, left)
-		s.expect("small node", 8*gib, &Resize{Cause: NoRoom, Bytes: 3*gib + left*(gib+256*mib), Detail: "the emptiest node"})
+		s.expect("small node", 8*gib, &Resize{Cause: NoRoom, Amount: 3*gib + left*(gib+256*mib), Detail: "the emptiest node"})
 		s.expectPartition(left)
 		s.setNode("32Gi")
 		s.expect("large node", 8*gib, nil)
@@ -166,7 +171,7 @@ func TestResetMustFitQuota(t *testing.T) {
 	s.expect("no default", 0, &Resize{Cause: Refused, Detail: "the quota a needs a value for limits.memory"})
 	const ranges = `[{"spec": {"limits": [{"type": "Container", "default": {"memory": %q}}]}}]`
 	s.lists["limitranges"] = fmt.Sprintf(ranges, "2Gi")
-	s.expect("large default", 0, &Resize{Cause: NoRoom, Bytes: gib, Detail: "the quota a"})
+	s.expect("large default", 0, &Resize{Cause: NoRoom, Amount: gib, Detail: "the quota a"})
 	s.lists["limitranges"] = fmt.Sprintf(ranges, "1Gi")
 	s.expect("small default", 0, nil)
 }
@@ -190,7 +195,7 @@ func TestFirstLimitIsAppliedIfEveryRedisStaysDown(t *testing.T) {
 
 func TestMemoryThatTheNodesCannotHoldStopsNoPod(t *testing.T) {
 	const node = `{"metadata": {"name": %q}, "spec": {"unschedulable": %v}, "status": {"allocatable": {"memory": "8Gi"}}}`
-	lacks := func(bytes int) *Resize { return &Resize{Cause: NoRoom, Bytes: bytes, Detail: "the emptiest node"} }
+	lacks := func(bytes int) *Resize { return &Resize{Cause: NoRoom, Amount: bytes, Detail: "the emptiest node"} }
 	for _, each := range []struct {
 		name, placement string // one node for each pod; x is cordoned
 		neighbour, size int    // each node has a neighbour
@@ -213,7 +218,7 @@ func TestMemoryThatTheNodesCannotHoldStopsNoPod(t *testing.T) {
 		s.lists["nodes"] = "[" + strings.Join(slices.Compact(nodes), ",") + "]"
 		s.lists["pods"] = fmt.Sprintf(`[{"metadata": {"uid": "other"},
 			"spec": {"containers": [{"resources": {"requests": {"memory": "%d"}}}]}}]`, each.neighbour)
-		if s.expect(each.name, each.size, each.want); each.want != nil && appliedMemory(s.set) != gib {
+		if s.expect(each.name, each.size, each.want); each.want != nil && applied(s.set, kube.Memory).value != gib {
 			t.Errorf("%s: the StatefulSet is changed", each.name)
 		}
 	}
@@ -235,7 +240,7 @@ func TestFullCacheEvictsBeforeItTakesLessMemory(t *testing.T) {
 	s.expect("the replicas follow", size, &Resize{Cause: Evicting, Pod: "db-1"})
 	s.probes[1].info.UsedMemory, s.probes[2].info.UsedMemory = maxMemory, maxMemory
 	s.probes[1].info.Loading = true
-	s.expect("a replica syncs", size, &Resize{Cause: Waiting, Pod: "db-1", Bytes: size})
+	s.expect("a replica syncs", size, &Resize{Cause: Waiting, Pod: "db-1", Amount: size})
 	s.probes[1].info.Loading = false
 	s.expect("evicted", size, nil)
 	expectResize(t, "until the pod is replaced", s.acceptance(), &Resize{Cause: Accepted})
@@ -247,7 +252,7 @@ func TestFullCacheEvictsBeforeItTakesLessMemory(t *testing.T) {
 	s.expect("nothing is evicted for a refused size", size, &Resize{Cause: OnlyCopy, Pod: "db-0"})
 	s = cache("jj")
 	s.cluster.MaxMemory = config.MaxMemory{}
-	s.expect("without maxmemory nothing is evicted", size, &Resize{Cause: BelowData, Pod: "db-0", Bytes: 896 * mib})
+	s.expect("without maxmemory nothing is evicted", size, &Resize{Cause: BelowData, Pod: "db-0", Amount: 896 * mib})
 }
 
 func TestVolatilePolicyEvictsAnyKeyOnlyIfAllExpire(t *testing.T) {

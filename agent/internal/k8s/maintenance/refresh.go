@@ -102,19 +102,6 @@ func (o observation) keepsCharm() bool {
 	return len(old) > 0 && o.set.Spec.Template.Spec.CharmVersion() != "" && !slices.ContainsFunc(old, o.predatesRefresh)
 }
 
-// awaitedOption returns the option that some pod does not have yet, or "".
-func (o observation) awaitedOption() string {
-	switch {
-	case !wasResized(o.set):
-		return ""
-	case slices.ContainsFunc(o.listed, func(pod kube.Pod) bool { return awaitsMemory(o.set, pod) }):
-		return "memory"
-	case slices.ContainsFunc(o.listed, func(pod kube.Pod) bool { return awaitsRestart(o.set, pod) }):
-		return "volume-size"
-	}
-	return ""
-}
-
 // Show returns the current refresh state.
 func Show(ctx context.Context, c *config.Cluster) (Report, error) {
 	_, seen, err := openAndObserve(ctx, c)
@@ -231,7 +218,10 @@ func newObservation(c *config.Cluster, set kube.StatefulSet, pods []kube.Pod, be
 		seen.pods = append(seen.pods, state)
 	}
 	seen.strandStarvedPods(probes)
-	seen.holdsHighest = seen.mayHoldHighest()
+	if len(seen.pods) > 0 && seen.keepsCharm() {
+		highest, _ := find(pods, seen.pods[len(seen.pods)-1].name)
+		seen.holdsHighest = mayHold(set, highest, pods)
+	}
 	seen.awaitsCheck = needsRecheck(set, podNames(c, set), pods)
 	// Omit the old Redis image if the refresh does not change the image. Until the first pod is refreshed, newImage is empty, so
 	// the image is assumed to change.
@@ -251,7 +241,7 @@ func (o observation) refresh() *Refresh {
 	}
 	refresh := &Refresh{Phase: wanted.phase, Pod: wanted.pod, Refreshed: []string{}, Pods: len(o.pods), OldImage: o.oldImage}
 	if refresh.KeepsCharm = o.keepsCharm(); refresh.KeepsCharm {
-		refresh.Option = o.awaitedOption()
+		refresh.Option = awaitedOption(o.set, o.listed...)
 	}
 	for index, pod := range o.pods {
 		if pod.isRefreshed {

@@ -24,12 +24,12 @@ func TestRolloutNamesTheOptionThatPodsLack(t *testing.T) {
 		seen := observation{set: setWith(t, each.after), listed: []kube.Pod{{Spec: setWith(t, each.before).Spec.Template.Spec}}}
 		seen.set.Metadata.Annotations = nil
 		if each.isOwn {
-			seen.set.Metadata.Annotations = map[string]string{checkedAnnotation: "3", memoryAnnotation: string(kube.QuantityOf(each.after))}
+			seen.set.Metadata.Annotations = map[string]string{checkedAnnotation: "3", annotationOf(kube.Memory): string(kube.Memory.Quantity(each.after))}
 		}
 		if each.restarts {
 			seen.set.Spec.Template.Metadata.Annotations = map[string]string{restartAnnotation: "now"}
 		}
-		if found := seen.awaitedOption(); found != each.want {
+		if found := awaitedOption(seen.set, seen.listed...); found != each.want {
 			t.Errorf("%s: %q", each.name, found)
 		}
 	}

@@ -23,7 +23,7 @@ func whyAOFMayNotLoad(ctx context.Context, c *config.Cluster, members []member) 
 		return nil, nil
 	}
 	only, own := members[0], node.LocalRedis(c)
-	if limit := only.pod.Spec.Memory(redisContainer).Limit; !c.Persists() || 0 < limit && limit <= c.MemoryBytes {
+	if limit := memoryLimit(only.pod); !c.Persists() || 0 < limit && limit <= c.MemoryBytes {
 		return nil, nil
 	}
 	room := c.MemoryBytes/100*maxDataPercent + only.info.ReplicationMemory + only.info.ClientMemory

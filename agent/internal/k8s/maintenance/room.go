@@ -4,14 +4,14 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"math"
 	"slices"
 
 	"pod-agent/internal/k8s/kube"
 )
 
-// whyTooLarge returns why Kubernetes would not run the pods with the wanted memory, or nil.
-func (r resizer) whyTooLarge(ctx context.Context, members []member) (*Resize, error) {
-	size := r.cluster.MemoryBytes
+// whyTooLarge returns why Kubernetes would not run the pods with the settings, or nil.
+func (r resizer) whyTooLarge(ctx context.Context, members []member, settings []setting) (*Resize, error) {
 	quotas, err := r.api.Quotas(ctx)
 	if err != nil {
 		return nil, err
@@ -20,45 +20,53 @@ func (r resizer) whyTooLarge(ctx context.Context, members []member) (*Resize, er
 	if err != nil {
 		return nil, err
 	}
-	if size == 0 {
-		given := defaultMemory(ranges)
-		return exceededQuotaWith(quotas, members, given, given), nil
-	}
-	if obstacle := cmp.Or(exceededQuota(quotas, members, size), exceededRange(ranges, members, size)); obstacle != nil {
-		return obstacle, nil
-	}
-	return r.whyNoNode(ctx, members)
-}
-
-// defaultMemory returns the memory that the LimitRanges give a container without any.
-func defaultMemory(ranges []kube.LimitRange) (given kube.Memory) {
-	for _, each := range ranges {
-		for _, bound := range each.Spec.Limits {
-			given.Request = cmp.Or(given.Request, bound.DefaultRequest.Memory.Bytes())
-			given.Limit = cmp.Or(given.Limit, bound.Default.Memory.Bytes())
+	var changes []change
+	for _, each := range settings {
+		next := changeFor(each, r.set.Spec.Template.Spec, ranges)
+		if obstacle := cmp.Or(next.exceededQuota(quotas, members), next.exceededRange(ranges, members)); obstacle != nil {
+			return each.blame(obstacle), nil
 		}
+		changes = append(changes, next)
 	}
-	return given
-}
-
-// growth returns how much the requests and the limits of a pod rise with the wanted memory.
-func growth(spec kube.PodSpec, redis, sentinel kube.Memory) kube.Memory {
-	oldRedis, oldSentinel := spec.Memory(redisContainer), spec.Memory(sentinelContainer)
-	return kube.Memory{
-		Request: redis.Request + sentinel.Request - oldRedis.Request - oldSentinel.Request,
-		Limit:   redis.Limit + sentinel.Limit - oldRedis.Limit - oldSentinel.Limit,
+	if !slices.ContainsFunc(settings, setting.isSet) {
+		return nil, nil
 	}
+	return r.whyNoNode(ctx, members, changes)
 }
 
-func exceededQuota(quotas []kube.Quota, members []member, size int) *Resize {
-	redis, sentinel := memoryFor(size)
-	return exceededQuotaWith(quotas, members, redis, sentinel)
+// change is a setting with what the containers of a new pod then have, including the defaults of Kubernetes.
+type change struct {
+	setting
+	redis, sentinel kube.Demand
 }
 
-func exceededQuotaWith(quotas []kube.Quota, members []member, redis, sentinel kube.Memory) *Resize {
+func changeFor(s setting, template kube.PodSpec, ranges []kube.LimitRange) change {
+	complete := func(container string) kube.Demand {
+		found := s.demand(container)
+		if !s.hasLimit() {
+			found.Limit = template.Demand(s.resource, container).Limit
+		}
+		found.Request = cmp.Or(found.Request, found.Limit)
+		for _, each := range ranges {
+			for _, bound := range each.Spec.Limits {
+				found.Request, found.Limit = cmp.Or(found.Request, bound.DefaultRequest.Of(s.resource)), cmp.Or(found.Limit, bound.Default.Of(s.resource))
+			}
+		}
+		return found
+	}
+	return change{s, complete(redisContainer), complete(sentinelContainer)}
+}
+
+// growth returns how much the request and the limit of a pod rise.
+func (c change) growth(spec kube.PodSpec) kube.Demand {
+	old := spec.Demand(c.resource, redisContainer, sentinelContainer)
+	return kube.Demand{Request: c.redis.Request + c.sentinel.Request - old.Request, Limit: c.redis.Limit + c.sentinel.Limit - old.Limit}
+}
+
+func (c change) exceededQuota(quotas []kube.Quota, members []member) *Resize {
 	var requests, limits int
 	for _, each := range members {
-		more := growth(each.pod.Spec, redis, sentinel)
+		more := c.growth(each.pod.Spec)
 		requests, limits = requests+more.Request, limits+more.Limit
 	}
 	for _, quota := range quotas {
@@ -66,45 +74,51 @@ func exceededQuotaWith(quotas []kube.Quota, members []member, redis, sentinel ku
 			continue
 		}
 		lacking := 0
-		for _, name := range []string{"limits.memory", "requests.memory", "memory"} {
-			value, more := redis.Request, requests
-			if name == "limits.memory" {
-				value, more = redis.Limit, limits
+		for _, prefix := range []kube.Resource{"limits.", "requests.", ""} {
+			name, value, more := prefix+c.resource, c.redis.Request, requests
+			if prefix == "limits." {
+				value, more = c.redis.Limit, limits
 			}
 			if hard, exists := quota.Status.Hard[name]; exists && value == 0 {
 				return &Resize{Cause: Refused, Detail: fmt.Sprintf("the quota %s needs a value for %s", quota.Metadata.Name, name)}
 			} else if exists {
-				lacking = max(lacking, quota.Status.Used[name].Bytes()+more-hard.Bytes())
+				lacking = max(lacking, c.resource.Amount(quota.Status.Used[name])+more-c.resource.Amount(hard))
 			}
 		}
 		if lacking > 0 {
-			return &Resize{Cause: NoRoom, Bytes: lacking, Detail: "the quota " + quota.Metadata.Name}
+			return &Resize{Cause: NoRoom, Amount: lacking, Detail: "the quota " + quota.Metadata.Name}
 		}
 	}
 	return nil
 }
 
-func exceededRange(ranges []kube.LimitRange, members []member, size int) *Resize {
-	redis, sentinel := memoryFor(size)
-	wanted := map[string][]kube.Memory{"Container": {redis, sentinel}}
+func (c change) exceededRange(ranges []kube.LimitRange, members []member) *Resize {
+	if !c.isSet() {
+		return nil
+	}
+	wanted := map[string][]kube.Demand{"Container": {c.redis, c.sentinel}}
+	for _, each := range wanted["Container"] {
+		if 0 < each.Limit && each.Limit < each.Request {
+			return &Resize{Cause: NoRoom, Amount: each.Request - each.Limit, Detail: "the limit from a LimitRange or the StatefulSet"}
+		}
+	}
 	for _, each := range members {
 		if spec := each.pod.Spec; len(spec.Containers) > 0 {
-			total, more := spec.TotalMemory(), growth(spec, redis, sentinel)
-			wanted["Pod"] = append(wanted["Pod"], kube.Memory{Request: total.Request + more.Request, Limit: total.Limit + more.Limit})
+			total, more := spec.Demand(c.resource), c.growth(spec)
+			wanted["Pod"] = append(wanted["Pod"], kube.Demand{Request: total.Request + more.Request, Limit: total.Limit + more.Limit})
 		}
 	}
 	for _, each := range ranges {
 		name := "the LimitRange " + each.Metadata.Name
 		for _, bound := range each.Spec.Limits {
-			most, least, ratio := bound.Max.Memory.Bytes(), bound.Min.Memory, bound.MaxLimitRequestRatio.Memory.Value()
-			for _, memory := range wanted[bound.Type] {
-				request := kube.QuantityOf(memory.Request)
-				switch {
-				case 0 < most && most < memory.Limit:
-					return &Resize{Cause: NoRoom, Bytes: memory.Limit - most, Detail: name}
-				case memory.Request < least.Bytes():
+			most, least, ratio := bound.Max.Of(c.resource), bound.Min[c.resource], bound.MaxLimitRequestRatio[c.resource].Value()
+			for _, demand := range wanted[bound.Type] {
+				switch request, top := c.resource.Quantity(demand.Request), max(demand.Request, demand.Limit); {
+				case 0 < most && most < top:
+					return &Resize{Cause: NoRoom, Amount: top - most, Detail: name}
+				case demand.Request < c.resource.Amount(least):
 					return &Resize{Cause: Refused, Detail: fmt.Sprintf("%s needs a request of %s, not %s", name, least, request)}
-				case 0 < ratio && ratio*float64(memory.Request) < float64(memory.Limit):
+				case 0 < ratio && ratio*float64(demand.Request) < float64(demand.Limit):
 					return &Resize{Cause: Refused, Detail: fmt.Sprintf("%s allows %g times the request of %s", name, ratio, request)}
 				}
 			}
@@ -114,8 +128,8 @@ func exceededRange(ranges []kube.LimitRange, members []member, size int) *Resize
 }
 
 // whyNoNode replaces the pods in thought, in the order of the rollout, and reports if one finds no node with enough unrequested
-// memory. It ignores taints and affinities.
-func (r resizer) whyNoNode(ctx context.Context, members []member) (*Resize, error) {
+// memory and CPU. It ignores taints and affinities.
+func (r resizer) whyNoNode(ctx context.Context, members []member, changes []change) (*Resize, error) {
 	nodes, err := r.api.Nodes(ctx)
 	if kube.IsRBACDenied(err) {
 		return nil, nil // The trust ends at the namespace.
@@ -123,67 +137,98 @@ func (r resizer) whyNoNode(ctx context.Context, members []member) (*Resize, erro
 		return nil, err
 	}
 	nodes = slices.DeleteFunc(nodes, func(node kube.Node) bool { return node.Spec.Unschedulable })
-	room := nodeRoom{api: r.api, members: members, used: map[string]int{}, others: map[string]int{}}
+	room := nodeRoom{r.api, members, changes, map[string]requests{}, map[string]bool{}}
 	for _, each := range members {
-		room.used[each.pod.Spec.NodeName] += each.pod.Spec.TotalMemory().Request
+		room.add(each.pod.Spec.NodeName, requestsOf(each.pod.Spec), 1)
 	}
-	redis, sentinel := memoryFor(r.cluster.MemoryBytes)
 	for _, each := range slices.Backward(members) {
 		spec := each.pod.Spec
-		request, more := spec.TotalMemory().Request, growth(spec, redis, sentinel).Request
-		if room.used[spec.NodeName] -= request; more <= 0 && spec.NodeName != "" {
-			room.used[spec.NodeName] += request + more // It fits where it is.
-		} else if lacking, err := room.place(ctx, nodes, spec.NodeName, request+more); err != nil {
-			return nil, err
-		} else if lacking > 0 {
-			return &Resize{Cause: NoRoom, Bytes: lacking, Detail: "the emptiest node"}, nil
+		wanted, fitsInPlace := requestsOf(spec), spec.NodeName != ""
+		room.add(spec.NodeName, wanted, -1)
+		for _, c := range changes {
+			wanted[c.resource] += c.growth(spec).Request
+			fitsInPlace = fitsInPlace && c.growth(spec).Request <= 0
+		}
+		if fitsInPlace {
+			room.add(spec.NodeName, wanted, 1)
+		} else if obstacle, err := room.place(ctx, nodes, spec.NodeName, wanted); obstacle != nil || err != nil {
+			return obstacle, err
 		}
 	}
 	return nil, nil
 }
 
-// nodeRoom has the memory requests on each node, by its name.
-type nodeRoom struct {
-	api     *kube.Client
-	members []member
-	used    map[string]int // by the members
-	others  map[string]int // by all other pods, once they are listed
+type requests map[kube.Resource]int
+
+func requestsOf(spec kube.PodSpec) requests {
+	return requests{kube.Memory: spec.Demand(kube.Memory).Request, kube.CPU: spec.Demand(kube.CPU).Request}
 }
 
-// place puts a request on a node, if possible on the preferred one. Otherwise it returns what the emptiest node lacks.
-func (n nodeRoom) place(ctx context.Context, nodes []kube.Node, preferred string, request int) (lacking int, err error) {
+// nodeRoom has the requests on each node, by its name.
+type nodeRoom struct {
+	api      *kube.Client
+	members  []member
+	changes  []change
+	used     map[string]requests
+	isListed map[string]bool // used includes the pods that are no members
+}
+
+func (n nodeRoom) add(node string, more requests, times int) {
+	old := n.used[node]
+	n.used[node] = requests{kube.Memory: old[kube.Memory] + times*more[kube.Memory], kube.CPU: old[kube.CPU] + times*more[kube.CPU]}
+}
+
+// place puts a pod on a node, if possible on the preferred one. Otherwise it returns what the emptiest node lacks.
+func (n nodeRoom) place(ctx context.Context, nodes []kube.Node, preferred string, wanted requests) (*Resize, error) {
 	if at := slices.IndexFunc(nodes, func(node kube.Node) bool { return node.Metadata.Name == preferred }); at > 0 {
 		nodes = slices.Concat(nodes[at:], nodes[:at])
 	}
-	most := 0
+	scarce, least := n.changes[slices.IndexFunc(n.changes, change.isSet)].setting, 1.0
 	for _, node := range nodes {
-		name := node.Metadata.Name
-		free := node.Status.Allocatable.Memory.Bytes() - n.used[name]
-		if free <= most {
+		if _, share := n.shortage(node, wanted); share >= least {
 			continue
+		} else if err := n.addOthers(ctx, node.Metadata.Name); err != nil {
+			return nil, err
 		}
-		others, err := n.othersOn(ctx, name)
-		if err != nil {
-			return 0, err
-		} else if most = max(most, free-others); most >= request {
-			n.used[name] += request
-			return 0, nil
+		if found, share := n.shortage(node, wanted); share == 0 {
+			n.add(node.Metadata.Name, wanted, 1)
+			return nil, nil
+		} else if share < least {
+			scarce, least = found, share
 		}
 	}
-	return request - most, nil
+	lacking := int(math.Round(least * float64(wanted[scarce.resource])))
+	return scarce.blame(&Resize{Cause: NoRoom, Amount: lacking, Detail: "the emptiest node"}), nil
 }
 
-func (n nodeRoom) othersOn(ctx context.Context, node string) (sum int, err error) {
-	if sum, isKnown := n.others[node]; isKnown {
-		return sum, nil
+// shortage returns the largest share of a request that a node lacks, and its setting. The share is 1 if no option can lower it.
+func (n nodeRoom) shortage(node kube.Node, wanted requests) (scarce setting, most float64) {
+	for _, resource := range []kube.Resource{kube.Memory, kube.CPU} {
+		lacking := wanted[resource] + n.used[node.Metadata.Name][resource] - node.Status.Allocatable.Of(resource)
+		if wanted[resource] == 0 || lacking <= 0 {
+			continue
+		}
+		at := slices.IndexFunc(n.changes, func(c change) bool { return c.resource == resource && c.isSet() })
+		if at < 0 {
+			return setting{}, 1
+		} else if share := float64(lacking) / float64(wanted[resource]); share > most {
+			scarce, most = n.changes[at].setting, share
+		}
 	}
+	return scarce, most
+}
+
+func (n nodeRoom) addOthers(ctx context.Context, node string) error {
+	if n.isListed[node] {
+		return nil
+	}
+	n.isListed[node] = true
 	pods, err := n.api.PodsOn(ctx, node)
 	for _, other := range pods {
 		isMember := slices.ContainsFunc(n.members, func(m member) bool { return m.pod.Metadata.UID == other.Metadata.UID })
 		if !isMember && !other.HasEnded() {
-			sum += other.Spec.TotalMemory().Request
+			n.add(node, requestsOf(other.Spec), 1)
 		}
 	}
-	n.others[node] = sum
-	return sum, err
+	return err
 }

@@ -1,6 +1,6 @@
 package maintenance
 
-// The options memory and volume-size. Every agent applies them, because any pod may be the one that a wrong size keeps from
+// The options memory, cpu and volume-size. Every agent applies them, because any pod may be the one that a wrong size keeps from
 // starting. Pods are replaced by a change of the pod template, so the rollout of partition.go guards them.
 
 import (
@@ -24,17 +24,17 @@ const resizeInterval = 3 * time.Second
 type Cause string
 
 const (
-	Waiting  Cause = "waiting"   // Pod is starting or syncing, so no other pod may stop; with Bytes, a cache stays within that limit
+	Waiting  Cause = "waiting"   // Pod is starting or syncing, so no other pod may stop; with Amount, a cache stays within that limit
 	OnlyCopy Cause = "only-copy" // replacing Pod would discard the only copy of the data
 	Refused  Cause = "refused"   // Kubernetes or the storage driver refuses; Detail has its words
 
-	Constraint     Cause = "constraint"      // Juju's mem constraint sets the limit to Bytes
-	BelowMaxMemory Cause = "below-maxmemory" // the maxmemory option needs a limit of Bytes
-	BelowData      Cause = "below-data"      // the data of Pod needs a limit of Bytes
+	Constraint     Cause = "constraint"      // Juju's constraint mem or cpu-power sets the limit to Amount
+	BelowMaxMemory Cause = "below-maxmemory" // the maxmemory option needs a limit of Amount
+	BelowData      Cause = "below-data"      // the data of Pod needs a limit of Amount
 	NoRewrite      Cause = "no-rewrite"      // the AOF of a single unit needs more memory than its data; Detail says why it is not rewritten
 	Evicting       Cause = "evicting"        // the data of Pod fits once the charm has lowered maxmemory to that of the new limit
 	Accepted       Cause = "accepted"        // this pod is about to get a lower limit, so maxmemory stays lowered
-	NoRoom         Cause = "no-room"         // Detail, such as a quota, lacks Bytes
+	NoRoom         Cause = "no-room"         // Detail, such as a quota, lacks Amount
 	Unschedulable  Cause = "unschedulable"   // no node takes Pod; Detail has the scheduler's words
 	Rejected       Cause = "rejected"        // Kubernetes does not create Pod; Detail has its words
 
@@ -49,33 +49,28 @@ type Resize struct {
 	Wanted int    `json:"wanted"` // the option's value that this report is about
 	Cause  Cause  `json:"cause"`
 	Pod    string `json:"pod,omitempty"`
-	Bytes  int    `json:"bytes,omitempty"`
+	Amount int    `json:"bytes,omitempty"` // in millicores for cpu
 	Detail string `json:"detail,omitempty"`
+
+	Resource kube.Resource `json:"-"` // of that option
 }
 
 func (r *Resize) isInProgress() bool {
 	return r != nil && (r.Cause == Waiting || r.Cause == Evicting || r.Cause == Growing || r.Cause == AwaitsRestart)
 }
 
-func (r *Resize) about(wanted int) *Resize {
-	if r != nil {
-		r.Wanted = wanted
-	}
-	return r
-}
-
 // sizeInputs are the values whose change is acted on at once.
 type sizeInputs struct {
-	memory    memoryRequest
-	volume    int
-	maxMemory config.MaxMemory
+	uid                 string
+	memory, cpu, volume int
+	maxMemory           config.MaxMemory
 }
 
 // sizeState is the part of the maintenance loop's state that concerns sizes.
 type sizeState struct {
 	checked    sizeInputs
 	checkedAt  time.Time
-	memory     memoryTurn
+	turns      [2]turn // one for each of wantedSettings
 	waitsSince time.Time
 	ignored    ignoredClaims
 }
@@ -93,14 +88,19 @@ type resizer struct {
 
 func (k *controller) syncSize(ctx context.Context, set kube.StatefulSet, report *Report) {
 	c, state := k.cluster, &k.size
-	inputs := sizeInputs{memoryRequest{c.MemoryBytes, set.Metadata.UID}, c.VolumeBytes, c.MaxMemory}
-	isMemoryDue := state.memory.isDue(inputs.memory, set)
-	if !c.HasSize() && !isMemoryDue && !(wasResized(set) && set.IsUpdating()) {
-		report.Memory, report.Volume, state.checked = nil, nil, inputs
+	inputs := sizeInputs{set.Metadata.UID, c.MemoryBytes, c.Millicores, c.VolumeBytes, c.MaxMemory}
+	var due []setting
+	for index, each := range wantedSettings(c) {
+		if state.turns[index].isDue(each, set) {
+			due = append(due, each)
+		}
+	}
+	if !c.HasSize() && len(due) == 0 && !(wasResized(set) && set.IsUpdating()) {
+		report.Memory, report.CPU, report.Volume, state.checked = nil, nil, nil, inputs
 		return
 	}
 	interval := nodesInterval
-	if set.IsUpdating() || report.Memory.isInProgress() || report.Volume.isInProgress() {
+	if set.IsUpdating() || report.Memory.isInProgress() || report.CPU.isInProgress() || report.Volume.isInProgress() {
 		interval = resizeInterval
 	}
 	if inputs == state.checked && time.Since(state.checkedAt) < interval {
@@ -127,11 +127,22 @@ func (k *controller) syncSize(ctx context.Context, set kube.StatefulSet, report 
 	}
 	r := resizer{k.api, c, set, pods, probePod, time.Since(state.waitsSince), state.ignored}
 	if found, err := r.syncVolumes(ctx); succeeded(err, "volume-size") {
-		report.Volume = found.about(c.VolumeBytes)
+		report.Volume = setting{kube.Storage, c.VolumeBytes}.blame(found)
 	}
-	if found, err := r.syncMemory(ctx, isMemoryDue); succeeded(err, "memory") {
-		report.Memory = cmp.Or(found, r.acceptance()).about(c.MemoryBytes)
+	if found, err := r.syncResources(ctx, due); succeeded(err, "memory or cpu") {
+		report.Memory, report.CPU = r.byOption(found)
 	}
+}
+
+// byOption returns the reports of memory and cpu. A refused cpu holds back a memory that is not applied yet, so no key is evicted.
+func (r resizer) byOption(found *Resize) (memory, cpu *Resize) {
+	switch {
+	case found == nil || found.Resource == kube.Memory:
+		return cmp.Or(found, r.acceptance()), nil
+	case applied(r.set, kube.Memory).value == r.cluster.MemoryBytes:
+		return r.acceptance(), found
+	}
+	return nil, found
 }
 
 // asRefusal turns Kubernetes' rejection of a change into a report, and passes other errors on.
@@ -203,8 +214,7 @@ func whyNotRoll(c *config.Cluster, members []member, isUpdating bool) *Resize {
 
 // gainsRoom reports whether the options give a pod a first or higher memory request, or a larger file system, once replaced.
 func gainsRoom(set kube.StatefulSet, pod kube.Pod) bool {
-	limit := pod.Spec.Memory(redisContainer).Limit
-	return limit < appliedMemory(set) || awaitsRestart(set, pod)
+	return memoryLimit(pod) < applied(set, kube.Memory).value || awaitsRestart(set, pod)
 }
 
 // isTooLarge reports whether a pod finds no node with enough of some resource.

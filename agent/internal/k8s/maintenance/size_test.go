@@ -16,22 +16,29 @@ import (
 
 const mib, gib = 1 << 20, 1 << 30
 
-func specWith(t *testing.T, redis, sentinel kube.Memory) kube.PodSpec {
-	text, err := json.Marshal([]kube.Fields{{"name": "redis", "resources": redis}, {"name": "sentinel", "resources": sentinel}})
+func specWith(t *testing.T, settings ...setting) kube.PodSpec {
+	text, err := json.Marshal([]kube.Fields{containerPatch("redis", settings), containerPatch("sentinel", settings)})
 	if err != nil {
 		t.Fatal(err)
 	}
 	return parse[kube.PodSpec](t, fmt.Sprintf(`{"nodeName": "node", "containers": %s}`, text))
 }
 
+// constrained returns the pod that Juju makes for a constraint.
+func constrained(t *testing.T, amounts string) kube.PodSpec {
+	const form = `{"containers": [{"name": "redis", "resources": %[1]s}, {"name": "sentinel", "resources": %[1]s}]}`
+	return parse[kube.PodSpec](t, fmt.Sprintf(form, fmt.Sprintf(`{"requests": %[1]s, "limits": %[1]s}`, amounts)))
+}
+
 func setWith(t *testing.T, size int) (set kube.StatefulSet) {
-	redis, sentinel := memoryFor(size)
-	set.Spec.Template.Spec = specWith(t, redis, sentinel)
+	set.Spec.Template.Spec = specWith(t, setting{kube.Memory, size})
 	if size != 0 {
-		set.Metadata.Annotations = map[string]string{memoryAnnotation: string(kube.QuantityOf(size))}
+		set.Metadata.Annotations = map[string]string{"redis-k8s/memory": string(kube.Memory.Quantity(size))}
 	}
 	return set
 }
+
+func memoryChange(size int) change { return changeFor(setting{kube.Memory, size}, kube.PodSpec{}, nil) }
 
 // membersOf builds members from one letter each: j (joined, with 700 MiB), l (loading), d (Redis is down), s (silent), p (Pending),
 // u (Pending for lack of memory) or c (Pending, since its node is cordoned).
@@ -64,6 +71,9 @@ func membersOf(t *testing.T, letters string, limit int) (members []member) {
 
 func expectResize(t *testing.T, name string, found, want *Resize) {
 	t.Helper()
+	if found != nil && want != nil && want.Resource == "" && found.Resource != kube.CPU {
+		found.Resource, found.Wanted = "", 0
+	}
 	if !reflect.DeepEqual(found, want) {
 		t.Errorf("%s: %+v, want %+v", name, found, want)
 	}
@@ -73,7 +83,7 @@ func TestQuantities(t *testing.T) {
 	for text, want := range map[kube.Quantity]int{
 		"": 0, "8Gi": 8 * gib, "1.5Gi": 1536 * mib, "8G": 8e9, "129e6": 129e6, "4096": 4096, "2000m": 2, "8Ei": 1 << 60,
 	} {
-		if found := text.Bytes(); found != want {
+		if found := kube.Memory.Amount(text); found != want {
 			t.Errorf("%q: %d", text, found)
 		}
 	}
@@ -91,36 +101,37 @@ func TestEmptyOptionsLeaveManualLimitsAloneWithoutRequest(t *testing.T) {
 func TestAgentDoesNotUndoValueThatItHasNotLearnedYet(t *testing.T) {
 	changedByHand := setWith(t, 2*gib)
 	changedByHand.Spec = setWith(t, gib).Spec
-	var turn memoryTurn
+	var turn turn
 	for _, step := range []struct {
-		name    string
-		request memoryRequest
-		set     kube.StatefulSet
-		want    bool
+		name string
+		size int
+		uid  string
+		set  kube.StatefulSet
+		want bool
 	}{
-		{"empty", memoryRequest{0, "a"}, setWith(t, 0), false},
-		{"another unit learns first", memoryRequest{0, "a"}, setWith(t, gib), false},
-		{"this unit learns first", memoryRequest{2 * gib, "a"}, setWith(t, gib), true},
-		{"not applied yet", memoryRequest{2 * gib, "a"}, setWith(t, gib), true},
-		{"applied", memoryRequest{2 * gib, "a"}, setWith(t, 2*gib), false},
-		{"changed by hand", memoryRequest{2 * gib, "a"}, changedByHand, true},
-		{"another unit resets it", memoryRequest{2 * gib, "a"}, setWith(t, 0), false},
-		{"recreated", memoryRequest{2 * gib, "b"}, setWith(t, 0), true},
-		{"this unit resets it", memoryRequest{0, "b"}, setWith(t, 2*gib), true},
+		{"empty", 0, "a", setWith(t, 0), false},
+		{"another unit learns first", 0, "a", setWith(t, gib), false},
+		{"this unit learns first", 2 * gib, "a", setWith(t, gib), true},
+		{"not applied yet", 2 * gib, "a", setWith(t, gib), true},
+		{"applied", 2 * gib, "a", setWith(t, 2*gib), false},
+		{"changed by hand", 2 * gib, "a", changedByHand, true},
+		{"another unit resets it", 2 * gib, "a", setWith(t, 0), false},
+		{"recreated", 2 * gib, "b", setWith(t, 0), true},
+		{"this unit resets it", 0, "b", setWith(t, 2*gib), true},
 	} {
-		if turn.isDue(step.request, step.set) != step.want {
+		if step.set.Metadata.UID = step.uid; turn.isDue(setting{kube.Memory, step.size}, step.set) != step.want {
 			t.Errorf("%s: want %v", step.name, step.want)
 		}
 	}
 }
 
 func TestMemoryIsRefusedBesideConstraint(t *testing.T) {
-	r, both := resizer{cluster: &config.Cluster{MemoryBytes: gib}}, kube.Memory{Request: gib, Limit: gib}
-	r.set.Spec.Template.Spec = specWith(t, both, both)
-	found, err := r.syncMemory(context.Background(), true)
-	expectResize(t, fmt.Sprint("error ", err), found, &Resize{Cause: Constraint, Bytes: gib})
+	r := resizer{cluster: &config.Cluster{MemoryBytes: gib}}
+	r.set.Spec.Template.Spec = constrained(t, `{"memory": "1Gi"}`)
+	found, err := r.syncResources(context.Background(), []setting{{kube.Memory, gib}})
+	expectResize(t, fmt.Sprint("error ", err), found, &Resize{Cause: Constraint, Amount: gib})
 	for _, size := range []int{0, 129 * mib, 256 * mib, 8 * gib} {
-		if spec := setWith(t, size).Spec.Template.Spec; constraintOf(spec) != 0 || !hasMemory(spec, size) {
+		if spec := setWith(t, size).Spec.Template.Spec; constraintOf(spec, kube.Memory) != 0 || !(setting{kube.Memory, size}).isIn(spec) {
 			t.Errorf("the option's own %d bytes are not recognised", size)
 		}
 	}
@@ -134,14 +145,14 @@ func TestMemoryMustHoldDataAndMaxMemory(t *testing.T) {
 		maxMemory   config.MaxMemory
 		want        *Resize
 	}{
-		{"first limit", "jj", 0, gib, percent, &Resize{Cause: BelowData, Pod: "db-0", Bytes: 1344 * mib}},
+		{"first limit", "jj", 0, gib, percent, &Resize{Cause: BelowData, Pod: "db-0", Amount: 1344 * mib}},
 		{"the reported size", "jj", 0, 1344 * mib, percent, nil},
-		{"lowered", "dj", 2 * gib, gib, percent, &Resize{Cause: BelowData, Pod: "db-1", Bytes: 1344 * mib}},
+		{"lowered", "dj", 2 * gib, gib, percent, &Resize{Cause: BelowData, Pod: "db-1", Amount: 1344 * mib}},
 		{"without maxmemory", "jj", 2 * gib, gib, config.MaxMemory{}, nil},
 		{"raised a little", "jj", 900 * mib, gib, percent, nil},
 		{"raised without a Redis", "dd", 900 * mib, gib, percent, nil},
 		{"lowered without a Redis", "dd", 2 * gib, gib, percent, &Resize{Cause: Waiting, Pod: "db-0"}},
-		{"absolute", "jj", 0, gib, config.MaxMemory{Bytes: gib}, &Resize{Cause: BelowMaxMemory, Bytes: 1152 * mib}},
+		{"absolute", "jj", 0, gib, config.MaxMemory{Bytes: gib}, &Resize{Cause: BelowMaxMemory, Amount: 1152 * mib}},
 	} {
 		c := &config.Cluster{MemoryBytes: each.size, MaxMemory: each.maxMemory}
 		expectResize(t, each.name, whyTooSmall(c, membersOf(t, each.pods, each.limit), 0), each.want)
@@ -154,12 +165,12 @@ func TestMemoryMustFitQuotaAndLimitRange(t *testing.T) {
 		{"metadata": {"name": "team"}, "status": {
 			"hard": {"requests.memory": "9Gi", "limits.memory": "15Gi"}, "used": {"requests.memory": "4Gi", "limits.memory": "9Gi"}}}]`)
 	members := membersOf(t, "jjj", gib)
-	expectResize(t, "fits", exceededQuota(quotas, members, 2*gib), nil)
-	expectResize(t, "quota", exceededQuota(quotas, members, 3*gib), &Resize{Cause: NoRoom, Bytes: 6 * gib, Detail: "the quota team"})
+	expectResize(t, "fits", memoryChange(2*gib).exceededQuota(quotas, members), nil)
+	expectResize(t, "quota", memoryChange(3*gib).exceededQuota(quotas, members), &Resize{Cause: NoRoom, Amount: 6 * gib, Detail: "the quota team"})
 	ranges := parse[[]kube.LimitRange](t, `[{"metadata": {"name": "team"}, "spec": {"limits": [
 		{"type": "Pod"}, {"type": "Container", "max": {"memory": "2Gi"}}]}}]`)
-	expectResize(t, "in range", exceededRange(ranges, members, 2*gib), nil)
-	expectResize(t, "range", exceededRange(ranges, members, 3*gib), &Resize{Cause: NoRoom, Bytes: gib, Detail: "the LimitRange team"})
+	expectResize(t, "in range", memoryChange(2*gib).exceededRange(ranges, members), nil)
+	expectResize(t, "range", memoryChange(3*gib).exceededRange(ranges, members), &Resize{Cause: NoRoom, Amount: gib, Detail: "the LimitRange team"})
 }
 
 func TestRolloutBeginsOnlyIfFirstPodCanBeSpared(t *testing.T) {
@@ -299,7 +310,7 @@ func TestMemoryMustMeetEveryBoundOfLimitRange(t *testing.T) {
 		want               *Resize
 	}{
 		{"Pod", "max", "17Gi", nil},
-		{"Pod", "max", "16Gi", &Resize{Cause: NoRoom, Bytes: gib, Detail: "the LimitRange a"}},
+		{"Pod", "max", "16Gi", &Resize{Cause: NoRoom, Amount: gib, Detail: "the LimitRange a"}},
 		{"Container", "min", "256Mi", nil},
 		{"Container", "min", "1Gi", &Resize{Cause: Refused, Detail: "the LimitRange a needs a request of 1Gi, not 256Mi"}},
 		{"Container", "maxLimitRequestRatio", "32", nil},
@@ -308,7 +319,7 @@ func TestMemoryMustMeetEveryBoundOfLimitRange(t *testing.T) {
 	} {
 		const form = `[{"metadata": {"name": "a"}, "spec": {"limits": [{"type": %q, %q: {"memory": %q}}]}}]`
 		text := fmt.Sprintf(form, each.kind, each.bound, each.value)
-		expectResize(t, text, exceededRange(parse[[]kube.LimitRange](t, text), members, 8*gib), each.want)
+		expectResize(t, text, memoryChange(8*gib).exceededRange(parse[[]kube.LimitRange](t, text), members), each.want)
 	}
 }
 
@@ -321,7 +332,7 @@ func TestQuotaCountsIfItsScopesCoverThePods(t *testing.T) {
 		fmt.Sprintf(class, "NotIn"):                       true,
 	} {
 		quotas := parse[[]kube.Quota](t, `[{"spec": `+spec+`, "status": {"hard": {"memory": "2Gi"}}}]`)
-		if found := exceededQuota(quotas, membersOf(t, "j", gib), 8*gib); (found != nil) != want {
+		if found := memoryChange(8*gib).exceededQuota(quotas, membersOf(t, "j", gib)); (found != nil) != want {
 			t.Errorf("%s: %+v", spec, found)
 		}
 	}

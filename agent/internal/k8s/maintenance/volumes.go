@@ -48,7 +48,7 @@ func versionOf(claim kube.Claim) claimVersion {
 }
 
 func isBelowRequest(claim kube.Claim) bool {
-	return claim.Status.Capacity.Storage.Bytes() < claim.Spec.Resources.Requests.Storage.Bytes()
+	return claim.Status.Capacity.Of(kube.Storage) < claim.Spec.Resources.Requests.Of(kube.Storage)
 }
 
 // syncVolumes grows the claims of all pods, and returns the most urgent state among them. It writes nothing to a volume.
@@ -65,7 +65,7 @@ func (r resizer) syncVolumes(ctx context.Context) (worst *Resize, err error) {
 	for _, claim := range claims {
 		at := slices.IndexFunc(r.pods, func(pod kube.Pod) bool { return pod.Mounts(claim) })
 		mayNotMount = mayNotMount || at >= 0 && nodeResizeError(claim) != nil
-		if at < 0 || claim.Status.Phase != "Bound" || claim.Status.Capacity.Storage.Bytes() >= r.cluster.VolumeBytes {
+		if at < 0 || claim.Status.Phase != "Bound" || claim.Status.Capacity.Of(kube.Storage) >= r.cluster.VolumeBytes {
 			continue
 		}
 		found, err := r.growClaim(ctx, claim, r.pods[at])
@@ -89,7 +89,7 @@ func (r resizer) syncVolumes(ctx context.Context) (worst *Resize, err error) {
 }
 
 func (r resizer) growClaim(ctx context.Context, claim kube.Claim, pod kube.Pod) (*Resize, error) {
-	size, requested, state := r.cluster.VolumeBytes, claim.Spec.Resources.Requests.Storage.Bytes(), claimState(claim, pod, time.Now())
+	size, requested, state := r.cluster.VolumeBytes, claim.Spec.Resources.Requests.Of(kube.Storage), claimState(claim, pod, time.Now())
 	if since, isIgnored := r.ignored[versionOf(claim)]; isIgnored && time.Since(since) >= resizerWait {
 		state = &Resize{Cause: Ignored}
 	}
@@ -137,7 +137,7 @@ func nodeResizeError(claim kube.Claim) *kube.Condition {
 
 func (r resizer) restartPods(ctx context.Context) (*Resize, error) {
 	// The StatefulSet's status lags behind a change of the template by another agent.
-	if slices.ContainsFunc(r.pods, func(pod kube.Pod) bool { return awaitsRestart(r.set, pod) }) {
+	if awaitsRestart(r.set, r.pods...) {
 		return nil, nil
 	}
 	if obstacle := whyNotRoll(r.cluster, r.members(ctx), false); obstacle != nil {
@@ -152,7 +152,7 @@ func (r resizer) restartPods(ctx context.Context) (*Resize, error) {
 	return nil, nil
 }
 
-func awaitsRestart(set kube.StatefulSet, pod kube.Pod) bool {
+func awaitsRestart(set kube.StatefulSet, pods ...kube.Pod) bool {
 	latest := set.Spec.Template.Metadata.Annotations[restartAnnotation]
-	return latest != "" && latest != pod.Metadata.Annotations[restartAnnotation]
+	return latest != "" && slices.ContainsFunc(pods, func(pod kube.Pod) bool { return latest != pod.Metadata.Annotations[restartAnnotation] })
 }
