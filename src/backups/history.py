@@ -3,7 +3,6 @@
 
 """The point-in-time recovery data for ``list-backups``: recovery windows and flush commands."""
 
-import json
 from collections.abc import Sequence
 
 from core.backup_format import timelines
@@ -57,12 +56,4 @@ class History(Record):
         return cls(
             tuple(sorted(spans, key=lambda each: (each.from_ms, each.until_ms), reverse=True)),
             tuple(sorted(deletions, key=lambda each: each.time_ms, reverse=True)),
-        )
-
-    @classmethod
-    def decode(cls, text: str) -> "History":
-        found = json.loads(text)
-        return cls(
-            tuple(Span(**each) for each in found["spans"]),
-            tuple(FlushEntry(**each) for each in found["deletions"]),
         )

@@ -4,7 +4,6 @@
 """The request that a hook passes to a background process."""
 
 import hashlib
-import json
 
 from core.parsers.schedule import Retention
 from core.values.backups import Origin, Report, Work, name_at
@@ -77,14 +76,3 @@ class JobRequest(Record):
         """A digest that identifies the encryption key; empty without encryption."""
         first = self.keys.partition("\n")[0]
         return hashlib.sha256(first.encode()).hexdigest()[:16] if first else ""
-
-    @classmethod
-    def decode(cls, text: str) -> "JobRequest":
-        found = json.loads(text)
-        return cls(
-            work=Work(found.pop("work")),
-            store=StoreSettings(**found.pop("store")),
-            origin=Origin(**found.pop("origin")),
-            retention=Retention(**found.pop("retention")),
-            **found,
-        )

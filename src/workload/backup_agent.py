@@ -19,7 +19,7 @@ from ops import pebble
 
 import constants as c
 from core.backup_format.timelines import Flush, Segment
-from core.values.base import Hidden, Value
+from core.values.base import Hidden, Record, Value
 from errors import WorkloadError
 from workload.agent_commands import AgentCommands, Exchange, WakeService
 from workload.container import translate_pebble_errors
@@ -37,7 +37,7 @@ _DAMAGE = re.compile(
 """The errors of ``restore`` that the content of one segment causes, whatever the keys."""
 
 
-class Measurement(Value):
+class Measurement(Record):
     bytes: int
     """The size of the Redis dataset in memory."""
     percent: int
@@ -66,17 +66,12 @@ class RestoreOrder(Value, rename="kebab"):
     """The disk space that a dry run must leave free for Redis."""
 
 
-class RestoreResult(Value):
+class RestoreResult(Record, rename="kebab"):
     keys: int
     bytes: int
     """The size of the RDB file."""
     failed_commands: int
     first_failure: str
-
-    @classmethod
-    def decode(cls, text: str) -> "RestoreResult":
-        found = json.loads(text)
-        return cls(found["keys"], found["bytes"], found["failed-commands"], found["first-failure"])
 
 
 class CutSegment(Value):
@@ -174,8 +169,7 @@ class BackupAgent:
     # Other calls
 
     def measure(self) -> Measurement:
-        found = json.loads(self._commands.ask("measure", limit_s=30))
-        return Measurement(found["bytes"], found["percent"])
+        return Measurement.decode(self._commands.ask("measure", limit_s=30))
 
     def redis_conf(self) -> str:
         with translate_pebble_errors(c.REDIS), self._redis.pull(c.REDIS_CONF) as file:

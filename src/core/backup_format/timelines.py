@@ -14,7 +14,7 @@ from collections.abc import Callable, Hashable, Iterable, Sequence
 from datetime import datetime, timezone
 from typing import TypeVar
 
-from msgspec import to_builtins
+from msgspec import convert, to_builtins
 
 from core.values.backups import time_of
 from core.values.base import Value, replace
@@ -191,28 +191,8 @@ class Timeline(Value):
         """Parse the metadata; return None if it is corrupt or has a newer format."""
         try:
             found = json.loads(text)
-            if found["format"] != _FORMAT:
-                return None
-            return cls(
-                str(found["name"]),
-                str(found["application"]),
-                str(found["model"]),
-                str(found["deployment"]),
-                int(found["first"]),
-                int(found["first_ms"]),
-                int(found["last_hour_ms"]),
-                tuple(History(str(each["id"]), int(each["first"])) for each in found["histories"]),
-                tuple(
-                    Flush(
-                        str(each["command"]),
-                        int(each["offset"]),
-                        int(each["time_ms"]),
-                        int(each["database"]) if "database" in each else None,
-                    )
-                    for each in found["flushes"]
-                ),
-                int(found.get("gaps", 0)),
-            )
+            is_complete = "histories" in found and "flushes" in found
+            return convert(found, cls) if is_complete and found["format"] == _FORMAT else None
         except (ValueError, TypeError, KeyError):
             return None
 

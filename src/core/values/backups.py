@@ -4,7 +4,6 @@
 """Names, progress reports and collected state of backups and restores."""
 
 import enum
-import json
 from datetime import datetime, timezone
 
 import messages
@@ -105,11 +104,6 @@ class Report(Record):
     """The number of keys that a restore verified."""
     data_bytes: int = 0
     """The size of the verified data as an RDB file."""
-
-    @classmethod
-    def decode(cls, text: str) -> "Report":
-        found = json.loads(text)
-        return cls(work=Work(found.pop("work")), state=JobState(found.pop("state")), **found)
 
     @property
     def has_ended(self) -> bool:

@@ -10,7 +10,7 @@ import json
 from collections.abc import Hashable
 from typing import TYPE_CHECKING, Annotated, TypeVar
 
-from msgspec import Meta, Struct, field, to_builtins
+from msgspec import Meta, Struct, convert, field, to_builtins
 from msgspec.structs import astuple, fields
 from typing_extensions import Self, dataclass_transform
 
@@ -57,5 +57,5 @@ class Record(Value):
     @classmethod
     def decode(cls, text: str) -> Self:
         """Ignore the fields of later charm revisions. An empty text has only defaults."""
-        found = json.loads(text or "{}")
-        return cls(**{name: found[name] for name in cls.__struct_fields__ if name in found})
+        # msgspec's own parser refuses the lone surrogates that an error message may have.
+        return convert(json.loads(text or "{}"), cls)

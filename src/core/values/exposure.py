@@ -127,10 +127,9 @@ class ExposureRecord(Record):
 
     @classmethod
     def decode(cls, text: str) -> "ExposureRecord":
-        found = json.loads(text or "{}")
-        absent = None if found.get("type") == "LoadBalancer" else {}
-        lists = {key: tuple(found.get(key, ())) for key in ("primary", "replicas", "names")}
-        return replace(super().decode(text), **lists, annotations=found.get("annotations", absent))
+        record = super().decode(text)
+        is_old = record.type == "LoadBalancer" and "annotations" not in json.loads(text)
+        return replace(record, annotations=None) if is_old else record
 
 
 class ExternalServices(Value):

@@ -6,6 +6,7 @@
 import enum
 import json
 
+from msgspec import convert
 from msgspec.structs import asdict
 
 import messages
@@ -59,20 +60,10 @@ class RestoreTest(Value):
     def decode(cls, text: str) -> "RestoreTest | None":
         """Parse a result from JSON, ignoring unknown keys; return None if it is invalid."""
         try:
-            found = json.loads(text)
-            name_at(found["began_s"])  # Raises if began_s is not a valid timestamp.
-            return cls(
-                str(found["application"]),
-                str(found["model"]),
-                float(found["began_s"]),
-                Outcome(found["outcome"]),
-                str(found["target"]),
-                float(found["duration_s"]),
-                int(found["keys"]),
-                int(found["data_bytes"]),
-                str(found["reason"]),
-            )
-        except (ValueError, TypeError, KeyError, OverflowError, OSError):
+            found = convert(json.loads(text), cls)
+            name_at(found.began_s)  # Raises if began_s is not a valid timestamp.
+            return found
+        except (ValueError, OverflowError, OSError):
             return None
 
 

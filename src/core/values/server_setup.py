@@ -83,16 +83,6 @@ class Setup(Record):
     modules: tuple[str, ...] = ()
     settings: tuple[Setting, ...] = ()
 
-    @classmethod
-    def decode(cls, text: str) -> "Setup":
-        found = json.loads(text)
-        lines = tuple((name, value) for name, value in found["request"]["lines"])
-        return Setup(
-            SetupRequest(found["request"]["modules"], lines),
-            tuple(found["modules"]),
-            tuple(Setting(**each) for each in found["settings"]),
-        )
-
 
 class CheckResult(Value):
     """The result of validating ``modules`` and ``redis-conf``; all None if inconclusive."""
