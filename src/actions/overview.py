@@ -171,9 +171,7 @@ def _comparison(state: ClusterState, host: str, vote: Candidate | None) -> list[
 def _extent(vote: Candidate) -> str:
     if not vote.generation:
         return "no record"
-    if vote.has_all:
-        return "all"
-    return "unknown" if vote.offset is None else f"offset {vote.offset}"
+    return f"offset {vote.offset}" if vote.has == "offset" else vote.has
 
 
 FenceReply = tuple[str, ...] | RedisClientError

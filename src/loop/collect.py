@@ -414,7 +414,7 @@ def _with_reports(hook: Hook, state: ClusterState) -> ClusterState:
     if redis := state.own_redis:
         found = _read(hook.redis_agent.redis_status, RedisStatus())
         state, undone = state.with_pod(memory=found.memory), found.undone_replicaof
-        if undone and time.time() < undone.time.timestamp() + c.REPLICAOF_SHOWN_S:
+        if undone and time.time() < undone.time_s + c.REPLICAOF_SHOWN_S:
             state = state.with_pod(undone_replicaof=undone)
         if redis.is_primary and redis.settings.get("maxmemory") != "0":
             state = state.with_pod(has_reached_maxmemory=found.is_at_maxmemory)

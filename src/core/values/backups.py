@@ -8,7 +8,7 @@ from datetime import datetime, timezone
 
 import messages
 from core.parsers import timestamps
-from core.values.base import Record, Value, replace
+from core.values.base import AgentReport, Record, Value, replace
 
 RETRY_S = 3600.0
 """The delay before a failed scheduled backup is retried. There is no retry if the next scheduled
@@ -149,7 +149,7 @@ class RestorePhase(str, enum.Enum):
     FAILED = "failed"
 
 
-class RestoreStatus(Value):
+class RestoreStatus(AgentReport, rename="kebab"):
     """The pod agent's report on the latest restore."""
 
     name: str

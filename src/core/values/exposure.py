@@ -6,9 +6,12 @@
 import json
 import re
 from collections.abc import Mapping
+from typing import Annotated
+
+from msgspec import Meta
 
 from constants import QUOTES
-from core.values.base import Record, Value, replace
+from core.values.base import Address, AgentReport, Record, Value, replace
 
 _TYPES = {"false": "", "nodeport": "NodePort", "loadbalancer": "LoadBalancer"}
 """The Service type for each value of ``expose-external``."""
@@ -145,7 +148,7 @@ class ExternalServices(Value):
     is_primary_only: bool
 
 
-class ExternalReport(Value):
+class ExternalReport(AgentReport):
     """The pod agent's report on the external Services."""
 
     id: str
@@ -153,9 +156,9 @@ class ExternalReport(Value):
     """Whether the pod agent could list the Services. If False, only ``error`` is meaningful."""
     is_closed: bool = False
     """None of the charm's Services is exposed externally."""
-    primary: tuple[str, ...] = ()
-    replicas: tuple[str, ...] = ()
-    pending: str = ""
+    primary: tuple[Address, ...] = ()
+    replicas: tuple[Address, ...] = ()
+    pending: Annotated[str, Meta(pattern=r"(?a)^[\w.-]{0,253}\Z")] = ""
     """A Service that has no address yet."""
     needs_trust: bool = False
     """The primary has no external Service, and creating one requires ``juju trust``."""

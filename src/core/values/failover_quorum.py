@@ -3,7 +3,11 @@
 
 """State of ``failover-quorum``, from the peer databag and from the pod agent's report."""
 
-from core.values.base import Record, Value
+from typing import Literal
+
+from msgspec import field
+
+from core.values.base import AgentReport, Name, Record, Value
 
 
 class Activation(Record):
@@ -15,8 +19,8 @@ class Activation(Record):
     is_on: bool = False
 
 
-class QuorumReport(Value):
-    primary: str
+class QuorumReport(AgentReport):
+    primary: str = ""
     has_record: bool = True
     """Whether the primary has saved quorum state on its volume. False if the volume is new, or if
     the pod agents have never formed a quorum."""
@@ -34,26 +38,25 @@ class QuorumReport(Value):
     the unreachable hosts (listed in ``silent``) respond."""
 
 
-class Candidate(Value):
+class Candidate(AgentReport):
     """A unit that ``force-failover`` could promote, with the writes that its vote shows."""
 
-    host: str
+    host: Name
     generation: int
     """The last generation that the unit has joined; 0 if it has no record."""
-    has_all: bool = False
-    """The unit was the primary of that generation, and has all its writes."""
-    offset: int | None = None
-    """The offset up to which the unit has the writes of that generation, if that is known."""
-    at_risk: tuple[str, ...] = ()
+    has: Literal["unknown", "offset", "all"]
+    """The unit's writes of that generation: those up to ``offset``, or all as its primary."""
+    offset: int = 0
+    at_risk: tuple[str, ...] = field(name="units", default=())
     """The hosts that may have confirmed writes which this unit lacks."""
 
 
-class ForcedFailover(Value):
-    at_risk: tuple[str, ...]
-    """The hosts that may be ahead of the unit being promoted. Their extra writes could be lost,
-    even if those writes were acknowledged."""
+class ForcedFailover(AgentReport):
     is_promoted: bool
     """The unit chosen with ``force-failover`` has been observed in the primary role."""
+    at_risk: tuple[str, ...] = field(name="units", default=())
+    """The hosts that may be ahead of the unit being promoted. Their extra writes could be lost,
+    even if those writes were acknowledged."""
     candidates: tuple[Candidate, ...] = ()
 
 

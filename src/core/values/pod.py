@@ -5,38 +5,42 @@
 
 import enum
 from collections.abc import Mapping
-from datetime import datetime
+from typing import Annotated
 
-from core.values.base import Value
+from msgspec import Meta, field
+
+from core.values.base import Address, AgentReport, Name, Value
 from core.values.exposure import ExternalReport
 
+_Server = Annotated[str, Meta(pattern=r"(?a)^(Redis|Valkey) [\w.]{1,20}\Z")]
 
-class AofDamage(Value):
+
+class AofDamage(AgentReport):
     """The pod agent's report of a corrupt data file."""
 
     bytes: int
     """The number of bytes from the first corrupt byte to the end of the data. Equals ``total`` if
     nothing is recoverable."""
     total: int
-    file: str
-    why: str
+    file: Name
+    why: str = field(name="reason")
 
     @property
     def is_whole(self) -> bool:
         return self.bytes >= self.total
 
 
-class UnsupportedData(Value):
+class UnsupportedData(AgentReport):
     """Describes data in a format that this unit's Redis version cannot read."""
 
-    primary: str | None
+    primary: Name | None = field(name="source")
     """The primary that has the data; None if the data is on this unit's volume."""
-    theirs: str
+    theirs: _Server
     """The server that wrote the data, such as ``Redis 8.0.2``."""
-    own: str
+    own: _Server
 
 
-class ServiceView(Value):
+class ServiceView(AgentReport):
     """The primary Service, as the pod agent of this unit reports it."""
 
     leads_to: str = ""
@@ -56,12 +60,12 @@ class ServiceView(Value):
     """A user has made the primary Service itself reachable from outside the cluster."""
 
 
-class UndoneReplicaOf(Value):
+class UndoneReplicaOf(AgentReport):
     """An operator's ``REPLICAOF`` on the primary, which the pod agent has undone."""
 
-    time: datetime
-    """When the pod agent reverted the command, in UTC."""
-    address: str
+    time_s: Annotated[int, Meta(ge=0, lt=10**10)] = field(name="time")
+    """The Unix time at which the pod agent reverted the command."""
+    address: Address
     copied: bool
     """A full sync from ``address`` replaced the application's data."""
 
@@ -75,7 +79,7 @@ class SyncDelay(enum.Enum):
     """The writes that a replica had yet to receive did not fit in its output buffer."""
 
 
-class MemoryReport(Value):
+class MemoryReport(AgentReport):
     """The pod agent's measures to keep Redis within the memory limit."""
 
     is_lowered: bool = False
@@ -87,14 +91,14 @@ class MemoryReport(Value):
     delay: SyncDelay | None = None
 
 
-class Image(Value):
+class Image(AgentReport):
     """The result of inspecting a container's image. A name is empty if the item is missing."""
 
     server: str = ""
     user: str = ""
     group: str = ""
     missing: tuple[str, ...] = ()
-    memory_bytes: int | None = None
+    memory_bytes: int | None = field(name="memory", default=None)
     """The container's memory limit, or None if unlimited."""
     modules: tuple[str, ...] = ()
     """The paths of the modules in the image."""

@@ -4,8 +4,11 @@
 """State of a standby and its source; see docs/contribute/design/standby-protocol.md."""
 
 import enum
+from typing import Annotated
 
-from core.values.base import Hidden, Record, Value
+from msgspec import Meta, field
+
+from core.values.base import AgentReport, Hidden, Record, Value
 
 
 def is_read_only_term(term: int) -> bool:
@@ -91,7 +94,7 @@ class Link(str, enum.Enum):
     UP = "up"
 
 
-class SourceReport(Value):
+class SourceReport(AgentReport):
     """The pod agent's latest report on replication from an external Redis (the source)."""
 
     id: str
@@ -99,9 +102,9 @@ class SourceReport(Value):
     link: Link = Link.DOWN
     problem: str = ""
     """Why replication from the source is impossible; empty if it is possible."""
-    is_transient: bool = False
+    is_transient: bool = field(name="mayPass", default=False)
     """The problem may be transient."""
-    has_diverged: bool = False
+    has_diverged: bool = field(name="isEmptied", default=False)
     """Replication is refused, because the source may lack writes that this application has."""
     failure: str = ""
     """A replicated command that failed on this standby. After such a failure, the standby's data
@@ -110,9 +113,9 @@ class SourceReport(Value):
     """A condition that may break replication later."""
     accepts_writes: bool = False
     """The former source still accepts writes after this application's promotion."""
-    run_id: str = ""
+    run_id: Annotated[str, Meta(pattern=r"(?a)^\w{0,64}\Z")] = ""
     lag_bytes: int = 0
-    in_sync_s: int = 0
+    in_sync_s: int = field(name="inSync", default=0)
     """The Unix time up to which the standby has all of the source's writes, or 0 if unknown."""
 
 
@@ -131,14 +134,14 @@ class SourceFence(str, enum.Enum):
         return self in (SourceFence.SELF_FENCED, SourceFence.GUARDED, SourceFence.PAUSED)
 
 
-class Promotion(Value):
+class Promotion(AgentReport):
     term: int
     hold: SourceFence
     skipped: str
     """Why a forced promotion may have lost writes; empty if the standby had caught up."""
     serves: bool
     """The primary accepts writes."""
-    checked_s: int = 0
+    checked_s: int = field(name="checked", default=0)
     """The Unix time at which the pod agent confirmed that the source had no new writes. The value
     is 0 if a forced promotion skipped the check."""
 

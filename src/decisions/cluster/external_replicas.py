@@ -3,6 +3,8 @@
 
 """Status messages about replication to or from Redis servers outside this application."""
 
+from datetime import datetime, timezone
+
 import messages
 from core.state import ClusterState
 
@@ -31,4 +33,5 @@ def replicaof_note(state: ClusterState) -> str | None:
     if undone is None:
         return None
     text = messages.REPLICAOF_COPIED if undone.copied else messages.REPLICAOF_UNDONE
-    return text.format(address=undone.address, time=f"{undone.time:%H:%M:%S}")
+    time = datetime.fromtimestamp(undone.time_s, timezone.utc)
+    return text.format(address=undone.address, time=f"{time:%H:%M:%S}")

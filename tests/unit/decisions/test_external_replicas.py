@@ -5,8 +5,6 @@
 
 from __future__ import annotations
 
-from datetime import datetime
-
 import ops
 import pytest
 from msgspec.structs import replace
@@ -92,7 +90,7 @@ def test_empty_last_primary_does_not_replace_external_primary():
 
 @pytest.mark.parametrize(("copied", "words"), [(True, "replaced all data"), (False, "no data")])
 def test_status_reports_manual_replicaof(copied: bool, words: str):
-    undone = UndoneReplicaOf(datetime(2026, 7, 20, 1), f"{OUTSIDE}:6379", copied)
+    undone = UndoneReplicaOf(3600, f"{OUTSIDE}:6379", copied)
     (shown,) = status.unit_statuses(at_rest().with_pod(undone_replicaof=undone))
     assert f"REPLICAOF {OUTSIDE}:6379" in shown.message
     assert words in shown.message and "01:00:00 UTC" in shown.message
