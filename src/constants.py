@@ -38,8 +38,8 @@ EXPOSURE_KEY = "exposure"
 """In the application databag, the state of external access (``ExposureRecord``). In a unit
 databag, a flag that says that the unit's pod agent may create external Services."""
 STANDBY_EPOCH_KEY = "term"
-"""A counter, called the term, that increases each time the application switches between writable
-and read-only standby. Defaults to 0. See docs/contribute/design/standby-protocol.md."""
+"""The standby epoch, which increases each time the application switches between writable and
+read-only standby. Defaults to 0. See docs/contribute/design/standby-protocol.md."""
 QUORUM_KEY = "failover-quorum"
 """Whether ``failover-quorum`` is in effect (``Activation``)."""
 ORDER_KEY = "follow"

@@ -109,7 +109,7 @@ HAS_DATA = (
 )
 NOT_SAVED = "Read-only: the data was not backed up; run follow again. {reason}"
 CANNOT_SAVE = "Read-only: replication waits for a backup of the data. {reason}"
-HOLDS_WRITES = (
+READ_ONLY = (
     "Writes are held (fenced), as another application may accept them: replicate from it, or "
     "promote-to-primary force=true"
 )
@@ -261,7 +261,7 @@ BY_HAND = "Changed at runtime, until a restart or a change of the option: {setti
 AWAITS_EVIDENCE = (
     "Failover waits for {units}: {primary} may lack writes confirmed by WAIT; see force-failover"
 )
-YIELDING = "Failing over to {unit}: {primary} may lack writes confirmed by WAIT"
+FAILING_OVER_TO_SUCCESSOR = "Failing over to {unit}: {primary} may lack writes confirmed by WAIT"
 UNADMITTED = (
     "Too few replicas for writes: {new} is empty, and cannot sync without an answer from {units}"
 )
@@ -491,8 +491,8 @@ NEEDS_FORCE = (
     "This application is fenced and has no source, so another may accept writes: make sure that "
     "none does, then add force=true"
 )
-NOT_PROMOTED = "Not promoted: {reason}"
-PROMOTION_UNKNOWN = "The promotion may have happened: run status. The pod agent crashed: {cause}"
+STANDBY_NOT_PROMOTED = "Not promoted: {reason}"
+OUTCOME_UNKNOWN = "The promotion may have happened: run status. The pod agent crashed: {cause}"
 NOT_WHILE_READ_ONLY = "the application is read-only: run promote-to-primary first"
 NOT_NOW = "Do not refresh now: {reason}"
 NOTHING_HELD = "No refresh is paused"

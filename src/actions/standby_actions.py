@@ -17,7 +17,7 @@ from core.steps import SetAppData
 from core.triggers import Routine
 from core.values.backups import Work
 from core.values.base import replace
-from core.values.standby import Promotion, SourceFence, SourceReport
+from core.values.standby import SourceFence, SourceReport, StandbyPromotion
 from decisions.data import standby
 from errors import ActionError, RefusedError
 from loop.reconciler import execute, reconcile
@@ -116,26 +116,24 @@ class StandbyActions(ops.Object):
         if not (is_forced or standby.follows(state)):
             raise ActionError(messages.NEEDS_FORCE)
         try:
-            promotion = self._hook.any_agent(state).promote(is_forced)
+            promotion = self._hook.any_agent(state).promote_standby(is_forced)
         except RefusedError as e:
-            text = messages.NOT_PROMOTED.format(reason=state.with_unit_names(str(e)))
+            text = messages.STANDBY_NOT_PROMOTED.format(reason=state.with_unit_names(str(e)))
             logger.warning("%s", text)
             raise ActionError(text) from e
-        # The term counts this application's switches between writable and read-only, so a
-        # promotion must increase it. The primary may report an outdated term. Use at least the
-        # peer databag's term plus one.
-        term = max(promotion.term, standby.term(state) + 1)
-        execute(self._hook, SetAppData(c.STANDBY_EPOCH_KEY, str(term)), state)
+        # A promotion must increase the standby epoch, but the primary may report an outdated one.
+        epoch = max(promotion.standby_epoch, standby.epoch(state) + 1)
+        execute(self._hook, SetAppData(c.STANDBY_EPOCH_KEY, str(epoch)), state)
         results = _results(state, promotion)
-        logger.info("Promoted in term %d: %s", term, results)
+        logger.info("Promoted in standby epoch %d: %s", epoch, results)
         reconcile(self._hook, Routine())
         return results
 
 
-def _results(before: ClusterState, promotion: Promotion) -> dict[str, str]:
+def _results(before: ClusterState, promotion: StandbyPromotion) -> dict[str, str]:
     results = {
         "primary": before.unit(before.agreed_primary),
-        "source": _FENCE_MESSAGES[promotion.hold],
+        "source": _FENCE_MESSAGES[promotion.fence],
     }
     if not promotion.serves:
         results["warning"] = messages.NOT_SERVING_YET
@@ -144,17 +142,17 @@ def _results(before: ClusterState, promotion: Promotion) -> dict[str, str]:
     return results | _lost(before, promotion)
 
 
-def _lost(before: ClusterState, promotion: Promotion) -> dict[str, str]:
+def _lost(before: ClusterState, promotion: StandbyPromotion) -> dict[str, str]:
     """Describe the writes that the promotion may have lost.
 
     The result is "nothing" only if the standby caught up and the source refuses all writes.
     """
     if not promotion.skipped:
-        if promotion.hold.stops_all_writes:
+        if promotion.fence.stops_all_writes:
             return {"lost": "nothing"}
         return {"lost": messages.LOST_UNFENCED.format(time=_utc(promotion.checked_s))}
     report = before.standby.report
-    if report is None or report.term != standby.term(before):
+    if report is None or report.standby_epoch != standby.epoch(before):
         return {"lost": messages.LOST_UNKNOWN.format(reason=promotion.skipped)}
     if report.failure:
         return {"lost": messages.LOST_BY_FAILURE.format(cause=report.failure)}

@@ -27,7 +27,7 @@ from core.values.pod import ContainerView, LegacyData, PodView, ServiceView, Vol
 from core.values.redis_interface import Client
 from core.values.restore_tests import RestoreTestsView
 from core.values.server_setup import SetupView
-from core.values.standby import StandbyView, is_read_only_term
+from core.values.standby import StandbyView, is_read_only_epoch
 from core.values.valkey_interface import ValkeyClient
 from errors import ErrorKind
 
@@ -290,7 +290,7 @@ class ClusterState(Value):
         Sentinel considers a primary down if it reports the replica role. Sentinel would therefore
         start a failover even though the primary is healthy.
         """
-        return is_read_only_term(self.standby.term)
+        return is_read_only_epoch(self.standby.epoch)
 
     @property
     def plain_port(self) -> int:

@@ -25,7 +25,7 @@ def parse_source(content: dict[str, str]) -> Source:
 def standby_view(hook: Hook) -> StandbyView:
     order = hook.peers.app_data(c.ORDER_KEY)
     view = StandbyView(
-        term=int(hook.peers.app_data(c.STANDBY_EPOCH_KEY) or 0),
+        epoch=int(hook.peers.app_data(c.STANDBY_EPOCH_KEY) or 0),
         order=Order.decode(order) if order else None,
         secret=hook.options[OPTION],
     )

@@ -27,7 +27,7 @@ from core.values.maintenance import MaintenanceView
 from core.values.pod import Image
 from core.values.promotion import PromotionRequest
 from core.values.server_setup import Setting
-from core.values.standby import Promotion, SourceReport
+from core.values.standby import SourceReport, StandbyPromotion
 from errors import RefusedError, WorkloadError
 from workload import agent_reports, preflight
 from workload.agent_commands import AgentCommands, CommandError, WakeService, log_output
@@ -47,8 +47,8 @@ _HELPER_LIMIT_S = 30.0
 """Timeout for a check that starts a temporary Redis server."""
 _LOAD_LIMIT_S = 3600.0
 """Timeout for a check that loads all data."""
-_PROMOTION_LIMIT_S = 120.0
-"""Timeout for a promotion. It exceeds the sum of the pod agent's own timeouts."""
+_ROLE_CHANGE_LIMIT_S = 120.0
+"""Timeout for ``promote`` and ``force-failover``. It exceeds the sum of the agent's own."""
 _KUBERNETES_LIMIT_S = 60.0
 """Timeout for pod agent commands that call the Kubernetes API.
 
@@ -206,7 +206,7 @@ class PodAgent:
     def write_sentinel_conf(self, conf: File, owner_mark: str) -> None:
         """Write ``sentinel.conf``, and mark the volume as this unit's."""
         if self.owner_mark() != owner_mark:
-            # The highest term wins, so that of another deployment could make this one read-only.
+            # The highest epoch wins, so another deployment's could make this one read-only.
             self._files.remove(c.STANDBY_EPOCH_FILE)
             self._files.remove(c.SOURCE_REPORT)
         self._commands.write_as_user(conf.path, conf.text)
@@ -258,25 +258,25 @@ class PodAgent:
             RefusedError: no failover is blocked, or ``host`` cannot take over.
         """
         words = ("force-failover", primary, host, *["confirm"] * is_confirmed)
-        output = self._run_promotion(words, is_dry_run=not is_confirmed)
+        output = self._run_and_report(words, is_dry_run=not is_confirmed)
         return agent_reports.forced_failover(output)
 
-    def promote(self, is_forced: bool) -> Promotion:
+    def promote_standby(self, is_forced: bool) -> StandbyPromotion:
         """Promote a standby or fenced application, so that it accepts writes.
 
         Raises:
             RefusedError: the application is still read-only, or the outcome is unknown.
         """
         words = ("promote", "force") if is_forced else ("promote",)
-        return agent_reports.promotion(self._run_promotion(words))
+        return agent_reports.standby_promotion(self._run_and_report(words))
 
-    def _run_promotion(self, words: tuple[str, ...], is_dry_run: bool = False) -> str:
+    def _run_and_report(self, words: tuple[str, ...], is_dry_run: bool = False) -> str:
         output = _LoggedOutput(words[0])
         try:
-            self._commands.run(words, output, None, None, _PROMOTION_LIMIT_S)
+            self._commands.run(words, output, None, None, _ROLE_CHANGE_LIMIT_S)
         except CommandError as e:
             if e.has_crashed and not is_dry_run:
-                raise WorkloadError(messages.PROMOTION_UNKNOWN.format(cause=e)) from e
+                raise WorkloadError(messages.OUTCOME_UNKNOWN.format(cause=e)) from e
             raise RefusedError(e.cause) from e
         return output.getvalue()
 

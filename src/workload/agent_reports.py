@@ -27,7 +27,7 @@ from core.values.pod import (
     UndoneReplicaOf,
     UnsupportedData,
 )
-from core.values.standby import Promotion, SourceReport
+from core.values.standby import SourceReport, StandbyPromotion
 from errors import WorkloadError
 
 logger = logging.getLogger(__name__)
@@ -208,9 +208,9 @@ def maintenance(text: str) -> MaintenanceView:
     return _with_short_details(decode(text or "{}", MaintenanceView))
 
 
-def promotion(text: str) -> Promotion:
+def standby_promotion(text: str) -> StandbyPromotion:
     """Decode the output of ``pod-agent promote`` (Go type ``standby.Promotion``)."""
-    found = decode(_last_line(text), Promotion)
+    found = decode(_last_line(text), StandbyPromotion)
     return replace(found, skipped=_printable(found.skipped))
 
 

@@ -9,6 +9,7 @@ import pathlib
 from collections.abc import Mapping
 from typing import TYPE_CHECKING
 
+from msgspec import to_builtins
 from msgspec.structs import asdict
 from ops.pebble import CheckDict, LayerDict, LogTargetDict, ServiceDict
 
@@ -19,10 +20,8 @@ from core.acl_policy.commands import Server
 from core.state import ClusterState
 from core.values.access import PLAIN, ClientAuth, Mode, ServedCertificate, digest, tls_settings
 from core.values.base import replace
-from core.values.exposure import ExternalServices
 from core.values.guarantees import UNKNOWN_VERSION
 from core.values.pod import Image
-from core.values.standby import AgentSource
 from decisions.clients import external_access
 from decisions.data import standby
 from decisions.monitoring.logs_and_dashboards import SendLogs
@@ -57,8 +56,8 @@ def fingerprint(state: ClusterState) -> str:
     parts = (state.master_name, state.host, state.planned, config, min_replicas(state))
     if state.setup.recorded:
         parts = (*parts, state.setup.recorded, state.setup.guarantees)
-    if state.standby.term or state.standby.source:
-        parts = (*parts, state.standby.term, standby.agent_source(state))
+    if state.standby.epoch or state.standby.source:
+        parts = (*parts, state.standby.epoch, standby.agent_source(state))
     if state.failover_quorum.activation or state.leaving:
         parts = (*parts, _quorum_activation(state), sorted(state.leaving))
     if sizing.is_cache_shrinking(state):
@@ -273,14 +272,14 @@ def _cluster_json(state: ClusterState, image: Image) -> str:
         "pauseAfter": state.config.pause_after,
         "replTimeout": c.REPL_TIMEOUT_S,
         "sentinel": _files_of(tls_rollout.sentinel_tls(state) or PLAIN),
-        "external": _in_camel_case(external_access.services(state)),
+        "external": to_builtins(external_access.services(state)),
         "metrics": _without_none(exporter),
         "maxMemory": {
             "bytes": sizing.maxmemory_bytes(state, image.memory_bytes),
             "percent": state.config.memory_percent or 0,
         },
-        "term": state.standby.term or None,
-        "source": _in_camel_case(standby.agent_source(state)),
+        "term": state.standby.epoch or None,
+        "source": to_builtins(standby.agent_source(state)),
         "failoverQuorum": _quorum_activation(state),
         "clientCert": c.CLIENT_CERT if _client_certificate(state) else None,
         "clientMemoryOverrides": redis_config.client_memory_overrides(state) or None,
@@ -293,12 +292,6 @@ def _cluster_json(state: ClusterState, image: Image) -> str:
 
 def _without_none(fields: Mapping[str, object]) -> dict[str, object]:
     return {key: value for key, value in fields.items() if value is not None}
-
-
-def _in_camel_case(value: ExternalServices | AgentSource | None) -> dict[str, object] | None:
-    if value is None:
-        return None
-    return {name[0] + name.title().replace("_", "")[1:]: v for name, v in asdict(value).items()}
 
 
 def _quorum_activation(state: ClusterState) -> str | None:

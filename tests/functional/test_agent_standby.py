@@ -13,7 +13,7 @@ import redis
 from msgspec.structs import replace
 
 import constants as c
-from core.values.standby import Link, Promotion, Source, SourceFence, SourceReport
+from core.values.standby import Link, Source, SourceFence, SourceReport, StandbyPromotion
 from tests.functional.helpers.addresses import EXTERNAL_HOST, HOSTS, UNUSED_HOST
 from tests.functional.helpers.pod_agent import ClusterFactory, peak_memory_bytes, wait_for_log
 from tests.functional.helpers.real_cluster import TIMEOUT_S, Node, wait_until
@@ -26,7 +26,7 @@ from tests.functional.helpers.source import (
     assert_replicates,
     counter_writer,
     promote,
-    set_term,
+    set_epoch,
     start_source,
     wait_for_report,
 )
@@ -38,7 +38,7 @@ def test_source_check_reports_each_problem_without_syncing(node: Node, source_se
     node.client().set("own", 1)
 
     def expect_problem(words: str, source: Source = SOURCE) -> SourceReport:
-        wanted = set_term(node.cluster, 0, source)
+        wanted = set_epoch(node.cluster, 0, source)
         return wait_for_report(node, lambda found: found.id == wanted and words in found.problem)
 
     silent = replace(SOURCE, address=f"{UNUSED_HOST}:{c.REDIS_PORT}")
@@ -72,7 +72,7 @@ def test_three_unit_standby_survives_handover_and_is_promoted_without_loss(
 ):
     cluster = make_cluster().form()
     first, second, third = cluster.nodes.values()
-    set_term(cluster, 1)
+    set_epoch(cluster, 1)
     assert_replicates(cluster, source_server, "first")
     assert not any(accepts_writes(node.client()) for node in cluster.nodes.values())
     assert source_server.info("slave0")["port"] > 2**16, (
@@ -99,7 +99,7 @@ def test_three_unit_standby_survives_handover_and_is_promoted_without_loss(
     with counter_writer(source_server.client) as last:
         assert "still receives writes" in promote(third, quiet_s=TIMEOUT_S)
         allow(source_server, *REPLICATION_RULES, "+config")
-        assert promote(third) == Promotion(
+        assert promote(third) == StandbyPromotion(
             2, SourceFence.GUARDED, skipped="", serves=True, checked_s=ANY
         )
     assert int(second.client().get("count")) == last[0] > 0
@@ -109,7 +109,7 @@ def test_three_unit_standby_survives_handover_and_is_promoted_without_loss(
     for node in cluster.nodes.values():
         wait_until(
             lambda n=node: n.host_path(f"{c.STORAGE_DIR}/term").read_text() == "2\n",
-            "the term is stored",
+            "the standby epoch is stored",
         )
     cluster.close()
     for host in cluster.hosts:
@@ -120,7 +120,7 @@ def test_three_unit_standby_survives_handover_and_is_promoted_without_loss(
 
 def test_promotion_needs_force_if_source_is_down(node: Node, source_server: RedisServer):
     source_server.client.config_set("repl-diskless-sync", "no")
-    set_term(node.cluster, 1)
+    set_epoch(node.cluster, 1)
     assert_replicates(node.cluster, source_server, "last")
     node.set(linkDown=0.5)
     source_server.kill()
@@ -130,7 +130,7 @@ def test_promotion_needs_force_if_source_is_down(node: Node, source_server: Redi
     wait_for_report(node, lambda found: found.link is Link.DOWN and found.is_transient)
     assert "the source cannot be queried" in promote(node)
     forced = promote(node, "force")
-    assert (forced.term, forced.hold, forced.serves) == (2, SourceFence.NONE, True)
+    assert (forced.standby_epoch, forced.fence, forced.serves) == (2, SourceFence.NONE, True)
     assert "does not answer" in forced.skipped
     assert accepts_writes(node.client())
     assert "last" in node.cluster.keys(node.host)
@@ -174,9 +174,9 @@ def test_standby_replicates_from_tls_source_with_private_ca(node: Node, tmp_path
     own = ca.issue("follower")
     source = replace(SOURCE, address=f"{EXTERNAL_HOST}:6390", tls=True, cert=own.cert, key=own.key)
     with start_source(*options) as source_server:
-        set_term(node.cluster, 0, replace(source, authorities=CertificateAuthority("wrong").pem))
+        set_epoch(node.cluster, 0, replace(source, authorities=CertificateAuthority("wrong").pem))
         wait_for_report(node, lambda found: "unknown authority" in found.problem)
-        set_term(node.cluster, 1, replace(source, authorities=ca.pem))
+        set_epoch(node.cluster, 1, replace(source, authorities=ca.pem))
         assert_replicates(node.cluster, source_server, "secret")
 
 
@@ -187,7 +187,7 @@ def test_large_value_is_relayed_in_fixed_memory(node: Node, make_source: SourceF
     # backlog the value still arrives in the replication stream, not in a full sync.
     source_server = make_source("--repl-backlog-size", str(2 * size))
     source_server.client.set("first", 1)
-    set_term(node.cluster, 1)
+    set_epoch(node.cluster, 1)
     wait_until(lambda: node.client().exists("first"), "the full sync is done")
     full_syncs = source_server.info("sync_full")
 

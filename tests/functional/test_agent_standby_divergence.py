@@ -17,7 +17,7 @@ from msgspec.structs import replace
 
 import constants as c
 from core.acl_policy import acl
-from core.values.standby import Link, Promotion, SourceFence
+from core.values.standby import Link, SourceFence, StandbyPromotion
 from lab.client import cache
 from lab.images import image
 from tests.functional.helpers.addresses import EXTERNAL_HOST
@@ -33,7 +33,7 @@ from tests.functional.helpers.source import (
     assert_replicates,
     promote,
     read_report,
-    set_term,
+    set_epoch,
     source_sentinel,
     wait_for_report,
     write_guard,
@@ -42,7 +42,7 @@ from trials.redis_server import RedisServer
 
 
 def start_standby(node: Node, source: RedisServer, secret=SOURCE) -> None:
-    set_term(node.cluster, 1, secret)
+    set_epoch(node.cluster, 1, secret)
     assert_replicates(node.cluster, source, "first")
     wait_for_report(node, lambda found: found.in_sync_s)
     wait_for_aof(node)
@@ -76,7 +76,7 @@ def test_source_restarted_from_old_dump_needs_confirmation(node: Node, source_se
     assert node.client().get("first") == "newer"
     assert source_server.info("sync_full") == 0
 
-    set_term(node.cluster, 3, confirmed=read_report(node).run_id)
+    set_epoch(node.cluster, 3, confirmed=read_report(node).run_id)
     wait_until(lambda: node.client().get("first") == "1", "the full sync runs")
 
 
@@ -95,7 +95,7 @@ def test_confirmation_does_not_cover_later_data_loss_of_same_source(
 ):
     source, empty = make_source(), make_source()
     node.client().set("own", 1)
-    set_term(node.cluster, 1, confirmed=str(source.client.info()["run_id"]))
+    set_epoch(node.cluster, 1, confirmed=str(source.client.info()["run_id"]))
     assert_replicates(node.cluster, source, "precious")
     wait_for_report(node, lambda found: found.in_sync_s)
     source.replicate(empty)
@@ -151,7 +151,7 @@ def test_sentinel_failover_of_source_needs_no_confirmation(node: Node, make_sour
         wait_until(
             lambda: sentinel.sentinel_master("old")["flags"] == "master", "the failover ends"
         )
-        assert promote(node) == Promotion(
+        assert promote(node) == StandbyPromotion(
             2, SourceFence.GUARDED, skipped="", serves=True, checked_s=ANY
         )
         assert (write_guard(old), write_guard(new)) == ("0", str(c.START_GUARD))
@@ -219,7 +219,7 @@ def test_standby_state_written_by_release_is_still_honoured(
     assert (read_report(node).link, read_report(node).in_sync_s) == (Link.UP, stored["inSync"])
     # The operator's confirmation covers only the first sync. The agent must see from the
     # replication history on the volume that this sync is over, and refuse another.
-    wanted = set_term(node.cluster, 1, confirmed=str(source_server.client.info()["run_id"]))
+    wanted = set_epoch(node.cluster, 1, confirmed=str(source_server.client.info()["run_id"]))
     node.start_redis()
     found = wait_for_report(node, lambda found: found.id == wanted and found.has_diverged)
     assert found.in_sync_s == stored["inSync"]
@@ -252,10 +252,12 @@ def test_write_to_database_missing_on_standby_changes_no_other_database(
     with redis.Redis(EXTERNAL_HOST, db=20) as high:
         high.flushdb()
     assert wait_for_report(node, lambda found: not found.problem).failure
-    set_term(node.cluster, 3, confirmed=found.run_id)
+    set_epoch(node.cluster, 3, confirmed=found.run_id)
     assert_replicates(node.cluster, source_server, "third")
-    wait_for_report(node, lambda found: found.term == 3 and found.in_sync_s and not found.failure)
-    assert promote(node) == Promotion(
+    wait_for_report(
+        node, lambda found: found.standby_epoch == 3 and found.in_sync_s and not found.failure
+    )
+    assert promote(node) == StandbyPromotion(
         4, SourceFence.GUARDED, skipped="", serves=True, checked_s=ANY
     )
 
@@ -270,7 +272,7 @@ def test_full_sync_is_refused_if_stream_selects_missing_database(
         high.pipeline(False).rpush("queue", 1).lpop("queue").execute_command(
             "WAIT", 1, 0
         ).execute()
-    set_term(node.cluster, 1)
+    set_epoch(node.cluster, 1)
     assert not wait_for_report(
         node, lambda found: "databases to 201" in found.problem
     ).is_transient
@@ -286,7 +288,7 @@ def test_unknown_replicated_command_is_reported_by_all_units_and_after_restart(
     first, second = cluster.nodes.values()
     cluster.start_sentinels()
     first.host_path(c.EMPTY_PRIMARY_PERMIT).touch()
-    set_term(cluster, 1)
+    set_epoch(cluster, 1)
     for node in (first, second):
         node.set(server="valkey-server")
         node.start_redis(image("valkey-8.1", cache()).root)
@@ -329,5 +331,5 @@ def test_check_recommends_image_if_source_cannot_write_older_format(
 
 
 def checked_problem(node: Node) -> str:
-    set_term(node.cluster, 0)
+    set_epoch(node.cluster, 0)
     return wait_for_report(node, lambda found: found.problem).problem

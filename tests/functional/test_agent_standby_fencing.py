@@ -18,7 +18,7 @@ from msgspec.structs import replace
 
 import constants as c
 from core.acl_policy import acl
-from core.values.standby import Link, Promotion, Source, SourceFence
+from core.values.standby import Link, Source, SourceFence, StandbyPromotion
 from tests.functional.helpers.addresses import EXTERNAL_HOST
 from tests.functional.helpers.pod_agent import start_single
 from tests.functional.helpers.real_cluster import (
@@ -38,7 +38,7 @@ from tests.functional.helpers.source import (
     assert_replicates,
     counter_writer,
     promote,
-    set_term,
+    set_epoch,
     source_sentinel,
     wait_for_report,
     write_guard,
@@ -51,17 +51,17 @@ FENCED = str(c.START_GUARD)
 
 def follow(node: Node, source: RedisServer, *rights: str, secret: Source = SOURCE) -> None:
     allow(source, *REPLICATION_RULES, *rights)
-    set_term(node.cluster, 1, secret)
+    set_epoch(node.cluster, 1, secret)
     assert_replicates(node.cluster, source, "first")
 
 
-def promoted(hold: SourceFence) -> Promotion:
-    return Promotion(2, hold, skipped="", serves=True, checked_s=ANY)
+def promoted(fence: SourceFence) -> StandbyPromotion:
+    return StandbyPromotion(2, fence, skipped="", serves=True, checked_s=ANY)
 
 
 def is_old_source_writable(node: Node, secret: Source = SOURCE) -> bool:
     """Start monitoring the former source, and return whether it accepts writes."""
-    wanted = set_term(node.cluster, 2, secret)
+    wanted = set_epoch(node.cluster, 2, secret)
     found = wait_for_report(node, lambda found: found.id == wanted)
     assert not found.problem
     return found.accepts_writes
@@ -271,11 +271,13 @@ def test_only_primary_is_fenced_behind_load_balancer(node: Node, make_source: So
         allow(replica, *REPLICATION_RULES, "+config", *PROBE_RULES)
     with contextlib.closing(Balancer(*servers)) as address, counter_writer(primary.client) as last:
         follow(node, primary, "+config", *PROBE_RULES, secret=address.SOURCE)
-        for term in (1, 3, 5):
-            set_term(node.cluster, term, address.SOURCE, str(primary.client.info()["run_id"]))
+        for epoch in (1, 3, 5):
+            set_epoch(node.cluster, epoch, address.SOURCE, str(primary.client.info()["run_id"]))
             primary.client.config_set("min-replicas-to-write", 0)
-            wait_for_report(node, lambda found, term=term: found.term == term and found.in_sync_s)
-            assert promote(node) == replace(promoted(SourceFence.GUARDED), term=term + 1)
+            wait_for_report(
+                node, lambda found, epoch=epoch: found.standby_epoch == epoch and found.in_sync_s
+            )
+            assert promote(node) == replace(promoted(SourceFence.GUARDED), standby_epoch=epoch + 1)
             assert [write_guard(each) for each in servers] == [FENCED, "0", "0"]
             # The writer may not have read its last reply yet.
             count = int(node.client().get("count"))
@@ -295,7 +297,7 @@ def test_replica_only_address_allows_replication_but_not_promotion(
     assert (write_guard(primary), write_guard(replica)) == ("0", "0")
 
     assert promote(node, "force").serves
-    wanted = set_term(node.cluster, 2)
+    wanted = set_epoch(node.cluster, 2)
     assert "only replicas" in wait_for_report(node, lambda found: found.id == wanted).problem
 
 
@@ -305,7 +307,7 @@ def test_sentinel_error_is_reported_while_monitoring_old_source(
 ):
     sentinels = (f"{EXTERNAL_HOST}:{c.SENTINEL_PORT}",)
     with source_sentinel(source_server):
-        wanted = set_term(
+        wanted = set_epoch(
             node.cluster, 2, replace(SOURCE, address="", sentinels=sentinels, primary_name="x")
         )
         assert "No such master" in wait_for_report(node, lambda found: found.id == wanted).problem
@@ -326,7 +328,7 @@ def charm_source(tmp_path: Path) -> Iterator[Node]:
 
 @pytest.mark.extended
 def test_charm_source_is_not_fenced_with_admin_password(node: Node, charm_source: Node):
-    set_term(
+    set_epoch(
         node.cluster, 1, Source(SOURCE.address, password=charm_source.state.credentials["default"])
     )
     found = wait_for_report(node, lambda found: found.in_sync_s)
@@ -343,7 +345,7 @@ def test_interrupted_promotion_from_single_unit_source_can_be_retried(
     secret = Source(SOURCE.address, user=c.STANDBY_USER, password="login")
     rules = ("on", ">login", *acl.STANDBY_RULES.split())
     charm_source.client().execute_command("ACL", "SETUSER", secret.user, *rules)
-    set_term(node.cluster, 1, secret)
+    set_epoch(node.cluster, 1, secret)
     wait_for_report(node, lambda found: found.in_sync_s)
     charm_source.client().set("last", 1)
     login = redis.Redis(EXTERNAL_HOST, username=secret.user, password="login", protocol=2)

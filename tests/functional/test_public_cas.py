@@ -22,7 +22,7 @@ from tests.functional.helpers.real_cluster import wait_until
 from tests.functional.helpers.source import (
     SOURCE,
     assert_replicates,
-    set_term,
+    set_epoch,
     start_source,
     wait_for_report,
 )
@@ -64,7 +64,7 @@ def test_public_certificate_of_source_must_match_host_name(
     source = replace(SOURCE, address=f"{EXTERNAL_HOST}:6390", tls=True)
 
     def problem(tls_ca: str) -> str:
-        wanted = set_term(cluster, 0, replace(source, authorities=tls_ca))
+        wanted = set_epoch(cluster, 0, replace(source, authorities=tls_ca))
         return wait_for_report(node, lambda report: report.id == wanted).problem
 
     mismatch = f"cannot validate certificate for {EXTERNAL_HOST}"
@@ -88,7 +88,7 @@ def test_public_certificate_of_source_must_match_host_name(
         serve(source_server, with_chain(INTERMEDIATE.issue(EXTERNAL_HOST)), tmp_path / "named")
         assert "unknown authority" in problem(PRIVATE.pem)
         assert problem(ROOT.pem) == ""
-        set_term(cluster, 1, source)
+        set_epoch(cluster, 1, source)
         assert_replicates(cluster, source_server, "copied")
 
 

@@ -135,7 +135,7 @@ class ExposureRecord(Record):
         return replace(record, annotations=None) if is_old else record
 
 
-class ExternalServices(Value):
+class ExternalServices(Value, rename="camel"):
     """The external Services that the leader's pod agent maintains; part of ``cluster.json``."""
 
     id: str

@@ -7,7 +7,7 @@ from collections.abc import Mapping
 
 import constants as c
 from core.values.base import Hidden, Value
-from core.values.standby import is_read_only_term
+from core.values.standby import is_read_only_epoch
 
 
 class Logins(Value):
@@ -120,12 +120,12 @@ class RedisView(Value):
         return self.write_guard >= int(c.START_GUARD)
 
     @property
-    def term(self) -> int:
+    def standby_epoch(self) -> int:
         return int(self.settings.get(c.STANDBY_EPOCH_SETTING, "0"))
 
     @property
     def should_accept_writes(self) -> bool:
-        return self.is_primary and not is_read_only_term(self.term)
+        return self.is_primary and not is_read_only_epoch(self.standby_epoch)
 
     @property
     def refuses_writes(self) -> bool:

@@ -11,22 +11,21 @@ from msgspec import Meta, field
 from core.values.base import AgentReport, Hidden, Record, Value
 
 
-def is_read_only_term(term: int) -> bool:
-    """Whether a standby term is odd, which means that the application is read-only.
+def is_read_only_epoch(epoch: int) -> bool:
+    """Whether a standby epoch is odd, which means that the application is read-only.
 
-    The term is a counter that increases whenever the application becomes a standby or is promoted.
+    The epoch is a counter that grows whenever the application becomes a standby or is promoted.
     """
-    return term % 2 == 1
+    return epoch % 2 == 1
 
 
 class Order(Record):
     """The leader's request that this application replicate from an external Redis.
 
-    ``term`` counts the application's switches between writable and read-only. The request is valid
-    only while the counter in the peer databag has the same value.
+    The request is valid only while the peer databag has the same standby epoch.
     """
 
-    term: int
+    standby_epoch: int = field(name="term")
     secret: str
     """The value of the option ``replicate-from``."""
     confirmed: str
@@ -36,14 +35,14 @@ class Order(Record):
     """The operator has agreed to overwrite this application's data with the source's data."""
     saves: bool = False
     """Whether to back up this application's data before replication overwrites it."""
-    held_s: float = 0.0
+    fenced_s: float = field(name="held_s", default=0.0)
     """The Unix time at which the leader saw that this application had stopped accepting writes,
     or 0 if it has not seen that yet. A backup that started earlier may lack the last writes."""
     is_ready: bool = False
     """The pod agent may start replicating."""
 
 
-class Source(Value):
+class Source(Value, rename="camel"):
     """The external Redis server that a standby application replicates from.
 
     Addresses have the form ``host:port``, or ``[address]:port`` for IPv6.
@@ -77,9 +76,8 @@ class AgentSource(Source):
 
     id: str = ""
     """An ID of these connection settings. The pod agent copies the ID into its report."""
-    term: int = 0
-    """Counts the application's switches between writable and read-only (see ``Order.term``).
-    A value of 0 tells the pod agent to check the source without replicating from it."""
+    standby_epoch: int = field(name="term", default=0)
+    """A value of 0 tells the pod agent to check the source without replicating from it."""
     confirmed: str = ""
     is_former: bool = False
     """This application was promoted and no longer replicates. The pod agent only checks whether
@@ -98,7 +96,7 @@ class SourceReport(AgentReport):
     """The pod agent's latest report on replication from an external Redis (the source)."""
 
     id: str
-    term: int
+    standby_epoch: int = field(name="term")
     link: Link = Link.DOWN
     problem: str = ""
     """Why replication from the source is impossible; empty if it is possible."""
@@ -134,9 +132,9 @@ class SourceFence(str, enum.Enum):
         return self in (SourceFence.SELF_FENCED, SourceFence.GUARDED, SourceFence.PAUSED)
 
 
-class Promotion(AgentReport):
-    term: int
-    hold: SourceFence
+class StandbyPromotion(AgentReport):
+    standby_epoch: int = field(name="term")
+    fence: SourceFence = field(name="hold")
     skipped: str
     """Why a forced promotion may have lost writes; empty if the standby had caught up."""
     serves: bool
@@ -147,7 +145,7 @@ class Promotion(AgentReport):
 
 
 class StandbyView(Value):
-    term: int = 0
+    epoch: int = 0
     """Counts the application's switches between writable and read-only. Odd means read-only."""
     order: Order | None = None
     secret: str = ""

@@ -110,7 +110,9 @@ def waiting_status(state: ClusterState) -> str | None:
         return None
     silent, primary = state.units(report.silent), state.unit(report.primary)
     if report.is_waiting and report.successor:
-        return messages.YIELDING.format(unit=state.unit(report.successor), primary=primary)
+        return messages.FAILING_OVER_TO_SUCCESSOR.format(
+            unit=state.unit(report.successor), primary=primary
+        )
     if report.is_waiting and silent:
         return messages.AWAITS_EVIDENCE.format(units=silent, primary=primary)
     if report.unadmitted and silent:

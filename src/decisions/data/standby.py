@@ -7,7 +7,7 @@ A standby is a read-only application that replicates from another Redis, called 
 
 1. The leader's pod agent checks that replication from the source is possible.
 2. The leader stores a replication request (``Order``) in the peer databag. It also increases the
-   standby term, a counter. While that counter is odd, all units reject writes.
+   standby epoch, a counter. While that counter is odd, all units reject writes.
 3. Once the existing data is backed up or may be discarded, the leader marks the request as ready,
    and the pod agents start replicating.
 """
@@ -24,24 +24,24 @@ from core.steps import Requeue, SetAppData, Step
 from core.values.backups import JobState, Report, Work
 from core.values.base import replace
 from core.values.nodes import RedisView
-from core.values.standby import AgentSource, Link, Order, SourceReport, is_read_only_term
+from core.values.standby import AgentSource, Link, Order, SourceReport, is_read_only_epoch
 from decisions.data import backup_progress, backups
 from decisions.data.backups import StartBackup
 from decisions.health import primary_of
 from decisions.upgrades import upgrade
 
 
-def term(state: ClusterState) -> int:
-    """Return the standby term, a counter that grows when the application is demoted or promoted.
+def epoch(state: ClusterState) -> int:
+    """Return the standby epoch, which grows when the application is demoted or promoted.
 
-    The term is stored in the peer databag and in each Redis. Use the highest value, because a pod
+    The epoch is stored in the peer databag and in each Redis. Use the highest value, because a pod
     agent may update a Redis before the leader updates the databag.
     """
-    return max([state.standby.term, *(view.term for view in state.redis.values())])
+    return max([state.standby.epoch, *(view.standby_epoch for view in state.redis.values())])
 
 
 def is_read_only(state: ClusterState) -> bool:
-    return is_read_only_term(term(state))
+    return is_read_only_epoch(epoch(state))
 
 
 def current_order(state: ClusterState) -> Order | None:
@@ -49,9 +49,9 @@ def current_order(state: ClusterState) -> Order | None:
 
     A promotion, a demotion or a change of ``replicate-from`` invalidates it.
     """
-    view = state.standby
-    is_current = view.order and (view.order.term, view.order.secret) == (term(state), view.secret)
-    return view.order if is_current else None
+    view, order = state.standby, state.standby.order
+    is_current = order and (order.standby_epoch, order.secret) == (epoch(state), view.secret)
+    return order if is_current else None
 
 
 def follows(state: ClusterState) -> bool:
@@ -68,7 +68,7 @@ def has_new_source(state: ClusterState) -> bool:
 def was_promoted(state: ClusterState) -> bool:
     """Whether this application was promoted from standby and ``replicate-from`` is unchanged."""
     view = state.standby
-    return bool(view.secret) and not has_new_source(state) and not is_read_only_term(view.term)
+    return bool(view.secret) and not has_new_source(state) and not is_read_only_epoch(view.epoch)
 
 
 def agent_source(state: ClusterState) -> AgentSource | None:
@@ -79,9 +79,9 @@ def agent_source(state: ClusterState) -> AgentSource | None:
     # An HMAC, so that the ID cannot reveal the password.
     source_id = keyed_digest(state.credentials.seal, repr(astuple(view.source)))
     source = AgentSource(**asdict(view.source), id=source_id)
-    is_ordered = order is not None and (order.term, order.secret) == (view.term, view.secret)
+    is_ordered = order and (order.standby_epoch, order.secret) == (view.epoch, view.secret)
     if order and is_ordered and order.is_ready:
-        return replace(source, term=order.term, confirmed=order.confirmed)
+        return replace(source, standby_epoch=order.standby_epoch, confirmed=order.confirmed)
     if state.is_leader and was_promoted(state):
         # After a promotion, the pod agent only checks whether the former source accepts writes.
         # Use a different ID, so that the result is not mistaken for a passed replication check.
@@ -92,8 +92,9 @@ def agent_source(state: ClusterState) -> AgentSource | None:
 def current_report(state: ClusterState) -> SourceReport | None:
     """Return the pod agent's report on the replication source, or None if the report is stale."""
     source, report = agent_source(state), state.standby.report
-    is_current = source and report and (report.id, report.term) == (source.id, source.term)
-    return report if is_current else None
+    if not (source and report and report.id == source.id):
+        return None
+    return report if report.standby_epoch == source.standby_epoch else None
 
 
 def primary_view(state: ClusterState) -> RedisView | None:
@@ -125,8 +126,8 @@ def leader_steps(state: ClusterState) -> Iterator[Step]:
     view = state.standby
     if not state.is_leader or state.is_leaving:
         return
-    if term(state) > view.term:
-        yield SetAppData(c.STANDBY_EPOCH_KEY, str(term(state)))
+    if epoch(state) > view.epoch:
+        yield SetAppData(c.STANDBY_EPOCH_KEY, str(epoch(state)))
     elif view.order and not view.secret:
         yield SetAppData(c.ORDER_KEY, "")
     elif has_new_source(state):
@@ -154,9 +155,9 @@ def begin_steps(
     state: ClusterState, report: SourceReport, replaces_data: bool = False, saves: bool = False
 ) -> tuple[Step, ...]:
     """Return the steps that make the application read-only and store a replication ``Order``."""
-    new_term = term(state) + (2 if is_read_only(state) else 1)
-    order = Order(new_term, state.standby.secret, report.run_id, replaces_data, saves)
-    return SetAppData(c.STANDBY_EPOCH_KEY, str(new_term)), SetAppData(c.ORDER_KEY, order.encode())
+    new_epoch = epoch(state) + (2 if is_read_only(state) else 1)
+    order = Order(new_epoch, state.standby.secret, report.run_id, replaces_data, saves)
+    return SetAppData(c.STANDBY_EPOCH_KEY, str(new_epoch)), SetAppData(c.ORDER_KEY, order.encode())
 
 
 def _begin_if_empty(state: ClusterState) -> Iterator[Step]:
@@ -174,7 +175,7 @@ def _prepare_steps(state: ClusterState, order: Order) -> Iterator[Step]:
     """Wait until writes and failovers are blocked, back up if asked, then allow replication."""
     primary = primary_view(state)
     sentinels = (view for host, view in state.sentinels.items() if host in state.planned)
-    is_guarded = primary and primary.term == order.term and primary.is_guarded
+    is_guarded = primary and primary.standby_epoch == order.standby_epoch and primary.is_guarded
     if not (primary and is_guarded and all(view.is_failover_suspended for view in sentinels)):
         yield Requeue(messages.WHY_NOT_READ_ONLY)
     elif has_data(primary) and not order.replaces_data:
@@ -188,8 +189,8 @@ def _prepare_steps(state: ClusterState, order: Order) -> Iterator[Step]:
 
 
 def _backup_steps(state: ClusterState, order: Order) -> Iterator[Step]:
-    if not order.held_s:
-        yield SetAppData(c.ORDER_KEY, replace(order, held_s=state.backups.now_s).encode())
+    if not order.fenced_s:
+        yield SetAppData(c.ORDER_KEY, replace(order, fenced_s=state.backups.now_s).encode())
     elif _store_problem(state) or state.backups.is_store_awaited:
         return
     elif _backup(state, order) is None and backups.can_start(state):
@@ -206,7 +207,7 @@ def _backup(state: ClusterState, order: Order) -> Report | None:
     """Return the backup that this pod started after writes were fenced."""
     for report in state.backups.reports:
         is_copy = report.work is not Work.RESTORE and report.stored in ("", report.name)
-        if is_copy and report.began_s >= order.held_s > 0:
+        if is_copy and report.began_s >= order.fenced_s > 0:
             return report
     return None
 
@@ -229,7 +230,7 @@ def _problem(state: ClusterState, report: SourceReport) -> str:
         return messages.SOURCE_DIVERGED
     # An open link outlives a change of the source's password.
     as_standby = messages.SOURCE_LOST if report.link is Link.DOWN else messages.SOURCE_AT_RISK
-    form = as_standby if report.term else messages.SOURCE_REFUSED
+    form = as_standby if report.standby_epoch else messages.SOURCE_REFUSED
     return form.format(source=_source_name(state), reason=report.problem)
 
 
@@ -282,7 +283,7 @@ def blocked_status(state: ClusterState) -> str | None:
     if order and order.saves and not order.is_ready:
         return _backup_status(state, order)
     if is_read_only(state) and order is None and not has_new_source(state):
-        return messages.HOLDS_WRITES
+        return messages.READ_ONLY
     return None
 
 

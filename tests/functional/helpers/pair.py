@@ -18,7 +18,7 @@ from lab.images import image
 from tests.functional.helpers.addresses import EXTERNAL_HOST
 from tests.functional.helpers.pod_agent import start_single
 from tests.functional.helpers.real_cluster import TIMEOUT_S, RealCluster, wait_until
-from tests.functional.helpers.source import promote, read_report, set_term, wait_for_report
+from tests.functional.helpers.source import promote, read_report, set_epoch, wait_for_report
 from trials.clients import digest
 from trials.clients.raw import Connection, Server
 from trials.clients.workload import Outcome, Workload
@@ -71,7 +71,7 @@ class Pair:
         self._cluster = cluster
         self._source_image, self._image_root = source, image(standby, cache()).root
         self._started_s = time.monotonic()
-        self._term = 1
+        self._epoch = 1
         self.is_following = False
         self._marks: list[bytes] = []
         self._servers = contextlib.ExitStack()
@@ -104,30 +104,30 @@ class Pair:
 
     # Operator actions
 
-    def _set_term(self, term: int, confirmed: str = "") -> str:
-        source_id = set_term(self._cluster, term, SOURCE, confirmed)
+    def _set_epoch(self, epoch: int, confirmed: str = "") -> str:
+        source_id = set_epoch(self._cluster, epoch, SOURCE, confirmed)
         self.node.set(server=self._server_name)
         return source_id
 
     def follow(self) -> None:
         """Check the source and start replicating under load, as the charm does."""
-        source_id = self._set_term(0)
+        source_id = self._set_epoch(0)
         checked = wait_for_report(
             self.node, lambda found: found.id == source_id and not found.is_transient
         )
         if checked.problem:
             raise RefusedError(checked.problem)
         with self.workload.running():
-            self._set_term(self._term, checked.run_id)
+            self._set_epoch(self._epoch, checked.run_id)
             self.is_following = True
             assert self.catches_up(), "an empty standby needs no confirmation"
 
     def confirm(self) -> None:
         """Agree to replace the standby's data, as ``follow replace-data=true`` does."""
-        self._term += 2
+        self._epoch += 2
         self._marks.clear()
-        self._set_term(self._term, read_report(self.node).run_id)
-        wait_for_report(self.node, lambda found: found.term == self._term)
+        self._set_epoch(self._epoch, read_report(self.node).run_id)
+        wait_for_report(self.node, lambda found: found.standby_epoch == self._epoch)
         assert self.catches_up(), "the standby refuses a source that the operator has confirmed"
 
     def promote(self) -> None:
@@ -137,7 +137,7 @@ class Pair:
             result = promote(self.node)
             if isinstance(result, str):
                 raise RefusedError(result)
-            assert result.serves and result.hold.stops_all_writes and not result.skipped, result
+            assert result.serves and result.fence.stops_all_writes and not result.skipped, result
             # A paused source makes each operation wait for its timeout.
             self._wait_for_operations(Outcome.REFUSED, 100, or_unanswered=2)
         assert call(self.standby, "ROLE")[0] == b"master"

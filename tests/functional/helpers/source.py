@@ -16,7 +16,7 @@ import redis
 from msgspec.structs import replace
 
 import constants as c
-from core.values.standby import Order, Promotion, Source, SourceReport, StandbyView
+from core.values.standby import Order, Source, SourceReport, StandbyPromotion, StandbyView
 from decisions.data.standby import agent_source
 from tests.functional.helpers.addresses import EXTERNAL_HOST
 from tests.functional.helpers.real_cluster import TIMEOUT_S, Node, RealCluster, wait_until
@@ -79,15 +79,17 @@ class Balancer:
                         other[ready].sendall(data)
 
 
-def set_term(cluster: RealCluster, term: int, source: Source = SOURCE, confirmed: str = "") -> str:
+def set_epoch(
+    cluster: RealCluster, epoch: int, source: Source = SOURCE, confirmed: str = ""
+) -> str:
     """Configure the nodes as a standby of ``source``, as the charm does; return the source's ID.
 
-    ``term`` counts the switches into and out of standby mode. At 0 the pod agent only checks the
+    ``epoch`` counts the switches into and out of standby mode. At 0 the pod agent only checks the
     source. At an odd value it replicates from the source. At a later even value the standby has
     been promoted, and the agent watches the former source for writes.
     """
-    order = Order(term - 1 + term % 2, "secret:1", confirmed, is_ready=True) if term else None
-    view = StandbyView(term, order, "secret:1", source)
+    order = Order(epoch - 1 + epoch % 2, "secret:1", confirmed, is_ready=True) if epoch else None
+    view = StandbyView(epoch, order, "secret:1", source)
     for node in cluster.nodes.values():
         state = replace(node.state, standby=view, is_leader=True)
         node.sentinel.set_quorum(state.quorum_setting)
@@ -117,7 +119,7 @@ def wait_for_report(node: Node, predicate: Callable[[SourceReport], object]) -> 
     return found
 
 
-def promote(node: Node, *force: str, quiet_s: float = 1) -> Promotion | str:
+def promote(node: Node, *force: str, quiet_s: float = 1) -> StandbyPromotion | str:
     """Run the promote command, and return its result, or its log if it fails.
 
     A test that expects writes to be detected passes a long ``quiet_s``, as its writer may stall.
@@ -126,7 +128,7 @@ def promote(node: Node, *force: str, quiet_s: float = 1) -> Promotion | str:
     (node.directory / "promote.log").unlink(missing_ok=True)
     node.set(quiet=quiet_s)
     code = node.spawn(c.AGENT, "promote", *force, log="promote").wait(timeout=TIMEOUT_S)
-    return node.log("promote") if code else agent_reports.promotion(node.log("promote"))
+    return node.log("promote") if code else agent_reports.standby_promotion(node.log("promote"))
 
 
 def accepts_writes(client: redis.Redis) -> bool:

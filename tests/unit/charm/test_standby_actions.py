@@ -15,7 +15,7 @@ from ops import testing
 
 import constants as c
 import messages
-from core.values.standby import Order, Promotion, SourceFence, SourceReport
+from core.values.standby import Order, SourceFence, SourceReport, StandbyPromotion
 from errors import RefusedError
 from tests.unit.support.juju import Juju, host
 from workload.agent import PodAgent
@@ -30,7 +30,7 @@ class Agent:
 
     juju: Juju
     found: dict[str, Any] = field(default_factory=dict)
-    promotion: Promotion | None = None
+    promotion: StandbyPromotion | None = None
 
     @property
     def source(self) -> dict[str, Any] | None:
@@ -40,7 +40,7 @@ class Agent:
         source = self.source
         return source and SourceReport(source["id"], source["term"], run_id="run", **self.found)
 
-    def promote(self, _: bool) -> Promotion:
+    def promote(self, _: bool) -> StandbyPromotion:
         if self.promotion is None:
             raise RefusedError("the link to the source is down")
         return self.promotion
@@ -50,7 +50,7 @@ class Agent:
 def agent(juju: Juju, monkeypatch: pytest.MonkeyPatch) -> Agent:
     agent = Agent(juju)
     monkeypatch.setattr(PodAgent, "source_report", agent.report)
-    monkeypatch.setattr(PodAgent, "promote", agent.promote)
+    monkeypatch.setattr(PodAgent, "promote_standby", agent.promote)
     juju.config["replicate-from"] = SECRET_ID
     juju.client_secrets = (testing.Secret(URL, id=SECRET_ID),)
     return agent
@@ -78,7 +78,7 @@ def test_replacing_data_needs_source_check_and_confirmation(juju: Juju, agent: A
 
 def test_follow_without_backup_ends_wait_for_removed_store(juju: Juju, agent: Agent):
     juju.cluster.write(host(0), "precious")
-    order = Order(1, SECRET_ID, "run", replaces_data=True, saves=True, held_s=1.0)
+    order = Order(1, SECRET_ID, "run", replaces_data=True, saves=True, fenced_s=1.0)
     juju.app_data |= {c.STANDBY_EPOCH_KEY: "1", c.ORDER_KEY: order.encode()}
     blocked = testing.BlockedStatus(messages.CANNOT_SAVE.format(reason=messages.NO_STORE))
     assert juju.update_status(0).app_status == blocked
@@ -113,7 +113,7 @@ def test_rejected_promotion_changes_nothing(juju: Juju, agent: Agent):
 def test_forced_promotion_reports_age_of_last_write(juju: Juju, agent: Agent):
     make_standby(juju)
     agent.found = {"in_sync_s": int(time.time()) - 3600}
-    agent.promotion = Promotion(2, SourceFence.NONE, "it does not answer", serves=True)
+    agent.promotion = StandbyPromotion(2, SourceFence.NONE, "it does not answer", serves=True)
     results = juju.action(0, "promote-to-primary", force=True)
     assert 3600 <= int(results["last-write-age-seconds"]) < 7200
     assert (juju.app_data[c.STANDBY_EPOCH_KEY], agent.source["isFormer"]) == ("2", True)
@@ -139,7 +139,7 @@ def test_promotion_is_lossless_only_if_fenced_and_caught_up(
     juju: Juju, agent: Agent, hold: SourceFence, skipped: str, found: dict, lost: str
 ):
     make_standby(juju)
-    agent.found, agent.promotion = found, Promotion(2, hold, skipped, True, checked_s=60)
+    agent.found, agent.promotion = found, StandbyPromotion(2, hold, skipped, True, checked_s=60)
     assert juju.action(0, "promote-to-primary", force=True)["lost"].startswith(lost)
 
 

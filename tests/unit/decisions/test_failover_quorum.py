@@ -54,7 +54,7 @@ def test_failover_quorum_stays_on_until_leader_disables_it():
     [
         (state(size=2), "three units"),
         (replace(state(), config=Config(persistence="none")), "persistence"),
-        (replace(state(), standby=StandbyView(term=1)), "read-only"),
+        (replace(state(), standby=StandbyView(epoch=1)), "read-only"),
     ],
 )
 def test_status_explains_unmet_precondition(seen: ClusterState, reason: str):

@@ -28,7 +28,7 @@ ADOPTED = Adoption(1, host=H2, origin=OLD)
 CANCELLED = Adoption(1)
 UNUSED = with_redis(at_rest(), h0=primary(aof_bytes=88), h2=None)
 IN_USE = with_redis(UNUSED, h0=primary(aof_bytes=200, has_keys=True))
-STANDBY = replace(UNUSED, standby=StandbyView(term=1, secret="secret:1"))
+STANDBY = replace(UNUSED, standby=StandbyView(epoch=1, secret="secret:1"))
 NO_FILES = Config(persistence="none")
 
 

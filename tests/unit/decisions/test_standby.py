@@ -23,9 +23,9 @@ from tests.unit.support.standby_states import (
     ORDER,
     SECRET,
     SOURCE,
+    fenced,
     following,
-    held,
-    in_term,
+    in_epoch,
     reported,
     requested,
     with_keys,
@@ -33,7 +33,7 @@ from tests.unit.support.standby_states import (
 from tests.unit.support.states import H0, H1, H2, all_sentinels, at_rest, with_redis
 from workload import pod_files
 
-SAVES = replace(ORDER, replaces_data=True, saves=True, held_s=100.0)
+SAVES = replace(ORDER, replaces_data=True, saves=True, fenced_s=100.0)
 
 
 def records(order: Order) -> SetAppData:
@@ -45,12 +45,12 @@ def with_view(state: ClusterState, **changes: object) -> ClusterState:
 
 
 def promoted() -> ClusterState:
-    view = replace(following().standby, term=2, report=None)
-    return in_term(replace(at_rest(), standby=view), 2)
+    view = replace(following().standby, epoch=2, report=None)
+    return in_epoch(replace(at_rest(), standby=view), 2)
 
 
 def before_backup(is_wanted: bool = True, **fields) -> ClusterState:
-    return replace(held(SAVES), backups=BackupsView(is_wanted=is_wanted, **fields))
+    return replace(fenced(SAVES), backups=BackupsView(is_wanted=is_wanted, **fields))
 
 
 def backed_up(state: JobState, began_s: float = 101.0, **fields) -> ClusterState:
@@ -69,7 +69,7 @@ def test_empty_application_starts_replicating_after_source_check():
 
 def test_application_with_data_needs_confirmation():
     assert plan.next_steps(reported(requested(has_keys=True))) == ()
-    assert plan.next_steps(reported(held(ORDER))) == (), "a write arrived just before fencing"
+    assert plan.next_steps(reported(fenced(ORDER))) == (), "a write arrived just before fencing"
     state = reported(requested())
     assert (
         plan.next_steps(with_redis(state, h0=replace(state.redis[H0], has_functions=True))) == ()
@@ -93,17 +93,20 @@ def test_replication_does_not_start_during_refresh():
 
 
 def test_replication_waits_until_writes_and_failovers_are_fenced():
-    ready, waits = held(ORDER, has_keys=False), Requeue(messages.WHY_NOT_READ_ONLY)
-    assert agent_source(ready).term == 0
+    ready, waits = fenced(ORDER, has_keys=False), Requeue(messages.WHY_NOT_READ_ONLY)
+    assert agent_source(ready).standby_epoch == 0
     assert plan.next_steps(ready) == (records(replace(ORDER, is_ready=True)),)
-    assert waits in plan.next_steps(in_term(ready, 0))
+    assert waits in plan.next_steps(in_epoch(ready, 0))
     holds = tuple(SetQuorum(host, c.READ_ONLY_QUORUM + 2) for host in (H0, H1, H2))
     assert plan.next_steps(all_sentinels(ready, is_failover_suspended=False)) == (waits, *holds)
-    assert (agent_source(following()).term, agent_source(following()).confirmed) == (1, "run")
+    assert (agent_source(following()).standby_epoch, agent_source(following()).confirmed) == (
+        1,
+        "run",
+    )
 
 
 def test_backup_runs_between_fencing_and_sync():
-    first = replace(held(replace(SAVES, held_s=0.0)), backups=BackupsView(now_s=100.0))
+    first = replace(fenced(replace(SAVES, fenced_s=0.0)), backups=BackupsView(now_s=100.0))
     assert plan.next_steps(first) == (records(SAVES),)
     assert plan.next_steps(before_backup()) == (StartBackup(),)
     assert plan.next_steps(backed_up(JobState.DONE, began_s=99.0)) == (StartBackup(),)
@@ -136,7 +139,7 @@ def test_departing_leader_does_not_report_store_as_lost():
     assert blocked_status(state) is None
 
 
-@pytest.mark.parametrize("state", [following(), held()], ids=["follows", "holds"])
+@pytest.mark.parametrize("state", [following(), fenced()], ids=["follows", "holds"])
 @pytest.mark.parametrize("host", [H0, H1])
 def test_fenced_units_are_active(state: ClusterState, host: str):
     state = replace(state, host=host, is_leader=host == H0)
@@ -145,13 +148,13 @@ def test_fenced_units_are_active(state: ClusterState, host: str):
 
 
 def test_leader_records_standby_mode_change_made_by_agent():
-    assert SetAppData(c.STANDBY_EPOCH_KEY, "1") in plan.next_steps(in_term(at_rest(), 1))
-    assert SetAppData(c.STANDBY_EPOCH_KEY, "2") in plan.next_steps(in_term(following(), 2))
+    assert SetAppData(c.STANDBY_EPOCH_KEY, "1") in plan.next_steps(in_epoch(at_rest(), 1))
+    assert SetAppData(c.STANDBY_EPOCH_KEY, "2") in plan.next_steps(in_epoch(following(), 2))
 
 
 def test_promotion_stops_replication_and_restores_failover():
-    state = with_view(in_term(replace(following(), redis=at_rest().redis), 2), term=2)
-    assert (agent_source(state).is_former, agent_source(state).term) == (True, 0)
+    state = with_view(in_epoch(replace(following(), redis=at_rest().redis), 2), epoch=2)
+    assert (agent_source(state).is_former, agent_source(state).standby_epoch) == (True, 0)
     assert agent_source(replace(state, is_leader=False)) is None
     assert agent_source(with_view(state, secret="", source=None)) is None
     assert set(plan.next_steps(state)) == {Requeue(messages.WHY_NOT_NAMED)}
@@ -175,7 +178,7 @@ def test_replication_failure_is_shown_with_remedy():
 def test_writes_stay_fenced_if_option_is_reset_or_changed():
     reset = with_view(following(), secret="", source=None)
     assert plan.next_steps(reset) == (SetAppData(c.ORDER_KEY, ""),)
-    assert agent_source(with_view(following(), secret="secret:another")).term == 0
+    assert agent_source(with_view(following(), secret="secret:another")).standby_epoch == 0
 
 
 def test_leader_fails_over_standby_primary():
@@ -203,9 +206,9 @@ def test_unknown_fields_in_standby_record_are_ignored():
             "Cannot replicate from old:6379: it refuses",
         ),
         (reported(requested(has_keys=True)), "blocked", "Replication replaces this application"),
-        (reported(held(ORDER)), "blocked", "Writes are held (fenced): run follow"),
+        (reported(fenced(ORDER)), "blocked", "Writes are held (fenced): run follow"),
         (
-            with_view(held(), secret=SECRET, problem="bad"),
+            with_view(fenced(), secret=SECRET, problem="bad"),
             "blocked",
             "Writes are held (fenced). bad",
         ),
@@ -241,7 +244,7 @@ def test_status_action_omits_lag_that_was_not_measured(trouble: str):
 
 def test_status_action_reports_source_link_and_lag():
     assert action_results(at_rest(), 0) == {}
-    assert action_results(held(), 0) == {"writes": "held"}
+    assert action_results(fenced(), 0) == {"writes": "held"}
     assert action_results(following(lag_bytes=7, in_sync_s=98), 100.5) == {
         "writes": "held",
         "source": "old:6379",

@@ -640,7 +640,7 @@ APPLICATION["blocked"] = [
         "(+1 more)",
         refreshing(BROKEN, Refresh(Phase.STARTING, H2, (H2,), 3, "redis:7")),
     ),
-    (messages.HOLDS_WRITES.format(leader=f"{APP}/leader"), standby_states.held()),
+    (messages.READ_ONLY.format(leader=f"{APP}/leader"), standby_states.fenced()),
     (
         messages.EXPOSE_NEEDS_TRUST.format(app="redis-k8s"),
         reported(exposed(record=ASKED), needs_trust=True),
@@ -720,7 +720,7 @@ APPLICATION["waiting"] = [
     ),
     (messages.NO_REDIS, NEW_POD),
     (
-        messages.YIELDING.format(unit=f"{APP}/2", primary=f"{APP}/0"),
+        messages.FAILING_OVER_TO_SUCCESSOR.format(unit=f"{APP}/2", primary=f"{APP}/0"),
         waits_for_evidence(successor=H2),
     ),
     (

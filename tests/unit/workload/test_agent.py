@@ -55,7 +55,7 @@ CALLS: dict[str, Callable[[PodAgent], Any]] = {
     "hand_over": lambda agent: agent.hand_over("a", "b"),
     "show_quorum": lambda agent: agent.show_quorum("a"),
     "force_failover": lambda agent: agent.force_failover("a", "b", is_confirmed=True),
-    "promote": lambda agent: agent.promote(is_forced=False),
+    "promote": lambda agent: agent.promote_standby(is_forced=False),
     "source_report": lambda agent: agent.source_report(),
 }
 
