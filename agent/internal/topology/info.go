@@ -53,15 +53,15 @@ type Info struct {
 	Clients, MaxClients int
 
 	// INFO memory; sizes are in bytes
-	UsedMemory, ResidentMemory, DatasetMemory, MaxMemory int
-	ClientMemory                                         int  // buffers of all clients but replicas
-	ReplicationMemory                                    int  // the backlog and the buffer that all replicas share
-	UncountedMemory                                      int  // buffers of replicas and of the AOF that do not count against maxmemory
-	ReusableMemory                                       int  // resident pages that the allocator holds no data in
-	FragmentedMemory                                     int  // gaps in the pages that hold data
-	MayEvict                                             bool // maxmemory-policy is not noeviction
-	IsFreeing                                            bool // deleted or flushed data is being freed in the background
-	Libraries                                            int  // number of function libraries
+	UsedMemory, DatasetMemory, MaxMemory int
+	ClientMemory                         int  // buffers of all clients but replicas
+	ReplicationMemory                    int  // the backlog and the buffer that all replicas share
+	UncountedMemory                      int  // buffers of replicas and of the AOF that do not count against maxmemory
+	ReusableMemory                       int  // resident pages that the allocator holds no data in
+	FragmentedMemory                     int  // gaps in the pages that hold data
+	MayEvict                             bool // maxmemory-policy is not noeviction
+	IsFreeing                            bool // deleted or flushed data is being freed in the background
+	Libraries                            int  // number of function libraries
 
 	// INFO persistence
 	Loading          bool

@@ -65,7 +65,6 @@ var infoFields = map[string]func(i *Info, v string){
 	"maxclients":        func(i *Info, v string) { i.MaxClients = number(v) },
 
 	"used_memory":         func(i *Info, v string) { i.UsedMemory = number(v) },
-	"used_memory_rss":     func(i *Info, v string) { i.ResidentMemory = number(v) },
 	"used_memory_dataset": func(i *Info, v string) { i.DatasetMemory = number(v) },
 	"maxmemory":           func(i *Info, v string) { i.MaxMemory = number(v) },
 	"mem_clients_normal":  func(i *Info, v string) { i.ClientMemory = number(v) },

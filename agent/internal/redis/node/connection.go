@@ -117,6 +117,7 @@ func (s Server) dialTCP(ctx context.Context) (net.Conn, error) {
 	}
 }
 
+// verify checks the certificate chain of a server in another pod, but not its host name.
 func (s Server) verify(state tls.ConnectionState) error {
 	if s.Host == s.cluster.Local {
 		return nil
@@ -127,11 +128,6 @@ func (s Server) verify(state tls.ConnectionState) error {
 	}
 	roots := x509.NewCertPool()
 	roots.AppendCertsFromPEM(text)
-	return VerifyChain(state, roots)
-}
-
-// VerifyChain verifies a server's certificate chain against roots, without checking the host name.
-func VerifyChain(state tls.ConnectionState, roots *x509.CertPool) error {
 	options := x509.VerifyOptions{
 		Roots:         roots,
 		Intermediates: x509.NewCertPool(),
@@ -140,7 +136,7 @@ func VerifyChain(state tls.ConnectionState, roots *x509.CertPool) error {
 	for _, each := range state.PeerCertificates[1:] {
 		options.Intermediates.AddCert(each)
 	}
-	_, err := state.PeerCertificates[0].Verify(options)
+	_, err = state.PeerCertificates[0].Verify(options)
 	return err
 }
 
