@@ -24,7 +24,7 @@ const (
 	serveTimeout = 15 * time.Second
 )
 
-// Promotion is the result of Promote.
+// Promotion is the result of a standby promotion. Outside this package, a "promotion" alone is that of a replica.
 type Promotion struct {
 	StandbyEpoch  config.StandbyEpoch `json:"term"`
 	Fence         FenceMethod         `json:"hold"`
@@ -50,7 +50,7 @@ func Promote(ctx context.Context, c *config.Cluster, isForced bool) (Promotion, 
 		return Promotion{}, err
 	}
 	result := Promotion{StandbyEpoch: epoch, Fence: NotFenced}
-	slog.Info("promotion: started", "primary", host, "term", epoch, "forced", isForced)
+	slog.Info("standby promotion: started", "primary", host, "term", epoch, "forced", isForced)
 	if epoch.IsReadOnly() {
 		err = errors.New("the application does not replicate from a source")
 		if c.IsStandbyIn(epoch) {
@@ -60,16 +60,16 @@ func Promote(ctx context.Context, c *config.Cluster, isForced bool) (Promotion, 
 			return Promotion{}, err
 		} else if err != nil {
 			result.Skipped = withoutArguments(err)
-			slog.Warn("promotion: forced; writes may be lost", "cause", result.Skipped)
+			slog.Warn("standby promotion: forced; writes may be lost", "cause", result.Skipped)
 		}
 		result.StandbyEpoch++
 		if err := primary.RaiseStandbyEpoch(ctx, result.StandbyEpoch); err != nil {
 			return Promotion{}, fmt.Errorf("the outcome is unknown, and the status will show it: %w", err)
 		}
-		slog.Info("promotion: the primary has the new term", "term", result.StandbyEpoch)
+		slog.Info("standby promotion: the primary has the new term", "term", result.StandbyEpoch)
 	}
 	result.AcceptsWrites = poll.Until(serveTimeout, poll.Fast, func() bool { return acceptsWrites(ctx, primary) })
-	slog.Info("promotion: finished", "accepts_writes", result.AcceptsWrites)
+	slog.Info("standby promotion: finished", "accepts_writes", result.AcceptsWrites)
 	return result, nil
 }
 
@@ -81,20 +81,20 @@ func takeOver(ctx context.Context, c *config.Cluster, primary node.Redis, isForc
 		return err
 	}
 	defer files.CloseQuietly(source)
-	slog.Info("promotion: found the primary of the source",
+	slog.Info("standby promotion: found the primary of the source",
 		"address", source.address, "server", source.info.Server, "run_id", source.info.RunID, "offset", source.info.Offset)
 	// Skip the readiness check in a forced promotion, which goes ahead anyway and should still try to fence the source.
 	if !isForced {
 		if err := retryTransient(readyTimeout, poll.Short, func() error { return checkReady(ctx, c, primary, source) }); err != nil {
 			return err
 		}
-		slog.Info("promotion: the application is in sync")
+		slog.Info("standby promotion: the application is in sync")
 	}
 	raised, err := raiseFence(ctx, c, source)
 	if err != nil {
 		err = fmt.Errorf("the source cannot be fenced: %w", err)
 	} else {
-		slog.Info("promotion: fenced the source", "fence", raised.method)
+		slog.Info("standby promotion: fenced the source", "fence", raised.method)
 		err = catchUp(ctx, c, primary, source, raised, isForced, result)
 	}
 	if err != nil && !isForced {
@@ -115,7 +115,7 @@ func catchUp(ctx context.Context, c *config.Cluster, primary node.Redis, source 
 	if err != nil {
 		return errlog.Join(lastByteErr, err)
 	}
-	slog.Info("promotion: verified the fence")
+	slog.Info("standby promotion: verified the fence")
 	if result.Fence = raised.method; lastByteErr == nil {
 		result.VerifiedAt = checked.Unix()
 	}
@@ -125,7 +125,7 @@ func catchUp(ctx context.Context, c *config.Cluster, primary node.Redis, source 
 func lift(raised fence) error {
 	err := raised.lift()
 	if err == nil {
-		slog.Info("promotion: the source is as it was before")
+		slog.Info("standby promotion: the source is as it was before")
 	}
 	return err
 }
@@ -221,7 +221,7 @@ func waitForLastByte(ctx context.Context, c *config.Cluster, primary node.Redis,
 		return nil
 	})
 	if err == nil {
-		slog.Info("promotion: applied the last byte without an error", "replication_id", last.ReplID, "offset", last.Offset)
+		slog.Info("standby promotion: applied the last byte without an error", "replication_id", last.ReplID, "offset", last.Offset)
 	}
 	return err
 }
