@@ -17,7 +17,7 @@ import constants as c
 from core.values.access import Access
 from core.values.nodes import KnownReplica, SentinelView
 from errors import UnreachableError
-from workload.redis_node import ask, connect, flat, pipelined
+from redis_client import ask, connect, flat, pipelined
 
 _UNKNOWN = "No such master with that name"
 _POLL_S = 0.02

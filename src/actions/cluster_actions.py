@@ -40,7 +40,9 @@ from errors import ActionError, CredentialsRefusedError, RefusedError
 from loop import status
 from loop.collect import collect
 from loop.reconciler import execute, reconcile, schedule_hook
-from workload.redis_node import fence_reasons, formats, query_all
+from workload.exporter import fence_reasons
+from workload.parallel import query_all
+from workload.redis_node import formats
 
 
 class Actions(ops.Object):

@@ -37,7 +37,7 @@ from loop import collect_backups, collect_relations, collect_setup, collect_user
 from loop.collect_foreign_data import add_mark, foreign_data_view
 from loop.collect_standby import standby_view
 from relations import object_stores, observability
-from workload import pod_files, redis_node
+from workload import parallel, pod_files, redis_node
 from workload.agent_commands import CommandError
 from workload.agent_reports import HelpersStatus, RedisStatus, SentinelStatus
 from workload.redis_node import LoadingError
@@ -242,7 +242,7 @@ def _with_last_primary(hook: Hook, state: ClusterState) -> ClusterState:
     if 0 < before <= state.quorum and first not in state.legacy_data:
         password = hook.peers.plain_passwords.get("redis-password", "")
         access = Access(state.app, password, "default", Transport(Mode.EITHER))
-        answers = redis_node.query_all([first], lambda h: redis_node.RedisNode(h, access).view())
+        answers = parallel.query_all([first], lambda h: redis_node.RedisNode(h, access).view())
         view = answers[first]
         if isinstance(view, RedisClientError):
             logger.info("%s", view)
@@ -282,7 +282,7 @@ def _with_nodes(state: ClusterState, query_all: bool) -> ClusterState:
         return redis_node.RedisNode(host, access).view(settings, asks_modules)
 
     nodes = [(kind, host) for kind in (c.REDIS, c.SENTINEL) for host in hosts]
-    answers = redis_node.query_all(nodes, ask)
+    answers = parallel.query_all(nodes, ask)
     errors = [f"{k}: {a}" for (k, _), a in answers.items() if isinstance(a, RedisClientError)]
     if errors:
         logger.debug("%s", "; ".join(errors))

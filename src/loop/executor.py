@@ -35,7 +35,8 @@ from loop.collect_standby import parse_source
 from relations import valkey_client
 from sentinel import Sentinel
 from workload import node_users, pod_files, redis_node
-from workload.redis_node import RedisNode, query_all
+from workload.parallel import query_all
+from workload.redis_node import RedisNode
 
 logger = logging.getLogger(__name__)
 

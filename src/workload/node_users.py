@@ -16,7 +16,7 @@ from core.acl_policy.acl import FITTED, AclRule, digest, passwords_in
 from core.acl_policy.commands import Module, Server
 from core.values.access import Access
 from core.values.nodes import Logins
-from workload.redis_node import ask, connect, flat
+from redis_client import ask, connect, flat
 
 
 def read(host: str, kind: str, access: Access) -> Logins:

@@ -1,52 +1,32 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""Redis client: connections, node state and commands.
+"""The state of one Redis server, and the commands that change it.
 
 Functions raise UnreachableError if there is no reply, and RefusedError for an error reply.
 """
 
 import contextlib
-import functools
-import http.client
 import logging
-import os
 import re
-import socket
-import ssl
-import threading
 import time
-from collections.abc import Callable, Iterable, Iterator, Mapping
-from concurrent import futures
-from typing import Any, TypeVar
+from collections.abc import Callable, Iterable, Mapping
+from typing import Any
 
 import redis
-from redis.backoff import NoBackoff
-from redis.exceptions import NoPermissionError
-from redis.retry import Retry
 
 import constants as c
 import messages
 from core.state import ClusterState
-from core.values.access import Access, Mode, ServedCertificate, Transport, served_by, tls_settings
+from core.values.access import Access, Mode, ServedCertificate, served_by, tls_settings
 from core.values.nodes import Progress, RedisView
 from core.values.server_setup import module_name
-from errors import (
-    ErrorKind,
-    RedisClientError,
-    RefusedError,
-    RewriteError,
-    UnreachableError,
-    WorkloadError,
-)
-from workload import agent_reports
+from errors import ErrorKind, RedisClientError, RefusedError, RewriteError
+from redis_client import ask, connect, flat, pipelined, speaks_tls
+from workload.parallel import query_all
 
 logger = logging.getLogger(__name__)
 
-K = TypeVar("K")
-T = TypeVar("T")
-
-_REPORT_LIMIT_BYTES = 8192
 
 BACKUP_PORT = 6380
 """The port on which the pod agent serves a backup during a restore.
@@ -61,179 +41,6 @@ class LoadingError(RefusedError):
     def __init__(self, text: str, progress: Progress):
         super().__init__(text, ErrorKind.LOADING)
         self.progress = progress
-
-
-def speaks_tls(host: str, port: int) -> bool:
-    """Find out, without sending a password, whether a node speaks TLS."""
-    with socket.create_connection((host, port), c.SOCKET_TIMEOUT_S) as probe:
-        probe.sendall(b"PING\r\n")
-        try:
-            # A plain-text node replies with -NOAUTH. A TLS node sends an alert or disconnects.
-            return probe.recv(1) not in (b"-", b"+")
-        except ConnectionError:
-            return True
-
-
-@functools.cache
-def _file_in_memory(text: str) -> str:
-    """Return the path of an in-memory file, since Python's ssl loads keys only from files."""
-    descriptor = os.memfd_create("client-certificate")
-    os.write(descriptor, text.encode())
-    return f"/proc/self/fd/{descriptor}"
-
-
-def _tls_options(host: str, port: int, transport: Transport) -> dict[str, Any]:
-    mode, is_local = transport.mode, host == transport.own_host
-    if transport.probes_own_redis and is_local and port == c.REDIS_PORT:
-        mode = Mode.EITHER
-    if mode is Mode.PLAIN or (mode is Mode.EITHER and not speaks_tls(host, port)):
-        return {}
-    if not (transport.authorities or is_local):
-        raise OSError("it uses TLS, and no CA is known yet")
-    presents = transport.presents_to_all or is_local
-    certificate = transport.certificate if presents else None
-    return {
-        "ssl": True,
-        "ssl_certfile": certificate and _file_in_memory(certificate.pem),
-        # Only these CAs are trusted. redis-py also loads the system CAs, but the charm's
-        # `dispatch` script points SSL_CERT_FILE and SSL_CERT_DIR at /dev/null.
-        "ssl_ca_data": transport.authorities or None,
-        # Do not verify this unit's own certificate: the charm must still be able to connect in
-        # order to replace an expired certificate, or one whose CA it has already dropped.
-        "ssl_cert_reqs": "none" if is_local else "required",
-        "ssl_check_hostname": transport.covers_hostnames,
-        # Turn off Python 3.13's strict X.509 checks, which reject many private CAs that Redis
-        # accepts.
-        "ssl_exclude_verify_flags": [ssl.VERIFY_X509_STRICT],
-    }
-
-
-@contextlib.contextmanager
-def connect(host: str, port: int, access: Access) -> Iterator[redis.Redis]:
-    try:
-        options = _tls_options(host, port, access.transport)
-    except OSError as e:
-        raise UnreachableError(messages.NODE_SILENT.format(host=host, port=port, error=e)) from e
-    client = redis.Redis(
-        **options,
-        host=host,
-        port=port,
-        username=access.user,
-        password=access.password,
-        decode_responses=True,
-        socket_timeout=c.SOCKET_TIMEOUT_S,
-        socket_connect_timeout=c.SOCKET_TIMEOUT_S,
-        protocol=2,
-        # Do not retry here: the next reconcile pass or hook tries again.
-        retry=Retry(NoBackoff(), 0),
-        # Do not send CLIENT SETINFO, which Redis 7.0 does not support.
-        driver_info=None,
-    )
-    try:
-        yield client
-    except (redis.RedisError, OSError) as e:
-        raise _failure(host, port, e) from e
-    finally:
-        client.close()
-
-
-def fence_reasons(host: str, transport: Transport) -> tuple[str, ...]:
-    """Ask the exporter on ``host`` why its Redis refuses writes. An older one reports nothing."""
-    try:
-        with contextlib.closing(_connect_to_exporter(host, transport)) as connection:
-            connection.request("GET", c.FENCE_PATH)
-            with connection.getresponse() as response:
-                text = response.read(_REPORT_LIMIT_BYTES).decode(errors="replace")
-        if response.status == http.client.NOT_FOUND:
-            return ()
-        if response.status != http.client.OK:
-            reply = f"HTTP status {response.status}"
-            error = messages.NODE_REFUSED.format(host=host, port=c.EXPORTER_PORT, error=reply)
-            raise RefusedError(error, ErrorKind.OTHER, reply)
-        return agent_reports.fence_reasons(text)
-    except (OSError, http.client.HTTPException, WorkloadError) as e:
-        raise _failure(host, c.EXPORTER_PORT, e) from e
-
-
-def _connect_to_exporter(host: str, transport: Transport) -> http.client.HTTPConnection:
-    # The exporter serves the certificate of its Redis, and asks for no client certificate.
-    options, port = _tls_options(host, c.REDIS_PORT, transport), c.EXPORTER_PORT
-    if not options:
-        return http.client.HTTPConnection(host, port, timeout=c.SOCKET_TIMEOUT_S)
-    verifies = options["ssl_cert_reqs"] == "required"
-    context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
-    if verifies:
-        context.load_verify_locations(cadata=transport.authorities)
-    context.check_hostname = verifies and transport.covers_hostnames
-    context.verify_mode = ssl.CERT_REQUIRED if verifies else ssl.CERT_NONE
-    return http.client.HTTPSConnection(host, port, timeout=c.SOCKET_TIMEOUT_S, context=context)
-
-
-def query_all(
-    nodes: Iterable[K], ask: Callable[[K], T], budget_s: float = c.ANSWER_BUDGET_S
-) -> dict[K, T | RedisClientError]:
-    """Query all nodes in parallel, and return each one's result or error.
-
-    DNS lookups have no timeout, so each query runs in a daemon thread that can be abandoned.
-    """
-    answers: dict[K, futures.Future[T | RedisClientError]] = {n: futures.Future() for n in nodes}
-
-    def run(node: K) -> None:
-        try:
-            answers[node].set_result(ask(node))
-        except RedisClientError as e:
-            answers[node].set_result(e)
-        except BaseException as e:
-            answers[node].set_exception(e)
-
-    for node in answers:
-        threading.Thread(target=run, args=(node,), daemon=True).start()
-    futures.wait(answers.values(), budget_s)
-    late = {n: UnreachableError(f"{n} did not answer within {budget_s} s") for n in answers}
-    return {n: answer.result() if answer.done() else late[n] for n, answer in answers.items()}
-
-
-def pipelined(client: redis.Redis, *commands: tuple[Any, ...]) -> list[Any]:
-    """Run commands in a pipeline. Errors are returned among the replies, not raised."""
-    with client.pipeline(transaction=False) as pipe:
-        for command in commands:
-            pipe.execute_command(*command)
-        return pipe.execute(raise_on_error=False)
-
-
-def _failure(host: str, port: int, error: Exception) -> RedisClientError:
-    # redis-py raises ConnectionError both for network failures and for some error replies. Only
-    # the error replies have a status code.
-    code = getattr(error, "status_code", None)
-    replies = (redis.ResponseError, redis.AuthenticationError, redis.BusyLoadingError)
-    if not (code or isinstance(error, replies)):
-        return UnreachableError(messages.NODE_SILENT.format(host=host, port=port, error=error))
-    # Redis's "unknown command" error quotes the arguments. Drop them: one may be a password.
-    reply = str(error).partition(", with args")[0]
-    # redis-py strips the code from some replies only.
-    if code not in (None, "ERR") and not reply.startswith(f"{code} "):
-        reply = f"{code} {reply}"
-    if isinstance(error, redis.AuthenticationError | NoPermissionError):
-        refusal = ErrorKind.LOGIN
-    elif isinstance(error, redis.BusyLoadingError):
-        refusal = ErrorKind.LOADING
-    elif "max number of clients" in reply:
-        refusal = ErrorKind.CLIENTS
-    else:
-        refusal = ErrorKind.OTHER
-    text = messages.NODE_REFUSED.format(host=host, port=port, error=reply)
-    return RefusedError(text, refusal, reply)
-
-
-def ask(client: redis.Redis, *command: Any) -> Any:
-    return client.execute_command(*command)
-
-
-def flat(reply: Any) -> dict[str, str]:
-    """Turn a reply of alternating names and values into a mapping."""
-    if isinstance(reply, dict):
-        return {str(k): str(v) for k, v in reply.items()}
-    return {str(k): str(v) for k, v in zip(reply[::2], reply[1::2], strict=True)}
 
 
 def _is_full(info: Mapping[str, Any]) -> bool:

@@ -14,11 +14,12 @@ from msgspec.structs import replace
 import constants as c
 from core.acl_policy import acl, acl_rules, commands
 from core.values.access import Access
+from redis_client import ask, connect
 from tests.functional.helpers import client_commands
 from tests.functional.helpers.images import ACCESS, HOST, IMAGES, running
 from tests.functional.helpers.real_cluster import CREDENTIALS, TIMEOUT_S
 from workload import node_users
-from workload.redis_node import RedisNode, ask, connect
+from workload.redis_node import RedisNode
 
 USER, PASSWORD = "chosen", "a-long-password"
 RESERVED_COMMANDS = (

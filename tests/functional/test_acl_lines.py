@@ -16,10 +16,10 @@ import constants as c
 import messages
 from core.acl_policy import acl, acl_rules
 from core.parsers import custom_users
+from redis_client import ask
 from tests.functional.helpers.images import ACCESS, HOST, IMAGES, running
 from tests.functional.helpers.real_cluster import CREDENTIALS, NO_RETRY, TIMEOUT_S
 from workload import node_users
-from workload.redis_node import ask
 
 OURS, THEIRS = "by-the-charm", "by-the-server"
 FIRST, SECOND = "the-first-password", "the-second-password"

@@ -24,11 +24,11 @@ from core.values.access import Access
 from decisions.security import password_rotation
 from lab import images
 from lab.client import cache
+from redis_client import ask, connect
 from tests.functional.helpers.images import ACCESS, HOST, IMAGES, running
 from tests.functional.helpers.libraries import build_library
 from tests.functional.helpers.real_cluster import CREDENTIALS
 from workload import node_users
-from workload.redis_node import ask, connect
 
 pytestmark = pytest.mark.extended
 

@@ -31,7 +31,8 @@ from tests.functional.helpers.real_cluster import (
     RealCluster,
     wait_until,
 )
-from workload.redis_node import RedisNode, query_all
+from workload.parallel import query_all
+from workload.redis_node import RedisNode
 
 AnyCluster = Cluster | RealCluster
 

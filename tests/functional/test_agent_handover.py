@@ -22,6 +22,7 @@ import constants as c
 from constants import SENTINEL_PERIODS_MS
 from decisions.settings.redis_config import max_lag_s, pause_ms
 from errors import RefusedError
+from redis_client import ask, connect
 from tests.functional.helpers.pod_agent import (
     hand_over,
     handover_lock,
@@ -44,7 +45,6 @@ from tests.functional.helpers.real_cluster import (
     RealCluster,
     wait_until,
 )
-from workload.redis_node import ask, connect
 
 FAILOVER_REQUESTED = "was asked to fail over"
 

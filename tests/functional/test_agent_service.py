@@ -25,6 +25,7 @@ from lab.kubernetes.api import Api
 from lab.kubernetes.ca import make_ca, write_account
 from lab.kubernetes.objects import NAME_LABEL, Objects
 from lab.kubernetes.webhook import EXEMPT_LABEL, Webhook
+from redis_client import connect
 from tests.functional.helpers.addresses import BLOCK
 from tests.functional.helpers.pod_agent import NOTICE
 from tests.functional.helpers.real_cluster import (
@@ -37,7 +38,6 @@ from tests.functional.helpers.real_cluster import (
 )
 from tests.unit.support.states import CREDENTIALS
 from workload import agent_reports
-from workload.redis_node import connect
 
 APP, NAMESPACE, ADDRESS = "redis-k8s", "demo", "127.0.0.1"
 HOSTS = tuple(f"{APP}-{number}.{APP}-endpoints.demo" for number in range(3))

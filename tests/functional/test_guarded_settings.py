@@ -16,9 +16,10 @@ import pytest
 
 from core.parsers import redis_conf
 from core.values.guarantees import UNKNOWN_VERSION, Guarantees
+from redis_client import ask, flat
 from tests.functional.helpers.images import ALL_IMAGES, REPLICA_HOST, running
 from tests.functional.helpers.real_cluster import wait_until
-from workload.redis_node import ask, flat, version_in
+from workload.redis_node import version_in
 
 REVIEWED = re.compile(
     "|".join(

@@ -16,6 +16,7 @@ from core.acl_policy import acl
 from core.state import ClusterState
 from lab.client import cache
 from lab.images import image
+from redis_client import ask
 from tests.functional.helpers.client_commands import (
     REDIS_ALLOWED,
     REDIS_DENIED,
@@ -26,7 +27,7 @@ from tests.functional.helpers.images import ACCESS, HOST, running
 from tests.functional.helpers.real_cluster import CREDENTIALS, IMAGE
 from trials.redis_server import RedisServer
 from workload import pod_files
-from workload.redis_node import RedisNode, ask
+from workload.redis_node import RedisNode
 
 pytestmark = pytest.mark.extended
 

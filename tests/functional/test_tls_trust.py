@@ -19,11 +19,12 @@ import constants as c
 from context.client_certificates import internal_certificate
 from core.values.access import Access, ClientAuth, Mode, ServedCertificate, Transport
 from errors import UnreachableError
+from redis_client import connect
 from tests.functional.helpers.addresses import BLOCK
 from tests.functional.helpers.real_cluster import ROOT
 from trials.ca import CertificateAuthority, IssuedCertificate
 from trials.redis_server import RedisServer
-from workload.redis_node import RedisNode, connect, serve_certificate, served_certificate
+from workload.redis_node import RedisNode, serve_certificate, served_certificate
 
 HOST = f"{BLOCK}.16"
 

@@ -22,9 +22,9 @@ import pytest
 import redis
 
 import constants as c
+from redis_client import ask, connect
 from tests.functional.helpers.images import ACCESS, ALL_IMAGES, HOST, REPLICA_HOST, running
 from tests.functional.helpers.real_cluster import wait_until
-from workload.redis_node import ask, connect
 
 pytestmark = pytest.mark.extended
 

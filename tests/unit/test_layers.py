@@ -19,9 +19,10 @@ LAYERS = (
     {"constants", "errors", "messages", "sitecustomize"},
     {"core"},
     {"decisions"},
+    {"redis_client"},
+    {"sentinel"},
     {"workload"},
     {"backups"},
-    {"sentinel"},
     {"context"},
     {"relations"},
     {"loop"},
@@ -40,7 +41,7 @@ PURE_IMPORTS = {
 IMPURE_CALLS = {"open", "now", "utcnow", "today"}
 
 OWNERS = {
-    "redis": {"workload.redis_node", "workload.node_users", "sentinel"},
+    "redis": {"redis_client", "workload.redis_node", "workload.node_users", "sentinel"},
     "jinja2": {"workload.pod_files"},
     "cryptography": {"context.certificate_checks", "context.client_certificates"},
     "charmlibs": {"context.certificate_request"},

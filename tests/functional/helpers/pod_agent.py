@@ -21,6 +21,7 @@ from msgspec.structs import replace
 
 import constants as c
 from core.values.promotion import PromotionRequest
+from redis_client import connect
 from tests.functional.helpers.real_cluster import (
     ACCESS,
     CREDENTIALS,
@@ -32,7 +33,6 @@ from tests.functional.helpers.real_cluster import (
 )
 from trials import processes
 from trials.ca import CertificateAuthority
-from workload.redis_node import connect
 
 NOTICE = f"notify {c.NOTICE_KEY}"
 ClusterFactory = Callable[..., RealCluster]

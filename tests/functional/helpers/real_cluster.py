@@ -42,12 +42,13 @@ from decisions.settings.redis_config import FAILOVER_TIMEOUT_MS, pause_ms
 from errors import RedisClientError, RefusedError
 from lab.timeouts import scaled
 from lab.waiting import wait_until_clear
+from redis_client import ask, connect
 from sentinel import Sentinel
 from tests.functional.helpers import chroot
 from tests.unit.support.states import CREDENTIALS
 from trials import processes
 from workload import agent_reports, pod_files
-from workload.redis_node import RedisNode, ask, connect
+from workload.redis_node import RedisNode
 
 APP = "redis-k8s"
 ACCESS = Access(APP, CREDENTIALS["operator"])

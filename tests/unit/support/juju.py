@@ -37,7 +37,7 @@ from errors import WorkloadError
 from loop import collect, reconciler
 from tests.fakes import Cluster
 from tests.unit.support.secret_tools import SecretTools
-from workload import agent, redis_node
+from workload import agent, parallel
 from workload.agent import PodAgent
 from workload.agent_commands import AgentCommands, WakeService
 from workload.container import File, Workload
@@ -173,7 +173,7 @@ class Juju:
         monkeypatch.setattr(
             PodAgent, "helpers_status", lambda a: replace(_HELPERS_STATUS(a), service=self.service)
         )
-        monkeypatch.setattr(redis_node, "threading", SimpleNamespace(Thread=_InlineThread))
+        monkeypatch.setattr(parallel, "threading", SimpleNamespace(Thread=_InlineThread))
         monkeypatch.setattr(reconciler, "time", self.cluster)
         clock = SimpleNamespace(time=time.time, monotonic=self.cluster.monotonic)
         monkeypatch.setattr(collect, "time", clock)

@@ -16,7 +16,7 @@ import constants as c
 from core.values.access import Mode, Transport
 from errors import RefusedError, UnreachableError
 from trials.ca import CertificateAuthority
-from workload.redis_node import fence_reasons
+from workload.exporter import fence_reasons
 
 REPORT = b'{"reasons":[{"name":"volume","text":"Redis cannot write to its volume"}]}'
 REASONS = ("volume (Redis cannot write to its volume)",)
