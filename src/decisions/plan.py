@@ -13,7 +13,7 @@ import messages
 from core.state import ClusterState
 from core.steps import Requeue, Step
 from decisions.clients import client_access, external_access
-from decisions.cluster import bootstrap, failover, failover_quorum, new_units
+from decisions.cluster import bootstrap, failover, failover_quorum, new_units, own_nodes, polling
 from decisions.data import backup_progress, backups, foreign_data, standby
 from decisions.monitoring import logs_and_dashboards, metrics
 from decisions.security import client_policy, password_rotation, plain_port, tls_rollout
@@ -39,8 +39,8 @@ DECISIONS = (
     tls_rollout.unit_steps,
     plain_port.unit_steps,
     # Configure the local Redis and Sentinel, and publish unit data.
-    bootstrap.own_redis_steps,
-    bootstrap.own_sentinel_steps,
+    own_nodes.own_redis_steps,
+    own_nodes.own_sentinel_steps,
     restarts.unit_steps,
     client_access.unit_steps,
     external_access.unit_steps,
@@ -70,8 +70,8 @@ DECISIONS = (
     # Backups run late, so that they cannot delay the steps that keep Redis serving.
     backups.unit_steps,
     # Requeue for conditions that trigger no event.
-    bootstrap.requeue_steps,
-    bootstrap.write_failure_steps,
+    polling.requeue_steps,
+    polling.write_failure_steps,
 )
 """The decision functions, in the order in which their steps are safe to run."""
 

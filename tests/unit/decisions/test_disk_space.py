@@ -9,7 +9,7 @@ from msgspec.structs import replace
 from core.parsers.options import Config
 from core.state import ClusterState
 from decisions import health
-from decisions.cluster import bootstrap
+from decisions.cluster import polling
 from decisions.sizes import disk_space
 from tests.unit.support.states import H0, at_rest, with_redis
 
@@ -68,5 +68,5 @@ def test_primary_with_full_volume_is_not_reported_down():
 def test_full_volume_is_checked_again_without_persistence():
     """Nothing else would clear the status before the next update-status."""
     cache = Config(persistence="none")
-    assert list(bootstrap.requeue_steps(replace(state(0), config=cache)))
-    assert not list(bootstrap.requeue_steps(replace(state(1), config=cache)))
+    assert list(polling.requeue_steps(replace(state(0), config=cache)))
+    assert not list(polling.requeue_steps(replace(state(1), config=cache)))
