@@ -61,7 +61,7 @@ Needs the option failover-quorum.`, withCluster(showQuorum)},
 may be the same.`, withCluster(forceFailover)},
 	{"promote", "[force]", `Makes a standby application accept writes: fences the source, waits for its last
 write, verifies the fence, and starts a new term. With "force" it continues past any failure before the new term. Logs each
-stage, and prints the result as JSON in the last line.`, withCluster(promote)},
+stage, and prints the result as JSON in the last line.`, withCluster(promoteStandby)},
 	{"dump", "[PORT]", `Sends all data as an RDB file, and checks the file. The source is a replica if there is one. The
 first key in BACKUP_KEYS, if any, encrypts the file. With BACKUP_RETRY set, the file waits on the volume if there is
 room. ` + exchangeHelp, withCluster(dump)},
@@ -158,7 +158,7 @@ func forceFailover(ctx context.Context, c *config.Cluster, arguments []string) e
 	return printJSON(quorum.Force(ctx, c, arguments[0], arguments[1], slices.Contains(arguments[2:], "confirm")))
 }
 
-func promote(ctx context.Context, c *config.Cluster, arguments []string) error {
+func promoteStandby(ctx context.Context, c *config.Cluster, arguments []string) error {
 	return printJSON(standby.Promote(ctx, c, slices.Contains(arguments, "force")))
 }
 
@@ -203,7 +203,7 @@ func checkSettings(ctx context.Context, _ []string) error {
 }
 
 func listCommands(ctx context.Context, _ []string) error {
-	return runPreflight(func(dir string, q preflight.CommandsRequest) error {
+	return runPreflight(func(dir string, q preflight.StartRequest) error {
 		return printJSON(preflight.ListCommands(ctx, dir, q))
 	})
 }
@@ -215,7 +215,7 @@ func checkModulesOff(ctx context.Context, c *config.Cluster, _ []string) error {
 }
 
 func checkData(ctx context.Context, _ []string) error {
-	return runPreflight(func(dir string, q preflight.DataRequest) error { return printLine(preflight.CheckData(ctx, dir, q)) })
+	return runPreflight(func(dir string, q preflight.StartRequest) error { return printLine(preflight.CheckData(ctx, dir, q)) })
 }
 
 // runPreflight gives a check the request on stdin, and a temporary directory for its helper Redis.

@@ -7,8 +7,8 @@ import (
 	"pod-agent/internal/redis/tempredis"
 )
 
-// CommandsRequest is the input of ListCommands.
-type CommandsRequest struct {
+// StartRequest is the input of ListCommands and CheckData: what Redis would start with.
+type StartRequest struct {
 	Modules []string `json:"modules"`
 	Lines   []string `json:"lines"` // redis.conf lines; a module's commands may depend on its settings
 }
@@ -29,7 +29,7 @@ type Module struct {
 
 // ListCommands returns the commands and categories available to ACL rules. It uses a temporary Redis, because the charm writes
 // the ACL file before the unit's Redis starts.
-func ListCommands(ctx context.Context, dir string, q CommandsRequest) (Commands, error) {
+func ListCommands(ctx context.Context, dir string, q StartRequest) (Commands, error) {
 	h, err := startHelper(ctx, dir, q.Modules, q.Lines)
 	if err != nil {
 		return Commands{}, err

@@ -13,15 +13,9 @@ import (
 	"pod-agent/internal/topology"
 )
 
-// DataRequest is the input of CheckData: the module files and the lines of redis.conf that Redis would start with.
-type DataRequest struct {
-	Modules []string `json:"modules"`
-	Lines   []string `json:"lines"`
-}
-
 // CheckData loads the data on the volume in a temporary Redis. It returns why that has failed, or "". The unit's own Redis must not
 // be running. Like any start of Redis, the check cuts off an incomplete last command.
-func CheckData(ctx context.Context, dir string, q DataRequest) (reason string, err error) {
+func CheckData(ctx context.Context, dir string, q StartRequest) (reason string, err error) {
 	if err := volume.ExposeLostManifest(); err != nil {
 		return "", err
 	}
