@@ -1,7 +1,9 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""Sentinel client: master check, quorum, failover and reset.
+"""The commands of the peer relation: master check, quorum, failover and reset.
+
+``decisions.cluster.failover`` decides which of them to send.
 
 See docs/contribute/design/failover.md for Sentinel's observed behaviour, and
 https://redis.io/docs/latest/operate/oss_and_stack/management/sentinel/.
@@ -10,6 +12,7 @@ https://redis.io/docs/latest/operate/oss_and_stack/management/sentinel/.
 import contextlib
 import re
 from collections.abc import Mapping
+from typing import Any
 
 import redis
 
@@ -21,6 +24,18 @@ from redis_client import ask, connect, flat, pipelined
 
 _UNKNOWN = "No such master with that name"
 _POLL_S = 0.02
+
+
+def check_primary(client: redis.Redis, *commands: tuple[Any, ...]) -> tuple[bool, list[Any]]:
+    """Ask a Redis whether it is a primary; ``Sentinel.view`` tells which one should be.
+
+    ``commands`` share the round trip. Their replies are returned too, and any error is raised.
+    """
+    role, *replies = pipelined(client, ("ROLE",), *commands)
+    for reply in (role, *replies):
+        if isinstance(reply, Exception):
+            raise reply
+    return role[0] == "master", replies
 
 
 class Sentinel:
@@ -59,13 +74,13 @@ class Sentinel:
         options = {name: state[name] for name in names}
         debug_values = {name.lower(): value for name, value in flat(debug).items()}
         options |= {name: debug_values[name] for name in c.SENTINEL_PERIODS_MS}
-        held, quorum = divmod(int(state["quorum"]), c.READ_ONLY_QUORUM)
-        down_ms = _down_ms(state, is_failover_suspended=bool(held))
+        raised, quorum = divmod(int(state["quorum"]), c.READ_ONLY_QUORUM)
+        down_ms = _down_ms(state, is_failover_suspended=bool(raised))
         return SentinelView(
             primary_host=state["ip"],
             config_epoch=int(state["config-epoch"]),
             quorum=quorum,
-            is_failover_suspended=bool(held),
+            is_failover_suspended=bool(raised),
             sees_replica=state["role-reported"] == "slave",
             unusual_flags=frozenset(flags) - ({"master"} if down_ms else {"master", "s_down"}),
             failing_over="failover_in_progress" in flags,

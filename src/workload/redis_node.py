@@ -23,6 +23,7 @@ from core.values.nodes import Progress, RedisView
 from core.values.server_setup import module_name
 from errors import ErrorKind, RedisClientError, RefusedError, RewriteError
 from redis_client import ask, connect, flat, pipelined, speaks_tls
+from sentinel import check_primary
 from workload.parallel import query_all
 
 logger = logging.getLogger(__name__)
@@ -179,7 +180,6 @@ class RedisNode:
 
     def view(self, settings: Iterable[str] = (), asks_modules: bool = False) -> RedisView:
         commands: list[tuple[Any, ...]] = [
-            ("ROLE",),
             ("INFO", "everything"),
             ("PUBSUB NUMSUB", c.HANDOVER_CHANNEL, c.STOPPING_CHANNEL),
             ("LATENCY LATEST",),
@@ -188,11 +188,7 @@ class RedisNode:
         if names:
             commands.append(("CONFIG GET", *dict.fromkeys(n.partition(" ")[0] for n in names)))
         with self._connect() as client:
-            replies = pipelined(client, *commands)
-            for reply in replies:
-                if isinstance(reply, Exception):
-                    raise reply
-            role, info, channels, latest = replies[:4]
+            has_primary_role, (info, channels, latest, *config) = check_primary(client, *commands)
             subscribers = dict(channels)
             handover_locks = (
                 _count_handover_locks(client) if subscribers[c.HANDOVER_CHANNEL] else 0
@@ -206,7 +202,7 @@ class RedisNode:
             text = messages.NODE_LOADS.format(host=self.host, port=c.REDIS_PORT)
             raise LoadingError(text, _progress(info))
         follows_source = _follows_source(info)
-        is_primary = role[0] == "master" or follows_source
+        is_primary = has_primary_role or follows_source
         return RedisView(
             role="primary" if is_primary else "replica",
             primary_host=None if is_primary else str(info["master_host"]),
@@ -237,7 +233,7 @@ class RedisNode:
             clients=int(info.get("connected_clients", 0)),
             version=version_in(info),
             uptime_s=int(info["uptime_in_seconds"]),
-            settings=_named_settings(flat(replies[4]), names) if names else {},
+            settings=_named_settings(flat(config[0]), names) if names else {},
             modules=modules,
         )
 
