@@ -7,6 +7,9 @@
 On each event the charm collects a ``ClusterState``, plans steps and executes them. It repeats this
 until the plan is empty or the hook's time budget is spent. ``decisions.plan`` lists the decision
 functions; ``loop.reconciler`` has the loop.
+
+The heart of the charm is the peer relation: see docs/contribute/architecture.md#the-peer-relation.
+``decisions.cluster.failover`` plans for it, and ``sentinel.Sentinel`` sends the commands.
 """
 
 import logging
@@ -18,7 +21,7 @@ import ops
 import constants as c
 from context.hook import Hook, Memory
 from core.state import ClusterState
-from core.triggers import Departure, Routine, Stop, Trigger
+from core.triggers import Departure, Routine, Stop
 from errors import WorkloadError
 from loop import backup_steps, collect, collect_relations, reconciler, status
 from relations import object_stores, valkey_client
@@ -102,19 +105,25 @@ class RedisK8sCharm(ops.CharmBase):
         from actions.standby_actions import StandbyActions
         from actions.standby_credentials import StandbyCredentialsActions
 
-        groups = (Actions, RefreshActions, StandbyActions, StandbyCredentialsActions)
+        groups = Actions, BackupActions, RefreshActions, StandbyActions, StandbyCredentialsActions
         self._actions = [group(self, self._hook) for group in groups]
-        self._backup_actions = BackupActions(self, self._hook, self._reconcile)
 
-    def _on_peers_changed(self, event: ops.RelationChangedEvent) -> None:
-        """Reconcile: the leader records the primary that Sentinel elected and sets the quorum."""
-        self._on_event(event)
+    def _on_peers_changed(self, _: ops.RelationChangedEvent) -> None:
+        """Keep the recorded primary and the Sentinels' quorum right.
+
+        The loop checks the primary with ``sentinel.check_primary`` and ``Sentinel.view``. Then
+        ``failover.leader_steps`` plans, with ``failover.record_primary_steps``,
+        ``failover.no_majority_steps`` and ``failover.quorum_steps`` (``Sentinel.set_quorum``).
+        """
+        self._report(reconciler.reconcile(self._hook, Routine()))
 
     def _on_peers_departed(self, event: ops.RelationDepartedEvent) -> None:
-        """Reconcile to adjust the Sentinel quorum, and to replace the primary if it is leaving.
+        """Lower the quorum, replace a departing primary, and have the Sentinels forget the unit.
 
-        Once the unit is gone, possibly in a later hook, the leader resets the Sentinels. See
-        ``decisions.cluster.failover``.
+        The leader plans with ``failover.leader_steps``: ``failover.quorum_steps``
+        (``Sentinel.set_quorum``), ``failover.replace_steps`` (``Sentinel.failover`` if the primary
+        is dead) and ``failover.reset_steps`` (``Sentinel.reset``). The departing unit plans with
+        ``failover.leaving_steps``. A live primary moves by ``failover.handover_steps``.
         """
         unit = event.departing_unit
         host = self._hook.hosts.of(unit.name) if unit else None
@@ -126,9 +135,9 @@ class RedisK8sCharm(ops.CharmBase):
             # This unit is being removed and has no peers left. Treat this hook like `stop`, which
             # hands over the primary role. The real `stop` hook may come too late: after a restart
             # of Juju's unit agent, `stop` runs when the peer relation is already gone.
-            self._reconcile(Stop())
+            reconciler.reconcile(self._hook, Stop())
         else:
-            self._reconcile(Departure(host))
+            reconciler.reconcile(self._hook, Departure(host))
 
     def _needs_certificate_library(self) -> bool:
         name = self._hook.context.dispatch_path.removeprefix("hooks/")
@@ -144,16 +153,15 @@ class RedisK8sCharm(ops.CharmBase):
         return is_last or (is_related and not self._is_being_removed())
 
     def _on_event(self, _: ops.EventBase) -> None:
-        """Reconcile, and report the workload version."""
-        state = self._reconcile()
+        self._report(reconciler.reconcile(self._hook, Routine()))
+
+    def _report(self, state: ClusterState) -> None:
+        """Tell the pod agent that this hook has reconciled, and Juju the workload version."""
         for service in self._wake_services:
             service.report_reconciled(self._began_s)
         if state.own_redis:
             # `juju status` parses this as an image name, and shows "..." if it has a space.
             self.unit.set_workload_version(state.own_redis.version.replace(" ", "-"))
-
-    def _reconcile(self, trigger: Trigger = Routine()) -> ClusterState:  # noqa: B008  it is frozen
-        return reconciler.reconcile(self._hook, trigger)
 
     def _open_ports(self, _: ops.EventBase) -> None:
         """Open the ports in an early hook, so that they are open before Redis starts.
@@ -208,7 +216,7 @@ class RedisK8sCharm(ops.CharmBase):
     def _on_stop(self, _: ops.StopEvent) -> None:
         has_peer_relation = self.model.get_relation(c.PEER_RELATION) is not None
         if has_peer_relation:
-            self._reconcile(Stop())
+            reconciler.reconcile(self._hook, Stop())
         is_removed = not has_peer_relation or self._is_being_removed()
         # Without goal-state, a removal looks like a restart of the pod.
         if is_removed or not (self._hook.state and self._hook.state.units_known):

@@ -20,6 +20,7 @@ from core.backup_format import timelines
 from core.backup_format.manifests import Manifest
 from core.parsers import timestamps
 from core.parsers.options import plain
+from core.triggers import Routine
 from core.values.backups import JobState, Report, Work, name_at, size_text
 from core.values.base import replace
 from core.values.restore_tests import RestoreTest
@@ -28,6 +29,7 @@ from decisions.upgrades import upgrade
 from errors import ActionError, AdapterError, JobError
 from loop import backup_steps, collect_backups
 from loop.collect import collect
+from loop.reconciler import reconcile
 from relations import object_stores
 from workload import backup_process
 from workload.backup_process import JOB
@@ -60,9 +62,9 @@ Row = dict[str, str | int]
 class BackupActions(ops.Object):
     """Handlers of the backup actions. They call ``reconcile`` to update the statuses."""
 
-    def __init__(self, charm: ops.CharmBase, hook: Hook, reconcile: Callable[[], object]):
+    def __init__(self, charm: ops.CharmBase, hook: Hook):
         super().__init__(charm, "backup-actions")
-        self._hook, self._reconcile = hook, reconcile
+        self._hook = hook
         framework = self.framework
         framework.observe(charm.on.create_backup_action, self._on_create_backup)
         framework.observe(charm.on.cancel_backup_action, self._on_cancel_backup)
@@ -93,7 +95,7 @@ class BackupActions(ops.Object):
             JOB.wait(WAIT_S)
             if not report.has_ended:
                 backup_process.save_report(report.cancelled(collect_backups.now_s()))
-        self._reconcile()
+        reconcile(self._hook, Routine())
         if is_late:
             raise ActionError(messages.TOO_LATE)
         return {}
@@ -198,7 +200,7 @@ class BackupActions(ops.Object):
             backup_steps.end_jobs(self._hook)
         # Read the report first. Reconciling may start a scheduled job, which overwrites it.
         report = backup_process.latest_report(report.work) or report
-        self._reconcile()
+        reconcile(self._hook, Routine())
         if report.state in (JobState.FAILED, JobState.CANCELLED):
             raise ActionError(report.text)
         return report

@@ -50,11 +50,11 @@ DECISIONS = (
     upgrade.unit_steps,
     start_failure.unit_steps,
     shortages.unit_steps,
-    # Move the data off the units that are being removed.
+    # The peer relation: units that are being removed, the primary, the quorum and resets.
     failover.departing_copy_steps,
     failover.leaving_steps,
-    # The leader manages the whole application.
     failover.leader_steps,
+    # The leader manages the rest of the application.
     foreign_data.leader_steps,
     server_setup.database_steps,
     restarts.leader_steps,

@@ -265,7 +265,18 @@ def _send_logs(step: SendLogs, hook: Hook, state: ClusterState) -> None:
 
 
 EXECUTORS: dict[type[Step], Callable[[Any, Hook, ClusterState], object]] = {
+    # The steps of ``decisions.cluster.failover``, for the peer relation.
     s.SetAppData: lambda step, hook, _: hook.peers.set_app_data(step.key, step.text),
+    s.SetQuorum: lambda step, _, state: Sentinel(step.host, state.access).set_quorum(step.quorum),
+    s.ResetSentinel: lambda step, _, state: Sentinel(step.host, state.access).reset(
+        step.replicas, step.others, c.RESET_BUDGET_S
+    ),
+    s.Handover: _hand_over,
+    s.AllowPromotion: _allow_promotion,
+    s.AllowDepartingPromotion: _allow_promotion,
+    s.SentinelFailover: _sentinel_failover,
+    s.ShutDown: _shut_down,
+    # The steps of the other decisions.
     s.SetUnitData: lambda step, hook, _: hook.peers.set_unit_data(step.key, step.text),
     s.InstallAgent: lambda step, hook, _: hook.agent(step.container).install(),
     s.WriteFiles: _write_files,
@@ -278,21 +289,12 @@ EXECUTORS: dict[type[Step], Callable[[Any, Hook, ClusterState], object]] = {
     s.StartService: lambda step, hook, _: hook.container(step.container).start(step.service),
     s.StopService: lambda step, hook, _: hook.container(step.container).stop(step.service),
     s.RestartRedis: _restart_redis,
-    s.ShutDown: _shut_down,
     s.SetRedis: lambda step, _, state: RedisNode(step.host, state.access).set(
         {step.name: step.value}
     ),
     s.SetSentinel: lambda step, _, state: Sentinel(step.host, state.access).set_option(
         step.name, step.value
     ),
-    s.SetQuorum: lambda step, _, state: Sentinel(step.host, state.access).set_quorum(step.quorum),
-    s.ResetSentinel: lambda step, _, state: Sentinel(step.host, state.access).reset(
-        step.replicas, step.others, c.RESET_BUDGET_S
-    ),
-    s.Handover: _hand_over,
-    s.AllowPromotion: _allow_promotion,
-    s.AllowDepartingPromotion: _allow_promotion,
-    s.SentinelFailover: _sentinel_failover,
     rotation.CreateCredentials: _create_credentials,
     rotation.ChangeSecret: lambda step, hook, _: _write_credentials(hook, step.credentials),
     rotation.ChangeRelationUsers: _change_users,

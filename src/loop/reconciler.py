@@ -280,7 +280,7 @@ def execute(hook: Hook, step: Step, state: ClusterState) -> None:
 
 
 def reconcile(hook: Hook, trigger: Trigger) -> ClusterState:
-    """Run the loop for one event and return the last state."""
+    """Run ``collect``, ``plan.DECISIONS`` and ``EXECUTORS`` in a loop; return the last state."""
     decision = run(HookDriver(hook), trigger)
     if decision.reasons and not decision.state.is_pod_stopping:
         schedule_hook(hook, decision.reasons, decision.state)

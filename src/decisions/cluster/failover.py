@@ -7,7 +7,7 @@
 unit hands over the primary role, and delays its removal while it may have the only copy of data.
 
 The charm decides when the primary changes, and which units are permitted. The pod agent ranks
-them.
+them. docs/contribute/architecture.md#the-peer-relation has a diagram for each peer event.
 
 Juju's goal-state, not the event, determines which units remain (``planned``) and which are being
 removed (``leaving``). The ``quorum`` is a majority of the planned units. A unit is ``stopping`` in
@@ -41,29 +41,27 @@ def leader_steps(state: ClusterState) -> Iterator[s.Step]:
         return
     if state.recorded_primary is None or not state.planned:
         return
-    yield from _record_primary_steps(state)
+    yield from record_primary_steps(state)
     if not state.units_known:
         # goal-state failed. Continue with the unit list from the peer databag, and retry later.
         yield s.Requeue(messages.WHY_UNITS_UNKNOWN)
     answering = {h: state.sentinels[h] for h in state.planned if h in state.sentinels}
     watching = {h: view for h, view in answering.items() if view.primary_host}
     # Lower the quorum immediately: the remaining units may be too few for the old one.
-    yield from _quorum_steps(
-        state, {h: v for h, v in watching.items() if v.quorum >= state.quorum}
-    )
+    yield from quorum_steps(state, {h: v for h, v in watching.items() if v.quorum >= state.quorum})
     primary = state.agreed_primary
     if primary is None or not any(view.has_majority for view in watching.values()):
-        yield from _no_majority_steps(state, primary)
+        yield from no_majority_steps(state, primary)
         # Without a majority, continue only to replace a departing primary.
         if primary is None or primary in state.planned:
             return
     # Raise the quorum only after the majority check above. A quorum higher than the number of
     # reachable Sentinels would block failovers.
-    yield from _quorum_steps(state, {h: v for h, v in watching.items() if v.quorum < state.quorum})
-    yield from _primary_steps(state, primary)
+    yield from quorum_steps(state, {h: v for h, v in watching.items() if v.quorum < state.quorum})
+    yield from primary_steps(state, primary)
 
 
-def _quorum_steps(state: ClusterState, sentinels: Mapping[str, SentinelView]) -> Iterator[s.Step]:
+def quorum_steps(state: ClusterState, sentinels: Mapping[str, SentinelView]) -> Iterator[s.Step]:
     for host, view in sentinels.items():
         # After a standby application is promoted, Sentinel briefly still sees its primary as a
         # replica. Keep failover suspended until Sentinel notices the new role.
@@ -76,7 +74,7 @@ def _quorum_steps(state: ClusterState, sentinels: Mapping[str, SentinelView]) ->
             yield s.Requeue(messages.WHY_NOT_NAMED)
 
 
-def _no_majority_steps(state: ClusterState, primary: str | None) -> Iterator[s.Step]:
+def no_majority_steps(state: ClusterState, primary: str | None) -> Iterator[s.Step]:
     if state.ordered or not health.too_few_joined(state):
         yield s.Requeue(messages.WHY_NO_MAJORITY)
     if primary is not None and is_primary(state, primary) and not state.failing_over:
@@ -85,7 +83,7 @@ def _no_majority_steps(state: ClusterState, primary: str | None) -> Iterator[s.S
         yield from reset_steps(state, primary)
 
 
-def _primary_steps(state: ClusterState, primary: str) -> Iterator[s.Step]:
+def primary_steps(state: ClusterState, primary: str) -> Iterator[s.Step]:
     """Plan the steps for the primary that a majority of Sentinels report."""
     if state.failing_over:
         yield s.Requeue(messages.WHY_FAILING_OVER)
@@ -120,7 +118,7 @@ def _external_primary_steps(state: ClusterState) -> Iterator[s.Step]:
         yield from _promote_newest_data(state, departing=())
 
 
-def _record_primary_steps(state: ClusterState) -> Iterator[s.Step]:
+def record_primary_steps(state: ClusterState) -> Iterator[s.Step]:
     agreed = state.agreed_primary
     if agreed is not None and state.is_unit(agreed) and agreed != state.recorded_primary:
         # If both hosts claim the primary role, the Sentinel majority wins.
