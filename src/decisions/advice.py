@@ -8,7 +8,7 @@ from collections.abc import Iterator
 
 import messages
 from core.state import ClusterState
-from decisions.clients import client_access
+from decisions.clients import redis_clients
 from decisions.cluster import placement
 from decisions.security import plain_port
 from decisions.sizes import buffer_limits, disk_space, sizing
@@ -68,5 +68,5 @@ def _backups(state: ClusterState, has_store: bool) -> Iterator[str]:
 
 def _access(state: ClusterState) -> Iterator[str]:
     yield from plain_port.advice(state)
-    if apps := client_access.anonymous_apps(state):
+    if apps := redis_clients.anonymous_apps(state):
         yield messages.ADVISE_PASSWORD.format(app=state.app, apps=", ".join(apps))

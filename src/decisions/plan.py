@@ -12,7 +12,7 @@ from collections.abc import Callable, Iterable
 import messages
 from core.state import ClusterState
 from core.steps import Requeue, Step
-from decisions.clients import client_access, external_access
+from decisions.clients import client_access, external_access, redis_clients
 from decisions.cluster import bootstrap, failover, failover_quorum, new_units, own_nodes, polling
 from decisions.data import backup_progress, backups, foreign_data, standby
 from decisions.monitoring import logs_and_dashboards, metrics
@@ -42,7 +42,7 @@ DECISIONS = (
     own_nodes.own_redis_steps,
     own_nodes.own_sentinel_steps,
     restarts.unit_steps,
-    client_access.unit_steps,
+    redis_clients.unit_steps,
     external_access.unit_steps,
     backup_progress.unit_steps,
     metrics.unit_steps,

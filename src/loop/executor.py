@@ -21,7 +21,9 @@ from core.values import redis_interface, valkey_interface
 from core.values.access import Access, Mode
 from core.values.base import replace
 from core.values.pod import Image
-from decisions.clients.client_access import Reply, RevokeSecret, ShareCredentials
+from decisions.clients.client_access import RevokeSecret
+from decisions.clients.redis_clients import ShareCredentials
+from decisions.clients.valkey_clients import Reply
 from decisions.cluster.failover import promotion_request
 from decisions.data.standby import TrackSourceSecret
 from decisions.monitoring.logs_and_dashboards import SendLogs

@@ -22,7 +22,13 @@ from core.state import ClusterState
 from core.triggers import Departure
 from core.values.base import replace
 from decisions import health, plan
-from decisions.clients import client_access, external_access, primary_service
+from decisions.clients import (
+    client_access,
+    external_access,
+    primary_service,
+    redis_clients,
+    valkey_clients,
+)
 from decisions.cluster import external_replicas, failover_quorum, new_units, placement, redundancy
 from decisions.cluster.failover import is_needed
 from decisions.data import backup_progress, foreign_data, recovery, restore_tests, standby
@@ -531,7 +537,7 @@ APP_RULES = Rules(
     otherwise=(
         Rule(ops.BlockedStatus, standby.blocked_status),
         Rule(ops.BlockedStatus, plain_port.blocked_status),
-        Rule(ops.BlockedStatus, client_access.refused_clients),
+        Rule(ops.BlockedStatus, redis_clients.refused_clients),
         Rule(ops.BlockedStatus, external_access.blocked_status),
         Rule(ops.BlockedStatus, lambda state: state.passwords.users_problem),
         Rule(ops.BlockedStatus, backup_progress.problem),
@@ -542,7 +548,7 @@ APP_RULES = Rules(
         Rule(ops.WaitingStatus, standby.waiting_status),
         Rule(ops.WaitingStatus, backup_progress.store_awaited),
         Rule(ops.WaitingStatus, primary_service.waiting_status),
-        Rule(ops.WaitingStatus, client_access.awaited_clients),
+        Rule(ops.WaitingStatus, redis_clients.awaited_clients),
         Rule(ops.WaitingStatus, external_access.waiting_status),
         Rule(ops.MaintenanceStatus, backup_progress.loading),
         Rule(ops.MaintenanceStatus, standby.progress_status),
@@ -570,10 +576,10 @@ APP_RULES = Rules(
         lambda state: None if state.maintenance.refresh else upgrade.status(state),
         placement.warning,
         _expires_soon,
-        client_access.is_open,
+        redis_clients.is_open,
         plain_port.note,
         external_access.plain_text_note,
-        client_access.refused_request,
+        valkey_clients.refused_request,
         primary_service.pod_host_note,
         restore_tests.note,
         backup_progress.recent_gap,

@@ -22,7 +22,7 @@ from core.steps import Requeue, SetAppData, SetUnitData, Step
 from core.values import exposure
 from core.values.base import replace
 from core.values.exposure import ExposureRecord, ExternalReport, ExternalServices
-from decisions.clients import client_access, exposure_gate
+from decisions.clients import exposure_gate, redis_clients
 from decisions.security import tls_rollout
 
 FORMER_NAMES = 16
@@ -182,7 +182,7 @@ def _all_need_passwords(state: ClusterState) -> bool:
     # A unit still on the legacy charm (revision 41) may allow anonymous access.
     if state.credentials is None or state.passwords.are_in_databag or state.clients.was_open:
         return False
-    return not (state.credentials.is_open or client_access.anonymous_apps(state))
+    return not (state.credentials.is_open or redis_clients.anonymous_apps(state))
 
 
 def _names(before: tuple[str, ...], addresses: tuple[str, ...]) -> tuple[str, ...]:
@@ -204,7 +204,7 @@ def action_results(state: ClusterState) -> dict[str, str]:
 
 
 def blocked_status(state: ClusterState) -> str | None:
-    apps = ", ".join(client_access.anonymous_apps(state))
+    apps = ", ".join(redis_clients.anonymous_apps(state))
     if apps and exposure.configured_type(state.config.accepted):
         return messages.EXPOSE_WHILE_OPEN.format(apps=apps)
     report = _report(state)

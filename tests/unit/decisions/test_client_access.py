@@ -29,11 +29,9 @@ from core.values.pod import ServiceView
 from core.values.redis_interface import Client
 from core.values.valkey_interface import ClientRequest, ValkeyClient
 from decisions import plan
-from decisions.clients import client_access, primary_service
-from decisions.clients.client_access import (
-    RevokeSecret,
-    ShareCredentials,
-)
+from decisions.clients import client_access, primary_service, redis_clients
+from decisions.clients.client_access import RevokeSecret
+from decisions.clients.redis_clients import ShareCredentials
 from decisions.security import password_rotation
 from decisions.security.password_rotation import ChangeRelationUsers, CreateUsersOnPeers
 from loop import status
@@ -138,7 +136,7 @@ def test_primary_host_is_published_without_service():
         related(client, is_leader=False, host=H2, name=""),
         **{k: getattr(at_rest(host=H2, of=H1), k) for k in ("redis", "sentinels")},
     )
-    assert list(client_access.unit_steps(moved)) == [
+    assert list(redis_clients.unit_steps(moved)) == [
         publish_unit(1, {"hostname": H1, "epoch": "1"})
     ]
 
@@ -146,14 +144,14 @@ def test_primary_host_is_published_without_service():
 def test_published_address_stays_while_primary_is_unknown():
     client = replace(SERVED, unit_data={**UNIT_DATA, redis_interface.HOST: H0})
     state = related(client, name="")
-    assert list(client_access.unit_steps(with_redis(state, h0=None))) == []
+    assert list(redis_clients.unit_steps(with_redis(state, h0=None))) == []
     assert leader_steps(with_redis(state, h0=None)) == []
 
 
 def test_departing_unit_publishes_nothing():
     client = Client(1, "shop")
     state = related(client, leaving=frozenset({H0}), planned=(H1, H2))
-    assert list(client_access.unit_steps(state)) == []
+    assert list(redis_clients.unit_steps(state)) == []
     assert leader_steps(state) == []
 
 
@@ -338,7 +336,7 @@ def test_existing_relation_announces_secret_support_after_user_exists():
 def test_passwordless_client_is_rejected_by_default():
     state = related(SERVED, OLD)
     assert leader_steps(state) == []
-    assert client_access.refused(state) == ("old",) and client_access.anonymous_apps(state) == ()
+    assert redis_clients.refused(state) == ("old",) and redis_clients.anonymous_apps(state) == ()
     (shown,) = status.app_statuses(state)
     assert (shown.name, shown.message) == ("blocked", messages.OLD_LIBRARY.format(apps="old"))
 
@@ -360,9 +358,9 @@ def test_allow_list_makes_default_user_passwordless_with_restricted_acl():
     (change,) = leader_steps(state)
     assert change == ChangeRelationUsers(anonymous=OPEN_ACCESS)
     # The address is published only after passwordless access is enabled.
-    assert list(client_access.unit_steps(state)) == []
+    assert list(redis_clients.unit_steps(state)) == []
     state = related(old, credentials=OPENED, open_to=ALLOWED, serials={H0: 2})
-    assert list(client_access.unit_steps(state)) == [publish_unit(2, UNIT_DATA)]
+    assert list(redis_clients.unit_steps(state)) == [publish_unit(2, UNIT_DATA)]
     assert leader_steps(state) == [
         CreateUsersOnPeers((ADMIN_ALIAS, "default"), (H1, H2), (H1, H2)),
         publish(2, APP_DATA),
@@ -416,7 +414,7 @@ def test_legacy_clients_keep_passwordless_access():
 def test_new_relation_does_not_inherit_passwordless_access():
     later = replace(OLD, id=3, app="later")
     state = from_legacy(OLD, later, was_open=False, kept=(2,))
-    assert client_access.anonymous_apps(state) == ("old",) and client_access.refused(state) == (
+    assert redis_clients.anonymous_apps(state) == ("old",) and redis_clients.refused(state) == (
         "later",
     )
 
@@ -427,7 +425,7 @@ def test_option_overrides_legacy_passwordless_access(
     chosen: str, anonymous_apps: tuple[str, ...], was_open: bool
 ):
     state = from_legacy(OLD, was_open=was_open, kept=(2,), open_to=frozenset({chosen}))
-    assert client_access.anonymous_apps(state) == anonymous_apps
+    assert redis_clients.anonymous_apps(state) == anonymous_apps
     assert SetAppData(c.OPEN_KEY, "") in leader_steps(state)
 
 
@@ -440,7 +438,7 @@ def test_passwordless_client_is_rejected_with_tls():
     base = related(OLD, credentials=CREDENTIALS, open_to=ALLOWED)
     state = replace(base, config=replace(base.config, tls=True))
     assert not of_kind(leader_steps(state), ChangeRelationUsers)
-    assert client_access.refused_clients(state) == messages.OLD_LIBRARY_TLS.format(apps="old")
+    assert redis_clients.refused_clients(state) == messages.OLD_LIBRARY_TLS.format(apps="old")
 
 
 def test_separate_admin_user_remains_after_passwordless_access_ends():

@@ -20,7 +20,7 @@ from core.values.access import PLAIN, Mode, ServedCertificate, TlsRecord, TlsVie
 from core.values.exposure import ExposureRecord
 from core.values.redis_interface import Client
 from decisions import plan
-from decisions.clients import client_access, external_access
+from decisions.clients import external_access, redis_clients
 from decisions.security import password_rotation
 from loop import status
 from tests.unit.support.exposure import ASKED, CLOSING, OPEN, PRIMARY, REPLICAS, exposed, reported
@@ -257,7 +257,7 @@ def test_exposure_waits_until_all_units_require_password():
 
 def test_passwordless_access_waits_until_services_are_deleted():
     state = with_old_client(exposed())
-    assert not opens_redis(state) and client_access.refused(state) == ("old",)
+    assert not opens_redis(state) and redis_clients.refused(state) == ("old",)
     assert shown(state) == ("blocked", messages.OLD_LIBRARY_EXPOSED.format(apps="old"))
     assert not opens_redis(with_old_client(exposed("false")))
     closing = with_old_client(exposed("false", CLOSING))

@@ -13,8 +13,8 @@ from core.values.access import ClientPolicy, Mode, MutualTlsView
 from core.values.pod import ServiceView
 from core.values.redis_interface import Client
 from core.values.valkey_interface import ClientRequest, ValkeyClient
-from decisions.clients import client_access
-from decisions.clients.client_access import Reply
+from decisions.clients import client_access, redis_clients
+from decisions.clients.valkey_clients import Reply
 from decisions.security import plain_port
 from decisions.security.plain_port import ClosePlainPort
 from tests.unit.support import exposure
@@ -103,8 +103,8 @@ def test_named_client_is_told_nothing_until_every_unit_listens():
     for state in (CLOSED, late, with_port(LISTENING, 0)):
         assert replies(state) == []
         forum = with_clients(state, related=(Client(id=2, app="flask"),))
-        assert list(client_access.unit_steps(forum)) == []
-    (step,) = client_access.unit_steps(with_clients(LISTENING, related=forum.clients.related))
+        assert list(redis_clients.unit_steps(forum)) == []
+    (step,) = redis_clients.unit_steps(with_clients(LISTENING, related=forum.clients.related))
     assert isinstance(step, PublishUnitData) and ("port", "6384") in step.values
 
 
@@ -137,10 +137,10 @@ def test_plain_response_is_not_taken_for_an_external_one():
 def test_client_without_a_password_needs_both_options_with_tls():
     old = Client(id=2, app="flask", supports_secrets={"flask/0": False})
     state = with_clients(LISTENING, related=(old,), open_to=frozenset({"flask"}))
-    assert client_access.anonymous_apps(state) == ("flask",)
+    assert redis_clients.anonymous_apps(state) == ("flask",)
     state = with_clients(state, without_tls=frozenset())
-    assert client_access.anonymous_apps(state) == ()
-    assert "applications-without-tls" in client_access.refused_clients(state)
+    assert redis_clients.anonymous_apps(state) == ()
+    assert "applications-without-tls" in redis_clients.refused_clients(state)
 
 
 def test_option_without_tls_changes_nothing():

@@ -14,7 +14,7 @@ from core.parsers.options import OPTIONS, Config
 from core.state import ClusterState
 from core.values.maintenance import MaintenanceView, SharedNode
 from decisions import advice
-from decisions.clients import client_access
+from decisions.clients import redis_clients
 from decisions.sizes import sizing
 from tests.unit.support.states import H0, at_rest, with_redis
 from workload import agent_reports, pod_files
@@ -141,7 +141,7 @@ def test_application_that_meets_the_checklist_gets_no_advice():
 
 
 def test_each_unmet_item_has_its_command(monkeypatch: pytest.MonkeyPatch):
-    monkeypatch.setattr(client_access, "anonymous_apps", lambda _: ("shop",))
+    monkeypatch.setattr(redis_clients, "anonymous_apps", lambda _: ("shop",))
     state = at_rest().with_volume(size_bytes=GIB)
     state = with_redis(state, h0=replace(state.redis[H0], settings={"maxmemory": str(3 * GIB)}))
     node = SharedNode("node-0", ("redis-k8s-0", "redis-k8s-1"), is_only_node=False)

@@ -21,7 +21,8 @@ from core.values.redis_interface import Client
 from core.values.valkey_interface import Answer, ClientRequest, ValkeyClient
 from decisions import plan
 from decisions.clients import client_access
-from decisions.clients.client_access import Reply, RevokeSecret
+from decisions.clients.client_access import RevokeSecret
+from decisions.clients.valkey_clients import Reply
 from decisions.security import password_rotation
 from decisions.security.password_rotation import ChangeRelationUsers, CreateUsersOnPeers
 from tests.unit.support import exposure

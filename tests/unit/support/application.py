@@ -22,7 +22,7 @@ from core.state import ClusterState, PasswordsView
 from core.steps import Requeue, Step
 from core.values.access import PLAIN, Material, Mode, ServedCertificate, TlsView, digest
 from core.values.pod import ContainerView, PodView, ServiceView
-from decisions.clients import client_access
+from decisions.clients import client_access, redis_clients
 from decisions.security import password_rotation, tls_rollout
 from decisions.settings import restarts
 from tests.unit.support import logins
@@ -33,7 +33,7 @@ HOSTS = (H0, H1, H2)
 PASSWORD_PLANNERS = (password_rotation.unit_steps, password_rotation.leader_steps)
 CLIENT_PLANNERS = (
     password_rotation.unit_steps,
-    client_access.unit_steps,
+    redis_clients.unit_steps,
     password_rotation.leader_steps,
     client_access.leader_steps,
 )

@@ -22,8 +22,8 @@ from core.values import redis_interface, valkey_interface
 from core.values.access import Material, TlsRecord
 from core.values.redis_interface import Client
 from core.values.valkey_interface import ValkeyClient
-from decisions.clients import client_access
-from decisions.clients.client_access import Reply
+from decisions.clients import client_access, redis_clients
+from decisions.clients.valkey_clients import Reply
 from decisions.security import password_rotation, tls_rollout
 from relations import valkey_client
 from tests.unit.support.states import APP, CREDENTIALS
@@ -237,7 +237,7 @@ class JujuState:
             case password_rotation.RenewPasswords(names):
                 new = {name: new_password() for name in names}
                 self.secret = password_rotation.begin(credentials, new).credentials
-            case client_access.ShareCredentials(number, user, version):
+            case redis_clients.ShareCredentials(number, user, version):
                 self._add_revision(user, user, state)
                 relation = self.redis_relations[number]
                 keys = {
