@@ -72,7 +72,7 @@ def test_record_that_has_outlasted_a_rollback_opens_nothing():
     mutual = replace(stale, tls=replace(stale.tls, clients=MUTUAL))
     for state in (with_clients(stale, without_tls=frozenset()), mutual):
         assert state.plain_port == 0
-        assert of_kind(tuple(plain_port.unit_steps(state)), SetRedis) == ()
+        assert of_kind(tuple(plain_port.unit_steps(state)), SetRedis) == []
     # An open port is closed only after the leader has moved its clients.
     assert list(plain_port.unit_steps(with_clients(LISTENING, without_tls=frozenset()))) == []
 
