@@ -281,6 +281,10 @@ ADOPTING = "Adopting the data of another deployment"
 ADOPTION_WAITS = "Adopting the data of another deployment: waiting for {units}"
 NO_LEGACY_REPORT = "Waiting for {units} to report the data of the previous charm"
 NO_CERTIFICATE = "Waiting for the certificate of {unit} from the certificates relation"
+OLD_UNITS_SILENT = (
+    "Waiting for an old unit to say whether it uses TLS: if it lasts, set enable-tls only after "
+    "the refresh"
+)
 NO_CERTIFICATE_FILES = "Waiting for Juju to return the certificate files"
 CLIENT_AWAITED = "Waiting for all units of {apps} to announce their support for passwords"
 SERVICE_AWAITED = "No address for {apps} until Kubernetes updates the Service: {reason}"

@@ -499,7 +499,9 @@ def no_certificate(state: ClusterState) -> str | None:
 
 
 def cannot_start(state: ClusterState) -> str | None:
-    """Return a status if Redis cannot start because its TLS certificate has not arrived."""
+    """Return a status if Redis cannot start without a certificate, or the others' TLS mode."""
+    if _awaits_modes(state):
+        return messages.OLD_UNITS_SILENT
     return None if state.own_redis or state.tls.material else no_certificate(state)
 
 

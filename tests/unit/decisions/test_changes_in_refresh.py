@@ -15,6 +15,7 @@ import yaml
 from msgspec.structs import replace
 
 import constants as c
+import messages
 from core.parsers import options
 from core.state import ClusterState, RolloutView
 from core.steps import SetUnitData
@@ -141,6 +142,10 @@ def test_pod_that_is_refreshed_with_enable_tls_starts_like_the_old_units():
     state = new_pod({})
     assert tls_rollout.lacks_certificate(state)
     assert SetUnitData(c.TLS_KEY, TlsRecord().encode()) in tls_rollout.unit_steps(state)
+    assert next(status.unit_statuses(state)).message == messages.OLD_UNITS_SILENT
+
+    taken_back = replace(state, tls=replace(state.tls, wanted=False))
+    assert tls_rollout.redis_tls(taken_back) == PLAIN
 
     answered = new_pod({**OLD_RECORDS, H2: TlsRecord()})
     assert tls_rollout.redis_tls(answered) == tls_rollout.sentinel_tls(answered) == PLAIN
@@ -151,6 +156,13 @@ def test_pod_follows_enable_tls_without_another_revision(recorded: str):
     state = replace(new_pod({}), rollout=RolloutView("8+new", recorded))
     served = tls_rollout.redis_tls(state)
     assert served and served.mode is Mode.TLS
+
+
+def test_pod_does_not_wait_for_old_units_that_have_tls():
+    served = ServedCertificate("name", "cas")
+    state = new_pod({H0: TlsRecord(Mode.TLS, redis=served, sentinel=served)})
+    found = tls_rollout.redis_tls(state)
+    assert found and found.mode is Mode.TLS and tls_rollout.cannot_start(state) is None
 
 
 def published_wish(state: ClusterState) -> str:
