@@ -30,7 +30,7 @@ func (r *redis) answer(c node.Command) any {
 	switch c[0] {
 	case "INFO":
 		return r.infoText(c[1:])
-	case "MULTI", "EXEC":
+	case "MULTI", "EXEC", "PUBLISH":
 	case "PUBSUB":
 		var counts []any
 		for _, channel := range c[2:] {
@@ -266,6 +266,10 @@ func (s *sentinel) execute(commands []node.Command) ([]any, error) {
 			var l infoLines
 			l.flag("sentinel_tilt", state.IsInTilt)
 			replies[i] = string(l)
+		case config.HelloChannel:
+			words := strings.Split(c[2].(string), ",")
+			epoch, _ := strconv.Atoi(words[7])
+			s.hear(s.at(words[0]), epoch, s.at(words[5]), epoch)
 		case "FAILOVER":
 			if s.stage != idle {
 				return nil, errorReply("INPROG Failover already in progress")
@@ -288,6 +292,7 @@ func nodesReply(nodes []topology.KnownNode) []any {
 			silence = "last-ok-ping-reply"
 		}
 		reply[i] = []any{
+			"runid", each.Host, "port", "6379",
 			"ip", each.Host, "flags", flagsText(each.Flags), "slave-priority", strconv.Itoa(each.Priority),
 			"info-refresh", strconv.Itoa(each.InfoAgeMS), silence, strconv.Itoa(each.SilentMS),
 			"link-pending-commands", strconv.Itoa(each.PendingCommands), "slave-repl-offset", strconv.Itoa(each.Offset),

@@ -59,7 +59,7 @@ func (t *task) resolve(host string) *unit {
 	switch host {
 	case localHost:
 		return t.unit
-	case serviceHost:
+	case serviceHost, node.SecondServiceHost(t.cluster):
 		return t.service.endpoint
 	}
 	return t.at(host)

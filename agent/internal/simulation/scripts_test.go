@@ -68,6 +68,11 @@ func (w *world) before(word string, change func()) {
 	}
 }
 
+// loseRelayedHellos leaves it to the Sentinels to tell each other of a promotion.
+func (w *world) loseRelayedHellos() {
+	w.before(config.HelloChannel, func() { w.running.sleep(time.Hour) })
+}
+
 // do runs code of the agent in this pod, to its end.
 func (u *unit) do(code func(context.Context)) {
 	t := u.spawn(func(*task) { code(context.Background()) })
@@ -115,6 +120,7 @@ func TestScriptsOfRareRules(t *testing.T) {
 	runScripts(t, []script{
 		{"a Sentinel drops a promotion that no other knows", three, func(w *world, a, b, c *unit) {
 			c.sentinel.tiltUntil = w.now + second // So the target's Sentinel runs the failover.
+			w.loseRelayedHellos()
 			b.handOver(a, b.host)
 			w.untilStage(reconfiguring).replacePod(15 * second)
 			w.untilEvent("Sentinel drops its promotion")
@@ -157,6 +163,7 @@ func TestScriptsOfRareRules(t *testing.T) {
 		}},
 		{"the old primary takes its role back from a successor without data", three, func(w *world, a, b, c *unit) {
 			c.stallSentinel(15 * second) // So no other failover begins.
+			w.loseRelayedHellos()
 			a.handOver(a, b.host)
 			w.untilStage(reconfiguring).replacePod(12 * second)
 			b.volume = volume{}

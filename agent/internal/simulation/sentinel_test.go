@@ -201,12 +201,16 @@ func (s *sentinel) sayHello() {
 		if other == s || !other.isRunning() || !s.reaches(u) && !slices.ContainsFunc(s.units, relays) {
 			continue
 		}
-		other.knowsSentinel[s.id], other.currentEpoch = true, max(other.currentEpoch, s.currentEpoch)
-		if s.configEpoch > other.configEpoch {
-			if other.configEpoch = s.configEpoch; other.primary != s.named {
-				other.onSwitch(other.primary, s.named)
-				other.monitor(s.named)
-			}
+		other.hear(s.unit, s.currentEpoch, s.named, s.configEpoch)
+	}
+}
+
+func (s *sentinel) hear(from *unit, currentEpoch int, primary *unit, configEpoch int) {
+	s.knowsSentinel[from.id], s.currentEpoch = true, max(s.currentEpoch, currentEpoch)
+	if configEpoch > s.configEpoch {
+		if s.configEpoch = configEpoch; s.primary != primary {
+			s.onSwitch(s.primary, primary)
+			s.monitor(primary)
 		}
 	}
 }

@@ -71,7 +71,7 @@ func (s Server) Dial(ctx context.Context) (net.Conn, error) { return s.dialOver(
 func (s Server) dialOver(ctx context.Context, dialTCP func(context.Context) (net.Conn, error)) (net.Conn, error) {
 	s.cluster = s.cluster.Reload()
 	service, hasService := s.cluster.ServiceHost()
-	isService := hasService && s.Host == service
+	isService := hasService && (s.Host == service || s.Host == SecondServiceHost(s.cluster))
 	if !s.cluster.IsUnit(s.Host) && s.Host != s.cluster.Local && !isService {
 		return nil, fmt.Errorf("%s is not a unit, so no password is sent to it", s.Host)
 	}

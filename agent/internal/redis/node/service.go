@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"pod-agent/internal/config"
 	"pod-agent/internal/util/poll"
 )
 
@@ -19,14 +20,15 @@ const (
 
 // ServiceProbe detects when the primary Service has switched to a new primary.
 type ServiceProbe struct {
-	service Redis
+	cluster *config.Cluster
+	hosts   []string  // of the Services
 	former  string    // run ID of the old primary
 	since   time.Time // time when probes began to reach the new primary; reset to zero when a probe does not
 }
 
 // ProbeService returns a probe that detects when the primary Service stops routing to this Redis and reaches a new primary. It
-// returns nil outside Kubernetes, where there is no Service.
-func (r Redis) ProbeService(ctx context.Context) (*ServiceProbe, error) {
+// returns nil outside Kubernetes, where there is no Service. The probe also waits for any further Services.
+func (r Redis) ProbeService(ctx context.Context, further ...string) (*ServiceProbe, error) {
 	host, exists := r.cluster.ServiceHost()
 	if !exists {
 		return nil, nil
@@ -35,14 +37,14 @@ func (r Redis) ProbeService(ctx context.Context) (*ServiceProbe, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &ServiceProbe{service: RedisAt(r.cluster, host), former: info.RunID}, nil
+	return &ServiceProbe{cluster: r.cluster, hosts: append([]string{host}, further...), former: info.RunID}, nil
 }
 
-// reachesSuccessor opens several connections to the Service at once, and reports whether all of them reach the new primary. It
+// reachesSuccessor opens several connections to each Service at once, and reports whether all of them reach the new primary. It
 // returns false if any request fails.
 func (p *ServiceProbe) reachesSuccessor(ctx context.Context, connections int) bool {
-	misses := poll.Filter(slices.Repeat([]string{p.service.Host}, connections), func(string) bool {
-		info, err := p.service.Info(ctx, DefaultSections)
+	misses := poll.Filter(slices.Repeat(p.hosts, connections), func(host string) bool {
+		info, err := RedisAt(p.cluster, host).Info(ctx, DefaultSections)
 		return err != nil || !info.IsPrimary() || info.RunID == p.former
 	})
 	if len(misses) > 0 {
