@@ -5,12 +5,14 @@ import (
 	"log/slog"
 	"math/rand/v2"
 	"slices"
+	"strings"
 	"time"
 
 	"pod-agent/internal/config"
 	"pod-agent/internal/failover/control"
 	"pod-agent/internal/pod/volume"
 	"pod-agent/internal/redis/node"
+	"pod-agent/internal/util/errlog"
 	"pod-agent/internal/util/files"
 	"pod-agent/internal/util/poll"
 )
@@ -22,10 +24,14 @@ func (l *loop) applyToAOF(ctx context.Context, s *control.Snapshot, actions []co
 		l.endReplacement()
 		l.endReplacement = nil
 	}
+	if l.endSuspension != nil && !l.memory.HasSuspendedAOF() {
+		l.endSuspension()
+		l.endSuspension = nil
+	}
 	return slices.DeleteFunc(actions, func(a control.Action) bool {
 		switch a.Kind {
 		case control.SuspendAOF:
-			l.record(a, node.LocalRedis(s.Cluster).Set(ctx, "appendonly", "no"))
+			l.record(a, l.suspendAOF(ctx, node.LocalRedis(s.Cluster)))
 		case control.ReplaceAOF:
 			l.record(a, l.replaceAOF(ctx, s.Cluster))
 		default:
@@ -33,6 +39,14 @@ func (l *loop) applyToAOF(ctx context.Context, s *control.Snapshot, actions []co
 		}
 		return true
 	})
+}
+
+// suspendAOF turns the AOF off, and shows the other units that its files are still current.
+func (l *loop) suspendAOF(ctx context.Context, own node.Redis) (err error) {
+	if l.endSuspension == nil {
+		l.endSuspension, err = own.AnnounceSuspension(ctx)
+	}
+	return errlog.Join(err, own.Set(ctx, "appendonly", "no"))
 }
 
 // replaceAOF deletes the data files of the local replica, unless that has become unsafe. The control loop then turns the AOF on.
@@ -60,7 +74,8 @@ func (l *loop) replaceAOF(ctx context.Context, c *config.Cluster) error {
 	}
 	peers := node.Survey(ctx, c, c.Peers, nil, &l.failures)
 	seen := peers.RedisAt(c.Host)
-	if !seen.IsInSyncWith(seen.PrimaryHost) || seen.IsEligible() || !control.MajorityKeepsData(c, seen, peers) {
+	keepers, areEnough := control.Keepers(c, seen, peers)
+	if !seen.IsInSyncWith(seen.PrimaryHost) || seen.IsEligible() || !areEnough {
 		return nil
 	}
 	if err := own.Set(ctx, "appendonly", "no"); err != nil {
@@ -71,6 +86,7 @@ func (l *loop) replaceAOF(ctx context.Context, c *config.Cluster) error {
 	}
 	volume.RemoveOutdatedFiles()
 	l.endReplacement = end
-	slog.Warn("volume: no rewrite fits beside the append-only file, so it is deleted and written anew; a majority has the data")
+	slog.Warn("volume: no rewrite fits beside the append-only file, so it is deleted and written anew",
+		"current_copies", strings.Join(keepers, ","))
 	return nil
 }

@@ -1,6 +1,7 @@
 package control
 
 import (
+	"slices"
 	"time"
 
 	"pod-agent/internal/config"
@@ -9,7 +10,7 @@ import (
 
 // These rules apply once no rewrite fits beside the AOF.
 //
-// A replica deletes its AOF and writes a new one, if the data alone fits and a majority of the units keeps its files meanwhile. The
+// A replica deletes its AOF and writes a new one, if the data alone fits and other units keep it meanwhile; see Keepers. The
 // primary never does: it hands over to the first replica that has room, and takes its turn as a replica.
 //
 // A fenced primary still deletes keys that expire. Before those deletions use up a volume, its unit suspends the AOF. The files
@@ -19,10 +20,13 @@ const replacementRetry = time.Second
 
 type historyMemory struct {
 	isSuspended  bool
-	isCurrent    bool  // Redis has been a fenced primary since it suspended the AOF
-	bytesAtFence int64 // the size of the AOF when the primary began to refuse writes
+	fencedHost   string // the primary that has refused writes since the AOF was suspended, or ""
+	bytesAtFence int64  // the size of the AOF when the primary began to refuse writes
 	triedAt      time.Time
 }
+
+// HasSuspendedAOF reports whether the AOF is off, and its files lack no acknowledged write.
+func (m Memory) HasSuspendedAOF() bool { return m.history.fencedHost != "" }
 
 // watchHistory suspends or replaces the AOF.
 func (t *tick) watchHistory() {
@@ -31,16 +35,32 @@ func (t *tick) watchHistory() {
 		return
 	}
 	m.isSuspended = m.isSuspended && t.Cluster.Persists() && !r.AOFEnabled && v.FileBytes > 0
-	m.isCurrent = m.isCurrent && m.isSuspended && r.IsMaster() && r.IsFenced()
+	if m.fencedHost != "" && !(m.isSuspended && t.isStillFenced(m.fencedHost)) {
+		m.fencedHost = ""
+	}
 	switch {
 	case t.fullBelow() == 0 || r.SyncState() != topology.HasData || r.HasFork():
 	case t.mayReplaceAOF():
 		m.triedAt = t.now
 		t.do(Action{Kind: ReplaceAOF})
 	case t.mustSuspendAOF():
-		m.isSuspended, m.isCurrent = true, r.IsMaster()
+		if m.isSuspended, m.fencedHost = true, r.PrimaryHost; r.IsMaster() {
+			m.fencedHost = t.Cluster.Host
+		}
 		t.do(Action{Kind: SuspendAOF}.warn("volume: the append-only file is suspended, so that expiring keys do not stop reads"))
 	}
+}
+
+// isStillFenced reports whether host is this unit's primary, and has not been seen to accept writes.
+func (t *tick) isStillFenced(host string) bool {
+	r := &t.Redis
+	if host == t.Cluster.Host {
+		return r.IsMaster() && r.IsFenced()
+	} else if !r.IsReplica() || r.PrimaryHost != host {
+		return false
+	}
+	primary := t.primary()
+	return primary == nil || primary.Reply != topology.Replied || primary.IsFenced()
 }
 
 func (t *tick) mayReplaceAOF() bool {
@@ -50,7 +70,11 @@ func (t *tick) mayReplaceAOF() bool {
 		return false
 	}
 	peers := t.peers()
-	return peers != nil && t.since(t.Memory.history.triedAt) >= replacementRetry && MajorityKeepsData(t.Cluster, r, peers)
+	if peers == nil || t.since(t.Memory.history.triedAt) < replacementRetry {
+		return false
+	}
+	_, areEnough := Keepers(t.Cluster, r, peers)
+	return areEnough
 }
 
 // needsReplacement reports whether data of that size fits on the volume only in place of the files that are there. Data often
@@ -59,28 +83,39 @@ func (t *tick) needsReplacement(datasetMemory int) bool {
 	v := t.Volume
 	isBlocked := t.lacksVolume() || t.since(t.Memory.volume.failedAt) < 2*maxVolumeRetry
 	fitsAlone := int64(datasetMemory)+2*t.fullBelow() < v.FreeBytes+v.FileBytes
-	return len(t.Cluster.Peers) > 2 && t.fullBelow() > 0 && isBlocked && fitsAlone && !t.rewriteFits(datasetMemory)
+	return len(t.Cluster.Peers) > 1 && t.fullBelow() > 0 && isBlocked && fitsAlone && !t.rewriteFits(datasetMemory)
 }
 
 func (t *tick) rewriteFits(datasetMemory int) bool {
 	return int64(datasetMemory)+t.fullBelow() < t.Volume.FreeBytes || t.rewriteFreesSpace(t.Volume.FileBytes, datasetMemory)
 }
 
-// MajorityKeepsData reports whether a majority of the units has the data on its volumes, without the replica own. If the AOF of
-// that replica is off, others whose AOF is off count too: all of them have only earlier files, and one has to begin.
-func MajorityKeepsData(c *config.Cluster, own *topology.Redis, peers *topology.Survey) bool {
-	keepers := 0
+// Keepers returns the other units that have the current data on their volumes, and whether the replica own may delete its files.
+//
+// Current files may go only if the keepers are a majority. Outdated ones need only the primary, or a recovery could never begin.
+// Behind a fence, the files of a replica that has restarted with its AOF off may be either. It counts others that are like it.
+func Keepers(c *config.Cluster, own *topology.Redis, peers *topology.Survey) (keepers []string, areEnough bool) {
+	primary, unsure := peers.RedisAt(own.PrimaryHost), 0
+	isCurrent := func(r *topology.Redis) bool {
+		// Only a complete AOF lets a primary accept writes, or a replica become eligible. It stays complete during a rewrite.
+		isServing := r.IsPrimary() && !r.IsFenced() || r.IsReplica() && r.IsEligible()
+		return r.HasCompleteAOF() || r.AOFEnabled && isServing || r.HasSuspendedAOF && primary.IsFenced()
+	}
 	for _, host := range c.Others(c.Host) {
 		other := peers.RedisAt(host)
-		isCurrent := other.IsInSyncWith(own.PrimaryHost) || host == own.PrimaryHost && other.IsPrimary() && !other.Loading
-		// Only a complete AOF lets a primary accept writes, or a replica become eligible. It stays complete during a rewrite.
-		isServing := other.IsPrimary() && !other.IsFenced() || other.IsReplica() && other.IsEligible()
-		hasFiles := other.HasCompleteAOF() || other.AOFEnabled && isServing || !other.AOFEnabled && !own.AOFEnabled
-		if isCurrent && hasFiles && !other.HasDiskError && !other.IsStopping {
-			keepers++
+		hasData := other.IsInSyncWith(own.PrimaryHost) || host == own.PrimaryHost && other.IsPrimary() && !other.Loading
+		switch {
+		case !hasData || other.HasDiskError || other.IsStopping:
+		case isCurrent(other):
+			keepers = append(keepers, host)
+		case !other.AOFEnabled:
+			unsure++
 		}
 	}
-	return 2*keepers > len(c.Peers)
+	if own.AOFEnabled || isCurrent(own) {
+		return keepers, 2*len(keepers) > len(c.Peers)
+	}
+	return keepers, slices.Contains(keepers, own.PrimaryHost) && (!primary.IsFenced() || 2*(len(keepers)+unsure) > len(c.Peers))
 }
 
 // mustSuspendAOF reports whether the AOF keeps growing although the primary refuses writes, and the volume is about to run out.
@@ -113,7 +148,7 @@ func (t *tick) holdsAOF() bool {
 	switch {
 	case t.rewriteFits(r.DatasetMemory):
 		return false
-	case m.isCurrent:
+	case m.fencedHost == t.Cluster.Host:
 		if !t.lacksVolume() {
 			t.restart("there is room again, but only to continue the append-only file")
 		}

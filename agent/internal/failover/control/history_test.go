@@ -22,6 +22,12 @@ func fullOfHistory(t *testing.T, primary string) *unit {
 	return u
 }
 
+func suspend(all ...*topology.Redis) {
+	for _, each := range all {
+		each.AOFEnabled, each.HasSuspendedAOF = false, true
+	}
+}
+
 func (u *unit) decides(kind Kind) bool {
 	first := u.tick(nil)
 	u.others.Began, u.others.Ended = u.now, u.now
@@ -33,17 +39,23 @@ func TestAOFIsReplacedOnlyWhileAMajorityKeepsTheData(t *testing.T) {
 		change     func(*unit)
 		isReplaced bool
 	}{
-		"all have it":               {func(*unit) {}, true},
-		"all have suspended":        {func(u *unit) { u.Redis.AOFEnabled, u.others.Redis[1].AOFEnabled = false, false }, true},
-		"the data does not fit":     {func(u *unit) { u.Redis.DatasetMemory = 940 * mib }, false},
-		"the volume is not full":    {func(u *unit) { u.Volume.FreeBytes = 32 * mib }, false},
-		"it is still eligible":      {func(u *unit) { u.Redis.Priority = config.Eligible }, false},
-		"it is not in sync":         {func(u *unit) { u.Redis.Link = topology.LinkDown }, false},
-		"another is down":           {func(u *unit) { u.others.Redis[1] = topology.Redis{Host: c} }, false},
-		"another is stopping":       {func(u *unit) { u.others.Redis[1].IsStopping = true }, false},
-		"another writes a new file": {func(u *unit) { u.others.Redis[1].AOFRewriting = true }, false},
-		"another has no AOF":        {func(u *unit) { u.others.Redis[1].AOFEnabled = false }, false},
-		"the primary lacks writes":  {func(u *unit) { u.others.Redis[0].HasDiskError = true }, false},
+		"all have it":                {func(*unit) {}, true},
+		"all have suspended":         {func(u *unit) { suspend(&u.Redis, &u.others.Redis[0], &u.others.Redis[1]) }, true},
+		"the primary has suspended":  {func(u *unit) { suspend(&u.others.Redis[0]) }, true},
+		"another has suspended":      {func(u *unit) { suspend(&u.others.Redis[1]) }, true},
+		"another has missed writes":  {func(u *unit) { suspend(&u.others.Redis[1]); u.others.Redis[0].Guard = 1 }, false},
+		"the primary has no AOF":     {func(u *unit) { u.others.Redis[0].AOFEnabled = false }, false},
+		"only another has restarted": {func(u *unit) { suspend(&u.Redis); u.others.Redis[1].AOFEnabled = false }, false},
+		"there are two units":        {func(u *unit) { u.Cluster.Peers = []string{a, b} }, false},
+		"the data does not fit":      {func(u *unit) { u.Redis.DatasetMemory = 940 * mib }, false},
+		"the volume is not full":     {func(u *unit) { u.Volume.FreeBytes = 32 * mib }, false},
+		"it is still eligible":       {func(u *unit) { u.Redis.Priority = config.Eligible }, false},
+		"it is not in sync":          {func(u *unit) { u.Redis.Link = topology.LinkDown }, false},
+		"another is down":            {func(u *unit) { u.others.Redis[1] = topology.Redis{Host: c} }, false},
+		"another is stopping":        {func(u *unit) { u.others.Redis[1].IsStopping = true }, false},
+		"another writes a new file":  {func(u *unit) { u.others.Redis[1].AOFRewriting = true }, false},
+		"another has no AOF":         {func(u *unit) { u.others.Redis[1].AOFEnabled = false }, false},
+		"the primary lacks writes":   {func(u *unit) { u.others.Redis[0].HasDiskError = true }, false},
 	} {
 		t.Run(name, func(t *testing.T) {
 			u := fullOfHistory(t, b)
@@ -55,6 +67,46 @@ func TestAOFIsReplacedOnlyWhileAMajorityKeepsTheData(t *testing.T) {
 	}
 	if fullOfHistory(t, a).decides(ReplaceAOF) {
 		t.Error("the primary replaces its AOF")
+	}
+}
+
+func TestRestartedReplicaReplacesItsAOFOnlyWhileThePrimaryKeepsTheData(t *testing.T) {
+	for name, each := range map[string]struct {
+		change  func(u *unit, primary, other *topology.Redis)
+		keepers []string // nil if it waits
+	}{
+		"the others are current":    {func(*unit, *topology.Redis, *topology.Redis) {}, []string{b, c}},
+		"both have restarted":       {func(_ *unit, _, other *topology.Redis) { other.AOFEnabled = false }, []string{b}},
+		"no unit is current":        {func(_ *unit, primary, other *topology.Redis) { primary.AOFEnabled, other.AOFEnabled = false, false }, nil},
+		"two units that are fenced": {func(u *unit, _, _ *topology.Redis) { u.Cluster.Peers = []string{a, b} }, nil},
+		"two units that write on":   {func(u *unit, primary, _ *topology.Redis) { u.Cluster.Peers, primary.Guard = []string{a, b}, 0 }, []string{b}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			u := fullOfHistory(t, b)
+			u.Redis.AOFEnabled = false
+			each.change(u, &u.others.Redis[0], &u.others.Redis[1])
+			keepers, _ := Keepers(u.Cluster, &u.Redis, &u.others)
+			if isReplaced := u.decides(ReplaceAOF); isReplaced != (each.keepers != nil) || isReplaced && !slices.Equal(keepers, each.keepers) {
+				t.Errorf("replaced: %t, kept by %q", isReplaced, keepers)
+			}
+		})
+	}
+}
+
+func TestSuspendedAOFOfAReplicaIsCurrentUntilWritesResume(t *testing.T) {
+	u := fullOfHistory(t, b)
+	u.others.Redis[1] = topology.Redis{Host: c}
+	u.decides(SuspendAOF)
+	u.Volume.FileBytes, u.Volume.FreeBytes = 986*mib, 15*mib
+	if !u.decides(SuspendAOF) {
+		t.Fatal("the AOF is not suspended")
+	}
+	suspend(&u.Redis)
+	for _, guard := range []int{config.StartGuard, 1} {
+		u.others.Redis[0].Guard = guard
+		if u.decides(ReplaceAOF); u.memory.HasSuspendedAOF() != (guard == config.StartGuard) {
+			t.Errorf("with the guard %d, the files count as current: %t", guard, u.memory.HasSuspendedAOF())
+		}
 	}
 }
 
