@@ -74,8 +74,8 @@ def accepts_writes(node: Node) -> bool:
     return bool(node.client().set("probe", "1"))
 
 
-def mount_tmpfs(node: Node) -> None:
-    options = f"size={VOLUME_BYTES}"
+def mount_tmpfs(node: Node, size_bytes: int = VOLUME_BYTES) -> None:
+    options = f"size={size_bytes}"
     subprocess.run(["mount", "-t", "tmpfs", "-o", options, "v", volume(node)], check=True)
 
 
@@ -383,6 +383,33 @@ def test_cache_that_exceeds_its_volume_gets_in_sync(form):
     assert "No space left" not in replica.log("redis")
 
 
+@pytest.mark.extended
+def test_stale_caches_drop_their_data_one_at_a_time(form):
+    cluster = form(3, "none")
+    primary, *replicas = cluster.nodes.values()
+    client = primary.client()
+    for node in replicas:
+        fill(node, leaving=FULL_BELOW)
+    client.mset({number: os.urandom(FULL_BELOW // 4) for number in range(12)})
+    assert client.wait(2, 0) == 2
+    client.config_set("rdb-key-save-delay", 100_000)
+    for node in replicas:
+        with node.client().pipeline() as batch:
+            batch.replicaof("NO", "ONE").replicaof(primary.host, c.REDIS_PORT).execute()
+
+    def has_data(node: Node) -> bool:
+        with contextlib.suppress(redis.RedisError):
+            return node.client().dbsize() == 12
+        return False
+
+    def have_synced() -> bool:
+        # One may finish and the other begin between two of these reads.
+        assert any(map(has_data, replicas * 2)), "only the primary has the data"
+        return all("to parser" in node.log("redis") and node.has_stream() for node in replicas)
+
+    wait_until(have_synced, "both replicas have loaded from the socket")
+
+
 RECORDS, RECORD_BYTES = 75, MIB // 4
 """About 19 MiB, less than a third of the volume."""
 
@@ -431,6 +458,26 @@ def test_rewrites_leave_room_for_the_writes_that_arrive_meanwhile(form):
     assert "volume: it is full" not in node.log("redis")
 
 
+@pytest.mark.long
+def test_volume_of_three_times_the_data_takes_15_mb_of_writes_a_second(form):
+    """The cache of memory=512M, which writes its volume's size once and a half."""
+    data_bytes, value_bytes, rate = 307 * MIB, 10_000, 15_000_000
+    node = form(1, mount=lambda node: mount_tmpfs(node, 3 * data_bytes)).primary_node
+    wait_until(lambda: write_guard(node) == 0, "the primary needs no replica")
+    client, value = node.client(), os.urandom(value_bytes)
+    client.config_set("maxmemory", data_bytes, "maxmemory-policy", "allkeys-lru")
+    began_s, written, least_free = time.monotonic(), 0, 3 * data_bytes
+    while written < 4.5 * data_bytes:
+        client.mset({f"{written}:{number}": value for number in range(100)})
+        written += 100 * value_bytes
+        least_free = min(least_free, shutil.disk_usage(volume(node)).free)
+        time.sleep(max(0, began_s + written / rate - time.monotonic()))
+    reached, rewrites = written / (time.monotonic() - began_s), client.info()["aof_rewrites"]
+    print(f"{reached / 1e6:.1f} MB/s, {rewrites} rewrites, at least {least_free >> 20} MiB free")
+    assert "volume: it is full" not in node.log("redis")
+    assert reached > 0.9 * rate, "the machine is too slow to show this"
+
+
 def fill_with_history(cluster: RealCluster, nodes: list[Node]) -> dict[str, str]:
     """Overwrite the records until the volumes of ``nodes`` are full, as if each rewrite failed."""
     primary, records, number = cluster.primary_node, {}, 0
@@ -451,7 +498,7 @@ def wait_for_recovery(cluster: RealCluster, records: dict[str, str]) -> None:
 
     def has_recovered() -> bool:
         # A file may appear and another vanish between two of these reads.
-        assert max(sum(map(has_aof, nodes)) for _ in range(2)) >= 2
+        assert max(sum(map(has_aof, nodes)) for _ in range(2)) >= len(nodes) - 1
         has_room = all(shutil.disk_usage(volume(node)).free > 4 * FULL_BELOW for node in nodes)
         return has_room and all(map(has_aof, nodes)) and cluster.is_settled()
 
@@ -476,8 +523,9 @@ def test_volumes_that_are_full_of_history_recover_one_at_a_time(form):
 
 
 @pytest.mark.extended
-def test_stopped_replicas_recover_from_volumes_that_are_full_of_history(form):
-    cluster = form()
+@pytest.mark.parametrize("size", [2, 3])
+def test_stopped_replicas_recover_from_volumes_that_are_full_of_history(form, size: int):
+    cluster = form(size)
     replicas = cluster.replica_nodes
     records = fill_with_history(cluster, replicas)
     for node in replicas:
@@ -485,6 +533,25 @@ def test_stopped_replicas_recover_from_volumes_that_are_full_of_history(form):
         node.set(tend=0.2)
     for node in replicas:
         node.start_redis()
+    primary = cluster.primary
+    wait_for_recovery(cluster, records)
+    assert any(f"current_copies={primary}\n" in node.log("redis") for node in replicas)
+
+
+@pytest.mark.extended
+def test_replicas_recover_beside_a_primary_that_has_suspended_its_aof(form):
+    cluster = form()
+    primary, *replicas = nodes = list(cluster.nodes.values())
+    client, expiring = primary.client(), "k" * (MIB // 2)
+    client.set(expiring, 1)
+    cluster.make_ineligible(*cluster.replicas)
+    records = fill_with_history(cluster, nodes)
+    fill(primary, leaving=FULL_BELOW // 2)
+    client.pexpire(expiring, 5000)
+    primary.set(tend=0.2)
+    wait_for_log(primary, "the append-only file is suspended")
+    for node in replicas:
+        node.set(tend=0.2)
     wait_for_recovery(cluster, records)
 
 

@@ -36,6 +36,7 @@ type volumeMemory struct {
 	freeBytes     int64 // at measuredAt
 	measuredAt    time.Time
 	lacking       stopwatch
+	keepsCopy     stopwatch     // a replica without persistence waits for its turn to drop its data
 	rewritingAt   time.Time     // when an AOF rewrite was last running or about to start
 	rewritePause  time.Duration // before the next rewrite, if the last one has not freed the space
 }
@@ -202,8 +203,17 @@ func (t *tick) stopIfVolumeFails() (isStopping bool) {
 		isStopping = primary != nil && primary.IsPrimary() && (!primary.IsFenced() || primary.ReplicatesSource)
 	} else if awaitsSync && t.mayBackOff() && v.ErrorAt.After(t.Process.Started) && t.since(v.ErrorAt) < reconnectGrace {
 		// Without a primary, this replica may be needed for its data.
-		primary := t.primary()
-		isStopping = primary != nil && primary.IsPrimary() && primary.SyncState() == topology.HasData
+		hasData := func(primary *topology.Redis) bool {
+			return primary != nil && primary.IsPrimary() && primary.SyncState() == topology.HasData
+		}
+		if t.Cluster.Persists() || t.Memory.IsEmpty || !t.Redis.HasKeys {
+			isStopping = hasData(t.primary())
+		} else if peers := t.peers(); peers != nil {
+			isStopping = hasData(peers.RedisAt(t.Redis.PrimaryHost)) && !t.keepsSpareCopy(peers)
+		}
+	}
+	if isLinked || isStopping {
+		t.Memory.volume.keepsCopy = stopwatch{}
 	}
 	if isStopping {
 		// Without persistence, the next start needs no volume, unless a module has made this one sync through a file.
@@ -211,4 +221,22 @@ func (t *tick) stopIfVolumeFails() (isStopping bool) {
 		t.restart("this replica cannot write to its volume")
 	}
 	return isStopping
+}
+
+// keepsSpareCopy reports whether a replica without persistence keeps its old data, which a restart would drop, until another
+// replica is in sync. One without data goes first, and otherwise the first unit. The wait ends, because that sync may never succeed.
+func (t *tick) keepsSpareCopy(peers *topology.Survey) bool {
+	c, waits := t.Cluster, false
+	for _, host := range config.Without(c.Others(c.Host), t.Redis.PrimaryHost) {
+		other := peers.RedisAt(host)
+		if other.IsInSyncWith(t.Redis.PrimaryHost) {
+			return false
+		}
+		isUp := other.Reply == topology.Replied || peers.SentinelAt(host).Host == host
+		waits = waits || isUp && (!other.HasKeys || other.Loading || slices.Index(c.Peers, host) < slices.Index(c.Peers, c.Host))
+	}
+	if waits {
+		t.wait("volume: a full sync does not fit; this replica keeps its old data until another is in sync")
+	}
+	return waits && t.Memory.volume.keepsCopy.measure(true, t.now) < maxVolumeRetry
 }

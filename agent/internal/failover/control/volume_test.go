@@ -265,3 +265,37 @@ func TestExhaustedReplicaStartsIfASyncShrinksItsAOF(t *testing.T) {
 	u.others.Redis[0].DatasetMemory = mib
 	u.expect(StartEmptyReplica)
 }
+
+func TestCacheDropsItsOldDataOnlyAfterAnotherReplicaHasSynced(t *testing.T) {
+	for name, each := range map[string]struct {
+		other   func(u *unit, r *topology.Redis)
+		isFirst bool
+		drops   bool
+	}{
+		"the other is in sync":          {other: func(_ *unit, r *topology.Redis) { r.Link = topology.LinkUp }, drops: true},
+		"the other is stale, and later": {other: func(*unit, *topology.Redis) {}, isFirst: true, drops: true},
+		"the other is stale, and first": {other: func(*unit, *topology.Redis) {}},
+		"the other is loading":          {other: func(_ *unit, r *topology.Redis) { r.Loading = true }, isFirst: true},
+		"the other is restarting":       {other: func(_ *unit, r *topology.Redis) { *r = topology.Redis{Host: c} }, isFirst: true},
+		"the other's pod is down": {drops: true, other: func(u *unit, r *topology.Redis) {
+			*r, u.others.Sentinels = topology.Redis{Host: c}, u.others.Sentinels[:2]
+		}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			u := withFree(t, b, mib)
+			if !each.isFirst {
+				u.Cluster.Peers = []string{c, b, a}
+			}
+			u.Cluster.Persistence, u.Redis.AOFEnabled, u.Volume.ErrorAt = config.NoPersistence, false, u.now
+			u.Redis.Link, u.others.Redis[1].Link = topology.LinkDown, topology.LinkDown
+			each.other(u, &u.others.Redis[1])
+			if u.decides(Stop) != each.drops {
+				t.Fatalf("it drops its data: %t", !each.drops)
+			}
+			u.now = u.now.Add(maxVolumeRetry)
+			if u.Volume.ErrorAt = u.now; !u.decides(Stop) {
+				t.Error("it waits for ever")
+			}
+		})
+	}
+}
