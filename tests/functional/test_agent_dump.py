@@ -23,6 +23,7 @@ from tests.functional.helpers.pod_agent import (
     ClusterFactory,
     fill,
     start_single,
+    wait_for_aof,
     wait_for_log,
     wait_for_no_replicas,
 )
@@ -186,6 +187,16 @@ def test_retry_gives_its_space_back_when_redis_needs_it(make_cluster: ClusterFac
         dump = f"BACKUP_RETRY=yes {c.AGENT} dump"
         process = node.spawn("sh", "-c", f"{dump} | ({store})", log="retry")
         wait_until(lambda: "taken" in node.log("retry"), "the upload has begun")
+
+        # A rewrite takes the 10 MB that the backup has left for it, and keeps them for 3 s.
+        (folder / "other").write_bytes(bytes(shutil.disk_usage(folder).free - 21_000_000))
+        client = node.client()
+        client.config_set("rdb-key-save-delay", 3_000_000)
+        client.bgrewriteaof()
+        wait_for_aof(node)
+        wait_until(lambda: len([*folder.glob("appendonlydir/*.aof")]) == 1, "the old AOF is gone")
+        assert shutil.disk_usage(folder).free < 25_000_000, "the backup has given up its file"
+        client.config_set("rdb-key-save-delay", 0)
 
         (folder / "filler").write_bytes(bytes(shutil.disk_usage(folder).free - 10_000_000))
         wait_until(lambda: shutil.disk_usage(folder).free > 19_000_000, "the file is gone")

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"pod-agent/internal/config"
+	"pod-agent/internal/pod/volume"
 	"pod-agent/internal/topology"
 	"pod-agent/internal/util/files"
 )
@@ -17,7 +18,11 @@ import (
 // A fork lives as long as its reader, and copies pages all that time. So a backup that has to start over goes through a file on the
 // volume: the fork then ends at the speed of the disk, however slow the object store is.
 
-const roomCheckInterval = 100 * time.Millisecond
+const (
+	roomCheckInterval = 100 * time.Millisecond
+	// At the end of a rewrite, the old AOF and the new one both take space for a moment.
+	oldAOFGrace = 2 * time.Second
+)
 
 var errNoFile = errors.New("the backup had to start over, and the volume cannot hold it for a slow store")
 
@@ -34,13 +39,26 @@ func newDumpRoom(c *config.Cluster, source topology.Info) dumpRoom {
 	return dumpRoom{fileBytes: bytes, rewriteBytes: bytes}
 }
 
-// check returns an error unless Redis has enough space after this many more bytes.
+// check returns an error unless Redis has enough space after this many more bytes. A running rewrite needs only its rest.
 func (r dumpRoom) check(bytes int64) error {
 	size, free, err := files.Space(config.DataDir)
-	if needed := bytes + r.rewriteBytes + 2*config.FullBelow(size); err == nil && free < needed {
+	rest := max(0, r.rewriteBytes-volume.RewrittenBytes())
+	if needed := bytes + rest + 2*config.FullBelow(size); err == nil && free < needed {
 		return fmt.Errorf("%d MiB are free, and Redis needs %d", free>>20, needed>>20)
 	}
 	return err
+}
+
+// watch returns an error once Redis needs the space of the file, or nil when ctx is done.
+func (r dumpRoom) watch(ctx context.Context) error {
+	for fitAt := time.Now(); ctx.Err() == nil; time.Sleep(roomCheckInterval) {
+		if err := r.check(0); err == nil {
+			fitAt = time.Now()
+		} else if time.Since(fitAt) > oldAOFGrace || (dumpRoom{}).check(0) != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // throughFile fetches a dump into a file, and then copies that. It gives the space back as soon as Redis needs it, even while the
@@ -55,13 +73,7 @@ func throughFile(ctx context.Context, room dumpRoom, fetch func(io.Writer) error
 	defer stop(nil)
 	go func() {
 		defer files.CloseQuietly(file)
-		for ctx.Err() == nil {
-			if err := room.check(0); err != nil {
-				stop(err)
-				return
-			}
-			time.Sleep(roomCheckInterval)
-		}
+		stop(room.watch(ctx))
 	}()
 	var size counter
 	if err = fetch(io.MultiWriter(&files.SyncingWriter{File: file}, &size)); err == nil {

@@ -111,6 +111,12 @@ func AOFSize() int64 {
 	return files.Size(append(append(globAOFDir("*.aof"), globAOFDir("*.rdb")...), legacyAOF)...)
 }
 
+// RewrittenBytes returns how much a running rewrite of the AOF has written.
+func RewrittenBytes() int64 {
+	found, _ := filepath.Glob(config.DataDir + "temp-rewriteaof-*") // Only a malformed pattern is an error.
+	return files.Size(found...)
+}
+
 // HasEmptyAOF reports whether there is an AOF that is too small for a key. Redis creates one when it starts, even as a replica.
 func (v *Volume) HasEmptyAOF() bool {
 	return v.Data() == topology.AOF && AOFSize() <= emptyAOFBytes && files.Size(aofPart(incrementalPart)) == 0
