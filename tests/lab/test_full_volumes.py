@@ -10,6 +10,7 @@ from pathlib import Path
 
 import pytest
 
+import constants as c
 from tests.lab.helpers import quorum
 from tests.lab.helpers.lab_cluster import APP, Cluster
 
@@ -79,3 +80,22 @@ def test_keys_can_be_deleted_with_persistence_off(cluster: Cluster):
     quorum.wait_until_in_effect(cluster)
     cluster.settle()
     assert quorum.count_keys(cluster) == [len(quorum.KEYS) - 1] * 3
+
+
+@pytest.mark.parametrize("units", [1, 2])
+def test_third_unit_recovers_volumes_that_are_full_of_history(tmp_path: Path, units: int):
+    config = {"down-after": 10_000}
+    with Cluster("history", tmp_path, config, period_s=None, storage_mb=64) as cluster:
+        cluster.form(units)
+        primary = cluster.primary()
+        space = cluster.model.exec(primary, "redis", ["stat", "-f", "-c", "%a %S", c.STORAGE_DIR])
+        blocks, block_bytes = map(int, space.stdout.split())
+        # One script leaves 2.5 MB, before any rewrite can begin. The data takes a fifth.
+        writes = (blocks * block_bytes - 2_500_000) // 100_050
+        write = "redis.call('SET', n % 100, string.rep('x', 100000))"
+        cluster.ask(primary, "redis", f'EVAL "for n = 1, {writes} do {write} end" 0')
+        cluster.wait_for_status(APP, "blocked", "scale to 3 units")
+        cluster.model.add_unit(APP, 3 - units)
+        cluster.settle(3)
+        assert [cluster.ask(each, "redis", "DBSIZE") for each in cluster.alive()] == [["100"]] * 3
+        assert cluster.ask(cluster.primary(), "redis", "SET key 1") == ["OK"]

@@ -30,6 +30,11 @@ def rewrite_bytes(redis: RedisView) -> int:
     return min(redis.dataset_bytes, redis.aof_bytes)
 
 
+def is_mostly_history(redis: RedisView) -> bool:
+    """Whether a new AOF would leave a full volume room to spare."""
+    return 0 < redis.dataset_bytes * 4 < redis.aof_bytes * 3
+
+
 def too_small_for_data(state: ClusterState) -> str | None:
     redis, free = state.own_redis, state.volume.free_bytes
     # Skip the check during an AOF rewrite, which uses extra space only temporarily.

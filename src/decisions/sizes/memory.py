@@ -33,10 +33,19 @@ def _sync_delay(state: ClusterState, host: str) -> str | None:
     return text.format(unit=state.unit(primary)) if text else None
 
 
+def survives_restart(state: ClusterState) -> bool:
+    """Whether the data of the local primary is also on its volume, or on a replica in sync."""
+    redis = state.own_redis
+    if redis is None:
+        return False
+    has_spare = redis.connected_replicas > 0 and redis.replicas <= set(state.planned)
+    return has_spare or (state.config.persists and redis.aof_enabled)
+
+
 def unit_note(state: ClusterState) -> str | None:
     report = state.pod.memory
     if report.delay is SyncDelay.FORK:
         return messages.FORK_ENDED
-    if report.is_fragmented:
+    if report.is_fragmented and survives_restart(state):
         return messages.FRAGMENTED
     return messages.MAXMEMORY_LOWERED if report.is_lowered else None

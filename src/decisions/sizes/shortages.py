@@ -17,7 +17,7 @@ import messages
 from core.state import ClusterState
 from core.steps import SetUnitData, Step
 from core.values.nodes import RedisView
-from decisions.sizes import disk_space, sizing
+from decisions.sizes import disk_space, memory, sizing
 
 MEMORY, VOLUME = "memory", "volume"
 CONTAINER = "container"
@@ -57,9 +57,9 @@ def memory_status(state: ClusterState) -> str | None:
         redis.is_full or (cause in (MEMORY, CONTAINER, FRAGMENTATION) and _may_be_full(redis))
     ):
         return None
-    if cause == FRAGMENTATION:
+    if cause == FRAGMENTATION and memory.survives_restart(state):
         return messages.FRAGMENTED_FULL.format(unit=state.unit(state.host))
-    if cause == CONTAINER:
+    if cause in (CONTAINER, FRAGMENTATION):
         return messages.CONTAINER_FULL
     return messages.MEMORY_FULL.format(size=int(redis.settings.get("maxmemory", 0)) // 2**20)
 
@@ -77,7 +77,10 @@ def volume_status(state: ClusterState) -> str | None:
         return _full_replica(state, messages.WRITES_LACK_REPLICAS) if is_waiting else None
     if progress := sizing.volume_progress(state):
         return messages.FULL_VOLUME_GROWS.format(reason=progress)
-    return messages.PRIMARY_VOLUME_FULL.format(unit=state.unit(state.host))
+    # Three units recover by themselves, also on a cluster that cannot grow volumes.
+    needs_units = redis and len(state.planned) < 3 and disk_space.is_mostly_history(redis)
+    text = messages.HISTORY_FILLS_VOLUME if needs_units else messages.PRIMARY_VOLUME_FULL
+    return text.format(unit=state.unit(state.host))
 
 
 def replica_volume_note(state: ClusterState) -> str | None:

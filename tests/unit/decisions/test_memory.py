@@ -12,6 +12,7 @@ import messages
 from core.values.pod import MemoryReport, SyncDelay
 from decisions import health, plan
 from decisions.settings import redis_config
+from decisions.sizes import memory, shortages
 from errors import ErrorKind
 from loop import status
 from tests.unit.support.plans import written
@@ -72,3 +73,30 @@ def test_writes_refused_at_a_lowered_maxmemory_name_the_cause(is_fragmented: boo
     (published,) = written(plan.next_steps(state), c.SHORTAGE_KEY)
     leader = with_redis(replace(LEADER, shortages={H0: published}), h0=full)
     assert next(status.app_statuses(leader)) == ops.BlockedStatus(text)
+
+
+@pytest.mark.parametrize(
+    ("persistence", "in_sync", "replicas", "is_safe"),
+    [
+        ("fast", 0, (), True),
+        ("none", 1, (H1,), True),
+        ("none", 0, (), False),
+        ("none", 0, (H1,), False),
+        ("none", 1, (H1, "external"), False),
+    ],
+)
+def test_restart_is_advised_only_if_the_data_survives_it(
+    persistence: str, in_sync: int, replicas: tuple[str, ...], is_safe: bool
+):
+    own = replace(
+        PRIMARY.redis[H0], is_full=True, connected_replicas=in_sync, replicas=frozenset(replicas)
+    )
+    state = with_redis(PRIMARY, h0=own)
+    state = state.with_pod(memory=MemoryReport(is_lowered=True, is_fragmented=True))
+    config = replace(state.config, persistence=persistence)
+    state = replace(state, config=config, shortages={H0: shortages.FRAGMENTATION})
+    assert (memory.unit_note(state), shortages.memory_status(state)) == (
+        (messages.FRAGMENTED, messages.FRAGMENTED_FULL.format(unit="redis-k8s/0"))
+        if is_safe
+        else (messages.MAXMEMORY_LOWERED, messages.CONTAINER_FULL)
+    )

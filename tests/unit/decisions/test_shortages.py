@@ -83,3 +83,15 @@ def test_full_volume_of_a_replica_is_named_as_the_cause():
     shown = next(status.app_statuses(with_primary(state, connected_replicas=0)))
     assert shown.name == "blocked"
     assert "Primary rejects writes, the volume of replica redis-k8s/1 is full" in shown.message
+
+
+@pytest.mark.parametrize(
+    ("units", "dataset_bytes", "remedy"),
+    [(1, 300, "scale to 3"), (2, 300, "scale to 3"), (2, 900, "free up"), (3, 300, "free up")],
+)
+def test_third_unit_is_advised_if_history_fills_the_volume(
+    units: int, dataset_bytes: int, remedy: str
+):
+    state = replace(at_rest(units), shortages={H0: "volume"})
+    state = with_primary(state, settings=FENCED, dataset_bytes=dataset_bytes, aof_bytes=1000)
+    assert remedy in next(status.app_statuses(state)).message
