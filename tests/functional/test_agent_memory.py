@@ -9,8 +9,10 @@ import contextlib
 import json
 import os
 import resource
+import shutil
 import signal
 import socket
+import subprocess
 import threading
 import time
 from collections.abc import Callable, Iterator
@@ -491,3 +493,35 @@ def test_load_that_exceeds_the_limit_is_stopped_until_the_limit_is_raised(
     cgroup.resize(LIMIT_MB)
     wait_until(lambda: node.client().dbsize() == keys, "Redis has loaded its data", 30)
     assert json.loads(node.status_text())["interventions"]["end-load"] > 0
+
+
+@pytest.mark.extended
+def test_replica_that_crashes_at_a_failed_write_stays_within_its_limit(
+    make_cluster: ClusterFactory, limit: Limiter
+):
+    """By default, Redis' crash report touches every page that the allocator has ever mapped."""
+    cluster = make_cluster(2)
+    primary, replica = cluster.nodes.values()
+    cgroup, volume = limit(replica), replica.host_path(c.STORAGE_DIR)
+    with contextlib.ExitStack() as stack:
+        subprocess.run(["mount", "-t", "tmpfs", "-o", "size=16m", "v", volume], check=True)
+        stack.callback(subprocess.run, ["umount", "--lazy", volume], check=True)
+        stack.callback(cluster.close)
+        (volume / "sentinel").mkdir()
+        cluster.form()
+        enforce(replica, cgroup)
+        client = primary.client()
+        client.eval(EACH.format("'SETRANGE', n, 100000, 'x'"), 0, 0, 1700)
+        client.delete(*range(400))  # The rest is just below the default maxmemory.
+        assert client.wait(1, 0) == 1
+        own = replica.client()
+        wait_until(lambda: own.info()["used_memory_rss"] < 155 * MIB, "the memory is given back")
+        replica.apply(tend=0)  # The volume fills up between two ticks.
+        (volume / "filler").write_bytes(bytes(shutil.disk_usage(volume).free))
+        wait_until(
+            lambda: client.set("key", "x" * 10_000) and "BUG REPORT" in replica.log("redis"),
+            "the replica crashes",
+        )
+        wait_for_log(replica, "Redis exited")
+    assert "Replica was unable to write command to disk" in replica.log("redis")
+    assert "signal: killed" not in replica.log("redis")

@@ -95,7 +95,7 @@ def test_check_normalises_values_and_detects_settings_that_need_restart(new_node
         proc-title-template "{title} \\"a b\\""
     """
     removed = [Setting("hz", "50", is_removed=True), Setting("gone", "1", is_removed=True)]
-    charm_defaults = {"replica-lazy-flush": "yes"}
+    charm_defaults = {"replica-lazy-flush": "yes", "crash-memcheck-enabled": "no"}
     removed += [Setting(each, "", is_removed=True) for each in charm_defaults]
     verdict = check(
         new_node, [*parse_settings(text), *removed], image_root=image(name, cache()).root

@@ -18,7 +18,7 @@ const helperTimeout = 10 * time.Second
 
 // charmDefaults are the lines of the charm's redis.conf that redis-conf may override. A setting that is removed from redis-conf
 // gets the value that the helper has.
-var charmDefaults = []string{"replica-lazy-flush yes"}
+var charmDefaults = []string{"replica-lazy-flush yes", "crash-memcheck-enabled no"}
 
 // startupError is the message with which a temporary Redis exited during startup.
 type startupError string
