@@ -42,6 +42,10 @@ class SmallCa(ops.CharmBase):
             self.on["certificates"].relation_changed,
         ):
             framework.observe(event, self._on_event)
+        framework.observe(self.on.get_ca_certificate_action, self._on_get_ca_certificate)
+
+    def _on_get_ca_certificate(self, event: ops.ActionEvent) -> None:
+        event.set_results({"ca-certificate": str(self._load_or_create_ca()[0])})
 
     def _on_event(self, _: ops.EventBase) -> None:
         self.unit.status = ops.ActiveStatus()
