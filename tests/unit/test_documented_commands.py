@@ -21,7 +21,7 @@ from tests.unit.support import manual
 ROOT = Path(__file__).parents[2]
 META = read_meta(ROOT)
 DEFAULTS = {name: option.get("default") for name, option in META.config.items()}
-OURS = re.compile(r"(\./)?redis-k8s.*|(APP|main|standby|copy)(/.*)?")
+OURS = re.compile(r"(\./)?redis-k8s.*|(APP|cache|main|standby|copy)(/.*)?")
 """The names that the manual uses for this charm, its applications and their units."""
 
 
