@@ -64,9 +64,10 @@ def _may_open(state: ClusterState) -> bool:
 
     While the primary has no TLS yet, the port only keeps what the named clients already have.
     """
-    keeps_access = _plain_listener(state, primary_of(state)) == c.REDIS_PORT
+    if _plain_listener(state, primary_of(state)) == c.REDIS_PORT:
+        return True
     is_service_known = bool(state.service.leads_to or state.service.forbidden)
-    return is_service_known and (keeps_access or not exposure_gate.has_invalid_option(state))
+    return is_service_known and not exposure_gate.has_invalid_option(state)
 
 
 def _plain_listener(state: ClusterState, host: str | None) -> int | None:

@@ -37,6 +37,7 @@ MUTUAL = MutualTlsView(ClientPolicy(True), ClientPolicy(True))
         (INVALID, None),
         # TLS is being turned on, and would cut off the clients that have no TLS.
         (with_port(INVALID, c.REDIS_PORT), OPENS),
+        (replace(with_port(CLOSED, c.REDIS_PORT), service=ServiceView()), OPENS),
         # The Service may be of an external type.
         (replace(CLOSED, service=ServiceView()), None),
         (replace(CLOSED, tls=replace(CLOSED.tls, clients=MUTUAL)), None),
