@@ -118,7 +118,7 @@ class RedisK8sCharm(ops.CharmBase):
         self._report(reconciler.reconcile(self._hook, Routine()))
 
     def _on_peers_departed(self, event: ops.RelationDepartedEvent) -> None:
-        """Lower the quorum, replace a departing primary, and have the Sentinels forget the unit.
+        """Adjust the quorum, replace a departing primary, and have the Sentinels forget the unit.
 
         The leader plans with ``failover.leader_steps``: ``failover.quorum_steps``
         (``Sentinel.set_quorum``), ``failover.replace_steps`` (``Sentinel.failover`` if the primary
