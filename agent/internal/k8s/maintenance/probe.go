@@ -9,10 +9,8 @@ import (
 	"pod-agent/internal/config"
 	"pod-agent/internal/k8s/kube"
 	"pod-agent/internal/k8s/service"
-	"pod-agent/internal/pod/volume"
 	"pod-agent/internal/redis/node"
 	"pod-agent/internal/topology"
-	"pod-agent/internal/util/files"
 )
 
 // probe is the health of a pod's Redis and Sentinel.
@@ -21,7 +19,7 @@ type probe struct {
 	redisRefuses, sentinelRefuses bool // the connection was refused
 	sentinelAnswers               bool
 	evictsAnyKey                  bool
-	hasSuspendedAOF               bool          // known only to the pod's own agent, which sees the volume
+	hasSuspendedAOF               bool          // of a primary; see topology.Redis
 	info                          topology.Info // zero if Redis does not answer
 }
 
@@ -47,12 +45,6 @@ func evictsAnyKey(info string) bool {
 	return strings.Contains(info, "maxmemory_policy:allkeys-") || strings.Contains(info, "maxmemory_policy:volatile-") && !hasLastingKey
 }
 
-// isAOFSuspended reports whether the agent has turned the AOF off because the volume is full. The files then have every acknowledged
-// write, and stay as they are until there is room.
-func isAOFSuspended(own topology.Redis, hasFiles bool) bool {
-	return hasFiles && own.IsMaster() && !own.AOFEnabled && own.IsFenced() && own.LacksVolume
-}
-
 // probePod queries Redis and Sentinel directly, because Kubernetes marks a new pod ready before Redis has started.
 func probePod(ctx context.Context, c *config.Cluster, pods []kube.Pod, name string) probe {
 	pod, exists := find(pods, name)
@@ -71,9 +63,9 @@ func probePod(ctx context.Context, c *config.Cluster, pods []kube.Pod, name stri
 	if redisErr == nil {
 		found.info, found.evictsAnyKey = topology.ParseInfo(text), evictsAnyKey(text)
 	}
-	if host == c.Host && c.Persists() && found.info.IsMaster() && !found.info.AOFEnabled {
-		own, _ := node.LocalRedis(c).Observe(ctx) // Without a reply, the AOF does not count.
-		found.hasSuspendedAOF = isAOFSuspended(own, volume.AOFBase() != "" && !files.Exists(config.OutdatedMarker))
+	if c.Persists() && found.info.IsMaster() && !found.info.AOFEnabled {
+		seen, _ := node.RedisAt(c, host).Observe(ctx) // Without a reply, the AOF does not count.
+		found.hasSuspendedAOF = seen.HasSuspendedAOF
 	}
 	if redisErr != nil || sentinelErr != nil {
 		found.waitPhase, found.redisRefuses, found.sentinelRefuses = Starting, node.IsConnRefused(redisErr), node.IsConnRefused(sentinelErr)

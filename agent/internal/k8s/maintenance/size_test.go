@@ -256,23 +256,11 @@ func TestOnlyCopyWaitsForItsFirstAppendOnlyFile(t *testing.T) {
 
 // The volume is full, and grows only at a restart. AOF off alone proves nothing: a full volume also keeps Redis from turning it on.
 func TestOnlyCopyRestartsFromItsSuspendedAppendOnlyFile(t *testing.T) {
-	for _, each := range []struct {
-		name                  string
-		guard                 int
-		lacksVolume, hasFiles bool
-		want                  *Resize
-	}{
-		{"suspended", config.StartGuard, true, true, nil},
-		{"writes go on", 1, true, true, &Resize{Cause: Waiting, Pod: "db-0"}},
-		{"about to be turned on", config.StartGuard, false, true, &Resize{Cause: Waiting, Pod: "db-0"}},
-		{"persistence was off", config.StartGuard, true, false, &Resize{Cause: Waiting, Pod: "db-0"}},
-	} {
-		members := membersOf(t, "j", gib)
-		members[0].info.AOFEnabled = false
-		own := topology.Redis{Info: members[0].info, Guard: each.guard, LacksVolume: each.lacksVolume}
-		members[0].hasSuspendedAOF = isAOFSuspended(own, each.hasFiles)
-		expectResize(t, each.name, whyNotRoll(&config.Cluster{Persistence: "fast"}, members, false), each.want)
-	}
+	members, c := membersOf(t, "j", gib), &config.Cluster{Persistence: "fast"}
+	members[0].info.AOFEnabled = false
+	expectResize(t, "off", whyNotRoll(c, members, false), &Resize{Cause: Waiting, Pod: "db-0"})
+	members[0].hasSuspendedAOF = true
+	expectResize(t, "suspended", whyNotRoll(c, members, false), nil)
 }
 
 func TestRewriteThatCannotSucceedIsNotStarted(t *testing.T) {
