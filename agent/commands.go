@@ -20,6 +20,7 @@ import (
 	"pod-agent/internal/juju/notify"
 	"pod-agent/internal/k8s/hostsync"
 	"pod-agent/internal/k8s/maintenance"
+	"pod-agent/internal/k8s/refresh"
 	"pod-agent/internal/k8s/service"
 	"pod-agent/internal/monitoring/metrics"
 	"pod-agent/internal/pod/image"
@@ -179,7 +180,7 @@ func showRefresh(ctx context.Context, c *config.Cluster, _ []string) error {
 }
 
 func releasePod(ctx context.Context, c *config.Cluster, arguments []string) error {
-	return printLine(maintenance.Release(ctx, c, slices.Contains(arguments, "resume")))
+	return printLine(refresh.Release(ctx, c, slices.Contains(arguments, "resume")))
 }
 
 func serveMetrics(_ context.Context, c *config.Cluster, _ []string) error { return metrics.Serve(c) }

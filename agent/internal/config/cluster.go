@@ -58,6 +58,9 @@ type Cluster struct {
 	Millicores               int // the option cpu; 0 if empty
 }
 
+// IsLowestUnit reports whether this is the planned unit with the lowest number.
+func (c *Cluster) IsLowestUnit() bool { return len(c.Peers) > 0 && c.Peers[0] == c.Host }
+
 // HasSize reports whether the option memory, cpu or volume-size is set.
 func (c *Cluster) HasSize() bool {
 	return c.MemoryBytes != 0 || c.Millicores != 0 || c.VolumeBytes != 0

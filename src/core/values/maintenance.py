@@ -66,7 +66,7 @@ class Resize(AgentReport):
 
     wanted: int
     cause: Name
-    """A value of the Go type ``maintenance.Cause``, which explains the other fields."""
+    """A value of the Go type ``sizing.Cause``, which explains the other fields."""
     pod: str = ""
     amount: int = field(name="bytes", default=0)
     detail: str = ""

@@ -20,7 +20,7 @@ from tests.unit.support.states import H0, at_rest, with_redis
 from workload import agent_reports, pod_files
 
 GIB = 1 << 30
-AGENT = Path(__file__).parents[3] / "agent/internal/k8s/maintenance/size.go"
+AGENT = Path(__file__).parents[3] / "agent/internal/k8s/sizing/sizing.go"
 
 
 def reported(**report: object) -> ClusterState:

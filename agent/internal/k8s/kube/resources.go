@@ -233,11 +233,7 @@ type strategicPatch Fields
 // the partition above all pods, so none is replaced before an agent releases it. It fails if the StatefulSet has changed since it
 // was read.
 func (k *Client) ChangeTemplate(ctx context.Context, set StatefulSet, annotations, template Fields) error {
-	metadata := Fields{"resourceVersion": set.Metadata.ResourceVersion}
-	if annotations != nil {
-		metadata["annotations"] = annotations
-	}
-	change := strategicPatch{"metadata": metadata}
+	change := strategicPatch{"metadata": Fields{"resourceVersion": set.Metadata.ResourceVersion, "annotations": annotations}}
 	if template != nil {
 		change["spec"] = Fields{"template": template, "updateStrategy": rollingUpdate(set.Spec.Replicas)}
 	}

@@ -2,11 +2,15 @@ package kube
 
 import (
 	"context"
+	"fmt"
 	"net/url"
 	"slices"
 	"strings"
 	"time"
 )
+
+// The containers of a unit's pod.
+const CharmContainer, RedisContainer, SentinelContainer = "charm", "redis", "sentinel"
 
 // Metadata is a subset of ObjectMeta.
 type Metadata struct {
@@ -61,6 +65,14 @@ type Pod struct {
 }
 
 func (p Pod) name() string { return p.Metadata.Name }
+
+// FindPod returns the pod with a name, or the zero value.
+func FindPod(pods []Pod, name string) (pod Pod, exists bool) {
+	if at := slices.IndexFunc(pods, func(each Pod) bool { return each.name() == name }); at >= 0 {
+		return pods[at], true
+	}
+	return Pod{}, false
+}
 
 // IsTerminating reports whether the pod is being deleted.
 func (p Pod) IsTerminating() bool { return p.Metadata.DeletionTimestamp != "" }
@@ -154,6 +166,14 @@ type StatefulSet struct {
 		CurrentRevision, UpdateRevision string
 		ObservedGeneration              int
 	}
+}
+
+// PodNames returns the names of the pods that should exist, in ascending order.
+func (s StatefulSet) PodNames(app string) (names []string) {
+	for index := range s.Spec.Replicas {
+		names = append(names, fmt.Sprintf("%s-%d", app, s.Spec.Ordinals.Start+index))
+	}
+	return names
 }
 
 // Partition returns the rolling update partition. Pods below it keep the current revision.

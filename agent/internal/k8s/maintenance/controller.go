@@ -1,7 +1,5 @@
-// Package maintenance limits how many pods a node drain or a refresh takes down at once, and sizes pods and volumes.
-//
-// Every agent reports pod placement and refresh progress. See budgetChanges and rollout.mayChange for which agents
-// update the PodDisruptionBudget and the StatefulSet partition.
+// Package maintenance is the loop in which every agent looks after the StatefulSet, its pods and what belongs to them, and reports
+// to the charm. The packages that it calls have the rules.
 package maintenance
 
 import (
@@ -12,7 +10,13 @@ import (
 
 	"pod-agent/internal/config"
 	"pod-agent/internal/juju/notify"
+	"pod-agent/internal/k8s/budget"
 	"pod-agent/internal/k8s/kube"
+	"pod-agent/internal/k8s/owner"
+	"pod-agent/internal/k8s/placement"
+	"pod-agent/internal/k8s/probe"
+	"pod-agent/internal/k8s/refresh"
+	"pod-agent/internal/k8s/sizing"
 	"pod-agent/internal/util/errlog"
 	"pod-agent/internal/util/poll"
 )
@@ -29,16 +33,16 @@ const (
 
 // Report is the maintenance state that the charm shows in its status.
 type Report struct {
-	Forbidden  bool        `json:"forbidden"`  // Kubernetes denies access to the StatefulSet
-	Refresh    *Refresh    `json:"refresh"`    // progress of a refresh that the StatefulSet partition controls, or nil
-	SharedNode *SharedNode `json:"sharedNode"` // the Kubernetes node that runs a majority of the units, or nil
+	Forbidden  bool                  `json:"forbidden"`  // Kubernetes denies access to the StatefulSet
+	Refresh    *refresh.Refresh      `json:"refresh"`    // progress of a refresh that the StatefulSet partition controls, or nil
+	SharedNode *placement.SharedNode `json:"sharedNode"` // the Kubernetes node that runs a majority of the units, or nil
 
 	OtherBudget string `json:"otherBudget,omitempty"` // a user's PodDisruptionBudget that replaces the charm's
 	LacksCPU    bool   `json:"lacksCpu,omitempty"`    // nothing requests CPU for this pod's Redis
 
-	Memory *Resize `json:"memory,omitempty"` // why the memory option is not in effect, or nil
-	CPU    *Resize `json:"cpu,omitempty"`    // the same for cpu
-	Volume *Resize `json:"volume,omitempty"` // the same for volume-size
+	Memory *sizing.Resize `json:"memory,omitempty"` // why the memory option is not in effect, or nil
+	CPU    *sizing.Resize `json:"cpu,omitempty"`    // the same for cpu
+	Volume *sizing.Resize `json:"volume,omitempty"` // the same for volume-size
 }
 
 // controller holds the state of the maintenance loop.
@@ -76,7 +80,7 @@ func Run(ctx context.Context, cluster *config.Cluster, write func(Report)) {
 			}
 		}
 		k.publish(report)
-		if isLowestUnit(k.cluster) || report.Refresh != nil {
+		if k.cluster.IsLowestUnit() || report.Refresh != nil {
 			time.Sleep(poll.Aligned(activeInterval))
 		} else {
 			time.Sleep(poll.Aligned(observerInterval))
@@ -84,7 +88,14 @@ func Run(ctx context.Context, cluster *config.Cluster, write func(Report)) {
 	}
 }
 
-func isLowestUnit(c *config.Cluster) bool { return len(c.Peers) > 0 && c.Peers[0] == c.Host }
+// Show returns a report with only the current state of a refresh.
+func Show(ctx context.Context, c *config.Cluster) (Report, error) {
+	progress, err := refresh.Progress(ctx, c)
+	if errors.Is(err, kube.ErrForbidden) {
+		return Report{Forbidden: true}, nil
+	}
+	return Report{Refresh: progress}, err
+}
 
 // connect recreates the API client, because Kubernetes rotates the service account token.
 func (k *controller) connect() (err error) {
@@ -98,13 +109,13 @@ func (k *controller) connect() (err error) {
 
 func (k *controller) syncRefresh(ctx context.Context, report *Report) {
 	err := k.statefulSet.try(func() error {
-		seen, err := reconcilePartition(ctx, k.api, k.cluster)
+		seen, err := refresh.Reconcile(ctx, k.api, k.cluster, probe.Pod)
 		if err == nil {
-			report.Forbidden, report.Refresh, k.isRefreshing = false, seen.refresh(), seen.listed != nil
-			if own, exists := find(seen.listed, config.PodOf(k.cluster.Host)); exists && seen.predatesRefresh(own) {
-				k.failures.Record(labelStoppedHooks(ctx, k.api, own), "refresh: cannot tell whether hooks run")
+			report.Forbidden, report.Refresh, k.isRefreshing = false, seen.Progress, seen.Set.IsUpdating()
+			if seen.OldPod != nil {
+				k.failures.Record(refresh.LabelStoppedHooks(ctx, k.api, *seen.OldPod), "refresh: cannot tell whether hooks run")
 			}
-			k.syncSize(ctx, seen.set, report)
+			k.syncSize(ctx, seen.Set, report)
 		}
 		return err
 	})
@@ -122,8 +133,8 @@ func (k *controller) syncBudget(ctx context.Context, pods []kube.Pod, report *Re
 		if err != nil {
 			return err
 		}
-		report.OtherBudget = otherBudget(k.cluster, budgets, pods)
-		return reconcileBudget(ctx, k.api, k.cluster, budgets, pods, k.isRefreshing)
+		report.OtherBudget = budget.Other(k.cluster, budgets, pods)
+		return budget.Reconcile(ctx, k.api, k.cluster, budgets, pods, k.isRefreshing)
 	})
 	// After a conflict, another agent or the disruption controller has written first. The next pass reads the new state.
 	if k.isBudgetOutdated = kube.IsOutdated(err); !k.isBudgetOutdated {
@@ -137,13 +148,13 @@ func (k *controller) syncPods(ctx context.Context, report *Report) {
 	if err != nil {
 		return
 	}
-	own, exists := find(pods, config.PodOf(k.cluster.Host))
-	report.LacksCPU = exists && own.Spec.Demand(kube.CPU, redisContainer).Request == 0
+	own, exists := kube.FindPod(pods, config.PodOf(k.cluster.Host))
+	report.LacksCPU = exists && own.Spec.Demand(kube.CPU, kube.RedisContainer).Request == 0
 	if !report.Forbidden {
 		k.syncBudget(ctx, pods, report)
 	}
 	if report.Refresh == nil {
-		err := handleStranded(ctx, k.api, k.cluster, pods, !report.Forbidden)
+		err := refresh.HandleStranded(ctx, k.api, k.cluster, pods, !report.Forbidden)
 		k.failures.Record(err, "refresh: old pods cannot be checked or replaced; trying again")
 	}
 	k.syncNodes(ctx, pods, report)
@@ -151,7 +162,7 @@ func (k *controller) syncPods(ctx context.Context, report *Report) {
 
 func (k *controller) syncNodes(ctx context.Context, pods []kube.Pod, report *Report) {
 	var err error
-	shared := findSharedNode(pods, k.cluster.Peers)
+	shared := placement.FindSharedNode(pods, k.cluster.Peers)
 	if shared != nil {
 		shared.IsOnlyNode, err = k.isOnlyNode(ctx, shared.Name, pods, !report.Forbidden)
 		k.failures.Record(err, "nodes: they cannot be counted; trying again")
@@ -164,7 +175,7 @@ func (k *controller) syncNodes(ctx context.Context, pods []kube.Pod, report *Rep
 // syncOwners restores missing owner references. Every unit does this, because the lowest-numbered unit may be down.
 func (k *controller) syncOwners(ctx context.Context, report Report) {
 	if !report.Forbidden {
-		err := k.owners.try(func() error { return restoreOwners(ctx, k.api, k.cluster) })
+		err := k.owners.try(func() error { return owner.Restore(ctx, k.api, k.cluster) })
 		k.failures.Record(err, "owner: the owner reference cannot be restored on the Services and the disruption budget")
 	}
 }
@@ -172,7 +183,7 @@ func (k *controller) syncOwners(ctx context.Context, report Report) {
 // isOnlyNode reports whether the named Kubernetes node is the only node in the cluster. Without "juju trust" nodes cannot be
 // listed, so it reports instead whether all pods of the Juju model run on that node.
 func (k *controller) isOnlyNode(ctx context.Context, name string, pods []kube.Pod, isTrusted bool) (bool, error) {
-	if !allRunOn(name, pods) {
+	if !placement.AllRunOn(name, pods) {
 		return false, nil
 	}
 	if isTrusted {
@@ -186,7 +197,7 @@ func (k *controller) isOnlyNode(ctx context.Context, name string, pods []kube.Po
 		}
 	}
 	pods, err := k.api.PodsOfModel(ctx)
-	return allRunOn(name, pods), err
+	return placement.AllRunOn(name, pods), err
 }
 
 // publish writes the report if it has changed, and notifies the charm if the change affects a status.

@@ -1,4 +1,4 @@
-package maintenance
+package refresh
 
 import (
 	"fmt"
@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"pod-agent/internal/k8s/kube"
+	"pod-agent/internal/k8s/probe"
 )
 
 func TestRefreshIsDerivedFromPodsAlone(t *testing.T) {
@@ -50,7 +51,7 @@ func TestUniterHasStoppedIfReportedOrRestarted(t *testing.T) {
 		"container restarted": {"", restarted, true},
 		"container stopped":   {"", stopped, true},
 	} {
-		if got := hasUniterStopped(podWithContainer(t, each.metadata, charmContainer, each.state), noon); got != each.want {
+		if got := hasUniterStopped(podWithContainer(t, each.metadata, kube.CharmContainer, each.state), noon); got != each.want {
 			t.Errorf("%s: %v", name, got)
 		}
 	}
@@ -68,7 +69,7 @@ func TestReadinessShowsAMissedFirstHookOnlyInARecentPod(t *testing.T) {
 		"missed some probe": {time.Hour, false, false},
 	} {
 		state := fmt.Sprintf(`{"running": {"startedAt": %q}}, "ready": %v`, began.Add(-each.age).Format(time.RFC3339), each.isReady)
-		if got := expectsNoHook(podWithContainer(t, "", charmContainer, state), began); got != each.want {
+		if got := expectsNoHook(podWithContainer(t, "", kube.CharmContainer, state), began); got != each.want {
 			t.Errorf("%s: %v", name, got)
 		}
 	}
@@ -77,19 +78,19 @@ func TestReadinessShowsAMissedFirstHookOnlyInARecentPod(t *testing.T) {
 func TestRedisCountsAsGoneOnlyIfNothingWillStartIt(t *testing.T) {
 	for name, each := range map[string]struct {
 		metadata, state string
-		found           probe
+		found           probe.Result
 		want            bool
 	}{
-		"healthy":                  {"", sinceBefore, probe{}, false},
-		"stalled":                  {"", restarted, probe{waitPhase: Starting}, false},
-		"only Sentinel is down":    {"", restarted, probe{sentinelRefuses: true}, false},
-		"only the process exited":  {"", sinceBefore, probe{redisRefuses: true}, false},
-		"pod is already deleted":   {`"deletionTimestamp": "2026-01-01T13:00:00Z"`, stopped, probe{}, false},
-		"container stopped":        {"", stopped, probe{}, true},
-		"container lost its plan":  {"", restarted, probe{redisRefuses: true}, true},
-		"servers were not started": {"", sinceBefore, probe{redisRefuses: true, sentinelRefuses: true}, true},
+		"healthy":                  {"", sinceBefore, probe.Result{}, false},
+		"stalled":                  {"", restarted, probe.Result{WaitPhase: probe.Starting}, false},
+		"only Sentinel is down":    {"", restarted, probe.Result{SentinelRefuses: true}, false},
+		"only the process exited":  {"", sinceBefore, probe.Result{RedisRefuses: true}, false},
+		"pod is already deleted":   {`"deletionTimestamp": "2026-01-01T13:00:00Z"`, stopped, probe.Result{}, false},
+		"container stopped":        {"", stopped, probe.Result{}, true},
+		"container lost its plan":  {"", restarted, probe.Result{RedisRefuses: true}, true},
+		"servers were not started": {"", sinceBefore, probe.Result{RedisRefuses: true, SentinelRefuses: true}, true},
 	} {
-		if got := hasNoRedis(podWithContainer(t, each.metadata, redisContainer, each.state), each.found, noon); got != each.want {
+		if got := hasNoRedis(podWithContainer(t, each.metadata, kube.RedisContainer, each.state), each.found, noon); got != each.want {
 			t.Errorf("%s: %v", name, got)
 		}
 	}

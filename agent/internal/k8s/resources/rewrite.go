@@ -1,4 +1,4 @@
-package maintenance
+package resources
 
 import (
 	"context"
@@ -7,6 +7,8 @@ import (
 	"time"
 
 	"pod-agent/internal/config"
+	"pod-agent/internal/k8s/probe"
+	"pod-agent/internal/k8s/sizing"
 	"pod-agent/internal/pod/volume"
 	"pod-agent/internal/redis/node"
 	"pod-agent/internal/topology"
@@ -14,19 +16,19 @@ import (
 )
 
 // A base file of this age counts as the present data. It spans several checks of a size that is Waiting.
-const freshBase = 5 * resizeInterval
+const freshBase = 5 * sizing.Interval
 
 // whyAOFMayNotLoad returns why a single unit cannot restart with less memory yet, or nil. Its new pod replays the AOF, and so needs
 // the memory of keys that have long been deleted. A rewrite drops them. A replica can do a full sync instead.
-func whyAOFMayNotLoad(ctx context.Context, c *config.Cluster, members []member) (*Resize, error) {
+func whyAOFMayNotLoad(ctx context.Context, c *config.Cluster, members []probe.Member) (*sizing.Resize, error) {
 	if len(members) != 1 || c.MemoryBytes == 0 {
 		return nil, nil
 	}
 	only, own := members[0], node.LocalRedis(c)
-	if limit := memoryLimit(only.pod); !c.Persists() || 0 < limit && limit <= c.MemoryBytes {
+	if limit := sizing.MemoryLimit(only.Pod); !c.Persists() || 0 < limit && limit <= c.MemoryBytes {
 		return nil, nil
 	}
-	room := c.MemoryBytes/100*maxDataPercent + only.info.ReplicationMemory + only.info.ClientMemory
+	room := c.MemoryBytes/100*maxDataPercent + only.Info.ReplicationMemory + only.Info.ClientMemory
 	peak, err := peakMemory(ctx, own)
 	if err != nil || peak <= room {
 		return nil, err
@@ -38,12 +40,12 @@ func whyAOFMayNotLoad(ctx context.Context, c *config.Cluster, members []member) 
 	size, free, err := files.Space(config.DataDir)
 	if err != nil {
 		return nil, err
-	} else if why := whyNoRewrite(only.info, size, free); why != "" {
-		return &Resize{Cause: NoRewrite, Detail: why}, nil
-	} else if only.info.HasCompleteAOF() {
+	} else if why := whyNoRewrite(only.Info, size, free); why != "" {
+		return &sizing.Resize{Cause: sizing.NoRewrite, Detail: why}, nil
+	} else if only.Info.HasCompleteAOF() {
 		err = own.Do(ctx, node.Command{"BGREWRITEAOF"})
 	}
-	return &Resize{Cause: Waiting, Pod: only.name}, err
+	return &sizing.Resize{Cause: sizing.Waiting, Pod: only.Name}, err
 }
 
 // whyNoRewrite returns why a rewrite would fail or do harm, or "". After a failed write, the new AOF would have some writes twice.

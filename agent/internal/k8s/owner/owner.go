@@ -1,4 +1,5 @@
-package maintenance
+// Package owner keeps the Services and the PodDisruptionBudget owned by the StatefulSet.
+package owner
 
 import (
 	"cmp"
@@ -7,6 +8,7 @@ import (
 	"net/http"
 
 	"pod-agent/internal/config"
+	"pod-agent/internal/k8s/budget"
 	"pod-agent/internal/k8s/kube"
 	"pod-agent/internal/k8s/service"
 )
@@ -17,10 +19,10 @@ type orphan struct {
 	adopt    func(context.Context, kube.Metadata, kube.StatefulSet) error
 }
 
-// restoreOwners makes the StatefulSet the owner of the charm's Services and PodDisruptionBudget again. These objects lose their
+// Restore makes the StatefulSet the owner of the charm's Services and PodDisruptionBudget again. These objects lose their
 // owner references when "juju application-storage" recreates the StatefulSet. Without an owner, they would remain after the
 // application is removed.
-func restoreOwners(ctx context.Context, api *kube.Client, c *config.Cluster) error {
+func Restore(ctx context.Context, api *kube.Client, c *config.Cluster) error {
 	orphans, listErr := findOrphans(ctx, api, c)
 	if len(orphans) == 0 {
 		return listErr
@@ -54,7 +56,7 @@ func findOrphans(ctx context.Context, api *kube.Client, c *config.Cluster) ([]or
 	}
 	budgets, budgetsErr := api.Budgets(ctx)
 	for _, each := range budgets {
-		if isOrphan(each.Metadata) && each.Metadata.Name == budgetName(c) {
+		if isOrphan(each.Metadata) && each.Metadata.Name == budget.Name(c) {
 			found = append(found, orphan{each.Metadata, api.AdoptBudget})
 		}
 	}

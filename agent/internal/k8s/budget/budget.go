@@ -1,4 +1,5 @@
-package maintenance
+// Package budget limits how many pods a node drain takes down at once.
+package budget
 
 import (
 	"context"
@@ -14,7 +15,8 @@ import (
 // maxUnavailable returns how many units can be evicted at once while a majority of Sentinels stays up. The result is at least 1.
 func maxUnavailable(units int) int { return max(1, (units-1)/2) }
 
-func budgetName(c *config.Cluster) string { return c.App + "-majority" }
+// Name returns the name of the charm's budget.
+func Name(c *config.Cluster) string { return c.App + "-majority" }
 
 // budgetChanges returns the fields that this unit must change in the spec of the application's budget.
 //
@@ -30,35 +32,35 @@ func budgetChanges(c *config.Cluster, budget kube.Budget, isRefreshing bool) kub
 	// Agents up to charm version 6 set 0 while one of their pods starts during a refresh, and undo that themselves.
 	isHeld := isRefreshing && budget.Spec.MaxUnavailable == float64(0)
 	// Only one unit sets the limit, because the units learn of a new scale at different times.
-	if limit := maxUnavailable(len(c.Peers)); isLowestUnit(c) && !isHeld && budget.Spec.MaxUnavailable != float64(limit) {
+	if limit := maxUnavailable(len(c.Peers)); c.IsLowestUnit() && !isHeld && budget.Spec.MaxUnavailable != float64(limit) {
 		changes["maxUnavailable"] = limit
 	}
 	return changes
 }
 
-// otherBudget returns the name of a user's own budget that selects one of the pods, or "".
-func otherBudget(c *config.Cluster, budgets []kube.Budget, pods []kube.Pod) string {
+// Other returns the name of a user's own budget that selects one of the pods, or "".
+func Other(c *config.Cluster, budgets []kube.Budget, pods []kube.Pod) string {
 	for _, budget := range budgets {
 		selects := func(pod kube.Pod) bool { return budget.Spec.Selector.Matches(pod.Metadata.Labels) }
-		if budget.Metadata.Name != budgetName(c) && slices.ContainsFunc(pods, selects) {
+		if budget.Metadata.Name != Name(c) && slices.ContainsFunc(pods, selects) {
 			return budget.Metadata.Name
 		}
 	}
 	return ""
 }
 
-// reconcileBudget creates or updates the application's PodDisruptionBudget. If a user's own budget selects the same pods, the
+// Reconcile creates or updates the application's PodDisruptionBudget. If a user's own budget selects the same pods, the
 // charm's budget is deleted instead, because Kubernetes never evicts a pod that two budgets select.
-func reconcileBudget(
+func Reconcile(
 	ctx context.Context, api *kube.Client, c *config.Cluster, budgets []kube.Budget, pods []kube.Pod, isRefreshing bool,
 ) error {
-	pod, exists := find(pods, config.PodOf(c.Host))
+	pod, exists := kube.FindPod(pods, config.PodOf(c.Host))
 	if !exists {
 		return nil
 	}
-	name := budgetName(c)
+	name := Name(c)
 	own := slices.IndexFunc(budgets, func(budget kube.Budget) bool { return budget.Metadata.Name == name })
-	hasOther := otherBudget(c, budgets, pods) != ""
+	hasOther := Other(c, budgets, pods) != ""
 	switch {
 	case hasOther && own >= 0:
 		slog.Info("nodes: deleting the disruption budget, since another selects the pods", "name", name)

@@ -1,4 +1,4 @@
-package maintenance
+package refresh
 
 // After "juju refresh", Juju's uniter cannot start in a pod of an earlier revision. Once such a pod has lost its uniter and its
 // Redis, it is stranded: nothing starts Redis until the pod is replaced.
@@ -8,11 +8,14 @@ import (
 	"log/slog"
 	"slices"
 	"strconv"
+	"strings"
 	"time"
 
 	"pod-agent/internal/config"
 	"pod-agent/internal/juju/unitagent"
 	"pod-agent/internal/k8s/kube"
+	"pod-agent/internal/k8s/probe"
+	"pod-agent/internal/k8s/sizing"
 )
 
 // noHooksLabel is set by an agent on its own pod when Juju's uniter has stopped permanently.
@@ -20,7 +23,7 @@ const noHooksLabel = "redis-k8s/hooks-stopped"
 
 // hasUniterStopped reports whether a pod that predates a refresh has lost its uniter since that refresh began.
 func hasUniterStopped(pod kube.Pod, began time.Time) bool {
-	return pod.Metadata.Labels[noHooksLabel] != "" || !pod.IsRunningSince(charmContainer, began)
+	return pod.Metadata.Labels[noHooksLabel] != "" || !pod.IsRunningSince(kube.CharmContainer, began)
 }
 
 const (
@@ -34,31 +37,31 @@ const (
 // can miss its first hook, and then has no agent to set noHooksLabel. Its readiness shows that. An older pod that is not ready has
 // more likely missed one probe.
 func expectsNoHook(pod kube.Pod, began time.Time) bool {
-	isRecent := !pod.IsRunningSince(charmContainer, began.Add(-startWindow))
-	missedStart := pod.IsRunningSince(charmContainer, time.Now().Add(-readinessDelay)) && !pod.IsReady(charmContainer)
+	isRecent := !pod.IsRunningSince(kube.CharmContainer, began.Add(-startWindow))
+	missedStart := pod.IsRunningSince(kube.CharmContainer, time.Now().Add(-readinessDelay)) && !pod.IsReady(kube.CharmContainer)
 	return hasUniterStopped(pod, began) || isRecent && missedStart
 }
 
 // hasNoRedis reports whether the pod's Redis is down and will not be restarted by the pod agent. A true result can cause the pod
 // to be deleted, so the check is strict. It requires a stopped container or a refused connection; a timeout or an error reply is
 // not enough.
-func hasNoRedis(pod kube.Pod, found probe, began time.Time) bool {
+func hasNoRedis(pod kube.Pod, found probe.Result, began time.Time) bool {
 	if pod.IsTerminating() {
 		return false
 	}
-	return !pod.IsRunning(redisContainer) || found.redisRefuses && (found.sentinelRefuses || hasLostPlan(pod, began))
+	return !pod.IsRunning(kube.RedisContainer) || found.RedisRefuses && (found.SentinelRefuses || hasLostPlan(pod, began))
 }
 
 // hasLostPlan reports whether the Redis container has stopped or started since the refresh began. Its Pebble then has no services
 // until a hook adds them. So a stranded pod needs no grace period: at worst a hook ran before the uniter stopped, and a Redis that
 // was down is killed as it starts. The pod would use the whole period, because Juju's agent ignores SIGTERM without a uniter.
 func hasLostPlan(pod kube.Pod, began time.Time) bool {
-	return !pod.IsRunningSince(redisContainer, began)
+	return !pod.IsRunningSince(kube.RedisContainer, began)
 }
 
-// labelStoppedHooks sets noHooksLabel on this agent's own pod, which predates the refresh, if its uniter has stopped. Agents in
+// LabelStoppedHooks sets noHooksLabel on this agent's own pod, which predates the refresh, if its uniter has stopped. Agents in
 // other pods rely on the label, because they cannot check this pod's uniter.
-func labelStoppedHooks(ctx context.Context, api *kube.Client, pod kube.Pod) error {
+func LabelStoppedHooks(ctx context.Context, api *kube.Client, pod kube.Pod) error {
 	if pod.IsTerminating() || pod.Metadata.Labels[noHooksLabel] != "" {
 		return nil
 	}
@@ -76,18 +79,18 @@ func labelStoppedHooks(ctx context.Context, api *kube.Client, pod kube.Pod) erro
 	return nil
 }
 
-// handleStranded replaces the stranded pods in a rolling update that no agent controls. It needs no trust. The agent in an old
+// HandleStranded replaces the stranded pods in a rolling update that no agent controls. It needs no trust. The agent in an old
 // pod only reports its own uniter; the agents in new pods do the replacing.
 //
 // Kubernetes would replace them only once the new pods are ready, and those may be waiting for their Sentinels or their data.
-func handleStranded(ctx context.Context, api *kube.Client, c *config.Cluster, pods []kube.Pod, isTrusted bool) error {
+func HandleStranded(ctx context.Context, api *kube.Client, c *config.Cluster, pods []kube.Pod, isTrusted bool) error {
 	old, began := findOldPods(pods)
-	if own, isOld := find(old, config.PodOf(c.Host)); isOld {
-		return labelStoppedHooks(ctx, api, own)
+	if own, isOld := kube.FindPod(old, config.PodOf(c.Host)); isOld {
+		return LabelStoppedHooks(ctx, api, own)
 	}
 	for _, pod := range old {
 		name := pod.Metadata.Name
-		if pod.IsExpired() || !expectsNoHook(pod, began) || !hasNoRedis(pod, probePod(ctx, c, pods, name), began) {
+		if pod.IsExpired() || !expectsNoHook(pod, began) || !hasNoRedis(pod, probe.Pod(ctx, c, pods, name), began) {
 			continue
 		}
 		var err error
@@ -118,4 +121,27 @@ func findOldPods(pods []kube.Pod) (old []kube.Pod, began time.Time) {
 		version, err := strconv.Atoi(pod.Spec.CharmVersion())
 		return err != nil || version == latest
 	}), began
+}
+
+// isTooLarge reports whether a pod finds no node with enough of some resource.
+func isTooLarge(pod kube.Pod) bool { return strings.Contains(pod.WhyUnschedulable(), "Insufficient") }
+
+// strandStarvedPods has pods without a Redis replaced out of turn if that gives them more room, or if they are too large for the
+// nodes. The rollout waits for them, and the new pods may be waiting for their data. The highest-numbered pod must run with the
+// new size first, or a size that no node holds would take every pod down.
+func (o *observation) strandStarvedPods(probes []probe.Result) {
+	highest := len(probes) - 1
+	if highest < 0 || !o.pods[highest].isRefreshed || !probes[highest].SentinelAnswers {
+		return
+	}
+	for index, state := range o.pods[:highest] {
+		pod, exists := kube.FindPod(o.listed, state.name)
+		isDown := probe.Member{Name: state.name, Pod: pod, Result: probes[index]}.IsRedisDown()
+		if state.isTerminating {
+			isDown = o.isOnDelete // The strategy must stay until the pod is recreated.
+		}
+		if exists && !state.isRefreshed && isDown && (sizing.GainsRoom(o.set, pod) || isTooLarge(pod)) {
+			o.pods[index].isStranded = true
+		}
+	}
 }

@@ -1,4 +1,5 @@
-package maintenance
+// Package placement finds a node whose failure would prevent a failover.
+package placement
 
 import (
 	"slices"
@@ -14,11 +15,11 @@ type SharedNode struct {
 	IsOnlyNode bool     `json:"isOnlyNode"` // no other node is known
 }
 
-// findSharedNode returns the node that runs a majority of the hosts (at least two), or nil.
-func findSharedNode(pods []kube.Pod, hosts []string) *SharedNode {
+// FindSharedNode returns the node that runs a majority of the hosts (at least two), or nil.
+func FindSharedNode(pods []kube.Pod, hosts []string) *SharedNode {
 	byNode := map[string][]string{}
 	for _, host := range hosts {
-		if pod, exists := find(pods, config.PodOf(host)); exists && pod.Spec.NodeName != "" {
+		if pod, exists := kube.FindPod(pods, config.PodOf(host)); exists && pod.Spec.NodeName != "" {
 			byNode[pod.Spec.NodeName] = append(byNode[pod.Spec.NodeName], pod.Metadata.Name)
 		}
 	}
@@ -30,15 +31,7 @@ func findSharedNode(pods []kube.Pod, hosts []string) *SharedNode {
 	return nil
 }
 
-func allRunOn(node string, pods []kube.Pod) bool {
+// AllRunOn reports whether no pod is on another node.
+func AllRunOn(node string, pods []kube.Pod) bool {
 	return !slices.ContainsFunc(pods, func(pod kube.Pod) bool { return pod.Spec.NodeName != "" && pod.Spec.NodeName != node })
-}
-
-func find(pods []kube.Pod, name string) (pod kube.Pod, exists bool) {
-	for _, each := range pods {
-		if each.Metadata.Name == name {
-			return each, true
-		}
-	}
-	return kube.Pod{}, false
 }

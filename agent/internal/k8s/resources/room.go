@@ -1,4 +1,4 @@
-package maintenance
+package resources
 
 import (
 	"cmp"
@@ -8,27 +8,29 @@ import (
 	"slices"
 
 	"pod-agent/internal/k8s/kube"
+	"pod-agent/internal/k8s/probe"
+	"pod-agent/internal/k8s/sizing"
 )
 
 // whyTooLarge returns why Kubernetes would not run the pods with the settings, or nil.
-func (r resizer) whyTooLarge(ctx context.Context, members []member, settings []setting) (*Resize, error) {
-	quotas, err := r.api.Quotas(ctx)
+func (r resizer) whyTooLarge(ctx context.Context, members []probe.Member, settings []sizing.Setting) (*sizing.Resize, error) {
+	quotas, err := r.API.Quotas(ctx)
 	if err != nil {
 		return nil, err
 	}
-	ranges, err := r.api.LimitRanges(ctx)
+	ranges, err := r.API.LimitRanges(ctx)
 	if err != nil {
 		return nil, err
 	}
 	var changes []change
 	for _, each := range settings {
-		next := changeFor(each, r.set.Spec.Template.Spec, ranges)
+		next := changeFor(each, r.Set.Spec.Template.Spec, ranges)
 		if obstacle := cmp.Or(next.exceededQuota(quotas, members), next.exceededRange(ranges, members)); obstacle != nil {
-			return each.blame(obstacle), nil
+			return each.Blame(obstacle), nil
 		}
 		changes = append(changes, next)
 	}
-	if !slices.ContainsFunc(settings, setting.isSet) {
+	if !slices.ContainsFunc(settings, sizing.Setting.IsSet) {
 		return nil, nil
 	}
 	return r.whyNoNode(ctx, members, changes)
@@ -36,90 +38,91 @@ func (r resizer) whyTooLarge(ctx context.Context, members []member, settings []s
 
 // change is a setting with what the containers of a new pod then have, including the defaults of Kubernetes.
 type change struct {
-	setting
+	sizing.Setting
 	redis, sentinel kube.Demand
 }
 
-func changeFor(s setting, template kube.PodSpec, ranges []kube.LimitRange) change {
+func changeFor(s sizing.Setting, template kube.PodSpec, ranges []kube.LimitRange) change {
 	complete := func(container string) kube.Demand {
-		found := s.demand(container)
-		if !s.hasLimit() {
-			found.Limit = template.Demand(s.resource, container).Limit
+		found := s.Demand(container)
+		if !s.HasLimit() {
+			found.Limit = template.Demand(s.Resource, container).Limit
 		}
 		found.Request = cmp.Or(found.Request, found.Limit)
 		for _, each := range ranges {
 			for _, bound := range each.Spec.Limits {
-				found.Request, found.Limit = cmp.Or(found.Request, bound.DefaultRequest.Of(s.resource)), cmp.Or(found.Limit, bound.Default.Of(s.resource))
+				found.Request = cmp.Or(found.Request, bound.DefaultRequest.Of(s.Resource))
+				found.Limit = cmp.Or(found.Limit, bound.Default.Of(s.Resource))
 			}
 		}
 		return found
 	}
-	return change{s, complete(redisContainer), complete(sentinelContainer)}
+	return change{s, complete(kube.RedisContainer), complete(kube.SentinelContainer)}
 }
 
 // growth returns how much the request and the limit of a pod rise.
 func (c change) growth(spec kube.PodSpec) kube.Demand {
-	old := spec.Demand(c.resource, redisContainer, sentinelContainer)
+	old := spec.Demand(c.Resource, kube.RedisContainer, kube.SentinelContainer)
 	return kube.Demand{Request: c.redis.Request + c.sentinel.Request - old.Request, Limit: c.redis.Limit + c.sentinel.Limit - old.Limit}
 }
 
-func (c change) exceededQuota(quotas []kube.Quota, members []member) *Resize {
+func (c change) exceededQuota(quotas []kube.Quota, members []probe.Member) *sizing.Resize {
 	var requests, limits int
 	for _, each := range members {
-		more := c.growth(each.pod.Spec)
+		more := c.growth(each.Pod.Spec)
 		requests, limits = requests+more.Request, limits+more.Limit
 	}
 	for _, quota := range quotas {
-		if !slices.ContainsFunc(members, func(m member) bool { return m.pod.Metadata.Name != "" && quota.Covers(m.pod.Spec) }) {
+		if !slices.ContainsFunc(members, func(m probe.Member) bool { return m.Pod.Metadata.Name != "" && quota.Covers(m.Pod.Spec) }) {
 			continue
 		}
 		lacking := 0
 		for _, prefix := range []kube.Resource{"limits.", "requests.", ""} {
-			name, value, more := prefix+c.resource, c.redis.Request, requests
+			name, value, more := prefix+c.Resource, c.redis.Request, requests
 			if prefix == "limits." {
 				value, more = c.redis.Limit, limits
 			}
 			if hard, exists := quota.Status.Hard[name]; exists && value == 0 {
-				return &Resize{Cause: Refused, Detail: fmt.Sprintf("the quota %s needs a value for %s", quota.Metadata.Name, name)}
+				return &sizing.Resize{Cause: sizing.Refused, Detail: fmt.Sprintf("the quota %s needs a value for %s", quota.Metadata.Name, name)}
 			} else if exists {
-				lacking = max(lacking, c.resource.Amount(quota.Status.Used[name])+more-c.resource.Amount(hard))
+				lacking = max(lacking, c.Resource.Amount(quota.Status.Used[name])+more-c.Resource.Amount(hard))
 			}
 		}
 		if lacking > 0 {
-			return &Resize{Cause: NoRoom, Amount: lacking, Detail: "the quota " + quota.Metadata.Name}
+			return &sizing.Resize{Cause: sizing.NoRoom, Amount: lacking, Detail: "the quota " + quota.Metadata.Name}
 		}
 	}
 	return nil
 }
 
-func (c change) exceededRange(ranges []kube.LimitRange, members []member) *Resize {
-	if !c.isSet() {
+func (c change) exceededRange(ranges []kube.LimitRange, members []probe.Member) *sizing.Resize {
+	if !c.IsSet() {
 		return nil
 	}
 	wanted := map[string][]kube.Demand{"Container": {c.redis, c.sentinel}}
 	for _, each := range wanted["Container"] {
 		if 0 < each.Limit && each.Limit < each.Request {
-			return &Resize{Cause: NoRoom, Amount: each.Request - each.Limit, Detail: "the limit from a LimitRange or the StatefulSet"}
+			return &sizing.Resize{Cause: sizing.NoRoom, Amount: each.Request - each.Limit, Detail: "the limit from a LimitRange or the StatefulSet"}
 		}
 	}
 	for _, each := range members {
-		if spec := each.pod.Spec; len(spec.Containers) > 0 {
-			total, more := spec.Demand(c.resource), c.growth(spec)
+		if spec := each.Pod.Spec; len(spec.Containers) > 0 {
+			total, more := spec.Demand(c.Resource), c.growth(spec)
 			wanted["Pod"] = append(wanted["Pod"], kube.Demand{Request: total.Request + more.Request, Limit: total.Limit + more.Limit})
 		}
 	}
 	for _, each := range ranges {
 		name := "the LimitRange " + each.Metadata.Name
 		for _, bound := range each.Spec.Limits {
-			most, least, ratio := bound.Max.Of(c.resource), bound.Min[c.resource], bound.MaxLimitRequestRatio[c.resource].Value()
+			most, least, ratio := bound.Max.Of(c.Resource), bound.Min[c.Resource], bound.MaxLimitRequestRatio[c.Resource].Value()
 			for _, demand := range wanted[bound.Type] {
-				switch request, top := c.resource.Quantity(demand.Request), max(demand.Request, demand.Limit); {
+				switch request, top := c.Resource.Quantity(demand.Request), max(demand.Request, demand.Limit); {
 				case 0 < most && most < top:
-					return &Resize{Cause: NoRoom, Amount: top - most, Detail: name}
-				case demand.Request < c.resource.Amount(least):
-					return &Resize{Cause: Refused, Detail: fmt.Sprintf("%s needs a request of %s, not %s", name, least, request)}
+					return &sizing.Resize{Cause: sizing.NoRoom, Amount: top - most, Detail: name}
+				case demand.Request < c.Resource.Amount(least):
+					return &sizing.Resize{Cause: sizing.Refused, Detail: fmt.Sprintf("%s needs a request of %s, not %s", name, least, request)}
 				case 0 < ratio && ratio*float64(demand.Request) < float64(demand.Limit):
-					return &Resize{Cause: Refused, Detail: fmt.Sprintf("%s allows %g times the request of %s", name, ratio, request)}
+					return &sizing.Resize{Cause: sizing.Refused, Detail: fmt.Sprintf("%s allows %g times the request of %s", name, ratio, request)}
 				}
 			}
 		}
@@ -129,24 +132,24 @@ func (c change) exceededRange(ranges []kube.LimitRange, members []member) *Resiz
 
 // whyNoNode replaces the pods in thought, in the order of the rollout, and reports if one finds no node with enough unrequested
 // memory and CPU. It ignores taints and affinities.
-func (r resizer) whyNoNode(ctx context.Context, members []member, changes []change) (*Resize, error) {
-	nodes, err := r.api.Nodes(ctx)
+func (r resizer) whyNoNode(ctx context.Context, members []probe.Member, changes []change) (*sizing.Resize, error) {
+	nodes, err := r.API.Nodes(ctx)
 	if kube.IsRBACDenied(err) {
 		return nil, nil // The trust ends at the namespace.
 	} else if err != nil {
 		return nil, err
 	}
 	nodes = slices.DeleteFunc(nodes, func(node kube.Node) bool { return node.Spec.Unschedulable })
-	room := nodeRoom{r.api, members, changes, map[string]requests{}, map[string]bool{}}
+	room := nodeRoom{r.API, members, changes, map[string]requests{}, map[string]bool{}}
 	for _, each := range members {
-		room.add(each.pod.Spec.NodeName, requestsOf(each.pod.Spec), 1)
+		room.add(each.Pod.Spec.NodeName, requestsOf(each.Pod.Spec), 1)
 	}
 	for _, each := range slices.Backward(members) {
-		spec := each.pod.Spec
+		spec := each.Pod.Spec
 		wanted, fitsInPlace := requestsOf(spec), spec.NodeName != ""
 		room.add(spec.NodeName, wanted, -1)
 		for _, c := range changes {
-			wanted[c.resource] += c.growth(spec).Request
+			wanted[c.Resource] += c.growth(spec).Request
 			fitsInPlace = fitsInPlace && c.growth(spec).Request <= 0
 		}
 		if fitsInPlace {
@@ -167,7 +170,7 @@ func requestsOf(spec kube.PodSpec) requests {
 // nodeRoom has the requests on each node, by its name.
 type nodeRoom struct {
 	api      *kube.Client
-	members  []member
+	members  []probe.Member
 	changes  []change
 	used     map[string]requests
 	isListed map[string]bool // used includes the pods that are no members
@@ -179,11 +182,11 @@ func (n nodeRoom) add(node string, more requests, times int) {
 }
 
 // place puts a pod on a node, if possible on the preferred one. Otherwise it returns what the emptiest node lacks.
-func (n nodeRoom) place(ctx context.Context, nodes []kube.Node, preferred string, wanted requests) (*Resize, error) {
+func (n nodeRoom) place(ctx context.Context, nodes []kube.Node, preferred string, wanted requests) (*sizing.Resize, error) {
 	if at := slices.IndexFunc(nodes, func(node kube.Node) bool { return node.Metadata.Name == preferred }); at > 0 {
 		nodes = slices.Concat(nodes[at:], nodes[:at])
 	}
-	scarce, least := n.changes[slices.IndexFunc(n.changes, change.isSet)].setting, 1.0
+	scarce, least := n.changes[slices.IndexFunc(n.changes, change.IsSet)].Setting, 1.0
 	for _, node := range nodes {
 		if _, share := n.shortage(node, wanted); share >= least {
 			continue
@@ -197,22 +200,22 @@ func (n nodeRoom) place(ctx context.Context, nodes []kube.Node, preferred string
 			scarce, least = found, share
 		}
 	}
-	lacking := int(math.Round(least * float64(wanted[scarce.resource])))
-	return scarce.blame(&Resize{Cause: NoRoom, Amount: lacking, Detail: "the emptiest node"}), nil
+	lacking := int(math.Round(least * float64(wanted[scarce.Resource])))
+	return scarce.Blame(&sizing.Resize{Cause: sizing.NoRoom, Amount: lacking, Detail: "the emptiest node"}), nil
 }
 
 // shortage returns the largest share of a request that a node lacks, and its setting. The share is 1 if no option can lower it.
-func (n nodeRoom) shortage(node kube.Node, wanted requests) (scarce setting, most float64) {
+func (n nodeRoom) shortage(node kube.Node, wanted requests) (scarce sizing.Setting, most float64) {
 	for _, resource := range []kube.Resource{kube.Memory, kube.CPU} {
 		lacking := wanted[resource] + n.used[node.Metadata.Name][resource] - node.Status.Allocatable.Of(resource)
 		if wanted[resource] == 0 || lacking <= 0 {
 			continue
 		}
-		at := slices.IndexFunc(n.changes, func(c change) bool { return c.resource == resource && c.isSet() })
+		at := slices.IndexFunc(n.changes, func(c change) bool { return c.Resource == resource && c.IsSet() })
 		if at < 0 {
-			return setting{}, 1
+			return sizing.Setting{}, 1
 		} else if share := float64(lacking) / float64(wanted[resource]); share > most {
-			scarce, most = n.changes[at].setting, share
+			scarce, most = n.changes[at].Setting, share
 		}
 	}
 	return scarce, most
@@ -225,7 +228,7 @@ func (n nodeRoom) addOthers(ctx context.Context, node string) error {
 	n.isListed[node] = true
 	pods, err := n.api.PodsOn(ctx, node)
 	for _, other := range pods {
-		isMember := slices.ContainsFunc(n.members, func(m member) bool { return m.pod.Metadata.UID == other.Metadata.UID })
+		isMember := slices.ContainsFunc(n.members, func(m probe.Member) bool { return m.Pod.Metadata.UID == other.Metadata.UID })
 		if !isMember && !other.HasEnded() {
 			n.add(node, requestsOf(other.Spec), 1)
 		}

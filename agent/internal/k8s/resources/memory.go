@@ -1,4 +1,4 @@
-package maintenance
+package resources
 
 import (
 	"cmp"
@@ -6,6 +6,8 @@ import (
 
 	"pod-agent/internal/config"
 	"pod-agent/internal/k8s/kube"
+	"pod-agent/internal/k8s/probe"
+	"pod-agent/internal/k8s/sizing"
 )
 
 const (
@@ -17,44 +19,42 @@ const (
 	dataTimeout = time.Minute
 )
 
-func memoryLimit(pod kube.Pod) int { return pod.Spec.Demand(kube.Memory, redisContainer).Limit }
-
 // acceptance returns Accepted if this pod has more memory than the option, and otherwise nil.
-func (r resizer) acceptance() *Resize {
-	own, exists := find(r.pods, config.PodOf(r.cluster.Host))
-	if size, limit := r.cluster.MemoryBytes, memoryLimit(own); exists && size != 0 && (limit == 0 || limit > size) {
-		return setting{kube.Memory, size}.blame(&Resize{Cause: Accepted})
+func (r resizer) acceptance() *sizing.Resize {
+	own, exists := kube.FindPod(r.Pods, config.PodOf(r.Cluster.Host))
+	if size, limit := r.Cluster.MemoryBytes, sizing.MemoryLimit(own); exists && size != 0 && (limit == 0 || limit > size) {
+		return sizing.Setting{Resource: kube.Memory, Value: size}.Blame(&sizing.Resize{Cause: sizing.Accepted})
 	}
 	return nil
 }
 
 // whyTooSmall returns why Redis does not fit into the wanted memory, or nil. A higher limit always fits the data.
-func whyTooSmall(c *config.Cluster, members []member, waited time.Duration) *Resize {
+func whyTooSmall(c *config.Cluster, members []probe.Member, waited time.Duration) *sizing.Resize {
 	size := c.MemoryBytes
 	roundUp := func(bytes int) int { return (bytes + neededStep - 1) / neededStep * neededStep }
 	if needed := c.MaxMemory.Bytes / maxDataPercent * 100; c.MaxMemory.Percent == 0 && needed > size {
-		return &Resize{Cause: BelowMaxMemory, Amount: roundUp(needed)}
+		return &sizing.Resize{Cause: sizing.BelowMaxMemory, Amount: roundUp(needed)}
 	}
 	// Without a limit, Redis may be down because its node has no memory to spare, which only a request cures.
 	isKnown, isStarved := false, waited >= dataTimeout
-	var evicting *Resize
+	var evicting *sizing.Resize
 	for _, each := range members {
-		limit := memoryLimit(each.pod)
+		limit := sizing.MemoryLimit(each.Pod)
 		isRaised := 0 < limit && limit <= size
-		isKnown = isKnown || isRaised || each.hasData()
-		isStarved = isStarved && limit == 0 && each.isRedisDown()
-		data, maxMemory := each.info.UsedMemory-each.info.ReplicationMemory-each.info.ClientMemory, c.MaxMemory.For(size)
+		isKnown = isKnown || isRaised || each.HasData()
+		isStarved = isStarved && limit == 0 && each.IsRedisDown()
+		data, maxMemory := each.Info.UsedMemory-each.Info.ReplicationMemory-each.Info.ClientMemory, c.MaxMemory.For(size)
 		// The replication backlog takes up to an eighth of maxmemory.
 		switch needed := data * 8 / 7 * 100 / cmp.Or(c.MaxMemory.Percent, maxDataPercent); {
 		case isRaised || needed <= size:
-		case !each.evictsAnyKey || maxMemory == 0:
-			return &Resize{Cause: BelowData, Pod: each.name, Amount: roundUp(needed)}
+		case !each.EvictsAnyKey || maxMemory == 0:
+			return &sizing.Resize{Cause: sizing.BelowData, Pod: each.Name, Amount: roundUp(needed)}
 		case data > maxMemory+maxMemory/32: // A full cache hovers around maxmemory, and evicts for its backlog.
-			evicting = cmp.Or(evicting, &Resize{Cause: Evicting, Pod: each.name})
+			evicting = cmp.Or(evicting, &sizing.Resize{Cause: sizing.Evicting, Pod: each.Name})
 		}
 	}
 	if !isKnown && !isStarved && len(members) > 0 {
-		return &Resize{Cause: Waiting, Pod: members[0].name}
+		return &sizing.Resize{Cause: sizing.Waiting, Pod: members[0].Name}
 	}
 	return evicting
 }

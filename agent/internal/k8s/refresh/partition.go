@@ -1,19 +1,16 @@
-package maintenance
+package refresh
 
 import (
 	"slices"
 
 	"pod-agent/internal/config"
+	"pod-agent/internal/k8s/probe"
 )
 
-// Phase is the current stage of a refresh.
-type Phase string
-
+// The phases of a refresh, besides those of package probe.
 const (
-	Replacing Phase = "replacing" // Kubernetes may replace the pod
-	Starting  Phase = "starting"  // the pod's Redis or Sentinel is unreachable
-	Syncing   Phase = "copying"   // the refreshed pod cannot take over yet
-	Paused    Phase = "paused"    // waiting for the operator to resume the refresh
+	Replacing probe.Phase = "replacing" // Kubernetes may replace the pod
+	Paused    probe.Phase = "paused"    // waiting for the operator to resume the refresh
 )
 
 // rollout is the state from which the StatefulSet partition is computed. Pods are indexed from 0, like the partition.
@@ -26,7 +23,7 @@ type rollout struct {
 	pause        config.PauseAfter
 	isResumed    bool // the operator has resumed the current refresh after a pause
 	holdsHighest bool // the highest-numbered pod waits for pods that were replaced out of turn
-	awaitsCheck  bool // no pod may be released; see needsRecheck
+	awaitsCheck  bool // no pod may be released; see sizing.NeedsRecheck
 }
 
 type podState struct {
@@ -34,7 +31,7 @@ type podState struct {
 	isRefreshed   bool
 	isMissing     bool
 	isTerminating bool
-	waitPhase     Phase // why the refresh waits for this pod (Starting or Syncing); empty if it does not
+	waitPhase     probe.Phase // why the refresh waits for this pod (Starting or Syncing); empty if it does not
 
 	// Whether Juju has stopped running hooks in this pod. After "juju refresh", Juju's uniter cannot restart in a pod that still
 	// has the old revision. Hooks therefore stop if such a pod is recreated, or if its unit agent reconnects to the controller.
@@ -48,8 +45,8 @@ type podState struct {
 // strategy is the desired update strategy of the StatefulSet, plus the phase of the refresh and the pod that the refresh waits
 // for.
 type strategy struct {
-	partition int   // a partition, or the constant onDelete
-	phase     Phase // stage of the refresh; empty if no pod is left to replace
+	partition int         // a partition, or the constant onDelete
+	phase     probe.Phase // stage of the refresh; empty if no pod is left to replace
 	pod       string
 }
 

@@ -1,4 +1,4 @@
-package maintenance
+package resources
 
 import (
 	"fmt"
@@ -7,11 +7,12 @@ import (
 
 	"pod-agent/internal/config"
 	"pod-agent/internal/k8s/kube"
+	"pod-agent/internal/k8s/sizing"
 )
 
-func (s *sizing) expectCPU(name string, size, millicores int, want *Resize) {
+func (s *fixture) expectCPU(name string, size, millicores int, want *sizing.Resize) {
 	s.t.Helper()
-	if s.cluster.Millicores = millicores; want != nil && want.Resource == "" {
+	if s.Cluster.Millicores = millicores; want != nil && want.Resource == "" {
 		want.Resource, want.Wanted = kube.CPU, millicores
 	}
 	before := len(s.patches)
@@ -20,7 +21,7 @@ func (s *sizing) expectCPU(name string, size, millicores int, want *Resize) {
 	}
 }
 
-func (s *sizing) expectPatch(containers string) {
+func (s *fixture) expectPatch(containers string) {
 	s.t.Helper()
 	if len(s.patches) != 1 || !strings.Contains(s.patches[0], containers) {
 		s.t.Errorf("the patches are %s", s.patches)
@@ -30,11 +31,11 @@ func (s *sizing) expectPatch(containers string) {
 
 func TestCPUIsOnlyRequestedAndLeavesMemoryAlone(t *testing.T) {
 	const form = `[{"name":"redis","resources":{"requests":{"cpu":%s}}},{"name":"sentinel","resources":{"requests":{"cpu":%s}}}]`
-	s := newSizing(t, "jjj", gib)
+	s := newFixture(t, "jjj", gib)
 	s.expectCPU("set", gib, 500, nil)
 	s.expectPatch(fmt.Sprintf(form, `"500m"`, `"100m"`))
 	s.expectPartition(2)
-	if found := awaitedOption(s.set, s.pods...); found != "cpu" {
+	if found := sizing.AwaitedOption(s.Set, s.Pods...); found != "cpu" {
 		t.Errorf("the rollout is for %q", found)
 	}
 	s.expectCPU("reset", gib, 0, nil)
@@ -42,10 +43,10 @@ func TestCPUIsOnlyRequestedAndLeavesMemoryAlone(t *testing.T) {
 }
 
 func TestMemoryAndCPUChangeTogetherOrNotAtAll(t *testing.T) {
-	s := newSizing(t, "jjj", gib)
-	s.expectCPU("too much CPU", 2*gib, 1500, &Resize{Cause: NoRoom, Amount: 800, Detail: "the emptiest node"})
+	s := newFixture(t, "jjj", gib)
+	s.expectCPU("too much CPU", 2*gib, 1500, &sizing.Resize{Cause: sizing.NoRoom, Amount: 800, Detail: "the emptiest node"})
 	s.expectCPU("too little memory", 256*mib, 1000,
-		&Resize{Resource: kube.Memory, Wanted: 256 * mib, Cause: BelowData, Pod: "db-0", Amount: 896 * mib})
+		&sizing.Resize{Resource: kube.Memory, Wanted: 256 * mib, Cause: sizing.BelowData, Pod: "db-0", Amount: 896 * mib})
 	s.expectCPU("both fit", 2*gib, 1000, nil)
 	s.expectPatch(`{"limits":{"memory":"2048Mi"},"requests":{"cpu":"1000m","memory":"2048Mi"}}`)
 }
@@ -53,74 +54,74 @@ func TestMemoryAndCPUChangeTogetherOrNotAtAll(t *testing.T) {
 func TestOneNodeMustHaveBothMemoryAndCPU(t *testing.T) {
 	const nodes = `[{"metadata": {"name": "node"}, "status": {"allocatable": {"cpu": "1900m", "memory": "64Gi"}}},
 		{"metadata": {"name": "other"}, "status": {"allocatable": {"cpu": "16", "memory": %q}}}]`
-	s := newSizing(t, "j", 4*gib)
+	s := newFixture(t, "j", 4*gib)
 	s.lists["nodes"] = fmt.Sprintf(nodes, "4Gi")
-	s.expectCPU("the other lacks memory", 4*gib, 2000, &Resize{Cause: NoRoom, Amount: 200, Detail: "the emptiest node"})
+	s.expectCPU("the other lacks memory", 4*gib, 2000, &sizing.Resize{Cause: sizing.NoRoom, Amount: 200, Detail: "the emptiest node"})
 	s.lists["nodes"] = fmt.Sprintf(nodes, "8Gi")
 	s.expectCPU("the pod moves", 4*gib, 2000, nil)
 }
 
 func TestCPUMustFitQuotaAndLimits(t *testing.T) {
-	s := newSizing(t, "jj", 0)
+	s := newFixture(t, "jj", 0)
 	s.lists["resourcequotas"] = `[{"metadata": {"name": "a"}, "status": {"hard": {"requests.cpu": "3"}, "used": {"requests.cpu": "500m"}}}]`
-	s.expectCPU("quota", 0, 1500, &Resize{Cause: NoRoom, Amount: 700, Detail: "the quota a"})
+	s.expectCPU("quota", 0, 1500, &sizing.Resize{Cause: sizing.NoRoom, Amount: 700, Detail: "the quota a"})
 	s.lists["limitranges"] = `[{"spec": {"limits": [{"type": "Container", "default": {"cpu": "500m"}}]}}]`
-	s.expectCPU("default limit", 0, 1000, &Resize{Cause: NoRoom, Amount: 500, Detail: "the limit from a LimitRange or the StatefulSet"})
+	s.expectCPU("default limit", 0, 1000, &sizing.Resize{Cause: sizing.NoRoom, Amount: 500, Detail: "the limit from a LimitRange or the StatefulSet"})
 	s.expectCPU("within that limit", 0, 500, nil)
 }
 
 func TestConstraintRefusesOnlyItsOwnOption(t *testing.T) {
-	s := newSizing(t, "jj", 0)
-	s.set.Spec.Template.Spec = constrained(t, `{"cpu": "2"}`)
-	s.expectCPU("cpu-power", 0, 1000, &Resize{Cause: Constraint, Amount: 2000})
+	s := newFixture(t, "jj", 0)
+	s.Set.Spec.Template.Spec = constrained(t, `{"cpu": "2"}`)
+	s.expectCPU("cpu-power", 0, 1000, &sizing.Resize{Cause: sizing.Constraint, Amount: 2000})
 	s.expectCPU("memory beside cpu-power", gib, 0, nil)
 	s.expectPatch(`"requests":{"memory":"1024Mi"}`)
 
-	s = newSizing(t, "jj", 0)
-	s.set.Spec.Template.Spec = constrained(t, `{"memory": "1Gi"}`)
+	s = newFixture(t, "jj", 0)
+	s.Set.Spec.Template.Spec = constrained(t, `{"memory": "1Gi"}`)
 	s.expectCPU("cpu beside mem", 0, 1000, nil)
 	s.expectPatch(`{"requests":{"cpu":"1000m"}}`)
 }
 
 func TestCPUKeepsOnlyCopyAlsoAfterScalingDown(t *testing.T) {
-	s := newSizing(t, "jj", 0)
-	s.cluster.Persistence = config.NoPersistence
+	s := newFixture(t, "jj", 0)
+	s.Cluster.Persistence = config.NoPersistence
 	s.expectCPU("two units", 0, 1000, nil)
 	s.expectPartition(1)
-	s.set.Spec.Replicas, s.pods, s.probes = 1, s.pods[:1], s.probes[:1]
-	s.expectCPU("one unit", 0, 1000, &Resize{Cause: OnlyCopy, Pod: "db-0"})
+	s.Set.Spec.Replicas, s.Pods, s.probes = 1, s.Pods[:1], s.probes[:1]
+	s.expectCPU("one unit", 0, 1000, &sizing.Resize{Cause: sizing.OnlyCopy, Pod: "db-0"})
 	s.expectPartition(1)
 }
 
 func TestPendingPodIsBlamedOnCPU(t *testing.T) {
-	s := newSizing(t, "jjp", gib)
+	s := newFixture(t, "jjp", gib)
 	s.expectCPU("set", gib, 1000, nil)
-	s.pods[2].Spec = s.set.Spec.Template.Spec
-	s.pods[2].Status.Conditions = kube.Conditions{{Type: "PodScheduled", Status: "False", Message: "1 Insufficient cpu"}}
-	s.expectCPU("pending", gib, 1000, &Resize{Cause: Unschedulable, Pod: "db-2", Detail: "1 Insufficient cpu"})
+	s.Pods[2].Spec = s.Set.Spec.Template.Spec
+	s.Pods[2].Status.Conditions = kube.Conditions{{Type: "PodScheduled", Status: "False", Message: "1 Insufficient cpu"}}
+	s.expectCPU("pending", gib, 1000, &sizing.Resize{Cause: sizing.Unschedulable, Pod: "db-2", Detail: "1 Insufficient cpu"})
 }
 
 func TestRefusedCPUDoesNotKeepMemoryFromRecreatedStatefulSet(t *testing.T) {
-	s := newSizing(t, "jjj", gib)
-	s.set.Metadata.Annotations, s.set.Spec.Template.Spec = nil, specWith(t)
+	s := newFixture(t, "jjj", gib)
+	s.Set.Metadata.Annotations, s.Set.Spec.Template.Spec = nil, specWith(t)
 	s.expectCPU("restored", gib, 9000, nil)
 	s.expectPatch(`"requests":{"memory":"1024Mi"}`)
-	s.expectCPU("then refused", gib, 9000, &Resize{Cause: NoRoom, Amount: 5100, Detail: "the emptiest node"})
+	s.expectCPU("then refused", gib, 9000, &sizing.Resize{Cause: sizing.NoRoom, Amount: 5100, Detail: "the emptiest node"})
 }
 
 func TestCacheDoesNotEvictForMemoryThatCPUHoldsBack(t *testing.T) {
-	s, refusal := newSizing(t, "jj", 2*gib), &Resize{Resource: kube.CPU, Cause: NoRoom}
-	s.cluster.Host, s.cluster.MemoryBytes = "db-0.db-endpoints", gib
+	s, refusal := newFixture(t, "jj", 2*gib), &sizing.Resize{Resource: kube.CPU, Cause: sizing.NoRoom}
+	s.Cluster.MemoryBytes = gib
 	memory, cpu := s.byOption(refusal)
 	expectResize(t, "held back", memory, nil)
 	expectResize(t, "cpu", cpu, refusal)
-	s.set = setWith(t, gib)
+	s.Set = setWith(t, gib)
 	memory, _ = s.byOption(refusal)
-	expectResize(t, "rolling already", memory, &Resize{Cause: Accepted})
+	expectResize(t, "rolling already", memory, &sizing.Resize{Cause: sizing.Accepted})
 }
 
 func TestDefaultsOfLimitRangeAreNoUnfinishedReset(t *testing.T) {
-	if found := awaitedOption(setWith(t, gib), kube.Pod{Spec: withDefaultCPU(setWith(t, gib).Spec.Template.Spec)}); found != "" {
+	if found := sizing.AwaitedOption(setWith(t, gib), kube.Pod{Spec: withDefaultCPU(setWith(t, gib).Spec.Template.Spec)}); found != "" {
 		t.Errorf("the pod awaits %s", found)
 	}
 }

@@ -1,4 +1,4 @@
-package maintenance
+package refresh
 
 import (
 	"encoding/json"
@@ -11,6 +11,7 @@ import (
 
 	"pod-agent/internal/config"
 	"pod-agent/internal/k8s/kube"
+	"pod-agent/internal/k8s/probe"
 )
 
 // podsOf builds pod states from one letter per pod, starting with pod 0. Refreshed pods are n (healthy), s (starting), c
@@ -22,9 +23,9 @@ func podsOf(letters string) (pods []podState) {
 			isMissing: letter == 'm', isTerminating: letter == 't', isStranded: letter == 'x',
 		}
 		if strings.ContainsRune("smdtx", letter) {
-			pod.waitPhase = Starting
+			pod.waitPhase = probe.Starting
 		} else if letter == 'c' {
-			pod.waitPhase = Syncing
+			pod.waitPhase = probe.Syncing
 		}
 		pods = append(pods, pod)
 	}
@@ -45,11 +46,11 @@ func TestDecideChoosesPartitionForEachRefreshState(t *testing.T) {
 		{"no pods", "", rollout{isFinished: true, pause: all, partition: 2}, strategy{}},
 		{"a refresh begins", "ooo", rollout{}, strategy{2, Replacing, "2"}},
 		{"single unit", "o", rollout{pause: all}, strategy{0, Replacing, "0"}},
-		{"refresh is detected late", "oos", rollout{}, strategy{2, Starting, "2"}},
-		{"first pod is syncing", "ooc", rollout{partition: 2}, strategy{2, Syncing, "2"}},
+		{"refresh is detected late", "oos", rollout{}, strategy{2, probe.Starting, "2"}},
+		{"first pod is syncing", "ooc", rollout{partition: 2}, strategy{2, probe.Syncing, "2"}},
 		{"first pod is in sync", "oon", rollout{partition: 2}, strategy{1, Replacing, "1"}},
 		{"a released pod stays released", "oos", rollout{partition: 1, pause: all}, strategy{1, Replacing, "1"}},
-		{"an earlier pod has failed", "onc", rollout{partition: 1}, strategy{1, Syncing, "2"}},
+		{"an earlier pod has failed", "onc", rollout{partition: 1}, strategy{1, probe.Syncing, "2"}},
 		{"pause after the first", "oon", rollout{partition: 2, pause: first}, strategy{2, Paused, "1"}},
 		{"new units keep the pause", "oonnn", rollout{partition: 2, pause: first}, strategy{2, Paused, "1"}},
 		{"resumed", "onn", rollout{partition: 1, pause: first, isResumed: true}, strategy{0, Replacing, "0"}},
@@ -58,16 +59,16 @@ func TestDecideChoosesPartitionForEachRefreshState(t *testing.T) {
 		{"rollback midway", "ooo", rollout{partition: 1, pause: all}, strategy{2, Replacing, "2"}},
 		{"fewer pods than the partition", "oo", rollout{partition: 4, pause: all}, strategy{1, Replacing, "1"}},
 		{"a terminating pod stays released", "ots", rollout{}, strategy{1, Replacing, "1"}},
-		{"an old pod is down", "don", rollout{partition: 2}, strategy{2, Starting, "0"}},
+		{"an old pod is down", "don", rollout{partition: 2}, strategy{2, probe.Starting, "0"}},
 		{"the next pod is down", "odn", rollout{partition: 2}, strategy{1, Replacing, "1"}},
 		{"all old pods are down", "ddn", rollout{partition: 2}, strategy{1, Replacing, "1"}},
 		{"a held pod was recreated", "xon", rollout{partition: 2, pause: all}, strategy{onDelete, Replacing, "0"}},
 		{"all pods were recreated", "xxs", rollout{partition: 2, pause: all}, strategy{onDelete, Replacing, "0"}},
 		{"stranded pod is deleted", "mon", rollout{partition: 3, isOnDelete: true}, strategy{onDelete, Replacing, "0"}},
-		{"replacement pod starts", "son", rollout{partition: 3, isOnDelete: true}, strategy{2, Starting, "0"}},
+		{"replacement pod starts", "son", rollout{partition: 3, isOnDelete: true}, strategy{2, probe.Starting, "0"}},
 		{"pause continues after replacement", "non", rollout{partition: 2, pause: first}, strategy{2, Paused, "1"}},
 		{"a new size begins", "ooo", rollout{partition: 3, holdsHighest: true}, strategy{2, Replacing, "2"}},
-		{"a corrected size has replaced a pod", "oso", rollout{partition: 3, holdsHighest: true}, strategy{3, Starting, "1"}},
+		{"a corrected size has replaced a pod", "oso", rollout{partition: 3, holdsHighest: true}, strategy{3, probe.Starting, "1"}},
 		{"no old pod is left", "snn", rollout{partition: 3, isOnDelete: true, pause: all}, strategy{}},
 	} {
 		each.given.pods = podsOf(each.pods)
@@ -104,14 +105,6 @@ func TestMayChangePartition(t *testing.T) {
 	}
 }
 
-func parse[T any](t *testing.T, text string) (value T) {
-	t.Helper()
-	if err := json.Unmarshal([]byte(text), &value); err != nil {
-		t.Fatal(err)
-	}
-	return value
-}
-
 func TestRefreshIsDerivedFromStatefulSetAndPods(t *testing.T) {
 	set := parse[kube.StatefulSet](t, `{
 		"spec": {"replicas": 3, "updateStrategy": {"rollingUpdate": {"partition": 2}}},
@@ -144,16 +137,16 @@ func TestPodIsReplacedEarlyOnlyIfJujuCannotStartIt(t *testing.T) {
 	set := parse[kube.StatefulSet](t, `{
 		"spec": {"replicas": 2, "template": {"spec": {"initContainers": [{"args": ["init", "--charm-modified-version", "2"]}]}}},
 		"status": {"currentRevision": "old", "updateRevision": "new"}}`)
-	silent, noRedis := probe{waitPhase: Starting}, probe{waitPhase: Starting, redisRefuses: true}
-	nothing := probe{waitPhase: Starting, redisRefuses: true, sentinelRefuses: true}
+	silent, noRedis := probe.Result{WaitPhase: probe.Starting}, probe.Result{WaitPhase: probe.Starting, RedisRefuses: true}
+	nothing := probe.Result{WaitPhase: probe.Starting, RedisRefuses: true, SentinelRefuses: true}
 	// In the other stranded pods, Pebble or a hook could still start a Redis.
 	skipsGrace := map[string]bool{"pending": true, "recreated": true, "no hooks, Redis container restarted": true}
 	for _, each := range []struct {
 		name, revision, version, charm, redis string
-		found                                 probe
+		found                                 probe.Result
 		lacksHooks, isStranded                bool
 	}{
-		{"held", "old", "1", before, before, probe{}, false, false},
+		{"held", "old", "1", before, before, probe.Result{}, false, false},
 		{"on a dead node", "old", "1", before, before, silent, false, false},
 		{"a hook will start its Redis", "old", "1", before, after, noRedis, false, false},
 		{"pending", "old", "1", waiting, waiting, silent, true, true},
@@ -161,19 +154,19 @@ func TestPodIsReplacedEarlyOnlyIfJujuCannotStartIt(t *testing.T) {
 		{"recreated just before the refresh", "old", "1", after, before, nothing, true, true},
 		{"missed its first hook", "old", "1", unready, justBefore, nothing, false, true},
 		{"in its first hooks while only the constraints change", "old", "2", unready, justBefore, nothing, false, false},
-		{"missed one readiness probe", "old", "1", unready, justBefore, probe{}, false, false},
+		{"missed one readiness probe", "old", "1", unready, justBefore, probe.Result{}, false, false},
 		{"not ready, and its requests time out", "old", "1", unready, justBefore, silent, false, false},
 		{"healthy behind a firewall that rejects", "old", "1", justBefore, justBefore, nothing, false, false},
 		{"recreated while only the constraints change", "old", "2", after, after, nothing, false, false},
-		{"the charm's container has restarted", "old", "1", after, before, probe{}, true, false},
-		{"the controller has restarted", "old", "1", labelled, before, probe{}, true, false},
+		{"the charm's container has restarted", "old", "1", after, before, probe.Result{}, true, false},
+		{"the controller has restarted", "old", "1", labelled, before, probe.Result{}, true, false},
 		{"no hooks, Redis container restarted", "old", "1", labelled, after, noRedis, true, true},
 		{"no hooks, Redis process restarted", "old", "1", labelled, before, noRedis, true, false},
-		{"no hooks, Sentinel down", "old", "1", after, after, probe{waitPhase: Starting, sentinelRefuses: true}, true, false},
+		{"no hooks, Sentinel down", "old", "1", after, after, probe.Result{WaitPhase: probe.Starting, SentinelRefuses: true}, true, false},
 		{"no hooks, request times out", "old", "1", waiting, after, silent, true, false},
 		{"broken revision rolled back", "broken", "1", before, before, nothing, false, true},
 		{"unpullable image rolled back", "broken", "1", before, waiting, silent, false, true},
-		{"working revision rolled back", "other", "1", before, before, probe{}, false, false},
+		{"working revision rolled back", "other", "1", before, before, probe.Result{}, false, false},
 	} {
 		pod := parse[kube.Pod](t, fmt.Sprintf(`{
 			"metadata": {"name": "db-0", "labels": {"controller-revision-hash": %q}},
@@ -183,7 +176,7 @@ func TestPodIsReplacedEarlyOnlyIfJujuCannotStartIt(t *testing.T) {
 		if each.charm == labelled {
 			pod.Metadata.Labels[noHooksLabel] = "true"
 		}
-		found := newObservation(&config.Cluster{App: "db"}, set, []kube.Pod{pod}, began, []probe{each.found, {}}).pods[0]
+		found := newObservation(&config.Cluster{App: "db"}, set, []kube.Pod{pod}, began, []probe.Result{each.found, {}}).pods[0]
 		if found.lacksHooks != each.lacksHooks || found.isStranded != each.isStranded || found.skipsGrace != skipsGrace[each.name] {
 			t.Errorf("%s: %+v", each.name, found)
 		}
@@ -213,4 +206,12 @@ func TestRefreshWithoutPartitionIsNotReported(t *testing.T) {
 	if found := seen.refresh(); found != nil {
 		t.Errorf("%+v", found)
 	}
+}
+
+func parse[T any](t *testing.T, text string) (value T) {
+	t.Helper()
+	if err := json.Unmarshal([]byte(text), &value); err != nil {
+		t.Fatal(err)
+	}
+	return value
 }

@@ -1,35 +1,33 @@
-package maintenance
+// Package refresh has Kubernetes replace one pod at a time, after "juju refresh" or any other change of the pod template.
+package refresh
 
 import (
 	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"log/slog"
 	"slices"
 	"time"
 
 	"pod-agent/internal/config"
 	"pod-agent/internal/k8s/kube"
+	"pod-agent/internal/k8s/probe"
+	"pod-agent/internal/k8s/sizing"
 	"pod-agent/internal/util/poll"
 )
 
-const (
-	// Pods get this label when the operator resumes a paused refresh. The value is the StatefulSet revision being rolled out.
-	resumedLabel   = "redis-k8s/resumed-revision"
-	charmContainer = "charm"
-	redisContainer = "redis"
-)
+// Pods get this label when the operator resumes a paused refresh. The value is the StatefulSet revision being rolled out.
+const resumedLabel = "redis-k8s/resumed-revision"
 
 // Refresh reports the progress of a refresh to the charm.
 type Refresh struct {
-	Phase        Phase    `json:"phase"`
-	Pod          string   `json:"pod"` // pod that Phase refers to
-	Refreshed    []string `json:"refreshed"`
-	Ahead        []string `json:"ahead,omitempty"` // pods refreshed out of order
-	WithoutHooks []string `json:"withoutHooks,omitempty"`
-	Pods         int      `json:"pods"`
-	OldImage     string   `json:"oldImage"` // Redis image before the refresh; empty if it is unchanged
+	Phase        probe.Phase `json:"phase"`
+	Pod          string      `json:"pod"` // pod that Phase refers to
+	Refreshed    []string    `json:"refreshed"`
+	Ahead        []string    `json:"ahead,omitempty"` // pods refreshed out of order
+	WithoutHooks []string    `json:"withoutHooks,omitempty"`
+	Pods         int         `json:"pods"`
+	OldImage     string      `json:"oldImage"` // Redis image before the refresh; empty if it is unchanged
 	// KeepsCharm means that the pods are replaced without "juju refresh", for example after a change of their resources.
 	KeepsCharm bool `json:"keepsCharm,omitempty"`
 	// Option is the charm's option for which they are then replaced, if any.
@@ -44,21 +42,32 @@ type observation struct {
 	listed   []kube.Pod // the application's pods; nil outside a refresh
 }
 
-// reconcilePartition updates the StatefulSet's update strategy and returns the observed state.
-func reconcilePartition(ctx context.Context, api *kube.Client, c *config.Cluster) (observation, error) {
-	seen, err := observe(ctx, api, c)
-	if err == nil && seen.mayChange(config.PodOf(c.Host), isLowestUnit(c)) {
+// State is what Reconcile has seen.
+type State struct {
+	Set      kube.StatefulSet
+	Progress *Refresh
+	OldPod   *kube.Pod // this agent's pod if it predates the refresh; see LabelStoppedHooks
+}
+
+// Reconcile updates the StatefulSet's update strategy.
+func Reconcile(ctx context.Context, api *kube.Client, c *config.Cluster, ask probe.Func) (State, error) {
+	seen, err := observe(ctx, api, c, ask)
+	if err == nil && seen.mayChange(config.PodOf(c.Host), c.IsLowestUnit()) {
 		// Ignore a conflict: another agent has updated the StatefulSet first, and the next pass reads the new state.
 		if err = seen.apply(ctx, api); kube.IsOutdated(err) {
 			err = nil
 		}
 	}
-	return seen, err
+	state := State{Set: seen.set, Progress: seen.refresh()}
+	if own, exists := kube.FindPod(seen.listed, config.PodOf(c.Host)); exists && seen.predatesRefresh(own) {
+		state.OldPod = &own
+	}
+	return state, err
 }
 
 func (o *observation) apply(ctx context.Context, api *kube.Client) error {
 	switch wanted := o.decide(); {
-	case wasResized(o.set) && o.set.Status.ObservedGeneration < o.set.Metadata.Generation:
+	case sizing.WasResized(o.set) && o.set.Status.ObservedGeneration < o.set.Metadata.Generation:
 		// The status may predate a new size. The rollout would then seem finished, and all pods would be released.
 	case wanted.partition == onDelete && o.isOnDelete:
 		// Delete the pods that cannot start Redis. An earlier call set the OnDelete strategy, so the StatefulSet controller has
@@ -81,7 +90,7 @@ func (o *observation) apply(ctx context.Context, api *kube.Client) error {
 
 func (o *observation) deleteStranded(ctx context.Context, api *kube.Client) error {
 	for _, state := range o.pods {
-		if pod, _ := find(o.listed, state.name); state.isStranded && !state.isTerminating {
+		if pod, _ := kube.FindPod(o.listed, state.name); state.isStranded && !state.isTerminating {
 			if err := api.DeletePod(ctx, pod, state.skipsGrace); err != nil {
 				return err
 			}
@@ -102,15 +111,10 @@ func (o observation) keepsCharm() bool {
 	return len(old) > 0 && o.set.Spec.Template.Spec.CharmVersion() != "" && !slices.ContainsFunc(old, o.predatesRefresh)
 }
 
-// Show returns the current refresh state.
-func Show(ctx context.Context, c *config.Cluster) (Report, error) {
+// Progress returns the progress of a refresh, or nil.
+func Progress(ctx context.Context, c *config.Cluster) (*Refresh, error) {
 	_, seen, err := openAndObserve(ctx, c)
-	if errors.Is(err, kube.ErrForbidden) {
-		return Report{Forbidden: true}, nil
-	} else if err != nil {
-		return Report{}, err
-	}
-	return Report{Refresh: seen.refresh()}, nil
+	return seen.refresh(), err
 }
 
 // Release lowers the StatefulSet partition, so that Kubernetes refreshes the next pod. It returns that pod's name, and runs no
@@ -142,11 +146,11 @@ func openAndObserve(ctx context.Context, c *config.Cluster) (*kube.Client, obser
 	if err != nil {
 		return nil, observation{}, err
 	}
-	seen, err := observe(ctx, api, c)
+	seen, err := observe(ctx, api, c, probe.Pod)
 	return api, seen, err
 }
 
-func observe(ctx context.Context, api *kube.Client, c *config.Cluster) (observation, error) {
+func observe(ctx context.Context, api *kube.Client, c *config.Cluster, ask probe.Func) (observation, error) {
 	set, err := api.StatefulSet(ctx)
 	if err != nil {
 		return observation{}, err
@@ -162,20 +166,13 @@ func observe(ctx context.Context, api *kube.Client, c *config.Cluster) (observat
 	if err != nil {
 		return observation{}, err
 	}
-	names := podNames(c, set)
-	return newObservation(c, set, pods, began, poll.All(names, func(name string) probe { return probePod(ctx, c, pods, name) })), nil
-}
-
-func podNames(c *config.Cluster, set kube.StatefulSet) (names []string) {
-	for index := range set.Spec.Replicas {
-		names = append(names, fmt.Sprintf("%s-%d", c.App, set.Spec.Ordinals.Start+index))
-	}
-	return names
+	names := set.PodNames(c.App)
+	return newObservation(c, set, pods, began, poll.All(names, func(name string) probe.Result { return ask(ctx, c, pods, name) })), nil
 }
 
 // newObservation computes the state of a refresh from the StatefulSet and its pods. The began argument is the time when the
 // refresh started. If no refresh is in progress, the last three arguments are zero values.
-func newObservation(c *config.Cluster, set kube.StatefulSet, pods []kube.Pod, began time.Time, probes []probe) observation {
+func newObservation(c *config.Cluster, set kube.StatefulSet, pods []kube.Pod, began time.Time, probes []probe.Result) observation {
 	revision := set.Status.UpdateRevision
 	seen := observation{set: set, listed: pods}
 	seen.rollout = rollout{
@@ -190,22 +187,22 @@ func newObservation(c *config.Cluster, set kube.StatefulSet, pods []kube.Pod, be
 		seen.partition = set.Spec.Replicas
 	}
 	var newImage string
-	for index, name := range podNames(c, set) {
-		pod, exists := find(pods, name)
+	for index, name := range set.PodNames(c.App) {
+		pod, exists := kube.FindPod(pods, name)
 		state := podState{name: name, isMissing: !exists, isTerminating: pod.IsTerminating(), isRefreshed: pod.Revision() == revision}
 		switch {
 		case !exists:
 			// A missing pod counts as having the revision that it will be recreated with.
 			state.isRefreshed = seen.isFinished || seen.isOnDelete || index >= seen.partition
 		case state.isRefreshed:
-			newImage = pod.Image(redisContainer)
+			newImage = pod.Image(kube.RedisContainer)
 		default:
-			seen.oldImage = cmp.Or(seen.oldImage, pod.Image(redisContainer))
+			seen.oldImage = cmp.Or(seen.oldImage, pod.Image(kube.RedisContainer))
 			state.lacksHooks = seen.predatesRefresh(pod) && hasUniterStopped(pod, began)
 		}
 		if probes != nil {
-			if state.isRefreshed || probes[index].waitPhase == Starting {
-				state.waitPhase = probes[index].waitPhase
+			if state.isRefreshed || probes[index].WaitPhase == probe.Starting {
+				state.waitPhase = probes[index].WaitPhase
 			}
 			isOld := exists && !state.isRefreshed
 			isSuperseded := isOld && pod.Revision() != set.Status.CurrentRevision
@@ -219,10 +216,10 @@ func newObservation(c *config.Cluster, set kube.StatefulSet, pods []kube.Pod, be
 	}
 	seen.strandStarvedPods(probes)
 	if len(seen.pods) > 0 && seen.keepsCharm() {
-		highest, _ := find(pods, seen.pods[len(seen.pods)-1].name)
-		seen.holdsHighest = mayHold(set, highest, pods)
+		highest, _ := kube.FindPod(pods, seen.pods[len(seen.pods)-1].name)
+		seen.holdsHighest = sizing.MayHold(set, highest, pods)
 	}
-	seen.awaitsCheck = needsRecheck(set, podNames(c, set), pods)
+	seen.awaitsCheck = sizing.NeedsRecheck(set, set.PodNames(c.App), pods)
 	// Omit the old Redis image if the refresh does not change the image. Until the first pod is refreshed, newImage is empty, so
 	// the image is assumed to change.
 	if seen.oldImage == newImage {
@@ -241,7 +238,7 @@ func (o observation) refresh() *Refresh {
 	}
 	refresh := &Refresh{Phase: wanted.phase, Pod: wanted.pod, Refreshed: []string{}, Pods: len(o.pods), OldImage: o.oldImage}
 	if refresh.KeepsCharm = o.keepsCharm(); refresh.KeepsCharm {
-		refresh.Option = awaitedOption(o.set, o.listed...)
+		refresh.Option = sizing.AwaitedOption(o.set, o.listed...)
 	}
 	for index, pod := range o.pods {
 		if pod.isRefreshed {

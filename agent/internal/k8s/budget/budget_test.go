@@ -1,4 +1,4 @@
-package maintenance
+package budget
 
 import (
 	"encoding/json"
@@ -10,7 +10,6 @@ import (
 	"pod-agent/internal/config"
 	"pod-agent/internal/k8s/kube"
 	"pod-agent/internal/k8s/service"
-	"pod-agent/internal/topology"
 )
 
 func TestAnyUnitSetsSelectorAndLowestSetsLimit(t *testing.T) {
@@ -41,37 +40,49 @@ func TestAnyUnitSetsSelectorAndLowestSetsLimit(t *testing.T) {
 	}
 }
 
-func TestRefreshWaitsUntilPodHasJoined(t *testing.T) {
-	const linked = "role:slave\nmaster_link_status:up\nslave_priority:"
-	for _, each := range []struct {
-		name, info string
-		stage      service.Stage
-		want       bool
-	}{
-		{"writing its first AOF", linked + "0", "synced", false},
-		{"filling its backlog", linked + "1", "synced", false},
-		{"ineligible during a handover", linked + "0", service.Joined, true},
-		{"without a link", "role:slave\nmaster_link_status:down", service.Joined, false},
-		{"older agent, not eligible", linked + "0", "", false},
-		{"older agent, eligible", linked + "1", "", true},
-		{"primary with an outdated label", "role:master", "no-data", true},
-	} {
-		if hasJoined(topology.ParseInfo(each.info), each.stage) != each.want {
-			t.Errorf("%s: want %v", each.name, each.want)
-		}
-	}
-}
-
 func TestOtherBudgetIsFoundByItsSelector(t *testing.T) {
 	pods := []kube.Pod{parse[kube.Pod](t, `{"metadata": {"labels": {"app": "db"}}}`)}
 	budget := func(name, app string) kube.Budget {
 		return parse[kube.Budget](t, fmt.Sprintf(`{"metadata": {"name": %q}, "spec": {"selector": {"matchLabels": {"app": %q}}}}`, name, app))
 	}
 	c, budgets := &config.Cluster{App: "db"}, []kube.Budget{budget("db-majority", "db"), budget("web", "web")}
-	if found := otherBudget(c, budgets, pods); found != "" {
+	if found := Other(c, budgets, pods); found != "" {
 		t.Errorf("found %q", found)
 	}
-	if found := otherBudget(c, append(budgets, budget("team", "db")), pods); found != "team" {
+	if found := Other(c, append(budgets, budget("team", "db")), pods); found != "team" {
 		t.Errorf("found %q", found)
+	}
+}
+
+func parse[T any](t *testing.T, text string) (value T) {
+	t.Helper()
+	if err := json.Unmarshal([]byte(text), &value); err != nil {
+		t.Fatal(err)
+	}
+	return value
+}
+
+func TestBudgetKeepsMajorityButAllowsOneEviction(t *testing.T) {
+	for units, want := range map[int]int{1: 1, 2: 1, 3: 1, 4: 1, 5: 2, 6: 2, 7: 3} {
+		if found := maxUnavailable(units); found != want {
+			t.Errorf("%d units: %d, want %d", units, found, want)
+		}
+	}
+}
+
+func TestSelectorMatches(t *testing.T) {
+	for text, want := range map[string]bool{
+		`null`:                           false,
+		`{}`:                             true,
+		`{"matchLabels": {"app": "db"}}`: true,
+		`{"matchLabels": {"app": "ui"}}`: false,
+		`{"matchExpressions": [{"key": "app", "operator": "In", "values": ["ui", "db"]}]}`: true,
+		`{"matchExpressions": [{"key": "app", "operator": "NotIn", "values": ["db"]}]}`:    false, // codespell:ignore
+		`{"matchExpressions": [{"key": "tier", "operator": "Exists"}]}`:                    false,
+		`{"matchExpressions": [{"key": "tier", "operator": "DoesNotExist"}]}`:              true,
+	} {
+		if found := parse[*kube.Selector](t, text).Matches(map[string]string{"app": "db"}); found != want {
+			t.Errorf("%s: %v", text, found)
+		}
 	}
 }

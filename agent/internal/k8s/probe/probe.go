@@ -1,0 +1,104 @@
+// Package probe asks the servers of a pod whether a rollout may go on.
+package probe
+
+import (
+	"context"
+	"regexp"
+	"slices"
+	"strings"
+
+	"pod-agent/internal/config"
+	"pod-agent/internal/k8s/kube"
+	"pod-agent/internal/k8s/service"
+	"pod-agent/internal/redis/node"
+	"pod-agent/internal/topology"
+)
+
+// Phase is the current stage of a rollout.
+type Phase string
+
+const (
+	Starting Phase = "starting" // the pod's Redis or Sentinel is unreachable
+	Syncing  Phase = "copying"  // the pod cannot take over yet
+)
+
+// Func is Pod, except in tests.
+type Func func(context.Context, *config.Cluster, []kube.Pod, string) Result
+
+// Result is the health of a pod's Redis and Sentinel.
+type Result struct {
+	WaitPhase                     Phase
+	RedisRefuses, SentinelRefuses bool // the connection was refused
+	SentinelAnswers               bool
+	EvictsAnyKey                  bool
+	HasSuspendedAOF               bool          // of a primary; see topology.Redis
+	Info                          topology.Info // zero if Redis does not answer
+}
+
+// Member is a pod of the StatefulSet with the state of its servers.
+type Member struct {
+	Name string
+	Pod  kube.Pod // zero if it is missing
+	Result
+}
+
+func (m Member) HasData() bool {
+	state := m.Info.SyncState()
+	return state == topology.HasData || state == topology.Disconnected && m.Info.HasKeys
+}
+
+func (m Member) IsRedisDown() bool {
+	return m.RedisRefuses || m.Info.RunID == "" && !m.Pod.IsRunning(kube.RedisContainer)
+}
+
+// hasJoined reports whether a refresh may go on after a pod with this Redis and this stage.
+func hasJoined(info topology.Info, stage service.Stage) bool {
+	switch {
+	case info.SyncState() != topology.HasData:
+		return false
+	case info.IsPrimary():
+		return true
+	case stage == "":
+		// The pod's agent is of charm version 6 or older, or has not labelled the pod yet.
+		return info.IsEligible()
+	}
+	return stage == service.Joined
+}
+
+var keyCounts = regexp.MustCompile(`(?m)^db\d+:keys=(\d+),expires=(\d+)`)
+
+// evictsAnyKey reports whether the maxmemory-policy in an INFO reply may evict every key that Redis has.
+func evictsAnyKey(info string) bool {
+	hasLastingKey := slices.ContainsFunc(keyCounts.FindAllStringSubmatch(info, -1), func(db []string) bool { return db[1] != db[2] })
+	return strings.Contains(info, "maxmemory_policy:allkeys-") || strings.Contains(info, "maxmemory_policy:volatile-") && !hasLastingKey
+}
+
+// Pod queries Redis and Sentinel directly, because Kubernetes marks a new pod ready before Redis has started.
+func Pod(ctx context.Context, c *config.Cluster, pods []kube.Pod, name string) Result {
+	pod, exists := kube.FindPod(pods, name)
+	if !exists || pod.IsTerminating() {
+		return Result{WaitPhase: Starting}
+	}
+	host := name + strings.TrimPrefix(c.Host, config.PodOf(c.Host))
+	// If either request fails, treat the pod as still starting.
+	text := ""
+	replies, redisErr := node.RedisAt(c, host).Query(ctx, node.Command{"INFO", string(node.DefaultSections)})
+	if redisErr == nil {
+		text, _ = replies[0].(string)
+	}
+	_, sentinelErr := node.SentinelAt(c, host).State(ctx)
+	found := Result{SentinelAnswers: sentinelErr == nil}
+	if redisErr == nil {
+		found.Info, found.EvictsAnyKey = topology.ParseInfo(text), evictsAnyKey(text)
+	}
+	if c.Persists() && found.Info.IsMaster() && !found.Info.AOFEnabled {
+		seen, _ := node.RedisAt(c, host).Observe(ctx) // Without a reply, the AOF does not count.
+		found.HasSuspendedAOF = seen.HasSuspendedAOF
+	}
+	if redisErr != nil || sentinelErr != nil {
+		found.WaitPhase, found.RedisRefuses, found.SentinelRefuses = Starting, node.IsConnRefused(redisErr), node.IsConnRefused(sentinelErr)
+	} else if !hasJoined(found.Info, service.StageOf(pod.Metadata.Labels)) {
+		found.WaitPhase = Syncing
+	}
+	return found
+}
