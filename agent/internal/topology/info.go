@@ -54,14 +54,16 @@ type Info struct {
 
 	// INFO memory; sizes are in bytes
 	UsedMemory, DatasetMemory, MaxMemory int
-	ClientMemory                         int  // buffers of all clients but replicas
-	ReplicationMemory                    int  // the backlog and the buffer that all replicas share
-	UncountedMemory                      int  // buffers of replicas and of the AOF that do not count against maxmemory
-	ReusableMemory                       int  // resident pages that the allocator holds no data in
-	FragmentedMemory                     int  // gaps in the pages that hold data
-	MayEvict                             bool // maxmemory-policy is not noeviction
-	IsFreeing                            bool // deleted or flushed data is being freed in the background
-	Libraries                            int  // number of function libraries
+	PeakMemory                           int    // includes the load of the AOF
+	Policy                               string // maxmemory-policy
+	ClientMemory                         int    // buffers of all clients but replicas
+	ReplicationMemory                    int    // the backlog and the buffer that all replicas share
+	UncountedMemory                      int    // buffers of replicas and of the AOF that do not count against maxmemory
+	ReusableMemory                       int    // resident pages that the allocator holds no data in
+	FragmentedMemory                     int    // gaps in the pages that hold data
+	MayEvict                             bool   // maxmemory-policy is not noeviction
+	IsFreeing                            bool   // deleted or flushed data is being freed in the background
+	Libraries                            int    // number of function libraries
 
 	// INFO persistence
 	Loading          bool
@@ -117,9 +119,10 @@ type Info struct {
 	Modules []string
 
 	// INFO keyspace
-	HasKeys      bool
-	Keys         int
-	LastDatabase int // highest non-empty database
+	HasKeys        bool
+	HasLastingKeys bool // some key has no expiry
+	Keys           int
+	LastDatabase   int // highest non-empty database
 }
 
 // Replica is a connected replica, as listed in INFO replication.

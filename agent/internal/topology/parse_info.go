@@ -41,6 +41,7 @@ func (i *Info) addReplica(v string) {
 func (i *Info) addDatabase(name, v string) {
 	if index, err := strconv.Atoi(strings.TrimPrefix(name, "db")); err == nil {
 		i.HasKeys, i.Keys, i.LastDatabase = true, i.Keys+number(part(v, "keys")), max(i.LastDatabase, index)
+		i.HasLastingKeys = i.HasLastingKeys || part(v, "keys") != part(v, "expires")
 	}
 }
 
@@ -65,6 +66,7 @@ var infoFields = map[string]func(i *Info, v string){
 	"maxclients":        func(i *Info, v string) { i.MaxClients = number(v) },
 
 	"used_memory":         func(i *Info, v string) { i.UsedMemory = number(v) },
+	"used_memory_peak":    func(i *Info, v string) { i.PeakMemory = number(v) },
 	"used_memory_dataset": func(i *Info, v string) { i.DatasetMemory = number(v) },
 	"maxmemory":           func(i *Info, v string) { i.MaxMemory = number(v) },
 	"mem_clients_normal":  func(i *Info, v string) { i.ClientMemory = number(v) },
@@ -74,7 +76,7 @@ var infoFields = map[string]func(i *Info, v string){
 	"mem_not_counted_for_evict":     func(i *Info, v string) { i.UncountedMemory = number(v) },
 	"allocator_rss_bytes":           func(i *Info, v string) { i.ReusableMemory = number(v) },
 	"allocator_frag_bytes":          func(i *Info, v string) { i.FragmentedMemory = number(v) },
-	"maxmemory_policy":              func(i *Info, v string) { i.MayEvict = v != "noeviction" },
+	"maxmemory_policy":              func(i *Info, v string) { i.MayEvict, i.Policy = v != "noeviction", v },
 	"lazyfree_pending_objects":      func(i *Info, v string) { i.IsFreeing = number(v) > 0 },
 
 	"unexpected_error_replies": func(i *Info, v string) { i.FailedCommands = number(v) },

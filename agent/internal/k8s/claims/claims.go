@@ -26,27 +26,22 @@ var volumeCauses = []sizing.Cause{sizing.Growing, sizing.AwaitsRestart, sizing.I
 
 // Grower has the time since which each version of a claim has asked for more space without any condition. The claim does not record
 // when it was changed.
-type Grower struct{ ignoredSince map[claimVersion]time.Time }
-
-type claimVersion struct{ name, version string }
+type Grower struct{ ignoredSince map[string]time.Time }
 
 // update records the claims that have no condition now, and forgets all others.
 func (g *Grower) update(claims []kube.Claim) {
 	before := g.ignoredSince
-	g.ignoredSince = map[claimVersion]time.Time{}
+	g.ignoredSince = map[string]time.Time{}
 	for _, claim := range claims {
-		if key := versionOf(claim); len(claim.Status.Conditions) == 0 && isBelowRequest(claim) {
+		isBelowRequest := claim.Status.Capacity.Of(kube.Storage) < claim.Spec.Resources.Requests.Of(kube.Storage)
+		if key := versionOf(claim); len(claim.Status.Conditions) == 0 && isBelowRequest {
 			g.ignoredSince[key] = cmp.Or(before[key], time.Now())
 		}
 	}
 }
 
-func versionOf(claim kube.Claim) claimVersion {
-	return claimVersion{claim.Metadata.Name, claim.Metadata.ResourceVersion}
-}
-
-func isBelowRequest(claim kube.Claim) bool {
-	return claim.Status.Capacity.Of(kube.Storage) < claim.Spec.Resources.Requests.Of(kube.Storage)
+func versionOf(claim kube.Claim) string {
+	return claim.Metadata.Name + "@" + claim.Metadata.ResourceVersion
 }
 
 // Sync grows the claims of all pods, and returns the most urgent state among them. It writes nothing to a volume.

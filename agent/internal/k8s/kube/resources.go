@@ -92,10 +92,8 @@ type Conditions []Condition
 
 // Find returns the condition with this type and status, or nil.
 func (c Conditions) Find(kind, status string) *Condition {
-	for _, each := range c {
-		if each.Type == kind && each.Status == status {
-			return &each
-		}
+	if found, exists := first(c, func(each Condition) bool { return each.Type == kind && each.Status == status }); exists {
+		return &found
 	}
 	return nil
 }

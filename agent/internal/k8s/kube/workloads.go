@@ -54,24 +54,29 @@ type Pod struct {
 		Conditions        Conditions
 		HostIP            string
 		PodIPs            []struct{ IP string }
-		ContainerStatuses []struct {
-			Name  string
-			Ready bool
-			State struct {
-				Running *struct{ StartedAt time.Time }
-			}
-		}
+		ContainerStatuses []containerStatus
 	}
+}
+
+type containerStatus struct {
+	Name  string
+	Ready bool
+	State struct{ Running struct{ StartedAt time.Time } } // zero if it is not running
+}
+
+// first returns the first item that matches, or the zero value.
+func first[T any](list []T, matches func(T) bool) (item T, exists bool) {
+	if at := slices.IndexFunc(list, matches); at >= 0 {
+		return list[at], true
+	}
+	return item, false
 }
 
 func (p Pod) name() string { return p.Metadata.Name }
 
 // FindPod returns the pod with a name, or the zero value.
 func FindPod(pods []Pod, name string) (pod Pod, exists bool) {
-	if at := slices.IndexFunc(pods, func(each Pod) bool { return each.name() == name }); at >= 0 {
-		return pods[at], true
-	}
-	return Pod{}, false
+	return first(pods, func(each Pod) bool { return each.name() == name })
 }
 
 // IsTerminating reports whether the pod is being deleted.
@@ -97,33 +102,23 @@ const shortestDeadline = 1
 // IsExpired reports whether ExpirePod was called for the pod.
 func (p Pod) IsExpired() bool { return p.Spec.ActiveDeadlineSeconds == shortestDeadline }
 
-// startOf returns a container's start time, or zero if it is not running.
-func (p Pod) startOf(container string) time.Time {
-	for _, each := range p.Status.ContainerStatuses {
-		if each.Name == container && each.State.Running != nil {
-			return each.State.Running.StartedAt
-		}
-	}
-	return time.Time{}
+func (p Pod) statusOf(container string) containerStatus {
+	found, _ := first(p.Status.ContainerStatuses, func(each containerStatus) bool { return each.Name == container })
+	return found
 }
 
 // IsRunning reports whether a container is running.
-func (p Pod) IsRunning(container string) bool { return !p.startOf(container).IsZero() }
+func (p Pod) IsRunning(container string) bool {
+	return !p.statusOf(container).State.Running.StartedAt.IsZero()
+}
 
 // IsRunningSince reports whether a container has been running since before the given time.
 func (p Pod) IsRunningSince(container string, at time.Time) bool {
-	return p.IsRunning(container) && p.startOf(container).Before(at)
+	return p.IsRunning(container) && p.statusOf(container).State.Running.StartedAt.Before(at)
 }
 
 // IsReady reports whether a container passes its readiness probe.
-func (p Pod) IsReady(container string) bool {
-	for _, each := range p.Status.ContainerStatuses {
-		if each.Name == container {
-			return each.Ready
-		}
-	}
-	return false
-}
+func (p Pod) IsReady(container string) bool { return p.statusOf(container).Ready }
 
 // WhyUnschedulable returns the scheduler's message if it has found no node for the pod, or "".
 func (p Pod) WhyUnschedulable() string {
@@ -138,12 +133,8 @@ func (p Pod) Revision() string { return p.Metadata.Labels[RevisionLabel] }
 
 // Image returns the image of a container, or "" if the pod has no such container.
 func (p Pod) Image(container string) string {
-	for _, each := range p.Spec.Containers {
-		if each.Name == container {
-			return each.Image
-		}
-	}
-	return ""
+	found, _ := first(p.Spec.Containers, func(each Container) bool { return each.Name == container })
+	return found.Image
 }
 
 // StatefulSet is a subset of the Kubernetes StatefulSet object.

@@ -109,13 +109,10 @@ func (k *controller) connect() (err error) {
 
 func (k *controller) syncRefresh(ctx context.Context, report *Report) {
 	err := k.statefulSet.try(func() error {
-		seen, err := refresh.Reconcile(ctx, k.api, k.cluster, probe.Pod)
+		set, progress, err := refresh.Reconcile(ctx, k.api, k.cluster, probe.Pod, &k.failures)
 		if err == nil {
-			report.Forbidden, report.Refresh, k.isRefreshing = false, seen.Progress, seen.Set.IsUpdating()
-			if seen.OldPod != nil {
-				k.failures.Record(refresh.LabelStoppedHooks(ctx, k.api, *seen.OldPod), "refresh: cannot tell whether hooks run")
-			}
-			k.syncSize(ctx, seen.Set, report)
+			report.Forbidden, report.Refresh, k.isRefreshing = false, progress, set.IsUpdating()
+			k.syncSize(ctx, set, report)
 		}
 		return err
 	})
@@ -144,8 +141,7 @@ func (k *controller) syncBudget(ctx context.Context, pods []kube.Pod, report *Re
 
 func (k *controller) syncPods(ctx context.Context, report *Report) {
 	pods, err := k.api.Pods(ctx)
-	k.failures.Record(err, "nodes: the pods cannot be listed; trying again")
-	if err != nil {
+	if k.failures.Record(err, "nodes: the pods cannot be listed; trying again"); err != nil {
 		return
 	}
 	own, exists := kube.FindPod(pods, config.PodOf(k.cluster.Host))
@@ -157,11 +153,6 @@ func (k *controller) syncPods(ctx context.Context, report *Report) {
 		err := refresh.HandleStranded(ctx, k.api, k.cluster, pods, !report.Forbidden)
 		k.failures.Record(err, "refresh: old pods cannot be checked or replaced; trying again")
 	}
-	k.syncNodes(ctx, pods, report)
-}
-
-func (k *controller) syncNodes(ctx context.Context, pods []kube.Pod, report *Report) {
-	var err error
 	shared := placement.FindSharedNode(pods, k.cluster.Peers)
 	if shared != nil {
 		shared.IsOnlyNode, err = k.isOnlyNode(ctx, shared.Name, pods, !report.Forbidden)

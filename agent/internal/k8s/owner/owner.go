@@ -23,7 +23,20 @@ type orphan struct {
 // owner references when "juju application-storage" recreates the StatefulSet. Without an owner, they would remain after the
 // application is removed.
 func Restore(ctx context.Context, api *kube.Client, c *config.Cluster) error {
-	orphans, listErr := findOrphans(ctx, api, c)
+	var orphans []orphan
+	services, servicesErr := api.AllServices(ctx)
+	for _, each := range services {
+		if isOrphan(each.Metadata) && service.IsOwn(c, each.Metadata) {
+			orphans = append(orphans, orphan{each.Metadata, api.AdoptService})
+		}
+	}
+	budgets, budgetsErr := api.Budgets(ctx)
+	for _, each := range budgets {
+		if isOrphan(each.Metadata) && each.Metadata.Name == budget.Name(c) {
+			orphans = append(orphans, orphan{each.Metadata, api.AdoptBudget})
+		}
+	}
+	listErr := cmp.Or(servicesErr, budgetsErr) // One kind is restored even if the other cannot be listed.
 	if len(orphans) == 0 {
 		return listErr
 	}
@@ -42,25 +55,6 @@ func Restore(ctx context.Context, api *kube.Client, c *config.Cluster) error {
 		}
 	}
 	return cmp.Or(listErr, err)
-}
-
-// findOrphans lists the charm's Services and PodDisruptionBudget that have no owner reference. On error it returns partial
-// results.
-func findOrphans(ctx context.Context, api *kube.Client, c *config.Cluster) ([]orphan, error) {
-	var found []orphan
-	services, servicesErr := api.AllServices(ctx)
-	for _, each := range services {
-		if isOrphan(each.Metadata) && service.IsOwn(c, each.Metadata) {
-			found = append(found, orphan{each.Metadata, api.AdoptService})
-		}
-	}
-	budgets, budgetsErr := api.Budgets(ctx)
-	for _, each := range budgets {
-		if isOrphan(each.Metadata) && each.Metadata.Name == budget.Name(c) {
-			found = append(found, orphan{each.Metadata, api.AdoptBudget})
-		}
-	}
-	return found, cmp.Or(servicesErr, budgetsErr)
 }
 
 func isOrphan(object kube.Metadata) bool {

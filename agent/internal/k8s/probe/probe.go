@@ -3,8 +3,6 @@ package probe
 
 import (
 	"context"
-	"regexp"
-	"slices"
 	"strings"
 
 	"pod-agent/internal/config"
@@ -30,7 +28,6 @@ type Result struct {
 	WaitPhase                     Phase
 	RedisRefuses, SentinelRefuses bool // the connection was refused
 	SentinelAnswers               bool
-	EvictsAnyKey                  bool
 	HasSuspendedAOF               bool          // of a primary; see topology.Redis
 	Info                          topology.Info // zero if Redis does not answer
 }
@@ -51,6 +48,11 @@ func (m Member) IsRedisDown() bool {
 	return m.RedisRefuses || m.Info.RunID == "" && !m.Pod.IsRunning(kube.RedisContainer)
 }
 
+// EvictsAnyKey reports whether the maxmemory-policy may evict every key that Redis has.
+func (r Result) EvictsAnyKey() bool {
+	return strings.HasPrefix(r.Info.Policy, "allkeys-") || strings.HasPrefix(r.Info.Policy, "volatile-") && !r.Info.HasLastingKeys
+}
+
 // hasJoined reports whether a refresh may go on after a pod with this Redis and this stage.
 func hasJoined(info topology.Info, stage service.Stage) bool {
 	switch {
@@ -65,14 +67,6 @@ func hasJoined(info topology.Info, stage service.Stage) bool {
 	return stage == service.Joined
 }
 
-var keyCounts = regexp.MustCompile(`(?m)^db\d+:keys=(\d+),expires=(\d+)`)
-
-// evictsAnyKey reports whether the maxmemory-policy in an INFO reply may evict every key that Redis has.
-func evictsAnyKey(info string) bool {
-	hasLastingKey := slices.ContainsFunc(keyCounts.FindAllStringSubmatch(info, -1), func(db []string) bool { return db[1] != db[2] })
-	return strings.Contains(info, "maxmemory_policy:allkeys-") || strings.Contains(info, "maxmemory_policy:volatile-") && !hasLastingKey
-}
-
 // Pod queries Redis and Sentinel directly, because Kubernetes marks a new pod ready before Redis has started.
 func Pod(ctx context.Context, c *config.Cluster, pods []kube.Pod, name string) Result {
 	pod, exists := kube.FindPod(pods, name)
@@ -81,16 +75,9 @@ func Pod(ctx context.Context, c *config.Cluster, pods []kube.Pod, name string) R
 	}
 	host := name + strings.TrimPrefix(c.Host, config.PodOf(c.Host))
 	// If either request fails, treat the pod as still starting.
-	text := ""
-	replies, redisErr := node.RedisAt(c, host).Query(ctx, node.Command{"INFO", string(node.DefaultSections)})
-	if redisErr == nil {
-		text, _ = replies[0].(string)
-	}
+	info, redisErr := node.RedisAt(c, host).Info(ctx, node.DefaultSections)
 	_, sentinelErr := node.SentinelAt(c, host).State(ctx)
-	found := Result{SentinelAnswers: sentinelErr == nil}
-	if redisErr == nil {
-		found.Info, found.EvictsAnyKey = topology.ParseInfo(text), evictsAnyKey(text)
-	}
+	found := Result{Info: info, SentinelAnswers: sentinelErr == nil}
 	if c.Persists() && found.Info.IsMaster() && !found.Info.AOFEnabled {
 		seen, _ := node.RedisAt(c, host).Observe(ctx) // Without a reply, the AOF does not count.
 		found.HasSuspendedAOF = seen.HasSuspendedAOF

@@ -35,7 +35,7 @@ func TestVolatilePolicyEvictsAnyKeyOnlyIfAllExpire(t *testing.T) {
 		"maxmemory_policy:volatile-lru\r\ndb0:keys=5,expires=5,avg_ttl=9\r\n":                                true,
 		"maxmemory_policy:volatile-lru\r\ndb0:keys=5,expires=5,avg_ttl=9\r\ndb1:keys=55,expires=5,avg_ttl=9": false,
 	} {
-		if evictsAnyKey(info) != want {
+		if (Result{Info: topology.ParseInfo(info)}).EvictsAnyKey() != want {
 			t.Errorf("%q: want %v", info, want)
 		}
 	}

@@ -13,6 +13,7 @@ import (
 	"pod-agent/internal/k8s/kube"
 	"pod-agent/internal/k8s/probe"
 	"pod-agent/internal/k8s/sizing"
+	"pod-agent/internal/util/errlog"
 	"pod-agent/internal/util/poll"
 )
 
@@ -42,15 +43,8 @@ type observation struct {
 	listed   []kube.Pod // the application's pods; nil outside a refresh
 }
 
-// State is what Reconcile has seen.
-type State struct {
-	Set      kube.StatefulSet
-	Progress *Refresh
-	OldPod   *kube.Pod // this agent's pod if it predates the refresh; see LabelStoppedHooks
-}
-
-// Reconcile updates the StatefulSet's update strategy.
-func Reconcile(ctx context.Context, api *kube.Client, c *config.Cluster, ask probe.Func) (State, error) {
+// Reconcile updates the StatefulSet's update strategy, and returns that StatefulSet and the progress.
+func Reconcile(ctx context.Context, api *kube.Client, c *config.Cluster, ask probe.Func, log *errlog.Log) (kube.StatefulSet, *Refresh, error) {
 	seen, err := observe(ctx, api, c, ask)
 	if err == nil && seen.mayChange(config.PodOf(c.Host), c.IsLowestUnit()) {
 		// Ignore a conflict: another agent has updated the StatefulSet first, and the next pass reads the new state.
@@ -58,11 +52,10 @@ func Reconcile(ctx context.Context, api *kube.Client, c *config.Cluster, ask pro
 			err = nil
 		}
 	}
-	state := State{Set: seen.set, Progress: seen.refresh()}
-	if own, exists := kube.FindPod(seen.listed, config.PodOf(c.Host)); exists && seen.predatesRefresh(own) {
-		state.OldPod = &own
+	if own, exists := kube.FindPod(seen.listed, config.PodOf(c.Host)); err == nil && exists && seen.predatesRefresh(own) {
+		log.Record(labelStoppedHooks(ctx, api, own), "refresh: cannot tell whether hooks run")
 	}
-	return state, err
+	return seen.set, seen.refresh(), err
 }
 
 func (o *observation) apply(ctx context.Context, api *kube.Client) error {

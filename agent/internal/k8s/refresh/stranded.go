@@ -8,7 +8,6 @@ import (
 	"log/slog"
 	"slices"
 	"strconv"
-	"strings"
 	"time"
 
 	"pod-agent/internal/config"
@@ -59,9 +58,9 @@ func hasLostPlan(pod kube.Pod, began time.Time) bool {
 	return !pod.IsRunningSince(kube.RedisContainer, began)
 }
 
-// LabelStoppedHooks sets noHooksLabel on this agent's own pod, which predates the refresh, if its uniter has stopped. Agents in
+// labelStoppedHooks sets noHooksLabel on this agent's own pod, which predates the refresh, if its uniter has stopped. Agents in
 // other pods rely on the label, because they cannot check this pod's uniter.
-func LabelStoppedHooks(ctx context.Context, api *kube.Client, pod kube.Pod) error {
+func labelStoppedHooks(ctx context.Context, api *kube.Client, pod kube.Pod) error {
 	if pod.IsTerminating() || pod.Metadata.Labels[noHooksLabel] != "" {
 		return nil
 	}
@@ -86,7 +85,7 @@ func LabelStoppedHooks(ctx context.Context, api *kube.Client, pod kube.Pod) erro
 func HandleStranded(ctx context.Context, api *kube.Client, c *config.Cluster, pods []kube.Pod, isTrusted bool) error {
 	old, began := findOldPods(pods)
 	if own, isOld := kube.FindPod(old, config.PodOf(c.Host)); isOld {
-		return LabelStoppedHooks(ctx, api, own)
+		return labelStoppedHooks(ctx, api, own)
 	}
 	for _, pod := range old {
 		name := pod.Metadata.Name
@@ -123,9 +122,6 @@ func findOldPods(pods []kube.Pod) (old []kube.Pod, began time.Time) {
 	}), began
 }
 
-// isTooLarge reports whether a pod finds no node with enough of some resource.
-func isTooLarge(pod kube.Pod) bool { return strings.Contains(pod.WhyUnschedulable(), "Insufficient") }
-
 // strandStarvedPods has pods without a Redis replaced out of turn if that gives them more room, or if they are too large for the
 // nodes. The rollout waits for them, and the new pods may be waiting for their data. The highest-numbered pod must run with the
 // new size first, or a size that no node holds would take every pod down.
@@ -140,7 +136,7 @@ func (o *observation) strandStarvedPods(probes []probe.Result) {
 		if state.isTerminating {
 			isDown = o.isOnDelete // The strategy must stay until the pod is recreated.
 		}
-		if exists && !state.isRefreshed && isDown && (sizing.GainsRoom(o.set, pod) || isTooLarge(pod)) {
+		if exists && !state.isRefreshed && isDown && sizing.GainsRoom(o.set, pod) {
 			o.pods[index].isStranded = true
 		}
 	}

@@ -47,7 +47,7 @@ func whyTooSmall(c *config.Cluster, members []probe.Member, waited time.Duration
 		// The replication backlog takes up to an eighth of maxmemory.
 		switch needed := data * 8 / 7 * 100 / cmp.Or(c.MaxMemory.Percent, maxDataPercent); {
 		case isRaised || needed <= size:
-		case !each.EvictsAnyKey || maxMemory == 0:
+		case !each.EvictsAnyKey() || maxMemory == 0:
 			return &sizing.Resize{Cause: sizing.BelowData, Pod: each.Name, Amount: roundUp(needed)}
 		case data > maxMemory+maxMemory/32: // A full cache hovers around maxmemory, and evicts for its backlog.
 			evicting = cmp.Or(evicting, &sizing.Resize{Cause: sizing.Evicting, Pod: each.Name})

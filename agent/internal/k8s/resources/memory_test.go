@@ -82,7 +82,7 @@ func (s *fixture) expect(name string, size int, want *sizing.Resize) {
 func (s *fixture) reconcile() {
 	s.t.Helper()
 	c := &config.Cluster{App: "db", Host: "db-9", Peers: []string{"db-9"}}
-	if _, err := refresh.Reconcile(s.t.Context(), s.API, c, s.Probe); err != nil {
+	if _, _, err := refresh.Reconcile(s.t.Context(), s.API, c, s.Probe, nil); err != nil {
 		s.t.Fatal(err)
 	}
 }
@@ -237,7 +237,7 @@ func TestFullCacheEvictsBeforeItTakesLessMemory(t *testing.T) {
 		s := newFixture(t, letters, 2*gib)
 		s.Cluster.MaxMemory = config.MaxMemory{Percent: 60}
 		for i := range s.probes {
-			s.probes[i].EvictsAnyKey = true
+			s.probes[i].Info.Policy = "allkeys-lru"
 		}
 		return s
 	}

@@ -151,7 +151,7 @@ func (r resizer) findObstacle(ctx context.Context, members []probe.Member, rolli
 	case obstacle == nil:
 		obstacle, err = whyAOFMayNotLoad(ctx, r.Cluster, members)
 	}
-	if obstacle.IsInProgress() && slices.ContainsFunc(members, func(m probe.Member) bool { return m.EvictsAnyKey }) {
+	if obstacle.IsInProgress() && slices.ContainsFunc(members, probe.Member.EvictsAnyKey) {
 		obstacle.Amount = r.Cluster.MemoryBytes // Or the cache would fill up again meanwhile.
 	}
 	return obstacle, err

@@ -2,8 +2,6 @@ package resources
 
 import (
 	"context"
-	"fmt"
-	"strings"
 	"time"
 
 	"pod-agent/internal/config"
@@ -24,14 +22,13 @@ func whyAOFMayNotLoad(ctx context.Context, c *config.Cluster, members []probe.Me
 	if len(members) != 1 || c.MemoryBytes == 0 {
 		return nil, nil
 	}
-	only, own := members[0], node.LocalRedis(c)
+	only := members[0]
 	if limit := sizing.MemoryLimit(only.Pod); !c.Persists() || 0 < limit && limit <= c.MemoryBytes {
 		return nil, nil
 	}
 	room := c.MemoryBytes/100*maxDataPercent + only.Info.ReplicationMemory + only.Info.ClientMemory
-	peak, err := peakMemory(ctx, own)
-	if err != nil || peak <= room {
-		return nil, err
+	if only.Info.PeakMemory <= room {
+		return nil, nil
 	}
 	used, writtenAt, err := volume.BaseMemory()
 	if err != nil || int(used) <= room && time.Since(writtenAt) < freshBase {
@@ -43,7 +40,7 @@ func whyAOFMayNotLoad(ctx context.Context, c *config.Cluster, members []probe.Me
 	} else if why := whyNoRewrite(only.Info, size, free); why != "" {
 		return &sizing.Resize{Cause: sizing.NoRewrite, Detail: why}, nil
 	} else if only.Info.HasCompleteAOF() {
-		err = own.Do(ctx, node.Command{"BGREWRITEAOF"})
+		err = node.LocalRedis(c).Do(ctx, node.Command{"BGREWRITEAOF"})
 	}
 	return &sizing.Resize{Cause: sizing.Waiting, Pod: only.Name}, err
 }
@@ -60,19 +57,4 @@ func whyNoRewrite(info topology.Info, sizeBytes, freeBytes int64) string {
 		return "the last one failed: run BGREWRITEAOF"
 	}
 	return ""
-}
-
-// peakMemory returns the most memory that Redis has used, which includes the load of its AOF.
-func peakMemory(ctx context.Context, redis node.Redis) (int, error) {
-	replies, err := redis.Query(ctx, node.Command{"INFO", "memory"})
-	if err != nil {
-		return 0, err
-	}
-	text, _ := replies[0].(string)
-	_, rest, _ := strings.Cut(text, "\nused_memory_peak:")
-	var peak int
-	if _, err := fmt.Sscan(rest, &peak); err != nil {
-		return 0, fmt.Errorf("INFO has no used_memory_peak: %w", err)
-	}
-	return peak, nil
 }

@@ -7,6 +7,7 @@ import (
 	"errors"
 	"net/http"
 	"strconv"
+	"strings"
 	"time"
 
 	"pod-agent/internal/config"
@@ -76,11 +77,8 @@ func (r Check) Change(ctx context.Context, annotations, template kube.Fields) er
 // AsRefusal turns Kubernetes' rejection of a change into a report, and passes other errors on.
 func AsRefusal(err error) (*Resize, error) {
 	var rejection *kube.APIError
-	if errors.As(err, &rejection) {
-		switch rejection.Code {
-		case http.StatusBadRequest, http.StatusForbidden, http.StatusUnprocessableEntity:
-			return &Resize{Cause: Refused, Detail: rejection.Cause()}, nil
-		}
+	if errors.As(err, &rejection) && kube.IsRefused(err) && rejection.Code != http.StatusUnauthorized {
+		return &Resize{Cause: Refused, Detail: rejection.Cause()}, nil
 	}
 	return nil, err
 }
@@ -125,7 +123,9 @@ func WhyNotRoll(c *config.Cluster, members []probe.Member, isUpdating bool) *Res
 	return nil
 }
 
-// GainsRoom reports whether the options give a pod a first or higher memory request, or a larger file system, once replaced.
+// GainsRoom reports whether the options give a pod a first or higher memory request or a larger file system, or may help it to a
+// node, once it is replaced.
 func GainsRoom(set kube.StatefulSet, pod kube.Pod) bool {
-	return MemoryLimit(pod) < Applied(set, kube.Memory).Value || LacksRestart(set, pod)
+	return MemoryLimit(pod) < Applied(set, kube.Memory).Value || LacksRestart(set, pod) ||
+		strings.Contains(pod.WhyUnschedulable(), "Insufficient")
 }
