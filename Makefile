@@ -38,7 +38,7 @@ FUNCTIONAL := tests/functional
 LAB := tests/lab lab/selftests trials/selftests
 ALL := $(LAB) $(FUNCTIONAL) $(UNIT)
 USUAL_TESTS := not long and not extended
-SCRIPTS := dispatch src/wrong-python scripts/setup .ci/run
+SCRIPTS := dispatch src/wrong-python scripts/setup .ci/run $(wildcard trials/bin/*)
 SHFMT := $(BIN)/shfmt -i 4 -ci
 # scripts/setup creates this environment only if it finds Python 3.12.
 CHARMLINT := .cache/charmlint/bin/python
@@ -160,11 +160,11 @@ RACE_TESTS := -k "not memory" $(FUNCTIONAL)/test_archiver.py \
 	$(foreach name,error_replies standby client_limit client_log restore_files notify service,$(FUNCTIONAL)/test_agent_$(name).py)
 
 # -short skips the exhaustive models, which have one goroutine.
-race: $(setup_done) ## The Go tests, and the agent in functional tests, under the race detector (RACE_TESTS)
+race: $(setup_done) ## The Go tests, and the agent in functional tests, under the race detector (RACE_TESTS, ARGS)
 	cd agent && $(GO_RACE) test -short ./... && $(GO_RACE) build -o ../build/race/pod-agent .
 	$(REPORTS_DIR); status=0; \
 	TEST_AGENT=$(CURDIR)/build/race/pod-agent GORACE="log_path=$$reports/race atexit_sleep_ms=0" \
-		$(PYTEST) -m "not long" -n 2 $(BY_FILE) $(RACE_TESTS) || status=$$?; \
+		$(PYTEST) -m "not long" -n 2 $(BY_FILE) $(RACE_TESTS) $(ARGS) || status=$$?; \
 	if grep -rh '' $$reports; then exit 1; fi; exit $$status
 
 coverage: $(setup_done) ## Python and Go coverage of the unit and functional tests, in build/coverage
@@ -273,8 +273,8 @@ bench-archiver: $(setup_done) ## The cost of continuous backup, and the loss wit
 pack: $(tools_done) ## Build the charm (BASE=ubuntu@22.04, OUTPUT=folder, TLS_FILES=no)
 	@$(PYTHON_M) scripts.pack $(if $(BASE),--base $(BASE)) $(if $(OUTPUT),--output "$(OUTPUT)") $(TLS_FILES_FLAG)
 
-release-check: $(setup_done) ## The race detector, the workload trial, and the long tests that protect data; over two hours
-	@$(MAKE) --no-print-directory --jobs 1 BIN=$(BIN) race bench-workloads long GROUP="failover backups upgrades"
+release-check: $(setup_done) ## The parts of the release check that this tree has not passed; hours (PARTS, ARGS=--list)
+	@BIN=$(BIN) $(PYTHON_M) scripts.release_check $(ARGS) $(PARTS)
 
 release: $(tools_done) ## Upload the packed charms to Charmhub (CHANNEL, CHARMCRAFT_AUTH)
 	$(PYTHON_M) scripts.release --channel $(or $(CHANNEL),latest/edge) $(wildcard redis-k8s_*.charm)

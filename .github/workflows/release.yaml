@@ -19,6 +19,23 @@ jobs:
     needs: test
     runs-on: ubuntu-24.04
     timeout-minutes: 300
+    strategy:
+      fail-fast: false
+      matrix:
+        part:
+          - race
+          - simulation
+          - workloads
+          - volumes
+          - failover
+          - backups
+          - upgrades
+          - faults-1
+          - faults-2
+          - faults-3
+          - faults-5
+          - soak-mixed
+          - soak-quorum
     env:
       # The lab builds its images from Debian's packages; see lab/README.md.
       LAB_DEBIAN_MIRROR: ${{ vars.LAB_DEBIAN_MIRROR }}
@@ -31,7 +48,7 @@ jobs:
         with:
           micromamba-binary-path: /usr/local/bin/micromamba
       # Run as root, because Ubuntu restricts unprivileged user namespaces.
-      - run: sudo --preserve-env=LAB_DEBIAN_MIRROR make release-check
+      - run: sudo --preserve-env=LAB_DEBIAN_MIRROR make release-check PARTS=${{ matrix.part }}
 
   pack:
     needs: test

@@ -61,7 +61,7 @@ def test_workflow_releases_once_on_runner_with_recent_skopeo():
 
 def test_workflow_releases_only_after_the_release_check():
     commands = [JOBS[name]["steps"][-1].get("run", "") for name in JOBS["release"]["needs"]]
-    assert any(each.endswith(" make release-check") for each in commands)
+    assert any(" make release-check PARTS=${{ matrix.part }}" in each for each in commands)
 
 
 def test_workflow_packs_every_platform_with_its_python_on_its_architecture():

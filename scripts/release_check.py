@@ -1,0 +1,167 @@
+# Copyright 2026 The redis-k8s Authors
+# See LICENSE file for licensing details.
+
+"""Run the parts of the release check that have not passed on this tree, and record each run."""
+
+from __future__ import annotations
+
+import argparse
+import dataclasses
+import hashlib
+import json
+import os
+import random
+import subprocess
+import sys
+from collections.abc import Mapping, Sequence
+from dataclasses import dataclass
+from datetime import datetime, timezone
+from pathlib import Path
+from xml.etree import ElementTree
+
+ROOT = Path(__file__).parents[1]
+RECORD = "build/release-check.jsonl"
+PARTS: Mapping[str, tuple[str, ...]] = {
+    "race": ("race", "ARGS=--junitxml={report}"),
+    "simulation": ("soak-simulation", "HISTORIES=100000", "SEED={seed}"),
+    "workloads": ("bench-workloads",),
+    # Tests of volumes at every level, which the next three parts therefore leave out.
+    "volumes": ("long", "ARGS=-m '' -k volume --junitxml={report}"),
+    **{
+        group: ("long", f"GROUP={group}", "ARGS=-k 'not volume' --junitxml={report}")
+        for group in ("failover", "backups", "upgrades")
+    },
+    **{f"faults-{n}": ("chaos-matrix", f"ARGS=--units {n} --runs 1") for n in (1, 2, 3, 5)},
+    "soak-mixed": ("soak-mixed", "SEED={seed}", "ARGS=--seconds 1800"),
+    "soak-quorum": ("soak-quorum", "SEED={seed}", "ARGS=--seconds 1800"),
+}
+"""The arguments of ``make`` for each part."""
+SEEDS = range(2**24, 2**30)
+"""Above the seeds that the trials draw by themselves, and those that the tests name."""
+NOT_PRODUCT = ("docs", "*.md", "tests/durations.json")
+NOT_INHERITED = ("MAKEFLAGS", "PYTEST_ADDOPTS", "ARGS", "GROUP", "IMAGE", "OFF")
+"""Variables with which a part would test less, or something else."""
+
+
+@dataclass(frozen=True)
+class Run:
+    part: str
+    tree: str
+    commit: str
+    """Only for the reader: the tree may have had uncommitted changes."""
+    time: str
+    seed: int | None
+    problem: str = "did not finish"
+    """Empty if the part has passed."""
+    skipped: int = 0
+
+    def __str__(self) -> str:
+        seed = "" if self.seed is None else f", seed {self.seed}"
+        skipped = f", {self.skipped} tests skipped" if self.skipped else ""
+        return f"{self.problem or 'passed'} ({self.time}, at {self.commit}{seed}{skipped})"
+
+
+def _git(root: Path, *args: str) -> str:
+    return subprocess.check_output(["git", *args], cwd=root, text=True)
+
+
+def tree_digest(root: Path) -> str:
+    """Hash the files that git does not ignore, as they are on disk, except the documents."""
+    excluded = (f":(exclude){pattern}" for pattern in NOT_PRODUCT)
+    names = _git(root, "ls-files", "-z", "--cached", "--others", "--exclude-standard", *excluded)
+    digest = hashlib.sha256()
+    for name in sorted(set(names.split("\0"))):
+        path = root / name
+        if path.is_symlink():
+            digest.update(f"{name} -> {path.readlink()}\0".encode())
+        elif path.is_file():
+            content = hashlib.sha256(path.read_bytes()).hexdigest()
+            digest.update(f"{name} {path.stat().st_mode & 0o100} {content}\0".encode())
+    return digest.hexdigest()[:12]
+
+
+def latest_runs(root: Path, tree: str) -> dict[str, Run]:
+    """Return the latest run of each part on a tree."""
+    lines = (root / RECORD).read_text().splitlines() if (root / RECORD).exists() else []
+    runs = (Run(**json.loads(line)) for line in lines)
+    return {run.part: run for run in runs if run.tree == tree}
+
+
+def _record(root: Path, run: Run) -> None:
+    with (root / RECORD).open("a") as file:
+        print(json.dumps(dataclasses.asdict(run)), file=file)
+
+
+def _count_tests(report: Path) -> tuple[int, int]:
+    """Return how many tests of a JUnit report ran, and how many were skipped."""
+    cases = list(ElementTree.parse(report).iter("testcase")) if report.exists() else []
+    skipped = sum(case.find("skipped[@type='pytest.skip']") is not None for case in cases)
+    return len(cases) - skipped, skipped
+
+
+def run_part(root: Path, part: str, tree: str, earlier: Run | None) -> None:
+    """Run a part. After an ``earlier`` run the seed stays, so that a failure is not drawn away."""
+    template = " ".join(PARTS[part])
+    seed = earlier.seed if earlier else random.choice(SEEDS) if "{seed}" in template else None
+    commit = _git(root, "rev-parse", "--short", "HEAD").strip()
+    run = Run(part, tree, commit, f"{datetime.now(timezone.utc):%Y-%m-%d %H:%M} UTC", seed)
+    report = Path(RECORD).with_name(f"release-check-{part}.xml")
+    (root / report).parent.mkdir(exist_ok=True)
+    (root / report).unlink(missing_ok=True)
+    _record(root, run)
+
+    arguments = [each.format(seed=seed, report=report) for each in PARTS[part]]
+    print(f"==== {part}: make {' '.join(arguments)}", flush=True)
+    env = {name: text for name, text in os.environ.items() if name not in NOT_INHERITED}
+    command = ["make", "--no-print-directory", *arguments]
+    status = subprocess.run(command, cwd=root, env=env, check=False).returncode
+
+    ran, skipped = _count_tests(root / report)
+    problems = {
+        "failed": status != 0,
+        "ran no test": "{report}" in template and not ran,
+        "was changed while it ran": tree_digest(root) != tree,
+    }
+    problem = next((text for text, applies in problems.items() if applies), "")
+    _record(root, dataclasses.replace(run, problem=problem, skipped=skipped))
+
+
+def _has_passed(run: Run | None) -> bool:
+    return run is not None and not run.problem
+
+
+def check(root: Path, parts: Sequence[str]) -> None:
+    """Run each of ``parts`` that has not passed on the present tree, also after a failure."""
+    for part in parts:
+        tree = tree_digest(root)
+        earlier = latest_runs(root, tree).get(part)
+        if not _has_passed(earlier):
+            run_part(root, part, tree, earlier)
+
+
+def summarise(root: Path, parts: Sequence[str]) -> bool:
+    """Print the state of all parts on the present tree; return whether ``parts`` have passed."""
+    tree = tree_digest(root)
+    runs = latest_runs(root, tree)
+    for part in PARTS:
+        print(f"{part:12} {runs.get(part, 'not run')}")
+    passed = sum(_has_passed(runs.get(part)) for part in PARTS)
+    print(f"{passed} of {len(PARTS)} parts have passed on the tree {tree}")
+    return all(_has_passed(runs.get(part)) for part in parts)
+
+
+def main() -> None:
+    parser = argparse.ArgumentParser(prog="make release-check", description=__doc__)
+    parser.add_argument("parts", nargs="*", help=f"by default all: {', '.join(PARTS)}")
+    parser.add_argument("--list", action="store_true", help="only show what has passed")
+    args = parser.parse_args()
+    parts = args.parts or list(PARTS)
+    if unknown := [part for part in parts if part not in PARTS]:
+        parser.error(f"there is no part {unknown[0]}: choose from {', '.join(PARTS)}")
+    if not args.list:
+        check(ROOT, parts)
+    sys.exit(0 if summarise(ROOT, parts) else 1)
+
+
+if __name__ == "__main__":
+    main()

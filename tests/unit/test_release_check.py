@@ -1,0 +1,162 @@
+# Copyright 2026 The redis-k8s Authors
+# See LICENSE file for licensing details.
+
+"""`make release-check`, in a repository whose parts take a moment."""
+
+import os
+import subprocess
+import sys
+from pathlib import Path
+
+import pytest
+import yaml
+
+from scripts import release_check
+from scripts.release_check import PARTS, SEEDS, check, latest_runs, summarise, tree_digest
+from trials.chaos.faults import SIZES
+
+pytestmark = pytest.mark.hooks
+
+ROOT = Path(__file__).parents[2]
+MAKEFILE = f"""
+soak:
+\techo "soak $(SEED)$(OFF)" >>build/calls; test ! -e build/broken
+plain:
+\techo plain >>build/calls
+edit:
+\techo edited >>code.py
+tests:
+\tPYTEST_DISABLE_PLUGIN_AUTOLOAD=1 {sys.executable} -m pytest $(ARGS)
+"""
+FAKE_PARTS = {
+    "soak": ("soak", "SEED={seed}"),
+    "plain": ("plain",),
+    "edit": ("edit",),
+    "tests": ("tests", "ARGS=--junitxml={report}"),
+}
+SKIPPED = "import pytest\ndef test_skipped(): pytest.skip()\n"
+
+
+def git(root: Path, *args: str) -> None:
+    author = ("-c", "user.name=Test", "-c", "user.email=test@example.com")
+    subprocess.run(["git", *author, *args], cwd=root, check=True, capture_output=True)
+
+
+@pytest.fixture
+def root(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Path:
+    monkeypatch.setattr(release_check, "PARTS", FAKE_PARTS)
+    (tmp_path / "docs").mkdir()
+    files = {"Makefile": MAKEFILE, ".gitignore": "/build/\n__pycache__/\n", "code.py": "1\n"}
+    for name, text in (files | {"docs/picture.svg": "", "README.md": ""}).items():
+        (tmp_path / name).write_text(text)
+    for command in (["init"], ["add", "."], ["commit", "-m", "First"]):
+        git(tmp_path, *command)
+    return tmp_path
+
+
+def calls(root: Path) -> list[str]:
+    return (root / "build/calls").read_text().splitlines()
+
+
+def latest(root: Path, part: str) -> release_check.Run:
+    return latest_runs(root, tree_digest(root))[part]
+
+
+def test_check_resumes_with_the_parts_that_have_not_passed(root: Path):
+    check(root, ["plain"])
+    assert summarise(root, ["plain"]) and not summarise(root, ["plain", "soak"])
+    check(root, ["plain", "soak"])
+    assert [each.split()[0] for each in calls(root)] == ["plain", "soak"]
+    assert summarise(root, ["plain", "soak"])
+
+
+def test_failed_part_stops_no_other_and_is_repeated_with_its_seed(root: Path):
+    (root / "build").mkdir()
+    (root / "build/broken").touch()
+    check(root, ["soak", "plain"])
+    assert latest(root, "soak").problem == "failed" and summarise(root, ["plain"])
+
+    (root / "build/broken").unlink()
+    check(root, ["soak", "plain"])
+    seed = latest(root, "soak").seed
+    assert seed in SEEDS and calls(root) == [f"soak {seed}", "plain", f"soak {seed}"]
+
+
+def test_change_of_code_runs_a_part_again_with_a_fresh_seed(root: Path):
+    check(root, ["soak"])
+    (root / "code.py").write_text("2\n")
+    assert not summarise(root, ["soak"])
+    check(root, ["soak"])
+    assert len(set(calls(root))) == 2
+
+
+def test_documents_and_commits_keep_the_tree(root: Path):
+    (root / "new.py").touch()
+    before = tree_digest(root)
+    (root / "lab").mkdir()
+    for name in ("docs/picture.svg", "README.md", "lab/README.md"):
+        (root / name).write_text("changed")
+    git(root, "add", ".")
+    git(root, "commit", "-m", "Second")
+    assert tree_digest(root) == before
+
+
+def test_each_uncommitted_change_of_code_is_another_tree(root: Path):
+    code, trees = root / "code.py", {tree_digest(root)}
+    changes = (
+        lambda: code.write_text("2\n"),
+        lambda: code.chmod(0o755),
+        lambda: code.rename(root / "untracked.py"),
+        lambda: (root / "untracked.py").unlink(),
+    )
+    for change in changes:
+        change()
+        trees.add(tree_digest(root))
+    assert len(trees) == 1 + len(changes)
+
+
+def test_part_passes_on_neither_tree_if_the_code_changes_meanwhile(root: Path):
+    check(root, ["edit"])
+    assert not summarise(root, ["edit"])
+    git(root, "checkout", "code.py")
+    assert latest(root, "edit").problem == "was changed while it ran"
+
+
+@pytest.mark.parametrize(
+    ("tests", "problem", "skipped"),
+    [("", "failed", 0), (SKIPPED, "ran no test", 1), (SKIPPED + "def test_it(): pass\n", "", 1)],
+    ids=["none collected", "all skipped", "one ran"],
+)
+def test_part_passes_only_if_a_test_ran(root: Path, tests: str, problem: str, skipped: int):
+    (root / "test_it.py").write_text(tests)
+    check(root, ["tests"])
+    run = latest(root, "tests")
+    assert (run.problem, run.skipped) == (problem, skipped)
+
+
+def test_variables_of_the_outer_make_do_not_reach_a_part(
+    root: Path, monkeypatch: pytest.MonkeyPatch
+):
+    monkeypatch.setenv("OFF", "off")
+    monkeypatch.setenv("MAKEFLAGS", " -- OFF=off")
+    check(root, ["soak"])
+    assert "off" not in calls(root)[0]
+
+
+@pytest.mark.parametrize("part", PARTS)
+def test_real_target_passes_on_the_arguments_of_its_part(part: str):
+    target, *variables = (each.format(seed=12345, report="report.xml") for each in PARTS[part])
+    command = ["make", "--dry-run", "BIN=bin", target, *variables]
+    env = {**os.environ, "MAKEFLAGS": ""}
+    recipe = subprocess.check_output(command, cwd=ROOT, env=env, text=True)
+    assert recipe.strip()
+    assert [each for each in variables if each.partition("=")[2] not in recipe] == []
+
+
+def test_parts_cover_every_size_of_the_fault_matrix():
+    assert {part for part in PARTS if "faults" in part} == {f"faults-{size}" for size in SIZES}
+
+
+def test_workflow_runs_every_part():
+    job = yaml.safe_load((ROOT / ".github/workflows/release.yaml").read_text())["jobs"]["check"]
+    assert job["strategy"]["matrix"]["part"] == list(PARTS)
