@@ -102,8 +102,8 @@ def test_each_change_works_or_waits_for_the_end_of_the_refresh(tmp_path: Path):
         wait_for_pause(cluster, 2, 4, WAITS + "enable-tls")
 
         # The new size is another revision, so the refresh starts over at the highest unit.
-        model.config(APP, {"memory": "512M", "metrics-keys": "jobs"})
-        wait_for_pause(cluster, 1, 4, WAITS + "enable-tls, memory, metrics-keys")
+        model.config(APP, {"memory": "512M", "cpu": "100m", "metrics-keys": "jobs"})
+        wait_for_pause(cluster, 1, 4, WAITS + "cpu, enable-tls, memory, metrics-keys")
         assert memory_limits(cluster) == [None, None, None, "512Mi"]
         assert "juju refresh" not in cluster.run("status", unit=NEW_LEADER)["rollback"]
         assert cluster.pod_ids(0, 1) == held

@@ -115,7 +115,7 @@ def test_tls_is_not_named_if_the_old_units_turn_it_on_too():
 
 def test_refused_memory_is_shown_during_the_pause():
     state = paused({"memory": "1G"})
-    refused = replace(state.maintenance, memory=Resize(2**30, "constraint", size_bytes=2**31))
+    refused = replace(state.maintenance, memory=Resize(2**30, "constraint", amount=2**31))
     first, *_ = awaited_options.unit_note(replace(state, maintenance=refused))
     assert first.startswith("memory=1G is not applied")
 
