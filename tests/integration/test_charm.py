@@ -34,10 +34,31 @@ DIRECT = urllib.request.build_opener(urllib.request.ProxyHandler({}))
 
 
 def test_three_units_form_cluster(
-    cluster: Deployment, charm: Path, image: dict[str, str], tls_files: dict[str, str]
+    cluster: Deployment,
+    charm: Path,
+    image: dict[str, str],
+    tls_files: dict[str, str],
+    partner_charms: Path,
 ):
+    _deploy(cluster, partner_charms, PARTNER)
     cluster.engine.deploy(charm, APP, image | tls_files, 3)
+    cluster.relate("valkey-client", PARTNER)
     cluster.wait_until_healthy(3)
+
+
+def _assert_first_address_serves(cluster: Deployment, count: int) -> None:
+    cluster.wait_for(PARTNER)
+    written = cluster.run(f"{PARTNER}/0", "count")
+    assert written["address"].startswith(f"{APP}.{cluster.engine.namespace}.svc")
+    assert written["reply"] == f"+OK :{count}"
+
+
+def test_client_that_is_related_during_deployment_keeps_its_first_address(cluster: Deployment):
+    """The later tests write there again after a failover, scaling and a refresh."""
+    _assert_first_address_serves(cluster, 1)
+    cluster.run(cluster.leader(), "switchover")
+    cluster.wait_until_healthy(3)
+    _assert_first_address_serves(cluster, 2)
 
 
 def test_write_replicates_to_every_unit(cluster: Deployment):
@@ -80,6 +101,7 @@ def test_deleted_primary_pod_rejoins_as_replica(cluster: Deployment):
     cluster.wait_for_another_primary(gone)
     cluster.wait_until_healthy(3)
     assert cluster.primary() != gone
+    _assert_first_address_serves(cluster, 3)
     assert cluster.read_everywhere(KEY) == {"kept when a pod goes"}
 
 
@@ -97,6 +119,7 @@ def test_removing_primary_unit_keeps_data(cluster: Deployment):
     cluster.write(KEY, "kept when the primary's unit goes")
     cluster.engine.scale(APP, 3)
     cluster.wait_until_healthy(3)
+    _assert_first_address_serves(cluster, 4)
     assert cluster.read_everywhere(KEY) == {"kept when the primary's unit goes"}
 
 
@@ -150,9 +173,7 @@ def test_redis_relation_client_can_write(cluster: Deployment, partner_charms: Pa
     assert cluster.client(cluster.primary()).get(f"{COUNTER}:count") == "1"
 
 
-def test_valkey_client_is_limited_to_its_key_prefix(cluster: Deployment, partner_charms: Path):
-    _deploy(cluster, partner_charms, PARTNER)
-    cluster.integrate("valkey-client", PARTNER)
+def test_valkey_client_is_limited_to_its_key_prefix(cluster: Deployment):
     login = cluster.run(f"{PARTNER}/0", "get-login")
     assert login["endpoints"].startswith(f"{APP}.{cluster.engine.namespace}.svc")
     # Cluster DNS names do not resolve on the test host.
@@ -273,6 +294,7 @@ def test_refresh_keeps_data(cluster: Deployment, charm: Path, image: dict[str, s
     cluster.roll_out(lambda: cluster.engine.refresh(APP, charm, image))
     assert cluster.read_everywhere(KEY) == {"kept in a refresh"}
     assert _count(cluster) == 3
+    _assert_first_address_serves(cluster, 5)
 
 
 def test_toggling_tls_keeps_data(

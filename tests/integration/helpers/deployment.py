@@ -67,10 +67,14 @@ class Deployment:
 
     # Relations
 
-    def integrate(self, endpoint: str, app: str) -> None:
-        """Relate an endpoint to the same-named endpoint of ``app``; wait until both are idle."""
+    def relate(self, endpoint: str, app: str) -> None:
+        """Relate an endpoint to the same-named endpoint of ``app``, without waiting."""
         self.engine.integrate(f"{APP}:{endpoint}", f"{app}:{endpoint}")
         self.integrated.add(endpoint)
+
+    def integrate(self, endpoint: str, app: str) -> None:
+        """Relate as ``relate`` does, and wait until both applications are idle."""
+        self.relate(endpoint, app)
         self.wait_for(app)
 
     @contextmanager

@@ -8,3 +8,6 @@ get-databag:
 get-login:
   description: Return the credentials received over valkey-client, if any.
   additionalProperties: false
+count:
+  description: Increment a key, without TLS, at the first address received over valkey-client.
+  additionalProperties: false

@@ -5,6 +5,7 @@
 """A charm that acts as a client, an object store integrator and a telemetry collector."""
 
 import json
+import socket
 
 import ops
 from dpcharmlibs.interfaces import (
@@ -24,12 +25,17 @@ STORES = {
 class Partner(ops.CharmBase):
     """Publishes its config to relations, and returns received relation data from actions."""
 
+    _first = ops.StoredState()
+    """The first address received over valkey-client. Like many charms, this one keeps it."""
+
     def __init__(self, framework: ops.Framework):
         super().__init__(framework)
         request = RequirerCommonModel(resource="partner:*")
         self._valkey = ResourceRequirerEventHandler(
             self, "valkey-client", requests=[request], response_model=ValkeyResponseModel
         )
+        framework.observe(self._valkey.on.resource_created, self._on_resource_created)
+        framework.observe(self.on.count_action, self._on_count)
         self._stores = {name: provider(self, name) for name, provider in STORES.items()}
         framework.observe(self.on.config_changed, self._publish)
         for name in self.meta.provides:
@@ -60,12 +66,29 @@ class Partner(ops.CharmBase):
         databag = dict(relation.data[relation.app]) if relation else {}
         event.set_results({"databag": json.dumps(databag)})
 
-    def _on_get_login(self, event: ops.ActionEvent) -> None:
+    def _login(self) -> dict[str, str]:
         for relation in self.model.relations["valkey-client"]:
             answers = self._valkey.interface.build_model(relation.id, component=relation.app)
             for each in answers.requests:
                 login = {"username": each.username, "password": each.password}
-                event.set_results({**login, "endpoints": each.endpoints, "ca": each.tls_ca or ""})
+                return {**login, "endpoints": each.endpoints, "ca": each.tls_ca or ""}
+        return {}
+
+    def _on_get_login(self, event: ops.ActionEvent) -> None:
+        event.set_results(self._login())
+
+    def _on_resource_created(self, _: ops.EventBase) -> None:
+        self._first.set_default(address=self._login()["endpoints"])
+
+    def _on_count(self, event: ops.ActionEvent) -> None:
+        login, address = self._login(), str(self._first.address)
+        host, _, port = address.rpartition(":")
+        commands = f"AUTH {login['username']} {login['password']}\r\nINCR partner:count\r\n"
+        with socket.create_connection((host, int(port)), timeout=10) as connection:
+            connection.sendall(commands.encode())
+            with connection.makefile() as replies:
+                reply = f"{replies.readline().strip()} {replies.readline().strip()}"
+        event.set_results({"address": address, "reply": reply})
 
 
 if __name__ == "__main__":
