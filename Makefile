@@ -270,14 +270,16 @@ bench-archiver: $(setup_done) ## The cost of continuous backup, and the loss wit
 
 ##@ Releasing
 
-pack: $(tools_done) ## Build the charm (BASE=ubuntu@22.04, OUTPUT=folder, TLS_FILES=no)
-	@$(PYTHON_M) scripts.pack $(if $(BASE),--base $(BASE)) $(if $(OUTPUT),--output "$(OUTPUT)") $(TLS_FILES_FLAG)
+PACKED_NAME = $(or $(CHARM_NAME),$(shell sed -n 's/^name: //p' metadata.yaml))
+
+pack: $(tools_done) ## Build the charm (BASE=ubuntu@22.04, OUTPUT=folder, TLS_FILES=no, CHARM_NAME)
+	@$(PYTHON_M) scripts.pack --name "$(PACKED_NAME)" $(if $(BASE),--base $(BASE)) $(if $(OUTPUT),--output "$(OUTPUT)") $(TLS_FILES_FLAG)
 
 release-check: $(setup_done) ## The parts of the release check that this tree has not passed; hours (PARTS, ARGS=--list)
 	@BIN=$(BIN) $(PYTHON_M) scripts.release_check $(ARGS) $(PARTS)
 
-release: $(tools_done) ## Upload the packed charms to Charmhub (CHANNEL, CHARMCRAFT_AUTH)
-	$(PYTHON_M) scripts.release --channel $(or $(CHANNEL),latest/edge) $(wildcard redis-k8s_*.charm)
+release: $(tools_done) ## Upload the packed charms to Charmhub (CHARM_NAME, CHANNEL, CHARMCRAFT_AUTH)
+	$(PYTHON_M) scripts.release --name "$(PACKED_NAME)" --channel $(or $(CHANNEL),latest/edge) $(wildcard $(PACKED_NAME)_*.charm)
 
 lock: ## Update uv.lock and the requirements from pyproject.toml; needs uv (ARGS=--upgrade)
 	uv lock $(ARGS)

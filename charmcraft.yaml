@@ -10,6 +10,11 @@ parts:
   pod-agent:
     plugin: go
     source: agent
+    # A later pack would otherwise keep the files that were deleted since the first, and build with them.
+    override-pull: &fresh-source |
+      find "$CRAFT_PART_SRC" "$CRAFT_PART_BUILD" -mindepth 1 -delete
+      craftctl default
+      cp -a "$CRAFT_PART_SRC/." "$CRAFT_PART_BUILD"
     build-snaps: [go/1.26/stable]
     build-environment:
       - CGO_ENABLED: "0"
@@ -28,6 +33,7 @@ parts:
   charm:
     plugin: charm
     source: .
+    override-pull: *fresh-source
     charm-entrypoint: src/charm.py
     charm-requirements: [requirements.txt]
     # requirements.txt pins every package, so pip does no dependency resolution.

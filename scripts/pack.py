@@ -39,23 +39,32 @@ GLIBC = {"ubuntu@22.04": 35, "ubuntu@24.04": 39}
 """Minor version of each base's glibc, which wheels link against."""
 METADATA_FILES = ("metadata.yaml", "config.yaml", "actions.yaml")
 """Files that charmcraft copies unchanged into the prime directory."""
+CHARM_NAME = re.compile(r"[a-z][a-z0-9]*(-[0-9]*[a-z][a-z0-9]*)*")
+"""Juju's rule: no word is only a number, which would read as a revision."""
 
 
 class PackError(Exception):
     """Packing failed, and no charm file was written."""
 
 
-def pack(source: Path, base: str, folder: Path, has_tls_files: bool = True) -> Path:
+def pack(
+    source: Path, base: str, folder: Path, has_tls_files: bool = True, name: str = ""
+) -> Path:
     """Pack the charm in ``source`` for a base into ``folder``, and return the file.
 
     Args:
         has_tls_files: whether to declare the file resources, which Juju 4.0 confuses with images.
+        name: the charm's name, instead of that in metadata.yaml.
 
     Raises:
-        PackError: the base is unsupported, its Python is missing, or the build failed.
+        PackError: the base or the name is invalid, Python is missing, or the build failed.
     """
     if base not in GLIBC:
         raise PackError(f"there is no base {base}: use {' or '.join(GLIBC)}")
+    if name and not CHARM_NAME.fullmatch(name):
+        raise PackError(
+            f"{name} is no charm name: use lowercase words and hyphens, as in my-redis"
+        )
     with tempfile.TemporaryDirectory(prefix="pack-") as scratch:
         work = Path(scratch)
         try:
@@ -63,8 +72,9 @@ def pack(source: Path, base: str, folder: Path, has_tls_files: bool = True) -> P
         except bases.BaseError as e:
             raise PackError(f"{e}: put it on PATH, or name another BASE") from e
         project_dir = _copy_project(source, work / "project")
-        with _building_in(project_dir, python):
-            name = _prime(project_dir, work)
+        if name:
+            rename(project_dir / "metadata.yaml", name)
+        name = build(project_dir, work, python)
         prime = work / "prime"
         for file in METADATA_FILES:
             shutil.copy(project_dir / file, prime)
@@ -103,8 +113,13 @@ def _building_in(project_dir: Path, python: Path) -> Iterator[None]:
         os.chdir(before)
 
 
-def _prime(project_dir: Path, work: Path) -> str:
+def build(project_dir: Path, work: Path, python: Path) -> str:
     """Build all parts into ``work/prime``, and return the name of the charm."""
+    with _building_in(project_dir, python):
+        return _prime(project_dir, work)
+
+
+def _prime(project_dir: Path, work: Path) -> str:
     parts.setup_parts()
     project = PlatformCharm.from_yaml_file(project_dir / "charmcraft.yaml")
     # Use the host's Go instead of the snap.
@@ -124,6 +139,11 @@ def _prime(project_dir: Path, work: Path) -> str:
         last_lines = log.read_text().splitlines()[-30:] if log.exists() else []
         raise PackError("\n".join([str(e), *last_lines])) from e
     return project.name
+
+
+def rename(path: Path, name: str) -> None:
+    """Rewrite a metadata.yaml with another name for the charm."""
+    path.write_text(re.sub(r"(?m)^name: .*", f"name: {name}", path.read_text()))
 
 
 def remove_file_resources(path: Path) -> None:
@@ -175,9 +195,10 @@ def main() -> None:
     parser.add_argument("--base", default=DEFAULT_BASE)
     parser.add_argument("--output", type=Path, default=Path(), help="the folder for the file")
     parser.add_argument("--tls-files", choices=("yes", "no"), default="yes")
+    parser.add_argument("--name", default="", help="instead of the name in metadata.yaml")
     args = parser.parse_args()
     try:
-        print(f"Packed {pack(ROOT, args.base, args.output, args.tls_files == 'yes')}")
+        print(f"Packed {pack(ROOT, args.base, args.output, args.tls_files == 'yes', args.name)}")
     except (PackError, OSError) as e:
         sys.exit(f"pack: {e}")
 

@@ -1,7 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""Upload packed charms and their image to Charmhub, release them, and publish the library."""
+"""Upload packed charms and their image to Charmhub, and release them."""
 
 from __future__ import annotations
 
@@ -16,16 +16,19 @@ import yaml
 
 METADATA = Path(__file__).parents[1] / "metadata.yaml"
 LIBRARY = "charms.redis_k8s.v0.redis"
+LIBRARY_OWNER = "redis-k8s"
+"""Charmhub accepts no new libraries, so no other charm can publish this one."""
 
 
 class ReleaseError(Exception):
     """A charmcraft command failed, or a resource is missing on Charmhub."""
 
 
-def release(files: Sequence[Path], channel: str) -> None:
-    """Release each file with the image that metadata.yaml names, then publish the library."""
+def release(charm: str, files: Sequence[Path], channel: str) -> None:
+    """Release each file with the image that metadata.yaml names, then the library if it may."""
     metadata = yaml.safe_load(METADATA.read_text())
-    charm = metadata["name"]
+    if not files:
+        raise ReleaseError(f"there is no {charm}_*.charm: run make pack CHARM_NAME={charm}")
     # Charmhub learns the names of the resources from an uploaded charm.
     revisions = [_upload("upload", str(file)) for file in files]
     resources = []
@@ -39,8 +42,9 @@ def release(files: Sequence[Path], channel: str) -> None:
     for revision in revisions:
         _charmcraft("release", charm, f"--revision={revision}", f"--channel={channel}", *resources)
         print(f"Released revision {revision} of {charm} to {channel}")
-    # publish-lib accepts an already published version unless its content differs.
-    print(_charmcraft("publish-lib", LIBRARY), end="")
+    if charm == LIBRARY_OWNER:
+        # publish-lib accepts an already published version unless its content differs.
+        print(_charmcraft("publish-lib", LIBRARY), end="")
 
 
 def _upload(*args: str) -> int:
@@ -67,11 +71,12 @@ def _charmcraft(*args: str) -> str:
 
 def main() -> None:
     parser = argparse.ArgumentParser(prog="make release", description=__doc__)
+    parser.add_argument("--name", required=True, help="the name that the files were packed with")
     parser.add_argument("--channel", required=True)
-    parser.add_argument("files", nargs="+", type=Path, help="charm files from `make pack`")
+    parser.add_argument("files", nargs="*", type=Path, help="charm files from `make pack`")
     args = parser.parse_args()
     try:
-        release(args.files, args.channel)
+        release(args.name, args.files, args.channel)
     except ReleaseError as e:
         sys.exit(f"release: {e}")
 

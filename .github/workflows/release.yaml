@@ -10,6 +10,10 @@ permissions:
 # Publish one commit at a time, in order.
 concurrency: release
 
+env:
+  # If it is not set, the name is that in metadata.yaml.
+  CHARM_NAME: ${{ vars.CHARM_NAME }}
+
 jobs:
   test:
     uses: ./.github/workflows/test.yaml
@@ -76,7 +80,7 @@ jobs:
       - uses: actions/upload-artifact@v4
         with:
           name: charm-${{ matrix.base }}-${{ matrix.architecture }}
-          path: redis-k8s_*.charm
+          path: "*.charm"
           if-no-files-found: error
 
   release:

@@ -169,6 +169,49 @@ def test_version_changes_with_source(packed: Packed, checkout: Path, tmp_path: P
     assert version() != first
 
 
+@pytest.mark.long
+def test_charm_takes_another_name(checkout: Path, tmp_path: Path):
+    file = scripts.pack.pack(checkout, LATEST, tmp_path, name="acme-redis")
+    assert file.name.startswith(f"acme-redis_{LATEST}-")
+    with zipfile.ZipFile(file) as archive:
+        packed_metadata = yaml.safe_load(archive.read("metadata.yaml"))
+    metadata = yaml.safe_load((checkout / "metadata.yaml").read_text())
+    assert packed_metadata == metadata | {"name": "acme-redis"}
+
+
+@pytest.mark.long
+def test_second_build_forgets_deleted_files(tmp_path: Path):
+    """``charmcraft pack`` keeps its build folders. Tiny sources stand in for ours."""
+    project = yaml.safe_load((ROOT / "charmcraft.yaml").read_text())
+    charm = {key: project["parts"]["charm"][key] for key in ("source", "override-pull")}
+    project["parts"]["charm"] = charm | {"plugin": "dump", "prime": ["src"]}
+    source, prime = tmp_path / "source", tmp_path / "prime"
+    deleted = {
+        "agent/part/deleted.go": 'package part\nfunc init() { print("gone?!") }',
+        "src/deleted.py": "",
+    }
+    kept = {
+        "charmcraft.yaml": yaml.safe_dump(project),
+        "metadata.yaml": (ROOT / "metadata.yaml").read_text(),
+        "agent/go.mod": "module pod-agent",
+        "agent/main.go": 'package main\nimport _ "pod-agent/part"\nfunc main() {}',
+        "agent/part/kept.go": "package part",
+        "src/kept.py": "",
+    }
+    for name, text in (kept | deleted).items():
+        (source / name).parent.mkdir(parents=True, exist_ok=True)
+        (source / name).write_text(text)
+
+    def build() -> tuple[bool, set[str]]:
+        scripts.pack.build(source, tmp_path, Path(sys.prefix))
+        return b"gone?!" in (prime / "bin/pod-agent").read_bytes(), {*os.listdir(prime / "src")}
+
+    assert build() == (True, {"kept.py", "deleted.py"})
+    for name in deleted:
+        (source / name).unlink()
+    assert build() == (False, {"kept.py"})
+
+
 def test_pod_agent_is_statically_linked(packed: Packed):
     program = packed.charm / "bin/pod-agent"
     assert program.stat().st_mode & 0o111

@@ -130,6 +130,13 @@ def test_wrong_python_names_the_build_without_tls_files(packed: Path, packer: Mo
     assert calls(packed)[0].endswith(" ./redis-k8s-no-tls-files_ubuntu@24.04-amd64.charm")
 
 
+def test_wrong_python_names_the_file_of_a_renamed_charm(packed: Path, packer: ModuleType):
+    packer.rename(packed / "metadata.yaml", "acme-redis")
+    pretend_python(packed, "3.12")
+    dispatch(packed, "hooks/upgrade-charm")
+    assert calls(packed)[0].endswith(" ./acme-redis_ubuntu@24.04-amd64.charm")
+
+
 def test_wrong_python_fails_action(packed: Path):
     (packed / "venv/_m.cpython-399-x86_64-linux-gnu.so").touch()
     assert dispatch(packed, "actions/switchover", JUJU_ACTION_NAME="switchover") == ""

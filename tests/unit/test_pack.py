@@ -18,6 +18,12 @@ def test_unknown_base_error_lists_known_bases(packer: ModuleType, tmp_path: Path
         packer.pack(ROOT, "24.04", tmp_path)
 
 
+@pytest.mark.parametrize("name", ["Redis", "my_redis", "redis-8", "../redis", "redis-", "a\nb: c"])
+def test_invalid_name_is_refused(packer: ModuleType, tmp_path: Path, name: str):
+    with pytest.raises(packer.PackError, match="is no charm name"):
+        packer.pack(ROOT, "ubuntu@24.04", tmp_path, name=name)
+
+
 def test_missing_python_for_base_is_reported(
     packer: ModuleType, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ):

@@ -6,6 +6,8 @@
 import itertools
 import os
 import re
+import subprocess
+import sys
 from pathlib import Path
 from types import ModuleType
 
@@ -41,7 +43,7 @@ def calls(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Path:
 
 
 def test_charm_is_released_with_every_resource(calls: Path):
-    release([Path("a.charm")], "latest/edge")
+    release("redis-k8s", [Path("a.charm")], "latest/edge")
     assert calls.read_text().splitlines()[-2] == (
         "release redis-k8s --revision=50 --channel=latest/edge --resource=redis-image:7 "
         "--resource=cert-file:2 --resource=key-file:2 --resource=ca-cert-file:2"
@@ -49,8 +51,34 @@ def test_charm_is_released_with_every_resource(calls: Path):
 
 
 def test_library_is_published_after_charm(calls: Path):
-    release([Path("a.charm")], "latest/edge")
+    release("redis-k8s", [Path("a.charm")], "latest/edge")
     assert calls.read_text().splitlines()[-1] == "publish-lib charms.redis_k8s.v0.redis"
+
+
+def test_charm_of_another_name_is_released_without_library(calls: Path):
+    release("acme-redis", [Path("a.charm")], "latest/edge")
+    assert calls.read_text().splitlines()[-1].startswith("release acme-redis --revision=50 ")
+    assert "redis-k8s" not in calls.read_text()
+
+
+def test_make_release_uploads_only_the_files_of_its_name(calls: Path, tmp_path: Path):
+    def make(name: str) -> subprocess.CompletedProcess[str]:
+        command = ["make", "release", f"BIN={Path(sys.executable).parent}", f"CHARM_NAME={name}"]
+        env = {**os.environ, "MAKEFLAGS": "", "PYTHONPATH": str(ROOT)}
+        # make puts BIN first on the PATH, where the real charmcraft is.
+        command.append(f"PATH={os.environ['PATH']}")
+        return subprocess.run(command, cwd=tmp_path, env=env, capture_output=True, text=True)
+
+    for name in ("Makefile", "metadata.yaml"):
+        (tmp_path / name).symlink_to(ROOT / name)
+    for name in ("redis-k8s_a", "acme-redis_a", "acme-redis-no-tls-files_a"):
+        (tmp_path / f"{name}.charm").touch()
+    assert make("acme-redis").returncode == make("").returncode == 0
+    assert re.findall(r"upload (\S+)", calls.read_text()) == [
+        "acme-redis_a.charm",
+        "redis-k8s_a.charm",
+    ]
+    assert "run make pack CHARM_NAME=other" in make("other").stderr
 
 
 def test_workflow_releases_once_on_runner_with_recent_skopeo():
@@ -102,6 +130,6 @@ def test_failure_prevents_release(
 ):
     monkeypatch.setenv(variable, value)
     with pytest.raises(ReleaseError, match=text):
-        release([Path("a.charm")], "latest/edge")
+        release("redis-k8s", [Path("a.charm")], "latest/edge")
     assert "release " not in calls.read_text()
     assert "publish-lib" not in calls.read_text()
