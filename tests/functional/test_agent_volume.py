@@ -458,24 +458,40 @@ def test_rewrites_leave_room_for_the_writes_that_arrive_meanwhile(form):
     assert "volume: it is full" not in node.log("redis")
 
 
+def cpu_waits_s(parent: int) -> dict[str, float]:
+    """Return for how long each running fork of a process has waited for a CPU."""
+    found = {}
+    for fork in Path(f"/proc/{parent}/task/{parent}/children").read_text().split():
+        with contextlib.suppress(FileNotFoundError, ProcessLookupError):  # It has just finished.
+            found[fork] = int(Path(f"/proc/{fork}/schedstat").read_text().split()[1]) / 1e9
+    return found
+
+
 @pytest.mark.long
 def test_volume_of_three_times_the_data_takes_15_mb_of_writes_a_second(form):
-    """The cache of memory=512M, which writes its volume's size once and a half."""
+    """The cache of memory=512M. The writer's clock stands still while a fork waits for a CPU."""
     data_bytes, value_bytes, rate = 307 * MIB, 10_000, 15_000_000
     node = form(1, mount=lambda node: mount_tmpfs(node, 3 * data_bytes)).primary_node
     wait_until(lambda: write_guard(node) == 0, "the primary needs no replica")
     client, value = node.client(), os.urandom(value_bytes)
     client.config_set("maxmemory", data_bytes, "maxmemory-policy", "allkeys-lru")
     began_s, written, least_free = time.monotonic(), 0, 3 * data_bytes
+    pid, waits_s = node.pid("redis"), {}
+
+    def elapsed_s() -> float:
+        waits_s.update(cpu_waits_s(pid))
+        return time.monotonic() - began_s - sum(waits_s.values())
+
     while written < 4.5 * data_bytes:
         client.mset({f"{written}:{number}": value for number in range(100)})
         written += 100 * value_bytes
         least_free = min(least_free, shutil.disk_usage(volume(node)).free)
-        time.sleep(max(0, began_s + written / rate - time.monotonic()))
+        while (ahead_s := written / rate - elapsed_s()) > 0:
+            time.sleep(ahead_s + 0.01)
     reached, rewrites = written / (time.monotonic() - began_s), client.info()["aof_rewrites"]
     print(f"{reached / 1e6:.1f} MB/s, {rewrites} rewrites, at least {least_free >> 20} MiB free")
     assert "volume: it is full" not in node.log("redis")
-    assert reached > 0.9 * rate, "the machine is too slow to show this"
+    assert written / elapsed_s() > 0.9 * rate, "the machine is too slow to show this"
 
 
 def fill_with_history(cluster: RealCluster, nodes: list[Node]) -> dict[str, str]:
