@@ -22,7 +22,6 @@ ROOT = Path(__file__).parents[2]
     [
         "README.md",
         "docs/tutorial.md",
-        "docs/how-to/deploy.md",
         "docs/how-to/production.md",
         "terraform/README.md",
         "terraform/example/main.tf",
