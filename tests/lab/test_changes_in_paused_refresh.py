@@ -52,6 +52,7 @@ def pause_refresh(cluster: Cluster) -> None:
     """Refresh with ``enable-tls``, which the first new pod sees and the old units do not."""
     model = cluster.model
     model.trust(APP)
+    model.config(APP, {"pause-after-unit-refresh": "first"})
 
     def not_held() -> list[str]:
         found = partition_of(model.objects("statefulsets")[APP])
@@ -75,9 +76,8 @@ def rotate_passwords(cluster: Cluster) -> None:
 
 
 def test_each_change_works_or_waits_for_the_end_of_the_refresh(tmp_path: Path):
-    config = RELAXED | {"pause-after-unit-refresh": "first"}
     released = unpack(PREVIOUS, tmp_path)
-    with Cluster("paused", tmp_path, config, charm=released, period_s=LIGHT_PERIOD_S) as cluster:
+    with Cluster("paused", tmp_path, RELAXED, charm=released, period_s=LIGHT_PERIOD_S) as cluster:
         model = cluster.model
         cluster.form(3, UNITS_CA.issue("any").write(tmp_path))
         shop = shops.Shop(cluster, "shop", shops.charm(tmp_path))
