@@ -296,14 +296,14 @@ def _next_record(state: ClusterState) -> TlsRecord:
     )
 
 
-def _has_other_revision(state: ClusterState) -> bool:
+def _of_other_revision(state: ClusterState) -> set[str]:
     joined = set(state.planned) - state.not_joined - {state.host}
-    return any(state.rollout.of(host) not in ("", state.rollout.own) for host in joined)
+    return {host for host in joined if state.rollout.of(host) not in ("", state.rollout.own)}
 
 
 def _awaits_plain_port(state: ClusterState) -> bool:
     """Whether to keep TLS off during a refresh, since charm version 7 has no plain port."""
-    if not (state.clients.without_tls and _has_other_revision(state)):
+    if not (state.clients.without_tls and _of_other_revision(state)):
         return False
     nodes = (state.tls.redis, *(record.redis for record in state.tls.records.values()))
     return Mode.TLS not in map(_mode, nodes)
@@ -438,7 +438,9 @@ def _awaits_modes(state: ClusterState) -> bool:
     Redis that started with TLS could not sync, and the refresh would wait for it forever.
     """
     is_unknown = _known_mode(state, c.REDIS) is None
-    return state.tls.wanted and is_unknown and _has_other_revision(state)
+    # Units that want TLS may never have started Redis, and need this refresh to do so.
+    records = (state.tls.records.get(host, TlsRecord()) for host in _of_other_revision(state))
+    return state.tls.wanted and is_unknown and any(r.wants is not Mode.TLS for r in records)
 
 
 def _known_mode(state: ClusterState, node: str) -> Mode | None:

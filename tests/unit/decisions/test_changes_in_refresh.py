@@ -165,6 +165,12 @@ def test_pod_does_not_wait_for_old_units_that_have_tls():
     assert found and found.mode is Mode.TLS and tls_rollout.cannot_start(state) is None
 
 
+def test_pod_does_not_wait_for_old_units_that_want_tls_and_cannot_start_redis():
+    record = TlsRecord(Mode.TLS, sentinel=ServedCertificate("name", "cas"))
+    found = tls_rollout.redis_tls(new_pod({H0: record, H1: record}))
+    assert found and found.mode is Mode.TLS
+
+
 def published_wish(state: ClusterState) -> str:
     state = replace(state, tls=replace(state.tls, redis=PLAIN, sentinel=PLAIN))
     steps = tls_rollout.unit_steps(state)
