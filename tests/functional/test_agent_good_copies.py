@@ -55,7 +55,10 @@ def limited(make_cluster: ClusterFactory) -> Iterator[tuple[Node, MemoryLimit]]:
     remove_cgroups(group)
 
 
-def test_load_from_the_socket_that_breaks_off_is_no_damage(make_cluster: ClusterFactory):
+@pytest.mark.parametrize("level", ["notice", "warning"])
+def test_load_from_the_socket_that_breaks_off_is_no_damage(
+    make_cluster: ClusterFactory, level: str
+):
     cluster = make_cluster(2).form()
     primary, node = cluster.nodes.values()
     cluster.replicate("precious")
@@ -65,7 +68,7 @@ def test_load_from_the_socket_that_breaks_off_is_no_damage(make_cluster: Cluster
     wait_until(lambda: fill(primary) is None, "the primary accepts writes without its replica")
     primary.client().config_set("rdb-key-save-delay", 5000)
     with node.host_path(c.REDIS_CONF).open("a") as conf:
-        conf.write("loading-process-events-interval-bytes 1024\n")
+        conf.write(f"loading-process-events-interval-bytes 1024\nloglevel {level}\n")
     # The agent never sees this Redis between its start and the load.
     node.script("charm/shims/redis-frozen", FREEZE_AGENT)
     node.host_path(f"{c.CONFIG_DIR}/freeze").touch()

@@ -9,20 +9,20 @@ import (
 	"pod-agent/internal/failover/handover"
 	"pod-agent/internal/failover/quorum"
 	"pod-agent/internal/failover/shutdown"
-	"pod-agent/internal/redis/node"
+	"pod-agent/internal/supervisor"
 	"pod-agent/internal/topology"
 	"pod-agent/internal/util/errlog"
 	"pod-agent/internal/util/poll"
 )
 
-// agent is the state of supervisor.loop.
+// agent is the state of supervisor.loop. The model observes, and the real code decides and applies.
 type agent struct {
+	supervisor.Applier
 	memory         control.Memory
 	process        control.Process
 	peers, primary *query
 	lastSentinel   topology.Sentinel
 	tickAt         instant
-	snapshot       control.Snapshot
 
 	voter    quorum.Elector
 	election *task          // a slow call of voter.Observe
@@ -36,7 +36,7 @@ type agent struct {
 
 func (u *unit) startAgent() {
 	a := &agent{}
-	u.agent = a
+	u.agent, a.Applier = a, supervisor.Applier{Pod: container{u}, Voter: &a.voter, Memory: &a.memory}
 	u.spawn(func(t *task) {
 		var tickedAt instant
 		isDue := func() bool { return !a.isSuspended && t.now > tickedAt && (a.hasReply() || t.now >= a.tickAt) }
@@ -57,6 +57,7 @@ func (t *task) tick(a *agent) {
 	if t.redis == nil && !a.process.Started.IsZero() {
 		a.process = control.Process{HasCrashed: !a.memory.HasLoaded, IsStopping: a.process.IsStopping}
 		a.voter.NoteExit()
+		a.IsRefused.Store(false)
 		a.memory, a.hasFailedToWrite = a.memory.AfterExit(a.hasFailedToWrite), false
 	}
 	if t.redis == nil && a.process.IsStopping {
@@ -64,13 +65,19 @@ func (t *task) tick(a *agent) {
 	}
 	s := t.observe(a)
 	d := control.Decide(s, a.memory, t.clock())
-	t.checkDecision(s, d.Actions)
 	a.tickAt = t.now + d.Pause
-	t.applyAll(&s.Redis, d.Actions)
+	for _, each := range d.Actions {
+		if each.Kind != control.Log && each.Kind != control.Maintain {
+			t.note(string(each.Kind), each.Host)
+		}
+	}
+	t.checkDecision(s, d.Actions)
+	a.ApplyAll(context.Background(), s, d.Actions)
 	if d.Memory.Reasons != a.memory.Reasons {
 		t.note("reasons to refuse writes:", d.Memory.Reasons)
 	}
 	a.memory = d.Memory
+	a.PublishCandidacy(context.Background(), s)
 
 	isDue := func(q *query) bool { return q == nil || q.began.Before(a.memory.ChangedAt) }
 	if d.NeedsPeers && isDue(a.peers) {
@@ -83,8 +90,8 @@ func (t *task) tick(a *agent) {
 }
 
 func (t *task) observe(a *agent) *control.Snapshot {
-	s := &a.snapshot
-	*s = control.Snapshot{Cluster: t.cluster, Process: a.process, Quorum: t.observeQuorum(a)}
+	s := &control.Snapshot{Cluster: t.cluster, Process: a.process, Quorum: t.observeQuorum(a)}
+	s.Process.IsFailoverRefused = a.IsRefused.Load()
 	s.Volume.Space, s.Volume.MayStartEmpty = t.space(), t.mayStartEmpty
 	if a.peers.poll() {
 		s.Peers, a.peers = a.peers.result, nil
@@ -93,6 +100,7 @@ func (t *task) observe(a *agent) *control.Snapshot {
 		s.Primary, a.primary = a.primary.result, nil
 	}
 	if t.redis == nil {
+		t.volume.isOutdated = false
 		if s.Peers, s.Volume.Data = t.survey(), topology.NoData; t.volume.aof != nil {
 			s.Volume.Data, s.Volume.IsLarge = topology.AOF, t.copyTime > second
 		} else if t.volume.isBlank {
@@ -141,41 +149,31 @@ func (t *task) observeQuorum(a *agent) (state control.Quorum) {
 	return state
 }
 
-func (t *task) applyAll(seen *topology.Redis, actions []control.Action) {
-	ctx, c, isOutdated := context.Background(), t.cluster, false
-	for _, a := range actions {
-		record := func(err error) { errlog.Warn(err, "cannot "+string(a.Kind)) }
-		switch a.Kind {
-		case control.Log, control.ReportReady, control.NotifyCharm:
-		case control.StartPrimary, control.StartFencedPrimary, control.StartReplica, control.StartEmptyReplica:
-			t.note(string(a.Kind), a.Host)
-			record(t.launch(a))
-		case control.DiscardPermit:
-			t.mayStartEmpty = false
-		case control.Stop, control.Kill, control.KillStalled:
-			t.note(string(a.Kind))
-			t.killRedis()
-			return
-		case control.RequestFailover:
-			poll.Go(func() { t.requestFailover(a.Hosts) })
-		case control.HandOver:
-			t.note(string(a.Kind))
-			poll.Go(func() { record(handover.Execute(ctx, c, c.Host)) })
-		case control.WithdrawReplica, control.ResumePrimary:
-			poll.Go(func() { record(t.send(node.RedisAt(c, a.Host), nil, a)) })
-		case control.Bootstrap, control.Campaign, control.Maintain, control.JoinUnchecked:
-			t.agent.voter.Start(ctx, c, a, record)
-		default:
-			if !isOutdated {
-				t.note(string(a.Kind), a.Host, a.Message)
-				isOutdated = node.IsTimeout(t.send(node.LocalRedis(c), seen, a))
-			}
-		}
+// container is the supervisor.Pod of a unit.
+type container struct{ *unit }
+
+func (c container) Apply(_ context.Context, a control.Action) error {
+	switch a.Kind {
+	case control.Log, control.ReportReady, control.NotifyCharm:
+	case control.StartPrimary, control.StartFencedPrimary, control.StartReplica, control.StartEmptyReplica:
+		return c.launch(a)
+	case control.DiscardPermit:
+		c.mayStartEmpty = false
+	default:
+		c.fail("the model cannot %s", a.Kind)
 	}
+	return nil
 }
 
-func (t *task) launch(a control.Action) error {
-	settings, err := t.agent.voter.Prepare(t.volume.aof != nil || t.volume.isBlank, a.Kind == control.StartEmptyReplica)
+func (c container) EndRedis(context.Context, control.Kind) []any {
+	c.killRedis()
+	return nil
+}
+
+func (c container) ChangeSpace(a control.Action) { c.fail("the model cannot %s", a.Kind) }
+
+func (u *unit) launch(a control.Action) error {
+	settings, err := u.agent.voter.Prepare(u.volume.aof != nil || u.volume.isBlank, a.Kind == control.StartEmptyReplica)
 	if err != nil {
 		return err
 	}
@@ -183,53 +181,9 @@ func (t *task) launch(a control.Action) error {
 	for _, line := range settings {
 		_, login, _ = strings.Cut(line, " ")
 	}
-	t.startRedis(a, login)
-	t.agent.process = control.Process{Started: t.clock(), IsStopping: t.agent.process.IsStopping}
+	u.startRedis(a, login)
+	u.agent.process = control.Process{Started: u.clock(), IsStopping: u.agent.process.IsStopping}
 	return nil
-}
-
-// send is supervisor.send.
-func (t *task) send(to node.Redis, seen *topology.Redis, a control.Action) error {
-	switch ctx := context.Background(); a.Kind {
-	case control.SetGuard:
-		return to.ChangeGuard(ctx, seen, a.Value)
-	case control.SetPriority:
-		return to.SetPriority(ctx, a.Value)
-	case control.WithdrawReplica:
-		return to.SetPriority(ctx, config.NotEligible)
-	case control.ResumePings:
-		return to.Set(ctx, config.PingSetting, config.PingSeconds)
-	case control.ServeStaleData:
-		return to.Set(ctx, config.StaleDataSetting, "yes")
-	case control.EnableAOF:
-		return to.Set(ctx, "appendonly", "yes")
-	case control.Resume, control.ResumePrimary:
-		return to.Resume(ctx)
-	case control.CloseReplicaLinks:
-		return to.Disconnect(ctx, node.ReplicaLinks)
-	case control.CloseClient:
-		return to.Do(ctx, node.Command{"CLIENT", "KILL", "ID", a.Value})
-	case control.Promote:
-		return to.TakeMasterRole(ctx)
-	case control.Follow:
-		return to.Demote(ctx, a.Host)
-	case control.StepDown:
-		return to.StepDown(ctx, a.Host)
-	}
-	t.fail("the model cannot %s", a.Kind)
-	return nil
-}
-
-func (u *unit) requestFailover(executors []string) {
-	a := u.agent
-	a.process.IsFailoverRefused = false
-	for _, host := range executors {
-		err := node.SentinelAt(u.cluster, host).FailOver(context.Background())
-		if isRefused := node.IsConnRefused(err) || node.HasErrorCode(err, "NOGOODSLAVE"); !isRefused {
-			return
-		}
-	}
-	a.process.IsFailoverRefused = true
 }
 
 // handOver runs the command "pod-agent handover" in this pod.

@@ -1,11 +1,13 @@
 package simulation
 
 import (
+	"context"
 	"slices"
-	"time"
 
 	"pod-agent/internal/config"
-	"pod-agent/internal/topology"
+	"pod-agent/internal/failover/promotion"
+	"pod-agent/internal/redis/node"
+	"pod-agent/internal/util/errlog"
 )
 
 const reviveAfter = 60 * second
@@ -92,17 +94,14 @@ func (w *world) agreedPrimary() *unit {
 func (w *world) runCharm() {
 	isBusy := func(u *unit) bool { return w.now >= u.lostUntil && (u.sentinel == nil || u.sentinel.stage != idle) }
 	switch primary := w.agreedPrimary(); {
-	case w.now <= w.faultsUntil || slices.ContainsFunc(w.plannedUnits(), isBusy):
+	case w.now <= w.faultsUntil || w.hook != nil && !w.hook.isDone || slices.ContainsFunc(w.plannedUnits(), isBusy):
 	case primary != nil && primary.redis == nil:
 		w.revive(primary)
 	case slices.ContainsFunc(w.plannedUnits(), func(u *unit) bool { return u.sentinel == nil }):
 	case primary == nil:
 		w.breakTie()
 	case !primary.redis.isPrimary():
-		// _finish_missed_handover: two units replicate from each other.
-		if target := primary.redis.primary.redis; target != nil && target.primary == primary && target.data != nil {
-			target.appoint()
-		}
+		w.finishMissedHandover(primary)
 	case primary.redis.isHandingOver(), w.knowsLaterFailover(primary):
 	case slices.Contains(w.leaving, primary.host):
 		primary.handOver(primary)
@@ -132,35 +131,85 @@ func (w *world) knowsLaterFailover(primary *unit) bool {
 	})
 }
 
+// revive models revive_steps.
 func (w *world) revive(primary *unit) {
 	if w.isVolatile && !slices.ContainsFunc(w.units, (*unit).hasCopy) {
 		primary.mayStartEmpty = true
 	}
-	var candidates []topology.Candidate
-	for _, u := range w.units {
-		if r := u.redis; r != nil && r.data != nil {
-			candidates = append(candidates, topology.Candidate{Host: u.host, Stream: r.stream, CurrentAt: time.Unix(0, int64(r.data.at))})
-		}
+	isAwaited := func(u *unit) bool {
+		return u.sentinel != nil && w.since(u.sentinel.servers[primary.id].pongAt) <= reviveAfter
 	}
-	if len(candidates) == 0 || w.lacksRoomToReplace(primary) {
+	if slices.ContainsFunc(w.plannedUnits(), isAwaited) || w.lacksRoomToReplace(primary) {
 		return
 	}
-	if newest := w.at(topology.Rank(candidates)[0].Host).redis; w.since(newest.sentinel.servers[primary.id].pongAt) > reviveAfter {
-		newest.appoint()
+	if eligible := w.hostsWhere(func(u *unit) bool { return u.id < len(w.planned) && u.answers() && u.redis.isEligible() }); len(eligible) > 0 {
+		w.promote(primary, eligible, false)
+		return
 	}
+	// _promote_newest_data
+	isPending := func(u *unit) bool {
+		r := u.redis
+		return r != nil && (r.isLoading() || !w.isVolatile && !r.hasAOF && r.data == nil)
+	}
+	if withData := w.hostsWhere(func(u *unit) bool { return u.answers() && u.redis.data != nil }); !slices.ContainsFunc(w.units, isPending) {
+		w.promote(primary, withData, true)
+	}
+}
+
+// finishMissedHandover models _finish_missed_handover: two units replicate from each other.
+func (w *world) finishMissedHandover(primary *unit) {
+	target := primary.redis.primary
+	if !primary.answers() || !target.answers() || target.redis.primary != primary || target.redis.data == nil {
+		return
+	}
+	others := w.hostsWhere(func(u *unit) bool {
+		return u != primary && u != target && u.id < len(w.planned) && u.answers() && u.redis.stream.ReplID == target.redis.stream.ReplID
+	})
+	w.promote(primary, append([]string{target.host}, others...), true)
+}
+
+// promote runs the steps AllowPromotion, if allows is set, and SentinelFailover, if a permitted unit was already eligible.
+func (w *world) promote(primary *unit, permitted []string, allows bool) {
+	if len(permitted) == 0 {
+		return
+	}
+	r := promotion.Request{
+		Primary: primary.host, Permitted: permitted, DataTimes: map[string]float64{},
+		Redis: w.hostsWhere((*unit).answers), Sentinels: w.hostsWhere(func(u *unit) bool { return u.sentinel != nil }),
+	}
+	for _, u := range w.units {
+		r.DataTimes[u.host] = u.dataTime.Seconds()
+	}
+	forces := slices.ContainsFunc(permitted, func(host string) bool { return w.at(host).redis.isEligible() })
+	w.permitted = permitted
+	w.hook = w.at(permitted[0]).spawn(func(t *task) {
+		ctx, sentinel, err := context.Background(), "", error(nil)
+		if allows {
+			t.note("the charm allows a promotion")
+			err = promotion.Allow(ctx, t.cluster, r)
+		}
+		if err == nil && forces {
+			if sentinel, err = promotion.Prepare(ctx, t.cluster, r); err == nil {
+				t.note("the charm forces a failover")
+				err = node.SentinelAt(t.cluster, sentinel).FailOver(ctx)
+			}
+		}
+		errlog.Warn(err, "a step of the charm has failed")
+	})
+}
+
+// answers reports whether the charm can read the state of this unit's Redis.
+func (u *unit) answers() bool { return u.redis.isRunning() && !u.redis.isLoading() }
+
+func (w *world) hostsWhere(matches func(*unit) bool) []string {
+	return slices.DeleteFunc(slices.Clone(hosts), func(host string) bool { return !matches(w.at(host)) })
 }
 
 // lacksRoomToReplace models lacks_room_to_replace. It goes by what the agents publish.
 func (w *world) lacksRoomToReplace(primary *unit) bool {
 	hasReturnedEmpty := primary.sentinel != nil && primary.volume.aof == nil
-	hasRoom := func(u *unit) bool { return u.redis != nil && !u.agent.memory.LacksVolume() && !u.isFull() }
+	hasRoom := func(u *unit) bool { return u.answers() && !u.redis.lacksVolume && !u.isFull() }
 	return !w.isVolatile && !hasReturnedEmpty && !slices.ContainsFunc(w.plannedUnits(), hasRoom)
-}
-
-func (r *redis) appoint() {
-	r.note("the charm appoints this unit")
-	r.priority, r.isAppointed = config.Eligible, true
-	r.sentinel.force()
 }
 
 // removeUnits models leaving_steps: a unit that a running failover has promoted stays.

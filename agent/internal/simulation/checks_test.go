@@ -190,9 +190,15 @@ func (r *redis) checkPromotion(by *sentinel) {
 		r.fail("Sentinel promotes a unit before its full sync: %s", r.unit)
 	}
 	hasRoom := func(u *unit) bool { return u.isUp && !u.isLow() && !u.isFull() }
-	if r.isAppointed && by.primary.redis == nil && len(r.missingFrom(r.data)) > 0 && !slices.ContainsFunc(r.plannedUnits(), hasRoom) {
+	if (r.isAppointed || r.permitted != nil) && by.primary.redis == nil && len(r.missingFrom(r.data)) > 0 && !slices.ContainsFunc(r.plannedUnits(), hasRoom) {
 		r.fail("the charm promotes a unit that lacks writes, and no unit has room: %s", r.unit)
 	}
+	for _, host := range r.permitted {
+		if other := r.at(host).redis; other != nil && r.data != nil && other.data != r.data && other.data.includes(r.data) {
+			r.fail("the charm promotes a unit although another has more writes: %s, and not %s", r.unit, other.unit)
+		}
+	}
+	r.permitted = nil
 	r.becomePrimary(by)
 	r.wasHeld = by.isForced && r.isLocked()
 	r.promotedAt, r.replicatedAt, r.predecessor, r.isTarget = r.now, r.now, by.primary, r.wasHeld
@@ -259,5 +265,16 @@ func (w *world) settle(limit, maxLoss time.Duration) {
 		w.lastWriter.note("an operator is needed")
 	default:
 		w.fail("the application does not recover: within %s", limit)
+	}
+}
+
+// checkCopies runs before a unit deletes its AOF to make room. Only one that has missed writes may do so without a majority.
+func (u *unit) checkCopies() {
+	copies, needed := count(u.plannedUnits(), func(each *unit) bool { return each != u && each.volume.aof != nil }), 1
+	if u.volume.aof == u.redis.data {
+		needed = len(u.planned)/2 + 1
+	}
+	if copies < needed && !u.hasLostVolume {
+		u.fail("an AOF is deleted, and too few volumes have one: %s, with %d others", u, copies)
 	}
 }

@@ -70,11 +70,15 @@ func (r *redis) number(name string) *int {
 		return &r.priority
 	case config.PingSetting:
 		return &r.pingSeconds
+	case config.WrittenAtSetting:
+		return &r.writtenAtMS
 	case config.StandbyEpochSetting, "repl-backlog-ttl":
 		return new(0)
 	}
 	return nil
 }
+
+var yesOrNo = map[bool]string{true: "yes", false: "no"}
 
 // settings is CONFIG GET, which omits the names that it does not know.
 func (r *redis) settings(names []any) (pairs []any) {
@@ -83,7 +87,9 @@ func (r *redis) settings(names []any) (pairs []any) {
 		case "masteruser":
 			pairs = append(pairs, name, r.login)
 		case config.StaleDataSetting:
-			pairs = append(pairs, name, map[bool]string{true: "yes", false: "no"}[r.servesStaleData])
+			pairs = append(pairs, name, yesOrNo[r.servesStaleData])
+		case config.LacksVolumeSetting:
+			pairs = append(pairs, name, yesOrNo[r.lacksVolume])
 		case config.CompressionSetting:
 			pairs = append(pairs, name, "yes")
 		default:
@@ -96,11 +102,16 @@ func (r *redis) settings(names []any) (pairs []any) {
 }
 
 func (r *redis) set(name string, value any) {
+	if large, isLarge := value.(int64); isLarge {
+		value = int(large)
+	}
 	switch name {
 	case "masteruser":
 		r.login = value.(string)
 	case "appendonly":
-		r.hasAOF, r.rewrittenAt = true, r.now+r.copyTime
+		r.hasAOF, r.rewrittenAt = value == "yes", r.now+r.copyTime
+	case config.LacksVolumeSetting:
+		r.lacksVolume = value == "yes"
 	case config.StaleDataSetting:
 		r.servesStaleData = true
 	default:
@@ -109,6 +120,7 @@ func (r *redis) set(name string, value any) {
 		} else if *setting != value {
 			r.note(name, value, "from", r.running.unit)
 			if *setting = value.(int); name == config.PrioritySetting && value == config.Eligible {
+				r.isAppointed = r.isAppointed || r.running == r.hook
 				r.checkEligibility(r.running.unit)
 			}
 		}
@@ -227,6 +239,10 @@ func (r *redis) infoText(sections []any) string {
 		l.number("min_slaves_good_slaves", i.GoodReplicas)
 		l.text("master_host", i.PrimaryHost)
 		l.text("master_link_status", string(i.Link))
+		l.number("master_port", i.PrimaryPort)
+		if i.LinkNeverUp {
+			l.number("master_link_down_since_seconds", -1)
+		}
 		l.number("master_last_io_seconds_ago", i.SilentSeconds)
 		l.flag("master_sync_in_progress", i.Syncing)
 		l.number("slave_repl_offset", i.ReplicaOffset)
@@ -242,6 +258,7 @@ func (r *redis) infoText(sections []any) string {
 	}
 	if has(node.DefaultSections) && i.HasKeys {
 		l.text("db0", "keys=1")
+		l.number("used_memory_dataset", i.DatasetMemory)
 	}
 	return string(l)
 }

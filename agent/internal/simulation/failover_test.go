@@ -8,6 +8,7 @@ import (
 	"pod-agent/internal/config"
 	"pod-agent/internal/failover/control"
 	"pod-agent/internal/redis/node"
+	"pod-agent/internal/supervisor"
 	"pod-agent/internal/topology"
 )
 
@@ -201,7 +202,8 @@ func (s *sentinel) onSwitch(old, primary *unit) {
 	s.spawn(func(t *task) {
 		if ctx := context.Background(); node.LocalSentinel(t.cluster).Advertises(ctx, primary.host) {
 			seen, _ := node.LocalRedis(t.cluster).Observe(ctx) // Without a reply, there is no action.
-			t.applyAll(&seen, control.AfterSwitch(t.cluster, &seen, primary.host))
+			actions := control.AfterSwitch(t.cluster, &seen, primary.host)
+			(&supervisor.Applier{Pod: container{s.unit}}).ApplyAll(ctx, &control.Snapshot{Cluster: t.cluster, Redis: seen}, actions)
 		}
 	})
 }

@@ -21,6 +21,7 @@ var (
 	stallSentinel = fault{"Sentinel stalls", 0, (*unit).stallSentinel}
 	losePod       = fault{"pod is lost", step, (*unit).replacePod}
 	isolatePod    = fault{"pod is isolated", untilFenced, (*unit).isolate}
+	lagging       = fault{"replication lags", 0, (*unit).lag}
 	flakiness     = fault{"replies are late or lost", 0, func(u *unit, d time.Duration) { u.flakyUntil = u.lasting(d) }}
 
 	faults = []fault{
@@ -42,7 +43,7 @@ var (
 				u.volume, u.hasLostVolume = volume{}, true
 			}
 		}},
-		{"replication lags", 0, (*unit).lag},
+		lagging,
 		{"one-way partition", untilGuarded, func(u *unit, d time.Duration) {
 			for _, other := range u.plannedUnits() {
 				if from, to := oneOf(u.world, u, other), oneOf(u.world, u, other); from != to {
@@ -132,6 +133,8 @@ var profiles = []profile{
 	{"full-volumes", fullVolumes},
 	{"outage", outage},
 	{"third-unit", thirdUnit},
+	{"last-resort", lastResort},
+	{"grown-aof", grownAOF},
 }
 
 func plannedChanges(w *world) {

@@ -2,6 +2,7 @@ package simulation
 
 import (
 	"strconv"
+	"time"
 
 	"pod-agent/internal/config"
 	"pod-agent/internal/failover/control"
@@ -20,6 +21,10 @@ type redis struct {
 	runID                                string
 	guard, maxLag, priority, pingSeconds int
 	hasClients, hasAOF, servesStaleData  bool
+	writtenAtMS                          int    // config.WrittenAtSetting
+	lacksVolume                          bool   // config.LacksVolumeSetting
+	appended                             *write // the latest data in any file, including the temporary one of a rewrite
+	appendedAt                           instant
 	subscriptions                        []*subscription
 
 	startedAt, loadedAt, rewrittenAt, pausedUntil, stalledUntil instant
@@ -49,6 +54,10 @@ func (u *unit) startRedis(a control.Action, login string) {
 	}
 	if u.volume.aof == nil {
 		r.loadedAt = 0
+	}
+	r.appended, r.writtenAtMS = r.data, config.NotWritten
+	if a.Host != "" && !u.isVolatile { // supervisor.candidacySettings
+		r.writtenAtMS, r.lacksVolume = max(int(u.volume.writtenAt/ms), config.NotWritten), u.isLow()
 	}
 	if a.Host == "" {
 		if u.mayStartEmpty = false; r.data == nil {
@@ -94,6 +103,7 @@ func (r *redis) run() {
 		r.fitAt = r.now
 	}
 	r.persist()
+	r.expireKeys()
 	r.watchSubscriptions()
 }
 
@@ -102,8 +112,14 @@ func (r *redis) log() { r.agent.tickAt = 0 }
 
 // persist leaves the old AOF in place until the rewrite after a full sync has ended [rewrite].
 func (r *redis) persist() {
-	if r.hasAOF && r.isPersisted() && !r.isFull() {
-		r.volume.aof, r.volume.isBlank = r.data, r.data == nil
+	if !r.hasAOF || r.isFull() {
+		return
+	}
+	if r.data != r.appended || r.now == r.rewrittenAt {
+		r.appended, r.appendedAt = r.data, r.now
+	}
+	if v := &r.volume; r.isPersisted() {
+		v.aof, v.isBlank, v.writtenAt, v.isOutdated = r.data, r.data == nil, max(v.writtenAt, r.appendedAt), false
 	}
 }
 
@@ -126,6 +142,9 @@ func (r *redis) info() topology.Info {
 		Role: topology.RolePrimary, Stream: r.stream, Offset: int(r.stream.Offset), RunID: r.runID, Uptime: r.since(r.startedAt).Truncate(second),
 		HasKeys: r.data != nil, Loading: r.isLoading(), AOFEnabled: r.hasAOF, AOFRewriting: r.hasAOF && !r.isPersisted(),
 	}
+	if i.HasKeys {
+		i.DatasetMemory = datasetBytes
+	}
 	if r.guard > 0 && r.maxLag > 0 {
 		i.GoodReplicas = r.goodReplicas()
 	}
@@ -143,6 +162,7 @@ func (r *redis) info() topology.Info {
 	if !r.isPrimary() {
 		i.Role, i.PrimaryHost, i.Priority, i.Link = topology.RoleReplica, r.primary.host, r.priority, topology.LinkDown
 		i.Syncing, i.SilentSeconds, i.ReplicaOffset = r.upstream != nil && !r.isLinked(), int(r.silence()/second), i.Offset
+		i.PrimaryPort, i.LinkNeverUp = redisPort, r.heardAt == 0
 		if r.isLinked() {
 			i.Link = topology.LinkUp
 		}
@@ -158,8 +178,12 @@ func (r *redis) state() topology.Redis {
 		IsStopping: count(r.subscriptions, func(s *subscription) bool { return s.channel == config.StoppingChannel }) > 0,
 		IsLocked:   r.isLocked(), IsHandingOver: r.isHandingOver(),
 	}
-	s.Priority = r.priority
+	s.Priority, s.LacksVolume = r.priority, r.lacksVolume
+	if r.writtenAtMS > config.NotWritten {
+		s.WrittenAt = time.UnixMilli(int64(r.writtenAtMS))
+	}
 	for _, each := range r.subscriptions {
+		s.HasSuspendedAOF = s.HasSuspendedAOF || !r.hasAOF && each.channel == "redis-k8s:suspend-aof"
 		if each.channel == config.HandoverChannel && r.since(each.pingedAt) >= 4*second {
 			s.StaleLockHolders = append(s.StaleLockHolders, topology.Client{ID: each.id})
 		}

@@ -16,6 +16,8 @@ type link struct {
 	source              *redis
 	isOnline            bool
 	replID, user        string
+	copy                *write // the data when the full sync began
+	copyOffset          int64
 	copiedAt            instant // the end of the full sync
 	streamsAt           instant // the first REPLCONF ACK after it [first-ack]
 	ackedAt, receivedAt instant
@@ -95,6 +97,7 @@ func (r *redis) connect() {
 		return
 	}
 	l := &link{source: source, user: r.login, replID: source.stream.ReplID, copiedAt: r.now + r.copyTime, ackedAt: r.now, receivedAt: r.now}
+	l.copy, l.copyOffset = source.data, source.stream.Offset
 	l.isOnline = source.stream.CanResume(r.stream.ReplID, r.stream.Offset)
 	r.upstream, source.links[r.id], source.stream.HasBacklog = l, l, true
 	if l.isOnline {
@@ -111,9 +114,8 @@ func (r *redis) connect() {
 func (r *redis) receive(l *link) {
 	if l.receivedAt = r.now; !l.isOnline && r.now >= l.copiedAt {
 		r.note("full sync")
-		offset := l.source.stream.Offset
-		r.stream = topology.Stream{ReplID: l.replID, HasBacklog: true, BacklogFrom: offset, Offset: offset}
-		r.data, r.heardAt, r.hasSynced, r.isAppointed = l.source.data, r.now, true, false
+		r.stream = topology.Stream{ReplID: l.replID, HasBacklog: true, BacklogFrom: l.copyOffset, Offset: l.copyOffset}
+		r.data, r.heardAt, r.hasSynced, r.isAppointed = l.copy, r.now, true, false
 		l.isOnline, l.streamsAt, r.rewrittenAt = true, r.now.Truncate(second)+second, r.now+r.copyTime
 		r.log()
 		l.source.log()

@@ -32,6 +32,8 @@ func (s scheduler) Now() time.Time        { return s.clock() }
 func (s scheduler) Sleep(d time.Duration) { s.running.sleep(d) }
 func (s scheduler) Go(run func())         { s.running.fork(run).run() }
 
+func (s scheduler) Random(limit time.Duration) time.Duration { return s.upTo(limit) }
+
 func (s scheduler) AfterFunc(d time.Duration, run func()) (stop func() bool) {
 	t := s.running.fork(run)
 	t.wakeAt = s.now + d
@@ -100,10 +102,13 @@ func (l logger) Handle(_ context.Context, record slog.Record) error {
 // A real goroutine would make histories random, a real lock would block them, and the real clock would hide timeouts.
 func TestSimulatedPackagesUseOnlyTheSeam(t *testing.T) {
 	bypass := regexp.MustCompile(`(?m)\btime\.(Now|Since|Until|Sleep|After|AfterFunc|Tick|New\w+)\(|\bsync\.[A-Z]|^\s*(go|select) `)
-	for _, name := range []string{"handover", "shutdown", "quorum"} {
-		paths, err := filepath.Glob("../failover/" + name + "/*.go")
+	for _, name := range []string{
+		"failover/handover/*", "failover/shutdown/*", "failover/quorum/*", "failover/promotion/*",
+		"supervisor/apply", "supervisor/aof_replace", "supervisor/candidacy",
+	} {
+		paths, err := filepath.Glob("../" + name + ".go")
 		if err != nil || len(paths) == 0 {
-			t.Fatalf("package %s is not found: %v", name, err)
+			t.Fatalf("%s is not found: %v", name, err)
 		}
 		for _, path := range paths {
 			text, err := os.ReadFile(path)

@@ -30,7 +30,8 @@ var (
 var expected = []string{
 	"Sentinel promotes", "Sentinel aborts its failover", "Sentinel corrects", "handover: done", "the handover has failed", "pod stops",
 	"scale up", "scale down", "partial sync", "full sync",
-	"quorum: a generation has started, with this unit as its primary", "quorum: a Sentinel was asked to promote another unit in place of this one", "the charm appoints this unit",
+	"quorum: a generation has started, with this unit as its primary", "quorum: a Sentinel was asked to promote another unit in place of this one",
+	"the charm allows a promotion", "the charm forces a failover", "the AOF is deleted", string(control.SuspendAOF),
 	string(control.StepDown), string(control.KillStalled), string(control.CloseClient), string(control.StartEmptyReplica),
 	string(control.HandOver),
 }

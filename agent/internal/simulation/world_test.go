@@ -51,10 +51,13 @@ type world struct {
 	running     *task
 	subscribers []*subscriber
 	service     service
+	hook        *task    // the latest in which the charm has called the agent
+	permitted   []string // by that hook, until the next promotion
 
 	planned, leaving []string
 	cutUntil         [maxUnits][maxUnits]instant
 	flakyUntil       instant // until then, agents are slow and lose replies
+	expiresUntil     instant // until then, keys expire
 	faultsUntil      instant
 	lastID           int
 
@@ -78,16 +81,20 @@ type unit struct {
 	agent       *agent
 
 	mayStartEmpty bool    // the permit of the charm
+	dataTime      instant // data-time in the peer relation
 	fitAt         instant // when its Redis last got the stream and had the data on its volume
 }
 
 type volume struct {
-	aof       *write
-	isBlank   bool // it has an AOF without a write
-	record    quorum.Record
-	sentinel  sentinelConf
-	fullUntil instant // until then, writes fail
-	lowUntil  instant // until then, the free space is too little
+	aof        *write
+	isBlank    bool // it has an AOF without a write
+	writtenAt  instant
+	isOutdated bool // the AOF is deleted, and neither a start nor a complete new one has followed
+	record     quorum.Record
+	sentinel   sentinelConf
+	fullUntil  instant // until then, writes fail
+	lowUntil   instant // until then, the free space is too little
+	grownFree  int64   // the free space beside an AOF that has filled the volume; otherwise 0
 }
 
 func newWorld(seed int) *world {
@@ -115,7 +122,7 @@ func (w *world) play(s setup, story func(*world)) {
 	w.units[0].mayStartEmpty = w.isVolatile
 	for _, u := range w.plannedUnits() {
 		if !w.isVolatile {
-			u.volume.aof = w.confirmed
+			u.volume.aof, u.volume.writtenAt = w.confirmed, w.now
 		}
 		if w.hasQuorum && !w.isNew {
 			u.volume.record.Joined = quorum.Generation{Number: 1, Primary: hosts[0], Members: w.planned}
@@ -169,7 +176,7 @@ func (w *world) runFor(d time.Duration) { w.runUntil(d, func() bool { return fal
 func (u *unit) startPod() {
 	if !u.isUp && slices.Contains(u.existing(), u.host) {
 		u.note("pod starts")
-		u.isUp, u.pod = true, u.pod+1
+		u.isUp, u.pod, u.dataTime = true, u.pod+1, u.volume.writtenAt
 		u.configure()
 		u.startSentinel()
 		u.startAgent()

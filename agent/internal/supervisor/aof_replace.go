@@ -3,37 +3,33 @@ package supervisor
 import (
 	"context"
 	"log/slog"
-	"math/rand/v2"
 	"slices"
 	"strings"
-	"time"
 
 	"pod-agent/internal/config"
 	"pod-agent/internal/failover/control"
-	"pod-agent/internal/pod/volume"
 	"pod-agent/internal/redis/node"
 	"pod-agent/internal/util/errlog"
-	"pod-agent/internal/util/files"
 	"pod-agent/internal/util/poll"
 )
 
 // applyToAOF applies the actions that turn the AOF off, and returns the others. They run within the tick, so that no later
 // decision turns it on halfway.
-func (l *loop) applyToAOF(ctx context.Context, s *control.Snapshot, actions []control.Action) []control.Action {
-	if l.endReplacement != nil && !files.Exists(config.OutdatedMarker) {
-		l.endReplacement()
-		l.endReplacement = nil
+func (p *Applier) applyToAOF(ctx context.Context, s *control.Snapshot, actions []control.Action) []control.Action {
+	if p.endReplacement != nil && !p.Pod.IsOutdated() {
+		p.endReplacement()
+		p.endReplacement = nil
 	}
-	if l.endSuspension != nil && !l.memory.HasSuspendedAOF() {
-		l.endSuspension()
-		l.endSuspension = nil
+	if p.endSuspension != nil && !p.Memory.HasSuspendedAOF() {
+		p.endSuspension()
+		p.endSuspension = nil
 	}
 	return slices.DeleteFunc(actions, func(a control.Action) bool {
 		switch a.Kind {
 		case control.SuspendAOF:
-			l.record(a, l.suspendAOF(ctx, node.LocalRedis(s.Cluster)))
+			p.record(a, p.suspendAOF(ctx, node.LocalRedis(s.Cluster)))
 		case control.ReplaceAOF:
-			l.record(a, l.replaceAOF(ctx, s.Cluster))
+			p.record(a, p.replaceAOF(ctx, s.Cluster))
 		default:
 			return false
 		}
@@ -42,9 +38,9 @@ func (l *loop) applyToAOF(ctx context.Context, s *control.Snapshot, actions []co
 }
 
 // suspendAOF turns the AOF off, and shows the other units that its files are still current.
-func (l *loop) suspendAOF(ctx context.Context, own node.Redis) (err error) {
-	if l.endSuspension == nil {
-		l.endSuspension, err = own.AnnounceSuspension(ctx)
+func (p *Applier) suspendAOF(ctx context.Context, own node.Redis) (err error) {
+	if p.endSuspension == nil {
+		p.endSuspension, err = own.AnnounceSuspension(ctx)
 	}
 	return errlog.Join(err, own.Set(ctx, "appendonly", "no"))
 }
@@ -53,15 +49,15 @@ func (l *loop) suspendAOF(ctx context.Context, own node.Redis) (err error) {
 //
 // A unit announces its turn before it looks for that of another, so two never go ahead together. The turn lasts until unmarkAOF has
 // seen the new file complete.
-func (l *loop) replaceAOF(ctx context.Context, c *config.Cluster) error {
-	if l.endReplacement != nil {
+func (p *Applier) replaceAOF(ctx context.Context, c *config.Cluster) error {
+	if p.endReplacement != nil {
 		return nil
 	}
-	time.Sleep(rand.N(poll.Short)) // Units that try at the same moment both give way.
+	poll.SleepUpTo(poll.Short) // Units that try at the same moment both give way.
 	own := node.LocalRedis(c)
 	end, err := own.AnnounceReplacement(ctx)
 	defer func() {
-		if l.endReplacement == nil {
+		if p.endReplacement == nil {
 			end()
 		}
 	}()
@@ -72,7 +68,7 @@ func (l *loop) replaceAOF(ctx context.Context, c *config.Cluster) error {
 	if len(others) > 0 {
 		return nil
 	}
-	peers := node.Survey(ctx, c, c.Peers, nil, &l.failures)
+	peers := node.Survey(ctx, c, c.Peers, nil, &p.failures)
 	seen := peers.RedisAt(c.Host)
 	keepers, areEnough := control.Keepers(c, seen, peers)
 	if !seen.IsInSyncWith(seen.PrimaryHost) || seen.IsEligible() || !areEnough {
@@ -81,11 +77,10 @@ func (l *loop) replaceAOF(ctx context.Context, c *config.Cluster) error {
 	if err := own.Set(ctx, "appendonly", "no"); err != nil {
 		return err
 	}
-	if err := volume.MarkOutdated(); err != nil {
+	if err := p.Pod.RemoveData(); err != nil {
 		return err
 	}
-	volume.RemoveOutdatedFiles()
-	l.endReplacement = end
+	p.endReplacement = end
 	slog.Warn("volume: no rewrite fits beside the append-only file, so it is deleted and written anew",
 		"current_copies", strings.Join(keepers, ","))
 	return nil

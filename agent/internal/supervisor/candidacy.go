@@ -3,7 +3,6 @@ package supervisor
 import (
 	"context"
 	"fmt"
-	"time"
 
 	"pod-agent/internal/config"
 	"pod-agent/internal/failover/control"
@@ -11,6 +10,7 @@ import (
 	"pod-agent/internal/redis/node"
 	"pod-agent/internal/topology"
 	"pod-agent/internal/util/files"
+	"pod-agent/internal/util/poll"
 )
 
 // Other pods need two facts about this volume for topology.Rank. The agent keeps them in settings of the local Redis.
@@ -33,19 +33,19 @@ func candidacySettings(c *config.Cluster, a control.Action) (lines []string) {
 
 // candidacy keeps these settings current.
 type candidacy struct {
-	sync    topology.SyncProgress
-	request query[struct{}]
+	progress topology.SyncProgress
+	request  query[struct{}]
 	// The process and the history that WrittenAtSetting describes. A link may come and go between two ticks.
 	runID, replID string
 }
 
-// publishCandidacy corrects one of these settings, in the background because the volume may be slow.
-func (l *loop) publishCandidacy(ctx context.Context, s *control.Snapshot) {
-	r, k := &s.Redis, &l.candidacy
+// PublishCandidacy corrects one of these settings, in the background because the volume may be slow.
+func (p *Applier) PublishCandidacy(ctx context.Context, s *control.Snapshot) {
+	r, k := &s.Redis, &p.candidacy
 	if r.Reply != topology.Replied {
 		return
 	}
-	k.sync.Observe(&r.Info, time.Now())
+	k.progress.Observe(&r.Info, poll.Now())
 	if k.request.take(); k.request.result != nil || r.Loading {
 		return
 	}
@@ -55,17 +55,17 @@ func (l *loop) publishCandidacy(ctx context.Context, s *control.Snapshot) {
 	}
 	set := func(name string, value func() any) {
 		k.request.start(nil, func() struct{} {
-			l.failures.Record(node.LocalRedis(s.Cluster).Set(ctx, name, value()), "watch: the state of the volume cannot be published")
+			p.failures.Record(node.LocalRedis(s.Cluster).Set(ctx, name, value()), "watch: the state of the volume cannot be published")
 			return struct{}{}
 		})
 	}
-	switch isDetached, lacks := r.IsReplica() && r.Link != topology.LinkUp, l.memory.LacksVolume(); {
+	switch isDetached, lacks := r.IsReplica() && r.Link != topology.LinkUp, p.Memory.LacksVolume(); {
 	case !r.WrittenAt.IsZero() && (!isDetached || r.Stream.ReplID != k.replID):
 		set(config.WrittenAtSetting, func() any { return config.NotWritten })
 	case lacks != r.LacksVolume:
 		set(config.LacksVolumeSetting, func() any { return map[bool]string{true: "yes", false: "no"}[lacks] })
 	case isDetached && r.WrittenAt.IsZero() && !r.HasLostData() && r.AOFEnabled:
-		sync := k.sync
-		set(config.WrittenAtSetting, func() any { return max(sync.Limit(volume.LastWrite()).UnixMilli(), config.NotWritten) })
+		progress := k.progress
+		set(config.WrittenAtSetting, func() any { return max(progress.Limit(p.Pod.LastWrite()).UnixMilli(), config.NotWritten) })
 	}
 }

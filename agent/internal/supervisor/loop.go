@@ -15,22 +15,20 @@ import (
 	"pod-agent/internal/pod/status"
 	"pod-agent/internal/pod/volume"
 	"pod-agent/internal/topology"
-	"pod-agent/internal/util/errlog"
 	"pod-agent/internal/util/poll"
 )
 
 // loop is the control loop of the local Redis: observe, decide, apply. Package control makes all decisions.
 type loop struct {
-	cluster  *config.Cluster
-	memory   control.Memory
-	voter    quorum.Elector
-	standby  standby.Controller
-	failures errlog.Log
+	Applier
+	cluster *config.Cluster
+	memory  control.Memory
+	voter   quorum.Elector
+	standby standby.Controller
 
 	redis         *process        // nil until Redis has a role
 	memoryWatcher *memory.Watcher // of the latest Redis process
 	process       control.Process
-	isRefused     atomic.Bool // becomes control.Process.IsFailoverRefused
 	isStopping    atomic.Bool // becomes control.Process.IsStopping
 	notifiesCharm bool        // when Redis becomes ready
 	startFailure  string      // why the agent cannot start Redis, as last reported
@@ -39,9 +37,6 @@ type loop struct {
 
 	volume         volume.Volume
 	reserve        volume.Reserve // used only within the query of the space
-	endReplacement func()         // set while this unit replaces its AOF
-	endSuspension  func()         // set while the suspended AOF of this unit is current
-	candidacy      candidacy
 	storedEpoch    config.StandbyEpoch
 	writeErrorAt   atomic.Pointer[time.Time] // when Redis last logged a failed write
 	upstreamFormat rdb.Origin                // of the primary's data, if the local server cannot read it
@@ -75,10 +70,10 @@ func (l *loop) tick(ctx context.Context) time.Duration {
 
 	snapshot := l.observe(ctx)
 	decision := control.Decide(snapshot, l.memory, time.Now())
-	l.applyAll(ctx, snapshot, l.applyToAOF(ctx, snapshot, decision.Actions))
+	l.ApplyAll(ctx, snapshot, decision.Actions)
 
 	l.remember(decision.Memory, snapshot.Redis.IsMaster())
-	l.publishCandidacy(ctx, snapshot)
+	l.PublishCandidacy(ctx, snapshot)
 	l.queryOtherPods(ctx, snapshot, decision)
 	return decision.Pause
 }

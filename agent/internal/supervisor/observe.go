@@ -37,7 +37,7 @@ func (l *loop) observe(ctx context.Context) *control.Snapshot {
 		Quorum:   l.observeQuorum(ctx),
 		Volume:   l.observeVolume(),
 	}
-	s.Process.IsFailoverRefused, s.Process.IsStopping = l.isRefused.Load(), l.isStopping.Load()
+	s.Process.IsFailoverRefused, s.Process.IsStopping = l.IsRefused.Load(), l.isStopping.Load()
 	if l.redis == nil {
 		l.observeBeforeStart(ctx, s)
 		return s

@@ -1,6 +1,10 @@
 package supervisor
 
-import "time"
+import (
+	"time"
+
+	"pod-agent/internal/util/poll"
+)
 
 // minInterval is the shortest time between two equal queries to other pods, and between two ticks that log lines trigger.
 const minInterval = 40 * time.Millisecond
@@ -25,25 +29,25 @@ type query[T any] struct {
 func (q *query[T]) start(done signal, request func() T) { q.run(done, 0, request) }
 
 func (q *query[T]) run(done signal, ifSlowerThan time.Duration, request func() T) {
-	result, began := make(chan T, 1), time.Now()
+	result, began := make(chan T, 1), poll.Now()
 	q.result, q.began = result, began
-	go func() {
+	poll.Go(func() {
 		result <- request()
-		if time.Since(began) >= ifSlowerThan {
+		if poll.Since(began) >= ifSlowerThan {
 			done.send()
 		}
-	}()
+	})
 }
 
 // isDue reports whether a new request is needed, given that those from before outdatedAt are useless.
 func (q *query[T]) isDue(outdatedAt time.Time) bool {
-	return q.began.Before(outdatedAt) || q.result == nil && time.Since(q.taken) >= minInterval
+	return q.began.Before(outdatedAt) || q.result == nil && poll.Since(q.taken) >= minInterval
 }
 
 // take returns the result if it is ready, and only once. Otherwise it returns the zero value.
 func (q *query[T]) take() (result T) {
 	if len(q.result) > 0 {
-		result, q.result, q.taken = <-q.result, nil, time.Now()
+		result, q.result, q.taken = <-q.result, nil, poll.Now()
 	}
 	return result
 }

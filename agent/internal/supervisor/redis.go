@@ -29,6 +29,7 @@ func RunRedis(ctx context.Context) error {
 	})
 	// Notify the charm only of restarts. The first start in a pod happens during a hook, which checks the result itself.
 	l := &loop{notifiesCharm: files.Exists(config.LiveRedisConf), replied: make(signal, 1), logged: make(signal, 1)}
+	l.Applier = Applier{Pod: l, Voter: &l.voter, Memory: &l.memory}
 	if !l.retry(stopped, func() (err error) { l.cluster, err = config.Load(); return err }) {
 		return nil
 	}
@@ -113,7 +114,7 @@ func (l *loop) noteExit(lastBackoff time.Duration) (crashed *process, backoff ti
 	l.voter.NoteExit()
 	const crashReportTime = 5 * time.Second
 	l.remember(l.memory.AfterExit(l.redis.hasFailed() && time.Since(*l.writeErrorAt.Load()) < crashReportTime), false)
-	l.isRefused.Store(false)
+	l.IsRefused.Store(false)
 	l.redis, l.process, l.notifiesCharm = nil, control.Process{HasCrashed: crashed != nil}, true
 	return crashed, backoff
 }

@@ -1,6 +1,7 @@
 package poll
 
 import (
+	"math/rand/v2"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -11,6 +12,7 @@ import (
 type Scheduler interface {
 	Now() time.Time
 	Sleep(d time.Duration)
+	Random(limit time.Duration) time.Duration
 	Go(run func())
 	AfterFunc(d time.Duration, run func()) (stop func() bool)
 	// Yield precedes an operation that blocks until isReady, so that a cooperative scheduler can run other goroutines meanwhile.
@@ -27,6 +29,8 @@ func (goRuntime) Sleep(d time.Duration) { time.Sleep(d) }
 func (goRuntime) Go(run func())         { go run() }
 func (goRuntime) Yield(func() bool)     {}
 
+func (goRuntime) Random(limit time.Duration) time.Duration { return rand.N(limit) }
+
 func (goRuntime) AfterFunc(d time.Duration, run func()) func() bool {
 	return time.AfterFunc(d, run).Stop
 }
@@ -34,6 +38,7 @@ func (goRuntime) AfterFunc(d time.Duration, run func()) func() bool {
 func Now() time.Time                     { return Runtime.Now() }
 func Since(then time.Time) time.Duration { return Now().Sub(then) }
 func Sleep(d time.Duration)              { Runtime.Sleep(d) }
+func SleepUpTo(limit time.Duration)      { Sleep(Runtime.Random(limit)) }
 
 // Go calls run in a new goroutine.
 func Go(run func()) { Runtime.Go(run) }
