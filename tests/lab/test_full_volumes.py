@@ -96,6 +96,6 @@ def test_third_unit_recovers_volumes_that_are_full_of_history(tmp_path: Path, un
         cluster.ask(primary, "redis", f'EVAL "for n = 1, {writes} do {write} end" 0')
         cluster.wait_for_status(APP, "blocked", "scale to 3 units")
         cluster.model.add_unit(APP, 3 - units)
-        cluster.settle(3)
+        cluster.until(lambda: cluster.not_active(3) or cluster.problems(3), hold_s=3.0)
         assert [cluster.ask(each, "redis", "DBSIZE") for each in cluster.alive()] == [["100"]] * 3
         assert cluster.ask(cluster.primary(), "redis", "SET key 1") == ["OK"]
