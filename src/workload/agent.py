@@ -144,14 +144,14 @@ class PodAgent:
         self, image: Image, modules: Sequence[str], settings: Sequence[Setting], databases: int
     ) -> str:
         """Return why a temporary Redis cannot load the data on the volume; empty if it can."""
-        question = preflight.data_request(modules, settings, databases)
+        question = preflight.start_request(modules, settings, f"databases {databases}")
         return self._check("check-data", question, image, _LOAD_LIMIT_S).strip()
 
     def list_commands(
         self, image: Image, modules: Sequence[str], settings: Sequence[Setting]
     ) -> Server:
         """Return the commands and ACL categories available with these modules and settings."""
-        question = preflight.commands_request(modules, settings)
+        question = preflight.start_request(modules, settings)
         return preflight.server(self._check("list-commands", question, image, _HELPER_LIMIT_S))
 
     def _check(self, command: str, question: str, image: Image, limit_s: float) -> str:
@@ -317,7 +317,7 @@ class PodAgent:
         # Imported lazily: no other hook needs the formats of continuous backup.
         from workload import backup_agent
 
-        text = backup_agent.encode(backup_agent.ArchiveProgress(time_ms))
+        text = backup_agent.ArchiveProgress(time_ms).encode()
         with pebble_errors(self._container) as container:
             container.push(c.ARCHIVE_PROGRESS, text, permissions=0o644)
 

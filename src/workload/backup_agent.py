@@ -14,7 +14,6 @@ import re
 from collections.abc import Iterable, Iterator, Sequence
 from typing import IO
 
-from msgspec import to_builtins
 from ops import pebble
 
 import constants as c
@@ -54,7 +53,7 @@ class Replay(Value, rename="kebab"):
     allows_failures: bool = False
 
 
-class RestoreOrder(Value, rename="kebab"):
+class RestoreOrder(Record, rename="kebab"):
     name: str
     began_s: int
     bytes: int
@@ -89,18 +88,13 @@ class StreamStatus(Value):
     """A message to log."""
 
 
-class ArchiveProgress(Value, rename="kebab"):
+class ArchiveProgress(Record, rename="kebab"):
     """The data behind the continuous backup metrics."""
 
     until_ms: int
     """The time up to which all writes have been uploaded to the object store."""
     gaps: int | None = None
     """The number of gaps in continuous backup; None until the object store has been read."""
-
-
-def encode(value: RestoreOrder | ArchiveProgress) -> str:
-    """Encode a value as JSON for the pod agent."""
-    return json.dumps(to_builtins(value))
 
 
 def framed(segment: Segment, size: int, content: Iterable[bytes]) -> Iterator[bytes]:
@@ -136,7 +130,7 @@ class BackupAgent:
     def check_restorable(self, keys: str, order: RestoreOrder, start: bytes) -> None:
         """Check a backup's first bytes (``start``). Raise JobError if it cannot be restored."""
         with self._exchange("can-restore", keys) as exchange:
-            exchange.send([f"{encode(order)}\n".encode(), start])
+            exchange.send([f"{order.encode()}\n".encode(), start])
             exchange.result()
 
     @contextlib.contextmanager
@@ -147,7 +141,7 @@ class BackupAgent:
         segment.
         """
         with self._exchange("restore", keys) as exchange:
-            exchange.send([f"{encode(order)}\n".encode()])
+            exchange.send([f"{order.encode()}\n".encode()])
             yield exchange
 
     def record(self, keys: str, latest: Sequence[Segment]) -> Iterator[CutSegment | StreamStatus]:
@@ -188,7 +182,7 @@ class BackupAgent:
 
     def publish(self, progress: ArchiveProgress) -> None:
         with translate_pebble_errors(c.REDIS):
-            self._redis.push(c.ARCHIVE_PROGRESS, encode(progress), permissions=0o644)
+            self._redis.push(c.ARCHIVE_PROGRESS, progress.encode(), permissions=0o644)
 
     def notify(self) -> None:
         """Trigger a hook. Errors are ignored, because the pod agent's timer also triggers one."""

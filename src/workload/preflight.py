@@ -46,14 +46,9 @@ def modules_request(primary: str, before: Sequence[str], after: Sequence[str]) -
     return json.dumps({"primary": primary, "before": before, "after": after, "limitS": limit_s})
 
 
-def commands_request(modules: Sequence[str], settings: Sequence[Setting]) -> str:
+def start_request(modules: Sequence[str], settings: Sequence[Setting], *more_lines: str) -> str:
     lines = [each.line for each in settings if not each.is_removed]
-    return json.dumps({"modules": modules, "lines": lines})
-
-
-def data_request(modules: Sequence[str], settings: Sequence[Setting], databases: int) -> str:
-    lines = [each.line for each in settings if not each.is_removed]
-    return json.dumps({"modules": modules, "lines": [*lines, f"databases {databases}"]})
+    return json.dumps({"modules": modules, "lines": [*lines, *more_lines]})
 
 
 def server(text: str) -> Server:

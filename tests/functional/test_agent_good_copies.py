@@ -114,7 +114,7 @@ def test_restore_that_runs_out_of_memory_says_so(limited: tuple[Node, MemoryLimi
 
 def why_not_loadable(node: Node, databases: int = 16) -> str:
     question = f"{c.CONFIG_DIR}/question"
-    node.host_path(question).write_text(preflight.data_request((), (), databases))
+    node.host_path(question).write_text(preflight.start_request((), (), f"databases {databases}"))
     (node.directory / "answer.log").unlink(missing_ok=True)
     process = node.spawn("sh", "-c", f"{c.AGENT} check-data <{question}", log="answer")
     assert process.wait(timeout=TIMEOUT_S) == 0, node.log("answer")

@@ -184,7 +184,7 @@ def test_relation_user_may_run_module_commands(start: Start):
 @pytest.mark.extended
 def test_helper_redis_lists_same_commands_as_running_redis(start: Start):
     node = start(SEARCH, AUXILIARY)
-    question = preflight.commands_request([SEARCH, AUXILIARY], parse_settings("hz 20"))
+    question = preflight.start_request([SEARCH, AUXILIARY], parse_settings("hz 20"))
     listed = preflight.server(run_agent(node, "list-commands", question))
     running = node_users.known_commands(node.host, ACCESS)
     assert (listed.known, {*listed.modules}) == (running.known, {*running.modules})
@@ -197,7 +197,7 @@ def test_helper_redis_lists_same_commands_as_running_redis(start: Start):
 @pytest.mark.extended
 @pytest.mark.parametrize(("name", "module"), [("redis-8.0", "vectorset"), ("valkey-9", "lua")])
 def test_helper_redis_lists_built_in_modules(new_node: Node, name: str, module: str):
-    question, image_root = preflight.commands_request([], []), image(name, cache()).root
+    question, image_root = preflight.start_request([], []), image(name, cache()).root
     listed = preflight.server(run_agent(new_node, "list-commands", question, image_root))
     assert [each.name for each in listed.modules] == [module] and "waitaof" in listed.known
 

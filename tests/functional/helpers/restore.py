@@ -14,7 +14,7 @@ from lab.client import cache
 from lab.images import image
 from tests.functional.helpers.pod_agent import KEYS, ClusterFactory, fill, start_single
 from tests.functional.helpers.real_cluster import TIMEOUT_S, Node, RealCluster, wait_until
-from workload.backup_agent import RestoreOrder, encode
+from workload.backup_agent import RestoreOrder
 
 _RESULT = re.compile(r"^\{.*\}\n\Z", re.MULTILINE)
 BACKUP = "backup.rdb"
@@ -46,7 +46,7 @@ def take_backup(node: Node, image_root: str = "", keys: str = "") -> None:
 
 def restore_header(size: int, digest: str = "", **more: object) -> str:
     """Return the header line of the restore command's input."""
-    return f"{encode(RestoreOrder('name', 1, size, digest, **more))}\n"
+    return f"{RestoreOrder('name', 1, size, digest, **more).encode()}\n"
 
 
 def start_restore(
