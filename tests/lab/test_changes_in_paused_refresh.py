@@ -102,9 +102,9 @@ def test_each_change_works_or_waits_for_the_end_of_the_refresh(tmp_path: Path):
         wait_for_pause(cluster, 2, 4, WAITS + "enable-tls")
 
         # The new size is another revision, so the refresh starts over at the highest unit.
-        model.config(APP, {"memory": "512M", "cpu": "100m", "metrics-keys": "jobs"})
+        model.config(APP, {"memory": "256M", "cpu": "100m", "metrics-keys": "jobs"})
         wait_for_pause(cluster, 1, 4, WAITS + "cpu, enable-tls, memory, metrics-keys")
-        assert memory_limits(cluster) == [None, None, None, "512Mi"]
+        assert memory_limits(cluster) == [None, None, None, "256Mi"]
         assert "juju refresh" not in cluster.run("status", unit=NEW_LEADER)["rollback"]
         assert cluster.pod_ids(0, 1) == held
 
@@ -114,6 +114,6 @@ def test_each_change_works_or_waits_for_the_end_of_the_refresh(tmp_path: Path):
         cluster.until(lambda: transport_mismatch(cluster, "tls"), SWITCH_LIMIT_S)
         cluster.use_tls(UNITS_CA.pem)
         cluster.settle()
-        assert memory_limits(cluster) == ["512Mi"] * 4
+        assert memory_limits(cluster) == ["256Mi"] * 4
         assert "Waiting" not in cluster.units()[ADDED]["workload"]["message"]
         assert [hook for hook in model.hooks() if hook.rc > 0 and not hook.cut_off] == []
