@@ -143,7 +143,8 @@ def test_stock_redis_conf_is_accepted_without_charm_owned_settings(new_node: Nod
             return False
 
     shipped = Path(image("redis-7.0", cache()).root, "etc/redis/redis.conf").read_text()
-    with pytest.raises(redis_conf.OptionError, match="remove bind, protected-mode, port, daemon"):
+    # Its line for the port repeats the value in use.
+    with pytest.raises(redis_conf.OptionError, match="remove bind, protected-mode, daemonize"):
         parse_settings(shipped)
     rest = parse_settings("\n".join(filter(is_free, shipped.splitlines())))
     assert len(check(new_node, rest).settings) == len(rest) > 30
