@@ -23,7 +23,7 @@ PROFILES: Mapping[str, Mapping[str, Any]] = {
         "node_domain": "node.example",
         "reuse_addresses": True,
         "tool_cost_ms": 5.0,
-        "service_delay_s": 0.05,
+        "service_delay_s": 0.075,
         "service_pause_s": 1.0,
     },
     "busy": {"tool_cost_ms": 300.0},
