@@ -229,3 +229,24 @@ func TestLeaderIsWokenOnlyForALastingDifferenceInCopies(t *testing.T) {
 		}
 	}
 }
+
+func TestAnnouncementOfLostPodHoldsNoticesOnlyOnce(t *testing.T) {
+	var pause pauseWatch
+	start := time.Now()
+	for _, step := range []struct {
+		at                  time.Duration
+		isAnnounced, isHeld bool
+	}{
+		{0, false, false},
+		{time.Second, true, true},
+		{maxPauseWait, true, true},
+		{time.Second + maxPauseWait, true, false},
+		{time.Minute, true, false},
+		{2 * time.Minute, false, false},
+		{3 * time.Minute, true, true},
+	} {
+		if pause.holds(step.isAnnounced, start.Add(step.at)) != step.isHeld {
+			t.Errorf("%+v", step)
+		}
+	}
+}

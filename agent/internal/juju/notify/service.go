@@ -15,6 +15,7 @@ import (
 
 	"pod-agent/internal/config"
 	"pod-agent/internal/util/files"
+	"pod-agent/internal/util/poll"
 )
 
 // Verbs of the messages that the charm sends on the socket, besides Now. Each line has a verb and optional numbers.
@@ -64,6 +65,7 @@ func Serve(ctx context.Context, name, sender string) error {
 	var copies copyWatch
 	go copies.run(ctx, incoming)
 	var w scheduler
+	var pause pauseWatch
 	for {
 		var timer <-chan time.Time
 		if at, isScheduled := w.nextNotice(); isScheduled {
@@ -89,6 +91,8 @@ func Serve(ctx context.Context, name, sender string) error {
 		if at, isScheduled := w.nextNotice(); isScheduled && !time.Now().Before(at) {
 			if sender != "" && delegate(sender) {
 				w.clear()
+			} else if pause.holds(isPauseAnnounced(ctx), time.Now()) {
+				w.due = time.Now().Add(poll.Short)
 			} else if sendNotice() {
 				w.noteSent(time.Now())
 			} else {
