@@ -47,6 +47,8 @@ PRIMARY, REPLICAS = f"{APP}-primary-external", f"{APP}-replicas-external"
 POD_NAME = "statefulset.kubernetes.io/pod-name"
 AT_REST = {NAME_LABEL: APP, "role": "primary"}
 NARROWED = {NAME_LABEL: APP, POD_NAME: f"{APP}-1"}
+READY = {"conditions": [{"type": "Ready", "status": "True"}]}
+SERVICES_CHANNEL, STUCK_CHANNEL = "redis-k8s:services", "redis-k8s:services-stuck"
 MARK = {"redis-k8s/annotations": ""}
 
 
@@ -281,6 +283,91 @@ def test_only_labels_move_where_narrowing_is_unsafe(server: Server, reason: str)
     assert selectors == [AT_REST, AT_REST]
     assert server.roles == ["replica", "primary", None]
     assert reason in server.node.log("service")
+
+
+def announce_promotion(server: Server) -> None:
+    """Ask the agent of the first pod to leave the Service for reads, as a handover does."""
+    with login(ADDRESSES[HOSTS[0]], "operator", CREDENTIALS["operator"]) as client:
+        wait_until(lambda: client.publish(SERVICES_CHANNEL, 100), "the agent listens")
+
+
+@contextmanager
+def as_target(server: Server, is_locked: bool = True) -> Iterator[None]:
+    """Make the first pod one of two replicas, with the Services that trust brings."""
+    server.pod(2, APP)
+    server.objects.set_part("pods", f"{APP}-2", "status", READY)
+    labels = {"role": "replica", "redis-k8s/stage": "joined", EXEMPT_LABEL: "true"}
+    server.objects.of_kind("pods")[f"{APP}-2"]["metadata"]["labels"] |= labels
+    for name, role in (("primary", "primary"), ("replicas", "replica")):
+        spec = {"selector": AT_REST | {"role": role}, "ports": [{"port": 6379}]}
+        metadata = {"name": f"{APP}-{name}", "labels": {NAME_LABEL: APP}}
+        server.objects.create("services", NAMESPACE, {"metadata": metadata, "spec": spec})
+    with server.handing_over(is_locked):
+        server.set_primary(1)
+        server.wait_for_route(1)
+        yield
+
+
+@pytest.mark.parametrize(
+    "last_step", [3, *(pytest.param(step, marks=pytest.mark.extended) for step in (1, 2))]
+)
+def test_target_leaves_reads_before_labels_move_although_agent_is_killed(
+    server: Server, last_step: int
+):
+    steps, killed = [], threading.Event()
+
+    def after_write() -> None:
+        names = (APP, f"{APP}-primary", f"{APP}-replicas")
+        selected = (server.objects.selected(server.selector(name)) for name in names)
+        steps.append(["".join(sorted(pod[-1] for pod in pods)) for pods in selected])
+        if len(steps) == last_step:
+            server.kill_agent()
+            killed.set()
+
+    with as_target(server):
+        server.api.changed = after_write
+        announce_promotion(server)
+        wait_until(lambda: steps, "the target leaves the Service for reads")
+        server.set_primary(0)
+        assert killed.wait(TIMEOUT_S)
+    server.start_agent()
+    wait_until(lambda: len(steps) >= 3, "the next agent completes the move")
+    assert steps[:3] == [["1", "1", "2"], ["01", "01", "2"], ["0", "0", "12"]]
+
+
+@pytest.mark.extended
+@pytest.mark.parametrize("is_killed", [False, True])
+def test_target_returns_to_reads_if_it_is_not_promoted(server: Server, is_killed: bool):
+    with as_target(server):
+        announce_promotion(server)
+        wait_until(lambda: server.roles[0] == "target", "the target leaves the Service for reads")
+    if is_killed:
+        server.kill_agent()
+        server.start_agent()
+    wait_until(lambda: server.roles[:2] == ["replica", "primary"], "it is back")
+
+
+@pytest.mark.extended
+@pytest.mark.parametrize("reason", ["no handover", "no other replica"])
+def test_target_stays_in_reads(server: Server, reason: str):
+    with as_target(server, is_locked=reason != "no handover"):
+        if reason == "no other replica":
+            server.objects.mark_terminating(f"{APP}-2")
+        announce_promotion(server)
+        wait_until(lambda: f'promotion reason="{reason}' in server.node.log("service"), reason)
+    assert server.roles[0] == "replica"
+
+
+@pytest.mark.extended
+def test_handover_can_see_that_service_is_stuck(server: Server):
+    client = login(ADDRESSES[HOSTS[0]], "operator", CREDENTIALS["operator"])
+    with server.handing_over():
+        server.token = "another"
+        server.set_primary(1)
+        wait_until(lambda: client.pubsub_numsub(STUCK_CHANNEL)[0][1], "the agent shows it")
+        server.token = "secret"
+        wait_until(lambda: not client.pubsub_numsub(STUCK_CHANNEL)[0][1], "it has recovered")
+    assert server.roles[1] == "primary"
 
 
 @pytest.mark.extended

@@ -27,6 +27,14 @@ const (
 // fails on its stale cache, and retries a second later. kube-proxy would not apply the second change sooner anyway.
 const labelSpacing = 250 * time.Millisecond
 
+// spacingFor returns the time between the two changes. After leaveReads, both must come before kube-proxy's next sync.
+func spacingFor(primary labels) time.Duration {
+	if primary[roleLabel] == targetRole {
+		return labelSpacing / 4
+	}
+	return labelSpacing
+}
+
 // labels are the labels of a pod. In a change, an empty value removes the label.
 type labels = map[string]string
 
@@ -79,11 +87,13 @@ func newLabels(pods map[string]kube.Pod, primary, own string, observed Stage) ma
 
 // relabel applies the changes to the pods in Kubernetes, and to their copies in pods. It labels the new primary before the old
 // one, because the two changes may take effect a second apart, and a Service without an endpoint refuses connections. A pod
-// that is down loses the role without labelSpacing.
-func relabel(ctx context.Context, api *kube.Client, pods map[string]kube.Pod, changes map[string]labels, down string) (err error) {
+// that is down loses the role without that spacing.
+func relabel(
+	ctx context.Context, api *kube.Client, pods map[string]kube.Pod, changes map[string]labels, spacing time.Duration, down string,
+) (err error) {
 	patch := func(name string) error {
 		if pods[name].Metadata.Labels[roleLabel] == primaryRole && changes[name][roleLabel] != primaryRole && name != down {
-			time.Sleep(labelSpacing)
+			time.Sleep(spacing)
 		}
 		fields := kube.Fields{}
 		for key, value := range changes[name] {

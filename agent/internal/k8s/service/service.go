@@ -54,6 +54,12 @@ type controller struct {
 	isPublic    bool            // at the last reconcile that read the Service
 	downPrimary string          // the last primary that the local Sentinel reported as down, until it is a healthy primary again
 	restores    chan<- struct{} // wakes keepRestored
+
+	isStuck      bool // the last reconcile has not routed the Service to a new primary
+	hasOwnSecond bool // APP-primary was the application's own at the last reconcile that read the Services
+	subscription subscription
+	connected    *kube.Client // from leaveReads to the next reconcile
+	connectedAt  time.Time
 }
 
 // Run reconciles labels and Services until ctx is done and the local Redis has exited.
@@ -80,11 +86,14 @@ func (k *controller) run(ctx context.Context) {
 	switches := sentinel.Subscribe(ctx, "+failover-state-reconf-slaves", "+switch-master", "+sdown").Channel()
 	stageChanges := make(chan Stage)
 	go watchStage(ctx, k.cluster, stageChanges)
+	k.subscription.promotions = make(chan time.Time)
 	for ctx.Err() == nil {
 		k.cluster = k.cluster.Reload()
 		select {
 		case <-switches:
 		case k.stage = <-stageChanges:
+		case due := <-k.subscription.promotions:
+			k.leaveReads(ctx, due)
 		case <-time.After(k.step(ctx)):
 		}
 	}
@@ -113,6 +122,8 @@ func (k *controller) step(ctx context.Context) time.Duration {
 		return poll.Long
 	}
 	err = k.reconcile(ctx, primary)
+	k.isStuck = err != nil && primary != k.report.RoutesTo
+	k.subscription.set(ctx, c, k.channels())
 	k.failures.Record(err, "primary Service: it cannot be routed to the primary; trying again")
 	if err != nil {
 		k.recordFailure(primary, err)
@@ -121,6 +132,17 @@ func (k *controller) step(ctx context.Context) time.Duration {
 	k.recordSuccess(ctx, primary)
 	// Check again at once, because the primary may have changed during a slow API request.
 	return 0
+}
+
+// channels returns what a handover should know of the Services.
+func (k *controller) channels() (channels []string) {
+	if k.hasOwnSecond {
+		channels = append(channels, node.ServicesChannel)
+	}
+	if k.isStuck {
+		channels = append(channels, node.StuckChannel)
+	}
+	return channels
 }
 
 func (k *controller) recordSuccess(ctx context.Context, primary string) {
@@ -169,8 +191,7 @@ func (k *controller) publish(report Report) {
 // reconcile updates the pod labels and Services to route to the primary.
 func (k *controller) reconcile(ctx context.Context, primary string) error {
 	c := k.cluster
-	// Create a new client each time, because Kubernetes rotates the token.
-	api, err := kube.Open(c.App)
+	api, err := k.openAPI()
 	if err != nil {
 		return err
 	}
@@ -181,7 +202,8 @@ func (k *controller) reconcile(ctx context.Context, primary string) error {
 	}
 	k.narrowInHandover(ctx, api, pods, primary)
 	changes := newLabels(pods, config.PodOf(primary), config.PodOf(c.Host), k.stage)
-	if err := relabel(ctx, api, pods, changes, config.PodOf(k.downPrimary)); err != nil {
+	spacing := spacingFor(pods[config.PodOf(primary)].Metadata.Labels)
+	if err := relabel(ctx, api, pods, changes, spacing, config.PodOf(k.downPrimary)); err != nil {
 		return err
 	}
 	pod, exists := pods[config.PodOf(primary)]
@@ -196,6 +218,7 @@ func (k *controller) reconcile(ctx context.Context, primary string) error {
 	if own, exists := services[c.App]; exists {
 		k.isPublic = own.Spec.Type != clusterIP
 	}
+	k.hasOwnSecond = services[c.App+"-primary"].Spec.Selector[kube.NameLabel] == c.App
 	for _, name := range []string{c.App, c.App + "-primary"} {
 		if found, exists := services[name]; name == c.App && found.Spec.Selector[kube.PodNameLabel] == pod.Metadata.Name {
 			k.requestRestore()

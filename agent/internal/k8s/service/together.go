@@ -1,0 +1,88 @@
+package service
+
+import (
+	"context"
+	"errors"
+	"log/slog"
+	"time"
+
+	"pod-agent/internal/config"
+	"pod-agent/internal/k8s/kube"
+	"pod-agent/internal/redis/node"
+)
+
+// kube-proxy applies one change of one Service at once, and all others a second later. So shortly before the pause of a handover,
+// its target leaves the Service for reads. That starts the second on purpose, and it ends just after the labels have moved: all
+// Services then change in one sync. See docs/contribute/design/primary-service.md.
+
+const (
+	// targetRole is that of a replica that is about to be promoted. No Service selects it, but the disruption budget still does.
+	// Nothing has to undo it: any reconcile of the pod's own agent sets the true role.
+	targetRole = "target"
+	// targetFor is how long that reconcile waits for the promotion.
+	targetFor = 3 * time.Second
+)
+
+// leaveReads takes this pod out of the Service for reads at a time that a handover has chosen. After a failure, the Services only
+// move later.
+func (k *controller) leaveReads(ctx context.Context, due time.Time) {
+	c := k.cluster
+	// The labels must not wait for this.
+	ctx, cancel := context.WithDeadline(ctx, due.Add(c.Limits.ReplyTimeout/3))
+	defer cancel()
+	if err := k.labelAsTarget(ctx, due); err != nil {
+		slog.Info("primary Service: this pod stays in the Service for reads until its promotion", "reason", err)
+	}
+	// A request that has timed out may still have been applied.
+	k.reconciledAt = time.Now().Add(targetFor - resyncInterval)
+}
+
+func (k *controller) labelAsTarget(ctx context.Context, due time.Time) error {
+	c, name := k.cluster, config.PodOf(k.cluster.Host)
+	if !node.LocalRedis(c).HasSubscriber(ctx, config.HandoverChannel) {
+		return errors.New("no handover is in progress")
+	}
+	api, err := k.openAPI()
+	if err != nil {
+		return err
+	}
+	k.connected, k.connectedAt = api, time.Now()
+	pods, err := api.PodsByName(ctx)
+	if err != nil {
+		return err
+	} else if err := checkMayLeaveReads(pods, name); err != nil {
+		return err
+	}
+	time.Sleep(time.Until(due))
+	return api.Patch(ctx, "pods/"+name, kube.Fields{"metadata": kube.Fields{
+		// The version keeps a delayed request from taking the role of the primary away.
+		"resourceVersion": pods[name].Metadata.ResourceVersion,
+		"labels":          kube.Fields{roleLabel: targetRole},
+	}})
+}
+
+// checkMayLeaveReads returns an error unless the Service for reads has the named pod, and another that stays.
+func checkMayLeaveReads(pods map[string]kube.Pod, name string) error {
+	if pods[name].Metadata.Labels[roleLabel] != replicaRole {
+		return errors.New("it is not labelled as a replica")
+	}
+	for other, pod := range pods {
+		isReady := pod.Status.Conditions.Find("Ready", "True") != nil && !pod.IsTerminating()
+		if other != name && pod.Metadata.Labels[roleLabel] == replicaRole && isReady {
+			return nil
+		}
+	}
+	return errors.New("no other replica serves reads")
+}
+
+// openAPI returns the client that leaveReads has connected, so that clients do not wait for a TLS handshake. Otherwise it creates
+// one, because Kubernetes rotates the token.
+func (k *controller) openAPI() (*kube.Client, error) {
+	api := k.connected
+	if k.connected = nil; api != nil && time.Since(k.connectedAt) < resyncInterval {
+		return api, nil
+	} else if api != nil {
+		api.CloseIdleConnections()
+	}
+	return kube.Open(k.cluster.App)
+}
