@@ -22,11 +22,13 @@ import constants as c
 from constants import SENTINEL_PERIODS_MS
 from decisions.settings.redis_config import max_lag_s, pause_ms
 from errors import RefusedError
+from lab.timeouts import scaled
 from redis_client import ask, connect
 from tests.functional.helpers.pod_agent import (
     hand_over,
     handover_lock,
     no_writes_lost,
+    notice_service,
     seen_as_stopping,
     stop_redis,
     wait_for_eligibility,
@@ -858,3 +860,77 @@ def test_only_stopping_pod_hands_over_while_all_sentinels_are_in_tilt_mode(
             assert "the only usable Sentinel is in TILT mode" in node.log("redis")
         assert process.wait(timeout=TIMEOUT_S) == 0
         assert wait_for_new_primary(real_cluster, node.host) == first.host
+
+
+@pytest.mark.extended
+def test_sentinels_learn_of_promotion_although_their_hellos_are_lost(real_cluster: RealCluster):
+    """Sentinel's own hello can come 2 s late, when the new primary is already refusing writes."""
+    node = real_cluster.primary_node
+    target = min(real_cluster.replicas)
+
+    def set_rule(rule: str) -> None:
+        for each in real_cluster.nodes.values():
+            each.client().execute_command("ACL", "SETUSER", c.SENTINEL_USER, rule)
+            each.client(c.SENTINEL_PORT).execute_command("ACL", "SETUSER", c.PEERS_USER, rule)
+
+    set_rule("-publish")
+    with no_writes_lost(real_cluster):
+        assert hand_over(node, target) == 0
+    assert "refuses writes" not in node.log("hand-over")
+    for host in real_cluster.hosts:
+        view = real_cluster.sentinel(host).view()
+        assert (view.primary_host, view.others) == (target, set(real_cluster.hosts) - {host})
+    set_rule("+publish")
+
+
+@pytest.mark.extended
+def test_new_primary_accepts_writes_if_old_one_exits_before_replica_follows(
+    real_cluster: RealCluster,
+):
+    node = real_cluster.primary_node
+    target, slow = (real_cluster.nodes[host] for host in sorted(real_cluster.replicas))
+    # The pause of the target must end after its usual time.
+    node.config = replace(node.config, down_after_ms=DOWN_AFTER_MS)
+    node.write_files()
+
+    def freeze_replica(command: Command) -> None:
+        if "SENTINEL FAILOVER" in command.words:
+            slow.freeze("redis")
+
+    with proxy_for(node, real_cluster.hosts, freeze_replica):
+        node.set(answer=scaled(1), sync=1)
+        assert stop_redis(node) == 0
+    node.config = replace(node.config, down_after_ms=real_cluster.down_after_ms)
+    wait_until(lambda: target.redis.view().connected_replicas == 0, "no replica is left")
+    wait_until(lambda: target.client().set("key", 1), "the new primary accepts writes")
+    assert write_guard(target) == 0
+
+
+@pytest.mark.extended
+def test_stopping_primary_waits_until_another_replica_could_follow(real_cluster: RealCluster):
+    node, late = real_cluster.primary_node, real_cluster.replicas[0]
+    node.set(stay=TIMEOUT_S, stayAsPrimary=TIMEOUT_S)
+    real_cluster.make_ineligible(late)
+    process = node.stop()
+    wait_for_log(node, "too few replicas could follow")
+    assert "handover: started" not in node.log("redis")
+    real_cluster.redis(late).set({"replica-priority": str(c.ELIGIBLE)})
+    assert process.wait(timeout=TIMEOUT_S) == 0
+    assert write_guard(real_cluster.nodes[wait_for_new_primary(real_cluster, node.host)]) == 1
+
+
+@pytest.mark.extended
+def test_charm_is_not_woken_during_pause(real_cluster: RealCluster):
+    node = real_cluster.primary_node
+    in_pause = []
+
+    def report_event(command: Command) -> None:
+        if "SENTINEL FAILOVER" in command.words:
+            assert node.run(c.AGENT, "+reboot", f"slave {node.host}:6379") == 0
+        elif command.words == "CLIENT LIST TYPE normal":  # The clients are about to be closed.
+            in_pause.append(node.notices)
+
+    with notice_service(node), proxy_for(node, real_cluster.hosts, report_event):
+        assert hand_over(node) == 0
+        wait_until(lambda: node.notices, "the charm is notified")
+    assert in_pause == [[]]

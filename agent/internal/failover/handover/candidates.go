@@ -44,6 +44,7 @@ func Prepare(ctx context.Context, c *config.Cluster, source string, wanted ...st
 			h.unelectable = err
 		}
 		h.rankTargets(ctx)
+		h.isStopping = h.redis.IsStopping(ctx)
 		return h, nil
 	}
 	for _, host := range config.Without(wanted, others...) {
@@ -53,6 +54,33 @@ func Prepare(ctx context.Context, c *config.Cluster, source string, wanted ...st
 		rejection = fmt.Errorf("%s is the only remaining unit", config.ShortName(source))
 	}
 	return nil, fmt.Errorf("no replica can take over now: %w", rejection)
+}
+
+// CheckFollowers returns an error unless enough other replicas could follow the new primary at once to meet its write guard
+// without the old one. It does not wait for units that are stopping themselves.
+//
+// Only an eligible replica counts: it has the writes that queued up during its sync, and has written its append-only file. Its
+// offset must also be within the backlog of each target, which begins at that target's own full sync.
+func (h *Handover) CheckFollowers(ctx context.Context) error {
+	c := h.cluster
+	staying := poll.Filter(c.Others(h.source), func(host string) bool { return !node.RedisAt(c, host).IsStopping(ctx) })
+	streams := poll.All(h.candidates, func(host string) topology.Stream {
+		info, _ := node.RedisAt(c, host).Info(ctx, node.Replication) // On error, the offset is 0.
+		return info.Stream
+	})
+	needed := min(c.MinReplicas, len(staying)-1)
+	for i, target := range h.candidates {
+		var followers int
+		for j, stream := range streams {
+			if j != i && stream.Offset >= streams[i].BacklogFrom {
+				followers++
+			}
+		}
+		if followers < needed && slices.Contains(h.targets, target) {
+			return fmt.Errorf("too few replicas could follow %s at once: %d of %d", config.ShortName(target), followers, needed)
+		}
+	}
+	return nil
 }
 
 // rankTargets puts the best target first. Their data does not differ, because the target catches up while writes are paused.

@@ -31,22 +31,26 @@ type redirect struct {
 // It then waits until no client is routed to the old primary, so that the demotion causes no READONLY errors. All waits share one
 // deadline, redirectLimit.
 func (h *Handover) redirectClients(ctx context.Context, primary string, responsive []string) {
-	service, err := h.redis.ProbeService(ctx)
+	service, err := h.redis.ProbeService(ctx, h.services...)
 	errlog.Warn(err, "handover: the primary Service cannot be probed")
 	r := redirect{h, node.RedisAt(h.cluster, primary), service, poll.Now().Add(redirectLimit)}
 
-	// Disconnect the clients anyway if the wait takes too long. For example, a Kubernetes API outage keeps the Service from
-	// moving, and that must not block clients that use Sentinel. A healthy cluster needs 1.6 s for the labels, and over a second
-	// more if the Sentinels learn of the promotion late.
-	stopOverdue := poll.AfterFunc(3*h.cluster.Limits.ReplyTimeout, func() {
-		slog.Warn("handover: a Sentinel or the primary Service is late; clients may have to reconnect more than once")
-		h.disconnectClients(ctx)
+	// A Kubernetes API outage must not block clients that use Sentinel. By this time, a request to a silent API has failed.
+	givesUpAt := poll.Now().Add(3 * h.cluster.Limits.ReplyTimeout)
+	r.waitForService(ctx, func(ctx context.Context) bool {
+		if poll.Now().After(givesUpAt) && h.isServiceStuck(ctx, responsive) {
+			slog.Warn("handover: no agent can move the primary Service; its clients may have to reconnect more than once")
+			return true
+		}
+		return service.RoutesOnlyToSuccessor(ctx)
 	})
-	r.waitForService(ctx, service.RoutesOnlyToSuccessor)
 	r.waitForSentinels(ctx, responsive)
-	stopOverdue()
-	h.disconnectClients(ctx)
+	if poll.Now().After(r.deadline) {
+		return // The demotion disconnects the clients.
+	}
+	h.failures.Record(h.redis.CloseAppClients(ctx), "handover: the clients of the old primary cannot be disconnected")
 	slog.Info("handover: the clients are disconnected", "paused", poll.Since(h.pausedAt).Round(time.Millisecond))
+	h.releaseHooks()
 
 	r.waitForSentinels(ctx, config.Without(h.cluster.PeersAndLeaving(), responsive...))
 	r.waitForService(ctx, service.HasSettled)
@@ -88,6 +92,27 @@ func (r *redirect) waitForService(ctx context.Context, check func(context.Contex
 	}
 }
 
-func (h *Handover) disconnectClients(ctx context.Context) {
-	h.failures.Record(h.redis.CloseAppClients(ctx), "handover: the clients of the old primary cannot be disconnected")
+// holdHooks keeps the agents on hosts from waking the charm until release is called, which may be repeated. Without a working
+// Service it does nothing, because clients then learn of the new primary from a hook.
+func (h *Handover) holdHooks(ctx context.Context, hosts []string) (release func()) {
+	if h.isServiceStuck(ctx, hosts) {
+		return func() {}
+	}
+	ends := poll.All(hosts, func(host string) func() {
+		end, err := node.RedisAt(h.cluster, host).AnnouncePause(ctx)
+		h.failures.Record(err, "handover: hooks may run during the pause", "unit", host)
+		return end
+	})
+	return func() {
+		for _, end := range ends {
+			end()
+		}
+		ends = nil
+	}
+}
+
+// isServiceStuck reports whether the agents of all hosts have failed to move the primary Service. Any one could do it.
+func (h *Handover) isServiceStuck(ctx context.Context, hosts []string) bool {
+	isStuck := func(host string) bool { return node.RedisAt(h.cluster, host).HasSubscriber(ctx, node.StuckChannel) }
+	return len(poll.Filter(hosts, isStuck)) == len(hosts)
 }

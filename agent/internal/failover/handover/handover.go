@@ -28,11 +28,15 @@ type Handover struct {
 	targets    []string            // the candidates to try
 	responsive []string            // the other hosts whose Sentinels replied to Prepare
 	sentinels  []topology.Sentinel // the replies to Prepare
+	isStopping bool                // the source's pod was terminating at Prepare
 	tried      []string
 	noReplies  int       // consecutive unanswered requests to the Sentinel that runs the failover
 	savedGuard int       // the primary's min-replicas-to-write before the handover
 	pausedAt   time.Time // zero until this attempt pauses writes
 	failures   errlog.Log
+
+	releaseHooks func()   // ends holdHooks
+	services     []string // hosts of the primary's Services, besides that of the application
 
 	finalOffset int   // of the paused primary
 	unelectable error // why failover-quorum would let none of the targets accept writes; nil if it would
@@ -157,7 +161,7 @@ func (h *Handover) isNew(ctx context.Context, host string) bool {
 // tryTarget hands over to one replica. If it fails, the primary has not changed, unless the error is ErrOutcomeUnknown.
 func (h *Handover) tryTarget(ctx context.Context, target, executor string) error {
 	c := h.cluster
-	sentinel := node.SentinelAt(c, executor)
+	sentinel, began := node.SentinelAt(c, executor), poll.Now()
 	slog.Info("handover: started", "source", h.source, "target", target)
 	h.tried = append(h.tried, target)
 	h.noReplies = 0
@@ -174,10 +178,13 @@ func (h *Handover) tryTarget(ctx context.Context, target, executor string) error
 		return fmt.Errorf("the handover lock of the target cannot be taken: %w", err)
 	}
 	defer held.end(ctx)
+	h.releaseHooks = h.holdHooks(ctx, append(present, target, h.source))
+	defer h.releaseHooks()
 	promotesOnly := func(s topology.Sentinel) error { return h.checkPromotesOnly(s, target) }
 	if err := h.waitForSentinel(ctx, sentinel, promotesOnly); err != nil {
 		return fmt.Errorf("the %s is not ready: %w", sentinel, err)
 	}
+	h.prepareServices(ctx, sentinel, target, began)
 	errlog.Warn(h.redis.Set(ctx, config.PingSetting, noPing), "handover: the PINGs to the replicas cannot be stopped")
 	isDue := func(s topology.Sentinel) error { return h.checkTiming(s, target) }
 	if err := h.waitForSentinel(ctx, sentinel, isDue); err != nil {
@@ -273,6 +280,7 @@ func (h *Handover) finish(ctx context.Context, primary string, held *hold) {
 	})
 	h.redirectClients(ctx, primary, append(config.Without(h.responsive, h.tried...), primary, h.source))
 	demote()
+	h.releaseHooks()
 	slog.Info("handover: done", "primary", primary)
 	group.Wait()
 
@@ -305,17 +313,27 @@ func (h *Handover) makeIneligible(ctx context.Context, host string) bool {
 // up to SyncTimeout for enough replicas to connect.
 func (h *Handover) restoreGuard(ctx context.Context, primary string) error {
 	c, redis, online := h.cluster, node.RedisAt(h.cluster, primary), 0
+	expected := len(h.candidates) // The old primary takes the place of the target.
+	if h.isStopping {
+		expected--
+	}
 	var err error
 	poll.Until(c.Limits.SyncTimeout, poll.Fast, func() bool {
 		var info topology.Info
 		info, err = redis.Info(ctx, node.Replication)
-		online = len(info.OnlineUnits(c))
-		return err == nil && online >= min(len(h.candidates), c.MinReplicas)
+		online = len(h.stayingReplicas(info))
+		return err == nil && online >= min(expected, c.MinReplicas)
 	})
 	if err != nil {
 		return err
 	}
 	return redis.RaiseGuard(ctx, min(online, c.MinReplicas))
+}
+
+// stayingReplicas returns the online replicas that the guard of the new primary may count. A stopping old primary is none of them:
+// it never becomes eligible, and writes would be refused once it exits.
+func (h *Handover) stayingReplicas(primary topology.Info) []string {
+	return slices.DeleteFunc(primary.OnlineUnits(h.cluster), func(host string) bool { return h.isStopping && host == h.source })
 }
 
 func (h *Handover) checkPromotesOnly(s topology.Sentinel, target string) error {

@@ -16,6 +16,9 @@ import (
 	"pod-agent/internal/util/poll"
 )
 
+// sentinelTick exceeds the period of Sentinel's timer.
+const sentinelTick = 120 * time.Millisecond
+
 // hold keeps the target from acknowledging writes until a single fault can no longer undo its promotion: most Sentinels name it,
 // and a replica that can replace it is attached.
 //
@@ -103,6 +106,7 @@ func (o *hold) noteSentinel(ctx context.Context, host string, s topology.Sentine
 	if s.Advertised == target && (s.Recorded != target || !s.IsFailingOver() && !s.ReportsDown()) {
 		if o.namedAt[host] = poll.Now(); o.firstNamedAt.IsZero() {
 			o.firstNamedAt = poll.Now()
+			poll.Go(func() { o.spreadPromotion(ctx, host) })
 		}
 	}
 	// The pause blocks Sentinel's hello, and behind it the promotion, INFO and PING. Let them pass while no client is sent here.
@@ -114,6 +118,31 @@ func (o *hold) noteSentinel(ctx context.Context, host string, s topology.Sentine
 			err = o.target.Suspend(ctx)
 		}
 		o.failures.Record(err, "handover: the pause of the target cannot be interrupted")
+	}
+}
+
+// spreadPromotion passes the hello of the first Sentinel that names the target on to the others. Sentinel means to send it at
+// once, but the reply to a hello that was already under way cancels that, and the next is due in 2 s: after the end of the pause.
+// A Sentinel that has just started is prone to this, because its hellos are still in step with the INFO that shows the promotion.
+func (o *hold) spreadPromotion(ctx context.Context, from string) {
+	const message = "handover: a Sentinel may learn of the promotion late"
+	// Sentinel's next run of its timer also sends the replicas to the target. If it stalls before, the target must stay held.
+	poll.Sleep(sentinelTick)
+	var late []string
+	o.whileActive(func() {
+		late = slices.DeleteFunc(slices.Clone(o.voters), func(host string) bool { return !o.namedAt[host].IsZero() })
+	})
+	if len(late) == 0 {
+		return
+	}
+	// After a stall of this process, that Sentinel may have restarted and dropped the promotion.
+	ctx, cancel := context.WithDeadline(ctx, poll.Now().Add(o.cluster.Pause()/2))
+	defer cancel()
+	hello, err := node.SentinelAt(o.cluster, from).Hello(ctx)
+	if o.failures.Record(err, message); hello.Primary == o.target.Host {
+		poll.Each(config.Without(late, from), func(host string) {
+			o.failures.Record(node.SentinelAt(o.cluster, host).Deliver(ctx, hello), message, "sentinel", host)
+		})
 	}
 }
 
@@ -147,7 +176,7 @@ func (o *hold) release(ctx context.Context, replicas []string) (isSafe bool) {
 		group.Wait()
 		return false
 	}
-	online := seen.OnlineUnits(o.cluster)
+	online := o.stayingReplicas(seen.Info)
 	// A replica that has just failed must not prolong the pause.
 	brief, cancel := context.WithDeadline(ctx, poll.Now().Add(o.cluster.Pause()/4))
 	defer cancel()
@@ -174,7 +203,7 @@ func (o *hold) waitUntilSafe(ctx context.Context, replicas int) (topology.Redis,
 		} else if !o.isPromoted(&seen) || seen.Guard == config.FailoverGuard {
 			return seen, errors.New("it has restarted, or is being replaced")
 		}
-		online := len(seen.OnlineUnits(o.cluster))
+		online := len(o.stayingReplicas(seen.Info))
 		isOverdue, obstacle := o.tally()
 		isDue := online >= replicas || isOverdue
 		if obstacle == nil && isDue && online == 0 && !quorum.AcceptsReplicas(ctx, o.cluster, o.target.Host) {

@@ -171,8 +171,8 @@ func (s *shutdown) refusesWrites(ctx context.Context) bool {
 }
 
 // checkMayExit returns an error unless all other units have the data. On the primary, it also requires a replica that can be
-// promoted. A synced replica is not always promotable: its replica-priority stays 0 for a moment after the sync, and during a
-// handover.
+// promoted, and enough others to follow it. A synced replica is not always promotable: its replica-priority stays 0 until it has
+// written its append-only file, and during a handover.
 func (s *shutdown) checkMayExit(ctx context.Context) error {
 	c := s.cluster
 	others := c.Others(c.Host)
@@ -183,8 +183,11 @@ func (s *shutdown) checkMayExit(ctx context.Context) error {
 	if len(others) == 0 || !s.info(ctx).IsPrimary() {
 		return nil
 	}
-	_, err := handover.Prepare(ctx, c, c.Host)
-	return err
+	h, err := handover.Prepare(ctx, c, c.Host)
+	if err != nil {
+		return err
+	}
+	return h.CheckFollowers(ctx)
 }
 
 // findAbsent returns the replicas that are down and have replica-priority 0. Call it before a handover, because Sentinel forgets

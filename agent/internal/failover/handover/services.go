@@ -1,0 +1,49 @@
+package handover
+
+import (
+	"context"
+	"time"
+
+	"pod-agent/internal/redis/node"
+	"pod-agent/internal/util/poll"
+)
+
+const (
+	// syncPeriod is the time from a change of endpoints until kube-proxy takes the next ones.
+	syncPeriod = 1100 * time.Millisecond
+	// The target leaves the Service for reads when Sentinel's INFO of it has this age. The next INFO shows the promotion, and
+	// kube-proxy's next sync is as long after that: just enough for the labels to move.
+	leaveReadsAtMS = 300
+	// Its agent needs this long to connect to Kubernetes.
+	leaveReadsNoticeMS = 150
+)
+
+// prepareServices has the target's agent start kube-proxy's rate limit, so that it ends when all Services are ready to move; see
+// package service. It does nothing without trust, with an agent of charm version 7 or older, and after the first attempt.
+func (h *Handover) prepareServices(ctx context.Context, sentinel node.Sentinel, target string, began time.Time) {
+	redis := node.RedisAt(h.cluster, target)
+	if !redis.HasSubscriber(ctx, node.ServicesChannel) {
+		return
+	}
+	second := node.SecondServiceHost(h.cluster)
+	if h.services = nil; second != "" && node.RedisAt(h.cluster, second).IsPrimary(ctx) {
+		h.services = []string{second}
+	}
+	if len(h.tried) > 1 {
+		return
+	}
+	poll.Until(2*syncPeriod, poll.Fast, func() bool {
+		state, err := sentinel.State(ctx) // The caller checks this Sentinel next.
+		known, _ := state.Replica(target)
+		if err != nil || known.InfoAgeMS > 2*int(syncPeriod.Milliseconds()) {
+			return true // It does not ask every second, as just after its start.
+		}
+		delay := time.Duration(leaveReadsAtMS-known.InfoAgeMS) * time.Millisecond
+		// The deletion of the primary's pod has changed the endpoints too, and that limit must run out first.
+		if delay < leaveReadsNoticeMS*time.Millisecond || h.isStopping && poll.Since(began)+delay < syncPeriod {
+			return false
+		}
+		h.failures.Record(redis.AnnouncePromotion(ctx, delay), "handover: the Services may move a second later")
+		return true
+	})
+}

@@ -1,0 +1,116 @@
+package simulation
+
+import (
+	"testing"
+	"time"
+
+	"pod-agent/internal/config"
+	"pod-agent/internal/redis/node"
+)
+
+const clientsDisconnected = "handover: the clients are disconnected"
+
+// subscribe stands for the agent that keeps the Services of this pod.
+func (u *unit) subscribe(channel string) {
+	holder := u.spawn(func(*task) {})
+	u.subscribers = append(u.subscribers, &subscriber{holder: holder, to: u, pod: u.pod, channel: channel, name: config.StoppingChannel})
+	u.runFor(step)
+}
+
+func (u *unit) holdsHooks() bool {
+	return count(u.redis.subscriptions, func(s *subscription) bool { return s.channel == node.PauseChannel }) > 0
+}
+
+// delayService lets the Service follow the next promotion only after a time.
+func (w *world) delayService(d time.Duration) {
+	before := w.service.next
+	w.until(func() bool { return w.service.next != before })
+	w.service.endpoint, w.service.movesAt = before, w.now+d
+}
+
+func TestScriptsOfRedirectedClients(t *testing.T) {
+	runScripts(t, []script{
+		{"clients and hooks wait for a slow Service that one agent can move", three, func(w *world, a, b, c *unit) {
+			a.subscribe(node.StuckChannel)
+			b.subscribe(node.StuckChannel)
+			a.handOver(a, b.host)
+			w.until(a.redis.isPaused)
+			w.require(a.holdsHooks() && b.holdsHooks() && c.holdsHooks(), "hooks are held")
+			w.delayService(4 * second)
+			w.untilEvent(clientsDisconnected)
+			w.require(w.service.endpoint == b, "the Service has moved")
+			w.runFor(2 * step)
+			w.require(!a.holdsHooks() && !b.holdsHooks() && !c.holdsHooks(), "hooks may run")
+		}},
+		{"neither waits for a Service that no agent can move", three, func(w *world, a, b, c *unit) {
+			for _, u := range w.plannedUnits() {
+				u.subscribe(node.StuckChannel)
+			}
+			a.handOver(a, b.host)
+			w.delayService(time.Minute)
+			w.require(!c.holdsHooks(), "hooks may run")
+			w.require(w.runUntil(3500*ms, func() bool { return w.hasSeen(clientsDisconnected) }), "the clients are disconnected")
+		}},
+		{"only the demotion disconnects clients if the pause must end", three, func(w *world, a, b, c *unit) {
+			a.handOver(a, b.host)
+			w.delayService(time.Minute)
+			w.require(w.runUntil(6*second, func() bool { return !a.redis.isPrimary() }), "the old primary is demoted")
+			w.require(!w.hasSeen(clientsDisconnected), "they were not disconnected before")
+		}},
+	})
+}
+
+func TestScriptsOfLastHandoverInRollout(t *testing.T) {
+	lateHello := func(w *world, a, b, c *unit) {
+		a.stopPod()
+		w.untilStage(reconfiguring).sentinel.helloAt = w.now + helloPeriod
+		w.require(w.runUntil(second, func() bool { return w.lastWriter != a }), "writes resume")
+		w.settle(30*second, 0)
+	}
+	runScripts(t, []script{
+		{"the Sentinel of the failover sends its hello late", three, lateHello},
+		{"the same with a quorum", withQuorum, lateHello},
+		{"the primary waits until the replica that has synced could follow", slowThree, func(w *world, a, b, c *unit) {
+			c.killRedis()
+			a.stopPod()
+			w.until(func() bool { return c.redis != nil && c.redis.isLinked() })
+			w.until(func() bool { return c.redis.isEligible() || w.hasSeen(handoverStarts) })
+			w.require(c.redis.isEligible(), "the handover has not begun before")
+			w.settle(30*second, 0)
+		}},
+		{"the guard does not count the old primary, which is about to exit", three, func(w *world, a, b, c *unit) {
+			a.stopPod()
+			w.untilStage(electing)
+			c.redis.stalledUntil = w.lasting(12 * second)
+			w.until(func() bool { return a.redis == nil })
+			w.require(!w.runUntil(3*second, func() bool { return !b.redis.acceptsWrites() }), "the new primary accepts writes")
+			w.settle(30*second, 0)
+		}},
+	})
+}
+
+func TestHandoverIsKilledAtEachStepForServices(t *testing.T) {
+	var scripts []script
+	for _, word := range []string{node.StuckChannel, node.ServicesChannel, "PUBLISH", "PAUSE", "FAILOVER", config.HelloChannel} {
+		for name, each := range map[string]setup{"": three, ", with a quorum": withQuorum} {
+			scripts = append(scripts, script{word + name, each, func(w *world, a, b, c *unit) {
+				b.subscribe(node.ServicesChannel)
+				kill, isKilled := a.handOver(a, b.host), false
+				w.before(word, func() {
+					if !isKilled {
+						isKilled = true
+						kill()
+					}
+				})
+				if word == config.HelloChannel {
+					w.untilStage(reconfiguring).sentinel.helloAt = w.now + helloPeriod
+				}
+				w.until(func() bool { return isKilled })
+				w.runFor(second)
+				w.require(!a.holdsHooks() && !b.holdsHooks() && !c.holdsHooks(), "hooks may run")
+				w.settle(30*second, 0)
+			}})
+		}
+	}
+	runScripts(t, scripts)
+}
