@@ -87,6 +87,7 @@ class Server:
             APP,
             {NAME_LABEL: APP},
             spec={
+                "type": "ClusterIP",
                 "clusterIP": "10.152.183.10",
                 "selector": {NAME_LABEL: APP},
                 "ports": [{"port": 6379}],
