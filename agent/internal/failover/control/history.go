@@ -51,16 +51,16 @@ func (t *tick) watchHistory() {
 	}
 }
 
-// isStillFenced reports whether host is this unit's primary, and has not been seen to accept writes.
+// isStillFenced reports whether host is this unit's primary, and cannot have accepted writes unseen.
 func (t *tick) isStillFenced(host string) bool {
 	r := &t.Redis
 	if host == t.Cluster.Host {
 		return r.IsMaster() && r.IsFenced()
-	} else if !r.IsReplica() || r.PrimaryHost != host {
+	} else if !r.IsReplica() || r.PrimaryHost != host || r.Link != topology.LinkUp {
 		return false
 	}
 	primary := t.primary()
-	return primary == nil || primary.Reply != topology.Replied || primary.IsFenced()
+	return primary == nil || primary.Reply == topology.Replied && primary.IsFenced()
 }
 
 func (t *tick) mayReplaceAOF() bool {

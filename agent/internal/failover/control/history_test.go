@@ -93,20 +93,29 @@ func TestRestartedReplicaReplacesItsAOFOnlyWhileThePrimaryKeepsTheData(t *testin
 	}
 }
 
-func TestSuspendedAOFOfAReplicaIsCurrentUntilWritesResume(t *testing.T) {
-	u := fullOfHistory(t, b)
-	u.others.Redis[1] = topology.Redis{Host: c}
-	u.decides(SuspendAOF)
-	u.Volume.FileBytes, u.Volume.FreeBytes = 986*mib, 15*mib
-	if !u.decides(SuspendAOF) {
-		t.Fatal("the AOF is not suspended")
-	}
-	suspend(&u.Redis)
-	for _, guard := range []int{config.StartGuard, 1} {
-		u.others.Redis[0].Guard = guard
-		if u.decides(ReplaceAOF); u.memory.HasSuspendedAOF() != (guard == config.StartGuard) {
-			t.Errorf("with the guard %d, the files count as current: %t", guard, u.memory.HasSuspendedAOF())
-		}
+func TestSuspendedAOFOfAReplicaIsCurrentUntilWritesMayHaveResumed(t *testing.T) {
+	for name, change := range map[string]func(*unit){
+		"the fence is lifted":   func(u *unit) { u.others.Redis[0].Guard = 1 },
+		"the link is down":      func(u *unit) { u.Redis.Link = topology.LinkDown },
+		"the primary is silent": func(u *unit) { u.others.Redis[0] = topology.Redis{Host: b} },
+	} {
+		t.Run(name, func(t *testing.T) {
+			u := fullOfHistory(t, b)
+			u.others.Redis[1] = topology.Redis{Host: c}
+			u.decides(SuspendAOF)
+			u.Volume.FileBytes, u.Volume.FreeBytes = 986*mib, 15*mib
+			if !u.decides(SuspendAOF) {
+				t.Fatal("the AOF is not suspended")
+			}
+			suspend(&u.Redis)
+			if u.decides(ReplaceAOF); !u.memory.HasSuspendedAOF() {
+				t.Error("behind the fence, the files do not count as current")
+			}
+			change(u)
+			if u.decides(ReplaceAOF); u.memory.HasSuspendedAOF() {
+				t.Error("the files still count as current")
+			}
+		})
 	}
 }
 
