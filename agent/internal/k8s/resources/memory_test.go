@@ -257,6 +257,16 @@ func TestFullCacheEvictsBeforeItTakesLessMemory(t *testing.T) {
 	s = cache("j")
 	s.Cluster.Persistence = config.NoPersistence
 	s.expect("nothing is evicted for a refused size", size, &sizing.Resize{Cause: sizing.OnlyCopy, Pod: "db-0"})
+	defer func(real func() (int64, int64, error)) { volumeSpace = real }(volumeSpace)
+	for free, want := range map[int64]*sizing.Resize{
+		400 * mib: {Cause: sizing.Evicting, Pod: "db-0"},
+		300 * mib: {Cause: sizing.NoRewrite, Detail: "the volume lacks room: raise volume-size"},
+	} {
+		volumeSpace = func() (int64, int64, error) { return 2 * gib, free, nil }
+		s = cache("j")
+		s.probes[0].Info.DatasetMemory = 600 * mib
+		s.expect("a single unit needs room to rewrite what is left", size, want)
+	}
 	s = cache("jj")
 	s.Cluster.MaxMemory = config.MaxMemory{}
 	s.expect("without maxmemory nothing is evicted", size, &sizing.Resize{Cause: sizing.BelowData, Pod: "db-0", Amount: 896 * mib})

@@ -147,7 +147,9 @@ func (r resizer) findObstacle(ctx context.Context, members []probe.Member, rolli
 	case !limitsMemory:
 		return obstacle, nil
 	case excess != nil && (obstacle == nil || obstacle.IsInProgress()):
-		return excess, nil // No key is evicted for a size that is then refused.
+		// No key is evicted for a size that is then refused.
+		refusal, err := whyNotEvict(r.Cluster, members)
+		return cmp.Or(refusal, excess), err
 	case obstacle == nil:
 		obstacle, err = whyAOFMayNotLoad(ctx, r.Cluster, members)
 	}

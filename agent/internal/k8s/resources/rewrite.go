@@ -34,15 +34,33 @@ func whyAOFMayNotLoad(ctx context.Context, c *config.Cluster, members []probe.Me
 	if err != nil || int(used) <= room && time.Since(writtenAt) < freshBase {
 		return nil, err
 	}
-	size, free, err := files.Space(config.DataDir)
-	if err != nil {
-		return nil, err
-	} else if why := whyNoRewrite(only.Info, size, free); why != "" {
-		return &sizing.Resize{Cause: sizing.NoRewrite, Detail: why}, nil
+	if refusal, err := checkRewrite(only.Info); refusal != nil || err != nil {
+		return refusal, err
 	} else if only.Info.HasCompleteAOF() {
 		err = node.LocalRedis(c).Do(ctx, node.Command{"BGREWRITEAOF"})
 	}
 	return &sizing.Resize{Cause: sizing.Waiting, Pod: only.Name}, err
+}
+
+// whyNotEvict returns why a single cache could not rewrite its AOF even after evicting for less memory, or nil.
+func whyNotEvict(c *config.Cluster, members []probe.Member) (*sizing.Resize, error) {
+	if len(members) != 1 || !c.Persists() {
+		return nil, nil
+	}
+	evicted := members[0].Info
+	evicted.DatasetMemory = min(evicted.DatasetMemory, c.MaxMemory.For(c.MemoryBytes))
+	return checkRewrite(evicted)
+}
+
+// volumeSpace is replaced in tests.
+var volumeSpace = func() (sizeBytes, freeBytes int64, err error) { return files.Space(config.DataDir) }
+
+func checkRewrite(info topology.Info) (*sizing.Resize, error) {
+	size, free, err := volumeSpace()
+	if why := whyNoRewrite(info, size, free); err == nil && why != "" {
+		return &sizing.Resize{Cause: sizing.NoRewrite, Detail: why}, nil
+	}
+	return nil, err
 }
 
 // whyNoRewrite returns why a rewrite would fail or do harm, or "". After a failed write, the new AOF would have some writes twice.
