@@ -30,9 +30,10 @@ def rewrite_bytes(redis: RedisView) -> int:
     return min(redis.dataset_bytes, redis.aof_bytes)
 
 
-def is_mostly_history(redis: RedisView) -> bool:
-    """Whether a new AOF would leave a full volume room to spare."""
-    return 0 < redis.dataset_bytes * 4 < redis.aof_bytes * 3
+def is_mostly_history(state: ClusterState, redis: RedisView) -> bool:
+    """Whether the AOF takes most of a full volume, and a new one would leave room to spare."""
+    takes_most = redis.aof_bytes * 2 > (state.volume.size_bytes or 0)
+    return takes_most and 0 < redis.dataset_bytes * 4 < redis.aof_bytes * 3
 
 
 def too_small_for_data(state: ClusterState) -> str | None:

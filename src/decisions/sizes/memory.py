@@ -39,7 +39,7 @@ def survives_restart(state: ClusterState) -> bool:
     if redis is None:
         return False
     has_spare = redis.connected_replicas > 0 and redis.replicas <= set(state.planned)
-    return has_spare or (state.config.persists and redis.aof_enabled)
+    return has_spare or (state.config.persists and redis.is_aof_complete)
 
 
 def unit_note(state: ClusterState) -> str | None:

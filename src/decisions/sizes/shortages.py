@@ -78,7 +78,7 @@ def volume_status(state: ClusterState) -> str | None:
     if progress := sizing.volume_progress(state):
         return messages.FULL_VOLUME_GROWS.format(reason=progress)
     # Three units recover by themselves, also on a cluster that cannot grow volumes.
-    needs_units = redis and len(state.planned) < 3 and disk_space.is_mostly_history(redis)
+    needs_units = redis and len(state.planned) < 3 and disk_space.is_mostly_history(state, redis)
     text = messages.HISTORY_FILLS_VOLUME if needs_units else messages.PRIMARY_VOLUME_FULL
     return text.format(unit=state.unit(state.host))
 

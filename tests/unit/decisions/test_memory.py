@@ -100,3 +100,6 @@ def test_restart_is_advised_only_if_the_data_survives_it(
         if is_safe
         else (messages.MAXMEMORY_LOWERED, messages.CONTAINER_FULL)
     )
+    # This may be the first rewrite, before which the volume has no data.
+    rewriting = with_redis(state, h0=replace(own, is_rewriting_aof=True))
+    assert memory.survives_restart(rewriting) == (is_safe and in_sync > 0)

@@ -94,4 +94,6 @@ def test_third_unit_is_advised_if_history_fills_the_volume(
 ):
     state = replace(at_rest(units), shortages={H0: "volume"})
     state = with_primary(state, settings=FENCED, dataset_bytes=dataset_bytes, aof_bytes=1000)
-    assert remedy in next(status.app_statuses(state)).message
+    assert remedy in next(status.app_statuses(state.with_volume(size_bytes=1100))).message
+    # Other files fill this volume.
+    assert "free up" in next(status.app_statuses(state.with_volume(size_bytes=9000))).message
