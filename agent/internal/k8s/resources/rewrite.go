@@ -36,7 +36,8 @@ func whyAOFMayNotLoad(ctx context.Context, c *config.Cluster, members []probe.Me
 	}
 	if refusal, err := checkRewrite(only.Info); refusal != nil || err != nil {
 		return refusal, err
-	} else if only.Info.HasCompleteAOF() {
+	}
+	if only.Info.HasCompleteAOF() {
 		err = node.LocalRedis(c).Do(ctx, node.Command{"BGREWRITEAOF"})
 	}
 	return &sizing.Resize{Cause: sizing.Waiting, Pod: only.Name}, err
