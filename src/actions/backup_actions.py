@@ -12,9 +12,10 @@ import ops
 
 import constants as c
 import messages
-from actions.handling import ActionHandlers, action, require_leader
+from actions.handling import action, require_leader
 from backups.history import FlushEntry, History, Span
 from backups.request import JobRequest
+from context.hook import Hook
 from core.backup_format import timelines
 from core.backup_format.manifests import Manifest
 from core.parsers import timestamps
@@ -58,8 +59,17 @@ The limit keeps each result below ``RESULT_LIMIT_BYTES``, even with the longest 
 Row = dict[str, str | int]
 
 
-class BackupActions(ActionHandlers):
+class BackupActions(ops.Object):
     """Handlers of the backup actions. They call ``reconcile`` to update the statuses."""
+
+    def __init__(self, charm: ops.CharmBase, hook: Hook):
+        super().__init__(charm, "backup-actions")
+        self._hook = hook
+        framework = self.framework
+        framework.observe(charm.on.create_backup_action, self._on_create_backup)
+        framework.observe(charm.on.cancel_backup_action, self._on_cancel_backup)
+        framework.observe(charm.on.list_backups_action, self._on_list_backups)
+        framework.observe(charm.on.restore_action, self._on_restore)
 
     @action
     def _on_create_backup(self, _: ops.ActionEvent) -> dict[str, str]:

@@ -10,7 +10,7 @@ import ops
 
 import constants as c
 import messages
-from actions.handling import ActionHandlers, action, require_leader
+from actions.handling import action, require_leader
 from actions.overview import (
     comparison_table,
     possible_primaries,
@@ -20,6 +20,7 @@ from actions.overview import (
     status_table,
     sync_results,
 )
+from context.hook import Hook
 from core.acl_policy import acl, passwords
 from core.parsers.options import plain
 from core.state import ClusterState
@@ -44,8 +45,24 @@ from workload.parallel import query_all
 from workload.redis_node import formats
 
 
-class Actions(ActionHandlers):
+class Actions(ops.Object):
     """Handlers of the cluster actions."""
+
+    def __init__(self, charm: ops.CharmBase, hook: Hook):
+        super().__init__(charm, "actions")
+        self._hook = hook
+        framework = self.framework
+        framework.observe(charm.on.check_service_action, self._on_check_service)
+        framework.observe(charm.on.status_action, self._on_status)
+        framework.observe(charm.on.get_initial_admin_password_action, self._on_get_admin_password)
+        framework.observe(charm.on.get_sentinel_password_action, self._on_get_sentinel_password)
+        framework.observe(charm.on.rotate_passwords_action, self._on_rotate_passwords)
+        framework.observe(charm.on.switchover_action, self._on_switchover)
+        framework.observe(charm.on.force_failover_action, self._on_force_failover)
+        framework.observe(charm.on.pre_refresh_check_action, self._on_pre_refresh_check)
+        framework.observe(charm.on.start_empty_action, self._on_start_empty)
+        framework.observe(charm.on.repair_data_action, self._on_repair_data)
+        framework.observe(charm.on.choose_data_action, self._on_choose_data)
 
     @action
     def _on_check_service(self, _: ops.ActionEvent) -> dict[str, str]:
@@ -86,7 +103,7 @@ class Actions(ActionHandlers):
     # Passwords
 
     @action
-    def _on_get_initial_admin_password(self, _: ops.ActionEvent) -> dict[str, str]:
+    def _on_get_admin_password(self, _: ops.ActionEvent) -> dict[str, str]:
         credentials = self._credentials()
         name = credentials.administrator(c.REDIS)
         return {"redis-password": credentials[acl.ADMIN], "username": name}

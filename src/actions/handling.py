@@ -16,17 +16,6 @@ from errors import ActionError, AdapterError
 logger = logging.getLogger(__name__)
 
 
-class ActionHandlers(ops.Object):
-    """The base of a group of handlers. Its method ``_on_a_b`` observes the action ``a-b``."""
-
-    def __init__(self, charm: ops.CharmBase, hook: Hook):
-        super().__init__(charm, type(self).__name__)
-        self._hook = hook
-        for name in charm.meta.actions:
-            if handler := getattr(self, f"_on_{name.replace('-', '_')}", None):
-                self.framework.observe(charm.on[name].action, handler)
-
-
 def action(handler: Callable[..., dict[str, str]]) -> Callable[..., None]:
     """Turn a handler's return value into action results, and an ``AdapterError`` into a failure.
 

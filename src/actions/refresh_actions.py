@@ -6,7 +6,8 @@
 import ops
 
 import messages
-from actions.handling import ActionHandlers, action
+from actions.handling import action
+from context.hook import Hook
 from core.state import ClusterState
 from core.triggers import Overview
 from core.values.base import replace
@@ -15,11 +16,17 @@ from errors import ActionError
 from loop.collect import collect
 
 
-class RefreshActions(ActionHandlers):
+class RefreshActions(ops.Object):
     """Handlers of ``resume-refresh`` and ``force-refresh-start``."""
 
+    def __init__(self, charm: ops.CharmBase, hook: Hook):
+        super().__init__(charm, "refresh-actions")
+        self._hook = hook
+        self.framework.observe(charm.on.resume_refresh_action, self._on_resume)
+        self.framework.observe(charm.on.force_refresh_start_action, self._on_force_start)
+
     @action
-    def _on_resume_refresh(self, event: ops.ActionEvent) -> dict[str, str]:
+    def _on_resume(self, event: ops.ActionEvent) -> dict[str, str]:
         state = self._collect()
         check_health = event.params.get("check-health-of-refreshed-units", True)
         if reason := refresh_hold.why_not_resume(state, check_health):
@@ -27,7 +34,7 @@ class RefreshActions(ActionHandlers):
         return self._release(state, ends_pause=True)
 
     @action
-    def _on_force_refresh_start(self, event: ops.ActionEvent) -> dict[str, str]:
+    def _on_force_start(self, event: ops.ActionEvent) -> dict[str, str]:
         state = self._collect()
         checks = [name for name in refresh_hold.START_CHECKS if event.params.get(name, True)]
         if reason := refresh_hold.why_not_force(state, frozenset(checks)):

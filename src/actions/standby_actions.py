@@ -10,7 +10,8 @@ import ops
 
 import constants as c
 import messages
-from actions.handling import ActionHandlers, action, require_leader
+from actions.handling import action, require_leader
+from context.hook import Hook
 from core.state import ClusterState
 from core.steps import SetAppData
 from core.triggers import Routine
@@ -37,8 +38,14 @@ _FENCE_MESSAGES = {
 }
 
 
-class StandbyActions(ActionHandlers):
+class StandbyActions(ops.Object):
     """Handlers of ``follow`` and ``promote-to-primary``."""
+
+    def __init__(self, charm: ops.CharmBase, hook: Hook):
+        super().__init__(charm, "following-actions")
+        self._hook = hook
+        self.framework.observe(charm.on.follow_action, self._on_follow)
+        self.framework.observe(charm.on.promote_to_primary_action, self._on_promote)
 
     @action
     def _on_follow(self, event: ops.ActionEvent) -> dict[str, str]:
@@ -101,7 +108,7 @@ class StandbyActions(ActionHandlers):
         return state, report
 
     @action
-    def _on_promote_to_primary(self, event: ops.ActionEvent) -> dict[str, str]:
+    def _on_promote(self, event: ops.ActionEvent) -> dict[str, str]:
         require_leader(self._hook)
         is_forced, state = bool(event.params.get("force")), reconcile(self._hook, Routine())
         if not standby.is_read_only(state):

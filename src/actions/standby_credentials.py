@@ -7,7 +7,8 @@ import ops
 
 import constants as c
 import messages
-from actions.handling import ActionHandlers, action, require_leader
+from actions.handling import action, require_leader
+from context.hook import Hook
 from core.acl_policy import passwords
 from core.parsers.source import MAX_ADDRESSES
 from core.state import ClusterState
@@ -25,11 +26,17 @@ through failovers and scaling. The alternative, a Kubernetes Service, would need
 """
 
 
-class StandbyCredentialsActions(ActionHandlers):
+class StandbyCredentialsActions(ops.Object):
     """Handlers of ``get-follower-credentials`` and ``revoke-follower-credentials``."""
 
+    def __init__(self, charm: ops.CharmBase, hook: Hook):
+        super().__init__(charm, "follower-credentials-actions")
+        self._hook = hook
+        self.framework.observe(charm.on.get_follower_credentials_action, self._on_get)
+        self.framework.observe(charm.on.revoke_follower_credentials_action, self._on_revoke)
+
     @action
-    def _on_get_follower_credentials(self, event: ops.ActionEvent) -> dict[str, str]:
+    def _on_get(self, event: ops.ActionEvent) -> dict[str, str]:
         state, password = self._collect()
         if not password or event.params.get("rotate"):
             password = passwords.new_password()
@@ -47,7 +54,7 @@ class StandbyCredentialsActions(ActionHandlers):
         return {key: text for key, text in results.items() if text}
 
     @action
-    def _on_revoke_follower_credentials(self, _: ops.ActionEvent) -> dict[str, str]:
+    def _on_revoke(self, _: ops.ActionEvent) -> dict[str, str]:
         state, password = self._collect()
         if password:
             self._set_password(state, "")
