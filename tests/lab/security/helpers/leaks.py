@@ -18,7 +18,7 @@ from tests.lab.helpers.lab_cluster import APP, PORTS, Cluster
 EXPECTED_PORTS = {*PORTS.values(), 9121}
 HEALTH_PORTS = range(38811, 38815)
 """Pebble's health check ports, one per container."""
-PUBLIC_KEYS = {"names-hosts", "serial", "version", "username", "users", "tls"}
+PUBLIC_KEYS = {"address", "names-hosts", "serial", "version", "username", "users", "tls"}
 """Keys of Juju secrets whose values are not confidential."""
 SEARCH = r"""
 import json, os, stat, sys
