@@ -68,7 +68,7 @@ var errOff = errors.New("continuous backup was turned off there")
 
 // feed consumes the next block of the stream.
 func (c *segmenter) feed(block []byte, nowMS int64) error {
-	c.stream.Append(block)
+	_, _ = c.stream.Write(block) // It never fails.
 	before := c.committed
 	if err := c.scanner.Scan(block, func(command resp.Command) error {
 		if isOff(command) && !c.inTransaction {

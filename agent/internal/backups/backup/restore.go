@@ -144,7 +144,7 @@ func replaceData(ctx context.Context, c *config.Cluster, port *net.TCPListener, 
 		return err
 	}
 	onTransfer(primary)
-	if err := source.Serve(func() error { return recordMark(mark) }); err != nil {
+	if err := source.Serve(func() error { return files.WriteDurably(markFile, mark) }); err != nil {
 		return fmt.Errorf("the primary did not sync it from port %d: %w", config.BackupPort, err)
 	}
 	if poll.Until(c.Pause(), poll.Fast, func() bool { return primary.IsUnfenced(ctx) }) {

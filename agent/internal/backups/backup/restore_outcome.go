@@ -28,7 +28,7 @@ import (
 const (
 	markLibrary = "redis_k8s_restore"
 	// This file exists while the outcome of a restore is unknown. It is empty until just before the last block of the backup is
-	// sent, and then holds the name of the Redis function that marks the old data.
+	// sent, and then holds the name of the Redis function that marks the old data. If it is empty, Redis never got the whole backup.
 	markFile = config.DataDir + "restore-mark"
 )
 
@@ -66,10 +66,6 @@ func markOldData(ctx context.Context, c *config.Cluster, primary node.Redis) (st
 		return nil
 	})
 }
-
-// recordMark saves the marker's name in markFile. The marker is an empty Redis function that identifies the pre-restore data.
-// recordMark runs just before the last block of the backup is sent. So if markFile is empty, Redis never got the whole backup.
-func recordMark(name string) error { return files.WriteDurably(markFile, name) }
 
 // readMark returns the name of the restore marker function, or "" if there is none.
 func readMark(ctx context.Context, c *config.Cluster, server node.Redis) (string, error) {

@@ -28,19 +28,12 @@ const (
 // stages is in ascending order.
 var stages = []Stage{noData, synced, Joined}
 
-func later(a, b Stage) Stage {
-	if slices.Index(stages, a) > slices.Index(stages, b) {
-		return a
-	}
-	return b
-}
-
 // advance returns the stage that follows a finding. Only a lack of data lowers it. An empty finding changes nothing.
 func (s Stage) advance(found Stage) Stage {
-	if found == noData {
-		return noData
+	if found == noData || slices.Index(stages, found) >= slices.Index(stages, s) {
+		return found
 	}
-	return later(s, found)
+	return s
 }
 
 // orNoData returns the stage to publish, which is noData while nothing is known.

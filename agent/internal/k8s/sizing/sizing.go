@@ -76,8 +76,7 @@ func (r Check) Change(ctx context.Context, annotations, template kube.Fields) er
 
 // AsRefusal turns Kubernetes' rejection of a change into a report, and passes other errors on.
 func AsRefusal(err error) (*Resize, error) {
-	var rejection *kube.APIError
-	if errors.As(err, &rejection) && kube.IsRefused(err) && rejection.Code != http.StatusUnauthorized {
+	if rejection, isAPIError := errors.AsType[*kube.APIError](err); isAPIError && kube.IsRefused(err) && rejection.Code != http.StatusUnauthorized {
 		return &Resize{Cause: Refused, Detail: rejection.Cause()}, nil
 	}
 	return nil, err

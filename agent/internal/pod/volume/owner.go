@@ -51,7 +51,7 @@ func walk(visit func(volume *os.Root, name string, isDir bool) error) error {
 	})
 }
 
-// FirstInaccessible returns the first file that the current user cannot read and write.
+// FirstInaccessible returns the first file that the current user cannot read and write, if there is one.
 func FirstInaccessible() (found string, exists bool) {
 	const read, write, enter = 4, 2, 1
 	found = filepath.Clean(config.DataDir)
@@ -66,10 +66,7 @@ func FirstInaccessible() (found string, exists bool) {
 		}
 		return nil
 	})
-	if denied == nil {
-		return "", false
-	}
-	return found, true
+	return found, denied != nil
 }
 
 // Chown changes the owner of all files of ours to the named user.

@@ -45,8 +45,7 @@ func (r Redis) subscribers(ctx context.Context, channel string) (int, error) {
 
 // IsStopping reports whether this server is still running in a terminating pod. It returns false if the request fails.
 func (r Redis) IsStopping(ctx context.Context) bool {
-	subscribed, err := r.subscribers(ctx, config.StoppingChannel)
-	return err == nil && subscribed > 0
+	return r.HasSubscriber(ctx, config.StoppingChannel)
 }
 
 // AnnounceReplacement shows the other units that this Redis is replacing its AOF, until end is called. Call end even after an error.

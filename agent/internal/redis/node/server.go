@@ -101,31 +101,28 @@ func (tcp) Query(ctx context.Context, s Server, commands []Command) ([]any, erro
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 	key, isPoolable := s.poolKey(timeout)
-	if !isPoolable || slices.ContainsFunc(commands, Command.mayHaveEffect) {
-		client := Connect(s, timeout, s.clientName)
-		replies, err := send(ctx, s, client, commands)
-		connections.discard(key, client, err)
-		return replies, err
-	}
-	if pooled := connections.take(key); pooled != nil {
-		replies, err := send(ctx, s, pooled.client, commands)
-		if err == nil {
-			connections.put(pooled)
-			return replies, nil
-		}
-		connections.discard(key, pooled.client, err)
-		if IsErrorReply(err) || IsTimeout(err) {
-			return nil, err
+	mayReuse := isPoolable && !slices.ContainsFunc(commands, Command.mayHaveEffect)
+	if mayReuse {
+		if pooled := connections.take(key); pooled != nil {
+			replies, err := send(ctx, s, pooled.client, commands)
+			if err == nil {
+				connections.put(pooled)
+				return replies, nil
+			}
+			connections.discard(key, pooled.client, err)
+			if IsErrorReply(err) || IsTimeout(err) {
+				return nil, err
+			}
 		}
 	}
 	client := Connect(s, timeout, s.clientName)
 	replies, err := send(ctx, s, client, commands)
-	if err != nil {
+	if mayReuse && err == nil {
+		connections.add(key, client)
+	} else {
 		connections.discard(key, client, err)
-		return nil, err
 	}
-	connections.add(key, client)
-	return replies, nil
+	return replies, err
 }
 
 // send pipelines commands over the connection of client. It is not a method, for the same reason as Connect.

@@ -13,9 +13,7 @@ import (
 	"pod-agent/internal/util/files"
 )
 
-const (
-	blockBytes = 1 << 20
-)
+const blockBytes = 1 << 20
 
 // Source acts as a primary and sends an RDB file to a replica as a full sync. The alternative, loading the file into a second
 // Redis server, would double the memory use.

@@ -20,7 +20,6 @@ type Stream struct {
 	ReplID     string // replication ID from the +CONTINUE reply
 	connection net.Conn
 	link       primaryLink
-	limit      time.Duration
 }
 
 // Continue requests a partial resync that starts after offset.
@@ -62,14 +61,13 @@ func openStream(ctx context.Context, c *config.Cluster, from node.Redis, options
 }
 
 func open(ctx context.Context, from node.Redis, limit time.Duration, options handshakeOptions) (*Stream, error) {
-	s := &Stream{limit: limit}
-	ctx, cancel := context.WithTimeout(ctx, s.limit)
+	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
-	var err error
-	if s.connection, err = from.Dial(ctx); err != nil {
+	connection, err := from.Dial(ctx)
+	if err != nil {
 		return nil, err
 	}
-	s.link = newPrimaryLink(s.connection, s.limit)
+	s := &Stream{connection: connection, link: newPrimaryLink(connection, limit)}
 	if err := s.link.handshake(options); err != nil {
 		files.CloseQuietly(s)
 		return nil, err
@@ -89,7 +87,7 @@ func (s *Stream) ReadWithin(block []byte, limit time.Duration) (int, error) {
 }
 
 // Read implements io.Reader with the stream's default timeout.
-func (s *Stream) Read(block []byte) (int, error) { return s.ReadWithin(block, s.limit) }
+func (s *Stream) Read(block []byte) (int, error) { return s.link.replies.Read(block) }
 
 // Acknowledge sends REPLCONF ACK, which keeps the link alive. WAIT then counts this connection as having all writes up to offset.
 func (s *Stream) Acknowledge(offset int64) error {

@@ -29,8 +29,8 @@ func (b *Buffer) Len() int64 { return b.end - b.start + int64(len(b.memory)) }
 // FileError returns the error that prevented spilling to disk, if any.
 func (b *Buffer) FileError() error { return b.fileErr }
 
-// Append adds bytes to the buffer. If the disk is full they stay in memory, so that the backup can continue.
-func (b *Buffer) Append(block []byte) {
+// Write adds bytes to the buffer, and never fails. If the disk is full they stay in memory, so that the backup can continue.
+func (b *Buffer) Write(block []byte) (int, error) {
 	if len(b.memory)+len(block) > memoryBytes && b.fileErr == nil {
 		b.fileErr = b.spill()
 	}
@@ -44,11 +44,6 @@ func (b *Buffer) Append(block []byte) {
 		b.memory = append(make([]byte, 0, capacity), b.memory...)
 	}
 	b.memory = append(b.memory, block...)
-}
-
-// Write implements io.Writer. It never fails.
-func (b *Buffer) Write(block []byte) (int, error) {
-	b.Append(block)
 	return len(block), nil
 }
 

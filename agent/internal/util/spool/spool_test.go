@@ -25,7 +25,7 @@ func TestBufferKeepsDataEvenIfSpillFails(t *testing.T) {
 			}
 		}
 		for block := range slices.Chunk(data, 1<<20) {
-			b.Append(block)
+			_, _ = b.Write(block)
 		}
 		if names, _ := os.ReadDir(dir); len(names) > 0 || (b.FileError() == nil) != hasDisk || hasDisk && cap(b.memory) > memoryBytes {
 			t.Errorf("disk %v: files %v, %d bytes of memory, %v", hasDisk, names, cap(b.memory), b.FileError())
@@ -34,7 +34,7 @@ func TestBufferKeepsDataEvenIfSpillFails(t *testing.T) {
 		b.Truncate(memoryBytes)
 		check(data[100 : 100+memoryBytes])
 		b.Truncate(200)
-		b.Append(data[300:900])
+		_, _ = b.Write(data[300:900])
 		check(data[100:900])
 		b.Discard(400)
 		check(data[500:900])
