@@ -125,7 +125,7 @@ def _sync_progress(state: ClusterState, host: str) -> str | None:
     if loading := state.loading.get(host):
         if loading.loaded_percent is not None:
             return messages.SYNC_LOADS_FILE.format(percent=loading.loaded_percent)
-        total = f" of {primary.key_count:,}" if primary else ""
+        total = f" of {primary.progress.keys:,}" if primary else ""
         return messages.SYNC_LOADS_KEYS.format(keys=f"{loading.keys:,}{total}")
     if redis is None or redis.is_primary:
         return None
@@ -162,7 +162,7 @@ def comparison_table(state: ClusterState, candidates: Iterable[Candidate]) -> st
 def _comparison(state: ClusterState, host: str, vote: Candidate | None) -> list[str | int | None]:
     redis = state.redis.get(host)
     row = [state.unit(host), _row(state, host, None)["role"]]
-    row += [redis.key_count, redis.uptime_s] if redis else [None, None]
+    row += [redis.progress.keys, redis.uptime_s] if redis else [None, None]
     if vote is None:
         return [*row, None, None, None]
     return [*row, vote.generation or None, _extent(vote), state.units(vote.at_risk) or "none"]

@@ -178,10 +178,6 @@ class Survey(NamedTuple):
     """The segments that are known to be damaged or missing. No recovery window spans one."""
 
 
-def periods(store: Store, manifests: Iterable[Manifest]) -> list[RecoveryWindow]:
-    return survey(store, manifests).periods
-
-
 def survey(store: Store, manifests: Iterable[Manifest]) -> Survey:
     """Return what can be restored from the given base backups."""
     bases = [each.base for each in manifests if each.base]

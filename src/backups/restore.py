@@ -10,7 +10,7 @@ import logging
 import signal
 
 import messages
-from backups import restore_plan, snapshot
+from backups import snapshot
 from backups.job import Job, Transfer
 from backups.restore_plan import RestorePlan
 from backups.segment_feed import SegmentFeed
@@ -26,12 +26,8 @@ This is enough even if the backup is encrypted and compressed.
 """
 
 
-def restore(job: Job) -> None:
-    """Restore the requested data to the primary; in a dry run, only verify it."""
-    run_plan(job, restore_plan.make(job.store, job.request))
-
-
 def run_plan(job: Job, plan: RestorePlan) -> None:
+    """Restore the planned data to the primary; in a dry run, only verify it."""
     request, store, agent, reporter = job
     has_keys = bool(plan.manifest.keys) and not plan.point and not request.is_dry_run
     reporter.update(name=plan.name, warning=plan.warning, restores_keys=has_keys)

@@ -14,7 +14,7 @@ from collections.abc import Sequence
 from msgspec.structs import asdict
 
 import messages
-from backups import archive, process, restore, snapshot
+from backups import archive, process, restore, restore_plan, snapshot
 from backups.archive import listed, read_manifests
 from backups.cleanup import delete_outdated
 from backups.history import History
@@ -50,7 +50,7 @@ def run(request: JobRequest, agent: BackupAgent) -> None:
         signal.signal(signal.SIGTERM, cancel)
         job = Job(request, process.open_store(request), agent, reporter)
         if request.work is Work.RESTORE:
-            restore.restore(job)
+            restore.run_plan(job, restore_plan.make(job.store, request))
         else:
             back_up(job)
         end = reporter.report.done(time.time())

@@ -3,7 +3,6 @@
 
 """This unit's request on the ``certificates`` relation, and the provider's response."""
 
-import ipaddress
 import textwrap
 from collections.abc import Callable, Iterable
 from datetime import datetime, timezone
@@ -18,6 +17,7 @@ from charmlibs.interfaces.tls_certificates import (
 
 import messages
 from constants import CERTIFICATES_RELATION
+from core.values.access import is_ip_address
 from core.values.base import Hidden, Value
 
 _LONGEST_COMMON_NAME = 64
@@ -47,7 +47,7 @@ def attributes(app: str, host: str, extra: Iterable[str]) -> CertificateRequestA
     """
     domain = host.split(".", 2)[2]
     names = {host, *(f"{app}{each}.{domain}" for each in _SERVICE_SUFFIXES), *extra}
-    addresses = set(filter(_is_address, names))
+    addresses = set(filter(is_ip_address, names))
     common_name = host
     while len(common_name) > _LONGEST_COMMON_NAME:
         common_name = common_name.partition(".")[2]
@@ -165,10 +165,3 @@ class CertificateRequest(ops.Object):
 
 def _attributes_of(csr: CertificateSigningRequest) -> CertificateRequestAttributes:
     return CertificateRequestAttributes.from_csr(csr, is_ca=False)
-
-
-def _is_address(name: str) -> bool:
-    try:
-        return bool(ipaddress.ip_address(name))
-    except ValueError:
-        return False

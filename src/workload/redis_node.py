@@ -124,10 +124,6 @@ def _listed_replicas(info: Mapping[str, Any]) -> list[Mapping[str, Any]]:
     return [each for each in replicas if isinstance(each, dict) and 0 < int(each["port"]) < 2**16]
 
 
-def _replica_hosts(info: Mapping[str, Any]) -> frozenset[str]:
-    return frozenset(str(each["ip"]) for each in _listed_replicas(info))
-
-
 def _follows_source(info: Mapping[str, Any]) -> bool:
     is_local = str(info.get("master_host")).startswith("127.")
     return is_local and info.get("master_port") == c.RELAY_PORT
@@ -212,7 +208,7 @@ class RedisNode:
             history=str(info.get("master_replid", "")),
             priority=int(info.get("slave_priority", -1)),
             connected_replicas=replicas_in_sync(info),
-            replicas=_replica_hosts(info),
+            replicas=frozenset(str(each["ip"]) for each in _listed_replicas(info)),
             handover_locks=handover_locks,
             is_stopping=subscribers[c.STOPPING_CHANNEL] > 0,
             persists=persists,
@@ -224,7 +220,6 @@ class RedisNode:
             slow_write_ms=_slow_write_ms(latest, int(info["server_time_usec"]) // 1_000_000),
             progress=_progress(info),
             has_keys=bool(_databases(info)),
-            key_count=sum(each["keys"] for each in _databases(info)),
             has_functions=bool(info.get("number_of_libraries")),
             memory_bytes=int(info.get("used_memory", 0)),
             dataset_bytes=int(info.get("used_memory_dataset", 0)),

@@ -326,7 +326,7 @@ def test_damaged_segment_leads_to_new_base_backup_and_reported_gap(
     wait_until(lambda: report().lacks_base_s is None, "the new base backup is found")
     assert running.agent.progress.gaps == 1
     running.catch_up()
-    assert len(archive.periods(store, archive.own_backups(store, ORIGIN))) == 2
+    assert len(archive.survey(store, archive.own_backups(store, ORIGIN)).periods) == 2
     assert recording.restore("latest", is_dry_run=True).keys == 1
 
 

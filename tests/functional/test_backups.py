@@ -34,7 +34,8 @@ from msgspec.structs import asdict, replace
 from backups import archive, snapshot, worker
 from backups.job import CancelledError, Job, Reporter
 from backups.request import JobRequest, StoreSettings
-from backups.restore import restore as run_restore
+from backups.restore import run_plan
+from backups.restore_plan import make as make_plan
 from backups.store import PART_BYTES, Store, StoreError, signature
 from core.backup_format.manifests import MANIFEST, Manifest
 from core.parsers.schedule import Retention
@@ -58,6 +59,10 @@ OTHER_APP = replace(ORIGIN, deployment="prod/2")
 
 HOST = f"{BLOCK}.41"
 CA = CertificateAuthority("store CA")
+
+
+def run_restore(job: Job) -> None:
+    run_plan(job, make_plan(job.store, job.request))
 
 
 @pytest.fixture(scope="module")

@@ -130,7 +130,7 @@ def test_damage_to_segment_is_reported(app: Application):
 def test_failed_test_ends_recovery_window_until_segment_is_repaired(app: Application):
     def ends() -> list[int]:
         backups = archive.own_backups(app.store, ORIGIN)
-        return [each.until_ms for each in archive.periods(app.store, backups)]
+        return [each.until_ms for each in archive.survey(app.store, backups).periods]
 
     first, second, third = app.recording.segments
     intact = app.store.read(second.path)

@@ -18,6 +18,7 @@ from urllib.parse import quote, unquote, urlsplit
 
 from backups.store.failures import StoreError
 from core.parsers import pem
+from core.values.access import is_ip_address
 from core.values.base import Hidden, Value
 
 DEFAULT_REGION = "us-east-1"
@@ -127,7 +128,7 @@ def _s3(info: Info, proxies: Mapping[str, str]) -> S3Settings:
         host, region = _aws_host_and_region(host, bucket, region.lower())
 
     wants_host_style = _text(info, "s3-uri-style").lower() in _HOST_STYLES
-    has_bucket_in_host = wants_host_style and not _is_address(host)
+    has_bucket_in_host = wants_host_style and not is_ip_address(host)
     if has_bucket_in_host:
         host = _url("bucket", f"{bucket}.{host}").host
     else:
@@ -244,19 +245,11 @@ def _url(setting: str, text: str, default_scheme: str = "https") -> Url:
         host, port = (parts.hostname or "").encode("idna").decode(), parts.port
     except ValueError:
         raise problem from None
-    is_host = re.fullmatch(r"[\w.-]+", host) or _is_address(host)
+    is_host = re.fullmatch(r"[\w.-]+", host) or is_ip_address(host)
     if parts.scheme not in _DEFAULT_PORTS or not is_host:
         raise problem
     path = quote(unquote(parts.path.rstrip("/")))
     return Url(parts.scheme, host, port or _DEFAULT_PORTS[parts.scheme], path)
-
-
-def _is_address(host: str) -> bool:
-    try:
-        ipaddress.ip_address(host)
-    except ValueError:
-        return False
-    return True
 
 
 # CAs and proxies
@@ -302,4 +295,4 @@ def _bypasses_proxy(url: Url, entry: str) -> bool:
         network = ipaddress.ip_network(entry.strip("[]"), strict=False)
     except ValueError:
         return f".{url.host}".endswith(f".{entry.lstrip('*.')}")
-    return _is_address(url.host) and ipaddress.ip_address(url.host) in network
+    return is_ip_address(url.host) and ipaddress.ip_address(url.host) in network

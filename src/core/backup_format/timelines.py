@@ -247,16 +247,9 @@ def recovery_window(
 class WindowGap(Value):
     """The unrestorable time between two recovery windows of one application."""
 
-    before: RecoveryWindow
+    from_ms: int
+    until_ms: int
     after: RecoveryWindow
-
-    @property
-    def from_ms(self) -> int:
-        return self.before.until_ms
-
-    @property
-    def until_ms(self) -> int:
-        return self.after.from_ms
 
 
 def holes(periods: Iterable[RecoveryWindow]) -> list[WindowGap]:
@@ -266,7 +259,7 @@ def holes(periods: Iterable[RecoveryWindow]) -> list[WindowGap]:
     for period in sorted(periods, key=lambda each: each.from_ms):
         before = latest.get(period.timeline.deployment)
         if before and before.until_ms < period.from_ms:
-            found.append(WindowGap(before, period))
+            found.append(WindowGap(before.until_ms, period.from_ms, period))
         if not before or before.until_ms < period.until_ms:
             latest[period.timeline.deployment] = period
     return found

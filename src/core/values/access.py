@@ -5,6 +5,7 @@
 
 import enum
 import hashlib
+import ipaddress
 import json
 import re
 from collections.abc import Mapping
@@ -245,6 +246,14 @@ class TlsView(Value):
 def digest(*texts: str) -> str:
     """Return a SHA-256 digest of the texts, truncated to 16 hex digits."""
     return hashlib.sha256("\0".join(texts).encode()).hexdigest()[:16]
+
+
+def is_ip_address(host: str) -> bool:
+    try:
+        ipaddress.ip_address(host)
+    except ValueError:
+        return False
+    return True
 
 
 def tls_settings(serves: ServedCertificate, plain_port: int = 0) -> dict[str, str]:

@@ -227,6 +227,10 @@ class BackupsView(Value):
     archiver: ArchiverView = ArchiverView()
 
     @property
+    def is_store_usable(self) -> bool:
+        return not (self.problem or self.is_store_awaited)
+
+    @property
     def latest_backup(self) -> Report | None:
         return next((each for each in self.reports if each.work is not Work.RESTORE), None)
 

@@ -69,7 +69,6 @@ class RedisView(Value):
     """The last AOF rewrite failed. Redis retries within an hour."""
     progress: Progress = Progress()
     has_keys: bool = False
-    key_count: int = 0
     has_functions: bool = False
     memory_bytes: int = 0
     dataset_bytes: int = 0

@@ -225,7 +225,7 @@ def _base_backup(state: ClusterState) -> Step | None:
     checked_s = view.archiver.report.lacks_base_s
     if checked_s is None or state.is_leaving:
         return None
-    if not (_should_archive(state) and _has_store(view) and _has_source(state)):
+    if not (_should_archive(state) and view.is_store_usable and _has_source(state)):
         return None
     if latest:
         has_failed = latest.work is Work.BASE and latest.state is not JobState.DONE
@@ -247,10 +247,6 @@ def _should_archive(state: ClusterState) -> bool:
     return state.is_leader and state.config.continuous_backup
 
 
-def _has_store(view: BackupsView) -> bool:
-    return not (view.problem or view.is_store_awaited)
-
-
 def _archiver_steps(state: ClusterState) -> Iterator[Step]:
     view, archiver, files = state.backups, state.backups.archiver, state.backups.files
     if archiver.has_log:
@@ -264,7 +260,7 @@ def _archiver_steps(state: ClusterState) -> Iterator[Step]:
         return
     if files and not files.has_progress:
         yield StartLagMetric()
-    if not _has_store(view) or archiver.is_current:
+    if not view.is_store_usable or archiver.is_current:
         return
     if archiver.runs:
         yield UpdateArchiver()

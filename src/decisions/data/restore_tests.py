@@ -70,11 +70,7 @@ def _due_s(state: ClusterState) -> int:
 def next_start_s(state: ClusterState) -> float:
     """Return the Unix time of this unit's next restore test, or infinity if none is scheduled."""
     view, latest = state.backups, state.restore_tests.latest
-    if (
-        not (state.is_active_leader and schedule_of(state))
-        or view.problem
-        or view.is_store_awaited
-    ):
+    if not (state.is_active_leader and schedule_of(state) and view.is_store_usable):
         return math.inf
     if latest is None or latest.has_passed:
         return _due_s(state)

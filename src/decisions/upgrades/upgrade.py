@@ -11,7 +11,7 @@ from collections.abc import Iterator
 
 import constants as c
 import messages
-from core.state import ClusterState, RolloutView
+from core.state import ClusterState
 from core.steps import SetAppData, SetUnitData, Step
 from core.values.maintenance import Phase
 from decisions.cluster import candidates
@@ -75,7 +75,7 @@ def upgrade_blocker(state: ClusterState) -> str | None:
 def unit_steps(state: ClusterState) -> Iterator[Step]:
     """Publish this unit's charm digest if it differs from the recorded one."""
     view = state.rollout
-    if not view.own or state.is_leaving or _is_new(state, view):
+    if not view.own or state.is_leaving or _is_new(state):
         return
     if view.of(state.host) != view.own:
         yield SetUnitData(c.CHARM_KEY, view.own)
@@ -86,16 +86,14 @@ def leader_steps(state: ClusterState) -> Iterator[Step]:
     view = state.rollout
     if not (view.own and state.is_leader and state.units_known) or state.is_leaving:
         return
-    found = (
-        {view.own} if _is_new(state, view) else {view.of(host) for host in _started_hosts(state)}
-    )
+    found = {view.own} if _is_new(state) else {view.of(host) for host in _started_hosts(state)}
     if len(found) == 1 and not found <= {"", view.recorded}:
         yield SetAppData(c.CHARM_KEY, *found)
 
 
-def _is_new(state: ClusterState, view: RolloutView) -> bool:
+def _is_new(state: ClusterState) -> bool:
     """Whether this is the initial deployment, in which all units run the same charm."""
-    return not (view.recorded or view.published or state.initialised)
+    return not (state.rollout.recorded or state.rollout.published or state.initialised)
 
 
 def hosts_not_refreshed(state: ClusterState) -> tuple[str, ...]:
@@ -105,7 +103,7 @@ def hosts_not_refreshed(state: ClusterState) -> tuple[str, ...]:
     """
     view = state.rollout
     started = _started_hosts(state)
-    if not (view.own and started) or _is_new(state, view):
+    if not (view.own and started) or _is_new(state):
         return ()
     newest = view.of(started[-1])
     return tuple(host for host in started if view.of(host) != newest)

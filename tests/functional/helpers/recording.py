@@ -19,7 +19,7 @@ from collections.abc import Iterator, Mapping
 from msgspec.structs import replace
 
 import constants as c
-from backups import archive, restore, snapshot
+from backups import archive, restore, restore_plan, snapshot
 from backups.job import Job, Reporter
 from backups.request import JobRequest, StoreSettings
 from backups.store import Store
@@ -159,7 +159,8 @@ class Recording:
         request = replace(self._request(Work.RESTORE), to_time=moment, saves=False, **more)
         reporter, handler = Reporter(request), signal.getsignal(signal.SIGTERM)
         try:
-            restore.restore(Job(request, self.store, self.agent, reporter))
+            job = Job(request, self.store, self.agent, reporter)
+            restore.run_plan(job, restore_plan.make(self.store, request))
         finally:
             signal.signal(signal.SIGTERM, handler)
         return reporter.report

@@ -62,5 +62,7 @@ def _read(store: Store, period: RecoveryWindow) -> ArchivedWindow:
 
 if __name__ == "__main__":
     opened = Store("s3", json.load(sys.stdin), {})
-    periods = archive.periods(opened, archive.read_manifests(opened, archive.listed(opened)))
+    periods = archive.survey(
+        opened, archive.read_manifests(opened, archive.listed(opened))
+    ).periods
     print(json.dumps([asdict(_read(opened, each)) for each in periods]))

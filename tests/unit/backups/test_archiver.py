@@ -137,7 +137,7 @@ def test_listing_long_timeline_takes_two_requests():
     manifests = archive.read_manifests(store, archive.listed(store))
     store.listings = 0
 
-    assert len(archive.periods(store, manifests)) == 1
+    assert len(archive.survey(store, manifests).periods) == 1
     assert store.listings == 2
 
 

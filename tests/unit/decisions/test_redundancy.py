@@ -181,7 +181,9 @@ def test_no_unit_is_called_the_only_copy_without_a_primary():
 )
 def test_status_action_shows_progress_of_a_sync(view, loading, text):
     assert overview.sync_results(at_rest()) == {}
-    state = with_redis(at_rest(), h0=replace(at_rest().redis[H0], key_count=5000), h2=view)
+    state = with_redis(
+        at_rest(), h0=replace(at_rest().redis[H0], progress=Progress(keys=5000)), h2=view
+    )
     state = replace(state, loading={H2: loading} if loading else {})
     assert overview.sync_results(state) == {"sync": f"{APP}/2: {text}"}
 

@@ -99,7 +99,7 @@ def back_up(store: Store, hour: int, work: Work, history: str = A, **changes) ->
 
 def restorable_hours(store: Store) -> list[tuple[int, int]]:
     """Return the recovery windows in hours, asserting that none lacks a segment."""
-    periods = archive.periods(store, archive.read_manifests(store, archive.listed(store)))
+    periods = archive.survey(store, archive.read_manifests(store, archive.listed(store))).periods
     for each in periods:
         assert not isinstance(
             archive.chain(store, each, each.bases[0], each.until_ms), MissingSegments
