@@ -49,7 +49,9 @@ def is_syncing(state: ClusterState) -> bool:
 
 def only_copy_warning(state: ClusterState) -> str | None:
     """Return a warning if the primary has the only copy although other units have joined."""
-    found = copies(state)
+    found, quorum = copies(state), state.failover_quorum.report
+    if quorum and quorum.is_waiting:
+        return None  # Other units may have more of the data than this primary.
     if found is None or found.current or not (found.lacking or _lost_hosts(state)):
         return None
     return messages.ONLY_COPY.format(unit=state.unit(found.primary))

@@ -12,6 +12,7 @@ from actions import overview
 from constants import STATUS_WIDTH
 from core.state import ClusterState
 from core.steps import Requeue
+from core.values.failover_quorum import QuorumReport
 from core.values.maintenance import MaintenanceView, Phase, Refresh
 from core.values.nodes import Progress
 from core.values.pod import PodView
@@ -155,6 +156,13 @@ def test_refresh_hides_neither_second_missing_unit_nor_only_copy(state: ClusterS
     assert shown.message.startswith("Degraded, ")
     (own,) = status.unit_statuses(state)
     assert ROLLBACK in own.message[:STATUS_WIDTH]
+
+
+def test_primary_that_may_lack_confirmed_writes_is_not_called_the_only_copy():
+    state = with_redis(at_rest(), h1=SYNCING, h2=SYNCING)
+    assert redundancy.only_copy_warning(state)
+    waiting = replace(state.failover_quorum, report=QuorumReport(is_waiting=True))
+    assert redundancy.only_copy_warning(replace(state, failover_quorum=waiting)) is None
 
 
 def test_no_unit_is_called_the_only_copy_without_a_primary():
