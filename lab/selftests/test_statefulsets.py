@@ -127,12 +127,13 @@ def test_restarted_uniter_on_old_revision_runs_no_hooks(model: Model, cause: str
     model.wait(lambda _: "not communicating" in unit()["agent"]["message"], IDLE_S)
     assert pod_revisions(model) == [old, new] and unit()["leader"]
 
-    def is_charm_ready() -> bool:
-        containers = model.objects("pods")["probe-0"]["status"]["containerStatuses"]
-        return next(each["ready"] for each in containers if each["name"] == "charm")
+    def is_charm_ready() -> bool | None:
+        # A pod that has just been created reports no containers yet.
+        containers = model.objects("pods")["probe-0"]["status"].get("containerStatuses", ())
+        return next((each["ready"] for each in containers if each["name"] == "charm"), None)
 
     if cause == "recreated":
-        wait_until(lambda: not is_charm_ready(), "the charm container is not ready", IDLE_S)
+        wait_until(lambda: is_charm_ready() is False, "the charm container is not ready", IDLE_S)
 
     on_delete = {"spec": {"updateStrategy": {"type": "OnDelete", "rollingUpdate": None}}}
     assert api(model, "PATCH", path_of(model), on_delete, unit="probe/1")[0] == 200

@@ -36,10 +36,12 @@ func (w *loadWatcher) run(ctx context.Context, primary node.Redis) {
 }
 
 // shortage returns an error if the load has ended near the memory limit, with too much left to fit. All workload containers have
-// the same limit.
+// the same limit. At the very start, the memory in use is not yet that of the backup.
 func (w *loadWatcher) shortage() error {
 	last, limit := w.last.Load(), int(image.MemoryLimit())
-	if last == nil || limit == 0 || last.UsedMemory < limit/2 || last.UsedMemory*100 < limit*9/10*last.LoadedPercent {
+	if last == nil || limit == 0 || last.LoadedPercent == 0 {
+		return nil
+	} else if last.UsedMemory < limit/2 || last.UsedMemory*100 < limit*9/10*last.LoadedPercent {
 		return nil
 	}
 	return errlog.ResourceError("the primary ran out of memory while loading it, at %d%%: raise its limit of %d MiB", last.LoadedPercent, limit>>20)
