@@ -12,6 +12,8 @@ import pytest
 from tests.lab.helpers.lab_cluster import APP, RELAXED, Cluster
 
 LIMIT_MB = 512
+BOUND_WHEN_FULL_MB = 120, 170
+"""Three quarters of what ``maxmemory`` and the processes leave free, rounded down."""
 CLIENTS = """
 import socket, sys, time, urllib.request
 password, readers = sys.stdin.read(), []
@@ -53,12 +55,12 @@ def test_slow_readers_do_not_end_primary(tmp_path: Path):
 
         script = "for n = 1, 1000 do redis.call('SETRANGE', ARGV[1] .. n, 9999, 'x') end"
         cluster.ask(primary, "redis", *(f'EVAL "{script}" 0 page:{n}:' for n in range(27)))
-        wait_for_bound(cluster, primary, LIMIT_MB // 4, LIMIT_MB // 3)
+        wait_for_bound(cluster, primary, *BOUND_WHEN_FULL_MB)
         assert count_evictions_after_slow_reads(cluster, primary) > evicted + 50
 
         cluster.model.config(APP, {"redis-conf": "maxmemory-clients 0"})
         wait_for_bound(cluster, primary, 0, 0)
         cluster.model.config(APP, {"redis-conf": None})
-        wait_for_bound(cluster, primary, LIMIT_MB // 4, LIMIT_MB // 3)
+        wait_for_bound(cluster, primary, *BOUND_WHEN_FULL_MB)
         cluster.settle()
         assert cluster.primary() == primary

@@ -89,7 +89,8 @@ def roll_out_broken(injector: Injector, charm: Path) -> None:
     if len(gone) > 2:
         raise TrialError(f"the rollout went on to {', '.join(gone[2:])}")
     others = sorted(set(order) - set(gone))
-    shown = model.status()["applications"][APP]["status"]["message"]
+    # The cause leaves no room for this in `juju status`.
+    shown = model.run(injector.cluster.leader(), "status").results["app-status"]
     if f"Charm refresh in progress: waiting for {', '.join(others)}" not in shown:
         raise TrialError(f"the application status does not list the pending units: {shown}")
     reported = injector.cluster.ask(injector.primary(), "redis", "SET rollout stands")

@@ -178,8 +178,9 @@ def test_charm_managed_settings_are_rejected():
     others += " primaryauth primaryuser include rename-command user logfile cluster-enabled"
     tls = tls_settings(ServedCertificate("a", "b"))
     # The charm only changes the defaults of these. Users could always set them.
-    written.remove("replica-lazy-flush")
-    for name in ("replica-lazy-flush", "loading-process-events-interval-bytes"):
+    defaults = ("replica-lazy-flush", "crash-memcheck-enabled")
+    written = [name for name in written if name not in defaults]
+    for name in (*defaults, "loading-process-events-interval-bytes"):
         assert redis_conf.request("", f"{name} 1")
     for name in (*written, *redis_config.wanted(state), *tls, *others.split()):
         assert name in refusal(f"{name} 7")
