@@ -38,7 +38,7 @@ def test_both_bases_and_library_are_released(tmp_path: Path, monkeypatch: pytest
         for name, value in charmhub.environment().items():
             monkeypatch.setenv(name, value)
         try:
-            release(files, "latest/edge")
+            release("redis-k8s", files, "latest/edge")
         finally:
             charmhub.shutdown()
 

@@ -13,6 +13,7 @@ import pytest
 from lab.sandbox import RUN
 from lab.waiting import wait_until
 from tests.lab.helpers.lab_cluster import LIMIT_S, RELAXED, Cluster, cli
+from trials.clients import topology
 from trials.cluster import APP
 
 pytestmark = pytest.mark.long
@@ -48,13 +49,24 @@ def start(cluster: Cluster, number: int, is_restored: bool = False) -> None:
 
 
 def start_two_empty_units(cluster: Cluster) -> None:
-    def not_serving() -> list[str]:
+    """Wait until they serve. Their statuses show only progress while the third is missing."""
+
+    def not_starting() -> list[str]:
         messages = (cluster.units()[unit]["workload"]["message"] for unit in UNITS[:2])
-        return [text for text in messages if not text.endswith(f"discovered {UNITS[2]}")]
+        return [text for text in messages if text != "Starting: waiting for all units to be ready"]
+
+    def not_serving(probe: topology.Probe) -> list[str]:
+        views, _, _ = probe.query()
+        if found := topology.problems({unit: views[unit] for unit in UNITS[:2]}, 2):
+            return found
+        return list(filter(None, [cluster.run("status").get("writes-refused")]))
 
     start(cluster, 0)
     start(cluster, 1)
-    cluster.until(not_serving, LIMIT_S)
+    cluster.until(not_starting, LIMIT_S)
+    # The cluster's own probe has the passwords of the first application.
+    with topology.Probe(cluster.model, APP) as probe:
+        cluster.until(lambda: not_serving(probe), LIMIT_S)
 
 
 def query(cluster: Cluster, unit: str, *words: str) -> str:

@@ -154,7 +154,6 @@ def test_broken_image_blocks_application_with_its_cause(cluster: Cluster, tmp_pa
         lambda: (
             cluster.status_mismatch(UNITS[2], "blocked", "liblzf.so.1")
             + cluster.status_mismatch(APP, "blocked", f"Refresh failed, {UNITS[2]} cannot start")
-            + cluster.status_mismatch(APP, "blocked", "liblzf.so.1")
             + cluster.status_mismatch(
                 UNITS[0], "active", f"{ROLLBACK_HINT} --resource redis-image=redis:"
             )
@@ -162,6 +161,8 @@ def test_broken_image_blocks_application_with_its_cause(cluster: Cluster, tmp_pa
         hold_s=PAUSED_S,
     )
     assert cluster.pod_ids(0, 1) == kept
+    # The way to roll back leaves no room for the cause in `juju status`.
+    assert "liblzf.so.1" in cluster.run("status")["app-status"]
 
     cluster.model.attach_resource(APP, "redis-image", "redis-7.0")
     wait_for_end_of_refresh(cluster)

@@ -8,6 +8,7 @@ from __future__ import annotations
 import contextlib
 import itertools
 import os
+import re
 import time
 from collections.abc import Callable, Iterator
 
@@ -101,21 +102,24 @@ def test_rollback_works_until_last_handover(
     make_cluster: Callable[..., Cluster], old: str, new: str, number: int
 ):
     cluster = make_cluster(3, {"redis-image": old})
-    output: set[str] = set()
 
-    def problems(unit: str) -> list[str]:
-        output.add(cluster.model.status()["applications"][APP]["status"]["message"])
-        return version_mismatch(cluster, new, unit)
+    def rollback_not_offered() -> list[str]:
+        # In `juju status`, the note on the unit that is being replaced may leave no room for this.
+        shown = cluster.run("status")["app-status"]
+        is_offered = re.search(rf"is safe while ({THIRD}|unit 0) is the primary", shown)
+        return [] if is_offered else [shown]
 
     upgrade = f"{old} to {new}, round {number}"
     for reached in (FIRST, SECOND):
         run_pre_refresh_check(cluster)
         with timed(cluster, f"{upgrade}, rolled back after {reached}"):
             attach(cluster, new)
-            cluster.until(lambda unit=reached: problems(unit), ROLL_LIMIT_S)
+            cluster.until(lambda: version_mismatch(cluster, new, FIRST), ROLL_LIMIT_S)
+            if reached == SECOND:
+                cluster.until(rollback_not_offered)
+                cluster.until(lambda: version_mismatch(cluster, new, SECOND), ROLL_LIMIT_S)
             attach(cluster, old)
             wait_for_image(cluster, old)
-    assert any(f"is safe while {THIRD} is the primary" in text for text in output), output
     run_pre_refresh_check(cluster)
     with timed(cluster, f"{upgrade}, completed"):
         attach(cluster, new)
