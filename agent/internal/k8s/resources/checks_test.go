@@ -145,7 +145,7 @@ func TestMemoryMustHoldDataAndMaxMemory(t *testing.T) {
 		{"without maxmemory", "jj", 2 * gib, gib, config.MaxMemory{}, nil},
 		{"raised a little", "jj", 900 * mib, gib, percent, nil},
 		{"raised without a Redis", "dd", 900 * mib, gib, percent, nil},
-		{"lowered without a Redis", "dd", 2 * gib, gib, percent, &sizing.Resize{Cause: sizing.Waiting, Pod: "db-0"}},
+		{"lowered without a Redis", "dd", 2 * gib, gib, percent, &sizing.Resize{Cause: sizing.Waiting, Pod: "db-0", AwaitsData: true}},
 		{"absolute", "jj", 0, gib, config.MaxMemory{Bytes: gib}, &sizing.Resize{Cause: sizing.BelowMaxMemory, Amount: 1152 * mib}},
 	} {
 		c := &config.Cluster{MemoryBytes: each.size, MaxMemory: each.maxMemory}

@@ -54,7 +54,7 @@ func whyTooSmall(c *config.Cluster, members []probe.Member, waited time.Duration
 		}
 	}
 	if !isKnown && !isStarved && len(members) > 0 {
-		return &sizing.Resize{Cause: sizing.Waiting, Pod: members[0].Name}
+		return &sizing.Resize{Cause: sizing.Waiting, Pod: members[0].Name, AwaitsData: true}
 	}
 	return evicting
 }

@@ -182,7 +182,7 @@ func TestResetMustFitQuota(t *testing.T) {
 }
 
 func TestFirstLimitIsAppliedIfEveryRedisStaysDown(t *testing.T) {
-	waiting := &sizing.Resize{Cause: sizing.Waiting, Pod: "db-0"}
+	waiting := &sizing.Resize{Cause: sizing.Waiting, Pod: "db-0", AwaitsData: true}
 	for letters, limit := range map[string]int{"ddd": 4 * gib, "dld": 0, "dsd": 0} {
 		s := newFixture(t, letters, limit)
 		s.waited = time.Hour
@@ -196,6 +196,14 @@ func TestFirstLimitIsAppliedIfEveryRedisStaysDown(t *testing.T) {
 	// The new pod may be waiting for the data of the others.
 	s.Pods[2].Metadata.Labels = map[string]string{kube.RevisionLabel: "new"}
 	s.expectPartition(onDelete)
+}
+
+func TestWaitForRewriteDoesNotCountAsOutage(t *testing.T) {
+	s := newFixture(t, "j", 0)
+	s.probes[0].Info.PeakMemory, s.probes[0].Info.AOFRewriting = 4*gib, true
+	s.expect("a rewrite", 2*gib, &sizing.Resize{Cause: sizing.Waiting, Pod: "db-0"})
+	s.probes[0] = membersOf(t, "d", 0)[0].Result
+	s.expect("a restart", 2*gib, &sizing.Resize{Cause: sizing.Waiting, Pod: "db-0", AwaitsData: true})
 }
 
 func TestMemoryThatTheNodesCannotHoldStopsNoPod(t *testing.T) {

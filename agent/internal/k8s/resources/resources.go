@@ -17,7 +17,7 @@ import (
 // resizer is one check of the options.
 type resizer struct {
 	sizing.Check
-	waited time.Duration // for how long the memory option has been Waiting
+	waited time.Duration // for how long the report of memory has had AwaitsData
 }
 
 // Sync applies the due settings, and returns why each option is not in effect.

@@ -49,7 +49,8 @@ type Resize struct {
 	Amount int    `json:"bytes,omitempty"` // in millicores for cpu
 	Detail string `json:"detail,omitempty"`
 
-	Resource kube.Resource `json:"-"` // of that option
+	Resource   kube.Resource `json:"-"` // of that option
+	AwaitsData bool          `json:"-"` // no Redis reports its data; only this kind of Waiting can time out
 }
 
 func (r *Resize) IsInProgress() bool {
