@@ -34,6 +34,10 @@ HISTORY_FILLS_VOLUME = (
     "Primary rejects writes, old writes fill the volume of {unit}: scale to 3 units, or raise "
     "volume-size"
 )
+HISTORY_MAY_FILL_VOLUME = (
+    "Primary rejects writes, the volume of {unit} is full: free space, scale to 3 units, or raise "
+    "volume-size"
+)
 WRITES_LACK_REPLICAS = (
     "Primary rejects writes, the volume of replica {unit} is full: free up space, or raise "
     "volume-size"

@@ -82,18 +82,32 @@ def test_keys_can_be_deleted_with_persistence_off(cluster: Cluster):
     assert quorum.count_keys(cluster) == [len(quorum.KEYS) - 1] * 3
 
 
-@pytest.mark.parametrize("units", [1, 2])
-def test_third_unit_recovers_volumes_that_are_full_of_history(tmp_path: Path, units: int):
+def with_running_aof(cluster: Cluster) -> list[str]:
+    infos = {unit: cluster.ask(unit, "redis", "INFO persistence") for unit in cluster.alive()}
+    return [unit for unit, lines in infos.items() if "aof_enabled:0" not in lines]
+
+
+@pytest.mark.parametrize(("units", "aof"), [(1, "running"), (2, "running"), (2, "suspended")])
+def test_third_unit_recovers_volumes_that_are_full_of_history(
+    tmp_path: Path, units: int, aof: str
+):
     config = {"down-after": 10_000}
     with Cluster("history", tmp_path, config, period_s=None, storage_mb=64) as cluster:
         cluster.form(units)
         primary = cluster.primary()
+        if aof == "suspended":
+            # Its deletion takes 1 MB, once the volumes are full.
+            expiring = "redis.call('SET', string.rep('k', 1000000), 1, 'EX', 30)"
+            cluster.ask(primary, "redis", f'EVAL "{expiring}" 0')
         space = cluster.model.exec(primary, "redis", ["stat", "-f", "-c", "%a %S", c.STORAGE_DIR])
         blocks, block_bytes = map(int, space.stdout.split())
         # One script leaves 2.5 MB, before any rewrite can begin. The data takes a fifth.
         writes = (blocks * block_bytes - 2_500_000) // 100_050
         write = "redis.call('SET', n % 100, string.rep('x', 100000))"
         cluster.ask(primary, "redis", f'EVAL "for n = 1, {writes} do {write} end" 0')
+        if aof == "suspended":
+            cluster.until(lambda: with_running_aof(cluster))
+            cluster.tick(cluster.leader())
         cluster.wait_for_status(APP, "blocked", "scale to 3 units")
         cluster.model.add_unit(APP, 3 - units)
         cluster.until(lambda: cluster.not_active(3) or cluster.problems(3), hold_s=3.0)

@@ -36,6 +36,12 @@ def is_mostly_history(state: ClusterState, redis: RedisView) -> bool:
     return takes_most and 0 < redis.dataset_bytes * 4 < redis.aof_bytes * 3
 
 
+def may_be_history(state: ClusterState, redis: RedisView) -> bool:
+    """Whether the data fits a full volume, and the AOF is suspended, which hides its size."""
+    fits = 0 < redis.dataset_bytes * 4 < (state.volume.size_bytes or 0) * 3
+    return fits and not redis.aof_enabled
+
+
 def too_small_for_data(state: ClusterState) -> str | None:
     redis, free = state.own_redis, state.volume.free_bytes
     # Skip the check during an AOF rewrite, which uses extra space only temporarily.

@@ -77,9 +77,13 @@ def volume_status(state: ClusterState) -> str | None:
         return _full_replica(state, messages.WRITES_LACK_REPLICAS) if is_waiting else None
     if progress := sizing.volume_progress(state):
         return messages.FULL_VOLUME_GROWS.format(reason=progress)
+    text = messages.PRIMARY_VOLUME_FULL
     # Three units recover by themselves, also on a cluster that cannot grow volumes.
-    needs_units = redis and len(state.planned) < 3 and disk_space.is_mostly_history(state, redis)
-    text = messages.HISTORY_FILLS_VOLUME if needs_units else messages.PRIMARY_VOLUME_FULL
+    if redis and len(state.planned) < 3:
+        if disk_space.is_mostly_history(state, redis):
+            text = messages.HISTORY_FILLS_VOLUME
+        elif disk_space.may_be_history(state, redis):
+            text = messages.HISTORY_MAY_FILL_VOLUME
     return text.format(unit=state.unit(state.host))
 
 

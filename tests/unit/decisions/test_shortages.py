@@ -97,3 +97,24 @@ def test_third_unit_is_advised_if_history_fills_the_volume(
     assert remedy in next(status.app_statuses(state.with_volume(size_bytes=1100))).message
     # Other files fill this volume.
     assert "free up" in next(status.app_statuses(state.with_volume(size_bytes=9000))).message
+
+
+@pytest.mark.parametrize(
+    ("units", "dataset_bytes", "is_advised"), [(2, 300, True), (2, 900, False), (3, 300, False)]
+)
+def test_third_unit_is_offered_if_the_aof_is_suspended(
+    units: int, dataset_bytes: int, is_advised: bool
+):
+    state = replace(at_rest(units), shortages={H0: "volume"}).with_volume(size_bytes=1100)
+    state = with_primary(state, settings=FENCED, dataset_bytes=dataset_bytes, aof_enabled=False)
+    shown = next(status.app_statuses(state)).message
+    assert ("scale to 3 units" in shown) == is_advised
+    assert "is full: free" in shown, "Redis does not say what fills the volume"
+
+
+def test_empty_volume_that_is_too_small_for_maxmemory_is_named_in_active_statuses():
+    state = with_primary(at_rest(), settings=LIMITED | {"maxmemory": str(2**30)})
+    state = state.with_volume(size_bytes=2**30, free_bytes=2**30)
+    for shown in (*status.app_statuses(state), *status.unit_statuses(state)):
+        assert shown.name == "active"
+        assert shown.message.startswith("The volume has 1024 MiB, and data up to maxmemory")
