@@ -27,12 +27,16 @@ const (
 // fails on its stale cache, and retries a second later. kube-proxy would not apply the second change sooner anyway.
 const labelSpacing = 250 * time.Millisecond
 
-// spacingFor returns the time between the two changes. After leaveReads, both must come before kube-proxy's next sync.
-func spacingFor(primary labels) time.Duration {
-	if primary[roleLabel] == targetRole {
-		return labelSpacing / 4
+// spacing returns the time between the two changes, given the time that is left until the sync that leaveReads has prepared.
+//
+// The second change comes clearly before that sync or clearly after it. Otherwise only some nodes would apply it, and the others
+// would send clients back to the old primary for another second.
+func spacing(left time.Duration) time.Duration {
+	const margin = 50 * time.Millisecond
+	if left <= 0 {
+		return labelSpacing
 	}
-	return labelSpacing
+	return min(max(left-margin, 0), labelSpacing/4)
 }
 
 // labels are the labels of a pod. In a change, an empty value removes the label.
@@ -87,13 +91,13 @@ func newLabels(pods map[string]kube.Pod, primary, own string, observed Stage) ma
 
 // relabel applies the changes to the pods in Kubernetes, and to their copies in pods. It labels the new primary before the old
 // one, because the two changes may take effect a second apart, and a Service without an endpoint refuses connections. A pod
-// that is down loses the role without that spacing.
+// that is down loses the role without that spacing. syncAt is zero unless this agent has prepared a sync.
 func relabel(
-	ctx context.Context, api *kube.Client, pods map[string]kube.Pod, changes map[string]labels, spacing time.Duration, down string,
+	ctx context.Context, api *kube.Client, pods map[string]kube.Pod, changes map[string]labels, syncAt time.Time, down string,
 ) (err error) {
 	patch := func(name string) error {
 		if pods[name].Metadata.Labels[roleLabel] == primaryRole && changes[name][roleLabel] != primaryRole && name != down {
-			time.Sleep(spacing)
+			time.Sleep(spacing(time.Until(syncAt)))
 		}
 		fields := kube.Fields{}
 		for key, value := range changes[name] {

@@ -58,8 +58,7 @@ type controller struct {
 	isStuck      bool // the last reconcile has not routed the Service to a new primary
 	hasOwnSecond bool // APP-primary was the application's own at the last reconcile that read the Services
 	subscription subscription
-	connected    *kube.Client // from leaveReads to the next reconcile
-	connectedAt  time.Time
+	prepared     preparation
 }
 
 // Run reconciles labels and Services until ctx is done and the local Redis has exited.
@@ -119,6 +118,9 @@ func (k *controller) step(ctx context.Context) time.Duration {
 	k.failures.Record(err, "primary Service: it stays as it is until the primary is known")
 	if err != nil || !c.IsUnit(primary) || isCurrent(primary) {
 		// The Sentinels are starting, or are in the middle of a failover.
+		if k.prepared.isAheadOfSync() {
+			return poll.Fast
+		}
 		return poll.Long
 	}
 	err = k.reconcile(ctx, primary)
@@ -190,21 +192,23 @@ func (k *controller) publish(report Report) {
 
 // reconcile updates the pod labels and Services to route to the primary.
 func (k *controller) reconcile(ctx context.Context, primary string) error {
-	c := k.cluster
-	api, err := k.openAPI()
+	c, prepared := k.cluster, k.takePreparation()
+	api, err := prepared.openAPI(c)
 	if err != nil {
 		return err
 	}
 	defer api.CloseIdleConnections()
-	pods, err := api.PodsByName(ctx)
+	pods, err := prepared.listPods(ctx, api)
 	if err != nil {
 		return err
 	}
 	k.narrowInHandover(ctx, api, pods, primary)
 	changes := newLabels(pods, config.PodOf(primary), config.PodOf(c.Host), k.stage)
-	spacing := spacingFor(pods[config.PodOf(primary)].Metadata.Labels)
-	if err := relabel(ctx, api, pods, changes, spacing, config.PodOf(k.downPrimary)); err != nil {
+	if err := relabel(ctx, api, pods, changes, prepared.syncAt, config.PodOf(k.downPrimary)); err != nil {
 		return err
+	}
+	if !prepared.syncAt.IsZero() && primary == c.Host {
+		slog.Info("primary Service: the labels have moved", "time_to_sync", time.Until(prepared.syncAt).Round(time.Millisecond))
 	}
 	pod, exists := pods[config.PodOf(primary)]
 	if !exists {

@@ -21,7 +21,17 @@ const (
 	targetRole = "target"
 	// targetFor is how long that reconcile waits for the promotion.
 	targetFor = 3 * time.Second
+	// minSyncPeriod is kube-proxy's default. It counts from the end of a sync, so no node begins the next one sooner.
+	minSyncPeriod = time.Second
 )
+
+// preparation is what leaveReads leaves to the next reconcile, so that clients wait for nothing but the two label changes.
+type preparation struct {
+	api         *kube.Client
+	connectedAt time.Time
+	pods        map[string]kube.Pod // with the label of the target
+	syncAt      time.Time           // a change that is sent by then is in kube-proxy's next sync; zero if the pod has not left
+}
 
 // leaveReads takes this pod out of the Service for reads at a time that a handover has chosen. After a failure, the Services only
 // move later.
@@ -42,11 +52,11 @@ func (k *controller) labelAsTarget(ctx context.Context, due time.Time) error {
 	if !node.LocalRedis(c).HasSubscriber(ctx, config.HandoverChannel) {
 		return errors.New("no handover is in progress")
 	}
-	api, err := k.openAPI()
+	api, err := k.takePreparation().openAPI(c)
 	if err != nil {
 		return err
 	}
-	k.connected, k.connectedAt = api, time.Now()
+	k.prepared = preparation{api: api, connectedAt: time.Now()}
 	pods, err := api.PodsByName(ctx)
 	if err != nil {
 		return err
@@ -54,11 +64,17 @@ func (k *controller) labelAsTarget(ctx context.Context, due time.Time) error {
 		return err
 	}
 	time.Sleep(time.Until(due))
-	return api.Patch(ctx, "pods/"+name, kube.Fields{"metadata": kube.Fields{
+	syncAt := time.Now().Add(minSyncPeriod)
+	err = api.Patch(ctx, "pods/"+name, kube.Fields{"metadata": kube.Fields{
 		// The version keeps a delayed request from taking the role of the primary away.
 		"resourceVersion": pods[name].Metadata.ResourceVersion,
 		"labels":          kube.Fields{roleLabel: targetRole},
 	}})
+	if err == nil {
+		pods[name].Metadata.Labels[roleLabel] = targetRole
+		k.prepared.pods, k.prepared.syncAt = pods, syncAt
+	}
+	return err
 }
 
 // checkMayLeaveReads returns an error unless the Service for reads has the named pod, and another that stays.
@@ -75,14 +91,29 @@ func checkMayLeaveReads(pods map[string]kube.Pod, name string) error {
 	return errors.New("no other replica serves reads")
 }
 
+func (k *controller) takePreparation() (taken preparation) {
+	taken, k.prepared = k.prepared, preparation{}
+	return taken
+}
+
+// isAheadOfSync reports whether labels that move now can still be part of the prepared sync.
+func (p preparation) isAheadOfSync() bool { return time.Now().Before(p.syncAt) }
+
+// listPods returns the application's pods. Ahead of the sync it spares that request: leaveReads has listed them a second ago.
+func (p preparation) listPods(ctx context.Context, api *kube.Client) (map[string]kube.Pod, error) {
+	if p.isAheadOfSync() {
+		return p.pods, nil
+	}
+	return api.PodsByName(ctx)
+}
+
 // openAPI returns the client that leaveReads has connected, so that clients do not wait for a TLS handshake. Otherwise it creates
 // one, because Kubernetes rotates the token.
-func (k *controller) openAPI() (*kube.Client, error) {
-	api := k.connected
-	if k.connected = nil; api != nil && time.Since(k.connectedAt) < resyncInterval {
-		return api, nil
-	} else if api != nil {
-		api.CloseIdleConnections()
+func (p preparation) openAPI(c *config.Cluster) (*kube.Client, error) {
+	if p.api != nil && time.Since(p.connectedAt) < resyncInterval {
+		return p.api, nil
+	} else if p.api != nil {
+		p.api.CloseIdleConnections()
 	}
-	return kube.Open(k.cluster.App)
+	return kube.Open(c.App)
 }
