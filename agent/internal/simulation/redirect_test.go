@@ -60,6 +60,36 @@ func TestScriptsOfRedirectedClients(t *testing.T) {
 	})
 }
 
+// untilTargetIsAnnounced runs until a handover tells its target when to leave the Service for reads.
+func (w *world) untilTargetIsAnnounced() {
+	isAnnounced := false
+	w.before("PUBLISH", func() { isAnnounced = true })
+	w.until(func() bool { return isAnnounced })
+}
+
+func TestScriptsOfTargetLeavingReads(t *testing.T) {
+	runScripts(t, []script{
+		{"it waits for both syncs that the deletion of the primary causes", three, func(w *world, a, b, c *unit) {
+			b.subscribe(node.ServicesChannel)
+			deletedAt := w.now
+			a.stopPod()
+			w.untilTargetIsAnnounced()
+			w.require(w.since(deletedAt) >= 1900*ms, "kube-proxy will be idle")
+			w.settle(30*second, 0)
+		}},
+		{"it does not wait for a deletion that is long past", slowThree, func(w *world, a, b, c *unit) {
+			b.subscribe(node.ServicesChannel)
+			c.killRedis()
+			a.stopPod()
+			w.untilEvent(handoverStarts)
+			startedAt := w.now
+			w.untilTargetIsAnnounced()
+			w.require(w.since(startedAt) < 1500*ms, "the first INFO is used")
+			w.settle(30*second, 0)
+		}},
+	})
+}
+
 func TestScriptsOfLastHandoverInRollout(t *testing.T) {
 	lateHello := func(w *world, a, b, c *unit) {
 		a.stopPod()

@@ -44,7 +44,7 @@ func Prepare(ctx context.Context, c *config.Cluster, source string, wanted ...st
 			h.unelectable = err
 		}
 		h.rankTargets(ctx)
-		h.isStopping = h.redis.IsStopping(ctx)
+		h.isStopping, h.StoppingSince = h.redis.IsStopping(ctx), poll.Now()
 		return h, nil
 	}
 	for _, host := range config.Without(wanted, others...) {

@@ -21,6 +21,9 @@ import (
 // Handover is a coordinated failover. It makes the target the only eligible replica, pauses writes until the target has caught
 // up, sends SENTINEL FAILOVER, redirects the clients, and demotes the old primary. See tryTarget, and hold for the target.
 type Handover struct {
+	// StoppingSince is when the source's pod began to terminate, if it has. Prepare sets the latest possible time.
+	StoppingSince time.Time
+
 	cluster    *config.Cluster
 	source     string              // host of the current primary
 	redis      node.Redis          // client for the current primary
@@ -161,7 +164,7 @@ func (h *Handover) isNew(ctx context.Context, host string) bool {
 // tryTarget hands over to one replica. If it fails, the primary has not changed, unless the error is ErrOutcomeUnknown.
 func (h *Handover) tryTarget(ctx context.Context, target, executor string) error {
 	c := h.cluster
-	sentinel, began := node.SentinelAt(c, executor), poll.Now()
+	sentinel := node.SentinelAt(c, executor)
 	slog.Info("handover: started", "source", h.source, "target", target)
 	h.tried = append(h.tried, target)
 	h.noReplies = 0
@@ -184,7 +187,7 @@ func (h *Handover) tryTarget(ctx context.Context, target, executor string) error
 	if err := h.waitForSentinel(ctx, sentinel, promotesOnly); err != nil {
 		return fmt.Errorf("the %s is not ready: %w", sentinel, err)
 	}
-	h.prepareServices(ctx, sentinel, target, began)
+	h.prepareServices(ctx, sentinel, target)
 	errlog.Warn(h.redis.Set(ctx, config.PingSetting, noPing), "handover: the PINGs to the replicas cannot be stopped")
 	isDue := func(s topology.Sentinel) error { return h.checkTiming(s, target) }
 	if err := h.waitForSentinel(ctx, sentinel, isDue); err != nil {

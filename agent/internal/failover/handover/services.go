@@ -11,6 +11,9 @@ import (
 const (
 	// syncPeriod is the time from a change of endpoints until kube-proxy takes the next ones.
 	syncPeriod = 1100 * time.Millisecond
+	// deletionSyncs is how long the deletion of the primary's pod keeps that limit running. It changes the endpoints of both
+	// Services, and only the first is in the first sync.
+	deletionSyncs = 2 * syncPeriod
 	// The target leaves the Service for reads when Sentinel's INFO of it has this age. The next INFO shows the promotion, and
 	// kube-proxy's next sync is as long after that: just enough for the labels to move.
 	leaveReadsAtMS = 300
@@ -20,7 +23,7 @@ const (
 
 // prepareServices has the target's agent start kube-proxy's rate limit, so that it ends when all Services are ready to move; see
 // package service. It does nothing without trust, with an agent of charm version 7 or older, and after the first attempt.
-func (h *Handover) prepareServices(ctx context.Context, sentinel node.Sentinel, target string, began time.Time) {
+func (h *Handover) prepareServices(ctx context.Context, sentinel node.Sentinel, target string) {
 	redis := node.RedisAt(h.cluster, target)
 	if !redis.HasSubscriber(ctx, node.ServicesChannel) {
 		return
@@ -32,15 +35,14 @@ func (h *Handover) prepareServices(ctx context.Context, sentinel node.Sentinel, 
 	if len(h.tried) > 1 {
 		return
 	}
-	poll.Until(2*syncPeriod, poll.Fast, func() bool {
+	poll.Until(deletionSyncs+syncPeriod, poll.Fast, func() bool {
 		state, err := sentinel.State(ctx) // The caller checks this Sentinel next.
 		known, _ := state.Replica(target)
 		if err != nil || known.InfoAgeMS > 2*int(syncPeriod.Milliseconds()) {
 			return true // It does not ask every second, as just after its start.
 		}
 		delay := time.Duration(leaveReadsAtMS-known.InfoAgeMS) * time.Millisecond
-		// The deletion of the primary's pod has changed the endpoints too, and that limit must run out first.
-		if delay < leaveReadsNoticeMS*time.Millisecond || h.isStopping && poll.Since(began)+delay < syncPeriod {
+		if delay < leaveReadsNoticeMS*time.Millisecond || h.isStopping && poll.Since(h.StoppingSince)+delay < deletionSyncs {
 			return false
 		}
 		h.failures.Record(redis.AnnouncePromotion(ctx, delay), "handover: the Services may move a second later")

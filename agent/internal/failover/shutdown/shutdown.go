@@ -214,6 +214,7 @@ func (s *shutdown) handOver(ctx context.Context) {
 		defer release()
 		var h *handover.Handover
 		if h, err = handover.Prepare(ctx, s.cluster, s.cluster.Host); err == nil {
+			h.StoppingSince = s.since
 			err = h.Run(ctx)
 		}
 		return true
