@@ -69,6 +69,17 @@ func (w *world) untilTargetIsAnnounced() {
 
 func TestScriptsOfTargetLeavingReads(t *testing.T) {
 	runScripts(t, []script{
+		{"the Sentinels know of the promotion in time for the sync", three, func(w *world, a, b, c *unit) {
+			b.subscribe(node.ServicesChannel)
+			a.handOver(a, b.host)
+			w.untilTargetIsAnnounced()
+			announcedAt := w.now
+			w.until(a.redis.isPaused)
+			w.require(w.since(announcedAt) >= 650*ms, "writes are paused no sooner than necessary")
+			w.until(func() bool { return b.sentinel.named == b })
+			w.require(w.since(announcedAt) <= 1250*ms, "the first INFO has shown the promotion")
+			w.settle(30*second, 0)
+		}},
 		{"it waits for both syncs that the deletion of the primary causes", three, func(w *world, a, b, c *unit) {
 			b.subscribe(node.ServicesChannel)
 			deletedAt := w.now

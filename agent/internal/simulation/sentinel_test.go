@@ -143,7 +143,9 @@ func (s *sentinel) watch(u *unit) {
 	if v.isBlocked = reply == topology.Replied && u.redis.isPaused() && (v.isBlocked || s.now >= s.helloAt); v.isBlocked {
 		reply = topology.Stalled
 	}
-	if reply == topology.Replied && s.since(v.infoAt) >= infoPeriod {
+	// In one run of the timer, the promotion is sent before the INFO.
+	isPromoting := s.stage == promoting && s.chosen == u && !s.isInTilt()
+	if reply == topology.Replied && s.since(v.infoAt) >= infoPeriod && !isPromoting {
 		s.readInfo(v, u.redis)
 		s.correct(v, u.redis)
 	}

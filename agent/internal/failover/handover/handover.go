@@ -61,7 +61,8 @@ const (
 
 	// The handover tries to request the failover when Sentinel's last INFO reply from the target is between these two ages.
 	// Sentinel sends INFO once a second, so the next INFO comes just after the promotion and detects it at once.
-	minInfoAgeMS, maxInfoAgeMS = 650, 800
+	// Sentinel promotes in the third run of its timer, which takes 50 to 100 ms. The second must not be late enough for the INFO.
+	minInfoAgeMS, maxInfoAgeMS = 750, 830
 )
 
 // Execute takes the handover lock and moves the primary role from host source to one of the hosts in wanted. If wanted is empty,

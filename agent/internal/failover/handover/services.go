@@ -16,7 +16,7 @@ const (
 	deletionSyncs = 2 * syncPeriod
 	// The target leaves the Service for reads when Sentinel's INFO of it has this age. The next INFO shows the promotion, and
 	// kube-proxy's next sync is as long after that: just enough for the labels to move.
-	leaveReadsAtMS = 300
+	leaveReadsAtMS = 250
 	// Its agent needs this long to connect to Kubernetes.
 	leaveReadsNoticeMS = 150
 )
