@@ -57,7 +57,7 @@ func (k *controller) syncSize(ctx context.Context, set kube.StatefulSet, report 
 		}
 		return err == nil
 	}
-	if report.Memory == nil || report.Memory.Cause != sizing.Waiting {
+	if report.Memory == nil || !report.Memory.AwaitsData {
 		state.waitsSince = time.Now()
 	}
 	check := sizing.Check{API: k.api, Cluster: c, Set: set, Pods: pods, Probe: probe.Pod}
