@@ -9,6 +9,7 @@ certificate needs no phases: a node serves it as soon as every unit trusts its C
 
 import enum
 from collections.abc import Iterator
+from itertools import takewhile
 
 import constants as c
 import messages
@@ -438,8 +439,11 @@ def _awaits_modes(state: ClusterState) -> bool:
     Redis that started with TLS could not sync, and the refresh would wait for it forever.
     """
     is_unknown = _known_mode(state, c.REDIS) is None
+    # A new unit sees no record of the earlier ones until they have joined.
+    earlier = state.not_joined.intersection(takewhile(lambda h: h != state.host, state.planned))
+    unseen = {host for host in earlier if state.rollout.of(host) not in ("", state.rollout.own)}
     # Units that want TLS may never have started Redis, and need this refresh to do so.
-    records = (state.tls.records.get(host, TlsRecord()) for host in _of_other_revision(state))
+    records = (state.tls.records.get(h, TlsRecord()) for h in _of_other_revision(state) | unseen)
     return state.tls.wanted and is_unknown and any(r.wants is not Mode.TLS for r in records)
 
 

@@ -151,6 +151,13 @@ def test_pod_that_is_refreshed_with_enable_tls_starts_like_the_old_units():
     assert tls_rollout.redis_tls(answered) == tls_rollout.sentinel_tls(answered) == PLAIN
 
 
+def test_unit_that_is_added_with_enable_tls_waits_until_the_old_units_have_joined():
+    state = replace(new_pod({}), not_joined=frozenset({H0, H1}))
+    assert tls_rollout.redis_tls(state) is tls_rollout.sentinel_tls(state) is None
+    served = tls_rollout.redis_tls(replace(state, rollout=RolloutView("8+new", "8+new")))
+    assert served and served.mode is Mode.TLS
+
+
 @pytest.mark.parametrize("recorded", ["8+new", ""], ids=["one revision", "legacy charm"])
 def test_pod_follows_enable_tls_without_another_revision(recorded: str):
     state = replace(new_pod({}), rollout=RolloutView("8+new", recorded))
