@@ -77,7 +77,7 @@ def _lose_primary_of_full_replicas(deployment: Deployment, injector: Injector, u
         # Again each time, because the pod agent releases its reserve.
         found = run_on_others(_LEAVE_LITTLE)
         roles = _roles(deployment)
-        return found + [f"the roles are {roles}"] * (roles != {unit: "master"})
+        return found + [f"the roles are {roles}"] * (roles != {unit: "primary"})
 
     injector.log(f"fill the volume of {', '.join(others)}")
     try:
@@ -99,7 +99,7 @@ def _keep_away(deployment: Deployment, injector: Injector, primary: str, leader:
     try:
         model.elect(leader)  # Saves the wait for Juju's lease.
         until_s = time.monotonic() + OUTAGE_S
-        while "master" not in (roles := _roles(deployment)).values():
+        while "primary" not in (roles := _roles(deployment)).values():
             if time.monotonic() > until_s:
                 break
             time.sleep(RETRY_S)
@@ -118,12 +118,7 @@ def _keep_away(deployment: Deployment, injector: Injector, primary: str, leader:
 def _roles(deployment: Deployment) -> dict[str, str]:
     """Return the role of each Redis that answers."""
     deployment.follow_passwords()
-    found = {}
-    for unit in deployment.alive():
-        with suppress(RuntimeError, LabError, IndexError):
-            if (role := deployment.ask(unit, "redis", "ROLE")[0]) in ("master", "slave"):
-                found[unit] = role
-    return found
+    return {unit: view.redis.role for unit, view in deployment.views().items() if view.redis}
 
 
 def free_volumes(deployment: Deployment) -> None:
