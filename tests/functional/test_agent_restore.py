@@ -297,10 +297,11 @@ def test_trial_load_stays_within_memory_of_its_container(single: Node):
 
 @pytest.mark.extended
 def test_old_data_survives_rdb_that_crashes_redis_when_trial_load_is_skipped(single: Node):
-    head = b"REDIS0009\xfa\x08used-mem\x06900000\xfe\x00"
+    head = b"REDIS0009\xfa\x08used-mem\x09900000000\xfe\x00"
     twice = head + 2 * b"\x00\x01k\x01v" + b"\xff" + bytes(8)
     (single.directory / "etc" / BACKUP).write_bytes(twice)
-    limit = "mkdir -p /sys/fs/cgroup && echo 1000000 >/sys/fs/cgroup/memory.max"
+    # Far above what an empty Redis uses, or its crash would look like a lack of memory.
+    limit = "mkdir -p /sys/fs/cgroup && echo 1000000000 >/sys/fs/cgroup/memory.max"
     assert start_restore(single, before=limit).wait(timeout=TIMEOUT_S) == 1
     assert "RDB has duplicated key" in single.log("redis")
     assert single.client().keys() == ["later"]
