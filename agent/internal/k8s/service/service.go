@@ -59,6 +59,8 @@ type controller struct {
 	hasOwnSecond bool // APP-primary was the application's own at the last reconcile that read the Services
 	subscription subscription
 	prepared     preparation
+	leftReadsAt  time.Time // of the last leaveReads
+	replacedAt   time.Time // when this agent first found another primary than that of its report; zero if it has not
 }
 
 // Run reconciles labels and Services until ctx is done and the local Redis has exited.
@@ -111,10 +113,10 @@ func (k *controller) step(ctx context.Context) time.Duration {
 	} else if own.Recorded == k.downPrimary {
 		k.downPrimary = ""
 	}
-	if isCurrent(own.Advertised) {
+	if isCurrent(own.Advertised) && !k.prepared.isAheadOfSync() {
 		return poll.Aligned(checkInterval)
 	}
-	primary, err := node.FindPrimary(ctx, c)
+	primary, err := k.findPrimary(ctx)
 	k.failures.Record(err, "primary Service: it stays as it is until the primary is known")
 	if err != nil || !c.IsUnit(primary) || isCurrent(primary) {
 		// The Sentinels are starting, or are in the middle of a failover.
@@ -122,6 +124,9 @@ func (k *controller) step(ctx context.Context) time.Duration {
 			return poll.Fast
 		}
 		return poll.Long
+	}
+	if k.yieldsToTarget(ctx, primary) {
+		return poll.Short
 	}
 	err = k.reconcile(ctx, primary)
 	k.isStuck = err != nil && primary != k.report.RoutesTo
@@ -155,7 +160,7 @@ func (k *controller) recordSuccess(ctx context.Context, primary string) {
 	if before == c.Host && primary != c.Host {
 		go closeClientsAfterSwitch(ctx, c)
 	}
-	k.labelled, k.reconciledAt, k.failingSince = k.stage, time.Now(), time.Time{}
+	k.labelled, k.reconciledAt, k.failingSince, k.replacedAt = k.stage, time.Now(), time.Time{}, time.Time{}
 	k.publish(Report{RoutesTo: primary})
 }
 

@@ -4,11 +4,14 @@ import (
 	"context"
 	"errors"
 	"log/slog"
+	"slices"
 	"time"
 
 	"pod-agent/internal/config"
 	"pod-agent/internal/k8s/kube"
 	"pod-agent/internal/redis/node"
+	"pod-agent/internal/topology"
+	"pod-agent/internal/util/poll"
 )
 
 // kube-proxy applies one change of one Service at once, and all others a second later. So shortly before the pause of a handover,
@@ -21,6 +24,8 @@ const (
 	targetRole = "target"
 	// targetFor is how long that reconcile waits for the promotion.
 	targetFor = 3 * time.Second
+	// headStart is how long the other agents leave the move to that of the new primary.
+	headStart = 500 * time.Millisecond
 	// minSyncPeriod is kube-proxy's default. It counts from the end of a sync, so no node begins the next one sooner.
 	minSyncPeriod = time.Second
 )
@@ -44,7 +49,37 @@ func (k *controller) leaveReads(ctx context.Context, due time.Time) {
 		slog.Info("primary Service: this pod stays in the Service for reads until its promotion", "reason", err)
 	}
 	// A request that has timed out may still have been applied.
-	k.reconciledAt = time.Now().Add(targetFor - resyncInterval)
+	k.leftReadsAt, k.reconciledAt = time.Now(), time.Now().Add(targetFor-resyncInterval)
+}
+
+// findPrimary returns the host to route to, which most Sentinels name. A promoted target does not wait for more than one, or the
+// labels would miss the sync. That Sentinel sends its clients here too, and the handover holds their writes until most agree.
+func (k *controller) findPrimary(ctx context.Context) (string, error) {
+	c := k.cluster
+	if time.Since(k.leftReadsAt) < targetFor && node.LocalRedis(c).IsPrimary(ctx) {
+		// A silent Sentinel must not delay the labels.
+		ctx, cancel := context.WithTimeout(ctx, poll.Short)
+		defer cancel()
+		if slices.ContainsFunc(node.QuerySentinels(ctx, c, c.Peers), func(s topology.Sentinel) bool { return s.Advertised == c.Host }) {
+			return c.Host, nil
+		}
+	}
+	return node.FindPrimary(ctx, c)
+}
+
+// yieldsToTarget reports whether this agent leaves the labels alone for now, because clients wait for a handover. Its requests
+// would slow those of the target's agent, and could move the labels back while most Sentinels still name the old primary.
+func (k *controller) yieldsToTarget(ctx context.Context, primary string) bool {
+	until := k.reconciledAt.Add(2 * resyncInterval) // The process that hands over may be frozen.
+	if primary != k.report.RoutesTo {
+		if primary == k.cluster.Host {
+			return false
+		} else if k.replacedAt.IsZero() {
+			k.replacedAt = time.Now()
+		}
+		until = k.replacedAt.Add(headStart)
+	}
+	return time.Now().Before(until) && node.LocalRedis(k.cluster).HasSubscriber(ctx, node.PauseChannel)
 }
 
 func (k *controller) labelAsTarget(ctx context.Context, due time.Time) error {
