@@ -49,6 +49,7 @@ AT_REST = {NAME_LABEL: APP, "role": "primary"}
 NARROWED = {NAME_LABEL: APP, POD_NAME: f"{APP}-1"}
 READY = {"conditions": [{"type": "Ready", "status": "True"}]}
 SERVICES_CHANNEL, STUCK_CHANNEL = "redis-k8s:services", "redis-k8s:services-stuck"
+PAUSE_CHANNEL = "redis-k8s:pause"
 MARK = {"redis-k8s/annotations": ""}
 
 
@@ -346,6 +347,50 @@ def test_target_returns_to_reads_if_it_is_not_promoted(server: Server, is_killed
         server.kill_agent()
         server.start_agent()
     wait_until(lambda: server.roles[:2] == ["replica", "primary"], "it is back")
+
+
+@pytest.mark.extended
+def test_only_a_target_moves_labels_before_most_sentinels_agree(server: Server):
+    with as_target(server):
+        announce_promotion(server)
+        wait_until(lambda: server.roles[0] == "target", "the target leaves the Service for reads")
+        # The other two Sentinels do not run.
+        server.node.write_files(planned=HOSTS)
+        wait_until(lambda: "no majority" in server.node.log("service"), "no majority is left")
+        server.set_primary(0)
+        server.wait_for_route(0)
+        server.set_primary(1)
+        time.sleep(1)
+    assert server.roles[:2] == ["primary", "replica"]
+
+
+@contextmanager
+def pause_announced() -> Iterator[None]:
+    with login(ADDRESSES[HOSTS[0]], "operator", CREDENTIALS["operator"]).pubsub() as pause:
+        pause.subscribe(PAUSE_CHANNEL)
+        assert pause.get_message(timeout=TIMEOUT_S)
+        yield
+
+
+@pytest.mark.extended
+def test_other_agent_moves_labels_after_the_head_start_of_the_target(server: Server):
+    changed_s = []
+    with server.handing_over(), pause_announced():
+        server.api.changed = lambda: changed_s.append(time.monotonic())
+        began_s = time.monotonic()
+        server.set_primary(1)
+        server.wait_for_route(1)
+    assert changed_s[0] - began_s >= 0.5
+
+
+@pytest.mark.extended
+def test_periodic_reconcile_waits_for_the_end_of_a_pause(server: Server):
+    with as_target(server), pause_announced():
+        announce_promotion(server)
+        wait_until(lambda: server.roles[0] == "target", "the target leaves the Service for reads")
+        time.sleep(4.5)  # That reconcile is due after 3 s.
+        assert server.roles[0] == "target"
+    wait_until(lambda: server.roles[0] == "replica", "it is back")
 
 
 @pytest.mark.extended

@@ -42,7 +42,9 @@ func (h *Handover) redirectClients(ctx context.Context, primary string, responsi
 			slog.Warn("handover: no agent can move the primary Service; its clients may have to reconnect more than once")
 			return true
 		}
-		return service.RoutesOnlyToSuccessor(ctx)
+		// Asking first spares the probes while the labels move. Ask again, because the promotion has closed that subscription.
+		isMoving := func() bool { return r.primary.HasSubscriber(ctx, node.MovingChannel) }
+		return !isMoving() && service.RoutesOnlyToSuccessor(ctx) && !isMoving()
 	})
 	r.waitForSentinels(ctx, responsive)
 	if poll.Now().After(r.deadline) {

@@ -212,8 +212,8 @@ func (k *controller) reconcile(ctx context.Context, primary string) error {
 	if err := relabel(ctx, api, pods, changes, prepared.syncAt, config.PodOf(k.downPrimary)); err != nil {
 		return err
 	}
-	if !prepared.syncAt.IsZero() && primary == c.Host {
-		slog.Info("primary Service: the labels have moved", "time_to_sync", time.Until(prepared.syncAt).Round(time.Millisecond))
+	if primary == c.Host {
+		prepared.labelsMoved()
 	}
 	pod, exists := pods[config.PodOf(primary)]
 	if !exists {

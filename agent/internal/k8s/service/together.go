@@ -11,6 +11,7 @@ import (
 	"pod-agent/internal/k8s/kube"
 	"pod-agent/internal/redis/node"
 	"pod-agent/internal/topology"
+	"pod-agent/internal/util/errlog"
 	"pod-agent/internal/util/poll"
 )
 
@@ -26,6 +27,8 @@ const (
 	targetFor = 3 * time.Second
 	// headStart is how long the other agents leave the move to that of the new primary.
 	headStart = 500 * time.Millisecond
+	// lateSync is how long after a change every node has applied it, if it may have just missed a sync.
+	lateSync = 1200 * time.Millisecond
 	// minSyncPeriod is kube-proxy's default. It counts from the end of a sync, so no node begins the next one sooner.
 	minSyncPeriod = time.Second
 )
@@ -36,6 +39,7 @@ type preparation struct {
 	connectedAt time.Time
 	pods        map[string]kube.Pod // with the label of the target
 	syncAt      time.Time           // a change that is sent by then is in kube-proxy's next sync; zero if the pod has not left
+	moving      *time.Timer         // ends the subscription to node.MovingChannel
 }
 
 // leaveReads takes this pod out of the Service for reads at a time that a handover has chosen. After a failure, the Services only
@@ -108,8 +112,25 @@ func (k *controller) labelAsTarget(ctx context.Context, due time.Time) error {
 	if err == nil {
 		pods[name].Metadata.Labels[roleLabel] = targetRole
 		k.prepared.pods, k.prepared.syncAt = pods, syncAt
+		end, err := node.LocalRedis(c).Subscribe(context.WithoutCancel(ctx), node.MovingChannel, config.StoppingChannel)
+		errlog.Warn(err, "primary Service: clients may be disconnected before it has moved on every node")
+		k.prepared.moving = time.AfterFunc(targetFor, end)
 	}
 	return err
+}
+
+// labelsMoved lets the handover disconnect the clients once its own node routes to this pod. But labels that came too late for the
+// prepared sync may still have made it on some nodes, a second ahead of the others. Then the handover must wait for those too.
+func (p preparation) labelsMoved() {
+	if p.moving == nil || !p.moving.Stop() {
+		return
+	}
+	slog.Info("primary Service: the labels have moved", "time_to_sync", time.Until(p.syncAt).Round(time.Millisecond))
+	if p.isAheadOfSync() {
+		p.moving.Reset(0)
+	} else {
+		p.moving.Reset(lateSync)
+	}
 }
 
 // checkMayLeaveReads returns an error unless the Service for reads has the named pod, and another that stays.

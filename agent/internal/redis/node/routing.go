@@ -17,6 +17,8 @@ const (
 	ServicesChannel = "redis-k8s:services"
 	// StuckChannel has a subscriber while the pod's agent has tried in vain to route the Services to the primary.
 	StuckChannel = "redis-k8s:services-stuck"
+	// MovingChannel has a subscriber while the agent of a handover's target knows that some nodes may still route to the old primary.
+	MovingChannel = "redis-k8s:services-moving"
 	// PauseChannel has a subscriber while clients wait for a handover, and shortly before.
 	PauseChannel = "redis-k8s:pause"
 )

@@ -40,10 +40,10 @@ func (r Redis) ProbeService(ctx context.Context, further ...string) (*ServicePro
 	return &ServiceProbe{cluster: r.cluster, hosts: append([]string{host}, further...), former: info.RunID}, nil
 }
 
-// reachesSuccessor opens several connections to each Service at once, and reports whether all of them reach the new primary. It
-// returns false if any request fails.
+// reachesSuccessor opens several connections at once, at least one to each Service, and reports whether all of them reach the new
+// primary. It returns false if any request fails.
 func (p *ServiceProbe) reachesSuccessor(ctx context.Context, connections int) bool {
-	misses := poll.Filter(slices.Repeat(p.hosts, connections), func(host string) bool {
+	misses := poll.Filter(slices.Repeat(p.hosts, max(1, connections/len(p.hosts))), func(host string) bool {
 		info, err := RedisAt(p.cluster, host).Info(ctx, DefaultSections)
 		return err != nil || !info.IsPrimary() || info.RunID == p.former
 	})
@@ -58,8 +58,8 @@ func (p *ServiceProbe) reachesSuccessor(ctx context.Context, connections int) bo
 }
 
 // RoutesOnlyToSuccessor reports whether the new primary is the Service's only endpoint. It opens 20 connections and checks that
-// all of them reach the new primary. The chance of a false positive is about one in a million. Most calls return false, so the
-// check starts with small batches and stops at the first batch that fails.
+// all of them reach the new primary. The chance of a false positive is about one in a million, or in a thousand if only one of two
+// Services lags. Most calls return false, so the check starts with small batches and stops at the first batch that fails.
 func (p *ServiceProbe) RoutesOnlyToSuccessor(ctx context.Context) bool {
 	for _, connections := range []int{1, 3, 16} {
 		if !p.reachesSuccessor(ctx, connections) {
