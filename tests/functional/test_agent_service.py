@@ -49,7 +49,7 @@ AT_REST = {NAME_LABEL: APP, "role": "primary"}
 NARROWED = {NAME_LABEL: APP, POD_NAME: f"{APP}-1"}
 READY = {"conditions": [{"type": "Ready", "status": "True"}]}
 SERVICES_CHANNEL, STUCK_CHANNEL = "redis-k8s:services", "redis-k8s:services-stuck"
-PAUSE_CHANNEL = "redis-k8s:pause"
+PAUSE_CHANNEL, MOVING_CHANNEL = "redis-k8s:pause", "redis-k8s:services-moving"
 MARK = {"redis-k8s/annotations": ""}
 
 
@@ -362,6 +362,20 @@ def test_only_a_target_moves_labels_before_most_sentinels_agree(server: Server):
         server.set_primary(1)
         time.sleep(1)
     assert server.roles[:2] == ["primary", "replica"]
+
+
+@pytest.mark.extended
+def test_labels_that_miss_the_sync_hold_the_handover_until_the_next(server: Server):
+    client, changed_s = login(ADDRESSES[HOSTS[0]], "operator", CREDENTIALS["operator"]), []
+    with as_target(server):
+        server.api.changed = lambda: changed_s.append(time.monotonic())
+        announce_promotion(server)
+        wait_until(lambda: client.pubsub_numsub(MOVING_CHANNEL)[0][1], "the target subscribes")
+        time.sleep(1)  # The sync passes.
+        server.set_primary(0)
+        wait_until(lambda: not client.pubsub_numsub(MOVING_CHANNEL)[0][1], "that ends")
+        assert time.monotonic() - changed_s[2] >= 1.2
+    assert "time_to_sync=-" in server.node.log("service")
 
 
 @contextmanager

@@ -42,6 +42,15 @@ func TestScriptsOfRedirectedClients(t *testing.T) {
 			w.runFor(2 * step)
 			w.require(!a.holdsHooks() && !b.holdsHooks() && !c.holdsHooks(), "hooks may run")
 		}},
+		{"clients wait while the target's agent reports that other nodes may lag", three, func(w *world, a, b, c *unit) {
+			b.subscribe(node.MovingChannel)
+			a.handOver(a, b.host)
+			w.until(func() bool { return w.service.endpoint == b })
+			w.runFor(second)
+			w.require(!w.hasSeen(clientsDisconnected), "the clients stay connected")
+			b.subscribers[len(b.subscribers)-1].holder.kill()
+			w.require(w.runUntil(second, func() bool { return w.hasSeen(clientsDisconnected) }), "they are disconnected")
+		}},
 		{"neither waits for a Service that no agent can move", three, func(w *world, a, b, c *unit) {
 			for _, u := range w.plannedUnits() {
 				u.subscribe(node.StuckChannel)
