@@ -350,18 +350,21 @@ def test_target_returns_to_reads_if_it_is_not_promoted(server: Server, is_killed
 
 
 @pytest.mark.extended
-def test_only_a_target_moves_labels_before_most_sentinels_agree(server: Server):
+@pytest.mark.parametrize("is_target", [True, False])
+def test_only_a_target_moves_labels_before_most_sentinels_agree(server: Server, is_target: bool):
     with as_target(server):
-        announce_promotion(server)
-        wait_until(lambda: server.roles[0] == "target", "the target leaves the Service for reads")
         # The other two Sentinels do not run.
         server.node.write_files(planned=HOSTS)
-        wait_until(lambda: "no majority" in server.node.log("service"), "no majority is left")
+        if is_target:
+            announce_promotion(server)
+            wait_until(lambda: server.roles[0] == "target", "it leaves the Service for reads")
         server.set_primary(0)
-        server.wait_for_route(0)
-        server.set_primary(1)
-        time.sleep(1)
-    assert server.roles[:2] == ["primary", "replica"]
+        if is_target:
+            server.wait_for_route(0)
+        else:
+            wait_until(lambda: "no majority" in server.node.log("service"), "the agent has looked")
+            time.sleep(1)
+    assert server.roles[:2] == (["primary", "replica"] if is_target else ["replica", "primary"])
 
 
 @pytest.mark.extended
@@ -390,11 +393,13 @@ def pause_announced() -> Iterator[None]:
 def test_other_agent_moves_labels_after_the_head_start_of_the_target(server: Server):
     changed_s = []
     with server.handing_over(), pause_announced():
-        server.api.changed = lambda: changed_s.append(time.monotonic())
-        began_s = time.monotonic()
-        server.set_primary(1)
+        client = login(ADDRESSES[HOSTS[0]], "operator", CREDENTIALS["operator"])
+        server.api.changed = lambda: changed_s.append(time.time())
+        with client.monitor() as commands:
+            server.set_primary(1)
+            asked = next(each for each in commands.listen() if PAUSE_CHANNEL in each["command"])
         server.wait_for_route(1)
-    assert changed_s[0] - began_s >= 0.5
+    assert changed_s[0] - asked["time"] >= 0.45
 
 
 @pytest.mark.extended

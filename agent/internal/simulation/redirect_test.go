@@ -48,8 +48,7 @@ func TestScriptsOfRedirectedClients(t *testing.T) {
 			w.until(func() bool { return w.service.endpoint == b })
 			w.runFor(second)
 			w.require(!w.hasSeen(clientsDisconnected), "the clients stay connected")
-			b.subscribers[len(b.subscribers)-1].holder.kill()
-			w.require(w.runUntil(second, func() bool { return w.hasSeen(clientsDisconnected) }), "they are disconnected")
+			w.require(w.runUntil(2500*ms, func() bool { return w.hasSeen(clientsDisconnected) }), "that agent may be frozen")
 		}},
 		{"neither waits for a Service that no agent can move", three, func(w *world, a, b, c *unit) {
 			for _, u := range w.plannedUnits() {

@@ -43,7 +43,8 @@ func (h *Handover) redirectClients(ctx context.Context, primary string, responsi
 			return true
 		}
 		// Asking first spares the probes while the labels move. Ask again, because the promotion has closed that subscription.
-		isMoving := func() bool { return r.primary.HasSubscriber(ctx, node.MovingChannel) }
+		// The agent that holds it may be frozen.
+		isMoving := func() bool { return poll.Now().Before(givesUpAt) && r.primary.HasSubscriber(ctx, node.MovingChannel) }
 		return !isMoving() && service.RoutesOnlyToSuccessor(ctx) && !isMoving()
 	})
 	r.waitForSentinels(ctx, responsive)

@@ -1,7 +1,7 @@
 // Package service manages the pods' role and stage labels, and the internal and external Services.
 //
 // The primary Service selects the pod labelled role=primary. Every pod agent asks the Sentinels which pod is the primary, and
-// updates the labels and Services to match the majority. Routing therefore works as long as one pod can reach the Kubernetes API.
+// updates the labels and Services to match. Routing therefore works as long as one pod can reach the Kubernetes API.
 package service
 
 import (

@@ -61,7 +61,7 @@ func (k *controller) leaveReads(ctx context.Context, due time.Time) {
 func (k *controller) findPrimary(ctx context.Context) (string, error) {
 	c := k.cluster
 	if time.Since(k.leftReadsAt) < targetFor && node.LocalRedis(c).IsPrimary(ctx) {
-		// A silent Sentinel must not delay the labels.
+		// Wait only briefly for a silent Sentinel.
 		ctx, cancel := context.WithTimeout(ctx, poll.Short)
 		defer cancel()
 		if slices.ContainsFunc(node.QuerySentinels(ctx, c, c.Peers), func(s topology.Sentinel) bool { return s.Advertised == c.Host }) {
