@@ -201,7 +201,8 @@ def _refuses_writes(state: ClusterState) -> str | None:
     if redis is None or not redis.refuses_writes:
         return None
     if redis.is_guarded:
-        return messages.PRIMARY_FENCED
+        # A handover fences the old and the new primary, but its pause makes writes wait.
+        return None if state.handing_over else messages.PRIMARY_FENCED
     return messages.TOO_FEW_IN_SYNC.format(
         synced=redis.connected_replicas, needed=redis.write_guard
     )
@@ -307,12 +308,6 @@ def _primary_answers(state: ClusterState) -> bool:
 def _is_restoring(state: ClusterState) -> bool:
     """Whether a restore is loading, so that rejected writes and lagging replicas are expected."""
     return backup_progress.loading(state) is not None and _primary_answers(state)
-
-
-def _has_handed_over(state: ClusterState) -> bool:
-    """Whether this unit is replaced, and stays fenced only until its clients have moved."""
-    own = state.own_sentinel
-    return state.handing_over and own is not None and own.primary_host != state.host
 
 
 def _is_switching_tls(state: ClusterState) -> bool:
@@ -463,7 +458,7 @@ UNIT_RULES = Rules(
         Rule(ops.WaitingStatus, memory.sync_status),
         Rule(ops.WaitingStatus, _unless(_no_link, _is_restoring)),
         Rule(ops.WaitingStatus, recovery.aof_rewrite_status),
-        _unit_fault(_unless(_refuses_writes, _is_restoring, _has_handed_over)),
+        _unit_fault(_unless(_refuses_writes, _is_restoring)),
         _unit_fault(_unless(_sentinel_mismatch, _is_switching_tls)),
         Rule(ops.WaitingStatus, tls_rollout.no_certificate),
     ),

@@ -1153,10 +1153,11 @@ def test_refused_size_hides_no_fault():
     )
 
 
-def test_former_primary_is_active_while_its_clients_move():
-    def fenced(locks: int, named: str) -> ops.StatusBase:
-        own = primary(settings=FENCE, handover_locks=locks)
-        return unit_status(with_redis(at_rest(of=named), h0=own))
+def test_fence_of_a_handover_is_not_reported_as_rejected_writes():
+    def fenced(locks: int, named: str) -> ClusterState:
+        return with_redis(at_rest(of=named), h0=primary(settings=FENCE, handover_locks=locks))
 
-    assert fenced(1, H1) == ops.ActiveStatus()
-    assert fenced(0, H1) == fenced(1, H0) == ops.WaitingStatus(messages.PRIMARY_FENCED)
+    assert unit_status(fenced(1, H1)) == unit_status(fenced(1, H0)) == ops.ActiveStatus()
+    assert app_status(fenced(1, H0)) == ops.ActiveStatus()
+    rejects = ops.WaitingStatus(messages.PRIMARY_FENCED)
+    assert unit_status(fenced(0, H1)) == app_status(fenced(0, H0)) == rejects
