@@ -302,11 +302,11 @@ def table(status: Mapping[str, Any], extra: Mapping[str, Mapping[str, str]]) -> 
     blocks += [apps, units]
     relations = [r for r in status["relations"] if len(r["endpoints"]) == 2]
     if relations:
-        rows = [["Integration", "Interface", "Status"]]
-        for relation in relations:
-            ends = " ".join(relation["endpoints"])
-            shown = "joined" if relation["life"] == "alive" else relation["life"]
-            rows.append([ends, relation["interface"], shown])
+        rows = [["Integration provider", "Requirer", "Interface", "Type", "Message"]]
+        for relation in sorted(relations, key=lambda each: (each["provider"], each["requirer"])):
+            ends = [relation["provider"], relation["requirer"]]
+            message = "" if relation["life"] == "alive" else relation["life"]
+            rows.append([*ends, relation["interface"], "regular", message])
         blocks.append(rows)
     return "\n\n".join(_aligned(rows) for rows in blocks)
 

@@ -95,6 +95,7 @@ class Statuses:
                 {
                     "id": relation.id,
                     "endpoints": [f"{app}:{end.name}" for app, end in relation.ends.items()],
+                    **{end.role: f"{app}:{end.name}" for app, end in relation.ends.items()},
                     "interface": next(iter(relation.ends.values())).interface,
                     "life": relation.life,
                 }
