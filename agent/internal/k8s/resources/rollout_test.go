@@ -6,6 +6,7 @@ import (
 
 	"pod-agent/internal/config"
 	"pod-agent/internal/k8s/kube"
+	"pod-agent/internal/k8s/probe"
 	"pod-agent/internal/k8s/sizing"
 )
 
@@ -59,6 +60,12 @@ func TestRolloutBeginsOnlyIfFirstPodCanBeSpared(t *testing.T) {
 		c := &config.Cluster{Persistence: each.persistence}
 		expectResize(t, each.pods, sizing.WhyNotRoll(c, membersOf(t, each.pods, gib), each.isUpdating), each.want)
 	}
+}
+
+func TestCopyThatCannotTakeOverYetIsAwaited(t *testing.T) {
+	members, c := membersOf(t, "jj", gib), &config.Cluster{Persistence: config.NoPersistence}
+	members[0].WaitPhase = probe.Syncing
+	expectResize(t, "synced", sizing.WhyNotRoll(c, members, false), &sizing.Resize{Cause: sizing.Waiting, Pod: "db-0"})
 }
 
 // Redis schedules the first rewrite while another child runs, and again after each failure, as on a full volume.

@@ -6,6 +6,7 @@ import (
 	"context"
 	"errors"
 	"net/http"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -112,9 +113,12 @@ func WhyNotRoll(c *config.Cluster, members []probe.Member, isUpdating bool) *Res
 		}
 		hasOtherCopy = hasOtherCopy || each.Name != first.Name && each.WaitPhase == ""
 	}
+	joining := slices.IndexFunc(members[:len(members)-1], probe.Member.HasData)
 	switch {
 	case hasOtherCopy || !first.Info.HasKeys || !first.HasData():
 		return nil
+	case !c.Persists() && joining >= 0:
+		return &Resize{Cause: Waiting, Pod: members[joining].Name}
 	case !c.Persists():
 		return &Resize{Cause: OnlyCopy, Pod: first.Name}
 	case !first.Info.HasCompleteAOF() && !first.HasSuspendedAOF:
