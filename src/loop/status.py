@@ -201,7 +201,7 @@ def _refuses_writes(state: ClusterState) -> str | None:
     if redis is None or not redis.refuses_writes:
         return None
     if redis.is_guarded:
-        # A handover fences the old and the new primary, but its pause makes writes wait.
+        # A handover fences both primaries. A fence that outlasts its lock is reported.
         return None if state.handing_over else messages.PRIMARY_FENCED
     return messages.TOO_FEW_IN_SYNC.format(
         synced=redis.connected_replicas, needed=redis.write_guard

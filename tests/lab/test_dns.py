@@ -25,6 +25,7 @@ from lab import LabError
 from tests.lab.helpers import listener
 from tests.lab.helpers.lab_cluster import APP, PERIOD_S, ROLL_LIMIT_S, ROOT, Cluster, cli
 from trials import writers
+from trials.clients import replies
 from trials.clients.checker import WriteLog
 from trials.cluster import ClusterError
 
@@ -354,3 +355,28 @@ def test_refresh_refuses_no_write_while_dns_is_cached_for_30_s(
     # Once DNS has caught up, the agents stop asking.
     seen = 0
     cluster.until(asked_about_peers, hold_s=10, limit_s=90)
+
+
+@pytest.mark.long
+def test_sentinel_clients_follow_a_refresh_with_trust_while_dns_is_cached_for_30_s(
+    make_cluster: Callable[..., Cluster], tmp_path: Path
+):
+    """The last handover goes to a new pod, whose name clients must be able to resolve."""
+    cluster = make_cluster(3)
+    model, access = cluster.model, cluster.access
+    model.trust(APP)
+    cluster.until(lambda: [] if f"{APP}-primary" in model.objects("services") else ["no trust"])
+    cluster.settle()
+    service = writers.service_host(access)
+    clients = replies.RepliesProcess(model.spawn, access, service, tmp_path / "replies")
+    try:
+        cluster.until(lambda: [] if clients.are_served() else ["the clients have not started"])
+        with cluster.restarting("redis", *cluster.units()):
+            model.refresh(APP, cluster.charm)
+            model.settings({"dns_cache_s": LONG_CACHE_S})
+        cluster.until(cluster.rolling, ROLL_LIMIT_S)
+        cluster.settle()
+    finally:
+        clients.stop()
+    assert not replies.failed_retries(clients.seen())
+    assert not replies.count(clients.seen())

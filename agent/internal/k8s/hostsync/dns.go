@@ -3,14 +3,32 @@ package hostsync
 import (
 	"fmt"
 	"net"
+	"slices"
 	"sync"
 	"time"
 
 	"github.com/miekg/dns"
 
+	"pod-agent/internal/pod/hosts"
 	"pod-agent/internal/util/errlog"
 	"pod-agent/internal/util/poll"
 )
+
+// The cluster DNS has several servers behind one address, each with its own cache. So many lookups hardly miss one of two or three.
+const ownLookups = 16
+
+// IsOwnNameStale reports whether the cluster DNS still denies the name of this pod, or returns the address of its predecessor.
+func IsOwnNameStale(host string, uptime time.Duration) bool {
+	_, addresses, _ := hosts.Read(host) // Run logs the error.
+	return isStale(addresses, uptime, func() []answer { return lookUpAll(slices.Repeat([]string{host}, ownLookups)) })
+}
+
+// isStale is false once the agent has run for longer than any cache lasts, and if DNS is down: waiting would not help.
+func isStale(addresses []string, uptime time.Duration, ask func() []answer) bool {
+	return uptime < staleTime && len(addresses) > 0 && slices.ContainsFunc(ask(), func(found answer) bool {
+		return found != noAnswer && !slices.Contains(addresses, string(found))
+	})
+}
 
 // lookUpAll queries DNS, bypassing /etc/hosts. A failed query is logged, and gives noAnswer.
 func lookUpAll(hosts []string) []answer {

@@ -8,6 +8,7 @@ import (
 
 	"pod-agent/internal/config"
 	"pod-agent/internal/formats/segment"
+	"pod-agent/internal/k8s/hostsync"
 	"pod-agent/internal/redis/node"
 	"pod-agent/internal/topology"
 	"pod-agent/internal/util/poll"
@@ -45,6 +46,7 @@ type sample struct {
 	isRefused       bool          // nothing listens on the port of Redis
 	hasRestarted    bool          // since the last sample with an answer
 	sentinelPrimary string        // the primary that Sentinel monitors
+	isNameStale     bool          // the cluster DNS does not return this pod's address yet
 	syncedFor       time.Duration
 }
 
@@ -59,6 +61,9 @@ func (s sample) stage(isArchived bool) Stage {
 		return Joined
 	case !s.info.IsEligible() || s.sentinelPrimary != s.info.PrimaryHost:
 		return synced
+	case s.isNameStale:
+		// Clients of Sentinel resolve the pod's name, and could not follow a handover to it.
+		return synced
 	case isArchived && s.syncedFor < segment.UploadLag:
 		// A full sync empties the backlog. Until it reaches back to the last upload, a new archiver could not continue from here.
 		return synced
@@ -72,6 +77,7 @@ func watchStage(ctx context.Context, c *config.Cluster, changes chan<- Stage) {
 	var stage Stage
 	var runID string
 	var syncedAt time.Time
+	startedAt := time.Now()
 	for ; ctx.Err() == nil; time.Sleep(poll.Aligned(checkInterval)) {
 		c = c.Reload()
 		// The control loop logs why Redis or Sentinel does not answer.
@@ -88,6 +94,7 @@ func watchStage(ctx context.Context, c *config.Cluster, changes chan<- Stage) {
 		if stage != Joined && info.Link == topology.LinkUp {
 			sentinel, _ := node.LocalSentinel(c).State(ctx)
 			seen.sentinelPrimary = sentinel.Recorded
+			seen.isNameStale = hostsync.IsOwnNameStale(c.Host, time.Since(startedAt))
 		}
 		if next := stage.advance(seen.stage(c.ContinuousBackup)); next != stage {
 			stage = next

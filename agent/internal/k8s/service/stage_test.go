@@ -12,8 +12,8 @@ func TestStageRisesWithSyncAndFallsOnlyWithoutData(t *testing.T) {
 		return sample{info: topology.ParseInfo("role:slave\nmaster_host:db-0\n" + fields), sentinelPrimary: "db-0"}
 	}
 	eligible, ineligible := replica("master_link_status:up\nslave_priority:1"), replica("master_link_status:up\nslave_priority:0")
-	withoutSentinel, withBacklog := eligible, eligible
-	withoutSentinel.sentinelPrimary, withBacklog.syncedFor = "", segment.UploadLag
+	withoutSentinel, withBacklog, unresolved := eligible, eligible, eligible
+	withoutSentinel.sentinelPrimary, withBacklog.syncedFor, unresolved.isNameStale = "", segment.UploadLag, true
 	for _, each := range []struct {
 		name         string
 		seen         sample
@@ -28,6 +28,7 @@ func TestStageRisesWithSyncAndFallsOnlyWithoutData(t *testing.T) {
 		{"writing the first AOF", ineligible, false, noData, synced},
 		{"Sentinel has not started", withoutSentinel, false, synced, synced},
 		{"eligible", eligible, false, synced, Joined},
+		{"DNS has the former address", unresolved, false, synced, synced},
 		{"backlog too short for the archiver", eligible, true, synced, synced},
 		{"backlog long enough", withBacklog, true, synced, Joined},
 		{"primary", sample{info: topology.ParseInfo("role:master")}, true, "", Joined},
