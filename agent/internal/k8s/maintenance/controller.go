@@ -29,6 +29,8 @@ const (
 	observerInterval = 5 * time.Second
 	// Interval between checks of the pods, their nodes, the disruption budget and the owner references.
 	nodesInterval = 15 * time.Second
+	// Time within which Kubernetes stops a pod that the partition has released.
+	signalWait = 10 * time.Second
 )
 
 // Report is the maintenance state that the charm shows in its status.
@@ -200,8 +202,17 @@ func (k *controller) publish(report Report) {
 	k.published = report
 	k.write(report)
 	if !reflect.DeepEqual(report.statusFields(k.cluster), before.statusFields(k.cluster)) {
-		notify.Charm(notify.Now)
+		time.AfterFunc(report.noticeDelay(k.cluster), func() { notify.Charm(notify.Now) })
 	}
+}
+
+// noticeDelay lets the SIGTERM of a rollout arrive before the notice, which a stopping pod then drops. If it cut a notice's hook
+// short, Juju would restart its uniter, forget the signal, and keep the pod for the whole grace period.
+func (r Report) noticeDelay(c *config.Cluster) time.Duration {
+	if r.Refresh != nil && r.Refresh.Phase == refresh.Replacing && r.Refresh.Pod == config.PodOf(c.Host) {
+		return signalWait
+	}
+	return 0
 }
 
 // statusFields returns the report with only the values that affect a Juju status.
