@@ -8,6 +8,7 @@ import (
 	"pod-agent/internal/k8s/kube"
 	"pod-agent/internal/k8s/probe"
 	"pod-agent/internal/k8s/sizing"
+	"pod-agent/internal/topology"
 )
 
 func TestRolloutNamesTheOptionThatPodsLack(t *testing.T) {
@@ -65,7 +66,10 @@ func TestRolloutBeginsOnlyIfFirstPodCanBeSpared(t *testing.T) {
 func TestCopyThatCannotTakeOverYetIsAwaited(t *testing.T) {
 	members, c := membersOf(t, "jj", gib), &config.Cluster{Persistence: config.NoPersistence}
 	members[0].WaitPhase = probe.Syncing
+	members[0].Info = topology.ParseInfo("run_id:a\nrole:slave\nmaster_link_status:up\nslave_priority:1")
 	expectResize(t, "synced", sizing.WhyNotRoll(c, members, false), &sizing.Resize{Cause: sizing.Waiting, Pod: "db-0"})
+	members[0].Info = topology.ParseInfo("run_id:a\nrole:slave\nmaster_link_status:up\nslave_priority:0")
+	expectResize(t, "ineligible", sizing.WhyNotRoll(c, members, false), &sizing.Resize{Cause: sizing.OnlyCopy, Pod: "db-1"})
 }
 
 // Redis schedules the first rewrite while another child runs, and again after each failure, as on a full volume.

@@ -113,7 +113,9 @@ func WhyNotRoll(c *config.Cluster, members []probe.Member, isUpdating bool) *Res
 		}
 		hasOtherCopy = hasOtherCopy || each.Name != first.Name && each.WaitPhase == ""
 	}
-	joining := slices.IndexFunc(members[:len(members)-1], probe.Member.HasData)
+	joining := slices.IndexFunc(members[:len(members)-1], func(each probe.Member) bool {
+		return each.Info.SyncState() == topology.HasData && each.Info.IsEligible()
+	})
 	switch {
 	case hasOtherCopy || !first.Info.HasKeys || !first.HasData():
 		return nil
