@@ -126,14 +126,17 @@ def test_dump_progress_rises_steadily_with_few_large_values(node: Node):
     assert percents == pytest.approx([10, 20, 30], abs=5)
 
 
-def test_error_of_dump_aborted_by_redis_does_not_blame_object_store(node: Node):
+@pytest.mark.parametrize("has_sent_data", [True, False], ids=["midway", "before the first byte"])
+def test_error_of_dump_names_an_ended_fork(node: Node, has_sent_data: bool):
     fill(node)
-    node.client().config_set("rdb-key-save-delay", 10000)
+    node.client().config_set("rdb-key-save-delay", 10_000 if has_sent_data else 60_000_000)
     process = node.spawn("sh", "-c", f"exec {c.AGENT} dump >/dev/null", log="dump")
-    wait_until(lambda: 0 < measure(node)["percent"] < 100, "the dump is in progress")
     server = node.pid("redis")
-    (child,) = Path(f"/proc/{server}/task/{server}/children").read_text().split()
-    os.kill(int(child), signal.SIGKILL)
+    children = Path(f"/proc/{server}/task/{server}/children")
+    wait_for_log(node, "Background RDB transfer started")
+    if has_sent_data:
+        wait_until(lambda: 0 < measure(node)["percent"] < 100, "the dump is in progress")
+    os.kill(int(children.read_text()), signal.SIGKILL)
     assert isinstance(exchange_error(process.wait(timeout=TIMEOUT_S), ""), DumpAbortedError)
     assert "was ended, as when memory runs out" in node.log("dump")
 

@@ -5,6 +5,7 @@ import (
 	"bufio"
 	"bytes"
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"net"
@@ -19,7 +20,7 @@ import (
 )
 
 // Fetch requests a full sync and writes the RDB file. valkeyVersion is the Valkey version that will load the file, or "" for
-// Redis.
+// Redis. The error is io.ErrUnexpectedEOF if Redis closes the connection at any point after the request.
 func Fetch(ctx context.Context, c *config.Cluster, from node.Redis, to io.Writer, valkeyVersion string) error {
 	// With rdb-only, Redis buffers no later writes for this connection.
 	s, err := open(ctx, from, c.Limits.SlowReplyTimeout, handshakeOptions{
@@ -31,10 +32,13 @@ func Fetch(ctx context.Context, c *config.Cluster, from node.Redis, to io.Writer
 	}
 	defer files.CloseQuietly(s)
 	size, err := s.link.query("SYNC")
-	if err != nil {
-		return err
+	if err == nil {
+		err = s.link.copyFile(to, size)
 	}
-	return s.link.copyFile(to, size)
+	if errors.Is(err, io.EOF) {
+		return io.ErrUnexpectedEOF
+	}
+	return err
 }
 
 // primaryLink is the replica's end of a replication connection.
