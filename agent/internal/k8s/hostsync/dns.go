@@ -2,6 +2,7 @@ package hostsync
 
 import (
 	"fmt"
+	"log/slog"
 	"net"
 	"slices"
 	"sync"
@@ -14,13 +15,23 @@ import (
 	"pod-agent/internal/util/poll"
 )
 
-// The cluster DNS has several servers behind one address, each with its own cache. So many lookups hardly miss one of two or three.
+// The cluster DNS usually has two or three servers behind one address, each with its own cache. This many lookups almost always
+// reach all of them.
 const ownLookups = 16
+
+// A name is stale at most once, after the pod's start.
+var logStaleName = sync.OnceFunc(func() {
+	slog.Info("names: the cluster DNS does not have this pod's address yet; a rollout waits for it", "limit", staleTime)
+})
 
 // IsOwnNameStale reports whether the cluster DNS still denies the name of this pod, or returns the address of its predecessor.
 func IsOwnNameStale(host string, uptime time.Duration) bool {
 	_, addresses, _ := hosts.Read(host) // Run logs the error.
-	return isStale(addresses, uptime, func() []answer { return lookUpAll(slices.Repeat([]string{host}, ownLookups)) })
+	stale := isStale(addresses, uptime, func() []answer { return lookUpAll(slices.Repeat([]string{host}, ownLookups)) })
+	if stale {
+		logStaleName()
+	}
+	return stale
 }
 
 // isStale is false once the agent has run for longer than any cache lasts, and if DNS is down: waiting would not help.
