@@ -57,30 +57,32 @@ def wait_for_allowed_evictions(cluster: Cluster, count: int) -> None:
     cluster.until(problems, ROLL_LIMIT_S)
 
 
-def answers(cluster: Cluster, unit: str, command: str, start: str) -> bool:
+def reply(cluster: Cluster, unit: str, command: str) -> str:
     try:
-        return cluster.ask(unit, "redis", command)[0].startswith(start)
-    except TRIAL_ERRORS:
-        return False
+        return "".join(cluster.ask(unit, "redis", command))
+    except TRIAL_ERRORS as e:
+        return f"no reply: {e}"
 
 
 def wait_until_loading(cluster: Cluster, unit: str) -> None:
-    cluster.until(lambda: [] if answers(cluster, unit, "DBSIZE", "LOADING") else ["not loading"])
+    cluster.until(lambda: [] if "LOADING" in reply(cluster, unit, "DBSIZE") else ["not loading"])
 
 
-def fewest_copies(cluster: Cluster, change: Callable[[], object]) -> int:
-    """Return the lowest number of units that served the data during a change."""
+def assert_only_one_copy_is_missing_at_a_time(cluster: Cluster, change: Callable[[], object]):
+    def probe(unit: str) -> str:
+        command = f"EXISTS filler-{VALUE_BYTES}:{KEYS}"
+        first = reply(cluster, unit, command)
+        # A handover closes the clients' connections to servers that keep their data.
+        return first if first == "1" else reply(cluster, unit, command)
 
-    def has_data(unit: str) -> bool:
-        return answers(cluster, unit, f"EXISTS filler-{VALUE_BYTES}:{KEYS}", "1")
-
-    fewest = len(UNITS)
+    samples = []
     with ThreadPoolExecutor() as pool:
         changing = pool.submit(change)
         while wait([changing], timeout=1).not_done:
-            fewest = min(fewest, sum(pool.map(has_data, UNITS)))
+            samples.append(list(pool.map(probe, UNITS)))
         changing.result()
-    return fewest
+    assert [each for each in samples if each.count("1") < 2] == []
+    assert any(each.count("1") == 2 for each in samples)
 
 
 def test_simultaneous_drains_wait_for_slow_sync(cluster: Cluster):
@@ -91,7 +93,7 @@ def test_simultaneous_drains_wait_for_slow_sync(cluster: Cluster):
         cluster.model.drain(*nodes)
         wait_for_allowed_evictions(cluster, 1)
 
-    assert fewest_copies(cluster, drain) == 2
+    assert_only_one_copy_is_missing_at_a_time(cluster, drain)
     cluster.model.uncordon(*nodes)
     cluster.settle()
 
@@ -103,7 +105,7 @@ def test_refresh_waits_for_each_slow_sync(cluster: Cluster):
         cluster.model.refresh(APP, ROOT)
         wait_for_end_of_refresh(cluster)
 
-    assert fewest_copies(cluster, refresh) == 2
+    assert_only_one_copy_is_missing_at_a_time(cluster, refresh)
 
 
 def test_ready_pod_without_data_gets_no_reads_and_blocks_only_other_drains(cluster: Cluster):
