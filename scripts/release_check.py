@@ -11,6 +11,7 @@ import hashlib
 import json
 import os
 import random
+import re
 import subprocess
 import sys
 from collections.abc import Mapping, Sequence
@@ -22,13 +23,13 @@ from xml.etree import ElementTree
 ROOT = Path(__file__).parents[1]
 RECORD = "build/release-check.jsonl"
 PARTS: Mapping[str, tuple[str, ...]] = {
-    "race": ("race", "ARGS=--junitxml={report}"),
+    "race": ("race", "ARGS={pytest}"),
     "simulation": ("soak-simulation", "HISTORIES=100000", "SEED={seed}"),
     "workloads": ("bench-workloads",),
     # Tests of volumes at every level, which the next three parts therefore leave out.
-    "volumes": ("long", "ARGS=-m '' -k volume --junitxml={report}"),
+    "volumes": ("long", "ARGS=-m '' -k volume {pytest}"),
     **{
-        group: ("long", f"GROUP={group}", "ARGS=-k 'not volume' --junitxml={report}")
+        group: ("long", f"GROUP={group}", "ARGS=-k 'not volume' {pytest}")
         for group in ("failover", "backups", "upgrades")
     },
     **{f"faults-{n}": ("chaos-matrix", f"ARGS=--units {n} --runs 1") for n in (1, 2, 3, 5)},
@@ -38,7 +39,9 @@ PARTS: Mapping[str, tuple[str, ...]] = {
 """The arguments of ``make`` for each part."""
 SEEDS = range(2**24, 2**30)
 """Above the seeds that the trials draw by themselves, and those that the tests name."""
-NOT_PRODUCT = ("docs", "*.md", "tests/durations.json")
+TEST_FILES = "*/test_*.py"
+"""Nothing imports these, so a change of one says nothing about the others."""
+NOT_PRODUCT = ("docs", "*.md", "tests/durations.json", TEST_FILES)
 NOT_INHERITED = ("MAKEFLAGS", "PYTEST_ADDOPTS", "ARGS", "GROUP", "IMAGE", "OFF")
 """Variables with which a part would test less, or something else."""
 
@@ -53,11 +56,14 @@ class Run:
     seed: int | None
     problem: str = "did not finish"
     """Empty if the part has passed."""
-    skipped: int = 0
+    skipped: Sequence[str] = ()
+    """The file of each test that was skipped."""
+    passed_files: Mapping[str, str] = dataclasses.field(default_factory=dict)
+    """The hash of each test file that need not run again on this tree."""
 
     def __str__(self) -> str:
         seed = "" if self.seed is None else f", seed {self.seed}"
-        skipped = f", {self.skipped} tests skipped" if self.skipped else ""
+        skipped = f", {len(self.skipped)} tests skipped" if self.skipped else ""
         return f"{self.problem or 'passed'} ({self.time}, at {self.commit}{seed}{skipped})"
 
 
@@ -65,26 +71,45 @@ def _git(root: Path, *args: str) -> str:
     return subprocess.check_output(["git", *args], cwd=root, text=True)
 
 
+def _list_files(root: Path, *patterns: str) -> list[str]:
+    names = _git(root, "ls-files", "-z", "--cached", "--others", "--exclude-standard", *patterns)
+    return sorted(set(names.split("\0")) - {""})
+
+
+def _file_digest(path: Path) -> str:
+    return hashlib.sha256(path.read_bytes()).hexdigest()[:12]
+
+
+def _test_digests(root: Path) -> dict[str, str]:
+    names = (name for name in _list_files(root, TEST_FILES) if (root / name).exists())
+    return {name: _file_digest(root / name) for name in names}
+
+
 def tree_digest(root: Path) -> str:
-    """Hash the files that git does not ignore, as they are on disk, except the documents."""
-    excluded = (f":(exclude){pattern}" for pattern in NOT_PRODUCT)
-    names = _git(root, "ls-files", "-z", "--cached", "--others", "--exclude-standard", *excluded)
+    """Hash the files that git does not ignore, as they are on disk, except ``NOT_PRODUCT``."""
     digest = hashlib.sha256()
-    for name in sorted(set(names.split("\0"))):
+    for name in _list_files(root, *(f":(exclude){pattern}" for pattern in NOT_PRODUCT)):
         path = root / name
         if path.is_symlink():
             digest.update(f"{name} -> {path.readlink()}\0".encode())
         elif path.is_file():
-            content = hashlib.sha256(path.read_bytes()).hexdigest()
-            digest.update(f"{name} {path.stat().st_mode & 0o100} {content}\0".encode())
+            digest.update(f"{name} {path.stat().st_mode & 0o100} {_file_digest(path)}\0".encode())
     return digest.hexdigest()[:12]
+
+
+def _without_changed_files(run: Run, tests: Mapping[str, str]) -> Run:
+    """Return what still holds of a run, given the present hash of each test file."""
+    kept = dict(sorted(run.passed_files.items() & tests.items()))
+    problem = run.problem or ("has changed tests" if run.passed_files and kept != tests else "")
+    return dataclasses.replace(run, problem=problem, passed_files=kept)
 
 
 def latest_runs(root: Path, tree: str) -> dict[str, Run]:
     """Return the latest run of each part on a tree."""
     lines = (root / RECORD).read_text().splitlines() if (root / RECORD).exists() else []
     runs = (Run(**json.loads(line)) for line in lines)
-    return {run.part: run for run in runs if run.tree == tree}
+    tests = _test_digests(root)
+    return {run.part: _without_changed_files(run, tests) for run in runs if run.tree == tree}
 
 
 def _record(root: Path, run: Run) -> None:
@@ -92,38 +117,60 @@ def _record(root: Path, run: Run) -> None:
         print(json.dumps(dataclasses.asdict(run)), file=file)
 
 
-def _count_tests(report: Path) -> tuple[int, int]:
-    """Return how many tests of a JUnit report ran, and how many were skipped."""
-    cases = list(ElementTree.parse(report).iter("testcase")) if report.exists() else []
-    skipped = sum(case.find("skipped[@type='pytest.skip']") is not None for case in cases)
-    return len(cases) - skipped, skipped
+def _read_report(report: Path) -> dict[str, list[str]]:
+    """Return the file of each test in a JUnit report, by outcome."""
+    files: dict[str, list[str]] = {"passed": [], "failed": [], "skipped": []}
+    for case in ElementTree.parse(report).iter("testcase") if report.exists() else ():
+        module = re.sub(r"\.Test\w+$", "", case.get("classname", ""))
+        is_skipped = case.find("skipped[@type='pytest.skip']") is not None
+        # A test without a name was interrupted.
+        has_failed = not module or any(each.tag in ("failure", "error") for each in case)
+        outcome = "failed" if has_failed else "skipped" if is_skipped else "passed"
+        files[outcome].append(module.replace(".", "/") + ".py")
+    return files
 
 
 def run_part(root: Path, part: str, tree: str, earlier: Run | None) -> None:
-    """Run a part. After an ``earlier`` run the seed stays, so that a failure is not drawn away."""
+    """Run a part, except the test files that have passed in an ``earlier`` run.
+
+    The seed of that run stays, so that a failure is not drawn away.
+    """
     template = " ".join(PARTS[part])
     seed = earlier.seed if earlier else random.choice(SEEDS) if "{seed}" in template else None
+    passed = earlier.passed_files if earlier else {}
+    skipped = [name for name in earlier.skipped if name in passed] if earlier else []
     commit = _git(root, "rev-parse", "--short", "HEAD").strip()
-    run = Run(part, tree, commit, f"{datetime.now(timezone.utc):%Y-%m-%d %H:%M} UTC", seed)
+    now = f"{datetime.now(timezone.utc):%Y-%m-%d %H:%M} UTC"
+    run = Run(part, tree, commit, now, seed, skipped=skipped, passed_files=passed)
     report = Path(RECORD).with_name(f"release-check-{part}.xml")
     (root / report).parent.mkdir(exist_ok=True)
     (root / report).unlink(missing_ok=True)
     _record(root, run)
 
-    arguments = [each.format(seed=seed, report=report) for each in PARTS[part]]
+    pytest = " ".join([f"--junitxml={report}", *(f"--ignore={name}" for name in passed)])
+    arguments = [each.format(seed=seed, pytest=pytest) for each in PARTS[part]]
     print(f"==== {part}: make {' '.join(arguments)}", flush=True)
     env = {name: text for name, text in os.environ.items() if name not in NOT_INHERITED}
     command = ["make", "--no-print-directory", *arguments]
+    tests = _test_digests(root)
     status = subprocess.run(command, cwd=root, env=env, check=False).returncode
 
-    ran, skipped = _count_tests(root / report)
+    files = _read_report(root / report)
+    failed, reported = set(files["failed"]), set().union(*files.values())
+    # pytest fails if none of the changed files has a test for this part.
+    has_nothing_left = passed and (root / report).exists() and not reported
     problems = {
-        "failed": status != 0,
-        "ran no test": "{report}" in template and not ran,
         "was changed while it ran": tree_digest(root) != tree,
+        "failed": status != 0 and not has_nothing_left,
+        "ran no test": "{pytest}" in template and not files["passed"] and not passed,
     }
     problem = next((text for text, applies in problems.items() if applies), "")
-    _record(root, dataclasses.replace(run, problem=problem, skipped=skipped))
+    # Any other problem may have cut a file short.
+    have_only_tests_failed = problem == "failed" and failed and failed <= tests.keys()
+    if "{pytest}" in template and (not problem or have_only_tests_failed):
+        passed = {name: digest for name, digest in tests.items() if name not in failed}
+    skipped = [name for name in skipped if name not in reported] + files["skipped"]
+    _record(root, dataclasses.replace(run, problem=problem, skipped=skipped, passed_files=passed))
 
 
 def _has_passed(run: Run | None) -> bool:

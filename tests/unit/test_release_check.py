@@ -19,6 +19,7 @@ pytestmark = pytest.mark.hooks
 
 ROOT = Path(__file__).parents[2]
 MAKEFILE = f"""
+.PHONY: tests
 soak:
 \techo "soak $(SEED)$(OFF)" >>build/calls; test ! -e build/broken
 plain:
@@ -32,7 +33,7 @@ FAKE_PARTS = {
     "soak": ("soak", "SEED={seed}"),
     "plain": ("plain",),
     "edit": ("edit",),
-    "tests": ("tests", "ARGS=--junitxml={report}"),
+    "tests": ("tests", "ARGS={pytest}"),
 }
 SKIPPED = "import pytest\ndef test_skipped(): pytest.skip()\n"
 
@@ -128,10 +129,61 @@ def test_part_passes_on_neither_tree_if_the_code_changes_meanwhile(root: Path):
     ids=["none collected", "all skipped", "one ran"],
 )
 def test_part_passes_only_if_a_test_ran(root: Path, tests: str, problem: str, skipped: int):
-    (root / "test_it.py").write_text(tests)
+    (root / "tests").mkdir()
+    (root / "tests/test_it.py").write_text(tests)
     check(root, ["tests"])
     run = latest(root, "tests")
-    assert (run.problem, run.skipped) == (problem, skipped)
+    assert (run.problem, len(run.skipped)) == (problem, skipped)
+
+
+def write_test(root: Path, name: str, check: str = "True") -> None:
+    (root / "tests").mkdir(exist_ok=True)
+    note = f"print({name!r}, file=open('build/calls', 'a'))"
+    text = f"class TestIt:\n  def test_it(self): {note}; assert {check}\n{SKIPPED}"
+    (root / f"tests/test_{name}.py").write_text(text)
+
+
+def test_part_resumes_with_the_test_files_that_failed_or_have_changed(root: Path):
+    write_test(root, "good")
+    write_test(root, "bad", "False")
+    check(root, ["tests"])
+    assert not summarise(root, ["tests"])
+    write_test(root, "bad")
+    check(root, ["tests"])
+    assert summarise(root, ["tests"]) and calls(root) == ["bad", "good", "bad"]
+    assert len(latest(root, "tests").skipped) == 2
+
+    write_test(root, "good", "1")
+    assert latest(root, "tests").problem == "has changed tests"
+    check(root, ["tests"])
+    assert summarise(root, ["tests"]) and calls(root)[3:] == ["good"]
+
+
+def test_part_notices_a_new_test_file_and_runs_only_that(root: Path):
+    write_test(root, "old")
+    check(root, ["tests", "plain"])
+    write_test(root, "new")
+    assert summarise(root, ["plain"]) and not summarise(root, ["tests"])
+    check(root, ["tests"])
+    (root / "tests/test_without_tests.py").touch()
+    check(root, ["tests"])
+    assert summarise(root, ["tests"]) and calls(root) == ["old", "plain", "new"]
+
+
+def test_no_file_of_an_interrupted_pytest_counts_as_passed(root: Path):
+    write_test(root, "first")
+    (root / "tests/test_second.py").write_text("def test_it(): raise KeyboardInterrupt\n")
+    check(root, ["tests"])
+    run = latest(root, "tests")
+    assert (run.problem, run.passed_files) == ("failed", {})
+
+
+def test_change_of_a_test_helper_runs_all_test_files_again(root: Path):
+    write_test(root, "good")
+    check(root, ["tests"])
+    (root / "tests/conftest.py").touch()
+    check(root, ["tests"])
+    assert calls(root) == ["good", "good"]
 
 
 def test_variables_of_the_outer_make_do_not_reach_a_part(
@@ -145,7 +197,9 @@ def test_variables_of_the_outer_make_do_not_reach_a_part(
 
 @pytest.mark.parametrize("part", PARTS)
 def test_real_target_passes_on_the_arguments_of_its_part(part: str):
-    target, *variables = (each.format(seed=12345, report="report.xml") for each in PARTS[part])
+    target, *variables = (
+        each.format(seed=12345, pytest="--junitxml=report.xml") for each in PARTS[part]
+    )
     command = ["make", "--dry-run", "BIN=bin", target, *variables]
     env = {**os.environ, "MAKEFLAGS": ""}
     recipe = subprocess.check_output(command, cwd=ROOT, env=env, text=True)
