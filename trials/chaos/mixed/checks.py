@@ -60,14 +60,18 @@ def until_status_agrees(deployment: Deployment, must_serve: bool) -> None:
     wait_until_clear(problems, AGREE_LIMIT_S, hold_s=STABLE_S, interval_s=1.0)
 
 
+def _stale_notes(message: str) -> list[str]:
+    notes = filter(None, message.split("; "))
+    return [f"the status says: {each}" for each in notes if not LASTING_NOTES.match(each)]
+
+
 def until_recovered(deployment: Deployment) -> None:
     """Wait until the application is healthy, serves all clients, and its statuses say so."""
     units = deployment.configuration.units
 
     def problems() -> list[str]:
         refusals = deployment.refusals(needs_confirmation=True)
-        notes = deployment.app_status()["message"].split("; ")
-        stale = [f"the status says: {e}" for e in notes if e and not LASTING_NOTES.match(e)]
+        stale = _stale_notes(deployment.app_status()["message"])
         secret = deployment.credentials()
         is_rotating = any(secret.get(key, "{}") != "{}" for key in ("next", "previous"))
         busy = [u for u, each in deployment.units().items() if each["agent"]["current"] != "idle"]
@@ -109,6 +113,8 @@ def unapplied_options(deployment: Deployment) -> list[str]:
         found += [f"{PLAIN_CLIENT} is not served: {count.message}"] * (count.status != "completed")
     result = deployment.model.run(deployment.leader(), "status").results
     quorum = result.get("failover-quorum", "off")
+    # The action also has the notes that do not fit in the application's status.
+    found += _stale_notes(result["app-status"].removeprefix("active").removeprefix(": "))
     is_whole = quorum.startswith("in effect") and quorum.endswith(f"{wanted.units} units")
     return found + [f"failover-quorum is {quorum}"] * (is_whole != wanted.has_quorum)
 
