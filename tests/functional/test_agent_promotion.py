@@ -4,15 +4,20 @@
 """The pod agent's choice of a successor for a lost primary."""
 
 import shutil
+import time
 
 import pytest
 
 import constants as c
 from tests.functional.helpers.pod_agent import (
     ClusterFactory,
+    delay_next_load,
+    fill,
     is_reachable,
     promotion_request,
+    remove_load_delay,
     wait_for_aof,
+    wait_for_log,
 )
 from tests.functional.helpers.real_cluster import Node, wait_until
 from workload import agent_reports
@@ -21,6 +26,13 @@ from workload import agent_reports
 def has_data_time(node: Node) -> bool:
     name = "cluster-node-timeout"
     return is_reachable(node) and node.redis.view([name]).settings[name] != "15000"
+
+
+def is_withdrawal_known(app: str, replica: Node, other: Node) -> bool:
+    sentinels = (node.client(c.SENTINEL_PORT) for node in (replica, other))
+    seen = (each for sentinel in sentinels for each in sentinel.sentinel_slaves(app))
+    priorities = {each["slave-priority"] for each in seen if each["ip"] == replica.host}
+    return priorities == {c.NOT_ELIGIBLE}
 
 
 @pytest.mark.parametrize("restarts", [False, pytest.param(True, marks=pytest.mark.extended)])
@@ -51,6 +63,7 @@ def test_current_replica_wins_over_stale_one_that_started_later(
     assert "its data is older" in stale.log("run")
     assert stale.redis.view().priority == c.NOT_ELIGIBLE
     if not restarts:
+        wait_until(lambda: is_withdrawal_known(cluster.app, stale, current), "its restart is seen")
         # With two eligible replicas, the agent must find the lead in the offsets of a Sentinel.
         stale.redis.set({"replica-priority": str(current.redis.view().priority)})
     wait_until(lambda: stale.run(c.AGENT, "prepare-failover", request) == 0, "a Sentinel is ready")
@@ -91,6 +104,37 @@ def test_replica_without_keys_ranks_last_only_if_it_has_lost_its_data(
     )
     eligible = [node for node in (stale, drained) if node.redis.view().priority != c.NOT_ELIGIBLE]
     assert eligible == [stale if fate == "loses its volume" else drained]
+
+
+@pytest.mark.extended
+def test_data_of_a_full_sync_is_as_old_as_its_start_also_after_a_restart(
+    make_cluster: ClusterFactory,
+):
+    cluster = make_cluster(2).form()
+    primary, (replica,) = cluster.primary_node, cluster.replica_nodes
+    marker = replica.host_path(c.STORAGE_DIR) / "full-sync"
+    fill(primary)
+    cluster.replicate("last")
+    wait_until(lambda: not marker.exists(), "the first sync is over")
+    delay_next_load(replica)
+    replica.kill("redis")
+    replica.clear_logs()
+    primary.clear_logs()
+    replica.set(largeBytes=1, source=0.5)
+    replica.start_redis()
+    wait_for_log(primary, "Background RDB transfer terminated with success")
+    primary.freeze("redis")
+    wait_until(marker.exists, "the agent has seen the sync")
+    loading_at_s = time.time()
+    remove_load_delay(replica)
+    wait_for_aof(replica)
+
+    replica.restart_redis()
+    wait_until(lambda: has_data_time(replica), "the time is published")
+    (data_time_ms,) = replica.client().config_get("cluster-node-timeout").values()
+    assert int(data_time_ms) / 1000 == pytest.approx(marker.stat().st_mtime, abs=0.002, rel=0)
+    assert marker.stat().st_mtime < loading_at_s
+    wait_until(lambda: "last" in cluster.keys(replica.host), "the data is loaded")
 
 
 @pytest.mark.extended

@@ -51,6 +51,8 @@ const (
 	Snapshot     = DataDir + "dump.rdb"
 	// While OutdatedMarker exists, the files on the volume are older than the data in Redis.
 	OutdatedMarker = DataDir + "outdated"
+	// SyncMarker dates from the start of a full sync, and exists until the replica hears from its primary after that.
+	SyncMarker = DataDir + "full-sync"
 	// RestoreIncoming is the file in which a restore stores the backup that it receives.
 	RestoreIncoming = DataDir + "restore-incoming"
 	// RestoreState holds the status of the latest restore until the charm has logged the outcome.

@@ -76,6 +76,15 @@ func TestScriptsOfTheLastResort(t *testing.T) {
 			w.until(b.redis.isLinked)
 			promotes(w, a, c)
 		}},
+		{"a full sync is as old as its start after a restart too", slowThree, func(w *world, a, b, c *unit) {
+			b.killRedis()
+			w.until(func() bool { return b.redis != nil && b.redis.upstream != nil })
+			w.runFor(2 * second)
+			c.replacePod(2 * second)
+			w.until(b.redis.isLinked)
+			b.after(w.copyTime+second, func() { b.replacePod(0) })
+			promotes(w, a, c)
+		}},
 		{"a replica whose link broke long ago beats an older one that has restarted", three, func(w *world, a, b, c *unit) {
 			b.replacePod(45 * second)
 			w.runFor(second)

@@ -57,7 +57,7 @@ func (u *unit) startRedis(a control.Action, login string) {
 	}
 	r.appended, r.writtenAtMS = r.data, config.NotWritten
 	if a.Host != "" && !u.isVolatile { // supervisor.candidacySettings
-		r.writtenAtMS, r.lacksVolume = max(int(u.volume.writtenAt/ms), config.NotWritten), u.isLow()
+		r.writtenAtMS, r.lacksVolume = max(int(u.volume.lastWrite(u.volume.aof, 0)/ms), config.NotWritten), u.isLow()
 	}
 	if a.Host == "" {
 		if u.mayStartEmpty = false; r.data == nil {

@@ -116,6 +116,7 @@ func (r *redis) receive(l *link) {
 		r.note("full sync")
 		r.stream = topology.Stream{ReplID: l.replID, HasBacklog: true, BacklogFrom: l.copyOffset, Offset: l.copyOffset}
 		r.data, r.heardAt, r.hasSynced, r.isAppointed = l.copy, r.now, true, false
+		r.volume.syncCopy = l.copy
 		l.isOnline, l.streamsAt, r.rewrittenAt = true, r.now.Truncate(second)+second, r.now+r.copyTime
 		r.log()
 		l.source.log()

@@ -38,11 +38,27 @@ func (c container) RemoveData() error {
 
 func (c container) IsOutdated() bool { return c.volume.isOutdated }
 
+func (c container) MarkSync(hasBegun bool) error {
+	if c.volume.syncBegan = 0; hasBegun {
+		c.volume.syncBegan = c.now
+	}
+	return nil
+}
+
 func (c container) LastWrite() time.Time {
 	if c.redis == nil {
-		return time.Unix(0, int64(c.volume.writtenAt))
+		return time.Unix(0, int64(c.volume.lastWrite(c.volume.aof, 0)))
 	}
-	return time.Unix(0, int64(max(c.volume.writtenAt, c.redis.appendedAt)))
+	return time.Unix(0, int64(c.volume.lastWrite(c.redis.appended, c.redis.appendedAt)))
+}
+
+// lastWrite is volume.LastWrite. A running Redis may have appended data that a start would not load yet.
+func (v *volume) lastWrite(data *write, appendedAt instant) instant {
+	at := max(v.writtenAt, appendedAt)
+	if v.syncBegan > 0 && data == v.syncCopy {
+		return min(at, v.syncBegan)
+	}
+	return at
 }
 
 // expireKeys appends deletions to an AOF that has filled its volume. Even a fenced primary sends them.

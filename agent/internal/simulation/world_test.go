@@ -89,7 +89,9 @@ type volume struct {
 	aof        *write
 	isBlank    bool // it has an AOF without a write
 	writtenAt  instant
-	isOutdated bool // the AOF is deleted, and neither a start nor a complete new one has followed
+	syncBegan  instant // config.SyncMarker; 0 if there is none
+	syncCopy   *write  // the data of the last full sync
+	isOutdated bool    // the AOF is deleted, and neither a start nor a complete new one has followed
 	record     quorum.Record
 	sentinel   sentinelConf
 	fullUntil  instant // until then, writes fail

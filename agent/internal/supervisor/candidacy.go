@@ -10,7 +10,6 @@ import (
 	"pod-agent/internal/redis/node"
 	"pod-agent/internal/topology"
 	"pod-agent/internal/util/files"
-	"pod-agent/internal/util/poll"
 )
 
 // Other pods need two facts about this volume for topology.Rank. The agent keeps them in settings of the local Redis.
@@ -33,8 +32,8 @@ func candidacySettings(c *config.Cluster, a control.Action) (lines []string) {
 
 // candidacy keeps these settings current.
 type candidacy struct {
-	progress topology.SyncProgress
-	request  query[struct{}]
+	request, marking     query[struct{}]
+	wasSyncing, hadHeard bool
 	// The process and the history that WrittenAtSetting describes. A link may come and go between two ticks.
 	runID, replID string
 }
@@ -45,7 +44,7 @@ func (p *Applier) PublishCandidacy(ctx context.Context, s *control.Snapshot) {
 	if r.Reply != topology.Replied {
 		return
 	}
-	k.progress.Observe(&r.Info, poll.Now())
+	p.markSync(s)
 	if k.request.take(); k.request.result != nil || r.Loading {
 		return
 	}
@@ -65,7 +64,22 @@ func (p *Applier) PublishCandidacy(ctx context.Context, s *control.Snapshot) {
 	case lacks != r.LacksVolume:
 		set(config.LacksVolumeSetting, func() any { return map[bool]string{true: "yes", false: "no"}[lacks] })
 	case isDetached && r.WrittenAt.IsZero() && !r.HasLostData() && r.AOFEnabled:
-		progress := k.progress
-		set(config.WrittenAtSetting, func() any { return max(progress.Limit(p.Pod.LastWrite()).UnixMilli(), config.NotWritten) })
+		set(config.WrittenAtSetting, func() any { return max(p.Pod.LastWrite().UnixMilli(), config.NotWritten) })
 	}
+}
+
+// markSync keeps config.SyncMarker current. It is on the volume, because the pod may restart before the primary is heard.
+func (p *Applier) markSync(s *control.Snapshot) {
+	r, k := &s.Redis, &p.candidacy
+	if k.marking.take(); k.marking.result != nil || !s.Cluster.Persists() {
+		return
+	}
+	isSyncing, hasHeard := r.Syncing, r.IsPrimary() || r.Link == topology.LinkUp && !r.AwaitsStream(p.Memory.StandbyEpoch)
+	if isSyncing && !k.wasSyncing || hasHeard && !k.hadHeard {
+		k.marking.start(nil, func() struct{} {
+			p.failures.Record(p.Pod.MarkSync(isSyncing), "volume: the marker of a full sync cannot be changed")
+			return struct{}{}
+		})
+	}
+	k.wasSyncing, k.hadHeard = isSyncing, hasHeard
 }

@@ -28,6 +28,7 @@ type Pod interface {
 	RemoveData() error
 	IsOutdated() bool
 	LastWrite() time.Time
+	MarkSync(hasBegun bool) error
 }
 
 func (l *loop) Apply(ctx context.Context, a control.Action) (err error) {
@@ -108,8 +109,9 @@ func (*loop) RemoveData() error {
 	return err
 }
 
-func (*loop) IsOutdated() bool     { return files.Exists(config.OutdatedMarker) }
-func (*loop) LastWrite() time.Time { return volume.LastWrite() }
+func (*loop) IsOutdated() bool             { return files.Exists(config.OutdatedMarker) }
+func (*loop) LastWrite() time.Time         { return volume.LastWrite() }
+func (*loop) MarkSync(hasBegun bool) error { return volume.MarkSync(hasBegun) }
 
 func undoReplicaOf(ctx context.Context, own node.Redis, address string) error {
 	before, err := own.Promote(ctx)

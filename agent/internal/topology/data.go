@@ -1,7 +1,5 @@
 package topology
 
-import "time"
-
 // Data is the kind of data that Redis would load from the volume.
 type Data string
 
@@ -25,34 +23,4 @@ func (p *AOFProgress) Observe(info *Info) {
 	hasSameData := info.IsMaster() || info.Stream.ReplID == p.ReplID
 	p.IsComplete = info.AOFEnabled && !info.Loading && !info.Syncing && (p.IsComplete && hasSameData || info.HasCompleteAOF())
 	p.ReplID = info.Stream.ReplID
-}
-
-// SyncProgress tracks whether a replica has heard from its primary since a full sync. Until then, its data is as old as the start
-// of that sync, however new its files are.
-type SyncProgress struct {
-	began, seenAt time.Time // when the sync was first and last observed; zero once the primary was heard
-	isSyncing     bool
-}
-
-// Observe updates the progress from INFO replication.
-func (p *SyncProgress) Observe(info *Info, now time.Time) {
-	const margin = 2 * time.Second // INFO has whole seconds, and the end of the sync counts as traffic.
-	heardAt := now.Add(-time.Duration(info.SilentSeconds) * time.Second)
-	switch {
-	case info.Syncing && !p.isSyncing:
-		p.began, p.seenAt = now, now
-	case info.Syncing || p.isSyncing:
-		p.seenAt = now
-	case info.IsPrimary() || info.Link == LinkUp && (info.IsEligible() || heardAt.Sub(p.seenAt) > margin):
-		*p = SyncProgress{}
-	}
-	p.isSyncing = info.Syncing
-}
-
-// Limit returns when the data was last current, given the last write to its files.
-func (p *SyncProgress) Limit(writtenAt time.Time) time.Time {
-	if !p.began.IsZero() && p.began.Before(writtenAt) {
-		return p.began
-	}
-	return writtenAt
 }

@@ -42,23 +42,3 @@ func TestRankDoesNotDependOnInputOrder(t *testing.T) {
 		}
 	}
 }
-
-func TestSyncedDataIsAsOldAsTheSyncUntilThePrimaryIsHeard(t *testing.T) {
-	var p SyncProgress
-	for _, step := range []struct {
-		info      Info
-		now, want int64
-	}{
-		{Info{Syncing: true}, 10, 10},
-		{Info{Syncing: true}, 20, 10},
-		{Info{Link: LinkUp}, 30, 10},
-		{Info{Link: LinkUp, SilentSeconds: 5}, 35, 10},
-		{Info{Link: LinkDown}, 40, 10},
-		{Info{Link: LinkUp}, 50, 50},
-	} {
-		p.Observe(&step.info, second(step.now))
-		if found := p.Limit(second(step.now)); !found.Equal(second(step.want)) {
-			t.Errorf("at %d: %v", step.now, found)
-		}
-	}
-}

@@ -7,7 +7,6 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
-	"time"
 
 	"pod-agent/internal/config"
 	"pod-agent/internal/formats/rdb"
@@ -120,21 +119,6 @@ func RewrittenBytes() int64 {
 // HasEmptyAOF reports whether there is an AOF that is too small for a key. Redis creates one when it starts, even as a replica.
 func (v *Volume) HasEmptyAOF() bool {
 	return v.Data() == topology.AOF && AOFSize() <= emptyAOFBytes && files.Size(aofPart(incrementalPart)) == 0
-}
-
-// LastWrite returns when data was last written to the AOF, or else to the snapshot; zero if there is neither. It includes the
-// temporary file that takes the writes after a full sync.
-func LastWrite() (last time.Time) {
-	paths := append(append(globAOFDir("*.aof"), globAOFDir("*.rdb")...), legacyAOF)
-	if aofEntryFile() == "" {
-		paths = []string{config.Snapshot}
-	}
-	for _, path := range append(paths, globAOFDir("temp-*.incr")...) {
-		if info, err := os.Stat(path); err == nil && info.ModTime().After(last) {
-			last = info.ModTime()
-		}
-	}
-	return last
 }
 
 // Capacity returns the space available for data files: the free space plus their current size.
