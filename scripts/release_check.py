@@ -20,6 +20,8 @@ from datetime import datetime, timezone
 from pathlib import Path
 from xml.etree import ElementTree
 
+from pytest import ExitCode, Session
+
 ROOT = Path(__file__).parents[1]
 RECORD = "build/release-check.jsonl"
 PARTS: Mapping[str, tuple[str, ...]] = {
@@ -130,6 +132,12 @@ def _read_report(report: Path) -> dict[str, list[str]]:
     return files
 
 
+def pytest_sessionfinish(session: Session) -> None:
+    """Let a resumed part pass if none of the changed files has a test for it."""
+    if session.exitstatus == ExitCode.NO_TESTS_COLLECTED:
+        session.exitstatus = ExitCode.OK
+
+
 def run_part(root: Path, part: str, tree: str, earlier: Run | None) -> None:
     """Run a part, except the test files that have passed in an ``earlier`` run.
 
@@ -147,7 +155,8 @@ def run_part(root: Path, part: str, tree: str, earlier: Run | None) -> None:
     (root / report).unlink(missing_ok=True)
     _record(root, run)
 
-    pytest = " ".join([f"--junitxml={report}", *(f"--ignore={name}" for name in passed)])
+    resume = ["-p scripts.release_check", *(f"--ignore={name}" for name in passed)] * bool(passed)
+    pytest = " ".join([f"--junitxml={report}", *resume])
     arguments = [each.format(seed=seed, pytest=pytest) for each in PARTS[part]]
     print(f"==== {part}: make {' '.join(arguments)}", flush=True)
     env = {name: text for name, text in os.environ.items() if name not in NOT_INHERITED}
@@ -157,18 +166,16 @@ def run_part(root: Path, part: str, tree: str, earlier: Run | None) -> None:
 
     files = _read_report(root / report)
     failed, reported = set(files["failed"]), set().union(*files.values())
-    # pytest fails if none of the changed files has a test for this part.
-    has_nothing_left = passed and (root / report).exists() and not reported
     problems = {
         "was changed while it ran": tree_digest(root) != tree,
-        "failed": status != 0 and not has_nothing_left,
+        "failed": status != 0,
         "ran no test": "{pytest}" in template and not files["passed"] and not passed,
     }
     problem = next((text for text, applies in problems.items() if applies), "")
-    # Any other problem may have cut a file short.
-    have_only_tests_failed = problem == "failed" and failed and failed <= tests.keys()
-    if "{pytest}" in template and (not problem or have_only_tests_failed):
-        passed = {name: digest for name, digest in tests.items() if name not in failed}
+    if not problem and "{pytest}" in template:
+        passed = tests
+    elif problem == "failed" and failed <= tests.keys():  # Otherwise pytest itself was cut short.
+        passed = {name: tests[name] for name in sorted({*passed, *files["passed"]} - failed)}
     skipped = [name for name in skipped if name not in reported] + files["skipped"]
     _record(root, dataclasses.replace(run, problem=problem, skipped=skipped, passed_files=passed))
 

@@ -27,7 +27,7 @@ plain:
 edit:
 \techo edited >>code.py
 tests:
-\tPYTEST_DISABLE_PLUGIN_AUTOLOAD=1 {sys.executable} -m pytest $(ARGS)
+\tPYTHONPATH={ROOT} PYTEST_DISABLE_PLUGIN_AUTOLOAD=1 {sys.executable} -m pytest $(ARGS)
 """
 FAKE_PARTS = {
     "soak": ("soak", "SEED={seed}"),
@@ -176,6 +176,14 @@ def test_no_file_of_an_interrupted_pytest_counts_as_passed(root: Path):
     check(root, ["tests"])
     run = latest(root, "tests")
     assert (run.problem, run.passed_files) == ("failed", {})
+
+
+def test_resumed_part_fails_if_pytest_is_interrupted_before_any_test(root: Path):
+    write_test(root, "first")
+    check(root, ["tests"])
+    (root / "tests/test_second.py").write_text("raise KeyboardInterrupt\n")
+    check(root, ["tests"])
+    assert latest(root, "tests").problem == "failed"
 
 
 def test_change_of_a_test_helper_runs_all_test_files_again(root: Path):
