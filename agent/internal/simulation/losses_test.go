@@ -90,10 +90,12 @@ func (r *redis) riskOfWrite() rule {
 	return ""
 }
 
-// hidesPromotion reports whether the Sentinel of an unplanned failover has stalled between its promotion and the next INFO.
+// hidesPromotion reports whether the Sentinel of a failover has stalled between its promotion and the next INFO. In a handover
+// the agents learn of it from the target, unless that has frozen too.
 func (u *unit) hidesPromotion() bool {
 	s := u.sentinel
-	return s != nil && s.stage == awaitingPromotion && !s.isForced && s.chosen.redis.isPrimary() && (!s.isRunning() || s.isInTilt())
+	return s != nil && s.stage == awaitingPromotion && s.chosen.redis.isPrimary() && (!s.isRunning() || s.isInTilt()) &&
+		(!s.isForced || s.chosen == u && u.frozenUntil > 0 && u.since(u.frozenUntil) <= untilScripted)
 }
 
 // isCutOff reports whether a partition has kept this primary from enough replicas since its last fully replicated write.

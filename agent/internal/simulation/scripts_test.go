@@ -191,6 +191,14 @@ func TestScriptsOfLosses(t *testing.T) {
 			b.volume = volume{}
 			w.settleWithLoss(noReplicaYet)
 		}},
+		{"the target of a handover freezes with the Sentinel that has just promoted it", three, func(w *world, a, b, c *unit) {
+			c.stallSentinel(4 * second)
+			a.handOver(a, b.host)
+			w.until(b.redis.isPrimary)
+			w.require(w.failoverLeader() == b, "no other replica can run the failover")
+			b.frozenUntil = w.lasting(15 * second)
+			w.settleWithLoss(hidden)
+		}},
 		{"a partitioned former primary is promoted", three, func(w *world, a, b, c *unit) {
 			a.isolate(30 * second)
 			w.until(func() bool { return w.lastWriter != a })
