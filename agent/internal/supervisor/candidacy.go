@@ -32,7 +32,8 @@ func candidacySettings(c *config.Cluster, a control.Action) (lines []string) {
 
 // candidacy keeps these settings current.
 type candidacy struct {
-	request, marking     query[struct{}]
+	request              query[struct{}]
+	marking              query[error]
 	wasSyncing, hadHeard bool
 	// The process and the history that WrittenAtSetting describes. A link may come and go between two ticks.
 	runID, replID string
@@ -71,14 +72,18 @@ func (p *Applier) PublishCandidacy(ctx context.Context, s *control.Snapshot) {
 // markSync keeps config.SyncMarker current. It is on the volume, because the pod may restart before the primary is heard.
 func (p *Applier) markSync(s *control.Snapshot) {
 	r, k := &s.Redis, &p.candidacy
-	if k.marking.take(); k.marking.result != nil || !s.Cluster.Persists() {
+	if k.marking.take() != nil {
+		k.wasSyncing, k.hadHeard = false, false // Try again.
+	}
+	if k.marking.result != nil || !s.Cluster.Persists() {
 		return
 	}
 	isSyncing, hasHeard := r.Syncing, r.IsPrimary() || r.Link == topology.LinkUp && !r.AwaitsStream(p.Memory.StandbyEpoch)
 	if isSyncing && !k.wasSyncing || hasHeard && !k.hadHeard {
-		k.marking.start(nil, func() struct{} {
-			p.failures.Record(p.Pod.MarkSync(isSyncing), "volume: the marker of a full sync cannot be changed")
-			return struct{}{}
+		k.marking.start(nil, func() error {
+			err := p.Pod.MarkSync(isSyncing)
+			p.failures.Record(err, "volume: the marker of a full sync cannot be changed")
+			return err
 		})
 	}
 	k.wasSyncing, k.hadHeard = isSyncing, hasHeard

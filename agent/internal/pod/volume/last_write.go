@@ -1,21 +1,20 @@
 package volume
 
 import (
-	"errors"
-	"io/fs"
 	"os"
 	"strings"
 	"time"
 
 	"pod-agent/internal/config"
+	"pod-agent/internal/util/files"
 )
 
 // MarkSync creates config.SyncMarker or renews its time; or else removes it.
 func MarkSync(hasBegun bool) error {
 	if hasBegun {
 		return os.WriteFile(config.SyncMarker, nil, 0o600)
-	} else if err := os.Remove(config.SyncMarker); !errors.Is(err, fs.ErrNotExist) {
-		return err
+	} else if files.Exists(config.SyncMarker) {
+		return os.Remove(config.SyncMarker)
 	}
 	return nil
 }

@@ -19,6 +19,7 @@ import (
 // copiedByRoot lists what an operator may copy onto the volume as root.
 var copiedByRoot = []string{
 	aofDir, legacyAOF, config.Snapshot, filepath.Dir(config.SentinelConf), config.QuorumRecord, config.StandbyEpochFile, damagedDir,
+	config.SyncMarker,
 }
 
 // isOurs reports whether an entry of the volume's top directory belongs to Redis, Sentinel or the agent. They never write there as
