@@ -4,6 +4,7 @@ import (
 	"testing"
 
 	"pod-agent/internal/config"
+	"pod-agent/internal/topology"
 )
 
 // keepsWrites requires that the application recovers without the charm, and loses at most the last write of a failed primary.
@@ -48,6 +49,18 @@ func TestScriptsOfTheHold(t *testing.T) {
 			c.killRedis()
 			isSeen := func() bool { return c.sentinel.servers[a.id].priority == config.NotEligible }
 			w.require(w.runUntil(downAfter+pingPeriod, isSeen), "Sentinel knows that the old primary is not eligible")
+			w.keepsWrites()
+		}},
+		{"a failed hold offers no replica that waits for the stream", volatile, func(w *world, a, b, c *unit) {
+			a.handOver(a, b.host)
+			w.until(func() bool { return c.redis.primary == b })
+			w.cutUntil[b.id][a.id] = w.lasting(1500 * ms)
+			c.unlink(0)
+			c.redis.stream = topology.Stream{} // It needs a full sync.
+			w.until(func() bool { return c.redis.upstream != nil })
+			c.redis.upstream.copiedAt = w.now
+			w.until(c.redis.isLinked)
+			c.redis.upstream.streamsAt, c.redis.fitAt = w.lasting(2*second), w.now-2*second
 			w.keepsWrites()
 		}},
 		{"the target waits for most Sentinels", three, func(w *world, a, b, c *unit) {

@@ -240,7 +240,9 @@ func (o *hold) offerReplicas(ctx context.Context, replicas []string) {
 	poll.Each(replicas, func(host string) {
 		redis := node.RedisAt(o.cluster, host)
 		info, err := redis.Info(ctx, node.DefaultSections)
-		if err == nil && info.IsReplica() && info.Offset == o.finalOffset && info.IsPersisted(o.cluster) {
+		// After a full sync from the target, the guard would count it while it gets no writes.
+		awaitsStream := info.Link == topology.LinkUp && info.AwaitsStream(o.cluster.StandbyEpoch)
+		if err == nil && info.IsReplica() && info.Offset == o.finalOffset && info.IsPersisted(o.cluster) && !awaitsStream {
 			err = redis.SetPriority(ctx, config.Eligible)
 		}
 		o.failures.Record(err, notEligibleYet, "replica", host)
