@@ -73,8 +73,8 @@ func (r *redis) riskOfWrite() rule {
 		limit = untilFenced
 	}
 	switch {
-	case r.isCutOff() && r.hasThirdUnit() && r.cluster.IsSingleUnit():
-		return unguarded
+	case r.wasCutOffAfter(r.replicatedAt-r.cluster.Limits.ReplyTimeout) && r.hasThirdUnit() && r.cluster.IsSingleUnit():
+		return unguarded // Its agent may lift the fence just after the partition, by requests that it sent before.
 	case r.hiddenPrimary() != nil && !(r.wasHeld && r.hiddenPrimary() == r.unit), !r.wasHeld && slices.ContainsFunc(r.units, (*unit).hidesPromotion):
 		return hidden
 	case r.isTarget && r.guard == 0 && r.since(r.promotedAt) <= 5*second:
@@ -99,9 +99,11 @@ func (u *unit) hidesPromotion() bool {
 }
 
 // isCutOff reports whether a partition has kept this primary from enough replicas since its last fully replicated write.
-func (r *redis) isCutOff() bool {
+func (r *redis) isCutOff() bool { return r.wasCutOffAfter(r.replicatedAt) }
+
+func (r *redis) wasCutOffAfter(then instant) bool {
 	return r.replicatedAt < r.now && slices.ContainsFunc(r.units, func(other *unit) bool {
-		return max(r.cutUntil[r.id][other.id], r.cutUntil[other.id][r.id]) > r.replicatedAt
+		return max(r.cutUntil[r.id][other.id], r.cutUntil[other.id][r.id]) > then
 	})
 }
 
