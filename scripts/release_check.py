@@ -44,6 +44,8 @@ SEEDS = range(2**24, 2**30)
 TEST_FILES = "*/test_*.py"
 """Nothing imports these, so a change of one says nothing about the others."""
 NOT_PRODUCT = ("docs", "*.md", "tests/durations.json", TEST_FILES)
+SIMULATION = "agent/internal/simulation"
+"""Only tests, so it belongs to the tree of its own part alone."""
 NOT_INHERITED = ("MAKEFLAGS", "PYTEST_ADDOPTS", "ARGS", "GROUP", "IMAGE", "OFF")
 """Variables with which a part would test less, or something else."""
 
@@ -87,10 +89,11 @@ def _test_digests(root: Path) -> dict[str, str]:
     return {name: _file_digest(root / name) for name in names}
 
 
-def tree_digest(root: Path) -> str:
+def tree_digest(root: Path, part: str = "") -> str:
     """Hash the files that git does not ignore, as they are on disk, except ``NOT_PRODUCT``."""
     digest = hashlib.sha256()
-    for name in _list_files(root, *(f":(exclude){pattern}" for pattern in NOT_PRODUCT)):
+    excluded = NOT_PRODUCT if part == "simulation" else (*NOT_PRODUCT, SIMULATION)
+    for name in _list_files(root, *(f":(exclude){pattern}" for pattern in excluded)):
         path = root / name
         if path.is_symlink():
             digest.update(f"{name} -> {path.readlink()}\0".encode())
@@ -106,12 +109,13 @@ def _without_changed_files(run: Run, tests: Mapping[str, str]) -> Run:
     return dataclasses.replace(run, problem=problem, passed_files=kept)
 
 
-def latest_runs(root: Path, tree: str) -> dict[str, Run]:
-    """Return the latest run of each part on a tree."""
+def latest_runs(root: Path) -> dict[str, Run]:
+    """Return the latest run of each part on the present tree."""
     lines = (root / RECORD).read_text().splitlines() if (root / RECORD).exists() else []
     runs = (Run(**json.loads(line)) for line in lines)
-    tests = _test_digests(root)
-    return {run.part: _without_changed_files(run, tests) for run in runs if run.tree == tree}
+    tests, trees = _test_digests(root), {part: tree_digest(root, part) for part in PARTS}
+    current = (run for run in runs if run.tree == trees.get(run.part))
+    return {run.part: _without_changed_files(run, tests) for run in current}
 
 
 def _record(root: Path, run: Run) -> None:
@@ -167,7 +171,7 @@ def run_part(root: Path, part: str, tree: str, earlier: Run | None) -> None:
     files = _read_report(root / report)
     failed, reported = set(files["failed"]), set().union(*files.values())
     problems = {
-        "was changed while it ran": tree_digest(root) != tree,
+        "was changed while it ran": tree_digest(root, part) != tree,
         "failed": status != 0,
         "ran no test": "{pytest}" in template and not files["passed"] and not passed,
     }
@@ -187,20 +191,18 @@ def _has_passed(run: Run | None) -> bool:
 def check(root: Path, parts: Sequence[str]) -> None:
     """Run each of ``parts`` that has not passed on the present tree, also after a failure."""
     for part in parts:
-        tree = tree_digest(root)
-        earlier = latest_runs(root, tree).get(part)
+        earlier = latest_runs(root).get(part)
         if not _has_passed(earlier):
-            run_part(root, part, tree, earlier)
+            run_part(root, part, tree_digest(root, part), earlier)
 
 
 def summarise(root: Path, parts: Sequence[str]) -> bool:
     """Print the state of all parts on the present tree; return whether ``parts`` have passed."""
-    tree = tree_digest(root)
-    runs = latest_runs(root, tree)
+    runs = latest_runs(root)
     for part in PARTS:
         print(f"{part:12} {runs.get(part, 'not run')}")
     passed = sum(_has_passed(runs.get(part)) for part in PARTS)
-    print(f"{passed} of {len(PARTS)} parts have passed on the tree {tree}")
+    print(f"{passed} of {len(PARTS)} parts have passed on the tree {tree_digest(root)}")
     return all(_has_passed(runs.get(part)) for part in parts)
 
 

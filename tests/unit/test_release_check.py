@@ -32,6 +32,7 @@ tests:
 FAKE_PARTS = {
     "soak": ("soak", "SEED={seed}"),
     "plain": ("plain",),
+    "simulation": ("soak", "SEED={seed}"),
     "edit": ("edit",),
     "tests": ("tests", "ARGS={pytest}"),
 }
@@ -60,7 +61,7 @@ def calls(root: Path) -> list[str]:
 
 
 def latest(root: Path, part: str) -> release_check.Run:
-    return latest_runs(root, tree_digest(root))[part]
+    return latest_runs(root)[part]
 
 
 def test_check_resumes_with_the_parts_that_have_not_passed(root: Path):
@@ -89,6 +90,14 @@ def test_change_of_code_runs_a_part_again_with_a_fresh_seed(root: Path):
     assert not summarise(root, ["soak"])
     check(root, ["soak"])
     assert len(set(calls(root))) == 2
+
+
+def test_change_of_the_simulation_runs_only_its_part_again_with_a_fresh_seed(root: Path):
+    check(root, ["plain", "simulation"])
+    (root / release_check.SIMULATION).mkdir(parents=True)
+    (root / release_check.SIMULATION / "losses_test.go").touch()
+    check(root, ["plain", "simulation"])
+    assert len(set(calls(root))) == len(calls(root)) == 3
 
 
 def test_documents_and_commits_keep_the_tree(root: Path):
