@@ -198,6 +198,9 @@ func (r *redis) checkPromotion(by *sentinel) {
 			r.fail("the charm promotes a unit although another has more writes: %s, and not %s", r.unit, other.unit)
 		}
 	}
+	if old := by.primary; old.redis != nil && !by.isForced && max(r.cutUntil[by.id][old.id], r.cutUntil[old.id][by.id]) > old.redis.deposedAt {
+		old.redis.deposedAt = r.now // The script of that Sentinel could not fence it.
+	}
 	r.permitted = nil
 	r.becomePrimary(by)
 	r.wasHeld = by.isForced && r.isLocked()
