@@ -381,5 +381,5 @@ def test_sentinel_clients_follow_a_refresh_with_trust_while_dns_is_cached_for_30
     assert not replies.failed_retries(clients.seen())
     assert not replies.count(clients.seen())
     show = ["/charm/bin/pebble", "logs", "-n", "all"]
-    logs = (model.exec(unit, "redis", show).stdout for unit in cluster.units())
+    logs = (model.exec(unit, "sentinel", show).stdout for unit in cluster.units())
     assert max(log.count("DNS does not have this pod's address yet") for log in logs) == 1
