@@ -21,8 +21,9 @@ pytestmark = pytest.mark.long
 
 KEYS, VALUE_BYTES = 25_000, 100
 """Many keys keep ``key-load-delay`` short, which also applies to each command of the AOF."""
-ALWAYS_READY = {"probe_s": 3600, "period_s": LIGHT_PERIOD_S}
-"""A pod passes its first probe before its first hook, and gets no other during a test."""
+ALWAYS_READY = {"probe_s": 3600, "pod_start_s": 4, "period_s": LIGHT_PERIOD_S}
+"""A pod passes its first probe before its first hook, and gets no other during a test. It starts
+as on a real cluster: without that delay it can be ready before an agent has seen the refresh."""
 BLOCKED = "would violate the pod's disruption budget"
 UNITS = [f"{APP}/{number}" for number in range(3)]
 
