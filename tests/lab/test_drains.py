@@ -25,6 +25,8 @@ ALWAYS_READY = {"probe_s": 3600, "pod_start_s": 4, "period_s": LIGHT_PERIOD_S}
 """A pod passes its first probe before its first hook, and gets no other during a test. It starts
 as on a real cluster: without that delay it can be ready before an agent has seen the refresh."""
 BLOCKED = "would violate the pod's disruption budget"
+CLOSED = ("Connection reset by peer", "Server closed the connection")
+"""What redis-cli says if that happens during ``AUTH``. After ``AUTH``, the reply is empty."""
 UNITS = [f"{APP}/{number}" for number in range(3)]
 
 
@@ -74,7 +76,8 @@ def assert_only_one_copy_is_missing_at_a_time(cluster: Cluster, change: Callable
         command = f"EXISTS filler-{VALUE_BYTES}:{KEYS}"
         first = reply(cluster, unit, command)
         # A handover closes the clients' connections to servers that keep their data.
-        return first if first == "1" else reply(cluster, unit, command)
+        was_closed = not first or any(text in first for text in CLOSED)
+        return reply(cluster, unit, command) if was_closed else first
 
     samples = []
     with ThreadPoolExecutor() as pool:
