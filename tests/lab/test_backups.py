@@ -48,6 +48,11 @@ def cluster(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Cluster]:
             yield cluster
 
 
+def wait_until_name_is_free(cluster: Cluster, backup: str) -> None:
+    """Wait for the next second: a restore is refused if the name of its own backup is taken."""
+    cluster.until(lambda: [] if name_at(time.time()) > backup else [f"it is still {backup}"])
+
+
 def test_create_backup_works_on_any_unit(cluster: Cluster):
     primary, replicas = cluster.primary(), cluster.replicas()
     names = []
@@ -212,6 +217,7 @@ def test_no_unit_is_active_while_primary_loads_backup(cluster: Cluster):
     backup = create_backup(cluster, leader)
     slow = "key-load-delay 80000 loading-process-events-interval-bytes 1024"
     assert cluster.ask(primary, "redis", f"CONFIG SET {slow}") == ["OK"]
+    wait_until_name_is_free(cluster, backup)
     run_action(cluster, leader, "restore", **{"backup-id": backup})
 
     def not_in_maintenance() -> list[str]:
@@ -235,6 +241,7 @@ def test_status_reports_outcome_of_restore_interrupted_by_pod_kill(cluster: Clus
     assert cluster.ask(cluster.primary(), "redis", "FLUSHALL", "SET order:backup 1") == ["OK"] * 2
     backup = run_action(cluster, unit, "create-backup")["backup-id"]
     assert cluster.ask(cluster.primary(), "redis", "RENAME order:backup order:old") == ["OK"]
+    wait_until_name_is_free(cluster, backup)
     with ThreadPoolExecutor() as pool:
         pool.submit(cluster.model.run, unit, "restore", {"backup-id": backup})
         wait_command = f"until grep -qs {phase} {RESTORE_STATE}; do sleep 0.02; done"
@@ -287,6 +294,7 @@ def test_restore_works_with_tls_without_restarting_redis(tmp_path):
             before = cluster.run_ids("redis")
             backup = create_backup(cluster, leader)
             assert cluster.ask(primary, "redis", "SET order:later 1") == ["OK"]
+            wait_until_name_is_free(cluster, backup)
             run_action(cluster, leader, "restore", **{"backup-id": backup})
             cluster.wait_for_status(leader, "active", f"{backup} was restored")
             cluster.until(lambda: cluster.health_problems(3))
