@@ -30,7 +30,7 @@ def corrupt_aof(injector: Injector) -> None:
         # Freeze Redis first, or it could overwrite the zeros before it is killed.
         injector.model.freeze(unit, "redis", wire.SERVER)
         injector.run_shell(unit, APPEND_ZEROS)
-        wait_until_clear(lambda unit=unit: _not_in_sync(injector, unit), SYNC_LIMIT_S)
+        _wait_for_resync(injector, unit)
         injector.log(f"{unit} has resynced")
 
 
@@ -47,6 +47,22 @@ def lose_all_volumes(injector: Injector) -> None:
     done = injector.model.run(injector.cluster.leader(), "start-empty", {"application": APP})
     if done.status != "completed":
         raise TrialError(f"start-empty failed: {done.message}")
+
+
+def _wait_for_resync(injector: Injector, unit: str) -> None:
+    """Wait until a replica also has the writes that its primary took during the full sync."""
+    wait_until_clear(lambda: _not_in_sync(injector, unit), SYNC_LIMIT_S)
+    # The link is up before the primary sends them, which can take another second.
+    offset = _offset(injector, injector.primary())
+    wait_until_clear(
+        lambda: [] if _offset(injector, unit) >= offset else [f"{unit} has not caught up"],
+        SYNC_LIMIT_S,
+    )
+
+
+def _offset(injector: Injector, unit: str) -> int:
+    lines = injector.cluster.ask(unit, "redis", "INFO replication")
+    return int(dict(line.split(":", 1) for line in lines if ":" in line)["master_repl_offset"])
 
 
 def _not_in_sync(injector: Injector, unit: str) -> list[str]:
