@@ -418,6 +418,23 @@ def test_each_fault_fires_only_its_alert(tmp_path: Path):
     assert_firing(tmp_path, cases)
 
 
+def test_former_primary_without_stale_marker_raises_no_conflict(tmp_path: Path):
+    """A change of a scrape job, as in a refresh, can end its series without the marker."""
+    changes = {
+        role("0", "master"): "1x29",
+        role("0", "slave"): after("_", "1"),
+        role("1", "slave"): "1x29",
+        role("1", "master"): after("_", "1"),
+        series("redis_connected_slaves", "1"): after("0", "2"),
+    }
+    for unit in UNITS:
+        changes[series("up", unit, kind="sentinel")] = steady(1)
+        changes[master_status(unit, "h0:6379")] = "1x29"
+        changes[master_status(unit, "h1:6379")] = after("_", "1")
+    firing = {minute: ["RedisPrimaryMoved"] for minute in (31, 32, 33)}
+    assert_firing(tmp_path, {"refresh": (normal() | changes, firing)})
+
+
 def test_replica_is_missing_if_its_pod_is_dead_but_not_in_scaling_or_refresh(tmp_path: Path):
     planned, linked = series("redis_planned_units", ""), series("redis_connected_slaves", "0")
     gone = {name: "_" for name in normal() if "redis-k8s/2" in name}
