@@ -26,7 +26,7 @@ ALWAYS_READY = {"probe_s": 3600, "pod_start_s": 4, "period_s": LIGHT_PERIOD_S}
 as on a real cluster: without that delay it can be ready before an agent has seen the refresh."""
 BLOCKED = "would violate the pod's disruption budget"
 CLOSED = ("Connection reset by peer", "Server closed the connection")
-"""What redis-cli says if that happens during ``AUTH``. After ``AUTH``, the reply is empty."""
+"""The errors of redis-cli for a connection closed in ``AUTH``. Later, the reply is empty."""
 UNITS = [f"{APP}/{number}" for number in range(3)]
 
 
