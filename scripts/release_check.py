@@ -23,7 +23,8 @@ from xml.etree import ElementTree
 from pytest import ExitCode, Session
 
 ROOT = Path(__file__).parents[1]
-RECORD = "build/release-check.jsonl"
+RECORD = "tests/release-check"
+"""The latest run of each part. It is committed, so that another machine can resume the check."""
 PARTS: Mapping[str, tuple[str, ...]] = {
     "race": ("race", "ARGS={pytest}"),
     "simulation": ("soak-simulation", "HISTORIES=100000", "SEED={seed}"),
@@ -43,7 +44,7 @@ SEEDS = range(2**24, 2**30)
 """Above the seeds that the trials draw by themselves, and those that the tests name."""
 TEST_FILES = "*/test_*.py"
 """Nothing imports these, so a change of one says nothing about the others."""
-NOT_PRODUCT = ("docs", "*.md", "tests/durations.json", TEST_FILES)
+NOT_PRODUCT = ("docs", "*.md", "tests/durations.json", RECORD, TEST_FILES)
 SIMULATION = "agent/internal/simulation"
 """Only tests, so it belongs to the tree of its own part alone."""
 NOT_INHERITED = ("MAKEFLAGS", "PYTEST_ADDOPTS", "ARGS", "GROUP", "IMAGE", "OFF")
@@ -110,17 +111,16 @@ def _without_changed_files(run: Run, tests: Mapping[str, str]) -> Run:
 
 
 def latest_runs(root: Path) -> dict[str, Run]:
-    """Return the latest run of each part on the present tree."""
-    lines = (root / RECORD).read_text().splitlines() if (root / RECORD).exists() else []
-    runs = (Run(**json.loads(line)) for line in lines)
+    """Return the latest run of each part, if it was on the present tree."""
+    runs = (Run(**json.loads(path.read_text())) for path in (root / RECORD).glob("*.json"))
     tests, trees = _test_digests(root), {part: tree_digest(root, part) for part in PARTS}
     current = (run for run in runs if run.tree == trees.get(run.part))
     return {run.part: _without_changed_files(run, tests) for run in current}
 
 
 def _record(root: Path, run: Run) -> None:
-    with (root / RECORD).open("a") as file:
-        print(json.dumps(dataclasses.asdict(run)), file=file)
+    (root / RECORD).mkdir(parents=True, exist_ok=True)
+    (root / RECORD / f"{run.part}.json").write_text(json.dumps(dataclasses.asdict(run)) + "\n")
 
 
 def _read_report(report: Path) -> dict[str, list[str]]:
@@ -154,13 +154,14 @@ def run_part(root: Path, part: str, tree: str, earlier: Run | None) -> None:
     commit = _git(root, "rev-parse", "--short", "HEAD").strip()
     now = f"{datetime.now(timezone.utc):%Y-%m-%d %H:%M} UTC"
     run = Run(part, tree, commit, now, seed, skipped=skipped, passed_files=passed)
-    report = Path(RECORD).with_name(f"release-check-{part}.xml")
+    report = Path(f"build/release-check-{part}.xml")
     (root / report).parent.mkdir(exist_ok=True)
     (root / report).unlink(missing_ok=True)
     _record(root, run)
 
-    resume = ["-p scripts.release_check", *(f"--ignore={name}" for name in passed)] * bool(passed)
-    pytest = " ".join([f"--junitxml={report}", *resume])
+    pytest = f"--junitxml={report}"
+    if passed:
+        pytest += " -p scripts.release_check" + "".join(f" --ignore={name}" for name in passed)
     arguments = [each.format(seed=seed, pytest=pytest) for each in PARTS[part]]
     print(f"==== {part}: make {' '.join(arguments)}", flush=True)
     env = {name: text for name, text in os.environ.items() if name not in NOT_INHERITED}

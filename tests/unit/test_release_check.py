@@ -72,6 +72,18 @@ def test_check_resumes_with_the_parts_that_have_not_passed(root: Path):
     assert summarise(root, ["plain", "soak"])
 
 
+def test_check_resumes_in_a_clone(root: Path, tmp_path_factory: pytest.TempPathFactory):
+    write_test(root, "good")
+    check(root, ["tests", "plain"])
+    git(root, "add", ".")
+    git(root, "commit", "-m", "Second")
+    clone = tmp_path_factory.mktemp("clone")
+    git(root, "clone", ".", str(clone))
+    check(clone, ["tests", "plain", "soak"])
+    assert [each.split()[0] for each in calls(clone)] == ["soak"]
+    assert summarise(clone, ["tests", "plain", "soak"])
+
+
 def test_failed_part_stops_no_other_and_is_repeated_with_its_seed(root: Path):
     (root / "build").mkdir()
     (root / "build/broken").touch()
@@ -138,7 +150,7 @@ def test_part_passes_on_neither_tree_if_the_code_changes_meanwhile(root: Path):
     ids=["none collected", "all skipped", "one ran"],
 )
 def test_part_passes_only_if_a_test_ran(root: Path, tests: str, problem: str, skipped: int):
-    (root / "tests").mkdir()
+    (root / "tests").mkdir(exist_ok=True)
     (root / "tests/test_it.py").write_text(tests)
     check(root, ["tests"])
     run = latest(root, "tests")
