@@ -170,6 +170,18 @@ func TestScriptsOfRareRules(t *testing.T) {
 			w.untilEvent(string(control.Promote))
 			w.settle(30*second, anyLoss)
 		}},
+		{"a former primary that Sentinel has demoted is not promoted before its sync", slowThree, func(w *world, a, b, c *unit) {
+			a.isolate(30 * second)
+			w.until(func() bool { return w.lastWriter != a })
+			w.runFor(5 * second)
+			successor, replica := w.lastWriter, w.units[b.id+c.id-w.lastWriter.id]
+			a.isolate(0)
+			successor.sentinel.repoint(a, successor) // As at the end of a failover.
+			w.runFor(second)
+			successor.replacePod(10 * second)
+			replica.killRedis()
+			w.settle(reviveAfter+30*second, untilFenced+step)
+		}},
 		{"a primary closes a generation that another unit has superseded", withQuorum, func(w *world, a, b, c *unit) {
 			a.isolate(8 * second)
 			leader := w.untilStage(awaitingPromotion)

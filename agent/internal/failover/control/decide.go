@@ -110,8 +110,9 @@ func (t *tick) remember() {
 	if r.IsReplica() {
 		m.Reasons = 0
 		m.primary = primaryMemory{predecessor: r.PrimaryHost, replicatedAt: t.now}
+		m.replica.wasPrimary = m.replica.wasPrimary && r.Link != topology.LinkUp
 	} else {
-		m.replica = replicaMemory{}
+		m.replica = replicaMemory{wasPrimary: true}
 		if t.Sentinel.Advertised == t.Cluster.Host {
 			m.primary.wasNamed, m.primary.namedInEpoch = true, max(m.primary.namedInEpoch, t.Sentinel.Epoch) // A renewal resets it.
 		}

@@ -23,6 +23,8 @@ type replicaMemory struct {
 	checkedAt time.Time // when it last looked for an abandoned pause
 	// catchUpTo is where the primary's stream ended when the replica was otherwise ready to become eligible.
 	catchUpTo topology.Position
+	// wasPrimary holds until its first link. Sentinel may have demoted it, which leaves it eligible without the writes since.
+	wasPrimary bool
 	// isUncounted means that it was eligible as one of two units, and has not seen a write guard on the primary since.
 	isUncounted bool
 }
@@ -144,7 +146,7 @@ func (t *tick) reasonToWithdraw() string {
 	// It may need a full sync. Once it is ineligible, the primary can lower its guard and need not wait for that.
 	if primary := t.primary(); primary != nil {
 		isHealthy := primary.IsPrimary() && primary.SyncState() == topology.HasData && !primary.IsLocked
-		if behind.measure(isHealthy, t.now) >= reconnectGrace || isHealthy && !t.Memory.HasServed {
+		if behind.measure(isHealthy, t.now) >= reconnectGrace || isHealthy && (!t.Memory.HasServed || t.Memory.replica.wasPrimary) {
 			return "it is not in sync"
 		}
 	}
