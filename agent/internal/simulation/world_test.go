@@ -175,8 +175,10 @@ func (w *world) runUntil(limit time.Duration, holds func() bool) bool {
 
 func (w *world) runFor(d time.Duration) { w.runUntil(d, func() bool { return false }) }
 
+// startPod starts no server in a departing unit without a sentinel.conf, as has_shut_down decides.
 func (u *unit) startPod() {
-	if !u.isUp && slices.Contains(u.existing(), u.host) {
+	hasShutDown := slices.Contains(u.leaving, u.host) && u.volume.sentinel.named == nil
+	if !u.isUp && slices.Contains(u.existing(), u.host) && !hasShutDown {
 		u.note("pod starts")
 		u.isUp, u.pod, u.dataTime = true, u.pod+1, u.volume.writtenAt
 		u.configure()
