@@ -28,6 +28,7 @@ type ledger struct {
 	unsettledAt instant
 
 	fewestUnits, mostUnits int // since then
+	rivalEpoch             int // of two failovers, one of which has stalled after its promotion
 	hasLostVolume          bool
 	violation              string
 }

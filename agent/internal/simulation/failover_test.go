@@ -71,6 +71,9 @@ func (s *sentinel) runFailover() {
 	case s.stage == reconfiguring:
 		s.reconfigure()
 	case s.stage == awaitingPromotion && s.servers[s.chosen.id].isPrimary:
+		if slices.ContainsFunc(s.units, s.isStalledRival) {
+			s.rivalEpoch = s.epoch
+		}
 		s.named, s.configEpoch, s.helloAt = s.chosen, s.epoch, s.now+step
 		s.enter(reconfiguring)
 		s.onSwitch(s.primary, s.chosen)

@@ -77,6 +77,8 @@ func (r *redis) riskOfWrite() rule {
 		return unguarded // Its agent may lift the fence just after the partition, by requests that it sent before.
 	case r.hiddenPrimary() != nil && !(r.wasHeld && r.hiddenPrimary() == r.unit), !r.wasHeld && slices.ContainsFunc(r.units, (*unit).hidesPromotion):
 		return hidden
+	case !r.wasHeld && r.areRivalsTied():
+		return rival
 	case r.isTarget && r.guard == 0 && r.since(r.promotedAt) <= 5*second:
 		return noReplicaYet
 	case r.since(r.resumedAt) <= untilDrained,
@@ -96,6 +98,28 @@ func (u *unit) hidesPromotion() bool {
 	s := u.sentinel
 	return s != nil && s.stage == awaitingPromotion && s.chosen.redis.isPrimary() && (!s.isRunning() || s.isInTilt()) &&
 		(!s.isForced || s.chosen == u && u.frozenUntil > 0 && u.since(u.frozenUntil) <= untilScripted)
+}
+
+// isStalledRival reports whether another Sentinel has promoted another replica with the same epoch, and has stalled before the end of
+// that failover. It will repoint this Sentinel's choice, since neither adopts the other's configuration [hello] [tilt].
+func (s *sentinel) isStalledRival(u *unit) bool {
+	other := u.sentinel
+	return other != nil && other.stage == reconfiguring && other.epoch == s.epoch && other.chosen != s.chosen &&
+		(!other.isRunning() || other.isInTilt())
+}
+
+// areRivalsTied reports whether Sentinels still name both replicas of such failovers.
+func (w *world) areRivalsTied() bool {
+	var named *unit
+	for _, u := range w.units {
+		if conf := &u.volume.sentinel; w.rivalEpoch > 0 && conf.configEpoch == w.rivalEpoch {
+			if named != nil && named != conf.named {
+				return true
+			}
+			named = conf.named
+		}
+	}
+	return false
 }
 
 // isCutOff reports whether a partition has kept this primary from enough replicas since its last fully replicated write.

@@ -211,6 +211,15 @@ func TestScriptsOfLosses(t *testing.T) {
 			b.frozenUntil = w.lasting(15 * second)
 			w.settleWithLoss(hidden)
 		}},
+		{"a Sentinel finishes its failover after a freeze, although another has replaced the primary", three, func(w *world, a, b, c *unit) {
+			w.loseRelayedHellos()
+			a.replacePod(0)
+			b.sentinel.servers[c.id].priority = config.NotEligible
+			w.require(b.sentinel.force(), "the first failover begins")
+			w.untilStage(reconfiguring)
+			b.frozenUntil = w.lasting(6 * second)
+			w.settleWithLoss(rival)
+		}},
 		{"a partitioned former primary is promoted", three, func(w *world, a, b, c *unit) {
 			a.isolate(30 * second)
 			w.until(func() bool { return w.lastWriter != a })
