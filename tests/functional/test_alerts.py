@@ -7,11 +7,13 @@ from __future__ import annotations
 
 import json
 import re
+from bisect import bisect
 from collections.abc import Mapping, Sequence
 from pathlib import Path
 from typing import Any
 
 import pytest
+import yaml
 
 from relations.observability import DASHBOARDS_FOLDER
 from tests import prometheus
@@ -356,6 +358,7 @@ def assert_queries(
     checks: list[dict[str, Any]],
     rules: Sequence[Path] = (),
     interval: str = "1m",
+    evaluation_interval: str = "1m",
 ) -> None:
     """Assert that promtool's expression tests pass on the samples."""
     test = {
@@ -365,7 +368,7 @@ def assert_queries(
     }
     document: dict[str, Any] = {
         "rule_files": [str(each) for each in rules],
-        "evaluation_interval": "1m",
+        "evaluation_interval": evaluation_interval,
         "tests": [test],
     }
     path = folder / "test.json"
@@ -433,6 +436,36 @@ def test_former_primary_without_stale_marker_raises_no_conflict(tmp_path: Path):
         changes[master_status(unit, "h1:6379")] = after("_", "1")
     firing = {minute: ["RedisPrimaryMoved"] for minute in (31, 32, 33)}
     assert_firing(tmp_path, {"refresh": (normal() | changes, firing)})
+
+
+@pytest.mark.parametrize(
+    ("alert", "primaries", "handovers_s"),
+    [("RedisNoPrimary", UNITS, (290, 340)), ("RedisTwoPrimaries", UNITS[::-1], (280, 350))],
+)
+def test_two_handovers_a_minute_apart_fire_no_alert(
+    alert: str, primaries: Sequence[str], handovers_s: Sequence[int], tmp_path: Path
+):
+    """Units are scraped at different times, so for a moment they show no primary, or two."""
+    samples, times_s = {}, range(0, 600, 5)
+    for unit, offset_s in zip(UNITS, (25, 15, 5), strict=True):
+        scrapes = times_s[offset_s // 5 :: 6]
+        leads = [at for at in scrapes if primaries[bisect(handovers_s, at)] == unit]
+        for name, present in (
+            (series("up", unit), scrapes),
+            (series("redis_up", unit), scrapes),
+            (role(unit, "master"), leads),
+        ):
+            words = ("1" if at in present else "stale" if at in scrapes else "_" for at in times_s)
+            samples[name] = " ".join(words)
+    seen = f'group by (alertstate) (max_over_time(ALERTS{{alertname="{alert}"}}[5m]))'
+    pending = [{"labels": '{alertstate="pending"}', "value": 1}]
+    check = {"expr": seen, "eval_time": "9m", "exp_samples": pending}
+    # promtool ignores the interval of a group.
+    groups = yaml.safe_load((prometheus.RULES / "redis.rules").read_text())["groups"]
+    (group,) = (each for each in groups if RULES[alert] in each["rules"])
+    assert_queries(
+        tmp_path, samples, [check], prometheus.files(), "5s", group.get("interval", "1m")
+    )
 
 
 def test_replica_is_missing_if_its_pod_is_dead_but_not_in_scaling_or_refresh(tmp_path: Path):
