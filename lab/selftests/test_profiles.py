@@ -72,7 +72,7 @@ def test_pod_start_is_delayed_by_setting(model: Model):
     killed = time.monotonic()
     recorder = Recorder(model)
     model.kill_pod("probe/0")
-    with pytest.raises(LabError, match="is not up"):
+    with pytest.raises(LabError, match=r"is not up|has no running container"):
         model.exec("probe/0", "one", ["true"])
     recorder.wait("probe/0", "start")
     assert time.monotonic() - killed > 2
