@@ -7,7 +7,6 @@ from __future__ import annotations
 
 import json
 import re
-from bisect import bisect
 from collections.abc import Mapping, Sequence
 from pathlib import Path
 from typing import Any
@@ -439,33 +438,42 @@ def test_former_primary_without_stale_marker_raises_no_conflict(tmp_path: Path):
 
 
 @pytest.mark.parametrize(
-    ("alert", "primaries", "handovers_s"),
-    [("RedisNoPrimary", UNITS, (290, 340)), ("RedisTwoPrimaries", UNITS[::-1], (280, 350))],
+    ("alert", "old_scrape_s", "new_scrape_s"),
+    [
+        ("RedisNoPrimary", 55, 45),
+        ("RedisTwoPrimaries", 45, 55),
+        ("RedisReplicasMissing", 55, 45),
+        ("SentinelsDisagree", 55, 45),
+    ],
 )
-def test_two_handovers_a_minute_apart_fire_no_alert(
-    alert: str, primaries: Sequence[str], handovers_s: Sequence[int], tmp_path: Path
+def test_a_handover_each_minute_fires_no_alert(
+    alert: str, old_scrape_s: int, new_scrape_s: int, tmp_path: Path
 ):
-    """Units are scraped at different times, so for a moment they show no primary, or two."""
-    samples, times_s = {}, range(0, 600, 5)
-    for unit, offset_s in zip(UNITS, (25, 15, 5), strict=True):
-        scrapes = times_s[offset_s // 5 :: 6]
-        leads = [at for at in scrapes if primaries[bisect(handovers_s, at)] == unit]
-        for name, present in (
-            (series("up", unit), scrapes),
-            (series("redis_up", unit), scrapes),
-            (role(unit, "master"), leads),
-        ):
-            words = ("1" if at in present else "stale" if at in scrapes else "_" for at in times_s)
-            samples[name] = " ".join(words)
-    seen = f'group by (alertstate) (max_over_time(ALERTS{{alertname="{alert}"}}[5m]))'
+    """The primary moves from unit 0 to unit 1 between their scrapes, and back before the next."""
+    times_s = range(0, 600, 5)
+    samples = {series("redis_planned_units", ""): f"2x{len(times_s)}"}
+    for unit, scrape_s in (("0", old_scrape_s), ("1", new_scrape_s)):
+        scrapes = times_s[scrape_s % 30 // 5 :: 6]
+        named = {at: "0" if 5 < at % 60 < 50 else "1" for at in scrapes}
+        leads = {at: 1 for at in scrapes if named[at] == unit}
+        found = {
+            series("up", unit): dict.fromkeys(scrapes, 1),
+            series("up", unit, kind="sentinel"): dict.fromkeys(scrapes, 1),
+            series("redis_up", unit): dict.fromkeys(scrapes, 1),
+            series("redis_connected_slaves", unit): dict.fromkeys(scrapes, 0) | leads,
+            role(unit, "master"): leads,
+            **{master_status(unit, h): {at: 1 for at in scrapes if named[at] == h} for h in "01"},
+        }
+        for name, values in found.items():
+            words = (values.get(at, "stale" if at in scrapes else "_") for at in times_s)
+            samples[name] = " ".join(map(str, words))
+    seen = f'group by (alertstate) (max_over_time(ALERTS{{alertname="{alert}"}}[9m]))'
     pending = [{"labels": '{alertstate="pending"}', "value": 1}]
     check = {"expr": seen, "eval_time": "9m", "exp_samples": pending}
     # promtool ignores the interval of a group.
-    groups = yaml.safe_load((prometheus.RULES / "redis.rules").read_text())["groups"]
-    (group,) = (each for each in groups if RULES[alert] in each["rules"])
-    assert_queries(
-        tmp_path, samples, [check], prometheus.files(), "5s", group.get("interval", "1m")
-    )
+    groups = (g for path in prometheus.files() for g in yaml.safe_load(path.read_text())["groups"])
+    (interval,) = (each.get("interval", "1m") for each in groups if RULES[alert] in each["rules"])
+    assert_queries(tmp_path, samples, [check], prometheus.files(), "5s", interval)
 
 
 def test_replica_is_missing_if_its_pod_is_dead_but_not_in_scaling_or_refresh(tmp_path: Path):
@@ -499,8 +507,9 @@ def test_replica_is_missing_if_its_pod_is_dead_but_not_in_scaling_or_refresh(tmp
         pytest.param(5, 50, 8, marks=pytest.mark.extended),
     ],
 )
+@pytest.mark.parametrize("evaluation", ["1m", pytest.param("15s", marks=pytest.mark.extended)])
 def test_no_warning_fires_while_pods_are_replaced(
-    units: int, back_s: int, seeds: int, tmp_path: Path
+    units: int, back_s: int, seeds: int, evaluation: str, tmp_path: Path
 ):
     samples = {}
     end_s = rollouts.Rollout(units, back_s, 0).end_s
@@ -515,7 +524,9 @@ def test_no_warning_fires_while_pods_are_replaced(
         "eval_time": f"{end_s}s",
         "exp_samples": [{"labels": '{alertname="RedisPrimaryMoved"}', "value": 1}],
     }
-    assert_queries(tmp_path, samples, [check], prometheus.files(), f"{rollouts.STEP_S}s")
+    assert_queries(
+        tmp_path, samples, [check], prometheus.files(), f"{rollouts.STEP_S}s", evaluation
+    )
 
 
 @pytest.mark.parametrize("alert", RULES)
