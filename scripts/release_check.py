@@ -120,7 +120,10 @@ def latest_runs(root: Path) -> dict[str, Run]:
 
 def _record(root: Path, run: Run) -> None:
     (root / RECORD).mkdir(parents=True, exist_ok=True)
-    (root / RECORD / f"{run.part}.json").write_text(json.dumps(dataclasses.asdict(run)) + "\n")
+    # Another part may read the record meanwhile.
+    draft = root / RECORD / f"{run.part}.new"
+    draft.write_text(json.dumps(dataclasses.asdict(run)) + "\n")
+    draft.replace(draft.with_suffix(".json"))
 
 
 def _read_report(report: Path) -> dict[str, list[str]]:
@@ -145,10 +148,10 @@ def pytest_sessionfinish(session: Session) -> None:
 def run_part(root: Path, part: str, tree: str, earlier: Run | None) -> None:
     """Run a part, except the test files that have passed in an ``earlier`` run.
 
-    The seed of that run stays, so that a failure is not drawn away.
+    The seed follows from the tree, so that a failure is not drawn away.
     """
     template = " ".join(PARTS[part])
-    seed = earlier.seed if earlier else random.choice(SEEDS) if "{seed}" in template else None
+    seed = random.Random(f"{part} {tree}").choice(SEEDS) if "{seed}" in template else None
     passed = earlier.passed_files if earlier else {}
     skipped = [name for name in earlier.skipped if name in passed] if earlier else []
     commit = _git(root, "rev-parse", "--short", "HEAD").strip()

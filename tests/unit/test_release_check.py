@@ -101,7 +101,10 @@ def test_change_of_code_runs_a_part_again_with_a_fresh_seed(root: Path):
     (root / "code.py").write_text("2\n")
     assert not summarise(root, ["soak"])
     check(root, ["soak"])
-    assert len(set(calls(root))) == 2
+    git(root, "checkout", "code.py")
+    check(root, ["soak"])
+    first, second, third = calls(root)
+    assert first == third != second
 
 
 def test_change_of_the_simulation_runs_only_its_part_again_with_a_fresh_seed(root: Path):
