@@ -108,11 +108,11 @@ func (s *sentinel) isStalledRival(u *unit) bool {
 		(!other.isRunning() || other.isInTilt())
 }
 
-// areRivalsTied reports whether Sentinels still name both replicas of such failovers.
+// areRivalsTied reports whether the Sentinels of running pods still name both replicas of such failovers.
 func (w *world) areRivalsTied() bool {
 	var named *unit
 	for _, u := range w.units {
-		if conf := &u.volume.sentinel; w.rivalEpoch > 0 && conf.configEpoch == w.rivalEpoch {
+		if conf := &u.volume.sentinel; u.isUp && w.rivalEpoch > 0 && conf.configEpoch == w.rivalEpoch {
 			if named != nil && named != conf.named {
 				return true
 			}
