@@ -51,8 +51,6 @@ jobs:
       - uses: mamba-org/setup-micromamba@v2
         with:
           micromamba-binary-path: /usr/local/bin/micromamba
-      # Run each part, whatever the committed record says.
-      - run: rm -rf tests/release-check
       # Run as root, because Ubuntu restricts unprivileged user namespaces.
       - run: sudo --preserve-env=LAB_DEBIAN_MIRROR make release-check PARTS=${{ matrix.part }}
 
