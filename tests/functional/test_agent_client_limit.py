@@ -104,6 +104,10 @@ def test_clients_cannot_exhaust_sentinel_connections(new_node: Node):
     wait_until(lambda: new_node.sentinel.view() is not None, "Sentinel answers the charm")
     with new_node.client(c.SENTINEL_PORT) as first:
         number = first.client_id()
+        wait_until(
+            lambda: any(each["cmd"] == "info" for each in first.client_list()),
+            "the pod agent has opened its connection",
+        )
         with connection_flood(new_node.host, c.SENTINEL_PORT):
             wait_until(
                 lambda: first.info()["total_connections_received"] > FLOOD_SIZE,
