@@ -44,7 +44,7 @@ SEEDS = range(2**24, 2**30)
 """Above the seeds that the trials draw by themselves, and those that the tests name."""
 TEST_FILES = "*/test_*.py"
 """Nothing imports these, so a change of one says nothing about the others."""
-NOT_PRODUCT = ("docs", "*.md", "tests/durations.json", RECORD, TEST_FILES)
+NOT_PRODUCT = (".github", "docs", "*.md", "tests/durations.json", RECORD, TEST_FILES)
 SIMULATION = "agent/internal/simulation"
 """Only tests, so it belongs to the tree of its own part alone."""
 NOT_INHERITED = ("MAKEFLAGS", "PYTEST_ADDOPTS", "ARGS", "GROUP", "IMAGE", "OFF")

@@ -119,7 +119,8 @@ def test_documents_and_commits_keep_the_tree(root: Path):
     (root / "new.py").touch()
     before = tree_digest(root)
     (root / "lab").mkdir()
-    for name in ("docs/picture.svg", "README.md", "lab/README.md"):
+    (root / ".github").mkdir()
+    for name in ("docs/picture.svg", "README.md", "lab/README.md", ".github/ci.yaml"):
         (root / name).write_text("changed")
     git(root, "add", ".")
     git(root, "commit", "-m", "Second")
