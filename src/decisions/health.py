@@ -160,6 +160,13 @@ def knows_all_units(state: ClusterState, view: SentinelView, host: str) -> bool:
     )
 
 
+def stale_members(state: ClusterState, view: SentinelView, host: str) -> set[str]:
+    """Return the Sentinels, and the replicas among the units, that a Sentinel should not list."""
+    planned = set(state.planned)
+    replicas = known_units(state, view) - (planned - {view.primary_host})
+    return replicas | (view.others - (planned - {host}))
+
+
 def known_units(state: ClusterState, view: SentinelView) -> set[str]:
     """Return the hosts of the units that a Sentinel lists as replicas."""
     return {each.host for each in view.replicas if state.is_unit(each.host)}

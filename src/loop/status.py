@@ -222,12 +222,11 @@ def _sentinel_mismatch(state: ClusterState) -> str | None:
         )
     if health.knows_all_units(state, sentinel, state.host):
         return None
+    if stale := health.stale_members(state, sentinel, state.host):
+        return messages.STALE_UNITS.format(unit=unit, others=state.units(stale))
     replicas = health.known_units(state, sentinel)
     right_others = set(state.planned) - {state.host}
     right_replicas = set(state.planned) - {sentinel.primary_host}
-    stale = (sentinel.others - right_others) | (replicas - right_replicas)
-    if stale:
-        return messages.STALE_UNITS.format(unit=unit, others=state.units(stale))
     missing = (right_others - sentinel.others) | (right_replicas - replicas)
     if missing:
         return messages.NOT_DISCOVERED.format(unit=unit, others=state.units(missing))

@@ -153,6 +153,22 @@ def test_sentinels_stay_consistent_after_ten_pod_kills(trio: Cluster):
         assert (view.sentinel.others, view.sentinel.checked) == (2, "OK")
 
 
+@pytest.mark.extended
+def test_sentinel_that_lists_itself_is_reset(trio: Cluster):
+    """A lagging replica can deliver a hello that the Sentinel sent before it lost its volume."""
+    trio.model.wait_idle(hold_s=0.3)
+    unit = next(each for each in trio.replicas() if each != trio.leader())
+    host = trio.host(unit)
+    sender = f"{host},{PORTS['sentinel']},{'f' * 40},0"
+    primary = f"{PRIMARY_NAME},{trio.host(trio.primary())},{PORTS['redis']},0"
+    listing = f"SENTINEL SENTINELS {PRIMARY_NAME}"
+    assert host in trio.ask(
+        unit, "sentinel", f"PUBLISH __sentinel__:hello {sender},{primary}", listing
+    )
+    trio.tick(trio.leader())
+    assert host not in trio.ask(unit, "sentinel", listing)
+
+
 @pytest.mark.long
 def test_new_leader_repairs_sentinel_quorum(trio: Cluster):
     leader = next(unit for unit in trio.replicas() if unit != trio.leader())

@@ -147,14 +147,14 @@ def reset_steps(state: ClusterState, primary: str) -> Iterator[s.Step]:
 
 
 def _stale_nodes(state: ClusterState) -> dict[str, set[str]]:
-    """Return the removed nodes that each Sentinel still lists, by the Sentinel's host."""
+    """Return the nodes that each Sentinel should no longer list, by the Sentinel's host."""
     # External replicas are not stale: Sentinel would rediscover them immediately.
     present = {*state.planned, *external_replicas.replica_hosts(state)}
     stale = {}
     for host in state.planned:
         if sentinel := state.sentinels.get(host):
-            known = {replica.host for replica in sentinel.replicas} | sentinel.others
-            if left := known - present:
+            gone = {replica.host for replica in sentinel.replicas} - present
+            if left := gone | health.stale_members(state, sentinel, host):
                 stale[host] = left
     return stale
 

@@ -188,6 +188,23 @@ def test_stale_sentinel_entry_also_triggers_reset():
     )
 
 
+def test_sentinel_that_lists_itself_is_reset():
+    state = at_rest()
+    own = replace(state.sentinels[H1], others=frozenset({H0, H1, H2}))
+    assert acting_steps(with_sentinels(state, h1=own)) == (
+        ResetSentinel(H1, replicas=2, others=2),
+    )
+
+
+def test_sentinel_that_lists_the_primary_as_a_replica_is_reset():
+    state = at_rest()
+    extra = KnownReplica(H0, priority=100, link_up=False, down=False)
+    own = replace(state.sentinels[H1], replicas=(*state.sentinels[H1].replicas, extra))
+    assert acting_steps(with_sentinels(state, h1=own)) == (
+        ResetSentinel(H1, replicas=2, others=2),
+    )
+
+
 STALE = with_stale_entries(at_rest(), H3)
 UNHEALTHY = {
     "a silent Sentinel": with_sentinels(STALE, h1=None),
@@ -195,7 +212,7 @@ UNHEALTHY = {
     "a link down": with_redis(STALE, h2=replica(H0, link_up=False)),
     "tilt": with_sentinels(STALE, h1=replace(STALE.sentinels[H1], in_tilt=True)),
     "the primary down": with_sentinels(STALE, h1=replace(STALE.sentinels[H1], primary_down_ms=1)),
-    "another opinion": with_sentinels(STALE, h1=replace(STALE.sentinels[H1], primary_host=H1)),
+    "another opinion": with_sentinels(STALE, h1=sentinel(H1, (H0, H1, H2, H3), of=H1, quorum=2)),
     "its Redis still runs": replace(
         STALE, leaving=frozenset({H3}), redis={**STALE.redis, H3: replica(H0)}
     ),
