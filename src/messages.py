@@ -349,7 +349,7 @@ PRIMARY_FENCED = "Primary rejects writes; the status action says why"
 PRIMARY_MISMATCH = (
     "Sentinel of {unit} reports {named} as primary, but the leader expects {recorded}"
 )
-STALE_UNITS = "Sentinel of {unit} still lists removed units: {others}"
+STALE_UNITS = "Sentinel of {unit} has stale entries for {others}"
 NOT_DISCOVERED = "Sentinel of {unit} has not discovered {others}"
 OTHER_QUORUM = "Sentinel of {unit} has quorum {quorum}, expected {needed}"
 LEAVING_WAITS = "Removing unit: {reason}"
@@ -612,7 +612,7 @@ WHY_TLS = "TLS or tls-auth-clients is being turned on or off"
 WHY_CERTIFICATE_PENDING = "the certificate of this unit has not been issued yet"
 WHY_SENTINEL_RESTARTS = "the Sentinel of this unit is about to restart"
 WHY_HANDOVER_RUNNING = "another unit is running a switchover"
-WHY_STALE = "Sentinels still list removed units: {units}"
+WHY_STALE = "Sentinels have stale entries for {units}"
 WHY_OUT_OF_TIME = "the hook ran out of time"
 WHY_STUCK = "the last change has not taken effect yet"
 

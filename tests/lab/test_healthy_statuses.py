@@ -39,7 +39,7 @@ SCALE_UP = (*POD_STARTS, r"Adding units: (\d of 5 units are ready|waiting for al
 SCALE_DOWN = (
     "",
     r"Removing unit(: .*)?",
-    r"Sentinel of .* still lists removed units: .*",
+    r"Sentinel of .* has stale entries for .*",
     r"Sentinel of .* has quorum 3, expected 2",
     # Each Sentinel is then reset, and knows no other unit for a moment.
     r"Sentinel of .* has not discovered .*",

@@ -149,12 +149,12 @@ def reset_steps(state: ClusterState, primary: str) -> Iterator[s.Step]:
 def _stale_nodes(state: ClusterState) -> dict[str, set[str]]:
     """Return the nodes that each Sentinel should no longer list, by the Sentinel's host."""
     # External replicas are not stale: Sentinel would rediscover them immediately.
-    present = {*state.planned, *external_replicas.replica_hosts(state)}
+    external = external_replicas.replica_hosts(state)
     stale = {}
     for host in state.planned:
         if sentinel := state.sentinels.get(host):
-            gone = {replica.host for replica in sentinel.replicas} - present
-            if left := gone | health.stale_members(state, sentinel, host):
+            gone = {replica.host for replica in sentinel.replicas} - set(state.planned)
+            if left := (gone | health.stale_members(state, sentinel, host)) - external:
                 stale[host] = left
     return stale
 

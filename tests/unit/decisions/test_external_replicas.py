@@ -60,6 +60,13 @@ def test_external_replica_is_only_reported():
     )
 
 
+def test_sentinel_beside_external_replica_triggers_no_reset():
+    state = with_external_replica(at_rest())
+    state = with_redis(state, h0=replace(state.redis[H0], replicas=frozenset({H1, H2, OUTSIDE})))
+    views = {h: replace(v, others=v.others | {OUTSIDE}) for h, v in state.sentinels.items()}
+    assert acting_steps(replace(state, sentinels=views)) == ()
+
+
 def test_disconnected_external_replica_triggers_sentinel_reset():
     assert acting_steps(with_external_replica(at_rest())) == (
         ResetSentinel(H0, replicas=2, others=2),

@@ -173,7 +173,7 @@ def with_stale_entries(
 def test_sentinels_are_reset_one_at_a_time():
     state = with_stale_entries(at_rest(), H3)
     assert acting_steps(state) == (ResetSentinel(H0, replicas=2, others=2),)
-    assert "Sentinels still list removed units: redis-k8s/3" in reasons(state)
+    assert "Sentinels have stale entries for redis-k8s/3" in reasons(state)
     assert acting_steps(with_stale_entries(at_rest(), H3, by=(H2,))) == (
         ResetSentinel(H2, replicas=2, others=2),
     )
@@ -227,7 +227,7 @@ UNHEALTHY = {
 @pytest.mark.parametrize("state", UNHEALTHY.values(), ids=UNHEALTHY)
 def test_sentinel_reset_waits_for_healthy_cluster(state: ClusterState):
     assert not of_kind(next_steps(state), ResetSentinel)
-    assert "Sentinels still list removed units: redis-k8s/3" in reasons(state)
+    assert "Sentinels have stale entries for redis-k8s/3" in reasons(state)
 
 
 def test_sentinel_reset_proceeds_if_removed_units_were_majority():

@@ -504,11 +504,11 @@ UNIT["waiting"] = [
         own_sentinel(primary_host=None),
     ),
     (
-        "Sentinel of redis-k8s/1 still lists removed units: redis-k8s/3",
+        "Sentinel of redis-k8s/1 has stale entries for redis-k8s/3",
         own_sentinel(others=frozenset({H0, H2, H3})),
     ),
     (
-        "Sentinel of redis-k8s/1 still lists removed units: redis-k8s/3, redis-k8s/4",
+        "Sentinel of redis-k8s/1 has stale entries for redis-k8s/3, redis-k8s/4",
         own_sentinel(
             others=frozenset({H0, H2, H3}),
             replicas=(*REPLICA.sentinels[H1].replicas, KnownReplica(H4, 100, True, True)),
