@@ -32,7 +32,7 @@ func (t *tick) adjustGuard() {
 	}
 	if least, most := t.guardRange(peers); r.Guard < least {
 		t.do(Action{Kind: SetGuard, Value: least}.info("write guard: raised, since more replicas could replace the primary", "guard", least))
-	} else if r.Guard > most {
+	} else if r.Guard > most && !t.Quorum.IsClosed { // A primary that loses its election would lose the writes.
 		t.do(Action{Kind: SetGuard, Value: most}.info("write guard: lowered, since no more replicas could replace the primary", "guard", most))
 	}
 }

@@ -138,6 +138,18 @@ func TestOnlyAnUndisputedPrimaryCampaigns(t *testing.T) {
 	})
 }
 
+func TestGuardIsNotLoweredBeforeTheElectionIsWon(t *testing.T) {
+	situations{
+		"it has won":         {unchanged, []Kind{SetGuard}},
+		"it has not won yet": {func(u *unit) { u.Quorum.IsClosed = true }, nil},
+	}.check(t, a, func(u *unit) {
+		u.Cluster.FailoverQuorum, u.Redis.Replicas, u.Redis.GoodReplicas = "on", nil, 0
+		for i := range u.others.Redis {
+			u.others.Redis[i].Priority = config.NotEligible
+		}
+	})
+}
+
 func TestOldRepliesLowerNoFence(t *testing.T) {
 	for age, want := range map[time.Duration]bool{0: true, time.Minute: false} {
 		u := healthyUnit(t, a)
