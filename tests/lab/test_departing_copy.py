@@ -9,6 +9,8 @@ from collections.abc import Callable
 
 import pytest
 
+import constants as c
+from lab.waiting import wait_until
 from tests.lab.helpers import quorum
 from tests.lab.helpers.lab_cluster import APP, Cluster
 
@@ -16,6 +18,7 @@ pytestmark = pytest.mark.extended
 
 
 OUTAGE_S = 10.0
+LIMIT_S = 180.0
 
 
 @pytest.mark.parametrize(
@@ -70,3 +73,25 @@ def test_departing_replica_replaces_departing_primary_that_lost_its_data(
     cluster.model.remove_unit(APP, 2)
     cluster.settle(1)
     assert any("promotion: the best candidate" in line for line in cluster.model.log())
+
+
+@pytest.mark.long
+def test_cache_starts_empty_if_its_sentinel_names_a_removed_primary(
+    make_cluster: Callable[..., Cluster],
+):
+    cluster = make_cluster(2, config={"persistence": "none"})
+    model, (staying, departing) = cluster.model, cluster.alive()
+    cluster.switch_to(departing)
+    cluster.settle(2)
+    saved = f"{c.SENTINEL_CONF}.saved"
+    model.exec(staying, "sentinel", ["cp", "-p", c.SENTINEL_CONF, saved]).check_returncode()
+    model.remove_unit(APP, 1)
+    cluster.settle(1)
+
+    # As if a failover had promoted the departing unit just before all pods stopped.
+    model.exec(staying, "sentinel", ["mv", saved, c.SENTINEL_CONF]).check_returncode()
+    before = cluster.pod_ids(0)
+    model.kill_pod(staying)
+    wait_until(lambda: cluster.pod_ids(0) != before, "the pod is replaced", LIMIT_S)
+    cluster.until(lambda: cluster.health_problems(1), LIMIT_S)
+    assert any("AllowPromotion" in line for line in model.log())

@@ -151,8 +151,13 @@ func (w *world) revive(primary *unit) {
 		r := u.redis
 		return r != nil && (r.isLoading() || !w.isVolatile && !r.hasAOF && r.data == nil)
 	}
-	if withData := w.hostsWhere(func(u *unit) bool { return u.answers() && u.redis.data != nil }); !slices.ContainsFunc(w.units, isPending) {
-		w.promote(primary, withData, true)
+	// A removed primary cannot start empty, so a cache without any copy needs another.
+	needsNoData := w.isVolatile && primary.id >= len(w.planned) && !slices.ContainsFunc(w.units, (*unit).hasCopy)
+	isSuitable := func(u *unit) bool {
+		return u.answers() && (u.redis.data != nil || needsNoData && u.id < len(w.planned))
+	}
+	if !slices.ContainsFunc(w.units, isPending) {
+		w.promote(primary, w.hostsWhere(isSuitable), true)
 	}
 }
 

@@ -204,6 +204,9 @@ func (r *redis) checkPromotion(by *sentinel) {
 	}
 	r.permitted = nil
 	r.becomePrimary(by)
+	if r.data == nil && r.isAppointed && r.isVolatile {
+		r.startEmpty()
+	}
 	r.wasHeld = by.isForced && r.isLocked()
 	r.promotedAt, r.replicatedAt, r.predecessor, r.isTarget = r.now, r.now, by.primary, r.wasHeld
 }

@@ -184,12 +184,17 @@ func (s *sentinel) reconfigure() {
 	}
 }
 
+// runScript starts a script of Sentinel. It runs in Sentinel's container, so it outlives the agent [scripts].
+func (s *sentinel) runScript(body func(*task)) {
+	s.spawnWhile(func() bool { return s.unit.sentinel != nil }, body)
+}
+
 // onElected is supervisor.OnEvent for +elected-leader [scripts].
 func (s *sentinel) onElected(old *unit) {
 	if s.note("Sentinel leads a failover from", old); old.redis != nil && !s.isForced {
 		old.redis.deposedAt = s.now
 	}
-	s.spawn(func(t *task) {
+	s.runScript(func(t *task) {
 		t.sleep(t.upTo(oneOf(t.world, 100*ms, 100*ms, second))) // A busy machine starts the script late.
 		if process := old.redis; t.awaitReply(old, (*unit).redisReply, 30*second) && old.redis == process {
 			_ = node.RedisAt(t.cluster, old.host).SetGuard(context.Background(), config.FailoverGuard) // The script only logs it.
@@ -202,7 +207,7 @@ func (s *sentinel) onSwitch(old, primary *unit) {
 	if s.note("Sentinel names", primary); old != s.unit {
 		return
 	}
-	s.spawn(func(t *task) {
+	s.runScript(func(t *task) {
 		if ctx := context.Background(); node.LocalSentinel(t.cluster).Advertises(ctx, primary.host) {
 			seen, _ := node.LocalRedis(t.cluster).Observe(ctx) // Without a reply, there is no action.
 			actions := control.AfterSwitch(t.cluster, &seen, primary.host)
