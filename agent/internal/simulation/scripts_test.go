@@ -182,6 +182,19 @@ func TestScriptsOfRareRules(t *testing.T) {
 			replica.killRedis()
 			w.settle(reviveAfter+30*second, untilFenced+step)
 		}},
+		{"a stopping replica keeps the guard of a primary that has not won its election", withQuorum, func(w *world, a, b, c *unit) {
+			b.lag(10 * second)
+			w.runFor(500 * ms)
+			w.before("VOTE", func() { w.running.sleep(800 * ms) })
+			c.redis.priority, c.sentinel.servers[c.id].priority = config.NotEligible, config.NotEligible
+			w.require(c.sentinel.force(), "the failover begins")
+			w.until(b.redis.isPrimary)
+			w.runFor(200 * ms)
+			c.stopPod()
+			w.require(!w.runUntil(3*second, func() bool { return b.redis.acceptsWrites() && !b.redis.isOpen() }), "it refuses writes")
+			w.trap = nil
+			w.settle(reviveAfter+60*second, anyLoss)
+		}},
 		{"a primary closes a generation that another unit has superseded", withQuorum, func(w *world, a, b, c *unit) {
 			a.isolate(8 * second)
 			leader := w.untilStage(awaitingPromotion)

@@ -293,10 +293,13 @@ func (s *shutdown) lowerGuard(ctx context.Context, primary node.Redis, staying [
 	seen := peers.RedisAt(primary.Host)
 	online := config.Without(seen.OnlineUnits(c), c.Host)
 	_, most := control.GuardRange(c, config.Without(hosts, primary.Host), online, peers, peers.SentinelAt(primary.Host))
-	if seen.IsFenced() || seen.Guard <= most {
+	switch {
+	case seen.IsFenced() || seen.Guard <= most:
 		return true
-	} else if seen.IsHandingOver {
+	case seen.IsHandingOver:
 		return false
+	case c.FailoverQuorum != "" && len(seen.OnlineUnits(c)) == 0:
+		return true // The primary may not have won its election, and only its own agent knows.
 	}
 	slog.Info("write guard: lowering it, since no more replicas could replace the primary", "primary", primary.Host, "guard", most)
 	errlog.Warn(primary.ChangeGuard(ctx, seen, most), "write guard: it cannot be lowered on the primary")
