@@ -3,6 +3,7 @@ package simulation
 import (
 	"fmt"
 	"testing"
+	"time"
 
 	"pod-agent/internal/config"
 	"pod-agent/internal/util/poll"
@@ -35,6 +36,20 @@ func TestScriptsOfStoppingPods(t *testing.T) {
 			c.holdLock(a)
 			c.redis.priority = config.NotEligible
 			w.require(!w.runUntil(3*second, func() bool { return a.redis.guard == 0 }), "the guard stays")
+		}},
+		{"the last replica lowers the guard of an elected primary, although its link has ended", withQuorum, func(w *world, a, b, c *unit) {
+			c.stopPod()
+			w.until(func() bool { return !c.isUp })
+			c.isolate(time.Minute)
+			w.runFor(5 * second)
+			b.stopPod()
+			w.until(func() bool { return !b.redis.isEligible() })
+			b.unlink(3 * second)
+			w.until(func() bool { return !b.isUp })
+			b.isolate(20 * second)
+			w.runFor(5 * second)
+			w.require(a.redis.acceptsWrites(), "it serves")
+			w.settle(30*second, 0)
 		}},
 		{"the target stops just before its promotion, and hands over in turn", three, func(w *world, a, b, c *unit) {
 			a.handOver(a, b.host)

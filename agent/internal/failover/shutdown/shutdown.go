@@ -13,6 +13,7 @@ import (
 	"pod-agent/internal/config"
 	"pod-agent/internal/failover/control"
 	"pod-agent/internal/failover/handover"
+	"pod-agent/internal/failover/quorum"
 	"pod-agent/internal/redis/node"
 	"pod-agent/internal/topology"
 	"pod-agent/internal/util/errlog"
@@ -298,8 +299,8 @@ func (s *shutdown) lowerGuard(ctx context.Context, primary node.Redis, staying [
 		return true
 	case seen.IsHandingOver:
 		return false
-	case c.FailoverQuorum != "" && len(seen.OnlineUnits(c)) == 0:
-		return true // The primary may not have won its election, and only its own agent knows.
+	case len(seen.OnlineUnits(c)) == 0 && !quorum.AcceptsReplicas(ctx, c, primary.Host):
+		return true // A primary that loses its election would lose the writes.
 	}
 	slog.Info("write guard: lowering it, since no more replicas could replace the primary", "primary", primary.Host, "guard", most)
 	errlog.Warn(primary.ChangeGuard(ctx, seen, most), "write guard: it cannot be lowered on the primary")
