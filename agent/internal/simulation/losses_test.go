@@ -151,6 +151,8 @@ func (r *redis) becomePrimary(by *sentinel) {
 		case !hasFailed:
 		case each == source.lastWrite:
 			each.atRisk = unreplicated
+		case r.isPrimary() && !r.hasClients && !r.wasHeld && 0 < r.promotedAt && r.promotedAt <= each.at:
+			each.atRisk = hidden // No Sentinel has named it since an earlier promotion, which is now repeated.
 		case r.wasEligibleAt(each.at), r.wasCutOffAsPrimary(each, by):
 			each.atRisk = staleReplica
 		}

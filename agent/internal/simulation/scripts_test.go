@@ -233,6 +233,16 @@ func TestScriptsOfLosses(t *testing.T) {
 			b.frozenUntil = w.lasting(6 * second)
 			w.settleWithLoss(rival)
 		}},
+		{"a Sentinel forgets its promotion in a crash, and the old primary then loses its volume", two, func(w *world, a, b, c *unit) {
+			w.require(a.sentinel.force(), "the failover begins")
+			w.until(b.redis.isPrimary)
+			a.startSentinel()
+			w.until(a.redis.acceptsWrites)
+			w.runFor(500 * ms)
+			a.replacePod(0)
+			a.volume = volume{}
+			w.settleWithLoss(hidden)
+		}},
 		{"a partitioned former primary is promoted", three, func(w *world, a, b, c *unit) {
 			a.isolate(30 * second)
 			w.until(func() bool { return w.lastWriter != a })
