@@ -67,7 +67,7 @@ func (w *world) runClients() {
 		r.hasClients = r.hasClients || slices.ContainsFunc(w.units, func(by *unit) bool { return by.sentinel.isRunning() && by.sentinel.named == u })
 		r.checkPrimary()
 		if r.hasClients && r.acceptsWrites() && r.data != nil {
-			r.data = &write{r.data, r.data.number + 1, w.now, r, r.riskOfWrite()}
+			r.data = &write{previous: r.data, number: r.data.number + 1, at: w.now, by: r, atRisk: r.riskOfWrite()}
 			r.stream.Offset++
 			r.persist()
 			r.lastWrite, w.writes, w.lastWriter, writers = r.data, append(w.writes, r.data), u, writers+1
@@ -196,7 +196,10 @@ func (r *redis) checkPromotion(by *sentinel) {
 	}
 	for _, host := range r.permitted {
 		if other := r.at(host).redis; other != nil && r.data != nil && other.data != r.data && other.data.includes(r.data) {
-			r.fail("the charm promotes a unit although another has more writes: %s, and not %s", r.unit, other.unit)
+			// After a full sync from a later primary, no offset shows the writes that its failover has left behind.
+			if other.stream.Covers(r.stream) || !other.data.firstAfter(r.data).wasLeft {
+				r.fail("the charm promotes a unit although another has more writes: %s, and not %s", r.unit, other.unit)
+			}
 		}
 	}
 	if old := by.primary; old.redis != nil && !by.isForced && max(r.cutUntil[by.id][old.id], r.cutUntil[old.id][by.id]) > old.redis.deposedAt {

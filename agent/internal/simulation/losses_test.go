@@ -43,6 +43,7 @@ type write struct {
 	at       instant
 	by       *redis
 	atRisk   rule
+	wasLeft  bool // a unit has been promoted without it
 }
 
 func (data *write) includes(other *write) bool {
@@ -50,6 +51,14 @@ func (data *write) includes(other *write) bool {
 		data = data.previous
 	}
 	return data == other
+}
+
+// firstAfter returns the write of this dataset that follows another, which it includes.
+func (data *write) firstAfter(other *write) *write {
+	for data.previous != other {
+		data = data.previous
+	}
+	return data
 }
 
 // missingFrom returns the writes since the application last settled that a dataset lacks.
@@ -75,7 +84,7 @@ func (r *redis) riskOfWrite() rule {
 	switch {
 	case r.wasCutOffAfter(r.replicatedAt-r.cluster.Limits.ReplyTimeout) && r.hasThirdUnit() && r.cluster.IsSingleUnit():
 		return unguarded // Its agent may lift the fence just after the partition, by requests that it sent before.
-	case r.hiddenPrimary() != nil && !(r.wasHeld && r.hiddenPrimary() == r.unit), !r.wasHeld && slices.ContainsFunc(r.units, (*unit).hidesPromotion):
+	case r.hiddenPrimary() != nil && !(r.wasHeld && r.hiddenPrimary() == r.unit), slices.ContainsFunc(r.units, r.isExposedBy):
 		return hidden
 	case !r.wasHeld && r.areRivalsTied():
 		return rival
@@ -98,6 +107,12 @@ func (u *unit) hidesPromotion() bool {
 	s := u.sentinel
 	return s != nil && s.stage == awaitingPromotion && s.chosen.redis.isPrimary() && (!s.isRunning() || s.isInTilt()) &&
 		(!s.isForced || s.chosen == u && u.frozenUntil > 0 && u.since(u.frozenUntil) <= untilScripted)
+}
+
+// isExposedBy reports whether a unit hides a promotion that may cost this primary its writes. For the target of a handover, only a
+// later failover may.
+func (r *redis) isExposedBy(u *unit) bool {
+	return u.hidesPromotion() && (!r.wasHeld || u.sentinel.primary == r.unit)
 }
 
 // isStalledRival reports whether another Sentinel has promoted another replica with the same epoch, and has stalled before the end of
@@ -139,6 +154,7 @@ func (r *redis) becomePrimary(by *sentinel) {
 	isDown := !by.isForced || by.seesPrimaryDown() || !by.primary.redis.isRunning()
 	for _, each := range r.missingFrom(r.data) {
 		source := each.by
+		each.wasLeft = true
 		hasFailed := isDown || source.unit.redis != source || source.isFull()
 		switch {
 		case each.atRisk != "":
